@@ -11,6 +11,7 @@ type Winner struct {
 	Rule    *limit.Rule // with Name, Tier, OnFailure, Jitter and Shadow set
 	Missing string      // if not empty, refuse: the request lacks this property, and on_missing is deny
 	Counter []byte      // the counter's name; nil if a property is missing
+	Hashed  bool        // with BothNames: an earlier winner is the same limit under the client's key
 
 	byAddress *addressLimit // the address's own limit beside the rule; nil: none
 }

@@ -133,6 +133,7 @@ func (s *Set) hashed(req *limit.Request) []byte {
 func (m *Matches) addRenamed() {
 	for i, w := range m.renamed.Winners {
 		if len(m.Winners) < limit.MaxLimits && !bytes.Equal(w.Counter, m.Winners[i].Counter) {
+			w.Hashed = true
 			m.Winners = append(m.Winners, w)
 		}
 	}

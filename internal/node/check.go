@@ -167,6 +167,9 @@ func (n *Node) askSeveral(ctx context.Context, s *scratch, cost int64, mode limi
 		return err
 	}
 	insertLacking(limits, asked, winners)
+	if n.cfg.Names == rules.BothNames && mode == limit.Take {
+		n.levelBuckets(ctx, winners, limits)
+	}
 	if s.verdict = n.combine(limits); s.verdict.Limits() == nil { // else it keeps them
 		clear(limits)
 		s.limits = limits[:0]

@@ -3,10 +3,12 @@ package node
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -85,6 +87,40 @@ func (n *Node) logNames() {
 		n.cfg.Logger.Warn(warning)
 	}
 	n.toldOfNames = warning
+}
+
+// levelBuckets charges a client's bucket under the hashed name down to what the one under the key has
+// left. The former began full. Windows forget such a difference, but buckets only when both are full,
+// which those of a busy client never are: it would get its burst again when the key counts no more.
+func (n *Node) levelBuckets(ctx context.Context, winners []rules.Winner, limits []limit.Verdict) {
+	for i := range limits {
+		hashed := &limits[i]
+		if a := hashed.Rule.Algorithm; a != limit.TokenBucket && a != limit.LeakyBucket {
+			continue
+		}
+		plain := &limits[slices.IndexFunc(limits, func(v limit.Verdict) bool { return v.Rule == hashed.Rule })]
+		if winners[i].Hashed && hashed.Remaining > plain.Remaining && ofOwner(plain) && ofOwner(hashed) {
+			n.lower(ctx, &winners[i], hashed.Remaining, plain.Remaining)
+		}
+	}
+}
+
+func ofOwner(v *limit.Verdict) bool {
+	return v.Source == limit.SourceOwner || v.Source == limit.SourceForwarded
+}
+
+// lower takes from a counter what it has beyond want. Other requests may do so at the same time, and so
+// it gives back what turns out to be too much. If an owner does not answer, the next request tries again.
+func (n *Node) lower(ctx context.Context, w *rules.Winner, has, want int64) {
+	rule := *w.Rule
+	rule.OnFailure = limit.FailDeny // charges nothing in the owner's place
+	charge := func(mode limit.Mode, cost int64) (v limit.Verdict) {
+		_ = n.router.Decide(ctx, &owner.Call{Charge: limit.Charge{Counter: w.Counter, Rule: &rule, Cost: cost, Mode: mode}}, &v)
+		return v
+	}
+	if v := charge(limit.Take, has-want); v.Allowed && v.Remaining < want {
+		charge(limit.Refund, min(has-want, want-v.Remaining))
+	}
 }
 
 // combine is limit.Combine for the verdicts of all limits. A rule that counts the client by two names

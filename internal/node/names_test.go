@@ -2,7 +2,9 @@ package node
 
 import (
 	"errors"
+	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -231,6 +233,39 @@ func TestNamesThatDoNotMeet(t *testing.T) {
 				t.Errorf("%v beside %v: %d lines of log", tt.first, tt.second, count)
 			}
 			stop(t, nodes...)
+		}
+	})
+}
+
+// The bucket under the hash begins full. A client's first requests, however many come at once, leave
+// in it what the bucket under the key has.
+func TestHashedBucketBeginsAsThePlainOne(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		m, set := newMemory(), parseRules(t, "tiers: {default: [{name: all, algorithm: token_bucket, limit: 100, window: 720h}]}")
+		var nodes []*Node
+		for i, names := range []rules.Names{rules.BothNames, rules.BothNames, rules.HashedNames} {
+			cfg := m.config(t, i, set)
+			cfg.Names = names
+			nodes = append(nodes, start(t, cfg))
+		}
+		defer stop(t, nodes...)
+		settle(t, nodes...)
+		time.Sleep(time.Second)
+		for together := 1; together <= 8; together++ {
+			req := limit.Request{Key: fmt.Sprint("sk_live_", together), Secret: true}
+			check(t, nodes[0], limit.Request{Key: req.Key, Cost: 10})
+			var first sync.WaitGroup
+			for i := range together {
+				first.Go(func() { _, _ = nodes[i%2].Check(t.Context(), req) })
+			}
+			first.Wait()
+			want := check(t, nodes[0], limit.Request{Key: req.Key, Peek: true}).Remaining - 1
+			check(t, nodes[0], req)
+			req.Peek = true
+			// A request that is still on its way to one of the two owners may be counted twice.
+			if left := check(t, nodes[2], req).Remaining; left > want || left <= want-int64(together) {
+				t.Errorf("%d at once: the hash has %d left, the key %d", together, left, want)
+			}
 		}
 	})
 }
