@@ -90,10 +90,10 @@ func (g *Gate) Allow(c Caller, needed Right) error {
 	if g == nil {
 		return nil
 	}
-	if g.certificates == Required && !c.Certificate {
+	tokens := g.tokens.Load()
+	if !c.Certificate && (g.certificates == Required || g.certificates == Accepted && tokens == nil) {
 		return front.NewProblem(http.StatusUnauthorized, "", "this port wants a client certificate, of an authority in the node's client_ca")
 	}
-	tokens := g.tokens.Load()
 	switch {
 	case tokens == nil, g.certificates == Accepted && c.Certificate:
 		return nil

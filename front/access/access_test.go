@@ -16,7 +16,7 @@ const (
 
 func tokens(t *testing.T) *Tokens {
 	t.Helper()
-	all, err := ParseTokens([]byte("\ufeff# gateways\r\n" + anything + "\r\n\r\n  " + checks + "\tCheck, read\n"))
+	all, err := ParseTokens([]byte("\ufeff# gateways\r\n" + anything + " # a gateway\r\n\r\n  " + checks + "\tCheck, read\n"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func TestGate(t *testing.T) {
 						}
 						want := 0
 						switch {
-						case certificates == Required && !shown:
+						case certificates == Required && !shown, certificates == Accepted && !shown && !asked:
 							want = 401
 						case !asked, certificates == Accepted && shown, token == anything:
 						case token == "", token == unknown:

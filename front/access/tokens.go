@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/textfile"
@@ -31,7 +32,7 @@ func (t *Tokens) Has(token []byte) bool {
 const shortest = 16
 
 // ParseTokens reads a token file: a token in each line, and after it what it may do, if that is not
-// all: check, refund, read. Empty lines are left out, and those that begin with #. The error names
+// all: check, refund, read. A word that begins with # begins a comment. The error names
 // the line, never the token.
 func ParseTokens(data []byte) (*Tokens, error) {
 	text, err := textfile.Decode(data)
@@ -43,7 +44,10 @@ func ParseTokens(data []byte) (*Tokens, error) {
 	for line := range bytes.Lines(text) {
 		number++
 		words := strings.Fields(string(line))
-		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
+		if comment := slices.IndexFunc(words, func(w string) bool { return w[0] == '#' }); comment >= 0 {
+			words = words[:comment]
+		}
+		if len(words) == 0 {
 			continue
 		}
 		if err := t.add(words[0], words[1:]); err != nil {
