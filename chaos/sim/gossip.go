@@ -109,7 +109,7 @@ func (n *node) changed() {
 
 func (n *node) showMembers() {
 	n.unsettled = false
-	n.core.Members(n.clock(), bootstrap.Cluster(n.sightings[0].member.ID, n.living(), n.seed, 0))
+	n.core.Members(n.clock(), bootstrap.Cluster(n.sightings[0].member.ID, n.living(), n.seed, firstSeed))
 	n.perform()
 }
 

@@ -5,7 +5,8 @@ import (
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 )
 
-// firstSeed is that of the cluster that a run begins with.
+// firstSeed is that of the cluster that a run begins with. It stands for the seed that comes from the
+// secret, which a node takes while it sees no owner.
 const firstSeed = 2
 
 // Strangers begin a cluster of their own, whose counters lie elsewhere. Later the two meet.
@@ -53,7 +54,7 @@ const meeting = 3 * s
 
 // look has a node that serves leave its cluster if there is a larger one.
 func (n *node) look() {
-	if n.running() && n.core.Self().State == membership.Serving && bootstrap.Seed(n.living(), 0) != n.seed {
+	if n.running() && n.core.Self().State == membership.Serving && bootstrap.Seed(n.living(), firstSeed) != n.seed {
 		n.core.Become(n.clock(), membership.Joining)
 		n.perform()
 		n.enter(n.boots)
@@ -62,7 +63,7 @@ func (n *node) look() {
 
 // goesOver has a node that joins begin anew in the cluster that it sees, if that is another one.
 func (n *node) goesOver() bool {
-	seed := bootstrap.Seed(n.living(), 0)
+	seed := bootstrap.Seed(n.living(), firstSeed)
 	if seed == n.seed {
 		return false
 	}
@@ -78,5 +79,5 @@ func (n *node) goesOver() bool {
 // beside says whether the node is in one cluster with another, as far as it has heard.
 func (n *node) beside(id membership.NodeID) bool {
 	m, known := n.living().Find(id)
-	return !known || bootstrap.SameCluster(m, n.seed, 0)
+	return !known || bootstrap.SameCluster(m, n.seed, firstSeed)
 }

@@ -63,6 +63,11 @@ func TestMixedFaults(t *testing.T) {
 	each(t, *seeds, mixed)
 }
 
+// With this seed a node that only forwards restarts, and hears from the others before its gossip shows them.
+func TestForwarderIsFoundBeforeItSees(t *testing.T) {
+	each(t, 1, func(uint64) Config { return mixed(535) })
+}
+
 // each runs a test's seeds, or with -sim.seed the one, and shows that.
 func each(t *testing.T, seeds int, config func(seed uint64) Config) (worst Result) {
 	t.Parallel()
