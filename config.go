@@ -1,6 +1,8 @@
 package ringlimit
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -10,6 +12,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/trust"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -79,6 +82,9 @@ type Config struct {
 	// RequirePeerTLS refuses other nodes that speak plain text, as those of 0.1.0 do. Nodes with a
 	// Secret speak TLS to each other in any case.
 	RequirePeerTLS bool
+	// PeerCertificates has nodes prove themselves by certificates of your own authority. They need
+	// the Secret all the same. Default: they show a key that comes from the Secret.
+	PeerCertificates *PeerCertificates
 	// Forwarder makes a member that never owns counters. It is for gateways that come and
 	// go, since counters move whenever an owner does. The node is not ready until the
 	// cluster has a member that owns counters.
@@ -107,6 +113,19 @@ type Config struct {
 	Registerer prometheus.Registerer
 	// Logger gets structured logs. Default: none.
 	Logger *slog.Logger
+}
+
+// PeerCertificates are certificates for the connections between nodes. docs/security.md says how a
+// running cluster goes over to them.
+type PeerCertificates struct {
+	// Name is the DNS name that the certificates of all nodes have. It is never resolved.
+	Name string
+	// Current returns this node's certificate, and the authorities of those of the others. It is called
+	// for each connection, also by several goroutines at once. While own is nil, the node shows the key
+	// that comes from the secret.
+	Current func() (own *tls.Certificate, authorities *x509.CertPool)
+	// Only refuses nodes that show no such certificate.
+	Only bool
 }
 
 // valid returns the Config with Join read and a Logger set. The error names all fields that
@@ -153,7 +172,8 @@ func (c *Config) internal() node.Config {
 		Expect:           c.Expect,
 		Cluster:          c.Cluster,
 		Secrets:          c.secrets(),
-		RequirePeerTLS:   c.RequirePeerTLS,
+		RequirePeerTLS:   c.RequirePeerTLS || c.PeerCertificates != nil && c.PeerCertificates.Only,
+		PeerCertificates: (*trust.Certificates)(c.PeerCertificates),
 		Forwarder:        c.Forwarder,
 		DataDir:          c.DataDir,
 		Memory:           c.Memory,

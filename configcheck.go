@@ -77,8 +77,13 @@ func doubtIf(doubted bool, field, format string, args ...any) error {
 const minSecret = 16
 
 func (c *Config) validPeerTLS() error {
-	if c.RequirePeerTLS && len(c.secrets()) == 0 {
+	switch own := c.PeerCertificates; {
+	case (c.RequirePeerTLS || own != nil) && len(c.secrets()) == 0:
 		return wrong("peer-tls", "needs a secret, from which nodes derive what they show each other")
+	case own != nil && own.Name == "":
+		return wrong("peer-name", "is missing; without it every certificate of the authority would do")
+	case own != nil && own.Current == nil:
+		return wrong("peer-ca", "is missing: PeerCertificates.Current is nil")
 	}
 	return nil
 }

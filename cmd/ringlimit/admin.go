@@ -38,11 +38,14 @@ func (r *runningInstance) adminHandler() http.Handler {
 		Begin:   cluster.Begin,
 		Rules:   r.editor,
 		Metrics: promhttp.HandlerFor(r.registry, promhttp.HandlerOpts{Registry: r.registry}),
-		Token:   r.token,
+		Names:   r.settings.adminNames,
 		Private: !loopback(r.settings.admin),
 		Logger:  r.log,
 
 		IgnorePathCase: r.settings.ignorePathCase,
+	}
+	if r.settings.adminTokenFile != "" {
+		cfg.Tokens = func() [][]byte { return *r.doors.adminTokens.Load() }
 	}
 	if r.identity != nil {
 		cfg.IPv6Prefix = r.identity.IPv6Prefix()

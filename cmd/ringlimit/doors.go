@@ -3,51 +3,72 @@ package main
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
-	"sync"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front/access"
 	"github.com/ringlimit/ringlimit/internal/tlsfile"
 )
 
-// doors is what the ports for users show and want to see. Its files are read again while the node
+// doors is what the ports show and want to see. Its files are read again while the node
 // runs: certificates and tokens are replaced without a restart.
 type doors struct {
-	certificates *tlsfile.Files // nil: plain text
-	gate         *access.Gate   // for HTTP and gRPC
-	tokens       *watchedFile   // nil: none are wanted
-	refused      *prometheus.CounterVec
-	log          *slog.Logger
+	certificates *tlsfile.Files              // of the ports for users; nil: plain text
+	peers        *ringlimit.PeerCertificates // nil: nodes prove themselves by the secret
+	gate         *access.Gate                // for HTTP and gRPC
+	tokens       *access.Tokens              // the gate's; nil: none are wanted
+	adminTokens  atomic.Pointer[[][]byte]
+
+	files   map[string]func() (changed bool, err error) // what follow polls, by setting
+	refused *prometheus.CounterVec
+	expiry  *prometheus.GaugeVec
+	log     *slog.Logger
 }
 
 // certificateRights are the values of --client-certs.
 var certificateRights = map[string]access.Certificates{"ask": access.Accepted, "require": access.Required}
 
 func openDoors(s *settings, from origins, log *slog.Logger) (*doors, error) {
-	d := &doors{log: log, refused: prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "ringlimit_file_refused_total",
-		Help: "How often a changed file with certificates, tokens or secrets was not taken, by setting. What was in force stayed so.",
-	}, []string{"file"})}
+	d := &doors{
+		log:   log,
+		files: map[string]func() (bool, error){},
+		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "ringlimit_file_refused_total",
+			Help: "How often a changed file with certificates, tokens or secrets was not taken, by setting. What was in force stayed so.",
+		}, []string{"file"}),
+		expiry: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "ringlimit_certificate_expiry_timestamp_seconds",
+			Help: "When the certificate that is in force ends, in Unix time, by setting.",
+		}, []string{"file"}),
+	}
 	var err error
 	if s.tlsCert != "" {
-		if d.certificates, err = tlsfile.Open(tlsfile.Names{Cert: s.tlsCert, Key: s.tlsKey, ClientCA: s.clientCA}); err != nil {
+		if d.certificates, err = d.openCertificates("tls_cert", tlsfile.Names{Cert: s.tlsCert, Key: s.tlsKey, CA: s.clientCA}); err != nil {
 			return nil, from.locate("tls-cert", err)
 		}
+	}
+	if err := d.openPeers(s); err != nil {
+		return nil, from.locate(given("peer-cert", s.peerCert, "peer-ca"), err)
 	}
 	certificates := access.Ignored
 	if s.clientCA != "" {
 		certificates = certificateRights[s.clientCerts]
 	}
 	d.gate = access.NewGate(certificates, nil)
-	if s.tokenFile != "" {
-		if d.tokens, err = openTokens(s.tokenFile, d.gate, log); err != nil {
-			return nil, from.locate("token-file", err)
-		}
+	d.adminTokens.Store(new([][]byte))
+	if err := d.openTokens("admin_token_file", s.adminTokenFile, maxSecret, d.useAdminTokens); err != nil {
+		return nil, from.locate("admin-token-file", err)
+	}
+	if err := d.openTokens("token_file", s.tokenFile, maxTokens, d.useTokens); err != nil {
+		return nil, from.locate("token-file", err)
 	}
 	return d, nil
 }
@@ -68,21 +89,11 @@ func (d *doors) http(l net.Listener) net.Listener {
 	return tls.NewListener(l, d.certificates.TLS("h2", "http/1.1"))
 }
 
-// follow takes changed files until ctx ends.
-func (d *doors) follow(ctx context.Context) {
-	var files sync.WaitGroup
-	defer files.Wait()
-	if d.certificates != nil {
-		files.Go(func() { d.poll(ctx, "tls_cert", d.certificates.Poll) })
+// follow looks for changes of files each second, until ctx ends.
+func (d *doors) follow(ctx context.Context, files map[string]func() (bool, error)) {
+	for setting := range files {
+		d.refused.WithLabelValues(setting)
 	}
-	if d.tokens != nil {
-		files.Go(func() { d.poll(ctx, "token_file", d.tokens.poll) })
-	}
-}
-
-// poll looks for a change each second, until ctx ends.
-func (d *doors) poll(ctx context.Context, file string, changed func() (bool, error)) {
-	d.refused.WithLabelValues(file)
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	for {
@@ -90,7 +101,9 @@ func (d *doors) poll(ctx context.Context, file string, changed func() (bool, err
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			d.tell(file, changed)
+			for setting, poll := range files {
+				d.tell(setting, poll)
+			}
 		}
 	}
 }
@@ -105,20 +118,47 @@ func (d *doors) tell(file string, poll func() (changed bool, err error)) {
 	}
 }
 
-func openTokens(name string, gate *access.Gate, log *slog.Logger) (*watchedFile, error) {
+// openTokens reads a file with tokens, if there is one, and has it followed.
+func (d *doors) openTokens(setting, name string, most int, use func(name string, data []byte) error) error {
+	if name == "" {
+		return nil
+	}
 	f := &watchedFile{
-		read: func() ([]byte, error) { return readBounded(name, maxTokens) },
+		read: func() ([]byte, error) { return readBounded(name, most) },
 		apply: func(data []byte) error {
-			warnOfReaders(name, "token file", log)
-			tokens, err := access.ParseTokens(data)
-			if err != nil {
-				return fmt.Errorf("%s: %w", name, err)
-			}
-			gate.SetTokens(tokens)
-			return nil
+			warnOfReaders(name, "token", d.log)
+			return use(name, data)
 		},
 	}
-	return f, f.open()
+	d.files[setting] = f.poll
+	return f.open()
+}
+
+var errSharedToken = errors.New("a token is in both token_file and admin_token_file, so that a gateway could change the rules; give each its own")
+
+func (d *doors) useTokens(name string, data []byte) error {
+	tokens, err := access.ParseTokens(data)
+	switch {
+	case err != nil:
+		return fmt.Errorf("%s: %w", name, err)
+	case slices.ContainsFunc(*d.adminTokens.Load(), tokens.Has):
+		return errSharedToken
+	}
+	d.tokens = tokens
+	d.gate.SetTokens(tokens)
+	return nil
+}
+
+func (d *doors) useAdminTokens(name string, data []byte) error {
+	tokens, err := parseTokens(name, data)
+	switch {
+	case err != nil:
+		return err
+	case d.tokens != nil && slices.ContainsFunc(tokens, d.tokens.Has):
+		return errSharedToken
+	}
+	d.adminTokens.Store(&tokens)
+	return nil
 }
 
 // maxTokens bounds a token file: that is room for ten thousand gateways.

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"errors"
 	"log/slog"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -44,18 +46,12 @@ func up(t *testing.T, i *instance) *listeners {
 // show theirs.
 func TestDoors(t *testing.T) {
 	const gateway, reader = "0123456789abcdef-gateway", "0123456789abcdef-reader"
-	ca, dir := testca.New(t), t.TempDir()
+	ca, dir := testca.New(), t.TempDir()
 	i := alone()
 	s := i.settings
-	s.clientCA, s.tlsCert, s.tlsKey = ca.Files(dir, "node.test")
+	s.clientCA, s.tlsCert, s.tlsKey = ca.Files(t, dir, "node.test")
 	s.tokenFile = filepath.Join(dir, "tokens")
-	write := func(tokens string) {
-		t.Helper()
-		if err := os.WriteFile(s.tokenFile, []byte(tokens), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	write(gateway)
+	writeFile(t, s.tokenFile, gateway)
 	at := up(t, i)
 
 	get := func(token string, certificates ...tls.Certificate) int {
@@ -107,7 +103,7 @@ func TestDoors(t *testing.T) {
 	}
 
 	// The tokens change while the node runs.
-	write(reader + " read")
+	writeFile(t, s.tokenFile, reader+" read")
 	for began := time.Now(); get(gateway) != 401; time.Sleep(50 * time.Millisecond) {
 		if time.Since(began) > 20*time.Second {
 			t.Fatal("the old token is taken on")
@@ -124,11 +120,16 @@ func TestDoorSettings(t *testing.T) {
 		set  func(*settings)
 		want string
 	}{
-		"no key":           {func(s *settings) { s.tlsCert = "a" }, "go together"},
-		"no certificate":   {func(s *settings) { s.tlsKey = "a" }, "go together"},
-		"no TLS":           {func(s *settings) { s.clientCA = "a" }, "--tls-cert"},
-		"no authority":     {func(s *settings) { s.clientCerts = "Require" }, "--client-ca"},
-		"an unknown value": {func(s *settings) { s.clientCerts = "yes" }, "want ask or require"},
+		"no key":            {func(s *settings) { s.tlsCert = "a" }, "go together"},
+		"no certificate":    {func(s *settings) { s.tlsKey = "a" }, "go together"},
+		"no TLS":            {func(s *settings) { s.clientCA = "a" }, "--tls-cert"},
+		"no authority":      {func(s *settings) { s.clientCerts = "Require" }, "--client-ca"},
+		"names of nobody":   {func(s *settings) { s.adminNames = []string{"a"} }, "--client-ca"},
+		"no peer name":      {func(s *settings) { s.peerCA = "a" }, "--peer-name"},
+		"no peer key":       {func(s *settings) { s.peerCert = "a" }, "--peer-key"},
+		"no peer authority": {func(s *settings) { s.peerCert, s.peerKey = "a", "b" }, "--peer-ca"},
+		"none of its own":   {func(s *settings) { s.peerTLS = "Certificates" }, "--peer-cert"},
+		"an unknown value":  {func(s *settings) { s.clientCerts = "yes" }, "want ask or require"},
 	} {
 		s := defaultSettings()
 		tt.set(s)
@@ -140,5 +141,53 @@ func TestDoorSettings(t *testing.T) {
 	s.tlsCert, s.tlsKey = "nowhere", "nowhere"
 	if _, err := openDoors(s, origins{}, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "--tls-cert: open nowhere") {
 		t.Error(err)
+	}
+}
+
+// Rules are changed by each admin token and by certificates with a listed name, and by nothing that a
+// gateway has.
+func TestAdminDoor(t *testing.T) {
+	const gateway, first, second = "0123456789abcdef-gateway", "#123456789abcdef-first", "0123456789abcdef-second"
+	ca, dir := testca.New(), t.TempDir()
+	i := alone()
+	s := i.settings
+	s.clientCA, s.tlsCert, s.tlsKey = ca.Files(t, dir, "node.test")
+	s.tokenFile, s.adminTokenFile, s.adminNames = filepath.Join(dir, "tokens"), filepath.Join(dir, "admins"), []string{"Ops.test"}
+	writeFile(t, s.tokenFile, gateway)
+	writeFile(t, s.adminTokenFile, first+"\n"+gateway)
+	if _, err := openDoors(s, origins{}, i.log); !errors.Is(err, errSharedToken) {
+		t.Errorf("a token in both files: %v", err)
+	}
+	writeFile(t, s.adminTokenFile, first+"\r\n\r\n"+second)
+	at := up(t, i)
+	may := func(token string, certificates ...tls.Certificate) bool {
+		c := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: ca.Pool(), Certificates: certificates}, DisableKeepAlives: true}}
+		r, _ := http.NewRequest(http.MethodDelete, "https://"+at.admin.Addr().String()+"/v1/limits/none", nil)
+		r.Header.Set("Authorization", "Bearer "+token)
+		resp, err := c.Do(r)
+		if err != nil {
+			return false
+		}
+		defer resp.Body.Close()
+		return resp.StatusCode == http.StatusNotFound
+	}
+	if got := []bool{may(first), may(second), may("", ca.Pair("ops.test"))}; slices.Contains(got, false) {
+		t.Errorf("operators: %v", got)
+	}
+	if got := []bool{may(""), may(gateway), may("", ca.Pair("gateway.test")), may("", ca.Pair("*.test")), may("", testca.New().Pair("ops.test"))}; slices.Contains(got, true) {
+		t.Errorf("others: %v", got)
+	}
+	writeFile(t, s.adminTokenFile, second)
+	for began := time.Now(); may(first); time.Sleep(50 * time.Millisecond) {
+		if time.Since(began) > 20*time.Second {
+			t.Fatal("the token that was taken away is still good")
+		}
+	}
+}
+
+func writeFile(t *testing.T, name, text string) {
+	t.Helper()
+	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
 	}
 }

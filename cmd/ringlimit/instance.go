@@ -30,7 +30,6 @@ type instance struct {
 	rules    *rules.Set
 	file     *ruleFile        // the rule file, if there is one
 	sighup   <-chan os.Signal // each SIGHUP applies the file; nil: signals are ignored
-	token    []byte           // required for changes of rules; nil: no token is needed
 	log      *slog.Logger
 	audit    *slog.Logger // for changes of rules
 	// shutdownDelay is the shortest time for which /readyz returns 503 before the servers stop, so that
@@ -54,11 +53,7 @@ func newInstance(s *settings, from origins, log *slog.Logger) (*instance, error)
 	if err != nil {
 		return nil, err
 	}
-	token, err := readToken(s.adminTokenFile, log)
-	if err != nil {
-		return nil, from.locate("admin-token-file", err)
-	}
-	i := &instance{settings: s, from: from, name: name, secrets: secrets, token: token, identity: identity, rules: new(rules.Set), log: log.With("node", name)}
+	i := &instance{settings: s, from: from, name: name, secrets: secrets, identity: identity, rules: new(rules.Set), log: log.With("node", name)}
 	i.audit = i.log
 	if advice := identity.Advice(); advice != "" {
 		i.log.Info(advice)
@@ -106,7 +101,7 @@ func (i *instance) run(ctx context.Context, up func(*ringlimit.Node, *listeners)
 	for _, s := range r.servers {
 		group.Go(s.serve)
 	}
-	group.Go(func() error { r.doors.follow(ctx); return nil })
+	group.Go(func() error { r.doors.follow(ctx, r.doors.files); return nil })
 	group.Go(func() error { return r.runNode(ctx, up) })
 	return group.Wait()
 }
@@ -132,7 +127,7 @@ func (i *instance) start() (*runningInstance, error) {
 		node:      &nodeProxy{},
 		registry:  newRegistry(),
 	}
-	r.registry.MustRegister(r.doors.refused)
+	r.registry.MustRegister(r.doors.refused, r.doors.expiry)
 	if i.file != nil {
 		r.registry.MustRegister(i.file.metric())
 	}
@@ -229,6 +224,7 @@ func (r *runningInstance) config() ringlimit.Config {
 		Cluster:          s.cluster,
 		Secrets:          r.secrets.latest(),
 		RequirePeerTLS:   s.peerTLS == "require",
+		PeerCertificates: r.doors.peers,
 		Rules:            r.rules,
 		DataDir:          s.dataDir,
 		Identity:         r.identity,

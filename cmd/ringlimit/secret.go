@@ -48,23 +48,40 @@ func hiddenPart(secret []byte) string {
 	return ""
 }
 
-// readToken reads the token of an admin API: the text of the file, in any usual encoding. It is
-// sent in a header, so it may only have the characters of a bearer token (RFC 6750, section
-// 2.1).
+// readToken reads the token that a command shows: the first of its file.
 func readToken(file string, log *slog.Logger) ([]byte, error) {
 	data, err := readPrivate(file, "token", maxSecret, log)
 	if data == nil || err != nil {
 		return nil, err
 	}
-	token, err := textfile.Decode(data)
+	tokens, err := parseTokens(file, data)
+	if err != nil {
+		return nil, err
+	}
+	return tokens[0], nil
+}
+
+// parseTokens reads one token from each line of a file, in any usual encoding. They are sent in a
+// header, so they may only have the characters of a bearer token (RFC 6750, section 2.1).
+func parseTokens(file string, data []byte) (tokens [][]byte, err error) {
+	text, err := textfile.Decode(data)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	token = bytes.TrimSpace(token)
-	if bytes.ContainsFunc(token, func(c rune) bool { return c <= ' ' || c > '~' }) {
-		return nil, fmt.Errorf("%s: the token must be one line of printable ASCII without spaces (openssl rand -hex 32 makes one)", file)
+	for line := range bytes.SplitSeq(bytes.TrimSpace(text), []byte("\n")) {
+		token := bytes.TrimSpace(line)
+		if len(token) == 0 && len(tokens) > 0 {
+			continue
+		}
+		if bytes.ContainsFunc(token, func(c rune) bool { return c <= ' ' || c > '~' }) {
+			return nil, fmt.Errorf("%s: the token must be one line of printable ASCII without spaces (openssl rand -hex 32 makes one)", file)
+		}
+		if err := checkLength(file, "token", token); err != nil {
+			return nil, err
+		}
+		tokens = append(tokens, token)
 	}
-	return token, checkLength(file, "token", token)
+	return tokens, nil
 }
 
 func checkLength(file, what string, kept []byte) error {

@@ -111,7 +111,7 @@ func TestTokenIsWhatItsFileShows(t *testing.T) {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
-	for _, content := range []string{text + " " + text, text + "\n" + text, "ä" + text, text[1:] + "  "} {
+	for _, content := range []string{text + " " + text, text + "\nshort", "\n", "ä" + text, text[1:] + "  "} {
 		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -102,5 +102,5 @@ func (r *runningInstance) followSecrets(ctx context.Context, node *ringlimit.Nod
 		return
 	}
 	r.secrets.use = node.UseSecrets
-	r.doors.poll(ctx, "secret_file", r.secrets.file.poll)
+	r.doors.follow(ctx, map[string]func() (bool, error){"secret_file": r.secrets.file.poll})
 }

@@ -28,6 +28,9 @@ type settings struct {
 	adminTokenFile, tokenFile       string
 	tlsCert, tlsKey                 string
 	clientCA, clientCerts, peerTLS  string
+	peerCert, peerKey               string
+	peerCA, peerName                string
+	adminNames                      []string
 	memory                          size
 	deadline                        time.Duration
 	shutdownDelay, drainTimeout     time.Duration
@@ -80,8 +83,13 @@ func (s *settings) bind(fs *pflag.FlagSet) {
 	fs.StringVar(&s.cluster, "cluster", s.cluster, "the cluster's name; nodes with another one do not join, even with the same secret")
 	fs.StringVar(&s.rules, "rules", s.rules, "rule file; without rules every request is allowed")
 	fs.StringArrayVar(&s.secretFiles, "secret-file", s.secretFiles, "`file` with the cluster's secret, at least 16 bytes; repeat it, the latest first, or name a folder, while the secret changes; without one all addresses must be loopback")
-	fs.StringVar(&s.adminTokenFile, "admin-token-file", s.adminTokenFile, "file with the token that changes of rules, and ringlimit begin, need; at least 16 characters; without one --admin must be loopback")
-	fs.StringVar(&s.peerTLS, "peer-tls", s.peerTLS, "require: refuse nodes that speak plain text, as those of 0.1.0 do; auto: take it from them (nodes with a secret speak TLS to each other)")
+	fs.StringVar(&s.adminTokenFile, "admin-token-file", s.adminTokenFile, "file with the tokens that changes of rules, and ringlimit begin, need, one a line, of at least 16 characters; without it or --admin-names, --admin must be loopback")
+	fs.StringSliceVar(&s.adminNames, "admin-names", s.adminNames, "DNS name in a client certificate that is as good as an admin token; repeat it for more")
+	fs.StringVar(&s.peerTLS, "peer-tls", s.peerTLS, "require: refuse nodes that speak plain text, as those of 0.1.0 do; auto: take it from them (nodes with a secret speak TLS to each other); certificates: refuse nodes without one of --peer-ca")
+	fs.StringVar(&s.peerCA, "peer-ca", s.peerCA, "PEM file with the authorities whose certificates other nodes may show")
+	fs.StringVar(&s.peerName, "peer-name", s.peerName, "DNS name that the certificates of all nodes have")
+	fs.StringVar(&s.peerCert, "peer-cert", s.peerCert, "PEM file with the certificate that this node shows to other nodes (default: one that comes from the secret)")
+	fs.StringVar(&s.peerKey, "peer-key", s.peerKey, "PEM file with the private key of --peer-cert")
 	fs.StringVar(&s.tokenFile, "token-file", s.tokenFile, "file with the tokens of those who may use the HTTP and gRPC API, one a line, each with what it may do, if not all: check, refund, read; without one everybody may who reaches them")
 	fs.StringVar(&s.tlsCert, "tls-cert", s.tlsCert, "PEM file with the certificate that the HTTP, gRPC and admin API show; with it they take nothing but TLS")
 	fs.StringVar(&s.tlsKey, "tls-key", s.tlsKey, "PEM file with the private key of --tls-cert")
@@ -116,10 +124,11 @@ func (s *settings) validate(from origins) error {
 	} else if len(s.secretFiles) == 0 && s.advertise != "" && !loopbackHost(s.advertise) {
 		wrong("advertise", "%q can be reached from other machines, which needs a secret (--secret-file)", s.advertise)
 	}
-	if s.adminTokenFile == "" && !loopback(s.admin) {
+	if s.adminTokenFile == "" && len(s.adminNames) == 0 && !loopback(s.admin) {
 		wrong("admin", "%q can be reached from other machines, which could then change the rules; give a token (--admin-token-file), or listen on 127.0.0.1, [::1] or localhost", s.admin)
 	}
 	s.validateTrust(wrong)
+	s.validatePeers(wrong)
 	if _, err := gossip.ReadJoin(s.join); err != nil {
 		wrong("join", "%v", err)
 	}
@@ -161,14 +170,33 @@ func (s *settings) validateTrust(wrong func(setting, problem string, args ...any
 	} else if s.clientCerts == "require" && s.clientCA == "" {
 		wrong("client-certs", "needs the authorities of those certificates (--client-ca)")
 	}
-	s.peerTLS = strings.ToLower(strings.TrimSpace(s.peerTLS))
-	if s.peerTLS != "auto" && s.peerTLS != "require" {
-		wrong("peer-tls", "is %.20q; want auto or require", s.peerTLS)
+	if len(s.adminNames) > 0 && s.clientCA == "" {
+		wrong("admin-names", "needs the authorities of those certificates (--client-ca)")
 	}
 	if names, err := rules.ParseNames(s.names); err != nil {
 		wrong("names", "%v", err)
 	} else if names != rules.PlainNames && len(s.secretFiles) == 0 {
 		wrong("names", "%v needs a secret (--secret-file): without one everybody can compute the hashes", names)
+	}
+}
+
+// validatePeers looks at how nodes prove themselves to each other.
+func (s *settings) validatePeers(wrong func(setting, problem string, args ...any)) {
+	s.peerTLS = strings.ToLower(strings.TrimSpace(s.peerTLS))
+	switch {
+	case !slices.Contains([]string{"auto", "require", "certificates"}, s.peerTLS):
+		wrong("peer-tls", "is %.20q; want auto, require or certificates", s.peerTLS)
+	case s.peerTLS == "certificates" && s.peerCert == "":
+		wrong("peer-tls", "certificates needs one for this node, too (--peer-cert)")
+	}
+	if (s.peerCert == "") != (s.peerKey == "") {
+		wrong(given("peer-cert", s.peerCert, "peer-key"), "--peer-cert and --peer-key go together: a certificate and its private key")
+	}
+	if (s.peerCA == "") != (s.peerName == "") {
+		wrong(given("peer-ca", s.peerCA, "peer-name"), "--peer-ca and --peer-name go together: the authority of the nodes' certificates, and the DNS name in them")
+	}
+	if s.peerCert != "" && s.peerCA == "" {
+		wrong("peer-cert", "needs the authority of the nodes' certificates (--peer-ca)")
 	}
 }
 
@@ -193,6 +221,11 @@ func (s *settings) warnings(from origins) (all []error) {
 			if !loopback(a.address) {
 				all = append(all, from.errorf(a.setting, "whoever reaches %s may spend anybody's budget and give it back; --token-file or --client-ca keeps strangers out, or a firewall", a.address))
 			}
+		}
+	}
+	for _, a := range []address{{"http", s.http}, {"grpc", s.grpc}, {"admin", s.admin}} {
+		if s.tlsCert == "" && !loopback(a.address) {
+			all = append(all, from.errorf(a.setting, "%s speaks plain text, so that keys and tokens can be read on the network; --tls-cert encrypts it", a.address))
 		}
 	}
 	if slices.Contains(strings.Split(s.dataDir, "/"), "~") {

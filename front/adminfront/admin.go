@@ -79,7 +79,7 @@ const IPv6PrefixHeader = "Ringlimit-Ipv6-Prefix"
 
 const keysPath = "/v1/keys/"
 
-// Config configures [New]. Only Begin, Token, Private, IgnorePathCase, IPv6Prefix and Logger are optional.
+// Config configures [New]. Only Cluster, Rules and Metrics are required.
 type Config struct {
 	Cluster Cluster
 	Rules   Rules
@@ -91,6 +91,11 @@ type Config struct {
 	// Token is the bearer token that changes of rules require. If it is nil, everybody who can
 	// connect may change rules, so the server should listen on a loopback address only.
 	Token []byte
+	// Tokens takes the place of Token where there are several, or where they change.
+	Tokens func() [][]byte
+	// Names are DNS names. A client certificate that TLS has verified, and that has one of them, is as
+	// good as a token. With Names, changes require one of the two.
+	Names []string
 	// Private requires the token for everything but /metrics. Use it if other machines can
 	// connect: profiles and keys are not for everybody. Otherwise requests without a token are
 	// served if their Host is localhost or an address of this server.
@@ -113,7 +118,7 @@ func New(cfg Config) http.Handler {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	s := &server{Config: cfg, guard: newGuard(cfg.Token, cfg.Private), mux: http.NewServeMux()}
+	s := &server{Config: cfg, guard: newGuard(&cfg), mux: http.NewServeMux()}
 	s.mux.HandleFunc("/v1/members", get(s.members))
 	s.mux.HandleFunc("/v1/ring", get(s.ring))
 	if cfg.Begin != nil {

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/front"
@@ -16,18 +17,34 @@ const metricsPath = "/metrics"
 
 // guard decides who may read and who may write.
 type guard struct {
-	token   *[sha256.Size]byte // hash of the token; nil: none is set
-	private bool               // reading requires the token too
+	tokens  func() [][]byte
+	names   []string // of certificates that are as good as a token
+	private bool     // reading requires the token too
+	open    bool     // not even writing does
 	origin  *http.CrossOriginProtection
 }
 
-func newGuard(token []byte, private bool) *guard {
-	g := &guard{private: private, origin: http.NewCrossOriginProtection()}
-	if token != nil {
-		sum := sha256.Sum256(token)
-		g.token = &sum
+func newGuard(cfg *Config) *guard {
+	g := &guard{tokens: cfg.Tokens, names: cfg.Names, private: cfg.Private, origin: http.NewCrossOriginProtection()}
+	g.open = cfg.Token == nil && cfg.Tokens == nil && len(cfg.Names) == 0 && !cfg.Private
+	if g.tokens == nil {
+		g.tokens = func() [][]byte { return [][]byte{cfg.Token} }
 	}
 	return g
+}
+
+// certified returns the name by which the client's certificate lets it in, or "". A wildcard stands for
+// no other name: gateways often have one.
+func (g *guard) certified(r *http.Request) string {
+	if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
+		return ""
+	}
+	for _, has := range r.TLS.VerifiedChains[0][0].DNSNames {
+		if slices.ContainsFunc(g.names, func(name string) bool { return strings.EqualFold(name, has) }) {
+			return has
+		}
+	}
+	return ""
 }
 
 // checkRead returns why the request must not be answered, or nil.
@@ -37,9 +54,9 @@ func newGuard(token []byte, private bool) *guard {
 // rebinding), the page could read everything. The request's Host reveals that.
 func (g *guard) checkRead(r *http.Request) error {
 	switch {
-	case g.private && r.URL.Path == metricsPath, !g.private && isLocalHost(r):
+	case g.private && r.URL.Path == metricsPath, !g.private && isLocalHost(r), g.certified(r) != "":
 		return nil
-	case g.private, g.token != nil && len(r.Header["Authorization"]) > 0:
+	case g.private, !g.open && len(r.Header["Authorization"]) > 0:
 		return g.checkToken(r)
 	}
 	return front.NewProblem(http.StatusForbidden, "Host", "Host: must be localhost or this server's address, as in http://127.0.0.1:7704, where no token is shown; under another name give the node an --admin-token-file and send Authorization: Bearer and the token")
@@ -51,8 +68,8 @@ func (g *guard) checkWrite(r *http.Request) (Author, error) {
 	if g.origin.Check(r) != nil {
 		return Author{}, front.NewProblem(http.StatusForbidden, "Origin", "Origin: pages of other sites may not change anything here")
 	}
-	if g.token == nil && !g.private {
-		return Author{Address: r.RemoteAddr}, nil
+	if name := g.certified(r); name != "" || g.open {
+		return Author{Address: r.RemoteAddr, Name: name}, nil
 	}
 	return Author{Address: r.RemoteAddr, Token: true}, g.checkToken(r)
 }
@@ -66,7 +83,11 @@ func (g *guard) checkToken(r *http.Request) error {
 	}
 	scheme, token, _ := strings.Cut(lines[0], " ")
 	sum := sha256.Sum256([]byte(strings.TrimLeft(token, " ")))
-	if len(lines) > 1 || !strings.EqualFold(scheme, "Bearer") || g.token == nil || subtle.ConstantTimeCompare(sum[:], g.token[:]) != 1 {
+	known := slices.ContainsFunc(g.tokens(), func(token []byte) bool {
+		want := sha256.Sum256(token)
+		return token != nil && subtle.ConstantTimeCompare(sum[:], want[:]) == 1
+	})
+	if len(lines) > 1 || !strings.EqualFold(scheme, "Bearer") || !known {
 		return unauthorized(`, error="invalid_token"`)
 	}
 	return nil

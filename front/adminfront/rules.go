@@ -61,11 +61,15 @@ type Write struct {
 // Author is the client that changes something, as far as it is known.
 type Author struct {
 	Address string // host:port of its end of the connection
-	Token   bool   // it has sent the token; false: none is required
+	Token   bool   // it has sent the token
+	Name    string // in the certificate by which it was let in; empty: by none
 }
 
 // String names the author in logs.
 func (a Author) String() string {
+	if a.Name != "" {
+		return a.Name + " at " + a.Address
+	}
 	if a.Token {
 		return "the token's holder at " + a.Address
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/buildinfo"
+	"github.com/ringlimit/ringlimit/internal/trust"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 	"github.com/ringlimit/ringlimit/owner"
@@ -36,6 +37,7 @@ type Config struct {
 	Cluster          string
 	Secrets          [][]byte
 	RequirePeerTLS   bool
+	PeerCertificates *trust.Certificates
 	Forwarder        bool
 	DataDir          string
 	Memory           int64

@@ -71,12 +71,12 @@ func derive(secrets [][]byte) (all []*trust.Secret) {
 	return all
 }
 
-// tls is for the peer port; nil: plain text.
-func (s *secrets) tls() *tls.Config {
-	if s.trust == nil {
+// peerTLS is for the peer port; nil: plain text.
+func (n *Node) peerTLS() *tls.Config {
+	if n.secrets.trust == nil {
 		return nil
 	}
-	return s.trust.TLS()
+	return n.secrets.trust.TLS(n.cfg.PeerCertificates)
 }
 
 // token is what this node shows to others on the peer port.

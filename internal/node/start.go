@@ -120,7 +120,7 @@ func (n *Node) open() (err error) {
 	}
 	n.peer = listen.LogErrors(n.peer, n.cfg.Logger)
 	n.self = n.cfg.self(n.cfg.advertised(n.peer.Addr()), n.params.Placement())
-	n.self.TLS, n.self.Secrets = n.secrets.tls() != nil, n.secrets.ids()
+	n.self.TLS, n.self.Secrets = n.peerTLS() != nil, n.secrets.ids()
 	n.self.Rules, n.self.List, n.self.Seed = n.RulesSummary(), n.list.Load().Count, n.birth.Load().Seed
 	n.assemble()
 	if err := n.metrics.Register(n.cfg.Registerer); err != nil { // a scrape reads the parts from now on
@@ -177,7 +177,7 @@ func (n *Node) newPool() *peerrpc.Pool {
 		Self:  n.self.ID,
 		Boot:  n.self.Boot,
 		Token: n.secrets.token,
-		TLS:   n.secrets.tls(),
+		TLS:   n.peerTLS(),
 
 		RequireTLS: n.cfg.RequirePeerTLS,
 		Now:        n.clock.Now,
@@ -191,7 +191,7 @@ func (n *Node) newServer() *peerrpc.Server {
 	return peerrpc.NewServer(peerrpc.ServerConfig{
 		Self:       n.self.ID,
 		Admits:     n.secrets.admits,
-		TLS:        n.secrets.tls(),
+		TLS:        n.peerTLS(),
 		RequireTLS: n.cfg.RequirePeerTLS,
 		Decider:    n.driver,
 		Receive:    n.receive,

@@ -4,6 +4,7 @@ package tlsfile
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
@@ -24,11 +25,11 @@ const maxBytes = 1 << 20
 
 // Names are those of the files.
 type Names struct {
-	Cert string // the server's certificate, and those between it and its authority, in PEM
+	Cert string // the own certificate, and those between it and its authority, in PEM; empty: none
 	Key  string // its private key, in PEM
-	// ClientCA has the authorities whose certificates clients may show, in PEM. Empty: clients are
-	// not asked.
-	ClientCA string
+	CA   string // the authorities whose certificates others may show, in PEM; empty: clients are not asked
+	// Check may refuse what the files have, when that has changed. Nil: it is taken.
+	Check func(own *tls.Certificate, authorities *x509.CertPool) error
 }
 
 // Files are the files of one server.
@@ -41,9 +42,9 @@ type Files struct {
 
 // content is what the files had when they were last in order.
 type content struct {
-	cert    tls.Certificate
-	clients *x509.CertPool // nil: clients are not asked
-	sum     [sha256.Size]byte
+	cert        *tls.Certificate
+	authorities *x509.CertPool
+	sum         [sha256.Size]byte
 }
 
 // Open reads the files for the first time. The error names the file, and says what is wrong.
@@ -83,7 +84,13 @@ func (f *Files) Poll() (changed bool, err error) {
 	return true, nil
 }
 
-// Expires is when the server's certificate ends.
+// Current is what is in force. Each of the two is nil if no file was named for it.
+func (f *Files) Current() (own *tls.Certificate, authorities *x509.CertPool) {
+	c := f.current.Load()
+	return c.cert, c.authorities
+}
+
+// Expires is when the own certificate ends.
 func (f *Files) Expires() time.Time { return f.current.Load().cert.Leaf.NotAfter }
 
 // TLS is for a server. Each handshake has what the files had at that time.
@@ -93,9 +100,9 @@ func (f *Files) TLS(protocols ...string) *tls.Config {
 		NextProtos: protocols,
 		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 			c := f.current.Load()
-			cfg := &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: protocols, Certificates: []tls.Certificate{c.cert}}
-			if c.clients != nil {
-				cfg.ClientCAs, cfg.ClientAuth = c.clients, tls.VerifyClientCertIfGiven
+			cfg := &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: protocols, Certificates: []tls.Certificate{*c.cert}}
+			if c.authorities != nil {
+				cfg.ClientCAs, cfg.ClientAuth = c.authorities, tls.VerifyClientCertIfGiven
 			}
 			return cfg, nil
 		},
@@ -103,28 +110,35 @@ func (f *Files) TLS(protocols ...string) *tls.Config {
 }
 
 func (f *Files) load() (*content, error) {
-	cert, err := read(f.names.Cert, "CERTIFICATE")
+	cert, certErr := read(f.names.Cert, "CERTIFICATE")
+	key, keyErr := read(f.names.Key, "PRIVATE KEY")
+	ca, caErr := read(f.names.CA, "CERTIFICATE")
+	err := cmp.Or(certErr, keyErr, caErr)
 	if err != nil {
 		return nil, err
 	}
-	key, err := read(f.names.Key, "PRIVATE KEY")
-	if err != nil {
-		return nil, err
+	c := &content{sum: sha256.Sum256(bytes.Join([][]byte{cert, key, ca}, []byte{0}))}
+	if old := f.current.Load(); old != nil && old.sum == c.sum {
+		return old, nil
 	}
-	c := &content{sum: sha256.Sum256(bytes.Join([][]byte{cert, key}, []byte{0}))}
-	if c.cert, err = tls.X509KeyPair(cert, key); err != nil {
-		return nil, fmt.Errorf("%s with the key in %s: %w", f.names.Cert, f.names.Key, err)
+	if ca != nil {
+		if c.authorities, err = pool(f.names.CA, ca); err != nil {
+			return nil, err
+		}
 	}
-	if f.names.ClientCA == "" {
+	if cert == nil {
 		return c, nil
 	}
-	ca, err := read(f.names.ClientCA, "CERTIFICATE")
+	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%s with the key in %s: %w", f.names.Cert, f.names.Key, err)
 	}
-	c.sum = sha256.Sum256(append(c.sum[:], ca...))
-	c.clients, err = pool(f.names.ClientCA, ca)
-	return c, err
+	if c.cert = &pair; f.names.Check != nil {
+		if err := f.names.Check(c.cert, c.authorities); err != nil {
+			return nil, fmt.Errorf("%s: %w", f.names.Cert, err)
+		}
+	}
+	return c, nil
 }
 
 // Authorities reads a PEM file with certificates of authorities.
@@ -155,8 +169,11 @@ func pool(name string, data []byte) (*x509.CertPool, error) {
 
 var errTooLong = fmt.Errorf("is longer than %d bytes; want a PEM file", maxBytes)
 
-// read returns the text of a PEM file that has a block of a kind.
+// read returns the text of a PEM file that has a block of a kind, and nil if there is no name.
 func read(name, kind string) ([]byte, error) {
+	if name == "" {
+		return nil, nil
+	}
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, err

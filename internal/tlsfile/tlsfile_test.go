@@ -19,7 +19,7 @@ type folder struct {
 
 func newFolder(t *testing.T) *folder {
 	dir := t.TempDir()
-	return &folder{t, Names{filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key"), filepath.Join(dir, "ca.crt")}}
+	return &folder{t, Names{filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key"), filepath.Join(dir, "ca.crt"), nil}}
 }
 
 func (f *folder) write(name string, data []byte) {
@@ -47,11 +47,11 @@ func (f *folder) shown(files *Files, client *tls.Config) (name string, err error
 
 // Certificate and key change together, once both are there; a bad pair leaves the old one in force.
 func TestRenewal(t *testing.T) {
-	a, f := testca.New(t), newFolder(t)
+	a, f := testca.New(), newFolder(t)
 	cert, key := a.Sign("first")
 	f.write(f.Cert, cert)
 	f.write(f.Key, key)
-	f.write(f.ClientCA, a.PEM())
+	f.write(f.CA, a.PEM())
 	files, err := Open(f.Names)
 	if err != nil {
 		t.Fatal(err)
@@ -92,16 +92,16 @@ func TestRenewal(t *testing.T) {
 
 // A client may show no certificate, or one of the authority; a stranger's is refused.
 func TestClientCertificates(t *testing.T) {
-	a, f := testca.New(t), newFolder(t)
+	a, f := testca.New(), newFolder(t)
 	cert, key := a.Sign("server")
 	f.write(f.Cert, cert)
 	f.write(f.Key, key)
-	f.write(f.ClientCA, a.PEM())
+	f.write(f.CA, a.PEM())
 	files, err := Open(f.Names)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for who, by := range map[string]*testca.Authority{"nobody": nil, "a gateway": a, "a stranger": testca.New(t)} {
+	for who, by := range map[string]*testca.Authority{"nobody": nil, "a gateway": a, "a stranger": testca.New()} {
 		cfg := &tls.Config{InsecureSkipVerify: true}
 		if by != nil {
 			pair := by.Pair("client")
@@ -114,7 +114,7 @@ func TestClientCertificates(t *testing.T) {
 }
 
 func TestFilesThatAreNone(t *testing.T) {
-	a := testca.New(t)
+	a := testca.New()
 	cert, key := a.Sign("server")
 	_, other := a.Sign("other")
 	block, _ := pem.Decode(a.PEM())
@@ -138,7 +138,7 @@ func TestFilesThatAreNone(t *testing.T) {
 		f := newFolder(t)
 		f.write(f.Cert, tt.cert)
 		f.write(f.Key, tt.key)
-		f.write(f.ClientCA, tt.ca)
+		f.write(f.CA, tt.ca)
 		if _, err := Open(f.Names); (err == nil) != (tt.want == "") || err != nil && !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v, want %q", what, err, tt.want)
 		}

@@ -5,7 +5,8 @@
 // that it was given, and uses one: the first that every living member accepts, so that an operator
 // may give the nodes a new one in any order.
 //
-//	secret.go   what is derived from a secret
-//	secrets.go  which are accepted, and which is used
-//	tls.go      the proof
+//	secret.go        what is derived from a secret
+//	secrets.go       which are accepted, and which is used
+//	tls.go           the proof
+//	certificates.go  the operator's own certificates as a proof
 package trust

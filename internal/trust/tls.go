@@ -1,8 +1,10 @@
 package trust
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"slices"
 )
@@ -10,30 +12,42 @@ import (
 // ErrStranger is for a peer that has no secret of this cluster.
 var ErrStranger = errors.New("has another secret")
 
+var (
+	errNoAuthority   = errors.New("shows a certificate of an authority, and this node has no peer_ca")
+	errNoCertificate = errors.New("shows no certificate of an authority, which this node requires; give it peer_cert")
+)
+
 // TLS is for both ends of a connection between nodes. Each shows a certificate with the key that
 // comes from the secret it uses, and accepts those of all its secrets. TLS's own signature proves
 // that the other end has the private half, and so the secret. What is shown and accepted follows
-// Give and Use; connections that stand are left alone.
-func (s *Secrets) TLS() *tls.Config {
-	own := func() (*tls.Certificate, error) { return &s.Used().certificate, nil }
+// Give and Use; connections that stand are left alone. certificates may be nil.
+func (s *Secrets) TLS(certificates *Certificates) *tls.Config {
+	own := func() (*tls.Certificate, error) { return cmp.Or(certificates.own(), &s.Used().certificate), nil }
 	return &tls.Config{
 		MinVersion:                  tls.VersionTLS13,
 		GetCertificate:              func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return own() },
 		GetClientCertificate:        func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own() },
 		ClientAuth:                  tls.RequireAnyClientCert,
 		InsecureSkipVerify:          true, // verify does it
-		VerifyConnection:            s.verify,
+		VerifyConnection:            func(state tls.ConnectionState) error { return s.verify(state.PeerCertificates, certificates) },
 		SessionTicketsDisabled:      true, // each connection is to prove it anew
 		DynamicRecordSizingDisabled: true, // a frame is to be one record, and one system call
 	}
 }
 
-func (s *Secrets) verify(state tls.ConnectionState) error {
-	if len(state.PeerCertificates) != 1 {
-		return ErrStranger
-	}
-	shown, _ := state.PeerCertificates[0].PublicKey.(ed25519.PublicKey)
-	if !slices.ContainsFunc(s.Accepted(), func(a *Secret) bool { return a.public().Equal(shown) }) {
+// verify judges what the other end has shown. TLS has made sure that the chain is not empty.
+func (s *Secrets) verify(chain []*x509.Certificate, c *Certificates) error {
+	fromSecret := len(chain[0].Issuer.Names) == 0 // see certify
+	shown, _ := chain[0].PublicKey.(ed25519.PublicKey)
+	switch {
+	case !fromSecret && c == nil:
+		return errNoAuthority
+	case !fromSecret:
+		_, authorities := c.Current()
+		return Verify(chain, authorities, c.Name)
+	case c != nil && c.Only:
+		return errNoCertificate
+	case !slices.ContainsFunc(s.Accepted(), func(a *Secret) bool { return a.public().Equal(shown) }):
 		return ErrStranger
 	}
 	return nil

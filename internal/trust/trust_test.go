@@ -53,7 +53,7 @@ func TestWhoGetsOn(t *testing.T) {
 		for _, server := range [][]*Secret{{s[0]}, {s[1]}, {s[0], s[1]}, {s[1], s[0]}} {
 			c, s := NewSecrets(client), NewSecrets(server)
 			want := slices.Contains(server, c.Used()) && slices.Contains(client, s.Used())
-			atClient, atServer := meet(c.TLS(), s.TLS())
+			atClient, atServer := meet(c.TLS(nil), s.TLS(nil))
 			if got := atClient == nil && atServer == nil; got != want {
 				t.Errorf("%v asks %v: %v and %v", client, server, atClient, atServer)
 			}
@@ -65,7 +65,7 @@ func TestWhoGetsOn(t *testing.T) {
 }
 
 func TestStrangersAreRefused(t *testing.T) {
-	node := NewSecrets(derive("a")).TLS()
+	node := NewSecrets(derive("a")).TLS(nil)
 	without := &tls.Config{InsecureSkipVerify: true}
 	if _, atServer := meet(without, node); atServer == nil {
 		t.Error("a client without a certificate was let in")
@@ -152,7 +152,7 @@ func TestHastyRotation(t *testing.T) {
 }
 
 func BenchmarkHandshake(b *testing.B) {
-	node := NewSecrets(derive("a")).TLS()
+	node := NewSecrets(derive("a")).TLS(nil)
 	for b.Loop() {
 		if atClient, atServer := meet(node, node); atClient != nil || atServer != nil {
 			b.Fatal(atClient, atServer)

@@ -1,4 +1,4 @@
-// Package testca makes certificates for tests.
+// Package testca makes certificates for tests and chaos scenarios.
 package testca
 
 import (
@@ -20,25 +20,19 @@ import (
 
 // Authority signs certificates.
 type Authority struct {
-	t    testing.TB
 	cert *x509.Certificate
 	key  crypto.Signer
 }
 
 // New makes an authority with a certificate of its own.
-func New(t testing.TB) *Authority {
-	t.Helper()
-	a := &Authority{t: t}
+func New() *Authority {
+	a := new(Authority)
 	a.cert, a.key = a.sign("authority", time.Now().Add(time.Hour))
 	return a
 }
 
 func (a *Authority) sign(name string, end time.Time) (*x509.Certificate, crypto.Signer) {
-	a.t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		a.t.Fatal(err)
-	}
+	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: name},
 		DNSNames: []string{name}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
@@ -49,15 +43,17 @@ func (a *Authority) sign(name string, end time.Time) (*x509.Certificate, crypto.
 	if signer == nil {
 		parent, signer = template, key
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), signer)
-	if err != nil {
-		a.t.Fatal(err)
-	}
-	cert, err := x509.ParseCertificate(der)
-	if err != nil {
-		a.t.Fatal(err)
-	}
+	der := must(x509.CreateCertificate(rand.Reader, template, parent, key.Public(), signer))
+	cert := must(x509.ParseCertificate(der))
 	return cert, key
+}
+
+// must is for calls that fail only if this package is wrong.
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
 }
 
 func encode(kind string, der []byte) []byte {
@@ -76,40 +72,30 @@ func (a *Authority) Pool() *x509.CertPool {
 
 // Sign makes a certificate for a name and 127.0.0.1, and its key, both in PEM.
 func (a *Authority) Sign(name string) (cert, key []byte) {
-	a.t.Helper()
 	return a.SignUntil(name, time.Now().Add(time.Hour))
 }
 
 // SignUntil makes one that ends at a time.
 func (a *Authority) SignUntil(name string, end time.Time) (cert, key []byte) {
-	a.t.Helper()
 	c, k := a.sign(name, end)
-	pkcs8, err := x509.MarshalPKCS8PrivateKey(k)
-	if err != nil {
-		a.t.Fatal(err)
-	}
+	pkcs8 := must(x509.MarshalPKCS8PrivateKey(k))
 	return encode("CERTIFICATE", c.Raw), encode("PRIVATE KEY", pkcs8)
 }
 
 // Pair makes a certificate for the end of a connection.
 func (a *Authority) Pair(name string) tls.Certificate {
-	a.t.Helper()
-	pair, err := tls.X509KeyPair(a.Sign(name))
-	if err != nil {
-		a.t.Fatal(err)
-	}
-	return pair
+	return must(tls.X509KeyPair(a.Sign(name)))
 }
 
 // Files writes the authority's certificate, and another one with its key, into a folder, and returns
 // their names.
-func (a *Authority) Files(dir, name string) (ca, cert, key string) {
-	a.t.Helper()
+func (a *Authority) Files(t testing.TB, dir, name string) (ca, cert, key string) {
+	t.Helper()
 	ca, cert, key = filepath.Join(dir, "ca.crt"), filepath.Join(dir, name+".crt"), filepath.Join(dir, name+".key")
 	c, k := a.Sign(name)
 	for file, data := range map[string][]byte{ca: a.PEM(), cert: c, key: k} {
 		if err := os.WriteFile(file, data, 0o600); err != nil {
-			a.t.Fatal(err)
+			t.Fatal(err)
 		}
 	}
 	return ca, cert, key
