@@ -22,6 +22,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/mounts"
 	"github.com/ringlimit/ringlimit/chaos/names"
 	"github.com/ringlimit/ringlimit/chaos/process"
+	"github.com/ringlimit/ringlimit/internal/tlsfile/testca"
 )
 
 // Config is what a cluster is made of.
@@ -47,15 +48,16 @@ type Cluster struct {
 	stop    context.CancelFunc
 	ctx     context.Context
 
-	mu    sync.Mutex
-	nodes []*Node
+	mu          sync.Mutex
+	nodes       []*Node
+	authorities map[string]*testca.Authority
 }
 
 // New writes down the rules and a secret. No node runs yet. Close ends it, and
 // the network.
 func New(cfg Config, rules []byte) (*Cluster, error) {
 	ctx, stop := context.WithCancel(context.Background())
-	c := &Cluster{Config: cfg, ctx: ctx, stop: stop}
+	c := &Cluster{Config: cfg, ctx: ctx, stop: stop, authorities: map[string]*testca.Authority{}}
 	if err := os.WriteFile(c.rules(), rules, 0o600); err != nil {
 		return nil, err
 	}

@@ -144,6 +144,7 @@ func (n *Node) command(join []string, ahead time.Duration) []string {
 		"--http", at(n.place.API, httpPort), "--grpc", at(n.place.API, grpcPort), "--admin", at(n.place.API, adminPort),
 		"--peer", at(n.place.Host, PeerPort), "--gossip", at(n.place.Host, GossipPort))
 	command = append(command, n.dataFlags()...)
+	command = append(command, n.Certificates...)
 	for _, a := range join {
 		command = append(command, "--join", a)
 	}

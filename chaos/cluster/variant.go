@@ -9,14 +9,15 @@ import (
 
 // Variant is how a node differs from the others.
 type Variant struct {
-	Secret  bool     // it has another secret, so that it cannot join
-	Refused bool     // it must be refused, and end by itself
-	Binary  string   // it is another program; empty: it is not
-	Rules   string   // it has another rule file; empty: it has not
-	Data    string   // it has another data directory than its own; empty: it has not
-	Secrets string   // a folder with the secrets that it accepts; empty: it has that of the cluster alone
-	Env     string   // a variable of its environment, NAME=value; empty: none
-	Flags   []string // further flags; they count more than those of the cluster
+	Secret       bool     // it has another secret, so that it cannot join
+	Refused      bool     // it must be refused, and end by itself
+	Binary       string   // it is another program; empty: it is not
+	Rules        string   // it has another rule file; empty: it has not
+	Data         string   // it has another data directory than its own; empty: it has not
+	Secrets      string   // a folder with the secrets that it accepts; empty: it has that of the cluster alone
+	Certificates []string // flags that name the files for the connections between nodes
+	Env          string   // a variable of its environment, NAME=value; empty: none
+	Flags        []string // further flags; they count more than those of the cluster
 }
 
 // outside says that the node is no member of the cluster, whatever it claims.

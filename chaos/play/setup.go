@@ -39,6 +39,11 @@ func (st *stage) setup(ctx context.Context, s *scenario.Setup) error {
 		if err := st.copyCounters(n, s.CountersOf); err != nil {
 			return err
 		}
+		if c := s.Certificate; c != nil {
+			if err := n.TakeCertificate(c.Authority, c.For); err != nil {
+				return err
+			}
+		}
 		if len(s.Secrets) > 0 {
 			if err := n.TakeSecrets(s.Secrets); err != nil {
 				return err

@@ -104,14 +104,19 @@ type (
 		Back   bool   `yaml:"back"`
 	}
 	setup struct {
-		Nodes      string   `yaml:"nodes"`
-		Clock      string   `yaml:"clock"`
-		Serve      []string `yaml:"serve"`
-		Rules      string   `yaml:"rules"`
-		Data       string   `yaml:"data"`
-		CountersOf string   `yaml:"counters_of"`
-		Secrets    string   `yaml:"secrets"`
-		Back       *bool    `yaml:"back"`
+		Nodes       string       `yaml:"nodes"`
+		Clock       string       `yaml:"clock"`
+		Serve       []string     `yaml:"serve"`
+		Rules       string       `yaml:"rules"`
+		Data        string       `yaml:"data"`
+		CountersOf  string       `yaml:"counters_of"`
+		Secrets     string       `yaml:"secrets"`
+		Certificate *certificate `yaml:"certificate"`
+		Back        *bool        `yaml:"back"`
+	}
+	certificate struct {
+		Of  string `yaml:"of"`
+		For string `yaml:"for"`
 	}
 	await struct {
 		Nodes  string `yaml:"nodes"`

@@ -174,14 +174,21 @@ type Restart struct {
 
 // Setup is what changes in how nodes are started, from their next start on.
 type Setup struct {
-	Nodes      Target
-	Clock      *time.Duration // by which the wall clock is ahead of this machine's, or behind
-	Serve      []string       // further flags, in the place of those that an earlier Setup has given; nil: no change
-	Rules      string         // their rule file: OwnRules, or the name of one of the scenario's
-	Data       string         // their data directory: OwnData, NewData, or the number of the node whose it is
-	CountersOf string         // the number of the node from whose own data directory their counters are copied; empty: they keep theirs
-	Secrets    []string       // names of the cluster's secrets that they accept, the latest first; also those that run follow it
-	Back       *bool          // whether they are the program that the nodes began with; see Scenario.From
+	Nodes       Target
+	Clock       *time.Duration // by which the wall clock is ahead of this machine's, or behind
+	Serve       []string       // further flags, in the place of those that an earlier Setup has given; nil: no change
+	Rules       string         // their rule file: OwnRules, or the name of one of the scenario's
+	Data        string         // their data directory: OwnData, NewData, or the number of the node whose it is
+	CountersOf  string         // the number of the node from whose own data directory their counters are copied; empty: they keep theirs
+	Secrets     []string       // names of the cluster's secrets that they accept, the latest first; also those that run follow it
+	Certificate *Certificate   // for the connections between nodes; also those that run follow it
+	Back        *bool          // whether they are the program that the nodes began with; see Scenario.From
+}
+
+// Certificate has a node trust an authority, and show a certificate of it.
+type Certificate struct {
+	Authority string        // any name
+	For       time.Duration // how long the certificate lasts; 0: the node gets none
 }
 
 // What a Setup can name beside the scenario's rule files and the nodes.

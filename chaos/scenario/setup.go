@@ -24,6 +24,9 @@ func (c *compiler) setup(at string, s *setup) *Setup {
 			c.wrong(at+".secrets", "%q is no name for a secret; write them like new old", name)
 		}
 	}
+	if own := s.Certificate; own != nil {
+		made.Certificate = &Certificate{own.Of, c.optional(at+".certificate.for", own.For)}
+	}
 	if s.Clock != "" {
 		d, err := time.ParseDuration(s.Clock)
 		if err != nil || d.Abs() > maxClock {

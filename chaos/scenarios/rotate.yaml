@@ -2,7 +2,7 @@ about: >-
   The cluster gets another secret under load: first beside the old one, by files that change under the
   running nodes and by restarts, and then alone.
 serve: [--deadline=500ms]
-nodes: 3
+nodes: 7
 needs: 2
 start: by_steps
 counters:
