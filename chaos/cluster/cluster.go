@@ -88,6 +88,10 @@ func (c *Cluster) Close() error {
 // idle is how many connections to a node are kept for its clients.
 const idle = 256
 
+// idleTime is for how long. Go opens connections that it may not use, and a node closes those after five
+// seconds: a check that is sent just then is lost.
+const idleTime = 3 * time.Second
+
 // Add makes a place for one more node, which does not run yet. The zero Variant is
 // a node like all others.
 func (c *Cluster) Add(s Variant) (*Node, error) {
@@ -115,7 +119,7 @@ func (c *Cluster) Add(s Variant) (*Node, error) {
 		place:   place,
 		group:   group,
 		view:    view,
-		http:    &http.Client{Transport: &http.Transport{DialContext: place.Dial, MaxIdleConnsPerHost: idle}},
+		http:    &http.Client{Transport: &http.Transport{DialContext: place.Dial, MaxIdleConnsPerHost: idle, IdleConnTimeout: idleTime}},
 	}
 	c.nodes = append(c.nodes, n)
 	c.probing.Go(func() { n.probe(c.ctx) })
