@@ -22,6 +22,9 @@ const (
 	// onlySelfTime is how long the join addresses have to lead to this node alone until it is
 	// taken for the whole cluster. Name servers keep old answers for less.
 	onlySelfTime = 60 * time.Second
+	// refusedTime is how long a node that may begin alone goes on trying one that has refused it. A lone node with
+	// two secrets learns by the first attempt which of them to use.
+	refusedTime = 5 * time.Second
 	// exchangeTime is how long a node that begins waits for the others to tell whom they know.
 	exchangeTime = 5 * time.Second
 )
@@ -219,11 +222,13 @@ func (e *entry) decide(ctx context.Context) (d bootstrap.Decision, others []boot
 }
 
 func (e *entry) situation(search *gossip.Search, others []bootstrap.Node) bootstrap.Situation {
+	tried := search.Complete && search.Found == (len(others) > 0) // else gossip has yet to show whom it has found
+	mayRelent := len(search.Refused) > 0 && !search.Found && time.Since(e.began) < refusedTime
 	return bootstrap.Situation{
 		Self:   bootstrap.Node{Member: e.node.me(), List: *e.node.list.Load()},
 		Others: others,
 		Expect: e.expect(search),
-		Tried:  search.Complete && search.Found == (len(others) > 0), // else gossip has yet to show whom it has found
+		Tried:  tried && !mayRelent,
 		Waited: e.arrivals.Waited(time.Now(), others),
 		Begin:  e.told.Load(),
 	}
