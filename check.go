@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // Check decides whether req is allowed. It charges every limit that applies to req, or none
@@ -28,6 +29,12 @@ func (n *Node) Check(ctx context.Context, req Request) (Verdict, error) {
 // answers those beyond, as it does for as many calls of Check at once.
 func (n *Node) CheckAll(ctx context.Context, reqs []Request, answer func(i int, v *Verdict, err error)) {
 	n.node.CheckAll(ctx, reqs, answer)
+}
+
+// CheckDescriptors decides a request as Envoy makes them, by the limits of its domain; see
+// [descriptor.Domain.Decide]. Package front/envoyfront calls it. Its errors are those of Check.
+func (n *Node) CheckDescriptors(ctx context.Context, req *descriptor.Request) (descriptor.Response, error) {
+	return n.node.CheckDescriptors(ctx, req)
 }
 
 // RefundCharged gives back what a Check of req has charged, to the limits that it has

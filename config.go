@@ -1,6 +1,7 @@
 package ringlimit
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -60,6 +61,9 @@ type Config struct {
 	// port of Gossip. Empty entries are ignored. A node without any begins a cluster of
 	// its own, unless Expect or DataDir tells of other nodes.
 	Join []string
+	// Lookup returns the IP addresses that a name in Join stands for. It is called again every few seconds,
+	// and need not know all members. Default: DNS.
+	Lookup func(ctx context.Context, host string) ([]string, error)
 	// JoinTimeout is how long Start waits until the node may serve. After that Start returns, and
 	// the node keeps trying. Default 10 s.
 	JoinTimeout time.Duration
@@ -168,6 +172,7 @@ func (c *Config) internal() node.Config {
 		Advertise:        c.Advertise,
 		HTTP:             c.HTTP,
 		Join:             c.Join,
+		Lookup:           c.Lookup,
 		JoinTimeout:      c.JoinTimeout,
 		Expect:           c.Expect,
 		Cluster:          c.Cluster,

@@ -86,6 +86,22 @@ func (n *Node) DeleteClient(id string, p Precondition) (Written, error) {
 	return Written(w), err
 }
 
+// Domain returns the limits for Envoy's requests that name the domain, and their entity tag, or false
+// if there is no such domain.
+func (n *Node) Domain(name string) (body []byte, etag string, ok bool) { return n.node.Domain(name) }
+
+// PutDomain replaces a domain; see [rules.ParseDomainBody] and PutLimits.
+func (n *Node) PutDomain(name string, body []byte, p Precondition) (Written, error) {
+	w, err := n.node.PutDomain(name, body, p)
+	return Written(w), err
+}
+
+// DeleteDomain deletes a domain; see PutLimits.
+func (n *Node) DeleteDomain(name string, p Precondition) (Written, error) {
+	w, err := n.node.DeleteDomain(name, p)
+	return Written(w), err
+}
+
 // ApplyRules writes each tier and client of set that differs from the rules in force, all
 // of them or none; see PutLimits. Tiers and clients that set lacks stay as they are. It
 // returns the changes. See also ConfigureRules.

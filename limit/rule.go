@@ -123,6 +123,16 @@ func (r *Rule) WindowSeconds(now int64) int64 {
 	return int64(r.Window / time.Second)
 }
 
+// WindowLeft returns how long the window that contains now lasts, or false if the rule is no fixed_window.
+func (r *Rule) WindowLeft(now int64) (left time.Duration, fixed bool) {
+	f, fixed := r.strategy.(*fixedWindow)
+	if !fixed {
+		return 0, false
+	}
+	_, end := f.windowAt(now)
+	return time.Duration(end - now), true
+}
+
 // Take charges the counter if the cost fits, and otherwise returns s unchanged. A cost above
 // the capacity never fits, and has no RetryAfter. A cost under 1 is a mistake of the caller; it
 // is refused, because it would create budget.

@@ -84,8 +84,8 @@ func (r *reader) parseBody(name EntityName, body []byte) *value {
 	case problem != "":
 		r.report(position{}, "", "the name of the %s %s", name.Kind, problem)
 		return nil
-	case len(body) > MaxBodyBytes:
-		r.report(position{}, "", "is %d bytes long; at most %d are allowed", len(body), MaxBodyBytes)
+	case len(body) > name.maxBytes():
+		r.report(position{}, "", "is %d bytes long; at most %d are allowed", len(body), name.maxBytes())
 		return nil
 	}
 	return r.parseJSON(body)
@@ -103,16 +103,23 @@ func (r *reader) finish(ed *entityDraft) (entity, []Problem) {
 
 // checkBodySize limits the size of a body, which is replicated as a whole.
 func (r *reader) checkBodySize(ed *entityDraft, e entity) {
-	if len(e.body) > MaxBodyBytes {
-		r.report(ed.at, ed.path, "is %d bytes long as JSON; at most %d are allowed", len(e.body), MaxBodyBytes)
+	if len(e.body) > ed.name.maxBytes() {
+		r.report(ed.at, ed.path, "is %d bytes long as JSON; at most %d are allowed", len(e.body), ed.name.maxBytes())
 	}
 }
 
 func (r *reader) readEntity(ed *entityDraft, v *value) {
-	if ed.name.Kind == ClientEntity {
+	switch ed.name.Kind {
+	case ClientEntity:
 		r.readClient(ed, v)
-		return
+	case DomainEntity:
+		r.readDomain(ed, v)
+	default:
+		r.readTier(ed, v)
 	}
+}
+
+func (r *reader) readTier(ed *entityDraft, v *value) {
 	const example = `{"rules":[…]}`
 	fields, ok := r.entries(v, "", example)
 	if ok && len(fields) == 0 {

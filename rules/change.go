@@ -162,11 +162,10 @@ func (s *Set) Clients(tier string) (n int) {
 // checkSize refuses changes that make the Set too large. A Set that is too large already, which
 // merging the two sides of a network partition may cause, can still be changed and made smaller.
 func (s *Set) checkSize(before *Set) (problems []Problem) {
-	if n := len(s.tiers); n > max(MaxTiers, len(before.tiers)) {
-		problems = append(problems, Problem{File: "tiers", Line: 1, Column: 1, Text: fmt.Sprintf("would be %d; at most %d are allowed", n, MaxTiers)})
-	}
-	if n := len(s.clients); n > max(MaxClients, len(before.clients)) {
-		problems = append(problems, Problem{File: "clients", Line: 1, Column: 1, Text: fmt.Sprintf("would be %d; at most %d are allowed", n, MaxClients)})
+	for kind, most := range map[EntityKind]int{TierEntity: MaxTiers, ClientEntity: MaxClients, DomainEntity: MaxDomains} {
+		if n := len(s.of(kind)); n > max(most, len(before.of(kind))) {
+			problems = append(problems, Problem{File: string(kind) + "s", Line: 1, Column: 1, Text: fmt.Sprintf("would be %d; at most %d are allowed", n, most)})
+		}
 	}
 	return problems
 }

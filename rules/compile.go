@@ -6,9 +6,10 @@ import (
 	"unique"
 
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
-// entity is a compiled tier or client. It is immutable; the zero entity stands for none.
+// entity is a compiled tier, client or domain. It is immutable; the zero entity stands for none.
 // The Set's maps hold entities by value, so that a search reads only the map and the plan:
 // with thousands of clients, each further pointer is a cache miss.
 type entity struct {
@@ -21,10 +22,11 @@ type entity struct {
 // origin is the part of an entity that a search seldom reads. Two entities are the same if
 // their origins are.
 type origin struct {
-	body            []byte          // canonical JSON
-	secret          bool            // for a client: to be kept under a hash; see HashingNames
-	counterPrefixes []string        // for a tier: start of each rule's counter names, up to the values
-	byAddress       []*addressLimit // for a tier: the limit beside each rule; nil if there are none
+	body            []byte             // canonical JSON
+	secret          bool               // for a client: to be kept under a hash; see HashingNames
+	counterPrefixes []string           // for a tier: start of each rule's counter names, up to the values
+	byAddress       []*addressLimit    // for a tier: the limit beside each rule; nil if there are none
+	domain          *descriptor.Domain // nil for a tier or client
 	warnings        []string
 	foreignPatterns []foreignPattern // route patterns in the syntax of another gateway
 }
@@ -117,6 +119,9 @@ func flags(list ...bool) (set byte) {
 
 // compile compiles a draft without problems.
 func (r *reader) compile(ed *entityDraft) entity {
+	if ed.name.Kind == DomainEntity {
+		return ed.compileDomain()
+	}
 	tier := ed.tier
 	if ed.name.Kind == TierEntity {
 		tier = ed.name.Name

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // Change is one difference between two Sets.
@@ -52,19 +54,20 @@ func Diff(from, to *Set) []Change {
 	for _, n := range sortedNames(names) {
 		a, _ := from.Entity(n)
 		b, _ := to.Entity(n)
-		changes = append(changes, diffEntity(n, a, b)...)
+		switch {
+		case string(a) == string(b):
+		case a == nil || b == nil:
+			changes = append(changes, Change{Entity: n, From: string(a), To: string(b)})
+		case n.Kind == DomainEntity:
+			changes = append(changes, diffEntity(n, flatten(from.Domain(n.Name)), flatten(to.Domain(n.Name)))...)
+		default:
+			changes = append(changes, diffEntity(n, decodeBody(a), decodeBody(b))...)
+		}
 	}
 	return changes
 }
 
-func diffEntity(n EntityName, from, to []byte) []Change {
-	switch {
-	case string(from) == string(to):
-		return nil
-	case from == nil || to == nil:
-		return []Change{{Entity: n, From: string(from), To: string(to)}}
-	}
-	a, b := decodeBody(from), decodeBody(to)
+func diffEntity(n EntityName, a, b decodedBody) []Change {
 	var changes []Change
 	if a.Tier != b.Tier {
 		changes = append(changes, Change{n, "", "tier", quoteTier(a.Tier), quoteTier(b.Tier)})
@@ -118,6 +121,17 @@ func decodeBody(body []byte) decodedBody {
 	return s
 }
 
+// flatten has a rule for each entry of a domain, named by its path.
+func flatten(d *descriptor.Domain) decodedBody {
+	s := decodedBody{at: map[string]int{}}
+	for e := range d.Entries() {
+		alone := *e
+		alone.Entries = nil
+		s.at[e.Path()], s.names, s.Rules = len(s.names), append(s.names, e.Path()), append(s.Rules, encode(alone))
+	}
+	return s
+}
+
 // order returns the names of the rules that other has too, as JSON.
 func (s *decodedBody) order(other decodedBody) string {
 	common := []string{}
@@ -135,9 +149,9 @@ func diffRule(n EntityName, name string, from, to json.RawMessage) (changes []Ch
 	}
 	var a, b map[string]json.RawMessage
 	_, _ = json.Unmarshal(from, &a), json.Unmarshal(to, &b)
-	for _, f := range ruleFields {
-		if was, is := string(a[f.name]), string(b[f.name]); was != is {
-			changes = append(changes, Change{n, name, f.name, was, is})
+	for _, field := range append(fieldNames(), entryFields...) {
+		if was, is := string(a[field]), string(b[field]); was != is {
+			changes = append(changes, Change{n, name, field, was, is})
 		}
 	}
 	return changes

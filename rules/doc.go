@@ -3,7 +3,8 @@
 //
 // [Parse] reads a rule file in YAML or JSON. It returns a Set, or every problem of the file
 // with its line and field. [Set.With] returns another Set, in which some tiers and clients
-// have changed.
+// have changed. [ParseDomains] reads the files of Envoy's rate limit service, whose domains a Set has
+// beside tiers and clients; package descriptor finds limits in those.
 //
 // [Set.Match] finds the limits of a request, without allocation:
 //

@@ -4,9 +4,10 @@ import (
 	"errors"
 
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
-// entityDraft is a tier or client while it is being read.
+// entityDraft is a tier, client or domain while it is being read.
 type entityDraft struct {
 	name            EntityName
 	tier            string // the tier that a client names
@@ -18,6 +19,9 @@ type entityDraft struct {
 	patterns        []pattern // by rule; the zero pattern for a rule without one
 	foreignPatterns []foreignPattern
 	ignoreCase      bool // see Set.IgnoringPathCase
+
+	entries  []*descriptor.Entry // of a domain
+	warnings []string            // of a domain, which may come from several files
 }
 
 // ruleDraft is a rule while it is being read. It starts with the defaults; then the fields are set

@@ -12,19 +12,21 @@ import (
 const (
 	MaxTiers     = 1_000
 	MaxClients   = 100_000
+	MaxDomains   = 10_000
 	MaxRules     = 1_000 // of one tier or client
 	MaxBodyBytes = 1 << 20
 )
 
-// EntityKind tells tiers from clients.
+// EntityKind tells tiers, clients and domains apart.
 type EntityKind string
 
 const (
 	TierEntity   EntityKind = "tier"
 	ClientEntity EntityKind = "client"
+	DomainEntity EntityKind = "domain" // of Envoy; see package descriptor
 )
 
-// EntityName names a tier or a client. Each is written and replicated as a whole, with all
+// EntityName names a tier, a client or a domain. Each is written and replicated as a whole, with all
 // its rules.
 type EntityName struct {
 	Kind EntityKind
@@ -50,8 +52,21 @@ func (n EntityName) problem() string {
 		return nameProblem(n.Name)
 	case ClientEntity:
 		return clientProblem(n.Name)
+	case DomainEntity:
+		if n.Name == "" {
+			return "is empty; give the domain that Envoy's requests have"
+		}
+		return clientProblem(n.Name) // it may be any text, too
 	}
-	return "is neither a tier nor a client; write tier/NAME or client/ID"
+	return "is neither a tier nor a client nor a domain; write tier/NAME, client/ID or domain/NAME"
+}
+
+// maxBytes bounds the entity's body. A domain is a whole file.
+func (n EntityName) maxBytes() int {
+	if n.Kind == DomainEntity {
+		return MaxFileBytes
+	}
+	return MaxBodyBytes
 }
 
 // clientProblem checks a client's id, which is the Key of its requests.

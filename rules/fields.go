@@ -72,7 +72,7 @@ func (d *ruleDraft) setField(e member) {
 	f, known := d.fieldOf(e.key)
 	switch {
 	case !known:
-		d.report(e.at, join(d.path, e.key), "is no field of a rule; these are: %s", fieldNames())
+		d.report(e.at, join(d.path, e.key), "is no field of a rule; these are: %s", strings.Join(fieldNames(), ", "))
 	case f.isLeftOut(e.value):
 		d.empty[e.key] = e.value.at
 	default:
@@ -81,12 +81,11 @@ func (d *ruleDraft) setField(e member) {
 	}
 }
 
-func fieldNames() string {
-	var names []string
+func fieldNames() (names []string) {
 	for _, f := range ruleFields {
 		names = append(names, f.name)
 	}
-	return strings.Join(names, ", ")
+	return names
 }
 
 func (d *ruleDraft) setName(field string, n *value) {

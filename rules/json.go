@@ -18,6 +18,9 @@ type jsonReader struct {
 	at     position
 }
 
+// maxTreeDepth bounds the nesting of JSON and of domains, each of whose levels takes two.
+const maxTreeDepth = 300
+
 var (
 	errTooDeep  = errors.New("is nested too deep")
 	errTrailing = errors.New("goes on behind its end")
@@ -63,7 +66,7 @@ func syntaxText(err error) string {
 }
 
 func (j *jsonReader) value(depth int) (*value, error) {
-	if depth > maxDepth {
+	if depth > maxTreeDepth {
 		return nil, errTooDeep
 	}
 	v := &value{at: j.next()}

@@ -14,14 +14,22 @@ const MaxFileBytes = 4 << 20
 
 // Parse reads and compiles a rule file, in YAML or JSON. file names it in messages. The
 // error is an *[Error] with all problems, not just the first. A route_pattern in the syntax of
-// another gateway is only a warning here; [Set.Check] refuses it.
+// another gateway is only a warning here; [Set.Check] refuses it. A file of Envoy's rate limit service
+// is read as by [ParseDomains].
 func Parse(file string, data []byte) (*Set, error) {
 	r := &reader{file: file}
-	root := r.parseFile(data)
-	if len(r.problems) > 0 {
-		return nil, newError(r.problems)
+	var drafts []*entityDraft
+	if root := r.parseFile(data); len(r.problems) == 0 {
+		drafts = r.readFile(root)
 	}
-	drafts := r.readFile(root)
+	if len(drafts) == 0 && isDomainFile(data) {
+		return ParseDomains([]File{{file, data}}, false)
+	}
+	return r.compileAll(drafts)
+}
+
+// compileAll makes a Set of the drafts, if there are no problems.
+func (r *reader) compileAll(drafts []*entityDraft) (*Set, error) {
 	if len(r.problems) > 0 {
 		return nil, newError(r.problems)
 	}
@@ -39,14 +47,22 @@ func Parse(file string, data []byte) (*Set, error) {
 	return s, nil
 }
 
-func (r *reader) parseFile(data []byte) *value {
+// decode returns the text of a file in UTF-8.
+func (r *reader) decode(data []byte) (text []byte, ok bool) {
 	if len(data) > MaxFileBytes {
 		r.report(position{}, "", "is %d bytes long; at most %d are allowed", len(data), MaxFileBytes)
-		return nil
+		return nil, false
 	}
-	data, err := textfile.Decode(data)
+	text, err := textfile.Decode(data)
 	if err != nil {
 		r.report(position{}, "", "%v", err)
+	}
+	return text, err == nil
+}
+
+func (r *reader) parseFile(data []byte) *value {
+	data, ok := r.decode(data)
+	if !ok {
 		return nil
 	}
 	if isJSON(data) {
@@ -58,10 +74,10 @@ func (r *reader) parseFile(data []byte) *value {
 
 const fileExample = "tiers: {default: [" + ruleExample + "]}"
 
-// readFile reads the tiers and clients of a file.
+// readFile reads the tiers, clients and domains of a file.
 func (r *reader) readFile(root *value) (drafts []*entityDraft) {
 	sections, ok := r.entries(root, "", fileExample)
-	var tiers, clients []*entityDraft
+	var tiers, clients, domains []*entityDraft
 	found := !ok
 	for _, s := range sections {
 		switch s.key {
@@ -72,15 +88,19 @@ func (r *reader) readFile(root *value) (drafts []*entityDraft) {
 			if s.value.kind != nullValue {
 				clients = r.readClients(s.value)
 			}
+		case "domains":
+			if s.value.kind != nullValue {
+				domains = r.readDomains(s.value)
+			}
 		default:
-			r.report(s.at, join("", s.key), "is no field of a rule file; these are: tiers, clients")
+			r.report(s.at, join("", s.key), "is no field of a rule file; these are: tiers, clients, domains")
 		}
 	}
-	if !found {
+	if !found && len(domains) == 0 {
 		r.report(position{}, "tiers", "is missing; a rule file is %s", fileExample)
 	}
 	r.checkTiersOf(clients, tiers)
-	return append(tiers, clients...)
+	return slices.Concat(tiers, clients, domains)
 }
 
 func (r *reader) readTiers(v *value) (tiers []*entityDraft) {

@@ -96,14 +96,15 @@ func encode(v any) []byte {
 
 // LimitsJSON returns the body of GET /v1/limits:
 // {"tiers":{"free":{"rules":[…]},…},"clients":{"cust_42":{"tier":"free","rules":[…]},…}}.
-// The field clients is absent if there are none. The bytes are made at the first call and
+// The fields clients and domains are absent if there are none. The bytes are made at the first call and
 // shared; do not change them.
 func (s *Set) LimitsJSON() []byte {
 	s.jsonOnce.Do(func() {
 		all := struct {
 			Tiers   map[string]json.RawMessage `json:"tiers"`
 			Clients map[string]json.RawMessage `json:"clients,omitempty"`
-		}{bodies(s.tiers), bodies(s.clients)}
+			Domains map[string]json.RawMessage `json:"domains,omitempty"`
+		}{bodies(s.tiers), bodies(s.clients), bodies(s.domains)}
 		s.limitsJSON = encode(all)
 	})
 	return s.limitsJSON

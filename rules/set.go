@@ -17,10 +17,11 @@ import (
 // one. For all other requests, its rules are the last level that is searched.
 const DefaultTier = "default"
 
-// Set is a compiled set of rules: all tiers and clients. It is immutable and safe for
+// Set is a compiled set of rules: all tiers, clients and domains. It is immutable and safe for
 // concurrent use. The zero Set has no rules.
 type Set struct {
 	tiers, clients map[string]entity
+	domains        map[string]entity
 	bytes          int // of all bodies
 	interned       internTable
 	tiersByHandle  map[unique.Handle[string]]entity // the tiers, by entity.tier of their clients
@@ -40,7 +41,7 @@ func (s *Set) clone() *Set {
 	return &Set{
 		tiers: cloneMap(s.tiers), clients: cloneMap(s.clients), bytes: s.bytes, interned: s.interned.clone(s),
 		networks: networks{ipv6Bits: s.networks.ipv6Bits}, ignoreCase: s.ignoreCase,
-		namer: s.namer,
+		namer: s.namer, domains: cloneMap(s.domains),
 	}
 }
 
@@ -84,8 +85,11 @@ func (s *Set) remove(name EntityName) {
 }
 
 func (s *Set) of(kind EntityKind) map[string]entity {
-	if kind == ClientEntity {
+	switch kind {
+	case ClientEntity:
 		return s.clients
+	case DomainEntity:
+		return s.domains
 	}
 	return s.tiers
 }
@@ -105,10 +109,10 @@ func (s *Set) unknownTier(name string) error {
 	return &limit.InputError{Field: "tier", Problem: fmt.Sprintf("%q is unknown; %s", clip(name, maxNameBytes), cmp.Or(s.tierList, knownTiers(nil)))}
 }
 
-// entities yields the tiers, then the clients, each sorted by name.
+// entities yields the tiers, then the clients, then the domains, each sorted by name.
 func (s *Set) entities() iter.Seq2[EntityName, entity] {
 	return func(yield func(EntityName, entity) bool) {
-		for _, kind := range []EntityKind{TierEntity, ClientEntity} {
+		for _, kind := range []EntityKind{TierEntity, ClientEntity, DomainEntity} {
 			m := s.of(kind)
 			for _, name := range slices.Sorted(maps.Keys(m)) {
 				if !yield(EntityName{kind, name}, m[name]) {
@@ -119,7 +123,7 @@ func (s *Set) entities() iter.Seq2[EntityName, entity] {
 	}
 }
 
-// Entities yields the canonical bodies of all tiers, then of all clients, each sorted by
+// Entities yields the canonical bodies of all tiers, then of all clients and domains, each sorted by
 // name. The bytes are shared; do not change them.
 func (s *Set) Entities() iter.Seq2[EntityName, []byte] {
 	return func(yield func(EntityName, []byte) bool) {
@@ -131,7 +135,7 @@ func (s *Set) Entities() iter.Seq2[EntityName, []byte] {
 	}
 }
 
-// Entity returns the canonical body of one tier or client. The bytes are shared; do not
+// Entity returns the canonical body of one tier, client or domain. The bytes are shared; do not
 // change them.
 func (s *Set) Entity(n EntityName) (body []byte, ok bool) {
 	e := s.of(n.Kind)[n.Name]
@@ -144,7 +148,14 @@ func (s *Set) Entity(n EntityName) (body []byte, ok bool) {
 // Rules yields all rules that count requests, so not the unlimited ones, in the order of
 // Entities and then of the file.
 func (s *Set) Rules() iter.Seq[*limit.Rule] {
-	return s.counting(func(*rule) bool { return true })
+	return func(yield func(*limit.Rule) bool) {
+		for r := range s.counting(func(*rule) bool { return true }) {
+			if !yield(r) {
+				return
+			}
+		}
+		s.domainRules(yield)
+	}
 }
 
 // DenyingMissing yields those of Rules that have on_missing: deny.

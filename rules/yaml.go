@@ -63,7 +63,9 @@ func (r *reader) reportSyntax(err error) {
 		r.report(positionOf(syntax.GetToken()), "", "is not YAML: %s", clip(syntax.GetMessage(), maxSyntaxBytes))
 		return
 	}
-	r.report(position{}, "", "is not YAML: %s", clip(err.Error(), maxSyntaxBytes))
+	var at position
+	_, _ = fmt.Sscanf(err.Error(), "yaml: line %d:", &at.line) // the parser of domain files has it in its text
+	r.report(at, "", "is not YAML: %s", clip(err.Error(), maxSyntaxBytes))
 }
 
 // onlyDocument returns the root. It refuses an empty file, which is more likely a mistake than

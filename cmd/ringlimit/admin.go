@@ -43,12 +43,10 @@ func (r *runningInstance) adminHandler() http.Handler {
 		Logger:  r.log,
 
 		IgnorePathCase: r.settings.ignorePathCase,
+		IPv6Prefix:     r.identity.IPv6Prefix(),
 	}
 	if r.settings.adminTokenFile != "" {
 		cfg.Tokens = func() [][]byte { return *r.doors.adminTokens.Load() }
-	}
-	if r.identity != nil {
-		cfg.IPv6Prefix = r.identity.IPv6Prefix()
 	}
 	return adminfront.New(cfg)
 }

@@ -51,7 +51,7 @@ func (e *editor) Get(of adminfront.Entity) (adminfront.Document, error) {
 }
 
 func notFound(of adminfront.Entity) error {
-	problem := "there is no such tier; /v1/limits lists all"
+	problem := "there is no such " + string(of.Kind) + "; /v1/limits lists all"
 	if of.Kind == adminfront.Client {
 		problem = "the client has no entry; its tier's rules apply"
 	}
@@ -112,7 +112,11 @@ func (e *editor) apply(set *rules.Set, by string, everything bool) error {
 }
 
 func document(n *ringlimit.Node, of adminfront.Entity) (adminfront.Document, bool) {
-	if of.Kind == adminfront.Client {
+	switch of.Kind {
+	case adminfront.Domain:
+		body, etag, ok := n.Domain(of.Name)
+		return adminfront.Document{Body: body, ETag: etag}, ok
+	case adminfront.Client:
 		body, etag, ok := n.Client(of.Name)
 		return adminfront.Document{Body: body, ETag: etag, Name: n.Rules().EntryOf(of.Name).Name}, ok
 	}
@@ -122,7 +126,10 @@ func document(n *ringlimit.Node, of adminfront.Entity) (adminfront.Document, boo
 
 func put(n *ringlimit.Node, w adminfront.Write, body []byte) (ringlimit.Written, error) {
 	p := ringlimit.Precondition{IfMatch: w.IfMatch, IfNoneMatch: w.IfNoneMatch}
-	if w.Entity.Kind == adminfront.Client {
+	switch w.Entity.Kind {
+	case adminfront.Domain:
+		return n.PutDomain(w.Entity.Name, body, p)
+	case adminfront.Client:
 		return n.PutClient(w.Entity.Name, body, p)
 	}
 	return n.PutLimits(w.Entity.Name, body, p)
@@ -130,7 +137,10 @@ func put(n *ringlimit.Node, w adminfront.Write, body []byte) (ringlimit.Written,
 
 func remove(n *ringlimit.Node, w adminfront.Write) (ringlimit.Written, error) {
 	p := ringlimit.Precondition{IfMatch: w.IfMatch, IfNoneMatch: w.IfNoneMatch}
-	if w.Entity.Kind == adminfront.Client {
+	switch w.Entity.Kind {
+	case adminfront.Domain:
+		return n.DeleteDomain(w.Entity.Name, p)
+	case adminfront.Client:
 		return n.DeleteClient(w.Entity.Name, p)
 	}
 	return n.DeleteLimits(w.Entity.Name, p)

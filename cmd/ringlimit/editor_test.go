@@ -82,10 +82,7 @@ func live(t testing.TB, i *instance) *runningInstance {
 		t.Fatal(err)
 	}
 	up, ended := make(chan struct{}), make(chan error, 1)
-	for _, s := range r.servers {
-		go s.serve()
-	}
-	go func() { ended <- r.runNode(ctx, func(*ringlimit.Node, *listeners) { close(up) }) }()
+	go func() { ended <- r.serve(ctx, func(*ringlimit.Node, *listeners) { close(up) }) }()
 	<-up
 	t.Cleanup(func() { cancel(); <-ended })
 	return r

@@ -8,6 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/front/envoyfront"
+	"github.com/ringlimit/ringlimit/front/envoyfront/stats"
+
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 
@@ -37,6 +40,10 @@ type instance struct {
 	shutdownDelay time.Duration
 	// requestsTimeout is how long the servers then wait for open requests; 0: the default.
 	requestsTimeout time.Duration
+	// pollRules is how often the rule file is read; 0: the default.
+	pollRules time.Duration
+	// lookup resolves the names that the node joins by; nil: DNS does.
+	lookup func(ctx context.Context, host string) ([]string, error)
 }
 
 // newInstance reads the files that the settings name.
@@ -55,13 +62,10 @@ func newInstance(s *settings, from origins, log *slog.Logger) (*instance, error)
 	}
 	i := &instance{settings: s, from: from, name: name, secrets: secrets, identity: identity, rules: new(rules.Set), log: log.With("node", name)}
 	i.audit = i.log
-	if advice := identity.Advice(); advice != "" {
-		i.log.Info(advice)
-	}
 	if s.rules == "" {
 		return i, nil
 	}
-	if i.file, i.rules, err = from.openRules(s.rules, i.log); err != nil {
+	if i.file, i.rules, err = from.openRules(ruleSource{s.rules, s.folder}, i.log); err != nil {
 		return nil, err
 	}
 	if err := i.rules.CheckNames(i.names()); err != nil {
@@ -87,6 +91,8 @@ type runningInstance struct {
 	registry  *prometheus.Registry
 	grpc      grpcServer
 	servers   []server
+	// unconfigured says why the node is not to be asked although it is ready; nil: there is never a reason.
+	unconfigured func() error
 }
 
 // run opens the listeners, joins the cluster, calls up, and serves until ctx ends or a server
@@ -97,17 +103,23 @@ func (i *instance) run(ctx context.Context, up func(*ringlimit.Node, *listeners)
 	if err != nil {
 		return err
 	}
+	return r.serve(ctx, up)
+}
+
+// serve is run, once there are listeners and servers. Each of also runs beside the node, from its start
+// until ctx ends.
+func (r *runningInstance) serve(ctx context.Context, up func(*ringlimit.Node, *listeners), also ...func(context.Context)) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for _, s := range r.servers {
 		group.Go(s.serve)
 	}
 	group.Go(func() error { r.doors.follow(ctx, r.doors.files); return nil })
-	group.Go(func() error { return r.runNode(ctx, up) })
+	group.Go(func() error { return r.runNode(ctx, up, also...) })
 	return group.Wait()
 }
 
-// start opens the listeners before anything runs.
-func (i *instance) start() (*runningInstance, error) {
+// open opens the listeners before anything runs.
+func (i *instance) open() (*runningInstance, error) {
 	doors, err := openDoors(i.settings, i.from, i.log)
 	if err != nil {
 		return nil, err
@@ -116,9 +128,8 @@ func (i *instance) start() (*runningInstance, error) {
 	if err != nil {
 		return nil, err
 	}
-	identity := i.identity
-	if identity == nil {
-		identity, _ = httpfront.NewIdentity(httpfront.IdentityConfig{}) // the default is valid
+	if i.identity == nil {
+		i.identity, _ = httpfront.NewIdentity(httpfront.IdentityConfig{}) // the default is valid
 	}
 	r := &runningInstance{
 		instance:  i,
@@ -131,43 +142,66 @@ func (i *instance) start() (*runningInstance, error) {
 	if i.file != nil {
 		r.registry.MustRegister(i.file.metric())
 	}
-	r.grpc = grpcServer{l: listen.LogErrors(l.grpc, i.log), Server: grpcfront.New(grpcfront.Config{
-		Checker:   r.node,
-		Explainer: r.node,
-		TLS:       r.doors.grpc(),
-		Access:    r.doors.gate,
-		Ready:     r.node.acceptsStreams,
-		Number:    ring.Number(membership.NodeID(i.name)),
-		Network:   identity.Network,
-		Logger:    i.log,
-	})}
 	r.editor = &editor{nodeProxy: r.node, log: i.log, audit: i.audit}
+	return r, nil
+}
+
+// start is open with the servers of serve and dev.
+func (i *instance) start() (*runningInstance, error) {
+	r, err := i.open()
+	if err != nil {
+		return nil, err
+	}
+	counted := stats.New(stats.DefaultNear)
+	metrics, _ := counted.Collector(stats.DefaultMapping) // which is valid
+	r.registry.MustRegister(metrics)
+	r.newGRPC(grpcfront.Config{TLS: r.doors.grpc()}, envoyfront.Config{Checker: r.node, Stats: counted})
 	api := httpfront.New(httpfront.Config{
 		Checker:   r.node,
-		Limits:    currentRules{r.node, i.rules.WithoutSecretClients()},
+		Limits:    currentRules{r.node, r.rules.WithoutSecretClients()},
 		Explainer: r.node,
 		Access:    r.doors.gate,
 		Ready:     r.node.ready,
 		Warnings:  r.node.warnings,
-		Identity:  identity,
-		Logger:    i.log,
+		Identity:  r.identity,
+		Logger:    r.log,
 	})
 	r.servers = []server{
-		newHTTPServer(r.doors.http(l.http), r.node.closeConnections(api), writeTimeout, i.log),
-		newHTTPServer(r.doors.http(l.admin), r.node.closeConnections(r.adminHandler()), profileTimeout, i.log),
+		newHTTPServer(r.doors.http(r.listeners.http), r.node.closeConnections(api), writeTimeout, r.log),
+		newHTTPServer(r.doors.http(r.listeners.admin), r.node.closeConnections(r.adminHandler()), profileTimeout, r.log),
 		r.grpc,
 	}
 	return r, nil
 }
 
+// newGRPC completes the configurations, and makes the gRPC server with our service and Envoy's.
+func (r *runningInstance) newGRPC(cfg grpcfront.Config, envoy envoyfront.Config) *envoyfront.Service {
+	cfg.Checker, cfg.Explainer, cfg.Ready = r.node, r.node, r.node.acceptsStreams
+	cfg.Access, cfg.Network, cfg.Logger = r.doors.gate, r.identity.Network, r.log
+	cfg.Number, cfg.HealthNames = ring.Number(membership.NodeID(r.name)), []string{envoyfront.HealthName}
+	r.grpc = grpcServer{l: listen.LogErrors(r.listeners.grpc, r.log), Server: grpcfront.New(cfg)}
+
+	envoy.Deadline, envoy.Allow, envoy.Logger = r.settings.envoyDeadline, r.grpc.Allow, r.log
+	service := envoyfront.New(envoy)
+	service.Register(r.grpc)
+	if r.file != nil {
+		envoy.Stats.Loaded(nil)
+		r.file.loaded = envoy.Stats.Loaded
+	}
+	return service
+}
+
 // runNode runs the node while its servers are running: it joins, serves and stops.
-func (r *runningInstance) runNode(ctx context.Context, up func(*ringlimit.Node, *listeners)) error {
+func (r *runningInstance) runNode(ctx context.Context, up func(*ringlimit.Node, *listeners), also ...func(context.Context)) error {
 	node, err := ringlimit.Start(ctx, r.config())
 	if err == nil {
 		r.node.current.Store(node)
 		var following sync.WaitGroup
 		following.Go(func() { r.followFile(ctx, r.editor) })
 		following.Go(func() { r.followSecrets(ctx, node) })
+		for _, follow := range also {
+			following.Go(func() { follow(ctx) })
+		}
 		r.followNode(ctx, node, func() { up(node, r.listeners) })
 		following.Wait()
 		if errors.Is(context.Cause(ctx), errInterrupted) {
@@ -208,7 +242,14 @@ func (r *runningInstance) followNode(ctx context.Context, node interface{ Servin
 	}
 }
 
-func (r *runningInstance) updateHealth() { r.grpc.SetReady(r.node.ready() == nil) }
+func (r *runningInstance) updateHealth() { r.grpc.SetReady(r.ready() == nil) }
+
+func (r *runningInstance) ready() error {
+	if err := r.node.ready(); err != nil || r.unconfigured == nil {
+		return err
+	}
+	return r.unconfigured()
+}
 
 // config returns the node's configuration, from the settings.
 func (r *runningInstance) config() ringlimit.Config {
@@ -220,6 +261,7 @@ func (r *runningInstance) config() ringlimit.Config {
 		Advertise:        s.advertise,
 		HTTP:             s.announcedHTTP(r.listeners.http.Addr()),
 		Join:             s.join,
+		Lookup:           r.lookup,
 		Expect:           s.expect,
 		Cluster:          s.cluster,
 		Secrets:          r.secrets.latest(),

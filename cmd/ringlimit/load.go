@@ -25,7 +25,12 @@ type loader struct {
 // empty, the environment may name one. The error has everything that is wrong; later errors can
 // use the origins.
 func load(flags *pflag.FlagSet, env lookup, file string) (*settings, origins, error) {
-	l := &loader{defaultSettings(), pflag.NewFlagSet("settings", pflag.ContinueOnError), origins{}}
+	return loadOver(defaultSettings(), origins{}, flags, env, file)
+}
+
+// loadOver is load with other defaults, which have origins of their own.
+func loadOver(defaults *settings, from origins, flags *pflag.FlagSet, env lookup, file string) (*settings, origins, error) {
+	l := &loader{defaults, pflag.NewFlagSet("settings", pflag.ContinueOnError), from}
 	l.settings.bind(l.flags)
 	if name, _ := env(variable("config")); file == "" && strings.TrimSpace(name) != "" {
 		file = strings.TrimSpace(name)

@@ -2,6 +2,7 @@
 //
 //	main.go              from arguments to exit code
 //	serve.go, dev.go     runs one node, or a whole cluster in one process
+//	ratelimit*.go        runs one node in the place of Envoy's rate limit service
 //	settings.go, load.go reads the settings: flags, environment, file, defaults
 //	instance.go, stop.go runs a node with its servers, from the first listener to the last goroutine
 //	check.go, rules.go … commands that send requests to a running node, by client.go
@@ -15,6 +16,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 	_ "time/tzdata" // rules name time zones, which small containers may lack
 
@@ -41,7 +43,11 @@ func process() int {
 		<-signals
 		os.Exit(exitError)
 	}()
-	return run(ctx, os.Args[1:], os.LookupEnv, os.Stdout, os.Stderr)
+	args := os.Args[1:]
+	if filepath.Base(os.Args[0]) == "ratelimit" { // as the manifests of Envoy's service call it
+		args = append([]string{"ratelimit"}, args...)
+	}
+	return run(ctx, args, os.LookupEnv, os.Stdout, os.Stderr)
 }
 
 // The exit codes. exitNo is only for results, so that scripts can tell a denial or a difference
@@ -102,7 +108,7 @@ Exit codes: 0 done or allowed, 1 denied or different, 2 an error.`,
 	}
 	root.SetFlagErrorFunc(flagError)
 	root.PersistentFlags().Var(&c.out.format, "output", "text or json")
-	root.AddCommand(c.dev(), c.serve(), c.check(), c.rules(), c.members(), c.locate(), c.begin(), c.version())
+	root.AddCommand(c.dev(), c.serve(), c.ratelimit(), c.check(), c.rules(), c.members(), c.locate(), c.begin(), c.version())
 	return root
 }
 

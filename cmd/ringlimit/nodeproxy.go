@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // nodeProxy represents the node for its servers, which start earlier: while the node joins,
@@ -111,6 +112,16 @@ func (p *nodeProxy) CheckAll(ctx context.Context, reqs []limit.Request, answer f
 		return
 	}
 	n.CheckAll(ctx, reqs, func(i int, v *limit.Verdict, err error) { answer(i, v, translateLeft(err)) })
+}
+
+// CheckDescriptors implements envoyfront.Checker.
+func (p *nodeProxy) CheckDescriptors(ctx context.Context, req *descriptor.Request) (descriptor.Response, error) {
+	n, err := p.get()
+	if err != nil {
+		return descriptor.Response{}, err
+	}
+	resp, err := n.CheckDescriptors(ctx, req)
+	return resp, translateLeft(err)
 }
 
 // Refund implements front.Checker.

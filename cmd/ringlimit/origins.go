@@ -56,8 +56,8 @@ func (o origins) startError(err error) error {
 }
 
 // openRules opens the rule file of a node. Problems in the file have a place of their own.
-func (o origins) openRules(name string, log *slog.Logger) (*ruleFile, *rules.Set, error) {
-	file, set, err := openRules(name, log)
+func (o origins) openRules(source ruleSource, log *slog.Logger) (*ruleFile, *rules.Set, error) {
+	file, set, err := openRules(source, log)
 	var wrong *rules.Error
 	if err == nil || errors.As(err, &wrong) {
 		return file, set, err

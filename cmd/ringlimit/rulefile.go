@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -25,7 +26,7 @@ const pollInterval = time.Second
 // file systems, in bind mounts, and by the symlinks of a Kubernetes ConfigMap; and the time and
 // size may not change (cp -p, rsync -t). Reading a file of a few KiB costs little.
 type ruleFile struct {
-	name      string
+	ruleSource
 	log       *slog.Logger
 	applied   [sha256.Size]byte // hash of the content that was applied or refused last
 	lastRead  [sha256.Size]byte // hash of the content that was read last
@@ -37,17 +38,18 @@ type ruleFile struct {
 	applyError string
 
 	failures atomic.Int64 // logged errors; see metric
+	loaded   func(error)  // hears of each change, and why it was not applied
 }
 
 // openRules reads a node's rule file for the first time.
-func openRules(name string, log *slog.Logger) (f *ruleFile, set *rules.Set, err error) {
-	data, err := readBounded(name, rules.MaxFileBytes)
+func openRules(source ruleSource, log *slog.Logger) (f *ruleFile, set *rules.Set, err error) {
+	text, err := source.read()
 	if err != nil {
 		return nil, nil, err
 	}
-	set, err = rules.Parse(name, data)
-	sum := sha256.Sum256(data)
-	return &ruleFile{name: name, log: log, applied: sum, lastRead: sum}, set, err
+	set, err = source.parse(text)
+	sum := text.sum()
+	return &ruleFile{ruleSource: source, loaded: func(error) {}, log: log, applied: sum, lastRead: sum}, set, err
 }
 
 // applier puts rules in force: what has changed in a file, or everything that it has. A nil set
@@ -59,7 +61,7 @@ type applier interface {
 // followFile applies the rule file when it changes, and at every SIGHUP, until ctx ends.
 // Without a file, SIGHUP only logs a warning.
 func (i *instance) followFile(ctx context.Context, to applier) {
-	ticker := time.NewTicker(pollInterval)
+	ticker := time.NewTicker(cmp.Or(i.pollRules, pollInterval))
 	defer ticker.Stop()
 	for {
 		select {
@@ -86,7 +88,7 @@ func (i *instance) onSIGHUP(to applier) {
 // poll applies a changed file when it is the same for the second time. A file that is still
 // being written may be valid, but lack half of its rules.
 func (f *ruleFile) poll(to applier) {
-	data, err := readBounded(f.name, rules.MaxFileBytes)
+	text, err := f.read()
 	if err != nil {
 		if f.readError == err.Error() && !f.lost { // for the second time: it is not just being replaced
 			f.lost = true
@@ -96,11 +98,11 @@ func (f *ruleFile) poll(to applier) {
 		return
 	}
 	f.readError = ""
-	sum := sha256.Sum256(data)
+	sum := text.sum()
 	settled := sum == f.lastRead
 	f.lastRead = sum
 	if settled && (sum != f.applied || f.lost) {
-		f.applyContent(data, sum, "changed file", to, false)
+		f.applyContent(text, sum, "changed file", to, false)
 	}
 }
 
@@ -109,12 +111,12 @@ func (f *ruleFile) poll(to applier) {
 // before.
 func (f *ruleFile) reload(to applier) {
 	f.readError, f.applyError = "", ""
-	data, err := readBounded(f.name, rules.MaxFileBytes)
+	text, err := f.read()
 	if err != nil {
 		f.logReadError(err)
 		return
 	}
-	f.applyContent(data, sha256.Sum256(data), "SIGHUP", to, true)
+	f.applyContent(text, text.sum(), "SIGHUP", to, true)
 }
 
 // logReadError logs once that the file cannot be read.
@@ -122,13 +124,14 @@ func (f *ruleFile) logReadError(err error) {
 	if f.readError != err.Error() {
 		f.readError = err.Error()
 		f.failures.Add(1)
+		f.loaded(err)
 		f.log.Error("the rule file cannot be read; the rules stay as they are", "error", err)
 	}
 }
 
-func (f *ruleFile) applyContent(data []byte, sum [sha256.Size]byte, by string, to applier, everything bool) {
+func (f *ruleFile) applyContent(text *ruleText, sum [sha256.Size]byte, by string, to applier, everything bool) {
 	f.lastRead, f.lost = sum, false
-	set, err := rules.Parse(f.name, data)
+	set, err := f.parse(text)
 	if err == nil {
 		warnOf(set, f.log)
 		err = to.apply(set, by+" "+f.name, everything)
@@ -144,7 +147,7 @@ func (f *ruleFile) applyContent(data []byte, sum [sha256.Size]byte, by string, t
 		}
 		f.applyError = err.Error()
 	}
-	if err != nil {
+	if f.loaded(err); err != nil {
 		f.failures.Add(1)
 	}
 	for _, problem := range problems(err) {

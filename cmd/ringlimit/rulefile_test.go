@@ -1,7 +1,6 @@
 package main
 
 import (
-	"crypto/sha256"
 	"errors"
 	"log/slog"
 	"os"
@@ -48,7 +47,7 @@ func followed(t *testing.T) (f *ruleFile, write func(string), log *strings.Build
 	}
 	write(aRule)
 	log = &strings.Builder{}
-	f, _, err := openRules(name, slog.New(slog.NewTextHandler(log, nil)))
+	f, _, err := openRules(ruleSource{name: name}, slog.New(slog.NewTextHandler(log, nil)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +72,7 @@ func TestChangedFileIsAppliedOnceItRests(t *testing.T) {
 		if f.poll(to); len(to.by) != step.want || to.everything {
 			t.Fatalf("after %q: applied %q, want %d", step.text, to.by, step.want)
 		}
-		if wrong := f.applied == sha256.Sum256([]byte(broken)); to.broken != wrong {
+		if wrong := f.applied == (&ruleText{files: []rules.File{{Name: f.name, Data: []byte(broken)}}}).sum(); to.broken != wrong {
 			t.Fatalf("after %q: broken %v, want %v", step.text, to.broken, wrong)
 		}
 	}

@@ -29,15 +29,17 @@ type validation struct {
 }
 
 func (c *command) validateRules() *cobra.Command {
-	return &cobra.Command{
+	var merge bool
+	cmd := &cobra.Command{
 		Use:   "validate FILE",
 		Short: "Check a rule file without a node",
-		Long: `Check a rule file without a node.
+		Long: `Check a rule file without a node. It may be a file of Envoy's rate limit service, or a
+folder of those.
 
 Exit codes: 0 the file is good, warnings aside, 2 it is not.`,
 		Args: exactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			set, err := readRules(args[0])
+			set, err := ruleSource{args[0], &folderOptions{merge: merge}}.load()
 			if err == nil {
 				err = set.Check()
 			}
@@ -56,16 +58,14 @@ Exit codes: 0 the file is good, warnings aside, 2 it is not.`,
 			return c.out.print(v, v.text)
 		},
 	}
+	cmd.Flags().BoolVar(&merge, "merge", false, "several files of a folder may have the same domain, as with MERGE_DOMAIN_CONFIG")
+	return cmd
 }
 
 func (v validation) text(w io.Writer) {
 	fmt.Fprintf(w, "%s: %s, valid\n", v.File, plural(v.Rules, "rule"))
 }
 
-func readRules(file string) (*rules.Set, error) {
-	data, err := readBounded(file, rules.MaxFileBytes)
-	if err != nil {
-		return nil, err
-	}
-	return rules.Parse(file, data)
+func readRules(name string) (*rules.Set, error) {
+	return ruleSource{name, &folderOptions{merge: true}}.load()
 }

@@ -65,7 +65,7 @@ func (c *client) rules(ctx context.Context) (*rules.Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	var all struct{ Tiers, Clients map[string]json.RawMessage }
+	var all struct{ Tiers, Clients, Domains map[string]json.RawMessage }
 	if err := decode(c, body, &all); err != nil {
 		return nil, err
 	}
@@ -75,6 +75,9 @@ func (c *client) rules(ctx context.Context) (*rules.Set, error) {
 	}
 	for name, body := range all.Clients {
 		bodies[rules.EntityName{Kind: rules.ClientEntity, Name: name}] = body
+	}
+	for name, body := range all.Domains {
+		bodies[rules.EntityName{Kind: rules.DomainEntity, Name: name}] = body
 	}
 	return readable(c, bodies)
 }

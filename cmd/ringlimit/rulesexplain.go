@@ -22,13 +22,17 @@ func (c *command) explainRules() *cobra.Command {
 	var ip, file string
 	var ignorePathCase bool
 	var bits int
+	var envoy descriptorFlags
 	cmd := &cobra.Command{
-		Use:   "explain --key KEY",
+		Use:   "explain {--key KEY | --domain NAME --descriptor PAIRS}",
 		Short: "Say which rules a request would meet, which win, and why",
 		Long: `Say which rules a request would meet, which win, and why: those in force at a node,
 or with --rules those of a file. Nothing is counted.`,
 		Args: exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if envoy.domain != "" {
+				return c.explainDescriptors(cmd.Context(), &envoy, file, &admin)
+			}
 			if err := validText(map[string]string{"--key": req.Key, "--route": req.Route, "--tier": req.Tier, "--ip": ip}); err != nil {
 				return err
 			}
@@ -41,7 +45,7 @@ or with --rules those of a file. Nothing is counted.`,
 			if bits < 1 || bits > 128 {
 				return fmt.Errorf("--ipv6-prefix: is %d; it must be from 1 to 128", bits)
 			}
-			set, err := rulesFor(cmd.Context(), file, &admin, &req)
+			set, err := rulesFrom(file, &admin, func(node *client) (*rules.Set, error) { return node.rulesFor(cmd.Context(), &req) })
 			if err != nil {
 				return err
 			}
@@ -68,12 +72,14 @@ or with --rules those of a file. Nothing is counted.`,
 	f.StringVar(&file, "rules", "", "rule file, in place of a node")
 	f.BoolVar(&ignorePathCase, "ignore-path-case", false, "as by a node with this setting; a node that is asked says so itself")
 	admin.bind(f)
+	envoy.bind(cmd)
 	cmd.MarkFlagsMutuallyExclusive("rules", "admin")
 	cmd.MarkFlagsMutuallyExclusive("ipv6-prefix", "admin")
 	return cmd
 }
 
-func rulesFor(ctx context.Context, file string, admin *adminFlags, req *limit.Request) (*rules.Set, error) {
+// rulesFrom reads the file, or if there is none fetches rules from the node.
+func rulesFrom(file string, admin *adminFlags, fetch func(*client) (*rules.Set, error)) (*rules.Set, error) {
 	if file != "" {
 		return readRules(file)
 	}
@@ -81,7 +87,7 @@ func rulesFor(ctx context.Context, file string, admin *adminFlags, req *limit.Re
 	if err != nil {
 		return nil, err
 	}
-	return node.rulesFor(ctx, req)
+	return fetch(node)
 }
 
 // rulesFor returns the node's rules that could apply to the request, with the node's settings

@@ -15,20 +15,26 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// target is the tier or client that a command is about.
-type target struct{ tier, client string }
+// target is the tier, client or domain that a command is about.
+type target struct{ tier, client, domain string }
 
 func (t *target) bind(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&t.client, "client", "", "the client of this id, in place of a tier")
+	cmd.Flags().StringVar(&t.domain, "domain", "", "this domain of Envoy, in place of a tier")
+	cmd.MarkFlagsMutuallyExclusive("client", "domain")
 }
 
-// take returns the arguments after the tier. If a client was given, there is no tier.
+// take returns the arguments after the tier. If a client or domain was given, there is no tier.
 func (t *target) take(cmd *cobra.Command, args []string) (rest []string, err error) {
 	if cmd.Flags().Changed("client") {
 		if t.client == "" {
 			return nil, errors.New("--client: is empty; give the key that the client's requests have")
 		}
 		return args, validText(map[string]string{"--client": t.client})
+	}
+	if cmd.Flags().Changed("domain") {
+		_, err := rules.ParseEntityName("domain/" + t.domain)
+		return args, err
 	}
 	if len(args) == 0 {
 		return nil, errors.New("neither a TIER nor a --client is given")
@@ -38,7 +44,10 @@ func (t *target) take(cmd *cobra.Command, args []string) (rest []string, err err
 }
 
 func (t *target) name() rules.EntityName {
-	if t.client != "" {
+	switch {
+	case t.domain != "":
+		return rules.EntityName{Kind: rules.DomainEntity, Name: t.domain}
+	case t.client != "":
 		return rules.EntityName{Kind: rules.ClientEntity, Name: t.client}
 	}
 	return rules.EntityName{Kind: rules.TierEntity, Name: t.tier}
@@ -46,7 +55,10 @@ func (t *target) name() rules.EntityName {
 
 // pathOf returns the path of an entity in the admin API.
 func pathOf(n rules.EntityName) string {
-	if n.Kind == rules.ClientEntity {
+	switch n.Kind {
+	case rules.DomainEntity:
+		return "/v1/domains/" + url.PathEscape(n.Name)
+	case rules.ClientEntity:
 		return "/v1/clients/" + url.PathEscape(n.Name)
 	}
 	return "/v1/limits/" + url.PathEscape(n.Name)
@@ -64,7 +76,7 @@ func (c *command) getRules() *cobra.Command {
 	var admin adminFlags
 	var of target
 	cmd := &cobra.Command{
-		Use:   "get [TIER | --client ID]",
+		Use:   "get [TIER | --client ID | --domain NAME]",
 		Short: "Print the rules in force, of one tier or client or of all",
 		Long: `Print the rules in force, of one tier or client or of all.
 
@@ -76,11 +88,11 @@ them: JSON, one rule a line. The etag for --if-match goes to stderr.`,
 			if err != nil {
 				return err
 			}
-			if len(args) == 0 && !cmd.Flags().Changed("client") {
+			if len(args) == 0 && !cmd.Flags().Changed("client") && !cmd.Flags().Changed("domain") {
 				return c.showRules(cmd, node, "/v1/limits", "", &limits{})
 			}
 			if rest, err := of.take(cmd, args); err != nil || len(rest) > 0 {
-				return errors.Join(err, tooMany(rest))
+				return errors.Join(err, of.tooMany(rest))
 			}
 			n := of.name()
 			return c.showRules(cmd, node, pathOf(n), n.String(), &entry{})
@@ -91,11 +103,11 @@ them: JSON, one rule a line. The etag for --if-match goes to stderr.`,
 	return cmd
 }
 
-func tooMany(rest []string) error {
+func (t *target) tooMany(rest []string) error {
 	if len(rest) == 0 {
 		return nil
 	}
-	return errors.New("both a TIER and a --client are given; give one of them")
+	return fmt.Errorf("both a TIER and a --%s are given; give one of them", t.name().Kind)
 }
 
 // showRules prints the response for a path, in text by v, into which it is decoded.
@@ -117,24 +129,34 @@ func (c *command) showRules(cmd *cobra.Command, node *client, path, entity strin
 type limits struct {
 	Tiers   map[string]entry `json:"tiers"`
 	Clients map[string]entry `json:"clients"`
+	Domains map[string]entry `json:"domains"`
 }
 
 type entry struct {
-	Tier  string            `json:"tier"`
-	Rules []json.RawMessage `json:"rules"`
+	Tier        string            `json:"tier"`
+	Rules       []json.RawMessage `json:"rules"`
+	Descriptors []json.RawMessage `json:"descriptors"` // of a domain; else nil
 }
 
 // text prints a rule file with each rule on its own line, so that a diff of two files shows
 // which rules differ.
 func (l limits) text(w io.Writer) {
 	var b bytes.Buffer
-	b.WriteString("{\"tiers\": {")
-	writeEntries(&b, l.Tiers, func(e entry) { writeRules(&b, e.Rules) })
-	b.WriteString("}")
-	if len(l.Clients) > 0 {
-		b.WriteString(",\n\"clients\": {")
-		writeEntries(&b, l.Clients, func(e entry) { e.write(&b) })
+	separator := "{"
+	section := func(name string, entries map[string]entry, write func(entry)) {
+		b.WriteString(separator + quoted(name) + ": {")
+		writeEntries(&b, entries, write)
 		b.WriteString("}")
+		separator = ",\n"
+	}
+	if len(l.Tiers) > 0 || len(l.Domains) == 0 {
+		section("tiers", l.Tiers, func(e entry) { writeRules(&b, e.Rules) })
+	}
+	if len(l.Clients) > 0 {
+		section("clients", l.Clients, func(e entry) { e.write(&b) })
+	}
+	if len(l.Domains) > 0 {
+		section("domains", l.Domains, func(e entry) { e.write(&b) })
 	}
 	b.WriteString("}\n")
 	_, _ = b.WriteTo(w) // if w fails, there is no other way to report it
@@ -153,8 +175,13 @@ func (e entry) write(b *bytes.Buffer) {
 	if e.Tier != "" {
 		b.WriteString(`"tier": ` + quoted(e.Tier) + `, `)
 	}
-	b.WriteString(`"rules": `)
-	writeRules(b, e.Rules)
+	if e.Descriptors != nil {
+		b.WriteString(`"descriptors": `)
+		writeRules(b, e.Descriptors)
+	} else {
+		b.WriteString(`"rules": `)
+		writeRules(b, e.Rules)
+	}
 	b.WriteString("}")
 }
 

@@ -19,14 +19,15 @@ func (c *command) putRules() *cobra.Command {
 	var of target
 	var ifMatch string
 	cmd := &cobra.Command{
-		Use:   "put {TIER | --client ID} FILE",
-		Short: "Put the rules of a tier or client in force, in the whole cluster",
+		Use:   "put {TIER | --client ID | --domain NAME} FILE",
+		Short: "Put the rules of a tier, client or domain in force, in the whole cluster",
 		Long: `Put the rules of a tier or client in force, in the whole cluster.
 
 FILE (- is stdin) is a rule file that has the tier or client, in YAML or JSON, or a
 body as the admin API takes it, in JSON: {"rules":[…]}, which replaces the tier, or
-one rule, which is set among the others; for a client {"tier":…,"rules":[…]}. What
-is wrong in it is refused whole, and the old rules stay.`,
+one rule, which is set among the others; for a client {"tier":…,"rules":[…]},
+for a domain {"descriptors":[…]}. What is wrong in it is refused whole, and the
+old rules stay.`,
 		Args: cobra.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			rest, err := of.take(cmd, args)
@@ -96,7 +97,7 @@ func readBody(file string, n rules.EntityName) (name string, body []byte, err er
 		return file, nil, fmt.Errorf("%s: %w", file, err)
 	}
 	var sections map[string]json.RawMessage
-	if json.Unmarshal(data, &sections) == nil && sections["tiers"] == nil && sections["clients"] == nil {
+	if json.Unmarshal(data, &sections) == nil && sections["tiers"] == nil && sections["clients"] == nil && sections["domains"] == nil {
 		return file, data, nil // the node checks it
 	}
 	set, err := rules.Parse(file, data)

@@ -98,7 +98,7 @@ func (s *secretsInUse) latest() [][]byte {
 
 // followSecrets has a node use changed secrets until ctx ends.
 func (r *runningInstance) followSecrets(ctx context.Context, node *ringlimit.Node) {
-	if len(r.settings.secretFiles) == 0 {
+	if len(r.secrets.latest()) == 0 {
 		return
 	}
 	r.secrets.use = node.UseSecrets

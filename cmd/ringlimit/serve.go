@@ -53,17 +53,12 @@ more than a variable, a variable more than the file.`,
 			for _, doubt := range s.warnings(from) {
 				log.Warn(doubt.Error())
 			}
-			// Do this first, because by default SIGHUP ends the process.
-			hangup, stop := receiveSIGHUP()
-			defer stop()
-			i, err := newInstance(s, from, log)
-			if err != nil {
-				return err
-			}
-			limitMemory(s.memory, i.log)
-			i.sighup = hangup
-			i.shutdownDelay = s.shutdownDelay
-			return c.serveNode(cmd.Context(), i)
+			return c.serveNode(cmd.Context(), s, from, log, func(ctx context.Context, i *instance, up func(*ringlimit.Node, *listeners)) error {
+				if advice := i.identity.Advice(); advice != "" {
+					i.log.Info(advice)
+				}
+				return i.run(ctx, up)
+			})
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", "settings file, YAML")
@@ -72,8 +67,18 @@ more than a variable, a variable more than the file.`,
 	return cmd
 }
 
-func (c *command) serveNode(ctx context.Context, i *instance) error {
-	return i.run(ctx, func(node *ringlimit.Node, d *listeners) {
+// serveNode has this process be one node, which run runs.
+func (c *command) serveNode(ctx context.Context, s *settings, from origins, log *slog.Logger, run func(context.Context, *instance, func(*ringlimit.Node, *listeners)) error) error {
+	// Do this first, because by default SIGHUP ends the process.
+	hangup, stop := receiveSIGHUP()
+	defer stop()
+	i, err := newInstance(s, from, log)
+	if err != nil {
+		return err
+	}
+	limitMemory(s.memory, i.log)
+	i.sighup, i.shutdownDelay = hangup, s.shutdownDelay
+	return run(ctx, i, func(node *ringlimit.Node, d *listeners) {
 		if node.Serving() == nil && empty(node.Rules()) {
 			i.log.Warn("there are no rules: every request is allowed")
 		}

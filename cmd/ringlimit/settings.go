@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/ringlimit/ringlimit/front/envoyfront"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 	"github.com/ringlimit/ringlimit/rules"
@@ -32,7 +33,7 @@ type settings struct {
 	peerCA, peerName                string
 	adminNames                      []string
 	memory                          size
-	deadline                        time.Duration
+	deadline, envoyDeadline         time.Duration
 	shutdownDelay, drainTimeout     time.Duration
 	owner                           bool
 	fallbackCapacity                int64
@@ -40,6 +41,10 @@ type settings struct {
 	names                           string
 
 	identity httpfront.IdentityConfig // settings file only
+
+	// Only the command ratelimit sets these.
+	folder        *folderOptions // see ruleSource
+	needsNoSecret bool           // although other machines reach the ports
 }
 
 func defaultSettings() *settings {
@@ -57,6 +62,8 @@ func defaultSettings() *settings {
 		memory:   1 << 30,
 		deadline: 50 * time.Millisecond,
 		owner:    true,
+
+		envoyDeadline: envoyfront.DefaultDeadline,
 
 		// Three failed probes at intervals of two seconds, and a moment to react to them.
 		// `docker stop` kills the process after ten seconds.
@@ -81,7 +88,7 @@ func (s *settings) bind(fs *pflag.FlagSet) {
 	fs.StringSliceVar(&s.join, "join", s.join, "gossip address of a member, host:port; repeat it for more")
 	fs.IntVar(&s.expect, "expect", s.expect, "how many nodes that own counters a new cluster has at least; until they have found each other, each gives its share of every limit (0: 1 without --join, else 2)")
 	fs.StringVar(&s.cluster, "cluster", s.cluster, "the cluster's name; nodes with another one do not join, even with the same secret")
-	fs.StringVar(&s.rules, "rules", s.rules, "rule file; without rules every request is allowed")
+	fs.StringVar(&s.rules, "rules", s.rules, "rule file, ours or one of Envoy's rate limit service; without rules every request is allowed")
 	fs.StringArrayVar(&s.secretFiles, "secret-file", s.secretFiles, "`file` with the cluster's secret, at least 16 bytes; repeat it, the latest first, or name a folder, while the secret changes; without one all addresses must be loopback")
 	fs.StringVar(&s.adminTokenFile, "admin-token-file", s.adminTokenFile, "file with the tokens that changes of rules, and ringlimit begin, need, one a line, of at least 16 characters; without it or --admin-names, --admin must be loopback")
 	fs.StringSliceVar(&s.adminNames, "admin-names", s.adminNames, "DNS name in a client certificate that is as good as an admin token; repeat it for more")
@@ -97,6 +104,7 @@ func (s *settings) bind(fs *pflag.FlagSet) {
 	fs.StringVar(&s.clientCerts, "client-certs", s.clientCerts, "ask: a client certificate is as good as a token; require: nobody may use the HTTP and gRPC API without one")
 	fs.Var(&s.memory, "memory", "bound on the memory of counters, such as 512MiB")
 	fs.DurationVar(&s.deadline, "deadline", s.deadline, "how long a check may take that has to leave this node, or to wait here")
+	fs.DurationVar(&s.envoyDeadline, "envoy-deadline", s.envoyDeadline, "the same for Envoy's rate limit calls, if it is shorter; keep it below the timeout of Envoy's filter")
 	fs.DurationVar(&s.shutdownDelay, "shutdown-delay", s.shutdownDelay, "how long the node goes on answering after SIGTERM, while load balancers see that it is not ready")
 	fs.DurationVar(&s.drainTimeout, "drain-timeout", s.drainTimeout, "how long a stop may take to hand all counters over to other nodes, or to write them to --data-dir")
 	fs.BoolVar(&s.owner, "owner", s.owner, "false: a member that forwards checks and never owns counters")
@@ -112,16 +120,17 @@ func (s *settings) validate(from origins) error {
 	wrong := func(setting, problem string, args ...any) {
 		problems = append(problems, from.errorf(setting, problem, args...))
 	}
+	local := len(s.secretFiles) == 0 && !s.needsNoSecret
 	for _, a := range s.addresses() {
 		if err := a.check(); err != nil {
 			wrong(a.setting, "%v", err)
-		} else if a.setting != "admin" && len(s.secretFiles) == 0 && !loopback(a.address) {
+		} else if a.setting != "admin" && local && !loopback(a.address) {
 			wrong(a.setting, "%q can be reached from other machines, which needs a secret (--secret-file); without one listen on 127.0.0.1, [::1] or localhost", a.address)
 		}
 	}
 	if err := (address{"advertise", s.advertise}).checkHost(); err != nil {
 		wrong("advertise", "%v", err)
-	} else if len(s.secretFiles) == 0 && s.advertise != "" && !loopbackHost(s.advertise) {
+	} else if local && s.advertise != "" && !loopbackHost(s.advertise) {
 		wrong("advertise", "%q can be reached from other machines, which needs a secret (--secret-file)", s.advertise)
 	}
 	if s.adminTokenFile == "" && len(s.adminNames) == 0 && !loopback(s.admin) {
@@ -140,6 +149,9 @@ func (s *settings) validate(from origins) error {
 	}
 	if s.deadline <= 0 {
 		wrong("deadline", "must be positive")
+	}
+	if s.envoyDeadline <= 0 {
+		wrong("envoy-deadline", "must be positive")
 	}
 	if s.shutdownDelay < 0 {
 		wrong("shutdown-delay", "must not be negative")

@@ -84,10 +84,13 @@ func NewGate(certificates Certificates, tokens *Tokens) *Gate {
 // SetTokens replaces the tokens.
 func (g *Gate) SetTokens(tokens *Tokens) { g.tokens.Store(tokens) }
 
+// Open reports whether everybody is let in, so that nobody has to look at what a caller shows.
+func (g *Gate) Open() bool { return g == nil || g.certificates == Ignored && g.tokens.Load() == nil }
+
 // Allow returns why the caller may not do something: a *front.Problem with status 401 if it has to
 // show who it is, or 403 if that may not do it.
 func (g *Gate) Allow(c Caller, needed Right) error {
-	if g == nil {
+	if g.Open() {
 		return nil
 	}
 	tokens := g.tokens.Load()

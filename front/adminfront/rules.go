@@ -29,15 +29,16 @@ type Rules interface {
 	Delete(Write) error
 }
 
-// Kind tells tiers from clients.
+// Kind tells tiers, clients and domains apart.
 type Kind string
 
 const (
 	Tier   Kind = "tier"
 	Client Kind = "client"
+	Domain Kind = "domain"
 )
 
-// Entity names a tier or a client. Each is read and written as a whole.
+// Entity names a tier, a client or a domain. Each is read and written as a whole.
 type Entity struct {
 	Kind Kind
 	Name string // a client's name may be any text: it is the key of its requests
@@ -79,6 +80,7 @@ func (a Author) String() string {
 const (
 	limitsPath  = "/v1/limits"
 	clientsPath = "/v1/clients/"
+	domainsPath = "/v1/domains/"
 )
 
 // WrittenETag is the response header that has the entity tag of what a PUT has written. The
@@ -95,6 +97,9 @@ func isGoClient(r *http.Request) bool { return strings.HasPrefix(r.UserAgent(), 
 func entityOf(path string) (Entity, bool) {
 	if tier, ok := strings.CutPrefix(path, limitsPath+"/"); ok {
 		return Entity{Tier, tier}, true
+	}
+	if domain, ok := strings.CutPrefix(path, domainsPath); ok {
+		return Entity{Domain, domain}, true
 	}
 	id, ok := strings.CutPrefix(path, clientsPath)
 	return Entity{Client, id}, ok

@@ -11,10 +11,10 @@ import (
 	"github.com/ringlimit/ringlimit/front/access"
 )
 
-// allow returns why a call must not be answered. Calls of a stream show nothing themselves: what
+// Allow returns why a call must not be answered. Calls of a stream show nothing themselves: what
 // the stream has shown counts.
-func (s *Server) allow(ctx context.Context, needed access.Right) error {
-	if s.cfg.Access == nil {
+func (s *Server) Allow(ctx context.Context, needed access.Right) error {
+	if s.cfg.Access.Open() {
 		return nil
 	}
 	var state *tls.ConnectionState

@@ -57,6 +57,12 @@ type Config struct {
 	Now       func() time.Time            // nil: time.Now
 	Logger    *slog.Logger                // gets errors that clients do not see; nil: nothing is logged
 	Options   []grpc.ServerOption         // added last: credentials, stats handlers
+
+	// HealthNames are further names under which the health is told; see [Server.RegisterService].
+	HealthNames []string
+	// MaxAge is after how long a client is asked to connect anew, so that clients spread over new nodes, and
+	// MaxAgeGrace how long its calls may go on then. 0: never, but connections without calls are closed.
+	MaxAge, MaxAgeGrace time.Duration
 }
 
 func (c Config) withDefaults() Config {
@@ -97,13 +103,17 @@ const (
 )
 
 func (c *Config) options() []grpc.ServerOption {
+	alive := keepalive.ServerParameters{MaxConnectionAge: c.MaxAge, MaxConnectionAgeGrace: c.MaxAgeGrace, Time: pingAfter, Timeout: pingTimeout}
+	if c.MaxAge == 0 {
+		alive.MaxConnectionIdle = idleTimeout
+	}
 	return append([]grpc.ServerOption{
 		grpc.ForceServerCodecV2(dataconn.Codec(wire.Codec())),
 		grpc.ConnectionTimeout(headerTimeout),
 		grpc.MaxRecvMsgSize(wire.MaxBatchBytes),
 		grpc.MaxHeaderListSize(maxHeaderBytes),
 		grpc.MaxConcurrentStreams(maxConcurrent),
-		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: idleTimeout, Time: pingAfter, Timeout: pingTimeout}),
+		grpc.KeepaliveParams(alive),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: minPings, PermitWithoutStream: true}),
 		grpc.StaticStreamWindowSize(window),
 		grpc.StaticConnWindowSize(window),
@@ -148,8 +158,15 @@ func (s *Server) SetReady(ready bool) {
 	if ready {
 		status = healthpb.HealthCheckResponse_SERVING
 	}
-	s.health.SetServingStatus("", status)
-	s.health.SetServingStatus(serviceName, status)
+	for _, name := range append([]string{"", serviceName}, s.cfg.HealthNames...) {
+		s.health.SetServingStatus(name, status)
+	}
+}
+
+// RegisterService adds a service before Serve. It has to ask Allow itself, and to answer within the second
+// that Stop waits for its calls.
+func (s *Server) RegisterService(desc *grpc.ServiceDesc, impl any) {
+	s.grpc.RegisterService(desc, impl)
 }
 
 // Serve serves connections of l until Stop, and then returns nil. It closes l.
@@ -214,7 +231,7 @@ func (s *Server) unary(name string, needed access.Right, m unaryMethod) grpc.Met
 		if ctx.Err() != nil { // while the message was received: the client has given up
 			return nil, s.failure(ctx.Err()).status()
 		}
-		if err := s.allow(ctx, needed); err != nil {
+		if err := s.Allow(ctx, needed); err != nil {
 			return nil, s.failure(err).status()
 		}
 		out, err := m(ctx, string(*ask.(*wire.In)))

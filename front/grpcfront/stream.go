@@ -34,7 +34,7 @@ func (s *Server) checkStream(in grpc.ServerStream) error {
 	if err := s.cfg.Ready(); err != nil {
 		return s.failure(front.NewProblem(http.StatusServiceUnavailable, "", "the node takes no new streams: "+err.Error())).status()
 	}
-	if err := s.allow(in.Context(), access.Check); err != nil {
+	if err := s.Allow(in.Context(), access.Check); err != nil {
 		return s.failure(err).status()
 	}
 	s.calls.begin()
@@ -51,7 +51,7 @@ func (s *Server) checkStream(in grpc.ServerStream) error {
 func (s *Server) serve(ctx context.Context, m dataconn.Messages) error {
 	st := &stream{
 		server: s, ctx: context.WithoutCancel(ctx), replies: newReplies(m, s.cfg.Now),
-		noRefunds: s.allow(ctx, access.Refund),
+		noRefunds: s.Allow(ctx, access.Refund),
 	}
 	st.workers = newWorkers()
 	if s.calls.register(st) {

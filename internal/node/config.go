@@ -32,6 +32,7 @@ type Config struct {
 	Advertise        string
 	HTTP             string
 	Join             []string
+	Lookup           func(ctx context.Context, host string) ([]string, error)
 	JoinTimeout      time.Duration
 	Expect           int
 	Cluster          string

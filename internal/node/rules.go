@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"iter"
+	"slices"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/limit"
@@ -181,7 +182,11 @@ func (n *Node) announceRules(s membership.RulesSummary) {
 func (n *Node) prepareRules(set *rules.Set) {
 	n.metrics.RulesChanged()
 	first := append(firstOf(set.Rules(), learnAhead), firstOf(set.AddressLimits(), learnAhead)...)
-	n.table.Learn(first...)
+	learnt := slices.Clone(first)
+	for _, name := range set.Domains() {
+		learnt = append(learnt, set.Domain(name).AuxiliaryRules()...)
+	}
+	n.table.Learn(learnt...)
 	n.metrics.RulesKnown(first, firstOf(set.DenyingMissing(), learnAhead))
 }
 

@@ -212,6 +212,7 @@ func (n *Node) gossipConfig() gossip.Config {
 		Self:       n.me(),
 		Bind:       n.cfg.Gossip,
 		Join:       n.cfg.Join,
+		Lookup:     n.cfg.Lookup,
 		Remembered: n.list.Load().Addresses(),
 		Key:        used,
 		Accept:     accepted,

@@ -34,6 +34,10 @@ func newConfigured(set *rules.Set) *configured {
 // none says whether the node has no rules of its own. That is no wish to have all deleted.
 func (c *configured) none() bool { return len(c.said) == 0 }
 
+// onlyDomains says whether the rules are those of a folder or a control plane. There the last domain goes
+// like any other.
+func (c *configured) onlyDomains() bool { return len(c.set.Domains()) == len(c.said) }
+
 // applied says whether all that c has was applied already, as far as it can be. If not, it may be
 // in force all the same, and only the records are missing. The digest is that of the records.
 func (s *Store) applied(c *configured) (all, inForce bool, records uint64) {
@@ -70,7 +74,7 @@ func (s *Store) tracks() bool {
 func (s *Store) applyConfigured(c, was *configured) ([]rules.Change, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if c.none() {
+	if c.none() && (was == nil || !was.onlyDomains()) {
 		return nil, nil
 	}
 	if was == nil {

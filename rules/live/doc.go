@@ -1,5 +1,5 @@
 // Package live holds the rules of a cluster while they change. What is written
-// and spread as one is an entity: a tier, or a client. Each write gives the entity
+// and spread as one is an entity: a tier, a client or a domain. Each write gives the entity
 // a [Version], and the last writer wins, entity by entity. So stores that have
 // seen the same entries hold the same rules, whatever the order they came in and
 // however often.

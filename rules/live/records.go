@@ -18,11 +18,11 @@ const (
 	// A clusterRecord has an id of the cluster as its name. Clusters that grow together
 	// keep the ids of both.
 	clusterRecord rules.EntityKind = "cluster"
-	// A file record has the name of a tier or client, and says what the configured rules had
+	// A file record has the name of an entity, and says what the configured rules had
 	// for it when they were last applied to it: see textSum. There is none, or a deleted one, if
 	// they never had it, or do not have it any more.
-	fileTierRecord   rules.EntityKind = "filetier"
-	fileClientRecord rules.EntityKind = "fileclient"
+	// Its kind is that of the entity with this in front.
+	filePrefix = "file"
 )
 
 // trackedRecord is there if the cluster has file records for all entities. In a cluster from
@@ -30,26 +30,19 @@ const (
 var trackedRecord = rules.EntityName{Kind: "file", Name: "tracked"}
 
 func isRules(n rules.EntityName) bool {
-	return n.Kind == rules.TierEntity || n.Kind == rules.ClientEntity
+	return n.Kind == rules.TierEntity || n.Kind == rules.ClientEntity || n.Kind == rules.DomainEntity
 }
 
-// fileRecord names the file record of a tier or client.
+// fileRecord names the file record of an entity.
 func fileRecord(of rules.EntityName) rules.EntityName {
-	if of.Kind == rules.ClientEntity {
-		return rules.EntityName{Kind: fileClientRecord, Name: of.Name}
-	}
-	return rules.EntityName{Kind: fileTierRecord, Name: of.Name}
+	return rules.EntityName{Kind: filePrefix + of.Kind, Name: of.Name}
 }
 
-// recorded is the tier or client that a file record is about; false: n is no file record.
+// recorded is the entity that a file record is about; false: n is no file record.
 func recorded(n rules.EntityName) (rules.EntityName, bool) {
-	switch n.Kind {
-	case fileTierRecord:
-		return rules.EntityName{Kind: rules.TierEntity, Name: n.Name}, true
-	case fileClientRecord:
-		return rules.EntityName{Kind: rules.ClientEntity, Name: n.Name}, true
-	}
-	return n, false
+	kind, ok := strings.CutPrefix(string(n.Kind), filePrefix)
+	n.Kind = rules.EntityKind(kind)
+	return n, ok && isRules(n)
 }
 
 // textSum is the body of a file record, for an entity's canonical body.

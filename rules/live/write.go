@@ -36,6 +36,8 @@ func parse(name rules.EntityName, body, current []byte) ([]byte, error) {
 		return rules.ParseTierBody(name.Name, body, current)
 	case rules.ClientEntity:
 		return rules.ParseClientBody(name.Name, body)
+	case rules.DomainEntity:
+		return rules.ParseDomainBody(name.Name, body)
 	}
 	return nil, fmt.Errorf("%s: there is no such kind", name)
 }

@@ -1,0 +1,105 @@
+package main
+
+import (
+	"context"
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
+)
+
+// descriptorFlags are a request as Envoy makes them.
+type descriptorFlags struct {
+	domain      string
+	descriptors []string
+}
+
+func (f *descriptorFlags) bind(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.domain, "domain", "", "the domain of a request of Envoy")
+	cmd.Flags().StringArrayVar(&f.descriptors, "descriptor", nil, `one of its descriptors, like plan=free,user=ann, with "" around a pair that has a comma; repeat it for more`)
+	cmd.MarkFlagsRequiredTogether("domain", "descriptor")
+	cmd.MarkFlagsMutuallyExclusive("domain", "key")
+}
+
+func (f *descriptorFlags) request() (*descriptor.Request, error) {
+	req := &descriptor.Request{Domain: f.domain}
+	for _, text := range f.descriptors {
+		list := csv.NewReader(strings.NewReader(text))
+		list.TrimLeadingSpace = true
+		pairs, err := list.Read()
+		if err != nil {
+			return nil, fmt.Errorf("--descriptor: %q is no list of pairs; write it like plan=free,user=ann", text)
+		}
+		var d descriptor.Descriptor
+		for _, pair := range pairs {
+			key, value, _ := strings.Cut(pair, "=")
+			d.Pairs = append(d.Pairs, descriptor.Pair{Key: key, Value: value})
+		}
+		req.Descriptors = append(req.Descriptors, d)
+	}
+	return req, nil
+}
+
+// explainedDescriptor says which limit a descriptor meets, or why none.
+type explainedDescriptor struct {
+	Descriptor string            `json:"descriptor"`
+	Entry      string            `json:"entry"` // the last that it has reached
+	Limit      *descriptor.Limit `json:"rate_limit,omitempty"`
+	Outcome    string            `json:"outcome"`
+}
+
+func (c *command) explainDescriptors(ctx context.Context, f *descriptorFlags, file string, admin *adminFlags) error {
+	req, err := f.request()
+	if err != nil {
+		return err
+	}
+	set, err := rulesFrom(file, admin, func(node *client) (*rules.Set, error) { return node.rules(ctx) })
+	if err != nil {
+		return err
+	}
+	domain := set.Domain(f.domain)
+	if domain == nil {
+		return fmt.Errorf("--domain: %q is unknown, so that its requests pass; known are %q", f.domain, set.Domains())
+	}
+	statuses, err := domain.Match(req)
+	if err != nil {
+		return err
+	}
+	var all []explainedDescriptor
+	rows := [][]string{{"DESCRIPTOR", "ENTRY", "OUTCOME", "LIMIT"}}
+	for i, d := range req.Descriptors {
+		trail := domain.Follow(d.Pairs)
+		x := explainedDescriptor{Descriptor: f.descriptors[i], Limit: statuses[i].Limit, Outcome: outcomeOf(d.Pairs, trail, &statuses[i])}
+		if len(trail) > 0 {
+			x.Entry = trail[len(trail)-1].Path()
+		}
+		var limit []byte
+		if x.Limit != nil {
+			limit, _ = json.Marshal(x.Limit) // texts and numbers
+		}
+		all, rows = append(all, x), append(rows, []string{x.Descriptor, x.Entry, x.Outcome, string(limit)})
+	}
+	return c.out.print(map[string]any{"descriptors": all}, func(w io.Writer) { table(w, rows) })
+}
+
+func outcomeOf(pairs []descriptor.Pair, trail []*descriptor.Entry, s *descriptor.Status) string {
+	switch n := len(trail); {
+	case n < len(pairs):
+		return fmt.Sprintf("no limit: level %d has no entry for %s", n+1, pairs[n])
+	case trail[n-1].Limit == nil:
+		return "no limit: the entry has none"
+	case s.Limit == nil:
+		return "no limit: that of another descriptor replaces it"
+	case s.Entry.ShadowMode:
+		return "applies in shadow mode"
+	case s.Entry.QuotaMode:
+		return "applies as a quota"
+	}
+	return "applies"
+}

@@ -1,0 +1,174 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/logonce"
+	"github.com/ringlimit/ringlimit/internal/replicas"
+)
+
+const (
+	anyLocalPort = "127.0.0.1:0"
+	// unset is a valid address in the place of one that depends on other settings.
+	unset = "localhost:00"
+)
+
+// place decides where a replica listens for the others, and how it finds them. It returns the address of
+// the service that leads to them, if that is how. One that is told of no others opens no port for them.
+func (v *variables) place(s *settings, hostname string) (service string, err error) {
+	host, port, _ := net.SplitHostPort(s.grpc)
+	if len(s.join) == 0 {
+		var name string
+		if name, service = v.service(hostname, port); service != "" {
+			s.join = []string{serviceAlias}
+			if s.cluster == defaultSettings().cluster { // a pod may get the address that one of another service had
+				s.cluster = name
+			}
+		}
+	}
+	peer, gossip := anyLocalPort, anyLocalPort
+	if len(s.join) > 0 || len(s.secretFiles) > 0 || s.advertise != "" {
+		own, err := v.ownHost(s, host)
+		if err != nil {
+			return "", err
+		}
+		peer, gossip = net.JoinHostPort(own, "7702"), net.JoinHostPort(own, "7703")
+	}
+	for at, preset := range map[*string]string{&s.peer: peer, &s.gossip: gossip, &s.admin: freeAdminAddress(host)} {
+		if *at == unset {
+			*at = preset
+		}
+	}
+	if s.name == "" && s.dataDir == "" {
+		s.name = hostName(hostname, "-"+strings.TrimPrefix(s.grpc, "0.0.0.0:"))
+	}
+	return service, nil
+}
+
+// service returns the name and address of what balances the replicas' gRPC ports, or nothing.
+func (v *variables) service(hostname, port string) (name, address string) {
+	name = v.text("RINGLIMIT_SERVICE", "")
+	if name == "" && v.text("KUBERNETES_SERVICE_HOST", "") != "" {
+		name = replicas.Workload(hostname)
+	}
+	if name == "" || strings.EqualFold(name, "none") {
+		return "", ""
+	}
+	if host, _, err := net.SplitHostPort(name); err == nil {
+		return host, name
+	}
+	told := strings.ToUpper(strings.ReplaceAll(name, "-", "_")) + "_SERVICE_" // by Kubernetes, of services that were there first
+	return name, net.JoinHostPort(v.text(told+"HOST", name), v.text(told+"PORT_GRPC", port))
+}
+
+// ownHost is where a replica listens for the others.
+func (v *variables) ownHost(s *settings, grpcHost string) (string, error) {
+	switch ip := net.ParseIP(grpcHost); {
+	case s.advertise != "":
+		return "", nil // everywhere
+	case s.gossip != unset:
+		host, _, err := net.SplitHostPort(s.gossip)
+		return host, err
+	case v.text("POD_IP", "") != "":
+		return v.text("POD_IP", ""), nil
+	case ip != nil && !ip.IsUnspecified() && v.text("GRPC_UDS", "") == "":
+		return grpcHost, nil
+	}
+	addresses, _ := net.InterfaceAddrs() // without any, the advice is the same
+	for _, a := range addresses {
+		if network, ok := a.(*net.IPNet); ok && network.IP.IsGlobalUnicast() {
+			return network.IP.String(), nil
+		}
+	}
+	return "", errors.New("this machine has no address at which other replicas could reach it; give one in RINGLIMIT_ADVERTISE")
+}
+
+// freeAdminAddress is the usual one, if it is free. Envoy's service has no such port, so that nobody who
+// runs two on a machine has thought of it.
+func freeAdminAddress(grpcHost string) string {
+	usual := defaultSettings().admin
+	if _, port, _ := net.SplitHostPort(usual); loopbackHost(grpcHost) {
+		usual = net.JoinHostPort(grpcHost, port)
+	}
+	l, err := net.Listen("tcp", usual)
+	if err != nil {
+		return anyLocalPort
+	}
+	l.Close()
+	return usual
+}
+
+// serviceAlias stands among the join addresses for the replicas behind the service.
+const serviceAlias = "replicas.invalid"
+
+// serviceSilence is how long a service may lead nowhere. By then it should lead to this replica at least.
+const serviceSilence = time.Minute
+
+// lookupThrough resolves serviceAlias.
+func lookupThrough(service string, withTLS bool, log *slog.Logger) func(context.Context, string) ([]string, error) {
+	var logged logonce.Lines
+	var answered atomic.Pointer[time.Time]
+	answered.Store(new(time.Now()))
+	return func(ctx context.Context, host string) ([]string, error) {
+		if host != serviceAlias {
+			return net.DefaultResolver.LookupHost(ctx, host)
+		}
+		hosts, err := replicas.Find(ctx, service, withTLS)
+		if now := time.Now(); err == nil {
+			answered.Store(&now)
+		} else if now.Sub(*answered.Load()) > serviceSilence && logged.IsNew("", now) {
+			log.Error("the service leads to no replica, so that each may count by itself; name the right one in RINGLIMIT_SERVICE", "service", service, "error", err)
+		}
+		return hosts, err
+	}
+}
+
+// secretsFromKey takes the private key that all replicas have for the cluster's secret. When the key is
+// renewed, the one before stays accepted: replicas get the new file at different times.
+func secretsFromKey(file string) (*secretsInUse, error) {
+	s := new(secretsInUse)
+	s.file = watchedFile{
+		read: func() ([]byte, error) { return readBounded(file, maxTokens) },
+		apply: func(key []byte) (err error) {
+			if !bytes.Contains(key, []byte("PRIVATE KEY-----")) {
+				return fmt.Errorf("%s: has no private key in PEM", file)
+			}
+			next := append([][]byte{key}, s.read[:min(len(s.read), 1)]...)
+			if s.use != nil {
+				err = s.use(next...)
+			}
+			s.read = next
+			return err
+		},
+	}
+	return s, s.file.open()
+}
+
+// prepareCluster gives an instance what it needs to find its replicas and to trust them, and says what it
+// lacks.
+func prepareCluster(i *instance, service string) (err error) {
+	s := i.settings
+	if service != "" {
+		i.lookup = lookupThrough(service, s.tlsCert != "", i.log)
+	}
+	switch {
+	case s.gossip == anyLocalPort && len(s.join) == 0:
+		i.log.Warn("this replica counts by itself; if there are others, give all of them RINGLIMIT_JOIN or RINGLIMIT_SERVICE")
+	case len(s.secretFiles) > 0:
+	case s.tlsKey != "":
+		if i.secrets, err = secretsFromKey(s.tlsKey); err != nil {
+			return i.from.locate("tls-key", err)
+		}
+	case !loopback(s.gossip):
+		i.log.Warn("the replicas have no secret: whoever reaches these ports may change counters and limits; give all of them RINGLIMIT_SECRET_FILE", "peer", s.peer, "gossip", s.gossip)
+	}
+	return nil
+}

@@ -1,0 +1,191 @@
+# Envoy 1.40 in front of three replicas on 127.0.0.2, .3 and .4; docs/envoy.md starts them.
+#
+#   envoy -c envoy.yaml --concurrency 1
+#
+# 10000  fails open (Envoy's default), 20 ms for each question (Envoy's default)
+# 10001  fails closed, 250 ms
+# 10002  the backend: answers 200 itself
+# 9901   admin: /stats?filter=ratelimit
+#
+# The limits that go with it are in config/limits.yaml.
+
+admin:
+  address: {socket_address: {address: 127.0.0.1, port_value: 9901}}
+
+static_resources:
+  listeners:
+  - name: open
+    address: {socket_address: {address: 127.0.0.1, port_value: 10000}}
+    filter_chains:
+    - filters:
+      - name: envoy.filters.network.http_connection_manager
+        typed_config:
+          "@type": type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
+          stat_prefix: open
+          use_remote_address: true   # makes remote_address the caller, and not a header that the caller sends
+          http_filters:
+          - name: envoy.filters.http.ratelimit
+            typed_config:
+              "@type": type.googleapis.com/envoy.extensions.filters.http.ratelimit.v3.RateLimit
+              domain: edge
+              # timeout: 0.020s               the default
+              # failure_mode_deny: false      the default
+              rate_limited_as_resource_exhausted: true
+              enable_x_ratelimit_headers: DRAFT_VERSION_03
+              enable_retry_after_header: true
+              rate_limit_service:
+                transport_api_version: V3
+                grpc_service:
+                  envoy_grpc:
+                    cluster_name: ratelimit
+                    # A call that has reached no replica goes to the next one.
+                    retry_policy: {retry_on: "connect-failure,refused-stream", num_retries: 5, retry_back_off: {base_interval: 0.001s, max_interval: 0.002s}}
+          - name: envoy.filters.http.router
+            typed_config:
+              "@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router
+          route_config:
+            virtual_hosts:
+            - name: all
+              domains: ["*"]
+              routes:
+              # Never asks the service.
+              - match: {prefix: /free}
+                route: {cluster: backend}
+
+              # Two descriptors in one question:
+              #   (generic_key=login, remote_address=127.0.0.1)  (remote_address=127.0.0.1)
+              - match: {prefix: /login}
+                route:
+                  cluster: backend
+                  rate_limits:
+                  - actions:
+                    - generic_key: {descriptor_value: login}
+                    - remote_address: {}
+                  - actions:
+                    - remote_address: {}
+
+              # (user=<x-user>); without the header no descriptor, and so no question.
+              - match: {prefix: /user}
+                route:
+                  cluster: backend
+                  rate_limits:
+                  - actions:
+                    - request_headers: {header_name: x-user, descriptor_key: user}
+
+              # The limit comes from here and not from the service: 2 a minute.
+              - match: {prefix: /own-limit}
+                route:
+                  cluster: backend
+                  rate_limits:
+                  - actions:
+                    - generic_key: {descriptor_key: own, descriptor_value: "1"}
+                    limit: {rate_limit: {requests_per_unit: 2, unit: MINUTE}}
+
+              # Asks with 0 hits, and charges what the header x-cost of the answer says at the end.
+              # The backend sends x-cost: 7.
+              - match: {prefix: /tokens}
+                route: {cluster: backend}
+                typed_per_filter_config:
+                  envoy.filters.http.ratelimit:
+                    "@type": type.googleapis.com/envoy.extensions.filters.http.ratelimit.v3.RateLimitPerRoute
+                    rate_limits:
+                    - actions:
+                      - generic_key: {descriptor_key: tokens, descriptor_value: all}
+                      hits_addend: {number: 0}
+                    - actions:
+                      - generic_key: {descriptor_key: tokens, descriptor_value: all}
+                      hits_addend: {format: "%RESP(x-cost)%"}
+                      apply_on_stream_done: true
+
+  - name: closed
+    address: {socket_address: {address: 127.0.0.1, port_value: 10001}}
+    filter_chains:
+    - filters:
+      - name: envoy.filters.network.http_connection_manager
+        typed_config:
+          "@type": type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
+          stat_prefix: closed
+          use_remote_address: true
+          http_filters:
+          - name: envoy.filters.http.ratelimit
+            typed_config:
+              "@type": type.googleapis.com/envoy.extensions.filters.http.ratelimit.v3.RateLimit
+              domain: edge
+              timeout: 0.250s
+              failure_mode_deny: true
+              status_on_error: {code: ServiceUnavailable}   # 500 unless set
+              rate_limit_service:
+                transport_api_version: V3
+                grpc_service:
+                  envoy_grpc:
+                    cluster_name: ratelimit
+                    # A call that has reached no replica goes to the next one.
+                    retry_policy: {retry_on: "connect-failure,refused-stream", num_retries: 5, retry_back_off: {base_interval: 0.001s, max_interval: 0.002s}}
+          - name: envoy.filters.http.router
+            typed_config:
+              "@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router
+          route_config:
+            virtual_hosts:
+            - name: all
+              domains: ["*"]
+              routes:
+              - match: {prefix: /}
+                route:
+                  cluster: backend
+                  rate_limits:
+                  - actions:
+                    - generic_key: {descriptor_value: login}
+                    - remote_address: {}
+
+  - name: backend
+    address: {socket_address: {address: 127.0.0.1, port_value: 10002}}
+    filter_chains:
+    - filters:
+      - name: envoy.filters.network.http_connection_manager
+        typed_config:
+          "@type": type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
+          stat_prefix: backend
+          http_filters:
+          - name: envoy.filters.http.router
+            typed_config:
+              "@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router
+          route_config:
+            virtual_hosts:
+            - name: all
+              domains: ["*"]
+              routes:
+              - match: {prefix: /}
+                direct_response: {status: 200, body: {inline_string: "backend\n"}}
+                response_headers_to_add:
+                - header: {key: x-cost, value: "7"}
+
+  clusters:
+  - name: backend
+    type: STATIC
+    load_assignment:
+      cluster_name: backend
+      endpoints:
+      - lb_endpoints:
+        - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 10002}}}
+
+  - name: ratelimit
+    type: STATIC
+    connect_timeout: 0.25s
+    typed_extension_protocol_options:
+      envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
+        "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
+        explicit_http_config: {http2_protocol_options: {}}   # gRPC needs HTTP/2
+    health_checks:
+    - timeout: 1s
+      interval: 1s
+      no_traffic_interval: 1s
+      unhealthy_threshold: 1
+      healthy_threshold: 1
+      grpc_health_check: {service_name: ratelimit}
+    load_assignment:
+      cluster_name: ratelimit
+      endpoints:
+      - lb_endpoints:
+        - endpoint: {address: {socket_address: {address: 127.0.0.2, port_value: 8081}}}
+        - endpoint: {address: {socket_address: {address: 127.0.0.3, port_value: 8081}}}
+        - endpoint: {address: {socket_address: {address: 127.0.0.4, port_value: 8081}}}

@@ -1,0 +1,31 @@
+package envoyfront
+
+import (
+	"bytes"
+	"net/url"
+	"testing"
+
+	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
+	"google.golang.org/protobuf/encoding/protowire"
+)
+
+// A request is read whatever bytes its value has, and no message makes the reader panic.
+func FuzzUnmarshal(f *testing.F) {
+	f.Add([]byte("/café/\xe9"))
+	f.Add([]byte("\x12\x03\x0a\x09\x12"))
+	f.Fuzz(func(t *testing.T, value []byte) {
+		var in rls.RateLimitRequest
+		_ = unmarshal(value, &in)
+		message := value
+		for _, field := range []protowire.Number{2, 1, 2} {
+			message = protowire.AppendBytes(protowire.AppendTag(nil, field, protowire.BytesType), message)
+		}
+		if err := unmarshal(append(message, 3<<3, 7), &in); err != nil || in.HitsAddend != 7 {
+			t.Fatalf("%v, %v", &in, err)
+		}
+		got := in.Descriptors[0].Entries[0].Value
+		if back, _ := url.PathUnescape(got); !bytes.Contains(value, []byte("%")) && back != string(value) {
+			t.Errorf("%q is read as %q", value, got)
+		}
+	})
+}

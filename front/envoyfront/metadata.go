@@ -1,0 +1,63 @@
+package envoyfront
+
+import (
+	"maps"
+	"strings"
+
+	common "github.com/envoyproxy/go-control-plane/envoy/extensions/common/ratelimit/v3"
+	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
+	"google.golang.org/protobuf/types/known/structpb"
+
+	"github.com/ringlimit/ringlimit/rules/descriptor"
+)
+
+// metadataOf repeats the request, with the metadata of the entries whose limits it has passed.
+func metadataOf(in *rls.RateLimitRequest, resp *descriptor.Response) *structpb.Struct {
+	var descriptors []any
+	var passed map[string]any
+	for i, d := range in.Descriptors {
+		descriptors = append(descriptors, describe(d))
+		if s := &resp.Statuses[i]; s.Entry != nil && !s.Over() {
+			passed = joined(passed, s.Entry.Metadata)
+		}
+	}
+	all := map[string]any{"domain": in.Domain, "descriptors": descriptors}
+	if in.HitsAddend != 0 {
+		all["hitsAddend"] = in.HitsAddend
+	}
+	if len(passed) > 0 {
+		all["metadata"] = passed
+	}
+	made, _ := structpb.NewStruct(all) // no error: all values are those of JSON
+	return made
+}
+
+func describe(d *common.RateLimitDescriptor) map[string]any {
+	var entries []any
+	for _, e := range d.GetEntries() {
+		entries = append(entries, e.GetKey()+"="+e.GetValue())
+	}
+	all := map[string]any{"entries": entries}
+	if l := d.GetLimit(); l != nil {
+		all["limit"] = strings.Join(strings.Fields(l.String()), " ") // protobuf varies its spaces from build to build
+	}
+	if hits := d.GetHitsAddend(); hits != nil {
+		all["hitsAddend"] = hits.Value
+	}
+	return all
+}
+
+// joined has the values of both maps, and changes neither. Of two values under one name the first stays,
+// unless both are maps.
+func joined(first, second map[string]any) map[string]any {
+	all := map[string]any{}
+	maps.Copy(all, second)
+	for name, v := range first {
+		a, isMap := v.(map[string]any)
+		if b, too := second[name].(map[string]any); isMap && too {
+			v = joined(a, b)
+		}
+		all[name] = v
+	}
+	return all
+}

@@ -1,0 +1,94 @@
+package envoyfront
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"time"
+
+	core "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/ringlimit/ringlimit/rules/descriptor"
+)
+
+var units = map[descriptor.Unit]rls.RateLimitResponse_RateLimit_Unit{
+	descriptor.Second: rls.RateLimitResponse_RateLimit_SECOND,
+	descriptor.Minute: rls.RateLimitResponse_RateLimit_MINUTE,
+	descriptor.Hour:   rls.RateLimitResponse_RateLimit_HOUR,
+	descriptor.Day:    rls.RateLimitResponse_RateLimit_DAY,
+	descriptor.Week:   rls.RateLimitResponse_RateLimit_WEEK,
+	descriptor.Month:  rls.RateLimitResponse_RateLimit_MONTH,
+	descriptor.Year:   rls.RateLimitResponse_RateLimit_YEAR,
+}
+
+func code(over bool) rls.RateLimitResponse_Code {
+	if over {
+		return rls.RateLimitResponse_OVER_LIMIT
+	}
+	return rls.RateLimitResponse_OK
+}
+
+func (s *Service) response(in *rls.RateLimitRequest, req *descriptor.Request, resp *descriptor.Response) *rls.RateLimitResponse {
+	out := &rls.RateLimitResponse{
+		OverallCode: code(resp.Refused && !req.Shadow),
+		Statuses:    make([]*rls.RateLimitResponse_DescriptorStatus, len(resp.Statuses)),
+	}
+	for i := range resp.Statuses {
+		out.Statuses[i] = s.status(&req.Descriptors[i], &resp.Statuses[i])
+	}
+	if s.cfg.Headers != nil {
+		out.ResponseHeadersToAdd = s.cfg.Headers.of(out, resp)
+	}
+	if s.cfg.Metadata {
+		out.DynamicMetadata = metadataOf(in, resp)
+	}
+	return out
+}
+
+func (s *Service) status(d *descriptor.Descriptor, is *descriptor.Status) *rls.RateLimitResponse_DescriptorStatus {
+	out := &rls.RateLimitResponse_DescriptorStatus{Code: code(is.Over())}
+	if !is.Counts() {
+		if is.Limit != nil {
+			out.LimitRemaining = math.MaxUint32
+		}
+		return out
+	}
+	rate := is.Limit.Told()
+	out.CurrentLimit = &rls.RateLimitResponse_RateLimit{Name: is.Limit.Name, RequestsPerUnit: rate.Requests, Unit: units[rate.Unit]}
+	if rate.Multiplier > 1 {
+		out.CurrentLimit.UnitMultiplier = wrapperspb.UInt32(rate.Multiplier)
+	}
+	// Envoy makes Retry-After of it, so for a refusal it is the time until the request would pass.
+	reset := cmp.Or(is.RetryAfter, is.ResetAfter)
+	out.DurationUntilReset = &durationpb.Duration{Seconds: int64((reset + time.Second - 1) / time.Second)}
+	if is.Allowed {
+		left := is.Remaining
+		if !d.Negative && (is.Charged || !s.cfg.Uncharged) {
+			left -= int64(d.Hits)
+		}
+		out.LimitRemaining = uint32(min(max(left, 0), math.MaxUint32))
+	}
+	return out
+}
+
+// of returns the headers of the last ordinary limit that refuses, or else of the first with the least left.
+func (h *Headers) of(out *rls.RateLimitResponse, resp *descriptor.Response) []*core.HeaderValue {
+	var shown *rls.RateLimitResponse_DescriptorStatus
+	for i, s := range out.Statuses {
+		is := &resp.Statuses[i]
+		if is.Counts() && (shown == nil || s.LimitRemaining < shown.LimitRemaining || is.Over() && !is.Quota) {
+			shown = s
+		}
+	}
+	if shown == nil {
+		return nil
+	}
+	return []*core.HeaderValue{
+		{Key: h.Limit, Value: fmt.Sprint(shown.CurrentLimit.RequestsPerUnit)},
+		{Key: h.Remaining, Value: fmt.Sprint(shown.LimitRemaining)},
+		{Key: h.Reset, Value: fmt.Sprint(shown.DurationUntilReset.Seconds)},
+	}
+}

@@ -1,0 +1,66 @@
+package node
+
+import (
+	"context"
+
+	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
+	"github.com/ringlimit/ringlimit/rules/live"
+)
+
+// CheckDescriptors answers a request of Envoy by the limits of its domain.
+func (n *Node) CheckDescriptors(ctx context.Context, req *descriptor.Request) (descriptor.Response, error) {
+	if n.gone.Load() {
+		return descriptor.Response{}, forward.ErrLeft
+	}
+	s := n.scratch.Get().(*scratch)
+	defer n.release(s)
+	resp, err := n.Rules().Domain(req.Domain).Decide(ctx, routed{n, s}, req)
+	if err != nil {
+		return descriptor.Response{}, err
+	}
+	for i := range resp.Statuses {
+		if v := &resp.Statuses[i].Verdict; v.Source != limit.NoSource && !req.Descriptors[i].Negative {
+			n.metrics.Decided(v, s.stripe)
+		}
+	}
+	return resp, nil
+}
+
+// routed implements descriptor.Counters for one request.
+type routed struct {
+	node *Node
+	*scratch
+}
+
+func (r routed) Now() int64 { return r.node.clock.Now() }
+
+func (r routed) Apply(ctx context.Context, charges []limit.Charge, verdicts []limit.Verdict) error {
+	from := len(r.calls) // release clears those of all steps
+	for i := range charges {
+		r.calls = append(r.calls, owner.Call{Charge: charges[i]})
+	}
+	return r.node.router.DecideAll(ctx, r.calls[from:], verdicts)
+}
+
+// Domain is a domain's entries as they were written, and their entity tag; false when there is none.
+func (n *Node) Domain(name string) (body []byte, etag string, ok bool) {
+	return n.rules.Entity(domainOf(name))
+}
+
+// PutDomain replaces a domain.
+func (n *Node) PutDomain(name string, body []byte, p live.Precondition) (Written, error) {
+	return n.put(domainOf(name), body, p)
+}
+
+// DeleteDomain deletes a domain.
+func (n *Node) DeleteDomain(name string, p live.Precondition) (Written, error) {
+	return n.delete(domainOf(name), p)
+}
+
+func domainOf(name string) rules.EntityName {
+	return rules.EntityName{Kind: rules.DomainEntity, Name: name}
+}

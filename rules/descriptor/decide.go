@@ -1,0 +1,245 @@
+package descriptor
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Counters are those of a cluster.
+type Counters interface {
+	// Apply answers charges of one mode. Takes are charged all or none: none if one is refused whose rule
+	// is no shadow. Those of one counter have to be of one rule. An error of refunds means that some are lost.
+	Apply(ctx context.Context, charges []limit.Charge, verdicts []limit.Verdict) error
+	// Now is the time in Unix nanoseconds.
+	Now() int64
+}
+
+// Decide answers a request, and charges all its limits, or none if it is refused; but see [Overdraft].
+// A nil Domain limits nothing. The error is a *[limit.InputError], or that of the counters.
+//
+// Each step asks all its counters at once, and nobody if it has none. So an ordinary request, which only
+// takes, is one call of Apply.
+func (d *Domain) Decide(ctx context.Context, counters Counters, req *Request) (Response, error) {
+	statuses, err := d.Match(req)
+	if err != nil {
+		return Response{}, err
+	}
+	q := decision{ctx: ctx, counters: counters, req: req, statuses: statuses, began: counters.Now()}
+	q.prepare()
+	q.refund()
+	q.look()
+	for q.take() {
+	}
+	q.giveBack()
+	q.overdraw()
+	for i := range statuses {
+		if s := &statuses[i]; s.Counts() {
+			q.complete(s, d)
+		}
+	}
+	return Response{Refused: q.refused(), UnknownDomain: d == nil, Statuses: statuses}, q.err
+}
+
+// decision is a request on its way.
+type decision struct {
+	ctx      context.Context
+	counters Counters
+	req      *Request
+	statuses []Status
+	began    int64
+	quotas   int   // how many statuses are in quota mode
+	err      error // the first; after it nobody is asked
+
+	charges []limit.Charge // of the step that is under way
+	of      []int          // the index of each one's descriptor
+}
+
+func (q *decision) prepare() {
+	for i := range q.statuses {
+		s := &q.statuses[i]
+		if s.Limit != nil && s.Limit.Unlimited {
+			continue
+		}
+		if s.Quota = q.req.Quota || s.Entry != nil && s.Entry.QuotaMode; s.Quota {
+			q.quotas++
+		}
+		if s.Counts() {
+			s.counter = nameCounter(q.req.Domain, q.req.Descriptors[i].Pairs, s.Entry, &s.Limit.Rule.Spec)
+		}
+	}
+}
+
+// refused says whether what is known so far refuses the request: an ordinary limit, or all quotas.
+func (q *decision) refused() bool {
+	quotas := 0
+	for i := range q.statuses {
+		switch s := &q.statuses[i]; {
+		case s.Over() && !s.Quota:
+			return true
+		case s.Over():
+			quotas++
+		}
+	}
+	return quotas > 0 && quotas == q.quotas
+}
+
+// stopped says that the request will not pass.
+func (q *decision) stopped() bool { return !q.req.Shadow && q.refused() }
+
+// ask sends the charges that choose makes for the descriptors with counters; one without a Rule is none.
+// It returns the verdicts, in the order of q.charges.
+func (q *decision) ask(mode limit.Mode, choose func(*Descriptor, *Status) limit.Charge) []limit.Verdict {
+	q.charges, q.of = q.charges[:0], q.of[:0]
+	for i := range q.statuses {
+		if s := &q.statuses[i]; s.Counts() && q.err == nil {
+			if c := choose(&q.req.Descriptors[i], s); c.Rule != nil {
+				c.Mode, c.Counter = mode, s.counter[:]
+				q.charges, q.of = append(q.charges, c), append(q.of, i)
+			}
+		}
+	}
+	if len(q.charges) == 0 {
+		return nil
+	}
+	verdicts := make([]limit.Verdict, len(q.charges))
+	if err := q.counters.Apply(q.ctx, q.charges, verdicts); mode != limit.Refund { // a lost refund errs to refusing
+		q.err = err
+	}
+	return verdicts
+}
+
+// note gives the verdict of the k-th charge to its status.
+func (q *decision) note(k int, v limit.Verdict) *Status {
+	s := &q.statuses[q.of[k]]
+	s.Verdict, s.asked = v, true
+	return s
+}
+
+// refund gives negative hits back.
+func (q *decision) refund() {
+	for k, v := range q.ask(limit.Refund, func(d *Descriptor, s *Status) (none limit.Charge) {
+		if !d.Negative || d.Hits == 0 {
+			return none
+		}
+		return limit.Charge{Rule: s.Limit.Rule, Cost: int64(d.Hits)}
+	}) {
+		q.note(k, v).Allowed = true
+	}
+}
+
+// look answers descriptors without hits. A fixed window refuses them when it is beyond its limit, and
+// other algorithms when they have nothing left.
+func (q *decision) look() {
+	for k, v := range q.ask(limit.Peek, func(d *Descriptor, s *Status) (none limit.Charge) {
+		if d.Hits > 0 {
+			return none
+		}
+		return limit.Charge{Rule: cmp.Or(s.Limit.unbounded, s.Limit.soft), Cost: 1}
+	}) {
+		if s := q.note(k, v); s.Limit.unbounded != nil && v.Allowed {
+			parts := limit.MaxLimit / v.Limit // 1, unless on_failure has answered by this node's share
+			used, most := v.Limit-v.Remaining, s.Limit.Rule.Limit/parts
+			s.Allowed, s.Remaining = used <= most && most > 0, max(0, most-used)
+		}
+	}
+}
+
+// take charges hits, or only tries them if the request is refused already. It reports whether some have
+// to wait for another step, because their counter is in this one under another rule.
+func (q *decision) take() (more bool) {
+	mode := limit.Take
+	if q.stopped() {
+		mode = limit.Peek
+	}
+	verdicts := q.ask(mode, func(d *Descriptor, s *Status) (none limit.Charge) {
+		switch {
+		case s.asked:
+			return none
+		case q.clashes(s, s.Limit.Rule):
+			more = true
+			return none
+		case q.req.Shadow || s.Quota && q.quotas > 1:
+			return limit.Charge{Rule: s.Limit.soft, Cost: int64(d.Hits)}
+		}
+		return limit.Charge{Rule: s.Limit.Rule, Cost: int64(d.Hits)}
+	})
+	taken := mode == limit.Take
+	for k := range verdicts {
+		taken = taken && (verdicts[k].Allowed || q.charges[k].Rule.Shadow)
+	}
+	for k, v := range verdicts {
+		if s := q.note(k, v); taken && v.Allowed {
+			s.Charged, s.Remaining = true, min(v.Limit, v.Remaining+q.charges[k].Cost)
+		} else if !taken {
+			s.Remaining = max(0, v.Remaining-q.triedBefore(k))
+		}
+	}
+	return more
+}
+
+func (q *decision) clashes(s *Status, rule *limit.Rule) bool {
+	return slices.ContainsFunc(q.charges, func(c limit.Charge) bool { return c.Rule.ID() != rule.ID() && counterName(c.Counter) == s.counter })
+}
+
+// triedBefore is what earlier descriptors of the step would have taken from the counter of the k-th.
+func (q *decision) triedBefore(k int) (hits int64) {
+	for j, c := range q.charges[:k] {
+		if q.statuses[q.of[j]].Allowed && bytes.Equal(c.Counter, q.charges[k].Counter) {
+			hits += c.Cost
+		}
+	}
+	return hits
+}
+
+// giveBack undoes what owners have taken for a request that turns out to be refused: none of them knows
+// whether all its quotas are used up.
+func (q *decision) giveBack() {
+	if !q.stopped() {
+		return
+	}
+	age := 2 * time.Duration(q.counters.Now()-q.began) // the refund has its way still before it
+	q.ask(limit.Refund, func(d *Descriptor, s *Status) (none limit.Charge) {
+		if !s.Charged || s.Source == limit.SourceFallback || s.Limit.Overdraft == OverdraftAlways {
+			return none
+		}
+		s.Charged = false
+		return limit.Charge{Rule: s.Limit.Rule, Cost: int64(d.Hits), Age: age}
+	})
+}
+
+// maxOverdraft is beyond any limit, and fits into an unbounded rule many times.
+const maxOverdraft = 1 << 33
+
+// overdraw charges the hits that have to be, though they were refused.
+func (q *decision) overdraw() {
+	q.ask(limit.Take, func(d *Descriptor, s *Status) (none limit.Charge) {
+		l, hits := s.Limit, int64(d.Hits)
+		due := l.Overdraft == OverdraftAlways || l.Overdraft == OverdraftAuto && d.OwnHits && !s.Allowed
+		c := limit.Charge{Rule: l.unbounded, Cost: min(hits, maxOverdraft)}
+		if l.unbounded == nil {
+			c = limit.Charge{Rule: l.soft, Cost: min(hits, s.Remaining)}
+		}
+		// If on_failure has answered, the owner may have charged the hits all the same.
+		if !due || s.Charged || d.Negative || c.Cost == 0 || s.Source == limit.SourceFallback || q.clashes(s, c.Rule) {
+			return none
+		}
+		s.Charged = true
+		return c
+	})
+}
+
+// complete has a status speak of its own limit, by whatever rule the counter was asked.
+func (q *decision) complete(s *Status, d *Domain) {
+	s.Rule, s.Verdict.Limit = s.Limit.Rule, s.Limit.Rule.Capacity()
+	if left, fixed := s.Rule.WindowLeft(q.began); fixed {
+		s.ResetAfter, s.RetryAfter = left, 0
+	}
+	if s.Entry == nil {
+		s.Rule = d.overridden
+	}
+}

@@ -1,0 +1,197 @@
+package descriptor
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Pair is a key and its value.
+type Pair struct {
+	Key   string `json:"key"`
+	Value string `json:"value,omitempty"`
+}
+
+// String is "key=value", or the key alone.
+func (p Pair) String() string { return p.joined("=") }
+
+func (p Pair) joined(by string) string {
+	if p.Value == "" {
+		return p.Key
+	}
+	return p.Key + by + p.Value
+}
+
+// IsPattern reports whether the pair of an entry has a *, which stands for any text.
+func (p Pair) IsPattern() bool { return strings.Contains(p.Key, "*") || strings.Contains(p.Value, "*") }
+
+// Entry is a node of a domain's tree. Without a value it is for all values of its key, and each of them
+// has a counter of its own. In JSON it is an item of a file's descriptors.
+type Entry struct {
+	Pair
+	Limit          *Limit         `json:"rate_limit,omitempty"`      // for descriptors that end here
+	ShadowMode     bool           `json:"shadow_mode,omitempty"`     // count, but refuse nothing
+	QuotaMode      bool           `json:"quota_mode,omitempty"`      // refuse only if all such limits of the request do
+	ShareThreshold bool           `json:"share_threshold,omitempty"` // all values of a pattern have one counter
+	DetailedMetric bool           `json:"detailed_metric,omitempty"` // metrics have the request's values on all levels
+	ValueToMetric  bool           `json:"value_to_metric,omitempty"` // … on this level
+	Metadata       map[string]any `json:"metadata,omitempty"`
+	Entries        []*Entry       `json:"descriptors,omitempty"`
+
+	trail    []*Entry        // from the top level down to this one
+	name     string          // see Name
+	byPair   map[Pair]*Entry // Entries
+	patterns []*Entry        // those of them that are patterns
+}
+
+// Name is what metrics call the entry: key_value of each level, joined by dots.
+func (e *Entry) Name() string { return e.name }
+
+// Path is the pairs that lead to the entry, for people: "plan=free,user".
+func (e *Entry) Path() string {
+	pairs := make([]string, len(e.trail))
+	for i, above := range e.trail {
+		pairs[i] = above.Pair.String()
+	}
+	return strings.Join(pairs, ",")
+}
+
+// Domain is a tree of entries. It is safe for concurrent use.
+type Domain struct {
+	root       Entry
+	overridden *limit.Rule // stands for all overrides in metrics
+}
+
+// NewDomain makes a domain of entries, which nobody may change afterwards. No two on a level have the
+// same pair.
+func NewDomain(name string, entries []*Entry) *Domain {
+	tier := "domain:" + name
+	d := &Domain{root: Entry{Entries: entries}, overridden: &limit.Rule{Tier: tier, Name: "override"}}
+	d.root.link(tier)
+	return d
+}
+
+func (e *Entry) link(tier string) {
+	if len(e.Entries) > 0 {
+		e.byPair = make(map[Pair]*Entry, len(e.Entries))
+	}
+	for _, below := range e.Entries {
+		e.byPair[below.Pair] = below
+		if below.IsPattern() {
+			e.patterns = append(e.patterns, below)
+		}
+		below.trail, below.name = append(slices.Clip(e.trail), below), below.joined("_")
+		if e.name != "" {
+			below.name = e.name + "." + below.name
+		}
+		if l := below.Limit; l != nil && !l.Unlimited {
+			l.Rule.Tier, l.Rule.Name, l.Rule.Shadow = tier, below.name, below.ShadowMode
+			l.derive()
+		}
+		below.link(tier)
+	}
+}
+
+// Entries yields all entries in the order of their file.
+func (d *Domain) Entries() iter.Seq[*Entry] {
+	return func(yield func(*Entry) bool) { d.root.walk(yield) }
+}
+
+func (e *Entry) walk(yield func(*Entry) bool) bool {
+	for _, below := range e.Entries {
+		if !yield(below) || !below.walk(yield) {
+			return false
+		}
+	}
+	return true
+}
+
+// AuxiliaryRules returns the rules by which counters are looked at, beside those of the limits. No
+// counter begins under them, so that owners have to be told of them.
+func (d *Domain) AuxiliaryRules() []*limit.Rule {
+	all := map[limit.RuleID]*limit.Rule{}
+	for unit := range lengths {
+		l, _ := newOverride(Rate{Unit: unit})
+		all[l.unbounded.ID()] = l.unbounded
+	}
+	for e := range d.Entries() {
+		if l := e.Limit; l != nil && l.unbounded != nil {
+			all[l.unbounded.ID()] = l.unbounded
+		}
+	}
+	return slices.Collect(maps.Values(all))
+}
+
+// Follow returns the entries that the pairs lead through, one for each, as far as there are any. It never
+// goes back to try another one. The slice is shared; do not change it.
+func (d *Domain) Follow(pairs []Pair) []*Entry {
+	at := &d.root
+	for _, p := range pairs {
+		below := at.below(p)
+		if below == nil {
+			break
+		}
+		at = below
+	}
+	return at.trail
+}
+
+// below chooses the entry with the very value, else the first pattern that matches, else the key alone.
+func (e *Entry) below(p Pair) *Entry {
+	if exact := e.byPair[p]; exact != nil && p.Value != "" {
+		return exact
+	}
+	for _, pattern := range e.patterns {
+		if matches(pattern.Key, p.Key) && (pattern.Value == "" || matches(pattern.Value, p.Value)) {
+			return pattern
+		}
+	}
+	return e.byPair[Pair{Key: p.Key}]
+}
+
+// matches reports whether the text is the pattern with any text in the place of each *.
+func matches(pattern, text string) bool {
+	part, pattern, more := strings.Cut(pattern, "*")
+	if !more {
+		return text == part
+	}
+	text, ok := strings.CutPrefix(text, part)
+	for ok {
+		if part, pattern, more = strings.Cut(pattern, "*"); !more {
+			return strings.HasSuffix(text, part)
+		}
+		_, text, ok = strings.Cut(text, part)
+	}
+	return false
+}
+
+// counterName is two zeros, with which no counter of a tier or client begins, and a hash. Values are
+// often API keys, which are not to reach other nodes and disks. And they may have any length: Envoy
+// would let a client pass whose header we refused as too long.
+type counterName [2 + 16]byte
+
+// nameCounter leaves the number of requests out, so that a counter goes on when that changes. entry is
+// nil for an override.
+func nameCounter(domain string, pairs []Pair, entry *Entry, spec *limit.Spec) (name counterName) {
+	var room [256]byte
+	text := binary.AppendVarint(append(room[:0], byte(spec.Algorithm), byte(spec.Calendar)), int64(spec.Window))
+	text = appendPart(text, domain)
+	for i, p := range pairs {
+		if entry != nil && entry.trail[i].ShareThreshold {
+			p = entry.trail[i].Pair
+		}
+		text = appendPart(appendPart(text, p.Key), p.Value)
+	}
+	sum := sha256.Sum256(text)
+	copy(name[2:], sum[:])
+	return name
+}
+
+func appendPart(dst []byte, part string) []byte {
+	return append(binary.AppendUvarint(dst, uint64(len(part))), part...)
+}

@@ -1,0 +1,139 @@
+package descriptor
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Unit is a unit of time, by its name in files. Months have 30 days, and years 365.
+type Unit string
+
+// The units.
+const (
+	Second Unit = "second"
+	Minute Unit = "minute"
+	Hour   Unit = "hour"
+	Day    Unit = "day"
+	Week   Unit = "week"
+	Month  Unit = "month"
+	Year   Unit = "year"
+)
+
+const day = 24 * time.Hour
+
+var lengths = map[Unit]time.Duration{Second: time.Second, Minute: time.Minute, Hour: time.Hour, Day: day, Week: 7 * day, Month: 30 * day, Year: 365 * day}
+
+// Valid reports whether u is one of the units.
+func (u Unit) Valid() bool { return lengths[u] != 0 }
+
+// Rate is a limit as the protocol says it: so many requests in so many units.
+type Rate struct {
+	Requests   uint32 `json:"requests_per_unit,omitempty"`
+	Unit       Unit   `json:"unit,omitempty"`
+	Multiplier uint32 `json:"unit_multiplier,omitempty"` // 0 means 1
+}
+
+// Length returns the length of the rate's window. The error is a *[limit.SpecError].
+func (r Rate) Length() (time.Duration, error) {
+	one, times := lengths[r.Unit], time.Duration(max(r.Multiplier, 1))
+	switch {
+	case one == 0:
+		return 0, &limit.SpecError{Field: "unit", Problem: fmt.Sprintf("is %.32q; it must be second, minute, hour, day, week, month or year", r.Unit)}
+	case times > limit.MaxWindow/one:
+		return 0, &limit.SpecError{Field: "unit_multiplier", Problem: fmt.Sprintf("is %d; a window has at most 100 years", r.Multiplier)}
+	}
+	return one * times, nil
+}
+
+// rateOf says a rule in the largest unit that fits. A window that is no whole number of seconds has none.
+func rateOf(s limit.Spec) Rate {
+	r := Rate{Requests: uint32(s.Limit)}
+	if s.Calendar != limit.NoCalendar {
+		r.Unit = Unit(s.Calendar.String())
+		return r
+	}
+	for _, u := range []Unit{Day, Hour, Minute, Second} {
+		if s.Window%lengths[u] == 0 {
+			r.Unit, r.Multiplier = u, uint32(s.Window/lengths[u])
+			break
+		}
+	}
+	return r
+}
+
+// Overdraft says which hits are charged although their limit or their request has no room for them.
+// Envoy reports a cost that was incurred already (apply_on_stream_done) in the same words in which it
+// asks beforehand. Were such hits dropped when they do not fit, the limit would never be used up.
+type Overdraft string
+
+// The kinds of Overdraft.
+const (
+	OverdraftAuto   Overdraft = ""       // a descriptor's own hits, to the limit that they exceed
+	OverdraftAlways Overdraft = "always" // all hits
+	OverdraftNever  Overdraft = "never"
+)
+
+// Limit is what an entry allows. In JSON it is the rate_limit of a file.
+type Limit struct {
+	Name string `json:"name,omitempty"`
+	Rate
+	Unlimited bool       `json:"unlimited,omitempty"`
+	Replaces  []Replaced `json:"replaces,omitempty"`
+	Overdraft Overdraft  `json:"overdraft,omitempty"`
+
+	// These are as in a rule of a tier, and only kept to be shown: Rule has what they mean.
+	Algorithm  string `json:"algorithm,omitempty"`
+	Window     string `json:"window,omitempty"`
+	Timezone   string `json:"timezone,omitempty"`
+	Burst      int64  `json:"burst,omitempty"`
+	OnFailure  string `json:"on_failure,omitempty"`
+	Durability string `json:"durability,omitempty"`
+
+	Rule *limit.Rule `json:"-"` // nil if Unlimited
+
+	soft *limit.Rule // Rule in shadow: its refusal leaves the other limits of a request charged
+	// unbounded has the fixed window of Rule, and no limit to speak of. By it a counter is charged beyond
+	// its limit, and shows how far it is beyond. Nil for other algorithms, whose counters stop at the limit.
+	unbounded *limit.Rule
+}
+
+// Replaced names limits that do not apply beside another one.
+type Replaced struct {
+	Name string `json:"name"`
+}
+
+// Told is the rate that answers have.
+func (l *Limit) Told() Rate {
+	if l.Window != "" {
+		return rateOf(l.Rule.Spec)
+	}
+	return l.Rate
+}
+
+// derive makes the other rules from Rule.
+func (l *Limit) derive() {
+	soft := *l.Rule
+	soft.Shadow = true
+	l.soft = &soft
+	if spec := l.Rule.Spec; spec.Algorithm == limit.FixedWindow {
+		spec.Limit = limit.MaxLimit
+		l.unbounded, _ = limit.NewRule(spec) // valid, as Rule is
+		l.unbounded.OnFailure, l.unbounded.Shadow = l.Rule.OnFailure, true
+	}
+}
+
+// newOverride makes the limit that a request brings.
+func newOverride(r Rate) (*Limit, error) {
+	window, err := r.Length()
+	if err != nil {
+		return nil, err
+	}
+	l := &Limit{Rate: r}
+	if l.Rule, err = limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: int64(r.Requests), Window: window}); err != nil {
+		return nil, err
+	}
+	l.derive()
+	return l, nil
+}

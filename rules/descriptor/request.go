@@ -1,0 +1,128 @@
+package descriptor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Request asks whether something may pass.
+type Request struct {
+	Domain      string
+	Descriptors []Descriptor // at most limit.MaxLimits
+	Shadow      bool         // the caller lets it pass in any case, so that a refusal spares no limit its hits
+	Quota       bool         // all descriptors are in quota mode, also those without a limit, which always pass
+}
+
+// Descriptor names a limit and a counter.
+type Descriptor struct {
+	Pairs    []Pair
+	Hits     uint64 // 0 only looks whether the counter is beyond its limit
+	OwnHits  bool   // the hits were given for this descriptor, not for the whole request; see Overdraft
+	Negative bool   // the hits are given back
+	Override *Rate  // takes the place of the entry's limit, also where there is no entry
+}
+
+func (r *Request) validate() error {
+	switch n := len(r.Descriptors); {
+	case r.Domain == "":
+		return &limit.InputError{Field: "domain", Problem: "is empty; it must name the domain whose limits apply"}
+	case n == 0 || n > limit.MaxLimits:
+		return &limit.InputError{Field: "descriptors", Problem: fmt.Sprintf("are %d; there must be 1 to %d", n, limit.MaxLimits)}
+	}
+	for i := range r.Descriptors {
+		if hits := r.Descriptors[i].Hits; hits > limit.MaxCost {
+			return &limit.InputError{
+				Field:   fmt.Sprintf("descriptors[%d].hits_addend", i),
+				Problem: fmt.Sprintf("is %d; at most %d are allowed, and is_negative_hits gives hits back", hits, int64(limit.MaxCost)),
+			}
+		}
+	}
+	return nil
+}
+
+// Response is the answer to a Request.
+type Response struct {
+	Refused       bool
+	UnknownDomain bool     // so that nothing limits the request
+	Statuses      []Status // one for each descriptor
+}
+
+// Status is what became of one descriptor.
+type Status struct {
+	Entry *Entry // that has the limit; nil if there is none, and for an override
+	Limit *Limit // nil: none applies
+	// Verdict is that of the limit alone, if it counts. Remaining is what was left before the descriptor's
+	// hits were taken, or after they were given back. Rule is good for its name only.
+	limit.Verdict
+	Charged bool // the hits were taken
+	Quota   bool // it refuses the request only if all other quotas do
+
+	counter counterName
+	asked   bool
+}
+
+// Counts reports whether the descriptor has a counter.
+func (s *Status) Counts() bool { return s.Limit != nil && !s.Limit.Unlimited }
+
+// Over reports whether the limit is enforced, and has no room for the descriptor.
+func (s *Status) Over() bool { return s.asked && !s.Allowed && !s.Limit.Rule.Shadow }
+
+// MetricName is what metrics call the limit of the descriptor with these pairs. If it has values of the
+// request, it is not fixed: there may be any number of such names.
+func (s *Status) MetricName(pairs []Pair) (name string, fixed bool) {
+	e := s.Entry
+	if e != nil && !e.DetailedMetric && !slices.ContainsFunc(e.trail, func(e *Entry) bool { return e.ValueToMetric }) {
+		return e.name, true
+	}
+	levels := make([]string, len(pairs))
+	for i, p := range pairs {
+		if e != nil && (e.trail[i].ShareThreshold || !e.DetailedMetric && !e.trail[i].ValueToMetric) {
+			p = e.trail[i].Pair
+		}
+		levels[i] = p.joined("_")
+	}
+	return strings.Join(levels, "."), false
+}
+
+// Match finds the limit of each descriptor, and asks no counter. A nil Domain has none. The error is a
+// *[limit.InputError].
+func (d *Domain) Match(req *Request) ([]Status, error) {
+	if err := req.validate(); err != nil {
+		return nil, err
+	}
+	statuses := make([]Status, len(req.Descriptors))
+	if d == nil {
+		return statuses, nil
+	}
+	var replaced []Replaced
+	for i := range statuses {
+		s := &statuses[i]
+		if err := d.find(&req.Descriptors[i], s); err != nil {
+			return nil, &limit.InputError{Field: fmt.Sprintf("descriptors[%d].limit", i), Problem: err.Error()}
+		}
+		if s.Limit != nil {
+			replaced = append(replaced, s.Limit.Replaces...)
+		}
+	}
+	for i := range statuses {
+		if s := &statuses[i]; s.Limit != nil && slices.Contains(replaced, Replaced{s.Limit.Name}) {
+			*s = Status{}
+		}
+	}
+	return statuses, nil
+}
+
+func (d *Domain) find(of *Descriptor, s *Status) (err error) {
+	if of.Override != nil {
+		s.Limit, err = newOverride(*of.Override)
+		return err
+	}
+	trail := d.Follow(of.Pairs)
+	if n := len(trail); n > 0 && n == len(of.Pairs) && trail[n-1].Limit != nil {
+		s.Entry, s.Limit = trail[n-1], trail[n-1].Limit
+	}
+	return nil
+}

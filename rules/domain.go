@@ -1,0 +1,198 @@
+package rules
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
+)
+
+// Domain returns the limits for Envoy's requests that name this domain, or nil.
+func (s *Set) Domain(name string) *descriptor.Domain {
+	if e := s.domains[name]; e.exists() {
+		return e.domain
+	}
+	return nil
+}
+
+// Domains returns the names of all domains, sorted.
+func (s *Set) Domains() []string { return slices.Sorted(maps.Keys(s.domains)) }
+
+// ParseDomainBody reads the body of a PUT request for a domain, {"descriptors":[…]}, and returns it in
+// canonical form. The error is an *[Error].
+func ParseDomainBody(name string, body []byte) (canonical []byte, err error) {
+	return canonicalBody(compileBody(EntityName{DomainEntity, name}, body, false))
+}
+
+// The fields of a domain, of its entries and of their limits, as Envoy's rate limit service has them, and
+// those that we add to a limit.
+var (
+	domainFields  = []string{"domain", "descriptors"}
+	entryFields   = []string{"key", "value", "rate_limit", "descriptors", "shadow_mode", "quota_mode", "share_threshold", "detailed_metric", "value_to_metric", "metadata"}
+	rateFields    = []string{"unit", "requests_per_unit", "unlimited", "name", "replaces"}
+	ownRateFields = []string{"unit_multiplier", "window", "timezone", "algorithm", "burst", "on_failure", "durability", "overdraft"}
+)
+
+const (
+	rateExample   = "{unit: minute, requests_per_unit: 100}"
+	entryExample  = "{key: user, rate_limit: " + rateExample + "}"
+	domainExample = "{domain: edge, descriptors: [" + entryExample + "]}"
+)
+
+// fieldsOf returns those members of a mapping that have a value. A field of the service's that stands in
+// the wrong place is only a warning, since the service takes such files.
+func (r *reader) fieldsOf(v *value, path, example string, known []string) (fields []member, ok bool) {
+	fields, ok = r.entries(v, path, example)
+	return slices.DeleteFunc(fields, func(m member) bool {
+		switch {
+		case slices.Contains(known, m.key):
+			return m.value.kind == nullValue
+		case slices.Contains(slices.Concat(domainFields, entryFields, rateFields), m.key):
+			r.warn(m.at, join(path, m.key), "has no effect in this place, where the fields are: %s", strings.Join(known, ", "))
+		default:
+			r.report(m.at, join(path, m.key), "is no field here; these are: %s", strings.Join(known, ", "))
+		}
+		return true
+	}), ok
+}
+
+// readDomains reads the section of a rule file.
+func (r *reader) readDomains(v *value) (domains []*entityDraft) {
+	entries, _ := r.entries(v, "domains", "{edge: {descriptors: ["+entryExample+"]}}")
+	for _, e := range r.atMost(entries, MaxDomains, "domains") {
+		ed := &entityDraft{name: EntityName{DomainEntity, e.key}, at: e.at, path: join("domains", e.key)}
+		if problem := ed.name.problem(); problem != "" {
+			r.report(e.at, ed.path, "the domain's name %s", problem)
+		}
+		r.readDomain(ed, e.value)
+		domains = append(domains, ed)
+	}
+	return domains
+}
+
+// readDomain adds entries to those that the domain has.
+func (r *reader) readDomain(ed *entityDraft, v *value) {
+	fields, _ := r.fieldsOf(v, ed.path, domainExample, domainFields)
+	for _, f := range fields {
+		if path := join(ed.path, f.key); f.key == "descriptors" {
+			ed.entries = r.readEntries(ed.entries, f.value, path)
+		} else if name := r.scalar(f.value, path); name != ed.name.Name {
+			r.report(f.value.at, path, "is %.64q, and these are the limits of %.64q; leave it out", name, ed.name.Name)
+		}
+	}
+	for _, w := range r.warnings {
+		ed.warnings = append(ed.warnings, w.String())
+	}
+	r.warnings = nil
+}
+
+// readEntries appends the entries of one level.
+func (r *reader) readEntries(entries []*descriptor.Entry, v *value, path string) []*descriptor.Entry {
+	items, _ := r.items(v, path, "["+entryExample+"]")
+	seen := map[descriptor.Pair]bool{}
+	for _, e := range entries {
+		seen[e.Pair] = true
+	}
+	for i, item := range items {
+		e := r.readEntry(item, indexed(path)(i))
+		if seen[e.Pair] && e.Key != "" {
+			r.report(item.at, indexed(path)(i), "%.64q stands twice on this level of the domain; leave one of them", e.Pair)
+		}
+		seen[e.Pair], entries = true, append(entries, e)
+	}
+	return entries
+}
+
+func (r *reader) readEntry(v *value, path string) *descriptor.Entry {
+	e := new(descriptor.Entry)
+	modes := map[string]*bool{
+		"shadow_mode": &e.ShadowMode, "quota_mode": &e.QuotaMode, "share_threshold": &e.ShareThreshold,
+		"detailed_metric": &e.DetailedMetric, "value_to_metric": &e.ValueToMetric,
+	}
+	fields, ok := r.fieldsOf(v, path, entryExample, entryFields)
+	for _, f := range fields {
+		switch path := join(path, f.key); f.key {
+		case "key":
+			e.Key = r.scalar(f.value, path)
+		case "value":
+			e.Value = r.scalar(f.value, path)
+		case "rate_limit":
+			e.Limit = r.readRateLimit(f.value, path)
+		case "descriptors":
+			e.Entries = r.readEntries(nil, f.value, path)
+		case "metadata":
+			if _, ok := r.entries(f.value, path, "{tier: gold}"); ok {
+				e.Metadata = f.value.plain().(map[string]any)
+			}
+		default:
+			*modes[f.key], _ = r.boolean(f.value, path)
+		}
+	}
+	if ok && e.Key == "" {
+		r.report(v.at, join(path, "key"), "is missing; an entry is like %s", entryExample)
+	}
+	if e.ShareThreshold && !e.IsPattern() {
+		r.report(v.at, join(path, "share_threshold"), "needs a value with a *, whose matches are to share a counter")
+	}
+	return e
+}
+
+// scalar reads text. What looks like a number or a date is taken as it is written.
+func (r *reader) scalar(v *value, path string) string {
+	if v.kind == listValue || v.kind == mappingValue {
+		r.report(v.at, path, "is %s; it must be text", v.describe())
+	}
+	return v.text
+}
+
+// plain returns the value as encoding/json would have read it.
+func (v *value) plain() any {
+	switch v.kind {
+	case nullValue:
+		return nil
+	case boolValue:
+		is, _ := v.asBool()
+		return is
+	case intValue, fractionValue:
+		if n, err := strconv.ParseFloat(v.text, 64); err == nil && !math.IsInf(n, 0) && !math.IsNaN(n) {
+			return n
+		}
+	case listValue:
+		list := []any{}
+		for _, item := range v.items {
+			list = append(list, item.plain())
+		}
+		return list
+	case mappingValue:
+		mapping := map[string]any{}
+		for _, m := range v.members {
+			mapping[m.key] = m.value.plain()
+		}
+		return mapping
+	}
+	return v.text
+}
+
+// compileDomain makes an entity whose plan has no rules: no check of a client ever meets it.
+func (ed *entityDraft) compileDomain() entity {
+	return entity{plan: new(plan), origin: &origin{
+		body:     encode(map[string]any{"descriptors": append([]*descriptor.Entry{}, ed.entries...)}),
+		domain:   descriptor.NewDomain(ed.name.Name, ed.entries),
+		warnings: ed.warnings,
+	}}
+}
+
+// domainRules yields the rules of all domains.
+func (s *Set) domainRules(yield func(*limit.Rule) bool) {
+	for _, name := range s.Domains() {
+		for e := range s.Domain(name).Entries() {
+			if l := e.Limit; l != nil && !l.Unlimited && !yield(l.Rule) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,141 @@
+package rules
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
+)
+
+// rateDraft is the rate_limit of an entry while it is being read. What it has in common with the rule of a
+// tier is read as there.
+type rateDraft struct {
+	ruleDraft
+	limit descriptor.Limit
+}
+
+func (r *reader) readRateLimit(v *value, path string) *descriptor.Limit {
+	d := &rateDraft{ruleDraft: ruleDraft{reader: r, path: path, start: v.at, at: map[string]position{}, empty: map[string]position{}}}
+	d.spec.Algorithm = limit.FixedWindow
+	before := len(r.problems)
+	fields, _ := r.fieldsOf(v, path, rateExample, slices.Concat(rateFields, ownRateFields))
+	for _, f := range fields {
+		d.set(f)
+	}
+	if slices.Contains(d.limit.Replaces, descriptor.Replaced{Name: d.limit.Name}) {
+		d.refuse("replaces", "has the limit's own name; it is for other limits of the same request")
+	}
+	switch {
+	case len(r.problems) > before:
+	case d.limit.Unlimited:
+		d.finishUnlimited()
+	default:
+		d.finishCounting()
+	}
+	return new(d.limit) // without the draft, which has the whole file
+}
+
+func (d *rateDraft) set(f member) {
+	l, path := &d.limit, join(d.path, f.key)
+	switch f.key {
+	case "name":
+		l.Name = d.scalar(f.value, path)
+	case "unit":
+		l.Unit = descriptor.Unit(normalizeChoice(d.scalar(f.value, path)))
+	case "requests_per_unit":
+		l.Requests = d.count(f.value, path, 0)
+	case "unit_multiplier":
+		l.Multiplier = d.count(f.value, path, 1)
+	case "unlimited":
+		l.Unlimited, _ = d.boolean(f.value, path)
+	case "replaces":
+		d.setReplaces(f.value, path)
+	case "overdraft":
+		d.setOverdraft(f.value, path)
+	default:
+		d.setField(f)
+		return
+	}
+	d.at[f.key] = f.value.at
+}
+
+// count reads an integer as YAML 1.1 spells it, in the range that the protocol has.
+func (d *rateDraft) count(v *value, path string, least int64) uint32 {
+	n, err := strconv.ParseInt(v.text, 0, 64)
+	if v.kind != intValue || err != nil || n < least || n > math.MaxUint32 {
+		d.report(v.at, path, "is %s; it must be a whole number from %d to %d, without quotes", v.describe(), least, uint32(math.MaxUint32))
+	}
+	return uint32(n)
+}
+
+func (d *rateDraft) setReplaces(v *value, path string) {
+	const example = "{name: reads}"
+	items, _ := d.items(v, path, "["+example+"]")
+	for i, item := range items {
+		path := indexed(path)(i)
+		if fields, ok := d.fieldsOf(item, path, example, []string{"name"}); len(fields) == 1 && d.scalar(fields[0].value, path) != "" {
+			d.limit.Replaces = append(d.limit.Replaces, descriptor.Replaced{Name: fields[0].value.text})
+		} else if ok {
+			d.report(item.at, join(path, "name"), "is missing; give that of the limit to be replaced")
+		}
+	}
+}
+
+func (d *rateDraft) setOverdraft(v *value, path string) {
+	text, _ := d.choice(v, path, "never")
+	switch is := descriptor.Overdraft(text); is {
+	case "auto", "":
+	case descriptor.OverdraftAlways, descriptor.OverdraftNever:
+		d.limit.Overdraft = is
+	default:
+		d.report(v.at, path, "is %s; it must be auto, always or never", v.describe())
+	}
+}
+
+func (d *rateDraft) finishUnlimited() {
+	const problem = "means nothing beside unlimited: true; leave one of them out"
+	if d.limit.Unit.Valid() {
+		d.refuse("unit", problem)
+	}
+	for _, f := range ownRateFields {
+		if d.given(f) {
+			d.refuse(f, problem)
+		}
+	}
+	d.limit.Rate = descriptor.Rate{}
+}
+
+func (d *rateDraft) finishCounting() {
+	l := &d.limit
+	switch {
+	case d.given("window") && (d.given("unit") || d.given("unit_multiplier")):
+		d.refuse("window", "takes the place of unit and unit_multiplier; give one or the other")
+	case d.given("unit"):
+		var err error
+		d.spec.Window, err = l.Length()
+		d.refuseSpec(err)
+	case !d.given("window"):
+		d.refuse("unit", "is missing; a limit is like %s, or {unlimited: true}", rateExample)
+	}
+	d.spec.Limit = int64(l.Requests)
+	d.spec.Police = d.spec.Algorithm == limit.LeakyBucket // Envoy cannot be told to delay a request
+	if d.checkFields(); d.bad {
+		return
+	}
+	d.rule.OnFailure = d.onFailure
+	l.Rule, l.Window, l.Timezone, l.Burst = d.rule, d.window, d.spec.Timezone, d.spec.Burst
+	l.Algorithm = unlessDefault(d.spec.Algorithm, limit.FixedWindow)
+	l.OnFailure = unlessDefault(d.onFailure, limit.FailLocal)
+	l.Durability = unlessDefault(d.spec.Durability, limit.DurabilityAuto)
+}
+
+// unlessDefault leaves defaults out of a body, which Envoy's service can then read, too.
+func unlessDefault(is, usual fmt.Stringer) string {
+	if is == usual {
+		return ""
+	}
+	return is.String()
+}
