@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/cespare/xxhash/v2"
+	"google.golang.org/grpc"
 
 	pb "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 
@@ -152,7 +153,7 @@ func (m *mesh) Stop() { closeAll(m.doors) }
 
 // grpcDoor is a client of ringlimit's public gRPC service.
 type grpcDoor struct {
-	io.Closer
+	*grpc.ClientConn
 	pb.RateLimiterClient
 }
 

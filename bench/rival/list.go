@@ -8,7 +8,7 @@ import (
 
 // All is every contender, in the order of the table.
 func All() []Entry {
-	return slices.Concat(limitersInProcess(), insides(), insideBatches(), oneServer(), twoOwners(), tenNodes(), services(), batches())
+	return slices.Concat(limitersInProcess(), insides(), insideBatches(), oneServer(), twoOwners(), tenNodes(), services(), batches(), envoys())
 }
 
 // limitersInProcess have the limiter in the caller's process.
@@ -137,5 +137,22 @@ func batches() []Entry {
 			make: func(l Limit) Rival { return &httpChecks{httpService{fleet: Fleet{limit: l}}} }},
 		{Name: "gubernator-1000", Kind: Batched, Batch: 1000, Only: batch, Memory: true, What: "gubernator: GetRateLimits of 1,000 into three nodes",
 			make: func(l Limit) Rival { return &gubernatorClient{limit: l} }},
+	}
+}
+
+// envoys speak Envoy's rate limit protocol, or have a real Envoy speak it.
+func envoys() []Entry {
+	cells := []load.Cell{{Callers: 16, Keys: "uniform-10k"}, {Callers: 64, Keys: "uniform-10k"}}
+	return []Entry{
+		{Name: "ringlimit-rls", Kind: EnvoyProtocol, Only: cells, What: "ringlimit: ShouldRateLimit into three replicas, with copies",
+			make: func(Limit) Rival { return &shouldRateLimit{service: threeReplicas} }},
+		{Name: "ratelimit-rls", Kind: EnvoyProtocol, Only: cells, What: "envoyproxy/ratelimit with Redis, one of each",
+			make: func(Limit) Rival { return &shouldRateLimit{service: referenceWithRedis} }},
+		{Name: "ringlimit-envoy", Kind: BehindEnvoy, Only: cells, What: "Envoy that asks three replicas of ringlimit",
+			make: func(Limit) Rival { return &behindEnvoy{service: threeReplicas} }},
+		{Name: "ratelimit-envoy", Kind: BehindEnvoy, Only: cells, What: "Envoy that asks envoyproxy/ratelimit with Redis",
+			make: func(Limit) Rival { return &behindEnvoy{service: referenceWithRedis} }},
+		{Name: "envoy", Kind: BehindEnvoy, Only: cells, What: "Envoy without the filter",
+			make: func(Limit) Rival { return new(behindEnvoy) }},
 	}
 }

@@ -81,6 +81,8 @@ const (
 	TenNodes      Kind = "ten nodes in one process" // of which each asks each
 	Service       Kind = "service"                  // a client asks a cluster or server, which may ask on
 	Batched       Kind = "batch"                    // the same with many checks in one question
+	EnvoyProtocol Kind = "Envoy's protocol"         // a client asks a service as Envoy does
+	BehindEnvoy   Kind = "behind Envoy"             // a client sends requests through Envoy, which asks
 )
 
 // ForLoad makes the rival for the loads.
@@ -100,7 +102,7 @@ func (e *Entry) Timed() int {
 	switch e.Kind {
 	case InProcess:
 		return 64
-	case Service, Batched:
+	case Service, Batched, EnvoyProtocol, BehindEnvoy:
 		return 1
 	}
 	return 4
