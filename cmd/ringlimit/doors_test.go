@@ -147,7 +147,7 @@ func TestDoorSettings(t *testing.T) {
 // Rules are changed by each admin token and by certificates with a listed name, and by nothing that a
 // gateway has.
 func TestAdminDoor(t *testing.T) {
-	const gateway, first, second = "0123456789abcdef-gateway", "#123456789abcdef-first", "0123456789abcdef-second"
+	const gateway, first, second = "0123456789abcdef-gateway", "0123456789abcdef-first", "0123456789abcdef-second"
 	ca, dir := testca.New(), t.TempDir()
 	i := alone()
 	s := i.settings
@@ -158,7 +158,7 @@ func TestAdminDoor(t *testing.T) {
 	if _, err := openDoors(s, origins{}, i.log); !errors.Is(err, errSharedToken) {
 		t.Errorf("a token in both files: %v", err)
 	}
-	writeFile(t, s.adminTokenFile, first+"\r\n\r\n"+second)
+	writeFile(t, s.adminTokenFile, first+"\r\n\r\n#"+gateway+"\r\n"+second)
 	at := up(t, i)
 	may := func(token string, certificates ...tls.Certificate) bool {
 		c := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: ca.Pool(), Certificates: certificates}, DisableKeepAlives: true}}
@@ -174,7 +174,7 @@ func TestAdminDoor(t *testing.T) {
 	if got := []bool{may(first), may(second), may("", ca.Pair("ops.test"))}; slices.Contains(got, false) {
 		t.Errorf("operators: %v", got)
 	}
-	if got := []bool{may(""), may(gateway), may("", ca.Pair("gateway.test")), may("", ca.Pair("*.test")), may("", testca.New().Pair("ops.test"))}; slices.Contains(got, true) {
+	if got := []bool{may(""), may(gateway), may("#" + gateway), may("", ca.Pair("gateway.test")), may("", ca.Pair("*.test")), may("", testca.New().Pair("ops.test"))}; slices.Contains(got, true) {
 		t.Errorf("others: %v", got)
 	}
 	writeFile(t, s.adminTokenFile, second)

@@ -105,6 +105,9 @@ func (e *editor) apply(set *rules.Set, by string, everything bool) error {
 		changes = append(changes, more...)
 	}
 	rules.LogChanges(e.audit, by, changes)
+	if len(changes) > 0 && empty(n.Rules()) {
+		e.log.Warn("no rules are left: every request is allowed", "by", by)
+	}
 	if err == nil && set != nil && len(changes) == 0 {
 		e.log.Info("the rule file brings no change", "by", by)
 	}

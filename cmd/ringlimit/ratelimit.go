@@ -38,7 +38,8 @@ settings of serve can be given as variables, too. See docs/envoy.md.`,
 		Args: exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			v := &variables{env: c.env}
-			log, in := v.logger(c.stderr), v.standIn()
+			log, audit := v.loggers(c.stderr)
+			in := v.standIn()
 			defaults, from := v.settings()
 			s, from, err := loadOver(defaults, from, cmd.Flags(), c.env, "")
 			hostname, hostErr := os.Hostname()
@@ -49,7 +50,10 @@ settings of serve can be given as variables, too. See docs/envoy.md.`,
 				return err
 			}
 			v.warnOfIgnored(log)
-			return c.serveNode(cmd.Context(), s, from, log, in.run)
+			return c.serveNode(cmd.Context(), s, from, log, func(ctx context.Context, i *instance, up func(*ringlimit.Node, *listeners)) error {
+				i.audit = audit.With("node", i.name)
+				return in.run(ctx, i, up)
+			})
 		},
 	}
 }
@@ -175,7 +179,8 @@ func (s *standIn) applyXDS(version string, set *rules.Set, err error) error {
 	if err == nil {
 		err = s.editor.apply(set, by, false)
 	}
-	if s.envoy.Stats.Loaded(err); err == nil {
+	s.envoy.Stats.Loaded(err)
+	if err == nil {
 		s.heard.Store(true)
 	}
 	for _, problem := range problems(err) {

@@ -5,13 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"strings"
-	"sync/atomic"
-	"time"
 
-	"github.com/ringlimit/ringlimit/internal/logonce"
 	"github.com/ringlimit/ringlimit/internal/replicas"
 )
 
@@ -20,6 +16,13 @@ const (
 	// unset is a valid address in the place of one that depends on other settings.
 	unset = "localhost:00"
 )
+
+func ifUnset(address, preset string) string {
+	if address == unset {
+		return preset
+	}
+	return address
+}
 
 // place decides where a replica listens for the others, and how it finds them. It returns the address of
 // the service that leads to them, if that is how. One that is told of no others opens no port for them.
@@ -42,11 +45,7 @@ func (v *variables) place(s *settings, hostname string) (service string, err err
 		}
 		peer, gossip = net.JoinHostPort(own, "7702"), net.JoinHostPort(own, "7703")
 	}
-	for at, preset := range map[*string]string{&s.peer: peer, &s.gossip: gossip, &s.admin: freeAdminAddress(host)} {
-		if *at == unset {
-			*at = preset
-		}
-	}
+	s.peer, s.gossip, s.admin = ifUnset(s.peer, peer), ifUnset(s.gossip, gossip), ifUnset(s.admin, freeAdminAddress(host))
 	if s.name == "" && s.dataDir == "" {
 		s.name = hostName(hostname, "-"+strings.TrimPrefix(s.grpc, "0.0.0.0:"))
 	}
@@ -109,25 +108,17 @@ func freeAdminAddress(grpcHost string) string {
 // serviceAlias stands among the join addresses for the replicas behind the service.
 const serviceAlias = "replicas.invalid"
 
-// serviceSilence is how long a service may lead nowhere. By then it should lead to this replica at least.
-const serviceSilence = time.Minute
-
 // lookupThrough resolves serviceAlias.
-func lookupThrough(service string, withTLS bool, log *slog.Logger) func(context.Context, string) ([]string, error) {
-	var logged logonce.Lines
-	var answered atomic.Pointer[time.Time]
-	answered.Store(new(time.Now()))
+func lookupThrough(service string, withTLS bool) func(context.Context, string) ([]string, error) {
 	return func(ctx context.Context, host string) ([]string, error) {
 		if host != serviceAlias {
 			return net.DefaultResolver.LookupHost(ctx, host)
 		}
 		hosts, err := replicas.Find(ctx, service, withTLS)
-		if now := time.Now(); err == nil {
-			answered.Store(&now)
-		} else if now.Sub(*answered.Load()) > serviceSilence && logged.IsNew("", now) {
-			log.Error("the service leads to no replica, so that each may count by itself; name the right one in RINGLIMIT_SERVICE", "service", service, "error", err)
+		if err != nil { // not wrapped: the gossip would keep only what the name server said
+			return nil, fmt.Errorf("the service %s leads to no replica, and RINGLIMIT_SERVICE names another: %v", service, err)
 		}
-		return hosts, err
+		return hosts, nil
 	}
 }
 
@@ -157,13 +148,14 @@ func secretsFromKey(file string) (*secretsInUse, error) {
 func prepareCluster(i *instance, service string) (err error) {
 	s := i.settings
 	if service != "" {
-		i.lookup = lookupThrough(service, s.tlsCert != "", i.log)
+		i.lookup = lookupThrough(service, s.tlsCert != "")
 	}
 	switch {
 	case s.gossip == anyLocalPort && len(s.join) == 0:
 		i.log.Warn("this replica counts by itself; if there are others, give all of them RINGLIMIT_JOIN or RINGLIMIT_SERVICE")
 	case len(s.secretFiles) > 0:
 	case s.tlsKey != "":
+		i.audit.Info("the replicas' secret is the key in GRPC_SERVER_TLS_KEY; if each has its own, give all of them RINGLIMIT_SECRET_FILE")
 		if i.secrets, err = secretsFromKey(s.tlsKey); err != nil {
 			return i.from.locate("tls-key", err)
 		}

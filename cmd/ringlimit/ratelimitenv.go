@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/rules/descriptor"
+
 	"github.com/ringlimit/ringlimit/front/envoyfront"
 	"github.com/ringlimit/ringlimit/front/envoyfront/stats"
 	"github.com/ringlimit/ringlimit/front/grpcfront"
@@ -134,6 +136,9 @@ func (v *variables) answers() envoyfront.Config {
 		Uncharged: v.is("STOP_CACHE_KEY_INCREMENT_WHEN_OVERLIMIT", false),
 		Stats:     stats.New(near),
 	}
+	if kind := v.choice("RINGLIMIT_OVERDRAFT", "auto", "always", "never"); kind != "auto" {
+		cfg.Overdraft = descriptor.Overdraft(kind)
+	}
 	if v.is("LIMIT_RESPONSE_HEADERS_ENABLED", false) {
 		cfg.Headers = &envoyfront.Headers{
 			Limit:     v.text("LIMIT_LIMIT_HEADER", "RateLimit-Limit"),
@@ -154,7 +159,8 @@ func (v *variables) metrics(s *standIn) {
 			Network: v.choice("STATSD_PROTOCOL", "tcp", "udp"), Address: v.address("STATSD_", "localhost", "8125"),
 			Every: v.duration("STATS_FLUSH_INTERVAL", 10*time.Second), Tags: v.pairs("EXTRA_TAGS"), Datadog: datadog,
 		}
-		if s.statsd.Every = max(s.statsd.Every, 10*time.Millisecond); datadog {
+		s.statsd.Every = max(s.statsd.Every, 10*time.Millisecond)
+		if datadog {
 			s.statsd.Network = "udp"
 		}
 	}
@@ -182,10 +188,16 @@ var (
 	levelNames = map[slog.Level]string{slog.LevelDebug: "debug", slog.LevelInfo: "info", slog.LevelWarn: "warning", slog.LevelError: "error"}
 )
 
-func (v *variables) logger(w io.Writer) *slog.Logger {
+// loggers also returns one for changes of limits, which are worth a line at the service's default level.
+func (v *variables) loggers(w io.Writer) (log, audit *slog.Logger) {
 	level, known := logLevels[strings.ToLower(v.text("LOG_LEVEL", "warn"))]
 	v.expect(known, "LOG_LEVEL", "debug, info, warn or error")
-	if v.choice("LOG_FORMAT", "text", "json") == "text" {
+	format := v.choice("LOG_FORMAT", "text", "json")
+	return serviceLogger(w, format, level), serviceLogger(w, format, slog.LevelInfo)
+}
+
+func serviceLogger(w io.Writer, format string, level slog.Level) *slog.Logger {
+	if format == "text" {
 		return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level}))
 	}
 	return slog.New(slog.NewJSONHandler(w, &slog.HandlerOptions{Level: level, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {

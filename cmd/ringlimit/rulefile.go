@@ -147,7 +147,8 @@ func (f *ruleFile) applyContent(text *ruleText, sum [sha256.Size]byte, by string
 		}
 		f.applyError = err.Error()
 	}
-	if f.loaded(err); err != nil {
+	f.loaded(err)
+	if err != nil {
 		f.failures.Add(1)
 	}
 	for _, problem := range problems(err) {

@@ -68,9 +68,10 @@ func parseTokens(file string, data []byte) (tokens [][]byte, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	for line := range bytes.SplitSeq(bytes.TrimSpace(text), []byte("\n")) {
+	lines := bytes.Split(bytes.TrimSpace(text), []byte("\n"))
+	for _, line := range lines {
 		token := bytes.TrimSpace(line)
-		if len(token) == 0 && len(tokens) > 0 {
+		if len(lines) > 1 && (len(token) == 0 || token[0] == '#') { // a file's only line is a token, as in 0.1.0
 			continue
 		}
 		if bytes.ContainsFunc(token, func(c rune) bool { return c <= ' ' || c > '~' }) {
@@ -80,6 +81,9 @@ func parseTokens(file string, data []byte) (tokens [][]byte, err error) {
 			return nil, err
 		}
 		tokens = append(tokens, token)
+	}
+	if len(tokens) == 0 {
+		return nil, fmt.Errorf("%s: has only comments; the token is missing", file)
 	}
 	return tokens, nil
 }

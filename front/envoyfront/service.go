@@ -48,15 +48,16 @@ type Config struct {
 	// Allow returns why the caller of a gRPC call must not be answered. Nil: everybody is.
 	Allow func(ctx context.Context, needed access.Right) error
 
-	Shadow   bool     // let every request pass; the statuses say what the limits think
-	Quota    bool     // see descriptor.Request
-	Headers  *Headers // for Envoy to add to its response; nil: none
-	Metadata bool     // repeat the request as dynamic metadata, with that of the limits that it has passed
+	Shadow    bool                 // let every request pass; the statuses say what the limits think
+	Quota     bool                 // see descriptor.Request
+	Overdraft descriptor.Overdraft // likewise
+	Headers   *Headers             // for Envoy to add to its response; nil: none
+	Metadata  bool                 // repeat the request as dynamic metadata, with that of the limits that it has passed
 	// Uncharged has a refused call say what remains of the limits that it has not charged. Otherwise it says
 	// what would remain had it passed, which is what Envoy's service answers.
 	Uncharged bool
 
-	Stats  *stats.Stats // nil: none are kept
+	Stats  *stats.Stats // nil: nobody gets to see them
 	Logger *slog.Logger // nil: nothing is logged
 }
 
@@ -138,7 +139,7 @@ func (s *Service) warn(message, key, value string) {
 }
 
 func (s *Service) request(in *rls.RateLimitRequest) *descriptor.Request {
-	req := &descriptor.Request{Domain: in.Domain, Shadow: s.cfg.Shadow, Quota: s.cfg.Quota, Descriptors: make([]descriptor.Descriptor, len(in.Descriptors))}
+	req := &descriptor.Request{Domain: in.Domain, Shadow: s.cfg.Shadow, Quota: s.cfg.Quota, Overdraft: s.cfg.Overdraft, Descriptors: make([]descriptor.Descriptor, len(in.Descriptors))}
 	for i, from := range in.Descriptors {
 		d := &req.Descriptors[i]
 		d.Pairs = make([]descriptor.Pair, len(from.GetEntries()))

@@ -139,6 +139,9 @@ func TestStories(t *testing.T) {
 			file=docs/a; site=a -> OK; OK 0 of 1/30SECOND 20s; OK 19 of 20/HOUR 3590s
 			file=docs/b; site=a -> OVER; OVER 0 of 1/30SECOND 20s; OK 19 of 20/HOUR 3590s
 			site=a -> OK; OK 18 of 20/HOUR 3590s`},
+		"always charged": {Config{Overdraft: descriptor.OverdraftAlways}, `
+			user=bo "hitsAddend":3; site=a -> OVER; OVER 0 of users2/MINUTE 50s; OK 19 of 20/HOUR 3590s
+			site=a -> OK; OK 18 of 20/HOUR 3590s`},
 		"the same twice": {steps: `
 			user=ann; user=ann -> OK; OK 2 of 3/MINUTE 50s; OK 1 of 3/MINUTE 50s
 			user=ann; user=ann -> OVER; OK 0 of 3/MINUTE 50s; OVER 0 of 3/MINUTE 50s

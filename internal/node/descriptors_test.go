@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
@@ -122,6 +123,42 @@ func TestDomainsTravel(t *testing.T) {
 			time.Sleep(3 * time.Second)
 			if changes := rules.Diff(set, nodes[1].Rules()); len(changes) > 0 {
 				t.Error(changes)
+			}
+		}
+	})
+}
+
+// When the replica has gone that changed a domain, it is again what the others are configured with.
+func TestDomainsFollowThoseWhoStay(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		set := parseRules(t, domainRules)
+		nodes := cluster(t, newMemory(), 2, set)
+		defer stop(t, nodes[0])
+		time.Sleep(3 * time.Second)
+		if _, err := nodes[1].ConfigureRules(parseRules(t, "domain: web")); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(3 * time.Second)
+		changed := rules.Diff(set, nodes[0].Rules())
+		stop(t, nodes[1])
+		time.Sleep(time.Minute)
+		if left := rules.Diff(set, nodes[0].Rules()); len(changed) == 0 || len(left) > 0 {
+			t.Errorf("changed %v, and in the end %v", changed, left)
+		}
+	})
+}
+
+// Costs that come afterwards use up this node's share, too, while no owner answers.
+func TestOverdraftOnFailure(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		n := start(t, newMemory().config(t, 1, parseRules(t, domainRules))) // it waits for another, and has half of each limit
+		defer stop(t, n)
+		for i, hits := range []uint64{0, 15, 0} {
+			got, err := n.CheckDescriptors(t.Context(), &descriptor.Request{
+				Domain: "web", Descriptors: []descriptor.Descriptor{{Pairs: []descriptor.Pair{{Key: "plain"}}, Hits: hits, OwnHits: true}},
+			})
+			if err != nil || got.Refused != (i > 0) || got.Statuses[0].Source != limit.SourceFallback {
+				t.Errorf("%d: %+v, %v", i, got, err)
 			}
 		}
 	})

@@ -47,6 +47,7 @@ type entry struct {
 	arrivals bootstrap.Arrivals
 	searched bool      // all addresses had been tried when it decided last
 	onlySelf time.Time // since when they have led to this node alone; zero: they do not
+	company  time.Time // when it last had some, or warned that it has none
 }
 
 func newEntry(n *Node) *entry {
@@ -136,6 +137,7 @@ func (e *entry) watch(ctx context.Context) {
 			return
 		}
 		n.learnBirth()
+		e.warnIfAlone(time.Now())
 		serves := slices.ContainsFunc(n.others(), membership.Member.Owns) // else there is no cluster to join
 		if serves && n.wantedSeed() != n.place.Seed() {
 			n.cfg.Logger.Warn("another cluster with the same name and secret has as many nodes as this one or more, and places counters otherwise; this node leaves its own and joins that")

@@ -280,3 +280,18 @@ func TestLeaveWhileLooking(t *testing.T) {
 		time.Sleep(lingering)
 	})
 }
+
+// A node that may begin alone does so, and says that its join addresses lead nowhere.
+func TestCountingAloneIsTold(t *testing.T) {
+	for join, want := range map[string]int{host(0): 1, host(1): 0} {
+		bubble.Test(t, func(t *testing.T) {
+			cfg, log := newMemory().config(t, 1, parseRules(t, benchRules)), new(logged)
+			cfg.Expect, cfg.Join, cfg.Logger = 1, []string{join}, log.logger()
+			defer stop(t, start(t, cfg))
+			time.Sleep(100 * time.Second)
+			if got := log.count("counts by itself"); got != want {
+				t.Errorf("joining %s: %d warnings", join, got)
+			}
+		})
+	}
+}

@@ -71,6 +71,22 @@ func (n *Node) unreached(err error, parts int) progress {
 	return progress{unreached, fmt.Sprintf("nobody reaches %s: %v", n.self.Peer, err), parts}
 }
 
+// warnIfAlone says once a minute that this node serves alone although it was told of others: if they live, each
+// gives out the whole of every limit.
+func (e *entry) warnIfAlone(now time.Time) {
+	n := e.node
+	if len(n.Members()) > 1 || e.company.IsZero() {
+		e.company = now
+	}
+	if now.Sub(e.company) < silenceTime {
+		return
+	}
+	if why := causes(n.gossip.Load().Search().Errors); why != "" {
+		e.company = now
+		n.cfg.Logger.Warn("this node counts by itself; other nodes need the same secret, and a way to each other's gossip and peer ports", "reason", "no member was found"+why)
+	}
+}
+
 // causes tells what came of the first addresses that are not this node's.
 func causes(errs map[string]error) string {
 	const most = 3

@@ -89,7 +89,7 @@ func (c *Client) follow(ctx context.Context, heard func()) error {
 	if err != nil {
 		return err
 	}
-	var version, nonce, refused string
+	var version, nonce, last string
 	var refusal error
 	for {
 		ask := &discovery.DiscoveryRequest{Node: c.node(), TypeUrl: typeURL, VersionInfo: version, ResponseNonce: nonce}
@@ -103,16 +103,17 @@ func (c *Client) follow(ctx context.Context, heard func()) error {
 		}
 		heard()
 		nonce = resp.Nonce
-		if _, bad := errors.AsType[*rules.Error](refusal); refusal != nil && resp.VersionInfo == refused {
-			if pause(ctx, refusalPause); bad {
-				continue
+		if refusal != nil && resp.VersionInfo == last {
+			pause(ctx, refusalPause)
+			if _, invalid := errors.AsType[*rules.Error](refusal); invalid {
+				continue // other reasons may pass
 			}
 		}
 		set, err := parse(resp.Resources, c.Merge)
 		if refusal = c.Apply(resp.VersionInfo, set, err); refusal == nil {
 			version = resp.VersionInfo
 		}
-		refused = resp.VersionInfo
+		last = resp.VersionInfo
 	}
 }
 

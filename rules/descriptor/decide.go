@@ -36,7 +36,14 @@ func (d *Domain) Decide(ctx context.Context, counters Counters, req *Request) (R
 	for q.take() {
 	}
 	q.giveBack()
-	q.overdraw()
+	q.overdraw(false)
+	if slices.ContainsFunc(statuses, func(s Status) bool { return s.Source == limit.SourceFallback }) {
+		// Their owners may have charged the hits, and must not get them again. Past its deadline a charge stays here.
+		late, cancel := context.WithDeadline(ctx, time.Unix(0, 0))
+		defer cancel()
+		q.ctx = late
+		q.overdraw(true)
+	}
 	for i := range statuses {
 		if s := &statuses[i]; s.Counts() {
 			q.complete(s, d)
@@ -204,7 +211,7 @@ func (q *decision) giveBack() {
 	}
 	age := 2 * time.Duration(q.counters.Now()-q.began) // the refund has its way still before it
 	q.ask(limit.Refund, func(d *Descriptor, s *Status) (none limit.Charge) {
-		if !s.Charged || s.Source == limit.SourceFallback || s.Limit.Overdraft == OverdraftAlways {
+		if !s.Charged || s.Source == limit.SourceFallback || q.overdraft(s) == OverdraftAlways {
 			return none
 		}
 		s.Charged = false
@@ -212,20 +219,22 @@ func (q *decision) giveBack() {
 	})
 }
 
+func (q *decision) overdraft(s *Status) Overdraft { return cmp.Or(s.Limit.Overdraft, q.req.Overdraft) }
+
 // maxOverdraft is beyond any limit, and fits into an unbounded rule many times.
 const maxOverdraft = 1 << 33
 
-// overdraw charges the hits that have to be, though they were refused.
-func (q *decision) overdraw() {
+// overdraw charges the hits that have to be, though they were refused: those that on_failure has
+// answered, or the others.
+func (q *decision) overdraw(onFailure bool) {
 	q.ask(limit.Take, func(d *Descriptor, s *Status) (none limit.Charge) {
 		l, hits := s.Limit, int64(d.Hits)
-		due := l.Overdraft == OverdraftAlways || l.Overdraft == OverdraftAuto && d.OwnHits && !s.Allowed
+		due := q.overdraft(s) == OverdraftAlways || q.overdraft(s) == OverdraftAuto && d.OwnHits && !s.Allowed
 		c := limit.Charge{Rule: l.unbounded, Cost: min(hits, maxOverdraft)}
 		if l.unbounded == nil {
 			c = limit.Charge{Rule: l.soft, Cost: min(hits, s.Remaining)}
 		}
-		// If on_failure has answered, the owner may have charged the hits all the same.
-		if !due || s.Charged || d.Negative || c.Cost == 0 || s.Source == limit.SourceFallback || q.clashes(s, c.Rule) {
+		if !due || s.Charged || d.Negative || c.Cost == 0 || onFailure != (s.Source == limit.SourceFallback) || q.clashes(s, c.Rule) {
 			return none
 		}
 		s.Charged = true

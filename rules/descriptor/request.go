@@ -14,6 +14,7 @@ type Request struct {
 	Descriptors []Descriptor // at most limit.MaxLimits
 	Shadow      bool         // the caller lets it pass in any case, so that a refusal spares no limit its hits
 	Quota       bool         // all descriptors are in quota mode, also those without a limit, which always pass
+	Overdraft   Overdraft    // for limits that have OverdraftAuto
 }
 
 // Descriptor names a limit and a counter.

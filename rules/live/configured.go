@@ -34,8 +34,8 @@ func newConfigured(set *rules.Set) *configured {
 // none says whether the node has no rules of its own. That is no wish to have all deleted.
 func (c *configured) none() bool { return len(c.said) == 0 }
 
-// onlyDomains says whether the rules are those of a folder or a control plane. There the last domain goes
-// like any other.
+// onlyDomains says whether the rules are those of a folder or a control plane. Their users expect in force
+// what those say, as Envoy's service has it: the last domain goes like any other.
 func (c *configured) onlyDomains() bool { return len(c.set.Domains()) == len(c.said) }
 
 // applied says whether all that c has was applied already, as far as it can be. If not, it may be

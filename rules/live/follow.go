@@ -170,9 +170,9 @@ func (f *follower) look(now time.Time, self membership.Member) []rules.Change {
 		f.setApplied()
 		return nil
 	}
-	if f.done != 0 && f.done != records {
+	if f.done != 0 && f.done != records && !f.rules.onlyDomains() {
 		// Another node has applied later ones. It may go, but that is no reason to take them back:
-		// this node has brought nothing new.
+		// this node has brought nothing new. With domains it is: they are to be what all replicas have.
 		f.settled, f.agreed = at, time.Time{}
 		f.setState(FileApplied)
 		return nil
