@@ -35,11 +35,7 @@ static_resources:
               enable_retry_after_header: true
               rate_limit_service:
                 transport_api_version: V3
-                grpc_service:
-                  envoy_grpc:
-                    cluster_name: ratelimit
-                    # A call that has reached no replica goes to the next one.
-                    retry_policy: {retry_on: "connect-failure,refused-stream", num_retries: 5, retry_back_off: {base_interval: 0.001s, max_interval: 0.002s}}
+                grpc_service: {envoy_grpc: {cluster_name: ratelimit}}
           - name: envoy.filters.http.router
             typed_config:
               "@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router
@@ -116,11 +112,7 @@ static_resources:
               status_on_error: {code: ServiceUnavailable}   # 500 unless set
               rate_limit_service:
                 transport_api_version: V3
-                grpc_service:
-                  envoy_grpc:
-                    cluster_name: ratelimit
-                    # A call that has reached no replica goes to the next one.
-                    retry_policy: {retry_on: "connect-failure,refused-stream", num_retries: 5, retry_back_off: {base_interval: 0.001s, max_interval: 0.002s}}
+                grpc_service: {envoy_grpc: {cluster_name: ratelimit}}
           - name: envoy.filters.http.router
             typed_config:
               "@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router
@@ -175,6 +167,10 @@ static_resources:
       envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
         "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
         explicit_http_config: {http2_protocol_options: {}}   # gRPC needs HTTP/2
+    common_lb_config: {update_merge_window: 0s}   # else a change of health may wait for a second
+    outlier_detection:   # a replica that was killed gets no more calls, from the first that fails until it is healthy
+      consecutive_5xx: 1
+      max_ejection_percent: 34
     health_checks:
     - timeout: 1s
       interval: 1s

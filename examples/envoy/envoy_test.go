@@ -217,6 +217,7 @@ func TestReplicasComeAndGo(t *testing.T) {
 		t.Errorf("a rolling restart: %d errors, and %d of %d passed", failed, passed, 5*users)
 	}
 	passed = s.underLoad(func() {
+		time.Sleep(rand.N(time.Second)) // at any time between two health checks
 		s.must(s.replicas[3].Signal(syscall.SIGKILL))
 		time.Sleep(6 * time.Second) // longer than refusals are remembered
 	})

@@ -14,10 +14,11 @@ static_resources:
               - endpoint: { address: { socket_address: { address: 127.0.0.1, port_value: 7720 } } }
       common_lb_config:
         healthy_panic_threshold: { value: 0 } # else Envoy asks nodes that are down, too, once half of them are
+        update_merge_window: 0s # else a node that leaves just after another has come is asked for a second longer
       health_checks: # a node that is down, joins or leaves is not asked
         - http_health_check: { path: /readyz }
-          interval: 1s
-          no_traffic_interval: 1s
+          interval: 0.5s
+          no_traffic_interval: 0.5s
           timeout: 0.5s
           unhealthy_threshold: 2 # times without an answer; a 503 counts at once
           healthy_threshold: 1
