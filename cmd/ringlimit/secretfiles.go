@@ -98,8 +98,8 @@ func (s *secretsInUse) latest() [][]byte {
 
 // followSecrets has a node use changed secrets until ctx ends.
 func (r *runningInstance) followSecrets(ctx context.Context, node *ringlimit.Node) {
-	if len(r.secrets.latest()) == 0 {
-		return
+	if len(r.secrets.latest()) == 0 || r.secrets.file.read == nil {
+		return // there are none, or they were made up for this run
 	}
 	r.secrets.use = node.UseSecrets
 	r.doors.follow(ctx, map[string]func() (bool, error){"secret_file": r.secrets.file.poll})
