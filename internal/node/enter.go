@@ -27,6 +27,9 @@ const (
 	refusedTime = 5 * time.Second
 	// exchangeTime is how long a node that begins waits for the others to tell whom they know.
 	exchangeTime = 5 * time.Second
+	// unreachedTries is how often in a row the others have to fail to connect to a node that serves until it
+	// withdraws. Where many packets are lost single attempts fail at all nodes, and none would be left.
+	unreachedTries = 4
 )
 
 // entry is the way of a node from its start to serving. It takes as long as it takes, on a
@@ -130,7 +133,7 @@ func (e *entry) run(ctx context.Context) {
 // Or it has met a larger cluster, which places counters otherwise.
 func (e *entry) watch(ctx context.Context) {
 	n := e.node
-	for {
+	for failed := 0; ; {
 		select {
 		case <-time.After(decideEvery):
 		case <-ctx.Done():
@@ -145,10 +148,13 @@ func (e *entry) watch(ctx context.Context) {
 			e.proceed(progress{state: acquiring, reason: "joining another cluster"})
 			return
 		}
-		if !n.driver.Stats().Fenced {
-			continue
+		var err error
+		if n.driver.Stats().Fenced {
+			err = n.askToConnect(ctx, n.others())
 		}
-		if err := n.askToConnect(ctx, n.others()); err != nil {
+		if err == nil {
+			failed = 0
+		} else if failed++; failed == unreachedTries {
 			n.driver.Withdraw()
 			e.proceed(n.unreached(err, 0))
 			return

@@ -253,7 +253,11 @@ func TestUnreached(t *testing.T) {
 
 		time.Sleep(10 * time.Second)
 		m.shutPort(2)
-		time.Sleep(15 * time.Second)
+		time.Sleep(4 * time.Second)
+		if err := late.Ready(); err != nil {
+			t.Errorf("it gives up at the first attempts, which lost packets may spoil: %v", err)
+		}
+		time.Sleep(11 * time.Second)
 		saysWhy(t, late, false, "nobody reaches 10.0.0.3:7702")
 		expectUsedUp(t, nodes)
 		m.openPort(2)
