@@ -1,6 +1,6 @@
 about: >-
   All nodes are stopped at the same moment, and one comes back late. Only what was charged while
-  they stopped may be on its disk alone.
+  they stopped may be on its disk alone, and the U that its standby lacked at that moment.
 serve: [--deadline=500ms]
 nodes: 4
 needs: 4
@@ -22,4 +22,4 @@ steps:
   - start: 0
   - settle: 30s
   - fill: 60s
-bounds: {extra: 0, stopping: true, unanswered: any, homeless: any, exit: 20s}
+bounds: {extra: 0, slack: 1, stopping: true, unanswered: any, homeless: any, exit: 20s}
