@@ -102,7 +102,7 @@ func (s Spec) capacity() int64 {
 // FullName returns "tier/name". In the tier's name, a slash is %2F and % is %25. All rules of
 // clients have an empty tier, so their names differ from those of all tiers.
 func (r *Rule) FullName() string {
-	return strings.NewReplacer("%", "%25", "/", "%2F").Replace(r.Tier) + "/" + r.Name
+	return strings.ReplaceAll(strings.ReplaceAll(r.Tier, "%", "%25"), "/", "%2F") + "/" + r.Name
 }
 
 // ID returns the ID of the rule's Spec: the first bytes of the SHA-256 of its JSON form. Fields

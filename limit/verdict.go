@@ -125,6 +125,9 @@ func combine(limits []Verdict) Verdict {
 	return v
 }
 
+// Near reports whether an owner has admitted the request, and less than a fifth of the limit is left.
+func (v *Verdict) Near() bool { return v.Remaining*5 < v.Limit && v.wasCharged() }
+
 // Limits returns the verdict of each limit, the most specific first, including shadow limits.
 // It is nil if the request has a single limit, which the verdict describes completely. In a
 // refusal, each of them is what its limit alone would decide, but nothing is charged, even if

@@ -1,0 +1,214 @@
+package watch
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// Survey is what one node knows, and what it has heard from all.
+type Survey struct {
+	Cluster, Node string
+	Time          time.Time
+	Expect        int           // how many nodes should own counters; 0: unknown
+	Rules         []*limit.Rule // in force; the first, if there are very many
+	Answers       []Answer      // one for each member
+}
+
+// Answer is a member's report, or why there is none.
+type Answer struct {
+	Member     membership.Member
+	Partitions int
+	Report     *Report
+	Err        error // errors.ErrUnsupported: its version makes no reports
+}
+
+// Status puts the answers together.
+func (s *Survey) Status() status.Cluster {
+	c := status.Cluster{Name: s.Cluster, Node: s.Node, Time: s.Time}
+	var refused, near []status.Client
+	for _, a := range s.Answers {
+		c.Nodes = append(c.Nodes, a.node())
+		r := a.Report
+		if r == nil {
+			c.Missing = append(c.Missing, string(a.Member.ID))
+			continue
+		}
+		c.Traffic = addTraffic(c.Traffic, r.Traffic)
+		c.Estimated = c.Estimated || r.Refused.Estimated || r.Near.Estimated
+		refused, near = append(refused, r.Refused.Clients...), append(near, r.Near.Clients...)
+		c.Departures, c.History = append(c.Departures, r.Departures...), append(c.History, r.History...)
+	}
+	c.Refused, c.Near = rank(refused, near)
+	c.Rules, c.Departures, c.History = s.rules(), mergeDepartures(c.Departures), mergeHistory(c.History)
+	c.Problems = s.problems(&c)
+	return c
+}
+
+func (a *Answer) node() status.Node {
+	n := status.Node{ID: string(a.Member.ID), State: a.Member.State.String(), Version: a.Member.Version, Partitions: a.Partitions}
+	switch r := a.Report; {
+	case errors.Is(a.Err, errors.ErrUnsupported):
+		n.Silent = tooOld
+	case r == nil:
+		n.Silent = a.Err.Error()
+	default:
+		n.Health, n.Latest = r.Health, latest(r.Traffic, 1)
+	}
+	return n
+}
+
+const tooOld = "its version makes no reports"
+
+// latest is the sum of the last n steps.
+func latest(traffic []status.Counts, n int) (all status.Counts) {
+	for _, c := range traffic[max(0, len(traffic)-n):] {
+		all = sum(all, c)
+	}
+	return all
+}
+
+// addTraffic lays the ends side by side, so that clocks play no part.
+func addTraffic(all, more []status.Counts) []status.Counts {
+	all = append(make([]status.Counts, max(0, len(more)-len(all))), all...)
+	end := all[len(all)-len(more):]
+	for i := range more {
+		end[i] = sum(end[i], more[i])
+	}
+	return all
+}
+
+// fold makes one item of those that have the same key.
+func fold[T any, K comparable](all []T, key func(T) K, both func(a, b T) T) map[K]T {
+	folded := map[K]T{}
+	for _, item := range all {
+		if before, ok := folded[key(item)]; ok {
+			item = both(before, item)
+		}
+		folded[key(item)] = item
+	}
+	return folded
+}
+
+// first lists the first items by an order.
+func first[T any, K comparable](all map[K]T, most int, order func(a, b T) int) []T {
+	return slices.SortedFunc(maps.Values(all), order)[:min(len(all), most)]
+}
+
+func earlier(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+// rank makes the two lists of clients. Who is refused is near its limit no more.
+func rank(refused, near []status.Client) (_, _ []status.Client) {
+	key := func(c status.Client) [2]string { return [2]string{c.Rule, c.Client} }
+	both := func(a, b status.Client) status.Client {
+		if b.Last.After(a.Last) {
+			a, b = b, a
+		}
+		a.Count, a.Since = a.Count+b.Count, earlier(a.Since, b.Since)
+		return a
+	}
+	over, under := fold(refused, key, both), fold(near, key, both)
+	for k := range over {
+		delete(under, k)
+	}
+	return first(over, mostListed, mostOften), first(under, mostListed, leastLeft)
+}
+
+func mostOften(a, b status.Client) int {
+	return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Client, b.Client))
+}
+
+func leastLeft(a, b status.Client) int {
+	share := func(c status.Client) float64 { return float64(c.Remaining) / float64(c.Limit) }
+	return cmp.Or(cmp.Compare(share(a), share(b)), mostOften(a, b))
+}
+
+func mergeDepartures(all []status.Departure) []status.Departure {
+	key := func(d status.Departure) [2]string { return [2]string{d.Node, d.Boot} }
+	return first(fold(all, key, func(a, b status.Departure) status.Departure {
+		a.Time, a.Lost = earlier(a.Time, b.Time), a.Lost && b.Lost // not all hear in time that a node drains
+		return a
+	}), mostListed, func(a, b status.Departure) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Node, b.Node)) })
+}
+
+// mergeHistory takes each change from the node that had it first. Others may have got several as one.
+func mergeHistory(all []status.Change) []status.Change {
+	key := func(c status.Change) string { return fmt.Sprint(c.Version, " ", c.Node) }
+	return first(fold(all, key, func(a, b status.Change) status.Change {
+		if b.Time.Before(a.Time) {
+			return b
+		}
+		return a
+	}), mostListed, func(a, b status.Change) int {
+		return cmp.Or(cmp.Compare(b.Version, a.Version), cmp.Compare(b.Node, a.Node))
+	})
+}
+
+// rules lists those in force, and those that have decided something.
+func (s *Survey) rules() []status.Rule {
+	all := map[string]status.Rule{}
+	for _, r := range s.Rules {
+		rule := status.Rule{Rule: r.FullName(), Limit: describe(r)}
+		if other, ok := all[rule.Rule]; ok && other != rule { // clients' own rules may share a name
+			rule.Limit = ""
+		}
+		all[rule.Rule] = rule
+	}
+	counts, refused, near := map[string]status.Counts{}, map[string][][]byte{}, map[string][][]byte{}
+	for _, a := range s.Answers {
+		if r := a.Report; r != nil {
+			addTo(counts, r.Rules)
+			appendTo(refused, r.Refused.Distinct)
+			appendTo(near, r.Near.Distinct)
+		}
+	}
+	for name, c := range counts {
+		rule := status.Rule{Rule: name, Limit: all[name].Limit, Counts: c, RefusedClients: countDistinct(refused[name])}
+		either := countDistinct(slices.Concat(refused[name], near[name]))
+		rule.NearClients = max(0, min(either-rule.RefusedClients, countDistinct(near[name]))) // all three are estimates
+		all[name] = rule
+	}
+	return first(all, mostRules, func(a, b status.Rule) int {
+		return cmp.Or(cmp.Compare(b.RefusedClients+b.NearClients, a.RefusedClients+a.NearClients),
+			cmp.Compare(b.Allowed+b.Denied, a.Allowed+a.Denied), cmp.Compare(a.Rule, b.Rule))
+	})
+}
+
+func appendTo(all map[string][][]byte, more map[string][]byte) {
+	for rule, sketch := range more {
+		all[rule] = append(all[rule], sketch)
+	}
+}
+
+func describe(r *limit.Rule) string {
+	per := short(r.Window)
+	if r.Window == 0 {
+		per = r.Calendar.String()
+	}
+	text := fmt.Sprintf("%d per %s, %s", r.Limit, per, r.Algorithm)
+	if r.Burst != 0 && r.Burst != r.Limit {
+		text += fmt.Sprintf(", burst %d", r.Burst)
+	}
+	if r.Shadow {
+		text += ", shadow"
+	}
+	return text
+}
+
+// short is 1h for 1h0m0s.
+func short(d time.Duration) string {
+	return strings.Replace(strings.Replace(d.String(), "m0s", "m", 1), "h0m", "h", 1)
+}

@@ -1,0 +1,57 @@
+package watch
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/status"
+)
+
+func TestEachFaultIsOneProblem(t *testing.T) {
+	lost := func(node string, ago time.Duration) []status.Departure {
+		return []status.Departure{{Node: node, Lost: true, Time: began.Add(-ago)}}
+	}
+	crowd := func(clients, times int, allowed bool) Report {
+		n := newNode()
+		for i := range clients * times {
+			n.decide(fmt.Sprint("c", i%clients), allowed)
+		}
+		return *n.Report()
+	}
+	for _, c := range []struct {
+		want  string
+		fault func(s *Survey, r *Report)
+	}{
+		{"", func(*Survey, *Report) {}},
+		{"critical: No answer from n0", func(s *Survey, _ *Report) { s.Answers[0].Report, s.Answers[0].Err = nil, errors.New("refused") }},
+		{"notice: Too old to report: n0", func(s *Survey, _ *Report) { s.Answers[0].Report, s.Answers[0].Err = nil, errors.ErrUnsupported }},
+		{"warning: Lost 2m ago: x", func(_ *Survey, r *Report) { r.Departures = lost("x", 2*time.Minute) }},
+		{"", func(_ *Survey, r *Report) { r.Departures = lost("x", time.Hour) }},
+		{"", func(_ *Survey, r *Report) { r.Departures = lost("n1", time.Minute) }}, // it is back
+		{"warning: Only 3 of 5 nodes serve", func(s *Survey, _ *Report) { s.Expect = 5 }},
+		{"warning: There are no limits: every request is allowed", func(s *Survey, _ *Report) { s.Rules = nil }},
+		{"critical: Nothing is decided at n0", func(_ *Survey, r *Report) { r.Health.Fenced = true }},
+		{"warning: The memory for counters is over 80 % full at n0", func(_ *Survey, r *Report) { r.Health.Bytes, r.Health.MaxBytes = 81, 100 }},
+		{"warning: Counters cannot be written to disk at n0", func(_ *Survey, r *Report) { r.Health.DiskFailing = true }},
+		{"warning: The rule file is broken at n0", func(_ *Survey, r *Report) { r.Health.RulesFile = "broken" }},
+		{"warning: The ring differs at n0", func(_ *Survey, r *Report) { r.Health.Ring = "another" }},
+		{"warning: Not serving yet: n0", func(_ *Survey, r *Report) { r.Health.Waiting, r.Health.Warnings = "sharing", []string{"sharing"} }},
+		{"critical: on_failure answers 25 % of checks: limits are not exact", func(_ *Survey, r *Report) { r.Traffic = []status.Counts{{Allowed: 8, Fallback: 2}} }},
+		{"notice: on_failure answered 2 of the last minute's checks", func(_ *Survey, r *Report) { r.Traffic = []status.Counts{{Allowed: 8, Fallback: 2}, {}} }},
+		{"warning: free/all refuses 20 clients, 100 % of its checks", func(_ *Survey, r *Report) { *r = crowd(20, 2, false) }},
+		{"notice: 20 clients are near the limit of free/all", func(_ *Survey, r *Report) { *r = crowd(20, 2, true) }},
+		{`notice: "c0" floods: refused 1000 times in the last minute`, func(_ *Survey, r *Report) { *r = crowd(1, 1000, false) }},
+	} {
+		s := survey(t, newNode(), newNode(), newNode())
+		c.fault(s, s.Answers[0].Report)
+		got := ""
+		for _, p := range s.Status().Problems {
+			got += fmt.Sprintf("%s: %s", p.Severity, p.Text)
+		}
+		if got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}

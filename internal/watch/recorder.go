@@ -1,0 +1,184 @@
+package watch
+
+import (
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+const (
+	trafficSteps = int(10 * time.Minute / status.Step)
+	mostListed   = 100 // clients, departures and changes, in a report and in a status
+	mostLogged   = 3   // refusals in a step
+)
+
+// Config is what a Recorder needs.
+type Config struct {
+	Now func() time.Time
+	// Totals are the verdicts since the node's start, by rule.
+	Totals func() map[string]status.Counts
+	Logger *slog.Logger
+	// LogRefusals has a sample of refusals logged, and LogClients with the names of their clients.
+	LogRefusals, LogClients bool
+}
+
+// Recorder notes what happens at one node. It is safe for concurrent use.
+type Recorder struct {
+	cfg           Config
+	refused, near hitters
+
+	mu         sync.Mutex
+	totals     map[string]status.Counts   // when the running step began
+	rules      []map[string]status.Counts // of the window's other steps
+	traffic    []status.Counts
+	view       membership.View
+	departures []status.Departure
+}
+
+// NewRecorder makes a Recorder. Its Advance has to be called every status.Step.
+func NewRecorder(cfg Config) *Recorder { return &Recorder{cfg: cfg} }
+
+// Remarkable says whether Note cares for a verdict. For most it does not, and this is all that they cost.
+func Remarkable(v *limit.Verdict) bool { return !v.Allowed || v.Near() }
+
+// Note takes a remarkable verdict of one limit. name is seldom called, and says whose the counter is.
+func (r *Recorder) Note(counter []byte, v *limit.Verdict, name func() string) {
+	list := &r.refused
+	if v.Allowed {
+		list = &r.near
+	}
+	if weight := list.draw(); weight > 0 {
+		list.note(r.cfg.Now(), weight, counter, v, name)
+	}
+}
+
+// Advance ends a step.
+func (r *Recorder) Advance() {
+	r.near.advance()
+	if refused := r.refused.advance(); r.cfg.LogRefusals {
+		r.logRefusals(refused)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	totals := r.cfg.Totals()
+	byRule := increase(r.totals, totals)
+	var all status.Counts
+	for _, c := range byRule {
+		all = sum(all, c)
+	}
+	r.totals, r.rules, r.traffic = totals, push(r.rules, byRule, steps-1), push(r.traffic, all, trafficSteps)
+}
+
+// logRefusals has a line for each of the clients that were refused most, one for a rule.
+func (r *Recorder) logRefusals(refused []status.Client) {
+	slices.SortFunc(refused, mostOften)
+	logged := map[string]bool{}
+	for _, c := range refused {
+		if logged[c.Rule] || len(logged) == mostLogged {
+			continue
+		}
+		logged[c.Rule] = true
+		fields := []any{"rule", c.Rule, "times", c.Count, "within", status.Step.String(), "limit", c.Limit, "shadow", c.Shadow}
+		if r.cfg.LogClients {
+			fields = append(fields, "client", c.Client)
+		}
+		r.cfg.Logger.Info("a client was refused", fields...)
+	}
+}
+
+// Members takes each new view, and logs who has come and gone.
+func (r *Recorder) Members(self membership.NodeID, view membership.View) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	log := r.cfg.Logger.With("members", len(view.Members))
+	for _, m := range absent(r.view, view) {
+		gone := status.Departure{Time: r.cfg.Now(), Node: string(m.ID), Boot: m.Boot.String(), Lost: m.State != membership.Draining}
+		r.departures = push(r.departures, gone, mostListed)
+		if gone.Lost {
+			log.Warn("a member is lost: it has died, or is cut off", "member", m.ID, "addr", m.Peer)
+		} else {
+			log.Info("a member has left", "member", m.ID, "addr", m.Peer)
+		}
+	}
+	for _, m := range absent(view, r.view) {
+		// One that was only cut off has not ended. If it does later, that is when.
+		r.departures = slices.DeleteFunc(r.departures, func(d status.Departure) bool { return d.Boot == m.Boot.String() && d.Node == string(m.ID) })
+		if m.ID != self {
+			log.Info("a member has come", "member", m.ID, "addr", m.Peer, "version", m.Version)
+		}
+	}
+	r.view = view
+}
+
+// absent lists the processes of one view that the other lacks.
+func absent(of, in membership.View) []membership.Member {
+	return slices.DeleteFunc(slices.Clone(of.Members), func(m membership.Member) bool {
+		other, ok := in.Find(m.ID)
+		return ok && other.Boot == m.Boot
+	})
+}
+
+// Report is what a node tells another that asks. In JSON it is a part of the peer protocol: fields may be
+// added, but keep their meaning.
+type Report struct {
+	Health     status.Health            `json:"health"`
+	Traffic    []status.Counts          `json:"traffic"`
+	Rules      map[string]status.Counts `json:"rules"`
+	Refused    Hitters                  `json:"refused"`
+	Near       Hitters                  `json:"near"`
+	Departures []status.Departure       `json:"departures"`
+	History    []status.Change          `json:"history"`
+}
+
+// Report is what was recorded. The caller adds Health and History.
+func (r *Recorder) Report() *Report {
+	report := &Report{Refused: r.refused.report(), Near: r.near.report()}
+	report.Refused.Estimated = report.Refused.Estimated || len(report.Refused.Clients) > mostListed
+	report.Refused.Clients, report.Near.Clients = rank(report.Refused.Clients, report.Near.Clients)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	report.Traffic, report.Departures = slices.Clone(r.traffic), slices.Clone(r.departures)
+	report.Rules = increase(r.totals, r.cfg.Totals())
+	for _, byRule := range r.rules {
+		addTo(report.Rules, byRule)
+	}
+	return report
+}
+
+// push appends an item, and keeps the latest ones.
+func push[T any](all []T, item T, most int) []T {
+	return append(slices.Delete(all, 0, max(0, len(all)+1-most)), item)
+}
+
+// increase leaves out the rules that have none. Totals may fall, when idle series are dropped.
+func increase(from, to map[string]status.Counts) map[string]status.Counts {
+	by := func(a, b uint64) uint64 { return max(a, b) - a }
+	more := map[string]status.Counts{}
+	for rule, b := range to {
+		if a := from[rule]; a != b {
+			more[rule] = status.Counts{
+				Allowed: by(a.Allowed, b.Allowed), Denied: by(a.Denied, b.Denied),
+				ShadowDenied: by(a.ShadowDenied, b.ShadowDenied), Fallback: by(a.Fallback, b.Fallback),
+			}
+		}
+	}
+	return more
+}
+
+func addTo(all, more map[string]status.Counts) {
+	for rule, c := range more {
+		all[rule] = sum(all[rule], c)
+	}
+}
+
+func sum(a, b status.Counts) status.Counts {
+	return status.Counts{
+		Allowed: a.Allowed + b.Allowed, Denied: a.Denied + b.Denied,
+		ShadowDenied: a.ShadowDenied + b.ShadowDenied, Fallback: a.Fallback + b.Fallback,
+	}
+}

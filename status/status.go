@@ -1,0 +1,126 @@
+// Package status has the types that say how a cluster is: what is wrong, who is refused, and which limits
+// are near their end. In JSON they are the answers to GET /v1/status and /v1/top; see docs/monitoring.md.
+package status
+
+import "time"
+
+const (
+	// Step is the time that one item of [Cluster.Traffic] stands for.
+	Step = 5 * time.Second
+	// Window is how far the counts of clients and rules reach back, to within a Step.
+	Window = time.Minute
+)
+
+// Cluster is what all members have reported, put together by one of them.
+type Cluster struct {
+	Name     string    `json:"cluster"`
+	Node     string    `json:"node"` // that was asked
+	Time     time.Time `json:"time"`
+	Problems []Problem `json:"problems"` // the worst first
+	Nodes    []Node    `json:"nodes"`
+	Traffic  []Counts  `json:"traffic"` // of up to ten minutes, the latest last
+	Top
+	Departures []Departure `json:"departures"` // the latest first
+	History    []Change    `json:"history"`    // the latest first
+}
+
+// Top is who was refused in the last Window, and who is about to be.
+type Top struct {
+	Refused []Client `json:"refused"` // the most often first
+	Near    []Client `json:"near"`    // not refused yet; who has least left first
+	Rules   []Rule   `json:"rules"`   // those that concern most clients first
+	// Estimated says that there were too many refusals or clients to count each.
+	Estimated bool `json:"estimated"`
+	// Missing names the members whose part is not in the counts.
+	Missing []string `json:"missing"`
+}
+
+// Severity says how bad a problem is.
+type Severity string
+
+const (
+	Critical Severity = "critical" // limits are not held as promised
+	Warning  Severity = "warning"  // somebody should look
+	Notice   Severity = "notice"   // the cluster does its job, and that is worth knowing
+)
+
+// Problem is something that is wrong, or remarkable.
+type Problem struct {
+	Severity Severity `json:"severity"`
+	Text     string   `json:"text"`
+	Advice   string   `json:"advice"`
+	Nodes    []string `json:"nodes"` // that have it
+}
+
+// Node is a member.
+type Node struct {
+	ID         string `json:"id"`
+	State      string `json:"state"` // joining, serving or draining
+	Version    string `json:"version"`
+	Partitions int    `json:"partitions"`       // that it owns, by the ring of the node that was asked
+	Silent     string `json:"silent,omitempty"` // why there is no report of it; then the rest is empty
+	Health
+	Latest Counts `json:"latest"` // of the last Step
+}
+
+// Health is what a node knows of itself.
+type Health struct {
+	Started     time.Time `json:"started,omitzero"`
+	Waiting     string    `json:"waiting,omitempty"` // what for, while it does not serve
+	Warnings    []string  `json:"warnings,omitempty"`
+	Ring        string    `json:"ring"`       // equal at nodes that place all counters alike
+	Rules       string    `json:"rules"`      // equal at nodes with the same rules
+	RulesFile   string    `json:"rules_file"` // applied, waiting, broken; empty without one
+	Counters    int64     `json:"counters"`
+	Bytes       int64     `json:"bytes"` // of those
+	MaxBytes    int64     `json:"max_bytes"`
+	Acquiring   int       `json:"acquiring"` // partitions that it owns and does not hold yet
+	Unguarded   int       `json:"unguarded"` // partitions without a complete replica
+	Fenced      bool      `json:"fenced"`
+	DiskFailing bool      `json:"disk_failing"`
+}
+
+// Counts are verdicts of limits: a request with two limits has two.
+type Counts struct {
+	Allowed      uint64 `json:"allowed"`
+	Denied       uint64 `json:"denied"`
+	ShadowDenied uint64 `json:"shadow_denied"`
+	Fallback     uint64 `json:"fallback"` // how many of all these on_failure gave
+}
+
+// Client is one counter: what a rule counts by, such as a key or an address.
+type Client struct {
+	Client    string    `json:"client"`
+	Rule      string    `json:"rule"` // tier/name, as in metrics
+	Shadow    bool      `json:"shadow,omitempty"`
+	Count     int64     `json:"count"` // of refusals, or of admissions near the limit
+	Since     time.Time `json:"since"` // the first of those without a pause of a Window
+	Last      time.Time `json:"last"`
+	Limit     int64     `json:"limit"`
+	Remaining int64     `json:"remaining"` // at Last
+}
+
+// Rule is what a rule did in the last Window.
+type Rule struct {
+	Rule  string `json:"rule"`
+	Limit string `json:"limit"` // for people: "100 per 1m, token_bucket"; empty if there is not one rule of this name
+	Counts
+	RefusedClients int64 `json:"refused_clients"`
+	NearClients    int64 `json:"near_clients"` // that have less than a fifth left, and were not refused
+}
+
+// Departure is the end of a member.
+type Departure struct {
+	Time time.Time `json:"time"`
+	Node string    `json:"node"`
+	Boot string    `json:"boot"`
+	Lost bool      `json:"lost"` // it did not hand its counters over
+}
+
+// Change is one change of rules.
+type Change struct {
+	Time    time.Time `json:"time"`
+	Version uint64    `json:"version"`
+	Node    string    `json:"node"`  // at which it was made; its log says by whom
+	Lines   []string  `json:"lines"` // like "tier/free: charges.limit: 100 -> 200"
+}
