@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/node"
@@ -117,6 +118,11 @@ type Config struct {
 	Registerer prometheus.Registerer
 	// Logger gets structured logs. Default: none.
 	Logger *slog.Logger
+	// LogRefusals has a sample of refusals logged: every five seconds a line for each of the three clients
+	// that were refused most, one for a rule. LogClients has these lines name the client, which may be an API key.
+	LogRefusals, LogClients bool
+	// Tracer gets a span for each check that leaves the node, below the span of its context. Default: none.
+	Tracer trace.Tracer
 }
 
 // PeerCertificates are certificates for the connections between nodes. docs/security.md says how a
@@ -130,6 +136,12 @@ type PeerCertificates struct {
 	Current func() (own *tls.Certificate, authorities *x509.CertPool)
 	// Only refuses nodes that show no such certificate.
 	Only bool
+}
+
+// Validate returns what [Start] would find wrong with the fields, and opens nothing.
+func (c Config) Validate() error {
+	_, err := c.valid()
+	return err
 }
 
 // valid returns the Config with Join read and a Logger set. The error names all fields that
@@ -186,6 +198,9 @@ func (c *Config) internal() node.Config {
 		FallbackCapacity: c.FallbackCapacity,
 		Registerer:       c.Registerer,
 		Logger:           c.Logger,
+		LogRefusals:      c.LogRefusals,
+		LogClients:       c.LogClients,
+		Tracer:           c.Tracer,
 	}
 }
 

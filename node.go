@@ -1,12 +1,14 @@
 package ringlimit
 
 import (
+	"context"
 	"net/http"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 // Request is one check; see [limit.Request].
@@ -45,6 +47,10 @@ func (n *Node) Serving() error { return n.node.Serving() }
 
 // Members lists the members of the cluster that this node knows, itself included.
 func (n *Node) Members() []membership.Member { return n.node.Members() }
+
+// Status asks all members how they are: what is wrong, who is refused most, which limits are near their
+// end. It takes up to a second and a half, if a member does not answer.
+func (n *Node) Status(ctx context.Context) status.Cluster { return n.node.Status(ctx) }
 
 // UseSecrets changes the cluster's secrets while the node runs, which was started with one. To change
 // from one to another, give each node both, the new one first, and when all accept it, as Members tells, the

@@ -52,19 +52,24 @@ func Diff(from, to *Set) []Change {
 	maps.Insert(names, to.Entities())
 	var changes []Change
 	for _, n := range sortedNames(names) {
-		a, _ := from.Entity(n)
-		b, _ := to.Entity(n)
-		switch {
-		case string(a) == string(b):
-		case a == nil || b == nil:
-			changes = append(changes, Change{Entity: n, From: string(a), To: string(b)})
-		case n.Kind == DomainEntity:
-			changes = append(changes, diffEntity(n, flatten(from.Domain(n.Name)), flatten(to.Domain(n.Name)))...)
-		default:
-			changes = append(changes, diffEntity(n, decodeBody(a), decodeBody(b))...)
-		}
+		changes = append(changes, DiffOf(n, from, to)...)
 	}
 	return changes
+}
+
+// DiffOf is the part of [Diff] that is about one entity.
+func DiffOf(n EntityName, from, to *Set) []Change {
+	a, _ := from.Entity(n)
+	b, _ := to.Entity(n)
+	switch {
+	case string(a) == string(b):
+		return nil
+	case a == nil || b == nil:
+		return []Change{{Entity: n, From: string(a), To: string(b)}}
+	case n.Kind == DomainEntity:
+		return diffEntity(n, flatten(from.Domain(n.Name)), flatten(to.Domain(n.Name)))
+	}
+	return diffEntity(n, decodeBody(a), decodeBody(b))
 }
 
 func diffEntity(n EntityName, a, b decodedBody) []Change {

@@ -41,7 +41,7 @@ type Decider interface {
 	NotMine() error
 }
 
-// ServerConfig is what a Server needs. All fields but Rules, List, Reach and those of TLS are required.
+// ServerConfig is what a Server needs. All fields but Rules, List, Reach, Report and those of TLS are required.
 type ServerConfig struct {
 	Self    membership.NodeID
 	Admits  func(token string) bool // whether who shows it belongs to the cluster
@@ -57,6 +57,8 @@ type ServerConfig struct {
 	// Reach connects to a peer's own port, as Pool.Connect does. Nil: peers are told that they are
 	// reached.
 	Reach func(ctx context.Context, from membership.NodeID, boot membership.BootID) error
+	// Report says how this node is. Nil: it does not.
+	Report func() ([]byte, error)
 	// TLS is taken beside plain text. Nil: plain text only.
 	TLS *tls.Config
 	// RequireTLS refuses plain text.

@@ -56,6 +56,9 @@ func (c *checks) count(v *limit.Verdict, stripe int) {
 		at.Store(series)
 	}
 	series.inc(stripe)
+	if v.Near() {
+		series.by[stripe%stripes].near.Add(1)
+	}
 }
 
 // RulesChanged lets go of the rules that were in force. What was counted by them
@@ -170,7 +173,8 @@ type counter struct {
 
 type paddedCount struct {
 	atomic.Uint64
-	_ [cacheLine - 8]byte
+	near atomic.Uint64 // how many of those were near their limit
+	_    [cacheLine - 16]byte
 }
 
 func newCounterVec(name, help string) *counterVec {

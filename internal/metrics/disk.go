@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -9,6 +10,7 @@ import (
 // disk counts what is written to the data directory. It is a disk.Observer.
 type disk struct {
 	failing  prometheus.Gauge
+	fails    atomic.Bool // the same, to be read
 	counters prometheus.Counter
 	bytes    prometheus.Counter
 	size     prometheus.Gauge
@@ -51,7 +53,13 @@ func (d *disk) collectors() []prometheus.Collector {
 }
 
 // DiskFailing notes whether counters cannot be written.
-func (d *disk) DiskFailing(failing bool) { d.failing.Set(oneIf(failing)) }
+func (d *disk) DiskFailing(failing bool) {
+	d.failing.Set(oneIf(failing))
+	d.fails.Store(failing)
+}
+
+// DiskFails is what DiskFailing was told last.
+func (d *disk) DiskFails() bool { return d.fails.Load() }
 
 // DiskDamaged counts what could not be read.
 func (d *disk) DiskDamaged(parts int) { d.damaged.Add(float64(parts)) }

@@ -21,6 +21,7 @@ type Node struct {
 	Counters   func() owner.Stats
 	Partitions func() driver.Stats
 	Memory     int64 // the bound on that of new counters
+	Expect     int
 }
 
 func (n *Node) collectors() []prometheus.Collector {
@@ -33,6 +34,10 @@ func (n *Node) collectors() []prometheus.Collector {
 		secrets{n.Members},
 		gauge("ringlimit_members", "Members of the cluster as this node sees it, itself included.",
 			func() float64 { return float64(len(n.Members())) }),
+		gauge("ringlimit_members_expected", "How many nodes should own counters, by the setting expect; 0 without it.",
+			func() float64 { return float64(n.Expect) }),
+		gauge("ringlimit_members_owning", "Members that serve and own counters, as this node sees it.",
+			func() float64 { return float64(len(membership.View{Members: n.Members()}.Owners())) }),
 		gauge("ringlimit_members_without_tls", "Members that take no TLS from other nodes: they have no secret, or an earlier version. What is said to them can be read on the way.",
 			func() float64 { return float64(n.withoutTLS()) }),
 		gauge("ringlimit_rules_version", "Version of the latest change of rules that this node has seen; 0 while there are only those of the rule file.",

@@ -89,7 +89,7 @@ func counterBy(label string, values []string, name, help string) *prometheus.Cou
 // Collectors lists what a registerer gets.
 func (m *Metrics) Collectors() []prometheus.Collector {
 	return slices.Concat([]prometheus.Collector{
-		m.series, m.duration, m.failures, m.fallback, m.mismatches, m.changes, m.handoffs, m.handoff, m.fences, m.unidentified,
+		m.series, nearLimit{m.series}, m.duration, m.failures, m.fallback, m.mismatches, m.changes, m.handoffs, m.handoff, m.fences, m.unidentified,
 	}, m.disk.collectors(), m.node.collectors())
 }
 

@@ -58,6 +58,7 @@ type scratch struct {
 	calls   []owner.Call    // when there are several
 	limits  []limit.Verdict // of those; empty, but for its room
 	verdict limit.Verdict
+	hop     hop
 	stripe  int // of the metrics; a pool keeps what a core uses with that core
 }
 
@@ -122,15 +123,18 @@ func (s *scratch) match(set *rules.Set, req *limit.Request) error {
 }
 
 // ask has the limits that were found decide.
-func (n *Node) ask(ctx context.Context, s *scratch, cost int64, mode limit.Mode) error {
+func (n *Node) ask(ctx context.Context, s *scratch, cost int64, mode limit.Mode) (err error) {
+	s.hop.begin(n.cfg.Tracer)
 	switch winners := s.matches.Winners; {
 	case len(winners) == 0:
 		s.verdict = limit.Verdict{Allowed: true}
-		return nil
 	case len(winners) == 1 && !winners[0].Rule.Shadow:
-		return n.askOne(ctx, s, &winners[0], cost, mode)
+		err = n.askOne(ctx, s, &winners[0], cost, mode)
+	default:
+		err = n.askSeveral(ctx, s, cost, mode)
 	}
-	return n.askSeveral(ctx, s, cost, mode)
+	s.hop.end(ctx, spanName(mode))
+	return err
 }
 
 func (n *Node) askOne(ctx context.Context, s *scratch, w *rules.Winner, cost int64, mode limit.Mode) error {
@@ -139,7 +143,12 @@ func (n *Node) askOne(ctx context.Context, s *scratch, w *rules.Winner, cost int
 		return nil
 	}
 	setCharge(&s.call.Charge, w, cost, mode)
-	return n.router.Decide(ctx, &s.call, &s.verdict)
+	if err := n.router.Decide(ctx, &s.call, &s.verdict); err != nil {
+		return err
+	}
+	s.hop.add(&s.verdict)
+	n.record(w.Counter, mode, &s.verdict)
+	return nil
 }
 
 // askSeveral asks several limits, or one in shadow. A request that lacks what one of them
@@ -167,6 +176,12 @@ func (n *Node) askSeveral(ctx context.Context, s *scratch, cost int64, mode limi
 		return err
 	}
 	insertLacking(limits, asked, winners)
+	for i := range winners {
+		s.hop.add(&limits[i])
+		if w := &winners[i]; w.Missing == "" && !w.Hashed {
+			n.record(w.Counter, mode, &limits[i])
+		}
+	}
 	if n.cfg.Names == rules.BothNames && mode == limit.Take {
 		n.levelBuckets(ctx, winners, limits)
 	}

@@ -29,7 +29,9 @@ func (n *Node) CheckAll(ctx context.Context, reqs []limit.Request, answer func(i
 	if len(b.others) > 0 {
 		others.Go(b.askOthers)
 	}
+	b.hop.begin(n.cfg.Tracer)
 	n.router.DecideEach(ctx, b.calls, b.decided)
+	b.hop.end(ctx, "ringlimit.checks")
 	others.Wait()
 	b.release() // not after a panic of answer: the others would still use it
 }
@@ -47,6 +49,7 @@ type batch struct {
 	places  []int         // which requests those are of
 	names   []byte        // the calls' counters
 	others  []int         // requests to be decided by themselves
+	hop     hop           // of the calls
 	stripe  int           // of the metrics
 
 	mu     sync.Mutex // held to answer, if there are others
@@ -168,6 +171,8 @@ func (b *batch) askOthers() {
 func (b *batch) decided(k int, v *limit.Verdict, err error) {
 	if err == nil {
 		b.node.metrics.Decided(v, b.stripe)
+		b.hop.add(v)
+		b.node.record(b.calls[k].Counter, b.calls[k].Mode, v)
 	}
 	b.tell(b.places[k], v, err)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front/httpfront"
@@ -46,6 +47,9 @@ type Config struct {
 	FallbackCapacity int64
 	Registerer       prometheus.Registerer
 	Logger           *slog.Logger
+	LogRefusals      bool
+	LogClients       bool
+	Tracer           trace.Tracer
 
 	// Boot tells the runs of a node apart. Default: the time of the start.
 	Boot membership.BootID

@@ -18,15 +18,25 @@ func (n *Node) CheckDescriptors(ctx context.Context, req *descriptor.Request) (d
 	}
 	s := n.scratch.Get().(*scratch)
 	defer n.release(s)
+	s.hop.begin(n.cfg.Tracer)
 	resp, err := n.Rules().Domain(req.Domain).Decide(ctx, routed{n, s}, req)
 	if err != nil {
 		return descriptor.Response{}, err
 	}
 	for i := range resp.Statuses {
-		if v := &resp.Statuses[i].Verdict; v.Source != limit.NoSource && !req.Descriptors[i].Negative {
-			n.metrics.Decided(v, s.stripe)
+		of, is := &req.Descriptors[i], &resp.Statuses[i]
+		if is.Source == limit.NoSource || of.Negative {
+			continue
 		}
+		v := is.Verdict
+		if is.Charged {
+			v.Remaining = max(0, v.Remaining-int64(of.Hits))
+		}
+		n.metrics.Decided(&v, s.stripe)
+		s.hop.add(&v)
+		n.recordDescriptor(of, is, &v)
 	}
+	s.hop.end(ctx, spanName(limit.Take))
 	return resp, nil
 }
 

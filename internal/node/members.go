@@ -40,6 +40,7 @@ func (n *Node) adopt(v membership.View) {
 	n.pool.Prune()
 	n.rules.MembersChanged()
 	n.logNames()
+	n.recorder.Members(n.id(), v)
 	signal(n.listOutdated)
 	signal(n.entry.news)
 }

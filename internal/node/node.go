@@ -15,6 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/metrics"
+	"github.com/ringlimit/ringlimit/internal/watch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
@@ -52,6 +53,7 @@ type Node struct {
 	rules    *live.Rules
 	namer    *rules.Namer // nil: clients are counted by their keys
 	metrics  *metrics.Metrics
+	recorder *watch.Recorder
 	scratch  sync.Pool // of *scratch
 	batches  sync.Pool // of *batch
 

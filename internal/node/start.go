@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"net"
 	"strings"
@@ -93,7 +94,9 @@ func newNode(cfg Config) (*Node, error) {
 		Counters:   n.table.Stats,
 		Partitions: func() driver.Stats { return n.driver.Stats() },
 		Memory:     cfg.Memory,
+		Expect:     cfg.Expect,
 	})
+	n.recorder = n.newRecorder()
 	n.scratch.New = n.newScratch
 	if cfg.DataDir != "" {
 		if err := n.rules.Load(cfg.DataDir); err != nil {
@@ -198,6 +201,7 @@ func (n *Node) newServer() *peerrpc.Server {
 		Rules:      n.rules.Store(),
 		List:       func() bootstrap.List { return *n.list.Load() },
 		Reach:      n.pool.Connect,
+		Report:     func() ([]byte, error) { return json.Marshal(n.report()) },
 		Place:      n.place,
 		Partitions: n.params.Partitions,
 		Partition:  n.nobody.Partition, // the same in every ring
@@ -241,6 +245,7 @@ func (n *Node) run() {
 	n.background.Go(func() { n.rules.Run(ctx) })
 	n.background.Go(func() { n.runDisk(ctx) })
 	n.background.Go(func() { n.remember(ctx) })
+	n.background.Go(func() { n.runRecorder(ctx) })
 	n.background.Go(func() {
 		if err := n.server.Serve(n.peer); err != nil {
 			n.cfg.Logger.Error("the peer port stopped", "error", err)

@@ -71,6 +71,24 @@ func (s *Status) Counts() bool { return s.Limit != nil && !s.Limit.Unlimited }
 // Over reports whether the limit is enforced, and has no room for the descriptor.
 func (s *Status) Over() bool { return s.asked && !s.Allowed && !s.Limit.Rule.Shadow }
 
+// Counter is the name of the descriptor's counter.
+func (s *Status) Counter() []byte { return s.counter[:] }
+
+// Client says for people whose the counter of the descriptor with these pairs is: "plan=free,user=alice".
+// Values that do not stand in the domain pass through show.
+func (s *Status) Client(pairs []Pair, show func(value string) string) string {
+	levels := make([]string, len(pairs))
+	for i, p := range pairs {
+		if e := s.Entry; e != nil && (e.trail[i].ShareThreshold || e.trail[i].Pair == p) {
+			p = e.trail[i].Pair
+		} else {
+			p.Value = show(p.Value)
+		}
+		levels[i] = p.String()
+	}
+	return strings.Join(levels, ",")
+}
+
 // MetricName is what metrics call the limit of the descriptor with these pairs. If it has values of the
 // request, it is not fixed: there may be any number of such names.
 func (s *Status) MetricName(pairs []Pair) (name string, fixed bool) {

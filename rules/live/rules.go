@@ -262,6 +262,7 @@ func (r *Rules) initialize() {
 	}
 	r.provisional.Store(nil)
 	r.begun.Store(true)
+	r.store.keepHistory(time.Now)
 	signal(r.changed)
 }
 

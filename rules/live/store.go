@@ -26,6 +26,7 @@ type Store struct {
 	bytes   int
 	held    int // tiers and clients among the entries, deleted ones included
 	journal journal
+	history history
 }
 
 // stored is an entry and what is computed once.
@@ -157,6 +158,7 @@ func (s *Store) install(changed []Entry, set *rules.Set) {
 		names = append(names, e.Name)
 	}
 	s.journal.note(was.Digest, names)
+	s.history.note(changed, s.Rules(), set)
 	s.rules.Store(set)
 	s.summary.Store(&now)
 	select {

@@ -29,7 +29,7 @@
 //
 //	4  the oldest that version 5 works with
 //	5  counters that come from disks: see Offer; the questions of a node that starts: see List
-//	   and Reach; rules with the durability disk, which a node of version 4 is told as sync
+//	   and Reach; rules with the durability disk, which a node of version 4 is told as sync; Report
 //
 // The number and type of a field never change, nor its meaning. A reader ignores fields that it
 // does not know, and skips a TransferMessage of a kind that it does not know. What can be added
@@ -50,11 +50,12 @@
 package peerpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1779,6 +1780,87 @@ func (x *ReachResponse) GetError() string {
 	return ""
 }
 
+type ReportRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportRequest) Reset() {
+	*x = ReportRequest{}
+	mi := &file_peer_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportRequest) ProtoMessage() {}
+
+func (x *ReportRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
+func (*ReportRequest) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{22}
+}
+
+type ReportResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A Report of package internal/watch.
+	Json          []byte `protobuf:"bytes,1,opt,name=json,proto3" json:"json,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportResponse) Reset() {
+	*x = ReportResponse{}
+	mi := &file_peer_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportResponse) ProtoMessage() {}
+
+func (x *ReportResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
+func (*ReportResponse) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *ReportResponse) GetJson() []byte {
+	if x != nil {
+		return x.Json
+	}
+	return nil
+}
+
 var File_peer_proto protoreflect.FileDescriptor
 
 const file_peer_proto_rawDesc = "" +
@@ -1907,13 +1989,17 @@ const file_peer_proto_rawDesc = "" +
 	"\x06gossip\x18\x03 \x03(\fR\x06gossip\"\x0e\n" +
 	"\fReachRequest\"%\n" +
 	"\rReachResponse\x12\x14\n" +
-	"\x05error\x18\x01 \x01(\tR\x05error2\xfc\x02\n" +
+	"\x05error\x18\x01 \x01(\tR\x05error\"\x0f\n" +
+	"\rReportRequest\"$\n" +
+	"\x0eReportResponse\x12\x12\n" +
+	"\x04json\x18\x01 \x01(\fR\x04json2\xcb\x03\n" +
 	"\x04Peer\x12@\n" +
 	"\x06Checks\x12\x18.ringlimit.peer.v1.Frame\x1a\x18.ringlimit.peer.v1.Frame(\x010\x01\x12M\n" +
 	"\bTransfer\x12\".ringlimit.peer.v1.TransferMessage\x1a\x19.ringlimit.peer.v1.Goaway(\x010\x01\x12N\n" +
 	"\x05Rules\x12\x1f.ringlimit.peer.v1.RulesRequest\x1a .ringlimit.peer.v1.RulesResponse(\x010\x01\x12G\n" +
 	"\x04List\x12\x1e.ringlimit.peer.v1.ListRequest\x1a\x1f.ringlimit.peer.v1.ListResponse\x12J\n" +
-	"\x05Reach\x12\x1f.ringlimit.peer.v1.ReachRequest\x1a .ringlimit.peer.v1.ReachResponseB7Z5github.com/ringlimit/ringlimit/forward/peerrpc/peerpbb\x06proto3"
+	"\x05Reach\x12\x1f.ringlimit.peer.v1.ReachRequest\x1a .ringlimit.peer.v1.ReachResponse\x12M\n" +
+	"\x06Report\x12 .ringlimit.peer.v1.ReportRequest\x1a!.ringlimit.peer.v1.ReportResponseB7Z5github.com/ringlimit/ringlimit/forward/peerrpc/peerpbb\x06proto3"
 
 var (
 	file_peer_proto_rawDescOnce sync.Once
@@ -1927,7 +2013,7 @@ func file_peer_proto_rawDescGZIP() []byte {
 	return file_peer_proto_rawDescData
 }
 
-var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_peer_proto_goTypes = []any{
 	(*Frame)(nil),           // 0: ringlimit.peer.v1.Frame
 	(*Goaway)(nil),          // 1: ringlimit.peer.v1.Goaway
@@ -1951,6 +2037,8 @@ var file_peer_proto_goTypes = []any{
 	(*ListResponse)(nil),    // 19: ringlimit.peer.v1.ListResponse
 	(*ReachRequest)(nil),    // 20: ringlimit.peer.v1.ReachRequest
 	(*ReachResponse)(nil),   // 21: ringlimit.peer.v1.ReachResponse
+	(*ReportRequest)(nil),   // 22: ringlimit.peer.v1.ReportRequest
+	(*ReportResponse)(nil),  // 23: ringlimit.peer.v1.ReportResponse
 }
 var file_peer_proto_depIdxs = []int32{
 	5,  // 0: ringlimit.peer.v1.TransferMessage.members:type_name -> ringlimit.peer.v1.Members
@@ -1978,13 +2066,15 @@ var file_peer_proto_depIdxs = []int32{
 	15, // 22: ringlimit.peer.v1.Peer.Rules:input_type -> ringlimit.peer.v1.RulesRequest
 	18, // 23: ringlimit.peer.v1.Peer.List:input_type -> ringlimit.peer.v1.ListRequest
 	20, // 24: ringlimit.peer.v1.Peer.Reach:input_type -> ringlimit.peer.v1.ReachRequest
-	0,  // 25: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
-	1,  // 26: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
-	16, // 27: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
-	19, // 28: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
-	21, // 29: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
-	25, // [25:30] is the sub-list for method output_type
-	20, // [20:25] is the sub-list for method input_type
+	22, // 25: ringlimit.peer.v1.Peer.Report:input_type -> ringlimit.peer.v1.ReportRequest
+	0,  // 26: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
+	1,  // 27: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
+	16, // 28: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
+	19, // 29: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
+	21, // 30: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
+	23, // 31: ringlimit.peer.v1.Peer.Report:output_type -> ringlimit.peer.v1.ReportResponse
+	26, // [26:32] is the sub-list for method output_type
+	20, // [20:26] is the sub-list for method input_type
 	20, // [20:20] is the sub-list for extension type_name
 	20, // [20:20] is the sub-list for extension extendee
 	0,  // [0:20] is the sub-list for field type_name
@@ -2014,7 +2104,7 @@ func file_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peer_proto_rawDesc), len(file_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   22,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -29,7 +29,7 @@
 //
 //	4  the oldest that version 5 works with
 //	5  counters that come from disks: see Offer; the questions of a node that starts: see List
-//	   and Reach; rules with the durability disk, which a node of version 4 is told as sync
+//	   and Reach; rules with the durability disk, which a node of version 4 is told as sync; Report
 //
 // The number and type of a field never change, nor its meaning. A reader ignores fields that it
 // does not know, and skips a TransferMessage of a kind that it does not know. What can be added
@@ -51,6 +51,7 @@ package peerpb
 
 import (
 	context "context"
+
 	grpc "google.golang.org/grpc"
 	codes "google.golang.org/grpc/codes"
 	status "google.golang.org/grpc/status"
@@ -67,6 +68,7 @@ const (
 	Peer_Rules_FullMethodName    = "/ringlimit.peer.v1.Peer/Rules"
 	Peer_List_FullMethodName     = "/ringlimit.peer.v1.Peer/List"
 	Peer_Reach_FullMethodName    = "/ringlimit.peer.v1.Peer/Reach"
+	Peer_Report_FullMethodName   = "/ringlimit.peer.v1.Peer/Report"
 )
 
 // PeerClient is the client API for Peer service.
@@ -95,6 +97,8 @@ type PeerClient interface {
 	// Reach asks a member to connect to the caller's peer port, at the address that the caller has
 	// announced. A node asks before it serves: one that nobody reaches must own no counters.
 	Reach(ctx context.Context, in *ReachRequest, opts ...grpc.CallOption) (*ReachResponse, error)
+	// Report asks a member how it is, and whom it has refused. A node asks all others when an operator asks it.
+	Report(ctx context.Context, in *ReportRequest, opts ...grpc.CallOption) (*ReportResponse, error)
 }
 
 type peerClient struct {
@@ -164,6 +168,16 @@ func (c *peerClient) Reach(ctx context.Context, in *ReachRequest, opts ...grpc.C
 	return out, nil
 }
 
+func (c *peerClient) Report(ctx context.Context, in *ReportRequest, opts ...grpc.CallOption) (*ReportResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReportResponse)
+	err := c.cc.Invoke(ctx, Peer_Report_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // PeerServer is the server API for Peer service.
 // All implementations must embed UnimplementedPeerServer
 // for forward compatibility.
@@ -190,6 +204,8 @@ type PeerServer interface {
 	// Reach asks a member to connect to the caller's peer port, at the address that the caller has
 	// announced. A node asks before it serves: one that nobody reaches must own no counters.
 	Reach(context.Context, *ReachRequest) (*ReachResponse, error)
+	// Report asks a member how it is, and whom it has refused. A node asks all others when an operator asks it.
+	Report(context.Context, *ReportRequest) (*ReportResponse, error)
 	mustEmbedUnimplementedPeerServer()
 }
 
@@ -214,6 +230,9 @@ func (UnimplementedPeerServer) List(context.Context, *ListRequest) (*ListRespons
 }
 func (UnimplementedPeerServer) Reach(context.Context, *ReachRequest) (*ReachResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Reach not implemented")
+}
+func (UnimplementedPeerServer) Report(context.Context, *ReportRequest) (*ReportResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Report not implemented")
 }
 func (UnimplementedPeerServer) mustEmbedUnimplementedPeerServer() {}
 func (UnimplementedPeerServer) testEmbeddedByValue()              {}
@@ -293,6 +312,24 @@ func _Peer_Reach_Handler(srv interface{}, ctx context.Context, dec func(interfac
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Peer_Report_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReportRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).Report(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_Report_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).Report(ctx, req.(*ReportRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Peer_ServiceDesc is the grpc.ServiceDesc for Peer service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -307,6 +344,10 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Reach",
 			Handler:    _Peer_Reach_Handler,
+		},
+		{
+			MethodName: "Report",
+			Handler:    _Peer_Report_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

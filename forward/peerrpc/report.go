@@ -1,0 +1,50 @@
+package peerrpc
+
+import (
+	"context"
+	"errors"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/membership"
+)
+
+// maxReport is the longest report that a caller takes. A usual one has a thousandth of that.
+const maxReport = 32 << 20
+
+// Report implements the peer protocol.
+func (s *Server) Report(ctx context.Context, _ *peerpb.ReportRequest) (*peerpb.ReportResponse, error) {
+	if _, err := s.admit(ctx); err != nil {
+		return nil, err
+	}
+	if err := grpc.SetHeader(ctx, welcome()); err != nil {
+		return nil, err
+	}
+	if s.cfg.Report == nil {
+		return nil, status.Error(codes.Unimplemented, "this node makes no reports")
+	}
+	report, err := s.cfg.Report()
+	return &peerpb.ReportResponse{Json: report}, err
+}
+
+// Report asks a member for its report, on a connection of its own. The error of one of protocol 4 is
+// errors.ErrUnsupported.
+func (p *Pool) Report(ctx context.Context, m membership.Member) ([]byte, error) {
+	var r *peerpb.ReportResponse
+	err := p.once(ctx, m, func(ctx context.Context, cc *grpc.ClientConn) (err error) {
+		r, err = peerpb.NewPeerClient(cc).Report(ctx, &peerpb.ReportRequest{}, grpc.MaxCallRecvMsgSize(maxReport))
+		return err
+	})
+	switch status.Code(err) {
+	case codes.OK:
+		return r.Json, nil
+	case codes.Unimplemented:
+		return nil, errors.ErrUnsupported
+	case codes.DeadlineExceeded, codes.Unavailable:
+		return nil, errors.New("no answer at " + m.Peer)
+	}
+	return nil, errors.New(status.Convert(err).Message())
+}

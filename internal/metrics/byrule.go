@@ -1,0 +1,59 @@
+package metrics
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// Totals sums the verdicts by rule.
+func (c *checks) Totals() map[string]status.Counts {
+	totals := map[string]status.Counts{}
+	for key, series := range c.series.series.Range {
+		labels, n := key.(checkLabels), series.(*counter).sum()
+		t := totals[labels.rule]
+		switch labels.verdict {
+		case "allowed":
+			t.Allowed += n
+		case "denied":
+			t.Denied += n
+		default:
+			t.ShadowDenied += n
+		}
+		if labels.source == limit.SourceFallback.String() {
+			t.Fallback += n
+		}
+		totals[labels.rule] = t
+	}
+	return totals
+}
+
+// nearLimit has a series for each rule that admits.
+type nearLimit struct{ checks *counterVec }
+
+var nearLimitDesc = prometheus.NewDesc("ringlimit_near_limit_total",
+	"Checks that were allowed, and left less than a fifth of their limit, by rule.", []string{"rule"}, nil)
+
+// Describe implements prometheus.Collector.
+func (n nearLimit) Describe(to chan<- *prometheus.Desc) { to <- nearLimitDesc }
+
+// Collect implements prometheus.Collector.
+func (n nearLimit) Collect(to chan<- prometheus.Metric) {
+	byRule := map[string]uint64{}
+	for labels := range *n.checks.expected.Load() {
+		if labels.verdict == "allowed" {
+			byRule[labels.rule] = 0
+		}
+	}
+	for key, series := range n.checks.series.Range {
+		if labels := key.(checkLabels); labels.verdict == "allowed" {
+			for i := range stripes {
+				byRule[labels.rule] += series.(*counter).by[i].near.Load()
+			}
+		}
+	}
+	for rule, near := range byRule {
+		to <- prometheus.MustNewConstMetric(nearLimitDesc, prometheus.CounterValue, float64(near), rule)
+	}
+}

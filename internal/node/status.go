@@ -1,0 +1,80 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/watch"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// reportTime is how long the others have to send their reports.
+const reportTime = 1500 * time.Millisecond
+
+// Status asks all members how they are.
+func (n *Node) Status(ctx context.Context) status.Cluster {
+	ctx, cancel := context.WithTimeout(ctx, reportTime)
+	defer cancel()
+	owned := map[membership.NodeID]int{}
+	for _, p := range n.driver.Partitions() {
+		owned[p.Owner]++
+	}
+	members := n.Members()
+	answers := make([]watch.Answer, len(members))
+	var asking sync.WaitGroup
+	for i, m := range members {
+		asking.Go(func() {
+			report, err := n.reportOf(ctx, m)
+			answers[i] = watch.Answer{Member: m, Partitions: owned[m.ID], Report: report, Err: err}
+		})
+	}
+	asking.Wait()
+	survey := watch.Survey{
+		Cluster: n.cfg.Cluster, Node: n.Name(), Time: time.Now(), Expect: n.cfg.Expect,
+		Rules: firstOf(n.Rules().Rules(), learnAhead), Answers: answers,
+	}
+	return survey.Status()
+}
+
+func (n *Node) reportOf(ctx context.Context, m membership.Member) (*watch.Report, error) {
+	if m.ID == n.id() {
+		return n.report(), nil
+	}
+	data, err := n.pool.Report(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	r := new(watch.Report)
+	if err := json.Unmarshal(data, r); err != nil {
+		return nil, fmt.Errorf("its report cannot be read: %w", err)
+	}
+	return r, nil
+}
+
+func (n *Node) report() *watch.Report {
+	r := n.recorder.Report()
+	counters, partitions := n.table.Stats(), n.driver.Stats()
+	r.History = n.rules.Store().History()
+	r.Health = status.Health{
+		Started:     time.Unix(0, int64(n.cfg.Boot)),
+		Warnings:    n.Warnings(),
+		Ring:        fmt.Sprintf("%016x", n.RingFingerprint()),
+		Rules:       fmt.Sprintf("%016x", n.RulesSummary().Digest),
+		Counters:    int64(counters.Counters),
+		Bytes:       int64(counters.Bytes),
+		MaxBytes:    n.cfg.Memory,
+		Acquiring:   partitions.Acquiring,
+		Unguarded:   partitions.Unguarded,
+		Fenced:      partitions.Fenced,
+		DiskFailing: n.metrics.DiskFails(),
+	}
+	r.Health.RulesFile, _ = n.RulesFile()
+	if err := n.Serving(); err != nil && !n.leaving.Load() {
+		r.Health.Waiting = err.Error()
+	}
+	return r
+}

@@ -1,0 +1,72 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/codes"
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// hop makes a span of what has left this node. That is known only afterwards, so the span is dated back;
+// what this node decides itself takes less time than a span would. The zero hop does nothing.
+type hop struct {
+	tracer              trace.Tracer
+	began               time.Time
+	rule                *limit.Rule // the first that refused, or else the first
+	denied              bool
+	forwarded, fallback int
+}
+
+func (h *hop) begin(tracer trace.Tracer) {
+	if tracer != nil {
+		*h = hop{tracer: tracer, began: time.Now()}
+	}
+}
+
+// add takes the verdict of one limit.
+func (h *hop) add(v *limit.Verdict) {
+	if h.tracer == nil {
+		return
+	}
+	switch v.Source {
+	case limit.SourceForwarded:
+		h.forwarded++
+	case limit.SourceFallback:
+		h.fallback++
+	}
+	if denied := !v.Allowed && !v.Rule.Shadow; h.rule == nil || denied && !h.denied {
+		h.rule, h.denied = v.Rule, denied
+	}
+}
+
+func (h *hop) end(ctx context.Context, name string) {
+	if h.forwarded+h.fallback > 0 {
+		h.span(ctx, name)
+	}
+}
+
+func (h *hop) span(ctx context.Context, name string) {
+	_, span := h.tracer.Start(ctx, name, trace.WithTimestamp(h.began), trace.WithSpanKind(trace.SpanKindClient))
+	defer span.End()
+	if !span.IsRecording() {
+		return
+	}
+	span.SetAttributes(
+		attribute.String("ringlimit.rule", h.rule.FullName()), attribute.Bool("ringlimit.denied", h.denied),
+		attribute.Int("ringlimit.forwarded", h.forwarded), attribute.Int("ringlimit.fallback", h.fallback))
+	if h.fallback > 0 { // a refusal is no error
+		span.SetStatus(codes.Error, "no verdict of the owner; on_failure has answered")
+	}
+}
+
+// spanName is that of a single request.
+func spanName(mode limit.Mode) string {
+	if mode == limit.Refund {
+		return "ringlimit.refund"
+	}
+	return "ringlimit.check"
+}
