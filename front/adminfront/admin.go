@@ -1,4 +1,4 @@
-// Package adminfront serves the operator over HTTP: the cluster's members and ring, where a key is
+// Package adminfront serves the operator over HTTP: a dashboard, the cluster's members and ring, where a key is
 // counted and what remains of it, metrics and profiles, and the rules. Rules can only be changed
 // here, and a cluster that waits for absent nodes be told to begin.
 package adminfront
@@ -14,7 +14,9 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/front/adminfront/dashboard"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 // Cluster is what a node knows about its cluster.
@@ -88,6 +90,8 @@ type Config struct {
 	// error is a problem with status 409 if that is not to be done, and 503 if ctx ends first. If
 	// Begin is nil, there is no /v1/begin.
 	Begin func(ctx context.Context, by Author) (Begun, error)
+	// Status asks all members how they are. If it is nil, there is no /v1/status, /v1/top, /v1/history or dashboard.
+	Status func(ctx context.Context) (status.Cluster, error)
 	// Token is the bearer token that changes of rules require. If it is nil, everybody who can
 	// connect may change rules, so the server should listen on a loopback address only.
 	Token []byte
@@ -96,7 +100,7 @@ type Config struct {
 	// Names are DNS names. A client certificate that TLS has verified, and that has one of them, is as
 	// good as a token. With Names, changes require one of the two.
 	Names []string
-	// Private requires the token for everything but /metrics. Use it if other machines can
+	// Private requires the token for everything but /metrics and the dashboard's files. Use it if other machines can
 	// connect: profiles and keys are not for everybody. Otherwise requests without a token are
 	// served if their Host is localhost or an address of this server.
 	Private bool
@@ -124,6 +128,12 @@ func New(cfg Config) http.Handler {
 	if cfg.Begin != nil {
 		s.mux.HandleFunc("/v1/begin", s.begin)
 	}
+	if cfg.Status != nil {
+		s.mux.HandleFunc(statusPath, get(s.status(func(c *status.Cluster) any { return c })))
+		s.mux.HandleFunc("/v1/top", get(s.status(func(c *status.Cluster) any { return &c.Top })))
+		s.mux.HandleFunc("/v1/history", get(s.status(func(c *status.Cluster) any { return map[string]any{"history": c.History} })))
+		s.mux.HandleFunc(sessionPath, s.session)
+	}
 	s.mux.HandleFunc(limitsPath, get(s.limits))
 	s.mux.Handle(metricsPath, cfg.Metrics)
 	s.mux.HandleFunc("/debug/pprof/", get(listProfiles))
@@ -147,6 +157,8 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	e, isEntity := entityOf(r.URL.Path)
 	key, isKey := strings.CutPrefix(r.URL.Path, keysPath)
 	switch err := s.guard.checkRead(r); {
+	case s.Status != nil && dashboard.Has(r.URL.Path): // the same for everybody, and it has the sign-in
+		get(dashboard.Serve)(w, r)
 	case err != nil && isEntity && !isRead(r):
 		s.refuseWrite(w, r, e, err)
 	case err != nil:

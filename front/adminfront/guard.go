@@ -54,7 +54,7 @@ func (g *guard) certified(r *http.Request) string {
 // rebinding), the page could read everything. The request's Host reveals that.
 func (g *guard) checkRead(r *http.Request) error {
 	switch {
-	case g.private && r.URL.Path == metricsPath, !g.private && isLocalHost(r), g.certified(r) != "":
+	case g.private && r.URL.Path == metricsPath, !g.private && isLocalHost(r), g.certified(r) != "", r.URL.Path == statusPath && g.hasSession(r):
 		return nil
 	case g.private, !g.open && len(r.Header["Authorization"]) > 0:
 		return g.checkToken(r)
@@ -77,20 +77,27 @@ func (g *guard) checkWrite(r *http.Request) (Author, error) {
 // checkToken checks the token. It compares hashes, so that the time it takes reveals neither
 // the token nor its length.
 func (g *guard) checkToken(r *http.Request) error {
-	lines := r.Header["Authorization"]
-	if len(lines) == 0 {
+	if len(r.Header["Authorization"]) == 0 {
 		return unauthorized("")
 	}
-	scheme, token, _ := strings.Cut(lines[0], " ")
-	sum := sha256.Sum256([]byte(strings.TrimLeft(token, " ")))
+	sum := sha256.Sum256([]byte(bearer(r)))
 	known := slices.ContainsFunc(g.tokens(), func(token []byte) bool {
 		want := sha256.Sum256(token)
-		return token != nil && subtle.ConstantTimeCompare(sum[:], want[:]) == 1
+		return len(token) > 0 && subtle.ConstantTimeCompare(sum[:], want[:]) == 1
 	})
-	if len(lines) > 1 || !strings.EqualFold(scheme, "Bearer") || !known {
+	if !known {
 		return unauthorized(`, error="invalid_token"`)
 	}
 	return nil
+}
+
+// bearer is the one token that the request shows, or "".
+func bearer(r *http.Request) string {
+	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	if len(r.Header["Authorization"]) != 1 || !strings.EqualFold(scheme, "Bearer") {
+		return ""
+	}
+	return strings.TrimLeft(token, " ")
 }
 
 func unauthorized(parameters string) error {
