@@ -18,12 +18,14 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 // newRegistry returns the metrics registry of one node, because a process may have several nodes.
 func newRegistry() *prometheus.Registry {
 	r := prometheus.NewRegistry()
 	r.MustRegister(
+		readBuild().metric(),
 		collectors.NewBuildInfoCollector(),
 		collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
@@ -36,6 +38,7 @@ func (r *runningInstance) adminHandler() http.Handler {
 	cfg := adminfront.Config{
 		Cluster: cluster,
 		Begin:   cluster.Begin,
+		Status:  cluster.Status,
 		Rules:   r.editor,
 		Metrics: promhttp.HandlerFor(r.registry, promhttp.HandlerOpts{Registry: r.registry}),
 		Names:   r.settings.adminNames,
@@ -156,6 +159,15 @@ func leavesLess(v, w *limit.Verdict) bool {
 		return w.Allowed
 	}
 	return float64(v.Remaining)/float64(max(v.Limit, 1)) < float64(w.Remaining)/float64(max(w.Limit, 1))
+}
+
+// Status is for adminfront.Config.
+func (a admin) Status(ctx context.Context) (status.Cluster, error) {
+	n, err := a.get()
+	if err != nil {
+		return status.Cluster{}, err
+	}
+	return n.Status(ctx), nil
 }
 
 // Begin is for adminfront.Config.

@@ -249,6 +249,8 @@ Ask any node; they count together:
 
   curl -d '{"key":"alice"}' -H 'Content-Type: application/json' http://%s/v1/check
 
+See who is refused: http://%s/
+
 Ctrl-C stops them.
-`, l[len(l)-1].HTTP)
+`, l[len(l)-1].HTTP, l[0].Admin)
 }

@@ -8,13 +8,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front/envoyfront"
-	"github.com/ringlimit/ringlimit/front/envoyfront/stats"
-
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/front/envoyfront"
+	"github.com/ringlimit/ringlimit/front/envoyfront/stats"
 	"github.com/ringlimit/ringlimit/front/grpcfront"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/listen"
@@ -25,16 +24,18 @@ import (
 
 // instance is a node with its servers. `serve` runs one, `dev` several.
 type instance struct {
-	settings *settings
-	from     origins
-	name     string
-	secrets  *secretsInUse
-	identity *httpfront.Identity
-	rules    *rules.Set
-	file     *ruleFile        // the rule file, if there is one
-	sighup   <-chan os.Signal // each SIGHUP applies the file; nil: signals are ignored
-	log      *slog.Logger
-	audit    *slog.Logger // for changes of rules
+	settings   *settings
+	from       origins
+	name       string
+	secrets    *secretsInUse
+	identity   *httpfront.Identity
+	rules      *rules.Set
+	file       *ruleFile        // the rule file, if there is one
+	sighup     <-chan os.Signal // each SIGHUP applies the file; nil: signals are ignored
+	log        *slog.Logger
+	audit      *slog.Logger // for changes of rules
+	tracing    *tracing     // nil: none
+	supervisor supervisor
 	// shutdownDelay is the shortest time for which /readyz returns 503 before the servers stop, so that
 	// load balancers notice it and send no more requests.
 	shutdownDelay time.Duration
@@ -109,6 +110,7 @@ func (i *instance) run(ctx context.Context, up func(*ringlimit.Node, *listeners)
 // serve is run, once there are listeners and servers. Each of also runs beside the node, from its start
 // until ctx ends.
 func (r *runningInstance) serve(ctx context.Context, up func(*ringlimit.Node, *listeners), also ...func(context.Context)) error {
+	defer r.supervisor.follow(r.condition)()
 	group, ctx := errgroup.WithContext(ctx)
 	for _, s := range r.servers {
 		group.Go(s.serve)
@@ -120,11 +122,17 @@ func (r *runningInstance) serve(ctx context.Context, up func(*ringlimit.Node, *l
 
 // open opens the listeners before anything runs.
 func (i *instance) open() (*runningInstance, error) {
-	doors, err := openDoors(i.settings, i.from, i.log)
+	r, err := i.prepare()
 	if err != nil {
-		return nil, err
+		return nil, withCode(exitSettings, err)
 	}
-	l, err := openListeners(i.settings, i.from)
+	r.listeners, err = openListeners(i.settings, i.from)
+	return r, err
+}
+
+// prepare finds what else is wrong with the settings, and opens nothing.
+func (i *instance) prepare() (*runningInstance, error) {
+	doors, err := openDoors(i.settings, i.from, i.log)
 	if err != nil {
 		return nil, err
 	}
@@ -132,18 +140,17 @@ func (i *instance) open() (*runningInstance, error) {
 		i.identity, _ = httpfront.NewIdentity(httpfront.IdentityConfig{}) // the default is valid
 	}
 	r := &runningInstance{
-		instance:  i,
-		listeners: l,
-		doors:     doors,
-		node:      &nodeProxy{},
-		registry:  newRegistry(),
+		instance: i,
+		doors:    doors,
+		node:     &nodeProxy{},
+		registry: newRegistry(),
 	}
 	r.registry.MustRegister(r.doors.refused, r.doors.expiry)
 	if i.file != nil {
 		r.registry.MustRegister(i.file.metric())
 	}
 	r.editor = &editor{nodeProxy: r.node, log: i.log, audit: i.audit}
-	return r, nil
+	return r, i.from.startError(r.config().Validate())
 }
 
 // start is open with the servers of serve and dev.
@@ -167,7 +174,7 @@ func (i *instance) start() (*runningInstance, error) {
 		Logger:    r.log,
 	})
 	r.servers = []server{
-		newHTTPServer(r.doors.http(r.listeners.http), r.node.closeConnections(api), writeTimeout, r.log),
+		newHTTPServer(r.doors.http(r.listeners.http), r.tracing.handler(r.node.closeConnections(api)), writeTimeout, r.log),
 		newHTTPServer(r.doors.http(r.listeners.admin), r.node.closeConnections(r.adminHandler()), profileTimeout, r.log),
 		r.grpc,
 	}
@@ -193,7 +200,9 @@ func (r *runningInstance) newGRPC(cfg grpcfront.Config, envoy envoyfront.Config)
 
 // runNode runs the node while its servers are running: it joins, serves and stops.
 func (r *runningInstance) runNode(ctx context.Context, up func(*ringlimit.Node, *listeners), also ...func(context.Context)) error {
-	node, err := ringlimit.Start(ctx, r.config())
+	cfg := r.config()
+	cfg.HTTP = r.settings.announcedHTTP(r.listeners.http.Addr())
+	node, err := ringlimit.Start(ctx, cfg)
 	if err == nil {
 		r.node.current.Store(node)
 		var following sync.WaitGroup
@@ -259,7 +268,6 @@ func (r *runningInstance) config() ringlimit.Config {
 		Peer:             s.peer,
 		Gossip:           s.gossip,
 		Advertise:        s.advertise,
-		HTTP:             s.announcedHTTP(r.listeners.http.Addr()),
 		Join:             s.join,
 		Lookup:           r.lookup,
 		Expect:           s.expect,
@@ -278,5 +286,8 @@ func (r *runningInstance) config() ringlimit.Config {
 		IgnorePathCase:   s.ignorePathCase,
 		Registerer:       r.registry,
 		Logger:           r.log,
+		LogRefusals:      s.logRefusals != "off",
+		LogClients:       s.logRefusals == "clients",
+		Tracer:           r.tracing.tracer(),
 	}
 }

@@ -56,12 +56,32 @@ const (
 	exitOK    = 0
 	exitNo    = 1
 	exitError = 2
+
+	// These take the place of exitError for supervisors that ask for them. They are those of sysexits.h.
+	exitCountersLeft = 74
+	exitSettings     = 78 // to start again does not help
 )
+
+// codedError is an error with a detailed exit code.
+type codedError struct {
+	error
+	code int
+}
+
+func (e codedError) Unwrap() error { return e.error }
+
+func withCode(code int, err error) error {
+	if err == nil {
+		return nil
+	}
+	return codedError{err, code}
+}
 
 // These errors end a command that has printed its result, if the result was "no".
 var (
-	errDenied  = errors.New("denied")
-	errDiffers = errors.New("differs")
+	errDenied    = errors.New("denied")
+	errDiffers   = errors.New("differs")
+	errUnhealthy = errors.New("unhealthy")
 )
 
 // lookup returns an environment variable, like os.LookupEnv.
@@ -69,10 +89,11 @@ type lookup func(name string) (string, bool)
 
 // command has what all subcommands share: the environment, the outputs, and common flags.
 type command struct {
-	env       lookup
-	out       printer
-	stderr    io.Writer
-	logFormat string
+	env          lookup
+	out          printer
+	stderr       io.Writer
+	logFormat    string
+	detailedExit bool // --detailed-exit-codes
 }
 
 // run executes a command line, and returns the exit code. It returns when everything that it
@@ -87,10 +108,13 @@ func run(ctx context.Context, args []string, env lookup, stdout, stderr io.Write
 	switch {
 	case err == nil:
 		return exitOK
-	case errors.Is(err, errDenied), errors.Is(err, errDiffers):
+	case errors.Is(err, errDenied), errors.Is(err, errDiffers), errors.Is(err, errUnhealthy):
 		return exitNo
 	}
 	c.fail(err, args)
+	if coded, ok := errors.AsType[codedError](err); ok && c.detailedExit {
+		return coded.code
+	}
 	return exitError
 }
 
@@ -100,7 +124,7 @@ func (c *command) root() *cobra.Command {
 		Short: "A rate limiter that needs no shared store",
 		Long: `ringlimit runs and asks a cluster of rate-limiting nodes.
 
-Exit codes: 0 done or allowed, 1 denied or different, 2 an error.`,
+Exit codes: 0 done or allowed, 1 denied, different or unhealthy, 2 an error.`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          subcommand,
@@ -108,7 +132,7 @@ Exit codes: 0 done or allowed, 1 denied or different, 2 an error.`,
 	}
 	root.SetFlagErrorFunc(flagError)
 	root.PersistentFlags().Var(&c.out.format, "output", "text or json")
-	root.AddCommand(c.dev(), c.serve(), c.ratelimit(), c.check(), c.rules(), c.members(), c.locate(), c.begin(), c.version())
+	root.AddCommand(c.dev(), c.serve(), c.ratelimit(), c.check(), c.rules(), c.status(), c.top(), c.members(), c.locate(), c.begin(), c.version())
 	return root
 }
 

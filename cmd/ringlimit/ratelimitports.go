@@ -53,7 +53,7 @@ func (s *standIn) addServers(starting context.Context, started func()) error {
 	s.servers = append(s.servers,
 		newHTTPServer(debug, s.debugHandler(), profileTimeout, s.log),
 		newHTTPServer(admin, s.adminHandler(), profileTimeout, s.log),
-		lateServer{newHTTPServer(s.listeners.http, s.httpHandler(service), writeTimeout, s.log), starting, started},
+		lateServer{newHTTPServer(s.listeners.http, s.tracing.handler(s.httpHandler(service)), writeTimeout, s.log), starting, started},
 		lateServer{s.grpc, starting, started},
 	)
 	return nil

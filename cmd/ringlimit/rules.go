@@ -16,7 +16,7 @@ func (c *command) rules() *cobra.Command {
 		Args:  subcommand,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(c.getRules(), c.putRules(), c.diffRules(), c.validateRules(), c.explainRules())
+	cmd.AddCommand(c.getRules(), c.putRules(), c.diffRules(), c.validateRules(), c.explainRules(), c.rulesHistory())
 	return cmd
 }
 

@@ -110,7 +110,8 @@ func readPrivate(file, what string, limit int, log *slog.Logger) ([]byte, error)
 }
 
 func warnOfReaders(file, what string, log *slog.Logger) {
-	if info, err := os.Stat(file); err == nil && info.Mode().Perm()&0o077 != 0 {
+	const handedOver = 0o440 // by root to the group of the process, as Kubernetes and our packages do it
+	if info, err := os.Stat(file); err == nil && info.Mode().Perm()&0o077 != 0 && info.Mode().Perm() != handedOver {
 		log.Warn("the "+what+" can be read by others than its owner; chmod 600 it", "file", file, "mode", info.Mode().Perm().String())
 	}
 }

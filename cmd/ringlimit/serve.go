@@ -18,6 +18,7 @@ import (
 
 func (c *command) serve() *cobra.Command {
 	var file string
+	var check bool
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Run one node",
@@ -48,10 +49,13 @@ more than a variable, a variable more than the file.`,
 			}
 			s, from, err := load(cmd.Flags(), c.env, file)
 			if err != nil {
-				return err
+				return withCode(exitSettings, err)
 			}
 			for _, doubt := range s.warnings(from) {
 				log.Warn(doubt.Error())
+			}
+			if check {
+				return c.checkSettings(s, from, log)
 			}
 			return c.serveNode(cmd.Context(), s, from, log, func(ctx context.Context, i *instance, up func(*ringlimit.Node, *listeners)) error {
 				if advice := i.identity.Advice(); advice != "" {
@@ -62,9 +66,25 @@ more than a variable, a variable more than the file.`,
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", "settings file, YAML")
+	cmd.Flags().BoolVar(&check, "check", false, "only check the settings and the files that they name: open no port, write nothing")
+	cmd.Flags().BoolVar(&c.detailedExit, "detailed-exit-codes", false, "exit with 78 if settings or their files are wrong, and with 74 if a stop has left counters, instead of 2")
 	defaultSettings().bind(cmd.Flags())
 	c.addLogFormat(cmd)
 	return cmd
+}
+
+func (c *command) checkSettings(s *settings, from origins, log *slog.Logger) error {
+	if s.name == "" && s.dataDir != "" {
+		s.name = "unnamed" // else one would be written there
+	}
+	i, err := newInstance(s, from, log)
+	if err == nil {
+		_, err = i.prepare()
+	}
+	if err != nil {
+		return withCode(exitSettings, err)
+	}
+	return c.out.print(map[string]bool{"valid": true}, func(w io.Writer) { fmt.Fprintln(w, "the settings and their files are in order") })
 }
 
 // serveNode has this process be one node, which run runs.
@@ -74,9 +94,11 @@ func (c *command) serveNode(ctx context.Context, s *settings, from origins, log 
 	defer stop()
 	i, err := newInstance(s, from, log)
 	if err != nil {
-		return err
+		return withCode(exitSettings, err)
 	}
 	limitMemory(s.memory, i.log)
+	i.tracing, i.supervisor = startTracing(c.env, i.name, i.log), findSupervisor(c.env)
+	defer i.tracing.stop()
 	i.sighup, i.shutdownDelay = hangup, s.shutdownDelay
 	return run(ctx, i, func(node *ringlimit.Node, d *listeners) {
 		if node.Serving() == nil && empty(node.Rules()) {

@@ -38,7 +38,7 @@ type settings struct {
 	owner                           bool
 	fallbackCapacity                int64
 	ignorePathCase                  bool
-	names                           string
+	names, logRefusals              string
 
 	identity httpfront.IdentityConfig // settings file only
 
@@ -57,6 +57,7 @@ func defaultSettings() *settings {
 		cluster:     "ringlimit",
 		clientCerts: "ask",
 		peerTLS:     "auto",
+		logRefusals: "rules",
 		names:       rules.PlainNames.String(),
 
 		memory:   1 << 30,
@@ -111,6 +112,7 @@ func (s *settings) bind(fs *pflag.FlagSet) {
 	fs.Int64Var(&s.fallbackCapacity, "fallback-capacity", s.fallbackCapacity, "checks a second that the whole cluster may admit by on_failure: local (0: the default bound)")
 	fs.BoolVar(&s.ignorePathCase, "ignore-path-case", s.ignorePathCase, ignorePathCaseUsage)
 	fs.StringVar(&s.names, "names", s.names, "how clients are counted whose keys are secrets, as those in headers: plain: by the key; hashed: by a hash of it, so that others do not see it; both: while a cluster goes over from one to the other")
+	fs.StringVar(&s.logRefusals, "log-refusals", s.logRefusals, "rules: log a sample of refusals, at most three lines in five seconds; clients: with the clients' keys; off")
 	acceptSpellings(fs)
 }
 
@@ -140,6 +142,9 @@ func (s *settings) validate(from origins) error {
 	s.validatePeers(wrong)
 	if _, err := gossip.ReadJoin(s.join); err != nil {
 		wrong("join", "%v", err)
+	}
+	if s.logRefusals = strings.ToLower(strings.TrimSpace(s.logRefusals)); !slices.Contains([]string{"off", "rules", "clients"}, s.logRefusals) {
+		wrong("log-refusals", "is %.20q; want off, rules or clients", s.logRefusals)
 	}
 	if s.expect < 0 {
 		wrong("expect", "must not be negative; give the number of nodes that the cluster has, such as 3")

@@ -54,7 +54,7 @@ func (r *runningInstance) shutDown(ctx context.Context, node drainableNode) erro
 		r.log.Warn("the node did not end in order", "error", err)
 	}
 	r.log.Info("left")
-	return left
+	return withCode(exitCountersLeft, left)
 }
 
 // replaceable reports whether another node can take over from this one.

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"runtime/debug"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/internal/buildinfo"
@@ -15,6 +16,7 @@ import (
 type build struct {
 	Version  string `json:"version"`
 	Revision string `json:"revision,omitempty"` // of git; ends in -dirty if there were changes
+	Date     string `json:"date,omitempty"`     // of that revision, so that each build of it is the same
 	Go       string `json:"go"`
 	Platform string `json:"platform"`
 }
@@ -30,6 +32,8 @@ func readBuild() build {
 		switch {
 		case s.Key == "vcs.revision":
 			b.Revision = s.Value
+		case s.Key == "vcs.time":
+			b.Date = s.Value
 		case s.Key == "vcs.modified" && s.Value == "true":
 			dirty = "-dirty"
 		}
@@ -38,6 +42,13 @@ func readBuild() build {
 		b.Revision += dirty
 	}
 	return b
+}
+
+func (b build) metric() prometheus.Collector {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "ringlimit_build_info", Help: "1, with the version of this program.",
+		ConstLabels: prometheus.Labels{"version": b.Version, "revision": b.Revision, "goversion": b.Go},
+	}, func() float64 { return 1 })
 }
 
 func (c *command) version() *cobra.Command {
@@ -55,7 +66,7 @@ func (c *command) version() *cobra.Command {
 func (b build) text(w io.Writer) {
 	fmt.Fprintf(w, "ringlimit %s %s %s", b.Version, b.Go, b.Platform)
 	if b.Revision != "" {
-		fmt.Fprintf(w, " (%s)", b.Revision)
+		fmt.Fprintf(w, " (%s) %s", b.Revision, b.Date)
 	}
 	fmt.Fprintln(w)
 }

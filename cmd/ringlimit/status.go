@@ -1,0 +1,115 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringlimit/ringlimit/status"
+)
+
+func (c *command) status() *cobra.Command {
+	var admin adminFlags
+	cmd := &cobra.Command{
+		Use:   "status",
+		Short: "Say whether something is wrong with the cluster, and what",
+		Long: `Say whether something is wrong with the cluster, and what. The node asks all others.
+
+Exit codes: 0 healthy, notices aside; 1 there is a warning or worse; 2 the node cannot be asked.`,
+		Args: exactArgs(0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			var is status.Cluster
+			err := c.fetch(cmd.Context(), &admin, "/v1/status", &is, func(w io.Writer) { printStatus(w, &is) })
+			if err == nil && !healthy(&is) {
+				return errUnhealthy
+			}
+			return err
+		},
+	}
+	admin.bind(cmd.Flags())
+	return cmd
+}
+
+// fetch gets a path of the admin port into v, and prints it.
+func (c *command) fetch(ctx context.Context, admin *adminFlags, path string, v any, inText func(io.Writer)) error {
+	node, err := admin.client()
+	if err != nil {
+		return err
+	}
+	body, err := node.get(ctx, path)
+	if err != nil {
+		return err
+	}
+	return c.out.show(node, body, v, inText)
+}
+
+func healthy(c *status.Cluster) bool {
+	return !slices.ContainsFunc(c.Problems, func(p status.Problem) bool { return p.Severity != status.Notice })
+}
+
+func printStatus(w io.Writer, c *status.Cluster) {
+	if healthy(c) {
+		fmt.Fprintf(w, "healthy: %s\n", plural(len(c.Nodes), "node"))
+	}
+	for _, p := range c.Problems {
+		fmt.Fprintf(w, "%s: %s\n  %s\n", p.Severity, printable(p.Text), printable(p.Advice))
+	}
+	rows := [][]string{{"NODE", "STATE", "PARTITIONS", "COUNTERS", "MEMORY", "ALLOWED/S", "REFUSED/S", "UP"}}
+	for _, n := range c.Nodes {
+		if n.Silent != "" {
+			rows = append(rows, []string{n.ID, "silent", strconv.Itoa(n.Partitions), unsaid, unsaid, unsaid, unsaid, printable(n.Silent)})
+			continue
+		}
+		rows = append(rows, []string{n.ID, n.State, strconv.Itoa(n.Partitions), fmt.Sprint(n.Counters), fmt.Sprint(n.Bytes*100/max(n.MaxBytes, 1), "%"),
+			perSecond(n.Latest.Allowed), perSecond(n.Latest.Denied), c.Time.Sub(n.Started).Round(time.Second).String()})
+	}
+	fmt.Fprintln(w)
+	table(w, rows)
+}
+
+func perSecond(inStep uint64) string {
+	return fmt.Sprintf("%.0f", float64(inStep)/status.Step.Seconds())
+}
+
+// printable quotes a text that could move a terminal's cursor, or break a table: strangers choose keys.
+func printable(text string) string {
+	if text == "" || strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) }) {
+		return strconv.Quote(text)
+	}
+	return text
+}
+
+func (c *command) rulesHistory() *cobra.Command {
+	var admin adminFlags
+	cmd := &cobra.Command{
+		Use:   "history",
+		Short: "List the latest changes of rules",
+		Long: `List the latest changes of rules, up to 100, that any running member has seen. The log of
+the node at which one was made says by whom.`,
+		Args: exactArgs(0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			var is status.Cluster
+			return c.fetch(cmd.Context(), &admin, "/v1/history", &is, func(w io.Writer) { printHistory(w, is.History) })
+		},
+	}
+	admin.bind(cmd.Flags())
+	return cmd
+}
+
+func printHistory(w io.Writer, history []status.Change) {
+	if len(history) == 0 {
+		fmt.Fprintln(w, "no change since the nodes started")
+	}
+	for _, c := range history {
+		fmt.Fprintf(w, "%s  version %d, made at %s\n", c.Time.Local().Format(time.RFC3339), c.Version, printable(c.Node))
+		for _, line := range c.Lines {
+			fmt.Fprintln(w, " ", printable(line))
+		}
+	}
+}

@@ -1,0 +1,69 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/coreos/go-systemd/v22/daemon"
+)
+
+// supervisor is systemd, for a unit of Type=notify. The zero value is none.
+type supervisor struct {
+	notify   func(state string)
+	watchdog time.Duration // after how long without a word it ends the process; 0: never
+}
+
+func findSupervisor(env lookup) supervisor {
+	if socket, _ := env("NOTIFY_SOCKET"); socket == "" {
+		return supervisor{}
+	}
+	watchdog, _ := daemon.SdWatchdogEnabled(false)
+	return supervisor{func(state string) { _, _ = daemon.SdNotify(false, state) }, watchdog} // it acts on silence itself
+}
+
+// follow tells the supervisor how the node is, until stop is called. It goes on while the node drains,
+// which may take longer than the watchdog waits.
+func (s supervisor) follow(condition func() string) (stop func()) {
+	if s.notify == nil {
+		return func() {}
+	}
+	done := make(chan struct{})
+	var following sync.WaitGroup
+	following.Go(func() {
+		told, fed := "", time.Now()
+		for ticks := time.Tick(healthInterval); ; {
+			if is := condition(); is != told {
+				s.notify(is)
+				told = is
+			}
+			if s.watchdog > 0 && time.Since(fed) > s.watchdog/4 {
+				s.notify(daemon.SdNotifyWatchdog)
+				fed = time.Now()
+			}
+			select {
+			case <-ticks:
+			case <-done:
+				return
+			}
+		}
+	})
+	return func() { close(done); following.Wait() }
+}
+
+// condition is what /readyz says, in the words of sd_notify(3). It takes the lock under which counters change
+// hands, so that a node that hangs there starves the watchdog.
+func (r *runningInstance) condition() string {
+	line := func(text string) string { return "STATUS=" + strings.ReplaceAll(text, "\n", " ") }
+	switch err := r.ready(); {
+	case errors.Is(err, errDraining):
+		return daemon.SdNotifyStopping + "\n" + line("handing the counters over")
+	case err != nil:
+		return line(err.Error())
+	}
+	n := r.node.current.Load()
+	is := fmt.Sprintf("%s, ring %016x", plural(len(n.Members()), "member"), n.RingFingerprint())
+	return daemon.SdNotifyReady + "\n" + line(strings.Join(append(n.Warnings(), is), "; "))
+}

@@ -1,0 +1,79 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringlimit/ringlimit/status"
+)
+
+func (c *command) top() *cobra.Command {
+	var admin adminFlags
+	var lines int
+	cmd := &cobra.Command{
+		Use:   "top",
+		Short: "List who is refused most, and who is near a limit",
+		Long: `List who was refused most in the last minute, in the whole cluster; who has less than a
+fifth of a limit left; and how many clients each rule refuses, or is about to.`,
+		Args: exactArgs(0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if lines < 1 {
+				return errors.New("--lines: must be at least 1")
+			}
+			var top status.Top
+			return c.fetch(cmd.Context(), &admin, "/v1/top", &top, func(w io.Writer) { printTop(w, &top, lines) })
+		},
+	}
+	admin.bind(cmd.Flags())
+	cmd.Flags().IntVarP(&lines, "lines", "n", 10, "how many of each list to print; JSON has up to 100 clients")
+	return cmd
+}
+
+func printTop(w io.Writer, top *status.Top, lines int) {
+	refused := [][]string{{"REFUSED", "RULE", "TIMES", "SINCE", "LAST"}}
+	for _, c := range top.Refused {
+		refused = append(refused, []string{printable(c.Client), ruleOf(&c), fmt.Sprint(c.Count), ago(c.Since), ago(c.Last)})
+	}
+	near := [][]string{{"NEAR", "RULE", "LEFT", "LAST"}}
+	for _, c := range top.Near {
+		near = append(near, []string{printable(c.Client), ruleOf(&c), fmt.Sprint(c.Remaining, " of ", c.Limit), ago(c.Last)})
+	}
+	rules := [][]string{{"RULE", "ALLOWED", "REFUSED", "CLIENTS-REFUSED", "CLIENTS-NEAR", "LIMIT"}}
+	for _, r := range top.Rules {
+		if r.Counts != (status.Counts{}) {
+			rules = append(rules, []string{printable(r.Rule), fmt.Sprint(r.Allowed), fmt.Sprint(r.Denied + r.ShadowDenied),
+				fmt.Sprint(r.RefusedClients), fmt.Sprint(r.NearClients), r.Limit})
+		}
+	}
+	list := func(rows [][]string, empty string) {
+		if len(rows) == 1 {
+			rows[0] = []string{empty}
+		}
+		table(w, rows[:1+min(len(rows)-1, lines)])
+	}
+	list(refused, "nobody was refused in the last minute")
+	fmt.Fprintln(w)
+	list(near, "nobody is near a limit")
+	fmt.Fprintln(w)
+	list(rules, "no rule was asked")
+	if top.Estimated {
+		fmt.Fprintln(w, "\nthe numbers about clients are estimates")
+	}
+	if len(top.Missing) > 0 {
+		fmt.Fprintln(w, "\nwithout what these nodes were asked, which did not report:", strings.Join(top.Missing, ", "))
+	}
+}
+
+func ruleOf(c *status.Client) string {
+	if c.Shadow {
+		return printable(c.Rule) + " (shadow)"
+	}
+	return printable(c.Rule)
+}
+
+func ago(t time.Time) string { return max(0, time.Since(t)).Round(time.Second).String() + " ago" }
