@@ -38,6 +38,6 @@ whole of every limit. /readyz of a node says for whom it waits.`,
 			})
 		},
 	}
-	admin.bind(cmd.Flags())
+	admin.bind(cmd.Flags(), c.env)
 	return cmd
 }

@@ -73,19 +73,24 @@ func (t *tlsFlags) config() (*tls.Config, error) {
 // adminFlags are the flags for the admin address of a node, and its token.
 type adminFlags struct {
 	address, tokenFile string
+	env                lookup
 	tls                tlsFlags
 }
 
-func (a *adminFlags) bind(f *pflag.FlagSet) {
+func (a *adminFlags) bind(f *pflag.FlagSet, env lookup) {
+	a.env = env
 	a.tls.bind(f)
 	f.StringVar(&a.address, "admin", defaultAdmin, "admin address of a node")
-	f.StringVar(&a.tokenFile, "admin-token-file", "", "file with the token of that admin address")
+	f.StringVar(&a.tokenFile, "admin-token-file", "", "file with the token of that admin address (default, without --admin: RINGLIMIT_ADMIN_TOKEN_FILE)")
 }
 
 func (a *adminFlags) client() (*client, error) {
 	token, err := readToken(a.tokenFile, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, fmt.Errorf("--admin-token-file: %w", err)
+	}
+	if file, _ := a.env(variable("admin-token-file")); a.tokenFile == "" && a.address == defaultAdmin {
+		token, _ = readToken(file, slog.New(slog.DiscardHandler)) // the node's own, in its container; it may need none
 	}
 	c, err := newClient("admin", a.address, &a.tls)
 	if err != nil {

@@ -47,7 +47,7 @@ If the nodes hash names, KEY is also looked up as a secret, whose name begins wi
 		},
 	}
 	f := cmd.Flags()
-	admin.bind(f)
+	admin.bind(f, c.env)
 	f.StringVar(&route, "route", "", `what is called, such as "POST /v1/charges"`)
 	f.StringVar(&tier, "tier", "", "the key's tier (default: the tier named default)")
 	f.StringVar(&ip, "ip", "", "the client's address")

@@ -64,7 +64,7 @@ API's /v1/ring has each partition.`,
 			})
 		},
 	}
-	admin.bind(cmd.Flags())
+	admin.bind(cmd.Flags(), c.env)
 	return cmd
 }
 

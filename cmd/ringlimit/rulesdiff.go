@@ -55,7 +55,7 @@ Exit codes: 0 nothing differs, 1 something does, 2 an error.`,
 			return err
 		},
 	}
-	admin.bind(cmd.Flags())
+	admin.bind(cmd.Flags(), c.env)
 	return cmd
 }
 

@@ -71,7 +71,7 @@ or with --rules those of a file. Nothing is counted.`,
 	f.IntVar(&bits, "ipv6-prefix", rules.DefaultIPv6Prefix, "with --rules: how many bits of an IPv6 address tell clients apart (identity.ipv6_prefix); a node that is asked says so itself")
 	f.StringVar(&file, "rules", "", "rule file, in place of a node")
 	f.BoolVar(&ignorePathCase, "ignore-path-case", false, "as by a node with this setting; a node that is asked says so itself")
-	admin.bind(f)
+	admin.bind(f, c.env)
 	envoy.bind(cmd)
 	cmd.MarkFlagsMutuallyExclusive("rules", "admin")
 	cmd.MarkFlagsMutuallyExclusive("ipv6-prefix", "admin")

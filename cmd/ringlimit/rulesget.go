@@ -98,7 +98,7 @@ them: JSON, one rule a line. The etag for --if-match goes to stderr.`,
 			return c.showRules(cmd, node, pathOf(n), n.String(), &entry{})
 		},
 	}
-	admin.bind(cmd.Flags())
+	admin.bind(cmd.Flags(), c.env)
 	of.bind(cmd)
 	return cmd
 }

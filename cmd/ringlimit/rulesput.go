@@ -51,7 +51,7 @@ old rules stay.`,
 			return c.put(cmd, node, of.name(), file, request{method: "PUT", path: pathOf(of.name()), body: body, ifMatch: tagOf(ifMatch)})
 		},
 	}
-	admin.bind(cmd.Flags())
+	admin.bind(cmd.Flags(), c.env)
 	of.bind(cmd)
 	cmd.Flags().StringVar(&ifMatch, "if-match", "", "only if the rules are still those of this etag, which rules get has printed")
 	return cmd

@@ -32,7 +32,7 @@ Exit codes: 0 healthy, notices aside; 1 there is a warning or worse; 2 the node 
 			return err
 		},
 	}
-	admin.bind(cmd.Flags())
+	admin.bind(cmd.Flags(), c.env)
 	return cmd
 }
 
@@ -98,7 +98,7 @@ the node at which one was made says by whom.`,
 			return c.fetch(cmd.Context(), &admin, "/v1/history", &is, func(w io.Writer) { printHistory(w, is.History) })
 		},
 	}
-	admin.bind(cmd.Flags())
+	admin.bind(cmd.Flags(), c.env)
 	return cmd
 }
 

@@ -29,7 +29,7 @@ fifth of a limit left; and how many clients each rule refuses, or is about to.`,
 			return c.fetch(cmd.Context(), &admin, "/v1/top", &top, func(w io.Writer) { printTop(w, &top, lines) })
 		},
 	}
-	admin.bind(cmd.Flags())
+	admin.bind(cmd.Flags(), c.env)
 	cmd.Flags().IntVarP(&lines, "lines", "n", 10, "how many of each list to print; JSON has up to 100 clients")
 	return cmd
 }
