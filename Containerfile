@@ -1,12 +1,17 @@
-FROM docker.io/library/golang:1.26 AS build
+# `docker build -f Containerfile .` compiles the program. deploy/release puts what it has
+# compiled in the place of this stage.
+FROM --platform=$BUILDPLATFORM docker.io/library/golang:1.26 AS build
+ARG TARGETARCH
 WORKDIR /src
 COPY . .
-# Under its second name the program stands in for Envoy's rate limit service.
-RUN CGO_ENABLED=0 go build -trimpath -o /out/bin/ringlimit ./cmd/ringlimit && ln -s ringlimit /out/bin/ratelimit
+RUN CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath -ldflags=-s -o /ringlimit ./cmd/ringlimit && deploy/image-files /ringlimit /files
 
 FROM scratch
-COPY --from=build /out/ /
-COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
+COPY --from=build /files/root/ /
+COPY --from=build --chown=65534:65534 /files/data/ /var/lib/
 USER 65534:65534
+ENV PATH=/bin
+EXPOSE 7700 7701 7702 7703 7703/udp 7704
+LABEL org.opencontainers.image.title=ringlimit org.opencontainers.image.licenses=Apache-2.0
 # No entry point: manifests of Envoy's service give /bin/ratelimit as the command.
-CMD ["/bin/ringlimit", "serve"]
+CMD ["ringlimit", "serve"]

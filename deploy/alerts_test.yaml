@@ -1,0 +1,144 @@
+# promtool test rules deploy/alerts_test.yaml: each fault fires its alert, and no other.
+rule_files: [helm/ringlimit/monitoring/alerts.yaml]
+tests:
+  - name: a restart is no alarm
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="a"}', values: 1x9 0 1x20}
+      - {series: 'ringlimit_members{job="ringlimit",instance="a"}', values: 2x9 1 2x20}
+      - {series: 'ringlimit_members{job="ringlimit",instance="b"}', values: 2x30}
+      - {series: 'ringlimit_members_owning{job="ringlimit",instance="a"}', values: 2x9 1 2x20}
+      - {series: 'ringlimit_members_expected{job="ringlimit",instance="a"}', values: 2x30}
+      - {series: 'ringlimit_partitions_unguarded{job="ringlimit",instance="a"}', values: 0x9 512 9 0x20}
+      - {series: 'ringlimit_rules_file{job="ringlimit",instance="a",state="applied"}', values: 1x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="owner"}', values: 0+1000x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="denied",source="owner"}', values: 0+100x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="fallback"}', values: 0x9 200x20}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: []
+  - name: nor is a lone node that is hardly asked
+    interval: 1m
+    input_series:
+      - {series: 'ringlimit_members{job="ringlimit",instance="a"}', values: 1x30}
+      - {series: 'ringlimit_members_owning{job="ringlimit",instance="a"}', values: 1x30}
+      - {series: 'ringlimit_members_expected{job="ringlimit",instance="a"}', values: 0x30}
+      - {series: 'ringlimit_partitions_unguarded{job="ringlimit",instance="a"}', values: 1024x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="denied",source="owner"}', values: 0+2x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: []
+  - name: Down
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="a"}', values: 0x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitDown"}', value: 1}]
+  - name: TooFewNodes
+    interval: 1m
+    input_series:
+      - {series: 'ringlimit_members_owning{job="ringlimit",instance="a"}', values: 2x30}
+      - {series: 'ringlimit_members_expected{job="ringlimit",instance="a"}', values: 3x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitTooFewNodes"}', value: 1}]
+  - name: Split
+    interval: 1m
+    input_series:
+      - {series: 'ringlimit_members{job="ringlimit",instance="a"}', values: 1x30}
+      - {series: 'ringlimit_members{job="ringlimit",instance="b"}', values: 1x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitSplit"}', value: 1}]
+  - name: NoOwner
+    interval: 1m
+    input_series:
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="fallback"}', values: 0+5x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="owner"}', values: 0+95x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitNoOwner"}', value: 1}]
+  - name: Fenced
+    interval: 1m
+    input_series:
+      - {series: 'ringlimit_fenced{job="ringlimit",instance="a"}', values: 1x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitFenced"}', value: 1}]
+  - name: NoReplicas
+    interval: 1m
+    input_series:
+      - {series: 'ringlimit_partitions_unguarded{job="ringlimit",instance="a"}', values: 9x30}
+      - {series: 'ringlimit_members_owning{job="ringlimit",instance="a"}', values: 2x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitNoReplicas"}', value: 1}]
+  - name: MemoryNearlyFull
+    interval: 1m
+    input_series:
+      - {series: 'ringlimit_counter_bytes{job="ringlimit",instance="a"}', values: 81x30}
+      - {series: 'ringlimit_counter_bytes_max{job="ringlimit",instance="a"}', values: 100x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitMemoryNearlyFull"}', value: 1}]
+  - name: DiskFailing
+    interval: 1m
+    input_series:
+      - {series: 'ringlimit_disk_failing{job="ringlimit",instance="a"}', values: 1x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitDiskFailing"}', value: 1}]
+  - name: RulesDiffer
+    interval: 1m
+    input_series:
+      - {series: 'ringlimit_rules_version{job="ringlimit",instance="a"}', values: 1x30}
+      - {series: 'ringlimit_rules_version{job="ringlimit",instance="b"}', values: 2x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitRulesDiffer"}', value: 1}]
+  - name: RuleFileNotApplied
+    interval: 1m
+    input_series:
+      - {series: 'ringlimit_rules_file{job="ringlimit",instance="a",state="broken"}', values: 1x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitRuleFileNotApplied"}', value: 1}]
+  - name: CertificateExpires
+    interval: 1m
+    input_series:
+      - {series: 'ringlimit_certificate_expiry_timestamp_seconds{job="ringlimit",instance="a",file="tls_cert"}', values: 86400x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitCertificateExpires"}', value: 1}]
+  - name: RuleRefusesMuch
+    interval: 1m
+    input_series:
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="denied",source="owner"}', values: 0+300x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="owner"}', values: 0+700x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitRuleRefusesMuch"}', value: 1}]
+  - name: RuleNearItsLimit
+    interval: 1m
+    input_series:
+      - {series: 'ringlimit_near_limit_total{job="ringlimit",instance="a",rule="r"}', values: 0+600x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="owner"}', values: 0+1000x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitRuleNearItsLimit"}', value: 1}]

@@ -1,0 +1,134 @@
+// Package deploy_test checks the chart, the alerts and Grafana's dashboard. It needs helm and promtool.
+package deploy_test
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+
+	monitoring "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
+	apps "k8s.io/api/apps/v1"
+	core "k8s.io/api/core/v1"
+	networking "k8s.io/api/networking/v1"
+	policy "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/serializer"
+)
+
+const chart = "helm/ringlimit"
+
+func run(t *testing.T, program string, args ...string) string {
+	t.Helper()
+	out, err := exec.Command(program, args...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s %v: %v\n%s", program, args, err, out)
+	}
+	return string(out)
+}
+
+func read(t *testing.T, file string) string {
+	t.Helper()
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
+}
+
+func write(t *testing.T, file, text string) {
+	t.Helper()
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o440)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// decode refuses unknown and double fields, as the API server does.
+func decode(t *testing.T, manifests string) (all []runtime.Object) {
+	t.Helper()
+	scheme, kinds := runtime.NewScheme(), runtime.NewSchemeBuilder(apps.AddToScheme, core.AddToScheme, networking.AddToScheme, policy.AddToScheme, monitoring.AddToScheme)
+	if err := kinds.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	strict := serializer.NewCodecFactory(scheme, serializer.EnableStrict).UniversalDeserializer()
+	for _, text := range regexp.MustCompile(`(?m)^---$`).Split(manifests, -1)[1:] {
+		object, _, err := strict.Decode([]byte(text), nil, nil)
+		if err != nil {
+			t.Fatalf("%v in%s", err, text)
+		}
+		all = append(all, object)
+	}
+	return all
+}
+
+func TestEveryValueArrives(t *testing.T) {
+	const values = "testdata/everything.yaml"
+	run(t, "helm", "lint", "--strict", chart)
+	run(t, "helm", "lint", "--strict", chart, "-f", values)
+	manifests := run(t, "helm", "template", "edge", chart, "-f", values)
+	decode(t, manifests)
+	for _, value := range regexp.MustCompile(`my-\w+`).FindAllString(read(t, values), -1) {
+		if !strings.Contains(manifests, value) {
+			t.Errorf("%s has no effect", value)
+		}
+	}
+	if out, err := exec.Command("helm", "template", chart, "--set", "replicaCount=5").CombinedOutput(); err == nil || !strings.Contains(string(out), "replicaCount") {
+		t.Errorf("an unknown value is not named: %v", err)
+	}
+}
+
+func TestPlainManifestsAreTheChart(t *testing.T) {
+	if !reflect.DeepEqual(decode(t, read(t, "kubernetes/ringlimit.yaml")), decode(t, run(t, "kubernetes/generate"))) {
+		t.Error("run kubernetes/generate >kubernetes/ringlimit.yaml")
+	}
+}
+
+// program compiles ringlimit.
+func program(t *testing.T) string {
+	file := filepath.Join(t.TempDir(), "ringlimit")
+	run(t, "go", "build", "-C", "..", "-o", file, "./cmd/ringlimit")
+	return file
+}
+
+// The program is given the command, variables and files that a kubelet would give it.
+func TestProgramTakesWhatThePodGives(t *testing.T) {
+	var pod core.PodSpec
+	var secret map[string][]byte
+	configs := map[string]map[string]string{}
+	for _, object := range decode(t, run(t, "helm", "template", chart, "--set-file", "rules=../examples/rules.yaml",
+		"--set-json", `settings={"fallback_capacity":2000000,"log_refusals":"off","identity":{"trusted_proxies":["10.0.0.0/8"]}}`)) {
+		switch o := object.(type) {
+		case *apps.StatefulSet:
+			pod = o.Spec.Template.Spec
+		case *core.Secret:
+			secret = o.Data
+		case *core.ConfigMap:
+			configs[o.Name] = o.Data
+		}
+	}
+	dir, container := t.TempDir(), pod.Containers[0]
+	for _, source := range pod.Volumes[0].Projected.Sources {
+		if source.ConfigMap != nil {
+			for name, text := range configs[source.ConfigMap.Name] {
+				write(t, filepath.Join(dir, name), text)
+			}
+		} else if source.Secret.Optional == nil {
+			for _, item := range source.Secret.Items {
+				write(t, filepath.Join(dir, item.Path), string(secret[item.Key]))
+			}
+		}
+	}
+	for _, v := range container.Env {
+		if v.ValueFrom != nil {
+			v.Value = map[string]string{"metadata.name": "ringlimit-0", "status.podIP": "192.0.2.1"}[v.ValueFrom.FieldRef.FieldPath]
+		}
+		t.Setenv(v.Name, strings.Replace(v.Value, container.VolumeMounts[0].MountPath, dir, 1))
+	}
+	if out := run(t, program(t), append(container.Command[1:], "--check")...); !strings.Contains(out, "in order") || strings.Contains(out, "chmod") {
+		t.Error(out)
+	}
+}

@@ -1,0 +1,106 @@
+{{- $name := include "ringlimit.name" . }}
+{{- $scheme := empty .Values.tlsSecret | ternary "HTTP" "HTTPS" -}}
+apiVersion: apps/v1
+kind: StatefulSet # pods keep their names, and so their counters
+{{ include "ringlimit.metadata" (list . "") }}
+spec:
+  serviceName: {{ $name }}-members
+  replicas: {{ .Values.replicas }}
+  podManagementPolicy: Parallel # the first pod is not ready until it has company
+  minReadySeconds: 5 # until its counters have replicas again
+  selector:
+    matchLabels: {{- include "ringlimit.labels" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "ringlimit.labels" . | nindent 8 }}
+        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
+      annotations:
+        checksum/settings: {{ toYaml .Values.settings | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false # a service's variables could be taken for settings
+      {{- range $field, $value := pick .Values "imagePullSecrets" "affinity" "nodeSelector" "tolerations" "topologySpreadConstraints" "priorityClassName" "serviceAccountName" "terminationGracePeriodSeconds" }}
+      {{- if $value }}{{ dict $field $value | toYaml | nindent 6 }}{{ end }}
+      {{- end }}
+      {{- if not .Values.affinity }}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {{- include "ringlimit.labels" . | nindent 20 }}
+      {{- end }}
+      securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
+      containers:
+        - name: ringlimit
+          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command: [ringlimit, serve, --log-format=json, --detailed-exit-codes]
+          terminationMessagePolicy: FallbackToLogsOnError
+          env:
+            - {name: RINGLIMIT_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: RINGLIMIT_ADVERTISE, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: RINGLIMIT_HTTP, value: ":7700"}
+            - {name: RINGLIMIT_GRPC, value: ":7701"}
+            - {name: RINGLIMIT_PEER, value: ":7702"}
+            - {name: RINGLIMIT_GOSSIP, value: ":7703"}
+            - {name: RINGLIMIT_ADMIN, value: ":7704"}
+            - {name: RINGLIMIT_JOIN, value: "{{ $name }}-members:7703"}
+            - {name: RINGLIMIT_CONFIG, value: /etc/ringlimit/ringlimit.yaml}
+            - {name: RINGLIMIT_RULES, value: /etc/ringlimit/rules.yaml}
+            - {name: RINGLIMIT_SECRET_FILE, value: /etc/ringlimit/secrets}
+            - {name: RINGLIMIT_ADMIN_TOKEN_FILE, value: /etc/ringlimit/admin-token}
+            - {name: RINGLIMIT_DATA_DIR, value: /var/lib/ringlimit}
+            {{- if .Values.tlsSecret }}
+            - {name: RINGLIMIT_TLS_CERT, value: /etc/ringlimit/tls.crt}
+            - {name: RINGLIMIT_TLS_KEY, value: /etc/ringlimit/tls.key}
+            {{- end }}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
+          ports:
+            - {name: http, containerPort: 7700}
+            - {name: grpc, containerPort: 7701}
+            - {name: peer, containerPort: 7702}
+            - {name: gossip, containerPort: 7703}
+            - {name: gossip-udp, containerPort: 7703, protocol: UDP}
+            - {name: admin, containerPort: 7704}
+          readinessProbe: {httpGet: {path: /readyz, port: http, scheme: {{ $scheme }}}, periodSeconds: 2}
+          livenessProbe: {httpGet: {path: /livez, port: http, scheme: {{ $scheme }}}, timeoutSeconds: 5}
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          securityContext: {{- toYaml .Values.securityContext | nindent 12 }}
+          volumeMounts:
+            - {name: files, mountPath: /etc/ringlimit, readOnly: true} # no subPath: that is never updated
+            - {name: data, mountPath: /var/lib/ringlimit}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+      volumes:
+        - name: files
+          projected:
+            defaultMode: 288 # 0440
+            sources:
+              - configMap: {name: {{ $name }}-settings}
+              - configMap: {name: {{ .Values.existingRules | default (print $name "-rules") }}}
+              - secret:
+                  name: {{ include "ringlimit.secret" . }}
+                  items: [{key: secret, path: secrets/2}, {key: admin-token, path: admin-token}]
+              - secret:
+                  name: {{ include "ringlimit.secret" . }}
+                  items: [{key: next-secret, path: secrets/1}]
+                  optional: true
+              {{- with .Values.tlsSecret }}
+              - secret: {name: {{ . }}}
+              {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
+  {{- if not .Values.persistence.enabled }}
+        - {name: data, emptyDir: {}}
+  {{- else }}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: {{ .Values.persistence.size }}}}
+        {{- with .Values.persistence.storageClass }}
+        storageClassName: {{ . }}
+        {{- end }}
+  {{- end }}

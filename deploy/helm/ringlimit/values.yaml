@@ -1,0 +1,92 @@
+image:
+  repository: ringlimit # where you have pushed it
+  tag: "" # default: the chart's appVersion
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+fullnameOverride: ""
+
+replicas: 3
+
+# The rule file, as text: --set-file rules=rules.yaml. A change is applied without a restart.
+rules: |
+  tiers:
+    default:
+      - {name: global, algorithm: sliding_window_log, limit: 100, window: 60s}
+# A ConfigMap with the key rules.yaml, in its place.
+existingRules: ""
+
+# Lines of the settings file (docs/configuration.md), but for names and addresses. A change restarts the pods.
+settings:
+  memory: 512MiB # of counters; keep it below resources.limits.memory
+
+# A Secret with the keys `secret` and `admin-token`; while the secret changes also `next-secret`.
+# Without one the chart makes its own, once. Tools that use `helm template`, such as Argo CD, need one:
+# they would make another secret each time.
+existingSecret: ""
+# A Secret of type kubernetes.io/tls: the HTTP, gRPC and admin port take nothing but TLS.
+tlsSecret: ""
+
+# Without volumes counters are forgotten when all pods stop at once.
+persistence:
+  enabled: true
+  size: 2Gi # four times settings.memory
+  storageClass: ""
+
+# No limit on the processor: a node that is throttled is taken for dead.
+resources:
+  requests: {cpu: 500m, memory: 700Mi}
+  limits: {memory: 700Mi}
+
+affinity: {} # default: on different hosts if possible, since a counter and its replica must not die together
+nodeSelector: {}
+tolerations: []
+topologySpreadConstraints: []
+priorityClassName: ""
+serviceAccountName: ""
+terminationGracePeriodSeconds: 30
+podLabels: {}
+podAnnotations: {}
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65534
+  runAsGroup: 65534
+  fsGroup: 65534
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+service:
+  type: ClusterIP
+  annotations: {}
+
+podDisruptionBudget:
+  enabled: true
+  maxUnavailable: 1
+
+networkPolicy:
+  enabled: false
+  # Who may call the HTTP and gRPC port, and so spend anybody's budget. Empty: nobody.
+  gateways: [{podSelector: {}}]
+  # Who may reach the admin port.
+  monitoring: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
+
+# These two need the Prometheus operator.
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+  tlsConfig: {} # with tlsSecret
+prometheusRule:
+  enabled: false
+  labels: {}
+
+# A ConfigMap for Grafana's sidecar.
+grafanaDashboard:
+  enabled: false
+  labels: {grafana_dashboard: "1"}
