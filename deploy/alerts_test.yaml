@@ -4,6 +4,7 @@ tests:
   - name: a restart is no alarm
     interval: 1m
     input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'up{job="ringlimit",instance="a"}', values: 1x9 0 1x20}
       - {series: 'ringlimit_members{job="ringlimit",instance="a"}', values: 2x9 1 2x20}
       - {series: 'ringlimit_members{job="ringlimit",instance="b"}', values: 2x30}
@@ -21,6 +22,7 @@ tests:
   - name: nor is a lone node that is hardly asked
     interval: 1m
     input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'ringlimit_members{job="ringlimit",instance="a"}', values: 1x30}
       - {series: 'ringlimit_members_owning{job="ringlimit",instance="a"}', values: 1x30}
       - {series: 'ringlimit_members_expected{job="ringlimit",instance="a"}', values: 0x30}
@@ -33,6 +35,7 @@ tests:
   - name: Down
     interval: 1m
     input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'up{job="ringlimit",instance="a"}', values: 0x30}
     promql_expr_test:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
@@ -41,6 +44,7 @@ tests:
   - name: TooFewNodes
     interval: 1m
     input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'ringlimit_members_owning{job="ringlimit",instance="a"}', values: 2x30}
       - {series: 'ringlimit_members_expected{job="ringlimit",instance="a"}', values: 3x30}
     promql_expr_test:
@@ -50,6 +54,7 @@ tests:
   - name: Split
     interval: 1m
     input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'ringlimit_members{job="ringlimit",instance="a"}', values: 1x30}
       - {series: 'ringlimit_members{job="ringlimit",instance="b"}', values: 1x30}
     promql_expr_test:
@@ -59,6 +64,7 @@ tests:
   - name: NoOwner
     interval: 1m
     input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="fallback"}', values: 0+5x30}
       - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="owner"}', values: 0+95x30}
     promql_expr_test:
@@ -68,6 +74,7 @@ tests:
   - name: Fenced
     interval: 1m
     input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'ringlimit_fenced{job="ringlimit",instance="a"}', values: 1x30}
     promql_expr_test:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
@@ -76,6 +83,7 @@ tests:
   - name: NoReplicas
     interval: 1m
     input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'ringlimit_partitions_unguarded{job="ringlimit",instance="a"}', values: 9x30}
       - {series: 'ringlimit_members_owning{job="ringlimit",instance="a"}', values: 2x30}
     promql_expr_test:
@@ -85,6 +93,7 @@ tests:
   - name: MemoryNearlyFull
     interval: 1m
     input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'ringlimit_counter_bytes{job="ringlimit",instance="a"}', values: 81x30}
       - {series: 'ringlimit_counter_bytes_max{job="ringlimit",instance="a"}', values: 100x30}
     promql_expr_test:
@@ -94,6 +103,7 @@ tests:
   - name: DiskFailing
     interval: 1m
     input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'ringlimit_disk_failing{job="ringlimit",instance="a"}', values: 1x30}
     promql_expr_test:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
@@ -102,6 +112,7 @@ tests:
   - name: RulesDiffer
     interval: 1m
     input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'ringlimit_rules_version{job="ringlimit",instance="a"}', values: 1x30}
       - {series: 'ringlimit_rules_version{job="ringlimit",instance="b"}', values: 2x30}
     promql_expr_test:
@@ -111,6 +122,7 @@ tests:
   - name: RuleFileNotApplied
     interval: 1m
     input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'ringlimit_rules_file{job="ringlimit",instance="a",state="broken"}', values: 1x30}
     promql_expr_test:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
@@ -119,6 +131,7 @@ tests:
   - name: CertificateExpires
     interval: 1m
     input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'ringlimit_certificate_expiry_timestamp_seconds{job="ringlimit",instance="a",file="tls_cert"}', values: 86400x30}
     promql_expr_test:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
@@ -127,6 +140,7 @@ tests:
   - name: RuleRefusesMuch
     interval: 1m
     input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="denied",source="owner"}', values: 0+300x30}
       - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="owner"}', values: 0+700x30}
     promql_expr_test:
@@ -136,9 +150,24 @@ tests:
   - name: RuleNearItsLimit
     interval: 1m
     input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'ringlimit_near_limit_total{job="ringlimit",instance="a",rule="r"}', values: 0+600x30}
       - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="owner"}', values: 0+1000x30}
     promql_expr_test:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{labels: '{alertname="RinglimitRuleNearItsLimit"}', value: 1}]
+  - name: AllDown
+    interval: 1m
+    input_series: [{series: 'up{job="ringlimit"}', values: 0x30}]
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing",severity="critical"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitAllDown"}', value: 1}]
+  - name: no targets
+    interval: 1m
+    input_series: []
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing",severity="critical"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitAllDown"}', value: 1}]

@@ -126,7 +126,8 @@ func combine(limits []Verdict) Verdict {
 }
 
 // Near reports whether an owner has admitted the request, and less than a fifth of the limit is left.
-func (v *Verdict) Near() bool { return v.Remaining*5 < v.Limit && v.wasCharged() }
+// Of a limit of 1 that would be true each time, and say nothing.
+func (v *Verdict) Near() bool { return v.Remaining*5 < v.Limit && v.Limit > 1 && v.wasCharged() }
 
 // Limits returns the verdict of each limit, the most specific first, including shadow limits.
 // It is nil if the request has a single limit, which the verdict describes completely. In a

@@ -14,8 +14,7 @@ const (
 // Cluster is what all members have reported, put together by one of them.
 type Cluster struct {
 	Name     string    `json:"cluster"`
-	Node     string    `json:"node"` // that was asked
-	Time     time.Time `json:"time"`
+	Node     string    `json:"node"`     // that was asked
 	Problems []Problem `json:"problems"` // the worst first
 	Nodes    []Node    `json:"nodes"`
 	Traffic  []Counts  `json:"traffic"` // of up to ten minutes, the latest last
@@ -26,9 +25,10 @@ type Cluster struct {
 
 // Top is who was refused in the last Window, and who is about to be.
 type Top struct {
-	Refused []Client `json:"refused"` // the most often first
-	Near    []Client `json:"near"`    // not refused yet; who has least left first
-	Rules   []Rule   `json:"rules"`   // those that concern most clients first
+	Time    time.Time `json:"time"`    // at the node that was asked
+	Refused []Client  `json:"refused"` // the most often first
+	Near    []Client  `json:"near"`    // not refused yet; who has least left first
+	Rules   []Rule    `json:"rules"`   // those that concern most clients first
 	// Estimated says that there were too many refusals or clients to count each.
 	Estimated bool `json:"estimated"`
 	// Missing names the members whose part is not in the counts.

@@ -35,6 +35,7 @@ fifth of a limit left; and how many clients each rule refuses, or is about to.`,
 }
 
 func printTop(w io.Writer, top *status.Top, lines int) {
+	ago := func(t time.Time) string { return max(0, top.Time.Sub(t)).Round(time.Second).String() + " ago" }
 	refused := [][]string{{"REFUSED", "RULE", "TIMES", "SINCE", "LAST"}}
 	for _, c := range top.Refused {
 		refused = append(refused, []string{printable(c.Client), ruleOf(&c), fmt.Sprint(c.Count), ago(c.Since), ago(c.Last)})
@@ -75,5 +76,3 @@ func ruleOf(c *status.Client) string {
 	}
 	return printable(c.Rule)
 }
-
-func ago(t time.Time) string { return max(0, time.Since(t)).Round(time.Second).String() + " ago" }

@@ -97,7 +97,7 @@ spec:
         app.kubernetes.io/name: ringlimit
         app.kubernetes.io/instance: "ringlimit"
       annotations:
-        checksum/settings: "21c9de17a8d90c54e23b2408a2a9aeec9165a2fd4dbabb4d558db3ea510c4c9f"
+        checksum/settings: "b4501f947195acd8cc6edd0902f133e0a6640f45e39c0db038807002994979fb"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false # a service's variables could be taken for settings

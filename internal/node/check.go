@@ -140,6 +140,7 @@ func (n *Node) ask(ctx context.Context, s *scratch, cost int64, mode limit.Mode)
 func (n *Node) askOne(ctx context.Context, s *scratch, w *rules.Winner, cost int64, mode limit.Mode) error {
 	if w.Missing != "" {
 		s.verdict = lacking(w)
+		n.recordLacking(w, mode, &s.verdict)
 		return nil
 	}
 	setCharge(&s.call.Charge, w, cost, mode)
@@ -178,7 +179,9 @@ func (n *Node) askSeveral(ctx context.Context, s *scratch, cost int64, mode limi
 	insertLacking(limits, asked, winners)
 	for i := range winners {
 		s.hop.add(&limits[i])
-		if w := &winners[i]; w.Missing == "" && !w.Hashed {
+		if w := &winners[i]; w.Missing != "" {
+			n.recordLacking(w, mode, &limits[i])
+		} else if !w.Hashed {
 			n.record(w.Counter, mode, &limits[i])
 		}
 	}

@@ -116,6 +116,7 @@ func (b *batch) add(i int) {
 		b.others = append(b.others, i)
 	case winners[0].Missing != "":
 		b.verdict = lacking(&winners[0])
+		b.node.recordLacking(&winners[0], modeOf(req), &b.verdict)
 		b.node.metrics.Decided(&b.verdict, b.stripe)
 		b.tell(i, &b.verdict, nil)
 	default:

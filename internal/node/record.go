@@ -43,13 +43,21 @@ func (n *Node) record(counter []byte, mode limit.Mode, v *limit.Verdict) {
 	}
 }
 
+// recordLacking takes all requests that lack what a limit counts by for one client: a gateway that drops
+// a header has everybody refused.
+func (n *Node) recordLacking(w *rules.Winner, mode limit.Mode, v *limit.Verdict) {
+	if mode == limit.Take {
+		n.recorder.Note([]byte(w.Rule.Tier+"/"+w.Rule.Name+"/"+w.Missing), v, func() string { return "(requests without " + w.Missing + ")" })
+	}
+}
+
 // clientOf is what a counter counts by.
 func (n *Node) clientOf(counter []byte) string {
 	name, _ := rules.DescribeCounter(counter) // no error: the rules have just made it
 	if name.Of.Kind == rules.ClientEntity && !slices.Contains(name.Values, name.Of.Name) {
 		name.Values = slices.Insert(name.Values, 0, name.Of.Name)
 	}
-	if n.namer == nil { // else secret keys are hashed already
+	if n.cfg.Names != rules.HashedNames { // else secret keys are hashed already
 		for i, value := range name.Values {
 			name.Values[i] = n.showValue(value)
 		}

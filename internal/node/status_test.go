@@ -59,6 +59,7 @@ func TestStatusKeepsSecrets(t *testing.T) {
 	}{
 		"plain":          {func(*Config) {}, true},
 		"hashed":         {func(cfg *Config) { cfg.Names = rules.HashedNames }, false},
+		"both":           {func(cfg *Config) { cfg.Names = rules.BothNames }, false},
 		"open peer port": {func(cfg *Config) { cfg.Secrets = nil }, false},
 	} {
 		bubble.Test(t, func(t *testing.T) {
@@ -83,6 +84,18 @@ func TestStatusKeepsSecrets(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestStatusOfWhatHasNoCounterOrNoRoom(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		n := cluster(t, newMemory(), 1, parseRules(t, "tiers: {default: [{name: a, by: [ip], on_missing: deny, algorithm: token_bucket, limit: 1, window: 1h}]}"))[0]
+		defer stop(t, n)
+		check(t, n, limit.Request{Key: "a"})
+		askAll(t, t.Context(), n, []limit.Request{{Key: "b"}, {Key: "c", IP: mustAddrPort("192.0.2.1:1").Addr()}})
+		if top := n.Status(t.Context()).Top; len(top.Refused) != 1 || top.Refused[0].Client != "(requests without ip)" || top.Refused[0].Count != 2 || len(top.Near) > 0 {
+			t.Errorf("%+v", top)
+		}
+	})
 }
 
 func TestSpansOfChecksThatLeave(t *testing.T) {

@@ -33,7 +33,7 @@ type Answer struct {
 
 // Status puts the answers together.
 func (s *Survey) Status() status.Cluster {
-	c := status.Cluster{Name: s.Cluster, Node: s.Node, Time: s.Time}
+	c := status.Cluster{Name: s.Cluster, Node: s.Node, Top: status.Top{Time: s.Time}}
 	var refused, near []status.Client
 	for _, a := range s.Answers {
 		c.Nodes = append(c.Nodes, a.node())

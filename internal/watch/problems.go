@@ -11,9 +11,10 @@ import (
 )
 
 const (
-	recently = 15 * time.Minute // for how long a lost member, or a change of rules, is spoken of
-	many     = 10               // clients
-	flood    = 1000             // refusals of one client in a status.Window
+	recently  = 15 * time.Minute // for how long a lost member, or a change of rules, is spoken of
+	many      = 10               // clients
+	flood     = 1000             // refusals of one client in a status.Window
+	mostNamed = 3                // nodes or rules with the same problem
 )
 
 // findings collects the problems of a cluster.
@@ -60,9 +61,8 @@ func (f *findings) at(severity status.Severity, text, advice string, has func(*s
 }
 
 func listed(ids []string) string {
-	const most = 3
-	if len(ids) > most+1 {
-		return fmt.Sprintf("%s and %d more", strings.Join(ids[:most], ", "), len(ids)-most)
+	if len(ids) > mostNamed+1 {
+		return fmt.Sprintf("%s and %d more", strings.Join(ids[:mostNamed], ", "), len(ids)-mostNamed)
 	}
 	return strings.Join(ids, ", ")
 }
@@ -162,11 +162,14 @@ func (f *findings) ofRules() {
 	if len(f.History) > 0 && f.Time.Sub(f.History[0].Time) < recently {
 		advice = fmt.Sprintf("The rules were changed %s: %.200s", f.ago(f.History[0].Time), strings.Join(f.History[0].Lines, "; "))
 	}
-	for _, r := range f.Rules[:min(len(f.Rules), 5)] {
+	refusing, near := 0, 0
+	for _, r := range f.Rules {
 		switch all := r.Allowed + r.Denied; {
-		case r.RefusedClients >= many && r.Denied*5 > all:
+		case r.RefusedClients >= many && r.Denied*5 > all && refusing < mostNamed:
+			refusing++
 			f.add(status.Warning, fmt.Sprintf("%s refuses %d clients, %d %% of its checks", r.Rule, r.RefusedClients, r.Denied*100/all), advice)
-		case r.NearClients >= many:
+		case r.NearClients >= many && near < mostNamed:
+			near++
 			f.add(status.Notice, fmt.Sprintf("%d clients are near the limit of %s", r.NearClients, r.Rule), "Each has less than a fifth left.")
 		}
 	}

@@ -82,7 +82,7 @@ serviceMonitor:
   interval: 15s
   labels: {}
   tlsConfig: {} # with tlsSecret
-prometheusRule:
+prometheusRule: # they watch all releases: one needs them
   enabled: false
   labels: {}
 

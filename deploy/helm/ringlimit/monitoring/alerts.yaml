@@ -2,6 +2,13 @@
 groups:
   - name: ringlimit
     rules:
+      - alert: RinglimitAllDown
+        expr: max by (job) (up{job=~".*ringlimit.*"}) == 0 or absent(up{job=~".*ringlimit.*"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node of the cluster {{ $labels.job }} can be scraped"
+          runbook: "Gateways let all pass, or none, as they are set to. Read a node's log; exit code 78 means that a setting or file is wrong."
       - alert: RinglimitDown
         expr: up{job=~".*ringlimit.*"} == 0
         for: 2m
@@ -73,7 +80,7 @@ groups:
           summary: "The rule file of {{ $labels.instance }} is {{ $labels.state }}"
           runbook: "If broken, ringlimit rules validate names the line. If waiting, ringlimit members shows who has another file."
       - alert: RinglimitCertificateExpires
-        expr: ringlimit_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+        expr: ringlimit_certificate_expiry_timestamp_seconds - time() < 7 * 86400 # less for certificates that are renewed daily
         for: 5m
         labels: {severity: warning}
         annotations:

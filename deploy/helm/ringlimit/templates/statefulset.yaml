@@ -15,7 +15,7 @@ spec:
       labels: {{- include "ringlimit.labels" . | nindent 8 }}
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
-        checksum/settings: {{ toYaml .Values.settings | sha256sum | quote }}
+        checksum/settings: {{ pick .Values "settings" "replicas" | toYaml | sha256sum | quote }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       automountServiceAccountToken: false
