@@ -89,7 +89,8 @@ func (a *adminFlags) client() (*client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--admin-token-file: %w", err)
 	}
-	if file, _ := a.env(variable("admin-token-file")); a.tokenFile == "" && a.address == defaultAdmin {
+	if a.tokenFile == "" && a.address == defaultAdmin {
+		file, _ := a.env(variable("admin-token-file"))
 		token, _ = readToken(file, slog.New(slog.DiscardHandler)) // the node's own, in its container; it may need none
 	}
 	c, err := newClient("admin", a.address, &a.tls)
