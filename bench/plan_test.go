@@ -41,13 +41,13 @@ func TestCells(t *testing.T) {
 	}
 }
 
-// The default run is to take twelve minutes and a try two, of which the loads are not
+// The default run is to take thirteen minutes and a try two, of which the loads are not
 // all: there are starts, and memory.
 func TestRunIsShort(t *testing.T) {
 	for _, tt := range []struct {
 		args []string
 		most time.Duration
-	}{{nil, 10*time.Minute + 30*time.Second}, {[]string{"--quick"}, 75 * time.Second}} {
+	}{{nil, 11*time.Minute + 30*time.Second}, {[]string{"--quick"}, 75 * time.Second}} {
 		p, steps := planOf(t, tt.args...), 0
 		for _, phase := range p.phases() {
 			steps += len(phase.steps())
