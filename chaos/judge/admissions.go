@@ -99,7 +99,7 @@ func (c *Case) endings() string {
 	case !c.Bounds.Stopping:
 		return fmt.Sprintf("in the %v before a SIGKILL", c.Bounds.Recent)
 	}
-	return fmt.Sprintf("in the %v before a SIGKILL, and from SIGTERM to exit", c.Bounds.Recent)
+	return fmt.Sprintf("in the %v before a signal, and from SIGTERM to exit", c.Bounds.Recent)
 }
 
 func (c *Case) classLines(class *scenario.Class, s *sums) []Line {

@@ -367,7 +367,7 @@ type Bounds struct {
 	Extra      Share         // admissions by owners beyond A, for one key, of its limit
 	Slack      int           // … plus the rule's U so many times: crashes
 	Recent     time.Duration // … plus what the key was charged so long before a SIGKILL
-	Stopping   bool          // … plus what it was charged while nodes ended after SIGTERM
+	Stopping   bool          // … plus what it was charged while nodes ended after SIGTERM, and Recent before
 	Unanswered Share         // checks without an owner's verdict, of all
 	Homeless   Share         // checks that found no node ready, of all
 	Dark       time.Duration // after a SIGKILL, for the dead node's keys
