@@ -24,6 +24,9 @@ func (n *Node) Begin(ctx context.Context) error {
 	if n.cfg.Forwarder {
 		return errNobodyOwns
 	}
+	if n.Serving() == nil { // the members show that a moment later
+		return fmt.Errorf("%s %w", n.id(), ErrServing)
+	}
 	n.entry.told.Store(true)
 	signal(n.entry.news)
 	again := time.NewTicker(searchEvery)
