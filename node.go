@@ -48,8 +48,8 @@ func (n *Node) Serving() error { return n.node.Serving() }
 // Members lists the members of the cluster that this node knows, itself included.
 func (n *Node) Members() []membership.Member { return n.node.Members() }
 
-// Status asks all members how they are: what is wrong, who is refused most, which limits are near their
-// end. It takes up to a second and a half, if a member does not answer.
+// Status collects all members' reports: problems, the most refused clients, and clients near their
+// limits. It takes up to a second and a half, if a member does not answer.
 func (n *Node) Status(ctx context.Context) status.Cluster { return n.node.Status(ctx) }
 
 // UseSecrets changes the cluster's secrets while the node runs, which was started with one. To change

@@ -1,5 +1,5 @@
-// Package status has the types that say how a cluster is: what is wrong, who is refused, and which limits
-// are near their end. In JSON they are the answers to GET /v1/status and /v1/top; see docs/monitoring.md.
+// Package status has the types that describe a cluster's health, its refused clients, and clients
+// near their limits. In JSON they are the answers to GET /v1/status and /v1/top; see docs/monitoring.md.
 package status
 
 import "time"
@@ -23,7 +23,7 @@ type Cluster struct {
 	History    []Change    `json:"history"`    // the latest first
 }
 
-// Top is who was refused in the last Window, and who is about to be.
+// Top lists the clients that were refused, or near their limit, in the last Window.
 type Top struct {
 	Time    time.Time `json:"time"`    // at the node that was asked
 	Refused []Client  `json:"refused"` // the most often first

@@ -110,7 +110,7 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// rank makes the two lists of clients. Who is refused is near its limit no more.
+// rank merges and sorts both lists. A client that is in both stays in the list of refused ones only.
 func rank(refused, near []status.Client) (_, _ []status.Client) {
 	key := func(c status.Client) [2]string { return [2]string{c.Rule, c.Client} }
 	both := func(a, b status.Client) status.Client {

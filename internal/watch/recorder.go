@@ -91,7 +91,7 @@ func (r *Recorder) logRefusals(refused []status.Client) {
 	}
 }
 
-// Members takes each new view, and logs who has come and gone.
+// Members compares a view with the previous one, and logs the members that joined or left.
 func (r *Recorder) Members(self membership.NodeID, view membership.View) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

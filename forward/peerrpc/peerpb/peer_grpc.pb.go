@@ -97,7 +97,7 @@ type PeerClient interface {
 	// Reach asks a member to connect to the caller's peer port, at the address that the caller has
 	// announced. A node asks before it serves: one that nobody reaches must own no counters.
 	Reach(ctx context.Context, in *ReachRequest, opts ...grpc.CallOption) (*ReachResponse, error)
-	// Report asks a member how it is, and whom it has refused. A node asks all others when an operator asks it.
+	// Report returns a member's health and refused clients. The node that serves /v1/status calls it at all others.
 	Report(ctx context.Context, in *ReportRequest, opts ...grpc.CallOption) (*ReportResponse, error)
 }
 
@@ -204,7 +204,7 @@ type PeerServer interface {
 	// Reach asks a member to connect to the caller's peer port, at the address that the caller has
 	// announced. A node asks before it serves: one that nobody reaches must own no counters.
 	Reach(context.Context, *ReachRequest) (*ReachResponse, error)
-	// Report asks a member how it is, and whom it has refused. A node asks all others when an operator asks it.
+	// Report returns a member's health and refused clients. The node that serves /v1/status calls it at all others.
 	Report(context.Context, *ReportRequest) (*ReportResponse, error)
 	mustEmbedUnimplementedPeerServer()
 }
