@@ -117,6 +117,9 @@ type Config struct {
 	// hop. Nothing is admitted beyond a limit for that, but up to 2 % of it may be refused although it is
 	// unused; docs/leases.md says when. Every node lends.
 	Leases bool
+	// Region makes the cluster one of several that share the rules with scope: global; see docs/regions.md. Each
+	// node that owns counters needs it, if the rules list regions.
+	Region *Region
 
 	// Registerer gets the node's metrics, until Leave. Default: none.
 	Registerer prometheus.Registerer
@@ -140,6 +143,18 @@ type PeerCertificates struct {
 	Current func() (own *tls.Certificate, authorities *x509.CertPool)
 	// Only refuses nodes that show no such certificate.
 	Only bool
+}
+
+// Region says which of the regions in the rules a cluster is, and how a node talks to the others.
+type Region struct {
+	// Name is the same on every node of the cluster.
+	Name string
+	// Listen is the address at which the node listens for other regions: host:port, TCP. Default: none, for
+	// a node that the list of regions does not lead to. It still connects to the others.
+	Listen string
+	// Certificates returns this node's certificate, which has Name as a DNS name, and the authorities of
+	// those of the other regions. It is called for each connection, also by several goroutines at once.
+	Certificates func() (own *tls.Certificate, authorities *x509.CertPool)
 }
 
 // Validate returns what [Start] would find wrong with the fields, and opens nothing.
@@ -172,11 +187,16 @@ func (c Config) valid() (Config, error) {
 		c.validPeerTLS(),
 		c.validNames(),
 		c.validRules(),
+		c.validRegion(),
 	)
 }
 
 // internal is the Config in the form that package node takes.
 func (c *Config) internal() node.Config {
+	var region node.Region
+	if c.Region != nil {
+		region = node.Region(*c.Region)
+	}
 	return node.Config{
 		Name:             c.Name,
 		Rules:            c.Rules,
@@ -201,6 +221,7 @@ func (c *Config) internal() node.Config {
 		Deadline:         c.Deadline,
 		FallbackCapacity: c.FallbackCapacity,
 		Leases:           c.Leases,
+		Region:           region,
 		Registerer:       c.Registerer,
 		Logger:           c.Logger,
 		LogRefusals:      c.LogRefusals,

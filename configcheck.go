@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -103,6 +104,30 @@ func (c *Config) validRules() error {
 		return nil
 	}
 	return wrongIf("rules", c.Rules.CheckNames(c.Names))
+}
+
+// validRegion refuses an owner that would take the whole of each global limit, or none of it.
+func (c *Config) validRegion() error {
+	var listed []string
+	if c.Rules != nil {
+		for _, r := range c.Rules.Regions() {
+			listed = append(listed, r.Name)
+		}
+	}
+	switch r := c.Region; {
+	case r == nil && len(listed) > 0 && !c.Forwarder:
+		return wrong("region", "is missing, and the rules list regions; say which of them this cluster is: %s", strings.Join(listed, ", "))
+	case r == nil:
+		return nil
+	case len(listed) > 0 && !slices.Contains(listed, r.Name):
+		return wrong("region", "%.64q is none of those that the rules list: %s", r.Name, strings.Join(listed, ", "))
+	case r.Certificates == nil:
+		return wrong("region-cert", "is missing: Region.Certificates is nil")
+	}
+	if own, _ := c.Region.Certificates(); own == nil {
+		return wrong("region-cert", "is missing: Region.Certificates returns none")
+	}
+	return wrongIf("region", rules.CheckRegionName(c.Region.Name))
 }
 
 // secrets are those of the cluster, the latest first.

@@ -102,6 +102,21 @@ func (n *Node) DeleteDomain(name string, p Precondition) (Written, error) {
 	return Written(w), err
 }
 
+// Regions returns the list of regions and its entity tag, or false if there is none.
+func (n *Node) Regions() (body []byte, etag string, ok bool) { return n.node.Regions() }
+
+// PutRegions replaces the list of regions in this cluster; see [rules.ParseRegionsBody] and PutLimits.
+func (n *Node) PutRegions(body []byte, p Precondition) (Written, error) {
+	w, err := n.node.PutRegions(body, p)
+	return Written(w), err
+}
+
+// DeleteRegions deletes the list of regions; see PutLimits. The cluster keeps its part of global limits.
+func (n *Node) DeleteRegions(p Precondition) (Written, error) {
+	w, err := n.node.DeleteRegions(p)
+	return Written(w), err
+}
+
 // ApplyRules writes each tier and client of set that differs from the rules in force, all
 // of them or none; see PutLimits. Tiers and clients that set lacks stay as they are. It
 // returns the changes. See also ConfigureRules.

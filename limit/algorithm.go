@@ -175,5 +175,5 @@ func (s Spec) Slack() int64 {
 	case DurabilityNone:
 		return -1
 	}
-	return s.Limit / 100
+	return (s.Limit - s.Elsewhere.Limit) / 100
 }

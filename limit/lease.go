@@ -17,28 +17,56 @@ const (
 // LeaseTicks is how many ticks a lease lasts, unless it is renewed.
 const LeaseTicks = 20
 
-// LongestLease is how long a lease of any rule lasts at most.
+// LongestLease is how long the lease of a node lasts at most.
 const LongestLease = LeaseTicks * longestTick
 
 const (
 	longestTick   = 50 * time.Millisecond
 	shortestCycle = time.Second
 	ticksPerCycle = 200
+
+	// Between regions a tick is two round trips at least.
+	shortestRegionTick  = 300 * time.Millisecond
+	longestRegionTick   = time.Second
+	regionTicksPerCycle = 60
 )
+
+// Cycle returns about how long the whole capacity lasts at the limit's own rate.
+func (r *Rule) Cycle() time.Duration {
+	switch {
+	case r.Calendar == CalendarMonth:
+		return 30 * 24 * time.Hour
+	case r.Calendar == CalendarDay:
+		return 24 * time.Hour
+	case r.Limit == 0 || r.Algorithm != TokenBucket && r.Algorithm != LeakyBucket:
+		return r.Window
+	}
+	ns, _ := mulDiv(uint64(r.Spec.capacity()), uint64(r.Window), uint64(r.Limit))
+	return time.Duration(ns)
+}
+
+// RegionTick is LeaseTick for what one region borrows of another.
+func (r *Rule) RegionTick() time.Duration {
+	return min(max(r.Cycle()/regionTicksPerCycle, shortestRegionTick), longestRegionTick)
+}
+
+// HeirHolds returns how long the node that takes a counter over has to hold what was lent of it, perhaps under
+// another limit or window.
+func (r *Rule) HeirHolds() time.Duration {
+	if r.Scope == ScopeGlobal {
+		return LeaseTicks * longestRegionTick
+	}
+	return LongestLease
+}
 
 // LeaseTick returns how often a borrower reports what it has spent, or 0 if nothing of the rule is lent:
 // its capacity is small, boundless, or lasts less than a second, or a unit is a turn in a queue.
 func (r *Rule) LeaseTick() time.Duration { return r.leaseTick }
 
 func (r *Rule) compileLeaseTick() time.Duration {
-	cycle := r.Window // how long the capacity lasts at the limit's own rate
-	if r.Calendar != NoCalendar {
-		cycle = 24 * time.Hour
-	}
-	if b, ok := r.strategy.(*bucket); ok {
-		if cycle = time.Duration(b.full.ns); b.queue {
-			return 0
-		}
+	cycle := r.Cycle()
+	if b, ok := r.strategy.(*bucket); ok && b.queue {
+		return 0
 	}
 	if r.capacity == MaxLimit { // it stands for no limit, and a part of that would be held against the real one
 		return 0
@@ -61,7 +89,11 @@ func (r *Rule) Hold(v *Verdict, now, cost, held int64) {
 	if !v.Allowed || cost <= v.Remaining {
 		return
 	}
-	v.Allowed, v.Delay, v.RetryAfter = false, 0, max(r.leaseTick/5, time.Millisecond)
+	tick := r.leaseTick
+	if tick == 0 && r.Scope == ScopeGlobal {
+		tick = r.RegionTick()
+	}
+	v.Allowed, v.Delay, v.RetryAfter = false, 0, max(tick/5, time.Millisecond)
 	if left, fixed := r.WindowLeft(now); fixed {
 		v.RetryAfter = min(v.RetryAfter, left)
 	}

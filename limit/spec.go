@@ -30,6 +30,9 @@ type Spec struct {
 	Police    bool          `json:"police,omitempty"`   // leaky_bucket with `delay: false`: admit at once instead of queueing
 	// Durability is part of the Spec, because the owner replicates its counters.
 	Durability Durability `json:"durability,omitempty"`
+	Scope      Scope      `json:"scope,omitempty"`
+	// Elsewhere is what other regions have of a global rule; see [Rule.WithPart]. The rest is counted here.
+	Elsewhere Part `json:"elsewhere,omitzero"`
 }
 
 // SpecError means that a Spec is invalid.
@@ -85,7 +88,7 @@ func (s Spec) validate() error {
 		_, err := ParseDurability(s.Durability.String())
 		return err
 	}
-	for _, check := range []func() *SpecError{s.checkLimit, s.checkWindow, s.checkTimezone, s.checkBurst} {
+	for _, check := range []func() *SpecError{s.checkLimit, s.checkWindow, s.checkTimezone, s.checkBurst, s.checkScope} {
 		if err := check(); err != nil {
 			return err
 		}

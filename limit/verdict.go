@@ -132,8 +132,10 @@ func combine(limits []Verdict) Verdict {
 }
 
 // Near reports whether an owner has admitted the request, and less than a fifth of the limit is left.
-// Of a limit of 1 that would be true each time, and say nothing.
-func (v *Verdict) Near() bool { return v.Remaining*5 < v.Limit && v.Limit > 1 && v.wasCharged() }
+// Of a limit of 1 that would be true each time, and say nothing. Of a global one a region does not know it.
+func (v *Verdict) Near() bool {
+	return v.Remaining*5 < v.Limit && v.Limit > 1 && v.wasCharged() && v.Rule.Scope != ScopeGlobal
+}
 
 // Limits returns the verdict of each limit, the most specific first, including shadow limits.
 // It is nil if the request has a single limit, which the verdict describes completely. In a

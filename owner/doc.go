@@ -12,6 +12,8 @@
 //	logs      the stamps of sliding_window_log, in blocks
 //	registry  the rules that counters are counted under, each by a small number
 //	memory    the bound on all of that but the rules
+//	lease     what is lent of a counter, to nodes and to other regions
+//	global    what other regions lend to this one
 //
 // Nothing in these holds a pointer for each counter, so ten million counters
 // give the garbage collector nothing to do. And nothing is done to more than a

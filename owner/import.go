@@ -135,7 +135,7 @@ func (t *Table) receive(p *partition, now int64, e *Entry) error {
 		return ErrFull // of names: a slot could not point at this one
 	}
 	if e.Held > 0 {
-		held, until = max(held, min(e.Held, e.Rule.Capacity())), max(until, now+int64(limit.LongestLease)) // they may be of another rule
+		held, until = max(held, min(e.Held, e.Rule.Capacity())), max(until, now+int64(e.Rule.HeirHolds()))
 	}
 	if held > 0 {
 		at, _ := p.find(e.ID)
@@ -152,9 +152,7 @@ func (t *Table) mergeState(p *partition, now int64, s *slot, theirs *limit.Rule,
 	own, log, rule := p.state(s, ours), logOf(s, ours), ours
 	if outlasts(theirs, state, ours, own) {
 		rule, own = theirs, theirs.Carry(ours, own, now)
-		was := s.rule.number()
-		s.rule = changedLabel(t.rules.acquire(rule))
-		t.rules.release(was)
+		t.relabel(s, rule)
 	} else {
 		state = ours.Carry(theirs, state, now)
 	}

@@ -2,36 +2,17 @@ package owner
 
 import (
 	"slices"
-	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner/borrow"
 )
-
-// LeaseRequest is what a borrower says about its lease of a counter. It tells a state and not a difference,
-// so that one that is lost, doubled or late does no harm. All amounts count from the lease's beginning.
-type LeaseRequest struct {
-	Lease  uint64 // never used for another lease, by any borrower; not 0
-	Number uint64 // larger in each request of the lease
-	Spent  int64
-	Right  int64 // the most that the borrower spends until it has the reply; with 0 it begins a lease
-	Want   int64 // how many units it would like to have left; with 0 and none left it ends the lease
-}
-
-// LeaseReply is the owner's answer.
-type LeaseReply struct {
-	// Unknown says that the lease has ended, and all its units count as spent; or that a later
-	// request has come before.
-	Unknown    bool
-	Right      int64 // the most that the borrower may spend
-	Free       int64 // what is neither used nor lent
-	ResetAfter time.Duration
-}
 
 // loan is a lease as its lender sees it.
 type loan struct {
 	lease, number uint64
 	spent, right  int64
 	until         int64 // then what is not reported counts as spent
+	region        bool  // the borrower is another region
 }
 
 // inherited is the lease of the loan that stands for all that other nodes have lent of a counter. Its
@@ -49,65 +30,114 @@ func (ls loans) held() (units int64) {
 }
 
 // Lend charges what a borrower has spent of the counter of c, takes back what it does not need, and lends
-// it more if it can. The error is ErrNotHolder.
-func (t *Table) Lend(now int64, c *Call, r *LeaseRequest) (LeaseReply, error) {
+// it more if it can. The error is ErrNotHolder or ErrFull.
+func (t *Table) Lend(now int64, c *Call, r *borrow.Request) (borrow.Reply, error) {
 	if !t.has(c.Partition) {
-		return LeaseReply{}, ErrNotHolder
+		return borrow.Reply{}, ErrNotHolder
 	}
 	p := &t.partitions[c.Partition]
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.phase != Holding || now > t.until.Load() {
-		return LeaseReply{}, ErrNotHolder
+		return borrow.Reply{}, ErrNotHolder
 	}
 	now = max(now, p.floor)
 	at, found := p.find(c.ID)
-	if !found { // the next check that is admitted makes it
-		return LeaseReply{Unknown: r.Right > 0}, nil
+	switch {
+	case found:
+	case r.Right > 0 || !r.Region: // for a node, the next check that is admitted makes the counter
+		return borrow.Reply{Unknown: r.Right > 0}, nil
+	case c.Rule.Capacity() == 0:
+		return borrow.Reply{RetryAfter: c.Rule.Cycle()}, nil
+	case !t.Places(c.ID, c.Counter):
+		return borrow.Reply{}, ErrNotHolder
+	case !t.create(p, now, c, new(limit.State)):
+		return borrow.Reply{}, ErrFull
+	default:
+		at, _ = p.find(c.ID)
 	}
-	s := at.slot()
+	return t.renew(p, at.slot(), now, c, r), nil
+}
+
+// renew is Lend for a counter that exists.
+func (t *Table) renew(p *partition, s *slot, now int64, c *Call, r *borrow.Request) borrow.Reply {
 	ls := t.current(p, s, now)
 	i := slices.IndexFunc(ls, func(l loan) bool { return l.lease == r.Lease })
 	if i < 0 && r.Right == 0 {
-		i, ls = len(ls), append(ls, loan{lease: r.Lease})
+		i, ls = len(ls), append(ls, loan{lease: r.Lease, region: r.Region})
 	}
 	if i < 0 || r.Lease == inherited || !ls[i].precedes(r) {
-		return LeaseReply{Unknown: true}, nil
+		return borrow.Reply{Unknown: true}
 	}
-	l := &ls[i]
-	t.settle(p, s, now, r.Spent-l.spent)
-	l.number, l.spent, l.right, l.until = r.Number, r.Spent, r.Right, now+leaseTime(c.Rule)
+	l, tick := &ls[i], c.Rule.LeaseTick()
+	spent := r.Spent - l.spent
+	if l.region {
+		tick = c.Rule.RegionTick()
+	} else if c.Rule.IsPart() && spent > 0 {
+		spent -= t.spendBorrowed(p, now, c, spent, t.look(p, s, now, c.Rule).Remaining-ls.held())
+	}
+	t.settle(p, s, now, spent)
+	l.number, l.spent, l.right, l.until = r.Number, r.Spent, r.Right, now+limit.LeaseTicks*int64(tick)
 
-	rule := t.rules.at(s.rule.number())
-	_, left := rule.Take(p.state(s, rule), now, 0) // a cost of 0 only looks
-	if rule.ID() == c.Rule.ID() {                  // else it might not fit when it is spent
-		l.right += ls.more(l, r.Want, rule.Lendable(left.Remaining))
+	v := t.look(p, s, now, c.Rule)
+	if l.region && v.Remaining > ls.held() {
+		t.carry(p, s, now, c.Rule) // no check of this region may come to do it
 	}
-	reply := LeaseReply{Right: l.right, Free: max(0, left.Remaining-ls.held()), ResetAfter: left.ResetAfter}
+	if t.rules.at(s.rule.number()).ID() == c.Rule.ID() { // else it might not fit when it is spent
+		l.right += ls.more(l, c.Rule, r.Want, v.Remaining)
+	}
+	c.Rule.Hold(&v, now, 1, ls.held())
+	reply := borrow.Reply{Right: l.right, Free: v.Remaining, RetryAfter: v.RetryAfter, ResetAfter: v.ResetAfter}
 	if l.right == 0 || l.right == l.spent && r.Want == 0 {
 		ls = slices.Delete(ls, i, i+1)
 	}
 	p.setLoans(c.ID, ls)
-	return reply, nil
+	return reply
+}
+
+// look returns the verdict of a Peek of one unit, whatever is lent.
+func (t *Table) look(p *partition, s *slot, now int64, rule *limit.Rule) (v limit.Verdict) {
+	t.decideSlot(p, now, s, &Call{Charge: limit.Charge{Rule: rule, Cost: 1, Mode: limit.Peek}}, &v)
+	return v
+}
+
+// carry brings a counter under a rule that would admit something of it.
+func (t *Table) carry(p *partition, s *slot, now int64, to *limit.Rule) {
+	if old := t.rules.at(s.rule.number()); old.ID() != to.ID() {
+		state, log := to.Carry(old, p.state(s, old), now), logOf(s, old)
+		t.relabel(s, to)
+		t.keep(p, s, log, to, &state)
+	}
 }
 
 // precedes reports whether r is later than all that was said about the loan, and fits it.
-func (l *loan) precedes(r *LeaseRequest) bool {
-	return l.number < r.Number && l.spent <= r.Spent && r.Spent <= r.Right && r.Right <= l.right
+func (l *loan) precedes(r *borrow.Request) bool {
+	return l.number < r.Number && l.spent <= r.Spent && r.Spent <= r.Right && r.Right <= l.right && l.region == r.Region
 }
 
-// more returns how much l gets on top of what it has left. No borrower gets over twice an equal part of
-// what is lendable, so that each has some.
-func (ls loans) more(l *loan, want, lendable int64) int64 {
+// more returns how much l gets on top of what it has left, of a counter that the algorithm leaves so much
+// room. A region may have half of what is free. No node gets over twice an equal part of what is lendable to
+// nodes, so that each has some.
+func (ls loans) more(l *loan, rule *limit.Rule, want, room int64) int64 {
 	has := l.right - l.spent
-	more := min(want-has, 2*lendable/int64(len(ls))-has, lendable-ls.held())
+	if l.region {
+		return max(0, min(want, (room-ls.held()+has+1)/2)-has)
+	}
+	var nodes, theirs int64
+	for i := range ls {
+		if units := ls[i].right - ls[i].spent; ls[i].region {
+			room -= units
+		} else {
+			nodes, theirs = nodes+1, theirs+units
+		}
+	}
+	lendable := rule.Lendable(room)
+	more := min(want-has, 2*lendable/nodes-has, lendable-theirs)
 	if has+more < limit.MinLease {
 		return 0
 	}
 	return max(0, more)
 }
-
-func leaseTime(r *limit.Rule) int64 { return limit.LeaseTicks * int64(r.LeaseTick()) }
 
 // current returns the loans of a counter that have not ended. The others are charged as of their end.
 func (t *Table) current(p *partition, s *slot, now int64) loans {
@@ -200,5 +230,5 @@ func (t *Table) inherit(p *partition, s *slot, now, held, until int64) {
 	rule := t.rules.at(s.rule.number())
 	state, _ := rule.Refund(p.state(s, rule), now, held)
 	t.keep(p, s, logOf(s, rule), rule, &state)
-	p.setLoans(s.id, append(p.loans[s.id], loan{lease: inherited, right: held, until: until}))
+	p.setLoans(s.id, append(p.loans[s.id], loan{lease: inherited, right: held, until: until, region: rule.Scope == limit.ScopeGlobal}))
 }

@@ -41,6 +41,8 @@ type Table struct {
 	pressed  chan struct{}
 
 	dropped, refused atomic.Int64
+
+	borrowing borrowing
 }
 
 // NewTable makes a table in which every partition is in phase None.
@@ -60,6 +62,8 @@ func NewTable(cfg Config) *Table {
 	if t.now == nil {
 		t.now = limit.NewClock().Now
 	}
+	t.borrowing.sooner = make(chan struct{}, 1)
+	t.SetLenders(nil)
 	t.rules.init()
 	t.DecideUntil(math.MaxInt64)
 	return t

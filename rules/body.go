@@ -114,6 +114,8 @@ func (r *reader) readEntity(ed *entityDraft, v *value) {
 		r.readClient(ed, v)
 	case DomainEntity:
 		r.readDomain(ed, v)
+	case RegionsEntity:
+		r.readRegions(ed, v)
 	default:
 		r.readTier(ed, v)
 	}
@@ -208,7 +210,7 @@ func namesOf(rules []*value) string {
 // itself is not inherited: an old burst with a new limit would be one that nobody wrote.
 var (
 	inheritedFields      = []string{"name", "by", "priority"}
-	inheritedLimitFields = []string{"on_missing", "on_failure", "durability", "retry_jitter"} // for rules that count
+	inheritedLimitFields = []string{"on_missing", "on_failure", "durability", "scope", "retry_jitter"} // for rules that count
 )
 
 // inherit adds the inherited fields that v does not have.

@@ -29,6 +29,7 @@ type Rule struct {
 	DenyMissing  bool // on_missing: deny
 	OnFailure    limit.OnFailure
 	Durability   limit.Durability
+	Scope        limit.Scope
 	NoJitter     bool // retry_jitter: none
 	Shadow       bool
 }
@@ -65,11 +66,12 @@ func (r Rule) CountBy(by ...string) Rule {
 	return r
 }
 
-// Entry is a tier or a client, for [New].
+// Entry is a tier, a client or the list of regions, for [New].
 type Entry struct {
-	name  EntityName
-	tier  string // of a client
-	rules []Rule
+	name    EntityName
+	tier    string // of a client
+	rules   []Rule
+	regions []Region
 }
 
 // Tier returns a tier. The rules of [DefaultTier] are for requests that name no tier, and for what
@@ -120,7 +122,21 @@ type object = map[string]any
 // ruleFileOf returns a rule file, so that rules in Go are checked and compiled by the same code as others.
 func ruleFileOf(entries []Entry) ([]byte, error) {
 	sections := map[EntityKind]object{TierEntity: {}, ClientEntity: {}}
+	var regions object
 	for _, e := range entries {
+		if e.name.Kind == RegionsEntity {
+			if regions != nil {
+				return nil, errors.New("the regions are given twice; give all at once")
+			}
+			regions = object{}
+			for _, region := range e.regions {
+				if regions[region.Name] != nil {
+					return nil, fmt.Errorf("the region %q is given twice", region.Name)
+				}
+				regions[region.Name] = region
+			}
+			continue
+		}
 		section := sections[e.name.Kind]
 		switch {
 		case section == nil:
@@ -141,7 +157,7 @@ func ruleFileOf(entries []Entry) ([]byte, error) {
 	if len(sections[TierEntity]) == 0 {
 		sections[TierEntity][DefaultTier] = []object{} // a file needs a tier
 	}
-	return json.Marshal(object{"tiers": sections[TierEntity], "clients": sections[ClientEntity]})
+	return json.Marshal(object{"tiers": sections[TierEntity], "clients": sections[ClientEntity], "regions": regions})
 }
 
 // fields returns those that do not have their default.
@@ -165,6 +181,7 @@ func (r *Rule) fields() object {
 		{"on_missing", r.DenyMissing, onMissing[true]},
 		{"on_failure", r.OnFailure != limit.FailLocal, r.OnFailure.String()},
 		{"durability", r.Durability != limit.DurabilityAuto, r.Durability.String()},
+		{"scope", r.Scope != limit.ScopeRegion, r.Scope.String()},
 		{"retry_jitter", r.NoJitter, retryJitter[false]},
 		{"shadow", r.Shadow, true},
 	} {

@@ -78,10 +78,11 @@ func sortedNames(changes map[EntityName][]byte) []EntityName {
 }
 
 // findLinkWarnings returns sorted warnings about clients whose tier does not exist or limits
-// nothing, unused entries for networks, and tiers whose name is easily confused with "default".
+// nothing, unused entries for networks, global rules without fitting regions, and tiers whose name is easily confused with "default".
 func (s *Set) findLinkWarnings() (warnings []string) {
 	limited := s.defaultTier.exists() && len(s.defaultTier.rules) > 0
 	for id, e := range s.clients {
+		warnings = append(warnings, s.scopeWarnings(EntityName{ClientEntity, id}, e)...)
 		if e.tierName() == "" {
 			continue
 		}
@@ -96,7 +97,8 @@ func (s *Set) findLinkWarnings() (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("%s: tier: %q has no rules, and nor has the tier %s: nothing limits the client", at.label(), e.tierName(), DefaultTier))
 		}
 	}
-	for name := range s.tiers {
+	for name, e := range s.tiers {
+		warnings = append(warnings, s.scopeWarnings(EntityName{TierEntity, name}, e)...)
 		if name != DefaultTier && strings.EqualFold(name, DefaultTier) {
 			warnings = append(warnings, fmt.Sprintf("%s: is not the tier of requests that name none: that is %q, in small letters", EntityName{TierEntity, name}.label(), DefaultTier))
 		}

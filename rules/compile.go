@@ -27,6 +27,7 @@ type origin struct {
 	counterPrefixes []string           // for a tier: start of each rule's counter names, up to the values
 	byAddress       []*addressLimit    // for a tier: the limit beside each rule; nil if there are none
 	domain          *descriptor.Domain // nil for a tier or client
+	regions         []Region           // of their list
 	warnings        []string
 	foreignPatterns []foreignPattern // route patterns in the syntax of another gateway
 }
@@ -119,8 +120,11 @@ func flags(list ...bool) (set byte) {
 
 // compile compiles a draft without problems.
 func (r *reader) compile(ed *entityDraft) entity {
-	if ed.name.Kind == DomainEntity {
+	switch ed.name.Kind {
+	case DomainEntity:
 		return ed.compileDomain()
+	case RegionsEntity:
+		return ed.compileRegions()
 	}
 	tier := ed.tier
 	if ed.name.Kind == TierEntity {

@@ -64,7 +64,7 @@ func DiffOf(n EntityName, from, to *Set) []Change {
 	switch {
 	case string(a) == string(b):
 		return nil
-	case a == nil || b == nil:
+	case a == nil || b == nil || n.Kind == RegionsEntity:
 		return []Change{{Entity: n, From: string(a), To: string(b)}}
 	case n.Kind == DomainEntity:
 		return diffEntity(n, flatten(from.Domain(n.Name)), flatten(to.Domain(n.Name)))

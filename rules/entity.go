@@ -17,13 +17,15 @@ const (
 	MaxBodyBytes = 1 << 20
 )
 
-// EntityKind tells tiers, clients and domains apart.
+// EntityKind tells tiers, clients, domains and the list of regions apart.
 type EntityKind string
 
 const (
 	TierEntity   EntityKind = "tier"
 	ClientEntity EntityKind = "client"
 	DomainEntity EntityKind = "domain" // of Envoy; see package descriptor
+
+	RegionsEntity EntityKind = "regions" // there is one, by the name RegionList
 )
 
 // EntityName names a tier, a client or a domain. Each is written and replicated as a whole, with all
@@ -57,6 +59,11 @@ func (n EntityName) problem() string {
 			return "is empty; give the domain that Envoy's requests have"
 		}
 		return clientProblem(n.Name) // it may be any text, too
+	case RegionsEntity:
+		if n.Name != RegionList {
+			return "is not the list of regions, which is regions/" + RegionList
+		}
+		return ""
 	}
 	return "is neither a tier nor a client nor a domain; write tier/NAME, client/ID or domain/NAME"
 }

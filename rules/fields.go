@@ -40,6 +40,7 @@ var ruleFields = []ruleField{
 	{"delay", (*ruleDraft).setDelay, true},
 	{"on_failure", (*ruleDraft).setOnFailure, true},
 	{"durability", (*ruleDraft).setDurability, true},
+	{"scope", (*ruleDraft).setScope, true},
 	{"on_missing", (*ruleDraft).setOnMissing, true},
 	{"retry_jitter", (*ruleDraft).setRetryJitter, true},
 	{"priority", (*ruleDraft).setPriority, true},
@@ -224,6 +225,14 @@ func (d *ruleDraft) setDurability(field string, n *value) {
 	if text, ok := d.choice(n, join(d.path, field), "auto"); ok {
 		durability, err := limit.ParseDurability(text)
 		d.spec.Durability = durability
+		d.refuseSpec(err)
+	}
+}
+
+func (d *ruleDraft) setScope(field string, n *value) {
+	if text, ok := d.choice(n, join(d.path, field), "global"); ok {
+		scope, err := limit.ParseScope(text)
+		d.spec.Scope = scope
 		d.refuseSpec(err)
 	}
 }

@@ -74,10 +74,10 @@ func (r *reader) parseFile(data []byte) *value {
 
 const fileExample = "tiers: {default: [" + ruleExample + "]}"
 
-// readFile reads the tiers, clients and domains of a file.
+// readFile reads the tiers, clients, domains and regions of a file.
 func (r *reader) readFile(root *value) (drafts []*entityDraft) {
 	sections, ok := r.entries(root, "", fileExample)
-	var tiers, clients, domains []*entityDraft
+	var tiers, clients, domains, regions []*entityDraft
 	found := !ok
 	for _, s := range sections {
 		switch s.key {
@@ -92,15 +92,20 @@ func (r *reader) readFile(root *value) (drafts []*entityDraft) {
 			if s.value.kind != nullValue {
 				domains = r.readDomains(s.value)
 			}
+		case "regions":
+			if s.value.kind != nullValue {
+				regions = []*entityDraft{{name: EntityName{RegionsEntity, RegionList}, at: s.at, path: s.key}}
+				r.readRegions(regions[0], s.value)
+			}
 		default:
-			r.report(s.at, join("", s.key), "is no field of a rule file; these are: tiers, clients, domains")
+			r.report(s.at, join("", s.key), "is no field of a rule file; these are: tiers, clients, domains, regions")
 		}
 	}
 	if !found && len(domains) == 0 {
 		r.report(position{}, "tiers", "is missing; a rule file is %s", fileExample)
 	}
 	r.checkTiersOf(clients, tiers)
-	return slices.Concat(tiers, clients, domains)
+	return slices.Concat(tiers, clients, domains, regions)
 }
 
 func (r *reader) readTiers(v *value) (tiers []*entityDraft) {

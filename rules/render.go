@@ -21,17 +21,18 @@ type ruleJSON struct {
 
 // limitJSON holds the fields of a rule that counts, so all but an unlimited one.
 type limitJSON struct {
-	Algorithm   string `json:"algorithm"`
-	Limit       int64  `json:"limit"`
-	Window      string `json:"window"`
-	Timezone    string `json:"timezone,omitempty"`
-	Burst       *int64 `json:"burst,omitempty"`
-	Delay       *bool  `json:"delay,omitempty"`
-	OnFailure   string `json:"on_failure"`
-	Durability  string `json:"durability"`
-	OnMissing   string `json:"on_missing"`
-	RetryJitter string `json:"retry_jitter"`
-	Shadow      bool   `json:"shadow,omitempty"`
+	Algorithm   string      `json:"algorithm"`
+	Limit       int64       `json:"limit"`
+	Window      string      `json:"window"`
+	Timezone    string      `json:"timezone,omitempty"`
+	Burst       *int64      `json:"burst,omitempty"`
+	Delay       *bool       `json:"delay,omitempty"`
+	OnFailure   string      `json:"on_failure"`
+	Durability  string      `json:"durability"`
+	Scope       limit.Scope `json:"scope,omitempty"`
+	OnMissing   string      `json:"on_missing"`
+	RetryJitter string      `json:"retry_jitter"`
+	Shadow      bool        `json:"shadow,omitempty"`
 }
 
 // entityJSON is the canonical body of a tier or a client.
@@ -66,7 +67,7 @@ func (d *ruleDraft) renderLimit() *limitJSON {
 	j := &limitJSON{
 		Algorithm: d.spec.Algorithm.String(), Limit: d.spec.Limit, Window: d.window, Timezone: d.spec.Timezone,
 		OnFailure: d.onFailure.String(), Durability: d.spec.Durability.String(), OnMissing: onMissing[d.deny],
-		RetryJitter: retryJitter[d.jitter], Shadow: d.shadow,
+		RetryJitter: retryJitter[d.jitter], Shadow: d.shadow, Scope: d.spec.Scope,
 	}
 	if d.spec.Calendar != limit.NoCalendar && j.Timezone == "" {
 		j.Timezone = "UTC"
@@ -96,7 +97,7 @@ func encode(v any) []byte {
 
 // LimitsJSON returns the body of GET /v1/limits:
 // {"tiers":{"free":{"rules":[…]},…},"clients":{"cust_42":{"tier":"free","rules":[…]},…}}.
-// The fields clients and domains are absent if there are none. The bytes are made at the first call and
+// The fields clients, domains and regions are absent if there are none. The bytes are made at the first call and
 // shared; do not change them.
 func (s *Set) LimitsJSON() []byte {
 	s.jsonOnce.Do(func() {
@@ -104,7 +105,8 @@ func (s *Set) LimitsJSON() []byte {
 			Tiers   map[string]json.RawMessage `json:"tiers"`
 			Clients map[string]json.RawMessage `json:"clients,omitempty"`
 			Domains map[string]json.RawMessage `json:"domains,omitempty"`
-		}{bodies(s.tiers), bodies(s.clients), bodies(s.domains)}
+			Regions json.RawMessage            `json:"regions,omitempty"`
+		}{bodies(s.tiers), bodies(s.clients), bodies(s.domains), bodies(s.regions)[RegionList]}
 		s.limitsJSON = encode(all)
 	})
 	return s.limitsJSON

@@ -22,7 +22,8 @@ const DefaultTier = "default"
 type Set struct {
 	tiers, clients map[string]entity
 	domains        map[string]entity
-	bytes          int // of all bodies
+	regions        map[string]entity // one at most
+	bytes          int               // of all bodies
 	interned       internTable
 	tiersByHandle  map[unique.Handle[string]]entity // the tiers, by entity.tier of their clients
 	defaultTier    entity                           // the default tier; the zero entity if there is none
@@ -41,7 +42,7 @@ func (s *Set) clone() *Set {
 	return &Set{
 		tiers: cloneMap(s.tiers), clients: cloneMap(s.clients), bytes: s.bytes, interned: s.interned.clone(s),
 		networks: networks{ipv6Bits: s.networks.ipv6Bits}, ignoreCase: s.ignoreCase,
-		namer: s.namer, domains: cloneMap(s.domains),
+		namer: s.namer, domains: cloneMap(s.domains), regions: cloneMap(s.regions),
 	}
 }
 
@@ -90,6 +91,8 @@ func (s *Set) of(kind EntityKind) map[string]entity {
 		return s.clients
 	case DomainEntity:
 		return s.domains
+	case RegionsEntity:
+		return s.regions
 	}
 	return s.tiers
 }
@@ -109,10 +112,10 @@ func (s *Set) unknownTier(name string) error {
 	return &limit.InputError{Field: "tier", Problem: fmt.Sprintf("%q is unknown; %s", clip(name, maxNameBytes), cmp.Or(s.tierList, knownTiers(nil)))}
 }
 
-// entities yields the tiers, then the clients, then the domains, each sorted by name.
+// entities yields the tiers, then the clients, then the domains, each sorted by name, and then the regions.
 func (s *Set) entities() iter.Seq2[EntityName, entity] {
 	return func(yield func(EntityName, entity) bool) {
-		for _, kind := range []EntityKind{TierEntity, ClientEntity, DomainEntity} {
+		for _, kind := range []EntityKind{TierEntity, ClientEntity, DomainEntity, RegionsEntity} {
 			m := s.of(kind)
 			for _, name := range slices.Sorted(maps.Keys(m)) {
 				if !yield(EntityName{kind, name}, m[name]) {
@@ -124,7 +127,7 @@ func (s *Set) entities() iter.Seq2[EntityName, entity] {
 }
 
 // Entities yields the canonical bodies of all tiers, then of all clients and domains, each sorted by
-// name. The bytes are shared; do not change them.
+// name, and then that of the regions. The bytes are shared; do not change them.
 func (s *Set) Entities() iter.Seq2[EntityName, []byte] {
 	return func(yield func(EntityName, []byte) bool) {
 		for name, e := range s.entities() {
@@ -186,12 +189,7 @@ func (s *Set) Warnings() []string {
 }
 
 // Empty reports whether the Set has no tier, client or domain.
-func (s *Set) Empty() bool {
-	for range s.Entities() {
-		return false
-	}
-	return true
-}
+func (s *Set) Empty() bool { return len(s.tiers)+len(s.clients)+len(s.domains) == 0 }
 
 // maxKnownTiers is how many tiers an error names at most.
 const maxKnownTiers = 10

@@ -78,6 +78,26 @@ type Health struct {
 	Unguarded   int       `json:"unguarded"` // partitions without a complete replica
 	Fenced      bool      `json:"fenced"`
 	DiskFailing bool      `json:"disk_failing"`
+	Leases      int       `json:"leases"`           // busy counters of other nodes that it borrows units of
+	Region      *Region   `json:"region,omitempty"` // nil: the cluster shares no limits with others
+}
+
+// Region is a node's side of the limits that several clusters share.
+type Region struct {
+	Name      string `json:"name"`      // of its cluster
+	Borrowing int    `json:"borrowing"` // counters for which it borrows from other regions
+	Links     []Link `json:"links"`
+	// WaitsFor names the regions that have yet to get the latest list of regions. Until then some of each
+	// global limit is missing.
+	WaitsFor []string `json:"waits_for,omitempty"`
+}
+
+// Link is a node's connection to another region.
+type Link struct {
+	Region      string  `json:"region"`
+	Up          bool    `json:"up"` // the node can borrow there
+	RoundTripMS float64 `json:"round_trip_ms,omitempty"`
+	Problem     string  `json:"problem,omitempty"` // why it is not up
 }
 
 // Counts are verdicts of limits: a request with two limits has two.

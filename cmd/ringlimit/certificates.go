@@ -39,19 +39,36 @@ func (d *doors) openPeers(s *settings) error {
 	if s.peerCA == "" {
 		return nil
 	}
-	check := func(own *tls.Certificate, authorities *x509.CertPool) error {
-		chain, err := x509.ParseCertificates(slices.Concat(own.Certificate...))
-		if err != nil {
-			return err
-		}
-		return trust.Verify(chain, authorities, s.peerName)
-	}
-	files, err := d.openCertificates("peer_cert", tlsfile.Names{Cert: s.peerCert, Key: s.peerKey, CA: s.peerCA, Check: check})
+	files, err := d.openCertificates("peer_cert", tlsfile.Names{Cert: s.peerCert, Key: s.peerKey, CA: s.peerCA, Check: hasName(s.peerName)})
 	if err != nil {
 		return err
 	}
 	d.peers = &ringlimit.PeerCertificates{Name: s.peerName, Current: files.Current, Only: s.peerTLS == "certificates"}
 	return nil
+}
+
+// openRegion is openPeers for the connections between regions.
+func (d *doors) openRegion(s *settings) error {
+	if s.region == "" {
+		return nil
+	}
+	files, err := d.openCertificates("region_cert", tlsfile.Names{Cert: s.regionCert, Key: s.regionKey, CA: s.regionCA, Check: hasName(s.region)})
+	if err != nil {
+		return err
+	}
+	d.region = &ringlimit.Region{Name: s.region, Listen: s.regionListen, Certificates: files.Current}
+	return nil
+}
+
+// hasName returns a check of a node's own certificate, as others will make it.
+func hasName(name string) func(own *tls.Certificate, authorities *x509.CertPool) error {
+	return func(own *tls.Certificate, authorities *x509.CertPool) error {
+		chain, err := x509.ParseCertificates(slices.Concat(own.Certificate...))
+		if err != nil {
+			return err
+		}
+		return trust.Verify(chain, authorities, name)
+	}
 }
 
 // expiry tells the operator when a certificate ends: always by a metric, and by a line in the log on each

@@ -122,7 +122,7 @@ func (o devOptions) ruleset(log *slog.Logger) (*ruleFile, *rules.Set, error) {
 		set, err := rules.Parse("examples/rules.yaml", []byte(examples.Rules))
 		return nil, set, err
 	}
-	return devOrigins().openRules(ruleSource{name: o.rules}, log)
+	return devOrigins().openRules(ruleSource{name: o.rules, alone: true}, log)
 }
 
 // devOrigins says that all addresses come from --base-port.

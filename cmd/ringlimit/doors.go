@@ -24,6 +24,7 @@ import (
 type doors struct {
 	certificates *tlsfile.Files              // of the ports for users; nil: plain text
 	peers        *ringlimit.PeerCertificates // nil: nodes prove themselves by the secret
+	region       *ringlimit.Region           // nil: the cluster is none
 	gate         *access.Gate                // for HTTP and gRPC
 	tokens       *access.Tokens              // the gate's; nil: none are wanted
 	adminTokens  atomic.Pointer[[][]byte]
@@ -58,6 +59,9 @@ func openDoors(s *settings, from origins, log *slog.Logger) (*doors, error) {
 	}
 	if err := d.openPeers(s); err != nil {
 		return nil, from.locate(given("peer-cert", s.peerCert, "peer-ca"), err)
+	}
+	if err := d.openRegion(s); err != nil {
+		return nil, from.locate("region-cert", err)
 	}
 	certificates := access.Ignored
 	if s.clientCA != "" {

@@ -68,7 +68,7 @@ func newInstance(s *settings, from origins, log *slog.Logger) (*instance, error)
 	if s.rules == "" {
 		return i, nil
 	}
-	if i.file, i.rules, err = from.openRules(ruleSource{s.rules, s.folder}, i.log); err != nil {
+	if i.file, i.rules, err = from.openRules(ruleSource{name: s.rules, folder: s.folder}, i.log); err != nil {
 		return nil, err
 	}
 	if err := i.rules.CheckNames(i.names()); err != nil {
@@ -295,6 +295,7 @@ func (r *runningInstance) config() ringlimit.Config {
 		Forwarder:        !s.owner,
 		FallbackCapacity: s.fallbackCapacity,
 		Leases:           s.leases,
+		Region:           r.doors.region,
 		IgnorePathCase:   s.ignorePathCase,
 		Registerer:       r.registry,
 		Logger:           r.log,

@@ -72,12 +72,12 @@ func TestEverySettingFromEverySource(t *testing.T) {
 	values := map[string]string{
 		"name": "n", "data-dir": "/d", "http": "localhost:1", "grpc": "localhost:2", "spoe": "localhost:7", "peer": "localhost:3",
 		"gossip": "localhost:4", "admin": "localhost:5", "advertise": "localhost", "join": "localhost:6", "expect": "5", "cluster": "c",
-		"rules": "/r", "secret-file": "/s", "admin-token-file": "/t", "token-file": "/u", "tls-cert": "/v", "tls-key": "/w", "client-ca": "/x", "client-certs": "require", "peer-tls": "require", "peer-ca": "/a", "peer-name": "n", "peer-cert": "/b", "peer-key": "/c", "admin-names": "o", "memory": "3MiB", "deadline": "7ms", "envoy-deadline": "6ms", "drain-timeout": "9s", "shutdown-delay": "11s", "owner": "false", "leases": "true", "fallback-capacity": "8", "ignore-path-case": "true", "names": "hashed", "log-refusals": "clients",
+		"rules": "/r", "secret-file": "/s", "admin-token-file": "/t", "token-file": "/u", "tls-cert": "/v", "tls-key": "/w", "client-ca": "/x", "client-certs": "require", "peer-tls": "require", "peer-ca": "/a", "peer-name": "n", "peer-cert": "/b", "peer-key": "/c", "admin-names": "o", "region": "eu", "region-listen": ":9", "region-cert": "/d", "region-key": "/e", "region-ca": "/f", "memory": "3MiB", "deadline": "7ms", "envoy-deadline": "6ms", "drain-timeout": "9s", "shutdown-delay": "11s", "owner": "false", "leases": "true", "fallback-capacity": "8", "ignore-path-case": "true", "names": "hashed", "log-refusals": "clients",
 	}
 	want := &settings{
 		name: "n", dataDir: "/d", http: "localhost:1", grpc: "localhost:2", spoe: "localhost:7", peer: "localhost:3",
 		gossip: "localhost:4", admin: "localhost:5", advertise: "localhost", join: []string{"localhost:6"}, expect: 5, cluster: "c",
-		rules: "/r", secretFiles: []string{"/s"}, adminTokenFile: "/t", tokenFile: "/u", tlsCert: "/v", tlsKey: "/w", clientCA: "/x", clientCerts: "require", peerTLS: "require", peerCA: "/a", peerName: "n", peerCert: "/b", peerKey: "/c", adminNames: []string{"o"}, memory: 3 << 20, deadline: 7 * time.Millisecond, envoyDeadline: 6 * time.Millisecond, drainTimeout: 9 * time.Second, shutdownDelay: 11 * time.Second, fallbackCapacity: 8, leases: true, ignorePathCase: true, names: "hashed", logRefusals: "clients",
+		rules: "/r", secretFiles: []string{"/s"}, adminTokenFile: "/t", tokenFile: "/u", tlsCert: "/v", tlsKey: "/w", clientCA: "/x", clientCerts: "require", peerTLS: "require", peerCA: "/a", peerName: "n", peerCert: "/b", peerKey: "/c", adminNames: []string{"o"}, region: "eu", regionListen: ":9", regionCert: "/d", regionKey: "/e", regionCA: "/f", memory: 3 << 20, deadline: 7 * time.Millisecond, envoyDeadline: 6 * time.Millisecond, drainTimeout: 9 * time.Second, shutdownDelay: 11 * time.Second, fallbackCapacity: 8, leases: true, ignorePathCase: true, names: "hashed", logRefusals: "clients",
 	}
 	var args, lines []string
 	env := map[string]string{}

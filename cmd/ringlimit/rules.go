@@ -39,7 +39,7 @@ folder of those.
 Exit codes: 0 the file is good, warnings aside, 2 it is not.`,
 		Args: exactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			set, err := ruleSource{args[0], &folderOptions{merge: merge}}.load()
+			set, err := ruleSource{name: args[0], folder: &folderOptions{merge: merge}}.load()
 			if err == nil {
 				err = set.Check()
 			}
@@ -67,5 +67,5 @@ func (v validation) text(w io.Writer) {
 }
 
 func readRules(name string) (*rules.Set, error) {
-	return ruleSource{name, &folderOptions{merge: true}}.load()
+	return ruleSource{name: name, folder: &folderOptions{merge: true}}.load()
 }

@@ -65,7 +65,10 @@ func (c *client) rules(ctx context.Context) (*rules.Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	var all struct{ Tiers, Clients, Domains map[string]json.RawMessage }
+	var all struct {
+		Tiers, Clients, Domains map[string]json.RawMessage
+		Regions                 json.RawMessage
+	}
 	if err := decode(c, body, &all); err != nil {
 		return nil, err
 	}
@@ -78,6 +81,9 @@ func (c *client) rules(ctx context.Context) (*rules.Set, error) {
 	}
 	for name, body := range all.Domains {
 		bodies[rules.EntityName{Kind: rules.DomainEntity, Name: name}] = body
+	}
+	if all.Regions != nil {
+		bodies[rules.EntityName{Kind: rules.RegionsEntity, Name: rules.RegionList}] = all.Regions
 	}
 	return readable(c, bodies)
 }

@@ -130,6 +130,7 @@ type limits struct {
 	Tiers   map[string]entry `json:"tiers"`
 	Clients map[string]entry `json:"clients"`
 	Domains map[string]entry `json:"domains"`
+	Regions json.RawMessage  `json:"regions"`
 }
 
 type entry struct {
@@ -157,6 +158,9 @@ func (l limits) text(w io.Writer) {
 	}
 	if len(l.Domains) > 0 {
 		section("domains", l.Domains, func(e entry) { e.write(&b) })
+	}
+	if l.Regions != nil {
+		b.WriteString(separator + `"regions": ` + string(l.Regions))
 	}
 	b.WriteString("}\n")
 	_, _ = b.WriteTo(w) // if w fails, there is no other way to report it

@@ -14,6 +14,7 @@ import (
 type ruleSource struct {
 	name   string
 	folder *folderOptions // nil: a folder is refused, as which Docker mounts a file that is missing
+	alone  bool           // the list of regions is left out, so that this cluster has the whole of each limit
 }
 
 type folderOptions struct {
@@ -73,7 +74,11 @@ func (s ruleSource) parse(text *ruleText) (*rules.Set, error) {
 	if text.folder {
 		return rules.ParseDomains(text.files, s.folder.merge)
 	}
-	return rules.Parse(s.name, text.files[0].Data)
+	set, err := rules.Parse(s.name, text.files[0].Data)
+	if err == nil && s.alone && set.Regions() != nil {
+		set, _ = set.WithLenient(map[rules.EntityName][]byte{{Kind: rules.RegionsEntity, Name: rules.RegionList}: nil})
+	}
+	return set, err
 }
 
 func (t *ruleText) sum() [sha256.Size]byte {

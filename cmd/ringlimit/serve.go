@@ -119,6 +119,7 @@ type addresses struct {
 	Gossip string `json:"gossip"`
 	Admin  string `json:"admin"`
 	SPOE   string `json:"spoe,omitempty"`
+	Region string `json:"region,omitempty"`
 
 	Waiting string `json:"waiting,omitempty"` // what for, while the node does not serve yet
 }
@@ -131,6 +132,7 @@ func addressesOf(node *ringlimit.Node, d *listeners) addresses {
 		Peer:   node.PeerAddr(),
 		Gossip: node.GossipAddr(),
 		Admin:  d.admin.Addr().String(),
+		Region: node.RegionAddr(),
 	}
 	if d.spoe != nil {
 		a.SPOE = d.spoe.Addr().String()
@@ -146,11 +148,14 @@ func (a addresses) text(w io.Writer) {
 	if a.Waiting != "" {
 		state, waiting = "listens", "; it does not serve yet: "+a.Waiting
 	}
-	spoe := ""
+	others := ""
 	if a.SPOE != "" {
-		spoe = ", spoe " + a.SPOE
+		others = ", spoe " + a.SPOE
 	}
-	fmt.Fprintf(w, "%s %s: http %s, grpc %s, peer %s, gossip %s, admin %s%s%s\n", a.Name, state, a.HTTP, a.GRPC, a.Peer, a.Gossip, a.Admin, spoe, waiting)
+	if a.Region != "" {
+		others += ", region " + a.Region
+	}
+	fmt.Fprintf(w, "%s %s: http %s, grpc %s, peer %s, gossip %s, admin %s%s%s\n", a.Name, state, a.HTTP, a.GRPC, a.Peer, a.Gossip, a.Admin, others, waiting)
 }
 
 // announcedHTTP returns the HTTP address that the node announces: the actual port, at the host

@@ -32,6 +32,8 @@ type settings struct {
 	clientCA, clientCerts, peerTLS  string
 	peerCert, peerKey               string
 	peerCA, peerName                string
+	region, regionListen            string
+	regionCert, regionKey, regionCA string
 	adminNames                      []string
 	memory                          size
 	deadline, envoyDeadline         time.Duration
@@ -50,16 +52,17 @@ type settings struct {
 
 func defaultSettings() *settings {
 	return &settings{
-		http:        "127.0.0.1:7700",
-		grpc:        "127.0.0.1:7701",
-		peer:        "127.0.0.1:7702",
-		gossip:      "127.0.0.1:7703",
-		admin:       "127.0.0.1:7704",
-		cluster:     "ringlimit",
-		clientCerts: "ask",
-		peerTLS:     "auto",
-		logRefusals: "rules",
-		names:       rules.PlainNames.String(),
+		http:         "127.0.0.1:7700",
+		grpc:         "127.0.0.1:7701",
+		peer:         "127.0.0.1:7702",
+		gossip:       "127.0.0.1:7703",
+		admin:        "127.0.0.1:7704",
+		regionListen: "127.0.0.1:7705",
+		cluster:      "ringlimit",
+		clientCerts:  "ask",
+		peerTLS:      "auto",
+		logRefusals:  "rules",
+		names:        rules.PlainNames.String(),
 
 		memory:   1 << 30,
 		deadline: 50 * time.Millisecond,
@@ -100,6 +103,11 @@ func (s *settings) bind(fs *pflag.FlagSet) {
 	fs.StringVar(&s.peerName, "peer-name", s.peerName, "DNS name that the certificates of all nodes have")
 	fs.StringVar(&s.peerCert, "peer-cert", s.peerCert, "PEM file with the certificate that this node shows to other nodes (default: one that comes from the secret)")
 	fs.StringVar(&s.peerKey, "peer-key", s.peerKey, "PEM file with the private key of --peer-cert")
+	fs.StringVar(&s.region, "region", s.region, "which of the regions in the rules this cluster is; the same on every node")
+	fs.StringVar(&s.regionListen, "region-listen", s.regionListen, "listen address for other regions, if there is a --region")
+	fs.StringVar(&s.regionCert, "region-cert", s.regionCert, "PEM file with the certificate that this node shows to other regions; it has the name of --region as a DNS name")
+	fs.StringVar(&s.regionKey, "region-key", s.regionKey, "PEM file with the private key of --region-cert")
+	fs.StringVar(&s.regionCA, "region-ca", s.regionCA, "PEM file with the authorities whose certificates other regions may show")
 	fs.StringVar(&s.tokenFile, "token-file", s.tokenFile, "file with the tokens of those who may use the HTTP and gRPC API, one a line, each with what it may do, if not all: check, refund, read; without one everybody may who reaches them")
 	fs.StringVar(&s.tlsCert, "tls-cert", s.tlsCert, "PEM file with the certificate that the HTTP, gRPC and admin API show; with it they take nothing but TLS")
 	fs.StringVar(&s.tlsKey, "tls-key", s.tlsKey, "PEM file with the private key of --tls-cert")
@@ -143,6 +151,7 @@ func (s *settings) validate(from origins) error {
 	}
 	s.validateTrust(wrong)
 	s.validatePeers(wrong)
+	s.validateRegion(wrong)
 	if _, err := gossip.ReadJoin(s.join); err != nil {
 		wrong("join", "%v", err)
 	}
@@ -217,6 +226,22 @@ func (s *settings) validatePeers(wrong func(setting, problem string, args ...any
 	}
 	if s.peerCert != "" && s.peerCA == "" {
 		wrong("peer-cert", "needs the authority of the nodes' certificates (--peer-ca)")
+	}
+}
+
+// validateRegion looks at how the node talks to other regions. Its port needs no secret: it has certificates.
+func (s *settings) validateRegion(wrong func(setting, problem string, args ...any)) {
+	s.region = strings.ToLower(strings.TrimSpace(s.region))
+	for _, f := range []struct{ setting, file string }{{"region-cert", s.regionCert}, {"region-key", s.regionKey}, {"region-ca", s.regionCA}} {
+		if (f.file == "") != (s.region == "") {
+			wrong(given("region", s.region, f.setting), "--region and --%s go together: regions prove themselves to each other by certificates", f.setting)
+		}
+	}
+	if err := rules.CheckRegionName(s.region); s.region != "" && err != nil {
+		wrong("region", "%v", err)
+	}
+	if err := (address{"region-listen", s.regionListen}).check(); err != nil {
+		wrong("region-listen", "%v", err)
 	}
 }
 

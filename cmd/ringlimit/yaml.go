@@ -73,7 +73,7 @@ func (l *loader) fromEntry(file string, key ast.MapKeyNode, value ast.Node) erro
 // that file, so that they do not depend on where the node is started.
 func isPath(setting string) bool {
 	switch setting {
-	case "rules", "data-dir", "secret-file", "admin-token-file", "token-file", "tls-cert", "tls-key", "client-ca", "peer-cert", "peer-key", "peer-ca":
+	case "rules", "data-dir", "secret-file", "admin-token-file", "token-file", "tls-cert", "tls-key", "client-ca", "peer-cert", "peer-key", "peer-ca", "region-cert", "region-key", "region-ca":
 		return true
 	}
 	return false

@@ -6,41 +6,35 @@
 //	Due      each tick: what was spent, what is given back, and what is wanted
 //	Answer   the owner's reply renews the lease
 //
-// A lease never refuses. owner/lease.go has the lender's side, and limit/lease.go says why it is exact.
+// A lease never refuses. Package owner/borrow has what is said, and what may be spent.
 package lease
 
 import (
 	"maps"
-	"math"
 	"sync"
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/borrow"
 )
 
 // MaxLeases is how many counters a node borrows of at once.
-const MaxLeases = 1024
-
-// Never is the time of the next request while there are no leases.
-const Never = math.MaxInt64
+const MaxLeases = borrow.MaxRequests
 
 // Borrower has the leases of one node. It is safe for concurrent use.
 type Borrower struct {
 	leases atomic.Pointer[map[owner.ID]*lease] // replaced, never changed
 	busy   detector
-	begun  func()
+	sooner func()
 
-	mu   sync.Mutex // held to replace leases
-	last atomic.Uint64
+	mu sync.Mutex // held to replace leases
 }
 
-// NewBorrower makes a Borrower that numbers its leases from first on. That has to be random: owners tell
-// borrowers apart by it. begun is called when a lease is added, whose request is due at once.
-func NewBorrower(first uint64, begun func()) *Borrower {
-	b := &Borrower{begun: begun}
+// NewBorrower makes a Borrower. sooner is called when a request is due before the time that Due has returned.
+func NewBorrower(sooner func()) *Borrower {
+	b := &Borrower{sooner: sooner}
 	b.leases.Store(new(map[owner.ID]*lease))
-	b.last.Store(first >> 1) // so that none is 0
 	return b
 }
 
@@ -52,13 +46,18 @@ func (b *Borrower) Take(now int64, c *owner.Call, v *limit.Verdict) bool {
 	if c.Rule.LeaseTick() == 0 {
 		return false
 	}
-	if l := (*b.leases.Load())[c.ID]; l != nil {
-		return l.rule.ID() == c.Rule.ID() && l.take(now, c.Cost, v)
-	}
-	if b.busy.note(now, c.ID) {
+	l := (*b.leases.Load())[c.ID]
+	if l == nil && b.busy.note(now, c.ID) {
 		b.add(now, c)
 	}
-	return false
+	if l == nil || l.rule.ID() != c.Rule.ID() {
+		return false
+	}
+	taken, due := l.take(now, c.Cost, v)
+	if due {
+		b.sooner()
+	}
+	return taken
 }
 
 // Return takes back what Take has admitted at that time. If it cannot, the owner was told of it and needs a refund.
@@ -74,16 +73,16 @@ func (b *Borrower) add(now int64, c *owner.Call) {
 	if len(old) >= MaxLeases || old[c.ID] != nil {
 		return
 	}
-	leases := map[owner.ID]*lease{c.ID: newLease(now, c, b.last.Add(1))}
+	leases := map[owner.ID]*lease{c.ID: newLease(now, c)}
 	maps.Copy(leases, old)
 	b.leases.Store(&leases)
-	b.begun()
+	b.sooner()
 }
 
 // Request is a request that is to be sent to the owner of a counter.
 type Request struct {
-	Call *owner.Call // the counter and its rule; read-only
-	owner.LeaseRequest
+	borrow.Request
+	ID owner.ID // of the counter
 
 	lease *lease
 	sent  int64
@@ -92,7 +91,7 @@ type Request struct {
 // Due returns the requests that are to be sent now, and when to call it again. Each needs an Answer, or no
 // other follows for its lease.
 func (b *Borrower) Due(now int64) (due []Request, next int64) {
-	next = Never
+	next = borrow.Never
 	b.dropEnded(now)
 	for _, l := range *b.leases.Load() {
 		r, isDue, then := l.tick(now)
@@ -130,6 +129,11 @@ func (b *Borrower) dropEnded(now int64) {
 }
 
 // Answer takes the reply to a request; nil: there is none.
-func (b *Borrower) Answer(r *Request, reply *owner.LeaseReply) {
-	r.lease.answer(r, reply, func() uint64 { return b.last.Add(1) })
+func (b *Borrower) Answer(r *Request, reply *borrow.Reply) { r.lease.answer(r, reply) }
+
+// Expire is for a machine that has slept, clock and all: the owners have gone on.
+func (b *Borrower) Expire() {
+	for _, l := range *b.leases.Load() {
+		l.expire()
+	}
 }

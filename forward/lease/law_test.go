@@ -91,7 +91,7 @@ func newTable(phase owner.Phase) *owner.Table {
 
 func (w *world) start(i int) {
 	g := new(gateway)
-	g.Borrower = NewBorrower(w.Uint64(), func() { g.due = 0 })
+	g.Borrower = NewBorrower(func() { g.due = 0 })
 	w.gateways[i] = g
 }
 
@@ -147,7 +147,7 @@ func (w *world) tick(g *gateway) {
 	for _, r := range due {
 		w.after(20*ms, func() { g.Answer(&r, nil) }) // the deadline; a reply may come all the same
 		w.send(func() {
-			reply, _ := w.holder.Lend(w.now, r.Call, &r.LeaseRequest)
+			reply, _ := w.holder.Lend(w.now, w.call(0), &r.Request)
 			w.replicate()
 			w.send(func() { g.Answer(&r, &reply) })
 		})
@@ -362,7 +362,9 @@ func TestAReplicaRefusesWhatTheOwnerWould(t *testing.T) {
 
 func TestOnlyWhatIsNotReportedIsReturned(t *testing.T) {
 	w := newWorld(algorithms(t)[0], 1, faults{})
-	w.flood(50 * time.Millisecond)
+	for w.flood(50 * time.Millisecond); len(w.pending) > 0; w.deliver() {
+		w.now += ms
+	}
 	g, first, second := w.gateways[0], w.now, w.now+20*ms
 	var v limit.Verdict
 	took := g.Take(first, w.call(1), &v)

@@ -31,7 +31,7 @@ func serverOptions() []grpc.ServerOption {
 		grpc.StaticConnWindowSize(dataconn.Window),
 		grpc.MaxRecvMsgSize(max(transferrpc.MaxMessage, maxFrame+32)), // a frame's own size is looked at later
 		grpc.ForceServerCodecV2(dataconn.Codec(nil)),
-		grpc.MaxConcurrentStreams(8), // a peer opens three, one to ask for rules, and others while those end
+		grpc.MaxConcurrentStreams(32), // a peer opens three, one to ask for rules, others while those end, and some for leases
 		grpc.MaxHeaderListSize(8 << 10),
 		grpc.WaitForHandlers(true), // what a server uses may be freed once it has stopped
 		grpc.ConnectionTimeout(2 * connectTimeout),

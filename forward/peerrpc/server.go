@@ -41,12 +41,14 @@ type Decider interface {
 	NotMine() error
 }
 
-// ServerConfig is what a Server needs. All fields but Lender, Rules, List, Reach, Report and those of TLS are required.
+// ServerConfig is what a Server needs. All fields but Lender, Part, Rules, List, Reach, Report and those of TLS are required.
 type ServerConfig struct {
 	Self    membership.NodeID
 	Admits  func(token string) bool // whether who shows it belongs to the cluster
 	Decider Decider
 	Lender  Lender
+	// Part returns this region's part of the global rule with that ID, or nil. A Lender needs it.
+	Part func(whole limit.RuleID) *limit.Rule
 	// Receive takes a peer's message about counters that change hands. It is
 	// called from two goroutines a peer, and what the peer sends next on the same
 	// stream waits until it returns. It may call Pool.Send.

@@ -29,13 +29,15 @@ type Rules interface {
 	Delete(Write) error
 }
 
-// Kind tells tiers, clients and domains apart.
+// Kind tells tiers, clients, domains and the list of regions apart.
 type Kind string
 
 const (
 	Tier   Kind = "tier"
 	Client Kind = "client"
 	Domain Kind = "domain"
+
+	Regions Kind = "regions" // there is one, by the name "all"
 )
 
 // Entity names a tier, a client or a domain. Each is read and written as a whole.
@@ -81,6 +83,7 @@ const (
 	limitsPath  = "/v1/limits"
 	clientsPath = "/v1/clients/"
 	domainsPath = "/v1/domains/"
+	regionsPath = "/v1/regions"
 )
 
 // WrittenETag is the response header that has the entity tag of what a PUT has written. The
@@ -97,6 +100,9 @@ func isGoClient(r *http.Request) bool { return strings.HasPrefix(r.UserAgent(), 
 func entityOf(path string) (Entity, bool) {
 	if tier, ok := strings.CutPrefix(path, limitsPath+"/"); ok {
 		return Entity{Tier, tier}, true
+	}
+	if path == regionsPath {
+		return Entity{Regions, "all"}, true
 	}
 	if domain, ok := strings.CutPrefix(path, domainsPath); ok {
 		return Entity{Domain, domain}, true

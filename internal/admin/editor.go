@@ -59,8 +59,11 @@ func (e *Editor) Get(of adminfront.Entity) (adminfront.Document, error) {
 
 func notFound(of adminfront.Entity) error {
 	problem := "there is no such " + string(of.Kind) + "; /v1/limits lists all"
-	if of.Kind == adminfront.Client {
+	switch of.Kind {
+	case adminfront.Client:
 		problem = "the client has no entry; its tier's rules apply"
+	case adminfront.Regions:
+		problem = "the rules list no regions"
 	}
 	return front.NewProblem(http.StatusNotFound, string(of.Kind), problem)
 }
@@ -124,6 +127,9 @@ func (e *Editor) Apply(set *rules.Set, by string, everything bool) error {
 
 func document(n *ringlimit.Node, of adminfront.Entity) (adminfront.Document, bool) {
 	switch of.Kind {
+	case adminfront.Regions:
+		body, etag, ok := n.Regions()
+		return adminfront.Document{Body: body, ETag: etag}, ok
 	case adminfront.Domain:
 		body, etag, ok := n.Domain(of.Name)
 		return adminfront.Document{Body: body, ETag: etag}, ok
@@ -138,6 +144,8 @@ func document(n *ringlimit.Node, of adminfront.Entity) (adminfront.Document, boo
 func put(n *ringlimit.Node, w adminfront.Write, body []byte) (ringlimit.Written, error) {
 	p := ringlimit.Precondition{IfMatch: w.IfMatch, IfNoneMatch: w.IfNoneMatch}
 	switch w.Entity.Kind {
+	case adminfront.Regions:
+		return n.PutRegions(body, p)
 	case adminfront.Domain:
 		return n.PutDomain(w.Entity.Name, body, p)
 	case adminfront.Client:
@@ -149,6 +157,8 @@ func put(n *ringlimit.Node, w adminfront.Write, body []byte) (ringlimit.Written,
 func remove(n *ringlimit.Node, w adminfront.Write) (ringlimit.Written, error) {
 	p := ringlimit.Precondition{IfMatch: w.IfMatch, IfNoneMatch: w.IfNoneMatch}
 	switch w.Entity.Kind {
+	case adminfront.Regions:
+		return n.DeleteRegions(p)
 	case adminfront.Domain:
 		return n.DeleteDomain(w.Entity.Name, p)
 	case adminfront.Client:

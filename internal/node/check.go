@@ -143,10 +143,11 @@ func (n *Node) askOne(ctx context.Context, s *scratch, w *rules.Winner, cost int
 		n.recordLacking(w, mode, &s.verdict)
 		return nil
 	}
-	setCharge(&s.call.Charge, w, cost, mode)
+	n.setCharge(&s.call.Charge, w, cost, mode)
 	if err := n.router.Decide(ctx, &s.call, &s.verdict); err != nil {
 		return err
 	}
+	nameWhole(&s.verdict)
 	s.hop.add(&s.verdict)
 	n.record(w.Counter, mode, &s.verdict)
 	return nil
@@ -159,7 +160,7 @@ func (n *Node) askSeveral(ctx context.Context, s *scratch, cost int64, mode limi
 	for i := range winners {
 		if w := &winners[i]; w.Missing == "" {
 			s.calls = append(s.calls, owner.Call{})
-			setCharge(&s.calls[len(s.calls)-1].Charge, w, cost, mode)
+			n.setCharge(&s.calls[len(s.calls)-1].Charge, w, cost, mode)
 		} else {
 			refused = refused || !w.Rule.Shadow
 		}
@@ -178,6 +179,7 @@ func (n *Node) askSeveral(ctx context.Context, s *scratch, cost int64, mode limi
 	}
 	insertLacking(limits, asked, winners)
 	for i := range winners {
+		nameWhole(&limits[i])
 		s.hop.add(&limits[i])
 		if w := &winners[i]; w.Missing != "" {
 			n.recordLacking(w, mode, &limits[i])
@@ -209,8 +211,8 @@ func insertLacking(limits, asked []limit.Verdict, winners []rules.Winner) {
 
 // setCharge fills in a charge that is empty. To copy one that was just made would
 // cost as much as to make three: the processor waits for what it has not stored yet.
-func setCharge(c *limit.Charge, w *rules.Winner, cost int64, mode limit.Mode) {
-	c.Counter, c.Rule, c.Cost, c.Mode = w.Counter, w.Rule, cost, mode
+func (n *Node) setCharge(c *limit.Charge, w *rules.Winner, cost int64, mode limit.Mode) {
+	c.Counter, c.Rule, c.Cost, c.Mode = w.Counter, n.partOf(w.Rule), cost, mode
 }
 
 // lacking is the verdict of a limit whose counter the request does not name.

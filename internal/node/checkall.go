@@ -130,7 +130,7 @@ func (b *batch) call(i int, w *rules.Winner) {
 	req, from := &b.reqs[i], len(b.names)
 	b.names = append(b.names, w.Counter...)
 	b.calls = append(b.calls, owner.Call{Charge: limit.Charge{
-		Counter: b.names[from:len(b.names):len(b.names)], Rule: w.Rule, Cost: req.Units(), Mode: modeOf(req),
+		Counter: b.names[from:len(b.names):len(b.names)], Rule: b.node.partOf(w.Rule), Cost: req.Units(), Mode: modeOf(req),
 	}})
 	b.places = append(b.places, i)
 }
@@ -171,6 +171,7 @@ func (b *batch) askOthers() {
 // decided answers one of the calls.
 func (b *batch) decided(k int, v *limit.Verdict, err error) {
 	if err == nil {
+		nameWhole(v)
 		b.node.metrics.Decided(v, b.stripe)
 		b.hop.add(v)
 		b.node.record(b.calls[k].Counter, b.calls[k].Mode, v)

@@ -46,6 +46,7 @@ type Config struct {
 	Deadline         time.Duration
 	FallbackCapacity int64
 	Leases           bool
+	Region           Region
 	Registerer       prometheus.Registerer
 	Logger           *slog.Logger
 	LogRefusals      bool
@@ -54,9 +55,9 @@ type Config struct {
 
 	// Boot tells the runs of a node apart. Default: the time of the start.
 	Boot membership.BootID
-	// Listen opens the peer port. Default: net.Listen.
+	// Listen opens the ports for nodes and for regions. Default: net.Listen.
 	Listen func(network, address string) (net.Listener, error)
-	// Dial connects to another node's peer port. Default: TCP.
+	// Dial connects to another node's peer port, or to another region. Default: TCP.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// TuneGossip may change how the node gossips. Default: it does not.
 	TuneGossip func(*gossip.Config)

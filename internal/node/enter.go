@@ -289,6 +289,7 @@ func (e *entry) serve(ctx context.Context, others []bootstrap.Node) error {
 	}
 	e.rules.Do(func() { n.rules.Begin(ctx) })
 	n.learnBirth() // the record has come with the rules
+	n.regions.Meet(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err() // it must not serve for a moment before it drains
 	}

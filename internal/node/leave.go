@@ -93,6 +93,9 @@ func (n *Node) close(ctx context.Context) {
 		n.stop()
 	}
 	n.background.Wait()
+	if n.regionPort != nil {
+		n.regionPort.Close() // its server has closed it, unless it never served
+	}
 	n.closeGossip() // it may have been another one by then
 	if n.pool != nil {
 		n.left = errors.Join(n.left, n.pool.Close())

@@ -112,7 +112,7 @@ func ofOwner(v *limit.Verdict) bool {
 // lower takes from a counter what it has beyond want. Other requests may do so at the same time, and so
 // it gives back what turns out to be too much. If an owner does not answer, the next request tries again.
 func (n *Node) lower(ctx context.Context, w *rules.Winner, has, want int64) {
-	rule := *w.Rule
+	rule := *n.partOf(w.Rule)
 	rule.OnFailure = limit.FailDeny // charges nothing in the owner's place
 	charge := func(mode limit.Mode, cost int64) (v limit.Verdict) {
 		_ = n.router.Decide(ctx, &owner.Call{Charge: limit.Charge{Counter: w.Counter, Rule: &rule, Cost: cost, Mode: mode}}, &v)

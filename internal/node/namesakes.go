@@ -25,7 +25,7 @@ func (n *Node) Warnings() []string {
 	if n.shares() {
 		warnings = append(warnings, n.Serving().Error())
 	}
-	return warnings
+	return append(warnings, n.regions.Warnings()...)
 }
 
 // gossipAnew makes this process known under its new id, after a later process has taken its

@@ -23,6 +23,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/disk"
 	"github.com/ringlimit/ringlimit/owner/driver"
+	"github.com/ringlimit/ringlimit/region"
 	"github.com/ringlimit/ringlimit/ring"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"
@@ -38,24 +39,26 @@ type Node struct {
 	params     ring.Params
 	nobody     *ring.Ring // of no members
 
-	table    *owner.Table
-	fallback *owner.Table // counts for on_failure
-	driver   *driver.Driver
-	disk     *disk.Disk // nil without a data directory
-	router   *forward.Router
-	pool     *peerrpc.Pool
-	server   *peerrpc.Server
-	peer     net.Listener
-	gossip   atomic.Pointer[gossip.Gossip] // another one after a change of names
-	secrets  *secrets
-	place    *owner.Place               // where counters lie
-	birth    atomic.Pointer[live.Birth] // of the cluster, as far as this node has its record
-	rules    *live.Rules
-	namer    *rules.Namer // nil: clients are counted by their keys
-	metrics  *metrics.Metrics
-	recorder *watch.Recorder
-	scratch  sync.Pool // of *scratch
-	batches  sync.Pool // of *batch
+	table      *owner.Table
+	fallback   *owner.Table // counts for on_failure
+	driver     *driver.Driver
+	disk       *disk.Disk // nil without a data directory
+	router     *forward.Router
+	pool       *peerrpc.Pool
+	server     *peerrpc.Server
+	peer       net.Listener
+	regions    *region.Regions
+	regionPort net.Listener                  // nil: other regions connect to other nodes
+	gossip     atomic.Pointer[gossip.Gossip] // another one after a change of names
+	secrets    *secrets
+	place      *owner.Place               // where counters lie
+	birth      atomic.Pointer[live.Birth] // of the cluster, as far as this node has its record
+	rules      *live.Rules
+	namer      *rules.Namer // nil: clients are counted by their keys
+	metrics    *metrics.Metrics
+	recorder   *watch.Recorder
+	scratch    sync.Pool // of *scratch
+	batches    sync.Pool // of *batch
 
 	view          atomic.Pointer[membership.View]
 	showing       sync.Mutex                     // held to show the driver its members

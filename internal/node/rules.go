@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"iter"
-	"slices"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/limit"
@@ -181,8 +180,12 @@ func (n *Node) announceRules(s membership.RulesSummary) {
 // which spares that node to send them; and their metrics begin.
 func (n *Node) prepareRules(set *rules.Set) {
 	n.metrics.RulesChanged()
+	n.regions.RulesChanged()
 	first := append(firstOf(set.Rules(), learnAhead), firstOf(set.AddressLimits(), learnAhead)...)
-	learnt := slices.Clone(first)
+	var learnt []*limit.Rule
+	for _, rule := range first {
+		learnt = append(learnt, n.partOf(rule))
+	}
 	for _, name := range set.Domains() {
 		learnt = append(learnt, set.Domain(name).AuxiliaryRules()...)
 	}

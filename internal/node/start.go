@@ -85,6 +85,7 @@ func newNode(cfg Config) (*Node, error) {
 	n.configured = cfg.Rules
 	n.rules = n.newRules()
 	n.table = owner.NewTable(owner.Config{Partitions: n.params.Partitions, Memory: cfg.Memory, Now: n.clock.Now, Place: n.place})
+	n.regions = n.newRegions()
 	n.fallback = newFallbackTable(cfg.Memory, n.clock.Now)
 	n.metrics = metrics.New(metrics.Node{
 		Members:    n.Members,
@@ -124,6 +125,9 @@ func (n *Node) open() (err error) {
 		return &StartError{"peer", err}
 	}
 	n.peer = listen.LogErrors(n.peer, n.cfg.Logger)
+	if err := n.openRegionPort(); err != nil {
+		return err
+	}
 	n.self = n.cfg.self(n.cfg.advertised(n.peer.Addr()), n.params.Placement())
 	n.self.TLS, n.self.Secrets = n.peerTLS() != nil, n.secrets.ids()
 	n.self.Rules, n.self.List, n.self.Seed = n.RulesSummary(), n.list.Load().Count, n.birth.Load().Seed
@@ -154,6 +158,7 @@ func (n *Node) assemble() {
 		Dial:     n.pool.Probe,
 		Announce: n.announce,
 		Publish:  n.publish,
+		Slept:    func() { n.router.ExpireLeases() },
 		Observer: n.metrics,
 		Logger:   n.cfg.Logger,
 	})
@@ -205,6 +210,7 @@ func (n *Node) newServer() *peerrpc.Server {
 		RequireTLS: n.cfg.RequirePeerTLS,
 		Decider:    n.driver,
 		Lender:     n.driver,
+		Part:       n.regions.PartByID,
 		Receive:    n.receive,
 		Rules:      n.rules.Store(),
 		List:       func() bootstrap.List { return *n.list.Load() },
@@ -251,6 +257,8 @@ func (n *Node) run() {
 	n.background.Go(func() { n.renewConnections(ctx) })
 	n.background.Go(func() { n.gossipAnnouncements(ctx) })
 	n.background.Go(func() { n.rules.Run(ctx) })
+	n.background.Go(func() { n.regions.Run(ctx) })
+	n.background.Go(func() { n.serveRegions(ctx) })
 	n.background.Go(func() { n.runDisk(ctx) })
 	n.background.Go(func() { n.remember(ctx) })
 	n.background.Go(func() { n.runRecorder(ctx) })

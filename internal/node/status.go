@@ -71,6 +71,8 @@ func (n *Node) report() *watch.Report {
 		Unguarded:   partitions.Unguarded,
 		Fenced:      partitions.Fenced,
 		DiskFailing: n.metrics.DiskFails(),
+		Leases:      n.router.Leases(),
+		Region:      n.regions.Status(),
 	}
 	r.Health.RulesFile, _ = n.RulesFile()
 	if err := n.Serving(); err != nil && !n.leaving.Load() {

@@ -13,7 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/ring"
 )
 
-// Config is what a Driver needs. All fields are required. None of its functions
+// Config is what a Driver needs. All fields but Slept are required. None of its functions
 // may block or call the driver: they are called under its lock.
 type Config struct {
 	Self  membership.Member // joining
@@ -29,7 +29,9 @@ type Config struct {
 	Announce func(state membership.State, seq uint64)
 	// Publish takes the ring that checks are to be sent by. It is called again
 	// for the same ring when a member may have another address.
-	Publish  func(*ring.Ring)
+	Publish func(*ring.Ring)
+	// Slept says that the machine has stood still, clock and all.
+	Slept    func()
 	Observer Observer
 	Logger   *slog.Logger
 }

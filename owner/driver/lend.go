@@ -3,11 +3,12 @@ package driver
 import (
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/borrow"
 )
 
 // Lend answers a borrower as owner.Table's does, and never waits for a partition. For the standby, to lend
 // units or to renew their lease is to charge them: if replicated is not nil, the reply may leave when it is closed.
-func (d *Driver) Lend(now int64, c *owner.Call, r *owner.LeaseRequest) (reply owner.LeaseReply, replicated <-chan struct{}, err error) {
+func (d *Driver) Lend(now int64, c *owner.Call, r *borrow.Request) (reply borrow.Reply, replicated <-chan struct{}, err error) {
 	if reply, err = d.cfg.Table.Lend(now, c, r); err != nil || reply.Right <= r.Spent || !d.guarded(c) {
 		return reply, nil, err
 	}

@@ -40,6 +40,10 @@ func (d *Driver) tick(slept time.Duration) {
 		d.alarm = math.MaxInt64
 		if slept > mostSlept {
 			d.core.Suspended(now)
+			d.cfg.Table.ExpireBorrowed()
+			if d.cfg.Slept != nil {
+				d.cfg.Slept()
+			}
 		}
 		d.core.Tick(now)
 		d.parked.sweep(now)

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"bytes"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
@@ -30,7 +31,7 @@ const (
 var trackedRecord = rules.EntityName{Kind: "file", Name: "tracked"}
 
 func isRules(n rules.EntityName) bool {
-	return n.Kind == rules.TierEntity || n.Kind == rules.ClientEntity || n.Kind == rules.DomainEntity
+	return n.Kind == rules.TierEntity || n.Kind == rules.ClientEntity || n.Kind == rules.DomainEntity || n.Kind == rules.RegionsEntity
 }
 
 // fileRecord names the file record of an entity.
@@ -88,4 +89,27 @@ func (s *Store) clusters() (ids []string) {
 	}
 	slices.Sort(ids)
 	return ids
+}
+
+// regionRecord has which region the cluster is, and which lists of regions it has had; see package region.
+func regionRecord() rules.EntityName { return rules.EntityName{Kind: "region", Name: "history"} }
+
+// RegionHistory returns that record, or nil. A change of it comes with another Set.
+func (r *Rules) RegionHistory() []byte {
+	e, _ := r.store.Get(regionRecord())
+	return e.Body
+}
+
+// PutRegionHistory writes that record, unless it is not was any more. The error is ErrNoRules, or that of the file.
+func (r *Rules) PutRegionHistory(was, is []byte) error {
+	if !r.begun.Load() {
+		return ErrNoRules
+	}
+	r.store.mu.Lock()
+	defer r.store.mu.Unlock()
+	if !bytes.Equal(r.store.entries[regionRecord()].Body, was) {
+		return nil
+	}
+	_, err := r.store.write(map[rules.EntityName][]byte{regionRecord(): is})
+	return err
 }

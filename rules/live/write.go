@@ -38,6 +38,8 @@ func parse(name rules.EntityName, body, current []byte) ([]byte, error) {
 		return rules.ParseClientBody(name.Name, body)
 	case rules.DomainEntity:
 		return rules.ParseDomainBody(name.Name, body)
+	case rules.RegionsEntity:
+		return rules.ParseRegionsBody(body)
 	}
 	return nil, fmt.Errorf("%s: there is no such kind", name)
 }

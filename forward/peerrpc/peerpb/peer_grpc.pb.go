@@ -415,3 +415,155 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 	},
 	Metadata: "peer.proto",
 }
+
+const (
+	Region_Hello_FullMethodName = "/ringlimit.peer.v1.Region/Hello"
+	Region_Lease_FullMethodName = "/ringlimit.peer.v1.Region/Lease"
+)
+
+// RegionClient is the client API for Region service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Region is what a node offers to the nodes of other regions, on a port of its own. Both sides show a
+// certificate, in TLS 1.3, that has their region's name as a DNS name. The caller says which region it is in the
+// metadata ringlimit-region.
+type RegionClient interface {
+	// Hello is called each second. It shows that the link works, and which lists of regions the other has had.
+	Hello(ctx context.Context, in *HelloRequest, opts ...grpc.CallOption) (*HelloResponse, error)
+	// Lease is Peer.Lease for global limits. The node passes the requests on to the owners in its cluster.
+	Lease(ctx context.Context, in *LeaseRequests, opts ...grpc.CallOption) (*LeaseReplies, error)
+}
+
+type regionClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewRegionClient(cc grpc.ClientConnInterface) RegionClient {
+	return &regionClient{cc}
+}
+
+func (c *regionClient) Hello(ctx context.Context, in *HelloRequest, opts ...grpc.CallOption) (*HelloResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(HelloResponse)
+	err := c.cc.Invoke(ctx, Region_Hello_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *regionClient) Lease(ctx context.Context, in *LeaseRequests, opts ...grpc.CallOption) (*LeaseReplies, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(LeaseReplies)
+	err := c.cc.Invoke(ctx, Region_Lease_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// RegionServer is the server API for Region service.
+// All implementations must embed UnimplementedRegionServer
+// for forward compatibility.
+//
+// Region is what a node offers to the nodes of other regions, on a port of its own. Both sides show a
+// certificate, in TLS 1.3, that has their region's name as a DNS name. The caller says which region it is in the
+// metadata ringlimit-region.
+type RegionServer interface {
+	// Hello is called each second. It shows that the link works, and which lists of regions the other has had.
+	Hello(context.Context, *HelloRequest) (*HelloResponse, error)
+	// Lease is Peer.Lease for global limits. The node passes the requests on to the owners in its cluster.
+	Lease(context.Context, *LeaseRequests) (*LeaseReplies, error)
+	mustEmbedUnimplementedRegionServer()
+}
+
+// UnimplementedRegionServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedRegionServer struct{}
+
+func (UnimplementedRegionServer) Hello(context.Context, *HelloRequest) (*HelloResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Hello not implemented")
+}
+func (UnimplementedRegionServer) Lease(context.Context, *LeaseRequests) (*LeaseReplies, error) {
+	return nil, status.Error(codes.Unimplemented, "method Lease not implemented")
+}
+func (UnimplementedRegionServer) mustEmbedUnimplementedRegionServer() {}
+func (UnimplementedRegionServer) testEmbeddedByValue()                {}
+
+// UnsafeRegionServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to RegionServer will
+// result in compilation errors.
+type UnsafeRegionServer interface {
+	mustEmbedUnimplementedRegionServer()
+}
+
+func RegisterRegionServer(s grpc.ServiceRegistrar, srv RegionServer) {
+	// If the following call panics, it indicates UnimplementedRegionServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&Region_ServiceDesc, srv)
+}
+
+func _Region_Hello_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(HelloRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RegionServer).Hello(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Region_Hello_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RegionServer).Hello(ctx, req.(*HelloRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Region_Lease_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(LeaseRequests)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RegionServer).Lease(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Region_Lease_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RegionServer).Lease(ctx, req.(*LeaseRequests))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// Region_ServiceDesc is the grpc.ServiceDesc for Region service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var Region_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "ringlimit.peer.v1.Region",
+	HandlerType: (*RegionServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "Hello",
+			Handler:    _Region_Hello_Handler,
+		},
+		{
+			MethodName: "Lease",
+			Handler:    _Region_Lease_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "peer.proto",
+}

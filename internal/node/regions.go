@@ -1,0 +1,153 @@
+package node
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/ringlimit/ringlimit/internal/listen"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner/borrow"
+	"github.com/ringlimit/ringlimit/region"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/rules/live"
+)
+
+// Region is ringlimit.Region, which says what the fields are for.
+type Region struct {
+	Name         string
+	Listen       string
+	Certificates func() (own *tls.Certificate, authorities *x509.CertPool)
+}
+
+func (n *Node) newRegions() *region.Regions {
+	return region.New(region.Config{
+		Name:         n.cfg.Region.Name,
+		Certificates: n.cfg.Region.Certificates,
+		Dial:         n.cfg.Dial,
+		Rules:        n.rules,
+		Spread:       n.rulesSpread,
+		Naming:       n.naming,
+		Table:        n.table,
+		Lend:         n.lendToRegion,
+		Now:          n.clock.Now,
+		Logger:       n.cfg.Logger,
+	})
+}
+
+// openRegionPort opens the port for other regions, if this node has one.
+func (n *Node) openRegionPort() error {
+	if n.cfg.Region.Listen == "" {
+		return nil
+	}
+	l, err := n.cfg.Listen("tcp", n.cfg.Region.Listen)
+	if err != nil {
+		return &StartError{"region-listen", err}
+	}
+	n.regionPort = listen.LogErrors(l, n.cfg.Logger)
+	return nil
+}
+
+func (n *Node) serveRegions(ctx context.Context) {
+	if n.regionPort == nil {
+		return
+	}
+	if err := n.regions.Serve(ctx, n.regionPort); err != nil {
+		n.cfg.Logger.Error("the port for other regions stopped", "error", err)
+	}
+}
+
+// RegionAddr is where other regions connect to; empty: nowhere.
+func (n *Node) RegionAddr() string {
+	if n.regionPort == nil {
+		return ""
+	}
+	return n.regionPort.Addr().String()
+}
+
+func (n *Node) rulesSpread() bool {
+	digest := n.RulesSummary().Digest
+	return !slices.ContainsFunc(n.others(), func(m membership.Member) bool { return m.Rules.Digest != digest })
+}
+
+// naming has all that the name of a counter depends on, beside the rules and the request. A region that lent under
+// another name than its own clients are counted by would spend its part twice.
+func (n *Node) naming() string {
+	hash, prefix := "", rules.DefaultIPv6Prefix
+	if n.cfg.Identity != nil {
+		prefix = n.cfg.Identity.IPv6Prefix()
+	}
+	if n.namer != nil {
+		hash = n.namer.Hash("")
+	}
+	return fmt.Sprint(n.cfg.Names, n.cfg.IgnorePathCase, prefix, hash)
+}
+
+// lendToRegion passes the requests of another region on to the owners of their counters.
+func (n *Node) lendToRegion(ctx context.Context, requests []borrow.Request) []*borrow.Reply {
+	places := map[membership.NodeID][]int{}
+	for i := range requests {
+		if _, id, ok := n.router.Locate(requests[i].Counter); ok {
+			places[id] = append(places[id], i)
+		}
+	}
+	replies := make([]*borrow.Reply, len(requests))
+	var asking sync.WaitGroup
+	for id, places := range places {
+		asking.Go(func() {
+			theirs := make([]borrow.Request, len(places))
+			for k, i := range places {
+				theirs[k] = requests[i]
+			}
+			for k, reply := range n.lendAt(ctx, id, theirs) {
+				replies[places[k]] = reply
+			}
+		})
+	}
+	asking.Wait()
+	return replies
+}
+
+// lendAt returns no replies if the owner cannot be asked. The borrower asks again.
+func (n *Node) lendAt(ctx context.Context, id membership.NodeID, requests []borrow.Request) []*borrow.Reply {
+	if id == n.id() {
+		return n.server.Lend(ctx, requests)
+	}
+	replies, _ := n.pool.Borrow(ctx, id, requests)
+	return replies
+}
+
+// partOf returns the rule by which this cluster decides for one of the rules in force.
+func (n *Node) partOf(rule *limit.Rule) *limit.Rule {
+	if rule.Scope != limit.ScopeGlobal {
+		return rule
+	}
+	return n.regions.Part(rule)
+}
+
+// nameWhole has the verdict of a region's part name the rule as it was written.
+func nameWhole(v *limit.Verdict) {
+	if v.Rule.Scope == limit.ScopeGlobal {
+		v.Rule = v.Rule.Whole()
+		v.Limit = v.Rule.Capacity()
+	}
+}
+
+// Regions is the list of regions as it was written, and its entity tag; false when there is none.
+func (n *Node) Regions() (body []byte, etag string, ok bool) { return n.rules.Entity(regionList()) }
+
+// PutRegions replaces the list of regions.
+func (n *Node) PutRegions(body []byte, p live.Precondition) (Written, error) {
+	return n.put(regionList(), body, p)
+}
+
+// DeleteRegions deletes the list of regions.
+func (n *Node) DeleteRegions(p live.Precondition) (Written, error) { return n.delete(regionList(), p) }
+
+func regionList() rules.EntityName {
+	return rules.EntityName{Kind: rules.RegionsEntity, Name: rules.RegionList}
+}

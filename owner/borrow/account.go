@@ -1,0 +1,249 @@
+package borrow
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Lender is another region that can be asked.
+type Lender struct {
+	Name      string
+	RoundTrip time.Duration
+}
+
+const (
+	horizonTicks = 2   // a region asks for what its clients take in so long
+	growth       = 4   // and for so many times that after a refusal: deny caches hide how much is asked for
+	reserveShare = 100 // between checks it keeps this part of the whole capacity from each lender
+	reserveTime  = 30  // for this part of the rule's cycle, so that a slow client's next check finds units
+)
+
+// Account is what a region has borrowed of one counter, and how much its clients need.
+type Account struct {
+	counter []byte
+	rule    *limit.Rule // the region's part
+	tick    int64
+	sources []*source
+
+	demand    [3]int64 // of this tick and of the two before
+	ticked    int64
+	cost      int64 // of the latest check
+	shortAt   int64 // when a check last found less than half of the own part free
+	refusedAt int64
+}
+
+// source is the lease of one lender, and what is known of that.
+type source struct {
+	Lease
+	lender string
+	free   int64 // by its last reply; before the first one it is taken to have some
+	freeAt int64 // when it will have something, if it has nothing
+
+	sent, pause, pausedUntil int64
+	unsureUntil              int64 // it may have lent units in a reply that was lost
+}
+
+// NewAccount makes the account of a counter. It copies the name.
+func NewAccount(counter []byte) *Account { return &Account{counter: slices.Clone(counter)} }
+
+// Short reports whether a region that has so much of its part free should borrow, and spend what it has
+// borrowed first. The other half of its part is for the time until an answer comes.
+func Short(part *limit.Rule, free int64) bool { return free <= 0 || 2*free < part.Capacity() }
+
+// Note counts units that the region's own clients have asked for. What other regions spend is no demand: they
+// would borrow in a circle.
+func (a *Account) Note(now int64, part *limit.Rule, units int64, short bool) {
+	if part != a.rule {
+		a.rule, a.tick = part, int64(part.RegionTick())
+	}
+	a.advance(now)
+	a.demand[0], a.cost = min(a.demand[0]+units, limit.MaxCost), units
+	if short {
+		a.shortAt = now
+	}
+}
+
+func (a *Account) advance(now int64) {
+	for range a.demand {
+		if now-a.ticked < a.tick {
+			return
+		}
+		a.demand, a.ticked = [3]int64{0, a.demand[0], a.demand[1]}, a.ticked+a.tick
+	}
+	a.ticked = now
+}
+
+// Left is what may be spent now.
+func (a *Account) Left(now int64) (units int64) {
+	for _, s := range a.sources {
+		units += s.Left(now)
+	}
+	return units
+}
+
+// Spend takes units, of which so many are Left. Those of the fullest lender go first: its bucket would soon
+// refill no more.
+func (a *Account) Spend(now, units int64) {
+	slices.SortStableFunc(a.sources, func(x, y *source) int { return cmp.Compare(y.free, x.free) })
+	for _, s := range a.sources {
+		if n := min(units, s.Left(now)); n > 0 {
+			s.Spend(now, n)
+			units -= n
+		}
+	}
+}
+
+// Return takes back units that were spent at that time, as far as their lenders were not told.
+func (a *Account) Return(spent, units int64) {
+	for _, s := range a.sources {
+		if n := min(units, s.unreported()); s.Return(spent, n) {
+			units -= n
+		}
+	}
+}
+
+// Refuse notes a refusal, and returns how long it is at least until a lender has sent more.
+func (a *Account) Refuse(now int64, lenders []Lender) time.Duration {
+	a.refusedAt = now
+	soonest := int64(Never)
+	for _, l := range lenders {
+		s := a.source(l.Name)
+		asked := max(now, s.pausedUntil)
+		if s.asking {
+			asked = s.sent
+		}
+		trip := int64(l.RoundTrip + l.RoundTrip/8 + Gathering)
+		soonest = min(soonest, max(asked, s.freeAt)+trip-now)
+	}
+	return max(time.Duration(soonest), Gathering)
+}
+
+// Gathering is how long a request may wait for others that go the same way.
+const Gathering = 10 * time.Millisecond
+
+func (a *Account) source(lender string) *source {
+	i := slices.IndexFunc(a.sources, func(s *source) bool { return s.lender == lender })
+	if i < 0 {
+		i, a.sources = len(a.sources), append(a.sources, &source{lender: lender, free: 1})
+	}
+	return a.sources[i]
+}
+
+// busy reports whether the own part was short a moment ago.
+func (a *Account) busy(now int64) bool { return now-a.shortAt < horizonTicks*a.tick }
+
+// reserveUntil is when the account stops to wait for another check.
+func (a *Account) reserveUntil() int64 {
+	return a.shortAt + max(horizonTicks*a.tick, int64(a.rule.Cycle()/reserveTime))
+}
+
+// want is how many units of a lender the region would like to have left.
+func (a *Account) want(now int64, s *source) (units int64) {
+	if s.free > 0 && now < a.reserveUntil() { // its last units are for whichever region needs them
+		units = max(a.cost, (a.rule.Capacity()+a.rule.Elsewhere.Capacity)/reserveShare)
+	}
+	if a.busy(now) {
+		units = max(units, horizonTicks*slices.Max(a.demand[:]))
+	}
+	if now-a.refusedAt < a.tick {
+		units *= growth
+	}
+	return min(units, a.rule.Elsewhere.Capacity)
+}
+
+// dueAt is when a lender is to be asked next, unless the demand changes.
+func (a *Account) dueAt(now int64, s *source) int64 {
+	want, left, at := a.want(now, s), s.Left(now), int64(Never)
+	switch {
+	case s.asking:
+		return Never
+	case now < s.until && s.unreported() > 0, left > 2*want, now < s.unsureUntil:
+		at = s.sent + a.tick
+	case left > 0:
+		at = max(s.sent+a.tick, s.until-limit.LeaseTicks*a.tick/2)
+	}
+	if 2*left < want && a.busy(now) {
+		at = min(at, s.pausedUntil)
+	}
+	return at
+}
+
+// Next is when Due is to be called.
+func (a *Account) Next(now int64, lenders []Lender) int64 {
+	next := now + limit.LeaseTicks*a.tick/2
+	if a.busy(now) {
+		next = now + a.tick // demand fades
+	}
+	for _, l := range lenders {
+		next = min(next, a.dueAt(now, a.source(l.Name)))
+	}
+	return next
+}
+
+// Due calls send for each request that is due. Each needs an Answer, or no other follows for that lender.
+func (a *Account) Due(now int64, lenders []Lender, send func(to Lender, r Request)) {
+	a.advance(now)
+	for _, l := range lenders {
+		s := a.source(l.Name)
+		if now < a.dueAt(now, s) {
+			continue
+		}
+		if s.Over(now) && s.right > 0 {
+			s.close() // the lender charges all of it
+		}
+		want := a.want(now, s)
+		keep := want
+		if s.left <= 2*want {
+			keep = s.left
+		}
+		r := s.Request(now, keep, want, time.Duration(a.tick))
+		r.Counter, r.Rule, r.Region, s.sent = a.counter, a.rule.WholeID(), true, now
+		send(l, r)
+	}
+}
+
+// Answer takes the reply to a request; nil: there is none. A lender that had nothing is asked again after 1, 2,
+// 4 … round trips, or when it will have something, and at the horizon in any case.
+func (a *Account) Answer(now int64, from Lender, r *Request, reply *Reply) {
+	s := a.source(from.Name)
+	if !s.Answer(r, reply) {
+		return
+	}
+	s.pause = min(max(2*s.pause, int64(max(from.RoundTrip, Gathering))), horizonTicks*a.tick)
+	switch {
+	case reply == nil && r.Want > 0:
+		s.unsureUntil = s.renewal
+	case reply == nil:
+	case reply.Unknown:
+		s.pause, s.unsureUntil = 0, 0
+	default:
+		s.free, s.freeAt, s.unsureUntil = reply.Free, s.sent+int64(reply.RetryAfter), 0
+		if reply.Right > r.Right || reply.Right-r.Spent >= r.Want {
+			s.pause = 0
+		}
+	}
+	s.pausedUntil = min(max(now+s.pause, s.freeAt), now+horizonTicks*a.tick)
+}
+
+// GiveUpReserve has an account that only waits for another check give back what it has.
+func (a *Account) GiveUpReserve(now int64) {
+	if !a.busy(now) {
+		a.shortAt = 0
+	}
+}
+
+// Over reports whether the account has nothing, and wants nothing.
+func (a *Account) Over(now int64) bool {
+	open := func(s *source) bool { return !s.Over(now) || now < s.unsureUntil }
+	return now >= a.reserveUntil() && !slices.ContainsFunc(a.sources, open)
+}
+
+// Expire is Lease.Expire for all leases.
+func (a *Account) Expire() {
+	for _, s := range a.sources {
+		s.Expire()
+	}
+}

@@ -1,0 +1,202 @@
+package owner
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner/borrow"
+)
+
+// The counter of a global rule counts this region's part. When that runs short, an account beside it borrows
+// from the other regions. Accounts stay with the node: when a partition moves they give back what they have.
+
+// MaxAccounts is how many counters a table borrows for at once. The others have their region's part.
+const MaxAccounts = 1 << 16
+
+// borrowing is what the accounts of all partitions share.
+type borrowing struct {
+	lenders  atomic.Pointer[[]borrow.Lender]
+	accounts atomic.Int64
+	sooner   chan struct{}
+}
+
+// account is an Account, and when it is to be looked at.
+type account struct {
+	*borrow.Account
+	next int64
+}
+
+// SetLenders says which regions can be asked. The table keeps the slice.
+func (t *Table) SetLenders(lenders []borrow.Lender) { t.borrowing.lenders.Store(&lenders) }
+
+func (t *Table) lenders() []borrow.Lender { return *t.borrowing.lenders.Load() }
+
+// Accounts is for how many counters the table borrows from other regions.
+func (t *Table) Accounts() int { return int(t.borrowing.accounts.Load()) }
+
+// decidePart answers a call by the region's part and by what it has borrowed.
+func (t *Table) decidePart(p *partition, now int64, c *Call, v *limit.Verdict) error {
+	own := *c
+	if c.Mode != limit.Refund {
+		own.Mode = limit.Peek
+	} else if a := p.accounts[c.ID]; a != nil && c.Rule.Capacity() == 0 && c.Age > 0 {
+		a.Return(now-int64(c.Age), c.Cost) // there is no counter to give it back to
+	}
+	_ = t.decideOwn(p, now, &own, v) // only a Take can fail
+	free, borrowed := v.Remaining, p.borrowed(now, c.ID)
+	v.Remaining += borrowed
+	switch {
+	case c.Mode == limit.Refund || c.Cost < 1 || c.Cost > c.Rule.LargestCost():
+		return nil
+	case c.Cost > v.Remaining:
+		t.refusePart(p, now, c, v)
+		return nil
+	}
+	v.Allowed, v.Reason, v.RetryAfter = true, limit.NoReason, 0
+	if c.Mode == limit.Peek {
+		return nil
+	}
+	own.Mode = limit.Take
+	if own.Cost -= t.spendBorrowed(p, now, c, c.Cost, free-c.Cost); own.Cost > 0 {
+		if err := t.decideOwn(p, now, &own, v); err != nil {
+			return err
+		}
+	}
+	v.Remaining = free + borrowed - c.Cost
+	return nil
+}
+
+func (p *partition) borrowed(now int64, id ID) int64 {
+	if a := p.accounts[id]; a != nil {
+		return a.Left(now)
+	}
+	return 0
+}
+
+// refusePart completes a refusal, which a Peek may be: that is all that a group asks before it is refused.
+func (t *Table) refusePart(p *partition, now int64, c *Call, v *limit.Verdict) {
+	if v.Reason != limit.NoReason { // the own part will never do
+		v.Reason, v.RetryAfter = limit.NoReason, borrow.Never
+	}
+	if a := t.note(p, now, c, c.Cost, true); a != nil {
+		v.RetryAfter = min(v.RetryAfter, a.Refuse(now, t.lenders()))
+		t.schedule(p, a, now)
+	}
+	if v.RetryAfter == borrow.Never { // a link may be back by then
+		v.RetryAfter = time.Second
+	}
+	v.ResetAfter = max(v.ResetAfter, v.RetryAfter)
+}
+
+// spendBorrowed pays as many of the units as it should by what was borrowed, and returns how many. The own part
+// would have so much free if it paid them all.
+func (t *Table) spendBorrowed(p *partition, now int64, c *Call, units, free int64) (paid int64) {
+	short := borrow.Short(c.Rule, free)
+	a := t.note(p, now, c, units, short)
+	if a == nil || !short {
+		return 0
+	}
+	paid = min(units, a.Left(now))
+	a.Spend(now, paid)
+	t.schedule(p, a, now)
+	return paid
+}
+
+// note tells the counter's account of demand, and returns it. A counter that is short gets one if it can.
+func (t *Table) note(p *partition, now int64, c *Call, units int64, short bool) *account {
+	a := p.accounts[c.ID]
+	if a == nil {
+		if !short || len(t.lenders()) == 0 || t.Accounts() >= MaxAccounts {
+			return nil
+		}
+		if p.accounts == nil {
+			p.accounts = map[ID]*account{}
+		}
+		a = &account{borrow.NewAccount(c.Counter), borrow.Never}
+		p.accounts[c.ID] = a
+		t.borrowing.accounts.Add(1)
+	}
+	a.Note(now, c.Rule, units, short)
+	return a
+}
+
+// schedule sees to it that the account is looked at in time.
+func (t *Table) schedule(p *partition, a *account, now int64) {
+	if a.next = min(a.next, a.Next(now, t.lenders())); a.next >= p.nextAccount.Load() {
+		return
+	}
+	p.nextAccount.Store(a.next)
+	select {
+	case t.borrowing.sooner <- struct{}{}:
+	default:
+	}
+}
+
+// BorrowSooner receives when Borrowings is to be called before the time that it has returned.
+func (t *Table) BorrowSooner() <-chan struct{} { return t.borrowing.sooner }
+
+// Borrowing is a request that is to be sent to another region.
+type Borrowing struct {
+	borrow.Request
+	From borrow.Lender
+
+	partition *partition
+	account   *account
+}
+
+// Borrowings returns the requests that are due, and when to call it again. Each needs a call of Borrowed.
+func (t *Table) Borrowings(now int64) (due []Borrowing, next int64) {
+	next = borrow.Never
+	for i := range t.partitions {
+		p := &t.partitions[i]
+		if p.nextAccount.Load() <= now {
+			due = t.appendBorrowings(due, p, now)
+		}
+		next = min(next, p.nextAccount.Load())
+	}
+	return due, next
+}
+
+func (t *Table) appendBorrowings(due []Borrowing, p *partition, now int64) []Borrowing {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	lenders, next := t.lenders(), int64(borrow.Never)
+	for id, a := range p.accounts {
+		if a.next <= now {
+			if p.phase != Holding || t.Accounts() > MaxAccounts*3/4 {
+				a.GiveUpReserve(now)
+			}
+			a.Due(now, lenders, func(to borrow.Lender, r borrow.Request) { due = append(due, Borrowing{r, to, p, a}) })
+			if a.Over(now) {
+				delete(p.accounts, id)
+				t.borrowing.accounts.Add(-1)
+				continue
+			}
+			a.next = a.Next(now, lenders)
+		}
+		next = min(next, a.next)
+	}
+	p.nextAccount.Store(next)
+	return due
+}
+
+// Borrowed takes the reply to a request; nil: there is none.
+func (t *Table) Borrowed(now int64, b *Borrowing, reply *borrow.Reply) {
+	b.partition.mu.Lock()
+	defer b.partition.mu.Unlock()
+	b.account.Answer(now, b.From, &b.Request, reply)
+	t.schedule(b.partition, b.account, now)
+}
+
+// ExpireBorrowed is for a machine that has slept, clock and all: its lenders have gone on.
+func (t *Table) ExpireBorrowed() {
+	for i := range t.partitions {
+		p := &t.partitions[i]
+		p.mu.Lock()
+		for _, a := range p.accounts {
+			a.Expire()
+		}
+		p.mu.Unlock()
+	}
+}

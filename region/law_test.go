@@ -1,0 +1,366 @@
+package region
+
+import (
+	"container/heap"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/forward/lease"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/borrow"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+var seeds = flag.Int("region.seeds", 2, "how many runs each algorithm has in each case")
+
+const (
+	ms      = int64(time.Millisecond)
+	step    = 5 * ms
+	way     = 75 * ms // from one region to another
+	whole   = 6000
+	counter = "counter"
+)
+
+// algorithms returns a global rule of each.
+func algorithms(window time.Duration) (all []*limit.Rule) {
+	for _, spec := range []limit.Spec{
+		{Algorithm: limit.TokenBucket}, {Algorithm: limit.LeakyBucket, Burst: whole - 1, Police: true},
+		{Algorithm: limit.FixedWindow}, {Algorithm: limit.SlidingWindowLog}, {Algorithm: limit.SlidingWindowCounter},
+	} {
+		spec.Limit, spec.Window, spec.Scope = whole, window, limit.ScopeGlobal
+		r, err := limit.NewRule(spec)
+		if err != nil {
+			panic(err)
+		}
+		all = append(all, r)
+	}
+	return all
+}
+
+// faults says what goes wrong in a run.
+type faults struct {
+	network  bool // messages are lost, doubled and late; links are cut, also in one direction
+	moves    bool // counters go to other owners
+	lists    bool // regions get other weights, each at its own time
+	gateways bool // a node in each region borrows from its owner
+
+	hasty bool // planted: a region takes the part of a new list at once
+}
+
+// world is three regions with one counter: the real histories, tables, accounts and algorithms in virtual time.
+type world struct {
+	faults
+	*rand.Rand
+	rule    *limit.Rule
+	now     int64
+	regions []*site
+	cut     [3][3]int64 // until when nothing gets from one to the other
+	pending events
+
+	asked, uses []use
+	requests    int
+}
+
+// site is one region.
+type site struct {
+	index   int
+	parts   *parts
+	heard   map[string]*History
+	table   *owner.Table
+	before  []*owner.Table // owners that have given the counter away
+	gateway *lease.Borrower
+
+	deniedUntil int64 // the deny cache
+}
+
+type use struct{ at, cost int64 }
+
+type event struct {
+	at int64
+	do func()
+}
+
+type events []event
+
+func (e events) Len() int           { return len(e) }
+func (e events) Less(i, k int) bool { return e[i].at < e[k].at }
+func (e events) Swap(i, k int)      { e[i], e[k] = e[k], e[i] }
+func (e *events) Push(x any)        { *e = append(*e, x.(event)) }
+func (e *events) Pop() (x any) {
+	x, *e = (*e)[len(*e)-1], (*e)[:len(*e)-1]
+	return x
+}
+
+func nameOf(i int) string { return string(rune('a' + i)) }
+
+func newWorld(rule *limit.Rule, seed int, f faults) *world {
+	w := &world{faults: f, Rand: rand.New(rand.NewPCG(uint64(seed), 2)), rule: rule, now: 1000 * int64(rule.Window)}
+	for i := range 3 {
+		s := &site{index: i, heard: map[string]*History{}, gateway: lease.NewBorrower(func() {})}
+		s.parts, s.table = &parts{history: begin(nameOf(i), map[string]int64{"a": 1, "b": 1, "c": 1})}, newTable(i)
+		w.regions = append(w.regions, s)
+	}
+	return w
+}
+
+func newTable(region int) *owner.Table {
+	t := owner.NewTable(owner.Config{Partitions: 1})
+	t.SetPhase(0, owner.Holding)
+	var lenders []borrow.Lender
+	for _, other := range []int{(region + 1) % 3, (region + 2) % 3} {
+		lenders = append(lenders, borrow.Lender{Name: nameOf(other), RoundTrip: time.Duration(2 * way)})
+	}
+	t.SetLenders(lenders)
+	return t
+}
+
+func (w *world) call(s *site, cost int64) *owner.Call {
+	return &owner.Call{ID: owner.Seed(1).ID([]byte(counter)), Charge: limit.Charge{Counter: []byte(counter), Rule: s.parts.of(w.now, w.rule), Cost: cost}}
+}
+
+// run lets so much time pass. load says how many checks come to a region, in times the limit's rate.
+func (w *world) run(d time.Duration, load func(passed time.Duration, region int) float64) {
+	perStep := whole * float64(step) / float64(w.rule.Window)
+	for passed := time.Duration(0); passed < d; passed += time.Duration(step) {
+		for w.now += step; len(w.pending) > 0 && w.pending[0].at <= w.now; {
+			heap.Pop(&w.pending).(event).do()
+		}
+		w.harm()
+		for _, s := range w.regions {
+			for n := perStep*load(passed, s.index) + w.Float64(); n >= 1; n-- {
+				w.check(s)
+			}
+			w.tick(s)
+		}
+	}
+}
+
+func (w *world) check(s *site) {
+	cost := int64(1)
+	if w.network && w.IntN(50) == 0 {
+		cost += w.Int64N(20)
+	}
+	w.asked = append(w.asked, use{w.now, cost})
+	var v limit.Verdict
+	switch c := w.call(s, cost); {
+	case w.gateways && w.IntN(4) > 0 && s.gateway.Take(w.now, c, &v):
+	case w.now < s.deniedUntil:
+	default:
+		if _ = s.table.Decide(w.now, c, &v); !v.Allowed && cost == 1 {
+			s.deniedUntil = w.now + int64(min(v.RetryAfter, 5*time.Second))
+		}
+	}
+	if v.Allowed {
+		w.uses = append(w.uses, use{w.now, cost})
+	}
+}
+
+func (w *world) tick(s *site) {
+	due, _ := s.gateway.Due(w.now)
+	for _, r := range due {
+		reply, _ := s.table.Lend(w.now, w.call(s, 0), &r.Request)
+		s.gateway.Answer(&r, &reply)
+	}
+	for _, table := range append(s.before, s.table) {
+		due, _ := table.Borrowings(w.now)
+		for _, b := range due {
+			w.borrow(s, table, &b)
+		}
+	}
+	if w.now%int64(helloEvery) != 0 {
+		return
+	}
+	s.table.Sweep(w.now, 1)
+	s.parts = &parts{history: s.parts.history.after(w.now, s.heard, func(string) bool { return false })}
+	for _, other := range w.regions {
+		if heard := s.heard; other != s { // another list has other links
+			w.send(s, other, func() {
+				said := other.parts.history
+				w.send(other, s, func() { heard[said.Region] = said })
+			})
+		}
+	}
+}
+
+func (w *world) borrow(s *site, table *owner.Table, b *owner.Borrowing) {
+	w.requests++
+	lender := w.regions[b.From.Name[0]-'a']
+	w.after(int64(callTime), func() { table.Borrowed(w.now, b, nil) })
+	w.send(s, lender, func() {
+		reply, _ := lender.table.Lend(w.now, w.call(lender, 0), &b.Request)
+		w.send(lender, s, func() { table.Borrowed(w.now, b, &reply) })
+	})
+}
+
+func (w *world) send(from, to *site, arrive func()) {
+	switch {
+	case w.now < w.cut[from.index][to.index]:
+	case !w.network:
+		w.after(way, arrive)
+	default:
+		for range []int{0, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 2}[w.IntN(12)] {
+			w.after(way*[]int64{1, 1, 1, 1, 1, 2, 5, 20}[w.IntN(8)], arrive)
+		}
+	}
+}
+
+func (w *world) after(d int64, do func()) { heap.Push(&w.pending, event{w.now + d, do}) }
+
+func (w *world) harm() {
+	if w.network && w.IntN(1500) == 0 {
+		w.cut[w.IntN(3)][w.IntN(3)] = w.now + w.Int64N(int64(12*time.Second))
+	}
+	if s := w.regions[w.IntN(3)]; w.moves && w.IntN(1000) == 0 {
+		next := newTable(s.index)
+		s.table.SetPhase(0, owner.Released)
+		_ = next.Import(0, w.now, s.table.ExportThese(0, w.now, []owner.ID{w.call(s, 0).ID}))
+		s.table.SetPhase(0, owner.None)
+		s.table, s.before = next, append(s.before, s.table)
+	}
+	if w.lists && w.IntN(3000) == 0 {
+		weights := rules.Weights([]rules.Region{{Name: "a", Weight: 1 + w.Int64N(4)}, {Name: "b", Weight: w.Int64N(4)}, {Name: "c", Weight: w.Int64N(4)}})
+		for _, s := range w.regions {
+			w.after(w.Int64N(int64(6*time.Second)), func() { w.list(s, weights) })
+		}
+	}
+}
+
+func (w *world) list(s *site, weights map[string]int64) {
+	s.parts, s.heard = &parts{history: s.parts.history.with(w.now, weights)}, map[string]*History{}
+	if w.hasty {
+		s.parts.history.Eras = s.parts.history.Eras[len(s.parts.history.Eras)-1:]
+		s.parts.history.New = false
+	}
+}
+
+// admits returns the units of the uses that one counter admits, each at its own time, and of all.
+func admits(rule *limit.Rule, uses []use) (admitted, all int64) {
+	var s limit.State
+	for _, u := range uses {
+		var v limit.Verdict
+		if s, v = rule.Take(s, u.at, u.cost); v.Allowed {
+			admitted += u.cost
+		}
+		all += u.cost
+	}
+	return admitted, all
+}
+
+// excess is how many units a run has admitted that one counter would have refused, and how many in all.
+func excess(rule *limit.Rule, seed int, f faults) (units, all int64) {
+	w := newWorld(rule, seed, f)
+	var loads [3]float64
+	w.run(6*rule.Window, func(_ time.Duration, region int) float64 {
+		if w.IntN(400) == 0 {
+			loads[region] = []float64{0, 0, 0, 0.1, 0.3, 0.9, 1.5, 8}[w.IntN(8)]
+		}
+		return loads[region]
+	})
+	admitted, all := admits(rule, w.uses)
+	return all - admitted, all
+}
+
+func TestLawOneCounterAdmitsAllUses(t *testing.T) {
+	for name, f := range map[string]faults{
+		"nothing": {}, "network": {network: true}, "moves and gateways": {network: true, moves: true, gateways: true},
+		"lists": {lists: true}, "everything": {network: true, moves: true, gateways: true, lists: true},
+	} {
+		for _, rule := range algorithms(10 * time.Second) {
+			t.Run(fmt.Sprint(name, "/", rule.Algorithm), func(t *testing.T) {
+				t.Parallel()
+				for seed := range *seeds {
+					if units, all := excess(rule, seed, f); units > 0 || all < whole {
+						t.Errorf("seed %d: %d of %d units are too many", seed, units, all)
+					}
+				}
+			})
+		}
+	}
+}
+
+// The law can be broken: it is not enough that all parts of a list add up.
+func TestARegionHasToWaitForALargerPart(t *testing.T) {
+	for seed := range 20 {
+		for _, rule := range algorithms(10 * time.Second) {
+			if units, _ := excess(rule, seed, faults{lists: true, hasty: true}); units > 0 {
+				return
+			}
+		}
+	}
+	t.Error("no run has admitted too much")
+}
+
+// The figures of docs/regions.md.
+func TestRegionsRefuseLittle(t *testing.T) {
+	wandering := func(load float64) func(time.Duration, int) float64 {
+		return func(passed time.Duration, region int) float64 {
+			if int(passed/(40*time.Second))%3 == region {
+				return load * 10 / 12
+			}
+			return load / 12
+		}
+	}
+	bursts := func(in ...int) func(time.Duration, int) float64 { // the whole limit in two seconds
+		return func(passed time.Duration, region int) float64 {
+			if passed%(90*time.Second) < 2*time.Second && slices.Contains(in, region) {
+				return 30
+			}
+			return 0
+		}
+	}
+	for _, test := range []struct {
+		name  string
+		load  func(time.Duration, int) float64
+		cut   bool
+		least float64
+	}{
+		{"90 %", wandering(0.9), false, 0.99}, {"120 %", wandering(1.2), false, 0.96}, {"a burst in one", bursts(0), false, 0.9},
+		{"bursts in all", bursts(0, 1, 2), false, 0.97}, {"90 %, cut", wandering(0.9), true, 0.5},
+	} {
+		var shares, requests []float64
+		for _, rule := range algorithms(time.Minute) {
+			w := newWorld(rule, 1, faults{})
+			for i := 0; test.cut && i < 9; i++ {
+				w.cut[i/3][i%3] = borrow.Never
+			}
+			w.run(4*time.Minute, test.load)
+			perfect, _ := admits(rule, w.asked)
+			shares, requests = append(shares, float64(len(w.uses))/float64(perfect)), append(requests, float64(w.requests)/240)
+		}
+		t.Logf("%s: %.0f to %.0f %% of what one counter admits, with up to %.0f requests a second", test.name, 100*slices.Min(shares), 100*slices.Max(shares), slices.Max(requests))
+		if slices.Min(shares) < test.least {
+			t.Errorf("%s: %.3f, want %v", test.name, shares, test.least)
+		}
+	}
+}
+
+func TestWhatIsNotSpentComesBack(t *testing.T) {
+	rule := algorithms(time.Hour)[3]
+	w := newWorld(rule, 1, faults{})
+	w.run(3*time.Second, func(_ time.Duration, region int) float64 { return []float64{600, 0, 0}[region] })
+	w.run(3*time.Minute, func(time.Duration, int) float64 { return 0 })
+	left, accounts := int64(0), 0
+	for _, s := range w.regions {
+		var v limit.Verdict
+		look := w.call(s, 1)
+		look.Mode = limit.Peek
+		_ = s.table.Decide(w.now, look, &v)
+		left, accounts = left+v.Remaining, accounts+s.table.Accounts()
+	}
+	if used := int64(len(w.uses)); used < 2900 || left != whole-used || accounts > 0 {
+		t.Errorf("%d used, %d left, %d accounts", used, left, accounts)
+	}
+}
+
+func TestAQuietCounterCostsNoMessage(t *testing.T) {
+	w := newWorld(algorithms(10 * time.Second)[3], 1, faults{})
+	w.run(time.Minute, func(time.Duration, int) float64 { return 0.15 })
+	if w.requests > 0 || len(w.uses) != len(w.asked) {
+		t.Errorf("%d requests; %d of %d admitted", w.requests, len(w.uses), len(w.asked))
+	}
+}

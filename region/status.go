@@ -1,0 +1,82 @@
+package region
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// Status returns how the links are, or nil if the cluster is no region.
+func (r *Regions) Status() *status.Region {
+	p, ls := r.current(), r.links.Load()
+	if p.history == nil || len(p.set.Regions()) == 0 {
+		return nil
+	}
+	s := &status.Region{Name: p.history.Region, Borrowing: r.cfg.Table.Accounts(), Links: []status.Link{}}
+	if p.history.changing() && r.linked(p) {
+		s.WaitsFor = slices.DeleteFunc(p.history.waitsFor(ls.heard()), p.gone)
+	}
+	for _, l := range ls.all {
+		is := l.state.Load()
+		link := status.Link{Region: l.region.Name}
+		switch {
+		case is.err != nil:
+			link.Problem = is.err.Error()
+		case is.naming != r.cfg.Naming():
+			link.Problem = "its counters have other names: names, ignore_path_case and identity.ipv6_prefix have to be the same, and with hashed names the first secret"
+		default:
+			link.Up, link.RoundTripMS = true, is.roundTrip.Seconds()*1000
+		}
+		s.Links = append(s.Links, link)
+	}
+	return s
+}
+
+// Warnings lists what is wrong with the settings. Links are in Status.
+func (r *Regions) Warnings() []string {
+	p := r.current()
+	switch {
+	case len(p.set.Regions()) == 0:
+	case p.history == nil:
+		return []string{"the rules list regions, and no node of this cluster has the setting region: it admits the whole of each global limit"}
+	case r.cfg.Name != "" && r.cfg.Name != p.history.Region:
+		return []string{fmt.Sprintf("this node is set to be of the region %s, and its cluster is %s: it decides by that one's part, and borrows nothing", r.cfg.Name, p.history.Region)}
+	case !p.lists(p.history.Region):
+		return []string{fmt.Sprintf("this cluster is the region %s, which the rules do not list, or list as gone: it refuses all that a global limit applies to", p.history.Region)}
+	case r.cfg.Name == "" && r.cfg.Table.Stats().Holding > 0:
+		return []string{"this node owns counters and lacks the setting region: they have their region's part of global limits, and borrow nothing"}
+	case r.cfg.Table.Accounts() >= owner.MaxAccounts:
+		return []string{fmt.Sprintf("this node borrows for %d counters, which is the most: others have their region's part of global limits, and no more", owner.MaxAccounts)}
+	}
+	return nil
+}
+
+// logWarnings logs what has begun or ceased to be wrong.
+func (r *Regions) logWarnings() {
+	warnings := r.Warnings()
+	var why []any
+	if s := r.Status(); s != nil {
+		for _, l := range s.Links {
+			if !l.Up {
+				warnings, why = append(warnings, "nothing is borrowed from the region "+l.Region), append(why, l.Region, l.Problem)
+			}
+		}
+		if len(s.WaitsFor) > 0 {
+			warnings = append(warnings, "this region keeps the smaller of its parts until these have the same list of regions: "+strings.Join(s.WaitsFor, ", "))
+		}
+	}
+	for _, w := range warnings {
+		if !slices.Contains(r.told, w) {
+			r.cfg.Logger.Warn(w, why...)
+		}
+	}
+	for _, w := range r.told {
+		if !slices.Contains(warnings, w) {
+			r.cfg.Logger.Info("a problem of regions is over", "was", w)
+		}
+	}
+	r.told = warnings
+}

@@ -1,0 +1,178 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Limits on the list of regions.
+const (
+	MaxRegions   = 16
+	MaxWeight    = 1_000_000
+	maxAddresses = 16
+)
+
+// RegionList is the Name of the one entity of the kind [RegionsEntity].
+const RegionList = "all"
+
+// Region is a cluster that shares the rules with scope: global with others.
+type Region struct {
+	Name    string   `json:"-"`
+	Weight  int64    `json:"weight"`            // its part of each limit is in proportion to it; with 0 it only borrows
+	Connect []string `json:"connect,omitempty"` // host:port of some of its nodes
+	Gone    bool     `json:"gone,omitempty"`    // it admits nothing any more, and cannot say so itself
+}
+
+// Regions returns the regions, sorted by name. The slice is shared; do not change it.
+func (s *Set) Regions() []Region {
+	if e := s.regions[RegionList]; e.exists() {
+		return e.regions
+	}
+	return nil
+}
+
+// Regions returns the list of regions, for [New].
+func Regions(regions ...Region) Entry {
+	return Entry{name: EntityName{RegionsEntity, RegionList}, regions: regions}
+}
+
+// ParseRegionsBody reads the body of a PUT request for the regions, {"eu":{…},…}, and returns it in canonical
+// form. The error is an *[Error].
+func ParseRegionsBody(body []byte) (canonical []byte, err error) {
+	return canonicalBody(compileBody(EntityName{RegionsEntity, RegionList}, body, false))
+}
+
+// CheckRegionName returns an error if no region can have that name.
+func CheckRegionName(name string) error {
+	if ok, _ := regexp.MatchString(`^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$`, name); !ok || net.ParseIP(name) != nil {
+		return fmt.Errorf("%.64q is no name of a region; it stands in certificates as a DNS name, so it has up to 63 small letters, digits, hyphens and dots, like eu-west-1", name)
+	}
+	return nil
+}
+
+const regionExample = "{weight: 1, connect: [eu.limits.example.com:7705]}"
+
+func (r *reader) readRegions(ed *entityDraft, v *value) {
+	before := len(r.problems)
+	entries, _ := r.entries(v, ed.path, "{eu: "+regionExample+"}")
+	for _, e := range r.atMost(entries, MaxRegions, "regions") {
+		path := join(ed.path, e.key)
+		if err := CheckRegionName(e.key); err != nil {
+			r.report(e.at, path, "%v", err)
+		}
+		ed.regions = append(ed.regions, r.readRegion(e, path))
+	}
+	slices.SortFunc(ed.regions, func(a, b Region) int { return cmp.Compare(a.Name, b.Name) })
+	if len(r.problems) == before && len(Weights(ed.regions)) == 0 {
+		r.report(v.at, ed.path, "has no region with a weight; give one at least, like eu: %s", regionExample)
+	}
+}
+
+func (r *reader) readRegion(e member, path string) Region {
+	region, before := Region{Name: e.key, Weight: 1}, len(r.problems)
+	fields, _ := r.entries(e.value, path, regionExample)
+	for _, f := range fields {
+		switch path := join(path, f.key); {
+		case f.key != "weight" && f.key != "connect" && f.key != "gone":
+			r.report(f.at, path, "is no field of a region; these are: weight, connect, gone")
+		case f.value.kind == nullValue || f.value.isBlank():
+		case f.key == "connect":
+			region.Connect = r.readAddresses(f.value, path)
+		case f.key == "gone":
+			region.Gone, _ = r.boolean(f.value, path)
+		default:
+			if region.Weight, _ = r.integer(f.value, path); region.Weight < 0 || region.Weight > MaxWeight {
+				r.report(f.value.at, path, "is %d; it must be an integer from 0 to %d", region.Weight, MaxWeight)
+			}
+		}
+	}
+	if len(r.problems) == before && len(region.Connect) == 0 && !region.Gone {
+		r.report(e.at, join(path, "connect"), "is missing; a region is like %s", regionExample)
+	}
+	return region
+}
+
+func (r *reader) readAddresses(v *value, path string) (addresses []string) {
+	items := []*value{v} // a single address needs no brackets
+	if v.kind == listValue {
+		items = v.items
+	}
+	if len(items) > maxAddresses {
+		r.report(v.at, path, "has %d addresses; at most %d are allowed, and one may be a name for many nodes", len(items), maxAddresses)
+	}
+	for _, item := range items {
+		text, ok := r.text(item, path, "eu.limits.example.com:7705")
+		host, port, _ := net.SplitHostPort(strings.TrimSpace(text))
+		if n, err := strconv.ParseUint(port, 10, 16); ok && (err != nil || n == 0 || host == "" || strings.ContainsAny(host, "/ ")) {
+			r.report(item.at, path, "is %.64q; it must be host:port, like eu.limits.example.com:7705", text)
+		}
+		addresses = append(addresses, net.JoinHostPort(host, port))
+	}
+	return addresses
+}
+
+// compileRegions makes an entity whose plan has no rules.
+func (ed *entityDraft) compileRegions() entity {
+	byName := map[string]Region{}
+	for _, region := range ed.regions {
+		byName[region.Name] = region
+	}
+	return entity{plan: new(plan), origin: &origin{body: encode(byName), regions: ed.regions}}
+}
+
+// Weights returns the weights of those regions that have a part, by name.
+func Weights(regions []Region) map[string]int64 {
+	weights := map[string]int64{}
+	for _, region := range regions {
+		if region.Weight > 0 && !region.Gone {
+			weights[region.Name] = region.Weight
+		}
+	}
+	return weights
+}
+
+// PartOf returns what a region has of a global rule, by the weights of all.
+func PartOf(rule *limit.Rule, region string, weights map[string]int64) limit.Part {
+	var before, total int64
+	for name, weight := range weights {
+		if total += weight; name < region {
+			before += weight
+		}
+	}
+	return rule.PartOf(before, weights[region], total)
+}
+
+// smallPart is the part below which a region refuses often although others have units left.
+const smallPart = 10
+
+// scopeWarnings returns warnings about the global rules of an entity that do not fit the regions.
+func (s *Set) scopeWarnings(name EntityName, e entity) (warnings []string) {
+	if e.secret {
+		name.Name = hiddenKey
+	}
+	for i := range e.limits {
+		rule := &e.limits[i]
+		if rule.Scope != limit.ScopeGlobal || rule.Limit == 0 {
+			continue
+		}
+		weights := Weights(s.Regions())
+		if len(weights) == 0 {
+			warnings = append(warnings, fmt.Sprintf("%s: %q has scope: global, and no regions are listed; list them, or leave the scope out", name.label(), rule.Name))
+		}
+		for _, region := range slices.Sorted(maps.Keys(weights)) {
+			if part := PartOf(rule, region, weights); min(part.Limit, part.Capacity) < smallPart {
+				warnings = append(warnings, fmt.Sprintf("%s: %q leaves the region %s a part of %d; under %d it often refuses while it waits for the others' units", name.label(), rule.Name, region, min(part.Limit, part.Capacity), smallPart))
+				break
+			}
+		}
+	}
+	return warnings
+}
