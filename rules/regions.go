@@ -109,6 +109,9 @@ func (r *reader) readAddresses(v *value, path string) (addresses []string) {
 		r.report(v.at, path, "has %d addresses; at most %d are allowed, and one may be a name for many nodes", len(items), maxAddresses)
 	}
 	for _, item := range items {
+		if item.kind == mappingValue && len(item.members) == 1 { // within braces our YAML parser takes host:port for one
+			item = &value{kind: textValue, at: item.at, text: item.members[0].key + ":" + item.members[0].value.text}
+		}
 		text, ok := r.text(item, path, "eu.limits.example.com:7705")
 		host, port, _ := net.SplitHostPort(strings.TrimSpace(text))
 		if n, err := strconv.ParseUint(port, 10, 16); ok && (err != nil || n == 0 || host == "" || strings.ContainsAny(host, "/ ")) {

@@ -376,3 +376,18 @@ func TestOnlyWhatIsNotReportedIsReturned(t *testing.T) {
 		t.Error("the first check was reported, and the second was not")
 	}
 }
+
+func TestNothingIsSpentAfterASleep(t *testing.T) {
+	w := newWorld(algorithms(t)[0], 1, faults{})
+	w.flood(50 * time.Millisecond)
+	g := w.gateways[0]
+	g.Expire()
+	if w.deliver(); g.Take(w.now, w.call(1), new(limit.Verdict)) {
+		t.Error("a lease from before the sleep admits")
+	}
+	before := w.leased
+	w.gateways = w.gateways[:1]
+	if w.flood(50 * time.Millisecond); w.leased == before {
+		t.Error("the lease is not renewed")
+	}
+}

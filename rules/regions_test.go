@@ -1,0 +1,88 @@
+package rules
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+const globalTier = "tiers: {default: [{name: q, scope: Global, algorithm: token_bucket, limit: 600, window: 1m}]}\n"
+
+func TestRegionsInAFileAndInGo(t *testing.T) {
+	file, err := Parse("f", []byte(globalTier+`regions: {us: {connect: " us:7705"}, eu: {weight: 2, connect: ["[::1]:1", b:2]}, old: {gone: yes, weight: }}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	quota := Per("q", 600, time.Minute)
+	quota.Scope = limit.ScopeGlobal
+	built := MustNew(Tier("default", quota), Regions(
+		Region{Name: "eu", Weight: 2, Connect: []string{"[::1]:1", "b:2"}}, Region{Name: "old", Weight: 1, Gone: true}, Region{Name: "us", Weight: 1, Connect: []string{"us:7705"}},
+	))
+	if changes := Diff(file, built); len(changes) > 0 || len(file.Warnings()) > 0 {
+		t.Errorf("%v %v", changes, file.Warnings())
+	}
+	bodies := map[EntityName][]byte{}
+	for name, body := range file.Entities() {
+		bodies[name] = body
+	}
+	travelled, err := new(Set).With(bodies)
+	if err != nil || string(travelled.IgnoringPathCase().LimitsJSON()) != string(file.LimitsJSON()) {
+		t.Fatalf("%v: %s", err, file.LimitsJSON())
+	}
+	for rule := range travelled.Rules() {
+		if part := PartOf(rule, "eu", Weights(travelled.Regions())); part != (limit.Part{Limit: 400, Capacity: 400}) || rule.Scope != limit.ScopeGlobal {
+			t.Errorf("%+v of %s", part, rule.Encode())
+		}
+	}
+}
+
+func TestWrongRegions(t *testing.T) {
+	for text, want := range map[string]string{
+		globalTier + "regions: []":                                     "must be a mapping",
+		globalTier + "regions: {}":                                     "has no region with a weight",
+		globalTier + "regions: {eu: {weight: 0, connect: a:1}}":        "has no region with a weight",
+		globalTier + "regions: {eu: {weight: -1, connect: a:1}}":       "regions.eu.weight: is -1",
+		globalTier + "regions: {EU_1: {connect: a:1}}":                 "is no name of a region",
+		globalTier + "regions: {eu: {weight: 1}}":                      "regions.eu.connect: is missing",
+		globalTier + "regions: {eu: {connect: [a]}}":                   "must be host:port",
+		globalTier + `regions: {eu: {connect: ["https://a:1"]}}`:       "must be host:port",
+		globalTier + "regions: {eu: {connect: a:1, address: b}}":       "is no field of a region",
+		strings.Replace(globalTier, "Global", "world", 1):              "use region or global",
+		strings.Replace(globalTier, "token_bucket", "leaky_bucket", 1): "add delay: false",
+	} {
+		if _, err := Parse("f", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v; want %q", text, err, want)
+		}
+	}
+}
+
+func TestWarningsOfGlobalRules(t *testing.T) {
+	for regions, want := range map[string]string{
+		"": "no regions are listed",
+		"regions: {a: {connect: a:1}, b: {weight: 99, connect: b:1}}": "leaves the region a a part of 6",
+	} {
+		set, err := Parse("f", []byte(globalTier+regions))
+		if err != nil || len(set.Warnings()) != 1 || !strings.Contains(set.Warnings()[0], want) {
+			t.Errorf("%s: %v; want %q", regions, err, want)
+		}
+	}
+}
+
+func TestAddressesNeedNoQuotes(t *testing.T) {
+	for _, region := range []string{
+		"eu: {weight: 2, connect: [eu.example.com:7705, 10.0.0.1:7705]}",
+		"eu: {connect: [eu.example.com:7705,10.0.0.1:7705], weight: 2}",
+		"eu:\n    connect: [eu.example.com:7705, 10.0.0.1:7705]",
+		"eu:\n    connect:\n      - eu.example.com:7705\n      - 10.0.0.1:7705",
+	} {
+		set, err := Parse("f", []byte(globalTier+"regions:\n  "+region+"\n  us: {connect: us.example.com:7705, weight: 1}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r := set.Regions(); strings.Join(append(r[0].Connect, r[1].Connect...), " ") != "eu.example.com:7705 10.0.0.1:7705 us.example.com:7705" {
+			t.Errorf("%s: %+v", region, r)
+		}
+	}
+}
