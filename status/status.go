@@ -23,7 +23,7 @@ type Cluster struct {
 	History    []Change    `json:"history"`    // the latest first
 }
 
-// Top lists the clients that were refused, or near their limit, in the last Window.
+// Top lists the clients that were refused, or near their limit, in the last Window, and the links to other regions.
 type Top struct {
 	Time    time.Time `json:"time"`    // at the node that was asked
 	Refused []Client  `json:"refused"` // the most often first
@@ -33,6 +33,9 @@ type Top struct {
 	Estimated bool `json:"estimated"`
 	// Missing names the members whose part is not in the counts.
 	Missing []string `json:"missing"`
+	// Region is that of all nodes together, with the worst that any of them says of each link. It is nil if the
+	// cluster shares no limits with others.
+	Region *Region `json:"region,omitempty"`
 }
 
 // Severity says how bad a problem is.
@@ -105,7 +108,8 @@ type Counts struct {
 	Allowed      uint64 `json:"allowed"`
 	Denied       uint64 `json:"denied"`
 	ShadowDenied uint64 `json:"shadow_denied"`
-	Fallback     uint64 `json:"fallback"` // how many of all these on_failure gave
+	Fallback     uint64 `json:"fallback"`         // how many of all these on_failure gave
+	Leased       uint64 `json:"leased,omitempty"` // how many of the allowed a lease admitted
 }
 
 // Client is one counter: what a rule counts by, such as a key or an address.

@@ -49,6 +49,7 @@ func (s *Survey) Status() status.Cluster {
 	}
 	c.Refused, c.Near = rank(refused, near)
 	c.Rules, c.Departures, c.History = s.rules(), mergeDepartures(c.Departures), mergeHistory(c.History)
+	c.Region = mergeRegion(c.Nodes)
 	c.Problems = s.problems(&c)
 	return c
 }

@@ -13,6 +13,9 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 	lost := func(node string, ago time.Duration) []status.Departure {
 		return []status.Departure{{Node: node, Lost: true, Time: began.Add(-ago)}}
 	}
+	linked := func(up bool, waitsFor ...string) *status.Region {
+		return &status.Region{Name: "eu", Links: []status.Link{{Region: "us", Up: up}}, WaitsFor: waitsFor}
+	}
 	crowd := func(clients, times int, allowed bool) Report {
 		n := newNode()
 		for i := range clients * times {
@@ -38,6 +41,9 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 		{"warning: The rule file is broken at n0", func(_ *Survey, r *Report) { r.Health.RulesFile = "broken" }},
 		{"warning: The ring differs at n0", func(_ *Survey, r *Report) { r.Health.Ring = "another" }},
 		{"warning: Not serving yet: n0", func(_ *Survey, r *Report) { r.Health.Waiting, r.Health.Warnings = "sharing", []string{"sharing"} }},
+		{"", func(_ *Survey, r *Report) { r.Health.Region = linked(true) }},
+		{"warning: The link to the region us is down at n0", func(_ *Survey, r *Report) { r.Health.Region = linked(false) }},
+		{"warning: The new list of regions has yet to reach: us", func(_ *Survey, r *Report) { r.Health.Region = linked(true, "us") }},
 		{"critical: on_failure answers 25 % of checks: limits are not exact", func(_ *Survey, r *Report) { r.Traffic = []status.Counts{{Allowed: 8, Fallback: 2}} }},
 		{"notice: on_failure answered 2 of the last minute's checks", func(_ *Survey, r *Report) { r.Traffic = []status.Counts{{Allowed: 8, Fallback: 2}, {}} }},
 		{"warning: free/all refuses 20 clients, 100 % of its checks", func(_ *Survey, r *Report) { *r = crowd(20, 2, false) }},

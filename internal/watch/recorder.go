@@ -163,7 +163,7 @@ func increase(from, to map[string]status.Counts) map[string]status.Counts {
 		if a := from[rule]; a != b {
 			more[rule] = status.Counts{
 				Allowed: by(a.Allowed, b.Allowed), Denied: by(a.Denied, b.Denied),
-				ShadowDenied: by(a.ShadowDenied, b.ShadowDenied), Fallback: by(a.Fallback, b.Fallback),
+				ShadowDenied: by(a.ShadowDenied, b.ShadowDenied), Fallback: by(a.Fallback, b.Fallback), Leased: by(a.Leased, b.Leased),
 			}
 		}
 	}
@@ -179,6 +179,6 @@ func addTo(all, more map[string]status.Counts) {
 func sum(a, b status.Counts) status.Counts {
 	return status.Counts{
 		Allowed: a.Allowed + b.Allowed, Denied: a.Denied + b.Denied,
-		ShadowDenied: a.ShadowDenied + b.ShadowDenied, Fallback: a.Fallback + b.Fallback,
+		ShadowDenied: a.ShadowDenied + b.ShadowDenied, Fallback: a.Fallback + b.Fallback, Leased: a.Leased + b.Leased,
 	}
 }

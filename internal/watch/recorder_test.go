@@ -193,3 +193,16 @@ func TestMemberThatReturnsHasNotEnded(t *testing.T) {
 		t.Errorf("%+v", d)
 	}
 }
+
+func TestWhatLeasesAdmitIsAddedUp(t *testing.T) {
+	nodes := []*node{newNode(), newNode()}
+	for _, n := range nodes {
+		n.totals["free/all"] = status.Counts{Allowed: 10, Leased: 8}
+		n.step()
+		n.totals["free/all"] = status.Counts{Allowed: 30, Leased: 27}
+		n.step()
+	}
+	if c := survey(t, nodes...).Status(); c.Rules[0].Leased != 54 || latest(c.Traffic, 1).Leased != 38 || c.Nodes[0].Latest.Leased != 19 {
+		t.Errorf("%+v", c)
+	}
+}

@@ -1,0 +1,59 @@
+package watch
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// mergeRegion puts together what the nodes say of their region. It returns nil if none of them is in one.
+func mergeRegion(nodes []status.Node) *status.Region {
+	var all status.Region
+	var links []status.Link
+	for _, n := range nodes {
+		if r := n.Region; r != nil {
+			all.Name, all.Borrowing = cmp.Or(all.Name, r.Name), all.Borrowing+r.Borrowing
+			links, all.WaitsFor = append(links, r.Links...), append(all.WaitsFor, r.WaitsFor...)
+		}
+	}
+	if all.Name == "" {
+		return nil
+	}
+	slices.Sort(all.WaitsFor)
+	all.WaitsFor = slices.Compact(all.WaitsFor)
+	worst := fold(links, func(l status.Link) string { return l.Region }, worseLink)
+	all.Links = first(worst, len(worst), func(a, b status.Link) int { return cmp.Compare(a.Region, b.Region) })
+	return &all
+}
+
+// worseLink is the one that is down, or else the slower. Each owner borrows over its own link, so a good one
+// does not make up for a bad one.
+func worseLink(a, b status.Link) status.Link {
+	if a.Up && (!b.Up || b.RoundTripMS > a.RoundTripMS) {
+		return b
+	}
+	return a
+}
+
+func (f *findings) ofRegion() {
+	if f.Region == nil {
+		return
+	}
+	for _, l := range f.Region.Links {
+		if l.Up {
+			continue
+		}
+		// The reason is cut, since the other region may have chosen its words.
+		advice := fmt.Sprintf("This region has its own part of each global limit, and borrows nothing from that one. "+
+			"Look at that region, at the way to its connect addresses, and at the certificates. Reason: %.300s", l.Problem)
+		f.at(status.Warning, "The link to the region "+l.Region+" is down at", advice, func(n *status.Node) bool {
+			return n.Region != nil && slices.ContainsFunc(n.Region.Links, func(own status.Link) bool { return own.Region == l.Region && !own.Up })
+		})
+	}
+	if waitsFor := f.Region.WaitsFor; len(waitsFor) > 0 {
+		f.add(status.Warning, fmt.Sprintf("The new list of regions has yet to reach: %.200s", listed(waitsFor)),
+			"Until then some of each global limit is missing. Give all regions the same list, or list one that is dead with gone: true.")
+	}
+}
