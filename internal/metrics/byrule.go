@@ -21,8 +21,11 @@ func (c *checks) Totals() map[string]status.Counts {
 		default:
 			t.ShadowDenied += n
 		}
-		if labels.source == limit.SourceFallback.String() {
+		switch labels.source {
+		case limit.SourceFallback.String():
 			t.Fallback += n
+		case limit.SourceLease.String():
+			t.Leased += n
 		}
 		totals[labels.rule] = t
 	}

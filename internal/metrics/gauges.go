@@ -8,12 +8,14 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/driver"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 // Node reads a node's state while somebody scrapes.
 type Node struct {
 	Borrows   bool // it admits by leases
 	Leases    func() int
+	Region    func() *status.Region // gives nil if the cluster is no region
 	Members   func() []membership.Member
 	Namesakes func() []membership.Member // other processes that run under this node's name
 	Rules     func() membership.RulesSummary
@@ -34,6 +36,7 @@ func (n *Node) collectors() []prometheus.Collector {
 		newNamesakes(n.Namesakes),
 		rulesFile{n.RulesFile},
 		secrets{n.Members},
+		region{n.Region},
 		gauge("ringlimit_members", "Members of the cluster as this node sees it, itself included.",
 			func() float64 { return float64(len(n.Members())) }),
 		gauge("ringlimit_members_expected", "How many nodes should own counters, by the setting expect; 0 without it.",

@@ -98,6 +98,7 @@ func newNode(cfg Config) (*Node, error) {
 		Expect:     cfg.Expect,
 		Borrows:    cfg.Leases,
 		Leases:     func() int { return n.router.Leases() },
+		Region:     n.regions.Status,
 	})
 	n.recorder = n.newRecorder()
 	n.scratch.New = n.newScratch

@@ -1,0 +1,47 @@
+package metrics
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// region has the series about other regions, and none if the cluster is no region.
+type region struct {
+	read func() *status.Region
+}
+
+var (
+	linkUpDesc = prometheus.NewDesc("ringlimit_region_link_up",
+		"1 while this node can borrow from another region, else 0. ringlimit status says why it cannot.", []string{"region"}, nil)
+	roundTripDesc = prometheus.NewDesc("ringlimit_region_link_round_trip_seconds",
+		"The latest round trip to another region. There is no series while the link is down.", []string{"region"}, nil)
+	borrowingDesc = prometheus.NewDesc("ringlimit_region_borrowing",
+		"Counters of global limits for which this node borrows from other regions.", nil, nil)
+	waitingDesc = prometheus.NewDesc("ringlimit_region_waiting",
+		"Regions that have yet to get the latest list of regions. Until then this one keeps the smaller of its parts.", nil, nil)
+)
+
+// Describe implements prometheus.Collector.
+func (r region) Describe(to chan<- *prometheus.Desc) {
+	to <- linkUpDesc
+	to <- roundTripDesc
+	to <- borrowingDesc
+	to <- waitingDesc
+}
+
+// Collect implements prometheus.Collector.
+func (r region) Collect(to chan<- prometheus.Metric) {
+	is := r.read()
+	if is == nil {
+		return
+	}
+	to <- prometheus.MustNewConstMetric(borrowingDesc, prometheus.GaugeValue, float64(is.Borrowing))
+	to <- prometheus.MustNewConstMetric(waitingDesc, prometheus.GaugeValue, float64(len(is.WaitsFor)))
+	for _, l := range is.Links {
+		to <- prometheus.MustNewConstMetric(linkUpDesc, prometheus.GaugeValue, oneIf(l.Up), l.Region)
+		if l.Up { // a 0 would look like a fast link
+			to <- prometheus.MustNewConstMetric(roundTripDesc, prometheus.GaugeValue, l.RoundTripMS/1000, l.Region)
+		}
+	}
+}
