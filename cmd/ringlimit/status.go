@@ -60,16 +60,55 @@ func printStatus(w io.Writer, c *status.Cluster) {
 	for _, p := range c.Problems {
 		fmt.Fprintf(w, "%s: %s\n  %s\n", p.Severity, printable(p.Text), printable(p.Advice))
 	}
-	rows := [][]string{{"NODE", "STATE", "PARTITIONS", "COUNTERS", "MEMORY", "ALLOWED/S", "REFUSED/S", "UP"}}
+	rows := [][]string{{"NODE", "STATE", "PARTITIONS", "COUNTERS", "MEMORY", "ALLOWED/S", "REFUSED/S", "LEASES", "BY-LEASE/S", "UP"}}
 	for _, n := range c.Nodes {
 		if n.Silent != "" {
-			rows = append(rows, []string{n.ID, "silent", strconv.Itoa(n.Partitions), unsaid, unsaid, unsaid, unsaid, printable(n.Silent)})
+			rows = append(rows, []string{n.ID, "silent", strconv.Itoa(n.Partitions), unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, printable(n.Silent)})
 			continue
 		}
 		rows = append(rows, []string{n.ID, n.State, strconv.Itoa(n.Partitions), fmt.Sprint(n.Counters), fmt.Sprint(n.Bytes*100/max(n.MaxBytes, 1), "%"),
-			perSecond(n.Latest.Allowed), perSecond(n.Latest.Denied), c.Time.Sub(n.Started).Round(time.Second).String()})
+			perSecond(n.Latest.Allowed), perSecond(n.Latest.Denied), strconv.Itoa(n.Leases), perSecond(n.Latest.Leased),
+			c.Time.Sub(n.Started).Round(time.Second).String()})
+	}
+	if !slices.ContainsFunc(c.Nodes, func(n status.Node) bool { return n.Leases > 0 || n.Latest.Leased > 0 }) {
+		dropColumns(rows, "LEASES", "BY-LEASE/S")
 	}
 	fmt.Fprintln(w)
+	table(w, rows)
+	printRegion(w, c.Region)
+}
+
+// dropColumns takes the columns with these titles out of a table.
+func dropColumns(rows [][]string, titles ...string) {
+	for _, title := range titles {
+		at := slices.Index(rows[0], title)
+		for i := range rows {
+			rows[i] = slices.Delete(rows[i], at, at+1)
+		}
+	}
+}
+
+// printRegion prints nothing for a cluster that is no region.
+func printRegion(w io.Writer, r *status.Region) {
+	if r == nil {
+		return
+	}
+	fmt.Fprintf(w, "\nregion %s borrows for %s", printable(r.Name), plural(r.Borrowing, "counter"))
+	if len(r.WaitsFor) > 0 {
+		fmt.Fprint(w, "; its new list of regions has yet to reach: ", printable(strings.Join(r.WaitsFor, ", ")))
+	}
+	fmt.Fprintln(w)
+	if len(r.Links) == 0 {
+		return
+	}
+	rows := [][]string{{"LINK-TO", "ROUND-TRIP", "STATE"}}
+	for _, l := range r.Links {
+		if l.Up {
+			rows = append(rows, []string{printable(l.Region), fmt.Sprintf("%.1fms", l.RoundTripMS), "up"})
+		} else {
+			rows = append(rows, []string{printable(l.Region), unsaid, "down: " + printable(l.Problem)})
+		}
+	}
 	table(w, rows)
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,12 +45,15 @@ func printTop(w io.Writer, top *status.Top, lines int) {
 	for _, c := range top.Near {
 		near = append(near, []string{printable(c.Client), ruleOf(&c), fmt.Sprint(c.Remaining, " of ", c.Limit), ago(c.Last)})
 	}
-	rules := [][]string{{"RULE", "ALLOWED", "REFUSED", "CLIENTS-REFUSED", "CLIENTS-NEAR", "LIMIT"}}
+	rules := [][]string{{"RULE", "ALLOWED", "BY-LEASE", "REFUSED", "CLIENTS-REFUSED", "CLIENTS-NEAR", "LIMIT"}}
 	for _, r := range top.Rules {
 		if r.Counts != (status.Counts{}) {
-			rules = append(rules, []string{printable(r.Rule), fmt.Sprint(r.Allowed), fmt.Sprint(r.Denied + r.ShadowDenied),
+			rules = append(rules, []string{printable(r.Rule), fmt.Sprint(r.Allowed), fmt.Sprint(r.Leased), fmt.Sprint(r.Denied + r.ShadowDenied),
 				fmt.Sprint(r.RefusedClients), fmt.Sprint(r.NearClients), r.Limit})
 		}
+	}
+	if !slices.ContainsFunc(top.Rules, func(r status.Rule) bool { return r.Leased > 0 }) {
+		dropColumns(rules, "BY-LEASE")
 	}
 	list := func(rows [][]string, empty string) {
 		if len(rows) == 1 {
@@ -62,6 +66,7 @@ func printTop(w io.Writer, top *status.Top, lines int) {
 	list(near, "nobody is near a limit")
 	fmt.Fprintln(w)
 	list(rules, "no rule was asked")
+	printRegion(w, top.Region)
 	if top.Estimated {
 		fmt.Fprintln(w, "\nthe numbers about clients are estimates")
 	}

@@ -1,0 +1,55 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// statusAndTop is what both commands print, with single spaces between the words.
+func statusAndTop(c *status.Cluster) map[string]string {
+	var ofStatus, ofTop strings.Builder
+	printStatus(&ofStatus, c)
+	printTop(&ofTop, &c.Top, 10)
+	words := func(b *strings.Builder) string { return strings.Join(strings.Fields(b.String()), " ") }
+	return map[string]string{"status": words(&ofStatus), "top": words(&ofTop)}
+}
+
+func TestLeasesAndRegionAreShownWhereThereAreAny(t *testing.T) {
+	c := &status.Cluster{Nodes: []status.Node{{ID: "a", State: "serving"}, {ID: "b", Silent: "refused"}}}
+	c.Rules = []status.Rule{{Rule: "free/all", Counts: status.Counts{Allowed: 500}}}
+	for command, out := range statusAndTop(c) {
+		if out = strings.ToLower(out); strings.Contains(out, "lease") || strings.Contains(out, "region") {
+			t.Errorf("%s: %s", command, out)
+		}
+	}
+
+	c.Nodes[0].Leases, c.Nodes[0].Latest.Leased, c.Rules[0].Leased = 2, 50, 450
+	c.Region = &status.Region{Name: "eu", Borrowing: 1, WaitsFor: []string{"ap"}, Links: []status.Link{
+		{Region: "ap", Problem: "connecting"}, {Region: "us", Up: true, RoundTripMS: 81.26},
+	}}
+	const region = "region eu borrows for 1 counter; its new list of regions has yet to reach: ap LINK-TO ROUND-TRIP STATE ap - down: connecting us 81.3ms up"
+	out := statusAndTop(c)
+	for command, wanted := range map[string][]string{
+		"status": {"REFUSED/S LEASES BY-LEASE/S UP a serving 0 0 0% 0 0 2 10 0s b silent 0 - - - - - - refused", region},
+		"top":    {"RULE ALLOWED BY-LEASE REFUSED", "free/all 500 450 0", region},
+	} {
+		for _, want := range wanted {
+			if !strings.Contains(out[command], want) {
+				t.Errorf("%s lacks %q: %s", command, want, out[command])
+			}
+		}
+	}
+}
+
+func TestWordsOfOtherRegionsCannotMoveTheCursor(t *testing.T) {
+	const clears = "\x1b[2J"
+	c := new(status.Cluster)
+	c.Region = &status.Region{Name: clears, WaitsFor: []string{clears}, Links: []status.Link{{Region: clears, Problem: clears}}}
+	for command, out := range statusAndTop(c) {
+		if strings.Contains(out, clears) || strings.Count(out, `\x1b[2J`) != 4 {
+			t.Errorf("%s: %q", command, out)
+		}
+	}
+}
