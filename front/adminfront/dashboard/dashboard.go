@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-//go:embed index.html dashboard.css dashboard.js charts.js elements.js
+//go:embed index.html dashboard.css dashboard.js charts.js elements.js region.js
 var files embed.FS
 
 // Has reports whether a path is that of the page, or of one of its files.

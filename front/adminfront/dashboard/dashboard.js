@@ -1,6 +1,7 @@
 // Shows /v1/status. What is wrong is decided by the node, so that the command says the same.
 import * as charts from "./charts.js";
 import {age, html, number, plural, table} from "./elements.js";
+import {region} from "./region.js";
 
 const $ = id => document.getElementById(id), main = document.querySelector("main");
 const sessionKey = `ringlimit session ${location.pathname}`;
@@ -47,7 +48,8 @@ function showTraffic() {
   const now = status.traffic.at(-1) ?? {};
   const figure = (field, kind, label) => html(`div.figure.${kind}`, html("b", number((now[field] ?? 0) / charts.step)), html("small", label));
   const ever = field => status.traffic.some(c => c[field] > 0);
-  show("traffic", html("div.figures", figure("allowed", "allowed", "allowed"), figure("denied", "denied", "refused"),
+  show("traffic", html("div.figures", figure("allowed", "allowed", "allowed"),
+    ever("leased") && figure("leased", "allowed", "of these by lease"), figure("denied", "denied", "refused"),
     ever("shadow_denied") && figure("shadow_denied", "shadow_denied", "refused in shadow"),
     ever("fallback") && figure("fallback", "critical", "by on_failure")), charts.traffic(status.traffic));
 }
@@ -74,15 +76,21 @@ function showCluster() {
     ? card(n.id, "silent", n.silent)
     : card(n.id, n.fenced ? "fenced" : n.waiting ? "joining" : n.state,
       `${number((n.latest.allowed + n.latest.denied + n.latest.shadow_denied) / charts.step)} checks/s · ${number(n.counters)} counters`,
-      `memory ${Math.round(100 * n.bytes / n.max_bytes)} % · up ${age(n.started, status.time)}`, mixed ? n.version : ""));
+      `memory ${Math.round(100 * n.bytes / n.max_bytes)} % · up ${age(n.started, status.time)}`,
+      n.leases > 0 ? `${plural(n.leases, "lease")} · ${number((n.latest.leased ?? 0) / charts.step)} checks/s by lease` : "", mixed ? n.version : ""));
   show("cluster", charts.ring(status.nodes, healthOf), html("div.nodes", [...gone].map(id => card(id, "lost", "no longer a member")), cards));
+}
+
+function showRegion() {
+  $("region").parentElement.hidden = !status.region;
+  if (status.region) show("region", ...region(status.region));
 }
 
 function showRules() {
   const orNone = n => n > 0 ? number(n) : html("span.faint", "–");
   list("rules", status.rules, "There are no rules.", [
     ["Rule", "text", r => [html("code", r.rule), html("small", r.limit)]],
-    ["Allowed", "number.extra", r => orNone(r.allowed)],
+    ["Allowed", "number.extra", r => [orNone(r.allowed), r.leased > 0 && html("small", `${Math.floor(100 * r.leased / r.allowed)} % by lease`)]],
     ["Refused", "number", r => [orNone(r.denied + r.shadow_denied), r.refused_clients > 0 && html("small", plural(r.refused_clients, "client"))]],
     ["Near", "number", r => r.near_clients > 0 ? plural(r.near_clients, "client") : orNone(0)]]);
 }
@@ -98,7 +106,7 @@ function showHistory() {
 
 function showDetails() {
   show("where", `cluster ${status.cluster}, as ${status.node} saw it at ${new Date(status.time).toLocaleTimeString()}`);
-  for (const part of [showTraffic, showClients, showCluster, showRules, showHistory]) part();
+  for (const part of [showTraffic, showClients, showCluster, showRegion, showRules, showHistory]) part();
 }
 
 // ask throws an error with the node's own words, and with `denied` if a token could help.
