@@ -32,6 +32,29 @@ tests:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: []
+  - name: nor a region that restarts, or gets its list a little later
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
+      - {series: 'ringlimit_region_link_up{job="ringlimit",instance="a",region="us"}', values: 1x5 0x2 1x22}
+      - {series: 'ringlimit_region_waiting{job="ringlimit",instance="a"}', values: 0x5 1x9 0x15}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: []
+  - name: nor shares that are small once what leases admit is counted
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="lease"}', values: 0+9000x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="forwarded"}', values: 0+100x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="denied",source="forwarded"}', values: 0+300x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="fallback"}', values: 0+20x30}
+      - {series: 'ringlimit_near_limit_total{job="ringlimit",instance="a",rule="r"}', values: 0+600x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: []
   - name: Down
     interval: 1m
     input_series:
@@ -128,6 +151,25 @@ tests:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{labels: '{alertname="RinglimitRuleFileNotApplied"}', value: 1}]
+  - name: RegionLinkDown
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
+      - {series: 'ringlimit_region_link_up{job="ringlimit",instance="a",region="us"}', values: 0x30}
+      - {series: 'ringlimit_region_link_up{job="ringlimit",instance="b",region="us"}', values: 1x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitRegionLinkDown"}', value: 1}]
+  - name: RegionsDiffer
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
+      - {series: 'ringlimit_region_waiting{job="ringlimit",instance="a"}', values: 1x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitRegionsDiffer"}', value: 1}]
   - name: CertificateExpires
     interval: 1m
     input_series:

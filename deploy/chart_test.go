@@ -3,6 +3,7 @@ package deploy_test
 
 import (
 	"errors"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -94,18 +95,18 @@ func program(t *testing.T) string {
 	return file
 }
 
-// The program is given the command, variables and files that a kubelet would give it.
-func TestProgramTakesWhatThePodGives(t *testing.T) {
+// asPod lays out the files and sets the variables that a kubelet would for the chart with these arguments, and
+// returns the program's arguments. ownKeys are those of the Secrets that the chart does not make.
+func asPod(t *testing.T, ownKeys map[string][]byte, helmArgs ...string) []string {
 	var pod core.PodSpec
-	var secret map[string][]byte
-	configs := map[string]map[string]string{}
-	for _, object := range decode(t, run(t, "helm", "template", chart, "--set-file", "rules=../examples/rules.yaml",
-		"--set-json", `settings={"fallback_capacity":2000000,"log_refusals":"off","identity":{"trusted_proxies":["10.0.0.0/8"]}}`)) {
+	secret, configs := map[string][]byte{}, map[string]map[string]string{}
+	maps.Copy(secret, ownKeys)
+	for _, object := range decode(t, run(t, "helm", append([]string{"template", chart}, helmArgs...)...)) {
 		switch o := object.(type) {
 		case *apps.StatefulSet:
 			pod = o.Spec.Template.Spec
 		case *core.Secret:
-			secret = o.Data
+			maps.Copy(secret, o.Data)
 		case *core.ConfigMap:
 			configs[o.Name] = o.Data
 		}
@@ -128,7 +129,18 @@ func TestProgramTakesWhatThePodGives(t *testing.T) {
 		}
 		t.Setenv(v.Name, strings.Replace(v.Value, container.VolumeMounts[0].MountPath, dir, 1))
 	}
-	if out := run(t, program(t), append(container.Command[1:], "--check")...); !strings.Contains(out, "in order") || strings.Contains(out, "chmod") {
+	return container.Command[1:]
+}
+
+func TestProgramTakesWhatThePodGives(t *testing.T) {
+	args := asPod(t, nil, "--set-file", "rules=../examples/rules.yaml",
+		"--set-json", `settings={"fallback_capacity":2000000,"log_refusals":"off","identity":{"trusted_proxies":["10.0.0.0/8"]}}`)
+	wantInOrder(t, args)
+}
+
+func wantInOrder(t *testing.T, args []string) {
+	t.Helper()
+	if out := run(t, program(t), append(args, "--check")...); !strings.Contains(out, "in order") || strings.Contains(out, "chmod") {
 		t.Error(out)
 	}
 }

@@ -4,6 +4,8 @@ replicas: 5
 existingRules: my-rules
 existingSecret: my-secret
 tlsSecret: my-tls
+leases: true
+region: {name: my-region, secret: my-certificates, service: {type: LoadBalancer, annotations: {note: my-balancer}}}
 persistence: {enabled: false}
 affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: my-zone}]}}
 nodeSelector: {pool: my-pool}
@@ -17,7 +19,7 @@ extraEnv: [{name: OTEL_SERVICE_NAME, value: my-variable}]
 extraVolumes: [{name: more, secret: {secretName: my-volume}}]
 extraVolumeMounts: [{name: more, mountPath: /my-mount}]
 service: {annotations: {note: my-service}}
-networkPolicy: {enabled: true, gateways: [{podSelector: {matchLabels: {app: my-gateway}}}]}
+networkPolicy: {enabled: true, gateways: [{podSelector: {matchLabels: {app: my-gateway}}}], regions: [{podSelector: {matchLabels: {app: my-tunnel}}}]}
 serviceMonitor: {enabled: true, labels: {release: my-monitor}, tlsConfig: {serverName: my-name}}
 prometheusRule: {enabled: true, labels: {release: my-alerts}}
 grafanaDashboard: {enabled: true}

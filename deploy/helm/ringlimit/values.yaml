@@ -19,6 +19,19 @@ existingRules: ""
 settings:
   memory: 512MiB # of counters; keep it below resources.limits.memory
 
+# Pods borrow units of busy counters from their owners, and admit from these without a hop (docs/leases.md).
+leases: false
+
+# For limits that several clusters share (docs/regions.md). The rules list all regions.
+region:
+  name: "" # which of them this release is; empty: none
+  # A Secret with the keys tls.crt, tls.key and ca.crt. The certificate has the region's name as a DNS name.
+  secret: ""
+  # Other regions connect to its port 7705. A load balancer has to pass TLS through.
+  service:
+    type: ClusterIP
+    annotations: {}
+
 # A Secret with the keys `secret` and `admin-token`; while the secret changes also `next-secret`.
 # Without one the chart makes its own, once. Tools that use `helm template`, such as Argo CD, need one:
 # they would make another secret each time.
@@ -75,6 +88,8 @@ networkPolicy:
   gateways: [{podSelector: {}}]
   # Who may reach the admin port.
   monitoring: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
+  # Who may reach the port for other regions, like [{ipBlock: {cidr: 10.8.0.0/16}}]. Empty: nobody.
+  regions: []
 
 # These two need the Prometheus operator.
 serviceMonitor:

@@ -79,6 +79,20 @@ groups:
         annotations:
           summary: "The rule file of {{ $labels.instance }} is {{ $labels.state }}"
           runbook: "If broken, ringlimit rules validate names the line. If waiting, ringlimit members shows who has another file."
+      - alert: RinglimitRegionLinkDown
+        expr: min by (job, region) (ringlimit_region_link_up) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Nodes of {{ $labels.job }} borrow nothing from the region {{ $labels.region }}"
+          runbook: "This region keeps its own part of each global limit. ringlimit status names the nodes and the reason. Look at that region, at the way to its port 7705, and at the certificates."
+      - alert: RinglimitRegionsDiffer
+        expr: max by (job) (ringlimit_region_waiting) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Other regions lack the list of regions that {{ $labels.job }} has, and some of each global limit is missing"
+          runbook: "ringlimit status names them. Give all regions the same list, or list one that is dead with gone: true."
       - alert: RinglimitCertificateExpires
         expr: ringlimit_certificate_expiry_timestamp_seconds - time() < 7 * 86400 # less for certificates that are renewed daily
         for: 5m

@@ -20,3 +20,8 @@ metadata:
 {{- define "ringlimit.secret" -}}
 {{ .Values.existingSecret | default (include "ringlimit.name" .) }}
 {{- end }}
+
+{{/* The name of the region, or nothing. After --reuse-values of an earlier chart there is no value region. */}}
+{{- define "ringlimit.region" -}}
+{{ (.Values.region).name | default "" }}
+{{- end }}

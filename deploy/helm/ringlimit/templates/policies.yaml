@@ -29,4 +29,8 @@ spec:
     - ports: [{port: 7704}]
       from: {{- toYaml . | nindent 8 }}
     {{- end }}
+    {{- if and (include "ringlimit.region" .) .Values.networkPolicy.regions }}
+    - ports: [{port: 7705}]
+      from: {{- toYaml .Values.networkPolicy.regions | nindent 8 }}
+    {{- end }}
 {{- end }}

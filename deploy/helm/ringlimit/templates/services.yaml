@@ -23,3 +23,17 @@ spec:
     - {name: tcp-gossip, port: 7703}
     - {name: udp-gossip, port: 7703, protocol: UDP}
     - {name: admin, port: 7704}
+{{- if include "ringlimit.region" . }}
+---
+apiVersion: v1
+kind: Service # for other regions; one of its own, so that opening it to them opens no other port
+{{ include "ringlimit.metadata" (list . "-region") }}
+  {{- with (.Values.region.service).annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ (.Values.region.service).type | default "ClusterIP" }}
+  selector: {{- include "ringlimit.labels" . | nindent 4 }}
+  ports:
+    - {name: tcp-region, port: 7705}
+{{- end }}

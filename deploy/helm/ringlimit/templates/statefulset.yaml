@@ -1,4 +1,5 @@
 {{- $name := include "ringlimit.name" . }}
+{{- $region := include "ringlimit.region" . }}
 {{- $scheme := empty .Values.tlsSecret | ternary "HTTP" "HTTPS" -}}
 apiVersion: apps/v1
 kind: StatefulSet # pods keep their names, and so their counters
@@ -58,6 +59,16 @@ spec:
             - {name: RINGLIMIT_TLS_CERT, value: /etc/ringlimit/tls.crt}
             - {name: RINGLIMIT_TLS_KEY, value: /etc/ringlimit/tls.key}
             {{- end }}
+            {{- if .Values.leases }}
+            - {name: RINGLIMIT_LEASES, value: "true"}
+            {{- end }}
+            {{- if $region }}
+            - {name: RINGLIMIT_REGION, value: {{ quote $region }}}
+            - {name: RINGLIMIT_REGION_LISTEN, value: ":7705"}
+            - {name: RINGLIMIT_REGION_CERT, value: /etc/ringlimit/region/tls.crt}
+            - {name: RINGLIMIT_REGION_KEY, value: /etc/ringlimit/region/tls.key}
+            - {name: RINGLIMIT_REGION_CA, value: /etc/ringlimit/region/ca.crt}
+            {{- end }}
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             - {name: http, containerPort: 7700}
@@ -66,6 +77,9 @@ spec:
             - {name: gossip, containerPort: 7703}
             - {name: gossip-udp, containerPort: 7703, protocol: UDP}
             - {name: admin, containerPort: 7704}
+            {{- if $region }}
+            - {name: region, containerPort: 7705}
+            {{- end }}
           readinessProbe: {httpGet: {path: /readyz, port: http, scheme: {{ $scheme }}}, periodSeconds: 2}
           livenessProbe: {httpGet: {path: /livez, port: http, scheme: {{ $scheme }}}, timeoutSeconds: 5}
           resources: {{- toYaml .Values.resources | nindent 12 }}
@@ -90,6 +104,11 @@ spec:
                   optional: true
               {{- with .Values.tlsSecret }}
               - secret: {name: {{ . }}}
+              {{- end }}
+              {{- if $region }}
+              - secret:
+                  name: {{ required "region.name needs region.secret: regions prove themselves to each other by certificates" .Values.region.secret | quote }}
+                  items: [{key: tls.crt, path: region/tls.crt}, {key: tls.key, path: region/tls.key}, {key: ca.crt, path: region/ca.crt}]
               {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   {{- if not .Values.persistence.enabled }}
