@@ -11,7 +11,7 @@ COPY --from=build /files/root/ /
 COPY --from=build --chown=65534:65534 /files/data/ /var/lib/
 USER 65534:65534
 ENV PATH=/bin
-EXPOSE 7700 7701 7702 7703 7703/udp 7704
+EXPOSE 7700 7701 7702 7703 7703/udp 7704 7705
 LABEL org.opencontainers.image.title=ringlimit org.opencontainers.image.licenses=Apache-2.0
 # No entry point: manifests of Envoy's service give /bin/ratelimit as the command.
 CMD ["ringlimit", "serve"]

@@ -49,12 +49,20 @@ type Part struct {
 // PartOf returns the part of a region that has so much of the total weight, after regions that have before
 // together. Both ends of a part are rounded down, so that all parts add up to the rule exactly.
 func (r *Rule) PartOf(before, weight, total int64) Part {
-	part := func(units int64) int64 {
-		from, _ := mulDiv(uint64(units), uint64(before), uint64(total))
-		to, _ := mulDiv(uint64(units), uint64(before+weight), uint64(total))
-		return int64(to - from)
+	capacity := r.Spec.capacity()
+	if capacity == 0 {
+		return Part{}
 	}
-	return Part{part(r.Limit), part(r.Spec.capacity())}
+	// The smaller of the two is cut first: rate without capacity, or the reverse, would be of no use to anybody.
+	units := min(r.Limit, capacity)
+	from, to := scaled(units, before, total), scaled(units, before+weight, total)
+	return Part{scaled(r.Limit, to, units) - scaled(r.Limit, from, units), scaled(capacity, to, units) - scaled(capacity, from, units)}
+}
+
+// scaled returns n·part/whole, rounded down.
+func scaled(n, part, whole int64) int64 {
+	q, _ := mulDiv(uint64(n), uint64(part), uint64(whole))
+	return int64(q)
 }
 
 // WithPart returns the rule by which a region decides that has this part of r, a global rule.

@@ -40,8 +40,8 @@ func (t *Table) decidePart(p *partition, now int64, c *Call, v *limit.Verdict) e
 	own := *c
 	if c.Mode != limit.Refund {
 		own.Mode = limit.Peek
-	} else if a := p.accounts[c.ID]; a != nil && c.Rule.Capacity() == 0 && c.Age > 0 {
-		a.Return(now-int64(c.Age), c.Cost) // there is no counter to give it back to
+	} else if a := p.accounts[c.ID]; a != nil { // as when another limit has just refused the request
+		own.Cost -= a.Return(now-int64(c.Age), c.Cost)
 	}
 	_ = t.decideOwn(p, now, &own, v) // only a Take can fail
 	free, borrowed := v.Remaining, p.borrowed(now, c.ID)
@@ -80,7 +80,7 @@ func (t *Table) refusePart(p *partition, now int64, c *Call, v *limit.Verdict) {
 		v.Reason, v.RetryAfter = limit.NoReason, borrow.Never
 	}
 	if a := t.note(p, now, c, c.Cost, true); a != nil {
-		v.RetryAfter = min(v.RetryAfter, a.Refuse(now, t.lenders()))
+		v.RetryAfter = min(v.RetryAfter, a.Refuse(now, c.Cost-v.Remaining, t.lenders()))
 		t.schedule(p, a, now)
 	}
 	if v.RetryAfter == borrow.Never { // a link may be back by then
@@ -99,7 +99,7 @@ func (t *Table) spendBorrowed(p *partition, now int64, c *Call, units, free int6
 	}
 	paid = min(units, a.Left(now))
 	a.Spend(now, paid)
-	t.schedule(p, a, now)
+	t.schedule(p, a, now+int64(borrow.Gathering)) // what is reported cannot be returned if another limit refuses
 	return paid
 }
 
@@ -121,9 +121,9 @@ func (t *Table) note(p *partition, now int64, c *Call, units int64, short bool) 
 	return a
 }
 
-// schedule sees to it that the account is looked at in time.
-func (t *Table) schedule(p *partition, a *account, now int64) {
-	if a.next = min(a.next, a.Next(now, t.lenders())); a.next >= p.nextAccount.Load() {
+// schedule sees to it that the account is looked at when a request is due, from that time on.
+func (t *Table) schedule(p *partition, a *account, from int64) {
+	if a.next = min(a.next, max(from, a.Next(from, t.lenders()))); a.next >= p.nextAccount.Load() {
 		return
 	}
 	p.nextAccount.Store(a.next)

@@ -80,7 +80,7 @@ func (t *Table) renew(p *partition, s *slot, now int64, c *Call, r *borrow.Reque
 	l.number, l.spent, l.right, l.until = r.Number, r.Spent, r.Right, now+limit.LeaseTicks*int64(tick)
 
 	v := t.look(p, s, now, c.Rule)
-	if l.region && v.Remaining > ls.held() {
+	if old := t.rules.at(s.rule.number()); l.region && old.Algorithm == c.Rule.Algorithm && old.Window == c.Rule.Window && v.Remaining > ls.held() {
 		t.carry(p, s, now, c.Rule) // no check of this region may come to do it
 	}
 	if t.rules.at(s.rule.number()).ID() == c.Rule.ID() { // else it might not fit when it is spent

@@ -22,6 +22,8 @@ type History struct {
 	// New says that the cluster has not yet agreed with all others. It cannot know which lists they had before it
 	// came, and takes theirs for its own.
 	New bool `json:"new,omitempty"`
+	// Alone is until when the cluster counted by itself, with the whole of each limit; 0: it never did.
+	Alone int64 `json:"alone,omitempty"`
 }
 
 // Era is one list.
@@ -34,6 +36,9 @@ type Era struct {
 // mostEras is how many lists are remembered that all regions have left behind.
 const mostEras = 32
 
+// maxEras bounds all lists of a history.
+const maxEras = 8 * mostEras
+
 var errHistory = errors.New("is no history of regions")
 
 // parseHistory returns nil for an empty text.
@@ -42,7 +47,7 @@ func parseHistory(text []byte) (*History, error) {
 		return nil, nil
 	}
 	h := new(History)
-	if err := json.Unmarshal(text, h); err != nil || len(h.Eras) == 0 || len(h.Eras) > 8*mostEras {
+	if err := json.Unmarshal(text, h); err != nil || len(h.Eras) == 0 || len(h.Eras) > maxEras {
 		return nil, errHistory
 	}
 	for _, e := range h.Eras {
@@ -66,7 +71,7 @@ func (h *History) latest() *Era { return &h.Eras[len(h.Eras)-1] }
 
 func (h *History) has(weights map[string]int64) bool { return maps.Equal(h.latest().Weights, weights) }
 
-func (h *History) clone() *History { return &History{h.Region, slices.Clone(h.Eras), h.New} }
+func (h *History) clone() *History { return &History{h.Region, slices.Clone(h.Eras), h.New, h.Alone} }
 
 // begin returns the history of a cluster that has none.
 func begin(region string, weights map[string]int64) *History {
@@ -79,18 +84,22 @@ func (h *History) with(now int64, weights map[string]int64) *History {
 		return h
 	}
 	next := h.clone()
-	next.Eras = append(next.Eras, Era{Weights: weights, Since: now})
+	if next.Eras = append(next.Eras, Era{Weights: weights, Since: now}); len(next.Eras) > maxEras {
+		next.Eras = slices.Delete(next.Eras, maxEras/2, maxEras/2+1) // a region that is silent for so long has an early one
+	}
 	return next
 }
 
 // shifted returns another region's history by a clock that is so far ahead of theirs.
 func (h *History) shifted(by int64) *History {
 	next := h.clone()
+	times := []*int64{&next.Alone}
 	for i := range next.Eras {
-		for _, at := range []*int64{&next.Eras[i].Since, &next.Eras[i].Until} {
-			if *at != 0 {
-				*at = max(1, *at+by)
-			}
+		times = append(times, &next.Eras[i].Since, &next.Eras[i].Until)
+	}
+	for _, at := range times {
+		if *at != 0 {
+			*at = max(1, *at+by)
 		}
 	}
 	return next
@@ -158,11 +167,16 @@ func (h *History) after(now int64, heard map[string]*History, gone func(region s
 	return next
 }
 
-// adopt takes the lists of another region for earlier ones of this.
+// adopt takes the lists of another region for earlier ones of this. Two clusters that have both counted alone
+// go on with their parts: what they have admitted was never one limit.
 func (h *History) adopt(theirs *History) {
-	for _, e := range slices.Backward(theirs.Eras) {
+	eras := theirs.Eras
+	if theirs.Alone != 0 && h.Alone == 0 {
+		eras = append([]Era{{Weights: map[string]int64{theirs.Region: 1}, Until: theirs.Alone}}, eras...)
+	}
+	for _, e := range slices.Backward(eras) {
 		known := slices.ContainsFunc(h.Eras, func(own Era) bool { return maps.Equal(own.Weights, e.Weights) })
-		if !known && len(h.Eras) < 4*mostEras {
+		if !known && len(h.Eras) < maxEras/2 {
 			h.Eras = slices.Insert(h.Eras, 0, Era{Weights: e.Weights, Until: e.Until})
 		}
 	}

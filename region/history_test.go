@@ -29,7 +29,7 @@ func TestLawPartsAddUpToTheLimit(t *testing.T) {
 			sum = limit.Part{Limit: sum.Limit + own.Limit, Capacity: sum.Capacity + own.Capacity}
 			part := rule.WithPart(own)
 			travelled, err := limit.ParseSpec(part.Encode())
-			if err != nil || travelled != part.Spec || part.WholeID() != rule.ID() || part.Capacity() > own.Capacity || part.Share(2).Capacity() > own.Capacity {
+			if err != nil || travelled != part.Spec || part.WholeID() != rule.ID() || part.Capacity() != own.Capacity || part.Share(2).Capacity() > own.Capacity {
 				t.Fatalf("%s of %+v: %v", part.Encode(), own, err)
 			}
 		}

@@ -17,7 +17,13 @@ type parts struct {
 	history *History // with the Set's list as its latest; nil: the cluster is no region
 
 	rules  sync.Map // of *part, by the whole *limit.Rule
-	global func() map[limit.RuleID]*limit.Rule
+	global func() map[ruleKey]*limit.Rule
+}
+
+// ruleKey is a global rule as another region names it.
+type ruleKey struct {
+	tier, name string
+	id         limit.RuleID
 }
 
 // part is a rule to decide by, until its part is looked at again.
@@ -30,7 +36,7 @@ type part struct {
 // newParts takes the cluster for the region that its record names, so that a node with another setting or none
 // decides as the others do. The setting renames it only once that name has left the list.
 func newParts(now int64, region string, set *rules.Set, record []byte) *parts {
-	p := &parts{set: set, record: record, global: sync.OnceValue(func() map[limit.RuleID]*limit.Rule { return globalRules(set) })}
+	p := &parts{set: set, record: record, global: sync.OnceValue(func() map[ruleKey]*limit.Rule { return globalRules(set) })}
 	p.kept, _ = parseHistory(record) // one that cannot be read is replaced
 	switch weights := rules.Weights(set.Regions()); {
 	case len(weights) == 0:
@@ -43,11 +49,11 @@ func newParts(now int64, region string, set *rules.Set, record []byte) *parts {
 	return p
 }
 
-func globalRules(set *rules.Set) map[limit.RuleID]*limit.Rule {
-	global := map[limit.RuleID]*limit.Rule{}
+func globalRules(set *rules.Set) map[ruleKey]*limit.Rule {
+	global := map[ruleKey]*limit.Rule{}
 	for rule := range set.Rules() {
 		if rule.Scope == limit.ScopeGlobal {
-			global[rule.ID()] = rule
+			global[ruleKey{rule.Tier, rule.Name, rule.ID()}] = rule
 		}
 	}
 	return global
@@ -106,11 +112,15 @@ func (r *Regions) renew() *parts {
 // Part returns the rule by which this region decides for a global one. Its Whole is that.
 func (r *Regions) Part(whole *limit.Rule) *limit.Rule { return r.current().of(r.cfg.Now(), whole) }
 
-// PartByID is Part for the global rule in force with that ID, or nil. Other regions name rules, and bring none:
-// what they say cannot make this region's part larger.
-func (r *Regions) PartByID(whole limit.RuleID) *limit.Rule {
-	p := r.current()
-	if rule := p.global()[whole]; rule != nil && p.history != nil {
+// PartFor is Part for the global rule in force that has this counter and this ID, or nil. Other regions name
+// rules, and bring none: what they say cannot make this region's part larger, or touch another limit.
+func (r *Regions) PartFor(counter []byte, whole limit.RuleID) *limit.Rule {
+	name, err := rules.DescribeCounter(counter)
+	key, p := ruleKey{name: name.Rule, id: whole}, r.current()
+	if name.Of.Kind == rules.TierEntity {
+		key.tier = name.Of.Name
+	}
+	if rule := p.global()[key]; rule != nil && err == nil && !name.ByAddress && p.history != nil {
 		return p.of(r.cfg.Now(), rule)
 	}
 	return nil

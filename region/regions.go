@@ -46,12 +46,13 @@ type Config struct {
 
 // Regions is a node's side of the global limits. It is safe for concurrent use.
 type Regions struct {
-	cfg      Config
-	parts    atomic.Pointer[parts]
-	renewing sync.Mutex
-	links    atomic.Pointer[links]
-	news     chan struct{}
-	stepped  chan struct{} // receives after a step, if somebody waits
+	cfg       Config
+	parts     atomic.Pointer[parts]
+	renewing  sync.Mutex
+	links     atomic.Pointer[links]
+	unwritten atomic.Pointer[error] // why the record is not what it should be
+	news      chan struct{}
+	stepped   chan struct{} // receives after a step, if somebody waits
 
 	told []string // the warnings that the log has
 }
@@ -68,6 +69,7 @@ type links struct {
 func New(cfg Config) *Regions {
 	r := &Regions{cfg: cfg, news: make(chan struct{}, 1), stepped: make(chan struct{})}
 	r.links.Store(&links{stop: func() {}})
+	r.unwritten.Store(new(error))
 	r.renew()
 	return r
 }
@@ -145,13 +147,12 @@ func (r *Regions) step(ctx context.Context) {
 		}
 	}
 	r.cfg.Table.SetLenders(lenders)
-	if !tried {
-		return
-	}
-	if r.linked(p) && r.record(p, ls.heard()) {
+	if r.linked(p) && r.record(p, ls.heard()) && tried {
 		signal(r.stepped)
 	}
-	r.logWarnings()
+	if tried {
+		r.logWarnings()
+	}
 }
 
 // connect returns the links for the list of p.
@@ -205,12 +206,20 @@ func (ls *links) heard() map[string]*History {
 // regions that this one has a list, so it waits until all nodes do.
 func (r *Regions) record(p *parts, heard map[string]*History) bool {
 	h, now := p.history, r.cfg.Now()
-	if p.kept != nil && h != p.kept {
+	switch {
+	case p.kept == nil && r.cfg.Table.Stats().Counters > 0:
+		h = h.clone()
+		h.Alone = now
+	case p.kept != nil && h != p.kept:
 		if !r.cfg.Spread() {
 			return false
 		}
 		h = p.kept.with(now, h.latest().Weights)
 	}
-	next := h.after(now, heard, p.gone).encode()
-	return bytes.Equal(next, p.record) || r.cfg.Rules.PutRegionHistory(p.record, next) == nil
+	var err error
+	if next := h.after(now, heard, p.gone).encode(); !bytes.Equal(next, p.record) {
+		err = r.cfg.Rules.PutRegionHistory(p.record, next)
+	}
+	r.unwritten.Store(&err)
+	return err == nil
 }

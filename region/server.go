@@ -33,8 +33,10 @@ func (r *Regions) Serve(ctx context.Context, l net.Listener) error {
 	)
 	peerpb.RegisterRegionServer(s, server{regions: r})
 	stopped := make(chan struct{})
+	ctx, cancel := context.WithCancel(ctx)
 	context.AfterFunc(ctx, func() { s.Stop(); close(stopped) })
 	err := s.Serve(l)
+	cancel()
 	if <-stopped; errors.Is(err, grpc.ErrServerStopped) {
 		return nil
 	}

@@ -1,11 +1,13 @@
 package region
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/rules/live"
 	"github.com/ringlimit/ringlimit/status"
 )
 
@@ -38,8 +40,12 @@ func (r *Regions) Status() *status.Region {
 // Warnings lists what is wrong with the settings. Links are in Status.
 func (r *Regions) Warnings() []string {
 	p := r.current()
-	switch {
+	switch err := *r.unwritten.Load(); {
+	case len(p.set.Regions()) == 0 && p.history != nil && len(p.global()) > 0:
+		return []string{"the rules list no regions any more, and this cluster keeps its part of global limits; for the whole, leave out their scope"}
 	case len(p.set.Regions()) == 0:
+	case err != nil && !errors.Is(err, live.ErrNoRules):
+		return []string{"the cluster's history of regions cannot be written, so that its part of global limits may be wrong: " + err.Error()}
 	case p.history == nil:
 		return []string{"the rules list regions, and no node of this cluster has the setting region: it admits the whole of each global limit"}
 	case r.cfg.Name != "" && r.cfg.Name != p.history.Region:
@@ -65,7 +71,7 @@ func (r *Regions) logWarnings() {
 			}
 		}
 		if len(s.WaitsFor) > 0 {
-			warnings = append(warnings, "this region keeps the smaller of its parts until these have the same list of regions: "+strings.Join(s.WaitsFor, ", "))
+			warnings = append(warnings, "this region keeps the smaller of its parts until these have the same list of regions, or are listed with gone: true: "+strings.Join(s.WaitsFor, ", "))
 		}
 	}
 	for _, w := range warnings {

@@ -70,7 +70,7 @@ func closedInTime(ctx context.Context, c <-chan struct{}) bool {
 func (s *Server) lend(r *borrow.Request) (_ *borrow.Reply, replicated <-chan struct{}) {
 	c := owner.Call{ID: s.cfg.Place.ID(r.Counter), Charge: limit.Charge{Counter: r.Counter}}
 	if r.Region {
-		c.Rule = s.cfg.Part(r.Rule)
+		c.Rule = s.cfg.Part(r.Counter, r.Rule)
 	} else if rule := s.cfg.Decider.Rule(r.Rule); rule != nil && rule.LeaseTick() > 0 {
 		c.Rule = rule
 	}

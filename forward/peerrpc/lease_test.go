@@ -26,7 +26,7 @@ func TestASlowStandbyCostsOneReply(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s := &Server{cfg: ServerConfig{
 			Lender: slowLender{}, Place: owner.NewPlace(1), Partition: func(uint64) int { return 0 }, Now: func() int64 { return 0 },
-			Part: func(limit.RuleID) *limit.Rule { return new(limit.Rule) },
+			Part: func([]byte, limit.RuleID) *limit.Rule { return new(limit.Rule) },
 		}}
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()

@@ -47,8 +47,8 @@ type ServerConfig struct {
 	Admits  func(token string) bool // whether who shows it belongs to the cluster
 	Decider Decider
 	Lender  Lender
-	// Part returns this region's part of the global rule with that ID, or nil. A Lender needs it.
-	Part func(whole limit.RuleID) *limit.Rule
+	// Part returns this region's part of the global rule that has this counter and this ID, or nil. A Lender needs it.
+	Part func(counter []byte, whole limit.RuleID) *limit.Rule
 	// Receive takes a peer's message about counters that change hands. It is
 	// called from two goroutines a peer, and what the peer sends next on the same
 	// stream waits until it returns. It may call Pool.Send.

@@ -48,7 +48,7 @@ var layers = map[string]layer{
 		"how rules change and converge; who carries them between nodes does not matter to it"},
 	"ring": {[]string{"limit", "membership"},
 		"a pure function of members: no sockets, no counters"},
-	"region": {[]string{"forward/peerrpc/leaserpc", "forward/peerrpc/peerpb", "internal/trust", "limit", "owner", "owner/borrow", "rules", "status"},
+	"region": {[]string{"forward/peerrpc/leaserpc", "forward/peerrpc/peerpb", "internal/trust", "limit", "owner", "owner/borrow", "rules", "rules/live", "status"},
 		"talks to other clusters; of its own it knows the rules and one table"},
 	"owner/borrow": {[]string{"limit"},
 		"a borrower without clock, lock or network, so that a seed replays it"},

@@ -95,7 +95,7 @@ func (n *Node) logNames() {
 func (n *Node) levelBuckets(ctx context.Context, winners []rules.Winner, limits []limit.Verdict) {
 	for i := range limits {
 		hashed := &limits[i]
-		if a := hashed.Rule.Algorithm; a != limit.TokenBucket && a != limit.LeakyBucket {
+		if a := hashed.Rule.Algorithm; a != limit.TokenBucket && a != limit.LeakyBucket || hashed.Rule.Scope == limit.ScopeGlobal { // a part says too little
 			continue
 		}
 		plain := &limits[slices.IndexFunc(limits, func(v limit.Verdict) bool { return v.Rule == hashed.Rule })]
@@ -112,7 +112,7 @@ func ofOwner(v *limit.Verdict) bool {
 // lower takes from a counter what it has beyond want. Other requests may do so at the same time, and so
 // it gives back what turns out to be too much. If an owner does not answer, the next request tries again.
 func (n *Node) lower(ctx context.Context, w *rules.Winner, has, want int64) {
-	rule := *n.partOf(w.Rule)
+	rule := *w.Rule
 	rule.OnFailure = limit.FailDeny // charges nothing in the owner's place
 	charge := func(mode limit.Mode, cost int64) (v limit.Verdict) {
 		_ = n.router.Decide(ctx, &owner.Call{Charge: limit.Charge{Counter: w.Counter, Rule: &rule, Cost: cost, Mode: mode}}, &v)

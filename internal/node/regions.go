@@ -142,7 +142,24 @@ func (n *Node) Regions() (body []byte, etag string, ok bool) { return n.rules.En
 
 // PutRegions replaces the list of regions.
 func (n *Node) PutRegions(body []byte, p live.Precondition) (Written, error) {
+	if set, err := new(rules.Set).With(map[rules.EntityName][]byte{regionList(): body}); err == nil {
+		if err := n.checkListed(set); err != nil {
+			return Written{}, err
+		}
+	}
 	return n.put(regionList(), body, p)
+}
+
+// checkListed refuses a list that lacks this region, as a misspelt one does. The region would have no part, and
+// wait for one that does not exist.
+func (n *Node) checkListed(set *rules.Set) error {
+	own, list := n.cfg.Region.Name, set.Regions()
+	if own == "" || len(list) == 0 || slices.ContainsFunc(list, func(r rules.Region) bool { return r.Name == own }) {
+		return nil
+	}
+	return &rules.Error{Problems: []rules.Problem{{
+		File: regionList().String(), Line: 1, Column: 1, Field: own, Text: "is missing, and is the region of this cluster; to retire it, give it weight: 0",
+	}}}
 }
 
 // DeleteRegions deletes the list of regions.

@@ -11,7 +11,9 @@ import (
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/tlsfile/testca"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner/borrow"
 	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/rules/live"
 )
 
 // planet is clusters of two nodes each. Region i is called ri, and has the hosts 2i and 2i+1.
@@ -192,5 +194,60 @@ func TestANodeWithoutTheSettingHasItsClustersPart(t *testing.T) {
 		nodes := []*Node{start(t, p.config(0, p.rules(2))), start(t, gateway)}
 		defer stop(t, nodes...)
 		wantAdmitted(t, nodes[1:], "key", globalLimit/2)
+	})
+}
+
+func TestASecondRegionComesToARunningCluster(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		p := newPlanet(t)
+		alone, _ := p.rules(2).With(map[rules.EntityName][]byte{regionList(): nil})
+		a := p.start(0, alone)
+		defer stop(t, a...)
+		wantAdmitted(t, a, "key", globalLimit)
+		if _, err := a[0].PutRegions([]byte(`{"ro":{"connect":"a:1"}}`), live.Precondition{}); err == nil || !strings.Contains(err.Error(), "r0: is missing") {
+			t.Errorf("a list without the own region: %v", err)
+		}
+		if _, err := a[0].ApplyRules(p.rules(2)); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		b := p.start(1, p.rules(2))
+		defer stop(t, b...)
+		wantAdmitted(t, b, "key", 0)
+	})
+}
+
+func TestARegionTouchesOnlyGlobalCounters(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		p := newPlanet(t)
+		set, _ := p.rules(2).With(map[rules.EntityName][]byte{tierOf("login"): []byte(`{"rules":[{"name":"quota","algorithm":"fixed_window","limit":5,"window":"day"}]}`)})
+		a := p.start(0, set)
+		defer stop(t, a...)
+		var m, quota rules.Matches
+		_, _ = set.Match(&limit.Request{Key: "k", Tier: "login"}, &m), set.Match(&limit.Request{Key: "k"}, &quota)
+		asked := borrow.Request{Counter: m.Winners[0].Counter, Rule: quota.Winners[0].Rule.ID(), Region: true, Lease: 1, Number: 1, Want: 1}
+		right := asked
+		right.Counter = quota.Winners[0].Counter
+		if replies := a[0].lendToRegion(t.Context(), []borrow.Request{asked, right}); replies[0] != nil || replies[1].Right != 1 {
+			t.Errorf("%+v, %+v", replies[0], replies[1])
+		}
+	})
+}
+
+func TestRequestsThatAnotherLimitRefusesCostNoGlobalUnits(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		p := newPlanet(t)
+		tier, _ := p.rules(2).TierJSON("default")
+		tier = append(tier[:len(tier)-2:len(tier)-2], `,{"name":"small","by":["attribute org"],"algorithm":"fixed_window","limit":100,"window":"day"}]}`...)
+		set, _ := p.rules(2).With(map[rules.EntityName][]byte{tierOf("default"): tier})
+		a, b := p.start(0, set), p.start(1, set)
+		defer stop(t, append(a, b...)...)
+		for key := range 4 {
+			for i := range 10 {
+				check(t, a[i%2], limit.Request{Key: fmt.Sprint(key), Cost: 200, Attributes: map[string]string{"org": fmt.Sprint(key)}})
+				time.Sleep(300 * time.Millisecond)
+			}
+			wantAdmitted(t, a, fmt.Sprint(key), globalLimit)
+		}
 	})
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"iter"
 
@@ -78,7 +79,7 @@ func (n *Node) DeleteClient(id string, p live.Precondition) (Written, error) {
 func (n *Node) ApplyRules(set *rules.Set) (made []rules.Change, err error) {
 	if n.gone.Load() {
 		err = forward.ErrLeft
-	} else if err = set.CheckNames(n.cfg.Names); err == nil {
+	} else if err = cmp.Or(set.CheckNames(n.cfg.Names), n.checkListed(set)); err == nil {
 		made, err = n.rules.Apply(n.forRequests(set))
 	}
 	if err != nil || len(made) > 0 {
@@ -94,7 +95,7 @@ func (n *Node) ConfigureRules(set *rules.Set) (made []rules.Change, err error) {
 		return nil, forward.ErrLeft
 	}
 	if set != nil {
-		if err := set.CheckNames(n.cfg.Names); err != nil {
+		if err := cmp.Or(set.CheckNames(n.cfg.Names), n.checkListed(set)); err != nil {
 			return nil, err
 		}
 		n.configuring.Lock()

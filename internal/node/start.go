@@ -211,7 +211,7 @@ func (n *Node) newServer() *peerrpc.Server {
 		RequireTLS: n.cfg.RequirePeerTLS,
 		Decider:    n.driver,
 		Lender:     n.driver,
-		Part:       n.regions.PartByID,
+		Part:       n.regions.PartFor,
 		Receive:    n.receive,
 		Rules:      n.rules.Store(),
 		List:       func() bootstrap.List { return *n.list.Load() },

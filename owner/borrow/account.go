@@ -42,8 +42,9 @@ type source struct {
 	free   int64 // by its last reply; before the first one it is taken to have some
 	freeAt int64 // when it will have something, if it has nothing
 
-	sent, pause, pausedUntil int64
-	unsureUntil              int64 // it may have lent units in a reply that was lost
+	sent, repliedAt    int64
+	pause, pausedUntil int64
+	unsureUntil        int64 // it may have lent units in a reply that was lost
 }
 
 // NewAccount makes the account of a counter. It copies the name.
@@ -96,19 +97,21 @@ func (a *Account) Spend(now, units int64) {
 	}
 }
 
-// Return takes back units that were spent at that time, as far as their lenders were not told.
-func (a *Account) Return(spent, units int64) {
+// Return takes back units that were spent at that time, as far as their lenders were not told, and returns how many.
+func (a *Account) Return(spent, units int64) (returned int64) {
 	for _, s := range a.sources {
-		if n := min(units, s.unreported()); s.Return(spent, n) {
-			units -= n
+		if n := min(units-returned, s.unreported()); s.spentAt >= spent && s.Return(spent, n) {
+			returned += n
 		}
 	}
+	return returned
 }
 
-// Refuse notes a refusal, and returns how long it is at least until a lender has sent more.
-func (a *Account) Refuse(now int64, lenders []Lender) time.Duration {
+// Refuse notes the refusal of a request that lacks so many units, and returns how long it is at least until
+// lenders have sent them.
+func (a *Account) Refuse(now, lacking int64, lenders []Lender) time.Duration {
 	a.refusedAt = now
-	soonest := int64(Never)
+	soonest, offered := int64(Never), int64(0)
 	for _, l := range lenders {
 		s := a.source(l.Name)
 		asked := max(now, s.pausedUntil)
@@ -117,6 +120,13 @@ func (a *Account) Refuse(now int64, lenders []Lender) time.Duration {
 		}
 		trip := int64(l.RoundTrip + l.RoundTrip/8 + Gathering)
 		soonest = min(soonest, max(asked, s.freeAt)+trip-now)
+		if s.free == 0 || now-s.repliedAt > horizonTicks*a.tick { // it may have them by then
+			offered = lacking
+		}
+		offered += max(0, (s.free-s.Left(now)+1)/2)
+	}
+	if offered < lacking {
+		soonest = max(soonest, horizonTicks*a.tick)
 	}
 	return max(time.Duration(soonest), Gathering)
 }
@@ -221,6 +231,7 @@ func (a *Account) Answer(now int64, from Lender, r *Request, reply *Reply) {
 		s.pause, s.unsureUntil = 0, 0
 	default:
 		s.free, s.freeAt, s.unsureUntil = reply.Free, s.sent+int64(reply.RetryAfter), 0
+		s.repliedAt = now
 		if reply.Right > r.Right || reply.Right-r.Spent >= r.Want {
 			s.pause = 0
 		}

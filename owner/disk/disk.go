@@ -334,12 +334,5 @@ func (d *Disk) close() {
 // good as new after a minute has hardly anything left when its node is back. Those for which
 // answers wait are, or the file that has them would go.
 func lasting(r *limit.Rule) bool {
-	const brief = time.Minute
-	switch {
-	case r.Calendar != limit.NoCalendar, r.Durability == limit.DurabilityDisk:
-		return true
-	case r.Algorithm == limit.TokenBucket || r.Algorithm == limit.LeakyBucket: // the time to refill
-		return float64(r.Window)*float64(r.Capacity()) > float64(brief)*float64(r.Limit)
-	}
-	return r.Window > brief
+	return r.Durability == limit.DurabilityDisk || r.Cycle() > time.Minute
 }
