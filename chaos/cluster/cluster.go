@@ -169,7 +169,7 @@ func (c *Cluster) joinAddresses(n *Node, members []*Node) (all []string) {
 	if c.Static {
 		members = c.Nodes()
 	}
-	for _, m := range members {
+	for _, m := range Of(n.Region, members) {
 		if m != n {
 			all = append(all, m.Gossip())
 		}

@@ -84,6 +84,9 @@ func (n *Node) secret() string {
 	if n.Secret {
 		return n.cluster.alienSecret()
 	}
+	if n.Region != "" {
+		return cmp.Or(n.Secrets, n.cluster.regionFile(n.Region, "secret-file"))
+	}
 	return cmp.Or(n.Secrets, n.cluster.secret())
 }
 
@@ -145,6 +148,7 @@ func (n *Node) command(join []string, ahead time.Duration) []string {
 		"--peer", at(n.place.Host, PeerPort), "--gossip", at(n.place.Host, GossipPort))
 	command = append(command, n.dataFlags()...)
 	command = append(command, n.Certificates...)
+	command = append(command, n.regionFlags()...)
 	for _, a := range join {
 		command = append(command, "--join", a)
 	}

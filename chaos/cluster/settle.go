@@ -8,13 +8,17 @@ import (
 
 // Settled says why the cluster is not at rest. It is when all that run are
 // ready, each sees all of them serving and no other node, and every partition has
-// one holder, its owner.
+// one holder, its owner. Each region is looked at by itself.
 func (c *Cluster) Settled(ctx context.Context) error {
-	running := c.Running()
-	if err := seeEachOther(ctx, running); err != nil {
-		return err
+	for _, running := range ByRegion(c.Running()) {
+		if err := seeEachOther(ctx, running); err != nil {
+			return err
+		}
+		if err := holdAll(ctx, running); err != nil {
+			return err
+		}
 	}
-	return holdAll(ctx, running)
+	return nil
 }
 
 func seeEachOther(ctx context.Context, running []*Node) error {

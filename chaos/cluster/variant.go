@@ -9,6 +9,7 @@ import (
 
 // Variant is how a node differs from the others.
 type Variant struct {
+	Region       string   // whose cluster it belongs to, for good; see AddRegion. Empty: there is one cluster
 	Secret       bool     // it has another secret, so that it cannot join
 	Refused      bool     // it must be refused, and end by itself
 	Binary       string   // it is another program; empty: it is not

@@ -119,6 +119,16 @@ func (t *Table) evict(p *partition, id ID, name []byte, log []limit.Stamp) bool 
 // create makes a counter.`,
 		},
 	}},
+	{"parts", []Edit{{ // each region takes the whole limit for its part
+		File: "region/parts.go",
+		Old:  "is.rule = whole.WithPart(is.own)\n",
+		New:  "is.rule = whole\n",
+	}}},
+	{"early", []Edit{{ // a part grows as soon as all regions have the list, and not a window later
+		File: "region/history.go",
+		Old:  "e.Until == 0 || e.Until > since",
+		New:  "e.Until == 0",
+	}}},
 	{"ring", []Edit{{ // no fault, but another program: a cluster must not take it in
 		File: "ring/params.go",
 		Old:  "Params{Partitions: 1024,",

@@ -102,9 +102,14 @@ func (c *Case) endings() string {
 	return fmt.Sprintf("in the %v before a signal, and from SIGTERM to exit", c.Bounds.Recent)
 }
 
+// promised is how much a key of the class may be admitted beyond A.
+func (c *Case) promised(class *scenario.Class) int64 {
+	return c.Bounds.Extra.Of(class.Limit) + int64(c.Bounds.Slack)*class.Slack()
+}
+
 func (c *Case) classLines(class *scenario.Class, s *sums) []Line {
 	var lines []Line
-	promised := c.Bounds.Extra.Of(class.Limit) + int64(c.Bounds.Slack)*class.Slack()
+	promised := c.promised(class)
 	name := fmt.Sprintf("%s: extra admissions by owners, a key", class.Name)
 	note := fmt.Sprintf("%d keys, %d above the limit of %d, by %d in all", s.keys, s.over, class.Limit, s.total)
 	switch {

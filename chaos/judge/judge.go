@@ -22,6 +22,8 @@ type Case struct {
 	Homeless int64         // checks that were not made because no node was ready
 	Withheld int64         // … because too many were under way
 	Stalled  time.Duration // for which the harness itself stood still, at most
+	Expected []Expected
+	Regions  map[int]string // of the nodes, by their numbers
 }
 
 // Line is one line of the verdict: a bound, or a figure without a bound.
@@ -67,6 +69,12 @@ func Judge(c *Case) []Line {
 	events := c.History.Events()
 	t := tallies(c, absences(events))
 	lines := c.admissions(t, excusesOf(events))
+	if c.Bounds.EveryWindow {
+		lines = append(lines, c.everyWindow()...)
+	}
+	for i := range c.Expected {
+		lines = append(lines, c.expected(&c.Expected[i], t)...)
+	}
 	lines = append(lines, c.answers(t)...)
 	if c.Bounds.Thawed {
 		lines = append(lines, c.thawed(t, events))
@@ -79,7 +87,7 @@ func Judge(c *Case) []Line {
 	if c.Bounds.Growth.Percent > 0 {
 		lines = append(lines, c.growth()...)
 	}
-	lines = append(lines, t.latencies()...)
+	lines = append(lines, t.latencies(c.Bounds.Latency)...)
 	return append(lines, span("the harness itself stood still, longest", 0, c.Stalled, "the machine was busy with something else"))
 }
 

@@ -90,12 +90,12 @@ func (t *tally) answer(r *history.Record) {
 	}
 }
 
-func (t *tally) latencies() []Line {
+func (t *tally) latencies(promised time.Duration) []Line {
 	at := func(q float64) time.Duration { return time.Duration(t.took.ValueAtQuantile(q)) }
 	return []Line{
 		span("latency, p50", 0, at(50), ""),
 		span("latency, p99", 0, at(99), ""),
-		span("latency, p99.9", 0, at(99.9), ""),
+		span("latency, p99.9", promised, at(99.9), ""),
 		span("latency, longest", 0, at(100), ""),
 	}
 }

@@ -130,6 +130,9 @@ func Rule(c *scenario.Class, limit int64) []byte {
 	if c.Durability != "auto" {
 		fmt.Fprintf(&b, `,"durability":%q`, c.Durability)
 	}
+	if c.Scope == scenario.Global {
+		fmt.Fprintf(&b, `,"scope":%q`, c.Scope)
+	}
 	b.WriteString("}")
 	return []byte(b.String())
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/cgroup"
@@ -75,6 +76,10 @@ type stage struct {
 	files   map[string]string // further rule files, by name
 	rand    *rand.Rand
 
+	regions  regions
+	demand   atomic.Pointer[scenario.Load] // the latest step of its kind
+	expected []judge.Expected
+
 	noted map[uint32]time.Time // see scenario.NoteResets
 	moved time.Duration
 
@@ -94,6 +99,7 @@ func Play(ctx context.Context, s *scenario.Scenario, opts Options) (_ *Outcome, 
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, st.cluster.Close(), st.log.Close()) }() // also when a step panics
+	defer func() { st.regions.links.Close() }()                                   // they are made with the nodes
 	began := time.Now()
 	err = st.perform(ctx)
 	if ctx.Err() != nil {
@@ -110,6 +116,7 @@ func Play(ctx context.Context, s *scenario.Scenario, opts Options) (_ *Outcome, 
 	o.Lines = judge.Judge(&judge.Case{
 		Keys: st.keys, History: st.history, Bounds: s.Bounds, Moved: st.moved,
 		Homeless: st.clients.Homeless(), Withheld: st.load.Withheld(), Stalled: st.load.Stalled(),
+		Expected: st.expected, Regions: st.regionsOfNodes(),
 	})
 	return o, nil
 }
@@ -137,7 +144,7 @@ func newStage(s *scenario.Scenario, opts Options) (*stage, error) {
 		return nil, errors.Join(err, st.log.Close())
 	}
 	st.clients = load.New(&load.Clients{
-		Keys: st.keys, History: st.history, Endpoints: st.cluster.Endpoints, Patience: s.Client.Patience, Secret: s.Secret,
+		Keys: st.keys, History: st.history, Endpoints: st.endpoints, Patience: s.Client.Patience, Secret: s.Secret,
 		Log: slog.New(slog.NewTextHandler(st.log, nil)),
 	}, opts.Seed)
 	st.load = load.NewGenerator(st.clients, s.Client.Hot)
@@ -227,6 +234,9 @@ const bootTime = 30 * time.Second
 
 // boot brings up the first nodes.
 func (st *stage) boot(ctx context.Context) error {
+	if len(st.Regions) > 0 {
+		return st.bootRegions(ctx)
+	}
 	var nodes []*cluster.Node
 	for range st.Nodes() {
 		n, err := st.cluster.Add(cluster.Variant{Binary: st.Builds[st.From]})

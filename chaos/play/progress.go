@@ -95,6 +95,12 @@ func describe(s *scenario.Step) string {
 		return string(s.Resets) + " resets"
 	case s.Limit != nil:
 		return fmt.Sprintf("limit of %s to %d at %s", s.Limit.Class, s.Limit.To, s.Limit.Node)
+	case s.Expect != nil:
+		return fmt.Sprint("measure for ", s.Expect.For)
+	case s.Region != nil:
+		return describeRegion(s.Region)
+	case s.Links != "":
+		return describeLinks(s.Links)
 	case s.Heal:
 		return "heal"
 	case s.Cut != nil:
@@ -141,6 +147,10 @@ func describeArrangement(s *scenario.Step) string {
 	}
 	return fmt.Sprint("names: ", s.Names)
 }
+
+func describeRegion(r *scenario.RegionStep) string { return fmt.Sprintf("region %s: %s", r.Name, r.Do) }
+
+func describeLinks(l scenario.Links) string { return fmt.Sprint("links between regions: ", l) }
 
 func describeCut(k *scenario.Cut) string {
 	how := []string{fmt.Sprintf("%d%%", k.Percent)}

@@ -43,6 +43,7 @@ func (st *stage) repeat(ctx context.Context, r *scenario.Repeat) error {
 func (st *stage) step(ctx context.Context, s *scenario.Step) error {
 	switch {
 	case s.Load != nil:
+		st.demand.Store(s.Load)
 		st.load.Set(s.Load.Steady, s.Load.Bursty)
 	case s.Fill != nil:
 		return within(ctx, s.Fill.Within, func(ctx context.Context) error { return st.clients.Fill(ctx, st.keys.Current()) })
@@ -60,6 +61,12 @@ func (st *stage) step(ctx context.Context, s *scenario.Step) error {
 		return st.resets(ctx, s.Resets)
 	case s.Limit != nil:
 		return st.limit(ctx, s.Limit)
+	case s.Expect != nil:
+		return st.expect(ctx, s.Expect, s.Line)
+	case s.Region != nil:
+		return st.region(ctx, s.Region)
+	case s.Links != "":
+		st.setLinks(s.Links)
 	default:
 		return st.disturb(ctx, s)
 	}

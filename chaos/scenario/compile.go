@@ -42,6 +42,7 @@ type compiler struct {
 	problems []error
 	counters []Class  // for steps that name one
 	files    []string // names of rule files, for the same
+	regions  []string // … and of regions
 }
 
 // wrong reports a problem at a path such as $.steps[3].join.
@@ -82,6 +83,7 @@ func (c *compiler) scenario(f *file) *Scenario {
 	if s.Needs > s.Nodes {
 		c.wrong("$.needs", "is %d, more than nodes (%d)", s.Needs, s.Nodes)
 	}
+	c.readRegions(f, s)
 	s.Counts = c.classes(f.Counters)
 	c.counters = s.Counts
 	s.Rules = c.ruleFiles(f.Rules)
@@ -170,6 +172,7 @@ func (c *compiler) class(path string, k *counter) Class {
 		Burst:      k.Burst,
 		OnFailure:  c.word(path+".on_failure", k.OnFailure, "local", "allow", "deny"),
 		Durability: c.word(path+".durability", k.Durability, "auto", "sync", "disk", "none"),
+		Scope:      c.word(path+".scope", k.Scope, "region", Global),
 		Keys:       c.number(path+".keys", k.Keys, 1, maxKeys),
 		Once:       k.Once,
 	}
@@ -190,6 +193,9 @@ func (c *compiler) bounds(b *bounds) Bounds {
 		Ready:      c.optional("$.bounds.ready", b.Ready),
 		Thawed:     b.Thawed,
 		Growth:     c.share("$.bounds.growth", b.Growth),
+
+		EveryWindow: b.EveryWindow,
+		Latency:     c.optional("$.bounds.latency", b.Latency),
 	}
 }
 

@@ -36,6 +36,9 @@ type (
 		Rules    map[string]map[string]int64 `yaml:"rule_files"`
 		Steps    []step                      `yaml:"steps"`
 		Bounds   bounds                      `yaml:"bounds"`
+
+		Regions   []Region `yaml:"regions"`
+		LinkDelay string   `yaml:"link_delay"`
 	}
 	counter struct {
 		Name       string `yaml:"name"`
@@ -45,6 +48,7 @@ type (
 		Burst      int64  `yaml:"burst"`
 		OnFailure  string `yaml:"on_failure"`
 		Durability string `yaml:"durability"`
+		Scope      string `yaml:"scope"`
 		Keys       int    `yaml:"keys"`
 		Once       bool   `yaml:"once"`
 	}
@@ -75,10 +79,22 @@ type (
 		Attack    *attack  `yaml:"attack"`
 		Random    *random  `yaml:"random"`
 		Repeat    *repeat  `yaml:"repeat"`
+		Expect    *expect  `yaml:"expect"`
+		Links     string   `yaml:"links"`
+
+		Region *RegionStep `yaml:"region"`
 	}
 	load struct {
-		Steady int `yaml:"steady"`
-		Bursty int `yaml:"bursty"`
+		Steady  int            `yaml:"steady"`
+		Bursty  int            `yaml:"bursty"`
+		Regions map[string]int `yaml:"regions"`
+	}
+	expect struct {
+		For    string            `yaml:"for"`
+		Least  map[string]string `yaml:"least"`
+		Most   map[string]string `yaml:"most"`
+		Leased string            `yaml:"leased"`
+		Exact  bool              `yaml:"exact"`
 	}
 	join struct {
 		Count   int    `yaml:"count"`
@@ -168,6 +184,9 @@ type (
 		Ready      string `yaml:"ready"`
 		Thawed     bool   `yaml:"thawed"`
 		Growth     string `yaml:"growth"`
+
+		EveryWindow bool   `yaml:"every_window"`
+		Latency     string `yaml:"latency"`
 	}
 )
 

@@ -29,6 +29,9 @@ type Scenario struct {
 	Rules  map[string]map[string]int64 // further rule files: by name, then by class, the limit in place of its own
 	Steps  []Step
 	Bounds Bounds
+
+	Regions   []Region      // none: there is one cluster
+	LinkDelay time.Duration // between regions, each way
 }
 
 // Start says how the first nodes come up.
@@ -86,6 +89,7 @@ type Class struct {
 	Burst      int64 // as the rule says it; see Capacity
 	OnFailure  string
 	Durability string
+	Scope      string // Global, or another word for a count in each cluster
 	Keys       int
 	Once       bool // for Flood: each key is asked for once, by nothing else
 }
@@ -128,10 +132,16 @@ type Step struct {
 	Attack  *Attack
 	Random  *Random
 	Repeat  *Repeat
+	Expect  *Expect
+	Region  *RegionStep
+	Links   Links
 }
 
 // Load is checks a second from here on; nothing ends it.
-type Load struct{ Steady, Bursty int }
+type Load struct {
+	Steady, Bursty int
+	Regions        map[string]int // how much of it each region gets, by weight; empty: all nodes get the same
+}
 
 // Fill asks for every key until its owner refuses it.
 type Fill struct{ Within time.Duration }
@@ -377,6 +387,9 @@ type Bounds struct {
 	Ready      time.Duration // from a node's start to its readiness
 	Thawed     bool          // what a paused process found on waking is not charged
 	Growth     Share         // of memory, goroutines and files from the second to the last quarter of the run; a percentage, or 0: not judged
+
+	EveryWindow bool          // Extra holds in every window of a sliding log, and not only over the life of a key
+	Latency     time.Duration // of 999 checks in 1,000
 }
 
 // Share is a number, a percentage, or no bound.

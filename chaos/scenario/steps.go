@@ -42,8 +42,9 @@ func (c *compiler) step(at string, s *step) Step {
 	switch {
 	case s.Load != nil:
 		return Step{Load: &Load{
-			Steady: c.number(at+".load.steady", s.Load.Steady, 0, maxRate),
-			Bursty: c.number(at+".load.bursty", s.Load.Bursty, 0, maxRate),
+			Steady:  c.number(at+".load.steady", s.Load.Steady, 0, maxRate),
+			Bursty:  c.number(at+".load.bursty", s.Load.Bursty, 0, maxRate),
+			Regions: c.demand(at+".load.regions", s.Load.Regions),
 		}}
 	case s.Fill != "":
 		return Step{Fill: &Fill{c.span(at+".fill", s.Fill, 0, maxSpan)}}
@@ -68,6 +69,12 @@ func (c *compiler) step(at string, s *step) Step {
 		return Step{Cut: c.cut(at+".cut", s.Cut)}
 	case s.FreshKeys || s.Heal || s.Forget:
 		return Step{Fresh: s.FreshKeys, Heal: s.Heal, Forget: s.Forget}
+	case s.Expect != nil:
+		return Step{Expect: c.expect(at+".expect", s.Expect)}
+	case s.Region != nil:
+		return Step{Region: c.regionStep(at+".region", s.Region)}
+	case s.Links != "":
+		return Step{Links: c.links(at+".links", s.Links)}
 	case s.Names != "":
 		return Step{Names: c.names(at+".names", s.Names)}
 	}
