@@ -13,6 +13,7 @@ const (
 	FixedWindow
 	SlidingWindowLog
 	SlidingWindowCounter
+	Concurrency // requests that run at once; see [Hold]
 )
 
 // String returns the algorithm's name in rule files.
@@ -28,18 +29,20 @@ func (a Algorithm) String() string {
 		return "sliding_window_log"
 	case SlidingWindowCounter:
 		return "sliding_window_counter"
+	case Concurrency:
+		return "concurrency"
 	}
 	return ""
 }
 
 // ParseAlgorithm parses a name in rule files. The error is a *[SpecError].
 func ParseAlgorithm(name string) (Algorithm, error) {
-	for a := TokenBucket; a <= SlidingWindowCounter; a++ {
+	for a := TokenBucket; a <= Concurrency; a++ {
 		if a.String() == name {
 			return a, nil
 		}
 	}
-	return 0, &SpecError{"algorithm", strconv.Quote(name) + " is unknown; use token_bucket, leaky_bucket, fixed_window, sliding_window_log or sliding_window_counter"}
+	return 0, &SpecError{"algorithm", strconv.Quote(name) + " is unknown; use token_bucket, leaky_bucket, fixed_window, sliding_window_log, sliding_window_counter or concurrency"}
 }
 
 // MarshalText returns the name.
@@ -169,6 +172,9 @@ func (d *Durability) UnmarshalText(text []byte) (err error) {
 // Slack returns how many units of a counter's charges need not be replicated when their replies
 // are sent. If it is negative, the counter is not replicated at all.
 func (s Spec) Slack() int64 {
+	if s.Algorithm == Concurrency {
+		return -1
+	}
 	switch s.Durability {
 	case DurabilitySync, DurabilityDisk:
 		return 0

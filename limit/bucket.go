@@ -93,7 +93,7 @@ func (b *bucket) remaining(deficit span) int64 {
 	if rest > 0 {
 		units++
 	}
-	return b.capacity - int64(units)
+	return max(0, b.capacity-int64(units))
 }
 
 // deficit returns how long the bucket takes to be full, and the time for the counter, which is

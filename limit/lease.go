@@ -82,9 +82,9 @@ func (r *Rule) Lendable(remaining int64) int64 {
 	return min(remaining/roomShares, r.capacity/capacityShares)
 }
 
-// Hold makes v, the verdict of a Peek of cost, that of a counter of which so many units are held. If only
+// BesideLent makes v, the verdict of a Peek of cost, that of a counter of which so many units are lent. If only
 // they stand in the way, the wait is short: they may be back in a moment.
-func (r *Rule) Hold(v *Verdict, now, cost, held int64) {
+func (r *Rule) BesideLent(v *Verdict, now, cost, held int64) {
 	v.Remaining = max(0, v.Remaining-held)
 	if !v.Allowed || cost <= v.Remaining {
 		return

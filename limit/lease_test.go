@@ -36,7 +36,7 @@ func TestHeldUnitsRefuseForAMoment(t *testing.T) {
 		cost     int64
 	}{{0, 0, 2}, {0, 10 * time.Millisecond, 3}, {time.Minute - 1, 1, 3}, {0, time.Minute, 11}} {
 		v := r.Peek(s, int64(test.at), test.cost)
-		if r.Hold(&v, int64(test.at), test.cost, 8); v.Allowed != (test.wait == 0) || v.RetryAfter != test.wait || v.Remaining != 2 {
+		if r.BesideLent(&v, int64(test.at), test.cost, 8); v.Allowed != (test.wait == 0) || v.RetryAfter != test.wait || v.Remaining != 2 {
 			t.Errorf("%+v: %+v", test, v)
 		}
 	}

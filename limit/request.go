@@ -36,6 +36,17 @@ type Request struct {
 	// Secret means that Key is a secret, such as an API key. Nodes that hash names then count
 	// the client by a hash of Key, which is all that other nodes, disks and lists get to see.
 	Secret bool
+
+	// The rest is for reserving. There Cost is the most that the request can cost: it is held, or the request is
+	// refused. Without one, each limit holds a guess, or what it has left if that is less.
+
+	Estimate int64 // the guess; 0: the rule's estimate, or DefaultEstimate
+	// AsRuled has only those limits hold whose rules say so: by an estimate, or as concurrency limits. The others
+	// are charged as by a check. It is for middleware.
+	AsRuled bool
+	// Resume is for a request that runs already, and whose node is gone. It is held without asking for room, and
+	// what was charged at once is not charged again.
+	Resume bool
 }
 
 // InputError means that a request is invalid.
@@ -95,6 +106,10 @@ func (r *Request) Validate() error {
 		return &InputError{"key", "is not valid UTF-8"}
 	case r.Cost < 0 || r.Cost > MaxCost:
 		return &InputError{"cost", fmt.Sprintf("is %d; it must be an integer from 1 to %d", r.Cost, int64(MaxCost))}
+	case r.Estimate < 0 || r.Estimate > MaxCost:
+		return &InputError{"estimate", fmt.Sprintf("is %d; it must be an integer from 1 to %d", r.Estimate, int64(MaxCost))}
+	case r.Estimate > 0 && r.Cost > 0:
+		return &InputError{"estimate", "stands beside cost; give the most that the request can cost, or a guess"}
 	}
 	return r.validateDimensions()
 }

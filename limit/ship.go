@@ -55,10 +55,7 @@ func (b *bucket) ship(s State, now int64) Shipped {
 }
 
 func (b *bucket) receive(w Shipped, now int64) State {
-	d := span{clamp(w.A, 0, b.full.ns), clamp(w.B, 0, int64(b.den)-1)}
-	if b.excess(d) > 0 {
-		d = b.full
-	}
+	d := b.owed(span{max(w.A, 0), clamp(w.B, 0, int64(b.den)-1)})
 	if d == (span{}) {
 		return State{}
 	}

@@ -384,6 +384,9 @@ func checkReceived(t fataler, r *Rule, w Shipped, own State, now int64) {
 	got := r.Receive(w, now)
 	longest := max(r.longestWait(), 2*int64(r.Window)) // a limit of 0 has no wait
 	longest += min(longest/2, math.MaxInt64-longest)
+	if b, ok := r.strategy.(*bucket); ok { // it may owe one more capacity
+		longest = max(longest, int64(b.owed(span{ns: math.MaxInt64}).roundUp()))
+	}
 	if fresh := r.FreshAt(got); fresh-now > longest {
 		t.Fatalf("%+v became %+v, which is fresh at %d, %d later", w, got, fresh, fresh-now)
 	}

@@ -80,7 +80,7 @@ func (s Spec) normalized() Spec {
 }
 
 func (s Spec) validate() error {
-	if s.Algorithm < TokenBucket || s.Algorithm > SlidingWindowCounter {
+	if s.Algorithm < TokenBucket || s.Algorithm > Concurrency {
 		_, err := ParseAlgorithm(s.Algorithm.String())
 		return err
 	}
@@ -108,6 +108,8 @@ func (s Spec) checkLimit() *SpecError {
 
 func (s Spec) checkWindow() *SpecError {
 	switch {
+	case s.Algorithm == Concurrency:
+		return s.checkConcurrency()
 	case s.Calendar > CalendarMonth:
 		return &SpecError{"window", "is an unknown part of the calendar; use day, month or a duration such as 60s"}
 	case s.Calendar != NoCalendar && s.Algorithm != FixedWindow:

@@ -28,13 +28,15 @@ type Charge struct {
 	// during the call.
 	Counter []byte
 	Rule    *Rule
-	Cost    int64 // at least 1
+	Cost    int64 // at least 1, but for a Settle
 	Mode    Mode
 	// Age is for a Refund: the longest time since the cost was taken. What the counter has
 	// forgotten since then is not given back. If Age is too long, less is given back; if it is
 	// too short, the refund may give back what was not used. 0 means unknown, see
 	// [Rule.Refund].
 	Age time.Duration
+	// Hold is for a Take that holds its cost instead of charging it, for the Peek before that, and for a Settle.
+	Hold HoldRef
 }
 
 // Mode says what to do with the cost.
@@ -44,4 +46,5 @@ const (
 	Take   Mode = iota // charge it if it fits
 	Peek               // report whether it would fit
 	Refund             // give it back
+	Settle             // end a hold, and charge it
 )

@@ -18,6 +18,8 @@ type Verdict struct {
 	Rule      *Rule  // the rule that decided; nil if no rule applies
 	Limit     int64  // the most units that could be taken at once
 	Remaining int64  // units that could be taken now; never negative
+	Held      int64  // units that this request holds
+	InUse     int64  // units that all requests hold
 
 	RetryAfter time.Duration // until the same request would be admitted; 0 if it is allowed, or if waiting does not help
 	Delay      time.Duration // how long an admitted leaky_bucket request has to wait for its turn
@@ -35,6 +37,7 @@ const (
 	CostExceedsLimit        // the cost is more than the rule can ever admit
 	MissingDimension        // the request lacks a value that the rule counts by, and on_missing is deny
 	Unavailable             // no owner could be reached, and on_failure is deny
+	InUse                   // requests that are running hold what this one would need
 )
 
 // String returns the reason as in JSON responses.
@@ -46,6 +49,8 @@ func (r Reason) String() string {
 		return "missing_dimension"
 	case Unavailable:
 		return "unavailable"
+	case InUse:
+		return "in_use"
 	}
 	return ""
 }
@@ -185,21 +190,21 @@ func (v *Verdict) leavesLess(w *Verdict) bool {
 // Charged returns the rules whose counters the check has charged, so what a refund may give
 // back. There are none if the request was refused, since refusals charge nothing; if no rule
 // limits it; or if a fallback admitted it, since its owner may not know of it. If there are
-// several limits, it leaves out shadow limits that refused. A verdict does not say whether the
+// several limits, it leaves out shadow limits that refused, and those that only hold. A verdict does not say whether the
 // request was a peek.
 func (v *Verdict) Charged() []*Rule {
 	if !v.Allowed {
 		return nil
 	}
 	if v.limits == nil {
-		if v.wasCharged() {
+		if v.refundable() {
 			return []*Rule{v.Rule}
 		}
 		return nil
 	}
 	var charged []*Rule
 	for i := range *v.limits {
-		if l := &(*v.limits)[i]; l.wasCharged() {
+		if l := &(*v.limits)[i]; l.refundable() {
 			charged = append(charged, l.Rule)
 		}
 	}
@@ -209,4 +214,8 @@ func (v *Verdict) Charged() []*Rule {
 // wasCharged reports whether this one limit was charged by a request that was admitted.
 func (v *Verdict) wasCharged() bool {
 	return v.Allowed && v.Rule != nil && v.Source.ByOwner()
+}
+
+func (v *Verdict) refundable() bool {
+	return v.wasCharged() && v.Held == 0 && v.Rule.Algorithm != Concurrency
 }

@@ -19,6 +19,8 @@ type Call struct {
 	Joined bool
 	// Shadow says that a refusal of this call does not refuse its group.
 	Shadow bool
+	// Older says that the caller is of a version that knows no holds, and can be told of none.
+	Older bool
 }
 
 // Result is the answer to a call of a frame: a verdict, or ErrNotHolder or

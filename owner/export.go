@@ -62,7 +62,7 @@ func (t *Table) ExportThese(p int, now int64, ids []ID) (entries []Entry) {
 
 // export copies out one counter, unless it equals a fresh one.
 func (t *Table) export(p *partition, now int64, seg *segment, s *slot) (e Entry, used bool) {
-	held, rule := t.held(p, s, now), t.rules.at(s.rule.number())
+	held, rule := t.lent(p, s, now), t.rules.at(s.rule.number())
 	state := p.state(s, rule)
 	if held > 0 {
 		state = withHeld(rule, state, now, held)

@@ -42,21 +42,18 @@ func (t *Table) Lend(now int64, c *Call, r *borrow.Request) (borrow.Reply, error
 		return borrow.Reply{}, ErrNotHolder
 	}
 	now = max(now, p.floor)
-	at, found := p.find(c.ID)
-	switch {
+	switch _, found := p.find(c.ID); {
 	case found:
 	case r.Right > 0 || !r.Region: // for a node, the next check that is admitted makes the counter
 		return borrow.Reply{Unknown: r.Right > 0}, nil
 	case c.Rule.Capacity() == 0:
 		return borrow.Reply{RetryAfter: c.Rule.Cycle()}, nil
-	case !t.Places(c.ID, c.Counter):
-		return borrow.Reply{}, ErrNotHolder
-	case !t.create(p, now, c, new(limit.State)):
-		return borrow.Reply{}, ErrFull
-	default:
-		at, _ = p.find(c.ID)
 	}
-	return t.renew(p, at.slot(), now, c, r), nil
+	s, err := t.slotFor(p, now, c, withinBound)
+	if err != nil {
+		return borrow.Reply{}, err
+	}
+	return t.renew(p, s, now, c, r), nil
 }
 
 // renew is Lend for a counter that exists.
@@ -86,7 +83,7 @@ func (t *Table) renew(p *partition, s *slot, now int64, c *Call, r *borrow.Reque
 	if t.rules.at(s.rule.number()).ID() == c.Rule.ID() { // else it might not fit when it is spent
 		l.right += ls.more(l, c.Rule, r.Want, v.Remaining)
 	}
-	c.Rule.Hold(&v, now, 1, ls.held())
+	c.Rule.BesideLent(&v, now, 1, ls.held())
 	reply := borrow.Reply{Right: l.right, Free: v.Remaining, RetryAfter: v.RetryAfter, ResetAfter: v.ResetAfter}
 	if l.right == 0 || l.right == l.spent && r.Want == 0 {
 		ls = slices.Delete(ls, i, i+1)
@@ -95,9 +92,10 @@ func (t *Table) renew(p *partition, s *slot, now int64, c *Call, r *borrow.Reque
 	return reply
 }
 
-// look returns the verdict of a Peek of one unit, whatever is lent.
+// look returns the verdict of a Peek of one unit, beside what requests hold, and whatever is lent.
 func (t *Table) look(p *partition, s *slot, now int64, rule *limit.Rule) (v limit.Verdict) {
 	t.decideSlot(p, now, s, &Call{Charge: limit.Charge{Rule: rule, Cost: 1, Mode: limit.Peek}}, &v)
+	v.Beside(1, p.inUse(s.id))
 	return v
 }
 
@@ -173,8 +171,8 @@ func (p *partition) setLoans(id ID, ls loans) {
 	}
 }
 
-// held is how much of a counter is lent.
-func (t *Table) held(p *partition, s *slot, now int64) int64 {
+// lent is how much of a counter is lent.
+func (t *Table) lent(p *partition, s *slot, now int64) int64 {
 	if p.loans == nil {
 		return 0
 	}
@@ -187,20 +185,6 @@ func (t *Table) settle(p *partition, s *slot, now, units int64) {
 	state := p.state(s, rule)
 	rule.Settle(&state, now, units)
 	t.keep(p, s, logOf(s, rule), rule, &state)
-}
-
-// decideHeld answers a call for a counter of which so many units are lent.
-func (t *Table) decideHeld(p *partition, now int64, s *slot, held int64, c *Call, v *limit.Verdict) {
-	if c.Mode != limit.Refund {
-		look := *c
-		look.Mode = limit.Peek
-		t.decideSlot(p, now, s, &look, v)
-		if c.Rule.Hold(v, now, c.Cost, held); !v.Allowed || c.Mode == limit.Peek {
-			return
-		}
-	}
-	t.decideSlot(p, now, s, c, v)
-	v.Remaining = max(0, v.Remaining-held)
 }
 
 // A counter travels with what is lent of it charged, so that copies merge as any others do, and disks and
@@ -217,7 +201,7 @@ func withHeld(rule *limit.Rule, state limit.State, now, held int64) limit.State 
 // chargeInherited charges what the receiver of a counter holds for the borrowers of others, so that its
 // state can be merged. It returns how much that is, and until when it was to be held.
 func (t *Table) chargeInherited(p *partition, s *slot, now int64) (held, until int64) {
-	if t.held(p, s, now) == 0 {
+	if t.lent(p, s, now) == 0 {
 		return 0, 0
 	}
 	held, until = p.remove(s.id, func(l loan) bool { return l.lease == inherited || p.phase != Holding })

@@ -19,15 +19,15 @@ func (t *Table) Refuses(now int64, c *Call, v *limit.Verdict) bool {
 	}
 	s := at.slot()
 	now = max(now, p.floor)
-	held := t.held(p, s, now)
+	held := t.lent(p, s, now)
 	rule, look := t.rules.at(s.rule.number()), c.Charge
-	look.Mode = limit.Peek
+	look.Mode, look.Cost = limit.Peek, c.Least()
 	state := p.state(s, rule)
 	if rule != c.Rule && rule.ID() != c.Rule.ID() {
 		c.Rule.ApplyCarried(rule, &look, &state, v, now)
 	} else {
 		rule.Apply(&look, &state, v, now)
 	}
-	c.Rule.Hold(v, now, c.Cost, held)
+	c.Rule.BesideLent(v, now, look.Cost, held)
 	return !v.Allowed
 }

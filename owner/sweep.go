@@ -126,10 +126,10 @@ func (t *Table) dropFresh(p *partition, seg *segment, now int64, from uint64, bu
 	return dropped, 0, false
 }
 
-// dropIfFresh drops the counter there if it equals a fresh one, and nothing of it is lent.
+// dropIfFresh drops the counter there if it equals a fresh one, and nothing of it is lent or held.
 func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
 	s := at.slot()
-	if p.loans != nil && t.current(p, s, now) != nil {
+	if p.loans != nil && t.current(p, s, now) != nil || p.isHeld(s.id) {
 		return false
 	}
 	if rule := t.rules.at(s.rule.number()); rule.FreshAt(p.state(s, rule)) > now {

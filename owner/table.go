@@ -40,7 +40,8 @@ type Table struct {
 	cursor   int        // the partition to sweep next
 	pressed  chan struct{}
 
-	dropped, refused atomic.Int64
+	dropped, refused  atomic.Int64
+	struck, abandoned atomic.Int64
 
 	borrowing borrowing
 }
@@ -96,6 +97,9 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	pt := &t.partitions[p]
 	pt.mu.Lock()
 	pt.phase = ph
+	if ph == None || ph == Replica {
+		t.dropHolds(pt)
+	}
 	if ph == None {
 		gone, stamps = pt.clear()
 		pt.floor, pt.fullUntil = 0, 0
@@ -130,17 +134,22 @@ type Stats struct {
 	Holding  int   // partitions in phase Holding
 	Dropped  int64 // counters dropped because they equalled fresh ones, ever
 	Refused  int64 // new counters refused with ErrFull, ever
+
+	Holds     int64 // of counters that this node decides for
+	Struck    int64 // holds that were ended because their holder does not have them, ever
+	Abandoned int64 // holds that were ended because their holder is gone, ever
 }
 
 // Stats takes each partition's lock for a moment.
 func (t *Table) Stats() Stats {
-	s := Stats{Bytes: t.memory.used.Load(), Dropped: t.dropped.Load(), Refused: t.refused.Load()}
+	s := Stats{Bytes: t.memory.used.Load(), Dropped: t.dropped.Load(), Refused: t.refused.Load(), Struck: t.struck.Load(), Abandoned: t.abandoned.Load()}
 	for i := range t.partitions {
 		p := &t.partitions[i]
 		p.mu.Lock()
 		s.Counters += int64(p.used)
 		if p.phase == Holding {
 			s.Holding++
+			s.Holds += p.holds.len()
 		}
 		p.mu.Unlock()
 	}

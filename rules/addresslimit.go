@@ -65,22 +65,27 @@ func (d *ruleDraft) addressLimit(of EntityName) *addressLimit {
 	if d.unlimited || d.shadow || d.spec.Limit == 0 || !slices.ContainsFunc(d.by, isClient) {
 		return nil
 	}
-	rule, err := limit.NewRule(limit.Spec{
+	spec := limit.Spec{
 		Algorithm:  limit.TokenBucket,
 		Limit:      addressFactor * d.spec.Limit,
 		Window:     lengthOf(d.spec),
 		Burst:      addressFactor * max(d.spec.Limit, d.rule.Capacity()),
 		Durability: limit.DurabilityNone,
-	})
+	}
+	if d.spec.Algorithm == limit.Concurrency {
+		spec = limit.Spec{Algorithm: limit.Concurrency, Limit: min(spec.Limit, limit.MaxConcurrency)}
+	}
+	rule, err := limit.NewRule(spec)
 	if err != nil {
 		return nil
 	}
 	rule.Name, rule.Tier, rule.OnFailure, rule.Jitter, rule.Quiet = d.name, of.Name, limit.FailAllow, d.jitter, true
+	rule.PerRequest, rule.Estimate = d.perRequest, d.estimate
 	by := slices.Clone(d.by)
 	by[slices.IndexFunc(by, isClient)] = addressProperty
 	return &addressLimit{
 		rule:          *rule,
-		counterPrefix: string(appendNameParts(appendPart(nil, of.Name), d.name, limit.TokenBucket, by)),
+		counterPrefix: string(appendNameParts(appendPart(nil, of.Name), d.name, spec.Algorithm, by)),
 		ruleBy:        d.by,
 		valuesAt:      len(appendNameParts(appendPart(nil, of.Name), d.name, d.spec.Algorithm, d.by)),
 	}

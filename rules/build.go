@@ -24,6 +24,8 @@ type Rule struct {
 	Timezone     string
 	Burst        int64
 	NoDelay      bool // delay: false
+	PerRequest   bool // count: requests
+	Estimate     int64
 	Unlimited    bool
 	Priority     int
 	DenyMissing  bool // on_missing: deny
@@ -52,6 +54,11 @@ func PerHour(name string, n int64) Rule { return Per(name, n, time.Hour) }
 // queue wait for theirs.
 func Paced(name string, n int64, window time.Duration, queue int64) Rule {
 	return Rule{Name: name, Algorithm: limit.LeakyBucket, Limit: n, Window: window, Burst: queue}
+}
+
+// AtOnce returns a concurrency limit: a client may have n requests running.
+func AtOnce(name string, n int64) Rule {
+	return Rule{Name: name, Algorithm: limit.Concurrency, Limit: n}
 }
 
 // For returns the rule for the routes that match a pattern, such as "POST /v1/charges".
@@ -176,6 +183,8 @@ func (r *Rule) fields() object {
 		{"timezone", r.Timezone != "", r.Timezone},
 		{"burst", r.Burst != 0, r.Burst},
 		{"delay", r.NoDelay, false},
+		{"count", r.PerRequest, count[true]},
+		{"estimate", r.Estimate != 0, r.Estimate},
 		{"unlimited", r.Unlimited, true},
 		{"priority", r.Priority != 0, r.Priority},
 		{"on_missing", r.DenyMissing, onMissing[true]},

@@ -274,6 +274,7 @@ func (d *ruleDraft) compile() rule {
 func (d *ruleDraft) limit(of EntityName) limit.Rule {
 	l := *d.rule
 	l.Name, l.Tier, l.OnFailure, l.Jitter, l.Shadow = d.name, ruleTier(of), d.onFailure, d.jitter, d.shadow
+	l.PerRequest, l.Estimate = d.perRequest, d.estimate
 	return l
 }
 

@@ -47,6 +47,9 @@ type ruleDraft struct {
 	jitter    bool
 	shadow    bool
 
+	perRequest bool
+	estimate   int64
+
 	rule *limit.Rule // compiled from spec; nil for an unlimited rule
 }
 
@@ -98,7 +101,9 @@ func (d *ruleDraft) require(fields ...string) {
 // fields of a limit.
 func (d *ruleDraft) checkUnlimited() {
 	if !d.unlimited {
-		d.require("algorithm", "limit", "window")
+		if d.require("algorithm", "limit"); d.spec.Algorithm != limit.Concurrency {
+			d.require("window")
+		}
 		return
 	}
 	for _, f := range ruleFields {
@@ -133,10 +138,23 @@ func (d *ruleDraft) checkFields() {
 	if d.given("burst") {
 		d.checkBurst()
 	}
+	d.checkCosts()
 	if !d.bad {
 		rule, err := limit.NewRule(d.spec)
 		d.rule = rule
 		d.refuseSpec(err)
+	}
+}
+
+// checkCosts refuses what says two things of a request's cost.
+func (d *ruleDraft) checkCosts() {
+	for _, field := range []string{"count", "estimate"} {
+		if d.given(field) && d.spec.Algorithm == limit.Concurrency {
+			d.refuse(field, "means nothing to concurrency, of which each request holds 1; leave it out")
+		}
+	}
+	if d.perRequest && d.estimate > 0 {
+		d.refuse("estimate", "means nothing beside count: requests, by which each request costs 1; leave one of them out")
 	}
 }
 

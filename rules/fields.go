@@ -14,10 +14,11 @@ const maxNameBytes = 128
 // MaxPriority is the highest priority of a rule; the lowest is -MaxPriority.
 const MaxPriority = 1_000_000
 
-// How files spell on_missing (true: deny) and retry_jitter (true: spread retries).
+// How files spell on_missing (true: deny), retry_jitter (true: spread retries) and count (true: each request is 1).
 var (
 	onMissing   = map[bool]string{false: "skip", true: "deny"}
 	retryJitter = map[bool]string{true: "full", false: "none"}
+	count       = map[bool]string{false: "cost", true: "requests"}
 )
 
 // ruleField describes a field of a rule.
@@ -38,6 +39,8 @@ var ruleFields = []ruleField{
 	{"timezone", (*ruleDraft).setTimezone, true},
 	{"burst", (*ruleDraft).setBurst, true},
 	{"delay", (*ruleDraft).setDelay, true},
+	{"count", (*ruleDraft).setCount, true},
+	{"estimate", (*ruleDraft).setEstimate, true},
 	{"on_failure", (*ruleDraft).setOnFailure, true},
 	{"durability", (*ruleDraft).setDurability, true},
 	{"scope", (*ruleDraft).setScope, true},
@@ -211,6 +214,15 @@ func (d *ruleDraft) setBurst(field string, n *value) {
 func (d *ruleDraft) setDelay(field string, n *value) {
 	delay, _ := d.boolean(n, join(d.path, field))
 	d.spec.Police = !delay
+}
+
+func (d *ruleDraft) setCount(field string, n *value) { d.perRequest = d.choose(field, n, count) }
+
+func (d *ruleDraft) setEstimate(field string, n *value) {
+	var ok bool
+	if d.estimate, ok = d.integer(n, join(d.path, field)); ok && (d.estimate < 1 || d.estimate > limit.MaxCost) {
+		d.refuse(field, "is %d; it must be an integer from 1 to %d: what a request usually costs at most", d.estimate, int64(limit.MaxCost))
+	}
 }
 
 func (d *ruleDraft) setOnFailure(field string, n *value) {

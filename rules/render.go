@@ -23,12 +23,14 @@ type ruleJSON struct {
 type limitJSON struct {
 	Algorithm   string      `json:"algorithm"`
 	Limit       int64       `json:"limit"`
-	Window      string      `json:"window"`
+	Window      string      `json:"window,omitempty"`
 	Timezone    string      `json:"timezone,omitempty"`
 	Burst       *int64      `json:"burst,omitempty"`
 	Delay       *bool       `json:"delay,omitempty"`
+	Count       string      `json:"count,omitempty"`
+	Estimate    int64       `json:"estimate,omitempty"`
 	OnFailure   string      `json:"on_failure"`
-	Durability  string      `json:"durability"`
+	Durability  string      `json:"durability,omitempty"`
 	Scope       limit.Scope `json:"scope,omitempty"`
 	OnMissing   string      `json:"on_missing"`
 	RetryJitter string      `json:"retry_jitter"`
@@ -67,7 +69,10 @@ func (d *ruleDraft) renderLimit() *limitJSON {
 	j := &limitJSON{
 		Algorithm: d.spec.Algorithm.String(), Limit: d.spec.Limit, Window: d.window, Timezone: d.spec.Timezone,
 		OnFailure: d.onFailure.String(), Durability: d.spec.Durability.String(), OnMissing: onMissing[d.deny],
-		RetryJitter: retryJitter[d.jitter], Shadow: d.shadow, Scope: d.spec.Scope,
+		RetryJitter: retryJitter[d.jitter], Shadow: d.shadow, Scope: d.spec.Scope, Estimate: d.estimate,
+	}
+	if d.perRequest {
+		j.Count = count[true]
 	}
 	if d.spec.Calendar != limit.NoCalendar && j.Timezone == "" {
 		j.Timezone = "UTC"
@@ -78,6 +83,8 @@ func (d *ruleDraft) renderLimit() *limitJSON {
 		if d.spec.Burst == 0 {
 			j.Burst = &d.spec.Limit
 		}
+	case limit.Concurrency:
+		j.Durability = ""
 	case limit.LeakyBucket:
 		delay := !d.spec.Police
 		j.Burst, j.Delay = &d.spec.Burst, &delay

@@ -13,13 +13,14 @@ import (
 	"github.com/ringlimit/ringlimit/ring"
 )
 
-// Config is what a Driver needs. All fields but Slept are required. None of its functions
+// Config is what a Driver needs. All fields but Registry and Slept are required. None of its functions
 // may block or call the driver: they are called under its lock.
 type Config struct {
-	Self  membership.Member // joining
-	Table *owner.Table
-	Ring  ring.Params
-	Now   func() int64 // Unix nanoseconds; must never run back
+	Self     membership.Member // joining
+	Table    *owner.Table
+	Registry transfer.Registry
+	Ring     ring.Params
+	Now      func() int64 // Unix nanoseconds; must never run back
 	// Send takes a message to a node, or loses it.
 	Send func(to membership.NodeID, m transfer.Message)
 	// Dial tries, in the background, whether a node's process refuses
@@ -87,6 +88,7 @@ func New(cfg Config) *Driver {
 		Partitions: cfg.Ring.Partitions,
 		Ring:       d.rings.of,
 		Store:      newStore(d, now),
+		Registry:   cfg.Registry,
 		Chunk:      chunk,
 	}, now)
 	return d

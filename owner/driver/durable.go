@@ -28,7 +28,8 @@ func (d *Driver) guarded(c *owner.Call) bool {
 // It comes after the decision, never before: a replica made in between has it.
 func (d *Driver) charge(c *owner.Call, v *limit.Verdict, s slot) (waits bool, due transfer.Due) {
 	slack := c.Rule.Slack()
-	if c.Mode != limit.Take || !v.Allowed || slack < 0 {
+	charged := c.Mode == limit.Take && c.Hold.Kind == limit.NoHold || c.Mode == limit.Settle && c.Cost > 0
+	if !charged || !v.Allowed || slack < 0 {
 		return false, transfer.NotDue
 	}
 	a := d.late.get()

@@ -1,6 +1,9 @@
 package driver
 
-import "github.com/ringlimit/ringlimit/owner/transfer"
+import (
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner/transfer"
+)
 
 // Stats are a driver's figures at one moment.
 type Stats struct {
@@ -46,4 +49,11 @@ func (d *Driver) Fingerprint() uint64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.core.Ring().Fingerprint()
+}
+
+// Life is what this node knows of whether a member's process runs.
+func (d *Driver) Life(now int64, id membership.NodeID) transfer.Life {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.core.Life(now, id)
 }

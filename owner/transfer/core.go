@@ -12,9 +12,10 @@ type Config struct {
 	Partitions int
 	// Ring makes the ring of these members. It is called in the middle of
 	// events, so a shell should remember rings it has made.
-	Ring  func([]membership.NodeID) *ring.Ring
-	Store Store
-	Chunk int // counters in a message
+	Ring     func([]membership.NodeID) *ring.Ring
+	Store    Store
+	Registry Registry // nil: the requests of this node hold nothing
+	Chunk    int      // counters in a message
 }
 
 // Core is the state machine of one node. But for Charge it is not safe for
@@ -102,6 +103,9 @@ func (Complain) action() {}
 
 // New makes the core of a node that knows only itself and holds nothing.
 func New(cfg Config, now int64) *Core {
+	if cfg.Registry == nil {
+		cfg.Registry = noRegistry{}
+	}
 	c := &Core{
 		cfg: cfg, now: now, wake: now, parts: make([]partition, cfg.Partitions),
 		pulling:     map[membership.NodeID]int{},

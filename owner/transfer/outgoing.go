@@ -54,7 +54,7 @@ func (c *Core) sendBatches(to membership.NodeID, batches []Batch) {
 }
 
 func (c *Core) sendAnswers(to membership.NodeID, answers []Answer) {
-	fill(answers, c.cfg.Chunk, func(a *Answer) int { return weight(a.Chunk.Entries) }, func(some []Answer) {
+	fill(answers, c.cfg.Chunk, func(a *Answer) int { return weight(a.Chunk.Entries) + len(a.Chunk.Holds) }, func(some []Answer) {
 		c.send(to, &AcquireReply{c.view.list(c.now), some})
 	})
 }

@@ -89,3 +89,19 @@ func (c *Core) Epoch() uint64 { return c.fence.epoch }
 // Closings counts how often that has begun. A lone node begins again in the very
 // event that finds it has stood still, so that Fenced need not show it.
 func (c *Core) Closings() int { return c.fence.times }
+
+// Life is what a node knows of whether a member's process runs.
+type Life struct {
+	Boot  membership.BootID // of its latest run; 0: the member is not known
+	Gone  bool              // it is dead by gossip, or refuses connections
+	Heard int64             // when its latest message came
+}
+
+// Life tells of a member.
+func (c *Core) Life(now int64, id membership.NodeID) Life {
+	m := c.view.find(id)
+	if m == nil {
+		return Life{}
+	}
+	return Life{m.Boot, m.gone(now), m.heard}
+}

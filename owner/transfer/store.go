@@ -20,7 +20,23 @@ type Store interface {
 	Size(partition int) (counters, names int)
 	// Expect makes room for so many counters more that Import is about to bring.
 	Expect(partition int, counters, names int)
+	// ExportHolds returns the holds of the partition's counters, and ImportHolds merges such.
+	ExportHolds(partition int, now int64) []owner.Hold
+	ImportHolds(partition int, now int64, holds []owner.Hold)
 }
+
+// Registry has what the requests of this node hold: a *hold.Registry.
+type Registry interface {
+	// Has reports whether there is anything In the partition.
+	Has(partition int) bool
+	In(partition int, now int64) []owner.Hold
+}
+
+// noRegistry is that of a node whose requests hold nothing.
+type noRegistry struct{}
+
+func (noRegistry) Has(int) bool               { return false }
+func (noRegistry) In(int, int64) []owner.Hold { return nil }
 
 const (
 	exportAtOnce = 16  // counters, before a look at how long their logs are
@@ -35,6 +51,8 @@ type Chunk struct {
 	// With the first chunk, about how many counters all chunks bring and of how
 	// many bytes their names are; else 0.
 	Counters, Names int
+	// With the last chunk for a new owner, the holds that the sender knows of: its own, and as an owner those of all.
+	Holds []owner.Hold
 }
 
 func (c *Core) export(p int, from owner.Cursor) Chunk {
@@ -78,5 +96,8 @@ func (c *Core) take(p int, chunk *Chunk) {
 	}
 	if err := c.cfg.Store.Import(p, c.now, chunk.Entries); err != nil {
 		c.do(Complain{p, err})
+	}
+	if len(chunk.Holds) > 0 {
+		c.cfg.Store.ImportHolds(p, c.now, chunk.Holds)
 	}
 }

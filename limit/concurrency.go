@@ -1,0 +1,45 @@
+package limit
+
+import (
+	"math"
+	"time"
+)
+
+// MaxConcurrency is the largest limit of a concurrency rule.
+const MaxConcurrency = 100_000
+
+// concurrency limits how many requests run at once. It charges nothing and has no state: all that counts is what
+// requests hold beside it.
+type concurrency struct{ limit int64 }
+
+func (k concurrency) look(State, int64) Verdict { return Verdict{Limit: k.limit, Remaining: k.limit} }
+
+func (k concurrency) peek(State, int64, int64) Verdict {
+	return Verdict{Allowed: true, Limit: k.limit, Remaining: k.limit}
+}
+
+func (concurrency) refund(State, int64, int64, int64) State { return State{} }
+func (concurrency) freshAt(State) int64                     { return 0 }
+func (concurrency) until(State, int64, int64) time.Duration { return 0 }
+func (concurrency) carry(strategy, State, int64) State      { return State{} }
+func (concurrency) ship(State, int64) Shipped               { return Shipped{} }
+func (concurrency) receive(Shipped, int64) State            { return State{} }
+func (concurrency) merge(State, State, int64) State         { return State{} }
+func (concurrency) lapsesAt(State, int64) int64             { return math.MaxInt64 }
+func (concurrency) add(State, int64, int64) State           { return State{} }
+func (concurrency) addHeld(State, int64, int64, Held) State { return State{} }
+
+// checkConcurrency refuses what belongs to rules that count over time.
+func (s Spec) checkConcurrency() *SpecError {
+	switch {
+	case s.Limit > MaxConcurrency:
+		return &SpecError{"limit", "is too large; concurrency allows at most 100000"}
+	case s.Window != 0 || s.Calendar != NoCalendar:
+		return &SpecError{"window", "means nothing to concurrency, which counts the requests that run at once; leave it out"}
+	case s.Durability != DurabilityAuto:
+		return &SpecError{"durability", "means nothing to concurrency: the nodes that run the requests know them; leave it out"}
+	case s.Scope != ScopeRegion:
+		return &SpecError{"scope", "is global, and regions cannot share a concurrency limit; leave it out"}
+	}
+	return nil
+}

@@ -1,0 +1,271 @@
+package owner
+
+import (
+	"math"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Holds have no replica. Their holders say what they hold: to whoever takes a partition over, and once a second,
+// which mends what lost messages have left. The holder has the last word, or its death.
+
+// Hold is a hold of one counter on its way to another node.
+type Hold struct {
+	Holder, Serial uint64
+	State          HoldState
+	// The rest is empty for one that is Settled.
+	ID    ID     // follows from the name; it does not travel
+	Name  []byte // read-only
+	Rule  *limit.Rule
+	Units int64
+	Age   time.Duration
+}
+
+// ExportHolds returns all holds of a partition that this node decides for, or has released.
+func (t *Table) ExportHolds(partition int, now int64) (all []Hold) {
+	p := &t.partitions[partition]
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.holds == nil {
+		return nil
+	}
+	for id, by := range p.holds.holders {
+		for serial, h := range by.running {
+			at, _ := p.find(h.id)
+			s := at.slot()
+			all = append(all, Hold{id, serial, h.state, h.id, at.seg.names.at(s.name), t.rules.at(s.rule.number()), h.Units, time.Duration(max(0, now-h.At))})
+		}
+	}
+	for id, by := range p.holds.holders { // last, for a message that has no room for all
+		for _, settled := range by.settled {
+			for serial := range settled {
+				all = append(all, Hold{Holder: id, Serial: serial, State: Settled})
+			}
+		}
+	}
+	return all
+}
+
+// ImportHolds merges holds into a partition that is acquired or held. It may be repeated, and in any order: the
+// result has all that any of them has.
+func (t *Table) ImportHolds(partition int, now int64, all []Hold) {
+	p := &t.partitions[partition]
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.phase != Acquiring && p.phase != Holding {
+		return
+	}
+	for i := range all {
+		t.importHold(p, now, &all[i])
+	}
+	if p.holds != nil {
+		p.holds.since = now
+	}
+}
+
+func (t *Table) importHold(p *partition, now int64, h *Hold) {
+	by := p.holder(now, h.Holder)
+	had, known := by.running[h.Serial]
+	if known && (had.state > h.State || had.state == h.State && had.Units >= h.Units) || by.hasSettled(h.Serial) {
+		return
+	}
+	if known {
+		t.strike(p, by, h.Serial, &had)
+	}
+	if h.State == Settled {
+		by.noteSettled(h.Serial)
+		return
+	}
+	if s, err := t.slotFor(p, now, &Call{ID: h.ID, Charge: limit.Charge{Counter: h.Name, Rule: h.Rule}}, beyondBound); err == nil {
+		t.enter(p, by, h.Serial, hold{t.reserved(p, s, now-int64(h.Age), h.Units), h.ID, h.State})
+	}
+}
+
+// HoldSum stands for the holds that a holder has in a partition, up to a serial. Later ones come and go too fast
+// to be compared.
+type HoldSum struct {
+	Partition int
+	UpTo, Sum uint64
+	Behind    bool // a Settle has had no answer for a while, and will come again
+}
+
+// SumOf is what a hold adds to a HoldSum.
+func SumOf(serial uint64) uint64 {
+	x := (serial + 1) * 0x9e3779b97f4a7c15
+	return (x ^ x>>29) * 0xbf58476d1ce4e5b9
+}
+
+// CompareHolds returns the partitions that this node decides for, and in which it has other holds of a holder
+// than the sums say. The holder has none in partitions without a sum.
+func (t *Table) CompareHolds(now int64, holder uint64, sums []HoldSum) (differing []int) {
+	said := make(map[int]HoldSum, len(sums))
+	for _, s := range sums {
+		said[s.Partition] = s
+	}
+	for i := range t.partitions {
+		s, named := said[i]
+		if !named {
+			s.UpTo = math.MaxUint64
+		}
+		if t.differs(&t.partitions[i], now, holder, s) {
+			differing = append(differing, i)
+		}
+	}
+	return differing
+}
+
+func (t *Table) differs(p *partition, now int64, holder uint64, s HoldSum) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.phase != Holding {
+		return false
+	}
+	if p.holds == nil || p.holds.holders[holder] == nil {
+		return s.Sum != 0
+	}
+	by := p.holds.holders[holder]
+	if !s.Behind {
+		by.forgetSettled(now)
+	}
+	var sum uint64
+	for serial, h := range by.running {
+		if h.state == Doubtful {
+			return true
+		}
+		if serial <= s.UpTo {
+			sum += SumOf(serial)
+		}
+	}
+	return sum != s.Sum
+}
+
+// RepeatSettle is how long a holder repeats a Settle that has no answer.
+const RepeatSettle = time.Minute
+
+// forgetSettled forgets what was settled before its last call. The holder has its answers to those.
+func (by *holder) forgetSettled(now int64) {
+	if now-by.turned >= int64(time.Second/2) { // else two reports have met on their way
+		by.settled, by.turned = [2]map[uint64]struct{}{1: by.settled[0]}, now
+	}
+}
+
+// HoldList is all that a holder has in a partition.
+type HoldList struct {
+	Partition int
+	Last      uint64 // the latest serial that it has used; 0: the list is cut short
+	Holds     []Hold
+}
+
+// Reconcile takes a holder's word for what it holds: it strikes what the list lacks, and adds what it lacks itself,
+// beyond the limit if need be. What is doubtful to the holder stays as it is.
+func (t *Table) Reconcile(now int64, holder uint64, list *HoldList) {
+	if !t.has(list.Partition) {
+		return
+	}
+	p := &t.partitions[list.Partition]
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.phase != Holding {
+		return
+	}
+	listed := make(map[uint64]bool, len(list.Holds))
+	for _, h := range list.Holds {
+		if listed[h.Serial], h.Holder = true, holder; h.State == Running {
+			t.importHold(p, now, &h)
+		}
+	}
+	by := p.holder(now, holder)
+	for serial, h := range by.running {
+		if serial <= list.Last && !listed[serial] {
+			t.strike(p, by, serial, &h)
+			t.struck.Add(1)
+		}
+	}
+}
+
+// Silence says when a holder was last heard of, and after how much silence its holds end. It is called under a
+// partition's lock.
+type Silence func(holder uint64) (heard int64, patience time.Duration)
+
+// TendHolds lets holds lapse, and ends those of holders that are gone. Until it is called they count on.
+func (t *Table) TendHolds(now int64, silence Silence) {
+	for i := range t.partitions {
+		p := &t.partitions[i]
+		p.mu.Lock()
+		if p.holds != nil && p.phase == Holding && now <= t.until.Load() {
+			t.tend(p, max(now, p.floor), silence)
+		}
+		p.mu.Unlock()
+	}
+}
+
+func (t *Table) tend(p *partition, now int64, silence Silence) {
+	lapsing := now >= p.holds.due
+	if lapsing {
+		p.holds.due = math.MaxInt64
+	}
+	for id, by := range p.holds.holders {
+		heard, patience := silence(id)
+		if before := now - int64(patience); max(heard, p.holds.since) <= before {
+			t.abandon(p, by, before)
+		}
+		if lapsing {
+			t.lapse(p, by, now)
+		}
+		remembers := len(by.settled[0])+len(by.settled[1]) > 0 && now-max(heard, by.turned) < int64(2*RepeatSettle)
+		if len(by.running) == 0 && !remembers {
+			delete(p.holds.holders, id)
+		}
+	}
+	if len(p.holds.holders) == 0 {
+		p.holds = nil
+	}
+}
+
+// abandon ends the holds that began before that time. To ask for a later one was a sign of life.
+func (t *Table) abandon(p *partition, by *holder, before int64) {
+	for serial, h := range by.running {
+		if h.At <= before {
+			t.strike(p, by, serial, &h)
+			t.abandoned.Add(1)
+		}
+	}
+}
+
+func (t *Table) lapse(p *partition, by *holder, now int64) {
+	for serial, h := range by.running {
+		switch {
+		case h.state == Lapsed:
+		case now < h.Until:
+			p.holds.due = min(p.holds.due, h.Until)
+		default:
+			at, _ := p.find(h.id)
+			t.spend(p, at.slot(), now, h.Held, h.Units)
+			sum := p.holds.sums[h.id]
+			sum.units, h.state = max(0, sum.units-h.Units), Lapsed
+			p.holds.sums[h.id], by.running[serial] = sum, h
+		}
+	}
+}
+
+// HoldsOf returns the holds of one counter, if this node decides for it.
+func (t *Table) HoldsOf(partition int, now int64, id ID) (all []Hold) {
+	if !t.has(partition) {
+		return nil
+	}
+	p := &t.partitions[partition]
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.phase != Holding || !p.isHeld(id) {
+		return nil
+	}
+	for holder, by := range p.holds.holders {
+		for serial, h := range by.running {
+			if h.id == id {
+				all = append(all, Hold{Holder: holder, Serial: serial, State: h.state, Units: h.Units, Age: time.Duration(max(0, now-h.At))})
+			}
+		}
+	}
+	return all
+}

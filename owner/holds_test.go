@@ -1,0 +1,268 @@
+package owner
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+const (
+	heldLimit  = 100
+	heldWindow = 10 * time.Second
+)
+
+func reservable() (all []*limit.Rule) {
+	for _, spec := range []limit.Spec{
+		{Algorithm: limit.TokenBucket}, {Algorithm: limit.LeakyBucket, Burst: heldLimit - 1, Police: true},
+		{Algorithm: limit.FixedWindow}, {Algorithm: limit.SlidingWindowLog}, {Algorithm: limit.SlidingWindowCounter},
+	} {
+		spec.Limit, spec.Window = heldLimit, heldWindow
+		r, _ := limit.NewRule(spec)
+		all = append(all, r)
+	}
+	return all
+}
+
+// desk is one counter of a table, and one holder.
+type desk struct {
+	*Table
+	rule   *limit.Rule
+	now    int64
+	serial uint64
+}
+
+func newDesk(rule *limit.Rule) *desk {
+	d := &desk{Table: NewTable(Config{Partitions: 1}), rule: rule, now: 1000 * int64(heldWindow)}
+	d.SetPhase(0, Holding)
+	return d
+}
+
+func (d *desk) ask(mode limit.Mode, cost int64, kind limit.HoldKind, serial uint64) (v limit.Verdict) {
+	c := Call{ID: Seed(1).ID([]byte("c")), Charge: limit.Charge{Counter: []byte("c"), Rule: d.rule, Cost: cost, Mode: mode}}
+	if kind != limit.NoHold {
+		c.Hold = limit.HoldRef{Holder: 7, Serial: serial, Kind: kind}
+	}
+	if err := d.Decide(d.now, &c, &v); err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func (d *desk) reserve(cost int64, kind limit.HoldKind) (limit.Verdict, uint64) {
+	d.serial++
+	return d.ask(limit.Take, cost, kind, d.serial), d.serial
+}
+
+func (d *desk) settle(serial uint64, cost int64) { d.ask(limit.Settle, cost, limit.Exact, serial) }
+func (d *desk) look() limit.Verdict              { return d.ask(limit.Peek, 1, limit.NoHold, 0) }
+
+func (d *desk) pass(t time.Duration, tend bool) {
+	if d.now += int64(t); tend {
+		d.TendHolds(d.now, func(uint64) (int64, time.Duration) { return d.now, time.Hour })
+		d.Sweep(d.now, 1)
+	}
+}
+
+// call is a request that was admitted.
+type call struct {
+	serial         uint64
+	at, held, cost int64
+}
+
+// play makes random requests, and settles all. With over, some cost more than they held.
+func (d *desk) play(t *rapid.T, over bool) (calls []call) {
+	var running []int
+	end := func(k int) {
+		c := calls[running[k]]
+		before := d.look().Remaining
+		d.settle(c.serial, c.cost)
+		after := d.look()
+		d.settle(c.serial, c.cost+1)
+		if again := d.look(); again != after || after.Remaining > before+c.held {
+			t.Fatalf("law 3: %d were left; %+v after %+v, and %+v after a second Settle", before, after, c, again)
+		}
+		running = slices.Delete(running, k, k+1)
+	}
+	t.Repeat(map[string]func(*rapid.T){
+		"pass": func(t *rapid.T) {
+			d.pass(time.Duration(rapid.Int64Range(0, 12_000).Draw(t, "ms"))*time.Millisecond, rapid.Bool().Draw(t, "tend"))
+		},
+		"check": func(t *rapid.T) {
+			if cost := rapid.Int64Range(1, 40).Draw(t, "cost"); d.ask(limit.Take, cost, limit.NoHold, 0).Allowed {
+				calls = append(calls, call{at: d.now, cost: cost})
+			}
+		},
+		"reserve": func(t *rapid.T) {
+			left, kind, cost := d.look().Remaining, rapid.SampledFrom([]limit.HoldKind{limit.Exact, limit.Guess}).Draw(t, "kind"), rapid.Int64Range(1, 120).Draw(t, "cost")
+			v, serial := d.reserve(cost, kind)
+			if kind == limit.Guess && (v.Allowed != (left > 0) || v.Held != min(cost, left)) || kind == limit.Exact && v.Allowed != (cost <= left) {
+				t.Fatalf("law 4: %+v for %d, with %d left", v, cost, left)
+			}
+			if most := v.Held; v.Allowed {
+				if over {
+					most *= 5
+				}
+				running, calls = append(running, len(calls)), append(calls, call{serial, d.now, v.Held, rapid.Int64Range(0, most).Draw(t, "spent")})
+			}
+		},
+		"settle": func(t *rapid.T) {
+			if len(running) > 0 {
+				end(rapid.IntRange(0, len(running)-1).Draw(t, "which"))
+			}
+		},
+	})
+	for len(running) > 0 {
+		end(0)
+	}
+	return calls
+}
+
+func everyReservable(t *testing.T, law func(*rapid.T, *desk)) {
+	for _, rule := range reservable() {
+		t.Run(rule.Algorithm.String(), rapid.MakeCheck(func(t *rapid.T) { law(t, newDesk(rule)) }))
+	}
+}
+
+func TestLawThePlainRuleAdmitsAllTrueCosts(t *testing.T) {
+	everyReservable(t, func(t *rapid.T, d *desk) {
+		var s limit.State
+		for _, c := range d.play(t, false) {
+			var v limit.Verdict
+			if s, v = d.rule.Take(s, c.at, c.cost); !v.Allowed && c.cost > 0 {
+				t.Fatalf("%+v does not fit: %+v", c, v)
+			}
+		}
+	})
+}
+
+func TestLawWhenAllIsSettledNothingStays(t *testing.T) {
+	everyReservable(t, func(t *rapid.T, d *desk) {
+		d.play(t, true)
+		if v := d.look(); v.InUse != 0 || d.Stats().Holds != 0 {
+			t.Fatalf("%+v", v)
+		}
+		if d.pass(2*heldWindow, true); d.look().Remaining != heldLimit || d.Stats().Counters != 0 || d.Stats().Bytes != 0 {
+			t.Fatalf("%+v, %+v", d.look(), d.Stats())
+		}
+	})
+}
+
+func TestACostBeyondTheHoldIsChargedBeyondTheLimit(t *testing.T) {
+	for _, rule := range reservable() {
+		d := newDesk(rule)
+		_, serial := d.reserve(10, limit.Guess)
+		d.settle(serial, limit.MaxCost)
+		if v := d.look(); v.Allowed || v.Reason != limit.NoReason || v.RetryAfter < heldWindow || v.RetryAfter > 2*heldWindow {
+			t.Errorf("%v: %+v", rule.Algorithm, v)
+		}
+	}
+}
+
+// A call that outlasts the window takes its estimate from the one in which it began, and nothing from the others.
+func TestALongCallLapses(t *testing.T) {
+	for _, rule := range reservable() {
+		d := newDesk(rule)
+		_, serial := d.reserve(heldLimit, limit.Exact)
+		if v := d.look(); v.Reason != limit.InUse || v.RetryAfter != 0 || v.InUse != heldLimit {
+			t.Errorf("%v: %+v", rule.Algorithm, v)
+		}
+		for range 3 {
+			d.pass(heldWindow, true)
+		}
+		free := d.look().Remaining
+		if d.settle(serial, heldLimit+7); free != heldLimit || d.look().Remaining != heldLimit-7 {
+			t.Errorf("%v: %d were free, and then %+v", rule.Algorithm, free, d.look())
+		}
+	}
+}
+
+func slots3() *limit.Rule {
+	r, _ := limit.NewRule(limit.Spec{Algorithm: limit.Concurrency, Limit: 3})
+	return r
+}
+
+func TestLawMergingHoldsIsAUnion(t *testing.T) {
+	rule := reservable()[0]
+	hold := rapid.Custom(func(t *rapid.T) Hold {
+		h := Hold{Holder: rapid.Uint64Range(1, 2).Draw(t, "holder"), Serial: rapid.Uint64Range(1, 4).Draw(t, "serial"), State: HoldState(rapid.IntRange(0, 3).Draw(t, "state"))}
+		if h.State != Settled {
+			h.Name, h.Rule, h.Units = []byte(fmt.Sprint(h.Serial%2)), rule, rapid.Int64Range(1, 3).Draw(t, "units")
+			h.ID = Seed(1).ID(h.Name)
+		}
+		return h
+	})
+	merged := func(holds []Hold) []Hold {
+		d := newDesk(rule)
+		d.ImportHolds(0, d.now, holds)
+		all := d.ExportHolds(0, d.now)
+		slices.SortFunc(all, func(a, b Hold) int { return cmp.Or(cmp.Compare(a.Holder, b.Holder), cmp.Compare(a.Serial, b.Serial)) })
+		return all
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		holds := rapid.SliceOf(hold).Draw(t, "holds")
+		one, other := merged(holds), merged(rapid.Permutation(slices.Concat(holds, holds)).Draw(t, "again"))
+		if fmt.Sprint(one) != fmt.Sprint(other) {
+			t.Fatalf("%v, and in another order %v", one, other)
+		}
+		for _, h := range holds {
+			if !slices.ContainsFunc(one, func(m Hold) bool { return m.Holder == h.Holder && m.Serial == h.Serial && m.State >= h.State }) {
+				t.Fatalf("%v lacks %v", one, h)
+			}
+		}
+	})
+}
+
+func TestAnAskThatComesTwiceTakesOneSlot(t *testing.T) {
+	d := newDesk(slots3())
+	for range 2 {
+		if v := d.ask(limit.Take, 1, limit.Exact, 1); !v.Allowed || v.Held != 1 || v.InUse != 1 || v.Remaining != 2 {
+			t.Errorf("%+v", v)
+		}
+	}
+	d.settle(1, 0)
+	d.ask(limit.Take, 1, limit.Exact, 1) // it comes late
+	if differing := d.CompareHolds(d.now, 7, nil); len(differing) != 1 {
+		t.Errorf("the owner has a slot that its holder has not, and %v differ", differing)
+	}
+	if d.Reconcile(d.now, 7, &HoldList{Last: 1}); d.look().InUse != 0 || len(d.CompareHolds(d.now, 7, nil)) > 0 {
+		t.Errorf("%+v", d.look())
+	}
+}
+
+func TestWhatWasBeingAskedForIsJudgedWhenItComes(t *testing.T) {
+	d := newDesk(slots3())
+	var holds []Hold
+	for serial := range uint64(4) {
+		holds = append(holds, Hold{Holder: 7, Serial: serial + 1, State: Running, ID: Seed(1).ID([]byte("c")), Name: []byte("c"), Rule: d.rule, Units: 1})
+	}
+	holds[3].State = Doubtful
+	d.ImportHolds(0, d.now, holds)
+	if v := d.ask(limit.Take, 1, limit.Exact, 4); v.Allowed || v.Reason != limit.InUse {
+		t.Errorf("three others run: %+v", v)
+	}
+	if d.settle(1, 0); !d.ask(limit.Take, 1, limit.Exact, 4).Allowed || d.look().InUse != 3 {
+		t.Errorf("two others run: %+v", d.look())
+	}
+}
+
+func TestAPlainCheckTakesNoSlot(t *testing.T) {
+	d := newDesk(slots3())
+	if v := d.ask(limit.Take, 1, limit.NoHold, 0); !v.Allowed || d.Stats().Counters != 0 {
+		t.Errorf("%+v, %+v", v, d.Stats())
+	}
+	for range 3 {
+		d.reserve(1, limit.Exact)
+	}
+	if v := d.ask(limit.Take, 1, limit.NoHold, 0); v.Allowed || v.Reason != limit.InUse || v.InUse != 3 {
+		t.Errorf("%+v", v)
+	}
+	if v, _ := d.reserve(1, limit.Resumed); !v.Allowed || v.InUse != 4 {
+		t.Errorf("a request that runs already: %+v", v)
+	}
+}
