@@ -3,6 +3,7 @@ package ringlimit
 import (
 	"context"
 
+	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
@@ -73,6 +74,7 @@ type Location struct {
 	Owner     membership.NodeID // empty while no node serves, and when there is no counter
 	Verdict   Verdict           // of a peek; Verdict.Rule is nil when no rule limits the request
 	Name      string            // by which the client is counted: its key, or a hash of it
+	Holders   []hold.Share      // the nodes whose requests hold some of the counter
 }
 
 // Locate finds the owner of the request's counter, and asks it what is left. It charges

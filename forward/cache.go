@@ -155,13 +155,16 @@ type denyCache struct{ cache[denial] }
 
 // denial is an owner's verdict. Its times count from its arrival, so that a
 // client that waits as told has waited long enough. They are in Unix nanoseconds of this node.
-type denial struct{ limit, retryAt, resetAt int64 }
+type denial struct {
+	limit, inUse, retryAt, resetAt int64
+	reason                         limit.Reason // none, or limit.InUse
+}
 
 func newDenyCache(size int) *denyCache { return &denyCache{newCache[denial](size)} }
 
 // find answers a call into v if it is certain to be denied.
 func (d *denyCache) find(now int64, c *owner.Call, v *limit.Verdict) bool {
-	if c.Cost != 1 {
+	if c.Least() != 1 || c.Hold.Kind == limit.Resumed {
 		return false
 	}
 	e := d.recall(now, c)
@@ -169,8 +172,10 @@ func (d *denyCache) find(now int64, c *owner.Call, v *limit.Verdict) bool {
 		return false
 	}
 	*v = limit.Verdict{
-		Source: limit.SourceDenyCache, Limit: e.limit,
-		RetryAfter: time.Duration(e.retryAt - now), ResetAfter: time.Duration(e.resetAt - now),
+		Source: limit.SourceDenyCache, Reason: e.reason, Limit: e.limit, InUse: e.inUse, ResetAfter: left(e.resetAt, now),
+	}
+	if e.reason == limit.NoReason {
+		v.RetryAfter = time.Duration(e.retryAt - now)
 	}
 	return true
 }
@@ -179,8 +184,11 @@ func (d *denyCache) find(now int64, c *owner.Call, v *limit.Verdict) bool {
 // times. The owner decided in between: its wait began at sent or later.
 func (d *denyCache) add(sent, received int64, c *owner.Call, v *limit.Verdict) {
 	until := sent + int64(min(v.RetryAfter, maxDenial))
-	if c.Cost != 1 || v.Allowed || v.Reason != limit.NoReason || until <= received {
+	if v.Reason == limit.InUse {
+		until = sent + int64(limit.InUseFor)
+	}
+	if c.Least() != 1 || v.Allowed || v.Reason != limit.NoReason && v.Reason != limit.InUse || until <= received {
 		return
 	}
-	d.keep(sent, until, c, denial{v.Limit, received + int64(v.RetryAfter), received + int64(v.ResetAfter)})
+	d.keep(sent, until, c, denial{v.Limit, v.InUse, received + int64(v.RetryAfter), received + int64(v.ResetAfter), v.Reason})
 }

@@ -8,9 +8,10 @@ import (
 )
 
 // DecideEach answers calls that have nothing to do with each other, as Decide would
-// each of them: Takes and Peeks. It calls answer once for each index, in the order in
+// each of them: Takes, Peeks and Settles. It calls answer once for each index, in the order in
 // which the answers become known, and returns when there are no more. The verdict is
-// valid during that call; it is nil if there is an error, which is context.Canceled.
+// valid during that call; it is nil if there is an error, which is context.Canceled, or
+// says why a Settle was not acknowledged.
 //
 // All calls of one owner are handed over at once, so that they cost few wake-ups
 // together. One that has to wait, or to be looked for, holds up no other; those of

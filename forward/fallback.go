@@ -65,7 +65,7 @@ func (f *fallback) local(now int64, c *owner.Call, n int) limit.Verdict {
 	if err := f.table.Decide(now, c, &v); err != nil { // no room to count in, so nothing can be admitted
 		return limit.Verdict{Reason: limit.Unavailable, Limit: whole.Capacity()}
 	}
-	if v.Reason == limit.CostExceedsLimit && c.Cost <= whole.Capacity() {
+	if v.Reason == limit.CostExceedsLimit && c.Least() <= whole.Capacity() {
 		v.Reason = limit.Unavailable // only the share is too small
 	}
 	if v.Allowed && c.Mode == limit.Take {
@@ -79,10 +79,13 @@ func (f *fallback) local(now int64, c *owner.Call, n int) limit.Verdict {
 // giveBack denies what the counter has admitted and the node has no capacity
 // for.
 func (f *fallback) giveBack(now int64, c *owner.Call, wait time.Duration) limit.Verdict {
-	c.Mode = limit.Refund
+	undo := *c
+	if undo.Mode = limit.Refund; c.Hold.Kind != limit.NoHold {
+		undo.Mode, undo.Cost = limit.Settle, 0
+	}
 	var v limit.Verdict
-	_ = f.table.Decide(now, c, &v) // the counter exists, so there is no error
-	v.Allowed, v.RetryAfter = false, wait
+	_ = f.table.Decide(now, &undo, &v) // the counter exists, so there is no error
+	v.Limit, v.Allowed, v.RetryAfter = c.Rule.Capacity(), false, wait
 	return v
 }
 
@@ -95,6 +98,12 @@ func (f *fallback) refund(now, taken int64, c *owner.Call) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.level, _ = f.bucket.Refund(f.level, now, 1)
+}
+
+// settle ends a hold that decide has admitted for on_failure: local. It changes c.
+func (f *fallback) settle(now int64, c *owner.Call, n int) {
+	c.Partition, c.Rule = 0, f.share(now, c.Rule, n)
+	_ = f.table.Decide(now, c, new(limit.Verdict)) // its counter exists, so there is no error
 }
 
 // admit takes one check from the node's capacity, or says how long it is used

@@ -21,6 +21,7 @@
 //	answers             the answers are waited for
 //	search              what nobody has counted is asked anew
 //	fallback, refunds   on_failure, and what a refused request had taken
+//	settle              the end of a hold
 //	leases              beside the checks: units of busy counters are borrowed
 package forward
 

@@ -19,7 +19,7 @@ import (
 // background and once: if that owner is lost just then, so is the refund, which
 // errs to denying. Once this node knows of a denial, or gives one, the others are
 // charged nothing: they are shown, as ViewAll does. So are those that have still to be
-// looked for when an owner has refused.
+// looked for when an owner has refused. What a call holds is not given back: its verdict says how much that is.
 //
 // The caller fills in the Charge of each call; the rest is DecideAll's to change.
 // The error of Refunds is a *limit.RefundError, else it is as Decide's, or ErrLeft.
@@ -190,6 +190,9 @@ func (q *request) fallBack() {
 func (q *request) giveBack() {
 	for k := range q.calls {
 		c, result, s := &q.calls[k], &q.results[k], &q.states[k]
+		if c.Hold.Kind != limit.NoHold { // its holder settles it
+			continue
+		}
 		if s.charged { // c may have been changed by on_failure
 			q.router.refunds.send(&q.all[s.index], q.began)
 		}

@@ -63,7 +63,7 @@ func (r *Router) locate(now int64, t *routes, c *owner.Call, v *limit.Verdict) (
 	if to == none || to == t.self || c.Mode != limit.Take {
 		return to
 	}
-	if r.leases != nil && r.leases.Take(now, c, v) || r.denied.find(now, c, v) {
+	if r.leases != nil && c.Hold.Kind == limit.NoHold && r.leases.Take(now, c, v) || r.denied.find(now, c, v) {
 		v.Rule = c.Rule
 		return answered
 	}

@@ -7,6 +7,7 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -21,6 +22,24 @@ type Checker interface {
 	// the refund may have been lost, and must not be sent again. After any other error it was
 	// not sent.
 	Refund(ctx context.Context, req limit.Request) (limit.Verdict, error)
+}
+
+// Reserver is a Checker whose requests can hold their limits while they run. Nodes and clients are.
+type Reserver interface {
+	Checker
+	// Reserve is Check, but returns a Hold if the request is admitted and holds something.
+	Reserve(ctx context.Context, req limit.Request) (*limit.Hold, limit.Verdict, error)
+}
+
+// Keeper is a Reserver that keeps holds for callers in other processes, by ids. Nodes are.
+type Keeper interface {
+	Reserver
+	// Keep returns an id, and settles the hold with limit.AsHeld when nothing was said of it for ttl.
+	Keep(h *limit.Hold, ttl time.Duration) (id string)
+	// Settle returns limit.ErrNoHold for an id that no node knows. After another error it may be called again.
+	Settle(ctx context.Context, id string, cost int64) error
+	// Renew returns the ids that no node knows.
+	Renew(ctx context.Context, ids []string, ttl time.Duration) (unknown []string, err error)
 }
 
 // BatchChecker is a Checker that can decide many requests together, faster than one by one.

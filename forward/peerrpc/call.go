@@ -47,6 +47,12 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 		if rule := calls[i].Rule; version == 0 && rule != rule.ForOlderNodes() {
 			return forward.ErrAbsent // asked again in a moment, it can be sent as the owner knows it
 		}
+		if calls[i].Hold.Kind != limit.NoHold && version < holds {
+			if version == 0 {
+				return forward.ErrAbsent
+			}
+			return forward.ErrRejected
+		}
 		r.describe(calls, i, rules, version)
 		if !r.valid() || len(r.name) > maxName || len(r.body) > maxBody {
 			return forward.ErrRejected
@@ -84,7 +90,7 @@ func (r *record) describe(calls []owner.Call, i int, rules bool, version int64) 
 		rule = rule.ForOlderNodes()
 	}
 	r.mode, r.rule, r.cost, r.name, r.age = c.Mode, rule.ID(), c.Cost, c.Counter, c.Age
-	r.joined, r.shadow = i > 0, c.Shadow && len(calls) > 1
+	r.joined, r.shadow, r.hold = i > 0, c.Shadow && len(calls) > 1, c.Hold
 	if rules {
 		r.body = rule.Encode()
 	}

@@ -34,7 +34,8 @@ const (
 	joined   = 0b1000
 	shadow   = 0b10000
 	withAge  = 0b100000
-	allBits  = modeMask | withBody | joined | shadow | withAge
+	withHold = 0b1000000
+	allBits  = modeMask | withBody | joined | shadow | withAge | withHold
 )
 
 var errBadFrame = errors.New("a frame is cut short, too long, or no frame at all")
@@ -47,6 +48,7 @@ type record struct {
 	name []byte
 	body []byte
 	age  time.Duration // of what a Refund gives back; 0: not known
+	hold limit.HoldRef
 
 	joined, shadow bool // see owner.Call
 }
@@ -54,11 +56,27 @@ type record struct {
 // valid says whether the record states a call that can be decided. A record
 // that does not is rejected by itself; the frame goes on.
 func (r *record) valid() bool {
-	return r.mode <= limit.Refund && r.cost >= 1 && r.cost <= limit.MaxCost && len(r.name) > 0
+	least := int64(1)
+	switch held := r.hold.Kind != limit.NoHold; {
+	case r.hold.Kind > limit.Resumed, held && r.mode == limit.Refund, !held && r.mode == limit.Settle:
+		return false
+	case r.mode == limit.Settle:
+		least = 0
+	}
+	return r.mode <= limit.Settle && r.cost >= least && r.cost <= limit.MaxCost && len(r.name) > 0
 }
 
 // maxSize bounds what appendRecord adds, for a frame to have room.
-func (r *record) maxSize() int { return 1 + 8 + 4*binary.MaxVarintLen64 + len(r.name) + len(r.body) }
+func (r *record) maxSize() int {
+	size := 1 + 8 + 4*binary.MaxVarintLen64 + len(r.name) + len(r.body)
+	if r.hold.Kind != limit.NoHold {
+		size += holdBytes
+	}
+	return size
+}
+
+// holdBytes is the kind, the holder and the serial.
+const holdBytes = 1 + 8 + 8
 
 func appendRecord(b []byte, r *record) []byte {
 	head := byte(r.mode)
@@ -74,11 +92,18 @@ func appendRecord(b []byte, r *record) []byte {
 	if r.age > 0 {
 		head |= withAge
 	}
+	if r.hold.Kind != limit.NoHold {
+		head |= withHold
+	}
 	b = append(b, head)
 	b = binary.LittleEndian.AppendUint64(b, uint64(r.rule))
 	b = binary.AppendUvarint(b, uint64(r.cost))
 	if r.age > 0 {
 		b = binary.AppendUvarint(b, uint64(r.age))
+	}
+	if r.hold.Kind != limit.NoHold {
+		b = binary.LittleEndian.AppendUint64(append(b, byte(r.hold.Kind)), r.hold.Holder)
+		b = binary.LittleEndian.AppendUint64(b, r.hold.Serial)
 	}
 	b = binary.AppendUvarint(b, uint64(len(r.name)))
 	b = append(b, r.name...)
@@ -111,6 +136,13 @@ func cutRecord(b []byte, r *record) (rest []byte, err error) {
 			return nil, err
 		}
 		r.age = time.Duration(min(age, uint64(maxDuration)))
+	}
+	if head&withHold != 0 {
+		if len(b) < holdBytes || b[0] == 0 {
+			return nil, errBadFrame
+		}
+		r.hold = limit.HoldRef{Kind: limit.HoldKind(b[0]), Holder: binary.LittleEndian.Uint64(b[1:]), Serial: binary.LittleEndian.Uint64(b[9:])}
+		b = b[holdBytes:]
 	}
 	if r.name, b, err = cutBytes(b, maxName); err != nil {
 		return nil, err
@@ -147,8 +179,10 @@ const (
 	unknownRule
 	full
 	rejected
-	later      // the answer follows in a frame of late ones
-	overloaded // too many answers are put off on this stream
+	later        // the answer follows in a frame of late ones
+	overloaded   // too many answers are put off on this stream
+	admittedHeld // as admitted and denied, of a counter of which something is held
+	deniedHeld
 )
 
 const maxHint = 256 // bytes in a node's name
@@ -182,13 +216,19 @@ func appendResult(b []byte, r *owner.Result) []byte {
 }
 
 func appendVerdict(b []byte, v *limit.Verdict) []byte {
-	s := denied
+	s, held := denied, v.InUse > 0
 	if v.Allowed {
 		s = admitted
+	}
+	if held {
+		s += admittedHeld - admitted
 	}
 	b = append(b, byte(s), byte(v.Reason))
 	for _, n := range [...]int64{v.Limit, v.Remaining, int64(v.RetryAfter), int64(v.Delay), int64(v.ResetAfter)} {
 		b = binary.AppendUvarint(b, uint64(n))
+	}
+	if held {
+		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(v.Held)), uint64(v.InUse))
 	}
 	return b
 }
@@ -224,7 +264,7 @@ func cutAnswer(b []byte, a *answer) (rest []byte, err error) {
 		return nil, errBadFrame
 	}
 	switch s := outcome(b[0]); s {
-	case admitted, denied:
+	case admitted, denied, admittedHeld, deniedHeld:
 		return cutVerdict(b[1:], s, &a.Verdict)
 	case notMine:
 		return cutNotMine(b[1:], a)
@@ -243,11 +283,13 @@ func cutVerdict(b []byte, s outcome, v *limit.Verdict) (rest []byte, err error) 
 	if len(b) == 0 {
 		return nil, errBadFrame
 	}
-	v.Allowed, v.Reason = s == admitted, limit.Reason(b[0])
+	v.Allowed, v.Reason = s == admitted || s == admittedHeld, limit.Reason(b[0])
 	b = b[1:]
-	for _, field := range [...]*int64{
-		&v.Limit, &v.Remaining, (*int64)(&v.RetryAfter), (*int64)(&v.Delay), (*int64)(&v.ResetAfter),
-	} {
+	fields := []*int64{&v.Limit, &v.Remaining, (*int64)(&v.RetryAfter), (*int64)(&v.Delay), (*int64)(&v.ResetAfter), &v.Held, &v.InUse}
+	if s < admittedHeld {
+		fields = fields[:5]
+	}
+	for _, field := range fields {
 		var n uint64
 		if n, b, err = cutUvarint(b); err != nil || n > uint64(maxDuration) {
 			return nil, errBadFrame

@@ -16,6 +16,7 @@ import (
 const (
 	version = 5
 	leases  = 5 // the first that lends
+	holds   = 5 // the first that knows holds
 	disks   = 5 // the first that knows limit.DurabilityDisk
 )
 
@@ -39,8 +40,9 @@ func printable(id membership.NodeID) string { return strconv.QuoteToASCII(string
 
 // caller is the node that has opened a stream.
 type caller struct {
-	id   membership.NodeID
-	boot membership.BootID
+	id      membership.NodeID
+	boot    membership.BootID
+	version int
 }
 
 // identify returns the node that has opened a stream, or an error if it is not allowed to. The
@@ -50,7 +52,8 @@ func identify(ctx context.Context, self membership.NodeID, admits func(token str
 	if !admits(single(md, tokenKey)) {
 		return caller{}, status.Error(codes.Unauthenticated, tokenKey+": is not this cluster's; nodes of one cluster need the same secret")
 	}
-	if _, err := checkVersion(md); err != nil {
+	v, err := checkVersion(md)
+	if err != nil {
 		return caller{}, status.Error(codes.FailedPrecondition, err.Error())
 	}
 	if to := single(md, nodeKey); to != printable(self) {
@@ -60,6 +63,7 @@ func identify(ctx context.Context, self membership.NodeID, admits func(token str
 	if err != nil {
 		return caller{}, status.Error(codes.FailedPrecondition, err.Error())
 	}
+	c.version = v
 	return c, nil
 }
 
@@ -72,7 +76,7 @@ func callerOf(md metadata.MD) (caller, error) {
 	if err != nil {
 		return caller{}, fmt.Errorf("%s: want a hexadecimal number of 64 bits", bootKey)
 	}
-	return caller{membership.NodeID(id), membership.BootID(boot)}, nil
+	return caller{id: membership.NodeID(id), boot: membership.BootID(boot)}, nil
 }
 
 // welcome is the header that the other node answers with.

@@ -7,7 +7,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/leaserpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/limit"
@@ -87,11 +86,9 @@ func (s *Server) lend(r *borrow.Request) (_ *borrow.Reply, replicated <-chan str
 
 // Borrow is a forward.Borrow.
 func (p *Pool) Borrow(ctx context.Context, from membership.NodeID, requests []borrow.Request) ([]*borrow.Reply, error) {
-	p.mu.Lock()
-	c := p.conns[from]
-	p.mu.Unlock()
-	if c == nil || c.version.Load() < leases || c.client.Load() == nil {
-		return nil, forward.ErrAbsent
+	ctx, peer, err := p.client(ctx, from, leases)
+	if err != nil {
+		return nil, err
 	}
-	return leaserpc.Ask(hello(ctx, c.cfg, from), peerpb.NewPeerClient(c.client.Load()), requests)
+	return leaserpc.Ask(ctx, peer, requests)
 }

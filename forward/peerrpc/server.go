@@ -41,7 +41,7 @@ type Decider interface {
 	NotMine() error
 }
 
-// ServerConfig is what a Server needs. All fields but Lender, Part, Rules, List, Reach, Report and those of TLS are required.
+// ServerConfig is what a Server needs. All fields but Lender, Part, Holds, Rules, List, Reach, Report and those of TLS are required.
 type ServerConfig struct {
 	Self    membership.NodeID
 	Admits  func(token string) bool // whether who shows it belongs to the cluster
@@ -49,6 +49,8 @@ type ServerConfig struct {
 	Lender  Lender
 	// Part returns this region's part of the global rule that has this counter and this ID, or nil. A Lender needs it.
 	Part func(counter []byte, whole limit.RuleID) *limit.Rule
+	// Holds answers what peers say of holds. Nil: this node knows none.
+	Holds Holds
 	// Receive takes a peer's message about counters that change hands. It is
 	// called from two goroutines a peer, and what the peer sends next on the same
 	// stream waits until it returns. It may call Pool.Send.
@@ -154,10 +156,12 @@ func (s *Server) atStop(goaway func()) (end func()) {
 // Checks implements the peer protocol: one frame after the other, on a data connection if the
 // caller wants one.
 func (s *Server) Checks(stream grpc.BidiStreamingServer[peerpb.Frame, peerpb.Frame]) error {
-	if _, err := s.admit(stream.Context()); err != nil {
+	from, err := s.admit(stream.Context())
+	if err != nil {
 		return err
 	}
 	a := newAnswerer(&s.cfg)
+	a.older = from.version < holds
 	return s.ended(stream, s.data.Serve(stream, welcome(), func(m dataconn.Messages) error { return s.answer(a, m) }))
 }
 
@@ -177,10 +181,11 @@ func (s *Server) Transfer(stream grpc.BidiStreamingServer[peerpb.TransferMessage
 		return err
 	}
 	defer s.atStop(func() { _ = stream.Send(&peerpb.Goaway{}) })() // fails only with the stream
-	known := transferrpc.Counters{
-		Partitions: s.cfg.Partitions, Place: s.cfg.Place, Partition: s.cfg.Partition, Rule: s.cfg.Decider.Rule,
-	}
-	return s.ended(stream, transferrpc.Receive(stream, &known, func(m transfer.Message) { s.cfg.Receive(from.id, from.boot, m) }))
+	return s.ended(stream, transferrpc.Receive(stream, s.counters(), func(m transfer.Message) { s.cfg.Receive(from.id, from.boot, m) }))
+}
+
+func (s *Server) counters() *transferrpc.Counters {
+	return &transferrpc.Counters{Partitions: s.cfg.Partitions, Place: s.cfg.Place, Partition: s.cfg.Partition, Rule: s.cfg.Decider.Rule}
 }
 
 // admit refuses strangers.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -14,7 +15,7 @@ import (
 
 // Check charges the limits that match req, all or none, unless req.Peek is set.
 func (n *Node) Check(ctx context.Context, req limit.Request) (v limit.Verdict, err error) {
-	err = n.decide(ctx, nil, &req, limit.Take, &v)
+	err = n.decide(ctx, nil, &req, limit.Take, &v, nil)
 	return v, err
 }
 
@@ -25,7 +26,7 @@ func (n *Node) CheckExplained(ctx context.Context, req limit.Request) (v limit.V
 	if explanation, err = explain(set, &req); err != nil {
 		return v, nil, err
 	}
-	err = n.decide(ctx, set, &req, limit.Take, &v)
+	err = n.decide(ctx, set, &req, limit.Take, &v, nil)
 	return v, explanation, err
 }
 
@@ -54,12 +55,14 @@ func modeOf(req *limit.Request) limit.Mode {
 // counter of this node allocates nothing.
 type scratch struct {
 	matches rules.Matches
-	call    owner.Call
+	call    [1]owner.Call
 	calls   []owner.Call    // when there are several
 	limits  []limit.Verdict // of those; empty, but for its room
-	verdict limit.Verdict
+	verdict [1]limit.Verdict
 	hop     hop
 	stripe  int // of the metrics; a pool keeps what a core uses with that core
+
+	reservation reservation
 }
 
 func (n *Node) newScratch() any { return &scratch{stripe: n.metrics.Stripe()} }
@@ -67,8 +70,8 @@ func (n *Node) newScratch() any { return &scratch{stripe: n.metrics.Stripe()} }
 // release keeps the room of the counters' names, and lets go of what belongs to the
 // caller and of rules, which may change.
 func (n *Node) release(s *scratch) {
-	s.verdict = limit.Verdict{}
-	s.call = owner.Call{}
+	s.verdict[0] = limit.Verdict{}
+	s.call[0] = owner.Call{}
 	if len(s.calls) > 0 {
 		clear(s.calls)
 		s.calls = s.calls[:0]
@@ -78,9 +81,9 @@ func (n *Node) release(s *scratch) {
 }
 
 // decide answers req into v, by set or else by the rules in force. A Take of a request
-// that only peeks is a Peek. Request and verdict stay on the caller's stack: only the
+// that only peeks is a Peek. With held, the request is reserved. Request and verdict stay on the caller's stack: only the
 // scratch is passed to interfaces, and so has to be on the heap.
-func (n *Node) decide(ctx context.Context, set *rules.Set, req *limit.Request, mode limit.Mode, v *limit.Verdict) error {
+func (n *Node) decide(ctx context.Context, set *rules.Set, req *limit.Request, mode limit.Mode, v *limit.Verdict, held **hold.Hold) error {
 	if n.gone.Load() {
 		return forward.ErrLeft
 	}
@@ -97,20 +100,27 @@ func (n *Node) decide(ctx context.Context, set *rules.Set, req *limit.Request, m
 		ctx = atOnce(ctx)
 	}
 	s := n.scratch.Get().(*scratch)
+	if held != nil {
+		s.reservation.begin(req)
+	}
 	err := n.matchAndAsk(ctx, set, req, s, mode)
+	if held != nil {
+		*held, s.reservation = s.reservation.hold, reservation{}
+	}
 	if err == nil {
-		n.metrics.Decided(&s.verdict, s.stripe)
-		*v = s.verdict
+		n.metrics.Decided(&s.verdict[0], s.stripe)
+		*v = s.verdict[0]
 	}
 	n.release(s)
 	return err
 }
 
-// matchAndAsk answers req into s.verdict.
+// matchAndAsk answers req into s.verdict[0].
 func (n *Node) matchAndAsk(ctx context.Context, set *rules.Set, req *limit.Request, s *scratch, mode limit.Mode) error {
 	if err := s.match(set, req); err != nil {
 		return err
 	}
+	s.matches.Winners = s.reservation.withoutCharged(s.matches.Winners)
 	return n.ask(ctx, s, req.Units(), mode)
 }
 
@@ -127,7 +137,7 @@ func (n *Node) ask(ctx context.Context, s *scratch, cost int64, mode limit.Mode)
 	s.hop.begin(n.cfg.Tracer)
 	switch winners := s.matches.Winners; {
 	case len(winners) == 0:
-		s.verdict = limit.Verdict{Allowed: true}
+		s.verdict[0] = limit.Verdict{Allowed: true}
 	case len(winners) == 1 && !winners[0].Rule.Shadow:
 		err = n.askOne(ctx, s, &winners[0], cost, mode)
 	default:
@@ -139,17 +149,22 @@ func (n *Node) ask(ctx context.Context, s *scratch, cost int64, mode limit.Mode)
 
 func (n *Node) askOne(ctx context.Context, s *scratch, w *rules.Winner, cost int64, mode limit.Mode) error {
 	if w.Missing != "" {
-		s.verdict = lacking(w)
-		n.recordLacking(w, mode, &s.verdict)
+		s.verdict[0] = lacking(w)
+		n.recordLacking(w, mode, &s.verdict[0])
 		return nil
 	}
-	n.setCharge(&s.call.Charge, w, cost, mode)
-	if err := n.router.Decide(ctx, &s.call, &s.verdict); err != nil {
+	var err error
+	if n.setCharge(s, &s.call[0].Charge, w, cost, mode); s.call[0].Hold.Kind == limit.NoHold {
+		err = n.router.Decide(ctx, &s.call[0], &s.verdict[0])
+	} else {
+		s.reservation.hold, err = n.decideHolding(ctx, s.call[:], s.verdict[:])
+	}
+	if err != nil {
 		return err
 	}
-	nameWhole(&s.verdict)
-	s.hop.add(&s.verdict)
-	n.record(w.Counter, mode, &s.verdict)
+	nameWhole(&s.verdict[0])
+	s.hop.add(&s.verdict[0])
+	n.record(w.Counter, mode, &s.verdict[0])
 	return nil
 }
 
@@ -160,7 +175,7 @@ func (n *Node) askSeveral(ctx context.Context, s *scratch, cost int64, mode limi
 	for i := range winners {
 		if w := &winners[i]; w.Missing == "" {
 			s.calls = append(s.calls, owner.Call{})
-			n.setCharge(&s.calls[len(s.calls)-1].Charge, w, cost, mode)
+			n.setCharge(s, &s.calls[len(s.calls)-1].Charge, w, cost, mode)
 		} else {
 			refused = refused || !w.Rule.Shadow
 		}
@@ -170,9 +185,12 @@ func (n *Node) askSeveral(ctx context.Context, s *scratch, cost int64, mode limi
 	asked := limits[len(winners)-len(s.calls):]
 	var err error
 	if refused {
+		for i := range s.calls {
+			s.calls[i].Cost, s.calls[i].Hold = s.calls[i].Least(), limit.HoldRef{}
+		}
 		err = n.router.ViewAll(ctx, s.calls, asked)
 	} else {
-		err = n.router.DecideAll(ctx, s.calls, asked)
+		s.reservation.hold, err = n.decideHolding(ctx, s.calls, asked)
 	}
 	if err != nil {
 		return err
@@ -187,10 +205,10 @@ func (n *Node) askSeveral(ctx context.Context, s *scratch, cost int64, mode limi
 			n.record(w.Counter, mode, &limits[i])
 		}
 	}
-	if n.cfg.Names == rules.BothNames && mode == limit.Take {
+	if n.cfg.Names == rules.BothNames && mode == limit.Take && s.reservation.hold == nil {
 		n.levelBuckets(ctx, winners, limits)
 	}
-	if s.verdict = n.combine(limits); s.verdict.Limits() == nil { // else it keeps them
+	if s.verdict[0] = n.combine(limits); s.verdict[0].Limits() == nil { // else it keeps them
 		clear(limits)
 		s.limits = limits[:0]
 	}
@@ -211,8 +229,13 @@ func insertLacking(limits, asked []limit.Verdict, winners []rules.Winner) {
 
 // setCharge fills in a charge that is empty. To copy one that was just made would
 // cost as much as to make three: the processor waits for what it has not stored yet.
-func (n *Node) setCharge(c *limit.Charge, w *rules.Winner, cost int64, mode limit.Mode) {
-	c.Counter, c.Rule, c.Cost, c.Mode = w.Counter, n.partOf(w.Rule), cost, mode
+func (n *Node) setCharge(s *scratch, c *limit.Charge, w *rules.Winner, cost int64, mode limit.Mode) {
+	c.Counter, c.Rule, c.Cost, c.Mode = w.Counter, n.partOf(w.Rule), w.Rule.CostOf(cost), mode
+	if s.reservation.on {
+		if c.Hold.Kind, c.Cost = w.Rule.Reservation(&s.reservation.terms); mode == limit.Peek {
+			c.Cost, c.Hold = c.Least(), limit.HoldRef{}
+		}
+	}
 }
 
 // lacking is the verdict of a limit whose counter the request does not name.
@@ -226,6 +249,7 @@ type Location struct {
 	Owner     membership.NodeID // empty while no node serves, and when there is no counter
 	Verdict   limit.Verdict     // of a peek
 	Name      string            // by which the client is counted: its key, or a hash of it
+	Holders   []hold.Share      // of the counter
 }
 
 // Locate finds the owner of req's counter and asks it what is left.
@@ -238,10 +262,13 @@ func (n *Node) Locate(ctx context.Context, req limit.Request) (Location, error) 
 	if err := n.matchAndAsk(ctx, n.Rules(), &req, s, limit.Peek); err != nil {
 		return Location{}, err
 	}
-	at := Location{Verdict: s.verdict, Name: n.namer.Name(&req)}
+	at := Location{Verdict: s.verdict[0], Name: n.namer.Name(&req)}
 	for _, w := range s.matches.Winners {
 		if w.Rule == at.Verdict.Rule && w.Missing == "" {
 			at.Partition, at.Owner, _ = n.router.Locate(w.Counter)
+			if at.Verdict.InUse > 0 {
+				at.Holders = n.holds.sharesOf(ctx, at.Owner, w.Counter)
+			}
 		}
 	}
 	return at, nil

@@ -22,7 +22,7 @@ func (n *Node) CheckAll(ctx context.Context, reqs []limit.Request, answer func(i
 		}
 		return
 	}
-	b := n.batch()
+	b := n.newChecks()
 	b.ctx, b.set, b.reqs, b.answer = ctx, n.Rules(), reqs, answer
 	b.sort()
 	var others sync.WaitGroup
@@ -36,9 +36,9 @@ func (n *Node) CheckAll(ctx context.Context, reqs []limit.Request, answer func(i
 	b.release() // not after a panic of answer: the others would still use it
 }
 
-// batch is requests that are decided together. It is pooled, so that one costs no
+// checks is requests that are decided together. It is pooled, so that one costs no
 // allocation.
-type batch struct {
+type checks struct {
 	node    *Node
 	ctx     context.Context
 	set     *rules.Set
@@ -60,24 +60,24 @@ type batch struct {
 // ones are a tenth of that.
 const mostNames = 1 << 20
 
-func (n *Node) batch() *batch {
-	b, ok := n.batches.Get().(*batch)
+func (n *Node) newChecks() *checks {
+	b, ok := n.batches.Get().(*checks)
 	if !ok {
-		b = &batch{stripe: n.metrics.Stripe()}
+		b = &checks{stripe: n.metrics.Stripe()}
 	}
 	b.node = n
 	return b
 }
 
 // release lets go of what belongs to the caller, and of rules, which may change.
-func (b *batch) release() {
+func (b *checks) release() {
 	n := b.node
 	b.matches.Forget()
 	clear(b.calls)
 	if cap(b.names) > mostNames {
 		b.names = nil
 	}
-	*b = batch{
+	*b = checks{
 		matches: b.matches, stripe: b.stripe,
 		calls: b.calls[:0], places: b.places[:0], names: b.names[:0], others: b.others[:0],
 	}
@@ -86,7 +86,7 @@ func (b *batch) release() {
 
 // sort finds the requests that have one limit, which is enforced: they become calls. If a
 // request has several, all requests of its key are decided one by one, to keep their order.
-func (b *batch) sort() {
+func (b *checks) sort() {
 	for i := range b.reqs {
 		b.add(i)
 	}
@@ -96,7 +96,7 @@ func (b *batch) sort() {
 }
 
 // add answers a request that needs no counter, and has the others decided.
-func (b *batch) add(i int) {
+func (b *checks) add(i int) {
 	req := &b.reqs[i]
 	err := req.Validate()
 	if err == nil {
@@ -126,17 +126,17 @@ func (b *batch) add(i int) {
 
 // call has one limit charged. It copies the counter's name, which the next match
 // overwrites.
-func (b *batch) call(i int, w *rules.Winner) {
+func (b *checks) call(i int, w *rules.Winner) {
 	req, from := &b.reqs[i], len(b.names)
 	b.names = append(b.names, w.Counter...)
 	b.calls = append(b.calls, owner.Call{Charge: limit.Charge{
-		Counter: b.names[from:len(b.names):len(b.names)], Rule: b.node.partOf(w.Rule), Cost: req.Units(), Mode: modeOf(req),
+		Counter: b.names[from:len(b.names):len(b.names)], Rule: b.node.partOf(w.Rule), Cost: w.Rule.CostOf(req.Units()), Mode: modeOf(req),
 	}})
 	b.places = append(b.places, i)
 }
 
 // withdraw moves the calls of the others' keys to the others.
-func (b *batch) withdraw() {
+func (b *checks) withdraw() {
 	keys := make(map[string]struct{}, len(b.others))
 	for _, i := range b.others {
 		keys[b.reqs[i].Key] = struct{}{}
@@ -155,12 +155,12 @@ func (b *batch) withdraw() {
 }
 
 // askOthers has requests decided one by one, those of different keys at the same time.
-func (b *batch) askOthers() {
+func (b *checks) askOthers() {
 	key := func(k int) (string, bool) { return b.reqs[b.others[k]].Key, true }
 	front.SideBySide(len(b.others), key, func(k int) {
 		i := b.others[k]
 		req, v := &b.reqs[i], new(limit.Verdict)
-		err := b.node.decide(b.ctx, b.set, req, limit.Take, v)
+		err := b.node.decide(b.ctx, b.set, req, limit.Take, v, nil)
 		if err != nil {
 			v = nil
 		}
@@ -169,7 +169,7 @@ func (b *batch) askOthers() {
 }
 
 // decided answers one of the calls.
-func (b *batch) decided(k int, v *limit.Verdict, err error) {
+func (b *checks) decided(k int, v *limit.Verdict, err error) {
 	if err == nil {
 		nameWhole(v)
 		b.node.metrics.Decided(v, b.stripe)
@@ -181,7 +181,7 @@ func (b *batch) decided(k int, v *limit.Verdict, err error) {
 
 // tell answers a request. If there are others, two answers can come at the same time, and
 // take turns.
-func (b *batch) tell(i int, v *limit.Verdict, err error) {
+func (b *checks) tell(i int, v *limit.Verdict, err error) {
 	if len(b.others) > 0 {
 		b.mu.Lock()
 		defer b.mu.Unlock()

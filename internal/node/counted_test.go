@@ -53,7 +53,7 @@ func TestStripesAreGivenOutInTurn(t *testing.T) {
 			scratches[n.newScratch().(*scratch).stripe] = true
 		}
 		for range all {
-			batches[n.batch().stripe] = true
+			batches[n.newChecks().stripe] = true
 		}
 		if len(all) < 2 || len(scratches) != len(all) || len(batches) < len(all)-1 { // one may have been used before
 			t.Errorf("%d and %d stripes of %d", len(scratches), len(batches), len(all))

@@ -42,6 +42,7 @@ func (n *Node) Leave(ctx context.Context) error {
 		defer cancel()
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTime)
 		defer cancel()
+		n.holds.end(ctx)
 		n.driver.Depart()
 		if err := n.gossip.Load().Leave(ctx); err != nil { // when a whole cluster stops, nobody may be left to hear it
 			n.cfg.Logger.Info("nobody heard the goodbye; who is left will find out by probing", "error", err)
@@ -88,6 +89,7 @@ func (n *Node) stopDeciding(ctx context.Context) {
 // close ends what was started, in the reverse order, as far as Start came.
 func (n *Node) close(ctx context.Context) {
 	n.stopDeciding(ctx)
+	n.holds.kept.end()
 	n.closeGossip()
 	if n.stop != nil {
 		n.stop()

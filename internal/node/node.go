@@ -44,6 +44,7 @@ type Node struct {
 	driver     *driver.Driver
 	disk       *disk.Disk // nil without a data directory
 	router     *forward.Router
+	holds      *holds
 	pool       *peerrpc.Pool
 	server     *peerrpc.Server
 	peer       net.Listener
@@ -58,7 +59,7 @@ type Node struct {
 	metrics    *metrics.Metrics
 	recorder   *watch.Recorder
 	scratch    sync.Pool // of *scratch
-	batches    sync.Pool // of *batch
+	batches    sync.Pool // of *checks
 
 	view          atomic.Pointer[membership.View]
 	showing       sync.Mutex                     // held to show the driver its members

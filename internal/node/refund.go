@@ -11,7 +11,7 @@ import (
 
 // Refund gives req.Cost back to each limit that matches.
 func (n *Node) Refund(ctx context.Context, req limit.Request) (v limit.Verdict, err error) {
-	err = n.decide(ctx, nil, &req, limit.Refund, &v)
+	err = n.decide(ctx, nil, &req, limit.Refund, &v, nil)
 	return v, err
 }
 
@@ -39,8 +39,8 @@ func (n *Node) RefundCharged(ctx context.Context, req limit.Request, checked lim
 	if err := n.ask(ctx, s, req.Units(), limit.Refund); err != nil {
 		return limit.Verdict{}, err
 	}
-	n.metrics.Decided(&s.verdict, s.stripe)
-	return s.verdict, nil
+	n.metrics.Decided(&s.verdict[0], s.stripe)
+	return s.verdict[0], nil
 }
 
 // sameLimit compares what a rule is called. Since the check it may have been changed, and

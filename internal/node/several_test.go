@@ -335,8 +335,8 @@ func TestPooledScratchKeepsNoRules(t *testing.T) {
 			check(t, n, limit.Request{Key: "k", Tier: tier, IP: netip.MustParseAddr("192.0.2.1")})
 			check(t, n, limit.Request{Key: "k", Tier: "free"})
 			s := n.scratch.Get().(*scratch)
-			if s.call.Rule != nil {
-				t.Errorf("%q: the call keeps %s", tier, s.call.Rule.Name)
+			if s.call[0].Rule != nil {
+				t.Errorf("%q: the call keeps %s", tier, s.call[0].Rule.Name)
 			}
 			for _, c := range s.calls[:cap(s.calls)] {
 				if c.Rule != nil {

@@ -85,7 +85,7 @@ func newNode(cfg Config) (*Node, error) {
 	n.configured = cfg.Rules
 	n.rules = n.newRules()
 	n.table = owner.NewTable(owner.Config{Partitions: n.params.Partitions, Memory: cfg.Memory, Now: n.clock.Now, Place: n.place})
-	n.regions = n.newRegions()
+	n.regions, n.holds = n.newRegions(), newHolds(n)
 	n.fallback = newFallbackTable(cfg.Memory, n.clock.Now)
 	n.metrics = metrics.New(metrics.Node{
 		Members:    n.Members,
@@ -153,6 +153,7 @@ func (n *Node) assemble() {
 	n.driver = driver.New(driver.Config{
 		Self:     n.self,
 		Table:    n.table,
+		Registry: n.holds.registry,
 		Ring:     n.params,
 		Now:      n.clock.Now,
 		Send:     n.pool.Send,
@@ -211,6 +212,7 @@ func (n *Node) newServer() *peerrpc.Server {
 		RequireTLS: n.cfg.RequirePeerTLS,
 		Decider:    n.driver,
 		Lender:     n.driver,
+		Holds:      n.holds,
 		Part:       n.regions.PartFor,
 		Receive:    n.receive,
 		Rules:      n.rules.Store(),
@@ -258,6 +260,8 @@ func (n *Node) run() {
 	n.background.Go(func() { n.renewConnections(ctx) })
 	n.background.Go(func() { n.gossipAnnouncements(ctx) })
 	n.background.Go(func() { n.rules.Run(ctx) })
+	n.background.Go(func() { n.holds.run(ctx) })
+	n.background.Go(func() { n.holds.receive(ctx) })
 	n.background.Go(func() { n.regions.Run(ctx) })
 	n.background.Go(func() { n.serveRegions(ctx) })
 	n.background.Go(func() { n.runDisk(ctx) })

@@ -29,7 +29,8 @@
 //
 //	4  the oldest that version 5 works with
 //	5  counters that come from disks: see Offer; the questions of a node that starts: see List
-//	   and Reach; rules with the durability disk, which a node of version 4 is told as sync; Report; Lease
+//	   and Reach; rules with the durability disk, which a node of version 4 is told as sync; Report; Lease;
+//	   holds, for which a node of version 4 is not asked, and of which it is not told
 //
 // The number and type of a field never change, nor its meaning. A reader ignores fields that it
 // does not know, and skips a TransferMessage of a kind that it does not know. What can be added
@@ -62,13 +63,16 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Peer_Checks_FullMethodName   = "/ringlimit.peer.v1.Peer/Checks"
-	Peer_Transfer_FullMethodName = "/ringlimit.peer.v1.Peer/Transfer"
-	Peer_Rules_FullMethodName    = "/ringlimit.peer.v1.Peer/Rules"
-	Peer_List_FullMethodName     = "/ringlimit.peer.v1.Peer/List"
-	Peer_Reach_FullMethodName    = "/ringlimit.peer.v1.Peer/Reach"
-	Peer_Report_FullMethodName   = "/ringlimit.peer.v1.Peer/Report"
-	Peer_Lease_FullMethodName    = "/ringlimit.peer.v1.Peer/Lease"
+	Peer_Checks_FullMethodName    = "/ringlimit.peer.v1.Peer/Checks"
+	Peer_Transfer_FullMethodName  = "/ringlimit.peer.v1.Peer/Transfer"
+	Peer_Rules_FullMethodName     = "/ringlimit.peer.v1.Peer/Rules"
+	Peer_List_FullMethodName      = "/ringlimit.peer.v1.Peer/List"
+	Peer_Reach_FullMethodName     = "/ringlimit.peer.v1.Peer/Reach"
+	Peer_Report_FullMethodName    = "/ringlimit.peer.v1.Peer/Report"
+	Peer_Lease_FullMethodName     = "/ringlimit.peer.v1.Peer/Lease"
+	Peer_Reconcile_FullMethodName = "/ringlimit.peer.v1.Peer/Reconcile"
+	Peer_Kept_FullMethodName      = "/ringlimit.peer.v1.Peer/Kept"
+	Peer_Holders_FullMethodName   = "/ringlimit.peer.v1.Peer/Holders"
 )
 
 // PeerClient is the client API for Peer service.
@@ -103,6 +107,13 @@ type PeerClient interface {
 	// called each tick, for all busy counters of an owner, on the connection that has the checks. When a
 	// call or its answer is lost, the next one says the same.
 	Lease(ctx context.Context, in *LeaseRequests, opts ...grpc.CallOption) (*LeaseReplies, error)
+	// Reconcile tells an owner what the caller's requests hold. A node that has holds calls it each second, at
+	// all owners, with sums. Where they differ it calls it again, with lists. See package hold.
+	Reconcile(ctx context.Context, in *HoldReport, opts ...grpc.CallOption) (*HoldDifferences, error)
+	// Kept passes on what a client says of holds that the other node keeps for it.
+	Kept(ctx context.Context, in *KeptRequest, opts ...grpc.CallOption) (*KeptResponse, error)
+	// Holders asks the owner of a counter which nodes hold some of it.
+	Holders(ctx context.Context, in *HoldersRequest, opts ...grpc.CallOption) (*HoldersResponse, error)
 }
 
 type peerClient struct {
@@ -192,6 +203,36 @@ func (c *peerClient) Lease(ctx context.Context, in *LeaseRequests, opts ...grpc.
 	return out, nil
 }
 
+func (c *peerClient) Reconcile(ctx context.Context, in *HoldReport, opts ...grpc.CallOption) (*HoldDifferences, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(HoldDifferences)
+	err := c.cc.Invoke(ctx, Peer_Reconcile_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *peerClient) Kept(ctx context.Context, in *KeptRequest, opts ...grpc.CallOption) (*KeptResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(KeptResponse)
+	err := c.cc.Invoke(ctx, Peer_Kept_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *peerClient) Holders(ctx context.Context, in *HoldersRequest, opts ...grpc.CallOption) (*HoldersResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(HoldersResponse)
+	err := c.cc.Invoke(ctx, Peer_Holders_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // PeerServer is the server API for Peer service.
 // All implementations must embed UnimplementedPeerServer
 // for forward compatibility.
@@ -224,6 +265,13 @@ type PeerServer interface {
 	// called each tick, for all busy counters of an owner, on the connection that has the checks. When a
 	// call or its answer is lost, the next one says the same.
 	Lease(context.Context, *LeaseRequests) (*LeaseReplies, error)
+	// Reconcile tells an owner what the caller's requests hold. A node that has holds calls it each second, at
+	// all owners, with sums. Where they differ it calls it again, with lists. See package hold.
+	Reconcile(context.Context, *HoldReport) (*HoldDifferences, error)
+	// Kept passes on what a client says of holds that the other node keeps for it.
+	Kept(context.Context, *KeptRequest) (*KeptResponse, error)
+	// Holders asks the owner of a counter which nodes hold some of it.
+	Holders(context.Context, *HoldersRequest) (*HoldersResponse, error)
 	mustEmbedUnimplementedPeerServer()
 }
 
@@ -254,6 +302,15 @@ func (UnimplementedPeerServer) Report(context.Context, *ReportRequest) (*ReportR
 }
 func (UnimplementedPeerServer) Lease(context.Context, *LeaseRequests) (*LeaseReplies, error) {
 	return nil, status.Error(codes.Unimplemented, "method Lease not implemented")
+}
+func (UnimplementedPeerServer) Reconcile(context.Context, *HoldReport) (*HoldDifferences, error) {
+	return nil, status.Error(codes.Unimplemented, "method Reconcile not implemented")
+}
+func (UnimplementedPeerServer) Kept(context.Context, *KeptRequest) (*KeptResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Kept not implemented")
+}
+func (UnimplementedPeerServer) Holders(context.Context, *HoldersRequest) (*HoldersResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Holders not implemented")
 }
 func (UnimplementedPeerServer) mustEmbedUnimplementedPeerServer() {}
 func (UnimplementedPeerServer) testEmbeddedByValue()              {}
@@ -369,6 +426,60 @@ func _Peer_Lease_Handler(srv interface{}, ctx context.Context, dec func(interfac
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Peer_Reconcile_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(HoldReport)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).Reconcile(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_Reconcile_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).Reconcile(ctx, req.(*HoldReport))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Peer_Kept_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(KeptRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).Kept(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_Kept_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).Kept(ctx, req.(*KeptRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Peer_Holders_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(HoldersRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).Holders(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_Holders_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).Holders(ctx, req.(*HoldersRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Peer_ServiceDesc is the grpc.ServiceDesc for Peer service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -391,6 +502,18 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Lease",
 			Handler:    _Peer_Lease_Handler,
+		},
+		{
+			MethodName: "Reconcile",
+			Handler:    _Peer_Reconcile_Handler,
+		},
+		{
+			MethodName: "Kept",
+			Handler:    _Peer_Kept_Handler,
+		},
+		{
+			MethodName: "Holders",
+			Handler:    _Peer_Holders_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

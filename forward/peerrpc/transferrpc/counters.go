@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 
+	"github.com/ringlimit/ringlimit/forward/peerrpc/holdrpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -41,6 +42,7 @@ func (e *encoder) chunks(chunks []*transfer.Chunk) *peerpb.Chunks {
 		e.counters = nil
 	}
 	return &peerpb.Chunks{
+		Holds:         holdsOf(chunks),
 		Counters:      b,
 		Held:          held,
 		Lengths:       column(chunks, func(k **transfer.Chunk) uint32 { return uint32(len((*k).Entries)) }),
@@ -49,6 +51,19 @@ func (e *encoder) chunks(chunks []*transfer.Chunk) *peerpb.Chunks {
 		TotalCounters: column(chunks, func(k **transfer.Chunk) uint32 { return bounded((*k).Counters) }),
 		TotalNames:    column(chunks, func(k **transfer.Chunk) uint32 { return bounded((*k).Names) }),
 	}
+}
+
+func holdsOf(chunks []*transfer.Chunk) (all map[uint32]*peerpb.Holds) {
+	for i, k := range chunks {
+		if len(k.Holds) == 0 {
+			continue
+		}
+		if all == nil {
+			all = map[uint32]*peerpb.Holds{}
+		}
+		all[uint32(i)], _ = holdrpc.Encode(k.Holds)
+	}
+	return all
 }
 
 // bounded is a count as it travels.
@@ -103,6 +118,12 @@ func (c *chunks) next(i int, partition uint32) (k transfer.Chunk) {
 			return k
 		}
 	}
+	if holds := c.from.GetHolds()[uint32(i)]; holds != nil {
+		var err error
+		if k.Holds, err = holdrpc.Decode(holds, int(partition), c.known.Locate); err != nil {
+			c.fail("chunks: partition %d: %w", partition, err)
+		}
+	}
 	k.Next, k.More = owner.Cursor(at(c.from.GetNexts(), i)), at(c.from.GetMores(), i)
 	k.Counters, k.Names = int(at(c.from.GetTotalCounters(), i)), int(at(c.from.GetTotalNames(), i))
 	return k
@@ -125,4 +146,10 @@ func (d *decoder) counter(b []byte, partition int, e *owner.Entry) (rest []byte,
 	}
 	e.Rule, err = d.rule(rule)
 	return rest, err
+}
+
+// Locate is a holdrpc.Locate.
+func (c *Counters) Locate(counter []byte) (owner.ID, int) {
+	id := c.Place.ID(counter)
+	return id, c.Partition(id.Hi)
 }

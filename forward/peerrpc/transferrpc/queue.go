@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/ringlimit/ringlimit/forward/peerrpc/holdrpc"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -75,7 +76,7 @@ func countersIn(m transfer.Message) (bytes int64) {
 	switch m := m.(type) {
 	case *transfer.AcquireReply:
 		for i := range m.Answers {
-			bytes += entriesBytes(m.Answers[i].Chunk.Entries)
+			bytes += entriesBytes(m.Answers[i].Chunk.Entries) + min(96*int64(len(m.Answers[i].Chunk.Holds)), holdrpc.MaxBytes)
 		}
 	case *transfer.Replicate:
 		for i := range m.Batches {

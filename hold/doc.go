@@ -1,0 +1,16 @@
+// Package hold is a node's side of the holds of its own requests, and what an owner knows of other nodes that
+// have some. It has no clock, goroutine or network, so that a simulation runs it.
+//
+//	registry  the holds of this node's requests, from asking to the answer to their Settle
+//	report    what it says of them: to a node that takes a partition over, and each second to all owners
+//	holders   which holders live
+//
+// The life of a hold:
+//
+//  1. Registry.Begin numbers the calls that are to hold, before they are sent.
+//  2. The owners enter them (owner/holds.go), or on_failure answers.
+//  3. Registry.Conclude takes the verdicts. If the request is refused, what may have been entered is settled with 0.
+//  4. Hold.Settle sends the cost. Registry.Due repeats it until Registry.Acknowledge.
+//
+// limit/reserve.go says why no budget is minted, and owner/holders.go how the reports are used.
+package hold

@@ -1,0 +1,97 @@
+package hold
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/transfer"
+)
+
+const (
+	// goneAfter is how long a holder has to be silent that is known to be gone. Gossip alone may be wrong.
+	goneAfter = 300 * time.Millisecond
+	// deafAfter is how long any holder may be without a report.
+	deafAfter = 5 * time.Second
+	// forgetAfter is how long it is remembered which node a silent holder is.
+	forgetAfter = 3 * owner.RepeatSettle
+)
+
+// Holders is what an owner knows of the nodes that hold something. It is safe for concurrent use.
+type Holders struct {
+	table *owner.Table
+
+	mu    sync.Mutex
+	known map[uint64]run
+}
+
+// run is a holder, as its reports have shown it.
+type run struct {
+	node  membership.NodeID
+	boot  membership.BootID
+	heard int64
+}
+
+// NewHolders makes the Holders of a table's counters.
+func NewHolders(table *owner.Table) *Holders { return &Holders{table: table, known: map[uint64]run{}} }
+
+// Receive takes a report of that run of a node, and returns the partitions whose lists it is to send.
+func (h *Holders) Receive(now int64, node membership.NodeID, boot membership.BootID, r *Report) (differing []int) {
+	h.mu.Lock()
+	h.known[r.Holder] = run{node, boot, now}
+	h.mu.Unlock()
+	if r.Lists == nil {
+		return h.table.CompareHolds(now, r.Holder, r.Sums)
+	}
+	for i := range r.Lists {
+		h.table.Reconcile(now, r.Holder, &r.Lists[i])
+	}
+	return nil
+}
+
+// Share is what one node holds of a counter.
+type Share struct {
+	Node   membership.NodeID // empty: it has not reported yet
+	Holds  int64
+	Units  int64
+	Oldest time.Duration // the age of its oldest hold
+}
+
+// Shares says which nodes hold some of a counter, sorted by name.
+func (h *Holders) Shares(now int64, partition int, id owner.ID) []Share {
+	holds, byHolder := h.table.HoldsOf(partition, now, id), map[uint64]Share{}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, held := range holds {
+		s := byHolder[held.Holder]
+		byHolder[held.Holder] = Share{h.known[held.Holder].node, s.Holds + 1, s.Units + held.Units, max(s.Oldest, held.Age)}
+	}
+	return slices.SortedFunc(maps.Values(byHolder), func(a, b Share) int { return cmp.Compare(a.Node, b.Node) })
+}
+
+// Tend lets holds lapse, and ends those of holders that have a later run; that are gone and have said nothing for a
+// moment; or that have not reported for long.
+func (h *Holders) Tend(now int64, life func(now int64, id membership.NodeID) transfer.Life) {
+	h.mu.Lock()
+	maps.DeleteFunc(h.known, func(_ uint64, r run) bool { return now-r.heard > int64(forgetAfter) })
+	known := maps.Clone(h.known)
+	h.mu.Unlock()
+	lives := make(map[uint64]transfer.Life, len(known))
+	for holder, r := range known { // before a partition is locked
+		lives[holder] = life(now, r.node)
+	}
+	h.table.TendHolds(now, func(holder uint64) (heard int64, patience time.Duration) {
+		r, reported := known[holder]
+		switch l := lives[holder]; {
+		case reported && l.Boot > r.boot:
+			return r.heard, 0
+		case reported && l.Boot == r.boot && l.Gone:
+			return max(r.heard, l.Heard), goneAfter
+		}
+		return r.heard, deafAfter
+	})
+}

@@ -1,0 +1,311 @@
+package hold
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// Config is what a Registry needs. All fields are required.
+type Config struct {
+	Holder     uint64 // random, and another one in each run
+	Partitions int
+	Locate     func(counter []byte) (id owner.ID, partition int)
+	Now        func() int64 // Unix nanoseconds
+	// Send makes the first attempt to deliver a Settle, and does not wait. A later Take must not overtake it, or
+	// a client would be refused for its own last request. With fallback, on_failure has admitted the hold.
+	Send func(c owner.Call, fallback bool)
+}
+
+// Registry has the holds of one node's requests. It is safe for concurrent use.
+type Registry struct {
+	cfg    Config
+	shards []shard // by partition
+	parts  atomic.Int64
+	used   atomic.Bool // there was a hold since Report was last called
+
+	reportedAt, busyAt int64 // see Report
+}
+
+type shard struct {
+	mu       sync.Mutex
+	parts    map[uint64]*part // by serial
+	last     uint64           // serial; each has the partition as its remainder
+	reported uint64           // the last one at the latest report
+	settling int
+
+	_ [64]byte // keeps the next lock off this cache line
+}
+
+// MaxParts is how many holds of counters a node has at most in one partition, and so of one counter.
+const MaxParts = 1 << 17
+
+// ErrTooMany refuses a request that was not counted.
+var ErrTooMany error = tooMany{}
+
+type tooMany struct{}
+
+func (tooMany) Error() string { return "ringlimit: this node has too many holds that are not settled" }
+
+// Unavailable makes servers answer 503, since another node can be asked.
+func (tooMany) Unavailable() bool { return true }
+
+// Hold is the parts of one request.
+type Hold struct {
+	limit.Hold
+	registry *Registry
+	parts    []part
+	one      [1]part
+	settled  atomic.Bool
+}
+
+// part is the hold of one counter. All that changes is guarded by its shard.
+type part struct {
+	of       *Hold
+	counter  []byte
+	rule     *limit.Rule
+	id       owner.ID
+	serial   uint64
+	units    int64 // that are asked for, and then held
+	cost     int64
+	began    int64
+	ended    int64 // when it was settled
+	due      int64 // when the Settle is to be sent again
+	state    state
+	fallback bool
+}
+
+type state uint8
+
+const (
+	asking state = iota
+	running
+	settling
+	over
+)
+
+// NewRegistry makes an empty Registry.
+func NewRegistry(cfg Config) *Registry {
+	r := &Registry{cfg: cfg, shards: make([]shard, cfg.Partitions)}
+	for p := range r.shards {
+		r.shards[p].last = uint64(p)
+	}
+	return r
+}
+
+// Len is how many holds of counters there are, with those whose Settle has no answer yet.
+func (r *Registry) Len() int { return int(r.parts.Load()) }
+
+func (r *Registry) shard(serial uint64) *shard { return &r.shards[serial%uint64(len(r.shards))] }
+
+func holds(c *owner.Call) bool { return c.Mode == limit.Take && c.Hold.Kind != limit.NoHold }
+
+// Begin numbers those of a request's calls that are Takes with a kind of hold. Their verdicts need a call of
+// Conclude. The Hold is nil if there are none. The error is ErrTooMany.
+func (r *Registry) Begin(calls []owner.Call) (*Hold, error) {
+	n := 0
+	for i := range calls {
+		if holds(&calls[i]) {
+			n++
+		}
+	}
+	if n == 0 {
+		return nil, nil
+	}
+	h, now := &Hold{registry: r}, r.cfg.Now()
+	h.Hold, h.parts = limit.NewHold(h), slices.Grow(h.one[:0], n)
+	for i := range calls {
+		c := &calls[i]
+		if !holds(c) {
+			continue
+		}
+		h.parts = append(h.parts, part{of: h, counter: slices.Clone(c.Counter), rule: c.Rule, units: c.Cost, began: now})
+		p := &h.parts[len(h.parts)-1]
+		if !r.enter(p) {
+			for k := range h.parts[:len(h.parts)-1] {
+				r.drop(&h.parts[k])
+			}
+			return nil, ErrTooMany
+		}
+		c.Hold.Holder, c.Hold.Serial = r.cfg.Holder, p.serial
+	}
+	return h, nil
+}
+
+// enter gives the serial under the lock, so that a list has all up to its last one.
+func (r *Registry) enter(p *part) bool {
+	var partition int
+	p.id, partition = r.cfg.Locate(p.counter)
+	s := &r.shards[partition]
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.parts) >= MaxParts {
+		return false
+	}
+	if s.parts == nil {
+		s.parts = map[uint64]*part{}
+	}
+	s.last += uint64(len(r.shards))
+	p.serial, s.parts[s.last] = s.last, p
+	if r.parts.Add(1); !r.used.Load() {
+		r.used.Store(true)
+	}
+	return true
+}
+
+func (r *Registry) drop(p *part) {
+	s := r.shard(p.serial)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r.remove(s, p)
+}
+
+func (r *Registry) remove(s *shard, p *part) {
+	if p.state == settling {
+		s.settling--
+	}
+	p.state = over
+	delete(s.parts, p.serial)
+	r.parts.Add(-1)
+}
+
+// Conclude takes the verdicts of the calls that Begin has numbered, and reports whether the request is admitted.
+// If not, the hold is over, and the verdicts are as if nothing had been held. Without verdicts the caller has
+// given up.
+func (r *Registry) Conclude(h *Hold, calls []owner.Call, verdicts []limit.Verdict) (admitted bool) {
+	admitted = verdicts != nil
+	for i := range verdicts {
+		admitted = admitted && (verdicts[i].Allowed || verdicts[i].Rule.Shadow)
+	}
+	parts := h.parts
+	for i := range calls {
+		if len(parts) == 0 || calls[i].Hold.Serial != parts[0].serial {
+			continue
+		}
+		v := &limit.Verdict{Source: limit.SourceFallback}
+		if verdicts != nil {
+			v = &verdicts[i]
+		}
+		r.conclude(&parts[0], v, admitted)
+		parts = parts[1:]
+	}
+	return admitted
+}
+
+func (r *Registry) conclude(p *part, v *limit.Verdict, admitted bool) {
+	fallback := v.Source == limit.SourceFallback // an ask without an answer may have been entered
+	switch {
+	case admitted && v.Allowed:
+		s := r.shard(p.serial)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		p.state, p.fallback = running, fallback && v.Held > 0
+		if v.Held == 0 { // on_failure is allow
+			v.Held = max(1, min(p.units, v.Limit))
+		}
+		p.units = v.Held
+	case v.Held > 0 || fallback:
+		p.fallback = fallback && v.Held > 0
+		r.settle(p, 0)
+		v.Remaining, v.InUse, v.Held = min(v.Limit, v.Remaining+v.Held), max(0, v.InUse-v.Held), 0
+	default:
+		r.drop(p)
+	}
+}
+
+// Settle implements limit.Holder.
+func (h *Hold) Settle(cost int64) {
+	if h.settled.Swap(true) {
+		return
+	}
+	for i := range h.parts {
+		h.registry.settle(&h.parts[i], cost)
+	}
+}
+
+const (
+	firstRepeat = 100 * time.Millisecond // the first attempt follows no hints, and brings no rule
+	repeatEvery = time.Second
+)
+
+func (r *Registry) settle(p *part, cost int64) {
+	s, now := r.shard(p.serial), r.cfg.Now()
+	s.mu.Lock()
+	if p.state >= settling {
+		s.mu.Unlock()
+		return
+	}
+	if p.cost = cost; cost < 0 {
+		p.cost = p.units
+	}
+	p.state, p.ended, p.due = settling, now, now+int64(firstRepeat)
+	s.settling++
+	s.mu.Unlock()
+	r.cfg.Send(r.settleOf(p), p.fallback)
+}
+
+func (r *Registry) settleOf(p *part) owner.Call {
+	ref := limit.HoldRef{Holder: r.cfg.Holder, Serial: p.serial, Kind: limit.Exact}
+	return owner.Call{Charge: limit.Charge{Counter: p.counter, Rule: p.rule, Cost: p.cost, Mode: limit.Settle, Hold: ref}}
+}
+
+// Acknowledge says that the Settle with this serial need not be sent again.
+func (r *Registry) Acknowledge(serial uint64) {
+	s := r.shard(serial)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p := s.parts[serial]; p != nil && p.state == settling {
+		r.remove(s, p)
+	}
+}
+
+// Due returns the Settles that are to be sent again, and how many it has given up.
+func (r *Registry) Due(now int64) (again []owner.Call, lost int) {
+	r.eachShard(func(_ int, s *shard) {
+		if s.settling == 0 {
+			return
+		}
+		for _, p := range s.parts {
+			switch {
+			case p.state != settling || now < p.due:
+			case now-p.ended > int64(owner.RepeatSettle):
+				r.remove(s, p)
+				lost++
+			default:
+				p.due, again = now+int64(repeatEvery), append(again, r.settleOf(p))
+			}
+		}
+	})
+	slices.SortFunc(again, func(a, b owner.Call) int { return cmp.Compare(a.Hold.Serial, b.Hold.Serial) }) // so that a seed replays it
+	return again, lost
+}
+
+// eachShard calls visit under the lock of each shard, if there are any holds.
+func (r *Registry) eachShard(visit func(partition int, s *shard)) {
+	for p := 0; p < len(r.shards) && r.Len() > 0; p++ {
+		s := &r.shards[p]
+		s.mu.Lock()
+		visit(p, s)
+		s.mu.Unlock()
+	}
+}
+
+// SettleAll settles the holds of all requests that still run with what they hold, for a node that leaves.
+func (r *Registry) SettleAll() {
+	var all []*Hold
+	r.eachShard(func(_ int, s *shard) {
+		for _, p := range s.parts {
+			if p.state == running {
+				all = append(all, p.of)
+			}
+		}
+	})
+	for _, h := range all {
+		h.Settle(limit.AsHeld)
+	}
+}

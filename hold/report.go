@@ -1,0 +1,93 @@
+package hold
+
+import (
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+const (
+	// TendEvery is how often a node is to call Due, Report and its table's TendHolds.
+	TendEvery = 100 * time.Millisecond
+
+	reportEvery = time.Second
+	// linger is how long a node goes on reporting when it holds nothing any more, so that owners strike what
+	// they have too many. Then it is silent, and they drop it.
+	linger = 3 * time.Second
+)
+
+// Report is what a holder says to an owner: first its sums, and then the lists of partitions where they differ.
+type Report struct {
+	Holder uint64
+	Sums   []owner.HoldSum
+	Lists  []owner.HoldList // nil in the first
+}
+
+// told returns what is said of a part, if anything. The end of a slot needs no word: it is struck.
+func (p *part) told() (state owner.HoldState, ok bool) {
+	if p.state == running {
+		return owner.Running, true
+	}
+	return owner.Doubtful, p.state == asking || p.rule.Algorithm != limit.Concurrency
+}
+
+// Has implements transfer.Registry.
+func (r *Registry) Has(partition int) bool {
+	s := &r.shards[partition]
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.parts) > 0
+}
+
+// In implements transfer.Registry.
+func (r *Registry) In(partition int, now int64) []owner.Hold { return r.List(partition, now).Holds }
+
+// List returns the answer to an owner whose sum differs in a partition.
+func (r *Registry) List(partition int, now int64) owner.HoldList {
+	if partition < 0 || partition >= len(r.shards) {
+		return owner.HoldList{Partition: partition}
+	}
+	s := &r.shards[partition]
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	list := owner.HoldList{Partition: partition, Last: s.last}
+	for _, p := range s.parts {
+		if state, ok := p.told(); ok {
+			list.Holds = append(list.Holds, owner.Hold{
+				Holder: r.cfg.Holder, Serial: p.serial, State: state,
+				ID: p.id, Name: p.counter, Rule: p.rule, Units: p.units, Age: time.Duration(max(0, now-p.began)),
+			})
+		}
+	}
+	return list
+}
+
+// Report returns what is to be sent to all owners, this node included, or nil if nothing is due. One goroutine
+// calls it.
+func (r *Registry) Report(now int64) *Report {
+	if r.used.Swap(false) || r.Len() > 0 {
+		r.busyAt = now
+	}
+	if r.busyAt == 0 || now-r.busyAt > int64(linger) || now-r.reportedAt < int64(reportEvery) {
+		return nil
+	}
+	r.reportedAt = now
+	report := &Report{Holder: r.cfg.Holder}
+	r.eachShard(func(partition int, s *shard) {
+		sum := owner.HoldSum{Partition: partition, UpTo: s.reported}
+		for serial, p := range s.parts {
+			if p.state == settling {
+				sum.Behind = sum.Behind || now-p.ended >= int64(firstRepeat)
+			} else if serial <= sum.UpTo {
+				sum.Sum += owner.SumOf(serial)
+			}
+		}
+		if s.reported = s.last; len(s.parts) > 0 {
+			report.Sums = append(report.Sums, sum)
+		} else {
+			s.parts = nil // a map does not shrink
+		}
+	})
+	return report
+}

@@ -1,0 +1,186 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/batch"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// holds gives package hold a clock and a network. It implements peerrpc.Holds.
+type holds struct {
+	node     *Node
+	registry *hold.Registry
+	holders  *hold.Holders
+	answers  *batch.Inbox // to the first attempts of Settles
+	kept     kept
+
+	sending   sync.WaitGroup
+	reporting sync.Map // the members that have yet to answer a report, by membership.NodeID
+}
+
+func newHolds(n *Node) *holds {
+	h := &holds{node: n, holders: hold.NewHolders(n.table), answers: batch.NewInbox()}
+	h.registry = hold.NewRegistry(hold.Config{Holder: rand.Uint64(), Partitions: n.params.Partitions, Locate: n.locate, Now: n.clock.Now, Send: h.send})
+	return h
+}
+
+// locate says where a counter lies.
+func (n *Node) locate(counter []byte) (owner.ID, int) {
+	id := n.place.ID(counter)
+	return id, n.nobody.Partition(id.Hi)
+}
+
+func (h *holds) send(c owner.Call, fallback bool) {
+	if h.node.gone.Load() || h.node.router.Settle(c, fallback, h.answers) {
+		h.registry.Acknowledge(c.Hold.Serial)
+	}
+}
+
+// acknowledge takes the answer to a Settle. An owner that rejects it is of a version that knows no holds.
+func (h *holds) acknowledge(serial uint64, err error) {
+	if err == nil || errors.Is(err, forward.ErrRejected) {
+		h.registry.Acknowledge(serial)
+	}
+}
+
+// receive takes the answers to first attempts until ctx ends.
+func (h *holds) receive(ctx context.Context) {
+	var arrived []batch.Arrival
+	for {
+		select {
+		case <-h.answers.Rung():
+		case <-ctx.Done():
+			return
+		}
+		arrived = h.answers.Take(arrived[:0])
+		for i := range arrived {
+			h.acknowledge(uint64(arrived[i].Index), arrived[i].Err)
+		}
+	}
+}
+
+// run repeats Settles, reports, and tends the holds of this node's counters, until ctx ends.
+func (h *holds) run(ctx context.Context) {
+	defer h.sending.Wait()
+	ticker := time.NewTicker(hold.TendEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return
+		}
+		now := h.node.clock.Now()
+		h.repeat(ctx, now)
+		if r := h.registry.Report(now); r != nil {
+			h.report(ctx, r)
+		}
+		h.holders.Tend(now, h.node.driver.Life)
+		h.node.fallback.TendHolds(now, func(uint64) (int64, time.Duration) { return now, time.Hour }) // its only holder is this node
+	}
+}
+
+func (h *holds) repeat(ctx context.Context, now int64) {
+	again, lost := h.registry.Due(now)
+	if lost > 0 {
+		h.node.cfg.Logger.Warn("no owner has taken the cost of some holds for a minute; it is not charged", "holds", lost)
+	}
+	if len(again) > 0 {
+		h.sending.Go(func() {
+			h.node.router.DecideEach(ctx, again, func(i int, _ *limit.Verdict, err error) { h.acknowledge(again[i].Hold.Serial, err) })
+		})
+	}
+}
+
+// reportTimeout is how long an owner has for a report and the lists that it asks for.
+const reportTimeout = 2 * time.Second
+
+// report sends to each owner that has answered the report before.
+func (h *holds) report(ctx context.Context, r *hold.Report) {
+	for _, m := range h.node.Members() {
+		if _, busy := h.reporting.LoadOrStore(m.ID, true); busy {
+			continue
+		}
+		h.sending.Go(func() {
+			defer h.reporting.Delete(m.ID)
+			ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+			defer cancel()
+			if m.Owner {
+				h.reconcile(ctx, m.ID, r)
+			}
+		})
+	}
+}
+
+// listsAtOnce is after how many holds the lists for an owner go on in another message.
+const listsAtOnce = 256
+
+func (h *holds) reconcile(ctx context.Context, with membership.NodeID, r *hold.Report) {
+	differing := h.tell(ctx, with, r)
+	for len(differing) > 0 && ctx.Err() == nil {
+		lists := &hold.Report{Holder: r.Holder}
+		for n := 0; n < listsAtOnce && len(differing) > 0; differing = differing[1:] {
+			list := h.registry.List(differing[0], h.node.clock.Now())
+			lists.Lists, n = append(lists.Lists, list), n+len(list.Holds)
+		}
+		h.tell(ctx, with, lists)
+	}
+}
+
+// tell ignores an error: the next report says the same.
+func (h *holds) tell(ctx context.Context, to membership.NodeID, r *hold.Report) (differing []int) {
+	if me := h.node.me(); to == me.ID {
+		return h.Reported(me.ID, me.Boot, r)
+	}
+	differing, _ = h.node.pool.Reconcile(ctx, to, r)
+	return differing
+}
+
+// Reported implements peerrpc.Holds.
+func (h *holds) Reported(from membership.NodeID, boot membership.BootID, r *hold.Report) []int {
+	return h.holders.Receive(h.node.clock.Now(), from, boot, r)
+}
+
+// Holding implements peerrpc.Holds.
+func (h *holds) Holding(counter []byte) []hold.Share {
+	id, partition := h.node.locate(counter)
+	return h.holders.Shares(h.node.clock.Now(), partition, id)
+}
+
+// sharesOf asks the owner of a counter which nodes hold some of it. It returns none if that cannot be asked.
+func (h *holds) sharesOf(ctx context.Context, at membership.NodeID, counter []byte) []hold.Share {
+	if at == h.node.id() {
+		return h.Holding(counter)
+	}
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+	shares, _ := h.node.pool.Holding(ctx, at, counter)
+	return shares
+}
+
+// settleTime is how long a node that leaves waits for the answers to its Settles. Each is repeated twice in that.
+const settleTime = 1500 * time.Millisecond
+
+// end settles what is still held with what it holds, for nobody has said that it was less.
+func (h *holds) end(ctx context.Context) {
+	h.kept.end()
+	h.registry.SettleAll()
+	ctx, cancel := context.WithTimeout(ctx, settleTime)
+	defer cancel()
+	for h.registry.Len() > 0 {
+		select {
+		case <-time.After(time.Millisecond):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
