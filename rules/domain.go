@@ -34,7 +34,7 @@ var (
 	domainFields  = []string{"domain", "descriptors"}
 	entryFields   = []string{"key", "value", "rate_limit", "descriptors", "shadow_mode", "quota_mode", "share_threshold", "detailed_metric", "value_to_metric", "metadata"}
 	rateFields    = []string{"unit", "requests_per_unit", "unlimited", "name", "replaces"}
-	ownRateFields = []string{"unit_multiplier", "window", "timezone", "algorithm", "burst", "on_failure", "durability", "overdraft"}
+	ownRateFields = []string{"unit_multiplier", "window", "timezone", "algorithm", "burst", "on_failure", "durability", "overdraft", "estimate", "longest"}
 )
 
 const (

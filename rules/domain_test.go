@@ -23,6 +23,8 @@ descriptors:
       - {key: a, rate_limit: {unlimited: true, unit: whatever, replaces: [{name: x}]}}
       - {key: b, rate_limit: {window: month, timezone: Europe/Berlin, durability: disk, overdraft: Never}}
       - {key: c, rate_limit: {window: 90s, algorithm: Token-Bucket, requests_per_unit: 3, burst: 9, on_failure: allow}}
+      - {key: d, rate_limit: {algorithm: concurrency, requests_per_unit: 3, longest: 90s}}
+      - {key: e, rate_limit: {unit: day, requests_per_unit: 3, estimate: 2}}
 ---
 domain: second
 `
@@ -33,7 +35,9 @@ func TestDomainFile(t *testing.T) {
 		`{"key":"path","rate_limit":{"requests_per_unit":1000,"unit":"day","unit_multiplier":2},"shadow_mode":true,"descriptors":[` +
 		`{"key":"a","rate_limit":{"unlimited":true,"replaces":[{"name":"x"}]}},` +
 		`{"key":"b","rate_limit":{"overdraft":"never","window":"month","timezone":"Europe/Berlin","durability":"disk"}},` +
-		`{"key":"c","rate_limit":{"requests_per_unit":3,"algorithm":"token_bucket","window":"90s","burst":9,"on_failure":"allow"}}]}]}`
+		`{"key":"c","rate_limit":{"requests_per_unit":3,"algorithm":"token_bucket","window":"90s","burst":9,"on_failure":"allow"}},` +
+		`{"key":"d","rate_limit":{"requests_per_unit":3,"algorithm":"concurrency","longest":"90s"}},` +
+		`{"key":"e","rate_limit":{"requests_per_unit":3,"unit":"day","estimate":2}}]}]}`
 	for _, text := range []string{oddDomain, "\ufeff" + strings.ReplaceAll(oddDomain, "\n", "\r\n")} {
 		set, err := Parse("f", []byte(text))
 		if err != nil {
@@ -78,6 +82,17 @@ func TestBadDomains(t *testing.T) {
 		rate("unit: day, overdraft: yes"):                 "auto, always or never",
 		rate("unit: day, replaces: [{}]"):                 "name: is missing",
 		rate("unit: day, name: a, replaces: [{name: a}]"): "own name",
+
+		rate("algorithm: concurrency, unit: day"):                 "unit: means nothing to concurrency",
+		rate("algorithm: concurrency, window: 1s"):                "window: means nothing to concurrency",
+		rate("algorithm: concurrency, estimate: 5"):               "estimate: means nothing to concurrency",
+		rate("algorithm: concurrency, requests_per_unit: 100001"): "requests_per_unit: is 100001",
+		rate("algorithm: concurrency, longest: 25h"):              "from 1s to 24h",
+		rate("algorithm: concurrency, longest: 60"):               "from 1s to 24h",
+		rate("unit: day, longest: 1m"):                            "longest: belongs to",
+		rate("unit: day, estimate: 0"):                            "estimate: is 0",
+		rate("unit: day, estimate: 5, overdraft: always"):         "overdraft: means nothing",
+		rate("unlimited: true, estimate: 5"):                      "beside unlimited",
 	} {
 		if _, err := ParseDomains([]File{{"f", []byte(text)}}, false); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.80s: %v, want %q", text, err, want)

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
@@ -55,6 +56,8 @@ func (d *rateDraft) set(f member) {
 		d.setReplaces(f.value, path)
 	case "overdraft":
 		d.setOverdraft(f.value, path)
+	case "longest":
+		d.setLongest(f.value, path)
 	default:
 		d.setField(f)
 		return
@@ -95,6 +98,40 @@ func (d *rateDraft) setOverdraft(v *value, path string) {
 	}
 }
 
+func (d *rateDraft) setLongest(v *value, path string) {
+	longest, err := time.ParseDuration(v.text)
+	if err != nil || longest < time.Second || longest > limit.MaxHoldTTL {
+		d.report(v.at, path, "is %s; it must be a duration from 1s to 24h, like 10m: how long a request runs at most", v.describe())
+	}
+	d.limit.Longest, d.limit.KeepFor = v.text, longest
+}
+
+// checkConcurrency refuses what belongs to limits that count over time, by the names that fields have here.
+func (d *rateDraft) checkConcurrency() {
+	for _, f := range []string{"unit", "unit_multiplier"} {
+		if d.given(f) {
+			d.refuse(f, "means nothing to concurrency, whose requests_per_unit is how many requests may run at once; leave it out")
+		}
+	}
+	if d.limit.Requests > limit.MaxConcurrency {
+		d.refuse("requests_per_unit", "is %d; concurrency allows at most %d", d.limit.Requests, limit.MaxConcurrency)
+	}
+}
+
+// finishHolding completes a limit that has its rule with what it says of holds.
+func (d *rateDraft) finishHolding() {
+	l := &d.limit
+	l.Estimate, l.Rule.Estimate = d.estimate, d.estimate
+	switch holds := l.Rule.Holds(); {
+	case !holds && d.given("longest"):
+		d.refuse("longest", "belongs to limits with an estimate or algorithm: concurrency, whose requests hold something; leave it out")
+	case holds && l.Overdraft == descriptor.OverdraftAlways:
+		d.refuse("overdraft", "means nothing to a limit whose requests hold something: a refused one costs nothing; leave it out")
+	case holds && l.KeepFor == 0:
+		l.KeepFor = descriptor.DefaultLongest
+	}
+}
+
 func (d *rateDraft) finishUnlimited() {
 	const problem = "means nothing beside unlimited: true; leave one of them out"
 	if d.limit.Unit.Valid() {
@@ -111,6 +148,8 @@ func (d *rateDraft) finishUnlimited() {
 func (d *rateDraft) finishCounting() {
 	l := &d.limit
 	switch {
+	case d.spec.Algorithm == limit.Concurrency:
+		d.checkConcurrency()
 	case d.given("window") && (d.given("unit") || d.given("unit_multiplier")):
 		d.refuse("window", "takes the place of unit and unit_multiplier; give one or the other")
 	case d.given("unit"):
@@ -130,6 +169,7 @@ func (d *rateDraft) finishCounting() {
 	l.Algorithm = unlessDefault(d.spec.Algorithm, limit.FixedWindow)
 	l.OnFailure = unlessDefault(d.onFailure, limit.FailLocal)
 	l.Durability = unlessDefault(d.spec.Durability, limit.DurabilityAuto)
+	d.finishHolding()
 }
 
 // unlessDefault leaves defaults out of a body, which Envoy's service can then read, too.

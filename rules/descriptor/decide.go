@@ -14,6 +14,7 @@ import (
 type Counters interface {
 	// Apply answers charges of one mode. Takes are charged all or none: none if one is refused whose rule
 	// is no shadow. Those of one counter have to be of one rule. An error of refunds means that some are lost.
+	// Takes with a kind of hold are held. It is for the Counters to end that if [Response.Longest] is 0.
 	Apply(ctx context.Context, charges []limit.Charge, verdicts []limit.Verdict) error
 	// Now is the time in Unix nanoseconds.
 	Now() int64
@@ -171,9 +172,9 @@ func (q *decision) take() (more bool) {
 			more = true
 			return none
 		case q.req.Shadow || s.Quota && q.quotas > 1:
-			return limit.Charge{Rule: s.Limit.soft, Cost: int64(d.Hits)}
+			return chargeOf(d, s.Limit.soft, mode)
 		}
-		return limit.Charge{Rule: s.Limit.Rule, Cost: int64(d.Hits)}
+		return chargeOf(d, s.Limit.Rule, mode)
 	})
 	taken := mode == limit.Take
 	for k := range verdicts {
@@ -181,7 +182,7 @@ func (q *decision) take() (more bool) {
 	}
 	for k, v := range verdicts {
 		if s := q.note(k, v); taken && v.Allowed {
-			s.Charged, s.Remaining = true, min(v.Limit, v.Remaining+q.charges[k].Cost)
+			s.Charged, s.Remaining = true, min(v.Limit, v.Remaining+cmp.Or(v.Held, q.charges[k].Cost))
 		} else if !taken {
 			s.Remaining = max(0, v.Remaining-q.triedBefore(k))
 		}
@@ -211,6 +212,9 @@ func (q *decision) giveBack() {
 	}
 	age := 2 * time.Duration(q.counters.Now()-q.began) // the refund has its way still before it
 	q.ask(limit.Refund, func(d *Descriptor, s *Status) (none limit.Charge) {
+		if s.Held > 0 { // nothing was charged
+			s.Charged, s.InUse, s.Held = false, s.InUse-s.Held, 0
+		}
 		if !s.Charged || s.Source == limit.SourceFallback || q.overdraft(s) == OverdraftAlways {
 			return none
 		}
@@ -219,7 +223,12 @@ func (q *decision) giveBack() {
 	})
 }
 
-func (q *decision) overdraft(s *Status) Overdraft { return cmp.Or(s.Limit.Overdraft, q.req.Overdraft) }
+func (q *decision) overdraft(s *Status) Overdraft {
+	if s.Limit.Rule.Holds() { // its costs are told apart from what is asked beforehand
+		return OverdraftNever
+	}
+	return cmp.Or(s.Limit.Overdraft, q.req.Overdraft)
+}
 
 // maxOverdraft is beyond any limit, and fits into an unbounded rule many times.
 const maxOverdraft = 1 << 33

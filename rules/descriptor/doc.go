@@ -6,6 +6,7 @@
 //	domain.go  the tree, and the way of a descriptor through it
 //	request.go what is asked, and what is answered
 //	decide.go  which counters a request charges
+//	hold.go    what it holds while it runs, and how that is settled
 //
 // Package rules reads domains from files, and front/envoyfront speaks the protocol.
 package descriptor

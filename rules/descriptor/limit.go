@@ -90,12 +90,17 @@ type Limit struct {
 	Burst      int64  `json:"burst,omitempty"`
 	OnFailure  string `json:"on_failure,omitempty"`
 	Durability string `json:"durability,omitempty"`
+	Estimate   int64  `json:"estimate,omitempty"`
+
+	Longest string        `json:"longest,omitempty"` // as it was written
+	KeepFor time.Duration `json:"-"`                 // what that means; 0 if the limit holds nothing
 
 	Rule *limit.Rule `json:"-"` // nil if Unlimited
 
 	soft *limit.Rule // Rule in shadow: its refusal leaves the other limits of a request charged
 	// unbounded has the fixed window of Rule, and no limit to speak of. By it a counter is charged beyond
-	// its limit, and shows how far it is beyond. Nil for other algorithms, whose counters stop at the limit.
+	// its limit, and shows how far it is beyond. Nil for other algorithms, whose counters stop at the limit,
+	// and for limits that hold, which have no overdraft.
 	unbounded *limit.Rule
 }
 
@@ -117,7 +122,7 @@ func (l *Limit) derive() {
 	soft := *l.Rule
 	soft.Shadow = true
 	l.soft = &soft
-	if spec := l.Rule.Spec; spec.Algorithm == limit.FixedWindow {
+	if spec := l.Rule.Spec; spec.Algorithm == limit.FixedWindow && !l.Rule.Holds() {
 		spec.Limit = limit.MaxLimit
 		l.unbounded, _ = limit.NewRule(spec) // valid, as Rule is
 		l.unbounded.OnFailure, l.unbounded.Shadow = l.Rule.OnFailure, true

@@ -49,6 +49,7 @@ type Response struct {
 	Refused       bool
 	UnknownDomain bool     // so that nothing limits the request
 	Statuses      []Status // one for each descriptor
+	Hold          string   // the id of what the request holds; a node gives it
 }
 
 // Status is what became of one descriptor.
@@ -58,7 +59,7 @@ type Status struct {
 	// Verdict is that of the limit alone, if it counts. Remaining is what was left before the descriptor's
 	// hits were taken, or after they were given back. Rule is good for its name only.
 	limit.Verdict
-	Charged bool // the hits were taken
+	Charged bool // the hits were taken, or are held
 	Quota   bool // it refuses the request only if all other quotas do
 
 	counter counterName
@@ -122,6 +123,11 @@ func (d *Domain) Match(req *Request) ([]Status, error) {
 		if err := d.find(&req.Descriptors[i], s); err != nil {
 			return nil, &limit.InputError{Field: fmt.Sprintf("descriptors[%d].limit", i), Problem: err.Error()}
 		}
+		if of := &req.Descriptors[i]; of.Negative {
+			if problem := negativeProblem(of, s); problem != "" {
+				return nil, &limit.InputError{Field: fmt.Sprintf("descriptors[%d].is_negative_hits", i), Problem: problem}
+			}
+		}
 		if s.Limit != nil {
 			replaced = append(replaced, s.Limit.Replaces...)
 		}
@@ -135,6 +141,9 @@ func (d *Domain) Match(req *Request) ([]Status, error) {
 }
 
 func (d *Domain) find(of *Descriptor, s *Status) (err error) {
+	if _, settles := of.HoldID(); settles {
+		return nil
+	}
 	if of.Override != nil {
 		s.Limit, err = newOverride(*of.Override)
 		return err

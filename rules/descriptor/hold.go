@@ -1,0 +1,99 @@
+package descriptor
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// HoldKey is the key of a pair whose value is the id of a hold. A descriptor with such a pair meets no limit: it
+// settles that hold.
+const HoldKey = "x-ringlimit-hold"
+
+// DefaultLongest is after how long a hold ends that nobody has settled.
+const DefaultLongest = 10 * time.Minute
+
+// HoldID returns the id of the hold that the descriptor settles, if it does.
+func (d *Descriptor) HoldID() (id string, settles bool) {
+	for _, p := range d.Pairs {
+		if p.Key == HoldKey {
+			return p.Value, true
+		}
+	}
+	return "", false
+}
+
+// Settlement is the end of a hold.
+type Settlement struct {
+	ID   string
+	Cost int64 // or limit.AsHeld
+}
+
+// Settlements returns one for each hold that the request names, with the first hits that a descriptor of it has of
+// its own. Envoy leaves out a descriptor whose cost it cannot find, as when the client has hung up. So it has to
+// name the hold once more, without a cost.
+func (r *Request) Settlements() (all []Settlement) {
+	for i := range r.Descriptors {
+		d := &r.Descriptors[i]
+		id, settles := d.HoldID()
+		if !settles {
+			continue
+		}
+		k := slices.IndexFunc(all, func(s Settlement) bool { return s.ID == id })
+		if k < 0 {
+			k, all = len(all), append(all, Settlement{id, limit.AsHeld})
+		}
+		if d.OwnHits && all[k].Cost == limit.AsHeld {
+			all[k].Cost = int64(d.Hits)
+		}
+	}
+	return all
+}
+
+// Longest is for how long the request's hold is to be kept: as long as any limit says of which it holds something.
+// It is 0 if the request holds nothing.
+func (r *Response) Longest() (longest time.Duration) {
+	for i := range r.Statuses {
+		if s := &r.Statuses[i]; s.Held > 0 {
+			longest = max(longest, s.Limit.KeepFor)
+		}
+	}
+	return longest
+}
+
+// Units is how much of its limit the descriptor of this status has taken, or would have.
+func (s *Status) Units(d *Descriptor) int64 {
+	if s.Held > 0 {
+		return s.Held
+	}
+	return min(int64(d.Hits), s.Limit.Rule.CostOf(int64(d.Hits)))
+}
+
+// chargeOf is what a descriptor with hits asks of a rule, in a Take or a Peek.
+func chargeOf(d *Descriptor, rule *limit.Rule, mode limit.Mode) limit.Charge {
+	c := limit.Charge{Rule: rule, Cost: int64(d.Hits)}
+	if !rule.Holds() {
+		return c
+	}
+	var terms limit.Request
+	if d.OwnHits || d.Hits > 1 { // else it has the one hit of a request that names no cost
+		terms.Cost = c.Cost
+	}
+	if c.Hold.Kind, c.Cost = rule.Reservation(&terms); mode == limit.Peek {
+		c.Cost, c.Hold = c.Least(), limit.HoldRef{}
+	}
+	return c
+}
+
+// negativeProblem says why the descriptor cannot have negative hits, or returns "". Envoy sends those at the end of
+// each request, also of one that has taken no slot, and to any node: they would end the holds of others.
+func negativeProblem(d *Descriptor, s *Status) string {
+	if _, settles := d.HoldID(); settles {
+		return "is set beside " + HoldKey + ", whose hits_addend is the request's whole cost; leave it out"
+	}
+	if s.Counts() && s.Limit.Rule.Algorithm == limit.Concurrency {
+		return "frees no slot of a concurrency limit; a descriptor with the key " + HoldKey + " does"
+	}
+	return ""
+}
