@@ -79,6 +79,9 @@ func (c *command) explainDescriptors(ctx context.Context, f *descriptorFlags, fi
 		if len(trail) > 0 {
 			x.Entry = trail[len(trail)-1].Path()
 		}
+		if _, settles := d.HoldID(); settles {
+			x.Entry, x.Outcome = "", "no limit: it settles a hold"
+		}
 		var limit []byte
 		if x.Limit != nil {
 			limit, _ = json.Marshal(x.Limit) // texts and numbers

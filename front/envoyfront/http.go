@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"time"
 
 	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
 	"google.golang.org/protobuf/encoding/protojson"
@@ -32,7 +33,7 @@ func (s *Service) JSON(gate *access.Gate) http.Handler {
 			http.Error(w, fmt.Sprintf("body: is no RateLimitRequest in JSON of at most %d bytes: %.200v", maxBody, err), http.StatusBadRequest)
 			return
 		}
-		out, problem := s.answer(r.Context(), &in, func(_ context.Context, needed access.Right) error {
+		out, problem := s.answer(r.Context(), time.Now(), &in, func(_ context.Context, needed access.Right) error {
 			return gate.Allow(access.CallerOf(r.Header.Values, r.TLS), needed)
 		})
 		if problem != nil {

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
@@ -45,6 +46,9 @@ func (s *Service) response(in *rls.RateLimitRequest, req *descriptor.Request, re
 	if s.cfg.Metadata {
 		out.DynamicMetadata = metadataOf(in, resp)
 	}
+	if resp.Hold != "" {
+		nameHold(out, resp.Hold)
+	}
 	return out
 }
 
@@ -63,11 +67,14 @@ func (s *Service) status(d *descriptor.Descriptor, is *descriptor.Status) *rls.R
 	}
 	// Envoy makes Retry-After of it, so for a refusal it is the time until the request would pass.
 	reset := cmp.Or(is.RetryAfter, is.ResetAfter)
+	if is.Reason == limit.InUse { // nobody knows when other requests end
+		reset = time.Second
+	}
 	out.DurationUntilReset = &durationpb.Duration{Seconds: int64((reset + time.Second - 1) / time.Second)}
 	if is.Allowed {
 		left := is.Remaining
 		if !d.Negative && (is.Charged || !s.cfg.Uncharged) {
-			left -= int64(d.Hits)
+			left -= is.Units(d)
 		}
 		out.LimitRemaining = uint32(min(max(left, 0), math.MaxUint32))
 	}

@@ -5,6 +5,7 @@
 //	service.go   takes a call to the node, in time
 //	response.go  says the decision in Envoy's words
 //	metadata.go  adds dynamic metadata
+//	hold.go      names a hold, or ends one whose answer is too late
 //	http.go      the same call in JSON
 package envoyfront
 
@@ -87,7 +88,7 @@ func New(cfg Config) *Service {
 // ShouldRateLimit implements the protocol.
 func (s *Service) ShouldRateLimit(ctx context.Context, in *rls.RateLimitRequest) (*rls.RateLimitResponse, error) {
 	began := time.Now()
-	out, problem := s.answer(ctx, in, s.cfg.Allow)
+	out, problem := s.answer(ctx, began, in, s.cfg.Allow)
 	s.cfg.Stats.Called(time.Since(began))
 	if problem != nil {
 		return nil, status.Error(cmp.Or(grpcCodes[problem.Status], codes.Unknown), problem.Detail)
@@ -102,7 +103,7 @@ var grpcCodes = map[int]codes.Code{
 	http.StatusServiceUnavailable: codes.Unavailable,
 }
 
-func (s *Service) answer(ctx context.Context, in *rls.RateLimitRequest, allow func(context.Context, access.Right) error) (*rls.RateLimitResponse, *front.Problem) {
+func (s *Service) answer(ctx context.Context, began time.Time, in *rls.RateLimitRequest, allow func(context.Context, access.Right) error) (*rls.RateLimitResponse, *front.Problem) {
 	req := s.request(in)
 	err := allow(ctx, access.Check)
 	if err == nil && slices.ContainsFunc(req.Descriptors, func(d descriptor.Descriptor) bool { return d.Negative }) {
@@ -111,9 +112,12 @@ func (s *Service) answer(ctx context.Context, in *rls.RateLimitRequest, allow fu
 	if err != nil {
 		return nil, s.failed(err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.Deadline)
+	asking, cancel := context.WithTimeout(ctx, s.cfg.Deadline)
 	defer cancel()
-	resp, err := s.cfg.Checker.CheckDescriptors(ctx, req)
+	resp, err := s.cfg.Checker.CheckDescriptors(asking, req)
+	if resp.Hold != "" && tooLate(ctx, began) {
+		err = s.abandon(asking, req.Domain, resp.Hold)
+	}
 	if err != nil {
 		return nil, s.failed(err)
 	}

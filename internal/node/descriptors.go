@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/limit"
@@ -11,7 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/rules/live"
 )
 
-// CheckDescriptors answers a request of Envoy by the limits of its domain.
+// CheckDescriptors answers a request of Envoy by the limits of its domain, and settles the holds that it names.
 func (n *Node) CheckDescriptors(ctx context.Context, req *descriptor.Request) (descriptor.Response, error) {
 	if n.gone.Load() {
 		return descriptor.Response{}, forward.ErrLeft
@@ -19,9 +20,19 @@ func (n *Node) CheckDescriptors(ctx context.Context, req *descriptor.Request) (d
 	s := n.scratch.Get().(*scratch)
 	defer n.release(s)
 	s.hop.begin(n.cfg.Tracer)
-	resp, err := n.Rules().Domain(req.Domain).Decide(ctx, routed{n, s}, req)
+	counters := &routed{node: n, scratch: s}
+	resp, err := n.Rules().Domain(req.Domain).Decide(ctx, counters, req)
+	if ends := req.Settlements(); len(ends) > 0 {
+		if _, bad := errors.AsType[*limit.InputError](err); !bad {
+			n.settleForEnvoy(ctx, ends)
+		}
+	}
 	if err != nil {
+		counters.held.Settle(0)
 		return descriptor.Response{}, err
+	}
+	if len(counters.held) > 0 {
+		resp.Hold = n.keepSteps(counters.held, resp.Longest())
 	}
 	for i := range resp.Statuses {
 		of, is := &req.Descriptors[i], &resp.Statuses[i]
@@ -30,7 +41,7 @@ func (n *Node) CheckDescriptors(ctx context.Context, req *descriptor.Request) (d
 		}
 		v := is.Verdict
 		if is.Charged {
-			v.Remaining = max(0, v.Remaining-int64(of.Hits))
+			v.Remaining = max(0, v.Remaining-is.Units(of))
 		}
 		n.metrics.Decided(&v, s.stripe)
 		s.hop.add(&v)
@@ -44,16 +55,21 @@ func (n *Node) CheckDescriptors(ctx context.Context, req *descriptor.Request) (d
 type routed struct {
 	node *Node
 	*scratch
+	held stepHolds
 }
 
-func (r routed) Now() int64 { return r.node.clock.Now() }
+func (r *routed) Now() int64 { return r.node.clock.Now() }
 
-func (r routed) Apply(ctx context.Context, charges []limit.Charge, verdicts []limit.Verdict) error {
+func (r *routed) Apply(ctx context.Context, charges []limit.Charge, verdicts []limit.Verdict) error {
 	from := len(r.calls) // release clears those of all steps
 	for i := range charges {
 		r.calls = append(r.calls, owner.Call{Charge: charges[i]})
 	}
-	return r.node.router.DecideAll(ctx, r.calls[from:], verdicts)
+	h, err := r.node.decideHolding(ctx, r.calls[from:], verdicts)
+	if h != nil {
+		r.held = append(r.held, &h.Hold)
+	}
+	return err
 }
 
 // Domain is a domain's entries as they were written, and their entity tag; false when there is none.

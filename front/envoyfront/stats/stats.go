@@ -114,7 +114,7 @@ func (s *Stats) Decided(req *descriptor.Request, resp *descriptor.Response) {
 	for i := range resp.Statuses {
 		if d, is := &req.Descriptors[i], &resp.Statuses[i]; is.Counts() && !d.Negative {
 			name, fixed := is.MetricName(d.Pairs)
-			s.of(limitName{req.Domain, cmp.Or(name, "_")}, fixed).count(int64(d.Hits), is, s.near)
+			s.of(limitName{req.Domain, cmp.Or(name, "_")}, fixed).count(is.Units(d), is, s.near)
 		}
 	}
 }
