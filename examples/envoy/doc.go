@@ -1,3 +1,3 @@
-// Package envoy has a configuration of Envoy that asks ringlimit by its rate limit protocol, and tests
-// that run it.
+// Package envoy has configurations of Envoy that ask ringlimit by its rate limit protocol, and tests
+// that run them.
 package envoy

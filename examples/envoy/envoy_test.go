@@ -33,7 +33,9 @@ type site struct {
 }
 
 // start gives Envoy so long for each call. With its default of 20 ms a busy machine fails calls by itself.
-func start(t *testing.T, timeout string) *site {
+func start(t *testing.T, timeout string) *site { return startWith(t, "envoy.yaml", timeout) }
+
+func startWith(t *testing.T, file, timeout string) *site {
 	if !*real {
 		t.Skip("needs -real")
 	}
@@ -45,7 +47,7 @@ func start(t *testing.T, timeout string) *site {
 	var err error
 	s.program, err = process.Build(t.Context(), filepath.Join(s.dir, "ratelimit"))
 	s.must(err)
-	config, err := os.ReadFile("envoy.yaml")
+	config, err := os.ReadFile(file)
 	s.must(err)
 	text := strings.NewReplacer("127.0.0.", s.network, "# timeout: 0.020s", "timeout: "+timeout+" #").Replace(string(config))
 	_, err = s.group.Start(filepath.Join(s.dir, "envoy.log"), "envoy", "--disable-hot-restart", "--concurrency", "1", "--config-yaml", text)
