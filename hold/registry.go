@@ -2,6 +2,7 @@ package hold
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,7 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// Config is what a Registry needs. All fields are required.
+// Config is what a Registry needs. All fields but Ended are required.
 type Config struct {
 	Holder     uint64 // random, and another one in each run
 	Partitions int
@@ -20,7 +21,20 @@ type Config struct {
 	// Send makes the first attempt to deliver a Settle, and does not wait. A later Take must not overtake it, or
 	// a client would be refused for its own last request. With fallback, on_failure has admitted the hold.
 	Send func(c owner.Call, fallback bool)
+	// Ended is told of each hold of a counter that was admitted, when it is settled. It must not wait.
+	Ended func(End)
 }
+
+// End is how the hold of one counter has ended.
+type End struct {
+	Rule       *limit.Rule
+	Partition  int
+	Held, Cost int64
+	Expired    bool
+}
+
+// Expired is limit.AsHeld for a hold that nobody has settled in time. Only End tells the two apart.
+const Expired = math.MinInt64
 
 // Registry has the holds of one node's requests. It is safe for concurrent use.
 type Registry struct {
@@ -243,10 +257,14 @@ func (r *Registry) settle(p *part, cost int64) {
 	if p.cost = cost; cost < 0 {
 		p.cost = p.units
 	}
+	ran, end := p.state == running, End{p.rule, int(p.serial % uint64(len(r.shards))), p.units, p.cost, cost == Expired}
 	p.state, p.ended, p.due = settling, now, now+int64(firstRepeat)
 	s.settling++
 	s.mu.Unlock()
 	r.cfg.Send(r.settleOf(p), p.fallback)
+	if ran && r.cfg.Ended != nil {
+		r.cfg.Ended(end)
+	}
 }
 
 func (r *Registry) settleOf(p *part) owner.Call {
@@ -264,7 +282,7 @@ func (r *Registry) Acknowledge(serial uint64) {
 	}
 }
 
-// Due returns the Settles that are to be sent again, and how many it has given up.
+// Due returns the Settles that are to be sent again, and how many it has given up that had something to charge.
 func (r *Registry) Due(now int64) (again []owner.Call, lost int) {
 	r.eachShard(func(_ int, s *shard) {
 		if s.settling == 0 {
@@ -274,8 +292,9 @@ func (r *Registry) Due(now int64) (again []owner.Call, lost int) {
 			switch {
 			case p.state != settling || now < p.due:
 			case now-p.ended > int64(owner.RepeatSettle):
-				r.remove(s, p)
-				lost++
+				if r.remove(s, p); p.cost > 0 && p.rule.Algorithm != limit.Concurrency {
+					lost++
+				}
 			default:
 				p.due, again = now+int64(repeatEvery), append(again, r.settleOf(p))
 			}

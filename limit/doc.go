@@ -1,4 +1,4 @@
-// Package limit has the types that all of ringlimit uses, and the five algorithms.
+// Package limit has the types that all of ringlimit uses, and the algorithms.
 //
 //	Request  what a client wants to do: its key, the route, the cost
 //	Rule     an algorithm with its parameters, checked and compiled

@@ -81,8 +81,11 @@ type Health struct {
 	Unguarded   int       `json:"unguarded"` // partitions without a complete replica
 	Fenced      bool      `json:"fenced"`
 	DiskFailing bool      `json:"disk_failing"`
-	Leases      int       `json:"leases"`           // busy counters of other nodes that it borrows units of
-	Region      *Region   `json:"region,omitempty"` // nil: the cluster shares no limits with others
+	Leases      int       `json:"leases"`               // busy counters of other nodes that it borrows units of
+	Holds       int       `json:"holds"`                // of its own requests, one for each limit
+	Held        int64     `json:"held"`                 // holds on the counters that it decides for
+	SettleLost  time.Time `json:"settle_lost,omitzero"` // when it last gave up a cost that no owner took
+	Region      *Region   `json:"region,omitempty"`     // nil: the cluster shares no limits with others
 }
 
 // Region is a node's side of the limits that several clusters share.
@@ -121,7 +124,8 @@ type Client struct {
 	Since     time.Time `json:"since"` // the first of those without a pause of a Window
 	Last      time.Time `json:"last"`
 	Limit     int64     `json:"limit"`
-	Remaining int64     `json:"remaining"` // at Last
+	Remaining int64     `json:"remaining"`        // at Last
+	Reason    string    `json:"reason,omitempty"` // of the refusal at Last, as in a verdict: in_use, if running requests stood in its way
 }
 
 // Rule is what a rule did in the last Window.

@@ -168,7 +168,7 @@ var layers = map[string]layer{
 		"shows what its interfaces return; it does not know the node"},
 	root: {[]string{"forward", "front/httpfront", "hold", "internal/node", "internal/trust", "limit", "membership", "membership/gossip", "rules", "rules/descriptor", "rules/live", "status"},
 		"what programs import: it documents a node, reads its configuration, and does nothing else"},
-	"internal/metrics": {[]string{"forward", "front/httpfront", "limit", "membership", "owner", "owner/driver", "status"},
+	"internal/metrics": {[]string{"forward", "front/httpfront", "hold", "limit", "membership", "owner", "owner/driver", "status"},
 		"counts what a node does; it reads the node through what it is given"},
 	"internal/node": {[]string{"forward/...", "front", "front/httpfront", "hold", "internal/batch", "internal/buildinfo", "internal/listen", "internal/metrics", "internal/trust", "internal/wait", "internal/watch", "limit", "membership/...", "owner/...", "region", "ring", "rules/...", "status"},
 		"the only assembler; the root and the command stand above it"},

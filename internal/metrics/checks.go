@@ -16,11 +16,13 @@ import (
 type checks struct {
 	borrows bool
 	series  *counterVec
+	settled *counterVec
 	rules   atomic.Pointer[ruleCounts] // in force
 }
 
 func newChecks(borrows bool) *checks {
-	c := &checks{borrows: borrows, series: newCounterVec("ringlimit_checks_total", "Checks by rule (tier/name; /name for those of clients of their own; a slash or % in a tier's name is %2F or %25), verdict (allowed, denied; shadow_denied by a rule in shadow, which refuses nothing) and who decided: owner (this node), forwarded (the owner, one hop away), lease (this node, from units that the owner has lent it), deny_cache, fallback; empty when the request lacked what the rule counts by.")}
+	c := &checks{borrows: borrows, settled: newSettled(), series: newCounterVec("ringlimit_checks_total", "Checks by rule (tier/name; /name for those of clients of their own; a slash or % in a tier's name is %2F or %25), verdict (allowed, denied; shadow_denied by a rule in shadow, which refuses nothing) and who decided: owner (this node), forwarded (the owner, one hop away), lease (this node, from units that the owner has lent it), deny_cache, fallback; empty when the request lacked what the rule counts by.",
+		"rule", "verdict", "source")}
 	c.RulesChanged()
 	return c
 }
@@ -74,10 +76,13 @@ const maxBegun = 1000
 // RulesKnown has the series of these rules begin. Those denying refuse, without asking
 // anybody, a request that lacks what they count by.
 func (c *checks) RulesKnown(rules, denying []*limit.Rule) {
-	begun, names := map[checkLabels]bool{}, map[string]bool{}
+	begun, settled, names := map[checkLabels]bool{}, map[checkLabels]bool{}, map[string]bool{}
 	for _, r := range rules {
 		if names[r.FullName()] = true; len(names) > maxBegun {
 			break
+		}
+		if r.Estimate > 0 {
+			settled[settledLabels(r, less)], settled[settledLabels(r, more)] = true, true
 		}
 		if c.borrows && r.LeaseTick() > 0 && !r.Quiet {
 			begun[labelsOf(r, allowed, limit.SourceLease)] = true
@@ -94,7 +99,7 @@ func (c *checks) RulesKnown(rules, denying []*limit.Rule) {
 			begun[labelsOf(r, denied, limit.NoSource)] = true
 		}
 	}
-	if c.series.expect(begun) {
+	if gone := c.settled.expect(settled); c.series.expect(begun) || gone {
 		c.RulesChanged()
 	}
 }
@@ -139,10 +144,11 @@ func (c *ruleCounts) of(r *limit.Rule) *ruleCount {
 	return known.(*ruleCount)
 }
 
-// ruleCount counts one rule's verdicts by outcome and source: nil until there is one.
+// ruleCount counts one rule's verdicts by outcome and source, and what was settled: nil until there is any.
 type ruleCount struct {
-	rule *limit.Rule
-	by   [verdicts][limit.SourceLease + 1]atomic.Pointer[counter]
+	rule    *limit.Rule
+	by      [verdicts][limit.SourceLease + 1]atomic.Pointer[counter]
+	settled [sides]atomic.Pointer[counter]
 }
 
 // counterVec is a counter by labels, like prometheus.CounterVec. Every check is counted
@@ -151,6 +157,7 @@ type ruleCount struct {
 // as far as there are enough.
 type counterVec struct {
 	desc   *prometheus.Desc
+	labels int      // how many of checkLabels it has
 	series sync.Map // of checkLabels to *counter
 	turn   atomic.Uint32
 
@@ -158,7 +165,8 @@ type counterVec struct {
 	expected  atomic.Pointer[map[checkLabels]bool] // shown as 0 while they have no counter
 }
 
-// checkLabels are the values of the labels, in the order of the description.
+// checkLabels are the values of the labels, in the order of the description. Of what was settled, the verdict
+// is how it compares with what was held.
 type checkLabels struct{ rule, verdict, source string }
 
 // stripes is how many words a counter has. More take memory, half a kilobyte now, for
@@ -181,8 +189,8 @@ type paddedCount struct {
 	_    [cacheLine - 16]byte
 }
 
-func newCounterVec(name, help string) *counterVec {
-	v := &counterVec{desc: prometheus.NewDesc(name, help, []string{"rule", "verdict", "source"}, nil)}
+func newCounterVec(name, help string, labels ...string) *counterVec {
+	v := &counterVec{desc: prometheus.NewDesc(name, help, labels, nil), labels: len(labels)}
 	v.expected.Store(new(map[checkLabels]bool))
 	return v
 }
@@ -249,7 +257,7 @@ func (v *counterVec) Collect(to chan<- prometheus.Metric) {
 		if series, ok := v.series.Load(labels); ok {
 			to <- v.metric(labels, series.(*counter))
 		} else {
-			to <- prometheus.MustNewConstMetric(v.desc, prometheus.CounterValue, 0, labels.rule, labels.verdict, labels.source)
+			to <- prometheus.MustNewConstMetric(v.desc, prometheus.CounterValue, 0, v.values(labels)...)
 		}
 	}
 	v.series.Range(func(key, value any) bool {
@@ -262,5 +270,9 @@ func (v *counterVec) Collect(to chan<- prometheus.Metric) {
 
 func (v *counterVec) metric(labels checkLabels, series *counter) prometheus.Metric {
 	return prometheus.MustNewConstMetricWithCreatedTimestamp(v.desc, prometheus.CounterValue,
-		float64(series.sum()), series.since, labels.rule, labels.verdict, labels.source)
+		float64(series.sum()), series.since, v.values(labels)...)
+}
+
+func (v *counterVec) values(l checkLabels) []string {
+	return []string{l.rule, l.verdict, l.source}[:v.labels]
 }

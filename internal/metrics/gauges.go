@@ -15,6 +15,7 @@ import (
 type Node struct {
 	Borrows   bool // it admits by leases
 	Leases    func() int
+	Holds     func() int            // of its own requests
 	Region    func() *status.Region // gives nil if the cluster is no region
 	Members   func() []membership.Member
 	Namesakes func() []membership.Member // other processes that run under this node's name

@@ -23,6 +23,7 @@ type Metrics struct {
 	*checks
 	*disk
 	node         Node
+	ends         *holdEnds
 	duration     *histogram
 	failures     *prometheus.CounterVec
 	fallback     prometheus.Gauge
@@ -43,6 +44,7 @@ func New(n Node) *Metrics {
 		checks:   newChecks(n.Borrows),
 		disk:     newDisk(),
 		node:     n,
+		ends:     newHoldEnds(),
 		duration: newHistogram("ringlimit_check_duration_seconds", "How long checks took that another node decided, or that waited at this one for their counter or for its copy. What this node decides at once takes about a microsecond and is not timed."),
 		failures: counterBy("reason", forward.Reasons(), "ringlimit_forward_errors_total",
 			"Checks that got no verdict from their owner and followed on_failure, by reason."),
@@ -90,6 +92,7 @@ func counterBy(label string, values []string, name, help string) *prometheus.Cou
 func (m *Metrics) Collectors() []prometheus.Collector {
 	return slices.Concat([]prometheus.Collector{
 		m.series, nearLimit{m.series}, m.duration, m.failures, m.fallback, m.mismatches, m.changes, m.handoffs, m.handoff, m.fences, m.unidentified,
+		holds{m.ends, m.node.Holds, m.node.Counters}, m.settled, m.ends.lost,
 	}, m.disk.collectors(), m.node.collectors())
 }
 

@@ -29,7 +29,10 @@ type holds struct {
 
 func newHolds(n *Node) *holds {
 	h := &holds{node: n, holders: hold.NewHolders(n.table), answers: batch.NewInbox()}
-	h.registry = hold.NewRegistry(hold.Config{Holder: rand.Uint64(), Partitions: n.params.Partitions, Locate: n.locate, Now: n.clock.Now, Send: h.send})
+	h.registry = hold.NewRegistry(hold.Config{
+		Holder: rand.Uint64(), Partitions: n.params.Partitions, Locate: n.locate, Now: n.clock.Now, Send: h.send,
+		Ended: func(e hold.End) { n.metrics.HoldEnded(e) }, // they are made later
+	})
 	return h
 }
 
@@ -92,6 +95,8 @@ func (h *holds) run(ctx context.Context) {
 func (h *holds) repeat(ctx context.Context, now int64) {
 	again, lost := h.registry.Due(now)
 	if lost > 0 {
+		h.node.metrics.SettlesLost(lost)
+		h.node.recorder.SettleLost()
 		h.node.cfg.Logger.Warn("no owner has taken the cost of some holds for a minute; it is not charged", "holds", lost)
 	}
 	if len(again) > 0 {

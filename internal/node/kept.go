@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -56,7 +57,7 @@ func (k *kept) expire(id string) {
 	}
 	delete(k.holds, id)
 	k.mu.Unlock()
-	h.hold.Settle(limit.AsHeld)
+	h.hold.Settle(hold.Expired)
 }
 
 func (h *keptHold) keepFor(d time.Duration) {

@@ -98,6 +98,7 @@ func newNode(cfg Config) (*Node, error) {
 		Expect:     cfg.Expect,
 		Borrows:    cfg.Leases,
 		Leases:     func() int { return n.router.Leases() },
+		Holds:      n.holds.registry.Len,
 		Region:     n.regions.Status,
 	})
 	n.recorder = n.newRecorder()

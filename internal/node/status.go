@@ -72,6 +72,9 @@ func (n *Node) report() *watch.Report {
 		Fenced:      partitions.Fenced,
 		DiskFailing: n.metrics.DiskFails(),
 		Leases:      n.router.Leases(),
+		Holds:       n.holds.registry.Len(),
+		Held:        counters.Holds,
+		SettleLost:  n.recorder.LastSettleLost(),
 		Region:      n.regions.Status(),
 	}
 	r.Health.RulesFile, _ = n.RulesFile()

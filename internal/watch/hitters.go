@@ -78,6 +78,7 @@ func (h *hitters) note(now time.Time, weight int64, counter []byte, v *limit.Ver
 		s.add(id, c, v.Rule)
 	}
 	c.Last, c.Limit, c.Remaining, c.Shadow = now, v.Limit, v.Remaining, v.Rule.Shadow
+	c.Reason = v.Reason.String()
 	if s.noted++; s.noted%samples == 0 {
 		h.skip.Store(h.skip.Load()<<1 | 1)
 	}

@@ -195,13 +195,22 @@ func appendTo(all map[string][][]byte, more map[string][]byte) {
 }
 
 func describe(r *limit.Rule) string {
-	per := short(r.Window)
-	if r.Window == 0 {
-		per = r.Calendar.String()
+	per := "per " + short(r.Window)
+	switch {
+	case r.Algorithm == limit.Concurrency:
+		per = "at once"
+	case r.Window == 0:
+		per = "per " + r.Calendar.String()
 	}
-	text := fmt.Sprintf("%d per %s, %s", r.Limit, per, r.Algorithm)
+	if r.PerRequest {
+		per = "requests " + per
+	}
+	text := fmt.Sprintf("%d %s, %s", r.Limit, per, r.Algorithm)
 	if r.Burst != 0 && r.Burst != r.Limit {
 		text += fmt.Sprintf(", burst %d", r.Burst)
+	}
+	if r.Estimate > 0 {
+		text += fmt.Sprintf(", estimate %d", r.Estimate)
 	}
 	if r.Shadow {
 		text += ", shadow"

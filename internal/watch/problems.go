@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	recently  = 15 * time.Minute // for how long a lost member, or a change of rules, is spoken of
+	recently  = 15 * time.Minute // for how long a lost member or settle, or a change of rules, is spoken of
 	many      = 10               // clients
 	flood     = 1000             // refusals of one client in a status.Window
 	mostNamed = 3                // nodes or rules with the same problem
@@ -109,6 +109,8 @@ func (f *findings) ofNodes(owners int) {
 		func(n *status.Node) bool { return n.Bytes > n.MaxBytes/5*4 })
 	f.at(status.Warning, "Counters cannot be written to disk at", "The node's log says why. Checks are answered all the same.",
 		func(n *status.Node) bool { return n.DiskFailing })
+	f.at(status.Warning, "Costs of holds may not have been charged at", "No owner answered their settles for a minute. Look at the ways from there to the other nodes' peer ports.",
+		func(n *status.Node) bool { return !n.SettleLost.IsZero() && f.Time.Sub(n.SettleLost) < recently })
 	f.at(status.Warning, "The rule file is broken at", "The rules stay as they were. ringlimit rules validate names the line.",
 		func(n *status.Node) bool { return n.RulesFile == "broken" })
 	f.at(status.Notice, "A new rule file waits at", "It takes effect when all nodes have it.",

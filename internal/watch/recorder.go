@@ -38,6 +38,7 @@ type Recorder struct {
 	traffic    []status.Counts
 	view       membership.View
 	departures []status.Departure
+	settleLost time.Time
 }
 
 // NewRecorder makes a Recorder. Its Advance has to be called every status.Step.
@@ -55,6 +56,20 @@ func (r *Recorder) Note(counter []byte, v *limit.Verdict, name func() string) {
 	if weight := list.draw(); weight > 0 {
 		list.note(r.cfg.Now(), weight, counter, v, name)
 	}
+}
+
+// SettleLost notes that the cost of a hold was given up.
+func (r *Recorder) SettleLost() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.settleLost = r.cfg.Now()
+}
+
+// LastSettleLost is when that last happened, or the zero time.
+func (r *Recorder) LastSettleLost() time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.settleLost
 }
 
 // Advance ends a step.
@@ -84,6 +99,9 @@ func (r *Recorder) logRefusals(refused []status.Client) {
 		}
 		logged[c.Rule] = true
 		fields := []any{"rule", c.Rule, "times", c.Count, "within", status.Step.String(), "limit", c.Limit, "shadow", c.Shadow}
+		if c.Reason != "" {
+			fields = append(fields, "reason", c.Reason)
+		}
 		if r.cfg.LogClients {
 			fields = append(fields, "client", c.Client)
 		}

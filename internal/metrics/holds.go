@@ -1,0 +1,102 @@
+package metrics
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// holdEnds counts how the holds of this node's requests have ended.
+type holdEnds struct {
+	settled, expired counter
+	lost             prometheus.Counter
+}
+
+func newHoldEnds() *holdEnds {
+	return &holdEnds{lost: prometheus.NewCounter(prometheus.CounterOpts{
+		Name: "ringlimit_settles_lost_total",
+		Help: "Settles with a cost that this node gave up, because no owner had answered for a minute. Their cost may not be charged.",
+	})}
+}
+
+// The sides of what was held on which a cost can be.
+const (
+	less = iota
+	more
+	sides
+)
+
+func newSettled() *counterVec {
+	return newCounterVec("ringlimit_settled_total",
+		"Units by which the costs of this node's requests differed from what they had held, by rule and than_held: less (they were kept from others for nothing), more (they were charged without having had to fit).",
+		"rule", "than_held")
+}
+
+func settledLabels(r *limit.Rule, side int) checkLabels {
+	return checkLabels{rule: r.FullName(), verdict: [sides]string{less: "less", more: "more"}[side]}
+}
+
+// HoldEnded counts the end of a hold; see hold.Config. The stripe goes by the partition, as does the lock
+// that the caller has just had.
+func (m *Metrics) HoldEnded(e hold.End) {
+	if e.Expired {
+		m.ends.expired.inc(e.Partition)
+	} else {
+		m.ends.settled.inc(e.Partition)
+	}
+	if e.Cost == e.Held || e.Rule.Algorithm == limit.Concurrency {
+		return
+	}
+	side, by := less, e.Held-e.Cost
+	if by < 0 {
+		side, by = more, -by
+	}
+	at := &m.rules.Load().of(e.Rule).settled[side]
+	series := at.Load()
+	if series == nil {
+		series = m.settled.of(settledLabels(e.Rule, side))
+		at.Store(series)
+	}
+	series.by[e.Partition%stripes].Add(uint64(by))
+}
+
+// SettlesLost counts settles that were given up.
+func (m *Metrics) SettlesLost(n int) { m.ends.lost.Add(float64(n)) }
+
+// holds has the series about holds that are read while somebody scrapes.
+type holds struct {
+	ends  *holdEnds
+	own   func() int
+	table func() owner.Stats
+}
+
+var (
+	holdsDesc = prometheus.NewDesc("ringlimit_holds",
+		"Holds of this node's requests, one for each limit, from asking to the answer to their settle.", nil, nil)
+	heldDesc = prometheus.NewDesc("ringlimit_held",
+		"Holds on the counters that this node decides for, whichever node runs their requests.", nil, nil)
+	holdsEndedDesc = prometheus.NewDesc("ringlimit_holds_ended_total",
+		"Holds that have ended, one for each limit, by what. At their holder: settle, ttl (nobody settled it in time). At the counter's owner: holder_gone (it died, or fell silent), report (the holder says that it has no such hold).",
+		[]string{"by"}, nil)
+)
+
+// Describe implements prometheus.Collector.
+func (h holds) Describe(to chan<- *prometheus.Desc) {
+	to <- holdsDesc
+	to <- heldDesc
+	to <- holdsEndedDesc
+}
+
+// Collect implements prometheus.Collector.
+func (h holds) Collect(to chan<- prometheus.Metric) {
+	table := h.table()
+	to <- prometheus.MustNewConstMetric(holdsDesc, prometheus.GaugeValue, float64(h.own()))
+	to <- prometheus.MustNewConstMetric(heldDesc, prometheus.GaugeValue, float64(table.Holds))
+	for by, n := range map[string]uint64{
+		"settle": h.ends.settled.sum(), "ttl": h.ends.expired.sum(), "holder_gone": uint64(table.Abandoned), "report": uint64(table.Struck),
+	} {
+		to <- prometheus.MustNewConstMetric(holdsEndedDesc, prometheus.CounterValue, float64(n), by)
+	}
+}
