@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/go-json-experiment/json"
 
@@ -69,6 +70,15 @@ type Location struct {
 	Partition int
 	Owner     string        // node ID; empty if the ring has no owner
 	Verdict   limit.Verdict // of a peek; without a Rule, no rule counts the request
+	Holders   []Holder      // of the counter
+}
+
+// Holder is a node whose requests hold some of a counter.
+type Holder struct {
+	Node   string // empty: it has not reported yet
+	Holds  int64
+	Units  int64
+	Oldest time.Duration // the age of its oldest hold
 }
 
 // IgnorePathCaseHeader is set to "true" in all responses of a node that ignores the letter case of

@@ -13,7 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// key responds with {"key","partition","owner","tier"} and the members of the verdict that a
+// key responds with {"key","partition","owner","tier","holders"} and the members of the verdict that a
 // check of cost 1 would get now. It counts nothing. If the key is an address, the response may
 // have the key that the servers make of it.
 func (s *server) key(w http.ResponseWriter, r *http.Request, key string) {
@@ -65,8 +65,23 @@ func appendLocation(b []byte, at *Location, now time.Time) []byte {
 			b, _ = jsontext.AppendQuote(append(b, `,"tier":`...), tier)
 		}
 	}
+	b = appendHolders(b, at.Holders)
 	start := len(b)
 	b = front.AppendVerdict(b, &at.Verdict, now)
 	b[start] = ',' // continue our object with the verdict's members
+	return b
+}
+
+// appendHolders appends the member holders, if there are any.
+func appendHolders(b []byte, holders []Holder) []byte {
+	if len(holders) == 0 {
+		return b
+	}
+	b = append(b, `,"holders":[`...)
+	for _, h := range holders {
+		b, _ = jsontext.AppendQuote(append(b, `{"node":`...), h.Node)
+		b = fmt.Appendf(b, `,"holds":%d,"units":%d,"oldest_ms":%d},`, h.Holds, h.Units, h.Oldest.Milliseconds())
+	}
+	b[len(b)-1] = ']'
 	return b
 }

@@ -55,7 +55,8 @@ function showTraffic() {
 }
 
 function showClients() {
-  const who = ["Client and rule", "text", c => [html("code", c.client), html("small", c.rule, c.shadow ? " (shadow: let through)" : "")]];
+  const who = ["Client and rule", "text", c => [html("code", c.client), html("small", c.rule, c.shadow ? " (shadow: let through)" : "",
+    c.reason === "in_use" && " · in use by running requests")]];
   const ago = time => `${age(time, status.time)}\u00a0ago`;
   const last = ["Last", "number.extra", c => ago(c.last)];
   show("refused-note", "last minute", status.estimated && ", estimated", status.missing.length > 0 && `, without ${plural(status.missing.length, "node")}`);
@@ -77,7 +78,8 @@ function showCluster() {
     : card(n.id, n.fenced ? "fenced" : n.waiting ? "joining" : n.state,
       `${number((n.latest.allowed + n.latest.denied + n.latest.shadow_denied) / charts.step)} checks/s · ${number(n.counters)} counters`,
       `memory ${Math.round(100 * n.bytes / n.max_bytes)} % · up ${age(n.started, status.time)}`,
-      n.leases > 0 ? `${plural(n.leases, "lease")} · ${number((n.latest.leased ?? 0) / charts.step)} checks/s by lease` : "", mixed ? n.version : ""));
+      n.leases > 0 ? `${plural(n.leases, "lease")} · ${number((n.latest.leased ?? 0) / charts.step)} checks/s by lease` : "",
+      n.holds + n.held > 0 ? `${plural(n.holds, "hold")} · ${n.held} on its counters` : "", mixed ? n.version : ""));
   show("cluster", charts.ring(status.nodes, healthOf), html("div.nodes", [...gone].map(id => card(id, "lost", "no longer a member")), cards));
 }
 
