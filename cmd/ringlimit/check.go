@@ -29,7 +29,9 @@ type verdict struct {
 	Allowed      bool          `json:"allowed"`
 	Limit        *int64        `json:"limit"` // absent if no rule applies
 	Remaining    int64         `json:"remaining"`
-	RetryAfterMS *int64        `json:"retry_after_ms"` // absent if waiting does not help
+	Held         int64         `json:"held"`           // by this request
+	InUse        int64         `json:"in_use"`         // by all that run
+	RetryAfterMS *int64        `json:"retry_after_ms"` // absent if waiting does not help, or nobody knows for how long
 	DelayMS      int64         `json:"delay_ms"`
 	ResetAt      time.Time     `json:"reset_at"`
 	Rule         string        `json:"rule"`
@@ -52,7 +54,8 @@ func (c *command) check() *cobra.Command {
 		Use:   "check KEY",
 		Short: "Ask a node whether KEY may pass, and charge it",
 		Long: `Ask a node whether KEY may pass, and charge it. A client that has no key of its own
-is known by its address, as the key ip:192.0.2.1.
+is known by its address, as the key ip:192.0.2.1. A check holds nothing: it is refused
+while a concurrency limit is full, and takes no slot.
 
 Exit codes: 0 allowed, 1 denied, 2 an error.`,
 		Args: exactArgs(1),
@@ -165,8 +168,19 @@ func (v verdict) decision() string {
 	return fmt.Sprintf("denied, retry in %v", millis(*v.RetryAfterMS))
 }
 
+// remaining names a time only for what was charged: nobody knows when holds end.
 func (v verdict) remaining() string {
-	return fmt.Sprintf("%d of %d left, all back at %s", v.Remaining, *v.Limit, v.ResetAt.Format(time.RFC3339Nano))
+	text, back := fmt.Sprintf("%d of %d left", v.Remaining, *v.Limit), "all"
+	if v.InUse > 0 {
+		text, back = text+fmt.Sprintf(", %d in use", v.InUse), "the rest"
+	}
+	if v.Held > 0 {
+		text += fmt.Sprintf(" (%d by this request)", v.Held)
+	}
+	if v.ResetAt.IsZero() || v.InUse > 0 && v.Remaining+v.InUse >= *v.Limit {
+		return text
+	}
+	return fmt.Sprintf("%s, %s back at %s", text, back, v.ResetAt.Format(time.RFC3339Nano))
 }
 
 func (l limitResult) text() string {

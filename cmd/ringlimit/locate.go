@@ -10,11 +10,20 @@ import (
 
 // location is the response to GET /v1/keys/{key}.
 type location struct {
-	Key       string `json:"key"`
-	Partition int    `json:"partition"`
-	Owner     string `json:"owner"`
-	Tier      string `json:"tier"`
+	Key       string   `json:"key"`
+	Partition int      `json:"partition"`
+	Owner     string   `json:"owner"`
+	Tier      string   `json:"tier"`
+	Holders   []holder `json:"holders"`
 	verdict
+}
+
+// holder is a node whose requests hold some of the counter.
+type holder struct {
+	Node     string `json:"node"`
+	Holds    int64  `json:"holds"`
+	Units    int64  `json:"units"`
+	OldestMS int64  `json:"oldest_ms"`
 }
 
 func (c *command) locate() *cobra.Command {
@@ -23,7 +32,7 @@ func (c *command) locate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "locate KEY",
 		Short: "Say which node counts KEY, and what is left of it",
-		Long: `Say which node counts KEY, and what is left of it.
+		Long: `Say which node counts KEY, what is left of it, and which nodes run requests that hold some.
 
 An address is also looked up as ip:192.0.2.1, the key of clients that are known by
 their address. A header of more than 512 bytes has the key sha256: and its SHA-256.
@@ -43,7 +52,10 @@ If the nodes hash names, KEY is also looked up as a secret, whose name begins wi
 				return err
 			}
 			var at location
-			return c.out.show(node, body, &at, func(w io.Writer) { fmt.Fprintln(w, at.textFor(key)) })
+			return c.out.show(node, body, &at, func(w io.Writer) {
+				fmt.Fprintln(w, at.textFor(key))
+				printHolders(w, at.Holders)
+			})
 		},
 	}
 	f := cmd.Flags()
@@ -85,4 +97,20 @@ func (l location) text() string {
 		owner = "no node"
 	}
 	return fmt.Sprintf("%s holds it (partition %d); a check now: %s", owner, l.Partition, l.verdict.text())
+}
+
+func printHolders(w io.Writer, holders []holder) {
+	if len(holders) == 0 {
+		return
+	}
+	rows := [][]string{{"HOLDER", "HOLDS", "UNITS", "OLDEST"}}
+	for _, h := range holders {
+		node := printable(h.Node)
+		if h.Node == "" {
+			node = "(yet to report)"
+		}
+		rows = append(rows, []string{node, fmt.Sprint(h.Holds), fmt.Sprint(h.Units), millis(h.OldestMS).String()})
+	}
+	fmt.Fprintln(w)
+	table(w, rows)
 }

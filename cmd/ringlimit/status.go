@@ -60,18 +60,21 @@ func printStatus(w io.Writer, c *status.Cluster) {
 	for _, p := range c.Problems {
 		fmt.Fprintf(w, "%s: %s\n  %s\n", p.Severity, printable(p.Text), printable(p.Advice))
 	}
-	rows := [][]string{{"NODE", "STATE", "PARTITIONS", "COUNTERS", "MEMORY", "ALLOWED/S", "REFUSED/S", "LEASES", "BY-LEASE/S", "UP"}}
+	rows := [][]string{{"NODE", "STATE", "PARTITIONS", "COUNTERS", "MEMORY", "ALLOWED/S", "REFUSED/S", "LEASES", "BY-LEASE/S", "HOLDS", "HELD", "UP"}}
 	for _, n := range c.Nodes {
 		if n.Silent != "" {
-			rows = append(rows, []string{n.ID, "silent", strconv.Itoa(n.Partitions), unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, printable(n.Silent)})
+			rows = append(rows, []string{n.ID, "silent", strconv.Itoa(n.Partitions), unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, printable(n.Silent)})
 			continue
 		}
 		rows = append(rows, []string{n.ID, n.State, strconv.Itoa(n.Partitions), fmt.Sprint(n.Counters), fmt.Sprint(n.Bytes*100/max(n.MaxBytes, 1), "%"),
 			perSecond(n.Latest.Allowed), perSecond(n.Latest.Denied), strconv.Itoa(n.Leases), perSecond(n.Latest.Leased),
-			c.Time.Sub(n.Started).Round(time.Second).String()})
+			strconv.Itoa(n.Holds), fmt.Sprint(n.Held), c.Time.Sub(n.Started).Round(time.Second).String()})
 	}
 	if !slices.ContainsFunc(c.Nodes, func(n status.Node) bool { return n.Leases > 0 || n.Latest.Leased > 0 }) {
 		dropColumns(rows, "LEASES", "BY-LEASE/S")
+	}
+	if !slices.ContainsFunc(c.Nodes, func(n status.Node) bool { return n.Holds > 0 || n.Held > 0 }) {
+		dropColumns(rows, "HOLDS", "HELD")
 	}
 	fmt.Fprintln(w)
 	table(w, rows)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -20,7 +21,7 @@ func TestLeasesAndRegionAreShownWhereThereAreAny(t *testing.T) {
 	c := &status.Cluster{Nodes: []status.Node{{ID: "a", State: "serving"}, {ID: "b", Silent: "refused"}}}
 	c.Rules = []status.Rule{{Rule: "free/all", Counts: status.Counts{Allowed: 500}}}
 	for command, out := range statusAndTop(c) {
-		if out = strings.ToLower(out); strings.Contains(out, "lease") || strings.Contains(out, "region") {
+		if out = strings.ToLower(out); strings.Contains(out, "lease") || strings.Contains(out, "region") || strings.Contains(out, "holds") {
 			t.Errorf("%s: %s", command, out)
 		}
 	}
@@ -50,6 +51,28 @@ func TestWordsOfOtherRegionsCannotMoveTheCursor(t *testing.T) {
 	for command, out := range statusAndTop(c) {
 		if strings.Contains(out, clears) || strings.Count(out, `\x1b[2J`) != 4 {
 			t.Errorf("%s: %q", command, out)
+		}
+	}
+}
+
+func TestHoldsAreShown(t *testing.T) {
+	c := &status.Cluster{Nodes: []status.Node{{ID: "a", State: "serving", Health: status.Health{Holds: 3, Held: 7}}, {ID: "b", Silent: "refused"}}}
+	c.Refused = []status.Client{{Client: "k", Rule: "free/parallel", Count: 5, Reason: "in_use"}}
+	out := statusAndTop(c)
+	var at location
+	if err := json.Unmarshal([]byte(`{"holders":[{"node":"","holds":1,"units":9,"oldest_ms":5},{"node":"a","holds":2,"units":30,"oldest_ms":61500}]}`), &at); err != nil {
+		t.Fatal(err)
+	}
+	var holders strings.Builder
+	printHolders(&holders, at.Holders)
+	out["locate"] = strings.Join(strings.Fields(holders.String()), " ")
+	for command, want := range map[string]string{
+		"status": "REFUSED/S HOLDS HELD UP a serving 0 0 0% 0 0 3 7 0s b silent 0 - - - - - - refused",
+		"top":    "k free/parallel (in use) 5",
+		"locate": "HOLDER HOLDS UNITS OLDEST (yet to report) 1 9 5ms a 2 30 1m1.5s",
+	} {
+		if !strings.Contains(out[command], want) {
+			t.Errorf("%s lacks %q: %s", command, want, out[command])
 		}
 	}
 }

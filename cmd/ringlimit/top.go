@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/status"
 )
 
@@ -76,8 +77,12 @@ func printTop(w io.Writer, top *status.Top, lines int) {
 }
 
 func ruleOf(c *status.Client) string {
+	rule := printable(c.Rule)
 	if c.Shadow {
-		return printable(c.Rule) + " (shadow)"
+		rule += " (shadow)"
 	}
-	return printable(c.Rule)
+	if c.Reason == limit.InUse.String() {
+		rule += " (in use)"
+	}
+	return rule
 }
