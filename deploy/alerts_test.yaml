@@ -55,6 +55,16 @@ tests:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: []
+  - name: nor holds that end with their node, or settles that were lost long ago
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
+      - {series: 'ringlimit_holds_ended_total{job="ringlimit",instance="a",by="holder_gone"}', values: 0x10 500x19}
+      - {series: 'ringlimit_settles_lost_total{job="ringlimit",instance="a"}', values: 3x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: []
   - name: Down
     interval: 1m
     input_series:
@@ -170,6 +180,15 @@ tests:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{labels: '{alertname="RinglimitRegionsDiffer"}', value: 1}]
+  - name: SettlesLost
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
+      - {series: 'ringlimit_settles_lost_total{job="ringlimit",instance="a"}', values: 0x10 3x19}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitSettlesLost"}', value: 1}]
   - name: CertificateExpires
     interval: 1m
     input_series:

@@ -93,6 +93,12 @@ groups:
         annotations:
           summary: "Other regions lack the list of regions that {{ $labels.job }} has, and some of each global limit is missing"
           runbook: "ringlimit status names them. Give all regions the same list, or list one that is dead with gone: true."
+      - alert: RinglimitSettlesLost
+        expr: increase(ringlimit_settles_lost_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has given up settles, and their costs may not be charged"
+          runbook: "No owner answered them for a minute, so clients may have used more than their limits show. Look at ringlimit status, and at the ways from this node to the others' peer ports."
       - alert: RinglimitCertificateExpires
         expr: ringlimit_certificate_expiry_timestamp_seconds - time() < 7 * 86400 # less for certificates that are renewed daily
         for: 5m
