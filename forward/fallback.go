@@ -51,6 +51,9 @@ func (f *fallback) decide(now int64, c *owner.Call, n int) limit.Verdict {
 	default:
 		v = f.local(now, c, n)
 	}
+	if c.Hold.Kind == limit.Resumed && c.Mode == limit.Take { // it runs in any case, and its holder has to know
+		v.Allowed, v.Reason, v.RetryAfter = true, limit.NoReason, 0
+	}
 	v.Source = limit.SourceFallback
 	return v
 }

@@ -190,7 +190,7 @@ func (q *request) fallBack() {
 func (q *request) giveBack() {
 	for k := range q.calls {
 		c, result, s := &q.calls[k], &q.results[k], &q.states[k]
-		if c.Hold.Kind != limit.NoHold { // its holder settles it
+		if c.Hold.Kind != limit.NoHold || c.Rule.Algorithm == limit.Concurrency { // nothing is charged
 			continue
 		}
 		if s.charged { // c may have been changed by on_failure

@@ -218,6 +218,9 @@ func (r *Registry) conclude(p *part, v *limit.Verdict, admitted bool) {
 		s := r.shard(p.serial)
 		s.mu.Lock()
 		defer s.mu.Unlock()
+		if p.state != asking { // the node leaves, and has settled it
+			return
+		}
 		p.state, p.fallback = running, fallback && v.Held > 0
 		if v.Held == 0 { // on_failure is allow
 			v.Held = max(1, min(p.units, v.Limit))
@@ -291,10 +294,12 @@ func (r *Registry) Due(now int64) (again []owner.Call, lost int) {
 		for _, p := range s.parts {
 			switch {
 			case p.state != settling || now < p.due:
+			case p.cost == 0 || p.rule.Algorithm == limit.Concurrency:
+				r.remove(s, p) // once more is enough: a report ends it, too
+				again = append(again, r.settleOf(p))
 			case now-p.ended > int64(owner.RepeatSettle):
-				if r.remove(s, p); p.cost > 0 && p.rule.Algorithm != limit.Concurrency {
-					lost++
-				}
+				r.remove(s, p)
+				lost++
 			default:
 				p.due, again = now+int64(repeatEvery), append(again, r.settleOf(p))
 			}

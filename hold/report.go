@@ -24,7 +24,7 @@ type Report struct {
 	Lists  []owner.HoldList // nil in the first
 }
 
-// told returns what is said of a part, if anything. The end of a slot needs no word: it is struck.
+// told returns the state in which a list has a part. It leaves out a slot that is being settled, which is then struck.
 func (p *part) told() (state owner.HoldState, ok bool) {
 	if p.state == running {
 		return owner.Running, true

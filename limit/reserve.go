@@ -43,12 +43,15 @@ func (r *Rule) Spend(s State, now int64, h Held, cost int64) State {
 	return s
 }
 
-// Beside makes v, the verdict of a Peek of cost, that of a counter of which requests hold so many units. If only
-// they stand in the way, nobody knows how long the wait is.
-func (v *Verdict) Beside(cost, inUse int64) {
+// BesideHeld makes v, the verdict of a Peek of cost, that of a counter of which requests hold so many units. If only
+// they stand in the way, nobody knows how long the wait is. In a queue they have their turns before.
+func (r *Rule) BesideHeld(v *Verdict, cost, inUse int64) {
 	v.Remaining, v.InUse = max(0, v.Remaining-inUse), inUse
 	if v.Allowed && cost > v.Remaining {
 		v.Allowed, v.Reason, v.Delay = false, InUse, 0
+	}
+	if b, ok := r.strategy.(*bucket); ok && b.queue && v.Allowed && inUse > 0 {
+		v.Delay += b.refillTime(inUse).roundUp()
 	}
 }
 

@@ -143,7 +143,7 @@ func (t *Table) differs(p *partition, now int64, holder uint64, s HoldSum) bool 
 // RepeatSettle is how long a holder repeats a Settle that has no answer.
 const RepeatSettle = time.Minute
 
-// forgetSettled forgets what was settled before its last call. The holder has its answers to those.
+// forgetSettled forgets the holds that were settled before the holder's previous report. It has had the answers.
 func (by *holder) forgetSettled(now int64) {
 	if now-by.turned >= int64(time.Second/2) { // else two reports have met on their way
 		by.settled, by.turned = [2]map[uint64]struct{}{1: by.settled[0]}, now
@@ -236,7 +236,7 @@ func (t *Table) abandon(p *partition, by *holder, before int64) {
 func (t *Table) lapse(p *partition, by *holder, now int64) {
 	for serial, h := range by.running {
 		switch {
-		case h.state == Lapsed:
+		case h.state != Running: // one that is doubtful may have been refused
 		case now < h.Until:
 			p.holds.due = min(p.holds.due, h.Until)
 		default:

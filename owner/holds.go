@@ -17,8 +17,8 @@ type holds struct {
 // holder has the holds of one run of a node, by serial. Its maps have no pointers.
 type holder struct {
 	running map[uint64]hold
-	// settled has reservations that were charged, so that a second Settle charges nothing. The latest are in the
-	// first map. See forgetSettled.
+	// settled has holds that have ended, so that a second Settle charges nothing, and no late message brings them
+	// back. The latest are in the first map. See forgetSettled.
 	settled    [2]map[uint64]struct{}
 	lastSerial uint64 // of those
 	turned     int64  // when the first map was begun
@@ -95,7 +95,7 @@ func (t *Table) enter(p *partition, by *holder, serial uint64, h hold) {
 	by.running[serial] = h
 	sum := p.holds.sums[h.id]
 	p.holds.sums[h.id] = heldSum{min(sum.units+h.counts(), math.MaxInt64/2), sum.holds + 1}
-	if h.state != Lapsed {
+	if h.state == Running {
 		p.holds.due = min(p.holds.due, h.Until)
 	}
 	t.memory.add(holdBytes)
@@ -184,8 +184,8 @@ func (t *Table) slotFor(p *partition, now int64, c *Call, may admission) (*slot,
 func (t *Table) endHold(p *partition, now int64, c *Call, v *limit.Verdict) error {
 	by := p.holder(now, c.Hold.Holder)
 	h, known := by.running[c.Hold.Serial]
-	charges := c.Rule.Algorithm != limit.Concurrency && (known || !by.hasSettled(c.Hold.Serial))
-	if charges && c.Cost > 0 {
+	first := known || !by.hasSettled(c.Hold.Serial)
+	if first && c.Cost > 0 && c.Rule.Algorithm != limit.Concurrency {
 		s, err := t.slotFor(p, now, c, beyondBound)
 		if err != nil {
 			return err
@@ -202,7 +202,7 @@ func (t *Table) endHold(p *partition, now int64, c *Call, v *limit.Verdict) erro
 	if known {
 		t.strike(p, by, c.Hold.Serial, &h)
 	}
-	if charges {
+	if first {
 		by.noteSettled(c.Hold.Serial)
 	}
 	*v = limit.Verdict{Allowed: true}

@@ -226,7 +226,14 @@ func TestAnAskThatComesTwiceTakesOneSlot(t *testing.T) {
 		}
 	}
 	d.settle(1, 0)
-	d.ask(limit.Take, 1, limit.Exact, 1) // it comes late
+	if v := d.ask(limit.Take, 1, limit.Exact, 1); v.Allowed {
+		t.Errorf("after its end: %+v", v)
+	}
+	for range 2 {
+		d.pass(time.Second, true)
+		d.CompareHolds(d.now, 7, nil)
+	}
+	d.ask(limit.Take, 1, limit.Exact, 1) // it comes when its end is forgotten
 	if differing := d.CompareHolds(d.now, 7, nil); len(differing) != 1 {
 		t.Errorf("the owner has a slot that its holder has not, and %v differ", differing)
 	}
@@ -264,5 +271,27 @@ func TestAPlainCheckTakesNoSlot(t *testing.T) {
 	}
 	if v, _ := d.reserve(1, limit.Resumed); !v.Allowed || v.InUse != 4 {
 		t.Errorf("a request that runs already: %+v", v)
+	}
+}
+
+func TestHoldsTakeTheirTurnsInAQueue(t *testing.T) {
+	rule, _ := limit.NewRule(limit.Spec{Algorithm: limit.LeakyBucket, Limit: 1, Window: time.Second, Burst: 5})
+	d := newDesk(rule)
+	for turn := range time.Duration(3) {
+		if v, _ := d.reserve(1, limit.Exact); v.Delay != turn*time.Second {
+			t.Errorf("%d: %+v", turn, v)
+		}
+	}
+	if v := d.ask(limit.Take, 1, limit.NoHold, 0); v.Delay != 3*time.Second {
+		t.Errorf("a plain check: %+v", v)
+	}
+}
+
+func TestADoubtfulHoldIsNeverCharged(t *testing.T) {
+	d := newDesk(reservable()[4])
+	d.ImportHolds(0, d.now, []Hold{{Holder: 7, Serial: 1, State: Doubtful, ID: Seed(1).ID([]byte("c")), Name: []byte("c"), Rule: d.rule, Units: 1e6}})
+	d.pass(heldWindow, true)
+	if d.settle(1, 0); d.look().Remaining != heldLimit {
+		t.Errorf("%+v", d.look())
 	}
 }

@@ -95,7 +95,7 @@ func (t *Table) renew(p *partition, s *slot, now int64, c *Call, r *borrow.Reque
 // look returns the verdict of a Peek of one unit, beside what requests hold, and whatever is lent.
 func (t *Table) look(p *partition, s *slot, now int64, rule *limit.Rule) (v limit.Verdict) {
 	t.decideSlot(p, now, s, &Call{Charge: limit.Charge{Rule: rule, Cost: 1, Mode: limit.Peek}}, &v)
-	v.Beside(1, p.inUse(s.id))
+	rule.BesideHeld(&v, 1, p.inUse(s.id))
 	return v
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 // holds gives package hold a clock and a network. It implements peerrpc.Holds.
 type holds struct {
 	node     *Node
+	id       uint64 // of this holder
 	registry *hold.Registry
 	holders  *hold.Holders
 	answers  *batch.Inbox // to the first attempts of Settles
@@ -28,9 +30,9 @@ type holds struct {
 }
 
 func newHolds(n *Node) *holds {
-	h := &holds{node: n, holders: hold.NewHolders(n.table), answers: batch.NewInbox()}
+	h := &holds{node: n, id: rand.Uint64(), holders: hold.NewHolders(n.table), answers: batch.NewInbox()}
 	h.registry = hold.NewRegistry(hold.Config{
-		Holder: rand.Uint64(), Partitions: n.params.Partitions, Locate: n.locate, Now: n.clock.Now, Send: h.send,
+		Holder: h.id, Partitions: n.params.Partitions, Locate: n.locate, Now: n.clock.Now, Send: h.send,
 		Ended: func(e hold.End) { n.metrics.HoldEnded(e) }, // they are made later
 	})
 	return h
@@ -88,8 +90,14 @@ func (h *holds) run(ctx context.Context) {
 			h.report(ctx, r)
 		}
 		h.holders.Tend(now, h.node.driver.Life)
-		h.node.fallback.TendHolds(now, func(uint64) (int64, time.Duration) { return now, time.Hour }) // its only holder is this node
+		h.tendFallback(now)
 	}
+}
+
+// tendFallback does for the counters of on_failure what reports do for the others. Their only holder is this node.
+func (h *holds) tendFallback(now int64) {
+	h.node.fallback.TendHolds(now, func(uint64) (int64, time.Duration) { return now, time.Hour })
+	h.node.fallback.CompareHolds(now, h.id, nil)
 }
 
 func (h *holds) repeat(ctx context.Context, now int64) {
@@ -175,17 +183,15 @@ func (h *holds) sharesOf(ctx context.Context, at membership.NodeID, counter []by
 // settleTime is how long a node that leaves waits for the answers to its Settles. Each is repeated twice in that.
 const settleTime = 1500 * time.Millisecond
 
-// end settles what is still held with what it holds, for nobody has said that it was less.
-func (h *holds) end(ctx context.Context) {
-	h.kept.end()
+// settleAll settles what is still held with what it holds, for nobody has said that it was less.
+func (h *holds) settleAll(ctx context.Context) {
 	h.registry.SettleAll()
 	ctx, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
-	for h.registry.Len() > 0 {
-		select {
-		case <-time.After(time.Millisecond):
-		case <-ctx.Done():
-			return
-		}
+	for h.registry.Len() > 0 && slices.ContainsFunc(h.node.Members(), membership.Member.Owns) && ctx.Err() == nil {
+		time.Sleep(time.Millisecond)
+	}
+	if left := h.registry.Len(); left > 0 {
+		h.node.cfg.Logger.Warn("this node leaves, and no owner has taken the cost of some holds", "holds", left)
 	}
 }

@@ -268,3 +268,17 @@ func TestWithoutAnOwnerEachNodeHasItsShareOfSlots(t *testing.T) {
 		}
 	})
 }
+
+func TestALoneNodeChargesWhatItHoldsWhenItLeaves(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		cfg, req := newMemory().config(t, 0, holdRules()), limit.Request{Key: "k", Tier: "llm"}
+		cfg.DataDir = t.TempDir()
+		n := start(t, cfg)
+		reserve(t, n, req)
+		stop(t, n)
+		time.Sleep(time.Second)
+		n = start(t, cfg)
+		defer stop(t, n)
+		wantLeft(t, n, req, "parallel 4+0; tokens 8000+0; calls 99+0; ")
+	})
+}

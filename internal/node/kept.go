@@ -35,6 +35,7 @@ const rememberSettled = 10 * time.Second
 // Keep returns an id for a hold, and settles it with what it holds when nobody has said anything of it for ttl.
 func (n *Node) Keep(h *limit.Hold, ttl time.Duration) (id string) {
 	k, id := &n.holds.kept, n.Name()+"."+rand.Text()
+	ttl = min(ttl, limit.MaxHoldTTL)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.ended {

@@ -3,9 +3,11 @@ package node
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -16,7 +18,10 @@ func (n *Node) Drain(ctx context.Context) error {
 	if n.gone.Load() {
 		return forward.ErrLeft
 	}
-	n.entry.stop() // a node that still looks for members would begin to serve while it drains
+	n.entry.stop()                                                // a node that still looks for members would begin to serve while it drains
+	if !slices.ContainsFunc(n.others(), membership.Member.Owns) { // then nobody decides after it
+		n.holds.settleAll(ctx)
+	}
 	return n.driver.Drain(ctx)
 }
 
@@ -42,7 +47,8 @@ func (n *Node) Leave(ctx context.Context) error {
 		defer cancel()
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTime)
 		defer cancel()
-		n.holds.end(ctx)
+		n.holds.kept.end()
+		n.holds.settleAll(ctx)
 		n.driver.Depart()
 		if err := n.gossip.Load().Leave(ctx); err != nil { // when a whole cluster stops, nobody may be left to hear it
 			n.cfg.Logger.Info("nobody heard the goodbye; who is left will find out by probing", "error", err)
