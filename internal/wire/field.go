@@ -36,6 +36,9 @@ const (
 	n12   = 12 << 3
 	n13   = 13 << 3
 	n14   = 14 << 3
+	n15   = 15 << 3
+	n16   = 16 << 3
+	n17   = 17 << 3
 )
 
 // field is one field as it came: a number or bytes, as its tag says.

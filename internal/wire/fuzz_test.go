@@ -60,6 +60,9 @@ func FuzzReadStream(f *testing.F) {
 	f.Add(string(AppendTaken(AppendReply(nil, 1, &v, time.Time{}, &numbers), 1, &numbers)))
 	f.Add(string(AppendTimeout(AppendCall(nil, 1, AppendRefundCall(nil, &limit.Request{Key: "k"}, nil)), time.Second)))
 	f.Add(string(AppendCall(nil, 1, AppendRefundCall(nil, &limit.Request{Key: "k"}, []*limit.Rule{rule}))))
+	f.Add(string(AppendCall(nil, 1, AppendReserveCall(nil, &limit.Request{Key: "k", Estimate: 5, Resume: true}, 7))))
+	f.Add(string(AppendCall(nil, 1, AppendReserveCall(nil, &limit.Request{Key: "k", AsRuled: true}, 7))))
+	f.Add(string(AppendCall(nil, 1, AppendSettleCall(nil, &Settle{Session: "s", Number: 7}))))
 	f.Add("\x0a\x09\x12\x03\x0a\x01k\x12\x02\x18\x02\x12\x02\x08\x01\x12\x02\x10\x07") // in pieces
 	f.Add(string(AppendResult(nil, &v, []byte("[]"), time.Time{}, nil)))
 	f.Fuzz(func(t *testing.T, s string) {
@@ -84,6 +87,9 @@ func FuzzReadStream(f *testing.F) {
 			t.Fatalf("a refund that the generated code refuses is read as %+v", c)
 		}
 		_, _ = ReadBatch(s, nil)
+		_, _ = ReadReserve(s, &c)
+		_, _, _ = ReadSettle(s)
+		_, _, _ = ReadRenew(s)
 	})
 }
 
@@ -99,9 +105,18 @@ func sameCalls(t *testing.T, got []Call, timeout time.Duration, want *ringlimitv
 		switch err := ReadCheck(c.Body, &read); {
 		case c.ID != w.Id, c.Refund != (w.GetRefund() != nil || w.GetPartialRefund() != nil), c.Partial != (w.GetPartialRefund() != nil):
 			t.Fatalf("call %d is %+v, want %v", i, c, w)
+		case c.Reserve != (w.GetReserve() != nil), c.Settle != (w.GetSettle() != nil):
+			t.Fatalf("call %d is %+v, want %v", i, c, w)
+		case c.Settle:
+			if s, err := ReadStreamSettle(c.Body); err == nil && (s.Session != w.GetSettle().Session || s.Number != w.GetSettle().Number || (s.Cost < 0) != (w.GetSettle().Cost == nil)) {
+				t.Fatalf("call %d settles %+v, want %v", i, s, w)
+			}
 		case err != nil:
-		case read.Key != w.GetCheck().GetKey()+w.GetRefund().GetKey()+w.GetPartialRefund().GetKey():
+		case read.Key != w.GetCheck().GetKey()+w.GetRefund().GetKey()+w.GetPartialRefund().GetKey()+w.GetReserve().GetKey():
 			t.Fatalf("call %d has the key %q, want %v", i, read.Key, w)
+		}
+		if number, _ := ReadTerms(&c, &read.Request); number != w.Terms.GetNumber() || read.Estimate != w.Terms.GetEstimate() || read.Resume != w.Terms.GetResume() {
+			t.Fatalf("call %d has the terms %q, want %v", i, c.Terms, w)
 		}
 	}
 }

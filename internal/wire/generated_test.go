@@ -179,11 +179,13 @@ func TestCallsAsGenerated(t *testing.T) {
 // drawRule makes one that could be in a rule file.
 func drawRule(t *rapid.T, name string) *limit.Rule {
 	spec := limit.Spec{Algorithm: limit.TokenBucket, Limit: rapid.Int64Range(1, 1e6).Draw(t, "limit"), Window: time.Minute}
-	switch rapid.IntRange(0, 2).Draw(t, "kind") {
+	switch rapid.IntRange(0, 3).Draw(t, "kind") {
 	case 1:
 		spec = limit.Spec{Algorithm: limit.FixedWindow, Limit: spec.Limit, Calendar: limit.CalendarMonth, Timezone: "Europe/Berlin"}
 	case 2:
 		spec.Burst = spec.Limit + 1
+	case 3:
+		spec = limit.Spec{Algorithm: limit.Concurrency, Limit: min(spec.Limit, 100_000)}
 	}
 	r, err := limit.NewRule(spec)
 	if err != nil {
@@ -191,6 +193,7 @@ func drawRule(t *rapid.T, name string) *limit.Rule {
 	}
 	r.Name, r.Tier = name, "free"
 	r.Jitter, r.Shadow = rapid.Bool().Draw(t, "jitter"), rapid.Bool().Draw(t, "shadow")
+	r.Estimate, r.PerRequest = counts.Draw(t, "estimate"), rapid.Bool().Draw(t, "per request")
 	return r
 }
 
@@ -201,14 +204,19 @@ func drawVerdict(t *rapid.T, rule *limit.Rule) limit.Verdict {
 		Limit:      counts.Draw(t, "limit"),
 		Remaining:  counts.Draw(t, "remaining"),
 		ResetAfter: times.Draw(t, "reset"),
+		Held:       counts.Draw(t, "held"),
+		InUse:      counts.Draw(t, "in use"),
 	}
 	if v.Allowed {
 		v.Delay = times.Draw(t, "delay")
-	} else if v.Reason = rapid.SampledFrom([]limit.Reason{limit.NoReason, limit.CostExceedsLimit, limit.MissingDimension, limit.Unavailable}).Draw(t, "reason"); v.Reason == limit.NoReason {
+	} else if v.Reason = rapid.SampledFrom([]limit.Reason{limit.NoReason, limit.CostExceedsLimit, limit.MissingDimension, limit.Unavailable, limit.InUse}).Draw(t, "reason"); v.Reason == limit.NoReason {
 		v.RetryAfter = times.Draw(t, "retry")
 	}
 	if v.Reason == limit.MissingDimension {
-		v.Limit, v.Remaining, v.ResetAfter = 0, 0, 0
+		v.Limit, v.Remaining, v.ResetAfter, v.Held, v.InUse = 0, 0, 0, 0, 0
+	}
+	if rule.Algorithm == limit.Concurrency {
+		v.ResetAfter = 0
 	}
 	return v
 }
@@ -276,7 +284,7 @@ func sameVerdict(t tester, got, want *limit.Verdict) {
 func flat(v limit.Verdict) limit.Verdict {
 	return limit.Verdict{
 		Allowed: v.Allowed, Reason: v.Reason, Source: v.Source, Limit: v.Limit, Remaining: v.Remaining,
-		RetryAfter: v.RetryAfter, Delay: v.Delay, ResetAfter: v.ResetAfter,
+		RetryAfter: v.RetryAfter, Delay: v.Delay, ResetAfter: v.ResetAfter, Held: v.Held, InUse: v.InUse,
 	}
 }
 
@@ -289,7 +297,7 @@ func sameRule(t tester, got, want *limit.Rule) {
 		return
 	}
 	if got.Spec != want.Spec || got.Name != want.Name || got.Tier != want.Tier || got.Jitter != want.Jitter ||
-		got.Shadow != want.Shadow || got.ID() != want.ID() {
+		got.Shadow != want.Shadow || got.Estimate != want.Estimate || got.PerRequest != want.PerRequest || got.ID() != want.ID() {
 		t.Fatalf("rule %+v, want %+v", got, want)
 	}
 }
@@ -297,14 +305,15 @@ func sameRule(t tester, got, want *limit.Rule) {
 func likeGenerated(t tester, got *ringlimitv1.Verdict, want *limit.Verdict, now time.Time) {
 	t.Helper()
 	figures := want.Rule != nil && want.Reason != limit.MissingDimension
+	resets := figures && want.Rule.Algorithm != limit.Concurrency
 	wait := figures && (want.Allowed || want.Reason == limit.NoReason)
 	switch {
 	case got.Allowed != want.Allowed, got.GetLimit() != want.Limit, got.GetRemaining() != want.Remaining,
-		(got.Limit != nil) != figures, (got.ResetAt != nil) != figures, (got.RetryAfter != nil) != wait,
+		(got.Limit != nil) != figures, (got.ResetAt != nil) != resets, (got.RetryAfter != nil) != wait, got.Held != want.Held, got.InUse != want.InUse,
 		got.RetryAfter.AsDuration() != want.RetryAfter, got.ResetAfter.AsDuration() != want.ResetAfter,
 		got.Delay.AsDuration() != want.Delay, int(got.Reason) != int(want.Reason), len(got.Limits) != len(want.Limits()):
 		t.Errorf("got  %v\nwant %+v", got, want)
-	case figures && !got.ResetAt.AsTime().Equal(now.Add(want.ResetAfter).Round(time.Millisecond)):
+	case resets && !got.ResetAt.AsTime().Equal(now.Add(want.ResetAfter).Round(time.Millisecond)):
 		t.Errorf("reset_at %v, want %v after %v", got.ResetAt.AsTime(), want.ResetAfter, now)
 	}
 	for i, l := range got.Limits {

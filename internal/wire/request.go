@@ -134,7 +134,7 @@ func (c *Check) field(f *field) (err error) {
 	case two | kindBytes:
 		c.Route, err = text("route", f.bytes)
 	case three | kindVarint:
-		c.Cost, err = cost(int64(f.number))
+		c.Cost, err = amount("cost", int64(f.number), 1)
 	case four | kindBytes:
 		c.Tier, err = text("tier", f.bytes)
 	case five | kindBytes:
@@ -161,10 +161,10 @@ func text(name, s string) (string, error) {
 	return s, nil
 }
 
-// cost is of one that is there: 0 is no default then, but a mistake.
-func cost(n int64) (int64, error) {
-	if n < 1 || n > limit.MaxCost {
-		return 0, &limit.InputError{Field: "cost", Problem: fmt.Sprintf("is %d; it must be an integer from 1 to %d", n, int64(limit.MaxCost))}
+// amount is for a cost or an estimate that is there: 0 is no default then.
+func amount(name string, n, least int64) (int64, error) {
+	if n < least || n > limit.MaxCost {
+		return 0, &limit.InputError{Field: name, Problem: fmt.Sprintf("is %d; it must be an integer from %d to %d", n, least, int64(limit.MaxCost))}
 	}
 	return n, nil
 }

@@ -8,17 +8,19 @@ import (
 
 // Fields of a Rule.
 const (
-	rID        = one
-	rName      = two
-	rTier      = three
-	rAlgorithm = four
-	rLimit     = five
-	rWindow    = six
-	rCalendar  = seven
-	rTimezone  = eight
-	rBurst     = nine
-	rJitter    = ten
-	rShadow    = n11
+	rID         = one
+	rName       = two
+	rTier       = three
+	rAlgorithm  = four
+	rLimit      = five
+	rWindow     = six
+	rCalendar   = seven
+	rTimezone   = eight
+	rBurst      = nine
+	rJitter     = ten
+	rShadow     = n11
+	rEstimate   = n12
+	rPerRequest = n13
 )
 
 // maxRules bounds the rules that a stream has numbers for. Rules that change are new
@@ -85,6 +87,8 @@ func appendRule(b []byte, id uint32, r *limit.Rule) []byte {
 	b = appendString(b, rTimezone, r.Timezone)
 	b = appendNumber(b, rBurst, uint64(r.Burst))
 	b = appendBool(b, rJitter, r.Jitter)
+	b = appendNumber(b, rEstimate, uint64(r.Estimate))
+	b = appendBool(b, rPerRequest, r.PerRequest)
 	return end(appendBool(b, rShadow, r.Shadow), at)
 }
 
@@ -133,6 +137,8 @@ type told struct {
 	id             uint64
 	name, tier     string
 	jitter, shadow bool
+	estimate       int64
+	perRequest     bool
 	spec           limit.Spec
 }
 
@@ -160,6 +166,10 @@ func (t *told) read(f *field) (err error) {
 		t.jitter = f.number != 0
 	case rShadow | kindVarint:
 		t.shadow = f.number != 0
+	case rEstimate | kindVarint:
+		t.estimate = int64(f.number)
+	case rPerRequest | kindVarint:
+		t.perRequest = f.number != 0
 	}
 	return err
 }
@@ -173,5 +183,6 @@ func (t *told) rule() *limit.Rule {
 		r = &limit.Rule{Spec: t.spec}
 	}
 	r.Name, r.Tier, r.Jitter, r.Shadow = t.name, t.tier, t.jitter, t.shadow
+	r.Estimate, r.PerRequest = t.estimate, t.perRequest
 	return r
 }

@@ -18,12 +18,15 @@ const (
 // digits.
 const NodeHeader = "ringlimit-node"
 
-// Call is a check or a refund on a stream.
+// Call is one call on a stream: a check, unless it says otherwise.
 type Call struct {
 	ID      uint64
 	Refund  bool
-	Partial bool   // of a refund: it is for some of the limits only, which it names
-	Body    string // for ReadCheck or ReadRefund
+	Partial bool // of a refund: it is for some of the limits only, which it names
+	Reserve bool
+	Settle  bool
+	Body    string // for ReadCheck, ReadRefund or ReadStreamSettle
+	Terms   string // for ReadTerms; empty: the call has none
 }
 
 // AppendCall appends a call to a CheckStreamRequest: what AppendCheckCall or
@@ -53,7 +56,7 @@ func AppendRefundCall(b []byte, req *limit.Request, only []*limit.Rule) []byte {
 
 // MaxCallSize bounds what AppendCall appends of a call that is for all limits.
 func MaxCallSize(req *limit.Request) int {
-	n := 128 + len(req.Key) + len(req.Route) + len(req.Tier)
+	n := 160 + len(req.Key) + len(req.Route) + len(req.Tier)
 	for name, value := range req.Attributes {
 		n += 20 + len(name) + len(value)
 	}
@@ -115,11 +118,17 @@ func (c *Call) read(s string) error {
 		case one | kindVarint:
 			c.ID = f.number
 		case two | kindBytes:
-			c.add(false, false, f.bytes)
+			c.add(two, f.bytes)
 		case three | kindBytes:
-			c.add(true, false, f.bytes)
+			c.add(three, f.bytes)
 		case four | kindBytes:
-			c.add(true, true, f.bytes)
+			c.add(four, f.bytes)
+		case five | kindBytes:
+			c.add(five, f.bytes)
+		case six | kindBytes:
+			c.add(six, f.bytes)
+		case seven | kindBytes:
+			c.Terms += f.bytes
 		}
 	}
 	return nil
@@ -127,11 +136,12 @@ func (c *Call) read(s string) error {
 
 // add reads one of the kinds of a call: a later one replaces another kind, and goes on
 // with its own.
-func (c *Call) add(refund, partial bool, body string) {
-	if c.Refund == refund && c.Partial == partial {
+func (c *Call) add(kind uint64, body string) {
+	refund, partial, reserve, settle := kind == three || kind == four, kind == four, kind == five, kind == six
+	if c.Refund == refund && c.Partial == partial && c.Reserve == reserve && c.Settle == settle {
 		body = c.Body + body
 	}
-	c.Refund, c.Partial, c.Body = refund, partial, body
+	c.Refund, c.Partial, c.Reserve, c.Settle, c.Body = refund, partial, reserve, settle, body
 }
 
 // AppendReply appends a verdict to the replies of a CheckStreamResponse.
@@ -169,7 +179,8 @@ type Response struct {
 
 // Reply is the answer to one call: a verdict, or an error.
 type Reply struct {
-	ID uint64
+	ID   uint64
+	Held Held
 	Answer
 }
 
@@ -226,6 +237,10 @@ func (r *Reply) read(rules *Rules) error {
 			r.Err, err = readError(f.bytes)
 		case four | kindVarint:
 			owner = uint32(f.number)
+		case five | kindVarint:
+			r.Held.Number = f.number
+		case six | kindVarint:
+			r.Held.AtOwner = f.number != 0
 		}
 		if err != nil {
 			return err

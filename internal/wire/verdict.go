@@ -22,6 +22,9 @@ const (
 	vShadow      = n12
 	vExplanation = n13
 	vRuleID      = n14
+	vHeld        = n15
+	vInUse       = n16
+	vHold        = n17
 )
 
 // AppendVerdict appends the fields of a Verdict that is told at now. Numbers may be
@@ -58,6 +61,12 @@ func appendFigures(b []byte, v *limit.Verdict, now time.Time) []byte {
 	b = appendPresent(b, vRemaining, uint64(v.Remaining))
 	if v.Allowed || v.Reason == limit.NoReason {
 		b = appendDuration(b, vRetryAfter, v.RetryAfter)
+	}
+	if v.Held|v.InUse != 0 {
+		b = appendNumber(appendNumber(b, vHeld, uint64(v.Held)), vInUse, uint64(v.InUse))
+	}
+	if v.Rule.Algorithm == limit.Concurrency { // time gives nothing back
+		return b
 	}
 	// The verdict was given a little before now: the nearest millisecond is meant.
 	b = appendTime(b, vResetAt, now.Add(v.ResetAfter).Round(time.Millisecond))
@@ -160,6 +169,10 @@ func readFigure(f *field, v *limit.Verdict) (err error) {
 		v.Limit = int64(f.number)
 	case vRemaining | kindVarint:
 		v.Remaining = int64(f.number)
+	case vHeld | kindVarint:
+		v.Held = int64(f.number)
+	case vInUse | kindVarint:
+		v.InUse = int64(f.number)
 	case vRetryAfter | kindBytes:
 		v.RetryAfter, err = readDuration(f.bytes)
 	case vResetAfter | kindBytes:

@@ -84,7 +84,7 @@ func (Source) EnumDescriptor() ([]byte, []int) {
 	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{0}
 }
 
-// Reason says why no wait helps.
+// Reason says why no wait is known to help.
 type Reason int32
 
 const (
@@ -95,6 +95,8 @@ const (
 	Reason_REASON_MISSING_DIMENSION Reason = 2
 	// No owner could be asked, and on_failure is deny.
 	Reason_REASON_UNAVAILABLE Reason = 3
+	// Running requests hold what this one needs. Nobody knows when they end.
+	Reason_REASON_IN_USE Reason = 4
 )
 
 // Enum value maps for Reason.
@@ -104,12 +106,14 @@ var (
 		1: "REASON_COST_EXCEEDS_LIMIT",
 		2: "REASON_MISSING_DIMENSION",
 		3: "REASON_UNAVAILABLE",
+		4: "REASON_IN_USE",
 	}
 	Reason_value = map[string]int32{
 		"REASON_UNSPECIFIED":        0,
 		"REASON_COST_EXCEEDS_LIMIT": 1,
 		"REASON_MISSING_DIMENSION":  2,
 		"REASON_UNAVAILABLE":        3,
+		"REASON_IN_USE":             4,
 	}
 )
 
@@ -383,6 +387,333 @@ func (x *RefundRequest) GetSecret() bool {
 	return false
 }
 
+// ReserveRequest has the fields of a CheckRequest, and says how much is held for how long.
+type ReserveRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Key   string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Route string                 `protobuf:"bytes,2,opt,name=route,proto3" json:"route,omitempty"`
+	// The most that the request can cost. It is held, or the request is refused.
+	Cost       *int64            `protobuf:"varint,3,opt,name=cost,proto3,oneof" json:"cost,omitempty"`
+	Tier       string            `protobuf:"bytes,4,opt,name=tier,proto3" json:"tier,omitempty"`
+	Ip         string            `protobuf:"bytes,5,opt,name=ip,proto3" json:"ip,omitempty"`
+	Attributes map[string]string `protobuf:"bytes,6,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Peek       bool              `protobuf:"varint,7,opt,name=peek,proto3" json:"peek,omitempty"`
+	Explain    bool              `protobuf:"varint,8,opt,name=explain,proto3" json:"explain,omitempty"`
+	Claimed    bool              `protobuf:"varint,9,opt,name=claimed,proto3" json:"claimed,omitempty"`
+	Secret     bool              `protobuf:"varint,11,opt,name=secret,proto3" json:"secret,omitempty"`
+	// A guess in place of cost: each limit holds it, or what it has left if that is less.
+	// Absent, as cost is: the rule's estimate, or else 1,000.
+	Estimate *int64 `protobuf:"varint,12,opt,name=estimate,proto3,oneof" json:"estimate,omitempty"`
+	// After this time without Settle or Renew the hold ends, and costs what it holds.
+	// Absent: 60 seconds. At most a day.
+	Ttl           *durationpb.Duration `protobuf:"bytes,13,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReserveRequest) Reset() {
+	*x = ReserveRequest{}
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReserveRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReserveRequest) ProtoMessage() {}
+
+func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReserveRequest.ProtoReflect.Descriptor instead.
+func (*ReserveRequest) Descriptor() ([]byte, []int) {
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ReserveRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *ReserveRequest) GetRoute() string {
+	if x != nil {
+		return x.Route
+	}
+	return ""
+}
+
+func (x *ReserveRequest) GetCost() int64 {
+	if x != nil && x.Cost != nil {
+		return *x.Cost
+	}
+	return 0
+}
+
+func (x *ReserveRequest) GetTier() string {
+	if x != nil {
+		return x.Tier
+	}
+	return ""
+}
+
+func (x *ReserveRequest) GetIp() string {
+	if x != nil {
+		return x.Ip
+	}
+	return ""
+}
+
+func (x *ReserveRequest) GetAttributes() map[string]string {
+	if x != nil {
+		return x.Attributes
+	}
+	return nil
+}
+
+func (x *ReserveRequest) GetPeek() bool {
+	if x != nil {
+		return x.Peek
+	}
+	return false
+}
+
+func (x *ReserveRequest) GetExplain() bool {
+	if x != nil {
+		return x.Explain
+	}
+	return false
+}
+
+func (x *ReserveRequest) GetClaimed() bool {
+	if x != nil {
+		return x.Claimed
+	}
+	return false
+}
+
+func (x *ReserveRequest) GetSecret() bool {
+	if x != nil {
+		return x.Secret
+	}
+	return false
+}
+
+func (x *ReserveRequest) GetEstimate() int64 {
+	if x != nil && x.Estimate != nil {
+		return *x.Estimate
+	}
+	return 0
+}
+
+func (x *ReserveRequest) GetTtl() *durationpb.Duration {
+	if x != nil {
+		return x.Ttl
+	}
+	return nil
+}
+
+type SettleRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As the verdict of Reserve has it.
+	Hold string `protobuf:"bytes,1,opt,name=hold,proto3" json:"hold,omitempty"`
+	// What the request has cost, from 0 to 2^53-1. Absent: what was held.
+	Cost          *int64 `protobuf:"varint,2,opt,name=cost,proto3,oneof" json:"cost,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SettleRequest) Reset() {
+	*x = SettleRequest{}
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SettleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SettleRequest) ProtoMessage() {}
+
+func (x *SettleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SettleRequest.ProtoReflect.Descriptor instead.
+func (*SettleRequest) Descriptor() ([]byte, []int) {
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *SettleRequest) GetHold() string {
+	if x != nil {
+		return x.Hold
+	}
+	return ""
+}
+
+func (x *SettleRequest) GetCost() int64 {
+	if x != nil && x.Cost != nil {
+		return *x.Cost
+	}
+	return 0
+}
+
+type SettleResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SettleResponse) Reset() {
+	*x = SettleResponse{}
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SettleResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SettleResponse) ProtoMessage() {}
+
+func (x *SettleResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SettleResponse.ProtoReflect.Descriptor instead.
+func (*SettleResponse) Descriptor() ([]byte, []int) {
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{4}
+}
+
+type RenewRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// From 1 to 1,000.
+	Holds []string `protobuf:"bytes,1,rep,name=holds,proto3" json:"holds,omitempty"`
+	// From now on. Absent: 60 seconds. At most a day.
+	Ttl           *durationpb.Duration `protobuf:"bytes,2,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RenewRequest) Reset() {
+	*x = RenewRequest{}
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RenewRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RenewRequest) ProtoMessage() {}
+
+func (x *RenewRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
+func (*RenewRequest) Descriptor() ([]byte, []int) {
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *RenewRequest) GetHolds() []string {
+	if x != nil {
+		return x.Holds
+	}
+	return nil
+}
+
+func (x *RenewRequest) GetTtl() *durationpb.Duration {
+	if x != nil {
+		return x.Ttl
+	}
+	return nil
+}
+
+type RenewResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Those of the holds that have ended.
+	Unknown       []string `protobuf:"bytes,1,rep,name=unknown,proto3" json:"unknown,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RenewResponse) Reset() {
+	*x = RenewResponse{}
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RenewResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RenewResponse) ProtoMessage() {}
+
+func (x *RenewResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RenewResponse.ProtoReflect.Descriptor instead.
+func (*RenewResponse) Descriptor() ([]byte, []int) {
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *RenewResponse) GetUnknown() []string {
+	if x != nil {
+		return x.Unknown
+	}
+	return nil
+}
+
 // Verdict is the answer to a check. With several limits on one request it is that
 // of the limit that binds (denied: the longest wait; admitted: the least remaining
 // share), and limits has each.
@@ -400,7 +731,7 @@ type Verdict struct {
 	// when no wait helps, or none is known to.
 	RetryAfter *durationpb.Duration `protobuf:"bytes,4,opt,name=retry_after,json=retryAfter,proto3" json:"retry_after,omitempty"`
 	// When the whole budget is back, by the clock of the node that answers, to the
-	// nearest millisecond. Absent with limit.
+	// nearest millisecond. Absent with limit, and for a concurrency limit.
 	ResetAt *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"`
 	// The same as a duration, exactly: for clients whose clock may be off.
 	ResetAfter *durationpb.Duration `protobuf:"bytes,6,opt,name=reset_after,json=resetAfter,proto3" json:"reset_after,omitempty"`
@@ -409,7 +740,7 @@ type Verdict struct {
 	// Who decided. Give back (see Refund) only what an owner took: of several limits, each
 	// in limits that is allowed and has SOURCE_OWNER.
 	Source Source `protobuf:"varint,8,opt,name=source,proto3,enum=ringlimit.v1.Source" json:"source,omitempty"`
-	// Why the request is refused however long it waits.
+	// Why the request is refused, if no wait is known to help.
 	Reason Reason `protobuf:"varint,9,opt,name=reason,proto3,enum=ringlimit.v1.Reason" json:"reason,omitempty"`
 	// How long an admitted request of a leaky_bucket has to wait for its turn. A
 	// gateway waits it out before it passes the request on. Absent: not at all.
@@ -424,14 +755,20 @@ type Verdict struct {
 	Explanation string `protobuf:"bytes,13,opt,name=explanation,proto3" json:"explanation,omitempty"`
 	// In CheckBatchResponse and CheckStreamResponse: which of the rules there it is.
 	// 0: none.
-	RuleId        uint32 `protobuf:"varint,14,opt,name=rule_id,json=ruleId,proto3" json:"rule_id,omitempty"`
+	RuleId uint32 `protobuf:"varint,14,opt,name=rule_id,json=ruleId,proto3" json:"rule_id,omitempty"`
+	// What this request holds of the limit.
+	Held int64 `protobuf:"varint,15,opt,name=held,proto3" json:"held,omitempty"`
+	// What all running requests hold of it.
+	InUse int64 `protobuf:"varint,16,opt,name=in_use,json=inUse,proto3" json:"in_use,omitempty"`
+	// Of Reserve: the id for Settle and Renew. Empty: nothing is held.
+	Hold          string `protobuf:"bytes,17,opt,name=hold,proto3" json:"hold,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Verdict) Reset() {
 	*x = Verdict{}
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[2]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -443,7 +780,7 @@ func (x *Verdict) String() string {
 func (*Verdict) ProtoMessage() {}
 
 func (x *Verdict) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[2]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -456,7 +793,7 @@ func (x *Verdict) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Verdict.ProtoReflect.Descriptor instead.
 func (*Verdict) Descriptor() ([]byte, []int) {
-	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{2}
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Verdict) GetAllowed() bool {
@@ -557,6 +894,27 @@ func (x *Verdict) GetRuleId() uint32 {
 	return 0
 }
 
+func (x *Verdict) GetHeld() int64 {
+	if x != nil {
+		return x.Held
+	}
+	return 0
+}
+
+func (x *Verdict) GetInUse() int64 {
+	if x != nil {
+		return x.InUse
+	}
+	return 0
+}
+
+func (x *Verdict) GetHold() string {
+	if x != nil {
+		return x.Hold
+	}
+	return ""
+}
+
 // Rule is what clients are told about a rule: enough for the RateLimit header
 // fields, for example.
 type Rule struct {
@@ -565,11 +923,11 @@ type Rule struct {
 	Id   uint32 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Tier string `protobuf:"bytes,3,opt,name=tier,proto3" json:"tier,omitempty"`
-	// token_bucket, leaky_bucket, fixed_window, sliding_window_log or
-	// sliding_window_counter.
+	// token_bucket, leaky_bucket, fixed_window, sliding_window_log,
+	// sliding_window_counter or concurrency.
 	Algorithm string `protobuf:"bytes,4,opt,name=algorithm,proto3" json:"algorithm,omitempty"`
 	Limit     int64  `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Absent with a calendar.
+	// Absent with a calendar, and for concurrency.
 	Window *durationpb.Duration `protobuf:"bytes,6,opt,name=window,proto3" json:"window,omitempty"`
 	// day or month: the window is one of the calendar. Empty: it is not.
 	Calendar string `protobuf:"bytes,7,opt,name=calendar,proto3" json:"calendar,omitempty"`
@@ -578,15 +936,19 @@ type Rule struct {
 	Burst    int64  `protobuf:"varint,9,opt,name=burst,proto3" json:"burst,omitempty"`
 	// Spread what clients are told to wait, so that those refused together do not
 	// come back together.
-	RetryJitter   bool `protobuf:"varint,10,opt,name=retry_jitter,json=retryJitter,proto3" json:"retry_jitter,omitempty"`
-	Shadow        bool `protobuf:"varint,11,opt,name=shadow,proto3" json:"shadow,omitempty"`
+	RetryJitter bool `protobuf:"varint,10,opt,name=retry_jitter,json=retryJitter,proto3" json:"retry_jitter,omitempty"`
+	Shadow      bool `protobuf:"varint,11,opt,name=shadow,proto3" json:"shadow,omitempty"`
+	// What a request holds that names no amount. 0: the rule has no estimate.
+	Estimate int64 `protobuf:"varint,12,opt,name=estimate,proto3" json:"estimate,omitempty"`
+	// The rule counts requests, whatever they cost.
+	PerRequest    bool `protobuf:"varint,13,opt,name=per_request,json=perRequest,proto3" json:"per_request,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Rule) Reset() {
 	*x = Rule{}
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[3]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -598,7 +960,7 @@ func (x *Rule) String() string {
 func (*Rule) ProtoMessage() {}
 
 func (x *Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[3]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -611,7 +973,7 @@ func (x *Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rule.ProtoReflect.Descriptor instead.
 func (*Rule) Descriptor() ([]byte, []int) {
-	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{3}
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Rule) GetId() uint32 {
@@ -691,6 +1053,20 @@ func (x *Rule) GetShadow() bool {
 	return false
 }
 
+func (x *Rule) GetEstimate() int64 {
+	if x != nil {
+		return x.Estimate
+	}
+	return 0
+}
+
+func (x *Rule) GetPerRequest() bool {
+	if x != nil {
+		return x.PerRequest
+	}
+	return false
+}
+
 // CheckBatchRequest is up to 1,000 checks. At most 32 of them are explained.
 type CheckBatchRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -701,7 +1077,7 @@ type CheckBatchRequest struct {
 
 func (x *CheckBatchRequest) Reset() {
 	*x = CheckBatchRequest{}
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[4]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -713,7 +1089,7 @@ func (x *CheckBatchRequest) String() string {
 func (*CheckBatchRequest) ProtoMessage() {}
 
 func (x *CheckBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[4]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -726,7 +1102,7 @@ func (x *CheckBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckBatchRequest.ProtoReflect.Descriptor instead.
 func (*CheckBatchRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{4}
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CheckBatchRequest) GetChecks() []*CheckRequest {
@@ -748,7 +1124,7 @@ type CheckBatchResponse struct {
 
 func (x *CheckBatchResponse) Reset() {
 	*x = CheckBatchResponse{}
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[5]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -760,7 +1136,7 @@ func (x *CheckBatchResponse) String() string {
 func (*CheckBatchResponse) ProtoMessage() {}
 
 func (x *CheckBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[5]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -773,7 +1149,7 @@ func (x *CheckBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckBatchResponse.ProtoReflect.Descriptor instead.
 func (*CheckBatchResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{5}
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CheckBatchResponse) GetResults() []*CheckResult {
@@ -803,7 +1179,7 @@ type CheckResult struct {
 
 func (x *CheckResult) Reset() {
 	*x = CheckResult{}
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[6]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -815,7 +1191,7 @@ func (x *CheckResult) String() string {
 func (*CheckResult) ProtoMessage() {}
 
 func (x *CheckResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[6]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -828,7 +1204,7 @@ func (x *CheckResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckResult.ProtoReflect.Descriptor instead.
 func (*CheckResult) Descriptor() ([]byte, []int) {
-	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{6}
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CheckResult) GetResult() isCheckResult_Result {
@@ -887,7 +1263,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[7]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -899,7 +1275,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[7]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -912,7 +1288,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{7}
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Error) GetCode() int32 {
@@ -949,7 +1325,7 @@ type CheckStreamRequest struct {
 
 func (x *CheckStreamRequest) Reset() {
 	*x = CheckStreamRequest{}
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[8]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -961,7 +1337,7 @@ func (x *CheckStreamRequest) String() string {
 func (*CheckStreamRequest) ProtoMessage() {}
 
 func (x *CheckStreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[8]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -974,7 +1350,7 @@ func (x *CheckStreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckStreamRequest.ProtoReflect.Descriptor instead.
 func (*CheckStreamRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{8}
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CheckStreamRequest) GetCalls() []*Call {
@@ -991,7 +1367,7 @@ func (x *CheckStreamRequest) GetTimeout() *durationpb.Duration {
 	return nil
 }
 
-// Call is a check or a refund on a stream. Neither may ask for an explanation.
+// Call is one call on a stream. None may ask for an explanation.
 type Call struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Chosen by the client; the reply bears it. Two calls under way must differ.
@@ -1001,14 +1377,19 @@ type Call struct {
 	//	*Call_Check
 	//	*Call_Refund
 	//	*Call_PartialRefund
-	Call          isCall_Call `protobuf_oneof:"call"`
+	//	*Call_Reserve
+	//	*Call_Settle
+	Call isCall_Call `protobuf_oneof:"call"`
+	// Of a reserve, or of a check. In a check only those limits hold whose rules say so, by
+	// an estimate or as concurrency limits, and a node that does not know holds charges all.
+	Terms         *HoldTerms `protobuf:"bytes,7,opt,name=terms,proto3" json:"terms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Call) Reset() {
 	*x = Call{}
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[9]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1020,7 +1401,7 @@ func (x *Call) String() string {
 func (*Call) ProtoMessage() {}
 
 func (x *Call) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[9]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1033,7 +1414,7 @@ func (x *Call) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Call.ProtoReflect.Descriptor instead.
 func (*Call) Descriptor() ([]byte, []int) {
-	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{9}
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Call) GetId() uint64 {
@@ -1077,6 +1458,31 @@ func (x *Call) GetPartialRefund() *RefundRequest {
 	return nil
 }
 
+func (x *Call) GetReserve() *CheckRequest {
+	if x != nil {
+		if x, ok := x.Call.(*Call_Reserve); ok {
+			return x.Reserve
+		}
+	}
+	return nil
+}
+
+func (x *Call) GetSettle() *StreamSettle {
+	if x != nil {
+		if x, ok := x.Call.(*Call_Settle); ok {
+			return x.Settle
+		}
+	}
+	return nil
+}
+
+func (x *Call) GetTerms() *HoldTerms {
+	if x != nil {
+		return x.Terms
+	}
+	return nil
+}
+
 type isCall_Call interface {
 	isCall_Call()
 }
@@ -1094,11 +1500,156 @@ type Call_PartialRefund struct {
 	PartialRefund *RefundRequest `protobuf:"bytes,4,opt,name=partial_refund,json=partialRefund,proto3,oneof"`
 }
 
+type Call_Reserve struct {
+	// It needs terms. A node that does not know it misses the key, and counts nothing.
+	Reserve *CheckRequest `protobuf:"bytes,5,opt,name=reserve,proto3,oneof"`
+}
+
+type Call_Settle struct {
+	// It is done before the other calls of its message, and those of later ones.
+	Settle *StreamSettle `protobuf:"bytes,6,opt,name=settle,proto3,oneof"`
+}
+
 func (*Call_Check) isCall_Call() {}
 
 func (*Call_Refund) isCall_Call() {}
 
 func (*Call_PartialRefund) isCall_Call() {}
+
+func (*Call_Reserve) isCall_Call() {}
+
+func (*Call_Settle) isCall_Call() {}
+
+// HoldTerms is how a call on a stream holds. Its hold has no ttl: it ends 5 to 6 seconds
+// after the stream's last message, and then costs what it holds.
+type HoldTerms struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Chosen by the client, from 1 up. The holds of a stream must differ.
+	Number uint64 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	// As in ReserveRequest. 0: none.
+	Estimate int64 `protobuf:"varint,2,opt,name=estimate,proto3" json:"estimate,omitempty"`
+	// The request runs already, and the node that had its hold is gone. It is held without
+	// asking for room, and what was charged at once is not charged again.
+	Resume        bool `protobuf:"varint,3,opt,name=resume,proto3" json:"resume,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HoldTerms) Reset() {
+	*x = HoldTerms{}
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HoldTerms) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HoldTerms) ProtoMessage() {}
+
+func (x *HoldTerms) ProtoReflect() protoreflect.Message {
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HoldTerms.ProtoReflect.Descriptor instead.
+func (*HoldTerms) Descriptor() ([]byte, []int) {
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *HoldTerms) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *HoldTerms) GetEstimate() int64 {
+	if x != nil {
+		return x.Estimate
+	}
+	return 0
+}
+
+func (x *HoldTerms) GetResume() bool {
+	if x != nil {
+		return x.Resume
+	}
+	return false
+}
+
+// StreamSettle ends a hold that was taken on a stream to the same node. Its reply is a
+// verdict that says only allowed, or the error NOT_FOUND.
+type StreamSettle struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The header "ringlimit-session" of the stream that took the hold. Empty: this one.
+	Session string `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	// 0: no hold ends. The call is a sign of life, and so is its reply.
+	Number uint64 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	// As in SettleRequest.
+	Cost          *int64 `protobuf:"varint,3,opt,name=cost,proto3,oneof" json:"cost,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StreamSettle) Reset() {
+	*x = StreamSettle{}
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StreamSettle) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StreamSettle) ProtoMessage() {}
+
+func (x *StreamSettle) ProtoReflect() protoreflect.Message {
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StreamSettle.ProtoReflect.Descriptor instead.
+func (*StreamSettle) Descriptor() ([]byte, []int) {
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *StreamSettle) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *StreamSettle) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *StreamSettle) GetCost() int64 {
+	if x != nil && x.Cost != nil {
+		return *x.Cost
+	}
+	return 0
+}
 
 // CheckStreamResponse is replies that became ready together.
 type CheckStreamResponse struct {
@@ -1119,7 +1670,7 @@ type CheckStreamResponse struct {
 
 func (x *CheckStreamResponse) Reset() {
 	*x = CheckStreamResponse{}
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[10]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1131,7 +1682,7 @@ func (x *CheckStreamResponse) String() string {
 func (*CheckStreamResponse) ProtoMessage() {}
 
 func (x *CheckStreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[10]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1144,7 +1695,7 @@ func (x *CheckStreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckStreamResponse.ProtoReflect.Descriptor instead.
 func (*CheckStreamResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{10}
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CheckStreamResponse) GetReplies() []*Reply {
@@ -1186,14 +1737,19 @@ type Reply struct {
 	// Another node has admitted the call: this is its number. The next call with the same
 	// key costs a hop less on a stream to that node: one whose header "ringlimit-node" has
 	// the number. Absent: there is nothing to be gained.
-	Owner         uint32 `protobuf:"varint,4,opt,name=owner,proto3" json:"owner,omitempty"`
+	Owner uint32 `protobuf:"varint,4,opt,name=owner,proto3" json:"owner,omitempty"`
+	// The number in the call's terms, if it holds something. It has to be settled.
+	Hold uint64 `protobuf:"varint,5,opt,name=hold,proto3" json:"hold,omitempty"`
+	// With hold: this node owns the counter, too, so its crash would lose the hold until the
+	// client has resumed it. Later holds of the key are safer at another node.
+	AtOwner       bool `protobuf:"varint,6,opt,name=at_owner,json=atOwner,proto3" json:"at_owner,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[11]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1205,7 +1761,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[11]
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1218,7 +1774,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{11}
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Reply) GetId() uint64 {
@@ -1258,6 +1814,20 @@ func (x *Reply) GetOwner() uint32 {
 		return x.Owner
 	}
 	return 0
+}
+
+func (x *Reply) GetHold() uint64 {
+	if x != nil {
+		return x.Hold
+	}
+	return 0
+}
+
+func (x *Reply) GetAtOwner() bool {
+	if x != nil {
+		return x.AtOwner
+	}
+	return false
 }
 
 type isReply_Reply interface {
@@ -1314,7 +1884,37 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_cost\"\xcb\x04\n" +
+	"\x05_cost\"\xc6\x03\n" +
+	"\x0eReserveRequest\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05route\x18\x02 \x01(\tR\x05route\x12\x17\n" +
+	"\x04cost\x18\x03 \x01(\x03H\x00R\x04cost\x88\x01\x01\x12\x12\n" +
+	"\x04tier\x18\x04 \x01(\tR\x04tier\x12\x0e\n" +
+	"\x02ip\x18\x05 \x01(\tR\x02ip\x12L\n" +
+	"\n" +
+	"attributes\x18\x06 \x03(\v2,.ringlimit.v1.ReserveRequest.AttributesEntryR\n" +
+	"attributes\x12\x12\n" +
+	"\x04peek\x18\a \x01(\bR\x04peek\x12\x18\n" +
+	"\aexplain\x18\b \x01(\bR\aexplain\x12\x18\n" +
+	"\aclaimed\x18\t \x01(\bR\aclaimed\x12\x16\n" +
+	"\x06secret\x18\v \x01(\bR\x06secret\x12\x1f\n" +
+	"\bestimate\x18\f \x01(\x03H\x01R\bestimate\x88\x01\x01\x12+\n" +
+	"\x03ttl\x18\r \x01(\v2\x19.google.protobuf.DurationR\x03ttl\x1a=\n" +
+	"\x0fAttributesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
+	"\x05_costB\v\n" +
+	"\t_estimate\"E\n" +
+	"\rSettleRequest\x12\x12\n" +
+	"\x04hold\x18\x01 \x01(\tR\x04hold\x12\x17\n" +
+	"\x04cost\x18\x02 \x01(\x03H\x00R\x04cost\x88\x01\x01B\a\n" +
+	"\x05_cost\"\x10\n" +
+	"\x0eSettleResponse\"Q\n" +
+	"\fRenewRequest\x12\x14\n" +
+	"\x05holds\x18\x01 \x03(\tR\x05holds\x12+\n" +
+	"\x03ttl\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03ttl\")\n" +
+	"\rRenewResponse\x12\x18\n" +
+	"\aunknown\x18\x01 \x03(\tR\aunknown\"\x8a\x05\n" +
 	"\aVerdict\x12\x18\n" +
 	"\aallowed\x18\x01 \x01(\bR\aallowed\x12\x19\n" +
 	"\x05limit\x18\x02 \x01(\x03H\x00R\x05limit\x88\x01\x01\x12!\n" +
@@ -1332,10 +1932,13 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x06limits\x18\v \x03(\v2\x15.ringlimit.v1.VerdictR\x06limits\x12\x16\n" +
 	"\x06shadow\x18\f \x01(\bR\x06shadow\x12 \n" +
 	"\vexplanation\x18\r \x01(\tR\vexplanation\x12\x17\n" +
-	"\arule_id\x18\x0e \x01(\rR\x06ruleIdB\b\n" +
+	"\arule_id\x18\x0e \x01(\rR\x06ruleId\x12\x12\n" +
+	"\x04held\x18\x0f \x01(\x03R\x04held\x12\x15\n" +
+	"\x06in_use\x18\x10 \x01(\x03R\x05inUse\x12\x12\n" +
+	"\x04hold\x18\x11 \x01(\tR\x04holdB\b\n" +
 	"\x06_limitB\f\n" +
 	"\n" +
-	"_remaining\"\xae\x02\n" +
+	"_remaining\"\xeb\x02\n" +
 	"\x04Rule\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -1348,7 +1951,10 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x05burst\x18\t \x01(\x03R\x05burst\x12!\n" +
 	"\fretry_jitter\x18\n" +
 	" \x01(\bR\vretryJitter\x12\x16\n" +
-	"\x06shadow\x18\v \x01(\bR\x06shadow\"G\n" +
+	"\x06shadow\x18\v \x01(\bR\x06shadow\x12\x1a\n" +
+	"\bestimate\x18\f \x01(\x03R\bestimate\x12\x1f\n" +
+	"\vper_request\x18\r \x01(\bR\n" +
+	"perRequest\"G\n" +
 	"\x11CheckBatchRequest\x122\n" +
 	"\x06checks\x18\x01 \x03(\v2\x1a.ringlimit.v1.CheckRequestR\x06checks\"s\n" +
 	"\x12CheckBatchResponse\x123\n" +
@@ -1364,40 +1970,58 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x05field\x18\x03 \x01(\tR\x05field\"s\n" +
 	"\x12CheckStreamRequest\x12(\n" +
 	"\x05calls\x18\x01 \x03(\v2\x12.ringlimit.v1.CallR\x05calls\x123\n" +
-	"\atimeout\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\xcf\x01\n" +
+	"\atimeout\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\xec\x02\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x122\n" +
 	"\x05check\x18\x02 \x01(\v2\x1a.ringlimit.v1.CheckRequestH\x00R\x05check\x125\n" +
 	"\x06refund\x18\x03 \x01(\v2\x1b.ringlimit.v1.RefundRequestH\x00R\x06refund\x12D\n" +
-	"\x0epartial_refund\x18\x04 \x01(\v2\x1b.ringlimit.v1.RefundRequestH\x00R\rpartialRefundB\x06\n" +
-	"\x04call\"\xa0\x01\n" +
+	"\x0epartial_refund\x18\x04 \x01(\v2\x1b.ringlimit.v1.RefundRequestH\x00R\rpartialRefund\x126\n" +
+	"\areserve\x18\x05 \x01(\v2\x1a.ringlimit.v1.CheckRequestH\x00R\areserve\x124\n" +
+	"\x06settle\x18\x06 \x01(\v2\x1a.ringlimit.v1.StreamSettleH\x00R\x06settle\x12-\n" +
+	"\x05terms\x18\a \x01(\v2\x17.ringlimit.v1.HoldTermsR\x05termsB\x06\n" +
+	"\x04call\"W\n" +
+	"\tHoldTerms\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x1a\n" +
+	"\bestimate\x18\x02 \x01(\x03R\bestimate\x12\x16\n" +
+	"\x06resume\x18\x03 \x01(\bR\x06resume\"b\n" +
+	"\fStreamSettle\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x17\n" +
+	"\x04cost\x18\x03 \x01(\x03H\x00R\x04cost\x88\x01\x01B\a\n" +
+	"\x05_cost\"\xa0\x01\n" +
 	"\x13CheckStreamResponse\x12-\n" +
 	"\areplies\x18\x01 \x03(\v2\x13.ringlimit.v1.ReplyR\areplies\x12\x14\n" +
 	"\x05taken\x18\x02 \x01(\x04R\x05taken\x12(\n" +
 	"\x05rules\x18\x03 \x03(\v2\x12.ringlimit.v1.RuleR\x05rules\x12\x1a\n" +
-	"\bfarewell\x18\x04 \x01(\bR\bfarewell\"\x96\x01\n" +
+	"\bfarewell\x18\x04 \x01(\bR\bfarewell\"\xc5\x01\n" +
 	"\x05Reply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x121\n" +
 	"\averdict\x18\x02 \x01(\v2\x15.ringlimit.v1.VerdictH\x00R\averdict\x12+\n" +
 	"\x05error\x18\x03 \x01(\v2\x13.ringlimit.v1.ErrorH\x00R\x05error\x12\x14\n" +
-	"\x05owner\x18\x04 \x01(\rR\x05ownerB\a\n" +
+	"\x05owner\x18\x04 \x01(\rR\x05owner\x12\x12\n" +
+	"\x04hold\x18\x05 \x01(\x04R\x04hold\x12\x19\n" +
+	"\bat_owner\x18\x06 \x01(\bR\aatOwnerB\a\n" +
 	"\x05reply*^\n" +
 	"\x06Source\x12\x16\n" +
 	"\x12SOURCE_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fSOURCE_OWNER\x10\x01\x12\x15\n" +
 	"\x11SOURCE_DENY_CACHE\x10\x02\x12\x13\n" +
-	"\x0fSOURCE_FALLBACK\x10\x03*u\n" +
+	"\x0fSOURCE_FALLBACK\x10\x03*\x88\x01\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x1d\n" +
 	"\x19REASON_COST_EXCEEDS_LIMIT\x10\x01\x12\x1c\n" +
 	"\x18REASON_MISSING_DIMENSION\x10\x02\x12\x16\n" +
-	"\x12REASON_UNAVAILABLE\x10\x032\xb0\x02\n" +
+	"\x12REASON_UNAVAILABLE\x10\x03\x12\x11\n" +
+	"\rREASON_IN_USE\x10\x042\xf7\x03\n" +
 	"\vRateLimiter\x12:\n" +
 	"\x05Check\x12\x1a.ringlimit.v1.CheckRequest\x1a\x15.ringlimit.v1.Verdict\x12O\n" +
 	"\n" +
 	"CheckBatch\x12\x1f.ringlimit.v1.CheckBatchRequest\x1a .ringlimit.v1.CheckBatchResponse\x12<\n" +
 	"\x06Refund\x12\x1b.ringlimit.v1.RefundRequest\x1a\x15.ringlimit.v1.Verdict\x12V\n" +
-	"\vCheckStream\x12 .ringlimit.v1.CheckStreamRequest\x1a!.ringlimit.v1.CheckStreamResponse(\x010\x01BX\n" +
+	"\vCheckStream\x12 .ringlimit.v1.CheckStreamRequest\x1a!.ringlimit.v1.CheckStreamResponse(\x010\x01\x12>\n" +
+	"\aReserve\x12\x1c.ringlimit.v1.ReserveRequest\x1a\x15.ringlimit.v1.Verdict\x12C\n" +
+	"\x06Settle\x12\x1b.ringlimit.v1.SettleRequest\x1a\x1c.ringlimit.v1.SettleResponse\x12@\n" +
+	"\x05Renew\x12\x1a.ringlimit.v1.RenewRequest\x1a\x1b.ringlimit.v1.RenewResponseBX\n" +
 	"\x17com.github.ringlimit.v1P\x01Z;github.com/ringlimit/ringlimit/api/ringlimit/v1;ringlimitv1b\x06proto3"
 
 var (
@@ -1413,66 +2037,86 @@ func file_ringlimit_v1_ratelimiter_proto_rawDescGZIP() []byte {
 }
 
 var file_ringlimit_v1_ratelimiter_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ringlimit_v1_ratelimiter_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_ringlimit_v1_ratelimiter_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_ringlimit_v1_ratelimiter_proto_goTypes = []any{
 	(Source)(0),                   // 0: ringlimit.v1.Source
 	(Reason)(0),                   // 1: ringlimit.v1.Reason
 	(*CheckRequest)(nil),          // 2: ringlimit.v1.CheckRequest
 	(*RefundRequest)(nil),         // 3: ringlimit.v1.RefundRequest
-	(*Verdict)(nil),               // 4: ringlimit.v1.Verdict
-	(*Rule)(nil),                  // 5: ringlimit.v1.Rule
-	(*CheckBatchRequest)(nil),     // 6: ringlimit.v1.CheckBatchRequest
-	(*CheckBatchResponse)(nil),    // 7: ringlimit.v1.CheckBatchResponse
-	(*CheckResult)(nil),           // 8: ringlimit.v1.CheckResult
-	(*Error)(nil),                 // 9: ringlimit.v1.Error
-	(*CheckStreamRequest)(nil),    // 10: ringlimit.v1.CheckStreamRequest
-	(*Call)(nil),                  // 11: ringlimit.v1.Call
-	(*CheckStreamResponse)(nil),   // 12: ringlimit.v1.CheckStreamResponse
-	(*Reply)(nil),                 // 13: ringlimit.v1.Reply
-	nil,                           // 14: ringlimit.v1.CheckRequest.AttributesEntry
-	nil,                           // 15: ringlimit.v1.RefundRequest.AttributesEntry
-	(*durationpb.Duration)(nil),   // 16: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
+	(*ReserveRequest)(nil),        // 4: ringlimit.v1.ReserveRequest
+	(*SettleRequest)(nil),         // 5: ringlimit.v1.SettleRequest
+	(*SettleResponse)(nil),        // 6: ringlimit.v1.SettleResponse
+	(*RenewRequest)(nil),          // 7: ringlimit.v1.RenewRequest
+	(*RenewResponse)(nil),         // 8: ringlimit.v1.RenewResponse
+	(*Verdict)(nil),               // 9: ringlimit.v1.Verdict
+	(*Rule)(nil),                  // 10: ringlimit.v1.Rule
+	(*CheckBatchRequest)(nil),     // 11: ringlimit.v1.CheckBatchRequest
+	(*CheckBatchResponse)(nil),    // 12: ringlimit.v1.CheckBatchResponse
+	(*CheckResult)(nil),           // 13: ringlimit.v1.CheckResult
+	(*Error)(nil),                 // 14: ringlimit.v1.Error
+	(*CheckStreamRequest)(nil),    // 15: ringlimit.v1.CheckStreamRequest
+	(*Call)(nil),                  // 16: ringlimit.v1.Call
+	(*HoldTerms)(nil),             // 17: ringlimit.v1.HoldTerms
+	(*StreamSettle)(nil),          // 18: ringlimit.v1.StreamSettle
+	(*CheckStreamResponse)(nil),   // 19: ringlimit.v1.CheckStreamResponse
+	(*Reply)(nil),                 // 20: ringlimit.v1.Reply
+	nil,                           // 21: ringlimit.v1.CheckRequest.AttributesEntry
+	nil,                           // 22: ringlimit.v1.RefundRequest.AttributesEntry
+	nil,                           // 23: ringlimit.v1.ReserveRequest.AttributesEntry
+	(*durationpb.Duration)(nil),   // 24: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
 }
 var file_ringlimit_v1_ratelimiter_proto_depIdxs = []int32{
-	14, // 0: ringlimit.v1.CheckRequest.attributes:type_name -> ringlimit.v1.CheckRequest.AttributesEntry
-	15, // 1: ringlimit.v1.RefundRequest.attributes:type_name -> ringlimit.v1.RefundRequest.AttributesEntry
-	5,  // 2: ringlimit.v1.RefundRequest.only:type_name -> ringlimit.v1.Rule
-	16, // 3: ringlimit.v1.Verdict.retry_after:type_name -> google.protobuf.Duration
-	17, // 4: ringlimit.v1.Verdict.reset_at:type_name -> google.protobuf.Timestamp
-	16, // 5: ringlimit.v1.Verdict.reset_after:type_name -> google.protobuf.Duration
-	0,  // 6: ringlimit.v1.Verdict.source:type_name -> ringlimit.v1.Source
-	1,  // 7: ringlimit.v1.Verdict.reason:type_name -> ringlimit.v1.Reason
-	16, // 8: ringlimit.v1.Verdict.delay:type_name -> google.protobuf.Duration
-	4,  // 9: ringlimit.v1.Verdict.limits:type_name -> ringlimit.v1.Verdict
-	16, // 10: ringlimit.v1.Rule.window:type_name -> google.protobuf.Duration
-	2,  // 11: ringlimit.v1.CheckBatchRequest.checks:type_name -> ringlimit.v1.CheckRequest
-	8,  // 12: ringlimit.v1.CheckBatchResponse.results:type_name -> ringlimit.v1.CheckResult
-	5,  // 13: ringlimit.v1.CheckBatchResponse.rules:type_name -> ringlimit.v1.Rule
-	4,  // 14: ringlimit.v1.CheckResult.verdict:type_name -> ringlimit.v1.Verdict
-	9,  // 15: ringlimit.v1.CheckResult.error:type_name -> ringlimit.v1.Error
-	11, // 16: ringlimit.v1.CheckStreamRequest.calls:type_name -> ringlimit.v1.Call
-	16, // 17: ringlimit.v1.CheckStreamRequest.timeout:type_name -> google.protobuf.Duration
-	2,  // 18: ringlimit.v1.Call.check:type_name -> ringlimit.v1.CheckRequest
-	3,  // 19: ringlimit.v1.Call.refund:type_name -> ringlimit.v1.RefundRequest
-	3,  // 20: ringlimit.v1.Call.partial_refund:type_name -> ringlimit.v1.RefundRequest
-	13, // 21: ringlimit.v1.CheckStreamResponse.replies:type_name -> ringlimit.v1.Reply
-	5,  // 22: ringlimit.v1.CheckStreamResponse.rules:type_name -> ringlimit.v1.Rule
-	4,  // 23: ringlimit.v1.Reply.verdict:type_name -> ringlimit.v1.Verdict
-	9,  // 24: ringlimit.v1.Reply.error:type_name -> ringlimit.v1.Error
-	2,  // 25: ringlimit.v1.RateLimiter.Check:input_type -> ringlimit.v1.CheckRequest
-	6,  // 26: ringlimit.v1.RateLimiter.CheckBatch:input_type -> ringlimit.v1.CheckBatchRequest
-	3,  // 27: ringlimit.v1.RateLimiter.Refund:input_type -> ringlimit.v1.RefundRequest
-	10, // 28: ringlimit.v1.RateLimiter.CheckStream:input_type -> ringlimit.v1.CheckStreamRequest
-	4,  // 29: ringlimit.v1.RateLimiter.Check:output_type -> ringlimit.v1.Verdict
-	7,  // 30: ringlimit.v1.RateLimiter.CheckBatch:output_type -> ringlimit.v1.CheckBatchResponse
-	4,  // 31: ringlimit.v1.RateLimiter.Refund:output_type -> ringlimit.v1.Verdict
-	12, // 32: ringlimit.v1.RateLimiter.CheckStream:output_type -> ringlimit.v1.CheckStreamResponse
-	29, // [29:33] is the sub-list for method output_type
-	25, // [25:29] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	21, // 0: ringlimit.v1.CheckRequest.attributes:type_name -> ringlimit.v1.CheckRequest.AttributesEntry
+	22, // 1: ringlimit.v1.RefundRequest.attributes:type_name -> ringlimit.v1.RefundRequest.AttributesEntry
+	10, // 2: ringlimit.v1.RefundRequest.only:type_name -> ringlimit.v1.Rule
+	23, // 3: ringlimit.v1.ReserveRequest.attributes:type_name -> ringlimit.v1.ReserveRequest.AttributesEntry
+	24, // 4: ringlimit.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
+	24, // 5: ringlimit.v1.RenewRequest.ttl:type_name -> google.protobuf.Duration
+	24, // 6: ringlimit.v1.Verdict.retry_after:type_name -> google.protobuf.Duration
+	25, // 7: ringlimit.v1.Verdict.reset_at:type_name -> google.protobuf.Timestamp
+	24, // 8: ringlimit.v1.Verdict.reset_after:type_name -> google.protobuf.Duration
+	0,  // 9: ringlimit.v1.Verdict.source:type_name -> ringlimit.v1.Source
+	1,  // 10: ringlimit.v1.Verdict.reason:type_name -> ringlimit.v1.Reason
+	24, // 11: ringlimit.v1.Verdict.delay:type_name -> google.protobuf.Duration
+	9,  // 12: ringlimit.v1.Verdict.limits:type_name -> ringlimit.v1.Verdict
+	24, // 13: ringlimit.v1.Rule.window:type_name -> google.protobuf.Duration
+	2,  // 14: ringlimit.v1.CheckBatchRequest.checks:type_name -> ringlimit.v1.CheckRequest
+	13, // 15: ringlimit.v1.CheckBatchResponse.results:type_name -> ringlimit.v1.CheckResult
+	10, // 16: ringlimit.v1.CheckBatchResponse.rules:type_name -> ringlimit.v1.Rule
+	9,  // 17: ringlimit.v1.CheckResult.verdict:type_name -> ringlimit.v1.Verdict
+	14, // 18: ringlimit.v1.CheckResult.error:type_name -> ringlimit.v1.Error
+	16, // 19: ringlimit.v1.CheckStreamRequest.calls:type_name -> ringlimit.v1.Call
+	24, // 20: ringlimit.v1.CheckStreamRequest.timeout:type_name -> google.protobuf.Duration
+	2,  // 21: ringlimit.v1.Call.check:type_name -> ringlimit.v1.CheckRequest
+	3,  // 22: ringlimit.v1.Call.refund:type_name -> ringlimit.v1.RefundRequest
+	3,  // 23: ringlimit.v1.Call.partial_refund:type_name -> ringlimit.v1.RefundRequest
+	2,  // 24: ringlimit.v1.Call.reserve:type_name -> ringlimit.v1.CheckRequest
+	18, // 25: ringlimit.v1.Call.settle:type_name -> ringlimit.v1.StreamSettle
+	17, // 26: ringlimit.v1.Call.terms:type_name -> ringlimit.v1.HoldTerms
+	20, // 27: ringlimit.v1.CheckStreamResponse.replies:type_name -> ringlimit.v1.Reply
+	10, // 28: ringlimit.v1.CheckStreamResponse.rules:type_name -> ringlimit.v1.Rule
+	9,  // 29: ringlimit.v1.Reply.verdict:type_name -> ringlimit.v1.Verdict
+	14, // 30: ringlimit.v1.Reply.error:type_name -> ringlimit.v1.Error
+	2,  // 31: ringlimit.v1.RateLimiter.Check:input_type -> ringlimit.v1.CheckRequest
+	11, // 32: ringlimit.v1.RateLimiter.CheckBatch:input_type -> ringlimit.v1.CheckBatchRequest
+	3,  // 33: ringlimit.v1.RateLimiter.Refund:input_type -> ringlimit.v1.RefundRequest
+	15, // 34: ringlimit.v1.RateLimiter.CheckStream:input_type -> ringlimit.v1.CheckStreamRequest
+	4,  // 35: ringlimit.v1.RateLimiter.Reserve:input_type -> ringlimit.v1.ReserveRequest
+	5,  // 36: ringlimit.v1.RateLimiter.Settle:input_type -> ringlimit.v1.SettleRequest
+	7,  // 37: ringlimit.v1.RateLimiter.Renew:input_type -> ringlimit.v1.RenewRequest
+	9,  // 38: ringlimit.v1.RateLimiter.Check:output_type -> ringlimit.v1.Verdict
+	12, // 39: ringlimit.v1.RateLimiter.CheckBatch:output_type -> ringlimit.v1.CheckBatchResponse
+	9,  // 40: ringlimit.v1.RateLimiter.Refund:output_type -> ringlimit.v1.Verdict
+	19, // 41: ringlimit.v1.RateLimiter.CheckStream:output_type -> ringlimit.v1.CheckStreamResponse
+	9,  // 42: ringlimit.v1.RateLimiter.Reserve:output_type -> ringlimit.v1.Verdict
+	6,  // 43: ringlimit.v1.RateLimiter.Settle:output_type -> ringlimit.v1.SettleResponse
+	8,  // 44: ringlimit.v1.RateLimiter.Renew:output_type -> ringlimit.v1.RenewResponse
+	38, // [38:45] is the sub-list for method output_type
+	31, // [31:38] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_ringlimit_v1_ratelimiter_proto_init() }
@@ -1483,16 +2127,21 @@ func file_ringlimit_v1_ratelimiter_proto_init() {
 	file_ringlimit_v1_ratelimiter_proto_msgTypes[0].OneofWrappers = []any{}
 	file_ringlimit_v1_ratelimiter_proto_msgTypes[1].OneofWrappers = []any{}
 	file_ringlimit_v1_ratelimiter_proto_msgTypes[2].OneofWrappers = []any{}
-	file_ringlimit_v1_ratelimiter_proto_msgTypes[6].OneofWrappers = []any{
+	file_ringlimit_v1_ratelimiter_proto_msgTypes[3].OneofWrappers = []any{}
+	file_ringlimit_v1_ratelimiter_proto_msgTypes[7].OneofWrappers = []any{}
+	file_ringlimit_v1_ratelimiter_proto_msgTypes[11].OneofWrappers = []any{
 		(*CheckResult_Verdict)(nil),
 		(*CheckResult_Error)(nil),
 	}
-	file_ringlimit_v1_ratelimiter_proto_msgTypes[9].OneofWrappers = []any{
+	file_ringlimit_v1_ratelimiter_proto_msgTypes[14].OneofWrappers = []any{
 		(*Call_Check)(nil),
 		(*Call_Refund)(nil),
 		(*Call_PartialRefund)(nil),
+		(*Call_Reserve)(nil),
+		(*Call_Settle)(nil),
 	}
-	file_ringlimit_v1_ratelimiter_proto_msgTypes[11].OneofWrappers = []any{
+	file_ringlimit_v1_ratelimiter_proto_msgTypes[16].OneofWrappers = []any{}
+	file_ringlimit_v1_ratelimiter_proto_msgTypes[18].OneofWrappers = []any{
 		(*Reply_Verdict)(nil),
 		(*Reply_Error)(nil),
 	}
@@ -1502,7 +2151,7 @@ func file_ringlimit_v1_ratelimiter_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringlimit_v1_ratelimiter_proto_rawDesc), len(file_ringlimit_v1_ratelimiter_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   14,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,100 @@
+package wire
+
+import (
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// SessionHeader is the field of a stream's header that names the session of its holds. Nodes
+// that know no holds have none.
+const SessionHeader = "ringlimit-session"
+
+// AppendReserveCall writes a reserve for AppendCall, whose hold is to have that number. To
+// nodes that know no holds it is a check: with req.AsRuled that of req, and else one without
+// a key, which is refused.
+func AppendReserveCall(b []byte, req *limit.Request, number uint64) []byte {
+	kind := uint64(five)
+	if req.AsRuled {
+		kind = two
+	}
+	b, at := begin(b, kind)
+	b, at = begin(end(AppendCheck(b, req), at), seven)
+	b = appendNumber(b, one, number)
+	b = appendNumber(b, two, uint64(req.Estimate))
+	return end(appendBool(b, three, req.Resume), at)
+}
+
+// ReadTerms completes the request of a reserve, or of a check with terms, and returns the
+// number of its hold. Its error is a *limit.InputError.
+func ReadTerms(c *Call, req *limit.Request) (number uint64, err error) {
+	req.AsRuled = !c.Reserve
+	err = eachField(c.Terms, "terms", func(f field) error {
+		switch f.tag {
+		case one | kindVarint:
+			number = f.number
+		case two | kindVarint:
+			req.Estimate = int64(f.number)
+		case three | kindVarint:
+			req.Resume = f.number != 0
+		}
+		return nil
+	})
+	if err == nil && number == 0 {
+		err = &limit.InputError{Field: "terms.number", Problem: "is missing or 0; it must number the hold, from 1 up"}
+	}
+	return number, err
+}
+
+// Held is what a reply says of the hold of its call.
+type Held struct {
+	Number  uint64 // 0: nothing is held
+	AtOwner bool
+}
+
+// AppendHeldReply is AppendReply for a call that holds something.
+func AppendHeldReply(b []byte, id uint64, v *limit.Verdict, held Held, now time.Time, numbers *Numbers) []byte {
+	b, reply := begin(b, one)
+	b = appendNumber(b, one, id)
+	b = appendNumber(b, four, uint64(v.Owner))
+	b = appendBool(appendNumber(b, five, held.Number), six, held.AtOwner)
+	b, at := begin(b, two)
+	return end(end(AppendVerdict(b, v, now, numbers), at), reply)
+}
+
+// Settle is a StreamSettle.
+type Settle struct {
+	Session string // empty: that of the stream
+	Number  uint64 // 0: the call is only a sign of life
+	Cost    int64  // negative: limit.AsHeld
+}
+
+// MaxSize bounds what AppendCall appends of s.
+func (s *Settle) MaxSize() int { return 64 + len(s.Session) }
+
+// AppendSettleCall writes a settle for AppendCall.
+func AppendSettleCall(b []byte, s *Settle) []byte {
+	b, at := begin(b, six)
+	b = appendNumber(appendString(b, one, s.Session), two, s.Number)
+	if s.Cost >= 0 {
+		b = appendPresent(b, three, uint64(s.Cost))
+	}
+	return end(b, at)
+}
+
+// ReadStreamSettle reads a StreamSettle. Its error is a *limit.InputError.
+func ReadStreamSettle(body string) (s Settle, err error) {
+	s.Cost = limit.AsHeld
+	err = eachField(body, "settle", func(f field) (err error) {
+		switch f.tag {
+		case one | kindBytes:
+			s.Session, err = text("session", f.bytes)
+		case two | kindVarint:
+			s.Number = f.number
+		case three | kindVarint:
+			s.Cost, err = amount("cost", int64(f.number), 0)
+		}
+		return err
+	})
+	return s, err
+}
