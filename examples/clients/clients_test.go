@@ -40,6 +40,12 @@ func TestPrograms(t *testing.T) {
 					t.Errorf("%q, want %s", got, want)
 				}
 			}
+			if language != "python" {
+				return
+			}
+			if got := shell(t, dir, "venv/bin/python reserve.py "+address+" reserving"); got != "held 2, settled 1, 1 left\n" {
+				t.Errorf("reserve.py: %q", got)
+			}
 		})
 	}
 }

@@ -25,7 +25,7 @@ func TestAccess(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := limited(t, 10)
+	c := &keeper{counters: limited(t, 10)}
 	_, cc := serve(t, Config{Checker: c, Explainer: c, Access: access.NewGate(access.Ignored, tokens)})
 	api := ringlimitv1.NewRateLimiterClient(cc)
 	for token, want := range map[string]struct{ check, refund codes.Code }{
@@ -41,6 +41,15 @@ func TestAccess(t *testing.T) {
 		}
 		if _, err := api.Refund(ctx, &ringlimitv1.RefundRequest{Key: "a"}); status.Code(err) != want.refund {
 			t.Errorf("%q refunds: %v", token, err)
+		}
+		for _, err := range []error{
+			errOf(api.Reserve(ctx, &ringlimitv1.ReserveRequest{Key: "a"})),
+			errOf(api.Settle(ctx, &ringlimitv1.SettleRequest{Hold: "id"})),
+			errOf(api.Renew(ctx, &ringlimitv1.RenewRequest{Holds: []string{"id"}})),
+		} {
+			if status.Code(err) != want.check {
+				t.Errorf("%q holds: %v", token, err)
+			}
 		}
 		if got := onStream(ctx, api, false); got != want.check {
 			t.Errorf("%q checks on a stream: %v", token, got)

@@ -119,6 +119,10 @@ func (s *Server) failure(err error) *failure {
 		return &failure{Code: codes.Canceled, Message: "the call was cancelled before it was decided"}
 	case errors.Is(err, context.DeadlineExceeded):
 		return &failure{Code: codes.DeadlineExceeded, Message: "the call ended before it was decided"}
+	case errors.Is(err, limit.ErrNoHold):
+		return &failure{Code: codes.NotFound, Message: limit.ErrNoHold.Error()}
+	case errors.Is(err, errNoHolds):
+		return &failure{Code: codes.Unimplemented, Message: errNoHolds.Error()}
 	}
 	p := front.ProblemOf(err)
 	f := &failure{

@@ -21,7 +21,13 @@ type frame struct {
 	checks    []limit.Request
 	indexOf   []int // of each of checks, its index in calls
 	refunds   int
+	settles   int
+	asRuled   bool                                     // some of checks have terms
+	shared    bool                                     // other workers decide some of its calls
 	onVerdict func(i int, v *limit.Verdict, err error) // the method handleVerdict, bound once to save allocations
+
+	sorted, kept int                        // of checks, by withdrawHolding
+	onLimits     func(limits []*limit.Rule) // the method handleLimits
 }
 
 // framePool reuses the buffers of answered frames.
@@ -31,7 +37,7 @@ func (p *framePool) get(s *stream) *frame {
 	f, _ := p.pool.Get().(*frame)
 	if f == nil {
 		f = &frame{}
-		f.onVerdict = f.handleVerdict
+		f.onVerdict, f.onLimits = f.handleVerdict, f.handleLimits
 	}
 	f.stream = s
 	return f
@@ -43,6 +49,7 @@ func (p *framePool) put(f *frame) {
 	clear(f.checks)
 	f.calls, f.checks, f.indexOf = f.calls[:0], f.checks[:0], f.indexOf[:0]
 	f.stream, f.deadline, f.unanswered, f.refunds = nil, time.Time{}, 0, 0
+	f.settles, f.asRuled = 0, false
 	p.pool.Put(f)
 }
 
@@ -56,6 +63,9 @@ func (f *frame) parse(text string) error {
 	for i := range calls {
 		if calls[i].Refund {
 			f.refunds++
+			f.shared = true
+		} else if calls[i].Settle {
+			f.settles++
 		}
 	}
 	if timeout != 0 {
@@ -69,15 +79,18 @@ func (f *frame) overdue() bool {
 }
 
 // decideChecks has the checks of the frame decided. A worker calls it. If the frame also
-// has refunds, other workers still use it, so its buffers are left to the garbage collector.
+// has refunds or holds, other workers still use it, so its buffers are left to the garbage collector.
 func (f *frame) decideChecks() {
 	s := f.stream
 	f.collectChecks()
+	if f.asRuled {
+		f.withdrawHolding()
+	}
 	if len(f.checks) > 0 {
 		front.CheckAll(s.ctx, f.checker(), f.checks, f.onVerdict)
 	}
 	s.replies.sendIfComplete(f)
-	if f.refunds == 0 {
+	if !f.shared {
 		s.server.frames.put(f)
 	}
 }
@@ -87,13 +100,22 @@ func (f *frame) decideChecks() {
 func (f *frame) collectChecks() {
 	overdue := f.overdue()
 	for i := range f.calls {
-		if f.calls[i].Refund {
+		call := &f.calls[i]
+		if call.Refund || call.Settle {
+			continue
+		}
+		if call.Reserve {
+			f.reserveAside(i)
 			continue
 		}
 		var c wire.Check
 		err := context.DeadlineExceeded
 		if !overdue {
-			err = f.stream.readCheck(f.calls[i].Body, &c)
+			err = f.stream.readCheck(call.Body, &c)
+		}
+		if err == nil && call.Terms != "" {
+			_, err = wire.ReadTerms(call, &c.Request)
+			f.asRuled = true
 		}
 		if err != nil {
 			f.reply(i, nil, err)

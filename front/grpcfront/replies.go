@@ -67,7 +67,7 @@ func newReplies(stream sender, now func() time.Time) *replies {
 }
 
 // callWeight returns how much of maxOutstanding a call occupies.
-func callWeight(c *wire.Call) int { return callOverhead + len(c.Body) }
+func callWeight(c *wire.Call) int { return callOverhead + len(c.Body) + len(c.Terms) }
 
 // reserve waits until there is room for the calls of a frame. They always fit if there are no
 // others. It returns false if replies cannot be sent any more.
@@ -125,6 +125,17 @@ func (r *replies) add(f *frame, call int, v *limit.Verdict) {
 	c := &f.calls[call]
 	out := r.last(c)
 	out.out = wire.AppendReply(out.out, c.ID, v, now, &r.rules)
+	r.added(f)
+}
+
+// addHeld is add for a call that holds something.
+func (r *replies) addHeld(f *frame, call int, v *limit.Verdict, held wire.Held) {
+	now := r.now()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	c := &f.calls[call]
+	out := r.last(c)
+	out.out = wire.AppendHeldReply(out.out, c.ID, v, held, now, &r.rules)
 	r.added(f)
 }
 
@@ -262,7 +273,7 @@ func (r *replies) sendGoaway() {
 
 // close waits until all replies are sent, or cannot be, and no goroutine sends any more. No
 // reply may be added after it.
-func (r *replies) close() {
+func (r *replies) close() (toldGoaway bool) {
 	r.flush() // if the client is gone, some frames will never be complete
 	r.timer.Stop()
 	r.mu.Lock()
@@ -271,4 +282,5 @@ func (r *replies) close() {
 	for r.sending {
 		r.changed.Wait()
 	}
+	return r.goawaySent
 }

@@ -9,7 +9,9 @@
 //  4. replies.send sends it, on the goroutine that added the last reply.
 //
 // A call that has to wait, for example for its owner, does not delay the calls of other frames:
-// its frame occupies one worker, of which there are many. Each refund has a worker of its own.
+// its frame occupies one worker, of which there are many. Each refund has a worker of its own,
+// and so has each call that may hold something (streamholds.go). The stream's session keeps those
+// holds for as long as the client shows signs of life (session.go).
 package grpcfront
 
 import (
@@ -46,7 +48,8 @@ type Explainer interface {
 // Config configures [New]. Checker and Explainer are required.
 type Config struct {
 	// Checker must answer within a time of its own: calls that were read from a stream are
-	// decided even if the stream breaks.
+	// decided even if the stream breaks. Streams take holds if it is a front.Reserver; Reserve,
+	// Settle and Renew need a front.Keeper.
 	Checker   front.Checker
 	Explainer Explainer
 	Access    *access.Gate                // who may call; nil: everybody. Health is told to all
@@ -129,6 +132,7 @@ type Server struct {
 	dataConns *dataconn.Acceptor
 	health    *health.Server
 	calls     activeCalls
+	sessions  sessions
 
 	frames    framePool
 	batchPool sync.Pool // of *batch
@@ -179,8 +183,10 @@ func (s *Server) Serve(l net.Listener) error {
 
 // Stop sends a goaway on all streams, answers the calls that were read, and returns when every
 // goroutine has ended. It disconnects clients that watch the health, which would never leave by
-// themselves. When ctx ends, it disconnects all others too.
+// themselves. When ctx ends, it disconnects all others too. The holds of streams end last, when
+// their clients have had the time to take them to other nodes.
 func (s *Server) Stop(ctx context.Context) {
+	defer s.sessions.end(ctx)
 	s.health.Shutdown()
 	s.calls.sendGoaway()
 	ctx, cut := context.WithCancel(ctx)
@@ -210,6 +216,9 @@ func (s *Server) service() *grpc.ServiceDesc {
 			s.unary("Check", access.Check, s.check),
 			s.unary("CheckBatch", access.Check, s.checkBatch),
 			s.unary("Refund", access.Refund, s.refund),
+			s.unary("Reserve", access.Check, s.reserve),
+			s.unary("Settle", access.Check, s.settle),
+			s.unary("Renew", access.Check, s.renew),
 		},
 		Streams: []grpc.StreamDesc{{
 			StreamName:    "CheckStream",

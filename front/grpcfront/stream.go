@@ -25,6 +25,7 @@ type stream struct {
 	ctx     context.Context // for the checks; it does not end with the stream
 	workers *workers
 	replies *replies
+	session *session
 
 	noRefunds error // why the client may not refund; nil: it may
 }
@@ -39,8 +40,9 @@ func (s *Server) checkStream(in grpc.ServerStream) error {
 	}
 	s.calls.begin()
 	defer s.calls.end()
-	return s.dataConns.Serve(in, s.header(), func(m dataconn.Messages) error {
-		err := s.serve(in.Context(), m)
+	session := s.sessions.open()
+	return s.dataConns.Serve(in, s.header(session), func(m dataconn.Messages) error {
+		err := s.serve(in.Context(), m, session)
 		if _, ok := m.(*dataconn.Conn); ok && !errors.Is(err, dataconn.ErrClosed) { // the client does not always get this error
 			s.cfg.Logger.Warn("a client's data connection was closed because of an error", "error", err)
 		}
@@ -48,10 +50,10 @@ func (s *Server) checkStream(in grpc.ServerStream) error {
 	})
 }
 
-func (s *Server) serve(ctx context.Context, m dataconn.Messages) error {
+func (s *Server) serve(ctx context.Context, m dataconn.Messages, session *session) error {
 	st := &stream{
 		server: s, ctx: context.WithoutCancel(ctx), replies: newReplies(m, s.cfg.Now),
-		noRefunds: s.Allow(ctx, access.Refund),
+		session: session, noRefunds: s.Allow(ctx, access.Refund),
 	}
 	st.workers = newWorkers()
 	if s.calls.register(st) {
@@ -61,11 +63,15 @@ func (s *Server) serve(ctx context.Context, m dataconn.Messages) error {
 	return st.run(m)
 }
 
-func (s *Server) header() metadata.MD {
-	if s.cfg.Number == 0 {
-		return metadata.MD{}
+func (s *Server) header(session *session) metadata.MD {
+	header := metadata.MD{}
+	if s.cfg.Number != 0 {
+		header.Set(wire.NodeHeader, strconv.FormatUint(uint64(s.cfg.Number), 10))
 	}
-	return metadata.Pairs(wire.NodeHeader, strconv.FormatUint(uint64(s.cfg.Number), 10))
+	if _, ok := s.cfg.Checker.(front.Reserver); ok {
+		header.Set(wire.SessionHeader, session.id)
+	}
+	return header
 }
 
 // run reads frames until the stream ends, and answers them. If the stream breaks, frames
@@ -77,12 +83,15 @@ func (s *stream) run(m dataconn.Messages) error {
 		err = nil
 	}
 	s.workers.end(err == nil)
-	s.replies.close()
+	if toldGoaway := s.replies.close(); toldGoaway {
+		s.session.handOver()
+	}
 	return err
 }
 
 // read parses a frame. Its calls refer to text.
 func (s *stream) read(text string) error {
+	s.session.heard.Store(true)
 	f := s.server.frames.get(s)
 	if err := f.parse(text); err != nil {
 		return s.server.failure(err).status()
@@ -95,6 +104,7 @@ func (s *stream) enqueue(f *frame) error {
 	if !s.replies.reserve(f.calls) {
 		return errStreamBroken
 	}
+	f.settleAll()
 	s.workers.add(f)
 	s.replies.acknowledge()
 	return nil

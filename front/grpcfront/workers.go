@@ -10,19 +10,22 @@ const (
 	maxIdle    = 256
 )
 
-// task is the work of one worker: all checks of a frame, or one of its refunds.
+// task is the work of one worker: all checks of a frame, or one of its refunds or reserves.
 type task struct {
-	frame  *frame
-	refund int // index of the call, or allChecks
+	frame *frame
+	call  int // index of the call, or allChecks
 }
 
 const allChecks = -1
 
 func (t task) run() {
-	if t.refund == allChecks {
+	switch {
+	case t.call == allChecks:
 		t.frame.decideChecks()
-	} else {
-		t.frame.decideRefund(t.refund)
+	case t.frame.calls[t.call].Refund:
+		t.frame.decideRefund(t.call)
+	default:
+		t.frame.decideReserve(t.call)
 	}
 }
 
@@ -63,6 +66,17 @@ func (w *workers) add(f *frame) {
 	if f.refunds > 0 {
 		w.addRefunds(f)
 	}
+	w.wake()
+}
+
+// addOne queues a call that the worker of its frame leaves to another.
+func (w *workers) addOne(t task) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.head == len(w.queue) {
+		w.queue, w.head = w.queue[:0], 0
+	}
+	w.queue = append(w.queue, t)
 	w.wake()
 }
 
