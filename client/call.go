@@ -12,12 +12,13 @@ import (
 type kind struct {
 	refund bool
 	only   []*limit.Rule // of a refund: the limits that get it; nil: all of the request
+	hold   uint64        // of a reserve: the number of its hold
 }
 
 var check kind
 
 // ask has the node decide, and waits for its answer. A caller that gives up leaves its inbox
-// to the garbage collector, for the answer may still come.
+// to the garbage collector, for the answer may still come; that of a reserve is still awaited.
 func (n *node) ask(ctx context.Context, req *limit.Request, k kind, deadline int64, v *limit.Verdict) error {
 	to, ok := n.inboxes.Get().(*batch.Inbox)
 	if !ok {
@@ -32,6 +33,9 @@ func (n *node) ask(ctx context.Context, req *limit.Request, k kind, deadline int
 	}
 	for {
 		if err := await(ctx, to.Rung()); err != nil {
+			if k.hold != 0 {
+				go n.holds.abandon(k.hold, to)
+			}
 			return err
 		}
 		if ok, err := to.TakeOne(v); ok {
@@ -63,9 +67,12 @@ func (n *node) add(req *limit.Request, k kind, deadline int64, to *batch.Inbox) 
 	if err := e.Reserve(1, wire.MaxCallSize(req)+wire.MaxOnlySize(k.only)); err != nil {
 		return err
 	}
-	if k.refund {
+	switch {
+	case k.refund:
 		e.Add(to, 0, wire.AppendRefundCall(e.Bytes(), req, k.only))
-	} else {
+	case k.hold != 0:
+		e.Add(to, 0, wire.AppendReserveCall(e.Bytes(), req, k.hold))
+	default:
 		e.Add(to, 0, wire.AppendCheckCall(e.Bytes(), req))
 	}
 	return nil

@@ -81,6 +81,7 @@ type Client struct {
 	began time.Time // of its clock
 	nodes []*node
 	homes *homes
+	holds *holds
 	ctx   context.Context // ends with Close
 	stop  context.CancelFunc
 	wg    sync.WaitGroup
@@ -103,15 +104,20 @@ func New(cfg Config) (*Client, error) {
 	for _, address := range cfg.Addresses {
 		c.nodes = append(c.nodes, newNode(address, &c.cfg, c.now, c.release))
 	}
-	c.homes = newHomes(c.nodes)
+	c.homes, c.holds = newHomes(c.nodes), newHolds(c)
+	c.wg.Go(func() { c.holds.run(c.ctx) })
 	for _, n := range c.nodes {
+		n.holds = c.holds
 		c.wg.Go(func() { n.run(c.ctx) })
 	}
 	return c, nil
 }
 
-// Close fails the calls under way and waits until every goroutine has ended.
+// Close fails the calls under way and waits until every goroutine has ended. Before
+// that it settles the holds that are left with what they hold, and waits for up to
+// Config.Timeout until the nodes have all costs.
 func (c *Client) Close() {
+	c.holds.close()
 	c.stop()
 	c.wg.Wait()
 }

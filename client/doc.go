@@ -1,5 +1,5 @@
 // Package client asks a cluster of ringlimit nodes over gRPC. A [Client] is a
-// front.Checker, so that the HTTP middleware runs on a remote cluster as it does on
+// front.Reserver, so that the HTTP middleware runs on a remote cluster as it does on
 // an embedded node.
 //
 // It keeps one stream of checks to each of the nodes that it was given, whose messages go on
@@ -25,6 +25,10 @@
 //
 // A denial is a verdict. [Client.Wait] is for who can wait and ask again, which a budget
 // of retries bounds (budget.go).
+//
+// [Client.Reserve] takes holds (reserve.go). A node keeps them for one stream, its session
+// (session.go), while the client shows signs of life. The client knows them all (holds.go), and
+// takes them to another node when a session is lost (resume.go).
 //
 // A broken stream is made anew at once; a node that cannot be reached is tried again
 // after a pause, which grows to a second. While no node could be reached yet calls

@@ -2,6 +2,7 @@ package client
 
 import (
 	"hash/maphash"
+	"slices"
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/internal/batch"
@@ -69,5 +70,13 @@ func (h *homes) learn(key string, v *limit.Verdict) {
 			place.Store(mark | uint32(i+1))
 			return
 		}
+	}
+}
+
+// set makes n the key's home.
+func (h *homes) set(key string, n *node) {
+	if i := slices.Index(h.nodes, n); i >= 0 {
+		place, mark := h.find(key)
+		place.Store(mark | uint32(i+1))
 	}
 }

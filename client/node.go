@@ -38,7 +38,9 @@ type node struct {
 	calls     *batch.Batcher
 	inboxes   sync.Pool // of *batch.Inbox, empty
 	cfg       *Config
-	release   func() // the Client's
+	release   func()                  // the Client's
+	holds     *holds                  // the Client's
+	session   atomic.Pointer[session] // of the latest stream; nil: there was none
 	address   string
 	number    atomic.Uint32 // the node's, from its last welcome; 0: it has not said
 	keeper    *dataconn.Keeper
@@ -198,15 +200,21 @@ func (n *node) dialAgain(ctx context.Context, stream grpc.ClientStream) (net.Con
 
 // serve sends calls on a stream and reads their answers, until it ends.
 func (n *node) serve(s *stream) error {
+	session := newSession(n, s.Header)
+	defer n.holds.lose(session)
+	n.session.Store(session)
 	n.calls.Start(s)
 	n.release()
+	n.holds.wake() // some may wait for a node
 	leaving := false
 	err := s.receive(func(r *wire.Response, replies []batch.Reply) error {
+		n.holds.receive(session, r.Replies)
 		if err := n.calls.Receive(r.Taken, replies); err != nil {
 			return err
 		}
 		if r.Farewell && !leaving {
 			leaving = true
+			n.holds.lose(session)
 			n.calls.GoAway()
 		}
 		n.keeper.Heard()

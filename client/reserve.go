@@ -1,0 +1,141 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"math/rand/v2"
+
+	"google.golang.org/grpc/codes"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Reserve is Check for a request that takes a slot of concurrency limits, or whose cost is
+// known only afterwards. Each limit holds req.Cost, or else a guess, until the Hold is settled
+// with the true cost; see docs/holds.md.
+//
+//	hold, verdict, err := c.Reserve(ctx, limit.Request{Key: "cust_42", Cost: 4200})
+//	defer hold.Settle(0) // the first call counts
+//	…
+//	hold.Settle(812)
+//
+// The Hold is nil if the request is refused, or nothing is held; it may be settled all the
+// same. It needs no renewal and outlives its node. It ends with Close, and 5 to 6 seconds after
+// this process. The errors are those of Check; after one, nothing stays held. A node that
+// knows no holds takes a request with AsRuled for a Check, and answers others with a
+// *[NodeError] whose code is Unimplemented.
+func (c *Client) Reserve(ctx context.Context, req limit.Request) (_ *limit.Hold, v limit.Verdict, err error) {
+	if err := cmp.Or(validate(&req), ctx.Err()); err != nil {
+		return nil, v, err
+	}
+	deadline, number := c.deadline(ctx), c.holds.nextNumber()
+	if err := c.holds.awaitStray(ctx, req.Key); err != nil {
+		return nil, v, err
+	}
+	for range len(c.nodes) + 1 { // as in call
+		n := c.holderOf(&req)
+		if n == nil {
+			break
+		}
+		if err = n.ask(ctx, &req, kind{hold: number}, deadline, &v); err == errNotSent {
+			continue
+		}
+		if err == nil && v.Allowed {
+			if h := c.holds.claim(number, &req, &v); h != nil {
+				return &h.Hold, v, nil
+			}
+		}
+		c.homes.learn(req.Key, &v)
+		return nil, v, c.reserveError(err)
+	}
+	return nil, v, c.nobody()
+}
+
+// errNoHolds is for a node that has looked for a check where a reserve was, and has missed
+// its key.
+var errNoHolds error = &NodeError{codes.Unimplemented, "holds are not known to this version; upgrade the nodes. Nothing was counted"}
+
+func (c *Client) reserveError(err error) error {
+	if bad, ok := errors.AsType[*limit.InputError](err); ok && bad.Field == "key" && bad.Problem == missingKey {
+		return errNoHolds
+	}
+	if err == errOverdue {
+		return c.because(err)
+	}
+	return err
+}
+
+// missingKey is what nodes of 0.1.0 say of a call that they do not know.
+const missingKey = "is missing or empty; it must name who is limited"
+
+// holderOf is the node to ask for a reserve. The holds of a key stay with one node, so that a
+// settle is not overtaken by the next reserve. A request that may well hold nothing goes the
+// way of a check until its key has held something.
+func (c *Client) holderOf(req *limit.Request) *node {
+	if n := c.holds.holders.of(req.Key); n != nil && n.takesHolds() {
+		return n
+	}
+	home := c.homes.of(req.Key)
+	if !req.AsRuled {
+		home = cmp.Or(c.holderBesides(func(n *node) bool { return n == home }), home)
+	}
+	if home != nil {
+		return home
+	}
+	return c.pick()
+}
+
+// holderBesides is a node that takes holds, if possible not the one that owns their counter: a
+// hold that both know of outlives the crash of either. It is nil if there is none.
+func (c *Client) holderBesides(owns func(*node) bool) (owner *node) {
+	first := rand.IntN(len(c.nodes))
+	for i := range c.nodes {
+		switch n := c.nodes[(first+i)%len(c.nodes)]; {
+		case !n.takesHolds():
+		case owns(n):
+			owner = n
+		default:
+			return n
+		}
+	}
+	return owner
+}
+
+// learnHolder takes note of where the next holds of a key are to go.
+func (c *Client) learnHolder(key string, t *ticket) {
+	at, known := t.session.node, c.holds.holders.of(key)
+	if known != nil && known.takesHolds() && (known != at || !t.atOwner) {
+		return
+	}
+	if t.atOwner {
+		at = c.holderBesides(func(n *node) bool { return n == t.session.node })
+	}
+	c.holds.holders.set(key, at)
+}
+
+// resumption is the request that has another node hold what req holds by its verdict.
+func resumption(req *limit.Request, v *limit.Verdict) limit.Request {
+	again := *req
+	again.Resume, again.Attributes = true, maps.Clone(req.Attributes)
+	if req.Cost > 0 {
+		return again
+	}
+	limits := v.Limits()
+	if limits == nil {
+		limits = []limit.Verdict{*v}
+	}
+	var held int64 // a guess may have got less than it asked for
+	for i := range limits {
+		switch l := &limits[i]; {
+		case l.Held == 0 || l.Rule == nil || l.Rule.Algorithm == limit.Concurrency:
+		case held != 0 && held != l.Held:
+			return again // a request has but one estimate
+		default:
+			held = l.Held
+		}
+	}
+	again.Estimate = cmp.Or(held, req.Estimate)
+	return again
+}
