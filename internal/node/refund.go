@@ -33,8 +33,9 @@ func (n *Node) RefundCharged(ctx context.Context, req limit.Request, checked lim
 		return limit.Verdict{}, err
 	}
 	s.matches.Winners = slices.DeleteFunc(s.matches.Winners, func(w rules.Winner) bool {
-		// A quiet limit has admitted, or it would be in the verdict.
-		return !w.Rule.Quiet && !slices.ContainsFunc(charged, func(r *limit.Rule) bool { return sameLimit(r, w.Rule) })
+		// A quiet limit has admitted, or it would be in the verdict. One that can hold was charged only if its
+		// namesake was, the rule that it is made from.
+		return (!w.Rule.Quiet || w.Rule.Holds()) && !slices.ContainsFunc(charged, func(r *limit.Rule) bool { return sameLimit(r, w.Rule) })
 	})
 	if err := n.ask(ctx, s, req.Units(), limit.Refund); err != nil {
 		return limit.Verdict{}, err
