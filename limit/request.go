@@ -81,6 +81,9 @@ func (e *DeniedError) Error() string {
 	if e.Verdict.Rule != nil {
 		by = "the rule " + e.Verdict.Rule.FullName()
 	}
+	if e.Verdict.Reason == InUse {
+		return by + " is in use by requests that run, and the deadline leaves no time to ask again"
+	}
 	if e.Verdict.Reason != NoReason {
 		return fmt.Sprintf("%s refuses the request, and waiting does not help: %v", by, e.Verdict.Reason)
 	}

@@ -88,14 +88,24 @@ func (c Caller) Admitted(ctx context.Context, peek func() (limit.Verdict, error)
 const (
 	minPause  = time.Millisecond // a denial without a time must not be asked again in a loop
 	maxSpread = 10 * time.Second // as that of Retry-After
+
+	// Nobody knows when running requests end. Most do soon; for the others the pause doubles.
+	firstInUsePause = 100 * time.Millisecond
+	lastInUsePause  = time.Second
 )
 
 // untilRetry is how long to sleep after a denial; false: it is of no use.
 func untilRetry(ctx context.Context, v *limit.Verdict, denials int) (time.Duration, bool) {
-	if v.Reason != limit.NoReason {
+	base := max(v.RetryAfter, minPause)
+	most := spread(base, denials)
+	switch v.Reason {
+	case limit.NoReason:
+	case limit.InUse:
+		base = min(spread(firstInUsePause, denials), lastInUsePause)
+		most = base
+	default:
 		return 0, false
 	}
-	base := max(v.RetryAfter, minPause)
 	room := untilEnd(ctx) - base
 	if room <= 0 {
 		return 0, false
@@ -103,7 +113,7 @@ func untilRetry(ctx context.Context, v *limit.Verdict, denials int) (time.Durati
 	if v.Rule != nil && !v.Rule.Jitter {
 		return base, true
 	}
-	return base + rand.N(min(spread(base, denials), room/2)+1), true // the other half is for the answer
+	return base + rand.N(min(most, room/2)+1), true // the other half is for the answer
 }
 
 // spread is min(base·2^denials, 10 s).

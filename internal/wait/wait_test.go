@@ -1,0 +1,30 @@
+package wait
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+func TestWhatIsInUseIsAskedForAgain(t *testing.T) {
+	var pauses []time.Duration
+	v, err := Caller{
+		Check: func() (limit.Verdict, error) {
+			if len(pauses) == 6 {
+				return limit.Verdict{Allowed: true}, nil
+			}
+			return limit.Verdict{Reason: limit.InUse, Rule: &limit.Rule{}}, nil
+		},
+		Sleep: func(d time.Duration) error { pauses = append(pauses, d); return nil },
+	}.Wait(t.Context())
+	if got := fmt.Sprint(pauses); !v.Allowed || err != nil || got != "[100ms 200ms 400ms 800ms 1s 1s]" {
+		t.Errorf("allowed is %v after %s, %v", v.Allowed, got, err)
+	}
+	for range 100 {
+		if pause, _ := untilRetry(t.Context(), &limit.Verdict{Reason: limit.InUse}, 1000); pause < time.Second || pause > 2*time.Second {
+			t.Fatalf("a pause with jitter is %v", pause)
+		}
+	}
+}
