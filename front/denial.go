@@ -48,16 +48,21 @@ func Deny(h http.Header, v *limit.Verdict, now time.Time, random float64) *Probl
 // RetryAfter returns the Retry-After header of a refused request in whole seconds, at least 1; or 0
 // for no header, because waiting does not help. If the rule has retry_jitter, the wait is spread
 // over [wait, wait + min(wait, 10 s)), so that clients that were refused together do not return
-// together.
+// together. A refusal for [limit.InUse] has no known wait: it gets 1, or with retry_jitter 1 or 2.
 func RetryAfter(v *limit.Verdict, random float64) int64 {
 	wait, helps := waitOf(v)
+	jitter := v.Rule != nil && v.Rule.Jitter
 	switch {
-	case v.Reason == limit.Unavailable && !v.Allowed:
+	case v.Allowed:
+		return 0
+	case v.Reason == limit.InUse && jitter:
+		return 1 + int64(2*random)
+	case v.Reason == limit.InUse, v.Reason == limit.Unavailable:
 		return 1 // the wait is unknown, so try again soon
-	case v.Allowed || !helps:
+	case !helps:
 		return 0
 	}
-	if v.Rule != nil && v.Rule.Jitter {
+	if jitter {
 		wait += time.Duration(random * float64(min(wait, maxJitter)))
 	}
 	return wholeSeconds(wait)
@@ -74,6 +79,8 @@ func denial(v *limit.Verdict) *Problem {
 		p.Detail = "the request lacks a value that this limit counts by"
 	case limit.CostExceedsLimit:
 		p.Detail = "the request costs more than this limit ever admits"
+	case limit.InUse:
+		p.Detail = "requests that are still running hold what this one needs; try again when one has ended"
 	}
 	if v.Rule != nil {
 		p.describe(v)
@@ -109,9 +116,11 @@ func violatedPolicies(v *limit.Verdict) []string {
 	return violated
 }
 
-// window returns the rule's window in the syntax of rule files, in one unit.
+// window returns the rule's window in the syntax of rule files, in one unit; "" if it has none.
 func window(r *limit.Rule) string {
 	switch {
+	case r.Algorithm == limit.Concurrency:
+		return ""
 	case r.Calendar != limit.NoCalendar:
 		return r.Calendar.String()
 	case r.Window%time.Second == 0:

@@ -26,7 +26,8 @@ const maxInteger = 999_999_999_999_999
 // A verdict without a rule sets no headers. A verdict without a counter (no node could decide,
 // or the request lacks what the rule counts by) sets only RateLimit-Policy. A refusal has no
 // times if waiting does not help: clients would take any time for one to return at. For the
-// same reason, limits that do not refuse show no times in a refusal.
+// same reason, limits that do not refuse show no times in a refusal. Nobody knows when running
+// requests end, so a concurrency limit never has times, nor has a refusal for [limit.InUse].
 func SetHeaders(h http.Header, v *limit.Verdict, now time.Time) {
 	if v.Rule == nil {
 		return
@@ -69,7 +70,7 @@ func resetAt(v *limit.Verdict, now time.Time) time.Time {
 func reset(v *limit.Verdict, now time.Time) (in time.Duration, at time.Time, helps bool) {
 	if v.Allowed {
 		at = resetAt(v, now)
-		return at.Sub(now).Round(time.Millisecond), at, true
+		return at.Sub(now).Round(time.Millisecond), at, v.Rule.Algorithm != limit.Concurrency
 	}
 	in, helps = waitOf(v)
 	if v.RetryAfter == v.ResetAfter { // the wait is until the end of the window, which all clients share
@@ -105,7 +106,9 @@ func (f *fields) policies(limits []limit.Verdict, names []string, now time.Time)
 		}
 		f.member(names[i])
 		f.param(";q=", rule.Limit)
-		if w := rule.WindowSeconds(now.UnixNano()); w > 0 {
+		if rule.Algorithm == limit.Concurrency {
+			f.text.WriteString(`;qu="concurrent-requests"`)
+		} else if w := rule.WindowSeconds(now.UnixNano()); w > 0 {
 			f.param(";w=", w)
 		}
 	}
@@ -136,7 +139,7 @@ func (f *fields) standings(limits []limit.Verdict, names []string, v *limit.Verd
 // effectiveWindow returns for how many seconds the client should make do with what remains of
 // l, one of v's limits: at least 1. In a refusal, the window ends when the client may return.
 func effectiveWindow(l, v *limit.Verdict, now time.Time) (seconds int64, told bool) {
-	if l.Allowed != v.Allowed {
+	if l.Allowed != v.Allowed || l.Rule.Algorithm == limit.Concurrency {
 		return 0, false
 	}
 	if l.Allowed {

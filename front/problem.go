@@ -61,6 +61,7 @@ type unavailable interface {
 //
 //   - a *Problem itself
 //   - 400 for a *[limit.InputError]
+//   - 404 for [limit.ErrNoHold]
 //   - 424 for a *[limit.RefundError], because clients do not send a request again after that status
 //   - 503 if the context ended, or the error has a method Unavailable that returns true
 //   - 500 for any other error, without its text, which may contain internals
@@ -73,6 +74,8 @@ func ProblemOf(err error) *Problem {
 		return problem
 	case errors.As(err, &input):
 		return NewProblem(http.StatusBadRequest, input.Field, input.Error())
+	case errors.Is(err, limit.ErrNoHold):
+		return NewProblem(http.StatusNotFound, "hold", "hold: is unknown: it has ended, or its node has; nothing was charged by this call")
 	case errors.As(err, &refund):
 		return NewProblem(http.StatusFailedDependency, "", fmt.Sprintf(
 			"the cost was given back to %d of %d limits, and may be lost to the others; do not send the refund again: some would get it twice",

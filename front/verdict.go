@@ -12,7 +12,7 @@ import (
 // AppendVerdict appends the verdict as a JSON object. now is the time of the verdict; reset_at
 // is based on it, to the nearest millisecond. If the request lacks what the rule counts by,
 // there are no figures. If there are several limits, or one in shadow, the member limits has
-// each of them.
+// each of them. held and in_use are left out if they are 0.
 func AppendVerdict(b []byte, v *limit.Verdict, now time.Time) []byte {
 	b = append(b, `{"allowed":`...)
 	b = strconv.AppendBool(b, v.Allowed)
@@ -55,6 +55,12 @@ func appendLimit(b []byte, v *limit.Verdict, now time.Time) []byte {
 func appendFigures(b []byte, v *limit.Verdict, now time.Time) []byte {
 	b = appendInt(b, `,"limit":`, v.Limit)
 	b = appendInt(b, `,"remaining":`, v.Remaining)
+	if v.Held > 0 {
+		b = appendInt(b, `,"held":`, v.Held)
+	}
+	if v.InUse > 0 {
+		b = appendInt(b, `,"in_use":`, v.InUse)
+	}
 	if wait, ok := retryAfterMillis(v); ok {
 		b = appendInt(b, `,"retry_after_ms":`, wait)
 	}
