@@ -1,5 +1,5 @@
 // Package ringlimittest has a limiter for the tests of programs that use ringlimit. It opens no port,
-// starts no goroutine, and never waits:
+// starts no goroutine, and never sleeps:
 //
 //	l := ringlimittest.New(set)
 //	handler := httpfront.Middleware(httpfront.Config{Checker: l})(app)
@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -25,12 +26,14 @@ import (
 // begins at midnight, 2000-01-01 UTC, and passes only by Advance, or when a request would have to wait.
 // It is safe for concurrent use.
 type Limiter struct {
-	set *rules.Set
+	set   *rules.Set
+	holds *hold.Registry
 
 	mu      sync.Mutex
 	now     time.Time
 	table   *owner.Table
 	failure error
+	settled chan struct{} // closed and replaced by each settle
 }
 
 // New returns a Limiter in which nothing is used. Without rules it admits everything.
@@ -41,6 +44,7 @@ func New(set *rules.Set) *Limiter {
 	l := &Limiter{set: set, now: time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)}
 	l.table = owner.NewTable(owner.Config{Partitions: 1, Now: func() int64 { return l.now.UnixNano() }})
 	l.table.SetPhase(0, owner.Holding)
+	l.holds, l.settled = l.newRegistry(), make(chan struct{})
 	return l
 }
 
@@ -51,11 +55,12 @@ func (l *Limiter) Now() time.Time {
 	return l.now
 }
 
-// Advance lets time pass. It never goes back.
+// Advance lets time pass. It never goes back. Holds lapse as at a node, and stay until they are settled.
 func (l *Limiter) Advance(d time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.now = l.now.Add(max(d, 0))
+	l.table.TendHolds(l.now.UnixNano(), neverSilent)
 }
 
 // Sleep is Advance, unless ctx has ended. The middleware calls it for a request that is delayed.
@@ -80,23 +85,41 @@ func (l *Limiter) Middleware(next http.Handler) http.Handler {
 
 // Check is that of a node.
 func (l *Limiter) Check(_ context.Context, req limit.Request) (limit.Verdict, error) {
-	if req.Peek {
-		return l.decide(&req, limit.Peek, nil)
-	}
-	return l.decide(&req, limit.Take, nil)
+	return l.decide(&question{Request: req, mode: limit.Take})
 }
 
-// Wait is that of a node, but advances the time instead of sleeping.
+// Wait is that of a node, but advances the time instead of sleeping. No time frees a slot of a concurrency limit, so
+// for that it waits until another goroutine settles a hold.
 func (l *Limiter) Wait(ctx context.Context, req limit.Request) error {
+	var freed <-chan struct{} // nil: the latest answer was no refusal for a slot
+	ask := func(req limit.Request) (limit.Verdict, error) {
+		freed = l.nextSettle()
+		v, err := l.Check(ctx, req)
+		if v.Reason != limit.InUse || v.Rule.Algorithm != limit.Concurrency {
+			freed = nil
+		}
+		return v, err
+	}
+	peek := req
+	peek.Peek = true
 	return wait.Caller{
-		Check: func() (limit.Verdict, error) { return l.Check(ctx, req) },
-		Sleep: func(d time.Duration) error { return l.Sleep(ctx, d) },
-	}.Admitted(ctx, func() (limit.Verdict, error) { return l.decide(&req, limit.Peek, nil) })
+		Check: func() (limit.Verdict, error) { return ask(req) },
+		Sleep: func(d time.Duration) error {
+			if freed == nil {
+				return l.Sleep(ctx, d)
+			}
+			select {
+			case <-freed:
+			case <-ctx.Done():
+			}
+			return ctx.Err()
+		},
+	}.Admitted(ctx, func() (limit.Verdict, error) { return ask(peek) })
 }
 
 // Refund is that of a node.
 func (l *Limiter) Refund(_ context.Context, req limit.Request) (limit.Verdict, error) {
-	return l.decide(&req, limit.Refund, nil)
+	return l.decide(&question{Request: req, mode: limit.Refund})
 }
 
 // RefundCharged is that of a node.
@@ -105,63 +128,9 @@ func (l *Limiter) RefundCharged(_ context.Context, req limit.Request, checked li
 	if req.Peek || len(charged) == 0 {
 		return limit.Verdict{Allowed: true}, nil
 	}
-	return l.decide(&req, limit.Refund, func(w rules.Winner) bool { return !w.Rule.Quiet && !slices.Contains(charged, w.Rule) })
-}
-
-// decide asks the limits of req, but for those that skip names.
-func (l *Limiter) decide(req *limit.Request, mode limit.Mode, skip func(rules.Winner) bool) (limit.Verdict, error) {
-	var m rules.Matches
-	if err := req.Validate(); err != nil {
-		return limit.Verdict{}, err
+	uncharged := func(w rules.Winner) bool { // a quiet limit that can hold goes with the rule that it is made from
+		namesake := func(r *limit.Rule) bool { return r.Name == w.Rule.Name && r.Tier == w.Rule.Tier }
+		return (!w.Rule.Quiet || w.Rule.Holds()) && !slices.ContainsFunc(charged, namesake)
 	}
-	if err := l.set.Match(req, &m); err != nil {
-		return limit.Verdict{}, err
-	}
-	if skip != nil {
-		m.Winners = slices.DeleteFunc(m.Winners, skip)
-	}
-	if slices.ContainsFunc(m.Winners, func(w rules.Winner) bool { return w.Missing != "" && !w.Rule.Shadow }) {
-		mode = limit.Peek // the request is refused, whatever the others say
-	}
-	limits, err := l.ask(m.Winners, req.Units(), mode)
-	switch {
-	case err != nil:
-		return limit.Verdict{}, err
-	case len(limits) == 0:
-		return limit.Verdict{Allowed: true}, nil
-	case len(limits) == 1 && !limits[0].Rule.Shadow:
-		return limits[0], nil
-	}
-	return limit.Combine(limits), nil
-}
-
-// ask returns the verdict of each limit. They are charged all or none.
-func (l *Limiter) ask(winners []rules.Winner, cost int64, mode limit.Mode) ([]limit.Verdict, error) {
-	var calls []owner.Call
-	for _, w := range winners {
-		if w.Missing == "" {
-			charge := limit.Charge{Counter: w.Counter, Rule: w.Rule, Cost: cost, Mode: mode}
-			calls = append(calls, owner.Call{ID: owner.Seed(0).ID(w.Counter), Charge: charge, Joined: mode == limit.Take && len(calls) > 0, Shadow: w.Rule.Shadow})
-		}
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.failure != nil {
-		return nil, l.failure
-	}
-	results := make([]owner.Result, len(calls))
-	l.table.DecideFrame(l.now.UnixNano(), calls, results)
-	limits := make([]limit.Verdict, len(winners))
-	for i, w := range winners {
-		if w.Missing != "" {
-			limits[i] = limit.Verdict{Rule: w.Rule, Reason: limit.MissingDimension, Limit: w.Rule.Capacity()}
-			continue
-		}
-		if err := results[0].Err; err != nil {
-			return nil, err
-		}
-		limits[i], results = results[0].Verdict, results[1:]
-		limits[i].Rule, limits[i].Source = w.Rule, limit.SourceOwner
-	}
-	return limits, nil
+	return l.decide(&question{Request: req, mode: limit.Refund, skip: uncharged})
 }

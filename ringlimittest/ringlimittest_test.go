@@ -49,7 +49,7 @@ func ExampleLimiter_Wait() {
 
 // summary is a verdict without its times.
 func summary(v limit.Verdict, err error) string {
-	text := fmt.Sprintln(v.Allowed, v.Reason, v.Source, v.Limit, v.Remaining, err)
+	text := fmt.Sprintln(v.Allowed, v.Reason, v.Source, v.Limit, v.Remaining, v.Held, v.InUse, err)
 	if v.Rule != nil {
 		text += v.Rule.FullName()
 	}
