@@ -15,7 +15,7 @@ import (
 type Right uint8
 
 const (
-	Check  Right = 1 << iota // ask whether a request may pass, and so spend budgets
+	Check  Right = 1 << iota // ask whether a request may pass, and so spend budgets; reserve, settle and renew
 	Refund                   // give back what was spent
 	Read                     // see the rules
 	All    = Check | Refund | Read

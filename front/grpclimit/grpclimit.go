@@ -9,6 +9,9 @@
 //
 // An admitted call gets the headers of its limits as header metadata, such as ratelimit-remaining. A
 // refused one ends with RESOURCE_EXHAUSTED and a google.rpc.RetryInfo, and has them in its trailer.
+//
+// A call holds its concurrency limits and those with an estimate until its handler returns or panics. Its cost is
+// then what [Spent] was told, or else the number in [Config].CostHeader, or else what it has held.
 package grpclimit
 
 import (
@@ -37,30 +40,43 @@ type Config struct {
 	Checker front.Checker // a node or a client
 	// Request sets the key and the cost of a call. ctx is that of the call, with what earlier
 	// interceptors have put there. An error ends the call as one of its handler would.
-	Request  func(ctx context.Context, q *limit.Request) error
-	Identity *httpfront.Identity // nil: without Request the metadata x-api-key, or else the address
-	FailOpen bool
-	Edge     bool
-	Logger   *slog.Logger
+	Request    func(ctx context.Context, q *limit.Request) error
+	Identity   *httpfront.Identity // nil: without Request the metadata x-api-key, or else the address
+	FailOpen   bool
+	Edge       bool
+	Logger     *slog.Logger
+	CostHeader string // a key of the header or trailer metadata that the handler sets
 }
 
 // Unary returns an interceptor that limits unary calls.
 func Unary(cfg Config) grpc.UnaryServerInterceptor {
-	l := cfg.limiter()
+	l, costs := cfg.limiter(), cfg.costs()
 	return func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
-		if err := admit(ctx, l, info.FullMethod); err != nil {
+		hold, err := admit(ctx, l, info.FullMethod)
+		if err != nil {
 			return nil, err
+		}
+		if hold != nil {
+			var settle func()
+			ctx, settle = costs.holding(ctx, hold)
+			defer settle()
 		}
 		return handler(ctx, req)
 	}
 }
 
-// Stream returns an interceptor that limits how often streams are opened.
+// Stream returns an interceptor that limits how often streams are opened, and how many are open.
 func Stream(cfg Config) grpc.StreamServerInterceptor {
-	l := cfg.limiter()
+	l, costs := cfg.limiter(), cfg.costs()
 	return func(server any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
-		if err := admit(stream.Context(), l, info.FullMethod); err != nil {
+		hold, err := admit(stream.Context(), l, info.FullMethod)
+		if err != nil {
 			return err
+		}
+		if hold != nil {
+			ctx, settle := costs.holding(stream.Context(), hold)
+			defer settle()
+			stream = streamWith{stream, ctx}
 		}
 		return handler(server, stream)
 	}
@@ -74,24 +90,25 @@ func (c Config) limiter() *httpfront.Limiter {
 	return httpfront.NewLimiter(cfg)
 }
 
-// admit returns nil if the call may continue. Metadata cannot be set for a call that has ended, or that a
+// admit returns no error if the call may continue. Metadata cannot be set for a call that has ended, or that a
 // test makes without a server; neither is a reason to refuse it.
-func admit(ctx context.Context, l *httpfront.Limiter, method string) error {
+func admit(ctx context.Context, l *httpfront.Limiter, method string) (*limit.Hold, error) {
 	headers := http.Header{}
-	err := l.Admit(headers, requestOf(withoutDeadline{ctx}, method))
+	hold, err := l.Reserve(headers, requestOf(withoutDeadline{ctx}, method))
 	if ctx.Err() != nil { // whatever has answered then
-		return status.FromContextError(ctx.Err()).Err()
+		hold.Settle(0)
+		return nil, status.FromContextError(ctx.Err()).Err()
 	}
 	if err == nil {
 		_ = grpc.SetHeader(ctx, metadataOf(headers))
-		return nil
+		return hold, nil
 	}
 	p, ok := errors.AsType[*front.Problem](err)
 	if !ok {
-		return err
+		return nil, err
 	}
 	_ = grpc.SetTrailer(ctx, metadataOf(headers))
-	return status.ErrorProto(grpcstatus.Of(p, headers))
+	return nil, status.ErrorProto(grpcstatus.Of(p, headers))
 }
 
 // withoutDeadline ends with the call, but does not say when. The limited client chooses the deadline: with a

@@ -36,12 +36,15 @@ func TestAccess(t *testing.T) {
 		{"/v1/check", access.TokenHeader + ": " + reading, false, 403},
 		{"/v1/check", access.TokenHeader + ": " + gateway, false, 200},
 		{"/v1/refund", access.TokenHeader + ": " + reading, false, 403},
+		{"/v1/reserve", access.TokenHeader + ": " + reading, false, 403},
+		{"/v1/settle", access.TokenHeader + ": " + reading, false, 403},
+		{"/v1/renew", "", false, 401},
 		{"/v1/authorize", bearer + gateway, false, 401},
 		{"/v1/authorize", access.TokenHeader + ": " + gateway, false, 200},
 	} {
-		method := http.MethodGet
-		if tt.path == "/v1/check" || tt.path == "/v1/refund" {
-			method = http.MethodPost
+		method := http.MethodPost
+		if tt.path == "/v1/limits" || !strings.HasPrefix(tt.path, "/v1/") {
+			method = http.MethodGet
 		}
 		r := httptest.NewRequest(method, tt.path, strings.NewReader(`{"key":"a"}`))
 		r.Header.Set("Content-Type", "application/json")

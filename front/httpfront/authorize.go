@@ -1,9 +1,12 @@
 package httpfront
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // authorizePath is the path of external authorization. Envoy's ext_authz appends the client's
@@ -12,7 +15,7 @@ const authorizePath = "/v1/authorize"
 
 // authorize tells a proxy whether it may pass a request on: 200, or the refusal. If the request
 // is admitted with a delay, authorize waits, because the proxy cannot.
-func (g *gate) authorize(w http.ResponseWriter, r *http.Request) {
+func (s *server) authorize(w http.ResponseWriter, r *http.Request) {
 	path := strings.TrimPrefix(r.URL.EscapedPath(), authorizePath)
 	if path == "" {
 		path = authorizePath
@@ -22,12 +25,21 @@ func (g *gate) authorize(w http.ResponseWriter, r *http.Request) {
 		defer keepReading(w)
 	}
 	var a admission
-	err := g.admit(w, r, viaAuthorize, path, &a)
+	ttl, err := s.holdTTL(r)
+	if ttl > 0 {
+		a.reserver = s.keeper
+	}
 	if err == nil {
+		err = s.admit(w, r, viaAuthorize, path, &a)
+	}
+	if err == nil {
+		if a.hold != nil {
+			w.Header().Set(holdHeader, s.keep(r.Context(), a.hold, ttl))
+		}
 		w.WriteHeader(http.StatusOK)
 		return
 	}
-	p := g.problem(err)
+	p := s.problem(err)
 	// A limit that refuses because no node could decide is a refusal as well: it has policies.
 	if status := denyStatus(r); status != 0 && (p.Status < http.StatusInternalServerError || p.Policies != nil) {
 		p.Status = status
@@ -35,8 +47,33 @@ func (g *gate) authorize(w http.ResponseWriter, r *http.Request) {
 	p.Write(w)
 }
 
+// holdHeader names the hold of a request that /v1/authorize has admitted.
+const holdHeader = "Ringlimit-Hold"
+
+// holdTTL returns for how long the proxy wants the request's hold kept, or 0 for a plain check. Like denyStatus it
+// ignores the query below authorizePath.
+func (s *server) holdTTL(r *http.Request) (time.Duration, error) {
+	if r.URL.Path != authorizePath || !strings.Contains(r.URL.RawQuery, "hold") {
+		return 0, nil
+	}
+	values := r.URL.Query()["hold"]
+	switch {
+	case len(values) == 0:
+		return 0, nil
+	case len(values) > 1:
+		return 0, errDuplicate("hold")
+	case s.keeper == nil:
+		return 0, errNoKeeper()
+	}
+	ttl, err := time.ParseDuration(values[0])
+	if err != nil || ttl < time.Second || ttl > limit.MaxHoldTTL {
+		return 0, &limit.InputError{Field: "hold", Problem: fmt.Sprintf("is %.40q; it must be a time from 1s to 24h, such as 10m", values[0])}
+	}
+	return ttl, nil
+}
+
 // denyStatus returns the status that the proxy wants for refusals, or 0. nginx understands only
-// 401 and 403. It ignores everything else in the query, and the whole query below
+// 401 and 403. It ignores other values, and the whole query below
 // authorizePath: that may be the client's, which Caddy for example passes on.
 func denyStatus(r *http.Request) int {
 	if r.URL.Path != authorizePath || !strings.Contains(r.URL.RawQuery, "deny_status") {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -43,7 +44,7 @@ func (d *decoder) reset(body []byte, text string) {
 // release drops the reference to the text.
 func (d *decoder) release() { d.text = "" }
 
-// fieldSet is a set of fields of a check.
+// fieldSet is a set of fields of a body.
 type fieldSet uint16
 
 const (
@@ -56,6 +57,10 @@ const (
 	fieldPeek
 	fieldExplain
 	fieldSecret
+	fieldEstimate
+	fieldTTL
+	fieldHold
+	fieldHolds
 )
 
 func fieldOf(name []byte) fieldSet {
@@ -78,19 +83,34 @@ func fieldOf(name []byte) fieldSet {
 		return fieldExplain
 	case "secret":
 		return fieldSecret
+	case "estimate":
+		return fieldEstimate
+	case "ttl_s":
+		return fieldTTL
+	case "hold":
+		return fieldHold
+	case "holds":
+		return fieldHolds
 	}
 	return 0
 }
 
-const costSyntax = "a plain integer from 1 to 9007199254740991"
+const (
+	costSyntax = "a plain integer from 1 to 9007199254740991"
+	ttlSyntax  = "a plain integer from 1 to 86400"
+)
 
 // expectedValue says for an error what a field must be.
 func expectedValue(name string) (string, bool) {
 	switch fieldOf([]byte(name)) {
-	case fieldKey, fieldRoute, fieldTier, fieldIP:
+	case fieldKey, fieldRoute, fieldTier, fieldIP, fieldHold:
 		return "a string", true
-	case fieldCost:
+	case fieldCost, fieldEstimate:
 		return costSyntax, true
+	case fieldTTL:
+		return ttlSyntax, true
+	case fieldHolds:
+		return "a list of strings", true
 	case fieldPeek, fieldExplain, fieldSecret:
 		return "true or false", true
 	case fieldAttributes:
@@ -105,14 +125,23 @@ func expectedValue(name string) (string, bool) {
 // checkRequest is a check as the client sent it.
 type checkRequest struct {
 	limit.Request
-	explain bool // the client also wants to know which rules apply
+	explain bool          // the client also wants to know which rules apply
+	ttl     time.Duration // of a reservation; 0: not given
 }
 
 // check reads a check that may have the given fields. what names the object in errors.
 func (d *decoder) check(what string, fields fieldSet) (checkRequest, error) {
 	var req checkRequest
-	var seen fieldSet
-	err := d.object(what, func(name []byte) error {
+	seen, err := d.fields(what, fields, func(f fieldSet) error { return d.value(f, &req) })
+	if err == nil && seen&fieldKey == 0 {
+		err = &limit.InputError{Field: "key", Problem: "is missing; it must name who is limited"}
+	}
+	return req, err
+}
+
+// fields reads an object that may have each of the given fields once, and returns those that it has.
+func (d *decoder) fields(what string, fields fieldSet, value func(fieldSet) error) (seen fieldSet, err error) {
+	err = d.object(what, func(name []byte) error {
 		f := fieldOf(name)
 		switch {
 		case f&fields == 0:
@@ -121,17 +150,21 @@ func (d *decoder) check(what string, fields fieldSet) (checkRequest, error) {
 			return errDuplicate(string(name))
 		}
 		seen |= f
-		return d.value(f, &req)
+		return value(f)
 	})
-	if err == nil && seen&fieldKey == 0 {
-		err = &limit.InputError{Field: "key", Problem: "is missing; it must name who is limited"}
-	}
-	return req, err
+	return seen, err
 }
 
 func errUnknownField(name []byte, fields fieldSet) error {
 	known := "key, route, cost, tier, ip, attributes, secret"
-	if fields&fieldPeek != 0 {
+	switch {
+	case fields == settleFields:
+		known = "hold, cost"
+	case fields == renewFields:
+		known = "holds, ttl_s"
+	case fields == reserveFields:
+		known += ", peek, explain, estimate, ttl_s"
+	case fields&fieldPeek != 0:
 		known += ", peek, explain"
 	}
 	return &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: "is not a field here; there are " + known}
@@ -150,7 +183,11 @@ func (d *decoder) value(f fieldSet, req *checkRequest) (err error) {
 	case fieldTier:
 		req.Tier, err = d.string("tier")
 	case fieldCost:
-		req.Cost, err = d.cost()
+		req.Cost, err = d.integer("cost", 1, limit.MaxCost)
+	case fieldEstimate:
+		req.Estimate, err = d.integer("estimate", 1, limit.MaxCost)
+	case fieldTTL:
+		req.ttl, err = d.ttl()
 	case fieldIP:
 		var text string
 		if text, err = d.string("ip"); err == nil {
@@ -231,16 +268,25 @@ func (d *decoder) bool(name string) (bool, error) {
 	return err == nil && kind == jsontext.KindTrue, err
 }
 
-func (d *decoder) cost() (int64, error) {
-	raw, err := d.scalar("cost", '0')
+func (d *decoder) integer(name string, least, most int64) (int64, error) {
+	raw, err := d.json.ReadValue()
 	if err != nil {
-		return 0, err
+		return 0, errSyntax(err)
 	}
-	cost, err := strconv.ParseInt(string(raw), 10, 64)
-	if err != nil || cost < 1 || cost > limit.MaxCost {
-		return 0, &limit.InputError{Field: "cost", Problem: fmt.Sprintf("is %.40s; it must be %s", raw, costSyntax)}
+	n, err := strconv.ParseInt(string(raw), 10, 64)
+	if err != nil || n < least || n > most {
+		is := describe(raw)
+		if raw.Kind() == '0' {
+			is = string(raw)
+		}
+		return 0, &limit.InputError{Field: name, Problem: fmt.Sprintf("is %.40s; it must be a plain integer from %d to %d", is, least, most)}
 	}
-	return cost, nil
+	return n, nil
+}
+
+func (d *decoder) ttl() (time.Duration, error) {
+	seconds, err := d.integer("ttl_s", 1, int64(limit.MaxHoldTTL/time.Second))
+	return time.Duration(seconds) * time.Second, err
 }
 
 func (d *decoder) attributes() (map[string]string, error) {

@@ -19,6 +19,7 @@ type gate struct {
 	addressLimited logThrottle // limits the log lines of warnOfAddressLimit
 	undecided      logThrottle // limits the log lines of withoutVerdict
 	lostRefunds    logThrottle
+	unusableCosts  logThrottle
 	adviceLogged   sync.Once // logs the advice of warnOfUnknownProxy
 }
 
@@ -26,6 +27,9 @@ type gate struct {
 type admission struct {
 	headerRequest
 	verdict limit.Verdict
+
+	reserver front.Reserver // set by a caller that will settle hold; nil: the request is a plain check
+	hold     *limit.Hold    // nil: nothing is held, as after any error
 }
 
 // admit returns nil if the request may continue. The error is that of Config.Request, or else the
@@ -40,7 +44,7 @@ func (g *gate) admit(w http.ResponseWriter, r *http.Request, via entrypoint, pat
 	case err != nil:
 		return g.refuseUnusable(err)
 	case a.Key != "":
-		return g.decide(w, r, &a.headerRequest, &a.verdict)
+		return g.decide(w, r, a)
 	case a.preflight || g.Identity.allowMissing:
 		return nil
 	}
@@ -48,11 +52,12 @@ func (g *gate) admit(w http.ResponseWriter, r *http.Request, via entrypoint, pat
 }
 
 // decide is admit for a request that has a key.
-func (g *gate) decide(w http.ResponseWriter, r *http.Request, req *headerRequest, v *limit.Verdict) (err error) {
+func (g *gate) decide(w http.ResponseWriter, r *http.Request, a *admission) (err error) {
+	req, v := &a.headerRequest, &a.verdict
 	if req.viaUnknownProxy {
 		g.warnOfUnknownProxy(req)
 	}
-	if *v, err = g.check(r.Context(), &req.Request); err != nil {
+	if err = g.check(r.Context(), a); err != nil {
 		*v = limit.Verdict{}
 		return g.withoutVerdict(r, err)
 	}
@@ -62,6 +67,8 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, req *headerRequest
 	}
 	if v.Delay > 0 {
 		if err := g.waitTurn(w, r, v); err != nil {
+			a.hold.Settle(0) // it has never run
+			a.hold = nil
 			return g.problem(err)
 		}
 	}
@@ -106,13 +113,24 @@ func (g *gate) refuseUnusable(err error) error {
 
 // check uses the default tier if the request's tier is unknown: the client did not choose it,
 // and should not be refused for it.
-func (g *gate) check(ctx context.Context, req *limit.Request) (limit.Verdict, error) {
-	v, err := g.Checker.Check(ctx, *req)
-	if input, bad := errors.AsType[*limit.InputError](err); bad && req.Tier != "" && input.Field == "tier" {
-		req.Tier = ""
-		return g.Checker.Check(ctx, *req)
+func (g *gate) check(ctx context.Context, a *admission) error {
+	err := g.ask(ctx, a)
+	if input, bad := errors.AsType[*limit.InputError](err); bad && a.Tier != "" && input.Field == "tier" {
+		a.Tier = ""
+		return g.ask(ctx, a)
 	}
-	return v, err
+	return err
+}
+
+func (g *gate) ask(ctx context.Context, a *admission) (err error) {
+	if a.reserver == nil {
+		a.verdict, err = g.Checker.Check(ctx, a.Request)
+		return err
+	}
+	req := a.Request
+	req.AsRuled = true
+	a.hold, a.verdict, err = a.reserver.Reserve(ctx, req)
+	return err
 }
 
 // waitTurn waits until it is the request's turn, and makes v the verdict of that moment.

@@ -17,6 +17,10 @@ import (
 // An admitted request gets the headers of its limits, and the handler can flush and hijack as
 // without the middleware. If a leaky_bucket rule delays the request, the middleware waits first. A
 // refused request is answered without the handler; a gRPC call gets a gRPC status.
+//
+// If the Checker is a [front.Reserver], as nodes and clients are, a request holds its concurrency limits and those
+// with an estimate until the handler returns or panics. Its cost is then what [Spent] was told, or else the number
+// in [Config].CostHeader, or else what it has held.
 func Middleware(cfg Config) func(next http.Handler) http.Handler {
 	l := NewLimiter(cfg)
 	return func(next http.Handler) http.Handler {
@@ -30,13 +34,15 @@ func ServerError(status int) bool { return status >= http.StatusInternalServerEr
 // Limiter is what [Middleware] is made of, for servers that chain their handlers in another way, or
 // do not speak HTTP. It is safe for concurrent use.
 type Limiter struct {
-	gate gate
-	via  entrypoint
+	gate     gate
+	via      entrypoint
+	reserver front.Reserver // the Checker; nil: it is none
 }
 
 // NewLimiter makes a Limiter.
 func NewLimiter(cfg Config) *Limiter {
 	l := &Limiter{gate: gate{Config: cfg.withDefaults()}, via: viaMiddleware}
+	l.reserver, _ = cfg.Checker.(front.Reserver)
 	if cfg.Edge {
 		l.via = viaEdge
 	}
@@ -46,9 +52,19 @@ func NewLimiter(cfg Config) *Limiter {
 // Admit returns nil if the request may continue, after its delay if it has one. It reads the request's
 // method, path, headers, address and context, and adds the headers of the limits to response. The error
 // is that of [Config].Request, or else a *[front.Problem].
+//
+// Admit does not learn when the request ends, so it is a plain check, which holds nothing.
 func (l *Limiter) Admit(response http.Header, r *http.Request) error {
 	var a admission
 	return l.gate.admit(headersOnly{header: response}, r, l.via, r.URL.EscapedPath(), &a)
+}
+
+// Reserve is Admit for a caller that settles the Hold when the request ends. It holds what [Middleware] would. The
+// Hold is nil if that is nothing.
+func (l *Limiter) Reserve(response http.Header, r *http.Request) (*limit.Hold, error) {
+	a := admission{reserver: l.reserver}
+	err := l.gate.admit(headersOnly{header: response}, r, l.via, r.URL.EscapedPath(), &a)
+	return a.hold, err
 }
 
 // headersOnly is a response that admit only sets the headers of.
@@ -61,29 +77,36 @@ func (h headersOnly) Header() http.Header { return h.header }
 
 // Serve passes the request on to next, or refuses it, as [Middleware] describes.
 func (l *Limiter) Serve(w http.ResponseWriter, r *http.Request, next http.Handler) {
-	var a admission
+	a := admission{reserver: l.reserver}
+	var refund bool
 	switch err := l.gate.admit(w, r, l.via, r.URL.EscapedPath(), &a); {
 	case err != nil:
 		l.refuse(w, r, l.gate.problem(err), a.verdict)
-	case l.gate.RefundIf == nil:
-		next.ServeHTTP(w, r)
+	case a.hold != nil:
+		refund = l.serveHolding(w, r, next, a.hold)
 	default:
-		l.serveRefunding(w, r, next, &a)
+		refund = l.run(w, r, next)
+	}
+	if refund {
+		l.refund(context.WithoutCancel(r.Context()), &a)
 	}
 }
 
-// serveRefunding gives nothing back to a client that has made the request fail: by hanging up, or by a body
-// that cannot be read. A reverse proxy answers both with 502, after its backend has begun the work.
-func (l *Limiter) serveRefunding(w http.ResponseWriter, r *http.Request, next http.Handler, a *admission) {
+// run calls the handler, and reports whether RefundIf wants a refund. There is none for a client that has made the
+// request fail: by hanging up, or by a body that cannot be read. A reverse proxy answers both with 502, after its
+// backend has begun the work.
+func (l *Limiter) run(w http.ResponseWriter, r *http.Request, next http.Handler) (refund bool) {
+	if l.gate.RefundIf == nil {
+		next.ServeHTTP(w, r)
+		return false
+	}
 	body := &watchedBody{ReadCloser: r.Body}
 	if r.Body != nil && r.Body != http.NoBody {
 		watched := *r
 		r, watched.Body = &watched, body
 	}
 	status := httpsnoop.CaptureMetrics(next, w, r).Code
-	if r.Context().Err() == nil && !body.broken.Load() && l.gate.RefundIf(status) {
-		l.refund(context.WithoutCancel(r.Context()), a)
-	}
+	return r.Context().Err() == nil && !body.broken.Load() && l.gate.RefundIf(status)
 }
 
 type watchedBody struct {
@@ -144,7 +167,7 @@ func (l *Limiter) refund(ctx context.Context, a *admission) {
 	var err error
 	if exact, ok := l.gate.Checker.(chargeRefunder); ok {
 		_, err = exact.RefundCharged(ctx, a.Request, a.verdict)
-	} else {
+	} else if a.hold == nil { // Refund would also give to limits that were only held
 		_, err = l.gate.Checker.Refund(ctx, a.Request)
 	}
 	if err == nil {

@@ -55,7 +55,7 @@ type Config struct {
 	Logger    *slog.Logger     // gets errors that clients do not see; nil: nothing is logged
 
 	// Request names the client of a request, and its cost. It gets q with address and route, and with
-	// the tier if a trusted proxy names one, and sets Key, Tier, Cost and Attributes as it needs.
+	// the tier if a trusted proxy names one, and sets Key, Tier, Cost or Estimate, and Attributes as it needs.
 	//
 	// If it leaves Key empty, the client is counted by its address, or by IdentityConfig.Key if that is
 	// given. A key that it sets is treated like one that the client chose: it must not begin with "ip:",
@@ -81,8 +81,13 @@ type Config struct {
 	Denied func(w http.ResponseWriter, r *http.Request, v *limit.Verdict)
 	// RefundIf has Middleware give back what a request was charged, if it returns true for the
 	// status of the handler's response; see [ServerError]. A client that has gone before, or whose body cannot be
-	// read, gets nothing back: it could make every request fail.
+	// read, gets nothing back: it could make every request fail. What the request holds then costs 0, unless the
+	// handler has named a cost.
 	RefundIf func(status int) bool
+	// CostHeader names a header or trailer of the response in which the handler, or the backend behind it, says what
+	// the request has cost; see [Middleware]. The client's header of that name is removed from a request that holds
+	// something, so that no backend can echo it.
+	CostHeader string
 }
 
 func (c Config) withDefaults() Config {
@@ -98,6 +103,7 @@ func (c Config) withDefaults() Config {
 	if c.Now == nil {
 		c.Now = c.clock().Now
 	}
+	c.CostHeader = http.CanonicalHeaderKey(c.CostHeader)
 	if c.Rand == nil {
 		c.Rand = rand.Float64
 	}
@@ -131,6 +137,7 @@ func (c *Config) problem(err error) *front.Problem {
 
 type server struct {
 	gate
+	keeper    front.Keeper // the Checker; nil: it is none
 	endpoints map[string]endpoint
 	pool      sync.Pool // of *buffers
 	// contentType is the header of every response; a slice for each would be an allocation. Its
@@ -145,17 +152,21 @@ type endpoint struct {
 }
 
 // New returns the handler of the HTTP API. Every response that is not a success has a
-// problem+json body.
+// problem+json body. Calls about holds get status 501 unless the Checker is a [front.Keeper].
 func New(cfg Config) http.Handler {
 	s := &server{gate: gate{Config: cfg.withDefaults()}, contentType: []string{"application/json"}}
+	s.keeper, _ = cfg.Checker.(front.Keeper)
 	s.pool.New = func() any { return s.newBuffers() }
 	post, get := []string{http.MethodPost}, []string{http.MethodGet, http.MethodHead}
 	s.endpoints = map[string]endpoint{
-		"/v1/check":  {post, access.Check, s.check},
-		"/v1/refund": {post, access.Refund, s.refund},
-		"/v1/checks": {post, access.Check, s.checks},
-		"/livez":     {get, 0, s.livez},
-		"/readyz":    {get, 0, s.readyz},
+		"/v1/check":   {post, access.Check, s.check},
+		"/v1/refund":  {post, access.Refund, s.refund},
+		"/v1/checks":  {post, access.Check, s.checks},
+		"/v1/reserve": {post, access.Check, s.keeping(s.reserve)},
+		"/v1/settle":  {post, access.Check, s.keeping(s.settle)},
+		"/v1/renew":   {post, access.Check, s.keeping(s.renew)},
+		"/livez":      {get, 0, s.livez},
+		"/readyz":     {get, 0, s.readyz},
 
 		limitsPath:       {get, access.Read, s.limits},
 		limitsPath + "/": {get, access.Read, s.tier},

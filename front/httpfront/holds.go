@@ -1,0 +1,184 @@
+package httpfront
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+const (
+	reserveFields = checkFields | fieldEstimate | fieldTTL
+	settleFields  = fieldHold | fieldCost
+	renewFields   = fieldHolds | fieldTTL
+)
+
+// Limits on one call of /v1/renew. The body has room for the ids of nodes with the longest names.
+const (
+	maxRenewed    = 1000
+	maxRenewBytes = 256 << 10
+)
+
+// holdCall is a call about holds. It leaves the body of its response in buf.response.
+type holdCall func(buf *buffers, w http.ResponseWriter, r *http.Request) error
+
+func errNoKeeper() error {
+	return front.NewProblem(http.StatusNotImplemented, "", "this server keeps no holds; ask a node")
+}
+
+// keeping returns the handler of a call that needs a front.Keeper.
+func (s *server) keeping(call holdCall) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if s.keeper == nil {
+			s.problem(errNoKeeper()).Write(w)
+			return
+		}
+		buf := s.getBuffers()
+		defer s.putBuffers(buf)
+		if err := call(buf, w, r); err != nil {
+			s.problem(err).Write(w)
+			return
+		}
+		s.writeJSON(w, http.StatusOK, buf.response)
+	}
+}
+
+func (s *server) reserve(buf *buffers, w http.ResponseWriter, r *http.Request) error {
+	req, err := s.readCheck(buf, w, r, reserveFields)
+	if err != nil {
+		return err
+	}
+	var explanation []byte
+	if req.explain { // first, and by a peek: what cannot be explained is not held
+		peek := req.Request
+		peek.Peek = true
+		if _, explanation, err = s.Explainer.CheckExplained(r.Context(), peek); err != nil {
+			return err
+		}
+	}
+	hold, v, err := s.keeper.Reserve(r.Context(), req.Request)
+	if err != nil {
+		return err
+	}
+	b := appendVerdict(buf.response[:0], &v, explanation, s.Now())
+	if v.Allowed && !req.Peek {
+		if hold == nil { // the caller settles whatever is admitted, and need not know the rules
+			hold = new(limit.NewHold(nothingHeld{}))
+		}
+		b, _ = jsontext.AppendQuote(append(b[:len(b)-1], `,"hold":`...), s.keep(r.Context(), hold, cmp.Or(req.ttl, limit.DefaultHoldTTL)))
+		b = append(b, '}')
+	}
+	buf.response = b
+	return nil
+}
+
+type nothingHeld struct{}
+
+func (nothingHeld) Settle(int64) {}
+
+// keep returns the id of a hold, or "" if the caller has hung up: it would never learn the id, and leave its slots
+// taken for all of ttl.
+func (s *server) keep(ctx context.Context, hold *limit.Hold, ttl time.Duration) string {
+	if ctx.Err() != nil {
+		hold.Settle(0)
+		return ""
+	}
+	return s.keeper.Keep(hold, ttl)
+}
+
+func (s *server) settle(buf *buffers, w http.ResponseWriter, r *http.Request) error {
+	id, cost := "", int64(limit.AsHeld)
+	_, err := buf.readFields(w, r, maxCheckBytes, settleFields, func(f fieldSet) (err error) {
+		if f == fieldHold {
+			id, err = buf.decoder.string("hold")
+		} else {
+			cost, err = buf.decoder.integer("cost", 0, limit.MaxCost)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if id == "" {
+		return &limit.InputError{Field: "hold", Problem: "is missing or empty; it must be the id that /v1/reserve has given"}
+	}
+	buf.response = append(buf.response[:0], `{"settled":true}`...)
+	return askAgain(s.keeper.Settle(r.Context(), id, cost))
+}
+
+func (s *server) renew(buf *buffers, w http.ResponseWriter, r *http.Request) error {
+	var ids []string
+	ttl := limit.DefaultHoldTTL
+	seen, err := buf.readFields(w, r, maxRenewBytes, renewFields, func(f fieldSet) (err error) {
+		if f == fieldHolds {
+			ids, err = buf.decoder.ids()
+		} else {
+			ttl, err = buf.decoder.ttl()
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if seen&fieldHolds == 0 {
+		return &limit.InputError{Field: "holds", Problem: "is missing; it must list ids that /v1/reserve has given"}
+	}
+	unknown, err := s.keeper.Renew(r.Context(), ids, ttl)
+	if err != nil {
+		return askAgain(err)
+	}
+	buf.response, err = json.Marshal(map[string][]string{"unknown": unknown})
+	return err
+}
+
+// askAgain words the error of a Keeper that could not ask another node. It returns others as they are.
+func askAgain(err error) error {
+	if _, worded := errors.AsType[*front.Problem](err); worded || err == nil || front.ProblemOf(err).Status != http.StatusServiceUnavailable {
+		return err
+	}
+	return front.NewProblem(http.StatusServiceUnavailable, "", "the node that keeps a hold did not answer; send the call again, which does no harm")
+}
+
+// readFields reads a body that is one object with some of these fields, and returns those that it has.
+func (buf *buffers) readFields(w http.ResponseWriter, r *http.Request, bound int64, fields fieldSet, value func(fieldSet) error) (fieldSet, error) {
+	if err := buf.readBody(w, r, bound); err != nil {
+		return 0, err
+	}
+	seen, err := buf.decoder.fields("body", fields, value)
+	if err != nil {
+		return 0, err
+	}
+	return seen, buf.decoder.end()
+}
+
+// ids reads the list of holds.
+func (d *decoder) ids() (ids []string, err error) {
+	if d.json.PeekKind() != '[' {
+		_, err := d.scalar("holds", '[')
+		return nil, err
+	}
+	if _, err := d.json.ReadToken(); err != nil {
+		return nil, errSyntax(err)
+	}
+	for d.json.PeekKind() != ']' {
+		id, err := d.string(fmt.Sprintf("holds[%d]", len(ids)))
+		if err != nil {
+			return nil, err
+		}
+		if ids = append(ids, id); len(ids) > maxRenewed {
+			return nil, &limit.InputError{Field: "holds", Problem: fmt.Sprintf("has too many entries; at most %d are allowed", maxRenewed)}
+		}
+	}
+	if _, err := d.json.ReadToken(); err != nil {
+		return nil, errSyntax(err)
+	}
+	return ids, nil
+}

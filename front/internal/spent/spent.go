@@ -1,0 +1,50 @@
+// Package spent carries the cost of a request from its handler back to the middleware that holds for it.
+package spent
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"sync/atomic"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Cost is where a handler leaves what its request has cost. It is safe for concurrent use.
+type Cost struct {
+	units atomic.Int64
+	outer *Cost // of a middleware further out, which holds for the same request
+}
+
+type key struct{}
+
+// With returns the context for a handler, and what Tell will be told by it.
+func With(ctx context.Context) (context.Context, *Cost) {
+	c := new(Cost)
+	c.units.Store(limit.AsHeld)
+	c.outer, _ = ctx.Value(key{}).(*Cost)
+	return context.WithValue(ctx, key{}, c), c
+}
+
+// Tell sets the cost for each middleware that holds for the request. It ignores a negative one.
+func Tell(ctx context.Context, units int64) {
+	for c, _ := ctx.Value(key{}).(*Cost); c != nil && units >= 0; c = c.outer {
+		c.units.Store(units)
+	}
+}
+
+// Units returns what was told, or else the last of the values of a header, or else limit.AsHeld. usable is false if
+// that value was needed, and is no cost.
+func (c *Cost) Units(header []string) (units int64, usable bool) {
+	if units = c.units.Load(); units >= 0 || len(header) == 0 {
+		return units, true
+	}
+	n, err := strconv.ParseUint(strings.TrimSpace(header[len(header)-1]), 10, 64)
+	if err != nil || n > limit.MaxCost {
+		return limit.AsHeld, false
+	}
+	return int64(n), true
+}
+
+// Unusable is the log message for a header that is not usable.
+const Unusable = "the cost header of a response is no whole number from 0 up, and is ignored"
