@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -186,6 +187,24 @@ func TestWhoIsAsking(t *testing.T) {
 	s.expect(429, "/?user=10", "X-Forwarded-For", "192.0.2.3")
 }
 
+func TestRequestsHoldUntilTheBackendSaysTheirCost(t *testing.T) {
+	s := newSite(t)
+	backend := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.expect(429, "/") // this request has the only slot
+		w.Header().Set("Trailer", "X-Tokens")
+		io.WriteString(w, "ok")
+		w.Header().Set("X-Tokens", r.URL.Query().Get("cost"))
+	}))
+	defer backend.Close()
+	global := s.embedded(1, "")
+	s.write("rules.yaml", `tiers:
+  default: [{name: parallel, algorithm: concurrency, limit: 1}, {name: tokens, algorithm: sliding_window_log, limit: 100, window: 1h, estimate: 100}]`)
+	s.mustLoad(global, "route {\nringlimit {\ncost_header x-tokens\n}\nreverse_proxy "+backend.Listener.Addr().String()+"\n}")
+	s.expect(200, "/?cost=99")
+	s.expect(200, "/?cost=1", "X-Tokens", "0")
+	s.expect(429, "/?cost=1")
+}
+
 func TestNodesApart(t *testing.T) {
 	const token = "0123456789abcdef"
 	node, err := ringlimit.Start(t.Context(), ringlimit.Config{
@@ -224,6 +243,7 @@ func TestMistakesAreNamed(t *testing.T) {
 		"nobody to ask":             {"", "ringlimit"},
 		"these are known: address":  {"", "ringlimit 127.0.0.1:7701 {\nkeys ip\n}"},
 		"want open or closed":       {"", "ringlimit 127.0.0.1:7701 {\nwhen_gone maybe\n}"},
+		"want the name of a header": {"", "ringlimit 127.0.0.1:7701 {\ncost_header X-Tokens:\n}"},
 		"timeout: takes one value":  {"", "ringlimit 127.0.0.1:7701 {\ntimeout\n}"},
 		"header:NAME":               {"", "ringlimit 127.0.0.1:7701 {\nkey X-API-Key\n}"},
 		"no certificate in PEM":     {"", "ringlimit 127.0.0.1:7701 {\ntls {\nca " + s.write("ca", "text") + "\n}\n}"},

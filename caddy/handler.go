@@ -12,6 +12,7 @@ import (
 
 	"github.com/caddyserver/caddy/v2"
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
+	"golang.org/x/net/http/httpguts"
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
@@ -40,6 +41,8 @@ type Handler struct {
 	// WhenGone says what happens to a request that no node answers: "open" (default) lets it pass,
 	// "closed" refuses it with 503.
 	WhenGone string `json:"when_gone,omitempty"`
+	// CostHeader names a header or trailer of the response that says what a request has cost, for rules with an estimate.
+	CostHeader string `json:"cost_header,omitempty"`
 
 	limiter  *httpfront.Limiter
 	log      *slog.Logger
@@ -65,6 +68,9 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 	if whenGone != "open" && whenGone != "closed" {
 		return fmt.Errorf("when_gone: is %q; want open or closed", h.WhenGone)
 	}
+	if h.CostHeader != "" && !httpguts.ValidHeaderFieldName(h.CostHeader) {
+		return fmt.Errorf("cost_header: is %q; want the name of a header, such as X-Tokens", h.CostHeader)
+	}
 	who := httpfront.IdentityConfig{Key: h.Key, Missing: h.Missing, AddressLimit: h.AddressLimit, IPv6Prefix: h.IPv6Prefix}
 	if h.User == "" {
 		who = who.WithDefaults()
@@ -79,6 +85,7 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 	}
 	h.limiter = httpfront.NewLimiter(httpfront.Config{
 		Checker: checker, Identity: identity, Request: h.complete, Edge: true, FailOpen: whenGone == "open", Logger: h.log,
+		CostHeader: h.CostHeader,
 	})
 	return nil
 }
