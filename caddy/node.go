@@ -142,15 +142,6 @@ func (n *node) Check(ctx context.Context, req limit.Request) (limit.Verdict, err
 	return running.Check(ctx, req)
 }
 
-// Reserve implements front.Reserver.
-func (n *node) Reserve(ctx context.Context, req limit.Request) (*limit.Hold, limit.Verdict, error) {
-	running, err := n.get(ctx)
-	if err != nil {
-		return nil, limit.Verdict{}, err
-	}
-	return running.Reserve(ctx, req)
-}
-
 // Refund implements front.Checker.
 func (n *node) Refund(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	running, err := n.get(ctx)

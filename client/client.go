@@ -128,6 +128,10 @@ func (c *Client) now() int64 { return int64(time.Since(c.began)) }
 // Check asks a node to decide req, and to charge it unless req.Peek is set. It is
 // sent once. See the package's errors; a denial is none.
 func (c *Client) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	if req.Holds != nil {
+		req.AsRuled = true
+		return req.Holds.Collect(c.Reserve(ctx, req))
+	}
 	return c.call(ctx, &req, check)
 }
 

@@ -2,6 +2,7 @@ package limit
 
 import (
 	"errors"
+	"sync"
 	"time"
 )
 
@@ -29,6 +30,39 @@ func (h *Hold) Settle(cost int64) {
 	if h != nil {
 		h.holder.Settle(min(cost, MaxCost))
 	}
+}
+
+// Holds collects what checks hold: see [Request.Holds]. The zero value is empty. It is safe for concurrent use.
+type Holds struct {
+	mu  sync.Mutex
+	all *Hold
+}
+
+// Collect takes the results of a Reserve, keeps the hold, and returns the others.
+func (hs *Holds) Collect(h *Hold, v Verdict, err error) (Verdict, error) {
+	if h != nil {
+		hs.mu.Lock()
+		defer hs.mu.Unlock()
+		if hs.all != nil {
+			h = &Hold{pair{hs.all, h}}
+		}
+		hs.all = h
+	}
+	return v, err
+}
+
+// Hold returns one Hold for all that were collected, or nil.
+func (hs *Holds) Hold() *Hold {
+	hs.mu.Lock()
+	defer hs.mu.Unlock()
+	return hs.all
+}
+
+type pair [2]*Hold
+
+func (p pair) Settle(cost int64) {
+	p[0].Settle(cost)
+	p[1].Settle(cost)
 }
 
 // ErrNoHold means that a hold with this id has ended a while ago, or with its node. Nothing was charged.

@@ -42,8 +42,11 @@ type Request struct {
 
 	Estimate int64 // the guess; 0: the rule's estimate, or DefaultEstimate
 	// AsRuled has only those limits hold whose rules say so: by an estimate, or as concurrency limits. The others
-	// are charged as by a check. It is for middleware.
+	// are charged as by a check.
 	AsRuled bool
+	// Holds makes a Check a Reserve with AsRuled, and gets its hold. Middleware asks this way, so that what it
+	// asks may be any wrapper around a node's Check.
+	Holds *Holds
 	// Resume is for a request that runs already, and whose node is gone. It is held without asking for room, and
 	// what was charged at once is not charged again.
 	Resume bool

@@ -84,7 +84,11 @@ func (l *Limiter) Middleware(next http.Handler) http.Handler {
 }
 
 // Check is that of a node.
-func (l *Limiter) Check(_ context.Context, req limit.Request) (limit.Verdict, error) {
+func (l *Limiter) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	if req.Holds != nil {
+		req.AsRuled = true
+		return req.Holds.Collect(l.Reserve(ctx, req))
+	}
 	return l.decide(&question{Request: req, mode: limit.Take})
 }
 

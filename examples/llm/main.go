@@ -35,7 +35,7 @@ var limits = rules.MustNew(rules.Tier("default",
 // customers stands for your authentication.
 var customers = map[string]string{"Bearer alice": "alice", "Bearer bob": "bob"}
 
-func gateway(limiter front.Reserver, model *url.URL) http.Handler {
+func gateway(limiter front.Checker, model *url.URL) http.Handler {
 	return httpfront.Middleware(httpfront.Config{
 		Checker: limiter,
 		Request: func(r *http.Request, q *limit.Request) error {

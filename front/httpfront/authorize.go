@@ -27,7 +27,7 @@ func (s *server) authorize(w http.ResponseWriter, r *http.Request) {
 	var a admission
 	ttl, err := s.holdTTL(r)
 	if ttl > 0 {
-		a.reserver = s.keeper
+		a.settles = true
 	}
 	if err == nil {
 		err = s.admit(w, r, viaAuthorize, path, &a)

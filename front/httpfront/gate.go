@@ -28,8 +28,8 @@ type admission struct {
 	headerRequest
 	verdict limit.Verdict
 
-	reserver front.Reserver // set by a caller that will settle hold; nil: the request is a plain check
-	hold     *limit.Hold    // nil: nothing is held, as after any error
+	settles bool        // set by a caller that will settle hold; else the request is a plain check
+	hold    *limit.Hold // nil: nothing is held, as after any error
 }
 
 // admit returns nil if the request may continue. The error is that of Config.Request, or else the
@@ -123,13 +123,17 @@ func (g *gate) check(ctx context.Context, a *admission) error {
 }
 
 func (g *gate) ask(ctx context.Context, a *admission) (err error) {
-	if a.reserver == nil {
+	if !a.settles {
 		a.verdict, err = g.Checker.Check(ctx, a.Request)
 		return err
 	}
 	req := a.Request
-	req.AsRuled = true
-	a.hold, a.verdict, err = a.reserver.Reserve(ctx, req)
+	req.Holds = new(limit.Holds)
+	a.verdict, err = g.Checker.Check(ctx, req)
+	if a.hold = req.Holds.Hold(); err != nil || !a.verdict.Allowed { // a wrapper may refuse what its node has admitted
+		a.hold.Settle(0)
+		a.hold = nil
+	}
 	return err
 }
 

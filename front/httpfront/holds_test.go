@@ -36,6 +36,14 @@ func (k *keeper) Reserve(_ context.Context, req limit.Request) (*limit.Hold, lim
 	return new(limit.NewHold(holderFunc(func(cost int64) { k.note("ended", cost) }))), limit.Verdict{Allowed: true}, nil
 }
 
+func (k *keeper) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	if req.Holds == nil {
+		return k.counters.Check(ctx, req)
+	}
+	req.AsRuled = true
+	return req.Holds.Collect(k.Reserve(ctx, req))
+}
+
 func (k *keeper) Keep(_ *limit.Hold, ttl time.Duration) string {
 	k.note("keep", ttl)
 	return "n.1"
@@ -116,6 +124,26 @@ func TestHoldsNeedAKeeper(t *testing.T) {
 	for _, path := range []string{"reserve", "settle", "renew", "authorize?hold=1m"} {
 		if status, body := answer(post(New(config(limited(t, 1))), "/v1/"+path, `{}`)); status != 501 {
 			t.Errorf("%s: %d %s", path, status, body)
+		}
+	}
+}
+
+// twice is a wrapper as programs write them: it embeds a node, and changes only Check.
+type twice struct{ *keeper }
+
+func (w twice) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	w.keeper.Check(ctx, req)
+	v, err := w.keeper.Check(ctx, req)
+	v.Allowed = req.Route != "GET /closed"
+	return v, err
+}
+
+func TestAllThatAWrapperHoldsIsSettled(t *testing.T) {
+	for path, ended := range map[string]string{"/open": "ended -1 ended -1", "/closed": "ended 0 ended 0"} {
+		k, _ := keeping(t)
+		do(Middleware(Config{Checker: twice{k}})(responds(204)), from("192.0.2.1:1", "GET", path))
+		if got := fmt.Sprint(k.calls); got != "[reserve 0 0 true reserve 0 0 true "+ended+"]" {
+			t.Errorf("%s: %s", path, got)
 		}
 	}
 }

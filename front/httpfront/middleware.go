@@ -18,9 +18,8 @@ import (
 // without the middleware. If a leaky_bucket rule delays the request, the middleware waits first. A
 // refused request is answered without the handler; a gRPC call gets a gRPC status.
 //
-// If the Checker is a [front.Reserver], as nodes and clients are, a request holds its concurrency limits and those
-// with an estimate until the handler returns or panics. Its cost is then what [Spent] was told, or else the number
-// in [Config].CostHeader, or else what it has held.
+// A request holds its concurrency limits and those with an estimate until the handler returns or panics. Its cost is
+// then what [Spent] was told, or else the number in [Config].CostHeader, or else what it has held.
 func Middleware(cfg Config) func(next http.Handler) http.Handler {
 	l := NewLimiter(cfg)
 	return func(next http.Handler) http.Handler {
@@ -34,15 +33,13 @@ func ServerError(status int) bool { return status >= http.StatusInternalServerEr
 // Limiter is what [Middleware] is made of, for servers that chain their handlers in another way, or
 // do not speak HTTP. It is safe for concurrent use.
 type Limiter struct {
-	gate     gate
-	via      entrypoint
-	reserver front.Reserver // the Checker; nil: it is none
+	gate gate
+	via  entrypoint
 }
 
 // NewLimiter makes a Limiter.
 func NewLimiter(cfg Config) *Limiter {
 	l := &Limiter{gate: gate{Config: cfg.withDefaults()}, via: viaMiddleware}
-	l.reserver, _ = cfg.Checker.(front.Reserver)
 	if cfg.Edge {
 		l.via = viaEdge
 	}
@@ -62,7 +59,7 @@ func (l *Limiter) Admit(response http.Header, r *http.Request) error {
 // Reserve is Admit for a caller that settles the Hold when the request ends. It holds what [Middleware] would. The
 // Hold is nil if that is nothing.
 func (l *Limiter) Reserve(response http.Header, r *http.Request) (*limit.Hold, error) {
-	a := admission{reserver: l.reserver}
+	a := admission{settles: true}
 	err := l.gate.admit(headersOnly{header: response}, r, l.via, r.URL.EscapedPath(), &a)
 	return a.hold, err
 }
@@ -77,7 +74,7 @@ func (h headersOnly) Header() http.Header { return h.header }
 
 // Serve passes the request on to next, or refuses it, as [Middleware] describes.
 func (l *Limiter) Serve(w http.ResponseWriter, r *http.Request, next http.Handler) {
-	a := admission{reserver: l.reserver}
+	a := admission{settles: true}
 	var refund bool
 	switch err := l.gate.admit(w, r, l.via, r.URL.EscapedPath(), &a); {
 	case err != nil:

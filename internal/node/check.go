@@ -15,6 +15,10 @@ import (
 
 // Check charges the limits that match req, all or none, unless req.Peek is set.
 func (n *Node) Check(ctx context.Context, req limit.Request) (v limit.Verdict, err error) {
+	if req.Holds != nil {
+		req.AsRuled = true
+		return req.Holds.Collect(n.Reserve(ctx, req))
+	}
 	err = n.decide(ctx, nil, &req, limit.Take, &v, nil)
 	return v, err
 }
