@@ -16,25 +16,13 @@ import (
 // figure is the median of ratios of processor time a check, or of checks a second, in short turns.
 func BenchmarkLeases(b *testing.B) {
 	set := rules.MustNew(rules.Tier("default", rules.PerMinute("all", 100_000_000_000)))
-	start := func(name string, cfg ringlimit.Config) *ringlimit.Node {
-		cfg.Name, cfg.Rules, cfg.Peer, cfg.Gossip, cfg.Deadline = name, set, "127.0.0.1:0", "127.0.0.1:0", time.Second
-		n, err := ringlimit.Start(context.Background(), cfg)
-		if err != nil {
-			b.Fatal(err)
-		}
-		b.Cleanup(func() { _ = n.Leave(context.Background()) })
-		return n
-	}
-	owner := start("owner", ringlimit.Config{})
+	owner := startNode(b, "owner", set, ringlimit.Config{})
 	gateways := map[bool][]*ringlimit.Node{}
 	for i := range 6 {
 		borrows := i < 3
-		gateways[borrows] = append(gateways[borrows], start(fmt.Sprint("gateway-", i), ringlimit.Config{Forwarder: true, Leases: borrows, Join: []string{owner.GossipAddr()}}))
+		gateways[borrows] = append(gateways[borrows], startNode(b, fmt.Sprint("gateway-", i), set, ringlimit.Config{Forwarder: true, Leases: borrows, Join: []string{owner.GossipAddr()}}))
 	}
-	busy, many := []string{"busy"}, make([]string, 100_000)
-	for i := range many {
-		many[i] = fmt.Sprintf("customer-%08d", i)
-	}
+	busy, many := []string{"busy"}, customers(100_000)
 	compare := func(name string, callers int, keys []string, ours, peer ask) {
 		b.Run(name, func(b *testing.B) {
 			const turns = 41
@@ -70,4 +58,22 @@ func asking(nodes ...*ringlimit.Node) ask {
 		}
 		return v.Allowed, err
 	}
+}
+
+func startNode(b *testing.B, name string, set *rules.Set, cfg ringlimit.Config) *ringlimit.Node {
+	cfg.Name, cfg.Rules, cfg.Peer, cfg.Gossip, cfg.Deadline = name, set, "127.0.0.1:0", "127.0.0.1:0", time.Second
+	n, err := ringlimit.Start(context.Background(), cfg)
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Cleanup(func() { _ = n.Leave(context.Background()) })
+	return n
+}
+
+func customers(n int) []string {
+	keys := make([]string, n)
+	for i := range keys {
+		keys[i] = fmt.Sprintf("customer-%08d", i)
+	}
+	return keys
 }
