@@ -15,8 +15,12 @@ import (
 const (
 	// goneAfter is how long a holder has to be silent that is known to be gone. Gossip alone may be wrong.
 	goneAfter = 300 * time.Millisecond
-	// deafAfter is how long any holder may be without a report.
+	// deafAfter is how long any holder may be silent.
 	deafAfter = 5 * time.Second
+	// beatsCount is for how long after a report a holder's heartbeats are a sign of life. When a link comes back they
+	// are there at once, and the next report may take seconds. They cannot count for ever: a holder without holds
+	// does not report.
+	beatsCount = 4 * time.Second
 	// forgetAfter is how long it is remembered which node a silent holder is.
 	forgetAfter = 3 * owner.RepeatSettle
 )
@@ -74,7 +78,7 @@ func (h *Holders) Shares(now int64, partition int, id owner.ID) []Share {
 }
 
 // Tend lets holds lapse, and ends those of holders that have a later run; that are gone and have said nothing for a
-// moment; or that have not reported for long.
+// moment; or that have said nothing, or not reported, for long.
 func (h *Holders) Tend(now int64, life func(now int64, id membership.NodeID) transfer.Life) {
 	h.mu.Lock()
 	maps.DeleteFunc(h.known, func(_ uint64, r run) bool { return now-r.heard > int64(forgetAfter) })
@@ -91,6 +95,8 @@ func (h *Holders) Tend(now int64, life func(now int64, id membership.NodeID) tra
 			return r.heard, 0
 		case reported && l.Boot == r.boot && l.Gone:
 			return max(r.heard, l.Heard), goneAfter
+		case reported && l.Boot == r.boot:
+			return max(r.heard, min(l.Heard, r.heard+int64(beatsCount))), deafAfter
 		}
 		return r.heard, deafAfter
 	})
