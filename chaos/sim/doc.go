@@ -13,4 +13,11 @@
 //	disk     what processes leave behind
 //	blackout the end of all of them, or of all that have some counters, and what it may cost
 //	oracle   what must be true of the verdicts and of the holders
+//
+// With Config.Requests the real hold.Registry and hold.Holders run, too:
+//
+//	request    what holds part of a counter while it runs: its ask and its settle
+//	holder     a process's reports and repeats, and mistakes to plant in them
+//	holdfault  crashes and cuts that are made for holds
+//	holding    what must be true of holds
 package sim

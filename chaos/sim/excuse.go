@@ -15,6 +15,7 @@ type split struct {
 
 // part begins a split.
 func (o *oracle) part(lasts int64) {
+	o.w.holding.parts()
 	o.splits = append(o.splits, &split{lasts: lasts, until: o.w.now + lasts + longest, moved: map[int]bool{}})
 }
 
@@ -132,6 +133,13 @@ func (o *oracle) of(p int) (keys []*key) {
 	for _, k := range o.keys {
 		if k.partition == p {
 			keys = append(keys, k)
+		}
+	}
+	if o.w.holding != nil {
+		for _, k := range o.w.holding.counters {
+			if k.partition == p && !k.slots() { // slots are never charged
+				keys = append(keys, &k.key)
+			}
 		}
 	}
 	return keys

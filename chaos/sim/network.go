@@ -45,7 +45,7 @@ func (w *world) arrive(from, to *node, deliver, refused func()) {
 	switch {
 	case from != to && w.cut[link{from, to}]:
 	case !to.up:
-		if !w.cut[link{to, from}] && from.up && refused != nil {
+		if !to.dark && !w.cut[link{to, from}] && from.up && refused != nil {
 			from.run(refused)
 		}
 	default:

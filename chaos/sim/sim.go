@@ -19,6 +19,7 @@ type Config struct {
 	Partitions int
 	Keys       int
 	Rate       int                              // checks a second
+	Requests   int                              // a second, that hold something while they run
 	Limits     []int64                          // that keys take turns at; nil for small ones
 	Sync       bool                             // every second key's replies wait for all of it
 	Faults     []Fault                          // one after the other or together, as they draw their times
@@ -26,6 +27,8 @@ type Config struct {
 	Calm       bool                             // the network loses, doubles and holds up nothing
 	Disk       int64                            // how often nodes write their counters to disk, nanoseconds; 0: they do not
 	Trace      func(format string, args ...any) // nil, or told what happens
+
+	flaw flaw
 }
 
 // Result is what came of it.
@@ -39,6 +42,7 @@ type Result struct {
 	Bare       float64 // the same among those whose rule wants no replicas
 	Holders    int     // of one partition, at most
 	Lost       int     // partitions of which faults hit everything there was
+	Holds      HoldResult
 	Faults     []string
 	Broken     []string // what must be true and was not
 }
@@ -59,6 +63,9 @@ func (w *world) run() Result {
 	cfg := w.cfg
 	w.trace = cfg.Trace
 	w.makeKeys()
+	if cfg.Requests > 0 {
+		w.startHolds()
+	}
 	w.found()
 	w.every(s/int64(cfg.Rate), w.someone)
 	w.every(s, w.sweep)
@@ -77,14 +84,19 @@ func (w *world) run() Result {
 	w.living()
 	w.replicas()
 	w.verdict()
+	w.holding.verdict()
 	return w.result()
 }
 
 func (w *world) result() Result {
-	return Result{
+	r := Result{
 		Hash: w.hash.Sum64(), Checks: w.asked, Verdicts: w.verdicts, Refusals: w.refusals,
 		Unanswered: w.unanswered, Holders: w.mostHolders, Faults: w.faults, Broken: w.broken, Excess: w.worst, Bare: w.worstBare, Lost: w.lost,
 	}
+	if w.holding != nil {
+		r.Holds = w.holding.HoldResult
+	}
+	return r
 }
 
 // makeKeys makes counters of every algorithm, each soon used up.

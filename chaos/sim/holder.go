@@ -1,0 +1,167 @@
+package sim
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/transfer"
+)
+
+// These are as in internal/node.
+const (
+	reportTimeout = 2 * s
+	settleTime    = 1500 * ms
+)
+
+// flaw is a mistake that is planted in what surrounds the real code, for the oracle to notice.
+type flaw uint8
+
+const (
+	flawless      flaw = iota
+	silentHolders      // they say nothing when a partition moves
+	noReports
+	trustedAsks // what was being asked for counts as admitted
+	noTrace     // of a settle
+	gossipAlone // declares holders dead
+)
+
+// holder gives package hold a clock and a network, for one process. It does what internal/node does.
+type holder struct {
+	n        *node
+	id       uint64
+	registry *hold.Registry
+	holders  *hold.Holders
+
+	requests []*request      // that have no verdict, run, or wait for the answer to their settle
+	busy     map[*node]int64 // until when an owner's answer to a report is waited for
+	leaving  int64           // since when
+}
+
+// startHolder returns what the core of a new process is to know of its holds.
+func (n *node) startHolder() transfer.Registry {
+	if n.w.holding == nil {
+		return nil
+	}
+	h := &holder{n: n, id: uint64(n.w.boots), holders: hold.NewHolders(n.table), busy: map[*node]int64{}}
+	h.registry = hold.NewRegistry(hold.Config{
+		Holder: h.id, Partitions: n.w.cfg.Partitions, Locate: n.w.locate, Now: n.clock,
+		Send: func(c owner.Call, _ bool) { h.settle(c, true) },
+	})
+	n.holder = h
+	n.later(n.w.between(1, int64(hold.TendEvery)), h.tend)
+	if n.w.cfg.flaw == silentHolders {
+		return nil
+	}
+	return h.registry
+}
+
+func (w *world) locate(counter []byte) (owner.ID, int) {
+	id := owner.Seed(1).ID(counter)
+	return id, int(id.Hi % uint64(w.cfg.Partitions))
+}
+
+// tend repeats settles, reports, and tends the holds of this node's counters.
+func (h *holder) tend() {
+	now := h.n.clock()
+	again, lost := h.registry.Due(now)
+	if lost > 0 {
+		h.n.w.wrong("%s gives up %d settles", h.n.id, lost)
+	}
+	for _, c := range again {
+		h.settle(c, false)
+	}
+	if r := h.registry.Report(now); r != nil && h.n.w.cfg.flaw != noReports {
+		h.report(r)
+	}
+	h.holders.Tend(now, h.life)
+	h.n.later(int64(hold.TendEvery), h.tend)
+}
+
+func (h *holder) life(now int64, id membership.NodeID) transfer.Life {
+	l := h.n.core.Life(now, id)
+	if l.Gone && h.n.w.cfg.flaw == gossipAlone {
+		l.Boot++ // as if that run were over for certain
+	}
+	return l
+}
+
+// report sends to each owner that is not waited for. A message that is lost between nodes that reach each other
+// fails at once, as it does when a connection breaks.
+func (h *holder) report(r *hold.Report) {
+	w := h.n.w
+	for _, m := range h.n.living().Members {
+		to := w.node(m.ID)
+		if to == nil || !m.Owner || w.now < h.busy[to] {
+			continue
+		}
+		if to.up && !w.touch(h.n, to) {
+			h.busy[to] = w.now + reportTimeout
+		}
+		h.tell(to, r)
+	}
+}
+
+// tell sends a report, and then the lists that the owner asks for.
+func (h *holder) tell(to *node, r *hold.Report) {
+	self := h.n.core.Self()
+	h.carry(h.n, to, func() {
+		differing := to.holder.holders.Receive(to.clock(), self.ID, self.Boot, r)
+		h.carry(to, h.n, func() {
+			if delete(h.busy, to); h.n.holder != h || len(differing) == 0 {
+				return
+			}
+			lists := &hold.Report{Holder: h.id}
+			for _, p := range differing {
+				list := h.registry.List(p, h.n.clock())
+				sortHolds(list.Holds)
+				lists.Lists = append(lists.Lists, list)
+			}
+			h.tell(to, lists)
+		})
+	})
+}
+
+func (h *holder) carry(from, to *node, deliver func()) {
+	if from == to {
+		deliver()
+		return
+	}
+	from.w.carry(from, to, datagram, deliver, nil)
+}
+
+// sortHolds undoes the order of maps, so that a seed replays.
+func sortHolds(all []owner.Hold) {
+	slices.SortStableFunc(all, func(a, b owner.Hold) int {
+		return cmp.Or(cmp.Compare(a.Holder, b.Holder), cmp.Compare(a.Serial, b.Serial))
+	})
+}
+
+// ImportHolds implements transfer.Store.
+func (s *store) ImportHolds(p int, now int64, all []owner.Hold) {
+	sortHolds(all)
+	for i := range all {
+		if all[i].State == owner.Doubtful && s.n.w.cfg.flaw == trustedAsks {
+			all[i].State = owner.Running
+		}
+	}
+	s.Table.ImportHolds(p, now, all)
+}
+
+// ended ends the requests of a node that leaves with what they hold, and says whether it has waited enough for
+// the answers.
+func (h *holder) ended() bool {
+	if h == nil {
+		return true
+	}
+	if h.leaving == 0 {
+		h.leaving = h.n.w.now
+	}
+	for _, r := range slices.Clone(h.requests) {
+		r.end(limit.AsHeld)
+	}
+	return h.registry.Len() == 0 || h.n.w.now-h.leaving >= settleTime
+}
