@@ -36,9 +36,11 @@ type holder struct {
 	registry *hold.Registry
 	holders  *hold.Holders
 
-	requests []*request      // that have no verdict, run, or wait for the answer to their settle
-	busy     map[*node]int64 // until when an owner's answer to a report is waited for
-	leaving  int64           // since when
+	requests   []*request      // that have no verdict, run, or wait for the answer to their settle
+	busy       map[*node]int64 // until when an owner's answer to a report is waited for
+	leaving    int64           // since when
+	died       int64           // when; 0: it runs
+	superseded bool            // another process has started under its name
 }
 
 // startHolder returns what the core of a new process is to know of its holds.

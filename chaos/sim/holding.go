@@ -85,6 +85,9 @@ func (o *holding) admitted(r *request) {
 	o.Admitted++
 	k.running++
 	k.spent += r.cost
+	if r.by.superseded && o.w.apart() { // owners take it for an earlier run until it reports under its new name
+		k.forgotten += r.units
+	}
 	if k.slots() {
 		o.Running = max(o.Running, k.percent(k.running-k.old.Limit))
 		if k.running > k.old.Limit+k.forgotten {
@@ -132,12 +135,9 @@ func (o *holding) died(n *node) {
 		if r.stage == running {
 			r.counter.running--
 		}
-		r.stage, r.orphaned = over, true
-		if r.ended == 0 {
-			r.ended = o.w.now
-		}
+		r.stage = over
 	}
-	n.holder.requests = nil
+	n.holder.requests, n.holder.died = nil, o.w.now
 }
 
 // stands takes note that a process begins to stand still: what it holds, or is about to, may be given to others.
@@ -176,19 +176,19 @@ func (o *holding) watch() {
 
 func (o *holding) taken(r *request) {
 	now, unused, worst := o.w.now, r.ended, &o.Idle
-	if r.orphaned {
-		worst = &o.Orphaned
-	} else if r.by.n.paused && r.by.n.holder == r.by {
+	if r.by.died != 0 {
+		unused, worst = r.by.died, &o.Orphaned
+	} else if r.by.n.paused {
 		unused, worst = o.paused[r.by.n], &o.Orphaned
 	}
 	if unused == 0 {
 		return
 	}
 	if now-r.idleSeen > 2*watchSlots { // it was free in between, or nobody decided
-		r.idleSince = max(unused, now-watchSlots)
+		r.idleSince = now - watchSlots
 	}
 	r.idleSeen = now
-	*worst = max(*worst, time.Duration(now-r.idleSince))
+	*worst = max(*worst, time.Duration(now-max(unused, r.idleSince)))
 }
 
 // verdict: when all is over nothing is held, and the true costs are charged, once.

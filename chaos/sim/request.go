@@ -23,7 +23,6 @@ type request struct {
 	cost    int64 // its true one, once it is admitted
 
 	ended     int64 // when; 0: not yet
-	orphaned  bool  // it has ended with its process
 	charged   int64 // when an owner first took its settle
 	idleSince int64 // see holding.watch
 	idleSeen  int64
