@@ -278,3 +278,22 @@ func TestASilentJoinerIsNotAwaited(t *testing.T) {
 		}
 	}
 }
+
+// A member that ends before it has answered may have been the holder, and have told its standby more meanwhile.
+func TestReplicasArePulledAgainWhenAMemberEndsUnanswered(t *testing.T) {
+	p := newPeer(t, record("b", membership.Serving), record("c", membership.Serving))
+	i := owned(t, "a", "b", "c")[0]
+	replica := Answer{Partition: i, Attempt: p.asked("c")[i].Attempt, Status: Copied}
+	p.hear("c", &AcquireReply{Answers: []Answer{replica}})
+	replica.Pulled = true
+	p.hear("c", &AcquireReply{Answers: []Answer{replica}})
+	p.asked("c")
+	p.Refused(p.now, "b")
+	p.drain()
+	p.want(owner.Acquiring, i)
+	if !p.asked("c")[i].Pull {
+		t.Fatal("the replica is not pulled again")
+	}
+	p.hear("c", &AcquireReply{Answers: []Answer{replica}})
+	p.want(owner.Holding, i)
+}
