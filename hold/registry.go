@@ -49,7 +49,7 @@ type Registry struct {
 type shard struct {
 	mu       sync.Mutex
 	parts    map[uint64]*part // by serial
-	last     uint64           // serial; each has the partition as its remainder
+	last     uint64           // serial; see partitionOf
 	reported uint64           // the last one at the latest report
 	settling int
 
@@ -107,7 +107,7 @@ const (
 func NewRegistry(cfg Config) *Registry {
 	r := &Registry{cfg: cfg, shards: make([]shard, cfg.Partitions)}
 	for p := range r.shards {
-		r.shards[p].last = uint64(p)
+		r.shards[p].last = uint64(p) * block
 	}
 	return r
 }
@@ -115,7 +115,12 @@ func NewRegistry(cfg Config) *Registry {
 // Len is how many holds of counters there are, with those whose Settle has no answer yet.
 func (r *Registry) Len() int { return int(r.parts.Load()) }
 
-func (r *Registry) shard(serial uint64) *shard { return &r.shards[serial%uint64(len(r.shards))] }
+// block is how many serials in a row belong to one partition, so that its owner remembers them in one word.
+const block = 64
+
+func (r *Registry) partitionOf(serial uint64) int { return int(serial / block % uint64(len(r.shards))) }
+
+func (r *Registry) shard(serial uint64) *shard { return &r.shards[r.partitionOf(serial)] }
 
 func holds(c *owner.Call) bool { return c.Mode == limit.Take && c.Hold.Kind != limit.NoHold }
 
@@ -164,7 +169,9 @@ func (r *Registry) enter(p *part) bool {
 	if s.parts == nil {
 		s.parts = map[uint64]*part{}
 	}
-	s.last += uint64(len(r.shards))
+	if s.last++; s.last%block == 0 {
+		s.last += block * uint64(len(r.shards)-1)
+	}
 	p.serial, s.parts[s.last] = s.last, p
 	if r.parts.Add(1); !r.used.Load() {
 		r.used.Store(true)
@@ -260,7 +267,7 @@ func (r *Registry) settle(p *part, cost int64) {
 	if p.cost = cost; cost < 0 {
 		p.cost = p.units
 	}
-	ran, end := p.state == running, End{p.rule, int(p.serial % uint64(len(r.shards))), p.units, p.cost, cost == Expired}
+	ran, end := p.state == running, End{p.rule, r.partitionOf(p.serial), p.units, p.cost, cost == Expired}
 	p.state, p.ended, p.due = settling, now, now+int64(firstRepeat)
 	s.settling++
 	s.mu.Unlock()

@@ -39,7 +39,7 @@ func (t *Table) ExportHolds(partition int, now int64) (all []Hold) {
 	}
 	for id, by := range p.holds.holders { // last, for a message that has no room for all
 		for _, settled := range by.settled {
-			for serial := range settled {
+			for serial := range settled.all {
 				all = append(all, Hold{Holder: id, Serial: serial, State: Settled})
 			}
 		}
@@ -146,7 +146,7 @@ const RepeatSettle = time.Minute
 // forgetSettled forgets the holds that were settled before the holder's previous report. It has had the answers.
 func (by *holder) forgetSettled(now int64) {
 	if now-by.turned >= int64(time.Second/2) { // else two reports have met on their way
-		by.settled, by.turned = [2]map[uint64]struct{}{1: by.settled[0]}, now
+		by.settled, by.turned = [2]serials{1: by.settled[0]}, now
 	}
 }
 

@@ -2,6 +2,7 @@ package owner
 
 import (
 	"math"
+	"math/bits"
 
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -19,7 +20,7 @@ type holder struct {
 	running map[uint64]hold
 	// settled has holds that have ended, so that a second Settle charges nothing, and no late message brings them
 	// back. The latest are in the first map. See forgetSettled.
-	settled    [2]map[uint64]struct{}
+	settled    [2]serials
 	lastSerial uint64 // of those
 	turned     int64  // when the first map was begun
 }
@@ -75,19 +76,32 @@ func (p *partition) holder(now int64, id uint64) *holder {
 }
 
 func (by *holder) hasSettled(serial uint64) bool {
-	if serial > by.lastSerial { // as nearly all that are asked for
-		return false
-	}
-	_, lately := by.settled[0][serial]
-	_, before := by.settled[1][serial]
-	return lately || before
+	return serial <= by.lastSerial && (by.settled[0].has(serial) || by.settled[1].has(serial))
 }
 
 func (by *holder) noteSettled(serial uint64) {
 	if by.settled[0] == nil {
-		by.settled[0] = map[uint64]struct{}{}
+		by.settled[0] = serials{}
 	}
-	by.settled[0][serial], by.lastSerial = struct{}{}, max(by.lastSerial, serial)
+	by.settled[0].add(serial)
+	by.lastSerial = max(by.lastSerial, serial)
+}
+
+// serials is a set that takes a bit for each number if they are close to each other, as those of one holder in one
+// partition are.
+type serials map[uint64]uint64
+
+func (s serials) has(serial uint64) bool { return s[serial/64]>>(serial%64)&1 != 0 }
+func (s serials) add(serial uint64)      { s[serial/64] |= 1 << (serial % 64) }
+
+func (s serials) all(yield func(uint64) bool) {
+	for at, word := range s {
+		for ; word != 0; word &= word - 1 {
+			if !yield(at*64 + uint64(bits.TrailingZeros64(word))) {
+				return
+			}
+		}
+	}
 }
 
 // enter adds a hold that by does not have.
