@@ -92,5 +92,5 @@ func (n *Node) Ready() bool {
 
 // endpoint returns the address at which clients reach the node.
 func (n *Node) endpoint() load.Endpoint {
-	return load.Endpoint{Node: n.Number, Host: n.place.API + ":" + httpPort, Client: n.http}
+	return load.Endpoint{Node: n.Number, Host: n.place.API + ":" + httpPort, Client: n.http, Life: n.life.Load()}
 }

@@ -8,12 +8,14 @@ import (
 	"net/netip"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/attack"
 	"github.com/ringlimit/ringlimit/chaos/cgroup"
 	"github.com/ringlimit/ringlimit/chaos/history"
+	"github.com/ringlimit/ringlimit/chaos/load"
 	"github.com/ringlimit/ringlimit/chaos/mounts"
 	"github.com/ringlimit/ringlimit/chaos/process"
 )
@@ -41,6 +43,7 @@ type Node struct {
 	group   *cgroup.Group // nil: its memory has no bound
 	view    *mounts.View  // nil: it sees the file system as we do
 	http    *http.Client
+	life    atomic.Pointer[load.Life] // of its latest process, until that is told to end
 
 	mu     sync.Mutex
 	proc   *process.Process // nil: never started
@@ -61,6 +64,9 @@ const (
 
 // Gossip is the address by which others join.
 func (n *Node) Gossip() string { return net.JoinHostPort(n.place.Host, GossipPort) }
+
+// GRPC is the address of its gRPC port.
+func (n *Node) GRPC() string { return net.JoinHostPort(n.place.API, grpcPort) }
 
 // Address is the node's, as the others see it.
 func (n *Node) Address() netip.Addr { return netip.MustParseAddr(n.place.Host) }
@@ -120,6 +126,7 @@ func (n *Node) start(join []string, ahead time.Duration) error {
 		return err
 	}
 	n.proc, n.state = p, up
+	n.life.Store(load.NewLife())
 	go n.watch(p, n.group.Kills())
 	return nil
 }
@@ -181,6 +188,9 @@ func (n *Node) signal(s syscall.Signal, kind history.Kind, next state, keys []ui
 		return fmt.Errorf("%s does not run; it cannot be sent %v", n.Name, s)
 	}
 	e := history.Event{At: n.cluster.History.Now(), Kind: kind, Node: n.Number, Text: n.Name, Keys: keys}
+	if next == leaving {
+		n.life.Load().End(e.At)
+	}
 	if err := n.proc.Signal(s); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ package history
 
 import (
 	"iter"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -56,8 +57,12 @@ func (f Fault) String() string {
 // Record is one check. Times are nanoseconds since the history began, of one
 // monotonic clock. Call is when the check was first sent; Node is the one that
 // was asked last (a refused connection sends a client on to the next node).
+//
+// A request that was admitted with a hold ran from Return to End, and Cost is what it
+// came to. End is 0 for all others.
 type Record struct {
 	Call, Return int64
+	End          int64
 	Key          uint32 // the keyspace knows its name and its rule
 	Cost         uint32
 	Node         uint16
@@ -66,6 +71,9 @@ type Record struct {
 	Allowed      bool
 	Batched      bool // one of many in a call: its latency is the call's
 }
+
+// ByClient is the Node of a request whose node package client has chosen.
+const ByClient = math.MaxUint16
 
 // ByOwner says that the verdict is one that counts: it came from the owner.
 func (r *Record) ByOwner() bool { return r.Source == Owner || r.Source == DenyCache }

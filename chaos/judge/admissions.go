@@ -21,6 +21,9 @@ func (c *Case) admissions(t *tally, e *excuses) []Line {
 	all := map[*scenario.Class]*sums{}
 	for key := range t.accounts {
 		class := c.Keys.Class(key)
+		if class.Algorithm == scenario.Concurrency { // it charges nothing; see slots
+			continue
+		}
 		if all[class] == nil {
 			all[class] = &sums{}
 		}

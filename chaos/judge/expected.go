@@ -68,7 +68,7 @@ func (e *Expected) leased() Line {
 // extraUntil is the most by which a key was admitted beyond A, of those that nobody asked for after that time.
 func (c *Case) extraUntil(at int64, t *tally) (extra int64) {
 	for key, a := range t.accounts {
-		if a.last <= at {
+		if a.last <= at && c.Keys.Class(key).Algorithm != scenario.Concurrency {
 			extra = max(extra, a.owner-Admits(c.Keys.Class(key), c.wall(a.first), c.wall(a.last)))
 		}
 	}

@@ -69,6 +69,7 @@ func Judge(c *Case) []Line {
 	events := c.History.Events()
 	t := tallies(c, absences(events))
 	lines := c.admissions(t, excusesOf(events))
+	lines = append(lines, c.slots(events)...)
 	if c.Bounds.EveryWindow {
 		lines = append(lines, c.everyWindow()...)
 	}

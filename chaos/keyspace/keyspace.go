@@ -122,8 +122,10 @@ func (s *Space) Rules(limits map[string]int64) []byte {
 // Rule is the rule of a class with another limit, as JSON, which is YAML too.
 func Rule(c *scenario.Class, limit int64) []byte {
 	var b strings.Builder
-	fmt.Fprintf(&b, `{"name":%q,"route_pattern":"GET /%s","algorithm":%q,"limit":%d,"window":"%dms","on_failure":%q`,
-		c.Name, c.Name, c.Algorithm, limit, c.Window.Milliseconds(), c.OnFailure)
+	fmt.Fprintf(&b, `{"name":%q,"route_pattern":"GET /%s","algorithm":%q,"limit":%d,"on_failure":%q`, c.Name, c.Name, c.Algorithm, limit, c.OnFailure)
+	if c.Algorithm != scenario.Concurrency {
+		fmt.Fprintf(&b, `,"window":"%dms"`, c.Window.Milliseconds())
+	}
 	if c.Burst > 0 {
 		fmt.Fprintf(&b, `,"burst":%d`, c.Burst)
 	}

@@ -21,7 +21,11 @@ type Clients struct {
 	Secret    bool              // the keys are secrets
 	Log       *slog.Logger      // for the first errors
 
+	Shortest, Longest time.Duration    // that a request with a hold runs
+	Programs          func() []Program // which take the holds; nil, or none: the endpoints do
+
 	homeless atomic.Int64
+	requests requests
 
 	mu   sync.Mutex
 	rand *rand.Rand

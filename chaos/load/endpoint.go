@@ -22,6 +22,7 @@ type Endpoint struct {
 	Node   int
 	Host   string // host:port
 	Client *http.Client
+	Life   *Life // of the process
 }
 
 // ask is one check on the wire.
@@ -40,6 +41,7 @@ type answer struct {
 	ResetAt   time.Time       `json:"reset_at"`
 	Rule      string          `json:"rule"`
 	Source    string          `json:"source"`
+	Hold      string          `json:"hold"`
 	Error     json.RawMessage `json:"error"` // of one check in a batch
 }
 
@@ -62,6 +64,22 @@ func (e *Endpoint) checks(ctx context.Context, asks []ask) ([]answer, error) {
 		err = fmt.Errorf("%w: %d verdicts for %d checks", errNoVerdict, len(got.Verdicts), len(asks))
 	}
 	return got.Verdicts, err
+}
+
+// holdSeconds is longer than a request runs, so that a hold that is left behind shows.
+const holdSeconds = 3600
+
+func (e *Endpoint) reserve(ctx context.Context, a ask, cost int64) (got answer, err error) {
+	err = e.post(ctx, "/v1/reserve", struct {
+		ask
+		Cost int64 `json:"cost,omitempty"`
+		TTL  int   `json:"ttl_s"`
+	}{a, cost, holdSeconds}, &got)
+	return got, err
+}
+
+func (e *Endpoint) settle(ctx context.Context, hold string, cost int64) error {
+	return e.post(ctx, "/v1/settle", map[string]any{"hold": hold, "cost": cost}, new(struct{}))
 }
 
 var errNoVerdict = errors.New("not a verdict")

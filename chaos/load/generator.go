@@ -32,10 +32,15 @@ func NewGenerator(c *Clients, hot int) *Generator {
 }
 
 // Set changes the load: checks a second that come evenly, and that come in
-// bursts.
+// bursts. Without any, requests that hold are cut short.
 func (g *Generator) Set(steady, bursty int) {
 	g.steady.Store(int64(steady))
 	g.bursty.Store(int64(bursty))
+	if steady+bursty == 0 {
+		g.clients.EndRequests()
+	} else {
+		g.clients.requests.allow()
+	}
 }
 
 // Withheld counts checks that were due and not sent.
@@ -51,6 +56,7 @@ func (g *Generator) Run(ctx, abandon context.Context) {
 	tick := time.NewTicker(pace)
 	defer tick.Stop()
 	defer g.running.Wait()
+	defer g.clients.EndRequests()
 	last := time.Now()
 	burst, owed := last, 0.0
 	for {
@@ -84,7 +90,11 @@ func (g *Generator) send(ctx context.Context, n int) {
 		key := g.choose()
 		g.running.Go(func() {
 			defer func() { <-g.underWay }()
-			g.clients.Check(ctx, key)
+			if g.clients.Keys.Class(key).Holds() {
+				g.clients.Request(ctx, key)
+			} else {
+				g.clients.Check(ctx, key)
+			}
 		})
 	}
 }

@@ -65,16 +65,17 @@ func (s stuck) Unwrap() error { return s.error }
 type stage struct {
 	*scenario.Scenario
 	Options
-	cluster *cluster.Cluster
-	keys    *keyspace.Space
-	history *history.History
-	clients *load.Clients
-	log     *os.File // of the clients
-	load    *load.Generator
-	links   links             // nil: they cannot be cut
-	names   *names.Server     // nil: the nodes are told addresses
-	files   map[string]string // further rule files, by name
-	rand    *rand.Rand
+	cluster  *cluster.Cluster
+	keys     *keyspace.Space
+	history  *history.History
+	clients  *load.Clients
+	log      *os.File // of the clients
+	load     *load.Generator
+	links    links             // nil: they cannot be cut
+	names    *names.Server     // nil: the nodes are told addresses
+	files    map[string]string // further rule files, by name
+	rand     *rand.Rand
+	programs programs
 
 	regions  regions
 	demand   atomic.Pointer[scenario.Load] // the latest step of its kind
@@ -145,6 +146,7 @@ func newStage(s *scenario.Scenario, opts Options) (*stage, error) {
 	}
 	st.clients = load.New(&load.Clients{
 		Keys: st.keys, History: st.history, Endpoints: st.endpoints, Patience: s.Client.Patience, Secret: s.Secret,
+		Shortest: s.Holds.Shortest, Longest: s.Holds.Longest, Programs: st.programs.list,
 		Log: slog.New(slog.NewTextHandler(st.log, nil)),
 	}, opts.Seed)
 	st.load = load.NewGenerator(st.clients, s.Client.Hot)
@@ -204,6 +206,7 @@ func (st *stage) network(group *process.Group) (cluster.Network, error) {
 
 // perform runs the load beside the steps and waits for both.
 func (st *stage) perform(ctx context.Context) error {
+	defer st.programs.close()
 	var beside sync.WaitGroup
 	defer beside.Wait()
 	running, stop := context.WithCancel(ctx)

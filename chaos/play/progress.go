@@ -101,6 +101,8 @@ func describe(s *scenario.Step) string {
 		return describeRegion(s.Region)
 	case s.Links != "":
 		return describeLinks(s.Links)
+	case s.KillClients > 0:
+		return fmt.Sprintf("kill %d clients", s.KillClients)
 	case s.Heal:
 		return "heal"
 	case s.Cut != nil:

@@ -43,10 +43,13 @@ func (st *stage) repeat(ctx context.Context, r *scenario.Repeat) error {
 func (st *stage) step(ctx context.Context, s *scenario.Step) error {
 	switch {
 	case s.Load != nil:
+		if err := st.startPrograms(); err != nil {
+			return err
+		}
 		st.demand.Store(s.Load)
 		st.load.Set(s.Load.Steady, s.Load.Bursty)
 	case s.Fill != nil:
-		return within(ctx, s.Fill.Within, func(ctx context.Context) error { return st.clients.Fill(ctx, st.keys.Current()) })
+		return within(ctx, s.Fill.Within, func(ctx context.Context) error { return st.clients.Fill(ctx, st.chargeable()) })
 	case s.Flood != nil:
 		return within(ctx, s.Flood.Within, func(ctx context.Context) error { return st.clients.Flood(ctx, st.keys.Once()) })
 	case s.Wait > 0:
@@ -88,6 +91,8 @@ func (st *stage) disturb(ctx context.Context, s *scenario.Step) error {
 		return st.attack(ctx, s.Attack)
 	case s.Random != nil:
 		return st.random(ctx, s.Random)
+	case s.KillClients > 0:
+		return st.killPrograms(s.KillClients)
 	case s.Cut != nil:
 		return st.cut(s.Cut)
 	case s.Heal:

@@ -39,6 +39,7 @@ type compiler struct {
 	data     bool // they have data directories
 	disk     bool // … each on a file system of its own
 	named    bool // they find each other by a name
+	clients  int  // how many hold through package client
 	problems []error
 	counters []Class  // for steps that name one
 	files    []string // names of rule files, for the same
@@ -86,6 +87,7 @@ func (c *compiler) scenario(f *file) *Scenario {
 	c.readRegions(f, s)
 	s.Counts = c.classes(f.Counters)
 	c.counters = s.Counts
+	s.Holds = c.holds(f.Holds, s)
 	s.Rules = c.ruleFiles(f.Rules)
 	s.Steps = c.steps("$.steps", f.Steps)
 	if n := Count(s.Steps); n > maxSteps {
@@ -166,15 +168,16 @@ func (c *compiler) class(path string, k *counter) Class {
 	}
 	return Class{
 		Name:       k.Name,
-		Algorithm:  c.word(path+".algorithm", k.Algorithm, "sliding_window_log", "sliding_window_counter", "fixed_window", "token_bucket", "leaky_bucket"),
+		Algorithm:  c.word(path+".algorithm", k.Algorithm, "sliding_window_log", "sliding_window_counter", "fixed_window", "token_bucket", "leaky_bucket", Concurrency),
 		Limit:      k.Limit,
-		Window:     c.span(path+".window", k.Window, 0, maxRule),
+		Window:     c.window(path, k),
 		Burst:      k.Burst,
 		OnFailure:  c.word(path+".on_failure", k.OnFailure, "local", "allow", "deny"),
 		Durability: c.word(path+".durability", k.Durability, "auto", "sync", "disk", "none"),
 		Scope:      c.word(path+".scope", k.Scope, "region", Global),
 		Keys:       c.number(path+".keys", k.Keys, 1, maxKeys),
 		Once:       k.Once,
+		Reserve:    int64(c.number(path+".reserve", k.Reserve, 0, int(max(k.Limit, 0)))),
 	}
 }
 
@@ -196,6 +199,7 @@ func (c *compiler) bounds(b *bounds) Bounds {
 
 		EveryWindow: b.EveryWindow,
 		Latency:     c.optional("$.bounds.latency", b.Latency),
+		Free:        c.optional("$.bounds.free", b.Free),
 	}
 }
 

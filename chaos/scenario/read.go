@@ -32,6 +32,7 @@ type (
 		Join     string                      `yaml:"join_by"`
 		Patience string                      `yaml:"patience"`
 		Hot      int                         `yaml:"hot"`
+		Holds    *holds                      `yaml:"holds"`
 		Counters []counter                   `yaml:"counters"`
 		Rules    map[string]map[string]int64 `yaml:"rule_files"`
 		Steps    []step                      `yaml:"steps"`
@@ -51,6 +52,13 @@ type (
 		Scope      string `yaml:"scope"`
 		Keys       int    `yaml:"keys"`
 		Once       bool   `yaml:"once"`
+		Reserve    int    `yaml:"reserve"`
+	}
+	holds struct {
+		Shortest string `yaml:"shortest"`
+		Longest  string `yaml:"longest"`
+		Clients  int    `yaml:"clients"`
+		At       []int  `yaml:"at"`
 	}
 	step struct {
 		Load      *load    `yaml:"load"`
@@ -82,7 +90,8 @@ type (
 		Expect    *expect  `yaml:"expect"`
 		Links     string   `yaml:"links"`
 
-		Region *RegionStep `yaml:"region"`
+		Region      *RegionStep `yaml:"region"`
+		KillClients int         `yaml:"kill_clients"`
 	}
 	load struct {
 		Steady  int            `yaml:"steady"`
@@ -95,6 +104,7 @@ type (
 		Most   map[string]string `yaml:"most"`
 		Leased string            `yaml:"leased"`
 		Exact  bool              `yaml:"exact"`
+		Free   string            `yaml:"free"`
 	}
 	join struct {
 		Count   int    `yaml:"count"`
@@ -187,6 +197,7 @@ type (
 
 		EveryWindow bool   `yaml:"every_window"`
 		Latency     string `yaml:"latency"`
+		Free        string `yaml:"free"`
 	}
 )
 

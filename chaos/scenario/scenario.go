@@ -25,6 +25,7 @@ type Scenario struct {
 	Disk   int64    // how many bytes the file system of that directory has; 0: it is this machine's
 	Join   JoinBy
 	Client Client
+	Holds  Holds
 	Counts []Class
 	Rules  map[string]map[string]int64 // further rule files: by name, then by class, the limit in place of its own
 	Steps  []Step
@@ -91,7 +92,8 @@ type Class struct {
 	Durability string
 	Scope      string // Global, or another word for a count in each cluster
 	Keys       int
-	Once       bool // for Flood: each key is asked for once, by nothing else
+	Once       bool  // for Flood: each key is asked for once, by nothing else
+	Reserve    int64 // what each request holds of a rule with a window; 0: its keys are checked
 }
 
 // Slack is U, what a crash of the owner may let through beyond the limit: what
@@ -135,6 +137,8 @@ type Step struct {
 	Expect  *Expect
 	Region  *RegionStep
 	Links   Links
+
+	KillClients int // so many of Holds.Clients die, and others take their places
 }
 
 // Load is checks a second from here on; nothing ends it.
@@ -390,6 +394,7 @@ type Bounds struct {
 
 	EveryWindow bool          // Extra holds in every window of a sliding log, and not only over the life of a key
 	Latency     time.Duration // of 999 checks in 1,000
+	Free        time.Duration // for which a slot of a concurrency limit is taken by nobody
 }
 
 // Share is a number, a percentage, or no bound.

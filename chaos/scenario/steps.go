@@ -75,6 +75,8 @@ func (c *compiler) step(at string, s *step) Step {
 		return Step{Region: c.regionStep(at+".region", s.Region)}
 	case s.Links != "":
 		return Step{Links: c.links(at+".links", s.Links)}
+	case s.KillClients != 0:
+		return Step{KillClients: c.killClients(at+".kill_clients", s.KillClients)}
 	case s.Names != "":
 		return Step{Names: c.names(at+".names", s.Names)}
 	}

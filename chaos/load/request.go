@@ -1,0 +1,131 @@
+package load
+
+import (
+	"context"
+	"math"
+	"sync"
+	"time"
+
+	"github.com/ringlimit/ringlimit/chaos/history"
+)
+
+// A Program takes holds by other means than HTTP, and chooses its nodes by itself.
+type Program interface {
+	// Reserve asks for a hold. cost is 0 for a slot of a concurrency limit.
+	Reserve(ctx context.Context, key, route string, cost int64) (Grant, error)
+	Life() *Life
+}
+
+// Grant is the answer to a request for a hold.
+type Grant struct {
+	Allowed bool
+	Source  string           // as over HTTP
+	Settle  func(cost int64) // of one that is allowed
+}
+
+// requests cuts short those that run.
+type requests struct {
+	mu   sync.Mutex
+	stop chan struct{} // closed and nil while none may run
+}
+
+func (r *requests) allow() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.stop == nil {
+		r.stop = make(chan struct{})
+	}
+}
+
+func (r *requests) stopped() <-chan struct{} {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.stop != nil {
+		return r.stop
+	}
+	closed := make(chan struct{})
+	close(closed)
+	return closed
+}
+
+// EndRequests has the requests that run end and settle now. It does not wait for that.
+func (c *Clients) EndRequests() {
+	r := &c.requests
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.stop != nil {
+		close(r.stop)
+		r.stop = nil
+	}
+}
+
+// Request takes a hold, runs for a while if it is admitted, and settles a cost between nothing
+// and all that it held. One that dies with its process costs nothing.
+func (c *Clients) Request(ctx context.Context, key uint32) {
+	began := c.History.Now()
+	got, life, node, fault, ok := c.reserve(ctx, key)
+	if !ok {
+		c.homeless.Add(1)
+		return
+	}
+	r := record(key, node, fault, &answer{Allowed: got.Allowed, Source: got.Source}, began, c.History.Now())
+	r.Cost = 0
+	if r.Allowed {
+		select {
+		case <-time.After(c.duration()):
+			r.Cost = uint32(c.intn(int(c.Keys.Class(key).Reserve) + 1))
+		case <-c.requests.stopped():
+		case <-life.over:
+		}
+		if r.End = c.History.Now(); life.ended() {
+			r.End, r.Cost = max(r.Return, min(r.End, life.until.Load())), 0
+		}
+		got.Settle(int64(r.Cost))
+	}
+	if ctx.Err() == nil {
+		c.History.Add(r)
+	}
+}
+
+// duration is as often in one order of magnitude as in another: short requests keep slots changing
+// hands, and long ones live through what happens to the cluster.
+func (c *Clients) duration() time.Duration {
+	const steps = 1000
+	return time.Duration(float64(c.Shortest) * math.Pow(float64(c.Longest)/float64(c.Shortest), float64(c.intn(steps+1))/steps))
+}
+
+func (c *Clients) reserve(ctx context.Context, key uint32) (got Grant, life *Life, node int, fault history.Fault, ok bool) {
+	a, cost := c.ask(key), c.Keys.Class(key).Reserve
+	if programs := c.programs(); len(programs) > 0 {
+		p := programs[c.intn(len(programs))]
+		got, err := p.Reserve(ctx, a.Key, a.Route, cost)
+		c.note(history.ByClient, err)
+		return got, p.Life(), history.ByClient, faultOf(err), true
+	}
+	node, fault, ok = c.call(ctx, func(asking context.Context, e *Endpoint) error {
+		v, err := e.reserve(asking, a, cost)
+		life, got = e.Life, Grant{v.Allowed, v.Source, func(cost int64) { c.settle(ctx, e, v.Hold, cost) }}
+		return err
+	})
+	return got, life, node, fault, ok
+}
+
+func (c *Clients) programs() []Program {
+	if c.Programs == nil {
+		return nil
+	}
+	return c.Programs()
+}
+
+// settleTries is how often a settle is sent that fails. To repeat it does no harm.
+const settleTries = 3
+
+func (c *Clients) settle(ctx context.Context, e *Endpoint, hold string, cost int64) {
+	for range settleTries {
+		err := c.patiently(ctx, e, func(ctx context.Context, e *Endpoint) error { return e.settle(ctx, hold, cost) })
+		if err == nil || e.Life.ended() {
+			return
+		}
+		c.note(e.Node, err)
+	}
+}
