@@ -129,6 +129,16 @@ func (t *Table) evict(p *partition, id ID, name []byte, log []limit.Stamp) bool 
 		Old:  "e.Until == 0 || e.Until > since",
 		New:  "e.Until == 0",
 	}}},
+	{"silent", []Edit{{ // holders do not say what they hold when a partition moves
+		File: "hold/report.go",
+		Old:  "{ return r.List(partition, now).Holds }",
+		New:  "{ return nil }",
+	}}},
+	{"immortal", []Edit{{ // the holds of a node that is gone stay
+		File: "hold/holders.go",
+		Old:  "return max(r.heard, l.Heard), goneAfter",
+		New:  "return now, goneAfter",
+	}}},
 	{"ring", []Edit{{ // no fault, but another program: a cluster must not take it in
 		File: "ring/params.go",
 		Old:  "Params{Partitions: 1024,",
