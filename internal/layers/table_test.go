@@ -84,7 +84,7 @@ var layers = map[string]layer{
 		"what comes from a secret; who asks whom does not matter to it"},
 	"internal/wire": {[]string{"limit"},
 		"what the public messages look like on the wire; it opens no stream"},
-	"chaos/sim": {[]string{"limit", "membership", "membership/bootstrap", "owner", "owner/transfer", "ring"},
+	"chaos/sim": {[]string{"hold", "limit", "membership", "membership/bootstrap", "owner", "owner/transfer", "ring"},
 		"the real core in virtual time: whatever needs a socket cannot be simulated"},
 	"chaos": {[]string{"chaos/fault", "chaos/judge", "chaos/play", "chaos/process", "chaos/report", "chaos/scenario"},
 		"the top of the harness: arguments in, verdict out"},
