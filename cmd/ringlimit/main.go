@@ -5,6 +5,7 @@
 //	ratelimit*.go        runs one node in the place of Envoy's rate limit service
 //	settings.go, load.go reads the settings: flags, environment, file, defaults
 //	instance.go, stop.go runs a node with its servers, from the first listener to the last goroutine
+//	plan*.go             replays access logs, without a cluster
 //	check.go, rules.go … commands that send requests to a running node, by client.go
 package main
 
@@ -132,7 +133,7 @@ Exit codes: 0 done or allowed, 1 denied, different or unhealthy, 2 an error.`,
 	}
 	root.SetFlagErrorFunc(flagError)
 	root.PersistentFlags().Var(&c.out.format, "output", "text or json")
-	root.AddCommand(c.dev(), c.serve(), c.ratelimit(), c.check(), c.rules(), c.status(), c.top(), c.members(), c.locate(), c.begin(), c.version())
+	root.AddCommand(c.dev(), c.serve(), c.ratelimit(), c.check(), c.rules(), c.status(), c.top(), c.members(), c.locate(), c.begin(), c.plan(), c.version())
 	return root
 }
 

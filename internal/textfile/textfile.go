@@ -3,8 +3,10 @@
 package textfile
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
+	"io"
 	"strings"
 	"unicode/utf8"
 
@@ -40,6 +42,23 @@ func decodeUTF16(data []byte) ([]byte, error) {
 		return nil, errCut
 	}
 	return text, nil
+}
+
+// NewReader is Decode for a text of any length. What is invalid in UTF-16 becomes U+FFFD.
+func NewReader(r io.Reader) (io.Reader, error) {
+	b := bufio.NewReader(r)
+	start, _ := b.Peek(4)
+	switch {
+	case bytes.HasPrefix(start, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(start, []byte("\x00\x00\xfe\xff")):
+		return nil, errUTF32
+	case bytes.HasPrefix(start, []byte("\xff\xfe")), bytes.HasPrefix(start, []byte("\xfe\xff")):
+		return transform.NewReader(b, unicode.BOMOverride(encoding.Nop.NewDecoder())), nil
+	case len(start) == 4 && (start[0] == 0) != (start[1] == 0) && (start[2] == 0) != (start[3] == 0):
+		return nil, errUnmarked
+	case bytes.HasPrefix(start, []byte("\ufeff")):
+		_, _ = b.Discard(len("\ufeff")) // it is there
+	}
+	return b, nil
 }
 
 // UnixLines ends the lines of a text as Unix does. The parser of YAML counts some lines twice that end

@@ -1,0 +1,228 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringlimit/ringlimit/internal/accesslog"
+	"github.com/ringlimit/ringlimit/internal/plan"
+	"github.com/ringlimit/ringlimit/internal/plan/report"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// planFlags are those of the command plan.
+type planFlags struct {
+	log             accesslog.Options
+	attributes      []string
+	timezone, spare string
+	rules, against  string
+	proposal        string
+	report          string
+	clients         []string
+	routes          int
+
+	madeUpKeys, ignorePathCase, realNames bool
+
+	admin adminFlags
+}
+
+const planHelp = `Replay access logs through rules, and propose limits. It needs no cluster.
+
+LOG is a file of nginx, Apache, Caddy, Traefik, Envoy or an AWS load balancer, as text
+or JSON, plain or compressed; - is stdin. Several may come in any order.
+
+Without --rules it proposes the smallest limits that would have refused only the busiest
+clients, and replays those. A FIELD is named as in the log, or is a header, like
+X-API-Key, or a parameter of the query, like arg_key.`
+
+func (c *command) plan() *cobra.Command {
+	var p planFlags
+	cmd := &cobra.Command{
+		Use:     "plan LOG...",
+		Short:   "Say what limits would have done to past traffic, and propose some",
+		Long:    planHelp,
+		Example: "  ringlimit plan /var/log/nginx/access.log* --proposal rules.yaml --report plan.html\n  ringlimit plan access.log --client X-API-Key --rules new.yaml --against rules.yaml --for cust_42",
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.runPlan(cmd.Context(), &p, args) },
+	}
+	f := cmd.Flags()
+	f.StringVar(&p.rules, "rules", "", "rule `file` to replay (default: the proposal)")
+	f.StringVar(&p.against, "against", "", "the rules in force, to compare with: a rule `file`, or the admin URL of a node, like http://127.0.0.1:7704")
+	f.StringArrayVar(&p.clients, "for", nil, "show what happens to the `client` with this key or address; repeat it for more")
+	f.StringVar(&p.spare, "spare", "99.9%", "the `share` of each rule's clients that the proposal must refuse nothing")
+	f.IntVar(&p.routes, "routes", 8, "how many routes of a tier the proposal may give a rule of their own")
+	f.StringVar(&p.proposal, "proposal", "", "write the proposal into this `file`")
+	f.StringVar(&p.report, "report", "", "write one HTML page into this `file`")
+	f.BoolVar(&p.realNames, "real-names", false, "the page shows the keys and addresses of clients, and no pseudonyms")
+	f.StringVar(&p.log.Pattern, "format", "", "the `pattern` of the lines: a log_format of nginx, a LogFormat of Apache, or a format of Envoy (default: the usual ones, and JSON)")
+	f.StringVar(&p.log.Client, "client", "", "the `FIELD` that says who a client is (default, and where a line lacks it: the address)")
+	f.StringVar(&p.log.Address, "address", "", "the `FIELD` with the client's address, like X-Forwarded-For behind a proxy; of a list the last")
+	f.StringVar(&p.log.Cost, "cost", "", "the `FIELD` with the cost of a request (default: 1)")
+	f.StringVar(&p.log.Tier, "tier", "", "the `FIELD` with the client's tier")
+	f.StringArrayVar(&p.attributes, "attribute", nil, "`NAME=FIELD`: an attribute that rules count by; repeat it for more")
+	f.StringVar(&p.timezone, "timezone", "UTC", "the `zone` of times that name none")
+	f.BoolVar(&p.madeUpKeys, "made-up-keys", false, "clients choose their keys, so that each address has ten times the limit over all its keys")
+	f.BoolVar(&p.ignorePathCase, "ignore-path-case", false, "as the setting of nodes")
+	f.StringVar(&p.admin.tokenFile, "admin-token-file", "", "`file` with the token for the URL of --against")
+	p.admin.tls.bind(f)
+	return cmd
+}
+
+func (c *command) runPlan(ctx context.Context, p *planFlags, names []string) error {
+	wish, err := p.read(names)
+	if err != nil {
+		return err
+	}
+	q, err := c.question(ctx, p)
+	if err != nil {
+		return err
+	}
+	bar := newProgress(c.stderr)
+	defer bar.clear()
+	files, err := openLogs(names, bar)
+	if err != nil {
+		return err
+	}
+	traffic, err := plan.Load(ctx, files, p.log, bar.show)
+	if err != nil {
+		return err
+	}
+	defer traffic.Close()
+	page := report.Page{Title: "What " + filepath.Base(p.rules) + " would have done"}
+	if q.Rules == nil || p.proposal != "" {
+		if page.Proposal, err = traffic.Propose(ctx, wish); err != nil {
+			return err
+		}
+	}
+	if q.Rules == nil {
+		page.Title = "What the proposed limits would have done"
+		if q.Rules, err = rules.Parse("the proposal", []byte(page.Proposal)); err != nil {
+			return err
+		}
+	}
+	if page.Result, err = traffic.Replay(ctx, q); err != nil {
+		return err
+	}
+	bar.clear()
+	page.Notes = planNotes(page.Result, q.Rules)
+	return c.showPlan(p, page)
+}
+
+// read checks what it can before any log is read, which may take minutes.
+func (p *planFlags) read(logs []string) (wish plan.Wish, err error) {
+	if len(logs) == 0 {
+		return wish, errors.New("no LOG is given; name access logs, or - for stdin")
+	}
+	if p.log.Zone, err = time.LoadLocation(strings.TrimSpace(p.timezone)); err != nil {
+		return wish, fmt.Errorf("--timezone: %q is unknown; write it like Europe/Berlin", p.timezone)
+	}
+	for _, text := range p.attributes {
+		name, field, _ := strings.Cut(text, "=")
+		if name == "" || field == "" || len(p.attributes) > limit.MaxAttributes {
+			return wish, fmt.Errorf("--attribute: is %q; want NAME=FIELD, like org=X-Org, %d times at most", text, limit.MaxAttributes)
+		}
+		p.log.Attributes = append(p.log.Attributes, accesslog.Attribute{Name: name, Field: field})
+	}
+	if wish.Routes = p.routes; p.routes < 0 || p.routes > 100 {
+		return wish, fmt.Errorf("--routes: is %d; want 0 to 100", p.routes)
+	}
+	if wish.Spare, err = parseShare(p.spare); err != nil {
+		return wish, fmt.Errorf("--spare: %w", err)
+	}
+	inputs := slices.Concat(logs, []string{p.rules, p.against})
+	return wish, errors.Join(checkOutput("--proposal", p.proposal, inputs), checkOutput("--report", p.report, inputs))
+}
+
+// parseShare reads 99.9%, 99,9 or 0.999.
+func parseShare(text string) (float64, error) {
+	digits, percent := strings.CutSuffix(strings.TrimSpace(text), "%")
+	share, err := strconv.ParseFloat(strings.Replace(strings.TrimSpace(digits), ",", ".", 1), 64)
+	if percent || share > 1 {
+		share /= 100
+	}
+	if err != nil || !(share >= 0.5 && share <= 1) {
+		return 0, fmt.Errorf("is %q; want the share of clients that are never refused, from 50%% to 100%%, like 99.9%%", text)
+	}
+	return share, nil
+}
+
+// checkOutput refuses a file that cannot be written, or is read.
+func checkOutput(flag, name string, inputs []string) error {
+	if name == "" {
+		return nil
+	}
+	if folder, err := os.Stat(filepath.Dir(name)); err != nil || !folder.IsDir() {
+		return fmt.Errorf("%s: there is no folder %s", flag, filepath.Dir(name))
+	}
+	output, err := os.Stat(name)
+	if err != nil {
+		return nil
+	}
+	for _, input := range inputs {
+		if info, err := os.Stat(input); output.IsDir() || err == nil && os.SameFile(info, output) {
+			return fmt.Errorf("%s: %s is read by this command, or is a folder; name another file", flag, name)
+		}
+	}
+	return nil
+}
+
+func (c *command) question(ctx context.Context, p *planFlags) (q plan.Question, err error) {
+	q = plan.Question{MadeUpKeys: p.madeUpKeys, Study: p.report != ""}
+	for _, client := range p.clients {
+		q.Clients = append(q.Clients, plan.KeyOf(client))
+	}
+	if p.rules != "" {
+		if q.Rules, err = readRules(p.rules); err != nil {
+			return q, err
+		}
+	}
+	if strings.Contains(p.against, "://") {
+		p.admin.address, p.admin.env = p.against, c.env
+		node, err := p.admin.client()
+		if err != nil {
+			return q, err
+		}
+		q.Against, err = node.rules(ctx)
+		if err != nil {
+			return q, err
+		}
+	} else if p.against != "" {
+		q.Against, err = readRules(p.against)
+	}
+	for _, set := range []**rules.Set{&q.Rules, &q.Against} {
+		if *set != nil && p.ignorePathCase {
+			*set = (*set).IgnoringPathCase()
+		}
+	}
+	return q, err
+}
+
+func (c *command) showPlan(p *planFlags, page report.Page) error {
+	var names report.Names
+	if p.report != "" {
+		if !p.realNames {
+			names = report.Pseudonyms()
+		}
+		var b bytes.Buffer
+		if err := errors.Join(report.Write(&b, page, names), os.WriteFile(p.report, b.Bytes(), 0o644)); err != nil {
+			return err
+		}
+	}
+	if p.proposal != "" {
+		if err := os.WriteFile(p.proposal, []byte(page.Proposal), 0o644); err != nil {
+			return err
+		}
+	}
+	return c.out.print(page, func(w io.Writer) { planText{w, page.Result, names}.write(p, &page) })
+}

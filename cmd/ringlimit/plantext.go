@@ -1,0 +1,197 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/ringlimit/ringlimit/internal/accesslog"
+	"github.com/ringlimit/ringlimit/internal/plan"
+	"github.com/ringlimit/ringlimit/internal/plan/report"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// planNotes says what to know before one trusts a result.
+func planNotes(r *plan.Result, set *rules.Set) []string {
+	notes := []string{}
+	if !r.Log.Fractions {
+		notes = append(notes, "The times are whole seconds, so all requests of a second count as one burst.")
+	}
+	for rule := range set.Rules() {
+		if rule.Holds() && !r.Log.Durations {
+			notes = append(notes, "The log does not say how long requests took, so none holds a slot or an estimate for any time.")
+			break
+		}
+	}
+	if r.Clients == 1 && r.Log.Requests > 1 {
+		notes = append(notes, "All requests are of one client. Behind a proxy, name the field with the client's address by --address.")
+	}
+	if r.Logged > 0 {
+		notes = append(notes, fmt.Sprintf("%s requests have the status 429 in the log; %s of those are refused here, and %s others.",
+			humanize.Comma(r.Logged), humanize.Comma(r.Agreed), humanize.Comma(r.Refused-r.Agreed)))
+	}
+	if r.Undecided > 0 {
+		notes = append(notes, humanize.Comma(r.Undecided)+" requests are not decided: their counters would take more than 1 GiB, or their paths can be read in too many ways.")
+	}
+	return notes
+}
+
+// planText prints a result.
+type planText struct {
+	w io.Writer
+	*plan.Result
+	names report.Names // in the page; nil: it has none
+}
+
+// plotWidth is how many characters a plot has at most; one in a table has a third of it.
+const plotWidth = 60
+
+func (t planText) write(p *planFlags, page *report.Page) {
+	t.log()
+	for _, note := range page.Notes {
+		fmt.Fprintln(t.w, note)
+	}
+	if page.Proposal != "" && p.proposal == "" {
+		fmt.Fprintf(t.w, "\n%s", page.Proposal)
+	}
+	fmt.Fprintf(t.w, "\n%s would have been refused, from %s of %s clients.\n\n", part(t.Refused, t.Log.Requests, "requests"), humanize.Comma(t.RefusedClients), humanize.Comma(t.Clients))
+	t.plots(t.Traffic, t.Series)
+	t.rules()
+	if len(t.Top) > 0 {
+		rows := [][]string{{"CLIENT", "REFUSED", "BY", "FIRST", "LAST"}}
+		for _, c := range t.Top {
+			rows = append(rows, []string{t.client(c), humanize.Comma(c.Refused), c.Rule, c.First.Format(time.DateTime), c.Last.Format(time.DateTime)})
+		}
+		fmt.Fprintln(t.w)
+		table(t.w, rows)
+	}
+	t.comparison()
+	for _, c := range t.Named {
+		t.named(c)
+	}
+	for _, file := range [][2]string{{"proposal", p.proposal}, {"report", p.report}} {
+		if file[1] != "" {
+			fmt.Fprintf(t.w, "\nThe %s is in %s.\n", file[0], file[1])
+		}
+	}
+}
+
+func (t planText) log() {
+	l := t.Log
+	fmt.Fprintf(t.w, "%s requests (%s) from %s to %s UTC.\n", humanize.Comma(l.Requests),
+		strings.Join(slices.Sorted(maps.Keys(l.Formats)), ", "), l.From.Format(time.DateTime), l.To.Format(time.DateTime))
+	trouble := func(head string, of accesslog.Trouble) {
+		fmt.Fprintf(t.w, "%s, like %s:%d, which %s\n", head, printable(of.File), of.Line, of.What)
+		if of.Example != "" {
+			fmt.Fprintln(t.w, "   ", printable(strings.ToValidUTF8(of.Example, "?")))
+		}
+	}
+	for _, unread := range l.Unread {
+		trouble("Left out: "+part(unread.Count, l.Lines, "lines"), unread)
+	}
+	for _, doubt := range l.Doubts {
+		trouble("Odd: "+plural(int(doubt.Count), "line"), doubt)
+	}
+}
+
+// part returns "5 of 1,000 requests (0.5 %)".
+func part(n, of int64, unit string) string {
+	return fmt.Sprintf("%s of %s %s (%s %%)", humanize.Comma(n), humanize.Comma(of), unit, humanize.FtoaWithDigits(100*float64(n)/float64(max(of, 1))+0.0005, 3))
+}
+
+func (t planText) plots(traffic, refused []int64) {
+	rows := [][]string{}
+	for i, series := range [][]int64{traffic, refused} {
+		line, most, steps := sparkline(series, plotWidth)
+		rows = append(rows, []string{[]string{"requests", "refused"}[i], line, fmt.Sprintf("up to %s in %v", humanize.Comma(most), plan.Shortly(t.Step*time.Duration(steps)))})
+	}
+	table(t.w, rows)
+}
+
+// sparkline draws a series in up to so many characters. It also returns what the highest stands for, and how many
+// steps each does.
+func sparkline(series []int64, width int) (line string, most int64, steps int) {
+	steps = (len(series) + width - 1) / width
+	sums := make([]int64, (len(series)+steps-1)/steps)
+	for i, n := range series {
+		sums[i/steps] += n
+	}
+	most = slices.Max(sums)
+	for _, n := range sums {
+		line += string([]rune("·▁▂▃▄▅▆▇█")[(8*n+max(most, 1)-1)/max(most, 1)])
+	}
+	return line, most, steps
+}
+
+func (t planText) rules() {
+	rows := [][]string{{"RULE", "LIMIT", "REQUESTS", "REFUSED", "CLIENTS", "WHEN"}}
+	for _, r := range t.Rules {
+		when, _, _ := sparkline(r.Series, plotWidth/3)
+		limit := r.Limit
+		if r.Shadow {
+			limit += ", in shadow"
+		}
+		if r.Delayed > 0 {
+			limit += "; " + humanize.Comma(r.Delayed) + " wait"
+		}
+		rows = append(rows, []string{r.Name, limit, humanize.Comma(r.Requests), humanize.Comma(r.Refused), humanize.Comma(r.RefusedClients), when})
+	}
+	fmt.Fprintln(t.w)
+	table(t.w, rows)
+}
+
+// client returns a key, and its name in the page.
+func (t planText) client(c *plan.Client) string {
+	name := printable(fmt.Sprintf("%.48s", c.Key))
+	if t.names != nil {
+		name += " (" + t.names(c.Key) + ")"
+	}
+	return name
+}
+
+// mostChanges is how many differences of rules are printed.
+const mostChanges = 20
+
+func (t planText) comparison() {
+	a := t.Against
+	if a == nil {
+		return
+	}
+	fmt.Fprintf(t.w, "\nThe rules in force refuse %s requests, from %s clients. These refuse %s that passed, and admit %s that were refused.\n",
+		humanize.Comma(a.Refused), humanize.Comma(a.RefusedClients), humanize.Comma(a.NewlyRefused), humanize.Comma(a.NewlyAdmitted))
+	for _, change := range a.Changes[:min(len(a.Changes), mostChanges)] {
+		fmt.Fprintf(t.w, "    %.160s\n", change)
+	}
+	if len(a.Changes) > mostChanges {
+		fmt.Fprintf(t.w, "    … and %d more\n", len(a.Changes)-mostChanges)
+	}
+	rows := [][]string{{"CLIENT", "REFUSED BEFORE", "NOW"}}
+	for _, c := range slices.Concat(a.Worse, a.Better) {
+		rows = append(rows, []string{t.client(c), humanize.Comma(c.Before), humanize.Comma(c.Refused)})
+	}
+	if len(rows) > 1 {
+		fmt.Fprintln(t.w)
+		table(t.w, rows)
+	}
+}
+
+func (t planText) named(c *plan.Client) {
+	if c.Requests == 0 {
+		fmt.Fprintf(t.w, "\n%s is not in the log.\n", t.client(c))
+		return
+	}
+	fmt.Fprintf(t.w, "\n%s: %s refused", t.client(c), part(c.Refused, c.Requests, "requests"))
+	if c.Refused > 0 {
+		fmt.Fprintf(t.w, ", from %s to %s, last by %s", c.First.Format(time.DateTime), c.Last.Format(time.DateTime), c.Rule)
+	}
+	if t.Against != nil {
+		fmt.Fprintf(t.w, "; by the rules in force %s", humanize.Comma(c.Before))
+	}
+	fmt.Fprintln(t.w, ".")
+	t.plots(c.Traffic, c.Series)
+}

@@ -1,0 +1,185 @@
+package accesslog
+
+import (
+	"bytes"
+	"compress/gzip"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf16"
+
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+func read(t testing.TB, o Options, texts ...string) (all []Request, s *Summary, err error) {
+	var files []File
+	for i, text := range texts {
+		files = append(files, File{fmt.Sprint("log", i), func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }})
+	}
+	s, err = Read(t.Context(), files, o, func(at int64, record []byte) error {
+		all = append(all, Request{})
+		all[len(all)-1].Decode(at, record)
+		return nil
+	})
+	return all, s, err
+}
+
+func (r Request) String() string {
+	return fmt.Sprintf("%s+%v %v %q %s %s %d cost %d %s%v", time.Unix(0, r.Time).UTC().Format("15:04:05.999999"), r.Duration, r.Address, r.Key, r.Method, r.Path, r.Status, r.Cost, r.Tier, r.Attributes)
+}
+
+const (
+	clf      = `192.0.2.1 - al [10/Oct/2025:13:55:36 +0200] "GET /a?key=k%201 HTTP/1.1" 200 23`
+	combined = clf + ` "-" "curl/8"`
+	envoyEnd = ` 4 "198.51.100.1,192.0.2.1" "ua" "id" "host" "10.0.0.1:80"`
+	albEnd   = ` 10.0.0.1:80 0.0 0.1 0.0 429 - 3 5 "POST https://h:443/a?b HTTP/2.0" "u a" - -`
+)
+
+func formats() []struct {
+	Options
+	line, format, want string
+} {
+	berlin, _ := time.LoadLocation("Europe/Berlin")
+	key := Options{Client: "X-API-Key"}
+	return []struct {
+		Options
+		line, format, want string
+	}{
+		{Options{}, clf, "common", `11:55:36+0s 192.0.2.1 "" GET /a 200 cost -1 []`},
+		{Options{Client: "remote_user", Cost: "body_bytes_sent"}, combined, "combined", `11:55:36+0s 192.0.2.1 "al" GET /a 200 cost 23 []`},
+		{Options{Client: "arg_key"}, "h:80 " + combined, "vhost_combined", `11:55:36+0s 192.0.2.1 "k 1" GET /a 200 cost -1 []`},
+		{Options{Address: "x-forwarded-for"}, combined + ` "1.1.1.1, [2001:DB8::1]:5"`, "nginx main", `11:55:36+0s 2001:db8::1 "" GET /a 200 cost -1 []`},
+		{Options{}, combined + ` 7 "r@file" "http://x" 12ms`, "Traefik", `11:55:36+12ms 192.0.2.1 "" GET /a 200 cost -1 []`},
+		{Options{}, strings.Replace(combined, "192.0.2.1", "host.example", 1) + " more", "combined", `11:55:36+0s invalid IP "host.example" GET /a 200 cost -1 []`},
+		{Options{Client: "User-Agent"}, strings.Replace(clf, "/a?", `/\"a\" \xC3\xA4?`, 1) + ` "-" "x \"y\" caf\xE9\\"`, "combined", `11:55:36+0s 192.0.2.1 "x \"y\" café\\" GET /"a"%20%C3%A4 200 cost -1 []`},
+		{Options{}, `[2025-10-10T11:55:36.310Z] "POST /a"b" HTTP/2" 204 - 1 0 226` + envoyEnd, "Envoy", `11:55:36.31+226ms 192.0.2.1 "" POST /a"b" 204 cost -1 []`},
+		{Options{}, `[2025-10-10T11:55:36.310Z] "GET /a HTTP/1.1" 200 - via_upstream - "-" 0 135 4` + envoyEnd + ` out 10.0.0.2:1 10.0.0.3:2 192.0.2.7:3 - default`, "Istio", `11:55:36.31+4ms 192.0.2.7 "" GET /a 200 cost -1 []`},
+		{Options{}, `h2 2025-10-10T11:55:37.186641Z app/a/1 2001:db8::1:2817` + albEnd + ` arn "Root=1" "d" "c" 0 2025-10-10T11:55:36.364000Z "forward"`, "AWS ALB", `11:55:36.364+0s 2001:db8::1:2817 "" POST /a 429 cost -1 []`},
+		{Options{}, `2025-10-10T11:55:36.945958Z lb 192.0.2.1:2817` + albEnd, "AWS ELB", `11:55:36.945958+0s 192.0.2.1 "" POST /a 429 cost -1 []`},
+		{Options{Client: "x_api_key", Cost: "X-Tokens"}, `{"ts":1760097336.5,"request":{"remote_ip":"10.0.0.1","client_ip":"192.0.2.1","method":"GET","uri":"/a?b","headers":{"X-Api-Key":["k\u00e4"]}},"duration":0.25,"status":200,"resp_headers":{"X-Tokens":["7"]}}`, "JSON", `11:55:36.25+250ms 192.0.2.1 "kä" GET /a 200 cost 7 []`},
+		{key, `{"ClientAddr":"192.0.2.1:5","DownstreamStatus":200,"Duration":1500000,"RequestMethod":"GET","RequestPath":"/a","StartUTC":"2025-10-10T11:55:36.123456789Z","request_X-Api-Key":"k","time":"2025-10-10T11:55:37Z"}`, "JSON", `11:55:36.123456+1.5ms 192.0.2.1 "k" GET /a 200 cost -1 []`},
+		{Options{}, `{"start_time":"2025-10-10T11:55:36.1Z","method":"GET","path":"/a","response_code":200,"duration":3,"x_forwarded_for":null,"downstream_remote_address":"192.0.2.1:5"}`, "JSON", `11:55:36.1+3ms 192.0.2.1 "" GET /a 200 cost -1 []`},
+		{Options{Client: "$http_x_api_key", Tier: "plan", Attributes: []Attribute{{"org", "org"}}}, `{"time_iso8601":"2025-10-10T13:55:36+02:00","remote_addr":"::ffff:192.0.2.1","request":"GET /a HTTP/1.1","status":"200","http_x_api_key":"k","plan":"pro","org":"o"}`, "JSON", `11:55:36+0s 192.0.2.1 "k" GET /a 200 cost -1 pro[o]`},
+		{Options{Client: "X-API-Key", Pattern: `$msec|$request_time|$remote_addr|$request_method ${uri}|$http_x_api_key`}, `1760097336.750|0.500|192.0.2.1|GET /a|k 1`, "the pattern", `11:55:36.25+500ms 192.0.2.1 "k 1" GET /a 0 cost -1 []`},
+		{Options{Client: "X-API-Key", Pattern: `%h %l %u %t \"%r\" %>s %b \"%{X-API-Key}i\" %D`}, clf + ` "k" 1500`, "the pattern", `11:55:36+1.5ms 192.0.2.1 "k" GET /a 200 cost -1 []`},
+		{Options{Client: "x-api-key", Pattern: `%START_TIME% %REQ(:METHOD)% %REQ(X-ENVOY-ORIGINAL-PATH?:PATH)% %REQ(X-API-KEY)% %DURATION%\n`}, `2025-10-10T11:55:36Z GET /a k 9`, "the pattern", `11:55:36+9ms invalid IP "k" GET /a 0 cost -1 []`},
+		{Options{Zone: berlin, Pattern: `$time,$remote_addr`}, `2025-10-10 13:55:36,192.0.2.1`, "the pattern", `11:55:36+0s 192.0.2.1 ""   0 cost -1 []`},
+	}
+}
+
+func TestFormats(t *testing.T) {
+	for _, test := range formats() {
+		got, s, err := read(t, test.Options, test.line)
+		if err != nil || got[0].String() != test.want || s.Formats[test.format] != 1 {
+			t.Errorf("%s:\n%v, %+v, %v; want\n %s of %s", test.line, got, s, err, test.want, test.format)
+		}
+	}
+}
+
+func TestFilesAsPeopleHaveThem(t *testing.T) {
+	plain := strings.Repeat(combined+"\n", 3)
+	var gz bytes.Buffer
+	for range 3 { // as cat makes it of several
+		w := gzip.NewWriter(&gz)
+		w.Write([]byte(combined + "\n"))
+		w.Close()
+	}
+	z, _ := zstd.NewWriter(nil)
+	wide := []byte{0xff, 0xfe}
+	for _, c := range utf16.Encode([]rune(plain)) {
+		wide = append(wide, byte(c), byte(c>>8))
+	}
+	for name, text := range map[string]string{
+		"gzip": gz.String(), "zstd": string(z.EncodeAll([]byte(plain), nil)), "UTF-16": string(wide), "a mark": "\ufeff" + plain,
+		"CRLF and empty lines": strings.ReplaceAll(plain, "\n", "\r\n\r\n"), "no last end": plain[:len(plain)-1],
+		"truncated under its writer": strings.Repeat("\x00", 2*chunkBytes+chunkBytes-20) + plain,
+	} {
+		if got, s, err := read(t, Options{}, "", text); err != nil || len(got) != 3 || len(s.Unread)+len(s.Doubts) > 0 || got[2].Path != "/a" {
+			t.Errorf("%s: %v, %+v, %v", name, got, s, err)
+		}
+	}
+	if got, s, err := read(t, Options{}, gz.String()[:gz.Len()-30]); err != nil || len(got) != 2 || len(s.Doubts) != 1 {
+		t.Errorf("a cut archive: %v, %+v, %v", got, s, err)
+	}
+}
+
+// Each line is a request or is counted as unread, at its place, wherever chunks end.
+func TestNoLineIsLost(t *testing.T) {
+	var b strings.Builder
+	const lines = 40_000
+	for i := range lines {
+		switch i + 1 {
+		case 20_000:
+			b.WriteString(strings.Repeat("x", 2*chunkBytes))
+		case 25_000:
+			b.WriteString(combined[:50])
+		case 30_000:
+			b.WriteString(strings.Replace(combined, "GET /a?key=k%201 HTTP/1.1", `\x16\x03`, 1))
+		case 35_000:
+			b.WriteString(strings.Replace(combined, "13:55", "12:55", 1))
+		default:
+			b.WriteString(strings.Replace(combined, "/a", fmt.Sprint("/", i), 1))
+		}
+		b.WriteByte('\n')
+	}
+	got, s, err := read(t, Options{}, b.String())
+	if err != nil || len(got) != lines-3 || s.Lines != lines || got[len(got)-1].Path != fmt.Sprint("/", lines-1) || s.Formats["combined"] != lines-3 {
+		t.Fatalf("%d requests, %+v, %v", len(got), s, err)
+	}
+	var places []string
+	for _, trouble := range append(s.Unread, s.Doubts...) {
+		places = append(places, fmt.Sprint(trouble.Count, " at ", trouble.Line))
+	}
+	if want := "[1 at 20000 1 at 25000 1 at 30000 1 at 35000]"; fmt.Sprint(places) != want {
+		t.Errorf("%v; want %s", places, want)
+	}
+}
+
+func TestErrorsNameTheCause(t *testing.T) {
+	for want, test := range map[string]struct {
+		Options
+		text string
+	}{
+		"there is no request":                      {Options{}, "\n"},
+		"line 1 has no known format":               {Options{}, strings.Repeat("2025/10/10 [error] 1#1: x\n", 100_000)},
+		`no line has the field "X-Key"; there are`: {Options{Client: "X-Key"}, combined},
+		"there are: method, path, remote_addr, ts": {Options{Cost: "tokens"}, `{"ts":1760097336,"remote_addr":"192.0.2.1","method":"GET","path":"/"}`},
+		"has a cost that is no whole number":       {Options{Cost: "remote_user"}, combined},
+		"nothing stands between $a and $b":         {Options{Pattern: "$a$b"}, combined},
+		"the pattern: has no field":                {Options{Pattern: "combined log"}, combined},
+		"xz or zip":                                {Options{}, "\xfd7zXZ\x00"},
+	} {
+		if _, _, err := read(t, test.Options, test.text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v; want %q", err, want)
+		}
+	}
+}
+
+// Whatever is read is a check that a node takes, and comes back from its record as it was.
+func FuzzLine(f *testing.F) {
+	for _, test := range formats() {
+		f.Add(test.Pattern, test.Client, test.line)
+	}
+	f.Fuzz(func(t *testing.T, pattern, client, line string) {
+		p, err := newParser(&Options{Pattern: pattern, Client: client})
+		if err != nil || line == "" {
+			return
+		}
+		var r, back Request
+		if _, _, why := p.parse(line, &r); why != "" {
+			return
+		}
+		back.Decode(r.Time, r.append(nil))
+		check := limit.Request{Key: r.Key, Route: r.Method + " " + r.Path, Cost: max(0, r.Cost)}
+		if r.Key == "" && r.Address.IsValid() {
+			check.Key = "an address"
+		}
+		if err := check.Validate(); err != nil || back.String() != r.String() || r.Time <= 0 {
+			t.Errorf("%v, and %v: %v", r, back, err)
+		}
+	})
+}

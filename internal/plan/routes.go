@@ -1,0 +1,102 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+const (
+	// routeShare is the part of a tier's requests that a route needs for a rule of its own.
+	routeShare = 100
+	// A segment is taken for a value if it has more siblings than that, and less than that part of their requests.
+	manySiblings = 20
+	deepest      = 12
+)
+
+// route is a method and the segments of a path.
+type route struct {
+	method   string
+	segments []string
+}
+
+// frequentRoutes returns the patterns of up to so many routes, the most frequent first.
+func frequentRoutes(routes []route, most int) (patterns []string) {
+	counts := map[string]int{}
+	countRoutes(counts, "", 0, routes)
+	all := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], cmp.Compare(a, b)) })
+	for _, pattern := range all {
+		if len(patterns) == most || counts[pattern]*routeShare < len(routes) {
+			break
+		}
+		if _, err := rules.New(rules.Tier(rules.DefaultTier, rules.PerSecond(pattern, 1).For(pattern))); err == nil {
+			patterns = append(patterns, pattern)
+		}
+	}
+	return patterns
+}
+
+// countRoutes counts the routes that begin with prefix, which stands for so many segments, by their patterns.
+func countRoutes(counts map[string]int, prefix string, depth int, routes []route) {
+	below := map[string][]route{}
+	for _, r := range routes {
+		switch {
+		case len(r.segments) == 0 || depth == deepest:
+		case depth == len(r.segments):
+			counts[strings.TrimSpace(r.method+" "+prefix)]++
+		default:
+			below[r.segments[depth]] = append(below[r.segments[depth]], r)
+		}
+	}
+	var values []route
+	for segment, some := range below {
+		if isID(segment) || segment != "" && len(below) > manySiblings && len(some)*manySiblings < len(routes) {
+			values = append(values, some...)
+		} else {
+			countRoutes(counts, prefix+"/"+literal(segment), depth+1, some)
+		}
+	}
+	if n := strings.Count(prefix, "{id"); len(values) > 0 {
+		countRoutes(counts, prefix+strings.Replace(fmt.Sprintf("/{id%d}", n+1), "id1}", "id}", 1), depth+1, values)
+	}
+}
+
+// isID reports whether a segment is a number, or long and with digits as a UUID or a token is.
+func isID(segment string) bool {
+	digits := 0
+	for _, c := range []byte(segment) {
+		digits += int(oneIf(c >= '0' && c <= '9'))
+	}
+	return digits > 0 && digits == len(segment) || len(segment) >= 12 && digits >= 3
+}
+
+// literal returns a segment as a pattern has it.
+func literal(segment string) string {
+	if segment == "" {
+		return "{$}"
+	}
+	if plain, err := url.PathUnescape(segment); err == nil {
+		segment = plain
+	}
+	return strings.ReplaceAll(url.PathEscape(segment), ":", "%3A")
+}
+
+// routeOf returns a route without segments for a request that has no path.
+func routeOf(method, path string) route {
+	if !strings.HasPrefix(path, "/") {
+		return route{}
+	}
+	if method == "HEAD" { // a pattern with GET is for both
+		method = "GET"
+	}
+	segments := strings.Split(path[1:], "/")
+	if slices.Contains(segments[:len(segments)-1], "") {
+		return route{}
+	}
+	return route{method, segments}
+}
