@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -111,11 +110,16 @@ func (c *command) runPlan(ctx context.Context, p *planFlags, names []string) err
 			return err
 		}
 	}
+	for _, set := range []**rules.Set{&q.Rules, &q.Against} {
+		if *set != nil && p.ignorePathCase {
+			*set = (*set).IgnoringPathCase()
+		}
+	}
 	if page.Result, err = traffic.Replay(ctx, q); err != nil {
 		return err
 	}
 	bar.clear()
-	page.Notes = planNotes(page.Result, q.Rules)
+	page.Notes = planNotes(p, page.Result, q.Rules)
 	return c.showPlan(p, page)
 }
 
@@ -134,14 +138,16 @@ func (p *planFlags) read(logs []string) (wish plan.Wish, err error) {
 		}
 		p.log.Attributes = append(p.log.Attributes, accesslog.Attribute{Name: name, Field: field})
 	}
-	if wish.Routes = p.routes; p.routes < 0 || p.routes > 100 {
+	if wish.Routes, wish.IgnorePathCase = p.routes, p.ignorePathCase; p.routes < 0 || p.routes > 100 {
 		return wish, fmt.Errorf("--routes: is %d; want 0 to 100", p.routes)
 	}
 	if wish.Spare, err = parseShare(p.spare); err != nil {
 		return wish, fmt.Errorf("--spare: %w", err)
 	}
-	inputs := slices.Concat(logs, []string{p.rules, p.against})
-	return wish, errors.Join(checkOutput("--proposal", p.proposal, inputs), checkOutput("--report", p.report, inputs))
+	if p.report != "" && filepath.Clean(p.report) == filepath.Clean(p.proposal) {
+		return wish, errors.New("--report and --proposal name the same file")
+	}
+	return wish, errors.Join(checkOutput("--proposal", p.proposal, nil), checkOutput("--report", p.report, report.IsPage))
 }
 
 // parseShare reads 99.9%, 99,9 or 0.999.
@@ -157,24 +163,25 @@ func parseShare(text string) (float64, error) {
 	return share, nil
 }
 
-// checkOutput refuses a file that cannot be written, or is read.
-func checkOutput(flag, name string, inputs []string) error {
+// checkOutput refuses a file that cannot be written, or has something that would be lost: a log whose name has slipped
+// behind the flag, or rules that were edited by hand. replaceable tells an exception by the file's beginning.
+func checkOutput(flag, name string, replaceable func(io.Reader) bool) error {
 	if name == "" {
 		return nil
 	}
 	if folder, err := os.Stat(filepath.Dir(name)); err != nil || !folder.IsDir() {
 		return fmt.Errorf("%s: there is no folder %s", flag, filepath.Dir(name))
 	}
-	output, err := os.Stat(name)
-	if err != nil {
+	if info, err := os.Stat(name); err != nil || info.Size() == 0 && !info.IsDir() {
 		return nil
 	}
-	for _, input := range inputs {
-		if info, err := os.Stat(input); output.IsDir() || err == nil && os.SameFile(info, output) {
-			return fmt.Errorf("%s: %s is read by this command, or is a folder; name another file", flag, name)
+	if file, err := os.Open(name); err == nil {
+		defer file.Close()
+		if replaceable != nil && replaceable(file) {
+			return nil
 		}
 	}
-	return nil
+	return fmt.Errorf("%s: %s exists; remove it, or name another file", flag, name)
 }
 
 func (c *command) question(ctx context.Context, p *planFlags) (q plan.Question, err error) {
@@ -199,11 +206,6 @@ func (c *command) question(ctx context.Context, p *planFlags) (q plan.Question, 
 		}
 	} else if p.against != "" {
 		q.Against, err = readRules(p.against)
-	}
-	for _, set := range []**rules.Set{&q.Rules, &q.Against} {
-		if *set != nil && p.ignorePathCase {
-			*set = (*set).IgnoringPathCase()
-		}
 	}
 	return q, err
 }

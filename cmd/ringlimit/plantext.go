@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize"
+	"github.com/dustin/go-humanize/english"
 
 	"github.com/ringlimit/ringlimit/internal/accesslog"
 	"github.com/ringlimit/ringlimit/internal/plan"
@@ -17,7 +18,7 @@ import (
 )
 
 // planNotes says what to know before one trusts a result.
-func planNotes(r *plan.Result, set *rules.Set) []string {
+func planNotes(p *planFlags, r *plan.Result, set *rules.Set) []string {
 	notes := []string{}
 	if !r.Log.Fractions {
 		notes = append(notes, "The times are whole seconds, so all requests of a second count as one burst.")
@@ -27,6 +28,12 @@ func planNotes(r *plan.Result, set *rules.Set) []string {
 			notes = append(notes, "The log does not say how long requests took, so none holds a slot or an estimate for any time.")
 			break
 		}
+	}
+	if i := slices.IndexFunc(r.Rules, func(r *plan.Rule) bool { return r.Requests == 0 }); i >= 0 && p.rules != "" {
+		notes = append(notes, fmt.Sprintf("%s applies to no request. If it should, the log lacks its method or route, or it needs --client, --tier or --attribute.", printable(r.Rules[i].Name)))
+	}
+	if p.madeUpKeys && p.rules == "" {
+		notes = append(notes, "The proposal is made for keys. The limit by address comes on top, and may refuse clients that the proposal spares.")
 	}
 	if r.Clients == 1 && r.Log.Requests > 1 {
 		notes = append(notes, "All requests are of one client. Behind a proxy, name the field with the client's address by --address.")
@@ -83,7 +90,7 @@ func (t planText) write(p *planFlags, page *report.Page) {
 
 func (t planText) log() {
 	l := t.Log
-	fmt.Fprintf(t.w, "%s requests (%s) from %s to %s UTC.\n", humanize.Comma(l.Requests),
+	fmt.Fprintf(t.w, "%s (%s) from %s to %s UTC.\n", english.Plural(int(l.Requests), "request", ""),
 		strings.Join(slices.Sorted(maps.Keys(l.Formats)), ", "), l.From.Format(time.DateTime), l.To.Format(time.DateTime))
 	trouble := func(head string, of accesslog.Trouble) {
 		fmt.Fprintf(t.w, "%s, like %s:%d, which %s\n", head, printable(of.File), of.Line, of.What)
@@ -182,7 +189,7 @@ func (t planText) comparison() {
 
 func (t planText) named(c *plan.Client) {
 	if c.Requests == 0 {
-		fmt.Fprintf(t.w, "\n%s is not in the log.\n", t.client(c))
+		fmt.Fprintf(t.w, "\n%s is no client in the log. One that sends a key is known by that, and not by its address.\n", t.client(c))
 		return
 	}
 	fmt.Fprintf(t.w, "\n%s: %s refused", t.client(c), part(c.Refused, c.Requests, "requests"))

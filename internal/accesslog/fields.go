@@ -1,6 +1,7 @@
 package accesslog
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -57,20 +58,6 @@ func usualFields() [][]string {
 // startTimes is how many of the fields for roleTime have the beginning of a request, and not its end.
 const startTimes = 5
 
-// durationUnit returns the unit of a duration that is a bare number. Caddy, Traefik and Envoy all call theirs
-// duration, and are told apart by their times.
-func durationUnit(field, timeField string) time.Duration {
-	switch {
-	case field == "duration_us":
-		return time.Microsecond
-	case field == "duration_ms", field == "duration" && timeField == "start_time":
-		return time.Millisecond
-	case field == "duration" && (timeField == "startutc" || timeField == "startlocal"):
-		return time.Nanosecond
-	}
-	return time.Second
-}
-
 // normal returns the one spelling of a field's name.
 func normal(name string) string {
 	return strings.Trim(strings.Map(func(c rune) rune {
@@ -99,6 +86,7 @@ type fields struct {
 	names     [][]string
 	asked     []string // by role, as the user has named it; empty: not by the user
 	arguments []string // by role, the parameter of the query
+	byAddress bool     // the field for the client is named like one for addresses
 }
 
 func newFields(o *Options) *fields {
@@ -108,6 +96,7 @@ func newFields(o *Options) *fields {
 		f.asked = append(f.asked, a.Field)
 	}
 	f.names = append(f.names, make([][]string, len(f.asked)-len(f.names))...)
+	f.byAddress = regexp.MustCompile(`(^|_)ip($|_)|addr|forwarded|clienthost`).MatchString(normal(o.Client))
 	f.arguments = make([]string, len(f.asked))
 	for role, field := range f.asked {
 		if field != "" {

@@ -15,38 +15,39 @@ type jsonField struct {
 
 // Bounds on what is remembered of the lines: clients choose the names of their headers.
 const (
-	mostMembers = 1024
+	mostMembers = 4096
 	mostDepth   = 4
 )
 
-func (j *jsonField) member(key string, f *fields) *jsonField {
+func (j *jsonField) member(key string, p *parser) *jsonField {
 	if m := j.members[key]; m != nil {
 		return m
 	}
 	name := normal(j.name + "_" + normal(key))
-	m := &jsonField{name: name, uses: f.uses(name)}
+	m := &jsonField{name: name, uses: p.fields.uses(name)}
 	if j.members == nil {
 		j.members = map[string]*jsonField{}
 	}
-	if len(j.members) < mostMembers {
+	if p.members < mostMembers {
+		p.members++
 		j.members[strings.Clone(key)] = m
 	}
 	return m
 }
 
-// read reads an object into vs. Of a list it takes the first item, as Caddy has one for each header.
-func (j *jsonField) read(object gjson.Result, f *fields, vs values, depth int) {
+// read reads an object into the values of p. Of a list it takes the first item, as Caddy has one for each header.
+func (j *jsonField) read(object gjson.Result, p *parser, depth int) {
 	object.ForEach(func(key, v gjson.Result) bool {
-		switch m := j.member(key.Str, f); {
+		switch m := j.member(key.Str, p); {
 		case v.IsObject() && depth < mostDepth:
-			m.read(v, f, vs, depth+1)
+			m.read(v, p, depth+1)
 		case len(m.uses) == 0:
 		case v.IsArray():
-			vs.set(m.uses, v.Get("0").String())
+			p.values.set(m.uses, v.Get("0").String())
 		case v.Type == gjson.String:
-			vs.set(m.uses, v.Str)
+			p.values.set(m.uses, v.Str)
 		case v.Type == gjson.Number:
-			vs.set(m.uses, v.Raw)
+			p.values.set(m.uses, v.Raw)
 		}
 		return true
 	})

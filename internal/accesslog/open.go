@@ -37,6 +37,9 @@ func open(file io.Reader) (text io.Reader, done func(), err error) {
 	if err == nil {
 		text, err = textfile.NewReader(text)
 	}
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		err = errors.New("is packed, and cut off before its first line")
+	}
 	if err != nil {
 		done()
 	}

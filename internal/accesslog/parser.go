@@ -18,6 +18,7 @@ type parser struct {
 	patterns []*pattern // that have all fields which were asked for
 	lacking  []*pattern // the others
 	json     jsonField
+	members  int // how many json has, at all depths
 	clock    clock
 
 	values    values
@@ -82,8 +83,11 @@ func (p *parser) split(line string) (format string) {
 		return p.last.name
 	}
 	if line[0] == '{' && gjson.Valid(line) {
+		if strings.Contains(line[:min(len(line), 100)], `"logger":"http.log.error`) {
+			return "" // Caddy has an access line for the same request
+		}
 		p.last, p.hasRoutes = nil, true
-		p.json.read(gjson.Parse(line), p.fields, p.values, 1)
+		p.json.read(gjson.Parse(line), p, 1)
 		return jsonFormat
 	}
 	for _, pattern := range p.patterns {

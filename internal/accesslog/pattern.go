@@ -206,8 +206,8 @@ func (p *part) findEnd(text string, from int) int {
 }
 
 func (p *part) fits(text string) bool {
-	if p.field == "remote_user" { // else the first field of a line that begins with a host would do for an address
-		return !strings.HasPrefix(text, "- ")
+	if p.field == "remote_user" { // it may have spaces, but must not swallow the address of a line with a prefix
+		return !strings.HasPrefix(text, "- ") && !strings.Contains(text, " - ")
 	}
 	if p.status {
 		return text == "-" || text != "" && len(text) <= 3 && strings.Trim(text, "0123456789") == ""

@@ -53,9 +53,18 @@ type reader struct {
 	parsers chan *parser // those that are idle
 	fields  *fields
 	summary *Summary
-	seen    []bool // by role: some line has it
-	last    bool   // no file follows
+	seen    []bool   // by role: some line has it
+	last    bool     // no file follows
+	extents []extent // of the files before
 }
+
+// extent is what a copy of a file has in common with it, packed or not.
+type extent struct {
+	requests int64
+	from, to time.Time
+}
+
+const copied = "is in a file with as many requests and the same times as another; if that is a copy, it counts twice"
 
 // chunk is some lines of a file, and what becomes of them.
 type chunk struct {
@@ -213,6 +222,10 @@ func (r *reader) collect(file string, chunks <-chan *chunk) error {
 			from = end
 		}
 	}
+	if own.Requests > 1 && slices.Contains(r.extents, extent{own.Requests, own.From, own.To}) {
+		note(&own.Doubts, Trouble{What: copied, Count: own.Requests, File: file, Line: 1})
+	}
+	r.extents = append(r.extents, extent{own.Requests, own.From, own.To})
 	r.summary.add(&own, file, 0)
 	if own.Requests == 0 && (own.Lines >= hopeless || own.Lines > 0 && r.last && r.summary.Requests == 0) {
 		return r.unreadable(&own.Unread[0])

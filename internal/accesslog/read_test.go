@@ -67,6 +67,9 @@ func formats() []struct {
 		{Options{Client: "X-API-Key", Pattern: `$msec|$request_time|$remote_addr|$request_method ${uri}|$http_x_api_key`}, `1760097336.750|0.500|192.0.2.1|GET /a|k 1`, "the pattern", `11:55:36.25+500ms 192.0.2.1 "k 1" GET /a 0 cost -1 []`},
 		{Options{Client: "X-API-Key", Pattern: `%h %l %u %t \"%r\" %>s %b \"%{X-API-Key}i\" %D`}, clf + ` "k" 1500`, "the pattern", `11:55:36+1.5ms 192.0.2.1 "k" GET /a 200 cost -1 []`},
 		{Options{Client: "x-api-key", Pattern: `%START_TIME% %REQ(:METHOD)% %REQ(X-ENVOY-ORIGINAL-PATH?:PATH)% %REQ(X-API-KEY)% %DURATION%\n`}, `2025-10-10T11:55:36Z GET /a k 9`, "the pattern", `11:55:36+9ms invalid IP "k" GET /a 0 cost -1 []`},
+		{Options{}, `{"timestamp":"2025-10-10T11:55:36Z","method":"GET","path":"/a","response_code":200,"duration":137,"client_ip":"192.0.2.1"}`, "JSON", `11:55:36+137ms 192.0.2.1 "" GET /a 200 cost -1 []`},
+		{Options{Client: "remote_user"}, strings.Replace(clf, " al ", " 10.9.9.1 ", 1), "common", `11:55:36+0s 192.0.2.1 "10.9.9.1" GET /a 200 cost -1 []`},
+		{Options{Client: "X-Forwarded-For"}, combined + ` "10.9.9.1"`, "nginx main", `11:55:36+0s 10.9.9.1 "" GET /a 200 cost -1 []`},
 		{Options{Zone: berlin, Pattern: `$time,$remote_addr`}, `2025-10-10 13:55:36,192.0.2.1`, "the pattern", `11:55:36+0s 192.0.2.1 ""   0 cost -1 []`},
 	}
 }
@@ -182,4 +185,23 @@ func FuzzLine(f *testing.F) {
 			t.Errorf("%v, and %v: %v", r, back, err)
 		}
 	})
+}
+
+func TestWhatLooksLikeARequestAndIsNone(t *testing.T) {
+	for _, line := range []string{
+		"2025-10-10T11:55:36Z stdout F " + combined, "web-1  | " + combined, "Oct 10 11:55:36 host nginx: " + combined,
+		clf[:strings.Index(clf, "?")] + combined,
+		`{"level":"error","ts":1760097336.5,"logger":"http.log.error.log0","request":{"remote_ip":"192.0.2.1","method":"GET","uri":"/a"}}`,
+	} {
+		if got, _, err := read(t, Options{}, line); err == nil {
+			t.Errorf("%s: %v", line, got)
+		}
+	}
+}
+
+func TestACopyOfAFileIsNoticed(t *testing.T) {
+	text := combined + "\n" + combined
+	if _, s, err := read(t, Options{}, text, text); err != nil || len(s.Doubts) != 1 || s.Doubts[0].File != "log1" {
+		t.Errorf("%+v, %v", s, err)
+	}
 }

@@ -48,12 +48,7 @@ func (p *parser) request(r *Request) (logged int64, why string) {
 		return 0, noTime
 	}
 	*r = Request{Time: logged, Cost: -1, Attributes: r.Attributes[:0]}
-	if d := vs[roleDuration]; d.text != "" {
-		r.Duration = parseDuration(d.text, durationUnit(p.fields.names[roleDuration][d.rank], p.fields.names[roleTime][vs[roleTime].rank]))
-	}
-	if vs[roleTime].rank >= startTimes {
-		r.Time -= int64(r.Duration)
-	}
+	p.timing(r)
 	if status, err := strconv.ParseUint(vs[roleStatus].text, 10, 10); err == nil {
 		r.Status = int(status)
 	}
@@ -76,11 +71,38 @@ func (p *parser) request(r *Request) (logged int64, why string) {
 	return logged, ""
 }
 
+// timing reads the duration, and makes the time that of the request's beginning. Caddy, Traefik and Envoy all have a
+// field named duration, each in another unit, and are told apart by their other fields.
+func (p *parser) timing(r *Request) {
+	name := func(role int) string { return p.fields.names[role][p.values[role].rank] }
+	text, unit, began := p.values[roleDuration].text, time.Second, p.values[roleTime].rank < startTimes
+	if text == "" {
+		return
+	}
+	switch field := name(roleDuration); {
+	case field == "duration_us":
+		unit = time.Microsecond
+	case field == "duration_ms":
+		unit = time.Millisecond
+	case field != "duration":
+	case name(roleTime) == "startutc" || name(roleTime) == "startlocal":
+		unit = time.Nanosecond
+	case name(roleTime) == "start_time" || name(roleStatus) == "response_code" && !strings.Contains(text, "."):
+		unit, began = time.Millisecond, true // Envoy has no other time, whatever it is called
+	}
+	if r.Duration = parseDuration(text, unit); !began {
+		r.Time -= int64(r.Duration)
+	}
+}
+
 // route reads method and path, and the parameters that were asked for. A server has no limit asked for what it
 // could not read as a request.
 func (p *parser) route(r *Request) bool {
 	method, target := p.values[roleMethod].text, p.values[rolePath].text
 	if line := p.values[roleRequest].text; line != "" && (method == "" || target == "") {
+		if strings.Contains(line, `] "`) { // a line that was cut, and the next one
+			return false
+		}
 		method, target, _ = strings.Cut(line, " ")
 		if at := strings.LastIndex(target, " HTTP/"); at >= 0 {
 			target = target[:at]
@@ -138,11 +160,12 @@ func escaped(path string) string {
 	return string(b)
 }
 
-// client reads key and address. A key that is an address counts as a node counts addresses.
+// client reads key and address. As at a node, a key that looks like an address is one only if the request does not come
+// from another.
 func (p *parser) client(r *Request) bool {
 	r.Address, _ = lastAddress(p.values[roleAddress].text)
 	key := strings.TrimSpace(p.values[roleClient].text)
-	if addr, ok := lastAddress(key); ok {
+	if addr, ok := lastAddress(key); ok && (p.fields.byAddress || !r.Address.IsValid() || addr == r.Address) {
 		r.Address, key = addr, ""
 	}
 	if key == "" && !r.Address.IsValid() { // the name of a host, where a server looks them up

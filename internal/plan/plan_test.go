@@ -176,3 +176,16 @@ func TestRoutes(t *testing.T) {
 		t.Errorf("%v; want %s", got, want)
 	}
 }
+
+func TestAProposalIsValidNamesNoClientAndKeepsItsWord(t *testing.T) {
+	var lines []line
+	for i, path := range slices.Repeat([]string{"/users/42/posts", "/users/me/7", "/k/Alice", "/m/al@example.com", "/a/203.0.113.7", "/Case", "/case"}, 5) {
+		lines = append(lines, line{at: time.Duration(i), key: "Alice", path: path})
+	}
+	traffic := load(t, lines)
+	text := must(traffic.Propose(t.Context(), Wish{Spare: 1, Routes: 8, IgnorePathCase: true}))(t)
+	result := must(traffic.Replay(t.Context(), Question{Rules: parse(t, text).IgnoringPathCase()}))(t)
+	if result.Refused != 0 || strings.Contains(text, "lice") || strings.Contains(text, "example") || strings.Contains(text, "113") {
+		t.Errorf("%d are refused by\n%s", result.Refused, text)
+	}
+}

@@ -18,6 +18,8 @@ import (
 type Wish struct {
 	Spare  float64 // the part of each rule's clients that it must refuse nothing; at most 1
 	Routes int     // how many routes of a tier may have a rule of their own
+
+	IgnorePathCase bool // as the setting of nodes
 }
 
 const (
@@ -39,10 +41,10 @@ type class struct {
 
 // Propose returns a rule file with the smallest limits that spare all but the busiest clients.
 func (t *Traffic) Propose(ctx context.Context, w Wish) (string, error) {
-	p := t.classify(w.Routes)
+	p := t.classify(w)
 	l := newLedger()
 	defer l.Close()
-	if err := t.sortByClient(ctx, p, l); err != nil {
+	if err := t.sortByClient(ctx, w, p, l); err != nil {
 		return "", err
 	}
 	if err := t.follow(ctx, "finding peaks", l, func(i int) follower { return p.classes[i].peaks }); err != nil {
@@ -72,26 +74,30 @@ type proposal struct {
 }
 
 // classify finds the kinds of clients, and the routes of each.
-func (t *Traffic) classify(mostRoutes int) *proposal {
-	sample, keyed := make([]request, len(t.sample.records)), false
+func (t *Traffic) classify(w Wish) *proposal {
+	sample, keys := make([]request, len(t.sample.records)), map[string]bool{}
 	for i, record := range t.sample.records {
-		sample[i].Decode(0, record)
-		keyed = keyed || sample[i].Key != ""
+		if sample[i].Decode(0, record); sample[i].Key != "" {
+			keys[strings.ToLower(sample[i].Key)] = true
+		}
 	}
 	p, byTier := new(proposal), map[string][]route{rules.DefaultTier: nil}
 	for _, r := range sample {
-		if r.Tier == "" && r.Key == "" && keyed {
+		if r.Tier == "" && r.Key == "" && len(keys) > 0 {
 			r.Tier, p.anonymous = anonymous, true
 		}
+		if w.IgnorePathCase {
+			r.Path = strings.ToLower(r.Path)
+		}
 		tier := cmp.Or(r.Tier, rules.DefaultTier)
-		byTier[tier] = append(byTier[tier], routeOf(r.Method, r.Path))
+		byTier[tier] = append(byTier[tier], routeOf(r.Method, r.Path).withoutClients(keys))
 	}
 	tiers := slices.SortedFunc(maps.Keys(byTier), func(a, b string) int { return cmp.Or(len(byTier[b])-len(byTier[a]), cmp.Compare(a, b)) })
 	for i, tier := range tiers {
 		if _, err := rules.New(rules.Tier(tier)); tier != rules.DefaultTier && tier != anonymous && (err != nil || i >= mostTiers) {
 			continue // its requests are of the default tier
 		}
-		patterns := frequentRoutes(byTier[tier], mostRoutes)
+		patterns := frequentRoutes(byTier[tier], w.Routes)
 		for _, pattern := range patterns {
 			p.classes = append(p.classes, &class{tier: tier, name: pattern, pattern: pattern, peaks: newPeaks()})
 		}
@@ -104,7 +110,7 @@ func (t *Traffic) classify(mostRoutes int) *proposal {
 }
 
 // sortByClient has the real matcher say which class a request is of, by the proposal with any limits.
-func (t *Traffic) sortByClient(ctx context.Context, p *proposal, l *ledger) error {
+func (t *Traffic) sortByClient(ctx context.Context, wish Wish, p *proposal, l *ledger) error {
 	var b strings.Builder
 	for _, c := range p.classes {
 		c.spec = limit.Spec{Algorithm: limit.TokenBucket, Limit: 1, Window: time.Second}
@@ -113,6 +119,9 @@ func (t *Traffic) sortByClient(ctx context.Context, p *proposal, l *ledger) erro
 	set, err := rules.Parse("the proposal", []byte(b.String()))
 	if err != nil {
 		return err
+	}
+	if wish.IgnorePathCase {
+		set = set.IgnoringPathCase()
 	}
 	indexes := map[*limit.Rule]int{}
 	for rule := range set.Rules() {

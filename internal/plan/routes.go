@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/address"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -30,12 +31,14 @@ func frequentRoutes(routes []route, most int) (patterns []string) {
 	counts := map[string]int{}
 	countRoutes(counts, "", 0, routes)
 	all := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], cmp.Compare(a, b)) })
+	var taken []rules.Rule
 	for _, pattern := range all {
 		if len(patterns) == most || counts[pattern]*routeShare < len(routes) {
 			break
 		}
-		if _, err := rules.New(rules.Tier(rules.DefaultTier, rules.PerSecond(pattern, 1).For(pattern))); err == nil {
-			patterns = append(patterns, pattern)
+		more := append(taken, rules.PerSecond(pattern, 1).For(pattern))
+		if _, err := rules.New(rules.Tier(rules.DefaultTier, more...)); err == nil { // else it conflicts with one of those
+			taken, patterns = more, append(patterns, pattern)
 		}
 	}
 	return patterns
@@ -73,6 +76,18 @@ func isID(segment string) bool {
 		digits += int(oneIf(c >= '0' && c <= '9'))
 	}
 	return digits > 0 && digits == len(segment) || len(segment) >= 12 && digits >= 3
+}
+
+// withoutClients puts a number in the place of segments that name a client, who has no business in a rule or a report.
+// keys are in lower case.
+func (r route) withoutClients(keys map[string]bool) route {
+	for i, segment := range r.segments {
+		plain, _ := url.PathUnescape(segment)
+		if _, isAddress := address.Parse(plain); isAddress || keys[strings.ToLower(plain)] || strings.Contains(plain, "@") {
+			r.segments[i] = "0"
+		}
+	}
+	return r
 }
 
 // literal returns a segment as a pattern has it.

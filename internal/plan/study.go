@@ -33,7 +33,7 @@ type Trial struct {
 
 // studied reports whether a rule is one limit, on what is charged.
 func studied(r *limit.Rule) bool {
-	return r.Tier != "" && !r.Quiet && r.Limit > 0 && r.Algorithm != limit.Concurrency
+	return r.Tier != "" && !r.Quiet && r.Limit > 0 && !r.Holds()
 }
 
 func (t *Traffic) study(ctx context.Context, l *ledger, result *Result) error {

@@ -82,6 +82,9 @@ func (t *tally) indexOf(rule *limit.Rule) int {
 		return i
 	}
 	name := rule.FullName()
+	if rule.Tier == "" {
+		name = "clients/" + rule.Name
+	}
 	if i, known = t.byName[name]; !known {
 		i, t.byName[name] = len(t.Rules), len(t.Rules)
 		t.Rules = append(t.Rules, &Rule{Name: name, Limit: describe(rule), Shadow: rule.Shadow, Refusals: Refusals{Series: t.series()}, rule: rule})

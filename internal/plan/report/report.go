@@ -39,6 +39,13 @@ func Pseudonyms() Names {
 	}
 }
 
+// IsPage reports whether a file begins as those of Write do.
+func IsPage(file io.Reader) bool {
+	start := make([]byte, 64)
+	n, _ := io.ReadFull(file, start) // a shorter file is none
+	return strings.Contains(string(start[:n]), `class="ringlimit-plan"`)
+}
+
 // Write writes the page. With names it has no keys. It never has lines of the log.
 func Write(w io.Writer, p Page, names Names) error {
 	p.Result = fitToSend(*p.Result, names)
