@@ -4,7 +4,7 @@ import "time"
 
 // What is held is not charged: it stands beside the state, and only the true cost is ever charged. From its
 // beginning on, and for as long as the algorithm would count a charge of that moment, a request counts at least
-// what it turns out to cost. So whoever is admitted would have been admitted had all costs been known before.
+// what it turns out to cost. So each admitted call would have been admitted had all costs been known before.
 
 // Held is a hold of one counter, by its owner's clock.
 type Held struct {

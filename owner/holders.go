@@ -7,7 +7,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Holds have no replica. Their holders say what they hold: to whoever takes a partition over, and once a second,
+// Holds have no replica. Their holders say what they hold: to the node that takes a partition over, and once a second,
 // which mends what lost messages have left. The holder has the last word, or its death.
 
 // Hold is a hold of one counter on its way to another node.

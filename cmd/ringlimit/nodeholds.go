@@ -21,7 +21,7 @@ func (p *nodeProxy) Reserve(ctx context.Context, req limit.Request) (*limit.Hold
 	return h, v, translateLeft(err)
 }
 
-// Keep implements front.Keeper. Who has a hold has it from the node, so there is one.
+// Keep implements front.Keeper. The hold has come from the node, so there is one.
 func (p *nodeProxy) Keep(h *limit.Hold, ttl time.Duration) (id string) {
 	return p.current.Load().Keep(h, ttl)
 }

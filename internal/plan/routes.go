@@ -78,7 +78,7 @@ func isID(segment string) bool {
 	return digits > 0 && digits == len(segment) || len(segment) >= 12 && digits >= 3
 }
 
-// withoutClients puts a number in the place of segments that name a client, who has no business in a rule or a report.
+// withoutClients puts a number in the place of segments that name a client. Those belong in no rule and no report.
 // keys are in lower case.
 func (r route) withoutClients(keys map[string]bool) route {
 	for i, segment := range r.segments {
