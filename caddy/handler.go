@@ -9,6 +9,8 @@ import (
 	"log/slog"
 	"net/http"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/caddyserver/caddy/v2"
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
@@ -48,6 +50,7 @@ type Handler struct {
 	log      *slog.Logger
 	release  func() error // gives the client back; nil: there is none
 	warnOnce sync.Once
+	running  atomic.Int64 // requests
 }
 
 var (
@@ -113,11 +116,24 @@ func (h *Handler) Cleanup() error {
 	if h.release == nil {
 		return nil
 	}
-	return h.release()
+	if h.running.Load() == 0 {
+		return h.release()
+	}
+	go func() { // requests outlive a reload, and to close their client would end their holds
+		for h.running.Load() > 0 {
+			time.Sleep(100 * time.Millisecond)
+		}
+		if err := h.release(); err != nil {
+			h.log.Warn("a client of an earlier configuration is not closed", "error", err)
+		}
+	}()
+	return nil
 }
 
 // ServeHTTP implements caddyhttp.MiddlewareHandler.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyhttp.Handler) (err error) {
+	h.running.Add(1)
+	defer h.running.Add(-1)
 	h.limiter.Serve(w, r, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { err = next.ServeHTTP(w, r) }))
 	return err
 }

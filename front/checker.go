@@ -34,7 +34,7 @@ type Reserver interface {
 // Keeper is a Reserver that keeps holds for callers in other processes, by ids. Nodes are.
 type Keeper interface {
 	Reserver
-	// Keep returns an id, and settles the hold with limit.AsHeld when nothing was said of it for ttl.
+	// Keep returns an id, and settles the hold with limit.AsHeld when nothing was said of it for ttl. h may be nil.
 	Keep(h *limit.Hold, ttl time.Duration) (id string)
 	// Settle returns limit.ErrNoHold for an id that no node knows. After another error it may be called again.
 	Settle(ctx context.Context, id string, cost int64) error

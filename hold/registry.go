@@ -86,7 +86,7 @@ type part struct {
 	id       owner.ID
 	serial   uint64
 	units    int64 // that are asked for, and then held
-	cost     int64
+	cost     int64 // until it is settled, what it costs if nobody says
 	began    int64
 	ended    int64 // when it was settled
 	due      int64 // when the Settle is to be sent again
@@ -143,7 +143,7 @@ func (r *Registry) Begin(calls []owner.Call) (*Hold, error) {
 		if !holds(c) {
 			continue
 		}
-		h.parts = append(h.parts, part{of: h, counter: slices.Clone(c.Counter), rule: c.Rule, units: c.Cost, began: now})
+		h.parts = append(h.parts, part{of: h, counter: slices.Clone(c.Counter), rule: c.Rule, units: c.Cost, cost: c.Presumed(), began: now})
 		p := &h.parts[len(h.parts)-1]
 		if !r.enter(p) {
 			for k := range h.parts[:len(h.parts)-1] {
@@ -264,8 +264,8 @@ func (r *Registry) settle(p *part, cost int64) {
 		s.mu.Unlock()
 		return
 	}
-	if p.cost = cost; cost < 0 {
-		p.cost = p.units
+	if cost >= 0 {
+		p.cost = cost
 	}
 	ran, end := p.state == running, End{p.rule, r.partitionOf(p.serial), p.units, p.cost, cost == Expired}
 	p.state, p.ended, p.due = settling, now, now+int64(firstRepeat)

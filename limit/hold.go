@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// AsHeld is the cost of a hold of which nobody knows more: each limit is charged what it has held.
+// AsHeld is the cost of a hold of which nobody knows more: each limit is charged what it has held, and the whole
+// guess if less was left. Else a client that hangs up near its limit would pay next to nothing.
 const AsHeld = -1
 
 // DefaultEstimate is what a rule holds if neither it nor the request names an amount.
@@ -95,6 +96,14 @@ type HoldRef struct {
 func (c *Charge) Least() int64 {
 	if c.Hold.Kind == Guess {
 		return 1
+	}
+	return c.Cost
+}
+
+// Presumed returns what a hold costs that is settled with AsHeld.
+func (c *Charge) Presumed() int64 {
+	if c.Hold.Kind == Guess {
+		return min(c.Cost, c.Rule.Limit)
 	}
 	return c.Cost
 }

@@ -121,3 +121,14 @@ func TestWaitForASlotTakesNoTime(t *testing.T) {
 		}
 	})
 }
+
+func TestAGuessThatNobodyCorrectsCostsAllOfItself(t *testing.T) {
+	tokens := rules.Rule{Name: "tokens", Algorithm: limit.TokenBucket, Limit: 600, Window: time.Minute, Estimate: 300}
+	l := ringlimittest.New(rules.MustNew(rules.Tier("default", tokens)))
+	l.Check(t.Context(), limit.Request{Key: "a", Cost: 590})
+	hold, v, _ := l.Reserve(t.Context(), limit.Request{Key: "a"})
+	hold.Settle(limit.AsHeld)
+	if next, _ := l.Check(t.Context(), limit.Request{Key: "a"}); v.Held != 10 || next.RetryAfter < 29*time.Second {
+		t.Errorf("%d were held, and then the wait is %v", v.Held, next.RetryAfter)
+	}
+}

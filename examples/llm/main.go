@@ -5,6 +5,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"flag"
 	"io"
 	"log"
@@ -46,7 +47,7 @@ func gateway(limiter front.Checker, model *url.URL) http.Handler {
 			return nil
 		},
 		RefundIf: func(status int) bool { return status >= 400 }, // the model has not answered
-	})(promptFirst(&httputil.ReverseProxy{
+	})(streaming(&httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(model)
 			r.Out.Header.Del("Accept-Encoding") // so that the usage can be read
@@ -55,16 +56,19 @@ func gateway(limiter front.Checker, model *url.URL) http.Handler {
 	}))
 }
 
-// promptFirst reads the whole request before it is passed on. Go's server closes its body when the answer begins, and a
-// proxy that is still reading it then breaks the stream off.
-func promptFirst(next http.Handler) http.Handler {
+// streaming has the model stream its answer and say the usage, whatever the customer has asked for: else that could
+// choose what is counted.
+func streaming(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		prompt, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 1<<20))
-		if err != nil {
-			http.Error(w, "the request cannot be read: "+err.Error(), http.StatusBadRequest)
+		var call map[string]json.RawMessage
+		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 1<<20))
+		if err != nil || json.Unmarshal(body, &call) != nil || call == nil {
+			http.Error(w, "the body must be a JSON object of up to 1 MiB", http.StatusBadRequest)
 			return
 		}
-		r.Body = io.NopCloser(bytes.NewReader(prompt))
+		call["stream"], call["stream_options"] = []byte("true"), []byte(`{"include_usage":true}`)
+		body, _ = json.Marshal(call) // of JSON
+		r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
 		next.ServeHTTP(w, r)
 	})
 }

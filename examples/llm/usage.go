@@ -51,6 +51,6 @@ func (m *meter) read(line []byte) {
 	if m.events++; event.Usage != nil {
 		httpfront.Spent(m.call, event.Usage.Total)
 	} else {
-		httpfront.Spent(m.call, max(estimate, m.events)) // for a customer who hangs up before the usage
+		httpfront.Spent(m.call, max(estimate, m.call.ContentLength/4+m.events)) // in case the customer hangs up before the usage
 	}
 }

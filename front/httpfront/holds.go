@@ -69,20 +69,13 @@ func (s *server) reserve(buf *buffers, w http.ResponseWriter, r *http.Request) e
 		return err
 	}
 	b := appendVerdict(buf.response[:0], &v, explanation, s.Now())
-	if v.Allowed && !req.Peek {
-		if hold == nil { // the caller settles whatever is admitted, and need not know the rules
-			hold = new(limit.NewHold(nothingHeld{}))
-		}
+	if v.Allowed && !req.Peek { // also if nothing is held: the caller settles whatever is admitted, and need not know the rules
 		b, _ = jsontext.AppendQuote(append(b[:len(b)-1], `,"hold":`...), s.keep(r.Context(), hold, cmp.Or(req.ttl, limit.DefaultHoldTTL)))
 		b = append(b, '}')
 	}
 	buf.response = b
 	return nil
 }
-
-type nothingHeld struct{}
-
-func (nothingHeld) Settle(int64) {}
 
 // keep returns the id of a hold, or "" if the caller has hung up: it would never learn the id, and leave its slots
 // taken for all of ttl.

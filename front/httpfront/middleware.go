@@ -2,6 +2,7 @@ package httpfront
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"sync/atomic"
@@ -166,6 +167,8 @@ func (l *Limiter) refund(ctx context.Context, a *admission) {
 		_, err = exact.RefundCharged(ctx, a.Request, a.verdict)
 	} else if a.hold == nil { // Refund would also give to limits that were only held
 		_, err = l.gate.Checker.Refund(ctx, a.Request)
+	} else {
+		err = errors.New("the request holds a limit, and the Checker has no method RefundCharged")
 	}
 	if err == nil {
 		return

@@ -32,8 +32,14 @@ type keptHold struct {
 // rememberSettled is for how long a second Settle of a hold succeeds.
 const rememberSettled = 10 * time.Second
 
+// nothingHeld ends the id of a nil hold, which is always known and takes no memory.
+const nothingHeld = ".0"
+
 // Keep returns an id for a hold, and settles it with what it holds when nobody has said anything of it for ttl.
 func (n *Node) Keep(h *limit.Hold, ttl time.Duration) (id string) {
+	if h == nil {
+		return n.Name() + nothingHeld
+	}
 	k, id := &n.holds.kept, n.Name()+"."+rand.Text()
 	ttl = min(ttl, limit.MaxHoldTTL)
 	k.mu.Lock()
@@ -83,7 +89,7 @@ func (k *kept) touch(id string, ttl time.Duration) (settle *limit.Hold, known bo
 	defer k.mu.Unlock()
 	switch h := k.holds[id]; {
 	case h == nil:
-		return nil, false
+		return nil, strings.HasSuffix(id, nothingHeld)
 	case h.hold == nil:
 		return nil, ttl <= 0
 	case ttl > 0:

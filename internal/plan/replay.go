@@ -122,7 +122,7 @@ func (c *cluster) decide(r *request) (o outcome) {
 	}
 	for i := range c.calls {
 		if call := c.calls[i]; c.results[i].Taken && call.Hold.Kind != limit.NoHold {
-			c.run(call, r, c.results[i].Verdict.Held)
+			c.run(call, r)
 		}
 	}
 	o.limits = c.limits
@@ -153,10 +153,10 @@ func (c *cluster) makeCalls(r *request) {
 }
 
 // run has a hold settled when its request ends.
-func (c *cluster) run(call owner.Call, r *request, held int64) {
+func (c *cluster) run(call owner.Call, r *request) {
 	call.Mode, call.Joined, call.Counter = limit.Settle, false, slices.Clone(call.Counter)
-	if call.Cost = r.Cost; r.Cost < 0 {
-		call.Cost = held
+	if call.Cost = call.Presumed(); r.Cost >= 0 {
+		call.Cost = r.Cost
 	}
 	heap.Push(&c.running, ending{r.Time + int64(r.Duration), call})
 }
