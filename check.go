@@ -74,7 +74,7 @@ type Location struct {
 	Owner     membership.NodeID // empty while no node serves, and when there is no counter
 	Verdict   Verdict           // of a peek; Verdict.Rule is nil when no rule limits the request
 	Name      string            // by which the client is counted: its key, or a hash of it
-	Holders   []hold.Share      // the nodes whose requests hold some of the counter
+	Holding   *hold.Holding     // the nodes whose requests hold some of the counter; nil: none do
 }
 
 // Locate finds the owner of the request's counter, and asks it what is left. It charges

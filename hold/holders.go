@@ -65,6 +65,9 @@ type Share struct {
 	Oldest time.Duration // the age of its oldest hold
 }
 
+// Holding is which nodes hold some of a counter.
+type Holding struct{ Shares []Share }
+
 // Shares says which nodes hold some of a counter, sorted by name.
 func (h *Holders) Shares(now int64, partition int, id owner.ID) []Share {
 	holds, byHolder := h.table.HoldsOf(partition, now, id), map[uint64]Share{}

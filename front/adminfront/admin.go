@@ -70,8 +70,11 @@ type Location struct {
 	Partition int
 	Owner     string        // node ID; empty if the ring has no owner
 	Verdict   limit.Verdict // of a peek; without a Rule, no rule counts the request
-	Holders   []Holder      // of the counter
+	Holding   *Holding      // nil: nothing of the counter is held
 }
+
+// Holding is which nodes hold some of a counter. A Location has a pointer to it, and so can be compared.
+type Holding struct{ Holders []Holder }
 
 // Holder is a node whose requests hold some of a counter.
 type Holder struct {

@@ -101,7 +101,7 @@ func TestKey(t *testing.T) {
 	if got := get200(t, newDoor(c), "/v1/keys/cust_42"); !strings.HasPrefix(got, `{"key":"cust_42","partition":7,"owner":"n2","allowed":true,`) {
 		t.Error(got)
 	}
-	c.at.Holders = []Holder{{"n1", 2, 30, time.Minute}, {"n3", 1, 5, 0}}
+	c.at.Holding = &Holding{[]Holder{{"n1", 2, 30, time.Minute}, {"n3", 1, 5, 0}}}
 	const holders = `"owner":"n2","holders":[{"node":"n1","holds":2,"units":30,"oldest_ms":60000},{"node":"n3","holds":1,"units":5,"oldest_ms":0}],"allowed":true,`
 	if got := get200(t, newDoor(c), "/v1/keys/cust_42"); !strings.Contains(got, holders) {
 		t.Error(got)

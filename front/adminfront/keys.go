@@ -65,7 +65,9 @@ func appendLocation(b []byte, at *Location, now time.Time) []byte {
 			b, _ = jsontext.AppendQuote(append(b, `,"tier":`...), tier)
 		}
 	}
-	b = appendHolders(b, at.Holders)
+	if at.Holding != nil {
+		b = appendHolders(b, at.Holding.Holders)
+	}
 	start := len(b)
 	b = front.AppendVerdict(b, &at.Verdict, now)
 	b[start] = ',' // continue our object with the verdict's members

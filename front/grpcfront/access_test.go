@@ -27,7 +27,7 @@ func TestAccess(t *testing.T) {
 	}
 	c := &keeper{counters: limited(t, 10)}
 	_, cc := serve(t, Config{Checker: c, Explainer: c, Access: access.NewGate(access.Ignored, tokens)})
-	api := ringlimitv1.NewRateLimiterClient(cc)
+	api, holds := ringlimitv1.NewRateLimiterClient(cc), ringlimitv1.NewHoldsClient(cc)
 	for token, want := range map[string]struct{ check, refund codes.Code }{
 		"":        {codes.Unauthenticated, codes.Unauthenticated},
 		"unknown": {codes.Unauthenticated, codes.Unauthenticated},
@@ -43,9 +43,9 @@ func TestAccess(t *testing.T) {
 			t.Errorf("%q refunds: %v", token, err)
 		}
 		for _, err := range []error{
-			errOf(api.Reserve(ctx, &ringlimitv1.ReserveRequest{Key: "a"})),
-			errOf(api.Settle(ctx, &ringlimitv1.SettleRequest{Hold: "id"})),
-			errOf(api.Renew(ctx, &ringlimitv1.RenewRequest{Holds: []string{"id"}})),
+			errOf(holds.Reserve(ctx, &ringlimitv1.ReserveRequest{Key: "a"})),
+			errOf(holds.Settle(ctx, &ringlimitv1.SettleRequest{Hold: "id"})),
+			errOf(holds.Renew(ctx, &ringlimitv1.RenewRequest{Holds: []string{"id"}})),
 		} {
 			if status.Code(err) != want.check {
 				t.Errorf("%q holds: %v", token, err)

@@ -82,11 +82,11 @@ func (k *keeper) EachLimits(reqs []limit.Request, each func([]*limit.Rule)) {
 	}
 }
 
-func keeping(t *testing.T) (*keeper, pb.RateLimiterClient) {
+func keeping(t *testing.T) (*keeper, clients) {
 	k := &keeper{counters: limited(t, 10)}
 	cfg := config(k.counters)
 	cfg.Checker = k
-	return k, client(t, cfg)
+	return k, clientsOf(t, cfg)
 }
 
 func errOf[T any](_ T, err error) error { return err }
@@ -135,7 +135,7 @@ func TestBadInputHoldsNothing(t *testing.T) {
 		}
 	}
 	k.want(t)
-	if _, err := client(t, config(k.counters)).Reserve(ctx, &pb.ReserveRequest{Key: "k"}); status.Code(err) != codes.Unimplemented {
+	if _, err := clientsOf(t, config(k.counters)).Reserve(ctx, &pb.ReserveRequest{Key: "k"}); status.Code(err) != codes.Unimplemented {
 		t.Errorf("without a Keeper: %v", err)
 	}
 }
@@ -184,4 +184,14 @@ func TestHoldsOnAStream(t *testing.T) {
 	}
 	ask(reserve(3), settle("", 1))
 	k.want(t, "reserve slow 0", "settled 5", "reserve k 9")
+}
+
+type clients struct {
+	pb.RateLimiterClient
+	pb.HoldsClient
+}
+
+func clientsOf(t *testing.T, cfg Config) clients {
+	_, cc := serve(t, cfg)
+	return clients{pb.NewRateLimiterClient(cc), pb.NewHoldsClient(cc)}
 }

@@ -149,6 +149,7 @@ func New(cfg Config) *Server {
 	s := &Server{cfg: cfg, dataConns: dataConns, health: health.NewServer()}
 	s.grpc = grpc.NewServer(append([]grpc.ServerOption{grpc.Creds(dataConns)}, s.cfg.options()...)...)
 	s.grpc.RegisterService(s.service(), s)
+	s.grpc.RegisterService(s.holdsService(), s)
 	healthpb.RegisterHealthServer(s.grpc, s.health)
 	reflection.Register(s.grpc)
 	s.SetReady(false) // the library's default is SERVING
@@ -162,7 +163,7 @@ func (s *Server) SetReady(ready bool) {
 	if ready {
 		status = healthpb.HealthCheckResponse_SERVING
 	}
-	for _, name := range append([]string{"", serviceName}, s.cfg.HealthNames...) {
+	for _, name := range append([]string{"", serviceName, holdsName}, s.cfg.HealthNames...) {
 		s.health.SetServingStatus(name, status)
 	}
 }
@@ -204,7 +205,10 @@ func (s *Server) Stop(ctx context.Context) {
 	ending.Wait()
 }
 
-const serviceName = "ringlimit.v1.RateLimiter"
+const (
+	serviceName = "ringlimit.v1.RateLimiter"
+	holdsName   = "ringlimit.v1.Holds"
+)
 
 // service describes the service like the generated code, but leaves the messages encoded. See
 // package wire.
@@ -213,12 +217,9 @@ func (s *Server) service() *grpc.ServiceDesc {
 		ServiceName: serviceName,
 		HandlerType: (*any)(nil),
 		Methods: []grpc.MethodDesc{
-			s.unary("Check", access.Check, s.check),
-			s.unary("CheckBatch", access.Check, s.checkBatch),
-			s.unary("Refund", access.Refund, s.refund),
-			s.unary("Reserve", access.Check, s.reserve),
-			s.unary("Settle", access.Check, s.settle),
-			s.unary("Renew", access.Check, s.renew),
+			s.unary(serviceName, "Check", access.Check, s.check),
+			s.unary(serviceName, "CheckBatch", access.Check, s.checkBatch),
+			s.unary(serviceName, "Refund", access.Refund, s.refund),
 		},
 		Streams: []grpc.StreamDesc{{
 			StreamName:    "CheckStream",
@@ -230,10 +231,23 @@ func (s *Server) service() *grpc.ServiceDesc {
 	}
 }
 
+func (s *Server) holdsService() *grpc.ServiceDesc {
+	return &grpc.ServiceDesc{
+		ServiceName: holdsName,
+		HandlerType: (*any)(nil),
+		Methods: []grpc.MethodDesc{
+			s.unary(holdsName, "Reserve", access.Check, s.reserve),
+			s.unary(holdsName, "Settle", access.Check, s.settle),
+			s.unary(holdsName, "Renew", access.Check, s.renew),
+		},
+		Metadata: ringlimitv1.File_ringlimit_v1_ratelimiter_proto.Path(),
+	}
+}
+
 // unaryMethod answers one encoded message with another.
 type unaryMethod func(ctx context.Context, ask string) (wire.Final, error)
 
-func (s *Server) unary(name string, needed access.Right, m unaryMethod) grpc.MethodDesc {
+func (s *Server) unary(service, name string, needed access.Right, m unaryMethod) grpc.MethodDesc {
 	answer := func(ctx context.Context, ask any) (any, error) {
 		s.calls.begin()
 		defer s.calls.end()
@@ -249,7 +263,7 @@ func (s *Server) unary(name string, needed access.Right, m unaryMethod) grpc.Met
 		}
 		return &out, nil
 	}
-	info := &grpc.UnaryServerInfo{Server: s, FullMethod: "/" + serviceName + "/" + name}
+	info := &grpc.UnaryServerInfo{Server: s, FullMethod: "/" + service + "/" + name}
 	return grpc.MethodDesc{
 		MethodName: name,
 		Handler: func(_ any, ctx context.Context, read func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {

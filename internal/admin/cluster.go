@@ -121,8 +121,11 @@ func (a cluster) Locate(ctx context.Context, req limit.Request) (adminfront.Loca
 		}
 		if i == 0 || leavesLess(&at.Verdict, &best.Verdict) {
 			best = adminfront.Location{Key: at.Name, Partition: at.Partition, Owner: string(at.Owner), Verdict: at.Verdict}
-			for _, h := range at.Holders {
-				best.Holders = append(best.Holders, adminfront.Holder{Node: string(h.Node), Holds: h.Holds, Units: h.Units, Oldest: h.Oldest})
+			if at.Holding != nil {
+				best.Holding = new(adminfront.Holding)
+				for _, h := range at.Holding.Shares {
+					best.Holding.Holders = append(best.Holding.Holders, adminfront.Holder{Node: string(h.Node), Holds: h.Holds, Units: h.Units, Oldest: h.Oldest})
+				}
 			}
 		}
 	}

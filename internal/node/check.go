@@ -253,7 +253,7 @@ type Location struct {
 	Owner     membership.NodeID // empty while no node serves, and when there is no counter
 	Verdict   limit.Verdict     // of a peek
 	Name      string            // by which the client is counted: its key, or a hash of it
-	Holders   []hold.Share      // of the counter
+	Holding   *hold.Holding     // nil: nothing of the counter is held
 }
 
 // Locate finds the owner of req's counter and asks it what is left.
@@ -271,7 +271,7 @@ func (n *Node) Locate(ctx context.Context, req limit.Request) (Location, error) 
 		if w.Rule == at.Verdict.Rule && w.Missing == "" {
 			at.Partition, at.Owner, _ = n.router.Locate(w.Counter)
 			if at.Verdict.InUse > 0 {
-				at.Holders = n.holds.sharesOf(ctx, at.Owner, w.Counter)
+				at.Holding = &hold.Holding{Shares: n.holds.sharesOf(ctx, at.Owner, w.Counter)}
 			}
 		}
 	}

@@ -199,8 +199,8 @@ func TestAHolderThatWasTakenForDeadIsBelievedAgain(t *testing.T) {
 		settle(t, nodes...)
 		time.Sleep(3 * time.Second)
 		wantLeft(t, nodes[0], req, "parallel 0+5; ")
-		if at, _ := nodes[1].Locate(t.Context(), req); len(at.Holders) != 2 || at.Holders[1].Node != nodes[2].id() || at.Holders[1].Holds != 2 || at.Holders[1].Oldest < 11*time.Second {
-			t.Errorf("%+v", at.Holders)
+		if at, _ := nodes[1].Locate(t.Context(), req); len(at.Holding.Shares) != 2 || at.Holding.Shares[1].Node != nodes[2].id() || at.Holding.Shares[1].Holds != 2 || at.Holding.Shares[1].Oldest < 11*time.Second {
+			t.Errorf("%+v", at.Holding.Shares)
 		}
 	})
 }

@@ -2012,13 +2012,14 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x19REASON_COST_EXCEEDS_LIMIT\x10\x01\x12\x1c\n" +
 	"\x18REASON_MISSING_DIMENSION\x10\x02\x12\x16\n" +
 	"\x12REASON_UNAVAILABLE\x10\x03\x12\x11\n" +
-	"\rREASON_IN_USE\x10\x042\xf7\x03\n" +
+	"\rREASON_IN_USE\x10\x042\xb0\x02\n" +
 	"\vRateLimiter\x12:\n" +
 	"\x05Check\x12\x1a.ringlimit.v1.CheckRequest\x1a\x15.ringlimit.v1.Verdict\x12O\n" +
 	"\n" +
 	"CheckBatch\x12\x1f.ringlimit.v1.CheckBatchRequest\x1a .ringlimit.v1.CheckBatchResponse\x12<\n" +
 	"\x06Refund\x12\x1b.ringlimit.v1.RefundRequest\x1a\x15.ringlimit.v1.Verdict\x12V\n" +
-	"\vCheckStream\x12 .ringlimit.v1.CheckStreamRequest\x1a!.ringlimit.v1.CheckStreamResponse(\x010\x01\x12>\n" +
+	"\vCheckStream\x12 .ringlimit.v1.CheckStreamRequest\x1a!.ringlimit.v1.CheckStreamResponse(\x010\x012\xce\x01\n" +
+	"\x05Holds\x12>\n" +
 	"\aReserve\x12\x1c.ringlimit.v1.ReserveRequest\x1a\x15.ringlimit.v1.Verdict\x12C\n" +
 	"\x06Settle\x12\x1b.ringlimit.v1.SettleRequest\x1a\x1c.ringlimit.v1.SettleResponse\x12@\n" +
 	"\x05Renew\x12\x1a.ringlimit.v1.RenewRequest\x1a\x1b.ringlimit.v1.RenewResponseBX\n" +
@@ -2102,16 +2103,16 @@ var file_ringlimit_v1_ratelimiter_proto_depIdxs = []int32{
 	11, // 32: ringlimit.v1.RateLimiter.CheckBatch:input_type -> ringlimit.v1.CheckBatchRequest
 	3,  // 33: ringlimit.v1.RateLimiter.Refund:input_type -> ringlimit.v1.RefundRequest
 	15, // 34: ringlimit.v1.RateLimiter.CheckStream:input_type -> ringlimit.v1.CheckStreamRequest
-	4,  // 35: ringlimit.v1.RateLimiter.Reserve:input_type -> ringlimit.v1.ReserveRequest
-	5,  // 36: ringlimit.v1.RateLimiter.Settle:input_type -> ringlimit.v1.SettleRequest
-	7,  // 37: ringlimit.v1.RateLimiter.Renew:input_type -> ringlimit.v1.RenewRequest
+	4,  // 35: ringlimit.v1.Holds.Reserve:input_type -> ringlimit.v1.ReserveRequest
+	5,  // 36: ringlimit.v1.Holds.Settle:input_type -> ringlimit.v1.SettleRequest
+	7,  // 37: ringlimit.v1.Holds.Renew:input_type -> ringlimit.v1.RenewRequest
 	9,  // 38: ringlimit.v1.RateLimiter.Check:output_type -> ringlimit.v1.Verdict
 	12, // 39: ringlimit.v1.RateLimiter.CheckBatch:output_type -> ringlimit.v1.CheckBatchResponse
 	9,  // 40: ringlimit.v1.RateLimiter.Refund:output_type -> ringlimit.v1.Verdict
 	19, // 41: ringlimit.v1.RateLimiter.CheckStream:output_type -> ringlimit.v1.CheckStreamResponse
-	9,  // 42: ringlimit.v1.RateLimiter.Reserve:output_type -> ringlimit.v1.Verdict
-	6,  // 43: ringlimit.v1.RateLimiter.Settle:output_type -> ringlimit.v1.SettleResponse
-	8,  // 44: ringlimit.v1.RateLimiter.Renew:output_type -> ringlimit.v1.RenewResponse
+	9,  // 42: ringlimit.v1.Holds.Reserve:output_type -> ringlimit.v1.Verdict
+	6,  // 43: ringlimit.v1.Holds.Settle:output_type -> ringlimit.v1.SettleResponse
+	8,  // 44: ringlimit.v1.Holds.Renew:output_type -> ringlimit.v1.RenewResponse
 	38, // [38:45] is the sub-list for method output_type
 	31, // [31:38] is the sub-list for method input_type
 	31, // [31:31] is the sub-list for extension type_name
@@ -2153,7 +2154,7 @@ func file_ringlimit_v1_ratelimiter_proto_init() {
 			NumEnums:      2,
 			NumMessages:   22,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_ringlimit_v1_ratelimiter_proto_goTypes,
 		DependencyIndexes: file_ringlimit_v1_ratelimiter_proto_depIdxs,

@@ -27,9 +27,6 @@ const (
 	RateLimiter_CheckBatch_FullMethodName  = "/ringlimit.v1.RateLimiter/CheckBatch"
 	RateLimiter_Refund_FullMethodName      = "/ringlimit.v1.RateLimiter/Refund"
 	RateLimiter_CheckStream_FullMethodName = "/ringlimit.v1.RateLimiter/CheckStream"
-	RateLimiter_Reserve_FullMethodName     = "/ringlimit.v1.RateLimiter/Reserve"
-	RateLimiter_Settle_FullMethodName      = "/ringlimit.v1.RateLimiter/Settle"
-	RateLimiter_Renew_FullMethodName       = "/ringlimit.v1.RateLimiter/Renew"
 )
 
 // RateLimiterClient is the client API for RateLimiter service.
@@ -59,15 +56,6 @@ type RateLimiterClient interface {
 	// ten times as many as Check: a message holds as many as happen to be there.
 	// Answers come as they are ready, in any order.
 	CheckStream(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[CheckStreamRequest, CheckStreamResponse], error)
-	// Reserve is Check for a request that takes a slot of concurrency limits, or whose
-	// cost is known only afterwards. What it holds is named by the verdict's hold.
-	Reserve(ctx context.Context, in *ReserveRequest, opts ...grpc.CallOption) (*Verdict, error)
-	// Settle ends a hold and charges its true cost. Any node takes it, and it may be sent
-	// again: within 10 seconds that does nothing. NOT_FOUND means that the hold has ended
-	// before, or with its node; this call has charged nothing.
-	Settle(ctx context.Context, in *SettleRequest, opts ...grpc.CallOption) (*SettleResponse, error)
-	// Renew has holds kept for longer. Any node takes it, and it may be sent again.
-	Renew(ctx context.Context, in *RenewRequest, opts ...grpc.CallOption) (*RenewResponse, error)
 }
 
 type rateLimiterClient struct {
@@ -121,36 +109,6 @@ func (c *rateLimiterClient) CheckStream(ctx context.Context, opts ...grpc.CallOp
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type RateLimiter_CheckStreamClient = grpc.BidiStreamingClient[CheckStreamRequest, CheckStreamResponse]
 
-func (c *rateLimiterClient) Reserve(ctx context.Context, in *ReserveRequest, opts ...grpc.CallOption) (*Verdict, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(Verdict)
-	err := c.cc.Invoke(ctx, RateLimiter_Reserve_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *rateLimiterClient) Settle(ctx context.Context, in *SettleRequest, opts ...grpc.CallOption) (*SettleResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(SettleResponse)
-	err := c.cc.Invoke(ctx, RateLimiter_Settle_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *rateLimiterClient) Renew(ctx context.Context, in *RenewRequest, opts ...grpc.CallOption) (*RenewResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(RenewResponse)
-	err := c.cc.Invoke(ctx, RateLimiter_Renew_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
 // RateLimiterServer is the server API for RateLimiter service.
 // All implementations must embed UnimplementedRateLimiterServer
 // for forward compatibility.
@@ -178,15 +136,6 @@ type RateLimiterServer interface {
 	// ten times as many as Check: a message holds as many as happen to be there.
 	// Answers come as they are ready, in any order.
 	CheckStream(grpc.BidiStreamingServer[CheckStreamRequest, CheckStreamResponse]) error
-	// Reserve is Check for a request that takes a slot of concurrency limits, or whose
-	// cost is known only afterwards. What it holds is named by the verdict's hold.
-	Reserve(context.Context, *ReserveRequest) (*Verdict, error)
-	// Settle ends a hold and charges its true cost. Any node takes it, and it may be sent
-	// again: within 10 seconds that does nothing. NOT_FOUND means that the hold has ended
-	// before, or with its node; this call has charged nothing.
-	Settle(context.Context, *SettleRequest) (*SettleResponse, error)
-	// Renew has holds kept for longer. Any node takes it, and it may be sent again.
-	Renew(context.Context, *RenewRequest) (*RenewResponse, error)
 	mustEmbedUnimplementedRateLimiterServer()
 }
 
@@ -208,15 +157,6 @@ func (UnimplementedRateLimiterServer) Refund(context.Context, *RefundRequest) (*
 }
 func (UnimplementedRateLimiterServer) CheckStream(grpc.BidiStreamingServer[CheckStreamRequest, CheckStreamResponse]) error {
 	return status.Error(codes.Unimplemented, "method CheckStream not implemented")
-}
-func (UnimplementedRateLimiterServer) Reserve(context.Context, *ReserveRequest) (*Verdict, error) {
-	return nil, status.Error(codes.Unimplemented, "method Reserve not implemented")
-}
-func (UnimplementedRateLimiterServer) Settle(context.Context, *SettleRequest) (*SettleResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method Settle not implemented")
-}
-func (UnimplementedRateLimiterServer) Renew(context.Context, *RenewRequest) (*RenewResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method Renew not implemented")
 }
 func (UnimplementedRateLimiterServer) mustEmbedUnimplementedRateLimiterServer() {}
 func (UnimplementedRateLimiterServer) testEmbeddedByValue()                     {}
@@ -300,60 +240,6 @@ func _RateLimiter_CheckStream_Handler(srv interface{}, stream grpc.ServerStream)
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type RateLimiter_CheckStreamServer = grpc.BidiStreamingServer[CheckStreamRequest, CheckStreamResponse]
 
-func _RateLimiter_Reserve_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(ReserveRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(RateLimiterServer).Reserve(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: RateLimiter_Reserve_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(RateLimiterServer).Reserve(ctx, req.(*ReserveRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _RateLimiter_Settle_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(SettleRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(RateLimiterServer).Settle(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: RateLimiter_Settle_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(RateLimiterServer).Settle(ctx, req.(*SettleRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _RateLimiter_Renew_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(RenewRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(RateLimiterServer).Renew(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: RateLimiter_Renew_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(RateLimiterServer).Renew(ctx, req.(*RenewRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
 // RateLimiter_ServiceDesc is the grpc.ServiceDesc for RateLimiter service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -373,18 +259,6 @@ var RateLimiter_ServiceDesc = grpc.ServiceDesc{
 			MethodName: "Refund",
 			Handler:    _RateLimiter_Refund_Handler,
 		},
-		{
-			MethodName: "Reserve",
-			Handler:    _RateLimiter_Reserve_Handler,
-		},
-		{
-			MethodName: "Settle",
-			Handler:    _RateLimiter_Settle_Handler,
-		},
-		{
-			MethodName: "Renew",
-			Handler:    _RateLimiter_Renew_Handler,
-		},
 	},
 	Streams: []grpc.StreamDesc{
 		{
@@ -394,5 +268,201 @@ var RateLimiter_ServiceDesc = grpc.ServiceDesc{
 			ClientStreams: true,
 		},
 	},
+	Metadata: "ringlimit/v1/ratelimiter.proto",
+}
+
+const (
+	Holds_Reserve_FullMethodName = "/ringlimit.v1.Holds/Reserve"
+	Holds_Settle_FullMethodName  = "/ringlimit.v1.Holds/Settle"
+	Holds_Renew_FullMethodName   = "/ringlimit.v1.Holds/Renew"
+)
+
+// HoldsClient is the client API for Holds service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Holds is for requests that hold limits while they run. Its status codes are those of
+// RateLimiter. It is a service of its own, so that code which implements that stays whole.
+type HoldsClient interface {
+	// Reserve is Check for a request that takes a slot of concurrency limits, or whose
+	// cost is known only afterwards. What it holds is named by the verdict's hold.
+	Reserve(ctx context.Context, in *ReserveRequest, opts ...grpc.CallOption) (*Verdict, error)
+	// Settle ends a hold and charges its true cost. Any node takes it, and it may be sent
+	// again: within 10 seconds that does nothing. NOT_FOUND means that the hold has ended
+	// before, or with its node; this call has charged nothing.
+	Settle(ctx context.Context, in *SettleRequest, opts ...grpc.CallOption) (*SettleResponse, error)
+	// Renew has holds kept for longer. Any node takes it, and it may be sent again.
+	Renew(ctx context.Context, in *RenewRequest, opts ...grpc.CallOption) (*RenewResponse, error)
+}
+
+type holdsClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewHoldsClient(cc grpc.ClientConnInterface) HoldsClient {
+	return &holdsClient{cc}
+}
+
+func (c *holdsClient) Reserve(ctx context.Context, in *ReserveRequest, opts ...grpc.CallOption) (*Verdict, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Verdict)
+	err := c.cc.Invoke(ctx, Holds_Reserve_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *holdsClient) Settle(ctx context.Context, in *SettleRequest, opts ...grpc.CallOption) (*SettleResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SettleResponse)
+	err := c.cc.Invoke(ctx, Holds_Settle_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *holdsClient) Renew(ctx context.Context, in *RenewRequest, opts ...grpc.CallOption) (*RenewResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RenewResponse)
+	err := c.cc.Invoke(ctx, Holds_Renew_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// HoldsServer is the server API for Holds service.
+// All implementations must embed UnimplementedHoldsServer
+// for forward compatibility.
+//
+// Holds is for requests that hold limits while they run. Its status codes are those of
+// RateLimiter. It is a service of its own, so that code which implements that stays whole.
+type HoldsServer interface {
+	// Reserve is Check for a request that takes a slot of concurrency limits, or whose
+	// cost is known only afterwards. What it holds is named by the verdict's hold.
+	Reserve(context.Context, *ReserveRequest) (*Verdict, error)
+	// Settle ends a hold and charges its true cost. Any node takes it, and it may be sent
+	// again: within 10 seconds that does nothing. NOT_FOUND means that the hold has ended
+	// before, or with its node; this call has charged nothing.
+	Settle(context.Context, *SettleRequest) (*SettleResponse, error)
+	// Renew has holds kept for longer. Any node takes it, and it may be sent again.
+	Renew(context.Context, *RenewRequest) (*RenewResponse, error)
+	mustEmbedUnimplementedHoldsServer()
+}
+
+// UnimplementedHoldsServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedHoldsServer struct{}
+
+func (UnimplementedHoldsServer) Reserve(context.Context, *ReserveRequest) (*Verdict, error) {
+	return nil, status.Error(codes.Unimplemented, "method Reserve not implemented")
+}
+func (UnimplementedHoldsServer) Settle(context.Context, *SettleRequest) (*SettleResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Settle not implemented")
+}
+func (UnimplementedHoldsServer) Renew(context.Context, *RenewRequest) (*RenewResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Renew not implemented")
+}
+func (UnimplementedHoldsServer) mustEmbedUnimplementedHoldsServer() {}
+func (UnimplementedHoldsServer) testEmbeddedByValue()               {}
+
+// UnsafeHoldsServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to HoldsServer will
+// result in compilation errors.
+type UnsafeHoldsServer interface {
+	mustEmbedUnimplementedHoldsServer()
+}
+
+func RegisterHoldsServer(s grpc.ServiceRegistrar, srv HoldsServer) {
+	// If the following call panics, it indicates UnimplementedHoldsServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&Holds_ServiceDesc, srv)
+}
+
+func _Holds_Reserve_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReserveRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(HoldsServer).Reserve(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Holds_Reserve_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(HoldsServer).Reserve(ctx, req.(*ReserveRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Holds_Settle_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SettleRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(HoldsServer).Settle(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Holds_Settle_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(HoldsServer).Settle(ctx, req.(*SettleRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Holds_Renew_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RenewRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(HoldsServer).Renew(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Holds_Renew_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(HoldsServer).Renew(ctx, req.(*RenewRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// Holds_ServiceDesc is the grpc.ServiceDesc for Holds service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var Holds_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "ringlimit.v1.Holds",
+	HandlerType: (*HoldsServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "Reserve",
+			Handler:    _Holds_Reserve_Handler,
+		},
+		{
+			MethodName: "Settle",
+			Handler:    _Holds_Settle_Handler,
+		},
+		{
+			MethodName: "Renew",
+			Handler:    _Holds_Renew_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
 	Metadata: "ringlimit/v1/ratelimiter.proto",
 }
