@@ -74,9 +74,13 @@ func (t *Table) renew(p *partition, s *slot, now int64, c *Call, r *borrow.Reque
 		spent -= t.spendBorrowed(p, now, c, spent, t.look(p, s, now, c.Rule).Remaining-ls.held())
 	}
 	t.settle(p, s, now, spent)
-	l.number, l.spent, l.right, l.until = r.Number, r.Spent, r.Right, now+limit.LeaseTicks*int64(tick)
+	l.number, l.spent, l.right = r.Number, r.Spent, r.Right
 
 	v := t.look(p, s, now, c.Rule)
+	if l.region && l.right > l.spent && ls.held() > v.Remaining { // this region's part has shrunk: the lease runs out
+		return borrow.Reply{Unknown: true}
+	}
+	l.until = now + limit.LeaseTicks*int64(tick)
 	if old := t.rules.at(s.rule.number()); l.region && old.Algorithm == c.Rule.Algorithm && old.Window == c.Rule.Window && v.Remaining > ls.held() {
 		t.carry(p, s, now, c.Rule) // no check of this region may come to do it
 	}

@@ -110,6 +110,8 @@ func (h *History) Part(now int64, rule *limit.Rule) limit.Part {
 	since := rule.CountsSince(now)
 	if rule.Algorithm == limit.FixedWindow {
 		now = since
+	} else { // what was lent under an earlier list can be spent for as long as a lease lasts
+		since -= limit.LeaseTicks * int64(rule.RegionTick())
 	}
 	part := limit.Part{Limit: rule.Limit, Capacity: rule.Capacity()}
 	for i, e := range h.Eras {

@@ -64,14 +64,15 @@ func TestWhenAPartChanges(t *testing.T) {
 	want(c, 659, 0, 0)
 	want(a, 660, 2000, 2000)
 	want(c, 660, 2000, 0)
-	want(c, 680, 2000, 2000)
+	want(c, 680, 2000, 0) // leases of b may have been spent until then
+	want(c, 681, 2000, 2000)
 
 	a = a.after(625*minute, map[string]*History{"b": b, "c": c}, none)
 	want(begin("b", three).after(700*minute, map[string]*History{"a": a}, none), 700, 2000, 2000) // it has lost its data
 
 	c = c.with(800*minute, map[string]int64{"c": 1}).after(801*minute, nil, func(string) bool { return true })
 	want(c, 839, 2000, 2000)
-	want(c, 861, 6000, 6000)
+	want(c, 862, 6000, 6000)
 }
 
 func FuzzHistory(f *testing.F) {

@@ -283,6 +283,13 @@ func TestLawOneCounterAdmitsAllUses(t *testing.T) {
 	}
 }
 
+// In this run a region has lent some of a window, and has no part of the next.
+func TestWhatIsBorrowedEndsWithItsFixedWindow(t *testing.T) {
+	if units, _ := excess(algorithms(10 * time.Second)[2], 15, faults{lists: true}); units > 0 {
+		t.Errorf("%d units are too many", units)
+	}
+}
+
 // The law can be broken: it is not enough that all parts of a list add up.
 func TestARegionHasToWaitForALargerPart(t *testing.T) {
 	for seed := range 20 {

@@ -1,4 +1,4 @@
-about: A third region starts and all get the new list; it borrows at once, and has its part a window later.
+about: A third region starts and all get the new list; it borrows at once, and has its part a window and a lease later.
 serve: [--deadline=500ms] # on a busy machine a node may wait longer for the processor than the usual 50 ms
 nodes: 2
 regions: [{name: eu, weight: 1}, {name: us, weight: 1}, {name: ap, weight: 1, later: true}]
@@ -15,7 +15,7 @@ steps:
   - fresh_keys: true
   - expect: {for: 4s, least: {ap: 50%}, most: {ap: 1600}} # of the others' two thirds
   - load: {steady: 600}
-  - wait: 6s
+  - wait: 12s
   - links: cut # so that what it admits is its own
   - fresh_keys: true
   - expect: {for: 6s, least: {eu: 800, us: 800, ap: 800}}

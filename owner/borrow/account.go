@@ -27,6 +27,7 @@ type Account struct {
 	rule    *limit.Rule // the region's part
 	tick    int64
 	sources []*source
+	window  int64 // the start of the fixed window in which the units were borrowed
 
 	demand    [3]int64 // of this tick and of the two before
 	ticked    int64
@@ -77,8 +78,25 @@ func (a *Account) advance(now int64) {
 	a.ticked = now
 }
 
+// turn gives up what was borrowed in an earlier fixed window. Its lender may have a smaller part of this one.
+func (a *Account) turn(now int64) {
+	if a.rule == nil || a.rule.Algorithm != limit.FixedWindow {
+		return
+	}
+	if start := a.rule.CountsSince(now); start > a.window {
+		a.window = start
+		for _, s := range a.sources {
+			if s.asking || s.left > 0 {
+				s.unsureUntil = s.renewal // so the lender is told
+			}
+			s.giveUp()
+		}
+	}
+}
+
 // Left is what may be spent now.
 func (a *Account) Left(now int64) (units int64) {
+	a.turn(now)
 	for _, s := range a.sources {
 		units += s.Left(now)
 	}
@@ -196,6 +214,7 @@ func (a *Account) Next(now int64, lenders []Lender) int64 {
 // Due calls send for each request that is due. Each needs an Answer, or no other follows for that lender.
 func (a *Account) Due(now int64, lenders []Lender, send func(to Lender, r Request)) {
 	a.advance(now)
+	a.turn(now)
 	for _, l := range lenders {
 		s := a.source(l.Name)
 		if now < a.dueAt(now, s) {
@@ -218,6 +237,7 @@ func (a *Account) Due(now int64, lenders []Lender, send func(to Lender, r Reques
 // Answer takes the reply to a request; nil: there is none. A lender that had nothing is asked again after 1, 2,
 // 4 … round trips, or when it will have something, and at the horizon in any case.
 func (a *Account) Answer(now int64, from Lender, r *Request, reply *Reply) {
+	a.turn(now)
 	s := a.source(from.Name)
 	if !s.Answer(r, reply) {
 		return

@@ -92,6 +92,9 @@ func (l *Lease) Over(now int64) bool { return !l.asking && now >= l.until }
 // Expire is for a borrower whose clock has stood still. Nothing is spent until a later request has its reply.
 func (l *Lease) Expire() { l.until, l.asking = 0, false }
 
+// giveUp gives up all that is left, and what the latest request may bring. The next request tells the lender.
+func (l *Lease) giveUp() { l.right, l.left, l.asking = l.right-l.left, 0, false }
+
 // Request returns the amounts of the next request. It gives up what is left beyond keep before it says so: the
 // lender may lend that to others at once.
 func (l *Lease) Request(now, keep, want int64, tick time.Duration) Request {
