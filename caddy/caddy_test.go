@@ -97,7 +97,11 @@ func get(url string, headers ...string) int {
 
 func (s *site) expect(status int, path string, headers ...string) {
 	s.Helper()
-	if got := get("http://"+s.address+path, headers...); got != status {
+	got := get("http://"+s.address+path, headers...)
+	if got == 0 { // after a reload Caddy may reset a connection that its old listener has not accepted yet
+		got = get("http://"+s.address+path, headers...)
+	}
+	if got != status {
 		s.Errorf("%s %q: %d, want %d", path, headers, got, status)
 	}
 }
