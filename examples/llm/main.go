@@ -43,7 +43,7 @@ func gateway(limiter front.Checker, model *url.URL) http.Handler {
 			if q.Key = customers[r.Header.Get("Authorization")]; q.Key == "" {
 				return front.NewProblem(http.StatusUnauthorized, "Authorization", "Authorization: must be Bearer alice or Bearer bob")
 			}
-			q.Claimed = false // they have proved who they are, so their address needs no limit
+			q.Claimed = false // the customer is authenticated, so its address needs no limit
 			return nil
 		},
 		RefundIf: func(status int) bool { return status >= 400 }, // the model has not answered

@@ -12,7 +12,7 @@ import (
 type Options struct {
 	Pattern    string         // a log_format of nginx, a LogFormat of Apache, or a format of Envoy; empty: the usual ones
 	Zone       *time.Location // of times that name none; nil: UTC
-	Client     string         // the field that says who a client is; empty, or where a line lacks it: its address
+	Client     string         // the field with the key; a line without one counts by its address
 	Address    string         // empty: the usual fields
 	Cost, Tier string
 	Attributes []Attribute
