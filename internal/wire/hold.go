@@ -26,14 +26,17 @@ func eachField(s, name string, visit func(f field) error) (err error) {
 
 // ttlField gathers a ttl, whose parts may come one by one.
 type ttlField struct {
-	body  string
+	body  merged
 	given bool
 }
 
-func (t *ttlField) add(body string) { t.body, t.given = t.body+body, true }
+func (t *ttlField) add(body string) {
+	t.body.add(body)
+	t.given = true
+}
 
 func (t *ttlField) read() (time.Duration, error) {
-	ttl, err := readDuration(t.body)
+	ttl, err := readDuration(t.body.String())
 	switch {
 	case err != nil:
 		return 0, Malformed("ttl")

@@ -77,7 +77,8 @@ func AppendTimeout(b []byte, d time.Duration) []byte { return appendDuration(b, 
 // ReadCalls reads a CheckStreamRequest and appends its calls. A timeout of 0 is
 // none; a negative one is over. Its error is a *limit.InputError.
 func ReadCalls(s string, calls []Call) (_ []Call, timeout time.Duration, err error) {
-	patience, timed := "", false
+	var patience merged
+	timed := false
 	for len(s) > 0 {
 		var f field
 		if s, err = f.cut(s); err != nil {
@@ -89,7 +90,8 @@ func ReadCalls(s string, calls []Call) (_ []Call, timeout time.Duration, err err
 			err = c.read(f.bytes)
 			calls = append(calls, c)
 		case two | kindBytes:
-			patience, timed = patience+f.bytes, true
+			patience.add(f.bytes)
+			timed = true
 		}
 		if err != nil {
 			return nil, 0, Malformed("calls")
@@ -98,7 +100,7 @@ func ReadCalls(s string, calls []Call) (_ []Call, timeout time.Duration, err err
 			return nil, 0, &limit.InputError{Field: "calls", Problem: "has more than 512 entries; send them in parts"}
 		}
 	}
-	if timeout, err = readDuration(patience); err != nil {
+	if timeout, err = readDuration(patience.String()); err != nil {
 		return nil, 0, Malformed("timeout")
 	}
 	if timed && timeout == 0 {
@@ -108,6 +110,8 @@ func ReadCalls(s string, calls []Call) (_ []Call, timeout time.Duration, err err
 }
 
 func (c *Call) read(s string) error {
+	var body, terms merged
+	kind := uint64(two) // a check
 	for len(s) > 0 {
 		var f field
 		var err error
@@ -117,31 +121,23 @@ func (c *Call) read(s string) error {
 		switch f.tag {
 		case one | kindVarint:
 			c.ID = f.number
-		case two | kindBytes:
-			c.add(two, f.bytes)
-		case three | kindBytes:
-			c.add(three, f.bytes)
-		case four | kindBytes:
-			c.add(four, f.bytes)
-		case five | kindBytes:
-			c.add(five, f.bytes)
-		case six | kindBytes:
-			c.add(six, f.bytes)
+		case two | kindBytes, three | kindBytes, four | kindBytes, five | kindBytes, six | kindBytes:
+			if f.tag != kind|kindBytes { // in a oneof, a later field replaces a different one
+				kind = f.tag &^ kindBytes
+				body = merged{}
+			}
+			body.add(f.bytes)
 		case seven | kindBytes:
-			c.Terms += f.bytes
+			terms.add(f.bytes)
 		}
 	}
+	c.Refund = kind == three || kind == four
+	c.Partial = kind == four
+	c.Reserve = kind == five
+	c.Settle = kind == six
+	c.Body = body.String()
+	c.Terms = terms.String()
 	return nil
-}
-
-// add reads one of the kinds of a call: a later one replaces another kind, and goes on
-// with its own.
-func (c *Call) add(kind uint64, body string) {
-	refund, partial, reserve, settle := kind == three || kind == four, kind == four, kind == five, kind == six
-	if c.Refund == refund && c.Partial == partial && c.Reserve == reserve && c.Settle == settle {
-		body = c.Body + body
-	}
-	c.Refund, c.Partial, c.Reserve, c.Settle, c.Body = refund, partial, reserve, settle, body
 }
 
 // AppendReply appends a verdict to the replies of a CheckStreamResponse.
