@@ -57,16 +57,25 @@ func (g *gate) accept() {
 	}
 }
 
-// admit passes a stream on to memberlist, unless it comes from a node of another cluster.
+// maxStreamBytes limits what a caller may send on one stream, which is enough for the state of several
+// thousand members. memberlist would buffer 20 MiB before it finds that the caller lacks the secret.
+const maxStreamBytes = 4 << 20
+
+// admit passes a stream on to memberlist, unless it comes from a node of another cluster or is too large.
 func (g *gate) admit(c net.Conn) {
 	_ = c.SetDeadline(time.Now().Add(g.timeout)) // if this fails, so does reading
-	r := bufio.NewReaderSize(c, labelHead+memberlist.LabelMaxSize)
+	r := bufio.NewReaderSize(io.LimitReader(c, maxStreamBytes), labelHead+memberlist.LabelMaxSize+encryptedHead)
 	if _, err := r.Peek(1); err != nil { // a probe of the port, or somebody who has given up
 		_ = c.Close()
 		return
 	}
 	if cluster, ok := peekCluster(r); ok && cluster != g.cluster {
 		g.refuse(c, cluster)
+		return
+	}
+	if peekEncryptedSize(r) > maxStreamBytes {
+		g.refusals.tellOfCaller(c.RemoteAddr().String(), errTooLarge)
+		_ = c.Close()
 		return
 	}
 	select {
@@ -101,8 +110,27 @@ const (
 	errorMessage     = 13
 	labelMessage     = 244
 
-	labelHead = 2 // labelMessage and the length of the label, before the label
+	labelHead     = 2 // labelMessage and the length of the label, before the label
+	encryptedHead = 5 // encryptedMessage and the length of the message
 )
+
+// peekEncryptedSize returns the announced size of the encrypted message that a stream begins with, or 0
+// if the stream begins with something else.
+func peekEncryptedSize(r *bufio.Reader) uint32 {
+	start := 0
+	if label, _ := peekCluster(r); label != "" {
+		start = labelHead + len(label)
+	}
+	head, err := r.Peek(start + 1)
+	if err != nil || head[start] != encryptedMessage {
+		return 0
+	}
+	head, err = r.Peek(start + encryptedHead)
+	if err != nil {
+		return 0
+	}
+	return binary.BigEndian.Uint32(head[start+1:])
+}
 
 // peekCluster returns the name of the cluster that a stream is for: its label, or "" if the stream
 // begins without one. It returns false if the stream is no gossip.
