@@ -133,6 +133,7 @@ func (l *link) dial() (err error) {
 			return trust.Verify(state.PeerCertificates, authorities, l.region.Name)
 		},
 	}))}
+	options = append(options, grpc.WithDefaultCallOptions(grpc.ForceCodecV2(codec()), grpc.MaxCallRecvMsgSize(maxMessage)))
 	if l.cfg.Dial != nil {
 		options = append(options, grpc.WithContextDialer(l.cfg.Dial))
 	}

@@ -10,13 +10,16 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/encoding"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/leaserpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/grpcguard"
 	"github.com/ringlimit/ringlimit/internal/trust"
 	"github.com/ringlimit/ringlimit/owner/borrow"
 )
@@ -24,14 +27,30 @@ import (
 // connectionAge is how long a connection lasts. After that its certificate is looked at again, and TLS has a new key.
 const connectionAge = 15 * time.Minute
 
+// maxMessage is the size of the largest message between regions.
+const maxMessage = 4 << 20
+
+// codec refuses a message with too many requests or replies before it decodes the message.
+func codec() encoding.CodecV2 {
+	maxEntries := func(protoreflect.FieldDescriptor) int { return borrow.MaxRequests }
+	return grpcguard.Counts(maxEntries).Codec()
+}
+
 // Serve answers other regions on l until ctx ends. It closes l.
 func (r *Regions) Serve(ctx context.Context, l net.Listener) error {
 	s := grpc.NewServer(
+		grpc.ForceServerCodecV2(codec()),
+		grpc.MaxRecvMsgSize(maxMessage),
 		grpc.Creds(credentials.NewTLS(r.serverTLS())),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: time.Minute, MaxConnectionAge: connectionAge, MaxConnectionAgeGrace: callTime}),
 		grpc.ConnectionTimeout(callTime), grpc.MaxConcurrentStreams(256), grpc.MaxHeaderListSize(8<<10), grpc.WaitForHandlers(true),
 	)
-	peerpb.RegisterRegionServer(s, server{regions: r})
+	admit := func(ctx context.Context) error {
+		_, err := caller(ctx)
+		return err
+	}
+	guarded := grpcguard.New(s, grpcguard.Config{Codec: codec(), MaxBytes: maxMessage, Admit: admit})
+	peerpb.RegisterRegionServer(guarded, server{regions: r})
 	stopped := make(chan struct{})
 	ctx, cancel := context.WithCancel(ctx)
 	context.AfterFunc(ctx, func() { s.Stop(); close(stopped) })

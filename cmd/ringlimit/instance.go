@@ -172,6 +172,7 @@ func (i *instance) start() (*runningInstance, error) {
 		Limits:    currentRules{r.node, r.rules.WithoutSecretClients()},
 		Explainer: r.node,
 		Access:    r.doors.gate,
+		Loopback:  loopback(r.settings.http),
 		Ready:     r.node.ready,
 		Warnings:  r.node.warnings,
 		Identity:  r.identity,

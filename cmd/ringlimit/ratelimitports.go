@@ -18,6 +18,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/access"
 	"github.com/ringlimit/ringlimit/front/envoyfront"
 	"github.com/ringlimit/ringlimit/front/envoyfront/stats"
+	"github.com/ringlimit/ringlimit/internal/localhost"
 	"github.com/ringlimit/ringlimit/internal/replicas"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -41,7 +42,7 @@ func (s *standIn) addServers(starting context.Context, started func()) error {
 			debug.Close()
 			return fmt.Errorf("PROMETHEUS_ADDR: %w", err)
 		}
-		s.servers = append(s.servers, newHTTPServer(l, http.StripPrefix(s.metricsPath, s.metricsHandler()), writeTimeout, s.log))
+		s.servers = append(s.servers, newHTTPServer(l, guardLoopback(l, http.StripPrefix(s.metricsPath, s.metricsHandler())), writeTimeout, s.log))
 	}
 	s.grpcConfig.TLS, s.envoy.Checker = wantingName(s.doors.grpc(), s.clientName), s
 	service := s.newGRPC(s.grpcConfig, s.envoy)
@@ -51,12 +52,20 @@ func (s *standIn) addServers(starting context.Context, started func()) error {
 		admin = s.doors.http(admin)
 	}
 	s.servers = append(s.servers,
-		newHTTPServer(debug, s.debugHandler(), profileTimeout, s.log),
+		newHTTPServer(debug, guardLoopback(debug, s.debugHandler()), profileTimeout, s.log),
 		newHTTPServer(admin, s.adminHandler(), profileTimeout, s.log),
 		lateServer{newHTTPServer(s.listeners.http, s.tracing.handler(s.httpHandler(service)), writeTimeout, s.log), starting, started},
 		lateServer{s.grpc, starting, started},
 	)
 	return nil
+}
+
+// guardLoopback protects h from DNS rebinding if l is on a loopback address.
+func guardLoopback(l net.Listener, h http.Handler) http.Handler {
+	if loopback(l.Addr().String()) {
+		return localhost.Only(h)
+	}
+	return h
 }
 
 // lateServer begins to serve when starting has ended, or when it is stopped.
@@ -147,7 +156,11 @@ func (s *standIn) httpHandler(service *envoyfront.Service) http.Handler {
 		gate = s.doors.gate
 	}
 	mux := http.NewServeMux()
-	mux.Handle("/json", s.node.closeConnections(service.JSON(gate)))
+	calls := service.JSON(gate)
+	if gate == nil && loopback(s.listeners.http.Addr().String()) {
+		calls = localhost.NoReboundPages(calls)
+	}
+	mux.Handle("/json", s.node.closeConnections(calls))
 	mux.HandleFunc("/healthcheck", func(w http.ResponseWriter, _ *http.Request) {
 		if err := s.ready(); err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)

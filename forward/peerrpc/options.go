@@ -4,10 +4,13 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/encoding"
 	"google.golang.org/grpc/keepalive"
 
+	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
 	"github.com/ringlimit/ringlimit/internal/dataconn"
+	"github.com/ringlimit/ringlimit/internal/grpcguard"
 )
 
 const (
@@ -23,14 +26,21 @@ const (
 // accepted any more.
 const RenewEvery = 15 * time.Minute
 
+// maxReceived is the size of the largest message to the server. The size of a frame is checked later.
+const maxReceived = max(transferrpc.MaxMessage, maxFrame+32)
+
+func serverCodec() encoding.CodecV2 {
+	return dataconn.Codec(grpcguard.Counts(peerpb.MaxEntries).Codec())
+}
+
 func serverOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: pingAfter, Timeout: pingTimeout}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: pingAfter / 2, PermitWithoutStream: true}),
 		grpc.StaticStreamWindowSize(dataconn.Window),
 		grpc.StaticConnWindowSize(dataconn.Window),
-		grpc.MaxRecvMsgSize(max(transferrpc.MaxMessage, maxFrame+32)), // a frame's own size is looked at later
-		grpc.ForceServerCodecV2(dataconn.Codec(nil)),
+		grpc.MaxRecvMsgSize(maxReceived),
+		grpc.ForceServerCodecV2(serverCodec()),
 		grpc.MaxConcurrentStreams(32), // a peer opens three, one to ask for rules, others while those end, and some for leases
 		grpc.MaxHeaderListSize(8 << 10),
 		grpc.WaitForHandlers(true), // what a server uses may be freed once it has stopped

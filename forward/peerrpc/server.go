@@ -19,6 +19,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/peerrpc/rulesrpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
 	"github.com/ringlimit/ringlimit/internal/dataconn"
+	"github.com/ringlimit/ringlimit/internal/grpcguard"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
@@ -105,7 +106,12 @@ func NewServer(cfg ServerConfig) *Server {
 	s.grpc = grpc.NewServer(append(serverOptions(), grpc.Creds(s.data))...)
 	s.stopping, s.stop = context.WithCancel(context.Background())
 	s.Rename(cfg.Self)
-	peerpb.RegisterPeerServer(s.grpc, s)
+	admit := func(ctx context.Context) error {
+		_, err := s.admit(ctx)
+		return err
+	}
+	guarded := grpcguard.New(s.grpc, grpcguard.Config{Codec: serverCodec(), MaxBytes: maxReceived, Admit: admit})
+	peerpb.RegisterPeerServer(guarded, s)
 	return s
 }
 

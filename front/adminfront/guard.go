@@ -3,13 +3,12 @@ package adminfront
 import (
 	"crypto/sha256"
 	"crypto/subtle"
-	"net"
 	"net/http"
-	"net/netip"
 	"slices"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/localhost"
 )
 
 // metricsPath needs no token: scrapers often have none, and no label contains a key.
@@ -54,7 +53,7 @@ func (g *guard) certified(r *http.Request) string {
 // rebinding), the page could read everything. The request's Host reveals that.
 func (g *guard) checkRead(r *http.Request) error {
 	switch {
-	case g.private && r.URL.Path == metricsPath, !g.private && isLocalHost(r), g.certified(r) != "", r.URL.Path == statusPath && g.hasSession(r):
+	case g.private && r.URL.Path == metricsPath, !g.private && localhost.Named(r), g.certified(r) != "", r.URL.Path == statusPath && g.hasSession(r):
 		return nil
 	case g.private, !g.open && len(r.Header["Authorization"]) > 0:
 		return g.checkToken(r)
@@ -105,32 +104,4 @@ func unauthorized(parameters string) error {
 		Problem:      front.NewProblem(http.StatusUnauthorized, "Authorization", "Authorization: must be Bearer and the token of this node's --admin-token-file"),
 		authenticate: `Bearer realm="ringlimit admin"` + parameters,
 	}
-}
-
-// isLocalHost reports whether the request's Host is localhost, a loopback address, or the
-// address that the client connected to; none of these depends on DNS. A request without a Host,
-// as HTTP/1.0 allows, does not come from a browser.
-func isLocalHost(r *http.Request) bool {
-	if r.Host == "" {
-		return true
-	}
-	host, _, err := net.SplitHostPort(r.Host)
-	if err != nil {
-		host = strings.TrimSuffix(strings.TrimPrefix(r.Host, "["), "]") // there was no port
-	}
-	if strings.EqualFold(host, "localhost") {
-		return true
-	}
-	ip, err := netip.ParseAddr(host)
-	return err == nil && (ip.Unmap().IsLoopback() || ip.Unmap() == localAddress(r))
-}
-
-// localAddress returns the address that the client connected to, without its zone, which a Host
-// does not have; the zero Addr if it is unknown.
-func localAddress(r *http.Request) netip.Addr {
-	at, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
-	if !ok {
-		return netip.Addr{}
-	}
-	return at.AddrPort().Addr().Unmap().WithZone("")
 }

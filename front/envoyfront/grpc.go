@@ -3,6 +3,7 @@ package envoyfront
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"unicode/utf8"
 
 	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
@@ -11,7 +12,9 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/front/access"
 )
 
 // Register has a gRPC server serve s.
@@ -21,16 +24,46 @@ func (s *Service) Register(server grpc.ServiceRegistrar) {
 	desc.Methods = []grpc.MethodDesc{{
 		MethodName: generated.MethodName,
 		Handler: func(service any, ctx context.Context, read func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
-			return generated.Handler(service, ctx, func(in any) error {
-				var raw emptypb.Empty // it knows no field, and so keeps the bytes of all
-				if err := read(&raw); err != nil {
-					return err
-				}
-				return unmarshal(raw.ProtoReflect().GetUnknown(), in.(*rls.RateLimitRequest))
-			}, interceptor)
+			decode := func(in any) error { return s.readCall(ctx, read, in.(*rls.RateLimitRequest)) }
+			return generated.Handler(service, ctx, decode, interceptor)
 		},
 	}}
 	server.RegisterService(&desc, s)
+}
+
+// readCall authenticates the caller before it reads the message, and checks the message's limits
+// before it decodes it.
+func (s *Service) readCall(ctx context.Context, read func(any) error, in *rls.RateLimitRequest) error {
+	if err := s.cfg.Allow(ctx, access.Check); err != nil {
+		return grpcError(s.failed(err))
+	}
+	message := checkedMessage{request: in}
+	if err := read(&message); err != nil {
+		return err
+	}
+	if message.overLimit != nil {
+		return grpcError(s.failed(front.NewProblem(http.StatusBadRequest, "", message.overLimit.Error())))
+	}
+	return message.malformed
+}
+
+// checkedMessage gets the bytes of a call from any server's protobuf codec, which lets a message with an
+// Unmarshal method decode itself. It keeps the errors, because gRPC would report them as internal errors.
+type checkedMessage struct {
+	request              *rls.RateLimitRequest
+	overLimit, malformed error
+}
+
+func (m *checkedMessage) ProtoMessage()  {}
+func (m *checkedMessage) Reset()         { m.request.Reset() }
+func (m *checkedMessage) String() string { return m.request.String() }
+
+func (m *checkedMessage) Unmarshal(message []byte) error {
+	m.overLimit = checkCounts(message)
+	if m.overLimit == nil {
+		m.malformed = unmarshal(message, m.request)
+	}
+	return nil
 }
 
 // unmarshal also takes values that are not UTF-8, which protobuf refuses. Envoy sends a header's bytes as they

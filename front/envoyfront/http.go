@@ -21,32 +21,52 @@ const maxBody = 1 << 20
 // for a refusal. Errors are plain text. gate may be nil.
 func (s *Service) JSON(gate *access.Gate) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var in rls.RateLimitRequest
-		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
-		if err == nil {
-			body, err = textfile.Decode(body)
+		allow := func(_ context.Context, needed access.Right) error {
+			return gate.Allow(access.CallerOf(r.Header.Values, r.TLS), needed)
 		}
-		if err == nil {
-			err = protojson.Unmarshal(body, &in)
+		if err := allow(r.Context(), access.Check); err != nil {
+			problem := s.failed(err)
+			http.Error(w, problem.Detail, problem.Status)
+			return
 		}
+		in, err := readJSON(w, r)
 		if err != nil {
 			http.Error(w, fmt.Sprintf("body: is no RateLimitRequest in JSON of at most %d bytes: %.200v", maxBody, err), http.StatusBadRequest)
 			return
 		}
-		out, problem := s.answer(r.Context(), time.Now(), &in, func(_ context.Context, needed access.Right) error {
-			return gate.Allow(access.CallerOf(r.Header.Values, r.TLS), needed)
-		})
+		out, problem := s.answer(r.Context(), time.Now(), in, allow)
 		if problem != nil {
 			http.Error(w, problem.Detail, problem.Status)
 			return
 		}
-		body, _ = protojson.Marshal(out) // no error: all its texts are UTF-8
+		body, _ := protojson.Marshal(out) // no error: all its texts are UTF-8
 		w.Header().Set("Content-Type", "application/json")
 		if out.OverallCode == rls.RateLimitResponse_OVER_LIMIT {
 			w.WriteHeader(http.StatusTooManyRequests)
 		}
 		w.Write(body)
 	})
+}
+
+// readJSON reads the body of a request. It checks the limits on size and counts before it decodes the body.
+func readJSON(w http.ResponseWriter, r *http.Request) (*rls.RateLimitRequest, error) {
+	if r.ContentLength > maxBody {
+		w.Header().Set("Connection", "close") // otherwise the server would wait for the body before it responds
+		return nil, &http.MaxBytesError{Limit: maxBody}
+	}
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
+	if err != nil {
+		return nil, err
+	}
+	body, err = textfile.Decode(body)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkJSONCounts(body); err != nil {
+		return nil, err
+	}
+	in := new(rls.RateLimitRequest)
+	return in, protojson.Unmarshal(body, in)
 }
 
 // ListLimits writes a line for each limit of a domain, as /rlconfig of Envoy's service has them.

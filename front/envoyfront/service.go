@@ -2,6 +2,7 @@
 // as Envoy's own service does. docs/envoy.md says where it does not.
 //
 //	grpc.go      reads a call
+//	limits.go    refuses a call that is too large to decode
 //	service.go   takes a call to the node, in time
 //	response.go  says the decision in Envoy's words
 //	metadata.go  adds dynamic metadata
@@ -91,9 +92,13 @@ func (s *Service) ShouldRateLimit(ctx context.Context, in *rls.RateLimitRequest)
 	out, problem := s.answer(ctx, began, in, s.cfg.Allow)
 	s.cfg.Stats.Called(time.Since(began))
 	if problem != nil {
-		return nil, status.Error(cmp.Or(grpcCodes[problem.Status], codes.Unknown), problem.Detail)
+		return nil, grpcError(problem)
 	}
 	return out, nil
+}
+
+func grpcError(problem *front.Problem) error {
+	return status.Error(cmp.Or(grpcCodes[problem.Status], codes.Unknown), problem.Detail)
 }
 
 // grpcCodes are by HTTP status. A bad request is Unknown, as with Envoy's service.

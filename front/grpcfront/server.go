@@ -35,6 +35,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/access"
 	"github.com/ringlimit/ringlimit/internal/dataconn"
+	"github.com/ringlimit/ringlimit/internal/grpcguard"
 	"github.com/ringlimit/ringlimit/internal/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -129,6 +130,7 @@ func (c *Config) options() []grpc.ServerOption {
 type Server struct {
 	cfg       Config
 	grpc      *grpc.Server
+	guarded   grpc.ServiceRegistrar // adds services to grpc
 	dataConns *dataconn.Acceptor
 	health    *health.Server
 	calls     activeCalls
@@ -148,12 +150,20 @@ func New(cfg Config) *Server {
 	})
 	s := &Server{cfg: cfg, dataConns: dataConns, health: health.NewServer()}
 	s.grpc = grpc.NewServer(append([]grpc.ServerOption{grpc.Creds(dataConns)}, s.cfg.options()...)...)
-	s.grpc.RegisterService(s.service(), s)
-	s.grpc.RegisterService(s.holdsService(), s)
-	healthpb.RegisterHealthServer(s.grpc, s.health)
-	reflection.Register(s.grpc)
+	s.guarded = grpcguard.New(s.grpc, grpcguard.Config{Codec: dataconn.Codec(wire.Codec()), MaxBytes: wire.MaxBatchBytes})
+	s.guarded.RegisterService(s.service(), s)
+	s.guarded.RegisterService(s.holdsService(), s)
+	public := publicServices{grpcguard.Public(s.grpc), s.grpc}
+	healthpb.RegisterHealthServer(public, s.health)
+	reflection.Register(public)
 	s.SetReady(false) // the library's default is SERVING
 	return s
+}
+
+// publicServices registers the services that need no token, and lists all services for reflection.
+type publicServices struct {
+	grpc.ServiceRegistrar
+	reflection.ServiceInfoProvider
 }
 
 // SetReady sets the health of the server and the service, which tells clients whether to send
@@ -168,10 +178,10 @@ func (s *Server) SetReady(ready bool) {
 	}
 }
 
-// RegisterService adds a service before Serve. It has to ask Allow itself, and to answer within the second
-// that Stop waits for its calls.
+// RegisterService adds a service before Serve. The service must call Allow itself, before it reads a
+// message, and must answer within the second that Stop waits for its calls.
 func (s *Server) RegisterService(desc *grpc.ServiceDesc, impl any) {
-	s.grpc.RegisterService(desc, impl)
+	s.guarded.RegisterService(desc, impl)
 }
 
 // Serve serves connections of l until Stop, and then returns nil. It closes l.
@@ -254,9 +264,6 @@ func (s *Server) unary(service, name string, needed access.Right, m unaryMethod)
 		if ctx.Err() != nil { // while the message was received: the client has given up
 			return nil, s.failure(ctx.Err()).status()
 		}
-		if err := s.Allow(ctx, needed); err != nil {
-			return nil, s.failure(err).status()
-		}
 		out, err := m(ctx, string(*ask.(*wire.In)))
 		if err != nil {
 			return nil, s.failure(err).status()
@@ -267,6 +274,9 @@ func (s *Server) unary(service, name string, needed access.Right, m unaryMethod)
 	return grpc.MethodDesc{
 		MethodName: name,
 		Handler: func(_ any, ctx context.Context, read func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
+			if err := s.Allow(ctx, needed); err != nil {
+				return nil, s.failure(err).status()
+			}
 			var ask wire.In
 			if err := read(&ask); err != nil {
 				return nil, err

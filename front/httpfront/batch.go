@@ -14,6 +14,9 @@ func (s *server) checks(w http.ResponseWriter, r *http.Request) {
 	buf := s.getBuffers()
 	defer s.putBuffers(buf)
 	err := s.readChecks(buf, w, r)
+	if err == nil && buf.batch.Explains() {
+		err = s.mayExplain(r)
+	}
 	if err == nil {
 		buf.batch.Decide(r.Context(), s.Checker, s.Explainer)
 		err = r.Context().Err()

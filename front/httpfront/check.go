@@ -67,6 +67,9 @@ func (s *server) readCheck(buf *buffers, w http.ResponseWriter, r *http.Request,
 	if err == nil {
 		err = buf.decoder.end()
 	}
+	if err == nil && req.explain {
+		err = s.mayExplain(r)
+	}
 	req.IP = s.Identity.Network(req.IP)
 	return req, err
 }

@@ -292,6 +292,9 @@ func (d *decoder) ttl() (time.Duration, error) {
 func (d *decoder) attributes() (map[string]string, error) {
 	attributes := make(map[string]string)
 	return attributes, d.object("attributes", func(name []byte) error {
+		if len(attributes) == limit.MaxAttributes {
+			return &limit.InputError{Field: "attributes", Problem: fmt.Sprintf("has too many entries; at most %d are allowed", limit.MaxAttributes)}
+		}
 		key := string(name)
 		path := "attributes." + key
 		if _, there := attributes[key]; there {

@@ -54,6 +54,11 @@ type Config struct {
 	Rand      func() float64   // returns numbers in [0, 1) to spread Retry-After; nil: math/rand
 	Logger    *slog.Logger     // gets errors that clients do not see; nil: nothing is logged
 
+	// Loopback says that the server of [New] listens on a loopback address. Unless it requires tokens or
+	// has TLS, it then shows rules only to requests whose Host is localhost or a loopback address, so that no web
+	// page can read them by DNS rebinding. /v1/authorize accepts any Host.
+	Loopback bool
+
 	// Request names the client of a request, and its cost. It gets q with address and route, and with
 	// the tier if a trusted proxy names one, and sets Key, Tier, Cost or Estimate, and Attributes as it needs.
 	//
@@ -202,8 +207,11 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // refusal is the response to a caller that may not do something; nil: it may. At /v1/authorize the
 // header Authorization is that of the client about whom the gateway asks.
 func (s *server) refusal(r *http.Request, needed access.Right) *front.Problem {
-	if needed == 0 || s.Access == nil {
+	if needed == 0 {
 		return nil
+	}
+	if s.Access.Open() {
+		return s.refuseHost(r, needed)
 	}
 	headers := r.Header.Values
 	if strings.HasPrefix(r.URL.Path, authorizePath) {

@@ -18,6 +18,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/protobuf/types/known/emptypb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/ringlimit/ringlimit/internal/grpcguard"
 )
 
 const service, method = "ringlimit.internal.Replica", "GossipHost"
@@ -31,7 +33,7 @@ func Register(server grpc.ServiceRegistrar, host func() (string, error)) {
 		is, err := host()
 		return wrapperspb.String(is), err
 	}
-	server.RegisterService(&grpc.ServiceDesc{ServiceName: service, Methods: []grpc.MethodDesc{{MethodName: method, Handler: answer}}}, nil)
+	grpcguard.Public(server).RegisterService(&grpc.ServiceDesc{ServiceName: service, Methods: []grpc.MethodDesc{{MethodName: method, Handler: answer}}}, nil)
 }
 
 // tries is how many connections Find makes. One may lead to the node itself, or to a replica of another

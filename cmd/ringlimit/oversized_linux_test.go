@@ -1,0 +1,152 @@
+package main
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/ringlimit/ringlimit/internal/tlsfile/testca"
+)
+
+// memoryCap is how much memory a process may take, beyond what it has when it is idle, to refuse
+// oversized input.
+const memoryCap = 64 << 20
+
+// skipWithRaceDetector skips a test of memory use, which the race detector multiplies.
+func skipWithRaceDetector(t *testing.T) {
+	info, _ := debug.ReadBuildInfo()
+	if slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		t.Skip("the race detector needs more memory than the cap allows")
+	}
+}
+
+const (
+	testToken  = "0123456789abcdef0123456789abcdef"
+	testSecret = "fedcba9876543210fedcba9876543210"
+)
+
+// cappedNode is a node in a process of its own, with all ports open and a cap on its memory.
+type cappedNode struct {
+	addresses
+	t         *testing.T
+	pid       int
+	authority *testca.Authority // of regions
+	log       lockedBuffer
+}
+
+// startCappedNode runs command, which is serve or ratelimit, until the test ends.
+func startCappedNode(t *testing.T, command string) *cappedNode {
+	dir := t.TempDir()
+	writeFile(t, filepath.Join(dir, "tokens"), testToken)
+	writeFile(t, filepath.Join(dir, "secret"), testSecret)
+	writeFile(t, filepath.Join(dir, "rules.yaml"), "regions: {eu: {connect: ['127.0.0.1:1']}}\ntiers: {default: [{name: all, algorithm: token_bucket, limit: 9, window: 1s}]}\n")
+	n := &cappedNode{t: t, authority: testca.New()}
+	cmd := exec.Command("ringlimit", command, "--output", "json")
+	cmd.Dir = dir
+	cmd.Stderr = &n.log
+	cmd.Env = []string{"RINGLIMIT_TOKEN_FILE=tokens", "RINGLIMIT_SECRET_FILE=secret", "RINGLIMIT_NAME=a", "RINGLIMIT_DEADLINE=5s", "GOMAXPROCS=2"}
+	ports := []string{"ADMIN", "PEER", "GOSSIP"}
+	if command == "serve" {
+		ports = append(ports, "HTTP", "GRPC", "SPOE", "REGION_LISTEN")
+		ca, cert, key := n.authority.Files(t, dir, "eu")
+		cmd.Env = append(cmd.Env, "RINGLIMIT_RULES=rules.yaml", "RINGLIMIT_REGION=eu")
+		cmd.Env = append(cmd.Env, "RINGLIMIT_REGION_CA="+ca, "RINGLIMIT_REGION_CERT="+cert, "RINGLIMIT_REGION_KEY="+key)
+	} else {
+		mount(t, dir, "5")
+		cmd.Env = append(cmd.Env, "RUNTIME_ROOT="+dir, "USE_STATSD=false", "PORT=0", "GRPC_PORT=0", "DEBUG_PORT=0")
+		cmd.Env = append(cmd.Env, "HOST=127.0.0.1", "GRPC_HOST=127.0.0.1", "DEBUG_HOST=127.0.0.1")
+	}
+	for _, port := range ports {
+		cmd.Env = append(cmd.Env, "RINGLIMIT_"+port+"=127.0.0.1:0")
+	}
+	n.start(cmd)
+	n.capMemory()
+	return n
+}
+
+func (n *cappedNode) start(cmd *exec.Cmd) {
+	stdout, err := cmd.StdoutPipe()
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	if err := cmd.Start(); err != nil {
+		n.t.Fatal(err)
+	}
+	n.t.Cleanup(func() {
+		cmd.Process.Kill()
+		cmd.Wait()
+		if n.t.Failed() {
+			n.t.Logf("the node's log:\n%.2000s", n.log.String())
+		}
+	})
+	n.pid = cmd.Process.Pid
+	line, _ := bufio.NewReader(stdout).ReadBytes('\n')
+	if err := json.Unmarshal(line, &n.addresses); err != nil || n.Admin == "" {
+		n.t.Fatalf("the node did not start: %s", line)
+	}
+}
+
+// capMemory limits the process's data segment, which includes the Go heap. A Go program that
+// exceeds the limit dies.
+func (n *cappedNode) capMemory() {
+	const threadStacks = 64 << 20 // with cgo, each new thread reserves 8 MiB
+	limit := uint64(n.memory("VmData") + memoryCap + threadStacks)
+	if err := unix.Prlimit(n.pid, unix.RLIMIT_DATA, &unix.Rlimit{Cur: limit, Max: limit}, nil); err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+// memory returns a field of /proc/PID/status, in bytes.
+func (n *cappedNode) memory(field string) int {
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.pid))
+	match := regexp.MustCompile(field + `:\s*(\d+) kB`).FindSubmatch(status)
+	if match == nil {
+		n.t.Fatal("the node has died")
+	}
+	kilobytes, _ := strconv.Atoi(string(match[1]))
+	return kilobytes << 10
+}
+
+// cpuTime returns how long the threads of the process have run.
+func (n *cappedNode) cpuTime() (total time.Duration) {
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", n.pid))
+	for _, name := range threads {
+		stat, _ := os.ReadFile(name)
+		first, _, _ := strings.Cut(string(stat), " ")
+		nanoseconds, _ := strconv.ParseInt(first, 10, 64)
+		total += time.Duration(nanoseconds)
+	}
+	return total
+}
+
+// expectRefusal sends oversized input, and checks the answer against a pattern. It logs what the
+// refusal cost the node.
+func (n *cappedNode) expectRefusal(pattern string, send func(*cappedNode) string) {
+	peakBefore := n.memory("VmHWM")
+	cpuBefore := n.cpuTime()
+	answer := send(n)
+	cpu := n.cpuTime() - cpuBefore
+	grown := n.memory("VmHWM") - peakBefore
+	n.t.Logf("%.0f ms of CPU, peak memory +%.0f MiB", cpu.Seconds()*1000, float64(grown)/(1<<20))
+	if !regexp.MustCompile(pattern).MatchString(answer) {
+		n.t.Errorf("the answer is %.300q, want %s", answer, pattern)
+	}
+	if grown > memoryCap {
+		n.t.Errorf("the peak memory grew by %d MiB", grown>>20)
+	}
+	if got := page(n.t, n.Admin+"/v1/members", ""); !strings.HasPrefix(got, "200") {
+		n.t.Errorf("after the refusal the node answers %s", got)
+	}
+}

@@ -1,0 +1,33 @@
+package httpfront
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/front/access"
+	"github.com/ringlimit/ringlimit/internal/localhost"
+)
+
+// refuseHost returns the response to a request that may come from a web page by DNS rebinding, or nil.
+//
+// Rules contain the keys of clients, so they are never shown to an unknown Host. Checks and refunds are
+// refused only if they come from a browser, because programs may call the node by any name. Gateways pass
+// the client's Host and Origin on to /v1/authorize, so those headers prove nothing there.
+func (s *server) refuseHost(r *http.Request, needed access.Right) *front.Problem {
+	if !s.Loopback || r.TLS != nil || !s.Access.Open() || strings.HasPrefix(r.URL.Path, authorizePath) {
+		return nil
+	}
+	if localhost.FromReboundPage(r) || needed == access.Read && !localhost.Named(r) {
+		return front.NewProblem(http.StatusForbidden, "Host", localhost.Advice)
+	}
+	return nil
+}
+
+// mayExplain returns an error if the request must not see an explanation, which lists rules.
+func (s *server) mayExplain(r *http.Request) error {
+	if problem := s.refuseHost(r, access.Read); problem != nil {
+		return problem
+	}
+	return nil
+}

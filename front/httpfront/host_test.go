@@ -1,0 +1,60 @@
+package httpfront
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+)
+
+// A page whose name resolves to 127.0.0.1 can neither read rules nor spend quota. Programs and
+// gateways that use other names keep working.
+func TestDNSRebinding(t *testing.T) {
+	const (
+		check     = `{"key":"a"}`
+		explained = `{"key":"a","explain":true}`
+		page      = "http://page.example:7700"
+	)
+	for _, c := range []struct {
+		method, path, body, host, origin string
+		status                           int
+	}{
+		{"GET", "/v1/limits", "", "127.0.0.1:7700", "", 200},
+		{"GET", "/v1/limits", "", "localhost:9999", "", 200},
+		{"GET", "/v1/limits", "", "page.example:7700", "", 403},
+		{"HEAD", "/v1/limits", "", "page.example", "", 403},
+		{"GET", "/v1/limits/free", "", "localhost.page.example:7700", "", 403},
+		{"POST", "/v1/check", explained, "page.example:7700", "", 403},
+		{"POST", "/v1/checks", `{"checks":[` + explained + `]}`, "page.example:7700", "", 403},
+		{"POST", "/v1/check", explained, "localhost:7700", "", 200},
+		{"POST", "/v1/check", check, "page.example:7700", page, 403},
+		{"POST", "/v1/refund", check, "page.example:7700", "null", 403},
+		{"POST", "/v1/check", check, "ringlimit.internal:7700", "", 200},
+		{"POST", "/v1/check", check, "shop.example", "https://shop.example", 200},
+		{"POST", "/v1/authorize", "", "page.example:7700", page, 200},
+		{"GET", "/v1/authorize/v1/limits", "", "shop.example", "", 200},
+		{"GET", "/readyz", "", "page.example:7700", "", 200},
+	} {
+		r := httptest.NewRequest(c.method, "http://"+c.host+c.path, strings.NewReader(c.body))
+		r.Header.Set("Content-Type", "application/json")
+		if c.origin != "" {
+			r.Header.Set("Origin", c.origin)
+		}
+		server := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 7700}
+		r = r.WithContext(context.WithValue(r.Context(), http.LocalAddrContextKey, server))
+		cfg := config(limited(t, 10))
+		cfg.Loopback = true
+		if status, body := answer(do(New(cfg), r)); status != c.status {
+			t.Errorf("%+v: %d %s", c, status, body)
+		}
+	}
+}
+
+func TestAnyHostReadsRulesOffLoopback(t *testing.T) {
+	r := httptest.NewRequest("GET", "http://ringlimit.internal:7700/v1/limits", nil)
+	if status, body := answer(do(New(config(limited(t, 10))), r)); status != 200 {
+		t.Errorf("%d %s", status, body)
+	}
+}

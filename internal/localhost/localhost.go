@@ -1,0 +1,89 @@
+// Package localhost protects servers on a loopback address from DNS rebinding.
+//
+// Such a server trusts everybody who can connect, but a browser on the same machine connects on
+// behalf of any web page. If the page's name is made to resolve to 127.0.0.1, the page can read the
+// server's responses. Its requests still have the page's name as their Host, which gives them away.
+package localhost
+
+import (
+	"net"
+	"net/http"
+	"net/netip"
+	"strconv"
+	"strings"
+)
+
+// Named reports whether the request's Host is localhost, a loopback address, or the address that the
+// client connected to. None of these depends on DNS. A request without a Host, as HTTP/1.0 allows,
+// does not come from a browser.
+func Named(r *http.Request) bool {
+	if r.Host == "" {
+		return true
+	}
+	host, _ := splitHost(r.Host)
+	if strings.EqualFold(strings.TrimSuffix(host, "."), "localhost") {
+		return true
+	}
+	ip, err := netip.ParseAddr(host)
+	if err != nil {
+		return false
+	}
+	ip = ip.Unmap()
+	return ip.IsLoopback() || ip == serverAddress(r).Addr()
+}
+
+// FromReboundPage reports whether a POST request comes from a page whose name resolves to this
+// server. Browsers add an Origin to every POST, and the page must use this server's port. A program
+// or a proxy that merely calls the server by another name does not match.
+func FromReboundPage(r *http.Request) bool {
+	if len(r.Header["Origin"]) == 0 || Named(r) {
+		return false
+	}
+	_, port := splitHost(r.Host)
+	return port == strconv.Itoa(int(serverAddress(r).Port()))
+}
+
+// Advice is the reason to give a client whose Host is refused.
+const Advice = "Host: must be localhost or 127.0.0.1, because this port listens on loopback and needs no token"
+
+// Only returns a handler that responds with status 403 unless the request is [Named].
+func Only(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !Named(r) {
+			http.Error(w, Advice, http.StatusForbidden)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// NoReboundPages returns a handler that responds with status 403 if the request is [FromReboundPage].
+func NoReboundPages(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if FromReboundPage(r) {
+			http.Error(w, Advice, http.StatusForbidden)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// splitHost splits the value of a Host header. The port is 80 if the header has none.
+func splitHost(header string) (host, port string) {
+	host, port, err := net.SplitHostPort(header)
+	if err != nil {
+		return strings.TrimSuffix(strings.TrimPrefix(header, "["), "]"), "80"
+	}
+	return host, port
+}
+
+// serverAddress returns the address that the client connected to, or the zero value if it is unknown.
+// It drops the zone, which a Host does not have.
+func serverAddress(r *http.Request) netip.AddrPort {
+	at, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
+	if !ok {
+		return netip.AddrPort{}
+	}
+	address := at.AddrPort()
+	return netip.AddrPortFrom(address.Addr().Unmap().WithZone(""), address.Port())
+}
