@@ -1,11 +1,11 @@
 package owner
 
 import (
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 
+	"github.com/ringlimit/ringlimit/internal/cowmap"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -19,10 +19,11 @@ type registry struct {
 	bound int        // how many rules to hold before those no counter uses are forgotten
 }
 
-// ruleset is immutable, but for the reference counts. Number 0 is no rule.
+// ruleset is immutable, but for the reference counts and the entries whose numbers it has not given
+// out: later rulesets share the slice, and fill those. Number 0 is no rule.
 type ruleset struct {
 	entries []*entry // nil where a rule was forgotten
-	numbers map[limit.RuleID]uint32
+	numbers cowmap.Map[limit.RuleID, uint32]
 	full    int // none of entries[1 : 1+full] is nil
 }
 
@@ -47,13 +48,14 @@ func (g *registry) at(number uint32) *limit.Rule { return g.current.Load().entri
 // find returns the rule with that content, or nil.
 func (g *registry) find(id limit.RuleID) *limit.Rule {
 	set := g.current.Load()
-	if n, ok := set.numbers[id]; ok {
+	n := set.numbers.Get(id)
+	if n != 0 {
 		return set.entries[n].rule
 	}
 	return nil
 }
 
-// learn makes the rules known. The list of all is copied once, if any is new.
+// learn makes the rules known.
 func (g *registry) learn(rules ...*limit.Rule) {
 	var unknown []*limit.Rule
 	for _, r := range rules {
@@ -71,12 +73,13 @@ func (g *registry) learn(rules ...*limit.Rule) {
 // acquire returns the rule's number and counts a reference to it.
 func (g *registry) acquire(r *limit.Rule) uint32 {
 	set := g.current.Load()
-	if n, ok := set.numbers[r.ID()]; ok && set.entries[n].retain() {
+	n := set.numbers.Get(r.ID())
+	if n != 0 && set.entries[n].retain() {
 		return n
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	n := g.number(r)
+	n = g.number(r)
 	g.current.Load().entries[n].refs.Add(1)
 	return n
 }
@@ -101,52 +104,51 @@ func (e *entry) retain() bool {
 
 // number finds the rule's number or gives it one. The caller holds mu.
 func (g *registry) number(r *limit.Rule) uint32 {
-	if n, ok := g.current.Load().numbers[r.ID()]; ok {
+	n := g.current.Load().numbers.Get(r.ID())
+	if n != 0 {
 		return n
 	}
-	return g.add(r).numbers[r.ID()]
+	return g.add(r).numbers.Get(r.ID())
 }
 
 // add gives numbers to those rules that have none, and publishes the ruleset. The
 // caller holds mu.
 func (g *registry) add(rules ...*limit.Rule) *ruleset {
-	old := g.current.Load()
-	next := &ruleset{entries: slices.Clone(old.entries), numbers: maps.Clone(old.numbers), full: old.full}
-	if next.numbers == nil {
-		next.numbers = make(map[limit.RuleID]uint32)
-	}
+	next, edit := *g.current.Load(), new(cowmap.Edit)
 	for _, r := range rules {
-		if _, ok := next.numbers[r.ID()]; ok {
+		if next.numbers.Get(r.ID()) != 0 {
 			continue
 		}
-		if len(next.numbers) >= g.bound {
-			next.forget()
-			g.bound = max(unusedRules, 2*len(next.numbers))
+		if next.numbers.Len() >= g.bound {
+			next.forget(edit)
+			g.bound = max(unusedRules, 2*next.numbers.Len())
 		}
 		n := next.unused()
 		next.entries[n] = &entry{rule: r}
-		next.numbers[r.ID()] = n
+		next.numbers.Put(edit, r.ID(), n)
 	}
-	g.current.Store(next)
-	return next
+	g.current.Store(&next)
+	return &next
 }
 
 // forget drops the rules that no counter uses. They can be learned again.
-func (s *ruleset) forget() {
-	for id, n := range s.numbers {
-		if s.entries[n].refs.Load() == 0 {
+func (s *ruleset) forget(edit *cowmap.Edit) {
+	s.entries = slices.Clone(s.entries)
+	s.numbers, s.full = cowmap.Map[limit.RuleID, uint32]{}, 0
+	for n, e := range s.entries {
+		if e == nil || e.refs.Load() == 0 {
 			s.entries[n] = nil
-			delete(s.numbers, id)
-			s.full = 0
+		} else {
+			s.numbers.Put(edit, e.rule.ID(), uint32(n))
 		}
 	}
 }
 
 // unused is a number that no rule has.
 func (s *ruleset) unused() uint32 {
-	if len(s.entries)-1 == len(s.numbers) {
+	if len(s.entries)-1 == s.numbers.Len() {
 		s.entries = append(s.entries, nil)
-		s.full = len(s.numbers)
+		s.full = s.numbers.Len()
 	} else {
 		s.full += slices.Index(s.entries[1+s.full:], nil)
 	}

@@ -118,7 +118,7 @@ func TestRegistryLearnsManyAtOnce(t *testing.T) {
 	second := many(1000)
 	before := g.current.Load()
 	g.learn(second...)
-	if g.current.Load() == before || before.numbers[second[0].ID()] != 0 {
+	if g.current.Load() == before || before.numbers.Get(second[0].ID()) != 0 {
 		t.Fatal("the ruleset that readers have was changed")
 	}
 	for _, r := range second {
@@ -130,10 +130,10 @@ func TestRegistryLearnsManyAtOnce(t *testing.T) {
 		t.Errorf("number %d is %v; the first one is known: %v", used, g.at(used), g.find(first[0].ID()) != nil)
 	}
 	set := g.current.Load()
-	if len(set.numbers) != 101 || len(set.entries) != 102 {
-		t.Errorf("%d rules under %d numbers", len(set.numbers), len(set.entries)-1)
+	if set.numbers.Len() != 101 || len(set.entries) != 102 {
+		t.Errorf("%d rules under %d numbers", set.numbers.Len(), len(set.entries)-1)
 	}
-	for id, n := range set.numbers {
+	for id, n := range set.numbers.All() {
 		if set.entries[n].rule.ID() != id {
 			t.Errorf("number %d is another rule", n)
 		}

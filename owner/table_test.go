@@ -175,7 +175,7 @@ func TestSameRuleReadAgain(t *testing.T) {
 			t.Fatalf("%+v", v)
 		}
 	}
-	if n := len(tab.rules.current.Load().numbers); n != 1 {
+	if n := tab.rules.current.Load().numbers.Len(); n != 1 {
 		t.Errorf("%d rules are known; want 1", n)
 	}
 }

@@ -117,7 +117,7 @@ func (l *addressLimit) appendCounter(dst, beside []byte, addr netip.Addr) []byte
 // clients that choose their own key. Rules does not return them.
 func (s *Set) AddressLimits() iter.Seq[*limit.Rule] {
 	return func(yield func(*limit.Rule) bool) {
-		for _, e := range s.entities() {
+		for _, e := range s.entities(TierEntity) {
 			for _, l := range e.byAddress {
 				if l != nil && !yield(&l.rule) {
 					return

@@ -121,7 +121,7 @@ func TestManyClients(t *testing.T) {
 
 	s := parse(t, `{"tiers":{"t":[]},"clients":{`+numbered(1, some)+`}}`)
 	for i := range MaxClients {
-		s.clients[fmt.Sprintf("c%d", i)] = s.clients["c0"]
+		s.put(clientName(fmt.Sprintf("c%d", i)), s.clients.Get("c0"))
 	}
 	_, err = s.With(map[EntityName][]byte{clientName("one-more"): []byte(`{"tier":"t"}`)})
 	checkRefused(t, err, "clients:1:1: would be 100001; at most 100000 are allowed")
@@ -149,7 +149,7 @@ func TestClientsShare(t *testing.T) {
 	const body = `{"rules":[{"name":"own",` + countTen + `}]}`
 	s := changed(t, new(Set), map[EntityName][]byte{clientName("a"): []byte(body), clientName("b"): []byte(body)})
 	s = changed(t, s, map[EntityName][]byte{clientName("c"): []byte(body)})
-	if s.clients["a"].origin != s.clients["b"].origin || s.clients["a"].origin != s.clients["c"].origin {
+	if s.clients.Get("a").origin != s.clients.Get("b").origin || s.clients.Get("a").origin != s.clients.Get("c").origin {
 		t.Error("equal rules are compiled for each client")
 	}
 	counters := map[string]string{}

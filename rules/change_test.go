@@ -46,7 +46,7 @@ func TestWith(t *testing.T) {
 	var names []string
 	for n, body := range b.Entities() {
 		names = append(names, n.String())
-		if again := changed(t, b, map[EntityName][]byte{n: body}); again.of(n.Kind)[n.Name].origin != b.of(n.Kind)[n.Name].origin {
+		if again := changed(t, b, map[EntityName][]byte{n: body}); again.get(n).origin != b.get(n).origin {
 			t.Errorf("%v: its own canonical body is a change", n)
 		}
 	}

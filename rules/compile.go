@@ -36,6 +36,24 @@ func (e entity) exists() bool { return e.plan != nil }
 
 func (e entity) tierName() string { return e.tier.Value() }
 
+// counting yields the rules that count requests, and whether each has on_missing: deny.
+func (e entity) counting(yield func(r *limit.Rule, denyMissing bool) bool) {
+	for i, r := range e.rules {
+		if !r.unlimited && !yield(&e.limits[i], r.denyMissing) {
+			return
+		}
+	}
+	if e.domain == nil {
+		return
+	}
+	for entry := range e.domain.Entries() {
+		l := entry.Limit
+		if l != nil && !l.Unlimited && !yield(l.Rule, false) {
+			return
+		}
+	}
+}
+
 // plan holds what a search reads of an entity's rules: everything but their limits. It is
 // immutable. Entities that differ only in their limits share a plan, so ten thousand
 // clients with a limit each need few plans, which stay in the processor's caches.

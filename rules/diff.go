@@ -3,11 +3,12 @@ package rules
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/cowmap"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
@@ -48,13 +49,39 @@ func (n *EntityName) UnmarshalText(text []byte) (err error) {
 // rules in the file's order, removed ones last.
 func Diff(from, to *Set) []Change {
 	names := map[EntityName][]byte{}
-	maps.Insert(names, from.Entities())
-	maps.Insert(names, to.Entities())
+	for name := range Changed(from, to) {
+		names[name] = nil
+	}
 	var changes []Change
 	for _, n := range sortedNames(names) {
 		changes = append(changes, DiffOf(n, from, to)...)
 	}
 	return changes
+}
+
+// Changed yields the entities that were added, removed or compiled again, in no particular order. If
+// one Set was made of the other by [Set.With], its cost does not depend on the number of clients.
+func Changed(from, to *Set) iter.Seq[EntityName] {
+	return func(yield func(EntityName) bool) {
+		for _, kind := range []EntityKind{TierEntity, DomainEntity, RegionsEntity} {
+			for name, e := range from.of(kind) {
+				if to.of(kind)[name].origin != e.origin && !yield(EntityName{kind, name}) {
+					return
+				}
+			}
+			for name := range to.of(kind) {
+				if !from.of(kind)[name].exists() && !yield(EntityName{kind, name}) {
+					return
+				}
+			}
+		}
+		same := func(a, b entity) bool { return a.origin == b.origin }
+		for id := range cowmap.Changed(&from.clients, &to.clients, same) {
+			if !yield(EntityName{ClientEntity, id}) {
+				return
+			}
+		}
+	}
 }
 
 // DiffOf is the part of [Diff] that is about one entity.

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
@@ -184,15 +183,4 @@ func (ed *entityDraft) compileDomain() entity {
 		domain:   descriptor.NewDomain(ed.name.Name, ed.entries),
 		warnings: ed.warnings,
 	}}
-}
-
-// domainRules yields the rules of all domains.
-func (s *Set) domainRules(yield func(*limit.Rule) bool) {
-	for _, name := range s.Domains() {
-		for e := range s.Domain(name).Entries() {
-			if l := e.Limit; l != nil && !l.Unlimited && !yield(l.Rule) {
-				return
-			}
-		}
-	}
 }

@@ -36,8 +36,7 @@ func TestPlansAreShared(t *testing.T) {
 			s := changed(t, new(Set), map[EntityName][]byte{
 				name("a"): []byte(`{"rules":[` + rule("", "") + `]}`), name("b"): []byte(`{"rules":[` + tt.rules + `]}`),
 			})
-			all := s.of(name("").Kind)
-			if shared := all["a"].plan == all["b"].plan; shared != tt.shared {
+			if shared := s.get(name("a")).plan == s.get(name("b")).plan; shared != tt.shared {
 				t.Errorf("%s of %v: shared is %v", tt.rules, name("b"), shared)
 			}
 		}
@@ -49,7 +48,7 @@ func TestPlansAreShared(t *testing.T) {
 func TestPlansOfTheDefaultTier(t *testing.T) {
 	body := []byte(`{"rules":[{"name":"r",` + countTen + `}]}`)
 	s := changed(t, new(Set), map[EntityName][]byte{tierName(DefaultTier): body, tierName("free"): body, clientName("c"): body})
-	if a, b, c := s.defaultTier.plan, s.tiers["free"].plan, s.clients["c"].plan; a == b || b == c || a == c {
+	if a, b, c := s.defaultTier.plan, s.tiers["free"].plan, s.clients.Get("c").plan; a == b || b == c || a == c {
 		t.Error("different levels have one plan")
 	}
 }
@@ -74,8 +73,8 @@ func TestSharedPlansKeepLimitsApart(t *testing.T) {
 		changes[tierName(fmt.Sprint("t", i))], changes[clientName(fmt.Sprint("c", i))] = body, body
 	}
 	s := changed(t, new(Set), changes)
-	if len(s.interned.plans) != 2 {
-		t.Fatalf("%d plans of tiers and clients", len(s.interned.plans))
+	if s.interned.plans.Len() != 2 {
+		t.Fatalf("%d plans of tiers and clients", s.interned.plans.Len())
 	}
 	for i := range 5 {
 		for of, req := range map[EntityName]limit.Request{
@@ -104,11 +103,11 @@ func TestWhatIsSharedIsForgotten(t *testing.T) {
 		for i := range 20 {
 			s = changed(t, s, map[EntityName][]byte{name("b"): body(i)})
 		}
-		if len(s.interned.bodies) > 6 || len(s.interned.plans) > 6 {
-			t.Errorf("%d bodies and %d plans of two entities", len(s.interned.bodies), len(s.interned.plans))
+		if s.interned.bodies.Len() > 6 || s.interned.plans.Len() > 6 {
+			t.Errorf("%d bodies and %d plans of two entities", s.interned.bodies.Len(), s.interned.plans.Len())
 		}
 		s = changed(t, s, map[EntityName][]byte{name("c"): body(100)})
-		if all := s.of(name("").Kind); all["c"].plan != all["a"].plan || name("").Kind == ClientEntity && all["c"].origin != all["a"].origin {
+		if s.get(name("c")).plan != s.get(name("a")).plan || name("").Kind == ClientEntity && s.get(name("c")).origin != s.get(name("a")).origin {
 			t.Error("what an entity has was forgotten")
 		}
 	}
@@ -133,10 +132,10 @@ func TestWhatIsSharedIsBoundedInBytes(t *testing.T) {
 			bytes += len(body)
 		}
 		kept := 0
-		for body := range s.interned.bodies {
+		for body := range s.interned.bodies.Keys() {
 			kept += len(body)
 		}
-		for key := range s.interned.plans {
+		for key := range s.interned.plans.Keys() {
 			kept += len(key)
 		}
 		if kept > 5*bytes {

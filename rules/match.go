@@ -320,21 +320,22 @@ func (s *Set) lookup(req *limit.Request, hashed []byte, own *[2]entity) (client,
 	if s.defaultTier.exists() {
 		defaultTier = &s.defaultTier
 	}
-	var e entity
-	known := false
+	var found *entity
 	if hashed != nil { // it comes first: the entry is meant for those who say that the key is a secret
-		e, known = s.clients[string(hashed)]
+		found = s.clients.Find(string(hashed))
 	}
-	if !known {
-		e, known = s.clients[req.Key]
+	if found == nil {
+		found = s.clients.Find(req.Key)
 	}
-	if !known && len(s.networks.ids) > 0 { // saves a call in most Sets
-		e, known = s.clients[s.clientEntry(req, hashed)]
+	if found == nil && len(s.networks.lengths) > 0 { // saves a call in most Sets
+		id, _ := s.networks.find(req)
+		found = s.clients.Find(id)
 	}
-	if known {
-		own[0] = e
+	if found != nil {
+		own[0] = *found
 		client = &own[0]
 	}
+	var e entity
 	switch {
 	case req.Tier != "":
 		if e = s.tiers[req.Tier]; !e.exists() {
@@ -354,12 +355,10 @@ func (s *Set) lookup(req *limit.Request, hashed []byte, own *[2]entity) (client,
 
 // clientEntry returns the id of the client's entry that applies to the request, or "".
 func (s *Set) clientEntry(req *limit.Request, hashed []byte) string {
-	if hashed != nil {
-		if _, known := s.clients[string(hashed)]; known {
-			return string(hashed)
-		}
+	if hashed != nil && s.clients.Find(string(hashed)) != nil {
+		return string(hashed)
 	}
-	if _, known := s.clients[req.Key]; known {
+	if s.clients.Find(req.Key) != nil {
 		return req.Key
 	}
 	id, _ := s.networks.find(req)

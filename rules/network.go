@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/ringlimit/ringlimit/internal/address"
+	"github.com/ringlimit/ringlimit/internal/cowmap"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -21,10 +22,17 @@ const DefaultIPv6Prefix = 64
 // an IPv6 address, so an entry for a longer prefix applies to all addresses that share the
 // prefix in the key.
 type networks struct {
-	ipv6Bits int                     // length of the IPv6 prefix in a key; 0: DefaultIPv6Prefix
-	lengths  []int                   // of the prefixes in ids, the longest first
-	ids      map[netip.Prefix]string // of the clients
-	unused   []unusedEntry           // sorted by id
+	ipv6Bits int // length of the IPv6 prefix in a key; 0: DefaultIPv6Prefix
+	entries  cowmap.Map[netip.Prefix, networkEntries]
+	lengths  []int                 // of the prefixes in entries, the longest first
+	byLength shared[int, struct{}] // counts those prefixes
+	placed   map[string]Problem    // of unused entries, with their places in the file; by id
+}
+
+// networkEntries are the ids of the clients that name one network.
+type networkEntries struct {
+	winner string
+	others *cowmap.Map[string, struct{}] // nil in nearly all
 }
 
 // unusedEntry is a client's entry that applies to no request: its id looks like a network but
@@ -32,8 +40,8 @@ type networks struct {
 // a file that is only a warning, so that nodes start.
 type unusedEntry struct {
 	Problem
-	id, winner string // winner is the other entry, or ""
-	network    netip.Prefix
+	winner  string // the other entry, or ""
+	network netip.Prefix
 }
 
 func newUnusedEntry(id, winner string, network netip.Prefix) unusedEntry {
@@ -45,7 +53,14 @@ func newUnusedEntry(id, winner string, network netip.Prefix) unusedEntry {
 	} else {
 		p.Text = fmt.Sprintf("is for %s, and so is the client %.64q; leave one of them", network, winner)
 	}
-	return unusedEntry{p, id, winner, network}
+	return unusedEntry{p, winner, network}
+}
+
+func (e unusedEntry) warning() string {
+	if e.winner != "" {
+		return e.String() + "; until then that one applies"
+	}
+	return e.String()
 }
 
 // WithIPv6Prefix returns the Set for requests whose keys contain this many bits of an IPv6
@@ -55,55 +70,129 @@ func (s *Set) WithIPv6Prefix(bits int) *Set {
 		return s
 	}
 	next := s.clone()
-	next.networks.ipv6Bits = bits
+	next.networks = networks{ipv6Bits: bits}
+	for id := range s.clients.Keys() {
+		next.networks.add(next.edit, id)
+	}
 	next.link()
 	return next
 }
 
 func (n *networks) ipv6Prefix() int { return cmp.Or(n.ipv6Bits, DefaultIPv6Prefix) }
 
-// findNetworks parses the ids of all clients. If several entries name the same network,
-// the first by name wins, so that all nodes agree. But ids that are spelled like the keys of
-// requests come first, because a search finds those directly; an address may have two, with
-// "ip:" and without.
-func (s *Set) findNetworks() networks {
-	n := networks{ipv6Bits: s.networks.ipv6Bits, ids: map[netip.Prefix]string{}}
-	var named []string
-	for id := range s.clients {
-		if _, ok := n.parse(id); ok {
-			named = append(named, id)
-		} else if address.CutKeyPrefix(id) != id || isForeignNetwork(id) || inQuotes(id) {
-			n.unused = append(n.unused, newUnusedEntry(id, "", netip.Prefix{}))
-		}
+// precedes decides between two entries for one network. The first by name wins, so that all nodes
+// agree. But ids that are spelled like the keys of requests come first, because a search finds those
+// directly; an address may have two, with "ip:" and without.
+func precedes(a, b string, p netip.Prefix) bool {
+	if isKeyOf(a, p) != isKeyOf(b, p) {
+		return isKeyOf(a, p)
 	}
-	slices.Sort(named)
-	for _, keys := range [...]bool{true, false} {
-		for _, id := range named {
-			if p, _ := n.parse(id); isKeyOf(id, p) == keys {
-				n.add(id, p)
-			}
-		}
-	}
-	slices.SortFunc(n.lengths, func(a, b int) int { return b - a })
-	slices.SortFunc(n.unused, func(a, b unusedEntry) int { return strings.Compare(a.id, b.id) })
-	return n
+	return a < b
 }
 
 func isKeyOf(id string, p netip.Prefix) bool {
 	return strings.TrimPrefix(id, address.KeyPrefix) == p.Addr().String()
 }
 
-func (n *networks) add(id string, p netip.Prefix) {
-	if winner, taken := n.ids[p]; taken {
-		if !isKeyOf(id, p) {
-			n.unused = append(n.unused, newUnusedEntry(id, winner, p))
-		}
+// rivals returns a copy of the ids that do not win.
+func (e networkEntries) rivals() *cowmap.Map[string, struct{}] {
+	if e.others == nil {
+		return new(cowmap.Map[string, struct{}])
+	}
+	others := *e.others
+	return &others
+}
+
+// add notes a new client, if its id is a network.
+func (n *networks) add(edit *cowmap.Edit, id string) {
+	p, ok := n.parse(id)
+	if !ok {
 		return
 	}
-	n.ids[p] = id
-	if !slices.Contains(n.lengths, p.Bits()) {
-		n.lengths = append(n.lengths, p.Bits())
+	e := n.entries.Get(p)
+	if e.winner == "" {
+		n.entries.Put(edit, p, networkEntries{winner: id})
+		n.byLength.acquire(edit, p.Bits(), struct{}{})
+		n.listLengths()
+		return
 	}
+	loser := id
+	if precedes(id, e.winner, p) {
+		e.winner, loser = id, e.winner
+	}
+	e.others = e.rivals()
+	e.others.Put(edit, loser, struct{}{})
+	n.entries.Put(edit, p, e)
+}
+
+// remove undoes add.
+func (n *networks) remove(edit *cowmap.Edit, id string) {
+	p, ok := n.parse(id)
+	if !ok {
+		return
+	}
+	e := n.entries.Get(p)
+	e.others = e.rivals()
+	if e.others.Len() == 0 {
+		n.entries.Delete(edit, p)
+		n.byLength.release(edit, p.Bits())
+		n.listLengths()
+		return
+	}
+	if id == e.winner {
+		e.winner = ""
+		for other := range e.others.Keys() {
+			if e.winner == "" || precedes(other, e.winner, p) {
+				e.winner = other
+			}
+		}
+		id = e.winner // it leaves the others
+	}
+	e.others.Delete(edit, id)
+	n.entries.Put(edit, p, e)
+}
+
+// listLengths updates lengths after one prefix was added or removed.
+func (n *networks) listLengths() {
+	if len(n.lengths) != n.byLength.Len() {
+		n.lengths = slices.SortedFunc(n.byLength.Keys(), func(a, b int) int { return b - a })
+	}
+}
+
+// unused reports whether the entry of an existing client applies to no request, and why.
+func (n *networks) unused(id string) (entry unusedEntry, unused bool) {
+	p, isNetwork := n.parse(id)
+	winner := ""
+	if isNetwork {
+		winner = n.entries.Get(p).winner
+		unused = winner != id && !isKeyOf(id, p)
+	} else {
+		p = netip.Prefix{}
+		unused = address.CutKeyPrefix(id) != id || isForeignNetwork(id) || inQuotes(id)
+	}
+	if !unused {
+		return unusedEntry{}, false
+	}
+	entry = newUnusedEntry(id, winner, p)
+	placed, ok := n.placed[id]
+	if ok {
+		entry.Problem = placed
+	}
+	return entry, true
+}
+
+// displaced returns the sorted ids that do not win the network of id, if id is its new winner or
+// its former winner.
+func (n *networks) displaced(before *networks, id string) []string {
+	p, ok := n.parse(id)
+	if !ok {
+		return nil
+	}
+	was, is := before.entries.Get(p), n.entries.Get(p)
+	if was.winner == is.winner || id != was.winner && id != is.winner {
+		return nil
+	}
+	return slices.Sorted(is.rivals().Keys())
 }
 
 // parse parses the id of an entry as a network.
@@ -121,7 +210,7 @@ func (n *networks) parse(id string) (netip.Prefix, bool) {
 
 // find returns the entry for the address in a request's key, the smallest network first.
 func (n *networks) find(req *limit.Request) (id string, ok bool) {
-	if len(n.ids) == 0 {
+	if len(n.lengths) == 0 {
 		return "", false
 	}
 	addr, ok := n.keyAddress(req)
@@ -130,8 +219,9 @@ func (n *networks) find(req *limit.Request) (id string, ok bool) {
 			continue
 		}
 		p, _ := addr.Prefix(length)
-		if id, ok := n.ids[p]; ok {
-			return id, true
+		e := n.entries.Find(p)
+		if e != nil {
+			return e.winner, true
 		}
 	}
 	return "", false
@@ -217,27 +307,26 @@ func inQuotes(id string) bool {
 
 // placeUnused adds the places in the file to the problems of unused entries.
 func (r *reader) placeUnused(s *Set, drafts []*entityDraft) {
-	if len(s.networks.unused) == 0 {
-		return
-	}
-	at := map[string]*entityDraft{}
+	placed := map[string]Problem{}
 	for _, ed := range drafts {
-		if ed.name.Kind == ClientEntity {
-			at[ed.name.Name] = ed
+		if ed.name.Kind != ClientEntity {
+			continue
+		}
+		entry, unused := s.networks.unused(ed.name.Name)
+		if unused {
+			placed[ed.name.Name] = r.problem(ed.at, ed.path, "%s", entry.Text)
 		}
 	}
-	for i := range s.networks.unused {
-		e := &s.networks.unused[i]
-		e.Problem = r.problem(at[e.id].at, at[e.id].path, "%s", e.Text)
-	}
+	s.networks.placed = placed
 }
 
 // unusedProblems returns the problems of the unused entries among names, or of all if there are
 // no names.
 func (s *Set) unusedProblems(names []EntityName) (problems []Problem) {
-	for _, e := range s.networks.unused {
-		if len(names) == 0 || slices.Contains(names, EntityName{ClientEntity, e.id}) {
-			problems = append(problems, e.Problem)
+	for name := range s.entities(ClientEntity) {
+		entry, unused := s.networks.unused(name.Name)
+		if unused && (len(names) == 0 || slices.Contains(names, name)) {
+			problems = append(problems, entry.Problem)
 		}
 	}
 	return problems

@@ -3,6 +3,7 @@ package rules
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
 
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -113,7 +114,7 @@ func (s *Set) LimitsJSON() []byte {
 			Clients map[string]json.RawMessage `json:"clients,omitempty"`
 			Domains map[string]json.RawMessage `json:"domains,omitempty"`
 			Regions json.RawMessage            `json:"regions,omitempty"`
-		}{bodies(s.tiers), bodies(s.clients), bodies(s.domains), bodies(s.regions)[RegionList]}
+		}{bodies(s.tiers), bodies(maps.Collect(s.clients.All())), bodies(s.domains), bodies(s.regions)[RegionList]}
 		s.limitsJSON = encode(all)
 	})
 	return s.limitsJSON

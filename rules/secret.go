@@ -14,11 +14,11 @@ func (s *Set) HashingNames(namer *Namer) *Set {
 	}
 	next := s.clone()
 	next.namer = namer
-	for id, e := range s.clients {
+	for id, e := range s.clients.All() {
 		if e.secret && namer != nil {
 			hashed := EntityName{ClientEntity, namer.Hash(id)}
 			body, _ := cutSecret(e.body)
-			again, _ := compileBody(hashed, body, s.ignoreCase) // no problems: it was compiled before
+			again, _ := next.compile(hashed, body) // no problems: it was compiled before
 			next.remove(EntityName{ClientEntity, id})
 			next.put(hashed, again)
 		}
@@ -61,7 +61,7 @@ func (s *Set) WithoutSecretClients() *Set {
 // force at nodes there are none: those have hashes.
 func (s *Set) SecretClients() []string {
 	var ids []string
-	for id, e := range s.clients {
+	for id, e := range s.clients.All() {
 		if e.secret {
 			ids = append(ids, id)
 		}
@@ -93,7 +93,7 @@ func errSecret(text string) error {
 // EntryOf names the entry of the client with this key: by its hash, or by the key if that has none.
 func (s *Set) EntryOf(key string) EntityName {
 	if s.namer != nil {
-		if hashed := s.namer.Hash(key); s.clients[hashed].exists() {
+		if hashed := s.namer.Hash(key); s.clients.Get(hashed).exists() {
 			return EntityName{ClientEntity, hashed}
 		}
 	}
@@ -114,7 +114,7 @@ func (s *Set) PlaceClient(key string, body []byte) (EntityName, []byte, error) {
 		return s.EntryOf(key), canonical, nil
 	case s.namer == nil:
 		return EntityName{}, nil, errSecret("needs nodes that hash names; start them with names: hashed")
-	case s.EntryOf(key).Name == key && s.clients[key].exists():
+	case s.EntryOf(key).Name == key && s.clients.Get(key).exists():
 		return EntityName{}, nil, errSecret("comes too late: the client has an entry that all can read; delete that one first")
 	}
 	return EntityName{ClientEntity, s.namer.Hash(key)}, canonical, nil

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"unique"
 
+	"github.com/ringlimit/ringlimit/internal/cowmap"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -19,19 +20,23 @@ const DefaultTier = "default"
 
 // Set is a compiled set of rules: all tiers, clients and domains. It is immutable and safe for
 // concurrent use. The zero Set has no rules.
+//
+// A changed Set shares its clients with the original, so the cost of a change does not depend on
+// how many clients there are.
 type Set struct {
-	tiers, clients map[string]entity
-	domains        map[string]entity
-	regions        map[string]entity // one at most
-	bytes          int               // of all bodies
-	interned       internTable
-	tiersByHandle  map[unique.Handle[string]]entity // the tiers, by entity.tier of their clients
-	defaultTier    entity                           // the default tier; the zero entity if there is none
-	tierList       string                           // for errors: says which tiers there are
-	networks       networks                         // finds the entries of clients by address
-	linkWarnings   []string                         // warnings about entities that do not fit together
-	ignoreCase     bool                             // see IgnoringPathCase
-	namer          *Namer                           // see HashingNames
+	tiers         map[string]entity
+	clients       cowmap.Map[string, entity]
+	domains       map[string]entity
+	regions       map[string]entity                // one at most
+	tiersByHandle map[unique.Handle[string]]entity // the tiers, by entity.tier of their clients
+	defaultTier   entity                           // the default tier; the zero entity if there is none
+	tierList      string                           // for errors: says which tiers there are
+	networks      networks                         // finds the entries of clients by address
+	ignoreCase    bool                             // see IgnoringPathCase
+	namer         *Namer                           // see HashingNames
+	interned      internTable
+	index         index
+	edit          *cowmap.Edit // for the changes between clone and link
 
 	jsonOnce   sync.Once // guards limitsJSON
 	limitsJSON []byte
@@ -39,11 +44,13 @@ type Set struct {
 
 // clone returns a Set of the same entities, to be changed and then linked.
 func (s *Set) clone() *Set {
-	return &Set{
-		tiers: cloneMap(s.tiers), clients: cloneMap(s.clients), bytes: s.bytes, interned: s.interned.clone(s),
-		networks: networks{ipv6Bits: s.networks.ipv6Bits}, ignoreCase: s.ignoreCase,
-		namer: s.namer, domains: cloneMap(s.domains), regions: cloneMap(s.regions),
+	next := &Set{
+		tiers: cloneMap(s.tiers), clients: s.clients, domains: cloneMap(s.domains), regions: cloneMap(s.regions),
+		networks: s.networks, ignoreCase: s.ignoreCase, namer: s.namer,
+		interned: s.interned, index: s.index, edit: new(cowmap.Edit),
 	}
+	next.networks.placed = nil
+	return next
 }
 
 func cloneMap[V any](m map[string]V) map[string]V {
@@ -59,8 +66,8 @@ func (s *Set) IgnoringPathCase() *Set {
 	if s.ignoreCase {
 		return s
 	}
-	next := s.clone()
-	next.ignoreCase, next.interned = true, new(Set).clone().interned // shared entities are compiled for one case only
+	next := new(Set).clone() // shared entities are compiled for one case only
+	next.ignoreCase, next.namer, next.networks.ipv6Bits = true, s.namer, s.networks.ipv6Bits
 	for name, e := range s.entities() {
 		again, _ := compileBody(name, e.body, true) // no problems: it was compiled before
 		again.warnings, again.foreignPatterns = e.warnings, e.foreignPatterns
@@ -72,23 +79,61 @@ func (s *Set) IgnoringPathCase() *Set {
 
 // put adds or replaces an entity.
 func (s *Set) put(name EntityName, e entity) {
-	s.remove(name)
-	s.of(name.Kind)[name.Name] = s.interned.intern(e)
-	s.bytes += len(e.body)
+	old := s.get(name)
+	if old.exists() {
+		s.release(name, old)
+	}
+	e = s.interned.acquire(s.edit, e)
+	s.index.add(s.edit, name, e)
+	if name.Kind != ClientEntity {
+		s.of(name.Kind)[name.Name] = e
+		return
+	}
+	s.clients.Put(s.edit, name.Name, e)
+	if !old.exists() {
+		s.networks.add(s.edit, name.Name)
+	}
 }
 
 // remove deletes an entity if it exists.
 func (s *Set) remove(name EntityName) {
-	if e := s.of(name.Kind)[name.Name]; e.exists() {
-		delete(s.of(name.Kind), name.Name)
-		s.bytes -= len(e.body)
+	old := s.get(name)
+	if !old.exists() {
+		return
 	}
+	s.release(name, old)
+	if name.Kind != ClientEntity {
+		delete(s.of(name.Kind), name.Name)
+		return
+	}
+	s.clients.Delete(s.edit, name.Name)
+	s.networks.remove(s.edit, name.Name)
 }
 
+func (s *Set) release(name EntityName, e entity) {
+	s.interned.release(s.edit, e)
+	s.index.remove(s.edit, name, e)
+}
+
+// get returns an entity, or the zero entity.
+func (s *Set) get(name EntityName) entity {
+	if name.Kind == ClientEntity {
+		return s.clients.Get(name.Name)
+	}
+	return s.of(name.Kind)[name.Name]
+}
+
+// count returns the number of entities of a kind.
+func (s *Set) count(kind EntityKind) int {
+	if kind == ClientEntity {
+		return s.clients.Len()
+	}
+	return len(s.of(kind))
+}
+
+// of returns the entities of any kind but clients.
 func (s *Set) of(kind EntityKind) map[string]entity {
 	switch kind {
-	case ClientEntity:
-		return s.clients
 	case DomainEntity:
 		return s.domains
 	case RegionsEntity:
@@ -104,21 +149,27 @@ func (s *Set) link() {
 		s.tiersByHandle[e.tier] = e
 	}
 	s.tierList = knownTiers(slices.Collect(maps.Keys(s.tiers)))
-	s.networks = s.findNetworks()
-	s.linkWarnings = s.findLinkWarnings()
 }
 
 func (s *Set) unknownTier(name string) error {
 	return &limit.InputError{Field: "tier", Problem: fmt.Sprintf("%q is unknown; %s", clip(name, maxNameBytes), cmp.Or(s.tierList, knownTiers(nil)))}
 }
 
-// entities yields the tiers, then the clients, then the domains, each sorted by name, and then the regions.
-func (s *Set) entities() iter.Seq2[EntityName, entity] {
+// entities yields the entities of some kinds, each kind sorted by name. Without kinds it yields the
+// tiers, the clients, the domains and the regions.
+func (s *Set) entities(kinds ...EntityKind) iter.Seq2[EntityName, entity] {
+	if len(kinds) == 0 {
+		kinds = []EntityKind{TierEntity, ClientEntity, DomainEntity, RegionsEntity}
+	}
 	return func(yield func(EntityName, entity) bool) {
-		for _, kind := range []EntityKind{TierEntity, ClientEntity, DomainEntity, RegionsEntity} {
-			m := s.of(kind)
-			for _, name := range slices.Sorted(maps.Keys(m)) {
-				if !yield(EntityName{kind, name}, m[name]) {
+		for _, kind := range kinds {
+			names := s.clients.Keys()
+			if kind != ClientEntity {
+				names = maps.Keys(s.of(kind))
+			}
+			for _, text := range slices.Sorted(names) {
+				name := EntityName{kind, text}
+				if !yield(name, s.get(name)) {
 					return
 				}
 			}
@@ -141,7 +192,7 @@ func (s *Set) Entities() iter.Seq2[EntityName, []byte] {
 // Entity returns the canonical body of one tier, client or domain. The bytes are shared; do not
 // change them.
 func (s *Set) Entity(n EntityName) (body []byte, ok bool) {
-	e := s.of(n.Kind)[n.Name]
+	e := s.get(n)
 	if !e.exists() {
 		return nil, false
 	}
@@ -150,30 +201,29 @@ func (s *Set) Entity(n EntityName) (body []byte, ok bool) {
 
 // Rules yields all rules that count requests, so not the unlimited ones, in the order of
 // Entities and then of the file.
-func (s *Set) Rules() iter.Seq[*limit.Rule] {
-	return func(yield func(*limit.Rule) bool) {
-		for r := range s.counting(func(*rule) bool { return true }) {
-			if !yield(r) {
-				return
-			}
-		}
-		s.domainRules(yield)
-	}
-}
+func (s *Set) Rules() iter.Seq[*limit.Rule] { return s.counting(false) }
 
 // DenyingMissing yields those of Rules that have on_missing: deny.
-func (s *Set) DenyingMissing() iter.Seq[*limit.Rule] {
-	return s.counting(func(r *rule) bool { return r.denyMissing })
-}
+func (s *Set) DenyingMissing() iter.Seq[*limit.Rule] { return s.counting(true) }
 
-func (s *Set) counting(also func(*rule) bool) iter.Seq[*limit.Rule] {
+func (s *Set) counting(onlyDenyingMissing bool) iter.Seq[*limit.Rule] {
 	return func(yield func(*limit.Rule) bool) {
 		for _, e := range s.entities() {
-			for i, r := range e.rules {
-				if !r.unlimited && also(r) && !yield(&e.limits[i]) {
+			for r, denyMissing := range e.counting {
+				if (denyMissing || !onlyDenyingMissing) && !yield(r) {
 					return
 				}
 			}
+		}
+	}
+}
+
+// RulesOf yields those of Rules that belong to one entity.
+func (s *Set) RulesOf(name EntityName) iter.Seq[*limit.Rule] {
+	return func(yield func(*limit.Rule) bool) {
+		e := s.get(name)
+		if e.exists() {
+			e.counting(func(r *limit.Rule, _ bool) bool { return yield(r) })
 		}
 	}
 }
@@ -185,11 +235,11 @@ func (s *Set) Warnings() []string {
 	for _, e := range s.entities() {
 		all = append(all, e.warnings...)
 	}
-	return append(all, s.linkWarnings...)
+	return append(all, s.linkWarnings()...)
 }
 
 // Empty reports whether the Set has no tier, client or domain.
-func (s *Set) Empty() bool { return len(s.tiers)+len(s.clients)+len(s.domains) == 0 }
+func (s *Set) Empty() bool { return len(s.tiers)+s.clients.Len()+len(s.domains) == 0 }
 
 // maxKnownTiers is how many tiers an error names at most.
 const maxKnownTiers = 10
@@ -207,54 +257,3 @@ func knownTiers(names []string) string {
 	}
 	return text
 }
-
-// internTable keeps one copy of equal entities and plans, by content, so that ten thousand
-// clients with a few kinds of rules fit into the processor's caches. Some may no longer be
-// in use.
-type internTable struct {
-	bodies map[string]*entity // clients, by body
-	plans  map[string]*plan   // by plan.key
-	bytes  int                // about the size of the bodies that these were compiled from
-}
-
-// clone returns the table for the Set that follows s. It drops what is no longer used once
-// that may take as much memory as what is. It counts bytes, not entries: one tier that
-// changes often may be larger than a thousand others.
-func (t *internTable) clone(s *Set) internTable {
-	if t.bytes < 3*s.bytes { // the entities in use take up to 2*s.bytes
-		return internTable{cloneMap(t.bodies), cloneMap(t.plans), t.bytes}
-	}
-	c := internTable{bodies: map[string]*entity{}, plans: map[string]*plan{}}
-	for _, e := range s.entities() {
-		c.add(e)
-	}
-	return c
-}
-
-// intern returns the shared entity of clients with the same body, or else e with a shared
-// plan.
-func (t *internTable) intern(e entity) entity {
-	if same := t.bodies[string(e.body)]; same != nil && e.sharable() {
-		return *same
-	}
-	if same := t.plans[string(e.key())]; same != nil {
-		e.plan = same
-	}
-	t.add(e)
-	return e
-}
-
-func (t *internTable) add(e entity) {
-	if key := string(e.key()); t.plans[key] == nil {
-		t.plans[key] = e.plan
-		t.bytes += len(e.body)
-	}
-	if e.sharable() && t.bodies[string(e.body)] == nil {
-		t.bodies[string(e.body)] = &e
-		t.bytes += len(e.body)
-	}
-}
-
-// sharable reports whether clients with the same body may share the entity. Warnings name
-// their client, so an entity with warnings is not shared.
-func (e *entity) sharable() bool { return e.client && len(e.warnings) == 0 }

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"maps"
 	"reflect"
 	"testing"
 
@@ -11,11 +10,13 @@ import (
 // searched returns the Set without the shortcut for entities with a single rule.
 func searched(s *Set) *Set {
 	c := s.clone()
-	for _, m := range []map[string]entity{c.tiers, c.clients} {
-		for name, e := range maps.Clone(m) {
-			p := *e.plan
-			p.single, e.plan = false, &p
-			m[name] = e
+	for name, e := range s.entities(TierEntity, ClientEntity) {
+		p := *e.plan
+		p.single, e.plan = false, &p
+		if name.Kind == ClientEntity {
+			c.clients.Put(c.edit, name.Name, e)
+		} else {
+			c.tiers[name.Name] = e
 		}
 	}
 	c.link()

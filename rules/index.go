@@ -1,0 +1,150 @@
+package rules
+
+import (
+	"iter"
+
+	"github.com/ringlimit/ringlimit/internal/cowmap"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// index answers questions about a Set that would otherwise need a visit to every client. It is
+// updated with each entity that is added or removed.
+type index struct {
+	members cowmap.Map[string, cowmap.Map[string, struct{}]] // ids of clients, by the name of their tier
+	own     cowmap.Map[ruleKind, shared[limit.RuleID, *limit.Rule]]
+	global  shared[globalKey, *limit.Rule]
+}
+
+// ruleKind is what metrics and the status tell apart among the clients' own rules.
+type ruleKind struct {
+	name                                               string
+	shadow, perRequest, estimates, leases, denyMissing bool
+}
+
+func kindOf(r *limit.Rule, denyMissing bool) ruleKind {
+	return ruleKind{r.Name, r.Shadow, r.PerRequest, r.Estimate > 0, r.LeaseTick() > 0, denyMissing}
+}
+
+// globalKey is a rule with scope: global, as another region names it.
+type globalKey struct {
+	tier, name string
+	id         limit.RuleID
+}
+
+func (x *index) add(edit *cowmap.Edit, name EntityName, e entity) {
+	if e.client && e.tierName() != "" {
+		members := x.members.Get(e.tierName())
+		members.Put(edit, name.Name, struct{}{})
+		x.members.Put(edit, e.tierName(), members)
+	}
+	for r, denyMissing := range e.counting {
+		if r.Scope == limit.ScopeGlobal {
+			x.global.acquire(edit, globalKey{r.Tier, r.Name, r.ID()}, r)
+		}
+		if e.client {
+			kind := kindOf(r, denyMissing)
+			rules := x.own.Get(kind)
+			rules.acquire(edit, r.ID(), r)
+			x.own.Put(edit, kind, rules)
+		}
+	}
+}
+
+func (x *index) remove(edit *cowmap.Edit, name EntityName, e entity) {
+	if e.client && e.tierName() != "" {
+		members := x.members.Get(e.tierName())
+		members.Delete(edit, name.Name)
+		x.members.Put(edit, e.tierName(), members)
+		if members.Len() == 0 {
+			x.members.Delete(edit, e.tierName())
+		}
+	}
+	for r, denyMissing := range e.counting {
+		if r.Scope == limit.ScopeGlobal {
+			x.global.release(edit, globalKey{r.Tier, r.Name, r.ID()})
+		}
+		if e.client {
+			kind := kindOf(r, denyMissing)
+			rules := x.own.Get(kind)
+			rules.release(edit, r.ID())
+			x.own.Put(edit, kind, rules)
+			if rules.Len() == 0 {
+				x.own.Delete(edit, kind)
+			}
+		}
+	}
+}
+
+// Clients returns how many clients have the tier.
+func (s *Set) Clients(tier string) int {
+	if tier != "" {
+		members := s.index.members.Get(tier)
+		return members.Len()
+	}
+	without := s.clients.Len()
+	for _, members := range s.index.members.All() {
+		without -= members.Len()
+	}
+	return without
+}
+
+// ClientsOf yields the ids of the clients that have the tier, in no particular order.
+func (s *Set) ClientsOf(tier string) iter.Seq[string] {
+	members := s.index.members.Get(tier)
+	return members.Keys()
+}
+
+// GlobalRule returns the rule with scope: global that has this Tier, Name and ID, or nil.
+func (s *Set) GlobalRule(tier, name string, id limit.RuleID) *limit.Rule {
+	return s.index.global.Get(globalKey{tier, name, id}).value
+}
+
+// HasGlobalRules reports whether any rule has scope: global.
+func (s *Set) HasGlobalRules() bool { return s.index.global.Len() > 0 }
+
+// Size of the sample of the clients' own rules.
+const (
+	sampledKinds   = 1000
+	sampledPerKind = 2 // enough to tell that clients have different limits under one name
+)
+
+// SampleRules is like Rules, but it yields only a sample of the clients' own rules, so its cost does
+// not depend on the number of clients. The sample has each name, up to 1,000 names. With each rule
+// comes whether it has on_missing: deny.
+func (s *Set) SampleRules() iter.Seq2[*limit.Rule, bool] {
+	return func(yield func(*limit.Rule, bool) bool) {
+		_ = s.rulesOfKind(TierEntity, yield) && s.index.sample(yield) && s.rulesOfKind(DomainEntity, yield)
+	}
+}
+
+func (s *Set) rulesOfKind(kind EntityKind, yield func(*limit.Rule, bool) bool) bool {
+	for _, e := range s.entities(kind) {
+		for r, denyMissing := range e.counting {
+			if !yield(r, denyMissing) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func (x *index) sample(yield func(*limit.Rule, bool) bool) bool {
+	kinds := 0
+	for kind, rules := range x.own.All() {
+		taken := 0
+		for _, r := range rules.All() {
+			if !yield(r.value, kind.denyMissing) {
+				return false
+			}
+			taken++
+			if taken == sampledPerKind {
+				break
+			}
+		}
+		kinds++
+		if kinds == sampledKinds {
+			break
+		}
+	}
+	return true
+}

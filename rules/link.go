@@ -1,0 +1,130 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// linkWarnings returns the sorted warnings about entities that do not fit together.
+func (s *Set) linkWarnings() (warnings []string) {
+	for name := range s.tiers {
+		warnings = append(warnings, s.tierWarnings(name)...)
+	}
+	for id := range s.clients.Keys() {
+		warnings = append(warnings, s.clientWarnings(id)...)
+	}
+	slices.Sort(warnings)
+	return warnings
+}
+
+// newLinkWarnings returns the linkWarnings that the changes have brought. It visits only the entities
+// that the changes can affect.
+func (s *Set) newLinkWarnings(before *Set, changes map[EntityName][]byte) (warnings []string) {
+	compare := func(was, is []string) {
+		for _, w := range is {
+			if !slices.Contains(was, w) {
+				warnings = append(warnings, w)
+			}
+		}
+	}
+	_, regionsChanged := changes[EntityName{RegionsEntity, RegionList}]
+	for name := range s.tiers {
+		_, changed := changes[EntityName{TierEntity, name}]
+		if changed || regionsChanged {
+			compare(before.tierWarnings(name), s.tierWarnings(name))
+		}
+	}
+	affected := s.clients.Keys()
+	if !regionsChanged {
+		affected = slices.Values(s.affectedClients(before, changes))
+	}
+	for id := range affected {
+		is := s.clientWarnings(id)
+		if len(is) > 0 {
+			compare(before.clientWarnings(id), is)
+		}
+	}
+	slices.Sort(warnings)
+	return warnings
+}
+
+// affectedClients returns the clients that may have new warnings after changes of tiers and clients.
+func (s *Set) affectedClients(before *Set, changes map[EntityName][]byte) (ids []string) {
+	for name := range changes {
+		if name.Kind == ClientEntity {
+			ids = append(ids, name.Name)
+			ids = append(ids, s.networks.displaced(&before.networks, name.Name)...)
+		}
+	}
+	for tier, members := range s.index.members.All() {
+		state := s.stateOf(tier)
+		if state != tierLimits && state != before.stateOf(tier) {
+			ids = slices.AppendSeq(ids, members.Keys())
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// tierState says what a tier means for its clients.
+type tierState uint8
+
+const (
+	tierLimits  tierState = iota // it has rules, or the default tier has
+	tierEmpty                    // neither has rules
+	tierMissing                  // it does not exist
+)
+
+func (s *Set) stateOf(name string) tierState {
+	tier := s.tiers[name]
+	switch {
+	case !tier.exists():
+		return tierMissing
+	case len(tier.rules) > 0 || s.defaultTier.exists() && len(s.defaultTier.rules) > 0:
+		return tierLimits
+	}
+	return tierEmpty
+}
+
+// tierWarnings warns of global rules without fitting regions, and of a name that is easily
+// confused with "default".
+func (s *Set) tierWarnings(name string) []string {
+	at, e := EntityName{TierEntity, name}, s.tiers[name]
+	if !e.exists() {
+		return nil
+	}
+	warnings := s.scopeWarnings(at, e)
+	if name != DefaultTier && strings.EqualFold(name, DefaultTier) {
+		warnings = append(warnings, fmt.Sprintf("%s: is not the tier of requests that name none: that is %q, in small letters", at.label(), DefaultTier))
+	}
+	return warnings
+}
+
+// clientWarnings warns of global rules without fitting regions, of an entry that applies to no
+// request, and of a tier that does not exist or limits nothing.
+func (s *Set) clientWarnings(id string) []string {
+	at, e := EntityName{ClientEntity, id}, s.clients.Get(id)
+	if !e.exists() {
+		return nil
+	}
+	warnings := s.scopeWarnings(at, e)
+	entry, unused := s.networks.unused(id)
+	if unused {
+		warnings = append(warnings, entry.warning())
+	}
+	if e.tierName() == "" {
+		return warnings
+	}
+	if e.secret {
+		at.Name = hiddenKey
+	}
+	state := s.stateOf(e.tierName())
+	switch {
+	case state == tierMissing:
+		warnings = append(warnings, fmt.Sprintf("%s: tier: %q does not exist; the tier %s applies", at.label(), e.tierName(), DefaultTier))
+	case state == tierEmpty && len(e.rules) == 0:
+		warnings = append(warnings, fmt.Sprintf("%s: tier: %q has no rules, and nor has the tier %s: nothing limits the client", at.label(), e.tierName(), DefaultTier))
+	}
+	return warnings
+}
