@@ -16,14 +16,7 @@ type parts struct {
 	kept    *History // what the record says; nil: there is none
 	history *History // with the Set's list as its latest; nil: the cluster is no region
 
-	rules  sync.Map // of *part, by the whole *limit.Rule
-	global func() map[ruleKey]*limit.Rule
-}
-
-// ruleKey is a global rule as another region names it.
-type ruleKey struct {
-	tier, name string
-	id         limit.RuleID
+	rules sync.Map // of *part, by the whole *limit.Rule
 }
 
 // part is a rule to decide by, until its part is looked at again.
@@ -36,7 +29,7 @@ type part struct {
 // newParts takes the cluster for the region that its record names, so that a node with another setting or none
 // decides as the others do. The setting renames it only once that name has left the list.
 func newParts(now int64, region string, set *rules.Set, record []byte) *parts {
-	p := &parts{set: set, record: record, global: sync.OnceValue(func() map[ruleKey]*limit.Rule { return globalRules(set) })}
+	p := &parts{set: set, record: record}
 	p.kept, _ = parseHistory(record) // one that cannot be read is replaced
 	switch weights := rules.Weights(set.Regions()); {
 	case len(weights) == 0:
@@ -47,16 +40,6 @@ func newParts(now int64, region string, set *rules.Set, record []byte) *parts {
 		p.history = p.kept.with(now, weights)
 	}
 	return p
-}
-
-func globalRules(set *rules.Set) map[ruleKey]*limit.Rule {
-	global := map[ruleKey]*limit.Rule{}
-	for rule := range set.Rules() {
-		if rule.Scope == limit.ScopeGlobal {
-			global[ruleKey{rule.Tier, rule.Name, rule.ID()}] = rule
-		}
-	}
-	return global
 }
 
 // lists reports whether the region is on the list, and not gone.
@@ -116,11 +99,12 @@ func (r *Regions) Part(whole *limit.Rule) *limit.Rule { return r.current().of(r.
 // rules, and bring none: what they say cannot make this region's part larger, or touch another limit.
 func (r *Regions) PartFor(counter []byte, whole limit.RuleID) *limit.Rule {
 	name, err := rules.DescribeCounter(counter)
-	key, p := ruleKey{name: name.Rule, id: whole}, r.current()
+	tier, p := "", r.current()
 	if name.Of.Kind == rules.TierEntity {
-		key.tier = name.Of.Name
+		tier = name.Of.Name
 	}
-	if rule := p.global()[key]; rule != nil && err == nil && !name.ByAddress && p.history != nil {
+	rule := p.set.GlobalRule(tier, name.Rule, whole)
+	if rule != nil && err == nil && !name.ByAddress && p.history != nil {
 		return p.of(r.cfg.Now(), rule)
 	}
 	return nil

@@ -41,7 +41,7 @@ func (r *Regions) Status() *status.Region {
 func (r *Regions) Warnings() []string {
 	p := r.current()
 	switch err := *r.unwritten.Load(); {
-	case len(p.set.Regions()) == 0 && p.history != nil && len(p.global()) > 0:
+	case len(p.set.Regions()) == 0 && p.history != nil && p.set.HasGlobalRules():
 		return []string{"the rules list no regions any more, and this cluster keeps its part of global limits; for the whole, leave out their scope"}
 	case len(p.set.Regions()) == 0:
 	case err != nil && !errors.Is(err, live.ErrNoRules):

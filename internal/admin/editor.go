@@ -2,11 +2,11 @@ package admin
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
 	"sync"
 
 	"github.com/dustin/go-humanize/english"
@@ -210,20 +210,17 @@ func FieldLine(field, text string) string {
 // maxNamed is how many clients an error lists at most.
 const maxNamed = 100
 
-// inUse returns an error with the clients that have the tier.
+// inUse returns an error with some of the clients that have the tier.
 func inUse(set *rules.Set, tier string) error {
 	r := &adminfront.Refusal{Clients: []string{}}
-	n := 0
-	for name, body := range set.Entities() {
-		var entry struct{ Tier string }
-		if name.Kind != rules.ClientEntity || json.Unmarshal(body, &entry) != nil || entry.Tier != tier {
-			continue
+	for id := range set.ClientsOf(tier) {
+		if len(r.Clients) == maxNamed {
+			break
 		}
-		if n++; n <= maxNamed {
-			r.Clients = append(r.Clients, name.Name)
-		}
+		r.Clients = append(r.Clients, id)
 	}
-	r.Problem = front.NewProblem(http.StatusConflict, "tier", fmt.Sprintf("%s in this tier; give them another one first", english.Plural(n, "client", "")))
+	slices.Sort(r.Clients)
+	r.Problem = front.NewProblem(http.StatusConflict, "tier", fmt.Sprintf("%s in this tier; give them another one first", english.Plural(set.Clients(tier), "client", "")))
 	return r
 }
 

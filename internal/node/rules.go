@@ -3,10 +3,8 @@ package node
 import (
 	"cmp"
 	"context"
-	"iter"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"
@@ -144,7 +142,7 @@ func (n *Node) newRules() *live.Rules {
 		Birth:      n.newborn,
 		Peers:      rulePeers{n},
 		Announce:   n.announceRules,
-		Prepare:    n.prepareRules,
+		Prepare:    (&preparer{node: n, set: new(rules.Set)}).prepare,
 		Logger:     n.cfg.Logger,
 	})
 }
@@ -175,36 +173,4 @@ func (n *Node) announceRules(s membership.RulesSummary) {
 	if err := n.gossip.Load().Update(func(m *membership.Member) { m.Rules = s }); err != nil {
 		n.cfg.Logger.Debug("the others were not told of changed rules", "error", err)
 	}
-}
-
-// prepareRules has the table learn the rules in force before another node asks by them,
-// which spares that node to send them; and their metrics begin.
-func (n *Node) prepareRules(set *rules.Set) {
-	n.metrics.RulesChanged()
-	n.regions.RulesChanged()
-	first := append(firstOf(set.Rules(), learnAhead), firstOf(set.AddressLimits(), learnAhead)...)
-	var learnt []*limit.Rule
-	for _, rule := range first {
-		learnt = append(learnt, n.partOf(rule))
-	}
-	for _, name := range set.Domains() {
-		learnt = append(learnt, set.Domain(name).AuxiliaryRules()...)
-	}
-	n.table.Learn(learnt...)
-	n.metrics.RulesKnown(first, firstOf(set.DenyingMissing(), learnAhead))
-}
-
-// learnAhead is how many rules are learnt ahead. A table forgets rules that no
-// counter uses when it has many more.
-const learnAhead = 10_000
-
-func firstOf(rules iter.Seq[*limit.Rule], most int) []*limit.Rule {
-	var first []*limit.Rule
-	for r := range rules {
-		if len(first) == most {
-			break
-		}
-		first = append(first, r)
-	}
-	return first
 }

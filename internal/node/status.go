@@ -33,9 +33,10 @@ func (n *Node) Status(ctx context.Context) status.Cluster {
 		})
 	}
 	asking.Wait()
+	sample, _ := sampleOf(n.Rules())
 	survey := watch.Survey{
 		Cluster: n.cfg.Cluster, Node: n.Name(), Time: time.Now(), Expect: n.cfg.Expect,
-		Rules: firstOf(n.Rules().Rules(), learnAhead), Answers: answers,
+		Rules: sample, Answers: answers,
 	}
 	return survey.Status()
 }

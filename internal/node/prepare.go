@@ -1,0 +1,93 @@
+package node
+
+import (
+	"slices"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+const (
+	// learnAhead is how many rules of one change the table learns before a check needs them. A table
+	// forgets rules that no counter uses when it has many more.
+	learnAhead = 10_000
+	// maxForgotten is after how many replaced rules the metrics drop all the rules that they have
+	// cached. A check that runs during a change may cache a replaced rule again.
+	maxForgotten = 50_000
+)
+
+// preparer tells the parts of a node about changed rules. It looks only at what has changed, so its
+// cost does not depend on the number of clients.
+type preparer struct {
+	node      *Node
+	set       *rules.Set    // the rules that were prepared last
+	sample    []*limit.Rule // of set, as the metrics know it
+	forgotten int           // rules, since the metrics last dropped all
+}
+
+// prepare has the table learn new rules before another node asks by them, which spares that node
+// to send them, and starts their metrics.
+func (p *preparer) prepare(set *rules.Set) {
+	var old, added, addedByClients []*limit.Rule
+	for name := range rules.Changed(p.set, set) {
+		old = slices.AppendSeq(old, p.set.RulesOf(name))
+		if name.Kind == rules.ClientEntity {
+			addedByClients = slices.AppendSeq(addedByClients, set.RulesOf(name))
+		} else {
+			added = slices.AppendSeq(added, set.RulesOf(name))
+		}
+	}
+	old = slices.AppendSeq(old, p.set.AddressLimits())
+	added = append(added, addedByClients...)
+	p.node.regions.RulesChanged()
+	p.learn(set, added[:min(len(added), learnAhead)])
+	p.forget(old)
+	p.startMetrics(set)
+	p.set = set
+}
+
+func (p *preparer) learn(set *rules.Set, added []*limit.Rule) {
+	var learnt []*limit.Rule
+	for _, rule := range slices.AppendSeq(added, set.AddressLimits()) {
+		learnt = append(learnt, p.node.partOf(rule))
+	}
+	for _, name := range set.Domains() {
+		learnt = append(learnt, set.Domain(name).AuxiliaryRules()...)
+	}
+	p.node.table.Learn(learnt...)
+}
+
+// forget lets the metrics release replaced rules. Domains and regions derive rules that the Set does
+// not list, so with those the metrics drop all.
+func (p *preparer) forget(old []*limit.Rule) {
+	p.forgotten += len(old)
+	if p.forgotten < maxForgotten && !p.set.HasGlobalRules() && len(p.set.Domains()) == 0 {
+		p.node.metrics.ForgetRules(old)
+		return
+	}
+	p.forgotten = 0
+	p.node.metrics.RulesChanged()
+}
+
+func (p *preparer) startMetrics(set *rules.Set) {
+	sample, denying := sampleOf(set)
+	sample = slices.AppendSeq(sample, set.AddressLimits())
+	if !slices.Equal(sample, p.sample) {
+		p.sample = sample
+		p.node.metrics.RulesKnown(sample, denying)
+	}
+}
+
+// sampleOf returns up to learnAhead rules that stand for all, and those of them with on_missing: deny.
+func sampleOf(set *rules.Set) (sample, denying []*limit.Rule) {
+	for rule, denyMissing := range set.SampleRules() {
+		if len(sample) == learnAhead {
+			break
+		}
+		sample = append(sample, rule)
+		if denyMissing {
+			denying = append(denying, rule)
+		}
+	}
+	return sample, denying
+}
