@@ -116,7 +116,7 @@ func TestRulesOfWhoHasNoneAndOfWhoIsGone(t *testing.T) {
 
 // stuck is a giver that does not come to an answer.
 type stuck struct {
-	*live.Store
+	rulesrpc.Giver
 	free chan struct{}
 }
 

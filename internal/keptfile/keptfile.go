@@ -1,4 +1,4 @@
-// Package keptfile keeps small files whose loss a node would notice. A file is replaced as a whole:
+// Package keptfile keeps files whose loss a node would notice. A file is replaced as a whole:
 // whenever the machine stops, the new one or the one before is there, complete. One that was
 // damaged later is noticed by its checksum, and the one before is read instead.
 package keptfile
@@ -12,12 +12,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 )
 
 // The files beside the one itself. The damaged one is kept, to be looked into.
 const (
 	beforeSuffix = ".before"
 	newSuffix    = ".new"
+	spareSuffix  = ".spare" // see Growing
 	badSuffix    = ".damaged"
 )
 
@@ -27,6 +29,7 @@ type File struct {
 	format    string
 	most      int64
 	disk      disk
+	screen    func() io.Writer
 }
 
 // disk is what a Save asks of the operating system. Tests have one that fails.
@@ -39,7 +42,14 @@ type disk struct {
 // line of the file is format, like "ringlimit-rules/1", and the checksum of the content. Load reads
 // no more than most bytes.
 func In(dir, name, format string, most int64) File {
-	return File{dir, name, format, most, disk{os.Rename, syncDir}}
+	return File{dir, name, format, most, disk{os.Rename, syncDir}, func() io.Writer { return io.Discard }}
+}
+
+// Screened returns the File with a check of the content that Load makes before it reads the content into
+// memory. Load copies the content to a new screen, whose error says that the content is wrong.
+func (f File) Screened(screen func() io.Writer) File {
+	f.screen = screen
+	return f
 }
 
 // Path is where the file is.
@@ -48,10 +58,15 @@ func (f File) Path() string { return filepath.Join(f.dir, f.name) }
 // Save replaces the content. An error means that a restart finds what was there before, or says
 // that it may not.
 func (f File) Save(content []byte) error {
-	fresh := f.Path() + newSuffix
-	if err := writeSynced(fresh, append(f.header(content), content...)); err != nil {
+	if _, err := writeSynced(f.Path()+newSuffix, f.header(content), content); err != nil {
 		return err
 	}
+	return f.install()
+}
+
+// install makes the new file the current one, and the current file the one before.
+func (f File) install() error {
+	fresh := f.Path() + newSuffix
 	err := f.disk.rename(f.Path(), f.Path()+beforeSuffix)
 	replaces := err == nil
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -80,13 +95,25 @@ func (f File) undo(replaced bool) (err error) {
 	return errors.Join(err, f.disk.sync(f.dir))
 }
 
-func writeSynced(path string, data []byte) error {
+// writeSynced creates a file. It does not overwrite an old one, which another process may be reading.
+func writeSynced(path string, header, content []byte) (fs.FileInfo, error) {
+	_ = syscall.Unlink(path) // if that matters, the next step fails
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	_, err = file.Write(data)
-	return errors.Join(err, file.Sync(), file.Close())
+	_, err = file.Write(header)
+	if err == nil {
+		_, err = file.Write(content)
+	}
+	return finish(file, err)
+}
+
+// finish syncs and closes a file whose writes returned writeErr.
+func finish(file *os.File, writeErr error) (fs.FileInfo, error) {
+	syncErr := file.Sync()
+	info, statErr := file.Stat()
+	return info, errors.Join(writeErr, syncErr, statErr, file.Close())
 }
 
 // syncDir makes renames last.
@@ -132,27 +159,54 @@ func (f File) read(path string, parse func(content []byte) error) error {
 		return err
 	}
 	defer file.Close()
-	data, err := io.ReadAll(io.LimitReader(file, f.most+1))
-	if err != nil {
+	lockToRead(file)
+	content, err := f.content(file)
+	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
 		return err
 	}
-	if err := f.parse(data, parse); err != nil {
+	if err == nil {
+		err = parse(content)
+	}
+	if err != nil {
 		return fmt.Errorf("%s %w: %w", path, errDamaged, err)
 	}
 	return nil
 }
 
-func (f File) parse(data []byte, parse func(content []byte) error) error {
-	if int64(len(data)) > f.most {
-		return fmt.Errorf("it has more than %d bytes", f.most)
+// content returns what follows the header. It takes memory for that only after the file has passed all
+// checks.
+func (f File) content(file *os.File) ([]byte, error) {
+	header := make([]byte, len(f.header(nil)))
+	if _, err := file.ReadAt(header, 0); err != nil && err != io.EOF {
+		return nil, err
 	}
-	_, content, _ := bytes.Cut(data, []byte("\n"))
-	if !bytes.HasPrefix(data, f.header(content)) {
-		return fmt.Errorf("it does not begin with %s and the SHA-256 of the rest", f.format)
+	info, err := file.Stat()
+	if err != nil {
+		return nil, err
 	}
-	return parse(content)
+	if info.Size() > f.most {
+		return nil, fmt.Errorf("it has more than %d bytes", f.most)
+	}
+	wrongHeader := fmt.Errorf("it does not begin with %s and the SHA-256 of the rest", f.format)
+	size := info.Size() - int64(len(header))
+	if size < 0 || !bytes.HasPrefix(header, []byte(f.format+" ")) {
+		return nil, wrongHeader
+	}
+	sum := sha256.New()
+	if _, err := io.Copy(io.MultiWriter(f.screen(), sum), io.NewSectionReader(file, int64(len(header)), size)); err != nil {
+		return nil, err
+	}
+	if !bytes.Equal(header, f.headerOf(sum.Sum(nil))) {
+		return nil, wrongHeader
+	}
+	content := make([]byte, size)
+	_, err = file.ReadAt(content, int64(len(header)))
+	return content, err
 }
 
 func (f File) header(content []byte) []byte {
-	return fmt.Appendf(nil, "%s %x\n", f.format, sha256.Sum256(content))
+	sum := sha256.Sum256(content)
+	return f.headerOf(sum[:])
 }
+
+func (f File) headerOf(sum []byte) []byte { return fmt.Appendf(nil, "%s %x\n", f.format, sum) }

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
+	"slices"
 
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
@@ -44,17 +45,50 @@ func (s *Store) applied(c *configured) (all, inForce bool, records uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, tracked := s.entries[trackedRecord]
+	if slices.ContainsFunc(s.unappliedOf(c), func(name rules.EntityName) bool { return s.clientDiffers(c, name) }) {
+		return false, false, s.records // a shortcut: there may be many
+	}
 	changes := s.changedBy(c, nil)
 	inForce = true
 	for name, body := range onlyRules(changes) {
 		inForce = inForce && bytes.Equal(body, s.entries[name].Body)
 	}
-	for name, e := range s.entries {
-		if _, ok := recorded(name); ok {
-			records += e.hash
+	return tracked && len(changes) == 0, inForce, s.records
+}
+
+// clientDiffers reports whether name is a client that c has in another form than the store. s.mu is held.
+func (s *Store) clientDiffers(c *configured, name rules.EntityName) bool {
+	body, _ := c.set.Entity(name)
+	return name.Kind == rules.ClientEntity && !bytes.Equal(body, s.entries[name].Body)
+}
+
+// unapplied caches the result of unappliedOf. Changes by the API leave the file records alone, so they
+// do not cause another search.
+type unapplied struct {
+	of      *configured
+	records uint64
+	names   []rules.EntityName
+}
+
+// unappliedOf returns the entities whose file records differ from c. s.mu is held.
+func (s *Store) unappliedOf(c *configured) []rules.EntityName {
+	if s.unapplied.of == c && s.unapplied.records == s.records {
+		return s.unapplied.names
+	}
+	var names []rules.EntityName
+	for name, said := range c.said {
+		if !bytes.Equal(s.entries[fileRecord(name)].Body, said) {
+			names = append(names, name)
 		}
 	}
-	return tracked && len(changes) == 0, inForce, records
+	for record, e := range s.entries {
+		name, isFileRecord := recorded(record)
+		if isFileRecord && e.Body != nil && c.said[name] == nil {
+			names = append(names, name)
+		}
+	}
+	s.unapplied = unapplied{c, s.records, names}
+	return names
 }
 
 // tracks says whether it is known what was applied to each entity; see trackedRecord.
@@ -88,21 +122,14 @@ func (s *Store) applyConfigured(c, was *configured) ([]rules.Change, error) {
 // changedBy is the writes by which the rules follow c, records included. s.mu is held.
 func (s *Store) changedBy(c, was *configured) map[rules.EntityName][]byte {
 	changes := map[rules.EntityName][]byte{}
-	for name, said := range c.said {
-		if was != nil && bytes.Equal(was.said[name], said) || bytes.Equal(s.entries[fileRecord(name)].Body, said) {
+	for _, name := range s.unappliedOf(c) {
+		said := c.said[name] // nil: the entity is to be deleted
+		if was != nil && bytes.Equal(was.said[name], said) {
 			continue
 		}
-		changes[name], _ = c.set.Entity(name)
 		changes[fileRecord(name)] = said
-	}
-	for record, e := range s.entries {
-		name, ok := recorded(record)
-		if !ok || e.Body == nil || c.said[name] != nil || was != nil && was.said[name] == nil {
-			continue
-		}
-		changes[record] = nil
-		if s.entries[name].Body != nil {
-			changes[name] = nil
+		if said != nil || s.entries[name].Body != nil {
+			changes[name], _ = c.set.Entity(name)
 		}
 	}
 	s.addTiersNeeded(c, changes)

@@ -3,16 +3,94 @@ package live
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
+	"io"
+	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/keptfile"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
 // FileIn is the file in a data directory in which a store outlives its node. After its first
-// line it has a JSON array of all entries.
+// line it has a JSON array of entries. A name may occur more than once; its latest entry counts.
 func FileIn(dir string) keptfile.File {
-	const most = 6*MaxBytes + MaxEntries*256 // JSON may escape a byte by six
-	return keptfile.In(dir, "replicated-rules", "ringlimit-rules/1", most)
+	file := keptfile.In(dir, "replicated-rules", "ringlimit-rules/1", maxFileBytes)
+	return file.Screened(func() io.Writer { return new(screen) })
+}
+
+// arrayEnd ends what encode returns for one entry or more.
+const arrayEnd = "\n]\n"
+
+// entryOverhead is about how many bytes an entry takes in the file besides its name and body.
+const entryOverhead = 128
+
+// volume is an amount of entries.
+type volume struct{ entries, bytes int }
+
+func volumeOf(entries []Entry) volume {
+	v := volume{entries: len(entries)}
+	for _, e := range entries {
+		v.bytes += e.size() + entryOverhead
+	}
+	return v
+}
+
+// storeFile keeps the entries of a store. It appends changes to the file, and writes the file whole
+// when half of it is superseded. So the average cost of a change does not depend on the number of entries.
+type storeFile struct {
+	store   *Store
+	file    *keptfile.Growing
+	written volume // in the file, superseded entries included
+}
+
+// load returns the entries of the file.
+func (f *storeFile) load() (entries []Entry, warnings []string, err error) {
+	warnings, err = f.file.Load(func(content []byte) (err error) {
+		entries, err = decode(content)
+		return err
+	})
+	f.written = volumeOf(entries)
+	return entries, warnings, err
+}
+
+// save writes changes that the store does not have yet. The store's mu is held.
+func (f *storeFile) save(changed []Entry) error {
+	more := volumeOf(changed)
+	grown := volume{f.written.entries + more.entries, f.written.bytes + more.bytes}
+	if f.worthAppending(more, grown) && f.supersede(changed) {
+		err := f.file.Append(encodeMore(changed))
+		if !errors.Is(err, keptfile.ErrCannotAppend) {
+			f.written = grown
+			return err
+		}
+	}
+	all := f.store.all(changed)
+	f.written = volumeOf(all)
+	return f.file.Save(encode(all))
+}
+
+// worthAppending is false if the file would be twice as large as needed. It is also false for a large
+// change, because the change after it would have to write it a second time.
+func (f *storeFile) worthAppending(more, grown volume) bool {
+	entries := len(f.store.entries)
+	needed := f.store.bytes + entries*entryOverhead
+	return grown.entries <= 2*entries && grown.bytes <= 2*needed && more.bytes <= needed/8
+}
+
+// supersede reports whether a reader would prefer the changes to the entries that the file has.
+func (f *storeFile) supersede(changed []Entry) bool {
+	return !slices.ContainsFunc(changed, func(e Entry) bool { return !f.store.lacks(e.Stamp()) })
+}
+
+// encodeMore returns entries as they are inserted at the end of the array.
+func encodeMore(entries []Entry) []byte {
+	packed := make([]Entry, len(entries))
+	for i, e := range entries {
+		packed[i] = e.packed()
+	}
+	more := bytes.TrimSuffix(encode(packed), []byte(arrayEnd))
+	more[0] = ',' // in place of the opening bracket
+	return more
 }
 
 // entryJSON is an entry in the file. The body is a string, so that not a byte of

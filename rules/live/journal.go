@@ -8,7 +8,9 @@ import "github.com/ringlimit/ringlimit/rules"
 // all that there is.
 type journal struct {
 	moments []moment
-	names   int // in all moments
+	names   int            // in all moments
+	dropped int            // moments, ever
+	places  map[uint64]int // of the digests in moments, plus dropped
 }
 
 type moment struct {
@@ -16,29 +18,36 @@ type moment struct {
 	names  []rules.EntityName
 }
 
-// Bounds on a journal, and so on what a look at it costs.
+// Bounds on a journal. A node that is further behind compares all entries, which takes about as long
+// as making this many changes.
 const (
-	maxMoments = 256
-	maxChanged = 4096 // names, unless the newest change alone has more
+	maxMoments = 16_384
+	maxChanged = 32_768 // names, unless the newest change alone has more
 )
 
 func (j *journal) note(digest uint64, names []rules.EntityName) {
+	if j.places == nil {
+		j.places = map[uint64]int{}
+	}
+	j.places[digest] = j.dropped + len(j.moments)
 	j.moments = append(j.moments, moment{digest, names})
 	j.names += len(names)
 	for len(j.moments) > maxMoments || j.names > maxChanged && len(j.moments) > 1 {
+		delete(j.places, j.moments[0].digest)
 		j.names -= len(j.moments[0].names)
+		j.moments[0] = moment{}
 		j.moments = j.moments[1:]
+		j.dropped++
 	}
 }
 
 // find is the place of a digest; negative: it is not known (any more).
 func (j *journal) find(digest uint64) int {
-	for i := len(j.moments) - 1; i >= 0; i-- {
-		if j.moments[i].digest == digest {
-			return i
-		}
+	place, known := j.places[digest]
+	if !known {
+		return -1
 	}
-	return -1
+	return place - j.dropped
 }
 
 // since names what changed from moment i on.

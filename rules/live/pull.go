@@ -130,10 +130,13 @@ func (p *puller) differing(members []membership.Member) (differ []membership.Mem
 	present := map[membership.NodeID]bool{}
 	for _, m := range members {
 		present[m.ID] = true
-		if !p.includes(m) {
+		if p.includes(m) {
+			p.store.noteAnnounced(m.ID, m.Rules.Digest)
+		} else {
 			differ = append(differ, m)
 		}
 	}
+	p.store.forgetAbsent(present)
 	for id, s := range p.peers {
 		if !present[id] && !s.busy {
 			delete(p.peers, id)
@@ -194,6 +197,7 @@ func (p *puller) take(r pulled) {
 	s.busy = false
 	if r.err == nil {
 		s.included, s.told = [2]uint64{r.asked, r.digest}, ""
+		p.store.notePulled(r.from, r.digest)
 		return
 	}
 	s.retry = time.Now().Add(pullRetry)

@@ -82,9 +82,9 @@ func (s *Store) Clusters() []string {
 
 // clusters is Clusters. s.mu is held.
 func (s *Store) clusters() (ids []string) {
-	for name, e := range s.entries {
-		if name.Kind == clusterRecord && e.Body != nil {
-			ids = append(ids, name.Name)
+	for id := range s.clusterIDs {
+		if s.entries[clusterOf(id)].Body != nil {
+			ids = append(ids, id)
 		}
 	}
 	slices.Sort(ids)

@@ -3,19 +3,20 @@ package live
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
 // Store is one node's copy of the cluster's rules. It is safe for concurrent use.
 type Store struct {
 	node    string
-	keep    func([]Entry) error
+	keep    func(changed []Entry) error // nil: there is no data directory
 	rules   atomic.Pointer[rules.Set]
 	summary atomic.Pointer[Summary]
 	changed chan struct{}
@@ -27,6 +28,11 @@ type Store struct {
 	held    int // tiers and clients among the entries, deleted ones included
 	journal journal
 	history history
+
+	records    uint64          // digest of the file records
+	clusterIDs map[string]bool // names of the cluster records, deleted ones included
+	unapplied  unapplied
+	included   map[membership.NodeID]memberDigests
 }
 
 // stored is an entry and what is computed once.
@@ -39,6 +45,7 @@ type stored struct {
 // NewStore makes an empty store for the node of this name.
 func NewStore(node string) *Store {
 	s := &Store{node: node, changed: make(chan struct{}, 1), room: room{MaxEntries, MaxBytes}, entries: map[rules.EntityName]stored{}}
+	s.clusterIDs, s.included = map[string]bool{}, map[membership.NodeID]memberDigests{}
 	s.rules.Store(new(rules.Set))
 	s.summary.Store(new(Summary))
 	return s
@@ -49,25 +56,21 @@ func NewStore(node string) *Store {
 // strings are warnings to log; the error means that the file cannot be used, and
 // that nothing was read.
 func (s *Store) keepIn(dir string) (warnings []string, err error) {
-	f := FileIn(dir)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	var entries []Entry
-	warnings, err = f.Load(func(content []byte) (err error) {
-		entries, err = decode(content)
-		return err
-	})
+	f := &storeFile{store: s, file: FileIn(dir).Growing(arrayEnd)}
+	entries, warnings, err := f.load()
 	if err != nil {
 		return warnings, err
 	}
 	_, more, err := s.Merge(entries)
 	if err != nil {
-		return warnings, fmt.Errorf("%s: %w", f.Path(), err)
+		return warnings, fmt.Errorf("%s: %w", FileIn(dir).Path(), err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.keep = func(entries []Entry) error { return f.Save(encode(entries)) }
+	s.keep = f.save
 	return append(warnings, more...), nil
 }
 
@@ -98,16 +101,21 @@ func (s *Store) Get(name rules.EntityName) (Entry, bool) {
 
 // all is every entry as it is kept, with changed in the place of what was, by name. s.mu is held.
 func (s *Store) all(changed []Entry) []Entry {
-	next := make(map[rules.EntityName]Entry, len(s.entries)+len(changed))
-	for name, e := range s.entries {
-		next[name] = e.packed()
-	}
+	all := make([]Entry, 0, len(s.entries)+len(changed))
+	replaced := make(map[rules.EntityName]bool, len(changed))
 	for _, e := range changed {
-		next[e.Name] = e.packed()
+		all = append(all, e.packed())
+		replaced[e.Name] = true
 	}
-	return slices.SortedFunc(maps.Values(next), func(a, b Entry) int {
-		return cmp.Or(cmp.Compare(a.Name.Kind, b.Name.Kind), cmp.Compare(a.Name.Name, b.Name.Name))
+	for name, e := range s.entries {
+		if !replaced[name] {
+			all = append(all, e.packed())
+		}
+	}
+	slices.SortFunc(all, func(a, b Entry) int {
+		return cmp.Or(strings.Compare(string(a.Name.Kind), string(b.Name.Kind)), strings.Compare(a.Name.Name, b.Name.Name))
 	})
+	return all
 }
 
 // save writes what is to come. s.mu is held.
@@ -115,7 +123,7 @@ func (s *Store) save(changed []Entry) error {
 	if s.keep == nil {
 		return nil
 	}
-	return s.keep(s.all(changed))
+	return s.keep(changed)
 }
 
 // fits says whether there is room for changed too. What makes the store no larger
@@ -153,6 +161,13 @@ func (s *Store) install(changed []Entry, set *rules.Set) {
 			s.held++
 		}
 		s.bytes += e.size()
+		_, isFileRecord := recorded(e.Name)
+		if isFileRecord {
+			s.records += next.hash - old.hash
+		}
+		if e.Name.Kind == clusterRecord {
+			s.clusterIDs[e.Name.Name] = true
+		}
 		now.Digest += next.hash - old.hash
 		now.Version = max(now.Version, e.Version.Count)
 		names = append(names, e.Name)

@@ -1993,7 +1993,8 @@ type RulesRequest struct {
 	// Of all that it has; in the first message only.
 	Digest uint64 `protobuf:"fixed64,1,opt,name=digest,proto3" json:"digest,omitempty"`
 	// In later messages: entities, the versions that it has of them, and sums of their contents.
-	// The lists have the same length.
+	// The lists have the same length. In the first message, sums has other digests whose entities
+	// the caller has; the answer may be what was written since any of them.
 	Kinds         [][]byte `protobuf:"bytes,2,rep,name=kinds,proto3" json:"kinds,omitempty"`
 	Names         [][]byte `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`
 	Counts        []uint64 `protobuf:"varint,4,rep,packed,name=counts,proto3" json:"counts,omitempty"`

@@ -1,8 +1,8 @@
 // Package rulesrpc has a node ask another one for the rules that it lacks. What is lacking,
 // and what becomes of it, is for package rules/live to say.
 //
-//	1  Ask   sends the digest of all that the caller has
-//	2  Give  there: sends what was written since, if it knows that digest
+//	1  Ask   sends the digest of all that the caller has, and other digests that it includes
+//	2  Give  there: sends what was written since, if it knows one of them
 //	3  Ask   if not: sends what it has, entity by entity
 //	4  Give  sends what the caller has in an older version, or not at all
 package rulesrpc
@@ -30,11 +30,11 @@ type Giver interface {
 
 // Give answers a caller. It returns when the caller has everything, or the stream has ended.
 func Give(stream grpc.BidiStreamingServer[peerpb.RulesRequest, peerpb.RulesResponse], from Giver) error {
-	asked, err := stream.Recv()
+	asked, err := receiveRequest(stream)
 	if err != nil {
 		return err
 	}
-	entries, digest, ok := from.Since(asked.Digest)
+	entries, digest, ok := from.Since(sharedDigest(from, asked))
 	if !ok {
 		if err := stream.Send(&peerpb.RulesResponse{Unknown: true}); err != nil {
 			return err
@@ -48,10 +48,30 @@ func Give(stream grpc.BidiStreamingServer[peerpb.RulesRequest, peerpb.RulesRespo
 	return sendEntries(entries, digest, stream.Send)
 }
 
+// history is a Giver or Caller that remembers earlier digests, as a *live.Store does.
+type history interface {
+	Included() []uint64
+	Latest(digests []uint64) (latest uint64, ok bool)
+}
+
+// sharedDigest returns the latest of the giver's digests that the caller includes, or else the
+// caller's own digest.
+func sharedDigest(from Giver, asked *peerpb.RulesRequest) uint64 {
+	h, remembers := from.(history)
+	if !remembers {
+		return asked.Digest
+	}
+	latest, ok := h.Latest(append(asked.Sums, asked.Digest))
+	if !ok {
+		return asked.Digest
+	}
+	return latest
+}
+
 func receiveStamps(stream grpc.BidiStreamingServer[peerpb.RulesRequest, peerpb.RulesResponse]) ([]live.Stamp, error) {
 	var all stamps
 	for {
-		m, err := stream.Recv()
+		m, err := receiveRequest(stream)
 		switch {
 		case err == io.EOF:
 			return all.list, nil
@@ -105,20 +125,30 @@ func (w watched) Send(m *peerpb.RulesRequest) error {
 	return w.BidiStreamingClient.Send(m)
 }
 
-func (w watched) Recv() (*peerpb.RulesResponse, error) {
-	m, err := w.BidiStreamingClient.Recv()
+func (w watched) RecvMsg(m any) error {
+	err := w.BidiStreamingClient.RecvMsg(m)
 	w.stalled.Reset(pause)
-	return m, err
+	return err
+}
+
+// firstRequest has the included digests in Sums, which versions up to 0.2.0 ignore in this message.
+func firstRequest(have Caller) *peerpb.RulesRequest {
+	m := &peerpb.RulesRequest{Digest: have.Summary().Digest}
+	h, remembers := have.(history)
+	if remembers {
+		m.Sums = h.Included()
+	}
+	return m
 }
 
 // ask returns the errors of Recv: they say why Send failed.
 func ask(stream grpc.BidiStreamingClient[peerpb.RulesRequest, peerpb.RulesResponse], have Caller) ([]live.Entry, uint64, error) {
-	_ = stream.Send(&peerpb.RulesRequest{Digest: have.Summary().Digest})
-	first, err := stream.Recv()
+	_ = stream.Send(firstRequest(have))
+	first, err := receiveResponse(stream)
 	if err == nil && first.Unknown {
 		_ = sendStamps(have.Digest(), stream.Send)
 		_ = stream.CloseSend()
-		first, err = stream.Recv()
+		first, err = receiveResponse(stream)
 	}
 	if err != nil {
 		return nil, 0, err
@@ -128,7 +158,7 @@ func ask(stream grpc.BidiStreamingClient[peerpb.RulesRequest, peerpb.RulesRespon
 		if err := all.add(m); err != nil {
 			return nil, 0, err
 		}
-		m, err = stream.Recv()
+		m, err = receiveResponse(stream)
 		switch {
 		case err == io.EOF:
 			return all.entries, first.Digest, nil

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/encoding"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
@@ -89,13 +90,23 @@ type scene struct {
 
 func (s *scene) Send(*peerpb.RulesRequest) error { return nil }
 
-func (s *scene) Recv() (*peerpb.RulesResponse, error) {
+func (s *scene) RecvMsg(into any) error {
 	if len(s.given) == 0 {
-		return nil, context.DeadlineExceeded
+		return context.DeadlineExceeded
 	}
 	m := s.given[0]
 	s.given = s.given[1:]
-	return m, nil
+	return transmit(m, into)
+}
+
+// transmit encodes and decodes a message as gRPC does.
+func transmit(m, into any) error {
+	codec := encoding.GetCodecV2("proto")
+	wire, err := codec.Marshal(m)
+	if err != nil {
+		return err
+	}
+	return codec.Unmarshal(wire, into)
 }
 
 // What has come before a member fails is not lost: the next attempt asks for less.
