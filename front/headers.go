@@ -28,6 +28,8 @@ const maxInteger = 999_999_999_999_999
 // times if waiting does not help: clients would take any time for one to return at. For the
 // same reason, limits that do not refuse show no times in a refusal. Nobody knows when running
 // requests end, so a concurrency limit never has times, nor has a refusal for [limit.InUse].
+//
+// A verdict with a rule replaces all headers of an earlier verdict, including those that it does not set.
 func SetHeaders(h http.Header, v *limit.Verdict, now time.Time) {
 	if v.Rule == nil {
 		return
@@ -46,7 +48,7 @@ func SetHeaders(h http.Header, v *limit.Verdict, now time.Time) {
 	if counted(v) {
 		f.triples(v, now)
 	}
-	f.copyTo(h)
+	f.copyTo(h, v.Allowed)
 }
 
 // counted reports whether the verdict's figures come from a counter.
@@ -96,6 +98,12 @@ var names = [...]string{
 	"Ratelimit-Limit", "Ratelimit-Remaining", "X-Ratelimit-Limit", "X-Ratelimit-Remaining",
 	"Ratelimit-Reset", "X-Ratelimit-Reset", // last, because they may be absent
 }
+
+// Indexes into names.
+const (
+	policyField    = 0
+	remainingField = 3
+)
 
 // policies adds RateLimit-Policy, which describes the limits.
 func (f *fields) policies(limits []limit.Verdict, names []string, now time.Time) {
@@ -216,12 +224,20 @@ func (f *fields) end() {
 	f.n++
 }
 
-func (f *fields) copyTo(h http.Header) {
-	text, values, start := f.text.String(), make([]string, f.n), 0
-	for i, end := range f.ends[:f.n] {
-		values[i] = text[start:end]
-		h[names[i]] = values[i : i+1 : i+1]
-		start = end
+// copyTo sets the headers that were built, and deletes the others. It marks RateLimit-Policy, as [markOf] describes.
+func (f *fields) copyTo(h http.Header, admitted bool) {
+	text, values := f.text.String(), make([]string, f.n+1)
+	values[0], values[1] = text[:f.ends[0]], refusedMark
+	if admitted {
+		values[1] = admittedMark
+	}
+	h[names[policyField]] = values[:1:2]
+	for i := 1; i < f.n; i++ {
+		values[i+1] = text[f.ends[i-1]:f.ends[i]]
+		h[names[i]] = values[i+1 : i+2 : i+2]
+	}
+	for _, name := range names[f.n:] {
+		delete(h, name)
 	}
 }
 

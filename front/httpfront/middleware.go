@@ -1,13 +1,12 @@
 package httpfront
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
 	"net/http"
 	"sync/atomic"
-
-	"github.com/felixge/httpsnoop"
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/limit"
@@ -18,6 +17,10 @@ import (
 // An admitted request gets the headers of its limits, and the handler can flush and hijack as
 // without the middleware. If a leaky_bucket rule delays the request, the middleware waits first. A
 // refused request is answered without the handler; a gRPC call gets a gRPC status.
+//
+// The final response has each of these headers once, even if the handler sets, adds or deletes headers of the same
+// names. A handler that hijacks the connection has to write the header map itself, as a reverse proxy does. If
+// middlewares are nested, the client gets the headers of the one that refuses, or else has the least remaining.
 //
 // A request holds its concurrency limits and those with an estimate until the handler returns or panics. Its cost is
 // then what [Spent] was told, or else the number in [Config].CostHeader, or else what it has held.
@@ -75,27 +78,47 @@ func (h headersOnly) Header() http.Header { return h.header }
 
 // Serve passes the request on to next, or refuses it, as [Middleware] describes.
 func (l *Limiter) Serve(w http.ResponseWriter, r *http.Request, next http.Handler) {
-	a := admission{settles: true}
+	var a admission
+	if problem := l.serve(w, r, next, &a); problem != nil {
+		l.refuse(w, r, problem, a.verdict)
+	}
+}
+
+// TryServe is Serve for servers that have their own error pages. It returns a refusal instead of writing it, with the
+// headers set, and does not call [Config].Denied. It still answers a refused gRPC call itself, and then returns nil.
+func (l *Limiter) TryServe(w http.ResponseWriter, r *http.Request, next http.Handler) *front.Problem {
+	var a admission
+	return l.serve(w, r, next, &a)
+}
+
+func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handler, a *admission) *front.Problem {
+	a.settles = true
 	var refund bool
-	switch err := l.gate.admit(w, r, l.via, r.URL.EscapedPath(), &a); {
+	switch err := l.gate.admit(w, r, l.via, r.URL.EscapedPath(), a); {
+	case err != nil && isGRPC(r.Header):
+		writeGRPC(w, r, l.gate.problem(err))
 	case err != nil:
-		l.refuse(w, r, l.gate.problem(err), a.verdict)
+		w.Header().Set("Cache-Control", "no-store")
+		return l.gate.problem(err)
 	case a.hold != nil:
 		refund = l.serveHolding(w, r, next, a.hold)
 	default:
 		refund = l.run(w, r, next)
 	}
 	if refund {
-		l.refund(context.WithoutCancel(r.Context()), &a)
+		l.refund(context.WithoutCancel(r.Context()), a)
 	}
+	return nil
 }
 
 // run calls the handler, and reports whether RefundIf wants a refund. There is none for a client that has made the
 // request fail: by hanging up, or by a body that cannot be read. A reverse proxy answers both with 502, after its
 // backend has begun the work.
 func (l *Limiter) run(w http.ResponseWriter, r *http.Request, next http.Handler) (refund bool) {
+	response := newResponseWriter(w)
+	defer response.restoreHeaders() // for a response that is written after the handler has returned or panicked
 	if l.gate.RefundIf == nil {
-		next.ServeHTTP(w, r)
+		next.ServeHTTP(response.withOptionalInterfaces(), r)
 		return false
 	}
 	body := &watchedBody{ReadCloser: r.Body}
@@ -103,7 +126,8 @@ func (l *Limiter) run(w http.ResponseWriter, r *http.Request, next http.Handler)
 		watched := *r
 		r, watched.Body = &watched, body
 	}
-	status := httpsnoop.CaptureMetrics(next, w, r).Code
+	next.ServeHTTP(response.withOptionalInterfaces(), r)
+	status := cmp.Or(response.status, http.StatusOK)
 	return r.Context().Err() == nil && !body.broken.Load() && l.gate.RefundIf(status)
 }
 
@@ -121,36 +145,15 @@ func (b *watchedBody) Read(p []byte) (int, error) {
 }
 
 func (l *Limiter) refuse(w http.ResponseWriter, r *http.Request, p *front.Problem, v limit.Verdict) {
-	switch {
-	case isGRPC(r.Header):
-		writeGRPC(w, r, p)
-	case l.gate.Denied == nil || v.Allowed || v.Rule == nil:
+	if l.gate.Denied == nil || v.Allowed || v.Rule == nil {
 		p.Write(w)
-	default:
-		w.Header().Set("Cache-Control", "no-store")
-		refusal := &refusalWriter{ResponseWriter: w, status: p.Status}
-		l.gate.Denied(refusal, r, &v)
-		refusal.WriteHeader(p.Status)
+		return
 	}
-}
-
-// refusalWriter has another default status than 200, which a client would take for a success.
-type refusalWriter struct {
-	http.ResponseWriter
-	status  int
-	written bool
-}
-
-func (w *refusalWriter) WriteHeader(status int) {
-	if !w.written {
-		w.written = true
-		w.ResponseWriter.WriteHeader(status)
-	}
-}
-
-func (w *refusalWriter) Write(body []byte) (int, error) {
-	w.WriteHeader(w.status)
-	return w.ResponseWriter.Write(body)
+	response := newResponseWriter(w)
+	response.defaultStatus = p.Status // a client would take 200 for a success
+	defer response.restoreHeaders()
+	l.gate.Denied(response.withOptionalInterfaces(), r, &v)
+	response.beginBody()
 }
 
 // chargeRefunder gives back to exactly those limits that a check has charged. Nodes and clients do.

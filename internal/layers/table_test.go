@@ -259,8 +259,6 @@ var dependencies = map[string]layer{
 		"strict JSON bodies"},
 	"github.com/prometheus/client_golang": {[]string{root, "admin", "front/envoyfront/stats", "internal/metrics", "internal/node", "cmd/ringlimit"},
 		"the packages below report through interfaces"},
-	"github.com/felixge/httpsnoop": {[]string{"front/httpfront"},
-		"learns the status of a response, whose writer can still flush and hijack"},
 	"github.com/dropmorepackets/haproxy-go": {[]string{"front/spoefront"},
 		"the values of HAProxy's protocol"},
 	"github.com/spf13/cobra":        {[]string{"cmd/ringlimit", "chaos"}, "flags belong to the commands"},

@@ -1,0 +1,164 @@
+package httpfront
+
+import (
+	"bufio"
+	"net"
+	"net/http"
+)
+
+// flusher adds [http.Flusher] to a responseWriter.
+type flusher struct{ w *responseWriter }
+
+func (f flusher) Flush() { _ = f.w.FlushError() }
+
+// hijacker adds [http.Hijacker] to a responseWriter.
+type hijacker struct{ w *responseWriter }
+
+func (h hijacker) Hijack() (net.Conn, *bufio.ReadWriter, error) { return h.w.hijack() }
+
+// closeNotifier is [http.CloseNotifier], which is deprecated, but which routers such as Gin still require.
+type closeNotifier interface{ CloseNotify() <-chan bool }
+
+// capabilities is a set of the optional interfaces that handlers test for to find out what a connection can do.
+type capabilities uint8
+
+const (
+	flushes capabilities = 1 << iota
+	hijacks
+	pushes
+	notifies
+)
+
+// supports reports whether w, or a writer that it wraps, implements T. [http.ResponseController] searches the same way.
+func supports[T any](w http.ResponseWriter) bool {
+	for {
+		if _, ok := w.(T); ok {
+			return true
+		}
+		wrapper, ok := w.(interface{ Unwrap() http.ResponseWriter })
+		if !ok {
+			return false
+		}
+		w = wrapper.Unwrap()
+	}
+}
+
+// withOptionalInterfaces returns w with the capabilities of the writer that it wraps, and no others. For example, a
+// handler must not find an [http.Hijacker] on HTTP/2.
+func (w *responseWriter) withOptionalInterfaces() http.ResponseWriter {
+	var has capabilities
+	if supports[http.Flusher](w.inner) {
+		has |= flushes
+	}
+	if supports[http.Hijacker](w.inner) {
+		has |= hijacks
+	}
+	pusher, ok := w.inner.(http.Pusher)
+	if ok {
+		has |= pushes
+	}
+	notifier, ok := w.inner.(closeNotifier)
+	if ok {
+		has |= notifies
+	}
+	return w.with(has, pusher, notifier)
+}
+
+// with has a case for each set, because Go cannot add methods to a value at run time.
+func (w *responseWriter) with(has capabilities, pusher http.Pusher, notifier closeNotifier) http.ResponseWriter {
+	switch has {
+	case flushes:
+		return struct {
+			*responseWriter
+			flusher
+		}{w, flusher{w}}
+	case hijacks:
+		return struct {
+			*responseWriter
+			hijacker
+		}{w, hijacker{w}}
+	case flushes | hijacks:
+		return struct {
+			*responseWriter
+			flusher
+			hijacker
+		}{w, flusher{w}, hijacker{w}}
+	case pushes:
+		return struct {
+			*responseWriter
+			http.Pusher
+		}{w, pusher}
+	case flushes | pushes:
+		return struct {
+			*responseWriter
+			flusher
+			http.Pusher
+		}{w, flusher{w}, pusher}
+	case hijacks | pushes:
+		return struct {
+			*responseWriter
+			hijacker
+			http.Pusher
+		}{w, hijacker{w}, pusher}
+	case flushes | hijacks | pushes:
+		return struct {
+			*responseWriter
+			flusher
+			hijacker
+			http.Pusher
+		}{w, flusher{w}, hijacker{w}, pusher}
+	case notifies:
+		return struct {
+			*responseWriter
+			closeNotifier
+		}{w, notifier}
+	case flushes | notifies:
+		return struct {
+			*responseWriter
+			flusher
+			closeNotifier
+		}{w, flusher{w}, notifier}
+	case hijacks | notifies:
+		return struct {
+			*responseWriter
+			hijacker
+			closeNotifier
+		}{w, hijacker{w}, notifier}
+	case flushes | hijacks | notifies:
+		return struct {
+			*responseWriter
+			flusher
+			hijacker
+			closeNotifier
+		}{w, flusher{w}, hijacker{w}, notifier}
+	case pushes | notifies:
+		return struct {
+			*responseWriter
+			http.Pusher
+			closeNotifier
+		}{w, pusher, notifier}
+	case flushes | pushes | notifies:
+		return struct {
+			*responseWriter
+			flusher
+			http.Pusher
+			closeNotifier
+		}{w, flusher{w}, pusher, notifier}
+	case hijacks | pushes | notifies:
+		return struct {
+			*responseWriter
+			hijacker
+			http.Pusher
+			closeNotifier
+		}{w, hijacker{w}, pusher, notifier}
+	case flushes | hijacks | pushes | notifies:
+		return struct {
+			*responseWriter
+			flusher
+			hijacker
+			http.Pusher
+			closeNotifier
+		}{w, flusher{w}, hijacker{w}, pusher, notifier}
+	}
+	return w
+}

@@ -1,0 +1,119 @@
+package front
+
+import (
+	"math"
+	"net/http"
+	"strconv"
+	"strings"
+)
+
+// IsLimitHeader reports whether name, in any letter case, is one of the headers that [SetHeaders] sets.
+func IsLimitHeader(name string) bool { return fieldOf(name) >= 0 }
+
+// fieldOf returns the index of a header in names, ignoring case, or -1.
+func fieldOf(name string) int {
+	for i, known := range names {
+		if len(name) == len(known) && strings.EqualFold(name, known) {
+			return i
+		}
+	}
+	return -1
+}
+
+// The marks by which SetHeaders records its verdict.
+const (
+	admittedMark = "ringlimit: admitted"
+	refusedMark  = "ringlimit: refused"
+)
+
+// markOf returns the mark that SetHeaders has left in h, or "" if the headers come from elsewhere, such as a backend.
+//
+// The mark is in the spare capacity of the slice of RateLimit-Policy. It is never sent, and it disappears when the
+// header is set or added to. The header map is the only thing that nested limiters are sure to share: a handler calls
+// [WriteDenial] without a request, and other middlewares hide the writer.
+func markOf(h http.Header) string {
+	policy := h[names[policyField]]
+	if len(policy) != 1 || cap(policy) != 2 {
+		return ""
+	}
+	mark := policy[:2][1]
+	if mark != admittedMark && mark != refusedMark {
+		return ""
+	}
+	return mark
+}
+
+// PinnedHeaders remembers the headers of [SetHeaders] while other code has the header map, so that they can be put
+// back before the response is written.
+type PinnedHeaders struct {
+	values [len(names)]string // "": the header is absent
+	mark   string             // "": nothing is pinned
+	policy *string            // the element that the map had for RateLimit-Policy, to recognize a later verdict
+}
+
+// PinHeaders remembers the headers that [SetHeaders] has set in h, if any.
+func PinHeaders(h http.Header) PinnedHeaders {
+	p := PinnedHeaders{mark: markOf(h)}
+	if p.mark == "" {
+		return p
+	}
+	p.policy = &h[names[policyField]][0]
+	for i, name := range names {
+		if values := h[name]; len(values) > 0 {
+			p.values[i] = values[0]
+		}
+	}
+	return p
+}
+
+// Restore makes the pinned headers the only ones of their kind in h. If nothing is pinned, it does nothing.
+//
+// If [SetHeaders] has been called on h in the meantime, as by a second limiter, the verdict that matters more to the
+// client is kept: a refusal, or else the one with the least remaining.
+func (p *PinnedHeaders) Restore(h http.Header) {
+	if p.mark == "" {
+		return
+	}
+	p.adoptStricter(h)
+	for name := range h {
+		i := fieldOf(name)
+		if i >= 0 && (name != names[i] || p.values[i] == "") {
+			delete(h, name)
+		}
+	}
+	for i, value := range &p.values {
+		current := h[names[i]]
+		switch {
+		case value == "":
+		case i == policyField && (markOf(h) != p.mark || current[0] != value):
+			current = []string{value, p.mark}[:1]
+			h[names[i]], p.policy = current, &current[0]
+		case len(current) != 1 || current[0] != value:
+			h[names[i]] = []string{value}
+		}
+	}
+}
+
+// adoptStricter pins the headers in h if they belong to a later verdict that is at least as strict.
+func (p *PinnedHeaders) adoptStricter(h http.Header) {
+	if markOf(h) == "" || &h[names[policyField]][0] == p.policy {
+		return
+	}
+	later := PinHeaders(h)
+	if later.remaining() <= p.remaining() {
+		*p = later
+	}
+	p.policy = later.policy
+}
+
+// remaining orders verdicts by strictness. A refusal comes first, and a verdict without a counter last.
+func (p *PinnedHeaders) remaining() int64 {
+	if p.mark == refusedMark {
+		return -1
+	}
+	n, err := strconv.ParseInt(p.values[remainingField], 10, 64)
+	if err != nil {
+		return math.MaxInt64
+	}
+	return n
+}
