@@ -10,6 +10,9 @@
 // An admitted call gets the headers of its limits as header metadata, such as ratelimit-remaining. A
 // refused one ends with RESOURCE_EXHAUSTED and a google.rpc.RetryInfo, and has them in its trailer.
 //
+// Metadata of the same names that a handler sets on its stream is dropped. gRPC cannot replace metadata, so if
+// interceptors are chained, the first one's headers stand, and values from [grpc.SetHeader] follow ours.
+//
 // A call holds its concurrency limits and those with an estimate until its handler returns or panics. Its cost is
 // then what [Spent] was told, or else the number in [Config].CostHeader, or else what it has held.
 package grpclimit
@@ -20,7 +23,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -52,7 +54,7 @@ type Config struct {
 func Unary(cfg Config) grpc.UnaryServerInterceptor {
 	l, costs := cfg.limiter(), cfg.costs()
 	return func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
-		hold, err := admit(ctx, l, info.FullMethod)
+		hold, _, err := admit(ctx, l, info.FullMethod)
 		if err != nil {
 			return nil, err
 		}
@@ -69,7 +71,7 @@ func Unary(cfg Config) grpc.UnaryServerInterceptor {
 func Stream(cfg Config) grpc.StreamServerInterceptor {
 	l, costs := cfg.limiter(), cfg.costs()
 	return func(server any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
-		hold, err := admit(stream.Context(), l, info.FullMethod)
+		hold, limited, err := admit(stream.Context(), l, info.FullMethod)
 		if err != nil {
 			return err
 		}
@@ -77,6 +79,9 @@ func Stream(cfg Config) grpc.StreamServerInterceptor {
 			ctx, settle := costs.holding(stream.Context(), hold)
 			defer settle()
 			stream = streamWith{stream, ctx}
+		}
+		if limited {
+			stream = limitedStream{stream}
 		}
 		return handler(server, stream)
 	}
@@ -91,24 +96,24 @@ func (c Config) limiter() *httpfront.Limiter {
 }
 
 // admit returns no error if the call may continue. Metadata cannot be set for a call that has ended, or that a
-// test makes without a server; neither is a reason to refuse it.
-func admit(ctx context.Context, l *httpfront.Limiter, method string) (*limit.Hold, error) {
+// test makes without a server; neither is a reason to refuse it. limited reports whether a limit has set headers.
+func admit(ctx context.Context, l *httpfront.Limiter, method string) (hold *limit.Hold, limited bool, err error) {
 	headers := http.Header{}
-	hold, err := l.Reserve(headers, requestOf(withoutDeadline{ctx}, method))
+	hold, err = l.Reserve(headers, requestOf(withoutDeadline{ctx}, method))
 	if ctx.Err() != nil { // whatever has answered then
 		hold.Settle(0)
-		return nil, status.FromContextError(ctx.Err()).Err()
+		return nil, false, status.FromContextError(ctx.Err()).Err()
 	}
 	if err == nil {
-		_ = grpc.SetHeader(ctx, metadataOf(headers))
-		return hold, nil
+		setHeaderOnce(ctx, metadataOf(headers))
+		return hold, len(headers) > 0, nil
 	}
 	p, ok := errors.AsType[*front.Problem](err)
 	if !ok {
-		return nil, err
+		return nil, false, err
 	}
 	_ = grpc.SetTrailer(ctx, metadataOf(headers))
-	return nil, status.ErrorProto(grpcstatus.Of(p, headers))
+	return nil, false, status.ErrorProto(grpcstatus.Of(p, headers))
 }
 
 // withoutDeadline ends with the call, but does not say when. The limited client chooses the deadline: with a
@@ -128,12 +133,4 @@ func requestOf(ctx context.Context, method string) *http.Request {
 		r.RemoteAddr = from.Addr.String()
 	}
 	return r.WithContext(ctx)
-}
-
-func metadataOf(h http.Header) metadata.MD {
-	md := make(metadata.MD, len(h))
-	for name, values := range h {
-		md[strings.ToLower(name)] = values
-	}
-	return md
 }
