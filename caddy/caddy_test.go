@@ -247,6 +247,7 @@ func TestMistakesAreNamed(t *testing.T) {
 		"nobody to ask":             {"", "ringlimit"},
 		"these are known: address":  {"", "ringlimit 127.0.0.1:7701 {\nkeys ip\n}"},
 		"want open or closed":       {"", "ringlimit 127.0.0.1:7701 {\nwhen_gone maybe\n}"},
+		"want respond or error":     {"", "ringlimit 127.0.0.1:7701 {\nrefusal page\n}"},
 		"want the name of a header": {"", "ringlimit 127.0.0.1:7701 {\ncost_header X-Tokens:\n}"},
 		"timeout: takes one value":  {"", "ringlimit 127.0.0.1:7701 {\ntimeout\n}"},
 		"header:NAME":               {"", "ringlimit 127.0.0.1:7701 {\nkey X-API-Key\n}"},

@@ -44,6 +44,7 @@ func (h *Handler) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 		"address_limit": text(&h.AddressLimit),
 		"ipv6_prefix":   one(&h.IPv6Prefix, strconv.Atoi),
 		"when_gone":     text(&h.WhenGone),
+		"refusal":       text(&h.Refusal),
 		"cost_header":   text(&h.CostHeader),
 		"timeout":       one(&h.Timeout, parseDuration),
 		"token_file":    text(&h.TokenFile),

@@ -24,6 +24,7 @@ import (
 func init() {
 	caddy.RegisterModule(new(Handler))
 	caddy.RegisterModule(new(App))
+	caddy.RegisterModule(errorHeaders{})
 }
 
 // Handler limits the requests that pass it. It asks Nodes, or without any the node of the [App].
@@ -43,6 +44,9 @@ type Handler struct {
 	// WhenGone says what happens to a request that no node answers: "open" (default) lets it pass,
 	// "closed" refuses it with 503.
 	WhenGone string `json:"when_gone,omitempty"`
+	// Refusal says who answers a refused request: with "respond" (default) the handler does, and with "error" it
+	// returns an error, for the server's error routes.
+	Refusal string `json:"refusal,omitempty"`
 	// CostHeader names a header or trailer of the response that says what a request has cost, for rules with an estimate.
 	CostHeader string `json:"cost_header,omitempty"`
 
@@ -71,6 +75,9 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 	if whenGone != "open" && whenGone != "closed" {
 		return fmt.Errorf("when_gone: is %q; want open or closed", h.WhenGone)
 	}
+	if h.Refusal != "" && h.Refusal != "respond" && h.Refusal != "error" {
+		return fmt.Errorf("refusal: is %q; want respond or error", h.Refusal)
+	}
 	if h.CostHeader != "" && !httpguts.ValidHeaderFieldName(h.CostHeader) {
 		return fmt.Errorf("cost_header: is %q; want the name of a header, such as X-Tokens", h.CostHeader)
 	}
@@ -90,6 +97,7 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 		Checker: checker, Identity: identity, Request: h.complete, Edge: true, FailOpen: whenGone == "open", Logger: h.log,
 		CostHeader: h.CostHeader,
 	})
+	addErrorHeaders(ctx)
 	return nil
 }
 
@@ -134,7 +142,15 @@ func (h *Handler) Cleanup() error {
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyhttp.Handler) (err error) {
 	h.running.Add(1)
 	defer h.running.Add(-1)
-	h.limiter.Serve(w, r, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { err = next.ServeHTTP(w, r) }))
+	admitted := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { err = next.ServeHTTP(w, r) })
+	if h.Refusal != "error" {
+		h.limiter.Serve(w, r, admitted)
+		return err
+	}
+	problem := h.limiter.TryServe(w, r, admitted)
+	if problem != nil {
+		return caddyhttp.Error(problem.Status, errors.New(cmp.Or(problem.Detail, problem.Title)))
+	}
 	return err
 }
 
