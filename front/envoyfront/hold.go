@@ -16,7 +16,7 @@ import (
 // nameHold gives Envoy the id twice. Dynamic metadata is for its call at the end, since no client can write that.
 // The header reaches the backend, too; but Envoy puts it behind one that the client has sent, and reads the first.
 func nameHold(out *rls.RateLimitResponse, id string) {
-	out.RequestHeadersToAdd = []*core.HeaderValue{{Key: descriptor.HoldKey, Value: id}}
+	out.RequestHeadersToAdd = append(out.RequestHeadersToAdd, &core.HeaderValue{Key: descriptor.HoldKey, Value: id})
 	if out.DynamicMetadata == nil {
 		out.DynamicMetadata = &structpb.Struct{Fields: map[string]*structpb.Value{}}
 	}

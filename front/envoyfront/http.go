@@ -70,13 +70,16 @@ func readJSON(w http.ResponseWriter, r *http.Request) (*rls.RateLimitRequest, er
 }
 
 // ListLimits writes a line for each limit of a domain, as /rlconfig of Envoy's service has them.
-func ListLimits(w io.Writer, name string, d *descriptor.Domain) {
+func ListLimits(w io.Writer, name string, d *descriptor.Domain) { ListHashedLimits(w, name, d, nil) }
+
+// ListHashedLimits is like ListLimits, with hashes in place of the values. A nil Hasher changes nothing.
+func ListHashedLimits(w io.Writer, name string, d *descriptor.Domain, h descriptor.Hasher) {
 	for e := range d.Entries() {
 		if e.Limit == nil {
 			continue
 		}
 		rate := e.Limit.Told()
-		fmt.Fprintf(w, "%s.%s: unit=%s requests_per_unit=%d, shadow_mode: %t, quota_mode: %t", name, e.Name(), units[rate.Unit], rate.Requests, e.ShadowMode, e.QuotaMode)
+		fmt.Fprintf(w, "%s.%s: unit=%s requests_per_unit=%d, shadow_mode: %t, quota_mode: %t", name, e.HashedName(h), units[rate.Unit], rate.Requests, e.ShadowMode, e.QuotaMode)
 		if rate.Multiplier > 1 {
 			fmt.Fprintf(w, ", unit_multiplier: %d", rate.Multiplier)
 		}

@@ -2,6 +2,7 @@ package envoyfront
 
 import (
 	"maps"
+	"slices"
 	"strings"
 
 	common "github.com/envoyproxy/go-control-plane/envoy/extensions/common/ratelimit/v3"
@@ -12,12 +13,12 @@ import (
 )
 
 // metadataOf repeats the request, with the metadata of the entries whose limits it has passed.
-func metadataOf(in *rls.RateLimitRequest, resp *descriptor.Response) *structpb.Struct {
+func metadataOf(in *rls.RateLimitRequest, req *descriptor.Request, resp *descriptor.Response) *structpb.Struct {
 	var descriptors []any
 	var passed map[string]any
 	for i, d := range in.Descriptors {
 		descriptors = append(descriptors, describe(d))
-		if s := &resp.Statuses[i]; s.Entry != nil && !s.Over() {
+		if s := &resp.Statuses[i]; s.Entry != nil && available(s) {
 			passed = joined(passed, s.Entry.Metadata)
 		}
 	}
@@ -28,8 +29,34 @@ func metadataOf(in *rls.RateLimitRequest, resp *descriptor.Response) *structpb.S
 	if len(passed) > 0 {
 		all["metadata"] = passed
 	}
+	if backends := passedBackends(req, resp); len(backends) > 0 {
+		all["passedBackends"] = backends
+	}
 	made, _ := structpb.NewStruct(all) // no error: all values are those of JSON
 	return made
+}
+
+// available reports whether the descriptor has passed, and so have the other quotas of its group.
+func available(s *descriptor.Status) bool { return !s.Over() && !s.Exhausted }
+
+// passedBackends lists the models that have quota left, so that a gateway can route the request to one of them.
+// It is empty for a request without quotas.
+func passedBackends(req *descriptor.Request, resp *descriptor.Response) (backends []any) {
+	if !slices.ContainsFunc(resp.Statuses, func(s descriptor.Status) bool { return s.Quota }) {
+		return nil
+	}
+	skip := map[descriptor.Model]bool{{}: true}
+	for i := range resp.Statuses {
+		s := &resp.Statuses[i]
+		model := req.Descriptors[i].Model()
+		unlimited := s.Limit != nil && s.Limit.Unlimited
+		if skip[model] || unlimited || !available(s) {
+			continue
+		}
+		skip[model] = true
+		backends = append(backends, map[string]any{descriptor.BackendKey: model.Backend, descriptor.ModelKey: model.Name})
+	}
+	return backends
 }
 
 func describe(d *common.RateLimitDescriptor) map[string]any {

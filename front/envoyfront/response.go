@@ -2,11 +2,9 @@ package envoyfront
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"time"
 
-	core "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
@@ -40,11 +38,17 @@ func (s *Service) response(in *rls.RateLimitRequest, req *descriptor.Request, re
 	for i := range resp.Statuses {
 		out.Statuses[i] = s.status(&req.Descriptors[i], &resp.Statuses[i])
 	}
+	if s.cfg.PerUnitHeaders {
+		out.ResponseHeadersToAdd = perUnitHeaders(out.Statuses)
+	}
 	if s.cfg.Headers != nil {
-		out.ResponseHeadersToAdd = s.cfg.Headers.of(out, resp)
+		out.ResponseHeadersToAdd = append(out.ResponseHeadersToAdd, s.cfg.Headers.of(out, resp)...)
+	}
+	if s.cfg.RequestHeaders != nil {
+		out.RequestHeadersToAdd = s.cfg.RequestHeaders.of(out, resp)
 	}
 	if s.cfg.Metadata {
-		out.DynamicMetadata = metadataOf(in, resp)
+		out.DynamicMetadata = metadataOf(in, req, resp)
 	}
 	if resp.Hold != "" {
 		nameHold(out, resp.Hold)
@@ -79,23 +83,4 @@ func (s *Service) status(d *descriptor.Descriptor, is *descriptor.Status) *rls.R
 		out.LimitRemaining = uint32(min(max(left, 0), math.MaxUint32))
 	}
 	return out
-}
-
-// of returns the headers of the last ordinary limit that refuses, or else of the first with the least left.
-func (h *Headers) of(out *rls.RateLimitResponse, resp *descriptor.Response) []*core.HeaderValue {
-	var shown *rls.RateLimitResponse_DescriptorStatus
-	for i, s := range out.Statuses {
-		is := &resp.Statuses[i]
-		if is.Counts() && (shown == nil || s.LimitRemaining < shown.LimitRemaining || is.Over() && !is.Quota) {
-			shown = s
-		}
-	}
-	if shown == nil {
-		return nil
-	}
-	return []*core.HeaderValue{
-		{Key: h.Limit, Value: fmt.Sprint(shown.CurrentLimit.RequestsPerUnit)},
-		{Key: h.Remaining, Value: fmt.Sprint(shown.LimitRemaining)},
-		{Key: h.Reset, Value: fmt.Sprint(shown.DurationUntilReset.Seconds)},
-	}
 }

@@ -5,6 +5,8 @@
 //	limits.go    refuses a call that is too large to decode
 //	service.go   takes a call to the node, in time
 //	response.go  says the decision in Envoy's words
+//	headers.go   adds headers
+//	debuglog.go  logs each descriptor at debug level
 //	metadata.go  adds dynamic metadata
 //	hold.go      names a hold, or ends one whose answer is too late
 //	http.go      the same call in JSON
@@ -59,12 +61,13 @@ type Config struct {
 	// what would remain had it passed, which is what Envoy's service answers.
 	Uncharged bool
 
+	CalendarMonth  bool     // see descriptor.Request
+	RequestHeaders *Headers // for Envoy to add to the request that it forwards; nil: none
+	PerUnitHeaders bool     // add response headers for each unit of time, such as RateLimit-Remaining-Minutes
+
 	Stats  *stats.Stats // nil: nobody gets to see them
 	Logger *slog.Logger // nil: nothing is logged
 }
-
-// Headers are the names of response headers.
-type Headers struct{ Limit, Remaining, Reset string }
 
 // Service answers Envoy. It is safe for concurrent use.
 type Service struct {
@@ -130,7 +133,11 @@ func (s *Service) answer(ctx context.Context, began time.Time, in *rls.RateLimit
 		s.warn("Envoy asks for a domain that has no limits, and its requests pass", "domain", fmt.Sprintf("%.128s", req.Domain))
 	}
 	s.cfg.Stats.Decided(req, &resp)
-	return s.response(in, req, &resp), nil
+	out := s.response(in, req, &resp)
+	if s.cfg.Logger.Enabled(ctx, slog.LevelDebug) {
+		s.logDescriptors(req, &resp, out)
+	}
+	return out, nil
 }
 
 // failed tells the operator, too: Envoy lets such a request pass, and says nothing.
@@ -148,7 +155,10 @@ func (s *Service) warn(message, key, value string) {
 }
 
 func (s *Service) request(in *rls.RateLimitRequest) *descriptor.Request {
-	req := &descriptor.Request{Domain: in.Domain, Shadow: s.cfg.Shadow, Quota: s.cfg.Quota, Overdraft: s.cfg.Overdraft, Descriptors: make([]descriptor.Descriptor, len(in.Descriptors))}
+	req := &descriptor.Request{
+		Domain: in.Domain, Descriptors: make([]descriptor.Descriptor, len(in.Descriptors)),
+		Shadow: s.cfg.Shadow, Quota: s.cfg.Quota, Overdraft: s.cfg.Overdraft, CalendarMonth: s.cfg.CalendarMonth,
+	}
 	for i, from := range in.Descriptors {
 		d := &req.Descriptors[i]
 		d.Pairs = make([]descriptor.Pair, len(from.GetEntries()))

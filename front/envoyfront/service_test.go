@@ -37,6 +37,11 @@ descriptors:
   - {key: trial, shadow_mode: true, rate_limit: {unit: minute}}
   - {key: bucket, rate_limit: {algorithm: token_bucket, window: 100s, requests_per_unit: 10}}
   - {key: month, rate_limit: {window: month, requests_per_unit: 10}}
+  - {key: bill, rate_limit: {unit: month, requests_per_unit: 5}}
+  - key: backend_name
+    quota_mode: true
+    rate_limit: {unit: hour, requests_per_unit: 9}
+    descriptors: [{key: tenant, quota_mode: true, rate_limit: {unit: hour, requests_per_unit: 1}}]
   - key: ip
     value_to_metric: true
     descriptors: [{key: path, rate_limit: {unit: minute, requests_per_unit: 10}}]
@@ -114,6 +119,11 @@ func ask(t *testing.T, s *Service, descriptors string) string {
 	for _, h := range resp.ResponseHeadersToAdd {
 		text += " " + h.Key + h.Value
 	}
+	for _, h := range resp.RequestHeadersToAdd {
+		if h.Key != descriptor.HoldKey {
+			text += " request:" + h.Key + h.Value
+		}
+	}
 	if resp.DynamicMetadata != nil {
 		metadata, _ := json.Marshal(resp.DynamicMetadata.AsMap()["metadata"])
 		text += " " + string(metadata)
@@ -181,6 +191,18 @@ func TestStories(t *testing.T) {
 			user=admin -> OK; OK 4294967295
 			site=a; user=ann -> OK; OK 19 of 20/HOUR 3590s; OK 2 of 3/MINUTE 50s L3 R2 T50
 			user=ann "hitsAddend":3; site=a "hitsAddend":30 -> OVER; OVER 0 of 3/MINUTE 50s; OVER 0 of 20/HOUR 3590s L20 R0 T3590`},
+		"headers for each unit": {Config{PerUnitHeaders: true}, `
+			user=ann; user=bo; user=admin; file=docs/a -> OK; OK 2 of 3/MINUTE 50s; OK 1 of users2/MINUTE 50s; OK 4294967295; OK 0 of 1/30SECOND 20s ` +
+			`RateLimit-Limit-Minutes2 RateLimit-Remaining-Minutes1 RateLimit-Limit-30Seconds1 RateLimit-Remaining-30Seconds0`},
+		"request headers": {Config{RequestHeaders: &Headers{"L", "R", "T"}}, `
+			site=a; user=ann -> OK; OK 19 of 20/HOUR 3590s; OK 2 of 3/MINUTE 50s request:L3 request:R2 request:T50`},
+		"months of 30 days": {steps: `
+			bill=a -> OK; OK 4 of 5/MONTH 2591990s`},
+		"months of the calendar": {Config{CalendarMonth: true}, `
+			bill=a; site=a -> OK; OK 4 of 5/MONTH 2419190s; OK 19 of 20/HOUR 3590s
+			bill=a "limit":{"requestsPerUnit":9,"unit":"MONTH"} -> OK; OK 7 of 9/MONTH 2419190s
+			bill=a "hitsAddend":4 -> OVER; OVER 0 of 5/MONTH 2419190s
+			bill=a "hitsAddend":0 -> OVER; OVER 0 of 5/MONTH 2419190s`},
 		"metadata": {Config{Metadata: true}, `
 			user=bo; site=a -> OK; OK 1 of users2/MINUTE 50s; OK 19 of 20/HOUR 3590s {"tier":{"extra":"x","name":"basic"}}
 			user=bo -> OK; OK 0 of users2/MINUTE 50s {"tier":{"name":"basic"}}
@@ -226,5 +248,40 @@ func TestPrometheus(t *testing.T) {
 		if err := testutil.CollectAndCompare(metrics, strings.NewReader(text), name); err != nil {
 			t.Error(err)
 		}
+	}
+}
+
+// The quotas of one model apply together, and a request passes while one model has room in all of them.
+func TestQuotaGroups(t *testing.T) {
+	s := service(t, Config{Metadata: true})
+	const a, b = "backend_name=a; backend_name=a,tenant=t", "backend_name=b; backend_name=b,tenant=t"
+	for _, step := range []struct{ descriptors, want string }{
+		{a, "OK [map[backend_name:a model_name_override:]]"},
+		{a, "OVER_LIMIT <nil>"}, // the tenant's quota is used up, though the model's is not
+		{a + "; " + b, "OK [map[backend_name:b model_name_override:]]"},
+		{a + "; " + b, "OVER_LIMIT <nil>"},
+	} {
+		resp, err := s.ShouldRateLimit(t.Context(), request(t, step.descriptors))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(resp.OverallCode, resp.DynamicMetadata.AsMap()["passedBackends"]); got != step.want {
+			t.Errorf("%s: got %s, want %s", step.descriptors, got, step.want)
+		}
+	}
+}
+
+func TestNegativeHitsAndSanitizedDots(t *testing.T) {
+	s := service(t, Config{})
+	s.cfg.Stats.SanitizeDots = true
+	ask(t, s, `ip=host.example,path=/ "hitsAddend":3,"isNegativeHits":true`)
+	metrics, _ := s.cfg.Stats.Collector(stats.DefaultMapping)
+	const name = "ratelimit_service_rate_limit_total_negative_hits"
+	want := fmt.Sprintf(`# HELP %s As Envoy's rate limit service counts it.
+		# TYPE %[1]s counter
+		%[1]s{domain="web",key1="ip_host_example",key2="path"} 3
+		`, name)
+	if err := testutil.CollectAndCompare(metrics, strings.NewReader(want), name); err != nil {
+		t.Error(err)
 	}
 }

@@ -50,6 +50,7 @@ func (d *Domain) Decide(ctx context.Context, counters Counters, req *Request) (R
 			q.complete(s, d)
 		}
 	}
+	q.markExhausted()
 	return Response{Refused: q.refused(), UnknownDomain: d == nil, Statuses: statuses}, q.err
 }
 
@@ -60,7 +61,7 @@ type decision struct {
 	req      *Request
 	statuses []Status
 	began    int64
-	quotas   int   // how many statuses are in quota mode
+	groups   []quotaGroup
 	err      error // the first; after it nobody is asked
 
 	charges []limit.Charge // of the step that is under way
@@ -73,8 +74,9 @@ func (q *decision) prepare() {
 		if s.Limit != nil && s.Limit.Unlimited {
 			continue
 		}
-		if s.Quota = q.req.Quota || s.Entry != nil && s.Entry.QuotaMode; s.Quota {
-			q.quotas++
+		s.Quota = q.req.Quota || s.Entry != nil && s.Entry.QuotaMode
+		if s.Quota {
+			q.joinGroup(i)
 		}
 		if s.Counts() {
 			s.counter = nameCounter(q.req.Domain, q.req.Descriptors[i].Pairs, s.Entry, &s.Limit.Rule.Spec)
@@ -82,18 +84,14 @@ func (q *decision) prepare() {
 	}
 }
 
-// refused says whether what is known so far refuses the request: an ordinary limit, or all quotas.
+// refused says whether what is known so far refuses the request: an ordinary limit, or all quota groups.
 func (q *decision) refused() bool {
-	quotas := 0
 	for i := range q.statuses {
-		switch s := &q.statuses[i]; {
-		case s.Over() && !s.Quota:
+		if q.statuses[i].Over() && !q.statuses[i].Quota {
 			return true
-		case s.Over():
-			quotas++
 		}
 	}
-	return quotas > 0 && quotas == q.quotas
+	return q.quotasExhausted()
 }
 
 // stopped says that the request will not pass.
@@ -171,7 +169,7 @@ func (q *decision) take() (more bool) {
 		case q.clashes(s, s.Limit.Rule):
 			more = true
 			return none
-		case q.req.Shadow || s.Quota && q.quotas > 1:
+		case q.req.Shadow || s.Quota && len(q.groups) > 1:
 			return chargeOf(d, s.Limit.soft, mode)
 		}
 		return chargeOf(d, s.Limit.Rule, mode)

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -64,14 +65,21 @@ func (e *Entry) Path() string {
 // Domain is a tree of entries. It is safe for concurrent use.
 type Domain struct {
 	root       Entry
-	overridden *limit.Rule // stands for all overrides in metrics
+	overridden *limit.Rule              // stands for all overrides in metrics
+	byName     func() map[string]*Entry // indexNames, called once
 }
+
+// TierPrefix and the name of a domain make the Tier of the domain's rules.
+const TierPrefix = "domain:"
+
+const overrideName = "override"
 
 // NewDomain makes a domain of entries, which nobody may change afterwards. No two on a level have the
 // same pair.
 func NewDomain(name string, entries []*Entry) *Domain {
-	tier := "domain:" + name
-	d := &Domain{root: Entry{Entries: entries}, overridden: &limit.Rule{Tier: tier, Name: "override"}}
+	tier := TierPrefix + name
+	d := &Domain{root: Entry{Entries: entries}, overridden: &limit.Rule{Tier: tier, Name: overrideName}}
+	d.byName = sync.OnceValue(d.indexNames)
 	d.root.link(tier)
 	return d
 }
@@ -115,14 +123,17 @@ func (e *Entry) walk(yield func(*Entry) bool) bool {
 // counter begins under them, so that owners have to be told of them.
 func (d *Domain) AuxiliaryRules() []*limit.Rule {
 	all := map[limit.RuleID]*limit.Rule{}
-	for unit := range lengths {
-		l, _ := newOverride(Rate{Unit: unit})
-		all[l.unbounded.ID()] = l.unbounded
-	}
-	for e := range d.Entries() {
-		if l := e.Limit; l != nil && l.unbounded != nil {
+	add := func(l *Limit) {
+		for ; l != nil && l.unbounded != nil; l = l.byCalendar {
 			all[l.unbounded.ID()] = l.unbounded
 		}
+	}
+	for unit := range lengths {
+		l, _ := newOverride(Rate{Unit: unit})
+		add(l)
+	}
+	for e := range d.Entries() {
+		add(e.Limit)
 	}
 	return slices.Collect(maps.Values(all))
 }

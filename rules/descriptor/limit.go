@@ -102,6 +102,8 @@ type Limit struct {
 	// its limit, and shows how far it is beyond. Nil for other algorithms, whose counters stop at the limit,
 	// and for limits that hold, which have no overdraft.
 	unbounded *limit.Rule
+	// byCalendar takes the place of a fixed window of one month if a request has CalendarMonth. Nil for other limits.
+	byCalendar *Limit
 }
 
 // Replaced names limits that do not apply beside another one.
@@ -127,6 +129,22 @@ func (l *Limit) derive() {
 		l.unbounded, _ = limit.NewRule(spec) // valid, as Rule is
 		l.unbounded.OnFailure, l.unbounded.Shadow = l.Rule.OnFailure, true
 	}
+	if l.Unit == Month && l.Multiplier <= 1 && l.Rule.Algorithm == limit.FixedWindow && l.Rule.Calendar == limit.NoCalendar {
+		l.byCalendar = l.calendarMonth()
+	}
+}
+
+// calendarMonth returns a copy of the limit that counts by the months of the calendar, in UTC.
+func (l *Limit) calendarMonth() *Limit {
+	spec := l.Rule.Spec
+	spec.Window, spec.Calendar = 0, limit.CalendarMonth
+	rule, _ := limit.NewRule(spec) // valid, as l.Rule is
+	rule.Tier, rule.Name = l.Rule.Tier, l.Rule.Name
+	rule.OnFailure, rule.Shadow, rule.Estimate = l.Rule.OnFailure, l.Rule.Shadow, l.Rule.Estimate
+	monthly := *l
+	monthly.Rule = rule
+	monthly.derive()
+	return &monthly
 }
 
 // newOverride makes the limit that a request brings.

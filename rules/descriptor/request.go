@@ -15,6 +15,10 @@ type Request struct {
 	Shadow      bool         // the caller lets it pass in any case, so that a refusal spares no limit its hits
 	Quota       bool         // all descriptors are in quota mode, also those without a limit, which always pass
 	Overdraft   Overdraft    // for limits that have OverdraftAuto
+
+	// CalendarMonth makes a fixed window of one month end on the first of the next month, 00:00 UTC.
+	// Otherwise a month has 30 days.
+	CalendarMonth bool
 }
 
 // Descriptor names a limit and a counter.
@@ -50,6 +54,9 @@ type Response struct {
 	UnknownDomain bool     // so that nothing limits the request
 	Statuses      []Status // one for each descriptor
 	Hold          string   // the id of what the request holds; a node gives it
+
+	// Hasher is set by a node that hashes names. Metrics and logs must then show no value but by its hash.
+	Hasher Hasher
 }
 
 // Status is what became of one descriptor.
@@ -60,7 +67,10 @@ type Status struct {
 	// hits were taken, or after they were given back. Rule is good for its name only.
 	limit.Verdict
 	Charged bool // the hits were taken, or are held
-	Quota   bool // it refuses the request only if all other quotas do
+	Quota   bool // it refuses the request only if all quota groups are exhausted
+
+	Exhausted bool // a quota of its group, which is the quotas of one model, has no room
+	Replaced  bool // it has matched a limit that another limit of the request replaces
 
 	counter counterName
 	asked   bool
@@ -90,23 +100,6 @@ func (s *Status) Client(pairs []Pair, show func(value string) string) string {
 	return strings.Join(levels, ",")
 }
 
-// MetricName is what metrics call the limit of the descriptor with these pairs. If it has values of the
-// request, it is not fixed: there may be any number of such names.
-func (s *Status) MetricName(pairs []Pair) (name string, fixed bool) {
-	e := s.Entry
-	if e != nil && !e.DetailedMetric && !slices.ContainsFunc(e.trail, func(e *Entry) bool { return e.ValueToMetric }) {
-		return e.name, true
-	}
-	levels := make([]string, len(pairs))
-	for i, p := range pairs {
-		if e != nil && (e.trail[i].ShareThreshold || !e.DetailedMetric && !e.trail[i].ValueToMetric) {
-			p = e.trail[i].Pair
-		}
-		levels[i] = p.joined("_")
-	}
-	return strings.Join(levels, "."), false
-}
-
 // Match finds the limit of each descriptor, and asks no counter. A nil Domain has none. The error is a
 // *[limit.InputError].
 func (d *Domain) Match(req *Request) ([]Status, error) {
@@ -123,6 +116,9 @@ func (d *Domain) Match(req *Request) ([]Status, error) {
 		if err := d.find(&req.Descriptors[i], s); err != nil {
 			return nil, &limit.InputError{Field: fmt.Sprintf("descriptors[%d].limit", i), Problem: err.Error()}
 		}
+		if req.CalendarMonth && s.Limit != nil && s.Limit.byCalendar != nil {
+			s.Limit = s.Limit.byCalendar
+		}
 		if of := &req.Descriptors[i]; of.Negative {
 			if problem := negativeProblem(of, s); problem != "" {
 				return nil, &limit.InputError{Field: fmt.Sprintf("descriptors[%d].is_negative_hits", i), Problem: problem}
@@ -134,7 +130,7 @@ func (d *Domain) Match(req *Request) ([]Status, error) {
 	}
 	for i := range statuses {
 		if s := &statuses[i]; s.Limit != nil && slices.Contains(replaced, Replaced{s.Limit.Name}) {
-			*s = Status{}
+			*s = Status{Replaced: true}
 		}
 	}
 	return statuses, nil

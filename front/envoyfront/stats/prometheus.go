@@ -33,6 +33,9 @@ mappings:
 // is not mapped keeps its name, with underscores.
 func (s *Stats) Collector(mapping string) (prometheus.Collector, error) {
 	c := &collector{stats: s, series: map[string]*series{}}
+	if err := checkMapping(mapping); err != nil {
+		return nil, err
+	}
 	mapping, err := withoutTimers(mapping)
 	if err != nil {
 		return nil, err

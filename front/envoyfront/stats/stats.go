@@ -32,6 +32,10 @@ const (
 
 // Stats is safe for concurrent use.
 type Stats struct {
+	// These options must be set before the first use.
+	SanitizeDots bool // replace dots in keys and values with _, so that they do not look like levels of a name
+	Milliseconds bool // the histogram of response times has milliseconds, although its name says seconds
+
 	near                                     float32 // as the service has it: its rounding decides at the border
 	calls, errors, shadowed, loads, badLoads *counter
 	durations                                prometheus.Histogram
@@ -51,7 +55,7 @@ type counter struct {
 type limitName struct{ domain, limit string }
 
 // hits are those of one limit. Of an unknown domain there is only the total.
-type hits struct{ total, within, near, over, shadow *counter }
+type hits struct{ total, within, near, over, shadow, negative *counter }
 
 // New returns Stats by which hits above this share of a limit are near it.
 func New(near float64) *Stats {
@@ -84,7 +88,11 @@ func (s *Stats) all() []*counter {
 // Called counts a gRPC call.
 func (s *Stats) Called(took time.Duration) {
 	s.calls.Add(1)
-	s.durations.Observe(took.Seconds())
+	observed := took.Seconds()
+	if s.Milliseconds {
+		observed *= 1000
+	}
+	s.durations.Observe(observed)
 	select {
 	case s.timings <- took:
 	default:
@@ -106,17 +114,44 @@ func (s *Stats) Loaded(err error) {
 // Decided counts the hits of a request.
 func (s *Stats) Decided(req *descriptor.Request, resp *descriptor.Response) {
 	if resp.UnknownDomain {
-		s.of(limitName{domain: req.Domain}, false).total.Add(uint64(len(req.Descriptors)))
+		s.of(limitName{domain: req.Domain}, false, nil).total.Add(uint64(len(req.Descriptors)))
 	}
 	if resp.Refused && req.Shadow {
 		s.shadowed.Add(1)
 	}
 	for i := range resp.Statuses {
-		if d, is := &req.Descriptors[i], &resp.Statuses[i]; is.Counts() && !d.Negative {
-			name, fixed := is.MetricName(d.Pairs)
-			s.of(limitName{req.Domain, cmp.Or(name, "_")}, fixed).count(is.Units(d), is, s.near)
+		d, is := &req.Descriptors[i], &resp.Statuses[i]
+		if !is.Counts() {
+			continue
+		}
+		h := s.ofDescriptor(req.Domain, d, is, resp.Hasher)
+		if d.Negative {
+			h.negative.Add(d.Hits)
+		} else {
+			h.count(is.Units(d), is, s.near)
 		}
 	}
+}
+
+// ofDescriptor finds or makes the counters of a descriptor's limit.
+func (s *Stats) ofDescriptor(domain string, d *descriptor.Descriptor, is *descriptor.Status, hasher descriptor.Hasher) *hits {
+	shown := func() string {
+		return is.MetricNameFunc(d.Pairs, func(p descriptor.Pair) descriptor.Pair { return s.rewrite(p, hasher) })
+	}
+	if is.HasFixedName() {
+		return s.of(limitName{domain, is.Entry.Name()}, true, shown)
+	}
+	return s.of(limitName{domain, cmp.Or(shown(), "_")}, false, nil)
+}
+
+// rewrite returns a pair as the names of metrics have it.
+func (s *Stats) rewrite(p descriptor.Pair, hasher descriptor.Hasher) descriptor.Pair {
+	p = p.Hashed(hasher)
+	if s.SanitizeDots {
+		p.Key = strings.ReplaceAll(p.Key, ".", "_")
+		p.Value = strings.ReplaceAll(p.Value, ".", "_")
+	}
+	return p
 }
 
 // count splits the hits by where in the limit each of them falls.
@@ -138,7 +173,8 @@ func (h *hits) count(n int64, is *descriptor.Status, near float32) {
 }
 
 // of finds or makes the counters of a limit. A name that is not fixed gets them while there is room.
-func (s *Stats) of(name limitName, fixed bool) *hits {
+// If shown is not nil, it returns what new counters call the limit.
+func (s *Stats) of(name limitName, fixed bool, shown func() string) *hits {
 	s.mu.RLock()
 	h, full := s.limits[name], s.chosen >= maxNames
 	s.mu.RUnlock()
@@ -146,14 +182,14 @@ func (s *Stats) of(name limitName, fixed bool) *hits {
 	case h != nil:
 		return h
 	case fixed || !full && len(name.domain)+len(name.limit) <= maxName:
-		return s.begin(name, fixed)
+		return s.begin(name, fixed, shown)
 	case name.limit == "":
-		return s.of(limitName{domain: "other"}, true)
+		return s.of(limitName{domain: "other"}, true, nil)
 	}
-	return s.of(limitName{name.domain, "other"}, true)
+	return s.of(limitName{name.domain, "other"}, true, nil)
 }
 
-func (s *Stats) begin(name limitName, fixed bool) *hits {
+func (s *Stats) begin(name limitName, fixed bool, shown func() string) *hits {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if h := s.limits[name]; h != nil {
@@ -166,8 +202,12 @@ func (s *Stats) begin(name limitName, fixed bool) *hits {
 	if name.limit == "" {
 		s.limits[name] = &hits{total: s.add(prefix + "domain_not_found")}
 	} else {
-		add := func(stat string) *counter { return s.add(prefix + clean(name.limit) + "." + stat) }
-		s.limits[name] = &hits{add("total_hits"), add("within_limit"), add("near_limit"), add("over_limit"), add("shadow_mode")}
+		limit := name.limit
+		if shown != nil {
+			limit = shown()
+		}
+		add := func(stat string) *counter { return s.add(prefix + clean(limit) + "." + stat) }
+		s.limits[name] = &hits{add("total_hits"), add("within_limit"), add("near_limit"), add("over_limit"), add("shadow_mode"), add("total_negative_hits")}
 	}
 	return s.limits[name]
 }

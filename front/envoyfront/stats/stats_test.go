@@ -5,6 +5,8 @@ import (
 	"io"
 	"net"
 	"path/filepath"
+	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -33,7 +35,6 @@ func TestNamesAreBounded(t *testing.T) {
 func TestStatsd(t *testing.T) {
 	s := New(DefaultNear)
 	p := &pusher{stats: s, to: Statsd{Network: "unix", Address: filepath.Join(t.TempDir(), "s"), Tags: map[string]string{"zone": "a"}}, sent: map[*counter]uint64{}}
-	p.name, p.end = p.to.tags()
 	unknown(s, "a:1|c\nb")
 	if p.push() == nil {
 		t.Fatal("pushed to nobody")
@@ -74,5 +75,43 @@ func TestOwnMapping(t *testing.T) {
 	unknown(s, "b")
 	if lost, all := testutil.CollectAndCount(c, "lost"), testutil.CollectAndCount(c); lost != 1 || all != 2 { // with the histogram
 		t.Errorf("%d of %d series", lost, all)
+	}
+}
+
+func TestMogrifiers(t *testing.T) {
+	to := Statsd{Datadog: true, Tags: map[string]string{"zone": "a"}, Mogrifiers: []Mogrifier{
+		{Pattern: regexp.MustCompile(`^hits\.(.*)\.(\w+)$`), Name: "limit.$2_total", Tags: map[string]string{"descriptor": "$1", "absent": "$7"}},
+		{Pattern: regexp.MustCompile(`^hits`), Name: "second"},
+	}}
+	for name, want := range map[string]string{
+		"hits.a,b.over": "limit.over_total:1|c|#zone:a,absent:$7,descriptor:a_b\n",
+		"hits":          "second:1|c|#zone:a\n",
+		"other":         "other:1|c|#zone:a\n",
+	} {
+		if got := to.line(name, "1|c"); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
+
+func TestMappingsOverALimitAreRefusedCheaply(t *testing.T) {
+	aliases := "a0: &a0 [x]\n"
+	for i := range 30 {
+		aliases += fmt.Sprintf("a%d: &a%[1]d [*a%d, *a%[2]d, *a%[2]d]\n", i+1, i)
+	}
+	for want, mapping := range map[string]string{
+		"at most 262144":      "mappings: [" + strings.Repeat("a,", 5*MaxMappingBytes) + "]",
+		"32 levels":           "mappings: " + strings.Repeat("[", 10*maxMappingLevels) + strings.Repeat("]", 10*maxMappingLevels),
+		"nested":              "mappings: &self [*self]",
+		"aliases written out": aliases,
+	} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, err := New(DefaultNear).Collector(mapping)
+		runtime.ReadMemStats(&after)
+		allocated := after.TotalAlloc - before.TotalAlloc
+		if err == nil || !strings.Contains(err.Error(), want) || allocated > 2<<20 {
+			t.Errorf("want %q; got %v after allocating %d bytes", want, err, allocated)
+		}
 	}
 }

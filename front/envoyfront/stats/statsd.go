@@ -3,6 +3,7 @@ package stats
 import (
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"maps"
 	"net"
@@ -16,14 +17,14 @@ type Statsd struct {
 	Network, Address string // as for net.Dial
 	Every            time.Duration
 	Tags             map[string]string
-	Datadog          bool // tags are written as DogStatsD has them, and not into the names
+	Datadog          bool        // tags are written as DogStatsD has them, and not into the names
+	Mogrifiers       []Mogrifier // apply only with Datadog
 }
 
 // Push sends what was counted to a server at intervals, and once more when ctx ends. What cannot be sent
 // waits for the next time.
 func (s *Stats) Push(ctx context.Context, to Statsd, log *slog.Logger) {
 	p := &pusher{stats: s, to: to, sent: map[*counter]uint64{}}
-	p.name, p.end = to.tags()
 	ticker := time.NewTicker(to.Every)
 	defer ticker.Stop()
 	for failing := false; ctx.Err() == nil; {
@@ -39,26 +40,36 @@ func (s *Stats) Push(ctx context.Context, to Statsd, log *slog.Logger) {
 	}
 }
 
-// tags returns what is added to each name, and to each line.
-func (to *Statsd) tags() (name, line string) {
-	for i, tag := range slices.Sorted(maps.Keys(to.Tags)) {
-		switch value := clean(to.Tags[tag]); {
-		case !to.Datadog:
-			name += ".__" + clean(tag) + "=" + strings.ReplaceAll(value, ".", "_")
-		case i == 0:
-			line += "|#" + clean(tag) + ":" + value
-		default:
-			line += "," + clean(tag) + ":" + value
+// line returns the line for one sample of a metric, such as "3|c".
+func (to *Statsd) line(name, sample string) string {
+	tagNames := slices.Sorted(maps.Keys(to.Tags))
+	if !to.Datadog {
+		for _, tag := range tagNames {
+			name += ".__" + clean(tag) + "=" + strings.ReplaceAll(clean(to.Tags[tag]), ".", "_")
 		}
+		return name + ":" + sample + "\n"
 	}
-	return name, line
+	var tags []string
+	for _, tag := range tagNames {
+		tags = append(tags, datadogTag(tag, to.Tags[tag]))
+	}
+	name, more := mogrify(to.Mogrifiers, name)
+	tags = append(tags, more...)
+	if len(tags) > 0 {
+		sample += "|#" + strings.Join(tags, ",")
+	}
+	return name + ":" + sample + "\n"
+}
+
+// datadogTag replaces commas in the value, which may come from a request and would start another tag.
+func datadogTag(name, value string) string {
+	return clean(name) + ":" + strings.ReplaceAll(clean(value), ",", "_")
 }
 
 type pusher struct {
-	stats     *Stats
-	to        Statsd
-	name, end string // see Statsd.tags
-	sent      map[*counter]uint64
+	stats *Stats
+	to    Statsd
+	sent  map[*counter]uint64
 }
 
 const pushTime = 2 * time.Second
@@ -77,7 +88,7 @@ func (p *pusher) push() error {
 	timings, calls := len(p.stats.timings), p.stats.calls.Load()-p.sent[p.stats.calls]
 	for _, c := range p.stats.all() {
 		if now := c.Load(); now != p.sent[c] {
-			if _, err := fmt.Fprintf(conn, "%s%s:%d|c%s\n", c.name, p.name, now-p.sent[c], p.end); err != nil {
+			if _, err := io.WriteString(conn, p.to.line(c.name, fmt.Sprintf("%d|c", now-p.sent[c]))); err != nil {
 				return err
 			}
 			p.sent[c] = now
@@ -85,7 +96,8 @@ func (p *pusher) push() error {
 	}
 	rate := min(1, float64(timings)/float64(max(calls, 1)))
 	for range timings {
-		if _, err := fmt.Fprintf(conn, "%s%s:%.3f|ms|@%f%s\n", responseTime, p.name, (<-p.stats.timings).Seconds()*1000, rate, p.end); err != nil {
+		sample := fmt.Sprintf("%.3f|ms|@%f", (<-p.stats.timings).Seconds()*1000, rate)
+		if _, err := io.WriteString(conn, p.to.line(responseTime, sample)); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,77 @@
+package descriptor
+
+import (
+	"slices"
+	"strings"
+)
+
+// A Hasher replaces a value, which may be an API key, with a hash.
+type Hasher interface{ Hash(value string) string }
+
+// Hashed returns the pair with a hash in place of its value. A nil Hasher changes nothing.
+func (p Pair) Hashed(h Hasher) Pair {
+	if h != nil && p.Value != "" {
+		p.Value = h.Hash(p.Value)
+	}
+	return p
+}
+
+// HashedName is like Name, with hashes in place of the values. A nil Hasher changes nothing.
+func (e *Entry) HashedName(h Hasher) string {
+	levels := make([]string, len(e.trail))
+	for i, above := range e.trail {
+		levels[i] = above.Hashed(h).joined("_")
+	}
+	return strings.Join(levels, ".")
+}
+
+// HashedRuleName returns the name of one of the domain's rules with hashes in place of the values. A name that
+// the domain does not have, such as that of a limit that was just removed, is hashed as a whole. d may be nil.
+func (d *Domain) HashedRuleName(name string, h Hasher) string {
+	if name == overrideName {
+		return name
+	}
+	if d == nil || d.byName()[name] == nil {
+		return h.Hash(name)
+	}
+	return d.byName()[name].HashedName(h)
+}
+
+// indexNames returns the entries that have a limit, by name.
+func (d *Domain) indexNames() map[string]*Entry {
+	index := map[string]*Entry{}
+	for e := range d.Entries() {
+		if e.Limit != nil {
+			index[e.name] = e
+		}
+	}
+	return index
+}
+
+// MetricName is what metrics call the limit of the descriptor with these pairs. If it has values of the
+// request, it is not fixed: there may be any number of such names.
+func (s *Status) MetricName(pairs []Pair) (name string, fixed bool) {
+	if s.HasFixedName() {
+		return s.Entry.name, true
+	}
+	return s.MetricNameFunc(pairs, func(p Pair) Pair { return p }), false
+}
+
+// HasFixedName reports whether the metric name is that of the entry, whatever values the request has.
+func (s *Status) HasFixedName() bool {
+	e := s.Entry
+	return e != nil && !e.DetailedMetric && !slices.ContainsFunc(e.trail, func(e *Entry) bool { return e.ValueToMetric })
+}
+
+// MetricNameFunc is like MetricName, but passes the pair of each level through rewrite.
+func (s *Status) MetricNameFunc(pairs []Pair, rewrite func(Pair) Pair) string {
+	e := s.Entry
+	levels := make([]string, len(pairs))
+	for i, p := range pairs {
+		if e != nil && (e.trail[i].ShareThreshold || !e.DetailedMetric && !e.trail[i].ValueToMetric) {
+			p = e.trail[i].Pair
+		}
+		levels[i] = rewrite(p).joined("_")
+	}
+	return strings.Join(levels, ".")
+}
