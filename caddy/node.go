@@ -54,7 +54,7 @@ func (n *node) run(cfg ringlimit.Config, adminToken string) error {
 	if err != nil {
 		return fmt.Errorf("rules: %w", err)
 	}
-	rules.LogChanges(cfg.Logger, "a reload of Caddy", changes)
+	rules.LogChanges(cfg.Logger, "a reload of Caddy", n.running.Rules().ForLog(changes))
 	n.setAdminAPI(cfg, adminToken)
 	return nil
 }

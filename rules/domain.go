@@ -21,6 +21,30 @@ func (s *Set) Domain(name string) *descriptor.Domain {
 // Domains returns the names of all domains, sorted.
 func (s *Set) Domains() []string { return slices.Sorted(maps.Keys(s.domains)) }
 
+// ValueHasher returns what hashes the values of descriptors in metrics and logs. It is nil unless the set
+// belongs to a node that hashes names.
+func (s *Set) ValueHasher() descriptor.Hasher {
+	if s.namer == nil {
+		return nil
+	}
+	return s.namer
+}
+
+// ForLog returns the changes without the details of those to domains if the set belongs to a node that hashes
+// names. The details contain the values of descriptors.
+func (s *Set) ForLog(changes []Change) []Change {
+	if s.namer == nil {
+		return changes
+	}
+	logged := slices.Clone(changes)
+	for i, c := range logged {
+		if c.Entity.Kind == DomainEntity {
+			logged[i] = Change{Entity: c.Entity, Field: c.Field, From: "(hidden)", To: "(hidden)"}
+		}
+	}
+	return logged
+}
+
 // ParseDomainBody reads the body of a PUT request for a domain, {"descriptors":[…]}, and returns it in
 // canonical form. The error is an *[Error].
 func ParseDomainBody(name string, body []byte) (canonical []byte, err error) {

@@ -80,7 +80,7 @@ func (e *Editor) Put(w adminfront.Write, body []byte) (now adminfront.Document, 
 	if err != nil {
 		return now, false, e.problemOf(n, adminfront.Entity{Kind: w.Entity.Kind, Name: cmp.Or(written.Name, w.Entity.Name)}, err)
 	}
-	e.logWrite(w, written)
+	e.logWrite(n.Rules(), w, written)
 	return adminfront.Document{Body: written.Is, ETag: written.ETag}, written.Was == nil, nil
 }
 
@@ -96,7 +96,7 @@ func (e *Editor) Delete(w adminfront.Write) error {
 	if err != nil {
 		return e.problemOf(n, adminfront.Entity{Kind: w.Entity.Kind, Name: cmp.Or(written.Name, w.Entity.Name)}, err)
 	}
-	e.logWrite(w, written)
+	e.logWrite(n.Rules(), w, written)
 	return nil
 }
 
@@ -115,7 +115,7 @@ func (e *Editor) Apply(set *rules.Set, by string, everything bool) error {
 		more, err = n.ApplyRules(set)
 		changes = append(changes, more...)
 	}
-	rules.LogChanges(e.audit, by, changes)
+	rules.LogChanges(e.audit, by, n.Rules().ForLog(changes))
 	if len(changes) > 0 && n.Rules().Empty() {
 		e.log.Warn("no rules are left: every request is allowed", "by", by)
 	}
@@ -225,14 +225,14 @@ func inUse(set *rules.Set, tier string) error {
 }
 
 // logWrite logs the changes of a PUT or DELETE.
-func (e *Editor) logWrite(w adminfront.Write, written ringlimit.Written) {
+func (e *Editor) logWrite(set *rules.Set, w adminfront.Write, written ringlimit.Written) {
 	by := w.Author.String()
 	name := rules.EntityName{Kind: rules.EntityKind(w.Entity.Kind), Name: written.Name}
 	changes := changesOf(name, written)
 	if len(changes) == 0 {
 		e.audit.Info("rules written as they were", "by", by, "entity", name.String(), "etag", written.ETag)
 	}
-	rules.LogChanges(e.audit, by, changes)
+	rules.LogChanges(e.audit, by, set.ForLog(changes))
 }
 
 // changesOf compares only the changed entity, because there may be a hundred thousand. If this

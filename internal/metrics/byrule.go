@@ -12,7 +12,7 @@ func (c *checks) Totals() map[string]status.Counts {
 	totals := map[string]status.Counts{}
 	for key, series := range c.series.series.Range {
 		labels, n := key.(checkLabels), series.(*counter).sum()
-		t := totals[labels.rule]
+		t := totals[labels.name]
 		switch labels.verdict {
 		case "allowed":
 			t.Allowed += n
@@ -27,7 +27,7 @@ func (c *checks) Totals() map[string]status.Counts {
 		case limit.SourceLease.String():
 			t.Leased += n
 		}
-		totals[labels.rule] = t
+		totals[labels.name] = t
 	}
 	return totals
 }

@@ -17,7 +17,8 @@ type checks struct {
 	borrows bool
 	series  *counterVec
 	settled *counterVec
-	rules   atomic.Pointer[ruleCounts] // in force
+	rules   atomic.Pointer[ruleCounts]          // in force
+	label   atomic.Pointer[func(string) string] // see SetRuleLabel
 }
 
 func newChecks(borrows bool) *checks {
@@ -25,6 +26,19 @@ func newChecks(borrows bool) *checks {
 		"rule", "verdict", "source")}
 	c.RulesChanged()
 	return c
+}
+
+// SetRuleLabel sets the function that turns the full name of a rule into its label, for series that begin later.
+// Different names must get different labels.
+func (c *checks) SetRuleLabel(label func(fullName string) string) { c.label.Store(&label) }
+
+// RuleLabel returns the label of the rule with this full name. By default it is the name itself.
+func (c *checks) RuleLabel(fullName string) string {
+	label := c.label.Load()
+	if label == nil {
+		return fullName
+	}
+	return (*label)(fullName)
 }
 
 // Stripe is for a goroutine, or for something pooled, that is about to count: it counts
@@ -55,7 +69,7 @@ func (c *checks) count(v *limit.Verdict, stripe int) {
 	at := &c.rules.Load().of(v.Rule).by[outcome][v.Source]
 	series := at.Load()
 	if series == nil {
-		series = c.series.of(labelsOf(v.Rule, outcome, v.Source)) // all callers get the same one
+		series = c.series.of(c.labelsOf(v.Rule, outcome, v.Source)) // all callers get the same one
 		at.Store(series)
 	}
 	series.inc(stripe)
@@ -82,21 +96,21 @@ func (c *checks) RulesKnown(rules, denying []*limit.Rule) {
 			break
 		}
 		if r.Estimate > 0 {
-			settled[settledLabels(r, less)], settled[settledLabels(r, more)] = true, true
+			settled[c.settledLabels(r, less)], settled[c.settledLabels(r, more)] = true, true
 		}
 		if c.borrows && r.LeaseTick() > 0 && !r.Quiet {
-			begun[labelsOf(r, allowed, limit.SourceLease)] = true
+			begun[c.labelsOf(r, allowed, limit.SourceLease)] = true
 		}
 		for source := limit.SourceOwner; source <= limit.SourceFallback; source++ {
-			begun[labelsOf(r, denied, source)] = true
+			begun[c.labelsOf(r, denied, source)] = true
 			if source != limit.SourceDenyCache && !r.Quiet { // it admits nobody, and no verdict says that a quiet limit has
-				begun[labelsOf(r, allowed, source)] = true
+				begun[c.labelsOf(r, allowed, source)] = true
 			}
 		}
 	}
 	for _, r := range denying {
 		if names[r.FullName()] {
-			begun[labelsOf(r, denied, limit.NoSource)] = true
+			begun[c.labelsOf(r, denied, limit.NoSource)] = true
 		}
 	}
 	if gone := c.settled.expect(settled); c.series.expect(begun) || gone {
@@ -111,12 +125,13 @@ const (
 )
 
 // labelsOf are those of such verdicts of r.
-func labelsOf(r *limit.Rule, outcome int, source limit.Source) checkLabels {
+func (c *checks) labelsOf(r *limit.Rule, outcome int, source limit.Source) checkLabels {
 	verdict := [verdicts]string{denied: "denied", allowed: "allowed"}[outcome]
 	if r.Shadow && outcome == denied { // a sum of what was denied must not include it
 		verdict = "shadow_denied"
 	}
-	return checkLabels{r.FullName(), verdict, source.String()}
+	name := r.FullName()
+	return checkLabels{name: name, rule: c.RuleLabel(name), verdict: verdict, source: source.String()}
 }
 
 // ruleCounts finds what counts a rule's verdicts.
@@ -167,7 +182,10 @@ type counterVec struct {
 
 // checkLabels are the values of the labels, in the order of the description. Of what was settled, the verdict
 // is how it compares with what was held.
-type checkLabels struct{ rule, verdict, source string }
+type checkLabels struct {
+	rule, verdict, source string
+	name                  string // the full name of the rule, which is not a label
+}
 
 // stripes is how many words a counter has. More take memory, half a kilobyte now, for
 // each rule that is used.

@@ -34,8 +34,8 @@ func newSettled() *counterVec {
 		"rule", "than_held")
 }
 
-func settledLabels(r *limit.Rule, side int) checkLabels {
-	return checkLabels{rule: r.FullName(), verdict: [sides]string{less: "less", more: "more"}[side]}
+func (c *checks) settledLabels(r *limit.Rule, side int) checkLabels {
+	return checkLabels{rule: c.RuleLabel(r.FullName()), verdict: [sides]string{less: "less", more: "more"}[side]}
 }
 
 // HoldEnded counts the end of a hold; see hold.Config. The stripe goes by the partition, as does the lock
@@ -56,7 +56,7 @@ func (m *Metrics) HoldEnded(e hold.End) {
 	at := &m.rules.Load().of(e.Rule).settled[side]
 	series := at.Load()
 	if series == nil {
-		series = m.settled.of(settledLabels(e.Rule, side))
+		series = m.settled.of(m.settledLabels(e.Rule, side))
 		at.Store(series)
 	}
 	series.by[e.Partition%stripes].Add(uint64(by))

@@ -20,6 +20,9 @@ func (n *Node) CheckDescriptors(ctx context.Context, req *descriptor.Request) (d
 	s := n.scratch.Get().(*scratch)
 	defer n.release(s)
 	s.hop.begin(n.cfg.Tracer)
+	if n.cfg.Tracer != nil {
+		s.hop.label = n.metrics.RuleLabel
+	}
 	counters := &routed{node: n, scratch: s}
 	resp, err := n.Rules().Domain(req.Domain).Decide(ctx, counters, req)
 	if ends := req.Settlements(); len(ends) > 0 {
@@ -30,6 +33,9 @@ func (n *Node) CheckDescriptors(ctx context.Context, req *descriptor.Request) (d
 	if err != nil {
 		counters.held.Settle(0)
 		return descriptor.Response{}, err
+	}
+	if n.namer != nil {
+		resp.Hasher = n.namer
 	}
 	if len(counters.held) > 0 {
 		resp.Hold = n.keepSteps(counters.held, resp.Longest())

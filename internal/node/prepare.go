@@ -39,6 +39,7 @@ func (p *preparer) prepare(set *rules.Set) {
 	}
 	old = slices.AppendSeq(old, p.set.AddressLimits())
 	added = append(added, addedByClients...)
+	p.node.hashRuleLabels(set)
 	p.node.regions.RulesChanged()
 	p.learn(set, added[:min(len(added), learnAhead)])
 	p.forget(old)

@@ -17,7 +17,7 @@ import (
 
 func (n *Node) newRecorder() *watch.Recorder {
 	return watch.NewRecorder(watch.Config{
-		Now: time.Now, Totals: n.metrics.Totals,
+		Now: time.Now, Totals: n.metrics.Totals, RuleLabel: n.metrics.RuleLabel,
 		Logger: n.cfg.Logger, LogRefusals: n.cfg.LogRefusals, LogClients: n.cfg.LogClients,
 	})
 }

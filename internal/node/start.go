@@ -101,6 +101,7 @@ func newNode(cfg Config) (*Node, error) {
 		Holds:      n.holds.registry.Len,
 		Region:     n.regions.Status,
 	})
+	n.hashRuleLabels(n.Rules())
 	n.recorder = n.newRecorder()
 	n.scratch.New = n.newScratch
 	if cfg.DataDir != "" {

@@ -16,7 +16,8 @@ import (
 type hop struct {
 	tracer              trace.Tracer
 	began               time.Time
-	rule                *limit.Rule // the first that refused, or else the first
+	label               func(fullName string) string // for rule; nil: its full name
+	rule                *limit.Rule                  // the first that refused, or else the first
 	denied              bool
 	forwarded, fallback int
 }
@@ -55,8 +56,12 @@ func (h *hop) span(ctx context.Context, name string) {
 	if !span.IsRecording() {
 		return
 	}
+	rule := h.rule.FullName()
+	if h.label != nil {
+		rule = h.label(rule)
+	}
 	span.SetAttributes(
-		attribute.String("ringlimit.rule", h.rule.FullName()), attribute.Bool("ringlimit.denied", h.denied),
+		attribute.String("ringlimit.rule", rule), attribute.Bool("ringlimit.denied", h.denied),
 		attribute.Int("ringlimit.forwarded", h.forwarded), attribute.Int("ringlimit.fallback", h.fallback))
 	if h.fallback > 0 { // a refusal is no error
 		span.SetStatus(codes.Error, "no verdict of the owner; on_failure has answered")

@@ -22,7 +22,9 @@ type Config struct {
 	Now func() time.Time
 	// Totals are the verdicts since the node's start, by rule.
 	Totals func() map[string]status.Counts
-	Logger *slog.Logger
+	// RuleLabel returns what the log calls the rule with this full name. Nil: the name itself.
+	RuleLabel func(fullName string) string
+	Logger    *slog.Logger
 	// LogRefusals has a sample of refusals logged, and LogClients with the names of their clients.
 	LogRefusals, LogClients bool
 }
@@ -98,6 +100,9 @@ func (r *Recorder) logRefusals(refused []status.Client) {
 			continue
 		}
 		logged[c.Rule] = true
+		if r.cfg.RuleLabel != nil {
+			c.Rule = r.cfg.RuleLabel(c.Rule)
+		}
 		fields := []any{"rule", c.Rule, "times", c.Count, "within", status.Step.String(), "limit", c.Limit, "shadow", c.Shadow}
 		if c.Reason != "" {
 			fields = append(fields, "reason", c.Reason)

@@ -238,7 +238,7 @@ func (f *follower) applyAgreed(at attempt) []rules.Change {
 		}
 		return nil
 	}
-	rules.LogChanges(f.log, "the configured rules, which all nodes have", made)
+	rules.LogChanges(f.log, "the configured rules, which all nodes have", f.store.Rules().ForLog(made))
 	if began {
 		f.setApplied()
 		return made

@@ -1,0 +1,26 @@
+package node
+
+import (
+	"net/url"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
+)
+
+// hashRuleLabels keeps the values in the domains of set out of metrics, traces and the log, if the node
+// hashes names. The name of a domain's rule contains these values, and any of them may be an API key.
+func (n *Node) hashRuleLabels(set *rules.Set) {
+	if n.namer == nil {
+		return
+	}
+	n.metrics.SetRuleLabel(func(fullName string) string {
+		escapedTier, name, _ := strings.Cut(fullName, "/")
+		tier, _ := url.PathUnescape(escapedTier) // FullName has escaped it
+		domain, ok := strings.CutPrefix(tier, descriptor.TierPrefix)
+		if !ok {
+			return fullName
+		}
+		return escapedTier + "/" + set.Domain(domain).HashedRuleName(name, n.namer)
+	})
+}
