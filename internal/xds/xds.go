@@ -10,21 +10,19 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"slices"
+	"strings"
 	"time"
 
 	core "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	discovery "github.com/envoyproxy/go-control-plane/envoy/service/discovery/v3"
-	config "github.com/envoyproxy/go-control-plane/ratelimit/config/ratelimit/v3"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/encoding"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/encoding/protojson"
-	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/structpb"
 
 	"github.com/ringlimit/ringlimit/rules"
@@ -43,31 +41,56 @@ type Client struct {
 	// Apply puts a version in force, or hears why it is none. What it returns is told to the server.
 	Apply  func(version string, set *rules.Set, err error) error
 	Logger *slog.Logger
+
+	MaxMessage int // bytes of a response; 0: 64 MiB
+	// The pause before a new stream doubles from FirstPause to LongestPause; 0: 100 ms and 5 s.
+	FirstPause, LongestPause time.Duration
 }
 
 const (
-	firstPause, longestPause = 100 * time.Millisecond, 5 * time.Second
-	// A server may answer a refusal with the same version at once, for ever.
+	defaultFirstPause   = 100 * time.Millisecond
+	defaultLongestPause = 5 * time.Second
+	defaultMaxMessage   = 64 << 20
+	// A server may answer a refusal with the same resources at once, for ever.
 	refusalPause = time.Second
-	maxMessage   = 64 << 20
+	// maxDetail bounds the reason that the server gets with a refusal.
+	maxDetail = 4 << 10
 	// A server that has vanished is noticed by a ping. Servers of gRPC throw out clients that ping more often.
 	pingAfter = 5*time.Minute + time.Second
 )
 
-// Run keeps a stream to the server until ctx ends. Without one, the last version stays in force.
+// Run keeps a stream to the server until ctx ends. Without one, the last version stays active.
 func (c *Client) Run(ctx context.Context) {
+	first := max(cmp.Or(c.FirstPause, defaultFirstPause), time.Millisecond)
+	longest := max(cmp.Or(c.LongestPause, defaultLongestPause), first)
 	told := ""
-	for between := firstPause; ; between = min(2*between, longestPause) {
-		err := c.follow(ctx, func() { between, told = firstPause, "" })
+	for between := first; ; between = min(2*between, longest) {
+		err := c.follow(ctx, func() { between, told = first, "" })
 		if ctx.Err() != nil {
 			return
 		}
 		if told != err.Error() {
 			told = err.Error()
-			c.Logger.Warn("no stream to the xDS server; the limits stay as they are", "server", c.Server, "error", err)
+			c.report(err)
 		}
 		pause(ctx, between/2+rand.N(between/2))
 	}
+}
+
+// report logs why a stream has ended. gRPC ends a stream when the header of a message announces too many bytes,
+// so that version can only be reported here, and not refused to the server.
+func (c *Client) report(err error) {
+	c.Logger.Warn("no stream to the xDS server; the limits stay as they are", "server", c.Server, "error", err)
+	if status.Code(err) == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max") {
+		_ = c.Apply("unknown", nil, fmt.Errorf("the response has more than %d bytes; XDS_CLIENT_MAX_MSG_SIZE_IN_BYTES sets this limit", c.maxMessage()))
+	}
+}
+
+func (c *Client) maxMessage() int {
+	if c.MaxMessage <= 0 {
+		return defaultMaxMessage
+	}
+	return c.MaxMessage
 }
 
 func pause(ctx context.Context, d time.Duration) {
@@ -89,31 +112,36 @@ func (c *Client) follow(ctx context.Context, heard func()) error {
 	if err != nil {
 		return err
 	}
-	var version, nonce, last string
+	var version, nonce string
+	var last response // without its resources
 	var refusal error
 	for {
 		ask := &discovery.DiscoveryRequest{Node: c.node(), TypeUrl: typeURL, VersionInfo: version, ResponseNonce: nonce}
 		if refusal != nil {
-			ask.ErrorDetail = status.New(codes.InvalidArgument, refusal.Error()).Proto()
+			ask.ErrorDetail = status.Newf(codes.InvalidArgument, "%.*s", maxDetail, strings.ToValidUTF8(refusal.Error(), "?")).Proto()
 		}
-		_ = stream.Send(ask) // Recv tells why it has failed
-		resp, err := stream.Recv()
-		if err != nil {
+		_ = stream.Send(ask) // RecvMsg tells why it has failed
+		var resp response
+		if err := stream.RecvMsg(&resp); err != nil {
 			return err
 		}
 		heard()
-		nonce = resp.Nonce
-		if refusal != nil && resp.VersionInfo == last {
+		nonce = resp.nonce
+		if refusal != nil && resp.version == last.version && resp.sum == last.sum {
 			pause(ctx, refusalPause)
-			if _, invalid := errors.AsType[*rules.Error](refusal); invalid {
-				continue // other reasons may pass
+			if last.problem != nil {
+				continue // the same resources have the same problem; a failure of Apply may pass
 			}
 		}
-		set, err := parse(resp.Resources, c.Merge)
-		if refusal = c.Apply(resp.VersionInfo, set, err); refusal == nil {
-			version = resp.VersionInfo
+		set, problem := resp.parse(c.Merge)
+		refusal = c.Apply(resp.version, set, problem)
+		if refusal == nil {
+			version = resp.version
 		}
-		last = resp.VersionInfo
+		if _, invalid := errors.AsType[*rules.Error](refusal); invalid {
+			problem = refusal
+		}
+		last = response{version: resp.version, sum: resp.sum, problem: problem}
 	}
 }
 
@@ -124,7 +152,7 @@ func (c *Client) dial() (*grpc.ClientConn, error) {
 	}
 	return grpc.NewClient(c.Server, grpc.WithTransportCredentials(shown), grpc.WithDisableServiceConfig(),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: pingAfter}),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxMessage)))
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(c.maxMessage()), grpc.ForceCodecV2(codec{encoding.GetCodecV2("proto")})))
 }
 
 func (c *Client) node() *core.Node {
@@ -133,22 +161,4 @@ func (c *Client) node() *core.Node {
 		fields[name] = structpb.NewStringValue(value)
 	}
 	return &core.Node{Id: c.NodeID, Metadata: &structpb.Struct{Fields: fields}}
-}
-
-// parse reads resources as the files that they are in JSON, so that both meet the same checks.
-func parse(resources []*anypb.Any, merge bool) (*rules.Set, error) {
-	files := make([]rules.File, len(resources))
-	for i, resource := range resources {
-		var cfg config.RateLimitConfig
-		err := resource.UnmarshalTo(&cfg)
-		files[i].Name, cfg.Name = cmp.Or(cfg.Name, cfg.Domain), ""
-		if err == nil {
-			files[i].Data, err = protojson.MarshalOptions{UseProtoNames: true}.Marshal(&cfg)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("resource %d: %w", i+1, err)
-		}
-	}
-	slices.SortFunc(files, func(a, b rules.File) int { return cmp.Compare(a.Name, b.Name) }) // all nodes have to merge alike
-	return rules.ParseDomains(files, merge)
 }
