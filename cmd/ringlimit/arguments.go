@@ -3,12 +3,65 @@ package main
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
+
+// commandLine returns the arguments for the root command. They depend on the name that the program runs under.
+func commandLine(argv []string, env lookup) []string {
+	switch filepath.Base(argv[0]) {
+	case "ratelimit": // as the manifests of Envoy's service call it
+		return append([]string{"ratelimit"}, argv[1:]...)
+	case "ringlimit-entrypoint":
+		return containerCommand(argv[1:], env)
+	}
+	return argv[1:]
+}
+
+// containerCommand is the entry point of the image. The image runs `ringlimit serve` by default, but a manifest
+// for Envoy's service has no command either, so the environment has to tell the two apart.
+func containerCommand(args []string, env lookup) []string {
+	switch {
+	case len(args) > 0 && slices.Contains([]string{"ringlimit", "ratelimit"}, filepath.Base(args[0])):
+		return commandLine(args, env)
+	case configuresEnvoyService(env):
+		return append([]string{"ratelimit"}, args...)
+	case len(args) == 0:
+		return []string{"serve"}
+	}
+	return args
+}
+
+// configuresEnvoyService reports whether the environment says where Envoy's service finds its limits. Without
+// such a variable that service limits nothing.
+func configuresEnvoyService(env lookup) bool {
+	v := &variables{env: env}
+	runtime := v.text("RUNTIME_ROOT", "") + v.text("RUNTIME_SUBDIRECTORY", "") + v.text("RUNTIME_APPDIRECTORY", "")
+	return runtime != "" || strings.EqualFold(v.text("CONFIG_TYPE", ""), "GRPC_XDS_SOTW")
+}
+
+// serviceArguments reads the arguments of the command ratelimit. Envoy's service reads none and so accepts any;
+// all but --output and --help are counted as ignored.
+func (c *command) serviceArguments(args []string) (help bool, ignored int) {
+	for i := 0; i < len(args); i++ {
+		value, hasValue := strings.CutPrefix(args[i], "--output=")
+		switch {
+		case args[i] == "--help" || args[i] == "-h":
+			help = true
+		case hasValue && c.out.format.Set(value) == nil:
+		case args[i] == "--output" && i+1 < len(args) && c.out.format.Set(args[i+1]) == nil:
+			i++
+		default:
+			ignored++
+		}
+	}
+	return help, ignored
+}
 
 // exactArgs requires n arguments, which the command's Use names.
 func exactArgs(n int) cobra.PositionalArgs {

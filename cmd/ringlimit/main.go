@@ -17,7 +17,6 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"syscall"
 	_ "time/tzdata" // rules name time zones, which small containers may lack
 
@@ -44,11 +43,7 @@ func process() int {
 		<-signals
 		os.Exit(exitError)
 	}()
-	args := os.Args[1:]
-	if filepath.Base(os.Args[0]) == "ratelimit" { // as the manifests of Envoy's service call it
-		args = append([]string{"ratelimit"}, args...)
-	}
-	return run(ctx, args, os.LookupEnv, os.Stdout, os.Stderr)
+	return run(ctx, commandLine(os.Args, os.LookupEnv), os.LookupEnv, os.Stdout, os.Stderr)
 }
 
 // The exit codes. exitNo is only for results, so that scripts can tell a denial or a difference
@@ -95,6 +90,7 @@ type command struct {
 	stderr       io.Writer
 	logFormat    string
 	detailedExit bool // --detailed-exit-codes
+	traces       traceOptions
 }
 
 // run executes a command line, and returns the exit code. It returns when everything that it

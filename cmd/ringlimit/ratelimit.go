@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
@@ -35,11 +37,17 @@ service's environment and files, or asks its xDS server, and has its ports (8080
 In Kubernetes replicas find each other through the service that is named like their
 Deployment, or like RINGLIMIT_SERVICE. Elsewhere give them RINGLIMIT_JOIN. All other
 settings of serve can be given as variables, too. See docs/envoy.md.`,
-		Args: exactArgs(0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		DisableFlagParsing: true,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			help, ignored := c.serviceArguments(args)
+			if help {
+				return cmd.Help()
+			}
 			v := &variables{env: c.env}
 			log, audit := v.loggers(c.stderr)
 			in := v.standIn()
+			c.traces = v.traces()
+			in.tracesCalls = c.traces.enabled
 			defaults, from := v.settings()
 			s, from, err := loadOver(defaults, from, cmd.Flags(), c.env, "")
 			hostname, hostErr := os.Hostname()
@@ -49,7 +57,13 @@ settings of serve can be given as variables, too. See docs/envoy.md.`,
 			if in.service, err = v.place(s, v.text("HOSTNAME", hostname)); err != nil {
 				return err
 			}
-			v.warnOfIgnored(log)
+			if ignored > 0 {
+				log.Warn("arguments are ignored, as by Envoy's service; settings are read from variables", "count", ignored)
+			}
+			v.warn(log, os.Environ())
+			if from["rules"] != runtimeOrigin { // RINGLIMIT_RULES names exactly what to read
+				s.folder.namesakes, s.folder.awaited = false, false
+			}
 			return c.serveNode(cmd.Context(), s, from, log, func(ctx context.Context, i *instance, up func(*ringlimit.Node, *listeners)) error {
 				i.audit = audit.With("node", i.name)
 				return in.run(ctx, i, up)
@@ -77,6 +91,7 @@ type standIn struct {
 	xdsName  string         // in the server's certificate; empty: its host
 	heard    atomic.Bool    // the server has sent limits that are in order
 
+	tracesCalls bool // each call has a span, even if this replica decides it alone
 	startEmpty  bool // be healthy before there are limits
 	needsDomain bool // be healthy only while there is a domain
 }
@@ -84,6 +99,9 @@ type standIn struct {
 // run is instance.run with the service's ports.
 func (s *standIn) run(ctx context.Context, i *instance, up func(*ringlimit.Node, *listeners)) error {
 	i.pollRules = 250 * time.Millisecond // the service takes changes at once
+	if i.file != nil && i.settings.folder.awaited {
+		i.log.Warn("the directory of limits does not exist; it is read once it does", "directory", i.settings.rules)
+	}
 	if err := prepareCluster(i, s.service); err != nil {
 		return err
 	}
@@ -135,6 +153,11 @@ func (s *standIn) lacksLimits() error {
 
 // CheckDescriptors implements envoyfront.Checker. Before there are limits, Envoy's own failure mode decides.
 func (s *standIn) CheckDescriptors(ctx context.Context, req *descriptor.Request) (descriptor.Response, error) {
+	if s.tracesCalls && s.tracing != nil {
+		var span trace.Span
+		ctx, span = s.tracing.Start(ctx, "ShouldRateLimit Execution", trace.WithAttributes(attribute.String("domain", fmt.Sprintf("%.128s", req.Domain))))
+		defer span.End()
+	}
 	resp, err := s.node.CheckDescriptors(ctx, req)
 	if resp.UnknownDomain && s.awaitsLimits() {
 		return resp, errNoLimits

@@ -47,7 +47,14 @@ func environment(vars ...string) lookup {
 }
 
 // replica runs the command ratelimit until the test ends, on free ports unless vars say otherwise.
-func replica(t *testing.T, vars ...string) (at addresses) {
+func replica(t *testing.T, vars ...string) addresses {
+	t.Helper()
+	at, _ := startReplica(t.Context(), t, t.Output(), vars...)
+	return at
+}
+
+// startReplica is like replica, but runs the command until ctx ends. wait returns when the command has ended.
+func startReplica(ctx context.Context, t *testing.T, log io.Writer, vars ...string) (at addresses, wait func()) {
 	t.Helper()
 	env := environment(append([]string{
 		"HOST=127.0.0.1", "PORT=0", "GRPC_HOST=127.0.0.1", "GRPC_PORT=0", "DEBUG_HOST=127.0.0.1", "DEBUG_PORT=0", "USE_STATSD=false", "REDIS_URL=none",
@@ -58,14 +65,14 @@ func replica(t *testing.T, vars ...string) (at addresses) {
 	t.Cleanup(running.Wait)
 	running.Go(func() {
 		defer out.Close()
-		run(t.Context(), []string{"ratelimit", "--output", "json"}, env, out, t.Output())
+		run(ctx, []string{"ratelimit", "--output", "json"}, env, out, log)
 	})
 	line, _ := bufio.NewReader(printed).ReadBytes('\n')
 	printed.Close()
 	if err := json.Unmarshal(line, &at); err != nil || at.HTTP == "" {
 		t.Fatalf("%s: %v", line, err)
 	}
-	return at
+	return at, running.Wait
 }
 
 // page returns status and body.
@@ -149,16 +156,16 @@ func TestRatelimitRefusesToStart(t *testing.T) {
 	root := t.TempDir()
 	mount(t, root, "many")
 	for variable, want := range map[string]string{
-		"":                              "web.yaml:1:",
-		"RUNTIME_SUBDIRECTORY=absent":   "RUNTIME_APPDIRECTORY: open",
+		"": "web.yaml:1:",
+		"RUNTIME_SUBDIRECTORY=absent RUNTIME_WATCH_ROOT=false": "RUNTIME_APPDIRECTORY: open",
 		"SHADOW_MODE=maybe":             `SHADOW_MODE: is "maybe"; want true or false`,
 		"GRPC_PORT=tcp://10.0.0.1:8081": "GRPC_PORT: is",
 		"CONFIG_TYPE=etcd":              "FILE, GRPC_XDS_SOTW",
-		"NEAR_LIMIT_RATIO=80":           "from 0 to 1",
+		"NEAR_LIMIT_RATIO=80%":          "from 0 to 1",
 		"GRPC_SERVER_USE_TLS=true":      "GRPC_SERVER_TLS_CERT",
 	} {
 		var out strings.Builder
-		if code := run(t.Context(), []string{"ratelimit"}, environment("RUNTIME_ROOT="+root, variable), &out, &out); code != exitError || !strings.Contains(out.String(), want) {
+		if code := run(t.Context(), []string{"ratelimit"}, environment(append(strings.Fields(variable), "RUNTIME_ROOT="+root)...), &out, &out); code != exitError || !strings.Contains(out.String(), want) {
 			t.Errorf("%s: %d %s", variable, code, &out)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"net"
 	"path/filepath"
 	"slices"
@@ -25,6 +26,7 @@ import (
 type variables struct {
 	env      lookup
 	problems []error
+	warnings []string // about values that Envoy's service starts with, although they are wrong
 }
 
 // text is the variable's value. An empty one counts as absent.
@@ -39,6 +41,13 @@ func (v *variables) expect(ok bool, name, want string) {
 	}
 }
 
+// doubt is like expect, for a value that Envoy's service starts with.
+func (v *variables) doubt(ok bool, name, want string) {
+	if !ok {
+		v.warnings = append(v.warnings, fmt.Sprintf("%s: is %q; want %s", name, v.text(name, ""), want))
+	}
+}
+
 func (v *variables) is(name string, preset bool) bool {
 	is, err := strconv.ParseBool(normalizeBool(v.text(name, strconv.FormatBool(preset))))
 	v.expect(err == nil, name, "true or false")
@@ -47,8 +56,29 @@ func (v *variables) is(name string, preset bool) bool {
 
 func (v *variables) duration(name string, preset time.Duration) time.Duration {
 	d, err := time.ParseDuration(v.text(name, preset.String()))
-	v.expect(err == nil && d >= 0, name, "a duration, like 10s")
+	v.expect(err == nil, name, "a duration, like 10s")
+	v.doubt(d >= 0, name, "a duration that is not negative")
+	if d < 0 {
+		return preset
+	}
 	return d
+}
+
+func (v *variables) integer(name string, preset int) int {
+	n, err := strconv.ParseInt(v.text(name, strconv.Itoa(preset)), 0, 0)
+	v.expect(err == nil, name, "a whole number")
+	return int(n)
+}
+
+// ratio is a number that should be from 0 to 1.
+func (v *variables) ratio(name string, preset float64) float64 {
+	ratio, err := strconv.ParseFloat(v.text(name, fmt.Sprint(preset)), 64)
+	v.expect(err == nil, name, "a number from 0 to 1, like 0.8")
+	v.doubt(ratio >= 0 && ratio <= 1, name, "a number from 0 to 1, like 0.8")
+	if math.IsNaN(ratio) {
+		return preset
+	}
+	return min(max(ratio, 0), 1)
 }
 
 // choice is one of the choices, in any letter case. The first is the default.
@@ -74,11 +104,13 @@ func (v *variables) pairs(name string) map[string]string {
 		if i := strings.IndexAny(pair, ":="); i > 0 {
 			all[strings.TrimSpace(pair[:i])] = strings.TrimSpace(pair[i+1:])
 		} else if pair != "" { // without the value, which may have a token
-			v.problems = append(v.problems, fmt.Errorf("%s: want a list like name:value,name:value", name))
+			v.warnings = append(v.warnings, name+": an item is left out; want a list like name:value,name:value")
 		}
 	}
 	return all
 }
+
+const runtimeOrigin = "RUNTIME_ROOT/RUNTIME_SUBDIRECTORY/RUNTIME_APPDIRECTORY"
 
 // settings are the defaults of a node that stands in for the service, with their origins.
 func (v *variables) settings() (*settings, origins) {
@@ -92,13 +124,16 @@ func (v *variables) settings() (*settings, origins) {
 	s.folder = &folderOptions{merge: v.is("MERGE_DOMAIN_CONFIG", false), dotFiles: !v.is("RUNTIME_IGNOREDOTFILES", false)}
 	if v.choice("CONFIG_TYPE", "FILE", "GRPC_XDS_SOTW") == "FILE" {
 		s.rules = filepath.Join(v.text("RUNTIME_ROOT", "/srv/runtime_data/current"), v.text("RUNTIME_SUBDIRECTORY", ""), v.text("RUNTIME_APPDIRECTORY", "config"))
-		from["rules"] = "RUNTIME_ROOT/RUNTIME_SUBDIRECTORY/RUNTIME_APPDIRECTORY"
+		from["rules"] = runtimeOrigin
+		watchesRoot := v.is("RUNTIME_WATCH_ROOT", true)
+		s.folder.awaited = watchesRoot
+		s.folder.namesakes = watchesRoot && v.text("RUNTIME_SUBDIRECTORY", "") != ""
 	}
 	if v.is("GRPC_SERVER_USE_TLS", false) {
 		from["tls-cert"], from["tls-key"], from["client-ca"] = "GRPC_SERVER_TLS_CERT", "GRPC_SERVER_TLS_KEY", "GRPC_CLIENT_TLS_CACERT"
 		s.tlsCert, s.tlsKey, s.clientCA = v.text(from["tls-cert"], ""), v.text(from["tls-key"], ""), v.text(from["client-ca"], "")
 		v.expect(s.tlsCert != "", from["tls-cert"], "a PEM file, since GRPC_SERVER_USE_TLS is set")
-		v.expect(s.clientCA != "" || v.text("GRPC_CLIENT_TLS_SAN", "") == "", from["client-ca"], "a PEM file, since GRPC_CLIENT_TLS_SAN is set")
+		v.doubt(s.clientCA != "" || v.text("GRPC_CLIENT_TLS_SAN", "") == "", from["client-ca"], "a PEM file; without it, GRPC_CLIENT_TLS_SAN is not checked and any client may call")
 		if s.clientCA != "" {
 			s.clientCerts = "require"
 		}
@@ -113,7 +148,7 @@ func (v *variables) standIn() *standIn {
 		grpcConfig:  grpcfront.Config{MaxAge: v.duration("GRPC_MAX_CONNECTION_AGE", day), MaxAgeGrace: v.duration("GRPC_MAX_CONNECTION_AGE_GRACE", time.Hour)},
 		socket:      v.text("GRPC_UDS", ""),
 		clientName:  v.text("GRPC_CLIENT_TLS_SAN", ""),
-		debug:       v.address("DEBUG_", "0.0.0.0", "6070"),
+		debug:       net.JoinHostPort(strings.Trim(v.text("DEBUG_HOST", "0.0.0.0"), "[]"), strconv.Itoa(v.integer("DEBUG_PORT", 6070))),
 		startEmpty:  v.is("FORCE_START_WITHOUT_INITIAL_CONFIG", false),
 		needsDomain: v.is("HEALTHY_WITH_AT_LEAST_ONE_CONFIG_LOADED", false),
 	}
@@ -127,42 +162,34 @@ func (v *variables) standIn() *standIn {
 }
 
 func (v *variables) answers() envoyfront.Config {
-	near, err := strconv.ParseFloat(v.text("NEAR_LIMIT_RATIO", fmt.Sprint(stats.DefaultNear)), 64)
-	v.expect(err == nil && near >= 0 && near <= 1, "NEAR_LIMIT_RATIO", "a number from 0 to 1, like 0.8")
 	cfg := envoyfront.Config{
 		Shadow:    v.is("SHADOW_MODE", false),
 		Quota:     v.is("QUOTA_MODE", false),
 		Metadata:  v.is("RESPONSE_DYNAMIC_METADATA", false),
 		Uncharged: v.is("STOP_CACHE_KEY_INCREMENT_WHEN_OVERLIMIT", false),
-		Stats:     stats.New(near),
+		Stats:     stats.New(v.ratio("NEAR_LIMIT_RATIO", stats.DefaultNear)),
+
+		CalendarMonth:  v.is("USE_CALENDAR_MONTH_RATE_LIMIT", false),
+		PerUnitHeaders: v.is("LIMIT_PER_UNIT_HEADERS_ENABLED", false),
 	}
+	cfg.Stats.SanitizeDots = v.is("SANITIZE_DESCRIPTOR_METRIC_DOTS", false)
 	if kind := v.choice("RINGLIMIT_OVERDRAFT", "auto", "always", "never"); kind != "auto" {
 		cfg.Overdraft = descriptor.Overdraft(kind)
 	}
 	if v.is("LIMIT_RESPONSE_HEADERS_ENABLED", false) {
-		cfg.Headers = &envoyfront.Headers{
-			Limit:     v.text("LIMIT_LIMIT_HEADER", "RateLimit-Limit"),
-			Remaining: v.text("LIMIT_REMAINING_HEADER", "RateLimit-Remaining"),
-			Reset:     v.text("LIMIT_RESET_HEADER", "RateLimit-Reset"),
-		}
+		cfg.Headers = v.headers("LIMIT_")
+	}
+	if v.is("LIMIT_REQUEST_HEADERS_ENABLED", false) {
+		cfg.RequestHeaders = v.headers("LIMIT_REQUEST_")
 	}
 	return cfg
 }
 
-func (v *variables) metrics(s *standIn) {
-	if v.is("USE_PROMETHEUS", false) {
-		s.prometheus, s.metricsPath, s.mappingFile = v.text("PROMETHEUS_ADDR", ":9090"), v.text("PROMETHEUS_PATH", "/metrics"), v.text("PROMETHEUS_MAPPER_YAML", "")
-		v.expect(s.metricsPath[0] == '/', "PROMETHEUS_PATH", "a path, like /metrics")
-	}
-	if datadog := v.is("USE_DOG_STATSD", false); datadog || v.is("USE_STATSD", true) {
-		s.statsd = &stats.Statsd{
-			Network: v.choice("STATSD_PROTOCOL", "tcp", "udp"), Address: v.address("STATSD_", "localhost", "8125"),
-			Every: v.duration("STATS_FLUSH_INTERVAL", 10*time.Second), Tags: v.pairs("EXTRA_TAGS"), Datadog: datadog,
-		}
-		s.statsd.Every = max(s.statsd.Every, 10*time.Millisecond)
-		if datadog {
-			s.statsd.Network = "udp"
-		}
+func (v *variables) headers(prefix string) *envoyfront.Headers {
+	return &envoyfront.Headers{
+		Limit:     v.text(prefix+"LIMIT_HEADER", "RateLimit-Limit"),
+		Remaining: v.text(prefix+"REMAINING_HEADER", "RateLimit-Remaining"),
+		Reset:     v.text(prefix+"RESET_HEADER", "RateLimit-Reset"),
 	}
 }
 
@@ -171,6 +198,10 @@ func (v *variables) controlPlane(s *standIn) {
 	s.xds = &xds.Client{
 		Server: v.text(prefix+"SERVER_URL", "localhost:18000"), NodeID: v.text(prefix+"NODE_ID", "default"),
 		Metadata: v.pairs(prefix + "NODE_METADATA"), Headers: v.pairs(prefix + "CLIENT_ADDITIONAL_HEADERS"),
+
+		MaxMessage:   v.integer("XDS_CLIENT_MAX_MSG_SIZE_IN_BYTES", 0),
+		FirstPause:   v.duration("XDS_CLIENT_BACKOFF_INITIAL_INTERVAL", 0),
+		LongestPause: v.duration("XDS_CLIENT_BACKOFF_MAX_INTERVAL", 0),
 	}
 	if v.is(prefix+"SERVER_USE_TLS", false) {
 		s.xdsFiles = &tlsfile.Names{Cert: v.text(prefix+"CLIENT_TLS_CERT", ""), Key: v.text(prefix+"CLIENT_TLS_KEY", ""), CA: v.text(prefix+"SERVER_TLS_CACERT", "")}
@@ -192,12 +223,12 @@ var (
 func (v *variables) loggers(w io.Writer) (log, audit *slog.Logger) {
 	level, known := logLevels[strings.ToLower(v.text("LOG_LEVEL", "warn"))]
 	v.expect(known, "LOG_LEVEL", "debug, info, warn or error")
-	format := v.choice("LOG_FORMAT", "text", "json")
+	format := strings.ToLower(v.text("LOG_FORMAT", "text"))
 	return serviceLogger(w, format, level), serviceLogger(w, format, slog.LevelInfo)
 }
 
 func serviceLogger(w io.Writer, format string, level slog.Level) *slog.Logger {
-	if format == "text" {
+	if format != "json" { // the service takes any other word for text
 		return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level}))
 	}
 	return slog.New(slog.NewJSONHandler(w, &slog.HandlerOptions{Level: level, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
@@ -206,13 +237,4 @@ func serviceLogger(w io.Writer, format string, level slog.Level) *slog.Logger {
 		}
 		return slog.Attr{Key: cmp.Or(logFields[a.Key], a.Key), Value: a.Value}
 	}}))
-}
-
-// warnOfIgnored names what a user would miss. Nobody misses what configures Redis.
-func (v *variables) warnOfIgnored(log *slog.Logger) {
-	for _, name := range []string{"TRACING_ENABLED", "USE_DOG_STATSD_MOGRIFIERS"} {
-		if !strings.EqualFold(v.text(name, "false"), "false") {
-			log.Warn("this variable has no effect in ringlimit", "variable", name)
-		}
-	}
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"expvar"
@@ -12,7 +11,9 @@ import (
 	"net/http"
 	"net/http/pprof"
 	"os"
+	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/ringlimit/ringlimit/front/access"
@@ -32,17 +33,9 @@ func (s *standIn) addServers(starting context.Context, started func()) error {
 	if err := s.listenOnSocket(); err != nil {
 		return fmt.Errorf("GRPC_UDS: %w", err)
 	}
-	debug, err := net.Listen("tcp", s.debug)
-	if err != nil {
-		return fmt.Errorf("DEBUG_HOST and DEBUG_PORT: %w", err)
-	}
+	s.addOptionalServer("DEBUG_HOST and DEBUG_PORT", s.debug, s.debugHandler(), profileTimeout)
 	if s.prometheus != "" {
-		l, err := net.Listen("tcp", s.prometheus)
-		if err != nil {
-			debug.Close()
-			return fmt.Errorf("PROMETHEUS_ADDR: %w", err)
-		}
-		s.servers = append(s.servers, newHTTPServer(l, guardLoopback(l, http.StripPrefix(s.metricsPath, s.metricsHandler())), writeTimeout, s.log))
+		s.addOptionalServer("PROMETHEUS_ADDR", s.prometheus, http.StripPrefix(s.metricsPath, s.metricsHandler()), writeTimeout)
 	}
 	s.grpcConfig.TLS, s.envoy.Checker = wantingName(s.doors.grpc(), s.clientName), s
 	service := s.newGRPC(s.grpcConfig, s.envoy)
@@ -52,7 +45,6 @@ func (s *standIn) addServers(starting context.Context, started func()) error {
 		admin = s.doors.http(admin)
 	}
 	s.servers = append(s.servers,
-		newHTTPServer(debug, guardLoopback(debug, s.debugHandler()), profileTimeout, s.log),
 		newHTTPServer(admin, s.adminHandler(), profileTimeout, s.log),
 		lateServer{newHTTPServer(s.listeners.http, s.tracing.handler(s.httpHandler(service)), writeTimeout, s.log), starting, started},
 		lateServer{s.grpc, starting, started},
@@ -66,6 +58,17 @@ func guardLoopback(l net.Listener, h http.Handler) http.Handler {
 		return localhost.Only(h)
 	}
 	return h
+}
+
+// addOptionalServer serves a port that Envoy does not need. Like the service, a replica runs without such a port
+// if it cannot be opened.
+func (s *standIn) addOptionalServer(variables, address string, h http.Handler, timeout time.Duration) {
+	l, err := net.Listen("tcp", address)
+	if err != nil {
+		s.log.Error("a port cannot be opened; the replica runs without it", "variables", variables, "error", err)
+		return
+	}
+	s.servers = append(s.servers, newHTTPServer(l, guardLoopback(l, h), timeout, s.log))
 }
 
 // lateServer begins to serve when starting has ended, or when it is stopped.
@@ -132,17 +135,26 @@ func (s *standIn) gossipHost() (string, error) {
 	return host, err
 }
 
+// registerMetrics falls back to the default mapping if the file is missing or wrong: limits matter more than
+// the names of their metrics, and the service starts in that case as well.
 func (s *standIn) registerMetrics() error {
-	mapping := []byte(stats.DefaultMapping)
-	var err error
 	if s.mappingFile != "" {
-		mapping, err = readBounded(s.mappingFile, rules.MaxFileBytes)
+		metrics, err := s.mappedMetrics()
+		if err == nil {
+			return s.registry.Register(metrics)
+		}
+		s.log.Warn("PROMETHEUS_MAPPER_YAML cannot be used; metrics have their default names", "error", err)
 	}
-	metrics, bad := s.envoy.Stats.Collector(string(mapping))
-	if err := cmp.Or(err, bad); err != nil {
-		return fmt.Errorf("PROMETHEUS_MAPPER_YAML: %w", err)
-	}
+	metrics, _ := s.envoy.Stats.Collector(stats.DefaultMapping) // which is valid
 	return s.registry.Register(metrics)
+}
+
+func (s *standIn) mappedMetrics() (prometheus.Collector, error) {
+	mapping, err := readBounded(s.mappingFile, stats.MaxMappingBytes)
+	if err != nil {
+		return nil, err
+	}
+	return s.envoy.Stats.Collector(string(mapping))
 }
 
 func (s *standIn) metricsHandler() http.Handler {
@@ -187,15 +199,24 @@ func (s *standIn) debugHandler() http.Handler {
 	}
 	text("/{$}", func(w io.Writer) { io.WriteString(w, debugIndex) })
 	text("/stats", func(w io.Writer) { expvar.Do(func(v expvar.KeyValue) { fmt.Fprintf(w, "%s: %s\n", v.Key, v.Value) }) })
-	text("/rlconfig", func(w io.Writer) {
-		set := s.inForce()
-		for _, name := range set.Domains() {
-			envoyfront.ListLimits(w, name, set.Domain(name))
-		}
-	})
+	mux.HandleFunc("/rlconfig", s.listLimits)
 	mux.Handle("/metrics", s.metricsHandler())
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
 	return mux
+}
+
+// listLimits serves /rlconfig. The debug port asks for no token, so the values are hashed if names are.
+func (s *standIn) listLimits(w http.ResponseWriter, _ *http.Request) {
+	set := s.inForce()
+	hasher := set.ValueHasher()
+	if hasher == nil && s.names() != rules.PlainNames {
+		http.Error(w, errJoining.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	for _, name := range set.Domains() {
+		envoyfront.ListHashedLimits(w, name, set.Domain(name), hasher)
+	}
 }

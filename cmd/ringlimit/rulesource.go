@@ -20,6 +20,10 @@ type ruleSource struct {
 type folderOptions struct {
 	merge    bool // see rules.ParseDomains
 	dotFiles bool // files are read although their names begin with a dot
+
+	// These are for the runtime directory of Envoy's service; see readRuntime.
+	namesakes bool // config.yaml and the like are read beside the directory config
+	awaited   bool // the directory has never been there, which is no error
 }
 
 // Bounds on a folder, which may be the wrong one, or have a link to itself.
@@ -44,6 +48,9 @@ func (s ruleSource) load() (*rules.Set, error) {
 }
 
 func (s ruleSource) read() (*ruleText, error) {
+	if s.folder != nil && (s.folder.namesakes || s.folder.awaited) {
+		return s.readRuntime()
+	}
 	text := new(ruleText)
 	return text, s.add(text, s.name, 0)
 }
@@ -61,11 +68,20 @@ func (s ruleSource) add(text *ruleText, name string, depth int) error {
 	}
 	text.folder = true
 	entries, err := os.ReadDir(name)
+	dangling := ""
 	for _, e := range entries {
 		hidden := strings.HasPrefix(e.Name(), "..") || !s.folder.dotFiles && strings.HasPrefix(e.Name(), ".")
-		if !hidden && err == nil {
-			err = s.add(text, filepath.Join(name, e.Name()), depth+1)
+		path := filepath.Join(name, e.Name())
+		switch {
+		case hidden || err != nil:
+		case isDanglingLink(path):
+			dangling = path
+		default:
+			err = s.add(text, path, depth+1)
 		}
+	}
+	if err == nil && dangling != "" && len(text.files) == 0 && depth == 0 { // a lost volume must not remove all limits
+		return fmt.Errorf("%s: is a link that leads nowhere, and there is no other file", dangling)
 	}
 	return err
 }

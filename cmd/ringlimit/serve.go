@@ -96,7 +96,7 @@ func (c *command) serveNode(ctx context.Context, s *settings, from origins, log 
 		return withCode(exitSettings, err)
 	}
 	limitMemory(s.memory, i.log)
-	i.tracing, i.supervisor = startTracing(c.env, i.name, i.log), findSupervisor(c.env)
+	i.tracing, i.supervisor = startTracing(c.env, c.traces, i.name, i.log), findSupervisor(c.env)
 	defer i.tracing.stop()
 	i.sighup, i.shutdownDelay = hangup, s.shutdownDelay
 	return run(ctx, i, func(node *ringlimit.Node, d *listeners) {

@@ -30,9 +30,18 @@ type tracing struct {
 	propagator propagation.TextMapPropagator
 }
 
+// traceOptions are what the TRACING_* variables of Envoy's service say. They take precedence over the OTEL_*
+// variables; the zero value leaves everything to those.
+type traceOptions struct {
+	enabled, disabled bool
+	protocol          string           // as in OTEL_EXPORTER_OTLP_PROTOCOL
+	sampler           sdktrace.Sampler // may be nil
+	attributes        []attribute.KeyValue
+}
+
 // startTracing only warns of wrong variables: they are often set for all programs of a machine.
-func startTracing(env lookup, node string, log *slog.Logger) *tracing {
-	exporter, err := newExporter(env)
+func startTracing(env lookup, options traceOptions, node string, log *slog.Logger) *tracing {
+	exporter, err := newExporter(env, options)
 	if err != nil {
 		log.Warn("no traces are sent", "error", err)
 	}
@@ -40,25 +49,31 @@ func startTracing(env lookup, node string, log *slog.Logger) *tracing {
 		return nil
 	}
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { log.Warn("traces", "error", err) }))
+	name, propagator := "ringlimit", autoprop.NewTextMapPropagator()
+	if options.enabled { // the defaults of Envoy's service
+		withB3, _ := autoprop.TextMapPropagator("tracecontext", "b3", "baggage") // these names are known
+		name, propagator = "RateLimit", autoprop.NewTextMapPropagator(withB3)
+	}
 	service, err := resource.New(context.Background(), resource.WithTelemetrySDK(), resource.WithAttributes(
-		attribute.String("service.name", "ringlimit"), attribute.String("service.version", buildinfo.Version()), attribute.String("service.instance.id", node),
-	), resource.WithFromEnv())
+		attribute.String("service.name", name), attribute.String("service.version", buildinfo.Version()), attribute.String("service.instance.id", node),
+	), resource.WithFromEnv(), resource.WithAttributes(options.attributes...))
 	if err != nil {
 		otel.Handle(err) // what could be read is there
 	}
-	provider := sdktrace.NewTracerProvider(sdktrace.WithBatcher(exporter), sdktrace.WithResource(service))
-	return &tracing{provider.Tracer("github.com/ringlimit/ringlimit"), provider, autoprop.NewTextMapPropagator()}
+	provider := sdktrace.NewTracerProvider(sdktrace.WithBatcher(exporter), sdktrace.WithResource(service), sdktrace.WithSampler(options.sampler))
+	return &tracing{provider.Tracer("github.com/ringlimit/ringlimit"), provider, propagator}
 }
 
 // newExporter returns nil if none is asked for. Exporters read the other variables themselves.
-func newExporter(env lookup) (sdktrace.SpanExporter, error) {
+func newExporter(env lookup, options traceOptions) (sdktrace.SpanExporter, error) {
 	get := func(name string) string {
 		value, _ := env("OTEL_" + name)
 		return strings.ToLower(strings.TrimSpace(value))
 	}
 	kind, endpoint := get("TRACES_EXPORTER"), get("EXPORTER_OTLP_TRACES_ENDPOINT")+get("EXPORTER_OTLP_ENDPOINT")
-	switch protocol := cmp.Or(get("EXPORTER_OTLP_TRACES_PROTOCOL"), get("EXPORTER_OTLP_PROTOCOL"), "http/protobuf"); {
-	case get("SDK_DISABLED") == "true", kind == "none", kind == "" && endpoint == "":
+	protocol := cmp.Or(options.protocol, get("EXPORTER_OTLP_TRACES_PROTOCOL"), get("EXPORTER_OTLP_PROTOCOL"), "http/protobuf")
+	switch {
+	case options.disabled, get("SDK_DISABLED") == "true", kind == "none", kind == "" && endpoint == "" && !options.enabled:
 		return nil, nil
 	case kind != "" && kind != "otlp":
 		return nil, fmt.Errorf("OTEL_TRACES_EXPORTER is %q; want otlp or none", kind)
@@ -89,6 +104,9 @@ func (t *tracing) tracer() trace.Tracer {
 
 // Start implements trace.Tracer. It looks for the span of a gRPC caller only here, where one is needed.
 func (t *tracing) Start(ctx context.Context, name string, options ...trace.SpanStartOption) (context.Context, trace.Span) {
+	if trace.SpanContextFromContext(ctx).IsValid() {
+		return t.Tracer.Start(ctx, name, options...)
+	}
 	if md, ok := metadata.FromIncomingContext(ctx); ok {
 		fields := propagation.MapCarrier{}
 		for key, values := range md {

@@ -21,7 +21,7 @@ func TestSpansReachTheCollectorInTheirCallersTraces(t *testing.T) {
 	t.Setenv("OTEL_SERVICE_NAME", "my-limiter")
 	parent := func(trace string) string { return fmt.Sprintf("00-%x-0102030405060708-01", trace) }
 
-	tracing := startTracing(os.LookupEnv, "node-7", slog.New(slog.DiscardHandler))
+	tracing := startTracing(os.LookupEnv, traceOptions{}, "node-7", slog.New(slog.DiscardHandler))
 	_, span := tracing.Start(metadata.NewIncomingContext(t.Context(), metadata.Pairs("traceparent", parent("a trace for gRPC"))), "check")
 	span.End()
 	r := httptest.NewRequest("GET", "/", nil)
@@ -51,7 +51,7 @@ func TestNoTracesUnlessAskedFor(t *testing.T) {
 		{map[string]string{"OTEL_TRACES_EXPORTER": "zipkin"}, true},
 		{map[string]string{"OTEL_TRACES_EXPORTER": "otlp", "OTEL_EXPORTER_OTLP_PROTOCOL": "http/json"}, true},
 	} {
-		exporter, err := newExporter(func(name string) (string, bool) { return c.env[name], true })
+		exporter, err := newExporter(func(name string) (string, bool) { return c.env[name], true }, traceOptions{})
 		if exporter != nil || (err != nil) != c.wrong {
 			t.Errorf("%v: %v, %v", c.env, exporter, err)
 		}

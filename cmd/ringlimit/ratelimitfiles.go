@@ -1,0 +1,56 @@
+package main
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// readRuntime reads the files that Envoy's service reads with RUNTIME_WATCH_ROOT, which is its default. The service
+// turns each path into a name with dots, and takes all names that begin with "config.". So config.yaml counts as
+// well as config/shop.yaml, and neither has to exist.
+//
+// Once there have been files, it is an error if all are gone, so that a lost volume removes no limits.
+func (s ruleSource) readRuntime() (*ruleText, error) {
+	var paths []string
+	_, missing := os.Stat(s.name)
+	if !errors.Is(missing, fs.ErrNotExist) {
+		paths = append(paths, s.name)
+	}
+	if s.folder.namesakes {
+		paths = append(paths, namesakes(s.name)...)
+	}
+	text := &ruleText{folder: true}
+	switch {
+	case len(paths) > 0:
+		s.folder.awaited = false
+	case !s.folder.awaited:
+		return nil, missing
+	}
+	for _, path := range paths {
+		if err := s.add(text, path, 0); err != nil {
+			return nil, err
+		}
+	}
+	return text, nil
+}
+
+// namesakes returns the paths that consist of this one, a dot and more, in sorted order.
+func namesakes(path string) (paths []string) {
+	parent, name := filepath.Split(path)
+	entries, _ := os.ReadDir(filepath.Clean(parent)) // a directory that cannot be listed shows none
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), name+".") {
+			paths = append(paths, parent+e.Name())
+		}
+	}
+	return paths
+}
+
+// isDanglingLink reports whether path is a link that leads nowhere, such as the lock file of an editor.
+func isDanglingLink(path string) bool {
+	_, err := os.Stat(path)
+	return errors.Is(err, fs.ErrNotExist)
+}
