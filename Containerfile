@@ -13,5 +13,6 @@ USER 65534:65534
 ENV PATH=/bin
 EXPOSE 7700 7701 7702 7703 7703/udp 7704 7705
 LABEL org.opencontainers.image.title=ringlimit org.opencontainers.image.licenses=Apache-2.0
-# No entry point: manifests of Envoy's service give /bin/ratelimit as the command.
-CMD ["ringlimit", "serve"]
+# Without a command this runs `ringlimit serve`, or `ratelimit` if the environment is that of Envoy's rate limit
+# service. There is no CMD, because it would also reach that service's manifests, which may have no command.
+ENTRYPOINT ["/bin/ringlimit-entrypoint"]
