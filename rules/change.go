@@ -46,12 +46,17 @@ func (s *Set) WithLenient(changes map[EntityName][]byte) (next *Set, warnings []
 // apply makes the changes, and leaves out the entities that it cannot read.
 func (s *Set) apply(changes map[EntityName][]byte) (next *Set, problems []Problem) {
 	next = s.clone()
-	for _, name := range sortedNames(changes) {
+	names := sortedNames(changes)
+	// Of several entries for one network the first wins. Removing it searches the others, so it goes last.
+	for _, name := range slices.Backward(names) {
+		if changes[name] == nil {
+			next.remove(name)
+		}
+	}
+	for _, name := range names {
 		old := s.get(name)
 		switch body := changes[name]; {
-		case body == nil:
-			next.remove(name)
-		case old.exists() && bytes.Equal(body, old.body):
+		case body == nil, old.exists() && bytes.Equal(body, old.body):
 		default:
 			e, bad := next.compile(name, body)
 			if len(bad) > 0 {

@@ -12,7 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-func keptIn(t *testing.T, dir string) (*Store, []string) {
+func keptIn(t testing.TB, dir string) (*Store, []string) {
 	t.Helper()
 	s := NewStore("a")
 	warnings, err := s.keepIn(dir)
