@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/dropmorepackets/haproxy-go/pkg/encoding"
@@ -24,12 +25,16 @@ import (
 const (
 	helloTimeout = 5 * time.Second
 	idleTimeout  = 2 * time.Minute
+	frameTimeout = 5 * time.Second // for the rest of a large frame
 	writeTimeout = 5 * time.Second
+	// firstMessageTime is how long a node that leaves waits for the first message of a connection, which says with
+	// what code the connection is to end. HAProxy 3 sends it right after the hello.
+	firstMessageTime = 500 * time.Millisecond
 	// lingerTime is how long HAProxy has to read a disconnect. If the agent closed at once, with frames
 	// unread, the kernel would reset the connection, and HAProxy lose the last answers.
 	lingerTime = time.Second
 	// maxWaiting is how many messages of a connection are decided at once. HAProxy sends 20, unless
-	// max-waiting-frames says otherwise.
+	// max-waiting-frames says otherwise. Further messages are not read until one is answered.
 	maxWaiting = 1024
 )
 
@@ -42,6 +47,12 @@ type conn struct {
 	frameSize int
 	caller    access.Caller // without the token, which each message has
 
+	authorized bool        // it has sent a message that it may send
+	endCode    uint32      // replaces codeNormal
+	awaited    atomic.Bool // it is greeted, and has sent nothing since
+	evicted    atomic.Bool
+	dismiss    context.CancelFunc // ends welcome
+
 	deciding sync.WaitGroup
 	writing  sync.Mutex
 	out      []byte // room for a frame
@@ -51,13 +62,22 @@ func newConn(welcome context.Context, s *Server, c net.Conn) *conn {
 	if _, secure := c.(*tls.Conn); !secure {
 		c = socket.New(c)
 	}
-	return &conn{Conn: c, server: s, welcome: welcome, in: bufio.NewReader(c)}
+	welcome, dismiss := context.WithCancel(welcome)
+	return &conn{Conn: c, server: s, welcome: welcome, dismiss: dismiss, in: bufio.NewReader(c)}
+}
+
+// evict ends the connection without waiting for anything that it may send.
+func (c *conn) evict() {
+	c.evicted.Store(true)
+	c.dismiss()
 }
 
 // serve returns when the connection has ended, and all its messages are decided.
 func (c *conn) serve() {
 	ctx, cancel := context.WithCancel(c.server.killed)
 	defer cancel()
+	defer c.dismiss()
+	defer c.server.strangers.remove(c)
 	defer c.Close()
 	defer context.AfterFunc(ctx, func() { c.Close() })()
 
@@ -70,7 +90,14 @@ func (c *conn) serve() {
 	if !orderly {
 		return
 	}
-	if end.code != codeNormal {
+	if c.evicted.Load() && !c.authorized {
+		c.server.logOnce("a connection to the SPOE port is ended", errCrowded)
+		c.write(disconnectOf(errCrowded))
+		return
+	}
+	if end.code == codeNormal {
+		end = &ending{c.endCode, end.message}
+	} else {
 		c.server.logOnce("a connection to the SPOE port is ended", end)
 	}
 	c.write(disconnectOf(end))
@@ -82,7 +109,7 @@ func (c *conn) serve() {
 func (c *conn) readAll(ctx context.Context) error {
 	interrupted := make(chan struct{})
 	callOff := context.AfterFunc(c.welcome, func() {
-		_ = c.SetReadDeadline(time.Now())
+		_ = c.SetReadDeadline(time.Now().Add(c.grace()))
 		close(interrupted)
 	})
 	defer func() {
@@ -90,10 +117,17 @@ func (c *conn) readAll(ctx context.Context) error {
 			<-interrupted
 		}
 	}()
-	if err := c.greet(); err != nil {
-		return err
+	err := c.greet()
+	if err == nil {
+		err = c.answerAll(ctx)
 	}
-	return c.answerAll(ctx)
+	switch {
+	case !errors.Is(err, os.ErrDeadlineExceeded):
+		return err
+	case c.welcome.Err() != nil:
+		return errStopping
+	}
+	return errIdle
 }
 
 var (
@@ -102,17 +136,64 @@ var (
 	errGoodbye  = &ending{codeNormal, "normal"}
 )
 
-// read returns the next frame.
-func (c *conn) read(limit int, timeout time.Duration) (frame, error) {
+// grace returns how much longer the connection is read once it is to end.
+func (c *conn) grace() time.Duration {
+	if c.awaited.Load() && !c.evicted.Load() {
+		return firstMessageTime
+	}
+	return 0
+}
+
+// allowTime sets the deadline for reading, and returns an error if nothing more is to be read.
+func (c *conn) allowTime(timeout time.Duration) error {
 	_ = c.SetReadDeadline(time.Now().Add(timeout))
-	if c.welcome.Err() != nil { // after that, or this deadline could replace that of the stop
-		return frame{}, errStopping
+	if c.welcome.Err() == nil { // checked second, because the new deadline may have replaced that of the stop
+		return nil
 	}
-	f, err := readFrame(c.in, limit)
-	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return f, errIdle
+	grace := c.grace()
+	if grace == 0 {
+		return errStopping
 	}
-	return f, err
+	_ = c.SetReadDeadline(time.Now().Add(grace))
+	return nil
+}
+
+// read returns the next frame, whose memory the caller has to release. If there is no memory for the frame, it has no
+// payload, and the error is errNoMemory.
+func (c *conn) read(limit int, timeout time.Duration) (frame, error) {
+	if err := c.allowTime(timeout); err != nil {
+		return frame{}, err
+	}
+	size, err := readSize(c.in, limit)
+	if err != nil {
+		return frame{}, err
+	}
+	if size > smallFrame {
+		return c.readLarge(size)
+	}
+	return readFrame(c.in, size)
+}
+
+// readLarge is read for a frame that needs memory from a budget.
+func (c *conn) readLarge(size int) (frame, error) {
+	if err := c.allowTime(frameTimeout); err != nil {
+		return frame{}, err
+	}
+	budget := c.server.strangersMemory
+	if c.authorized {
+		budget = c.server.authorizedMemory
+	}
+	memory, ok := reserve(budget, size)
+	if !ok {
+		return skipFrame(c.in, size)
+	}
+	f, err := readFrame(c.in, size)
+	if err != nil {
+		memory.release()
+		return frame{}, err
+	}
+	f.memory = memory
+	return f, nil
 }
 
 // write closes the connection if it cannot write, so that the reader ends too.
@@ -161,6 +242,7 @@ func (c *conn) greet() error {
 		c.caller = access.CallerOf(func(string) []string { return nil }, &state)
 	}
 	c.frameSize = int(size)
+	c.awaited.Store(true)
 	if c.write(helloOf(c.frameSize)); healthCheck {
 		return io.EOF
 	}
@@ -172,21 +254,58 @@ func (c *conn) answerAll(ctx context.Context) error {
 	waiting := make(chan struct{}, maxWaiting)
 	for {
 		f, err := c.read(c.frameSize, idleTimeout)
+		first := c.awaited.Swap(false)
 		switch {
-		case err != nil:
+		case err != nil && !errors.Is(err, errNoMemory):
 			return err
 		case f.kind == haproxyDisconnect:
+			f.memory.release()
 			return errGoodbye
 		case f.kind != notify:
+			f.memory.release()
 			continue // SPOP lets an agent skip frames that it does not know
 		}
-		waiting <- struct{}{}
-		c.deciding.Go(func() {
-			c.write(c.server.answer(ctx, f, c.caller, c.frameSize))
-			<-waiting
-		})
+		var m *message
+		if err == nil {
+			m, err = c.accept(f)
+		}
+		switch {
+		case first && c.welcome.Err() != nil: // it was read only to learn endCode
+			f.memory.release()
+			return errStopping
+		case err != nil:
+			f.memory.release()
+			c.write(c.server.refuse(f, err, c.frameSize))
+		default:
+			waiting <- struct{}{}
+			c.deciding.Go(func() {
+				answer := c.server.decide(ctx, f, m, c.frameSize)
+				f.memory.release()
+				c.write(answer)
+				<-waiting
+			})
+		}
 		if err := c.server.ready(); err != nil {
 			return err
 		}
 	}
+}
+
+// accept returns the message in a notify, unless it is malformed or its sender may not ask.
+func (c *conn) accept(f frame) (*message, error) {
+	m, err := readMessage(f)
+	if err != nil {
+		return nil, err
+	}
+	if m.wantsRetryCode {
+		c.endCode = codeRetry
+	}
+	if err := c.server.authorize(m, c.caller); err != nil {
+		return nil, err
+	}
+	if !c.authorized {
+		c.authorized = true
+		c.server.strangers.remove(c)
+	}
+	return m, nil
 }

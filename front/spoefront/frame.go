@@ -30,6 +30,9 @@ const (
 	helloFrame = 4 << 10 // until there is an agreement
 )
 
+// maxValues is the most arguments that a message can have: SPOP counts them in one byte.
+const maxValues = 255
+
 const (
 	lengthBytes = 4
 	flagBytes   = 4
@@ -41,10 +44,11 @@ type frame struct {
 	kind       frameType
 	stream, id uint64 // an ack has those of its notify
 	payload    []byte
+	memory     reservation // of a large frame that was read
 }
 
 // ending is why the agent ends a connection. HAProxy gives the requests that have no answer by then
-// the error 256 + code.
+// the error 256 + code. None of them has been counted.
 type ending struct {
 	code    uint32
 	message string
@@ -54,25 +58,34 @@ func (e *ending) Error() string { return e.message }
 
 // The codes of section 3.5.
 const (
-	codeNormal  = 0 // nothing that lacks an answer was counted
+	codeNormal  = 0
 	codeTooBig  = 3
 	codeInvalid = 4
 	codeVersion = 8
 	codeSize    = 9
+	// codeRetry, "an unknown error", replaces codeNormal for a HAProxy that asks for it. HAProxy 3.1 and later report
+	// codeNormal as error 257, just like a crash, after which a request may have been counted. Configurations that do
+	// not ask for it retry only after error 256.
+	codeRetry = 99
 )
 
 var errInvalid = &ending{codeInvalid, "a frame is not valid SPOP; this port is for HAProxy's filter spoe"}
 
-// readFrame reads a frame of at most limit bytes.
-func readFrame(r *bufio.Reader, limit int) (frame, error) {
+// readSize reads the length of a frame, which must be at most limit.
+func readSize(r *bufio.Reader, limit int) (int, error) {
 	var length [lengthBytes]byte
 	if _, err := io.ReadFull(r, length[:]); err != nil {
-		return frame{}, err
+		return 0, err
 	}
 	size := binary.BigEndian.Uint32(length[:])
 	if size > uint32(limit) {
-		return frame{}, &ending{codeTooBig, fmt.Sprintf("a frame is longer than %d bytes; this port is for HAProxy's filter spoe", limit)}
+		return 0, &ending{codeTooBig, fmt.Sprintf("a frame is longer than %d bytes; this port is for HAProxy's filter spoe", limit)}
 	}
+	return int(size), nil
+}
+
+// readFrame reads the size bytes that follow the length of a frame.
+func readFrame(r *bufio.Reader, size int) (frame, error) {
 	b := make([]byte, size)
 	if _, err := io.ReadFull(r, b); err != nil {
 		return frame{}, err
@@ -90,6 +103,19 @@ func readFrame(r *bufio.Reader, limit int) (frame, error) {
 	}
 	f.payload = rest
 	return f, nil
+}
+
+// skipFrame is readFrame for a frame that there is no memory for. It discards the payload, and returns errNoMemory.
+func skipFrame(r *bufio.Reader, size int) (frame, error) {
+	f, err := readFrame(r, maxHead)
+	if err != nil {
+		return frame{}, err
+	}
+	if _, err := r.Discard(size - maxHead); err != nil {
+		return frame{}, err
+	}
+	f.payload = nil
+	return f, errNoMemory
 }
 
 // maxHead is the longest that a frame can be without its payload.
@@ -130,7 +156,10 @@ func (f frame) eachValue(each func(*encoding.KVEntry)) (err error) {
 		defer encoding.ReleaseKVScanner(values)
 	}
 	var entry encoding.KVEntry
-	for values.Next(&entry) {
+	for count := 1; values.Next(&entry); count++ {
+		if count > maxValues {
+			return errInvalid
+		}
 		each(&entry)
 	}
 	if values.Error() != nil {

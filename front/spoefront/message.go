@@ -2,6 +2,7 @@ package spoefront
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
@@ -13,51 +14,60 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// message is what HAProxy says about a request.
+// maxHeaders is how many header lines a request may have. HAProxy allows 101, unless tune.http.maxhdr says otherwise.
+const maxHeaders = 1024
+
+var (
+	errArguments = front.NewProblem(http.StatusInternalServerError, "",
+		"HAProxy's spoe-message needs the line: args src=src method=method path=path headers=req.hdrs_bin")
+	errTooManyHeaders = front.NewProblem(http.StatusBadRequest, "", fmt.Sprintf("the request has more than %d headers", maxHeaders))
+)
+
+// message is what HAProxy says about a request. Its slices point into the frame, so that nothing is copied or decoded
+// for a caller that may not ask.
 type message struct {
-	src, method, path, tier, token string
-	headers                        http.Header
+	src                                string
+	method, path, tier, token, headers []byte
+	hasSrc, hasPath                    bool // their values may be empty: for a Unix socket, for OPTIONS *
+	wantsRetryCode                     bool
 }
 
-// readMessage reads the arguments of a notify. The error is a *front.Problem if they are not those
-// that an agent needs, which the operator has to mend.
+// readMessage finds the arguments of a notify.
 func readMessage(f frame) (*message, error) {
 	m := new(message)
-	var headers []byte
-	var hasSrc, hasPath bool // their values may be empty: for a Unix socket, for OPTIONS *
 	err := f.eachValue(func(arg *encoding.KVEntry) {
 		switch value := arg.ValueBytes(); string(arg.NameBytes()) {
 		case "src":
-			if hasSrc = true; arg.Type() == encoding.DataTypeIPV4 || arg.Type() == encoding.DataTypeIPV6 {
-				m.src = arg.ValueAddr().String()
-			} else {
-				m.src = string(value)
-			}
+			m.src, m.hasSrc = addressOf(arg), true
 		case "method":
-			m.method = string(value)
+			m.method = value
 		case "path":
-			m.path, hasPath = string(value), true
+			m.path, m.hasPath = value, true
 		case "tier":
-			m.tier = string(value)
+			m.tier = value
 		case "token":
-			m.token = string(value)
+			m.token = value
 		case "headers":
-			headers = value
+			m.headers = value
+		case "disconnect":
+			m.wantsRetryCode = arg.ValueInt() == codeRetry
 		}
 	})
-	if err != nil {
-		return nil, err
-	}
-	if m.headers = readHeaders(headers); !hasSrc || !hasPath || m.method == "" || m.headers == nil {
-		return nil, front.NewProblem(http.StatusInternalServerError, "",
-			"HAProxy's spoe-message needs the line: args src=src method=method path=path headers=req.hdrs_bin")
-	}
-	return m, nil
+	return m, err
 }
 
-// readHeaders reads the result of req.hdrs_bin: names and values, each behind its length, up to an empty
-// name. It returns nil for anything else.
-func readHeaders(b []byte) http.Header {
+// addressOf returns the address in an argument as text.
+func addressOf(arg *encoding.KVEntry) string {
+	const longest = 256 // much longer than any address
+	if arg.Type() == encoding.DataTypeIPV4 || arg.Type() == encoding.DataTypeIPV6 {
+		return arg.ValueAddr().String()
+	}
+	text := arg.ValueBytes()
+	return string(text[:min(len(text), longest)])
+}
+
+// readHeaders reads the result of req.hdrs_bin: names and values, each behind its length, up to an empty name.
+func readHeaders(b []byte) (http.Header, error) {
 	h, all, at := http.Header{}, string(b), 0
 	next := func() (text string, ok bool) {
 		size, n, err := encoding.Varint(b[at:])
@@ -67,49 +77,71 @@ func readHeaders(b []byte) http.Header {
 		at += n + int(size)
 		return all[at-int(size) : at], true
 	}
-	for {
+	for range maxHeaders + 1 {
 		name, _ := next()
 		value, ok := next()
 		switch {
 		case !ok:
-			return nil
+			return nil, errArguments
 		case name == "":
-			return h
+			return h, nil
 		}
 		h.Add(name, value)
 	}
+	return nil, errTooManyHeaders
 }
 
 // messageKey has the message in the context of its request.
 type messageKey struct{}
 
 // request returns the client's request, as far as a limiter looks at it.
-func (m *message) request(ctx context.Context) *http.Request {
-	r := http.Request{Method: m.method, URL: new(url.URL), Header: m.headers, RemoteAddr: m.src}
-	return r.WithContext(context.WithValue(ctx, messageKey{}, m))
+func (m *message) request(ctx context.Context) (*http.Request, error) {
+	if !m.hasSrc || !m.hasPath || len(m.method) == 0 {
+		return nil, errArguments
+	}
+	headers, err := readHeaders(m.headers)
+	if err != nil {
+		return nil, err
+	}
+	r := http.Request{Method: string(m.method), URL: new(url.URL), Header: headers, RemoteAddr: m.src}
+	return r.WithContext(context.WithValue(ctx, messageKey{}, m)), nil
 }
 
 // complete adds the tier, and the path as the client has spelled it, which a URL cannot always hold.
 func complete(r *http.Request, q *limit.Request) error {
 	m := r.Context().Value(messageKey{}).(*message)
-	q.Route, q.Tier = m.method+" "+m.path, m.tier
+	q.Route, q.Tier = r.Method+" "+string(m.path), string(m.tier)
 	return nil
 }
 
-// answer decides a notify, and returns its ack, of at most frameSize bytes.
-func (s *Server) answer(ctx context.Context, f frame, caller access.Caller, frameSize int) frame {
-	headers := http.Header{}
-	m, err := readMessage(f)
-	if err == nil {
-		caller.Token = m.token
-		err = s.cfg.Access.Allow(caller, access.Check)
+// authorize returns nil if the sender of a message may ask.
+func (s *Server) authorize(m *message, caller access.Caller) error {
+	if s.cfg.Access.Open() {
+		return nil
 	}
+	caller.Token = string(m.token)
+	return s.cfg.Access.Allow(caller, access.Check)
+}
+
+// decide checks the request in a message, and returns the ack of its notify, of at most frameSize bytes.
+func (s *Server) decide(ctx context.Context, f frame, m *message, frameSize int) frame {
+	r, err := m.request(ctx)
 	if err != nil {
-		s.logOnce("HAProxy's question is not answered", err)
-	} else {
-		err = s.limiter.Admit(headers, m.request(ctx))
+		return s.refuse(f, err, frameSize)
 	}
-	return frame{kind: ack, stream: f.stream, id: f.id, payload: variables(err, headers, frameSize-maxHead)}
+	headers := http.Header{}
+	err = s.limiter.Admit(headers, r)
+	return ackOf(f, err, headers, frameSize)
+}
+
+// refuse returns the ack of a notify that is not checked.
+func (s *Server) refuse(f frame, why error, frameSize int) frame {
+	s.logOnce("HAProxy's question is not answered", why)
+	return ackOf(f, why, nil, frameSize)
+}
+
+func ackOf(f frame, refusal error, headers http.Header, frameSize int) frame {
+	return frame{kind: ack, stream: f.stream, id: f.id, payload: variables(refusal, headers, frameSize-maxHead)}
 }
 
 // variables returns the actions that set HAProxy's variables: status, the body of a refusal, and one for
@@ -139,7 +171,7 @@ func variables(refusal error, headers http.Header, room int) []byte {
 // statusOf returns 400, 429 or 503 for a request that is refused, and 0 for one that was not decided:
 // then HAProxy's own setting counts.
 func statusOf(p *front.Problem) int {
-	if p.Status == http.StatusBadRequest || p.Status == http.StatusTooManyRequests || p.Policies != nil {
+	if p.Status == http.StatusBadRequest || p.Status == http.StatusTooManyRequests || p.Policies != nil || p == errNoMemory {
 		return p.Status
 	}
 	return 0

@@ -1,7 +1,7 @@
 // Package spoefront is an agent for HAProxy's Stream Processing Offload Engine. HAProxy sends it a message about
 // each request, and gets variables that say whether the request may pass:
 //
-//	args src=src method=method path=path headers=req.hdrs_bin   and, if needed, tier=… token=…
+//	args src=src method=method path=path headers=req.hdrs_bin disconnect=int(99)   and, if needed, tier=… token=…
 //
 //	status       200; 400, 429 or 503 for a refusal; 0 if nothing was decided
 //	body         of a refusal
@@ -22,6 +22,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/access"
@@ -47,6 +49,10 @@ type Server struct {
 	limiter *httpfront.Limiter
 	logged  logonce.Lines
 
+	strangers        strangers
+	strangersMemory  *semaphore.Weighted // for large frames
+	authorizedMemory *semaphore.Weighted
+
 	stopping context.Context // ends when nothing more is to be read
 	stop     context.CancelFunc
 	killed   context.Context // ends when nothing more is to be answered
@@ -68,7 +74,7 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Ready == nil {
 		cfg.Ready = func() error { return nil }
 	}
-	s := &Server{cfg: cfg}
+	s := &Server{cfg: cfg, strangersMemory: semaphore.NewWeighted(strangersBytes), authorizedMemory: semaphore.NewWeighted(authorizedBytes)}
 	s.limiter = httpfront.NewLimiter(httpfront.Config{Checker: cfg.Checker, Identity: identity, Edge: true, Request: complete, Logger: cfg.Logger})
 	s.killed, s.kill = context.WithCancel(context.Background())
 	s.stopping, s.stop = context.WithCancel(s.killed)
@@ -106,7 +112,9 @@ func (s *Server) start(c net.Conn) {
 		c.Close()
 		return
 	}
-	s.running.Go(newConn(s.welcome, s, c).serve)
+	accepted := newConn(s.welcome, s, c)
+	s.strangers.add(accepted)
+	s.running.Go(accepted.serve)
 }
 
 // ready returns why a connection is to end. Then it ends all others, too: HAProxy would send what one has not

@@ -90,9 +90,17 @@ func (h *haproxy) send(f frame) {
 	}
 }
 
+func nextFrame(r *bufio.Reader, limit int) (frame, error) {
+	size, err := readSize(r, limit)
+	if err != nil {
+		return frame{}, err
+	}
+	return readFrame(r, size)
+}
+
 func (h *haproxy) receive(kind frameType) frame {
 	h.Helper()
-	f, err := readFrame(h.in, 16380)
+	f, err := nextFrame(h.in, 16380)
 	if err != nil || f.kind != kind {
 		h.Fatalf("frame %d %q, %v; want %d", f.kind, f.payload, err, kind)
 	}
@@ -184,7 +192,7 @@ func TestWhatIsNotDecidedIsLeftToHAProxy(t *testing.T) {
 	l := oneAnHour()
 	_, address := serve(t, Config{Checker: l, Access: access.NewGate(access.Ignored, tokens)})
 	h := connect(t, address)
-	h.send(frame{kind: notify, payload: []byte("\x05check\x00")})
+	h.send(frame{kind: notify, payload: []byte("\x05check\x01\x05token\x08\x100123456789abcdef")})
 	if v := variablesOf(h.receive(ack)); v["status"] != "0" || !strings.Contains(v["body"], "req.hdrs_bin") {
 		t.Errorf("without arguments: %v", v)
 	}
@@ -278,12 +286,17 @@ func FuzzNotify(f *testing.F) {
 	s, _ := New(Config{Checker: oneAnHour()})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		length := binary.BigEndian.AppendUint32(nil, uint32(len(data)))
-		asked, err := readFrame(bufio.NewReader(io.MultiReader(bytes.NewReader(length), bytes.NewReader(data))), maxFrame)
+		asked, err := nextFrame(bufio.NewReader(io.MultiReader(bytes.NewReader(length), bytes.NewReader(data))), maxFrame)
 		if err != nil {
 			return
 		}
-		sent := s.answer(t.Context(), asked, access.Caller{}, minFrame).appendTo(nil)
-		got, err := readFrame(bufio.NewReader(bytes.NewReader(sent)), minFrame)
+		m, err := readMessage(asked)
+		answer := s.refuse(asked, errInvalid, minFrame)
+		if err == nil {
+			answer = s.decide(t.Context(), asked, m, minFrame)
+		}
+		sent := answer.appendTo(nil)
+		got, err := nextFrame(bufio.NewReader(bytes.NewReader(sent)), minFrame)
 		if err != nil || got.stream != asked.stream || got.id != asked.id || variablesOf(got)["status"] == "" {
 			t.Errorf("%+v, %v", got, err)
 		}

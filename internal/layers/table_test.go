@@ -269,7 +269,7 @@ var dependencies = map[string]layer{
 	"github.com/HdrHistogram/hdrhistogram-go": {[]string{"chaos/judge", "chaos/report"},
 		"percentiles of latencies"},
 	"github.com/schollz/progressbar/v3": {[]string{"chaos", "cmd/ringlimit"}, "shows a run's progress on a terminal"},
-	"golang.org/x/sync":                 {[]string{"cmd/ringlimit", "internal/accesslog"}, "errgroup runs the servers of a command, and the readers of a log"},
+	"golang.org/x/sync":                 {[]string{"cmd/ringlimit", "front/spoefront", "internal/accesslog"}, "errgroup runs the servers of a command, and the readers of a log; a semaphore bounds the memory of frames"},
 	"github.com/klauspost/compress":     {[]string{"internal/accesslog", "internal/spool"}, "logs in gzip and zstd, and what is sorted on disk"},
 	"github.com/tidwall/gjson":          {[]string{"internal/accesslog"}, "a few fields of many JSON lines, without an allocation"},
 }
