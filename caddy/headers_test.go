@@ -74,10 +74,10 @@ func TestTheFinalResponseHasTheHeadersOnce(t *testing.T) {
 }
 
 func TestRefusalsReachErrorRoutesOnlyOnRequest(t *testing.T) {
-	const page = "\nhandle_errors 429 {\nrespond \"{err.message}: wait\" 429\n}"
+	const page = "\nhandle_errors 429 {\nrespond \"{err.message}: wait {http.response.header.Retry-After}\" 429\n}"
 	for name, test := range map[string]struct{ directives, body string }{
 		"default":        {"ringlimit" + page, `{"type"`},
-		"error":          {"ringlimit {\nrefusal error\n}" + page, "Too Many Requests: wait"},
+		"error":          {"ringlimit {\nrefusal error\n}" + page, "Too Many Requests: wait 36"},
 		"no error route": {"ringlimit {\nrefusal error\n}", ""},
 	} {
 		t.Run(name, func(t *testing.T) {

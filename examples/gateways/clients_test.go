@@ -18,9 +18,19 @@ const limited = 5
 
 // application responds behind the gateways.
 func application(w http.ResponseWriter, r *http.Request) {
-	if r.URL.Path == "/forbidden" {
+	switch r.URL.Path {
+	case "/forbidden":
 		http.Error(w, "the application says no", http.StatusForbidden)
 		return
+	case "/broken":
+		panic(http.ErrAbortHandler)
+	case "/upload":
+		io.Copy(io.Discard, r.Body)
+	case "/hints":
+		w.WriteHeader(http.StatusEarlyHints)
+	case "/own":
+		w.Header().Set("RateLimit", `"own";r=1`)
+		w.Header().Set("RateLimit-Policy", `"own";q=1`)
 	}
 	io.WriteString(w, "the application")
 }
@@ -42,6 +52,7 @@ func TestClients(t *testing.T) {
 				t.Run("odd requests", func(t *testing.T) { oddRequests(t, l.client(t), r) })
 			}
 			if !g.silent {
+				t.Run("headers once", func(t *testing.T) { headersOnce(t, l.client(t), r, g) })
 				t.Run("gRPC", func(t *testing.T) { refusedCall(t, l, r) })
 			}
 		})
@@ -67,6 +78,30 @@ func admittedAndRefused(t *testing.T, c *client, r running, g *gateway) {
 	}
 	if a := c.get(t, r.url+"/load"); a.status != 200 {
 		t.Errorf("another limit: %v", a)
+	}
+}
+
+// Whatever the application does, the final response has ringlimit's headers, and only those.
+func headersOnce(t *testing.T, c *client, r running, g *gateway) {
+	// /broken is first, because some gateways pass the failure on by closing a connection that was used before.
+	for _, path := range []string{"/broken", "/own", "/hints", "/upload"} {
+		if path == "/hints" && g.noHints {
+			continue
+		}
+		var lines []string
+		if path == "/upload" {
+			lines = []string{"Expect: 100-continue"}
+		}
+		a, err := c.do(t.Context(), "POST", r.url+path, strings.NewReader("a body"), lines...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range []string{"RateLimit", "RateLimit-Policy"} {
+			values := a.header.Values(name)
+			if len(values) != 1 || !strings.HasPrefix(values[0], `"per-client"`) || strings.Contains(values[0], "own") {
+				t.Errorf("%s of %s: %v", name, path, a)
+			}
+		}
 	}
 }
 

@@ -41,6 +41,7 @@ type gateway struct {
 	silent  bool // cannot add headers to an admitted request's response, nor respond with a gRPC status
 	lenient bool // treats a refusal with status 503 like no response
 	strict  bool // refuses requests that list X-Forwarded-For in Connection
+	noHints bool // takes an application's 103 for the final response
 	repeats bool // Go's HTTP client always repeats a GET if a kept connection breaks
 }
 
@@ -51,14 +52,15 @@ const (
 	spoePort = "7706"
 )
 
-// all returns the gateways. Debian has packages for all but Traefik and Envoy; caddy-ringlimit is built of ../../caddy.
+// all returns the gateways. Debian has packages for all but Traefik and Envoy; caddy-ringlimit is built of ../../caddy,
+// and ../../.ci/haproxy3 installs haproxy3.
 func all() []gateway {
 	return []gateway{
 		{
 			name: "nginx", command: []string{"nginx", "-c", "DIR/main.yaml"},
 			file: "nginx/ringlimit.conf", listens: "listen 80;", at: "listen HTTP; listen GRPC http2;",
 			adds:    [2]string{"proxy_pass http://app;", "location /denied/ { deny all; } location /folder/ { alias DIR/; } proxy_pass http://app;"},
-			forbids: []string{"/denied/", "/folder/"},
+			forbids: []string{"/denied/", "/folder/"}, noHints: true,
 			around: `daemon off; master_process off; pid DIR/pid; error_log DIR/error.log;
 events {}
 http {
@@ -87,6 +89,10 @@ FILE}
 			file: "haproxy-spoe/haproxy.cfg", beside: "haproxy-spoe/ringlimit.conf", listens: "bind :80", at: "bind HTTP,GRPC", around: "FILE",
 		},
 		{
+			name: "haproxy3-spoe", program: "haproxy3", port: spoePort, command: []string{"haproxy3", "-db", "-f", "DIR/main.yaml"},
+			file: "haproxy-spoe/haproxy.cfg", beside: "haproxy-spoe/ringlimit.conf", listens: "bind :80", at: "bind HTTP,GRPC", around: "FILE",
+		},
+		{
 			name: "apache2", command: []string{"apache2", "-X", "-f", "DIR/main.yaml"}, needs: "/usr/share/lua/5.3/socket/http.lua",
 			file: "apache/ringlimit.conf", beside: "apache/ringlimit.lua", listens: "<VirtualHost *:80>", at: "<VirtualHost HTTP GRPC>",
 			around: `ServerName localhost
@@ -95,6 +101,7 @@ ErrorLog DIR/error.log
 DefaultRuntimeDir DIR
 LoadModule mpm_event_module /usr/lib/apache2/modules/mod_mpm_event.so
 LoadModule authz_core_module /usr/lib/apache2/modules/mod_authz_core.so
+LoadModule headers_module /usr/lib/apache2/modules/mod_headers.so
 LoadModule lua_module /usr/lib/apache2/modules/mod_lua.so
 LoadModule proxy_module /usr/lib/apache2/modules/mod_proxy.so
 LoadModule proxy_http_module /usr/lib/apache2/modules/mod_proxy_http.so

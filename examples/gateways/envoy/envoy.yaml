@@ -44,6 +44,7 @@ static_resources:
                   virtual_hosts:
                     - name: app
                       domains: ["*"]
+                      response_headers_to_remove: [ratelimit, ratelimit-policy] # the application's own would be sent as well
                       routes:
                         - match: { prefix: / }
                           route: { cluster: app }
