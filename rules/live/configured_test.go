@@ -117,3 +117,18 @@ func TestLawConfigured(t *testing.T) {
 		}
 	})
 }
+
+// A node looks every second whether its configured rules are applied. A change by the API must not
+// make it search them again.
+func TestAChangeCausesNoSearchOfTheConfiguredRules(t *testing.T) {
+	s, c := NewStore("a"), newConfigured(file(t, map[string]int{"free": 1}))
+	if _, err := s.Initialize(file(t, map[string]int{"free": 2}), Birth{}); err != nil {
+		t.Fatal(err)
+	}
+	first := s.unappliedOf(c)
+	put(t, s, client("new"), limits(1))
+	second := s.unappliedOf(c)
+	if len(first) != 1 || len(second) != 1 || &first[0] != &second[0] {
+		t.Errorf("%v, and then another list, %v", first, second)
+	}
+}

@@ -157,7 +157,7 @@ func TestSinceGivesWhatChanged(t *testing.T) {
 		t.Error("Includes")
 	}
 	for i := range maxMoments {
-		put(t, a, tier("t"), limits(i+1))
+		a.install([]Entry{{regionRecord(), Version{uint64(i), "a"}, nil}}, a.Rules())
 	}
 	if _, _, ok := a.Since(was); ok || len(a.journal.moments) != maxMoments {
 		t.Errorf("known after %d changes: %v; the journal has %d moments", maxMoments, ok, len(a.journal.moments))

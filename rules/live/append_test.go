@@ -1,0 +1,205 @@
+package live
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"os"
+	"runtime"
+	"strings"
+	"testing"
+)
+
+// readAsReleased returns the digest that versions 0.1.0 and 0.2.0 find in a data directory. They check
+// the first line, decode one JSON array, and take the latest entry of each name.
+func readAsReleased(t *testing.T, dir string) (digest uint64, entries int) {
+	t.Helper()
+	data, err := os.ReadFile(dir + "/replicated-rules")
+	if err != nil {
+		t.Fatal(err)
+	}
+	header, content, _ := strings.Cut(string(data), "\n")
+	if header != fmt.Sprintf("ringlimit-rules/1 %x", sha256.Sum256([]byte(content))) {
+		t.Fatalf("the first line is %q", header)
+	}
+	list, err := decode([]byte(content))
+	if err != nil {
+		t.Fatal(err)
+	}
+	latest := map[string]Stamp{}
+	for _, e := range list {
+		if e.Stamp().Compare(latest[e.Name.String()]) > 0 {
+			latest[e.Name.String()] = e.Stamp()
+		}
+	}
+	for _, stamp := range latest {
+		digest += stamp.hash()
+	}
+	return digest, len(list)
+}
+
+// Each testdata/clients-VERSION has the file that a node of this version wrote, after it began with 130
+// clients and took six changes, and the node's answer to GET /v1/limits.
+func TestUpgradeAndDowngrade(t *testing.T) {
+	for version, digest := range map[string]uint64{"0.1.0": 0xd06aafe6fe69f912, "0.2.0": 0xf4f96fd96cf2901f} {
+		t.Run(version, func(t *testing.T) {
+			dir := t.TempDir()
+			if err := os.CopyFS(dir, os.DirFS("testdata/clients-"+version)); err != nil {
+				t.Fatal(err)
+			}
+			s, warnings := keptIn(t, dir)
+			want, _ := os.ReadFile(dir + "/limits.json")
+			if s.Summary().Digest != digest || string(s.Rules().LimitsJSON()) != strings.TrimSpace(string(want)) || warnings != nil {
+				t.Fatalf("digest %x, warnings %q, rules %s", s.Summary().Digest, warnings, s.Rules().LimitsJSON())
+			}
+			remove(t, s, client("cust_1"))
+			put(t, s, client("cust_2"), limits(2))
+			found, entries := readAsReleased(t, dir)
+			if found != s.Summary().Digest || entries != len(s.entries)+2 {
+				t.Fatalf("the released version finds digest %x in %d entries", found, entries)
+			}
+
+			// The released version changes a client, and writes the file whole.
+			older := NewStore("a")
+			copyAll(t, older, s)
+			remove(t, older, client("cust_2"))
+			if err := FileIn(dir).Save(encode(older.all(nil))); err != nil {
+				t.Fatal(err)
+			}
+			s, _ = keptIn(t, dir)
+			if s.Summary() != older.Summary() {
+				t.Fatalf("after the second upgrade %+v, want %+v", s.Summary(), older.Summary())
+			}
+			put(t, s, client("cust_3"), limits(3))
+			found, _ = readAsReleased(t, dir)
+			if found != s.Summary().Digest {
+				t.Errorf("the file has digest %x, want %x", found, s.Summary().Digest)
+			}
+		})
+	}
+}
+
+// After every change the file has all entries, and it stays small, also across restarts.
+func TestTheFileIsCompacted(t *testing.T) {
+	dir := t.TempDir()
+	s, _ := keptIn(t, dir)
+	if _, _, err := s.Merge(withClients(100)); err != nil {
+		t.Fatal(err)
+	}
+	rewrites := 0
+	for i := range 220 {
+		if i%30 == 0 {
+			s, _ = keptIn(t, dir)
+		}
+		put(t, s, client(fmt.Sprint("c", i%7)), limits(i+1))
+		digest, entries := readAsReleased(t, dir)
+		if digest != s.Summary().Digest || entries > 2*len(s.entries) {
+			t.Fatalf("after change %d the file has %d entries with digest %x", i, entries, digest)
+		}
+		if entries == len(s.entries) {
+			rewrites++
+		}
+	}
+	if rewrites == 0 || rewrites > 3 {
+		t.Errorf("the file was written whole %d times", rewrites)
+	}
+}
+
+func TestDamageAfterAppendsLosesOnlyTheLastChange(t *testing.T) {
+	dir := t.TempDir()
+	s, _ := keptIn(t, dir)
+	if _, _, err := s.Merge(withClients(100)); err != nil {
+		t.Fatal(err)
+	}
+	var before Summary
+	for i := range 4 {
+		before = s.Summary()
+		put(t, s, client("new"), limits(i+1))
+	}
+	if err := flip(FileIn(dir).Path()); err != nil {
+		t.Fatal(err)
+	}
+	again, warnings := keptIn(t, dir)
+	if again.Summary() != before || len(warnings) != 1 || !strings.Contains(warnings[0], "is damaged") {
+		t.Errorf("%+v, want %+v; warnings %q", again.Summary(), before, warnings)
+	}
+}
+
+func TestAMergeThatCannotBeKeptIsWrittenWithTheNextChange(t *testing.T) {
+	dir := t.TempDir()
+	s, _ := keptIn(t, dir)
+	if _, _, err := s.Merge(withClients(100)); err != nil {
+		t.Fatal(err)
+	}
+	obstacle := FileIn(dir).Path() + ".new"
+	if err := os.Mkdir(obstacle, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	_, warnings, err := s.Merge([]Entry{{client("merged"), Version{2, "z"}, limits(1)}})
+	if len(warnings) != 1 || err != nil || os.Remove(obstacle) != nil {
+		t.Fatal(warnings, err)
+	}
+	put(t, s, client("next"), limits(1))
+	digest, _ := readAsReleased(t, dir)
+	if digest != s.Summary().Digest {
+		t.Errorf("the file has digest %x, want %x", digest, s.Summary().Digest)
+	}
+}
+
+func allocatedBy(f func()) uint64 {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	f()
+	runtime.ReadMemStats(&after)
+	return after.TotalAlloc - before.TotalAlloc
+}
+
+func TestAFileOverALimitIsRefusedWithLittleMemory(t *testing.T) {
+	save := func(content string) func(dir string) error {
+		return func(dir string) error { return FileIn(dir).Save([]byte(content)) }
+	}
+	grow := func(size int64) func(dir string) error {
+		return func(dir string) error {
+			if err := save("[]")(dir); err != nil {
+				return err
+			}
+			return os.Truncate(FileIn(dir).Path(), size) // takes no room on disk
+		}
+	}
+	for reason, write := range map[string]func(dir string) error{
+		"more than 1815412736 bytes": grow(10 * maxFileBytes),
+		"SHA-256":                    grow(20 << 20),
+		"more than 1600000 entries":  save("[" + strings.Repeat("{},", maxFileEntries) + "{}]"),
+		"a text of more than":        save(`[{"body":"` + strings.Repeat("x", MaxBody+1<<20) + `"}]`),
+		"nested":                     save(strings.Repeat("[", 2<<20)),
+	} {
+		dir := t.TempDir()
+		err := write(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		bytes := allocatedBy(func() { _, err = NewStore("a").keepIn(dir) })
+		if err == nil || !strings.Contains(err.Error(), reason) || bytes > 1<<20 {
+			t.Errorf("%s: %d bytes allocated; error %v", reason, bytes, err)
+		}
+	}
+}
+
+// The screen counts no more than a decoder finds, so it refuses no file within the limits.
+func FuzzScreen(f *testing.F) {
+	f.Add(`a"\,[{`+"\x00\u2028", 3)
+	f.Fuzz(func(t *testing.T, text string, split int) {
+		content, _ := json.Marshal([]map[string]string{{"": text}, {"": text}})
+		var decoded []map[string]string
+		if err := json.Unmarshal(content, &decoded); err != nil {
+			t.Fatal(err)
+		}
+		var s screen
+		at := uint(split) % uint(len(content))
+		_, _ = s.Write(content[:at])
+		_, _ = s.Write(content[at:])
+		if s.commas != 1 || s.depth != 0 || s.inString || s.text > 2*len(decoded[0][""]) {
+			t.Errorf("%s: %+v", content, s)
+		}
+	})
+}
