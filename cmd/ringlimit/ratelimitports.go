@@ -143,7 +143,7 @@ func (s *standIn) registerMetrics() error {
 		if err == nil {
 			return s.registry.Register(metrics)
 		}
-		s.log.Warn("PROMETHEUS_MAPPER_YAML cannot be used; metrics have their default names", "error", err)
+		s.log.Warn("PROMETHEUS_MAPPER_YAML cannot be used; metrics have their default names", "error", fmt.Sprintf("%.1000v", err))
 	}
 	metrics, _ := s.envoy.Stats.Collector(stats.DefaultMapping) // which is valid
 	return s.registry.Register(metrics)
