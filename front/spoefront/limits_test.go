@@ -65,7 +65,7 @@ func TestMessagesAreRefusedBeforeTheyAreDecoded(t *testing.T) {
 		"the most headers":    {withHeaders("/cheap", token, maxHeaders, 0), "200", "", 2},
 		"one header too many": {withHeaders("/", token, maxHeaders+1, 0), "400", "more than 1024 headers", 2},
 		"a frame of headers":  {withHeaders("/", token, 300_000, 0), "400", "more than 1024 headers", 2},
-		"too many arguments":  {tooManyValues, "0", "could not be decided", 1},
+		"too many arguments":  {tooManyValues, "0", "more than 255 arguments", 1},
 	} {
 		sent := test.sent.appendTo(nil)
 		var answer frame

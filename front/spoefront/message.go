@@ -20,6 +20,8 @@ const maxHeaders = 1024
 var (
 	errArguments = front.NewProblem(http.StatusInternalServerError, "",
 		"HAProxy's spoe-message needs the line: args src=src method=method path=path headers=req.hdrs_bin")
+	errMalformed = front.NewProblem(http.StatusInternalServerError, "",
+		fmt.Sprintf("the message is not valid SPOP, or has more than %d arguments", maxValues))
 	errTooManyHeaders = front.NewProblem(http.StatusBadRequest, "", fmt.Sprintf("the request has more than %d headers", maxHeaders))
 )
 
@@ -53,7 +55,10 @@ func readMessage(f frame) (*message, error) {
 			m.wantsRetryCode = arg.ValueInt() == codeRetry
 		}
 	})
-	return m, err
+	if err != nil {
+		return nil, errMalformed
+	}
+	return m, nil
 }
 
 // addressOf returns the address in an argument as text.
