@@ -13,11 +13,10 @@ import (
 )
 
 const (
-	levelBits = 6 // of the hash choose a child
+	levelBits = 4 // of the hash choose a child
 	fanOut    = 1 << levelBits
-	maxDepth  = 5  // the higher bits of the hash choose a slot
-	maxKeys   = 48 // of a leaf above maxDepth
-	minSlots  = 4
+	maxDepth  = 8  // the higher bits of the hash are for the leaves
+	maxKeys   = 96 // of a leaf above maxDepth
 )
 
 var seed = maphash.MakeSeed()
@@ -32,21 +31,20 @@ type Edit struct {
 // empty. Any number of goroutines may read a Map while others change copies of it.
 type Map[K comparable, V any] struct{ root node[K, V] }
 
-// node is a branch with children, or a leaf with slots.
+// node is a branch with children, or a leaf with groups.
 type node[K comparable, V any] struct {
 	children *[fanOut]node[K, V]
-	slots    []slot[K, V] // linear probing; the length is a power of two, and one slot is always free
-	keys     int          // in the whole subtree
-	owner    *Edit        // may change children and slots in place
+	groups   []group[K, V] // the length is a power of two
+	keys     int           // in the whole subtree
+	owner    *Edit         // may change children and groups in place
 }
 
 type slot[K comparable, V any] struct {
-	hash  uint64 // 0: the slot is free
 	key   K
 	value V
 }
 
-func hashOf[K comparable](key K) uint64 { return maphash.Comparable(seed, key) | 1<<63 }
+func hashOf[K comparable](key K) uint64 { return maphash.Comparable(seed, key) }
 
 // Len returns the number of keys.
 func (m *Map[K, V]) Len() int { return m.root.keys }
@@ -64,13 +62,15 @@ func (m *Map[K, V]) Find(key K) *V {
 	if n.keys == 0 {
 		return nil
 	}
-	mask := uint64(len(n.slots) - 1)
-	for i := hash >> 32; ; i++ {
-		s := &n.slots[i&mask]
-		if s.hash == hash && s.key == key {
-			return &s.value
+	for i := firstGroup(hash); ; i++ { // locate, without the cost of a call
+		g := &n.groups[i&uint64(len(n.groups)-1)]
+		for found := g.tags.like(hash); found != 0; found = found.rest() {
+			s := &g.slots[found.first()]
+			if s.key == key {
+				return &s.value
+			}
 		}
-		if s.hash == 0 {
+		if g.tags.free() != 0 {
 			return nil
 		}
 	}
@@ -87,7 +87,7 @@ func (m *Map[K, V]) Get(key K) (value V) {
 
 // Put sets the value of a key.
 func (m *Map[K, V]) Put(edit *Edit, key K, value V) {
-	m.root.put(edit, 0, slot[K, V]{hashOf(key), key, value})
+	m.root.put(edit, 0, hashOf(key), slot[K, V]{key, value})
 }
 
 // Delete removes a key if it is there.
@@ -129,7 +129,7 @@ func Changed[K comparable, V any](from, to *Map[K, V], same func(a, b V) bool) i
 // unshared visits the pairs of subtrees that are at the same place and do not share their memory.
 func unshared[K comparable, V any](a, b *node[K, V], visit func(a, b *node[K, V]) bool) bool {
 	if a.children == nil || b.children == nil {
-		shared := len(a.slots) > 0 && len(b.slots) > 0 && &a.slots[0] == &b.slots[0]
+		shared := len(a.groups) > 0 && len(b.groups) > 0 && &a.groups[0] == &b.groups[0]
 		return shared || visit(a, b)
 	}
 	if a.children == b.children {
@@ -151,9 +151,12 @@ func (n *node[K, V]) each(visit func(*slot[K, V]) bool) bool {
 			}
 		}
 	}
-	for i := range n.slots {
-		if n.slots[i].hash != 0 && !visit(&n.slots[i]) {
-			return false
+	for i := range n.groups {
+		g := &n.groups[i]
+		for used := g.tags.used(); used != 0; used = used.rest() {
+			if !visit(&g.slots[used.first()]) {
+				return false
+			}
 		}
 	}
 	return true
@@ -165,7 +168,7 @@ func (n *node[K, V]) own(edit *Edit) {
 		return
 	}
 	n.owner = edit
-	n.slots = slices.Clone(n.slots)
+	n.groups = slices.Clone(n.groups)
 	if n.children != nil {
 		children := *n.children
 		n.children = &children
@@ -176,28 +179,33 @@ func (n *node[K, V]) child(depth int, hash uint64) *node[K, V] {
 	return &n.children[hash>>(depth*levelBits)%fanOut]
 }
 
-// slotOf returns the slot of a leaf that has the key, or else the free slot for it.
-func (n *node[K, V]) slotOf(hash uint64, key K) *slot[K, V] {
-	mask := uint64(len(n.slots) - 1)
-	for i := hash >> 32; ; i++ {
-		s := &n.slots[i&mask]
-		if s.hash == 0 || s.hash == hash && s.key == key {
-			return s
+// locate returns the slot of a leaf that has the key, or else the free slot for it.
+func (n *node[K, V]) locate(hash uint64, key K) (g *group[K, V], index int, exists bool) {
+	for i := firstGroup(hash); ; i++ {
+		g = &n.groups[i&uint64(len(n.groups)-1)]
+		for found := g.tags.like(hash); found != 0; found = found.rest() {
+			if g.slots[found.first()].key == key {
+				return g, found.first(), true
+			}
+		}
+		if g.tags.free() != 0 {
+			return g, g.tags.free().first(), false
 		}
 	}
 }
 
-func (n *node[K, V]) put(edit *Edit, depth int, s slot[K, V]) (added bool) {
+func (n *node[K, V]) put(edit *Edit, depth int, hash uint64, s slot[K, V]) (added bool) {
 	n.own(edit)
-	if n.children == nil && n.keys >= len(n.slots)*3/4 {
+	if n.children == nil && n.keys >= len(n.groups)*groupKeys {
 		n.grow(edit, depth)
 	}
 	if n.children != nil {
-		added = n.child(depth, s.hash).put(edit, depth+1, s)
+		added = n.child(depth, hash).put(edit, depth+1, hash, s)
 	} else {
-		place := n.slotOf(s.hash, s.key)
-		added = place.hash == 0
-		*place = s
+		g, index, exists := n.locate(hash, s.key)
+		g.tags.set(index, hash)
+		g.slots[index] = s
+		added = !exists
 	}
 	if added {
 		n.keys++
@@ -207,36 +215,39 @@ func (n *node[K, V]) put(edit *Edit, depth int, s slot[K, V]) (added bool) {
 
 // grow doubles a leaf, or makes it a branch.
 func (n *node[K, V]) grow(edit *Edit, depth int) {
-	old := *n
-	*n = node[K, V]{owner: edit}
-	if old.keys >= maxKeys && depth < maxDepth {
-		n.children = new([fanOut]node[K, V])
+	if n.keys >= maxKeys && depth < maxDepth {
+		n.moveTo(node[K, V]{children: new([fanOut]node[K, V]), owner: edit}, depth)
 	} else {
-		n.slots = make([]slot[K, V], max(minSlots, 2*len(old.slots)))
+		n.moveTo(node[K, V]{groups: make([]group[K, V], max(1, 2*len(n.groups))), owner: edit}, depth)
 	}
-	for _, s := range old.slots {
-		if s.hash != 0 {
-			n.put(edit, depth, s)
-		}
-	}
+}
+
+// moveTo puts the keys of a leaf into an empty node, which then takes the leaf's place.
+func (n *node[K, V]) moveTo(next node[K, V], depth int) {
+	n.each(func(s *slot[K, V]) bool {
+		next.put(next.owner, depth, hashOf(s.key), *s)
+		return true
+	})
+	*n = next
 }
 
 // delete removes a key that the subtree has.
 func (n *node[K, V]) delete(edit *Edit, depth int, hash uint64, key K) {
 	n.keys--
-	switch {
-	case n.keys == 0:
+	if n.keys == 0 {
 		*n = node[K, V]{}
-	case n.children != nil:
-		n.own(edit)
+		return
+	}
+	n.own(edit)
+	if n.children != nil {
 		n.child(depth, hash).delete(edit, depth+1, hash, key)
-	default: // a gap would end the search for the keys behind it, so the leaf is filled again
-		old := n.slots
-		n.slots, n.owner = make([]slot[K, V], len(old)), edit
-		for _, s := range old {
-			if s.hash != 0 && s.key != key {
-				*n.slotOf(s.hash, s.key) = s
-			}
-		}
+		return
+	}
+	g, index, _ := n.locate(hash, key)
+	wasFull := g.tags.free() == 0
+	g.tags.clear(index)
+	g.slots[index] = slot[K, V]{}
+	if wasFull { // the free slot would end the search for keys that went on to the next group
+		n.moveTo(node[K, V]{groups: make([]group[K, V], len(n.groups)), owner: edit}, depth)
 	}
 }
