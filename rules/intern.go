@@ -16,7 +16,7 @@ type counted[V any] struct {
 func (s *shared[K, V]) acquire(edit *cowmap.Edit, key K, value V) V {
 	c := s.Get(key)
 	if c.users == 0 {
-		c.value = value
+		c = counted[V]{value: value}
 	}
 	c.users++
 	s.Put(edit, key, c)
