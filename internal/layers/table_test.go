@@ -239,7 +239,7 @@ var dependencies = map[string]layer{
 		"what a status says of the fields that are wrong, and of when to come back"},
 	"google.golang.org/grpc": {[]string{"api/ringlimit/v1", "client", "cmd/ringlimit", "region", "forward/peerrpc", "forward/peerrpc/leaserpc", "forward/peerrpc/peerpb", "forward/peerrpc/rulesrpc", "forward/peerrpc/transferrpc", "front/envoyfront", "front/grpcfront", "front/grpclimit", "internal/dataconn", "internal/grpcguard", "internal/replicas", "internal/socket", "internal/wire", "internal/xds"},
 		"policy and HTTP servers stay testable without a network"},
-	"google.golang.org/protobuf": {[]string{"api/ringlimit/v1", "forward/peerrpc", "forward/peerrpc/transferrpc", "forward/peerrpc/peerpb", "front/envoyfront", "front/httpfront", "front/internal/grpcstatus", "internal/grpcguard", "region", "internal/replicas", "internal/xds"},
+	"google.golang.org/protobuf": {[]string{"api/ringlimit/v1", "forward/peerrpc", "forward/peerrpc/rulesrpc", "forward/peerrpc/transferrpc", "forward/peerrpc/peerpb", "front/envoyfront", "front/httpfront", "front/internal/grpcstatus", "internal/grpcguard", "region", "internal/replicas", "internal/xds"},
 		"the frames between nodes, what clients send, and the status of a refused call"},
 	"golang.org/x/sys": {[]string{"owner/driver", "internal/dataconn", "chaos/netns", "chaos/tap"},
 		"whether the machine has slept; when a connection is given up; which network a thread is in"},
