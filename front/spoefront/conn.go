@@ -52,6 +52,7 @@ type conn struct {
 	awaited    atomic.Bool // it is greeted, and has sent nothing since
 	evicted    atomic.Bool
 	dismiss    context.CancelFunc // ends welcome
+	closed     chan struct{}
 
 	deciding sync.WaitGroup
 	writing  sync.Mutex
@@ -63,7 +64,7 @@ func newConn(welcome context.Context, s *Server, c net.Conn) *conn {
 		c = socket.New(c)
 	}
 	welcome, dismiss := context.WithCancel(welcome)
-	return &conn{Conn: c, server: s, welcome: welcome, dismiss: dismiss, in: bufio.NewReader(c)}
+	return &conn{Conn: c, server: s, welcome: welcome, dismiss: dismiss, closed: make(chan struct{}), in: bufio.NewReader(c)}
 }
 
 // evict ends the connection without waiting for anything that it may send.
@@ -77,6 +78,8 @@ func (c *conn) serve() {
 	ctx, cancel := context.WithCancel(c.server.killed)
 	defer cancel()
 	defer c.dismiss()
+	defer close(c.closed)
+	defer c.server.sessions.remove(c)
 	defer c.server.strangers.remove(c)
 	defer c.Close()
 	defer context.AfterFunc(ctx, func() { c.Close() })()
@@ -234,7 +237,13 @@ func (c *conn) greet() error {
 	case size < minFrame || size > maxFrame:
 		return &ending{codeSize, fmt.Sprintf("max-frame-size is %d; it must be from %d to %d", size, minFrame, maxFrame)}
 	}
+	if !healthCheck {
+		c.server.sessions.add(c) // before ready is asked, so that a drain cannot miss it
+	}
 	if err := c.server.ready(); err != nil {
+		if healthCheck {
+			c.server.sessions.drain(c.welcome)
+		}
 		return err
 	}
 	if secure, ok := c.Conn.(*tls.Conn); ok {
@@ -243,7 +252,8 @@ func (c *conn) greet() error {
 	}
 	c.frameSize = int(size)
 	c.awaited.Store(true)
-	if c.write(helloOf(c.frameSize)); healthCheck {
+	c.write(helloOf(c.frameSize))
+	if healthCheck {
 		return io.EOF
 	}
 	return nil

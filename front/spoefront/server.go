@@ -21,6 +21,7 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -37,8 +38,8 @@ type Config struct {
 	Checker  front.Checker
 	Identity httpfront.IdentityConfig // Tier and Route do not apply: the message has both
 	Access   *access.Gate             // nil: everybody may ask
-	// Ready says why HAProxy should turn to other nodes. Health checks and new connections are refused
-	// then, and all connections end once their messages are answered. nil: there is never a reason.
+	// Ready says why HAProxy should turn to other nodes. New connections are refused then, the others end once
+	// their messages are answered, and after that health checks fail. nil: there is never a reason.
 	Ready  func() error
 	Logger *slog.Logger // nil: nothing is logged
 }
@@ -49,18 +50,18 @@ type Server struct {
 	limiter *httpfront.Limiter
 	logged  logonce.Lines
 
+	sessions         sessions
 	strangers        strangers
 	strangersMemory  *semaphore.Weighted // for large frames
 	authorizedMemory *semaphore.Weighted
 
+	leaving  atomic.Bool     // Stop has been called
 	stopping context.Context // ends when nothing more is to be read
 	stop     context.CancelFunc
 	killed   context.Context // ends when nothing more is to be answered
 	kill     context.CancelFunc
 
-	mu      sync.Mutex      // held to add to running, to stop, and for welcome
-	welcome context.Context // ends when the connections that there are have to end
-	dismiss context.CancelFunc
+	mu      sync.Mutex // held to add to running, and to stop
 	running sync.WaitGroup
 }
 
@@ -78,7 +79,6 @@ func New(cfg Config) (*Server, error) {
 	s.limiter = httpfront.NewLimiter(httpfront.Config{Checker: cfg.Checker, Identity: identity, Edge: true, Request: complete, Logger: cfg.Logger})
 	s.killed, s.kill = context.WithCancel(context.Background())
 	s.stopping, s.stop = context.WithCancel(s.killed)
-	s.welcome, s.dismiss = context.WithCancel(s.stopping)
 	return s, nil
 }
 
@@ -112,7 +112,7 @@ func (s *Server) start(c net.Conn) {
 		c.Close()
 		return
 	}
-	accepted := newConn(s.welcome, s, c)
+	accepted := newConn(s.stopping, s, c)
 	s.strangers.add(accepted)
 	s.running.Go(accepted.serve)
 }
@@ -120,25 +120,27 @@ func (s *Server) start(c net.Conn) {
 // ready returns why a connection is to end. Then it ends all others, too: HAProxy would send what one has not
 // answered on the next, and lose it again.
 func (s *Server) ready() error {
+	if s.leaving.Load() {
+		return errStopping
+	}
 	err := s.cfg.Ready()
 	if err == nil {
 		return nil
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.dismiss()
-	s.welcome, s.dismiss = context.WithCancel(s.stopping)
+	s.sessions.dismiss()
 	return &ending{codeNormal, "the node is not ready: " + err.Error()}
 }
 
 // Stop answers what was read, tells HAProxy that the rest was not counted, and returns when all
 // connections have ended. When ctx ends, it closes them.
 func (s *Server) Stop(ctx context.Context) {
+	defer s.kill()
+	defer context.AfterFunc(ctx, s.kill)()
+	s.leaving.Store(true)
+	s.sessions.drain(ctx) // with the listeners open, because a refused connection fails a health check
 	s.mu.Lock()
 	s.stop()
 	s.mu.Unlock()
-	defer s.kill()
-	defer context.AfterFunc(ctx, s.kill)()
 	s.running.Wait()
 }
 

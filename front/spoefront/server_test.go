@@ -220,7 +220,8 @@ func (s slow) Check(ctx context.Context, req limit.Request) (limit.Verdict, erro
 func TestAStopAnswersWhatWasRead(t *testing.T) {
 	checker := slow{oneAnHour(), make(chan struct{}), make(chan struct{})}
 	s, address := serve(t, Config{Checker: checker})
-	h := connect(t, address)
+	h, idle := connect(t, address), connect(t, address)
+	idle.ask("192.0.2.3", "/")
 	h.send(question(300, "192.0.2.1", "/slow"))
 	<-checker.entered
 	if v := h.ask("192.0.2.2", "/"); v["status"] != "200" {
@@ -228,7 +229,8 @@ func TestAStopAnswersWhatWasRead(t *testing.T) {
 	}
 	stopped := make(chan struct{})
 	go func() { s.Stop(t.Context()); close(stopped) }()
-	<-s.stopping.Done()
+	idle.ending()
+	idle.Close()
 	close(checker.proceed)
 	if f := h.receive(ack); f.stream != 1300 || f.id != 300 || variablesOf(f)["status"] != "200" {
 		t.Errorf("%+v", f)
