@@ -88,7 +88,7 @@ func (r *reader) parseBody(name EntityName, body []byte) *value {
 		r.report(position{}, "", "is %d bytes long; at most %d are allowed", len(body), name.maxBytes())
 		return nil
 	}
-	return r.parseJSON(body)
+	return r.parseJSON(body, maxValuesOf(name.Kind))
 }
 
 // finish compiles the draft if there are no problems.
@@ -105,6 +105,10 @@ func (r *reader) finish(ed *entityDraft) (entity, []Problem) {
 func (r *reader) checkBodySize(ed *entityDraft, e entity) {
 	if len(e.body) > ed.name.maxBytes() {
 		r.report(ed.at, ed.path, "is %d bytes long as JSON; at most %d are allowed", len(e.body), ed.name.maxBytes())
+		return
+	}
+	if err := countJSON(e.body, maxValuesOf(ed.name.Kind)); err != nil { // other nodes could not read it
+		r.report(ed.at, ed.path, "is too large with its defaults filled in: it %s", scanProblem(err).Text)
 	}
 }
 
@@ -245,7 +249,7 @@ func (r *reader) rulesOf(name EntityName, body []byte) (items []*value, ok bool)
 	if _, problems := compileBody(name, body, false); len(problems) > 0 {
 		return nil, false
 	}
-	return r.parseJSON(body).member("rules").items, true
+	return r.parseJSON(body, maxEntityValues).member("rules").items, true
 }
 
 // samePattern reports whether the rule has the pattern, perhaps in the syntax of another gateway.

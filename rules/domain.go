@@ -83,20 +83,6 @@ func (r *reader) fieldsOf(v *value, path, example string, known []string) (field
 	}), ok
 }
 
-// readDomains reads the section of a rule file.
-func (r *reader) readDomains(v *value) (domains []*entityDraft) {
-	entries, _ := r.entries(v, "domains", "{edge: {descriptors: ["+entryExample+"]}}")
-	for _, e := range r.atMost(entries, MaxDomains, "domains") {
-		ed := &entityDraft{name: EntityName{DomainEntity, e.key}, at: e.at, path: join("domains", e.key)}
-		if problem := ed.name.problem(); problem != "" {
-			r.report(e.at, ed.path, "the domain's name %s", problem)
-		}
-		r.readDomain(ed, e.value)
-		domains = append(domains, ed)
-	}
-	return domains
-}
-
 // readDomain adds entries to those that the domain has.
 func (r *reader) readDomain(ed *entityDraft, v *value) {
 	fields, _ := r.fieldsOf(v, ed.path, domainExample, domainFields)

@@ -46,7 +46,7 @@ func TestDomainFile(t *testing.T) {
 		if body, _ := set.Entity(EntityName{DomainEntity, "web"}); string(body) != want {
 			t.Errorf("%s", body)
 		}
-		if w := set.Warnings(); len(w) != 2 || !strings.Contains(w[0], "second document") || !strings.Contains(w[1], "f:6:5: descriptors[0].unit: has no effect") {
+		if w := set.Warnings(); len(w) != 4 || !strings.Contains(w[0], "second document") || !strings.Contains(w[1], "f:7:58: unit: stands twice") || !strings.Contains(w[3], "f:6:5: descriptors[0].unit: has no effect") {
 			t.Errorf("%q", w)
 		}
 	}

@@ -1,14 +1,17 @@
 package rules
 
 import (
+	"bytes"
 	"io"
 	"slices"
-	"strings"
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/ringlimit/ringlimit/internal/textfile"
+	"github.com/ringlimit/ringlimit/internal/syntax"
 )
+
+// MaxDomainFileBytes is the size of the largest file of Envoy's rate limit service.
+const MaxDomainFileBytes = 32 << 20
 
 // File is the content of a file, and its name for messages.
 type File struct {
@@ -22,9 +25,13 @@ func ParseDomains(files []File, merge bool) (*Set, error) {
 	r := new(reader)
 	var drafts []*entityDraft
 	byName, firstIn := map[string]*entityDraft{}, map[string]string{}
+	room := roomFor(files)
 	for _, f := range files {
-		r.file, r.lines = f.Name, nil
-		root := r.parseDomainFile(f.Data)
+		if r.gaveUp() || len(drafts) > MaxDomains || room.isUsedUp() {
+			break
+		}
+		r.file = f.Name
+		root := r.parseDomainFile(f.Data, &room)
 		name := r.nameOfDomain(root)
 		switch {
 		case name == nil:
@@ -39,9 +46,18 @@ func ParseDomains(files []File, merge bool) (*Set, error) {
 		r.readDomain(byName[name.text], root)
 	}
 	if len(drafts) > MaxDomains {
-		r.report(position{}, "", "there are %d domains; at most %d are allowed", len(drafts), MaxDomains)
+		r.report(position{}, "", "is one domain too many; at most %d are allowed", MaxDomains)
 	}
 	return r.compileAll(drafts)
+}
+
+// compileAll makes a Set of the drafts, if there are no problems.
+func (r *reader) compileAll(drafts []*entityDraft) (*Set, error) {
+	f := newFileReader(r)
+	for _, ed := range drafts {
+		f.add(ed)
+	}
+	return f.link()
 }
 
 // nameOfDomain returns the field that names a file's domain, or reports why there is none.
@@ -61,75 +77,82 @@ func (r *reader) nameOfDomain(root *value) *value {
 	return name
 }
 
-// isDomainFile tells a file of Envoy's service from a rule file of ours.
-func isDomainFile(data []byte) bool {
-	root := new(reader).parseDomainFile(data)
-	return root != nil && root.member("tiers") == nil && (root.member("domain") != nil || root.member("descriptors") != nil)
+// parseDomainFile returns the root of the file's first document, and takes its size from room.
+func (r *reader) parseDomainFile(data []byte, room *treeSize) *value {
+	if !r.load(data, MaxDomainFileBytes) {
+		return nil
+	}
+	text := r.source.text
+	if !bytes.Contains(text, []byte("descriptors")) { // it has strayed into the folder, and may be a secret
+		r.source = source{}
+	}
+	if syntax.LooksLikeJSON(text) && syntax.ScanJSON(text, maxTreeDepth, valueCounter(maxDomainValues)) == nil {
+		return r.parseJSON(text, maxDomainValues)
+	}
+	root := r.decodeYAML(text)
+	if root == nil {
+		return nil
+	}
+	size := make(treeSizes).of(root)
+	if size.depth > maxTreeDepth || size.values > maxDomainValues || size.bytes > MaxDomainFileBytes {
+		r.report(position{}, "", "is too large with its aliases written out; at most %d keys and values, %d bytes and %d levels deep are allowed", maxDomainValues, MaxDomainFileBytes, maxTreeDepth)
+		return nil
+	}
+	room.values -= size.values
+	room.bytes -= size.bytes
+	if room.isUsedUp() {
+		r.report(position{}, "", "is too large, together with the files before it, with their aliases written out")
+		return nil
+	}
+	return r.expand(root)
 }
 
-// parseDomainFile returns the root of the file's first document. These files may use all of YAML, which
-// parseYAML refuses; they are read by the successor of the parser that they were written for.
-func (r *reader) parseDomainFile(data []byte) *value {
-	data, ok := r.decode(data)
-	if !ok {
+// decodeYAML returns the root of the first document. Envoy's files may use all of YAML, so they
+// are read by the successor of the library that they were written for. Our scanner goes first: it
+// refuses what would cost the library too much, and it names the line of a mistake.
+func (r *reader) decodeYAML(text []byte) *yaml.Node {
+	scanErr := syntax.ScanYAML(text, maxTreeDepth, valueCounter(maxDomainValues))
+	if isOverLimit(scanErr) || scanErr != nil && syntax.MaxValues(text) > maxDomainValues {
+		r.reportScan(scanErr)
 		return nil
-	}
-	text := textfile.UnixLines(string(data))
-	if strings.Contains(text, "descriptors") { // else it has strayed into the folder, and may be a secret
-		r.lines = strings.Split(text, "\n")
-	}
-	if line, column := textfile.InvalidUTF8(text); line > 0 {
-		r.report(position{line, column}, "", "is not UTF-8 here; save the file as UTF-8")
-		return nil
-	}
-	if isJSON(data) {
-		return r.parseJSON(data)
 	}
 	var first, second yaml.Node
-	documents := yaml.NewDecoder(strings.NewReader(text))
-	if err := documents.Decode(&first); err == io.EOF {
+	documents := yaml.NewDecoder(bytes.NewReader(text))
+	err := documents.Decode(&first)
+	switch {
+	case err == io.EOF:
 		r.report(position{}, "", "is empty; such a file is like %s", domainExample)
 		return nil
-	} else if err != nil {
-		r.reportSyntax(err)
+	case err != nil && isMalformed(scanErr):
+		r.reportScan(scanErr)
+		return nil
+	case err != nil:
+		r.reportScan(locateLibraryError(text, err))
 		return nil
 	}
 	if documents.Decode(&second) == nil && len(second.Content[0].Content) > 0 {
 		r.warn(position{second.Line, second.Column}, "", "is a second document, which limits nothing; give each domain a file")
 	}
-	x := expansion{room: 2 * MaxFileBytes}
-	root := x.valueOf(first.Content[0], 0)
-	if x.room < 0 {
-		r.report(position{}, "", "is too large with its aliases written out, or nested more than %d levels deep", maxTreeDepth)
-		return nil
-	}
-	return root
+	return first.Content[0]
 }
-
-// expansion writes aliases out. A short file can stand for one of any size, and so it stops when it has no
-// room left.
-type expansion struct{ room int }
 
 // scalarKinds are the kinds of YAML's tags. All other scalars are text.
 var scalarKinds = map[string]valueKind{"!!null": nullValue, "!!bool": boolValue, "!!int": intValue, "!!float": fractionValue}
 
-func (x *expansion) valueOf(n *yaml.Node, depth int) *value {
-	const overhead = 8 // what even an empty value counts for
-	v := &value{kind: textValue, at: position{n.Line, n.Column}, text: n.Value}
-	if x.room -= overhead + len(n.Value); x.room < 0 || depth > maxTreeDepth {
-		x.room = -1
-		return v
+// expand converts a node and writes its aliases out. Its size must have been checked.
+func (r *reader) expand(n *yaml.Node) *value {
+	if n.Kind == yaml.AliasNode {
+		return new(reader).expand(n.Alias) // the warnings were given at the anchor
 	}
+	v := &value{kind: textValue, at: position{n.Line, n.Column}, text: n.Value}
 	switch n.Kind {
-	case yaml.AliasNode:
-		return x.valueOf(n.Alias, depth)
 	case yaml.SequenceNode:
 		v.kind = listValue
 		for _, item := range n.Content {
-			v.items = append(v.items, x.valueOf(item, depth+1))
+			v.items = append(v.items, r.expand(item))
 		}
 	case yaml.MappingNode:
-		v.kind, v.members = mappingValue, x.membersOf(n, depth)
+		v.kind, v.members = mappingValue, r.membersOf(n)
 	default:
 		if kind, ok := scalarKinds[n.ShortTag()]; ok {
 			v.kind = kind
@@ -139,7 +162,7 @@ func (x *expansion) valueOf(n *yaml.Node, depth int) *value {
 }
 
 // membersOf lets the last of equal keys count, also where a merge key (<<) brings them, as the service does.
-func (x *expansion) membersOf(n *yaml.Node, depth int) (members []member) {
+func (r *reader) membersOf(n *yaml.Node) (members []member) {
 	index := map[string]int{}
 	set := func(more ...member) {
 		for _, m := range more {
@@ -150,9 +173,14 @@ func (x *expansion) membersOf(n *yaml.Node, depth int) (members []member) {
 			}
 		}
 	}
+	written := map[string]int{} // the lines of the keys that no merge has brought
 	for pair := range slices.Chunk(n.Content, 2) {
-		key, v := x.valueOf(pair[0], depth+1), x.valueOf(pair[1], depth+1)
+		key, v := r.expand(pair[0]), r.expand(pair[1])
 		if pair[0].ShortTag() != "!!merge" || v.kind != mappingValue && v.kind != listValue {
+			if first, twice := written[key.text]; twice {
+				r.warn(key.at, join("", key.text), "stands twice, and replaces the value in line %d; leave one of them", first)
+			}
+			written[key.text] = key.at.line
 			set(member{key.text, key.at, v})
 			continue
 		}

@@ -21,7 +21,7 @@ type rateDraft struct {
 func (r *reader) readRateLimit(v *value, path string) *descriptor.Limit {
 	d := &rateDraft{ruleDraft: ruleDraft{reader: r, path: path, start: v.at, at: map[string]position{}, empty: map[string]position{}}}
 	d.spec.Algorithm = limit.FixedWindow
-	before := len(r.problems)
+	before := r.found
 	fields, _ := r.fieldsOf(v, path, rateExample, slices.Concat(rateFields, ownRateFields))
 	for _, f := range fields {
 		d.set(f)
@@ -30,7 +30,7 @@ func (r *reader) readRateLimit(v *value, path string) *descriptor.Limit {
 		d.refuse("replaces", "has the limit's own name; it is for other limits of the same request")
 	}
 	switch {
-	case len(r.problems) > before:
+	case r.found > before:
 	case d.limit.Unlimited:
 		d.finishUnlimited()
 	default:

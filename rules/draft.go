@@ -60,7 +60,7 @@ const ruleExample = "{name: global, algorithm: token_bucket, limit: 100, window:
 func (r *reader) readRule(n *value, path string) *ruleDraft {
 	d := &ruleDraft{reader: r, path: path, start: n.at, at: map[string]position{}, empty: map[string]position{},
 		by: byClientOnly, jitter: true}
-	before := len(r.problems)
+	before := r.found
 	entries, ok := r.entries(n, path, ruleExample)
 	if len(entries) > 0 {
 		d.start = entries[0].at
@@ -75,7 +75,7 @@ func (r *reader) readRule(n *value, path string) *ruleDraft {
 		d.require("name")
 		d.checkUnlimited()
 	}
-	d.bad = len(r.problems) > before
+	d.bad = r.found > before
 	if !d.bad && !d.unlimited {
 		d.checkFields()
 	}

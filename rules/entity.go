@@ -71,7 +71,7 @@ func (n EntityName) problem() string {
 // maxBytes bounds the entity's body. A domain is a whole file.
 func (n EntityName) maxBytes() int {
 	if n.Kind == DomainEntity {
-		return MaxFileBytes
+		return maxDomainBytes
 	}
 	return MaxBodyBytes
 }

@@ -1,16 +1,17 @@
 package rules
 
 import (
+	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/textfile"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// MaxFileBytes is the size of the largest rule file.
-const MaxFileBytes = 4 << 20
+// MaxFileBytes is the size of the largest rule file. It is twice the size of the rules that a
+// cluster accepts, which leaves room for indentation.
+const MaxFileBytes = 256 << 20
 
 // Parse reads and compiles a rule file, in YAML or JSON. file names it in messages. The
 // error is an *[Error] with all problems, not just the first. A route_pattern in the syntax of
@@ -18,141 +19,70 @@ const MaxFileBytes = 4 << 20
 // is read as by [ParseDomains].
 func Parse(file string, data []byte) (*Set, error) {
 	r := &reader{file: file}
-	var drafts []*entityDraft
-	if root := r.parseFile(data); len(r.problems) == 0 {
-		drafts = r.readFile(root)
+	if !r.load(data, MaxFileBytes) {
+		return nil, r.err()
 	}
-	if len(drafts) == 0 && isDomainFile(data) {
+	doc, found, err := surveyFile(r.source.text)
+	if errors.Is(err, errDomainFile) {
 		return ParseDomains([]File{{file, data}}, false)
 	}
-	return r.compileAll(drafts)
+	if !doc.json && found.entries[DomainEntity] > 0 && !isOverLimit(err) {
+		// Metadata may have any keys, so no error tells us that the library reads {a:b} as {a: b}.
+		if set := parseWithLibrary(file, r.source.text, found); set != nil {
+			return set, nil
+		}
+	}
+	r.json = doc.json
+	if err != nil {
+		r.reportScan(err)
+	} else if set := r.readFile(doc); set != nil {
+		return set, nil
+	}
+	if doc.json || isOverLimit(err) || r.gaveUp() {
+		return nil, r.err()
+	}
+	if set := parseWithLibrary(file, r.source.text, found); set != nil {
+		return set, nil
+	}
+	if err == nil {
+		r.reportNearJSON()
+	}
+	return nil, r.err()
 }
 
-// compileAll makes a Set of the drafts, if there are no problems.
-func (r *reader) compileAll(drafts []*entityDraft) (*Set, error) {
-	if len(r.problems) > 0 {
-		return nil, newError(r.problems)
+// parseWithLibrary returns the rules of a file that we refuse but a YAML library reads, or nil.
+func parseWithLibrary(file string, text []byte, found *survey) *Set {
+	if found.entries[ClientEntity] > maxLenientKeys {
+		return nil
 	}
-	s := new(Set).clone()
-	for _, ed := range drafts {
-		e := r.compile(ed)
-		r.checkBodySize(ed, e)
-		s.put(ed.name, e)
+	set := parseLenient(file, text)
+	if set == nil && !found.hasSection {
+		set, _ = ParseDomains([]File{{file, text}}, false)
 	}
-	if len(r.problems) > 0 {
-		return nil, newError(r.problems)
-	}
-	s.link()
-	r.placeUnused(s, drafts)
-	return s, nil
+	return set
 }
 
-// decode returns the text of a file in UTF-8.
-func (r *reader) decode(data []byte) (text []byte, ok bool) {
-	if len(data) > MaxFileBytes {
-		r.report(position{}, "", "is %d bytes long; at most %d are allowed", len(data), MaxFileBytes)
-		return nil, false
+// load makes the content of a file the reader's source, or reports why it is not text.
+func (r *reader) load(data []byte, maxBytes int) (ok bool) {
+	r.source = source{}
+	if len(data) > maxBytes {
+		r.report(position{}, "", "is %d bytes long; at most %d are allowed", len(data), maxBytes)
+		return false
 	}
 	text, err := textfile.Decode(data)
 	if err != nil {
 		r.report(position{}, "", "%v", err)
+		return false
 	}
-	return text, err == nil
-}
-
-func (r *reader) parseFile(data []byte) *value {
-	data, ok := r.decode(data)
-	if !ok {
-		return nil
+	if line, column := textfile.InvalidUTF8(text); line > 0 {
+		r.report(position{line, column}, "", "is not UTF-8 here; save the file as UTF-8")
+		return false
 	}
-	if isJSON(data) {
-		r.json, r.lines = true, strings.Split(string(data), "\n")
-		return r.parseJSON(data)
-	}
-	return r.parseYAML(data)
-}
-
-const fileExample = "tiers: {default: [" + ruleExample + "]}"
-
-// readFile reads the tiers, clients, domains and regions of a file.
-func (r *reader) readFile(root *value) (drafts []*entityDraft) {
-	sections, ok := r.entries(root, "", fileExample)
-	var tiers, clients, domains, regions []*entityDraft
-	found := !ok
-	for _, s := range sections {
-		switch s.key {
-		case "tiers":
-			found = true
-			tiers = r.readTiers(s.value)
-		case "clients":
-			if s.value.kind != nullValue {
-				clients = r.readClients(s.value)
-			}
-		case "domains":
-			if s.value.kind != nullValue {
-				domains = r.readDomains(s.value)
-			}
-		case "regions":
-			if s.value.kind != nullValue {
-				regions = []*entityDraft{{name: EntityName{RegionsEntity, RegionList}, at: s.at, path: s.key}}
-				r.readRegions(regions[0], s.value)
-			}
-		default:
-			r.report(s.at, join("", s.key), "is no field of a rule file; these are: tiers, clients, domains, regions")
-		}
-	}
-	if !found && len(domains) == 0 {
-		r.report(position{}, "tiers", "is missing; a rule file is %s", fileExample)
-	}
-	r.checkTiersOf(clients, tiers)
-	return slices.Concat(tiers, clients, domains, regions)
-}
-
-func (r *reader) readTiers(v *value) (tiers []*entityDraft) {
-	entries, ok := r.entries(v, "tiers", "{default: ["+ruleExample+"]}")
-	if ok && len(entries) == 0 {
-		r.report(v.at, "tiers", "is empty; give at least one tier, like default: [%s]", ruleExample)
-	}
-	for _, e := range r.atMost(entries, MaxTiers, "tiers") {
-		path := join("tiers", e.key)
-		if problem := nameProblem(e.key); problem != "" {
-			r.report(e.at, path, "the tier's name %s", problem)
-		}
-		ed := &entityDraft{name: EntityName{TierEntity, e.key}, at: e.at, path: path}
-		items, _ := r.items(e.value, path, "["+ruleExample+"]")
-		r.readRules(ed, items, indexed(path))
-		tiers = append(tiers, ed)
-	}
-	return tiers
+	r.source = source{text: text}
+	return true
 }
 
 const clientExample = "{tier: free, rules: [" + ruleExample + "]}"
-
-func (r *reader) readClients(v *value) (clients []*entityDraft) {
-	entries, _ := r.entries(v, "clients", "{cust_42: "+clientExample+"}")
-	for _, e := range r.atMost(entries, MaxClients, "clients") {
-		path := join("clients", e.key)
-		if problem := clientProblem(e.key); problem != "" {
-			r.report(e.at, path, "the client's id %s", problem)
-		}
-		if e.value.saysSecret() {
-			path = secretPath
-		}
-		ed := &entityDraft{name: EntityName{ClientEntity, e.key}, at: e.at, path: path}
-		r.readClient(ed, e.value)
-		clients = append(clients, ed)
-	}
-	return clients
-}
-
-// atMost cuts the entries off after the most that are allowed, and reports the next one.
-func (r *reader) atMost(entries []member, most int, section string) []member {
-	if len(entries) <= most {
-		return entries
-	}
-	r.report(entries[most].at, join(section, entries[most].key), "is one too many; at most %d %s are allowed", most, section)
-	return entries[:most]
-}
 
 // readClient reads a client, which looks the same in a file and in a request body.
 func (r *reader) readClient(ed *entityDraft, v *value) {
@@ -193,21 +123,6 @@ func (r *reader) readClient(ed *entityDraft, v *value) {
 	}
 }
 
-// checkTiersOf reports clients whose tier is not in the file.
-func (r *reader) checkTiersOf(clients, tiers []*entityDraft) {
-	names := map[string]bool{}
-	var known []string
-	for _, t := range tiers {
-		names[t.name.Name] = true
-		known = append(known, t.name.Name)
-	}
-	for _, c := range clients {
-		if c.tier != "" && !names[c.tier] {
-			r.report(c.tierAt, join(c.path, "tier"), "%q is unknown; %s", clip(c.tier, maxNameBytes), knownTiers(known))
-		}
-	}
-}
-
 // indexed returns the path of each item of a list.
 func indexed(path string) func(int) string {
 	return func(i int) string { return fmt.Sprintf("%s[%d]", path, i) }
@@ -219,14 +134,14 @@ func (r *reader) readRules(ed *entityDraft, items []*value, path func(int) strin
 		r.report(items[MaxRules].at, path(MaxRules), "is one rule too many; a tier or client has at most %d", MaxRules)
 		items = items[:MaxRules]
 	}
-	names, before := map[string]string{}, len(r.problems)
+	names, before := map[string]string{}, r.found
 	for i, item := range items {
 		d := r.readRule(item, path(i))
 		d.checkName(names)
 		ed.rules = append(ed.rules, d)
 	}
 	ed.readPatterns()
-	if len(r.problems) == before {
+	if r.found == before {
 		ed.checkDimensions()
 		ed.checkTies()
 		ed.checkTogether()

@@ -29,8 +29,8 @@ func TestParseProblems(t *testing.T) {
 		{"a list", "- tiers\n", []string{"rules.yaml:1:1: is a list; it must be a mapping"}},
 		{"text", "tiers", []string{`rules.yaml:1:1: is "tiers"; it must be a mapping`}},
 		{"unknown section", "tiers: {free: []}\nclient: {}\n", []string{"rules.yaml:2:1: client: is no field of a rule file; these are: tiers, clients"}},
-		{"two documents", "tiers: {free: []}\n---\ntiers: {}\n", []string{"rules.yaml:3:6: is a second document"}},
-		{"syntax", "tiers: [1, 2\nb: 3", []string{"rules.yaml:2:1: is not YAML: "}},
+		{"two documents", "tiers: {free: []}\n---\ntiers: {}\n", []string{"rules.yaml:3:1: is a second document"}},
+		{"syntax", "tiers: [1, 2\nb: 3", []string{"rules.yaml:1:8: is not YAML: this [ is not closed"}},
 		{"tab as indentation", "tiers:\n\tfree: []", []string{"rules.yaml:2:1: is not YAML: "}},
 		{"no-break space", "tiers:\n  free:\n    - name:\u00a0a\n      limit: 1\n", []string{"rules.yaml:3:12: is not YAML: here is a no-break space (U+00A0)"}},
 		{"not UTF-8", "tiers:\n  fr\xffee: []", []string{"rules.yaml:2:5: is not UTF-8 here"}},
@@ -40,16 +40,15 @@ func TestParseProblems(t *testing.T) {
 		{"alias", "tiers:\n  b: *a\n", []string{`rules.yaml:2:6: has "*", an anchor, alias, `}},
 		{"merge", rule("{<<: {limit: 1}, name: b}"), []string{`rules.yaml:4:8: has "<<", an anchor, alias, `}},
 		{"tag", rule("{name: !!str b}"), []string{`rules.yaml:4:14: has "!!str", an anchor, alias, `}},
-		{"complex key", "? [a]\n: b", []string{`rules.yaml:1:1: has "?", an anchor, alias, `}},
+		{"complex key", "? [a]\n: b", []string{`rules.yaml:1:1: has a complex key`}},
 		{"directive", "%YAML 1.2\n---\ntiers: {}", []string{`rules.yaml:1:1: has "%", an anchor, alias, `}},
-		{"tab inside a line", "tiers:\n  a:\t[]\n", []string{"rules.yaml:2:5: has a tab or a carriage return inside a line; use spaces"}},
 		{"a comment before", "# one\r\n# two\r\ntiers: 1\r\n", []string{"rules.yaml:3:8: tiers"}},
-		{"old line ends", "tiers:\r  a: []\r", []string{"rules.yaml:1:7: has a tab or a carriage return inside a line"}},
-		{"block of text", "tiers:\n  a: |\n    x\n", []string{"rules.yaml:2:3: has a block of text (| or >)"}},
-		{"folded block", "- >-2 # text\n  x\n", []string{"rules.yaml:1:1: has a block of text (| or >)"}},
-		{"block behind a quoted key", "\"a #\": |  \n  x\n", []string{"rules.yaml:1:1: has a block of text (| or >)"}},
-		{"too deep by indentation", deepBlocks(40), []string{"rules.yaml:33:34: is nested more than 32 levels deep"}},
-		{"too many keys", strings.Repeat("a:\n", 2000), []string{"rules.yaml:1001:2: is a mapping of more than 1000 keys"}},
+		{"old line ends", "tiers:\r  a: []\r", []string{"rules.yaml:1:7: is not YAML: a carriage return is inside this line"}},
+		{"block of text", "tiers:\n  a: |\n    x\n", []string{"rules.yaml:2:6: has a block of text (| or >)"}},
+		{"folded block", "- >-2 # text\n  x\n", []string{"rules.yaml:1:3: has a block of text (| or >)"}},
+		{"block behind a quoted key", "\"a #\": |  \n  x\n", []string{"rules.yaml:1:8: has a block of text (| or >)"}},
+		{"too deep by indentation", deepBlocks(40), []string{"rules.yaml:33:33: is nested more than 32 levels deep"}},
+		{"too many keys", strings.Repeat("a:\n", 60_000), []string{"rules.yaml:50000:3: has more than 100000 keys and values"}},
 		{"tier of nothing", "tiers: {free: }", []string{"rules.yaml:1:14: tiers.free: is empty; it must be a list"}},
 		{"tier twice", "tiers:\n  free: []\n  free: []\n", []string{"rules.yaml:3:3: tiers.free: stands twice, first in line 2"}},
 		{"tier's name", "tiers: {frée: []}", []string{`rules.yaml:1:9: tiers."frée": the tier's name is "frée"; names are of printable ASCII`}},
@@ -218,7 +217,7 @@ func TestProblemShowsItsLine(t *testing.T) {
 }
 
 func TestBounds(t *testing.T) {
-	if _, err := Parse("rules.yaml", make([]byte, MaxFileBytes+1)); err == nil || !strings.Contains(err.Error(), "is 4194305 bytes long; at most 4194304 are allowed") {
+	if _, err := Parse("rules.yaml", make([]byte, MaxFileBytes+1)); err == nil || !strings.Contains(err.Error(), "is 268435457 bytes long; at most 268435456 are allowed") {
 		t.Errorf("a large file: %v", err)
 	}
 	var file strings.Builder
@@ -315,6 +314,7 @@ func TestFileForms(t *testing.T) {
 		"bars":            "# one | two |\ntiers: {default: []} # a > b |x\n",
 		"tabs before":     "{\n\t\"tiers\": {\n\t\t\"default\": []\n\t}\n}\n",
 		"CRLF":            "tiers:\r\n  default:\r\n    - name: a\r\n      algorithm: token_bucket\r\n      limit: 1\r\n      window: 1s\r\n",
+		"tab in a line":   "tiers:\n  a:\t[]\t# b\n",
 		"document marks":  "---\ntiers: {default: []}\n...\n",
 		"JSON":            `{"tiers":{"default":[{"name":"a","algorithm":"token_bucket","limit":1,"window":"1s"}]}}`,
 		"quoted keys":     `"tiers": {'default': []}`,

@@ -41,7 +41,7 @@ func (p Problem) String() string {
 // Error lists everything that is wrong with a rule file, in the file's order.
 type Error struct {
 	Problems []Problem // at least one, at most 20
-	More     int       // how many further problems are not listed
+	More     int       // how many further problems are not listed; reading stops after 1,000
 }
 
 func (e *Error) Error() string {
@@ -49,7 +49,9 @@ func (e *Error) Error() string {
 	for _, p := range e.Problems {
 		lines = append(lines, p.String())
 	}
-	if e.More > 0 {
+	if len(e.Problems)+e.More >= maxKeptProblems {
+		lines = append(lines, fmt.Sprintf("… and at least %d more", e.More))
+	} else if e.More > 0 {
 		lines = append(lines, fmt.Sprintf("… and %d more", e.More))
 	}
 	return strings.Join(lines, "\n")

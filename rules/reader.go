@@ -10,19 +10,35 @@ import (
 // reader reads rules from parsed values, and collects all problems. A decoder into structs
 // would stop at the first one and lose its place.
 type reader struct {
-	file     string   // in messages: the file's name, or the entity that a body is for
-	lines    []string // of the source, to show in problems
-	json     bool     // the source is JSON, often in one line, so messages name fields instead of lines
+	file     string // in messages: the file's name, or the entity that a body is for
+	source   source // of a file, to show in problems
+	json     bool   // the source is JSON, often in one line, so messages name fields instead of lines
+	found    int    // the number of problems, including those that were not kept
 	problems []Problem
 	warnings []Problem
 }
 
+// maxKeptProblems is the number of problems after which a reader gives up. It also bounds the
+// warnings about one entity.
+const maxKeptProblems = 1_000
+
+func (r *reader) gaveUp() bool { return r.found >= maxKeptProblems }
+
+// err returns the problems, of which there is at least one.
+func (r *reader) err() error { return newError(r.problems) }
+
 // report adds a problem.
 func (r *reader) report(at position, field, format string, args ...any) {
-	r.problems = append(r.problems, r.problem(at, field, format, args...))
+	if !r.gaveUp() {
+		r.problems = append(r.problems, r.problem(at, field, format, args...))
+	}
+	r.found++
 }
 
 func (r *reader) warn(at position, field, format string, args ...any) {
+	if len(r.warnings) >= maxKeptProblems {
+		return
+	}
 	w := r.problem(at, field, format, args...)
 	w.Source = "" // logs have one line for each warning
 	r.warnings = append(r.warnings, w)
@@ -30,13 +46,13 @@ func (r *reader) warn(at position, field, format string, args ...any) {
 
 func (r *reader) problem(at position, field, format string, args ...any) Problem {
 	p := Problem{File: r.file, Line: max(at.line, 1), Column: max(at.column, 1), Field: field, Text: fmt.Sprintf(format, args...)}
-	if p.Line > len(r.lines) {
-		return p
-	}
 	if strings.HasPrefix(field, secretPath) {
 		return p // the line may have the key
 	}
-	line := strings.TrimRight(r.lines[p.Line-1], "\r")
+	line, ok := r.source.shortLine(p.Line)
+	if !ok {
+		return p
+	}
 	p.Column = min(p.Column, utf8.RuneCountInString(line)+1) // the place of a value that was left out is behind the line
 	p.Source = excerpt(line)
 	return p
@@ -64,21 +80,28 @@ func (r *reader) where(at position, field string) string {
 // entries returns the members of a mapping, in the file's order. It reports keys that come
 // twice, and leaves the second one out.
 func (r *reader) entries(v *value, field, example string) ([]member, bool) {
+	if r.gaveUp() {
+		return nil, false
+	}
 	if v.kind != mappingValue {
 		r.report(v.at, field, "is %s; it must be a mapping, like %s", v.describe(), example)
 		return nil, false
 	}
-	var list []member
+	list := make([]member, 0, len(v.members))
 	first := make(map[string]position, len(v.members))
 	for _, m := range v.members {
 		if at, twice := first[m.key]; twice {
-			r.report(m.at, join(field, m.key), "stands twice, first in line %d; leave one of them", at.line)
+			r.reportDuplicate(m.at, join(field, m.key), at)
 			continue
 		}
 		first[m.key] = m.at
 		list = append(list, m)
 	}
 	return list, true
+}
+
+func (r *reader) reportDuplicate(at position, field string, first position) {
+	r.report(at, field, "stands twice, first in line %d; leave one of them", first.line)
 }
 
 // items returns the items of a list.
@@ -138,4 +161,13 @@ func join(field, key string) string {
 		return key
 	}
 	return field + "." + key
+}
+
+// atMost cuts the entries off after the most that are allowed, and reports the next one.
+func (r *reader) atMost(entries []member, most int, section string) []member {
+	if len(entries) <= most {
+		return entries
+	}
+	r.report(entries[most].at, join(section, entries[most].key), "is one too many; at most %d %s are allowed", most, section)
+	return entries[:most]
 }

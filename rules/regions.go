@@ -61,7 +61,7 @@ func CheckRegionName(name string) error {
 const regionExample = "{weight: 1, connect: [eu.limits.example.com:7705]}"
 
 func (r *reader) readRegions(ed *entityDraft, v *value) {
-	before := len(r.problems)
+	before := r.found
 	entries, _ := r.entries(v, ed.path, "{eu: "+regionExample+"}")
 	for _, e := range r.atMost(entries, MaxRegions, "regions") {
 		path := join(ed.path, e.key)
@@ -71,13 +71,13 @@ func (r *reader) readRegions(ed *entityDraft, v *value) {
 		ed.regions = append(ed.regions, r.readRegion(e, path))
 	}
 	slices.SortFunc(ed.regions, func(a, b Region) int { return cmp.Compare(a.Name, b.Name) })
-	if len(r.problems) == before && len(Weights(ed.regions)) == 0 {
+	if r.found == before && len(Weights(ed.regions)) == 0 {
 		r.report(v.at, ed.path, "has no region with a weight; give one at least, like eu: %s", regionExample)
 	}
 }
 
 func (r *reader) readRegion(e member, path string) Region {
-	region, before := Region{Name: e.key, Weight: 1}, len(r.problems)
+	region, before := Region{Name: e.key, Weight: 1}, r.found
 	fields, _ := r.entries(e.value, path, regionExample)
 	for _, f := range fields {
 		switch path := join(path, f.key); {
@@ -94,7 +94,7 @@ func (r *reader) readRegion(e member, path string) Region {
 			}
 		}
 	}
-	if len(r.problems) == before && len(region.Connect) == 0 && !region.Gone {
+	if r.found == before && len(region.Connect) == 0 && !region.Gone {
 		r.report(e.at, join(path, "connect"), "is missing; a region is like %s", regionExample)
 	}
 	return region

@@ -110,5 +110,7 @@ func (v *value) asBool() (is, ok bool) {
 
 // normalizeChoice returns a choice as rule files spell it: token_bucket for Token-Bucket.
 func normalizeChoice(text string) string {
-	return strings.NewReplacer("-", "_", " ", "_").Replace(strings.ToLower(strings.TrimSpace(text)))
+	return toUnderscores.Replace(strings.ToLower(strings.TrimSpace(text)))
 }
+
+var toUnderscores = strings.NewReplacer("-", "_", " ", "_")

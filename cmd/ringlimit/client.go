@@ -20,13 +20,15 @@ import (
 
 	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
+	"github.com/ringlimit/ringlimit/internal/textfile"
 	"github.com/ringlimit/ringlimit/internal/tlsfile"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // Limits on a response, for a server that does not answer, or is not a node.
 const (
 	askTimeout = 10 * time.Second
-	maxAnswer  = 256 << 20 // for the rules of a hundred thousand clients
+	maxAnswer  = rules.MaxFileBytes
 )
 
 // client sends requests to one HTTP address of a node.
@@ -62,7 +64,7 @@ func (t *tlsFlags) config() (*tls.Config, error) {
 		cfg.RootCAs = pool
 	}
 	if t.cert != "" || t.key != "" {
-		pair, err := tls.LoadX509KeyPair(t.cert, t.key)
+		pair, err := tlsfile.KeyPair(t.cert, t.key)
 		if err != nil {
 			return nil, fmt.Errorf("--cert and --key-file: %w", err)
 		}
@@ -158,7 +160,12 @@ type response struct {
 }
 
 func (c *client) send(ctx context.Context, ask request) (response, error) {
-	defer c.http.CloseIdleConnections() // a command sends few requests
+	defer c.http.CloseIdleConnections() // most commands send few requests
+	return c.exchange(ctx, ask)
+}
+
+// exchange is send, but leaves the connection open for the next request.
+func (c *client) exchange(ctx context.Context, ask request) (response, error) {
 	req, err := http.NewRequestWithContext(ctx, ask.method, c.base+ask.path, bytes.NewReader(ask.body))
 	if err != nil {
 		return response{}, err
@@ -173,7 +180,7 @@ func (c *client) send(ctx context.Context, ask request) (response, error) {
 	defer resp.Body.Close()
 	c.ignorePathCase = c.ignorePathCase || resp.Header.Get(adminfront.IgnorePathCaseHeader) != ""
 	c.ipv6Prefix, _ = strconv.Atoi(resp.Header.Get(adminfront.IPv6PrefixHeader))
-	body, err := readAll(resp.Body, c.base+ask.path, maxAnswer)
+	body, err := textfile.ReadAll(resp.Body, c.base+ask.path, maxAnswer)
 	switch {
 	case err != nil:
 		return response{}, err

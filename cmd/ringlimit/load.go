@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"unicode"
@@ -138,7 +137,7 @@ func (l *loader) fromFile(name string) error {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	lines := textfile.UnixLines(string(text))
-	if line, column := textfile.InvalidUTF8(lines); line > 0 {
+	if line, column := textfile.InvalidUTF8(text); line > 0 {
 		return fmt.Errorf("%s:%d:%d: is not UTF-8 here; save the file as UTF-8", name, line, column)
 	}
 	// Text that was copied from a web page may have no-break spaces, which YAML does not take
@@ -147,11 +146,4 @@ func (l *loader) fromFile(name string) error {
 }
 
 // readBounded reads a file of at most limit bytes.
-func readBounded(name string, limit int) ([]byte, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return readAll(f, name, limit)
-}
+func readBounded(name string, limit int) ([]byte, error) { return textfile.ReadFile(name, limit) }

@@ -8,12 +8,12 @@ import (
 	"strings"
 )
 
-// readRuntime reads the files that Envoy's service reads with RUNTIME_WATCH_ROOT, which is its default. The service
+// addRuntime lists the files that Envoy's service reads with RUNTIME_WATCH_ROOT, which is its default. The service
 // turns each path into a name with dots, and takes all names that begin with "config.". So config.yaml counts as
 // well as config/shop.yaml, and neither has to exist.
 //
 // Once there have been files, it is an error if all are gone, so that a lost volume removes no limits.
-func (s ruleSource) readRuntime() (*ruleText, error) {
+func (s ruleSource) addRuntime(list *listing) error {
 	var paths []string
 	_, missing := os.Stat(s.name)
 	if !errors.Is(missing, fs.ErrNotExist) {
@@ -22,19 +22,19 @@ func (s ruleSource) readRuntime() (*ruleText, error) {
 	if s.folder.namesakes {
 		paths = append(paths, namesakes(s.name)...)
 	}
-	text := &ruleText{folder: true}
+	list.folder = true
 	switch {
 	case len(paths) > 0:
 		s.folder.awaited = false
 	case !s.folder.awaited:
-		return nil, missing
+		return missing
 	}
 	for _, path := range paths {
-		if err := s.add(text, path, 0); err != nil {
-			return nil, err
+		if err := s.add(list, path, 0); err != nil {
+			return err
 		}
 	}
-	return text, nil
+	return nil
 }
 
 // namesakes returns the paths that consist of this one, a dot and more, in sorted order.

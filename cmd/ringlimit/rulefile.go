@@ -24,7 +24,8 @@ const pollInterval = time.Second
 //
 // It is polled, and compared by content. The kernel's notifications miss changes on network
 // file systems, in bind mounts, and by the symlinks of a Kubernetes ConfigMap; and the time and
-// size may not change (cp -p, rsync -t). Reading a file of a few KiB costs little.
+// size may not change (cp -p, rsync -t). Reading a file of a few KiB costs little; for a large
+// one, see isWorthReading.
 type ruleFile struct {
 	ruleSource
 	log       *slog.Logger
@@ -32,6 +33,9 @@ type ruleFile struct {
 	lastRead  [sha256.Size]byte // hash of the content that was read last
 	readError string            // why the file could not be read last time, or ""
 	lost      bool              // the node was told that the file cannot be read
+
+	stamp   [sha256.Size]byte // of the latest listing
+	skipped int64             // polls since the file was read
 
 	// applyError is why valid content could not be applied. The file is tried again, but the same
 	// error is not logged again.
@@ -88,6 +92,9 @@ func (i *instance) onSIGHUP(to applier) {
 // poll applies a changed file when it is the same for the second time. A file that is still
 // being written may be valid, but lack half of its rules.
 func (f *ruleFile) poll(to applier) {
+	if !f.isWorthReading() {
+		return
+	}
 	text, err := f.read()
 	if err != nil {
 		if f.readError == err.Error() && !f.lost { // for the second time: it is not just being replaced
@@ -104,6 +111,24 @@ func (f *ruleFile) poll(to applier) {
 	if settled && (sum != f.applied || f.lost) {
 		f.applyContent(text, sum, "changed file", to, false)
 	}
+}
+
+// A large file whose size and time are unchanged is read less often: one poll is skipped for
+// each pollBytes of it, but no more than maxSkippedPolls in a row.
+const (
+	pollBytes       = 4 << 20
+	maxSkippedPolls = 30
+)
+
+func (f *ruleFile) isWorthReading() bool {
+	list, err := f.list()
+	idle := err == nil && list.stamp == f.stamp && f.lastRead == f.applied && f.readError == ""
+	if idle && f.skipped < min(list.bytes/pollBytes, maxSkippedPolls) {
+		f.skipped++
+		return false
+	}
+	f.stamp, f.skipped = list.stamp, 0
+	return true
 }
 
 // reload applies the file at once, even if it has not changed: SIGHUP means that the file is

@@ -92,9 +92,10 @@ func (c *client) rules(ctx context.Context) (*rules.Set, error) {
 // those keys, as a rule file has them. Only nodes can hash a key.
 func (c *client) underKeys(ctx context.Context, set *rules.Set, keys []string) (*rules.Set, error) {
 	bodies := map[rules.EntityName][]byte{}
+	defer c.http.CloseIdleConnections()
 	for _, key := range keys {
 		name := rules.EntityName{Kind: rules.ClientEntity, Name: key}
-		found, err := c.send(ctx, request{method: http.MethodGet, path: pathOf(name)})
+		found, err := c.exchange(ctx, request{method: http.MethodGet, path: pathOf(name)})
 		if refused, ok := errors.AsType[*nodeError](err); ok && refused.Status == http.StatusNotFound || err == nil && found.at == "" {
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -153,7 +154,7 @@ func (l limits) text(w io.Writer) {
 	if len(l.Tiers) > 0 || len(l.Domains) == 0 {
 		section("tiers", l.Tiers, func(e entry) { writeRules(&b, e.Rules) })
 	}
-	if len(l.Clients) > 0 {
+	if len(l.Clients) > 0 || len(l.Tiers)+len(l.Domains) == 0 { // an empty tiers alone is refused as a mistake
 		section("clients", l.Clients, func(e entry) { e.write(&b) })
 	}
 	if len(l.Domains) > 0 {
@@ -200,8 +201,11 @@ func writeEntries(b *bytes.Buffer, entries map[string]entry, write func(entry)) 
 
 // quoted returns s as a JSON string.
 func quoted(s string) string {
-	b, _ := json.Marshal(s) // cannot fail
-	return string(b)
+	var b strings.Builder
+	enc := json.NewEncoder(&b)
+	enc.SetEscapeHTML(false) // escapes would make a key up to six times as long
+	_ = enc.Encode(s)        // cannot fail
+	return strings.TrimSuffix(b.String(), "\n")
 }
 
 func writeRules(b *bytes.Buffer, rules []json.RawMessage) {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/textfile"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -21,14 +22,15 @@ type folderOptions struct {
 	merge    bool // see rules.ParseDomains
 	dotFiles bool // files are read although their names begin with a dot
 
-	// These are for the runtime directory of Envoy's service; see readRuntime.
+	// These are for the runtime directory of Envoy's service; see addRuntime.
 	namesakes bool // config.yaml and the like are read beside the directory config
 	awaited   bool // the directory has never been there, which is no error
 }
 
 // Bounds on a folder, which may be the wrong one, or have a link to itself.
 const (
-	maxFolderBytes = 16 * rules.MaxFileBytes
+	maxFolderBytes = 96 << 20
+	maxFolderFiles = 50_000 // directories and hidden files included
 	maxFolderDepth = 16
 )
 
@@ -36,7 +38,15 @@ const (
 type ruleText struct {
 	files  []rules.File
 	folder bool
-	bytes  int
+}
+
+// listing names the files of a source.
+type listing struct {
+	names   []string
+	folder  bool
+	entries int               // of all directories
+	bytes   int64             // of all files
+	stamp   [sha256.Size]byte // changes with the name, size or time of any file
 }
 
 func (s ruleSource) load() (*rules.Set, error) {
@@ -48,42 +58,88 @@ func (s ruleSource) load() (*rules.Set, error) {
 }
 
 func (s ruleSource) read() (*ruleText, error) {
-	if s.folder != nil && (s.folder.namesakes || s.folder.awaited) {
-		return s.readRuntime()
+	list, err := s.list()
+	if err != nil {
+		return nil, err
 	}
-	text := new(ruleText)
-	return text, s.add(text, s.name, 0)
+	limit := rules.MaxFileBytes
+	if list.folder {
+		limit = rules.MaxDomainFileBytes
+	}
+	text, size := &ruleText{folder: list.folder}, 0
+	for _, name := range list.names {
+		data, err := readBounded(name, limit)
+		if err != nil {
+			return nil, err
+		}
+		size += len(data)
+		if list.folder && size > maxFolderBytes { // files may have grown, or have no size
+			return nil, s.tooLarge()
+		}
+		text.files = append(text.files, rules.File{Name: name, Data: data})
+	}
+	return text, nil
 }
 
-// add reads a file, or all that a folder has, sorted by name. It follows links: a mounted ConfigMap
-// consists of them, and has the same files once more under names that begin with two dots.
-func (s ruleSource) add(text *ruleText, name string, depth int) error {
-	if depth > maxFolderDepth || text.bytes > maxFolderBytes {
-		return fmt.Errorf("%s: has more than %d levels or %d bytes; want a folder with nothing but files of limits", s.name, maxFolderDepth, maxFolderBytes)
+// list finds the files of the source and checks the bounds on a folder, without reading a file.
+func (s ruleSource) list() (*listing, error) {
+	list := new(listing)
+	if s.folder != nil && (s.folder.namesakes || s.folder.awaited) {
+		return list, s.addRuntime(list)
 	}
-	if info, err := os.Stat(name); err != nil || !info.IsDir() || s.folder == nil {
-		data, err := readBounded(name, rules.MaxFileBytes)
-		text.files, text.bytes = append(text.files, rules.File{Name: name, Data: data}), text.bytes+len(data)
+	return list, s.add(list, s.name, 0)
+}
+
+// add lists a file, or all that a folder has, sorted by name. It follows links: a mounted ConfigMap
+// consists of them, and has the same files once more under names that begin with two dots.
+func (s ruleSource) add(list *listing, name string, depth int) error {
+	info, err := os.Stat(name)
+	switch {
+	case err != nil:
+		list.names = append(list.names, name) // reading it says what is wrong
+		return nil
+	case info.IsDir() && s.folder != nil:
+		return s.addFolder(list, name, depth)
+	}
+	list.names = append(list.names, name)
+	list.bytes += info.Size()
+	list.stamp = sha256.Sum256(fmt.Appendf(nil, "%x %q %d %d", list.stamp, name, info.Size(), info.ModTime().UnixNano()))
+	if list.folder && list.bytes > maxFolderBytes {
+		return s.tooLarge()
+	}
+	return nil
+}
+
+func (s ruleSource) addFolder(list *listing, name string, depth int) error {
+	entries, err := textfile.ReadDir(name, maxFolderFiles)
+	if err != nil {
 		return err
 	}
-	text.folder = true
-	entries, err := os.ReadDir(name)
+	list.folder = true
+	list.entries += len(entries)
+	if list.entries > maxFolderFiles || depth >= maxFolderDepth && len(entries) > 0 {
+		return s.tooLarge()
+	}
 	dangling := ""
-	for _, e := range entries {
-		hidden := strings.HasPrefix(e.Name(), "..") || !s.folder.dotFiles && strings.HasPrefix(e.Name(), ".")
-		path := filepath.Join(name, e.Name())
-		switch {
-		case hidden || err != nil:
-		case isDanglingLink(path):
+	for _, entry := range entries {
+		if strings.HasPrefix(entry, "..") || !s.folder.dotFiles && strings.HasPrefix(entry, ".") {
+			continue
+		}
+		path := filepath.Join(name, entry)
+		if isDanglingLink(path) {
 			dangling = path
-		default:
-			err = s.add(text, path, depth+1)
+		} else if err := s.add(list, path, depth+1); err != nil {
+			return err
 		}
 	}
-	if err == nil && dangling != "" && len(text.files) == 0 && depth == 0 { // a lost volume must not remove all limits
+	if dangling != "" && len(list.names) == 0 && depth == 0 { // a lost volume must not remove all limits
 		return fmt.Errorf("%s: is a link that leads nowhere, and there is no other file", dangling)
 	}
-	return err
+	return nil
+}
+
+func (s ruleSource) tooLarge() error {
+	return fmt.Errorf("%s: has more than %d levels, %d files or %d bytes; want a folder with nothing but files of limits", s.name, maxFolderDepth, maxFolderFiles, maxFolderBytes)
 }
 
 func (s ruleSource) parse(text *ruleText) (*rules.Set, error) {

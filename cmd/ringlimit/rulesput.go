@@ -83,6 +83,9 @@ func (c *command) put(cmd *cobra.Command, node *client, n rules.EntityName, file
 	})
 }
 
+// maxPutBytes is more than a node accepts for any tier, client or domain.
+const maxPutBytes = 16 << 20
+
 // readBody returns the body to put: the part of a rule file, or the file itself if it is a
 // body. name is the file's name for messages.
 func readBody(file string, n rules.EntityName) (name string, body []byte, err error) {
@@ -96,9 +99,11 @@ func readBody(file string, n rules.EntityName) (name string, body []byte, err er
 	if data, err = textfile.Decode(data); err != nil {
 		return file, nil, fmt.Errorf("%s: %w", file, err)
 	}
-	var sections map[string]json.RawMessage
-	if json.Unmarshal(data, &sections) == nil && sections["tiers"] == nil && sections["clients"] == nil && sections["domains"] == nil {
-		return file, data, nil // the node checks it
+	if body, ok := bodyIn(data); ok {
+		if len(body) > maxPutBytes {
+			return file, nil, fmt.Errorf("%s: is larger than %d bytes", file, maxPutBytes)
+		}
+		return file, body, nil // the node checks it
 	}
 	set, err := rules.Parse(file, data)
 	if err == nil {
@@ -114,9 +119,34 @@ func readBody(file string, n rules.EntityName) (name string, body []byte, err er
 	return file, body, nil
 }
 
+// bodyIn returns the body that a file holds: all of its JSON, or what "rules get --output json"
+// has wrapped. ok is false for a rule file.
+func bodyIn(data []byte) (body []byte, ok bool) {
+	var fields struct {
+		Tiers, Clients, Domains present
+		Entity, ETag            present
+	}
+	if json.Unmarshal(data, &fields) != nil {
+		return nil, false
+	}
+	var wrapped state
+	if fields.Entity && fields.ETag && json.Unmarshal(data, &wrapped) == nil {
+		return wrapped.Body, true
+	}
+	return data, !bool(fields.Tiers || fields.Clients || fields.Domains || fields.ETag)
+}
+
+// present records that a JSON field is there, without keeping its value.
+type present bool
+
+func (p *present) UnmarshalJSON([]byte) error {
+	*p = true
+	return nil
+}
+
 func readInput(file string) ([]byte, error) {
 	if file == "-" {
-		return readAll(os.Stdin, "stdin", rules.MaxFileBytes)
+		return textfile.ReadAll(os.Stdin, "stdin", rules.MaxFileBytes)
 	}
 	return readBounded(file, rules.MaxFileBytes)
 }

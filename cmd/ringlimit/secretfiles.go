@@ -10,7 +10,11 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/internal/textfile"
 )
+
+// maxSecretFiles bounds the entries of a directory of secrets, hidden ones included.
+const maxSecretFiles = 100
 
 // readSecrets reads the cluster's secrets, the latest first. Each name is that of a file with one, or of
 // a folder that has a file for each.
@@ -39,14 +43,14 @@ func secretFiles(names []string) (files []string, err error) {
 			files = append(files, name) // to read it says what is wrong
 			continue
 		}
-		entries, err := os.ReadDir(name)
+		entries, err := textfile.ReadDir(name, maxSecretFiles)
 		if err != nil {
 			return nil, err
 		}
 		before := len(files)
-		for _, e := range entries {
-			if !strings.HasPrefix(e.Name(), ".") {
-				files = append(files, filepath.Join(name, e.Name()))
+		for _, entry := range entries {
+			if !strings.HasPrefix(entry, ".") {
+				files = append(files, filepath.Join(name, entry))
 			}
 		}
 		if len(files) == before {

@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"path/filepath"
 	"reflect"
@@ -18,11 +17,64 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/syntax"
 )
 
 // fromYAML reads a settings file: one mapping, whose keys are the names of the flags with _ for
 // -, and identity. Each error has the file, line, column and setting.
 func (l *loader) fromYAML(file string, data []byte) error {
+	mistake, affordable := scanSettings(data)
+	if affordable {
+		err := l.parseYAML(file, data)
+		if err == nil || mistake == nil || mistake.Cause == syntax.Unsupported {
+			return err
+		}
+	}
+	return fmt.Errorf("%s:%w", file, mistake)
+}
+
+// Limits on the shape of a settings file. The library's time and memory grow with the square of
+// the depth, and of the keys in a mapping.
+const (
+	maxSettingsDepth  = 32
+	maxSettingsKeys   = 1_000
+	maxSettingsValues = 20_000
+	maxProblems       = 20 // that are listed
+)
+
+// scanSettings returns the first mistake in the syntax or shape of a settings file, or nil. It
+// also reports whether the library can afford to parse the file: it accepts some mistakes, but
+// names the wrong line for others.
+func scanSettings(data []byte) (mistake *syntax.Error, affordable bool) {
+	var open []syntax.Kind
+	values, inMappings, overLimit := 0, 0, false
+	err := syntax.ScanYAML(data, maxSettingsDepth, func(e syntax.Event) error {
+		if e.IsValue() {
+			values++
+		}
+		if e.IsValue() && len(open) > 0 && open[len(open)-1] == syntax.Mapping {
+			inMappings++
+		}
+		switch e.Kind {
+		case syntax.Mapping, syntax.List:
+			open = append(open, e.Kind)
+		case syntax.End:
+			open = open[:len(open)-1]
+		}
+		overLimit = values > maxSettingsValues || inMappings > 2*maxSettingsKeys
+		if overLimit {
+			return &syntax.Error{At: e.At, Text: fmt.Sprintf("has more than %d keys or %d values", maxSettingsKeys, maxSettingsValues)}
+		}
+		return nil
+	})
+	mistake, found := errors.AsType[*syntax.Error](err)
+	if !found {
+		return nil, true
+	}
+	return mistake, !overLimit && mistake.Cause != syntax.TooDeep && syntax.MaxValues(data) <= 2*maxSettingsKeys
+}
+
+func (l *loader) parseYAML(file string, data []byte) error {
 	doc, err := parser.ParseBytes(data, 0)
 	if err != nil {
 		return yamlError(file, "", err)
@@ -38,8 +90,10 @@ func (l *loader) fromYAML(file string, data []byte) error {
 		return fmt.Errorf("%s: must be a mapping of settings, such as `http: 127.0.0.1:7700`", at(file, doc.Docs[0].Body.GetToken()))
 	}
 	var problems []error
-	for entries := mapping.MapRange(); entries.Next(); {
-		problems = append(problems, l.fromEntry(file, entries.Key(), entries.Value()))
+	for entries := mapping.MapRange(); entries.Next() && len(problems) < maxProblems; {
+		if err := l.fromEntry(file, entries.Key(), entries.Value()); err != nil {
+			problems = append(problems, err)
+		}
 	}
 	return errors.Join(problems...)
 }
@@ -223,13 +277,4 @@ func yamlError(file, field string, err error) error {
 		return fmt.Errorf("%s: %s%s", at(file, placed.GetToken()), field, placed.GetMessage())
 	}
 	return fmt.Errorf("%s: %s%w", file, field, err)
-}
-
-// readAll reads all of r. It refuses more than limit bytes.
-func readAll(r io.Reader, name string, limit int) ([]byte, error) {
-	data, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
-	if err == nil && len(data) > limit {
-		err = fmt.Errorf("%s: is larger than %d bytes", name, limit)
-	}
-	return data, err
 }

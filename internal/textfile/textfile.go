@@ -28,7 +28,7 @@ func Decode(data []byte) ([]byte, error) {
 	switch {
 	case bytes.HasPrefix(data, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(data, []byte("\x00\x00\xfe\xff")):
 		return nil, errUTF32
-	case bytes.HasPrefix(data, []byte("\xff\xfe")), bytes.HasPrefix(data, []byte("\xfe\xff")):
+	case hasUTF16Mark(data):
 		return decodeUTF16(data)
 	case len(data) >= 2 && (data[0] == 0) != (data[1] == 0): // every other byte of ASCII in UTF-16 is 0
 		return nil, errUnmarked
@@ -67,12 +67,12 @@ func UnixLines(text string) string { return strings.ReplaceAll(text, "\r\n", "\n
 
 // InvalidUTF8 returns the place of the first byte that is not UTF-8, by its line and character, both from
 // 1. It returns 0 if there is none.
-func InvalidUTF8(text string) (line, column int) {
-	if utf8.ValidString(text) {
+func InvalidUTF8(text []byte) (line, column int) {
+	if utf8.Valid(text) {
 		return 0, 0
 	}
 	for line, column = 1, 1; ; column++ {
-		c, size := utf8.DecodeRuneInString(text)
+		c, size := utf8.DecodeRune(text)
 		if c == utf8.RuneError && size <= 1 {
 			return line, column
 		}

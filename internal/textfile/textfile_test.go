@@ -73,7 +73,7 @@ func FuzzDecode(f *testing.F) {
 
 func TestInvalidUTF8(t *testing.T) {
 	for text, want := range map[string][2]int{"": {}, "ä\n𝄞": {}, "\xe4": {1, 1}, "äb\xe4": {1, 3}, "a\r\nb\n\xff": {3, 1}, "\ufffd": {}} {
-		if line, column := InvalidUTF8(text); line != want[0] || column != want[1] {
+		if line, column := InvalidUTF8([]byte(text)); line != want[0] || column != want[1] {
 			t.Errorf("%q: %d:%d, want %v", text, line, column, want)
 		}
 	}

@@ -141,6 +141,16 @@ func (f *Files) load() (*content, error) {
 	return c, nil
 }
 
+// KeyPair reads a certificate and its private key from PEM files.
+func KeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	cert, certErr := read(certFile, "CERTIFICATE")
+	key, keyErr := read(keyFile, "PRIVATE KEY")
+	if err := cmp.Or(certErr, keyErr); err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key)
+}
+
 // Authorities reads a PEM file with certificates of authorities.
 func Authorities(name string) (*x509.CertPool, error) {
 	data, err := read(name, "CERTIFICATE")
@@ -197,6 +207,7 @@ func read(name, kind string) ([]byte, error) {
 
 // expect says what is in a file that does not have what it should have.
 func expect(data []byte, kind string) error {
+	const maxNamedBlocks = 5
 	var others []string
 	for rest := data; ; {
 		var block *pem.Block
@@ -209,10 +220,12 @@ func expect(data []byte, kind string) error {
 		case strings.HasSuffix(block.Type, kind): // there is EC PRIVATE KEY, too
 			return nil
 		}
-		others = append(others, block.Type)
+		if len(others) < maxNamedBlocks {
+			others = append(others, block.Type)
+		}
 	}
 	if len(others) == 0 {
 		return fmt.Errorf("has no %s in PEM, which begins with -----BEGIN", kind)
 	}
-	return fmt.Errorf("has no %s, but %q", kind, others)
+	return fmt.Errorf("has no %s, but %.64q", kind, others)
 }

@@ -1,0 +1,176 @@
+package rules
+
+import "errors"
+
+// fileReader compiles the tiers, clients and domains of a file one at a time, so that the tree
+// of a large file is never in memory as a whole.
+type fileReader struct {
+	*reader
+	set     *Set
+	keys    map[EntityName]position // where each entity is defined
+	tiers   []string
+	clients []*entityDraft // without their rules
+	bytes   int            // of the canonical bodies
+
+	allowEmpty bool // the file says plainly that there are no rules
+}
+
+func newFileReader(r *reader) *fileReader {
+	return &fileReader{reader: r, set: new(Set).clone(), keys: map[EntityName]position{}}
+}
+
+const fileExample = "tiers: {default: [" + ruleExample + "]}"
+
+// errGaveUp ends the scan of a file whose problems have been reported.
+var errGaveUp = errors.New("gave up")
+
+// readFile returns the rules of a document that has passed its survey, or reports its problems.
+func (r *reader) readFile(doc document) *Set {
+	f := newFileReader(r)
+	f.allowEmpty = doc.wrapped
+	b := treeBuilder{json: doc.json, take: f.take}
+	if doc.scan(b.visit) != nil {
+		return nil
+	}
+	if b.root == nil { // more likely a mistake than the wish to limit nothing
+		r.report(position{}, "", "is empty; a rule file is %s", fileExample)
+		return nil
+	}
+	set, _ := f.finishFile(b.root)
+	return set
+}
+
+// take reads an entry of tiers, clients or domains.
+func (f *fileReader) take(sectionKey string, m member) (taken bool, err error) {
+	s, ok := sections[sectionKey]
+	if !ok {
+		return false, nil
+	}
+	ed := &entityDraft{name: EntityName{s.kind, m.key}, at: m.at, path: join(sectionKey, m.key)}
+	if s.kind == ClientEntity && m.value.saysSecret() {
+		ed.path = secretPath
+	}
+	if first, twice := f.keys[ed.name]; twice {
+		f.reportDuplicate(m.at, ed.path, first)
+	} else {
+		f.keys[ed.name] = m.at
+		f.define(ed, m.value)
+	}
+	if f.gaveUp() || f.bytes > MaxFileBytes {
+		return true, errGaveUp
+	}
+	return true, nil
+}
+
+// nameLabels say in messages what the key of an entry is.
+var nameLabels = map[EntityKind]string{TierEntity: "the tier's name", ClientEntity: "the client's id", DomainEntity: "the domain's name"}
+
+// define reads and compiles one tier, client or domain.
+func (f *fileReader) define(ed *entityDraft, v *value) {
+	if problem := ed.name.problem(); problem != "" {
+		f.report(ed.at, ed.path, "%s %s", nameLabels[ed.name.Kind], problem)
+	}
+	switch ed.name.Kind {
+	case TierEntity:
+		f.readRules(ed, f.rulesOfTier(v, ed.path), indexed(ed.path))
+		f.tiers = append(f.tiers, ed.name.Name)
+	case ClientEntity:
+		f.readClient(ed, v)
+		f.clients = append(f.clients, &entityDraft{name: ed.name, at: ed.at, path: ed.path, tier: ed.tier, tierAt: ed.tierAt})
+	default:
+		f.readDomain(ed, v)
+	}
+	f.add(ed)
+}
+
+// rulesOfTier returns the items of a tier: a list, or {"rules":[…]} as the admin API has it.
+func (f *fileReader) rulesOfTier(v *value, path string) []*value {
+	if len(v.members) == 1 && v.members[0].key == "rules" {
+		v = v.members[0].value
+	}
+	items, _ := f.items(v, path, "["+ruleExample+"]")
+	return items
+}
+
+// add compiles an entity, unless the file is refused anyway.
+func (f *fileReader) add(ed *entityDraft) {
+	if f.found > 0 {
+		return
+	}
+	e := f.compile(ed)
+	f.warnings = nil // the entity has them
+	f.checkBodySize(ed, e)
+	f.set.put(ed.name, e)
+	f.bytes += len(e.body)
+	if f.bytes > MaxFileBytes {
+		f.report(ed.at, ed.path, "is too much; all rules together may have at most %d bytes as JSON", MaxFileBytes)
+	}
+}
+
+// finishFile reads what is left of the file's tree, and checks the entities against each other.
+func (f *fileReader) finishFile(root *value) (*Set, error) {
+	members, ok := f.entries(root, "", fileExample)
+	for _, m := range members {
+		f.readSection(m)
+	}
+	if ok && len(f.tiers) == 0 {
+		f.checkWithoutTiers(root)
+	}
+	f.checkTiersOfClients()
+	return f.link()
+}
+
+func (f *fileReader) readSection(m member) {
+	s, isSection := sections[m.key]
+	switch {
+	case !isSection && m.key != "regions":
+		f.report(m.at, join("", m.key), "is no field of a rule file; these are: tiers, clients, domains, regions")
+	case m.value.kind == nullValue && m.key != "tiers":
+	case isSection:
+		entries, _ := f.entries(m.value, m.key, s.example)
+		for _, e := range entries {
+			if _, err := f.take(m.key, e); err != nil {
+				return
+			}
+		}
+	default:
+		ed := &entityDraft{name: EntityName{RegionsEntity, RegionList}, at: m.at, path: m.key}
+		f.readRegions(ed, m.value)
+		f.add(ed)
+	}
+}
+
+// checkWithoutTiers refuses a file without tiers, unless that is clearly meant. A cluster may
+// have no tiers, and "ringlimit rules get" then writes JSON with both tiers and clients.
+func (f *fileReader) checkWithoutTiers(root *value) {
+	tiers, clients := root.member("tiers"), root.member("clients")
+	hasDomains := len(f.keys) > len(f.clients)
+	switch {
+	case tiers == nil && !hasDomains:
+		f.report(position{}, "tiers", "is missing; a rule file is %s", fileExample)
+	case tiers == nil || tiers.kind != mappingValue:
+	case f.allowEmpty, len(f.keys) > 0, f.json && clients != nil && clients.kind == mappingValue:
+	default:
+		f.report(tiers.at, "tiers", "is empty; give at least one tier, like default: [%s]", ruleExample)
+	}
+}
+
+// checkTiersOfClients reports clients whose tier is not in the file.
+func (f *fileReader) checkTiersOfClients() {
+	known := knownTiers(f.tiers)
+	for _, c := range f.clients {
+		if _, exists := f.keys[EntityName{TierEntity, c.tier}]; c.tier != "" && !exists {
+			f.report(c.tierAt, join(c.path, "tier"), "%q is unknown; %s", clip(c.tier, maxNameBytes), known)
+		}
+	}
+}
+
+// link returns the Set, if there are no problems.
+func (f *fileReader) link() (*Set, error) {
+	if f.found > 0 {
+		return nil, f.err()
+	}
+	f.set.link()
+	f.placeUnused(f.set, f.clients)
+	return f.set, nil
+}

@@ -1,0 +1,141 @@
+package rules
+
+import (
+	"bytes"
+	"fmt"
+	"runtime"
+	"strings"
+	"testing"
+)
+
+// allocated returns how many bytes f allocates.
+func allocated(f func()) int {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	f()
+	runtime.ReadMemStats(&after)
+	return int(after.TotalAlloc - before.TotalAlloc)
+}
+
+func repeated(head string, n int, format, tail string) []byte {
+	text := []byte(head)
+	for i := range n {
+		text = fmt.Appendf(text, format, i+1)
+	}
+	return append(text, tail...)
+}
+
+// clientFiles return the same n clients in each form.
+var clientFiles = map[string]func(n int) []byte{
+	"block": func(n int) []byte {
+		return repeated("tiers:\n  t: []\nclients:\n  z:\n    tier: t\n", n-1,
+			"  c%d:\n    rules:\n      - name: own\n        algorithm: token_bucket\n        limit: %[1]d\n        window: 60s\n", "")
+	},
+	"flow": func(n int) []byte {
+		return repeated("{tiers: {t: []}, clients: {", n-1, "c%d: {rules: [{name: own, algorithm: token_bucket, limit: %[1]d, window: 60s}]}, ", "z: {tier: t}}}")
+	},
+	"JSON": func(n int) []byte {
+		return repeated(`{"tiers":{"t":[]},"clients":{`, n-1, `"c%d":{"rules":[{"name":"own","algorithm":"token_bucket","limit":%[1]d,"window":"60s"}]},`, `"z":{"tier":"t"}}}`)
+	},
+}
+
+func TestCostOfClientsIsLinear(t *testing.T) {
+	want := parse(t, string(clientFiles["JSON"](5000))).LimitsJSON()
+	for form, file := range clientFiles {
+		small, large := string(file(500)), string(file(5000))
+		var set *Set
+		few := allocated(func() { parse(t, small) })
+		many := allocated(func() { set = parse(t, large) })
+		if many > 12*few {
+			t.Errorf("%s: 500 clients allocate %d bytes, and 5000 allocate %d", form, few, many)
+		}
+		if !bytes.Equal(set.LimitsJSON(), want) {
+			t.Errorf("%s: the rules differ from those in JSON", form)
+		}
+	}
+}
+
+func TestMostClientsAreReadBack(t *testing.T) {
+	set := parse(t, string(repeated("tiers: {t: []}\nclients:\n", MaxClients, "  customer_%030d: {tier: t}\n", "")))
+	again := parse(t, `{"etag":"1","body":`+string(set.LimitsJSON())+"}")
+	if !bytes.Equal(again.LimitsJSON(), set.LimitsJSON()) {
+		t.Error("the rules differ")
+	}
+}
+
+func TestDomainOfManyRoutes(t *testing.T) {
+	const name = "httproute/team/service-number-%[1]d/rule/0/match/0/api_internal_example_com"
+	const route = "- key: " + name + "\n  value: " + name + "\n  descriptors:\n  - key: masked_remote_address\n    value: 0.0.0.0/0\n" +
+		"    descriptors:\n    - key: remote_address\n      rate_limit:\n        unit: day\n        requests_per_unit: 10\n"
+	shop := EntityName{DomainEntity, "shop"}
+	body, _ := parse(t, string(repeated("domain: shop\ndescriptors:\n", 14_000, route, ""))).Entity(shop)
+	if len(body) <= 4<<20 {
+		t.Errorf("the body has only %d bytes", len(body))
+	}
+	changed(t, new(Set), map[EntityName][]byte{shop: body})
+}
+
+func TestRefusalsAreCheap(t *testing.T) {
+	tiny := strings.Repeat("1,", 2<<20)
+	var aliases, merges strings.Builder
+	for i := range 40 {
+		fmt.Fprintf(&aliases, "l%d: &l%[1]d [*l%d, *l%[2]d]\n", i+1, i)
+		fmt.Fprintf(&merges, "l%d: &l%[1]d {<<: [*l%d, *l%[2]d]}\n", i+1, i)
+	}
+	for _, tt := range []struct{ name, file, want string }{
+		{"tiny values", "tiers: {a: [" + tiny + "]}", "tiers: has more than 100000 keys and values"},
+		{"tiny values in JSON", `{"clients":{"a":[` + tiny + "1]}}", "clients: has more than 100000 keys and values"},
+		{"tiny values outside", "other: [" + tiny + "]", "has more than 100000 keys and values"},
+		{"tiny values in a domain", "domain: a\ndescriptors: [" + tiny + "]", "has more than 1048576 keys and values"},
+		{"tiny values in a JSON domain", `{"domain":"a","descriptors":[` + tiny + "1]}", "has more than 1048576 keys and values"},
+		{"tiny values after a complex key", "domain: a\n? b\n: [" + tiny + "]", "has a complex key"},
+		{"too many clients", string(clientFiles["block"](MaxClients + 1)), "is one too many"},
+		{"nesting", "tiers: " + strings.Repeat("[", 1<<20), "levels deep"},
+		{"nesting in JSON", `{"tiers":` + strings.Repeat("[", 1<<20), "levels deep"},
+		{"nesting in a domain", "domain: a\ndescriptors: " + strings.Repeat("[", 1<<20), "levels deep"},
+		{"aliases", "domain: a\nl0: &l0 [a]\n" + aliases.String(), "too large with its aliases"},
+		{"merge keys", "domain: a\nl0: &l0 {a: b}\n" + merges.String(), "too large with its aliases"},
+		{"aliases of a long text", "domain: a\nl0: &l0 " + strings.Repeat("a", 50_000) + "\nl1: [" + strings.Repeat("*l0,", 1000) + "]", "too large with its aliases"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			data := []byte(tt.file)
+			var err error
+			if n := allocated(func() { _, err = Parse("f", data) }); n > 2<<20 {
+				t.Errorf("allocates %d bytes", n)
+			}
+			checkRefused(t, err, tt.want)
+		})
+	}
+}
+
+func TestBodyOfTinyValuesIsRefusedCheaply(t *testing.T) {
+	body := []byte(`{"rules":[` + strings.Repeat("1,", 500_000) + "1]}")
+	var err error
+	if n := allocated(func() { _, err = ParseTierBody("a", body, nil) }); n > 1<<20 {
+		t.Errorf("allocates %d bytes", n)
+	}
+	checkRefused(t, err, "has more than 100000 keys and values")
+}
+
+func TestReadingStopsAfterManyProblems(t *testing.T) {
+	data := repeated("tiers: {t: []}\nclients:\n", MaxClients, "  c%d: {teir: t}\n", "")
+	var err error
+	if n := allocated(func() { _, err = Parse("f", data) }); n > 4<<20 {
+		t.Errorf("allocates %d bytes", n)
+	}
+	checkRefused(t, err, "and at least 980 more")
+}
+
+func BenchmarkParseClients(b *testing.B) {
+	for form, file := range clientFiles {
+		data := file(MaxClients)
+		b.Run(form, func(b *testing.B) {
+			b.ReportAllocs()
+			for b.Loop() {
+				if _, err := Parse("f", data); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}

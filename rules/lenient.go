@@ -1,0 +1,197 @@
+package rules
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/lexer"
+	"github.com/goccy/go-yaml/parser"
+	"github.com/goccy/go-yaml/token"
+
+	"github.com/ringlimit/ringlimit/internal/syntax"
+	"github.com/ringlimit/ringlimit/internal/textfile"
+)
+
+// Versions up to 0.2.0 read rule files with goccy/go-yaml, which accepts some text that is not
+// valid YAML, such as {limit:5} for {limit: 5}. Those files have to keep working, so a small
+// file that we refuse gets a second chance with that library. The library is too slow for large
+// files, and these limits keep it from becoming expensive.
+const (
+	maxLenientBytes  = 4 << 20
+	maxLenientValues = 300_000 // as syntax.MaxValues estimates them
+	maxLenientKeys   = 1_000   // of one mapping
+)
+
+// parseLenient returns the rules of a YAML file as version 0.2.0 read them, or nil.
+func parseLenient(file string, data []byte) *Set {
+	if len(data) > maxLenientBytes || syntax.MaxValues(data) > maxLenientValues {
+		return nil
+	}
+	root := lenientTree(textfile.UnixLines(string(data)))
+	if root == nil {
+		return nil
+	}
+	f := newFileReader(&reader{file: file, source: source{text: data}})
+	set, _ := f.finishFile(root)
+	return set
+}
+
+// lenientTree returns the root of the only document, or nil.
+func lenientTree(text string) *value {
+	if hasSlowLines(text) {
+		return nil
+	}
+	tokens := lexer.Tokenize(text)
+	if hasSlowTokens(tokens) {
+		return nil
+	}
+	tree, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey())
+	if err != nil {
+		return nil
+	}
+	var root *value
+	for _, doc := range tree.Docs {
+		switch {
+		case doc.Body == nil:
+		case root != nil:
+			return nil
+		default:
+			root = valueOf(doc.Body)
+		}
+	}
+	return root
+}
+
+func positionOf(t *token.Token) position {
+	if t == nil || t.Position == nil {
+		return position{}
+	}
+	return position{t.Position.Line, t.Position.Column}
+}
+
+// valueOf converts a node of the syntax tree, whose depth has been checked.
+func valueOf(n ast.Node) *value {
+	t := n.GetToken()
+	v := &value{at: positionOf(t), text: t.Value}
+	switch n := n.(type) {
+	case *ast.NullNode:
+		v.kind = nullValue
+	case *ast.BoolNode:
+		v.kind, v.text = boolValue, strconv.FormatBool(n.Value)
+	case *ast.IntegerNode:
+		v.kind = intValue
+	case *ast.FloatNode:
+		v.kind = fractionValue
+	case *ast.StringNode:
+		v.kind, v.text = textValue, n.Value
+	case *ast.SequenceNode:
+		v.kind = listValue
+		for _, item := range n.Values {
+			v.items = append(v.items, valueOf(item))
+		}
+	case ast.MapNode:
+		v.kind = mappingValue
+		for it := n.MapRange(); it.Next(); {
+			v.members = append(v.members, member{keyText(it.Key()), positionOf(it.Key().GetToken()), valueOf(it.Value())})
+		}
+	default:
+		v.kind = otherValue
+	}
+	return v
+}
+
+// keyText returns a key as written, without quotes.
+func keyText(key ast.MapKeyNode) string {
+	if s, ok := key.(*ast.StringNode); ok {
+		return s.Value
+	}
+	return key.GetToken().Value
+}
+
+// hasSlowLines reports whether the lexer would be slow: its time grows with the square of a
+// block of text, and of the tabs in a quoted string.
+func hasSlowLines(text string) bool {
+	for line := range strings.SplitSeq(text, "\n") {
+		content := strings.TrimLeft(line, " \t")
+		if strings.ContainsAny(content, "\t\r") || content != "" && content[0] != '#' && opensBlock(line) {
+			return true
+		}
+	}
+	return false
+}
+
+// opensBlock reports whether the line may end with the header of a text block, such as |,
+// >- or |2, perhaps followed by a comment.
+func opensBlock(line string) bool {
+	for {
+		s := strings.TrimRight(strings.TrimRight(line, " "), "+-0123456789")
+		if head, ok := strings.CutSuffix(strings.ReplaceAll(s[max(len(s)-2, 0):], ">", "|"), "|"); ok && (head == "" || head == " ") {
+			return true
+		}
+		i := strings.LastIndex(line, " #")
+		if i < 0 {
+			return false
+		}
+		line = line[:i]
+	}
+}
+
+// nesting tracks how deep the tokens are nested.
+type nesting struct {
+	brackets int     // open [ and {
+	blocks   []block // open mappings and lists by indentation
+}
+
+// block is a mapping or list without brackets.
+type block struct {
+	column int
+	keys   int
+}
+
+// hasSlowTokens reports whether the tokens would cost the parser too much, or have a feature
+// that rule files do without.
+func hasSlowTokens(tokens token.Tokens) bool {
+	var s nesting
+	for _, t := range tokens {
+		switch t.Type {
+		case token.AnchorType, token.AliasType, token.TagType, token.MergeKeyType, token.MappingKeyType, token.DirectiveType:
+			return true
+		}
+		keys := s.add(t)
+		if keys > maxLenientKeys || s.brackets+len(s.blocks) > maxYAMLDepth {
+			return true
+		}
+	}
+	return false
+}
+
+// add processes a token. After a key it returns how many keys the mapping has so far.
+func (s *nesting) add(t *token.Token) (keys int) {
+	switch t.Type {
+	case token.MappingStartType, token.SequenceStartType:
+		s.brackets++
+	case token.MappingEndType, token.SequenceEndType:
+		s.brackets--
+	case token.SequenceEntryType:
+		s.enter(t.Position.Column)
+	case token.MappingValueType:
+		if s.brackets == 0 && t.Prev != nil {
+			b := s.enter(t.Prev.Position.Column)
+			b.keys++
+			return b.keys
+		}
+	}
+	return 0
+}
+
+// enter returns the block at the column, and closes those that are indented further.
+func (s *nesting) enter(column int) *block {
+	for len(s.blocks) > 0 && s.blocks[len(s.blocks)-1].column > column {
+		s.blocks = s.blocks[:len(s.blocks)-1]
+	}
+	if len(s.blocks) == 0 || s.blocks[len(s.blocks)-1].column < column {
+		s.blocks = append(s.blocks, block{column: column})
+	}
+	return &s.blocks[len(s.blocks)-1]
+}
