@@ -108,7 +108,7 @@ func TestSnapshotsThatTheServiceAccepts(t *testing.T) {
 		"control characters":      domain(&config.RateLimitDescriptor{Key: "k", Value: "\x00\r\n\x7f\u0085\ufeff"}),
 		"a newer field":           append(domain(), field(99, []byte("x"))...),
 		"all levels":              nested(maxLevels),
-		"many routes":             domain(routes[:8000]...),
+		"many routes":             domain(routes...),
 	} {
 		set, err := parse(resource(encoded))
 		if err != nil || set.Domain("web") == nil {
