@@ -225,6 +225,8 @@ var layers = map[string]layer{
 var dependencies = map[string]layer{
 	"github.com/hashicorp/memberlist": {[]string{"membership/gossip", "membership/gossip/memnet"},
 		"its callbacks run under its lock: only one package has to deal with that"},
+	"github.com/hashicorp/go-msgpack/v2": {[]string{"membership/gossip"},
+		"reads the header of memberlist's state as memberlist does"},
 	"github.com/buraksezer/consistent": {[]string{"ring"},
 		"it panics on bad parameters: one package checks them"},
 	"github.com/cespare/xxhash/v2": {[]string{"ring", "internal/watch"},

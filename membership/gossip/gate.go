@@ -22,6 +22,7 @@ type gate struct {
 	timeout  time.Duration
 	refusals *refusals
 	streams  chan net.Conn // of this cluster
+	packets  chan *memberlist.Packet
 	close    sync.Once
 	done     chan struct{}
 }
@@ -29,9 +30,12 @@ type gate struct {
 func newGate(t memberlist.Transport, mc *memberlist.Config, r *refusals) *gate {
 	g := &gate{
 		Transport: t, cluster: mc.Label, keys: mc.Keyring, timeout: mc.TCPTimeout, refusals: r,
-		streams: make(chan net.Conn), done: make(chan struct{}),
+		streams: make(chan net.Conn), packets: make(chan *memberlist.Packet), done: make(chan struct{}),
 	}
 	go g.accept()
+	if g.keys == nil {
+		go g.filterPackets()
+	}
 	return g
 }
 
@@ -57,14 +61,10 @@ func (g *gate) accept() {
 	}
 }
 
-// maxStreamBytes limits what a caller may send on one stream, which is enough for the state of several
-// thousand members. memberlist would buffer 20 MiB before it finds that the caller lacks the secret.
-const maxStreamBytes = 4 << 20
-
 // admit passes a stream on to memberlist, unless it comes from a node of another cluster or is too large.
 func (g *gate) admit(c net.Conn) {
 	_ = c.SetDeadline(time.Now().Add(g.timeout)) // if this fails, so does reading
-	r := bufio.NewReaderSize(io.LimitReader(c, maxStreamBytes), labelHead+memberlist.LabelMaxSize+encryptedHead)
+	r := bufio.NewReaderSize(io.LimitReader(c, maxStreamBytes), labelHead+memberlist.LabelMaxSize+peekedBytes)
 	if _, err := r.Peek(1); err != nil { // a probe of the port, or somebody who has given up
 		_ = c.Close()
 		return
@@ -73,7 +73,7 @@ func (g *gate) admit(c net.Conn) {
 		g.refuse(c, cluster)
 		return
 	}
-	if peekEncryptedSize(r) > maxStreamBytes {
+	if oversizedStream(r) {
 		g.refusals.tellOfCaller(c.RemoteAddr().String(), errTooLarge)
 		_ = c.Close()
 		return
@@ -104,33 +104,18 @@ func (p peeked) Read(b []byte) (int, error) { return p.r.Read(b) }
 
 // Messages of memberlist, by their first byte.
 const (
-	pingMessage      = 0
-	pushPullMessage  = 6
-	encryptedMessage = 10
-	errorMessage     = 13
-	labelMessage     = 244
+	pingMessage       = 0
+	pushPullMessage   = 6
+	compoundMessage   = 7
+	userMessage       = 8
+	compressedMessage = 9
+	encryptedMessage  = 10
+	checksumMessage   = 12
+	errorMessage      = 13
+	labelMessage      = 244
 
-	labelHead     = 2 // labelMessage and the length of the label, before the label
-	encryptedHead = 5 // encryptedMessage and the length of the message
+	labelHead = 2 // labelMessage and the length of the label, before the label
 )
-
-// peekEncryptedSize returns the announced size of the encrypted message that a stream begins with, or 0
-// if the stream begins with something else.
-func peekEncryptedSize(r *bufio.Reader) uint32 {
-	start := 0
-	if label, _ := peekCluster(r); label != "" {
-		start = labelHead + len(label)
-	}
-	head, err := r.Peek(start + 1)
-	if err != nil || head[start] != encryptedMessage {
-		return 0
-	}
-	head, err = r.Peek(start + encryptedHead)
-	if err != nil {
-		return 0
-	}
-	return binary.BigEndian.Uint32(head[start+1:])
-}
 
 // peekCluster returns the name of the cluster that a stream is for: its label, or "" if the stream
 // begins without one. It returns false if the stream is no gossip.

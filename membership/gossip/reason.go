@@ -34,7 +34,7 @@ var (
 	errHasSecret   = &reason{text: "has a secret, and this node has none", refused: true}
 	errNoSecret    = &reason{text: "does not use this node's secret: it has none, or is not the gossip of a node", refused: true}
 	errNoGossip    = &reason{text: "is not the gossip of a node", refused: true}
-	errTooLarge    = &reason{text: "sent a gossip message of more than 4 MiB", refused: true}
+	errTooLarge    = &reason{text: "sent a gossip message that is compressed, or has more than 4 MiB or 10,000 members", refused: true}
 	errOtherRing   = &reason{text: "has another ring placement: " + ErrPlacement.Error(), refused: true}
 )
 
