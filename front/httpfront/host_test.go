@@ -23,6 +23,8 @@ func TestDNSRebinding(t *testing.T) {
 	}{
 		{"GET", "/v1/limits", "", "127.0.0.1:7700", "", 200},
 		{"GET", "/v1/limits", "", "localhost:9999", "", 200},
+		{"GET", "/v1/limits", "", "10.1.2.3:7700", "", 200},
+		{"GET", "/v1/limits", "", "App.Localhost.", "", 200},
 		{"GET", "/v1/limits", "", "page.example:7700", "", 403},
 		{"HEAD", "/v1/limits", "", "page.example", "", 403},
 		{"GET", "/v1/limits/free", "", "localhost.page.example:7700", "", 403},

@@ -55,7 +55,7 @@ type Config struct {
 	Logger    *slog.Logger     // gets errors that clients do not see; nil: nothing is logged
 
 	// Loopback says that the server of [New] listens on a loopback address. Unless it requires tokens or
-	// has TLS, it then shows rules only to requests whose Host is localhost or a loopback address, so that no web
+	// has TLS, it then shows rules only to requests whose Host is localhost or an IP address, so that no web
 	// page can read them by DNS rebinding. /v1/authorize accepts any Host.
 	Loopback bool
 

@@ -13,20 +13,25 @@ import (
 	"strings"
 )
 
-// Named reports whether the request's Host is localhost, a loopback address, or the address that the
-// client connected to. None of these depends on DNS. A request without a Host, as HTTP/1.0 allows,
-// does not come from a browser.
+// Named reports whether the request's Host does not depend on DNS: it is an IP address, localhost, or a
+// name below localhost. A request without a Host, as HTTP/1.0 allows, does not come from a browser.
 func Named(r *http.Request) bool {
-	if r.Host == "" {
-		return true
-	}
 	host, _ := splitHost(r.Host)
-	if strings.EqualFold(strings.TrimSuffix(host, "."), "localhost") {
+	name := strings.ToLower(strings.TrimSuffix(host, "."))
+	if name == "" || name == "localhost" || strings.HasSuffix(name, ".localhost") {
 		return true
 	}
+	_, err := netip.ParseAddr(host)
+	return err == nil
+}
+
+// NamedExactly is [Named], but an IP address must be a loopback address or the address that the client
+// connected to.
+func NamedExactly(r *http.Request) bool {
+	host, _ := splitHost(r.Host)
 	ip, err := netip.ParseAddr(host)
 	if err != nil {
-		return false
+		return Named(r)
 	}
 	ip = ip.Unmap()
 	return ip.IsLoopback() || ip == serverAddress(r).Addr()
@@ -44,7 +49,7 @@ func FromReboundPage(r *http.Request) bool {
 }
 
 // Advice is the reason to give a client whose Host is refused.
-const Advice = "Host: must be localhost or 127.0.0.1, because this port listens on loopback and needs no token"
+const Advice = "Host: must be localhost or an IP address, because this port listens on loopback and needs no token"
 
 // Only returns a handler that responds with status 403 unless the request is [Named].
 func Only(next http.Handler) http.Handler {
