@@ -39,6 +39,7 @@ func TestPortsRefuseOversizedInput(t *testing.T) {
 	skipWithRaceDetector(t)
 	const mib = 1 << 20
 	descriptors := emptyFields(2, 2_000_000)
+	longKey := field(1, bytes.Repeat([]byte("k"), 2_000_000))
 	for _, c := range []struct {
 		name, command, answer string
 		send                  func(*cappedNode) string
@@ -60,6 +61,8 @@ func TestPortsRefuseOversizedInput(t *testing.T) {
 		{"grpc checks", "serve", "more than 1000", grpcCall{method: "/ringlimit.v1.RateLimiter/CheckBatch"}.with(emptyFields(1, 2_000_000))},
 		{"grpc stream calls", "serve", "more than 512", grpcCall{method: checkStream}.with(emptyFields(1, 2_000_000))},
 		{"grpc split field", "serve", "timeout", grpcCall{method: checkStream}.with(bytes.Repeat(field(2, []byte{0xff}), mib))},
+		{"grpc 50 long keys", "serve", "at most 512", grpcCall{method: "/ringlimit.v1.RateLimiter/Check", times: 50}.with(longKey)},
+		{"grpc 50 streams", "serve", "^<nil>$", grpcCall{method: checkStream, times: 50}.with(field(1, field(2, longKey)))},
 		{"grpc health", "serve", "ResourceExhausted.*4096", grpcCall{method: "/grpc.health.v1.Health/Check", anonymous: true, times: 50}.with(descriptors)},
 		{"grpc health watch", "serve", "ResourceExhausted.*4096", grpcCall{method: "/grpc.health.v1.Health/Watch", anonymous: true, plain: true}.with(descriptors)},
 		{"grpc reflection", "serve", "ResourceExhausted.*4096", grpcCall{method: "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", anonymous: true}.with(descriptors)},

@@ -2,9 +2,7 @@ package envoyfront
 
 import (
 	"context"
-	"fmt"
 	"net/http"
-	"unicode/utf8"
 
 	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
 	"google.golang.org/grpc"
@@ -73,45 +71,11 @@ func unmarshal(message []byte, in *rls.RateLimitRequest) error {
 	if proto.Unmarshal(message, in) == nil {
 		return nil
 	}
-	if err := proto.Unmarshal(escape(message, descriptors, entries, value), in); err != nil {
+	path := []protowire.Number{descriptors, entries, value}
+	escaped := make([]byte, 0, escapedSize(message, path))
+	escaped = appendEscaped(escaped, message, path)
+	if err := proto.Unmarshal(escaped, in); err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
 	return nil
-}
-
-// escape returns the message with escapeText applied to the texts at this path of fields.
-// What cannot be parsed stays as it is.
-func escape(message []byte, path ...protowire.Number) (out []byte) {
-	if len(path) == 0 {
-		return escapeText(message)
-	}
-	for len(message) > 0 {
-		number, kind, size := protowire.ConsumeField(message)
-		if size < 0 {
-			break
-		}
-		if number == path[0] && kind == protowire.BytesType {
-			_, _, tag := protowire.ConsumeTag(message)
-			inner, _ := protowire.ConsumeBytes(message[tag:])
-			out = protowire.AppendBytes(append(out, message[:tag]...), escape(inner, path[1:]...))
-		} else {
-			out = append(out, message[:size]...)
-		}
-		message = message[size:]
-	}
-	return append(out, message...)
-}
-
-// escapeText percent-encodes the bytes that are not UTF-8. It leaves all else alone, so that patterns match as before.
-func escapeText(text []byte) (out []byte) {
-	for len(text) > 0 {
-		c, size := utf8.DecodeRune(text)
-		if c == utf8.RuneError && size == 1 {
-			out = fmt.Appendf(out, "%%%02X", text[0])
-		} else {
-			out = append(out, text[:size]...)
-		}
-		text = text[size:]
-	}
-	return out
 }

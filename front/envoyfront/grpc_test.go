@@ -29,3 +29,15 @@ func FuzzUnmarshal(f *testing.F) {
 		}
 	})
 }
+
+func TestEscapingAllocatesOnce(t *testing.T) {
+	message := bytes.Repeat([]byte{0xff}, 100_000)
+	for _, field := range []protowire.Number{2, 1, 2} {
+		message = protowire.AppendBytes(protowire.AppendTag(nil, field, protowire.BytesType), message)
+	}
+	var in rls.RateLimitRequest
+	allocations := testing.AllocsPerRun(1, func() { _ = unmarshal(message, &in) })
+	if got := len(in.Descriptors[0].Entries[0].Value); got != 300_000 || allocations > 20 {
+		t.Errorf("the value has %d bytes, and took %.0f allocations", got, allocations)
+	}
+}

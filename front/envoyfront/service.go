@@ -3,6 +3,7 @@
 //
 //	grpc.go      reads a call
 //	limits.go    refuses a call that is too large to decode
+//	escape.go    repairs values that are not UTF-8
 //	service.go   takes a call to the node, in time
 //	response.go  says the decision in Envoy's words
 //	headers.go   adds headers

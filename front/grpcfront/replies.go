@@ -86,6 +86,15 @@ func (r *replies) reserve(calls []wire.Call) bool {
 	return !r.broken
 }
 
+// awaitAll waits until all replies have been sent, or cannot be sent any more.
+func (r *replies) awaitAll() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for r.outstanding > 0 && !r.broken {
+		r.changed.Wait()
+	}
+}
+
 // acknowledge must be called after reserve, when the calls are queued. Their replies tell the
 // client that its frame was read. If two frames were read without any reply, the client
 // sends no more; then it is told without a reply, after a short time.

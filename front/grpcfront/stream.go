@@ -96,8 +96,18 @@ func (s *stream) read(text string) error {
 	if err := f.parse(text); err != nil {
 		return s.server.failure(err).status()
 	}
-	return s.enqueue(f)
+	if err := s.enqueue(f); err != nil {
+		return err
+	}
+	if len(text) > largeFrameBytes {
+		s.replies.awaitAll()
+	}
+	return nil
 }
+
+// largeFrameBytes is the size above which a frame is answered before the next one is read. The turn
+// of a large compressed message ends with the next read (see package grpcguard), and must cover its use.
+const largeFrameBytes = 1 << 20
 
 // enqueue queues the calls of a frame, once there is room for their replies.
 func (s *stream) enqueue(f *frame) error {

@@ -1,6 +1,7 @@
 package dataconn
 
 import (
+	"slices"
 	"sync"
 
 	"google.golang.org/grpc/encoding"
@@ -26,6 +27,9 @@ func (s *overGRPC) Send(m []byte) error {
 	return s.SendMsg(&s.out)
 }
 
+// keptBytes is the size of the largest buffer that a stream keeps for its next message.
+const keptBytes = 256 << 10
+
 // Receive implements Messages. When the other side has sent all, the error is io.EOF.
 func (s *overGRPC) Receive(each func(message []byte) error) error {
 	var in Message
@@ -35,6 +39,9 @@ func (s *overGRPC) Receive(each func(message []byte) error) error {
 		}
 		if err := each(in); err != nil {
 			return err
+		}
+		if cap(in) > keptBytes {
+			in = nil
 		}
 	}
 }
@@ -73,7 +80,7 @@ func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 	if !ok {
 		return c.CodecV2.Unmarshal(data, v)
 	}
-	*m = (*m)[:0]
+	*m = slices.Grow((*m)[:0], data.Len())
 	for _, part := range data {
 		*m = append(*m, part.ReadOnlyData()...)
 	}

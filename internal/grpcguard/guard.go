@@ -4,7 +4,8 @@
 // kilobytes of gzip can hold two million empty submessages, which take hundreds of megabytes when
 // they are decoded. This package makes refusing such a call cheap:
 //
-//   - [New] authenticates a call before its message is read, and decompresses only a few messages at a time.
+//   - [New] authenticates a call before its message is read, and handles one large
+//     compressed message at a time.
 //   - [Public] gives services that answer everybody a much lower size limit than the server has.
 //   - [Counts] counts the entries of repeated fields before a message is decoded.
 package grpcguard
@@ -29,7 +30,7 @@ type Config struct {
 
 // New returns a registrar that adds guarded services to server.
 func New(server grpc.ServiceRegistrar, cfg Config) grpc.ServiceRegistrar {
-	return &guard{server: server, admit: cfg.Admit, reader: newReader(cfg.Codec, cfg.MaxBytes)}
+	return &guard{server: server, admit: cfg.Admit, codec: cfg.Codec, maxBytes: cfg.MaxBytes, large: make(chan struct{}, 1)}
 }
 
 // MaxPublicBytes is the size of the largest message to a [Public] service.
@@ -38,15 +39,16 @@ const MaxPublicBytes = 4 << 10
 // Public returns a registrar for services that need no token, such as health checks. They accept
 // messages of at most [MaxPublicBytes].
 func Public(server grpc.ServiceRegistrar) grpc.ServiceRegistrar {
-	reader := newReader(encoding.GetCodecV2(proto.Name), MaxPublicBytes)
-	return &guard{server: server, reader: reader, belowServerLimit: true}
+	return &guard{server: server, codec: encoding.GetCodecV2(proto.Name), maxBytes: MaxPublicBytes, belowServerLimit: true}
 }
 
 type guard struct {
 	server           grpc.ServiceRegistrar
 	admit            func(context.Context) error
-	reader           *reader
-	belowServerLimit bool // gRPC would accept larger messages than the reader does
+	codec            encoding.CodecV2
+	maxBytes         int
+	belowServerLimit bool          // gRPC would accept more than maxBytes
+	large            chan struct{} // full while a large compressed message has its turn
 }
 
 // RegisterService implements grpc.ServiceRegistrar.
@@ -71,8 +73,9 @@ func (g *guard) unary(method grpc.MethodDesc) grpc.MethodDesc {
 				return nil, err
 			}
 		}
-		if raw := g.takeOver(ctx); raw != nil {
-			read = func(m any) error { return g.reader.readOnly(ctx, raw, m) }
+		if reader := g.takeOver(ctx); reader != nil {
+			defer reader.release()
+			read = reader.readOnly
 		}
 		return handler(impl, ctx, read, interceptor)
 	}
@@ -81,25 +84,26 @@ func (g *guard) unary(method grpc.MethodDesc) grpc.MethodDesc {
 
 func (g *guard) streaming(desc grpc.StreamDesc) grpc.StreamDesc {
 	handler := desc.Handler
-	read := g.reader.readOnly
-	if desc.ClientStreams {
-		read = g.reader.readNext
-	}
 	desc.Handler = func(impl any, stream grpc.ServerStream) error {
-		if raw := g.takeOver(stream.Context()); raw != nil {
-			stream = &guardedStream{ServerStream: stream, raw: raw, read: read}
+		reader := g.takeOver(stream.Context())
+		if reader == nil {
+			return handler(impl, stream)
 		}
-		return handler(impl, stream)
+		defer reader.release()
+		if desc.ClientStreams {
+			return handler(impl, guardedStream{stream, reader.readNext})
+		}
+		return handler(impl, guardedStream{stream, reader.readOnly})
 	}
 	return desc
 }
 
-// takeOver returns the stream of a call whose messages the guard must read itself. It returns nil for
+// takeOver returns a reader for a call whose messages the guard must read itself. It returns nil for
 // the usual, uncompressed call, which gRPC reads.
-func (g *guard) takeOver(ctx context.Context) rawStream {
+func (g *guard) takeOver(ctx context.Context) *reader {
 	raw, ok := grpc.ServerTransportStreamFromContext(ctx).(rawStream)
 	if ok && (g.belowServerLimit || raw.RecvCompress() != "") {
-		return raw
+		return &reader{guard: g, ctx: ctx, stream: raw}
 	}
 	return nil
 }
@@ -107,8 +111,7 @@ func (g *guard) takeOver(ctx context.Context) rawStream {
 // guardedStream is a stream whose messages the guard reads.
 type guardedStream struct {
 	grpc.ServerStream
-	raw  rawStream
-	read func(context.Context, rawStream, any) error
+	read func(m any) error
 }
 
-func (s *guardedStream) RecvMsg(m any) error { return s.read(s.Context(), s.raw, m) }
+func (s guardedStream) RecvMsg(m any) error { return s.read(m) }

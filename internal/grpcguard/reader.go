@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"io"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/encoding"
@@ -20,19 +21,28 @@ type rawStream interface {
 	Read(n int) (mem.BufferSlice, error)
 }
 
-// maxDecompressing is how many messages are decompressed at a time. The others wait in their compressed
-// form.
-const maxDecompressing = 4
+// A message that decompresses to more than largeBytes is large. A server handles large messages in turn,
+// and the others wait in their compressed form. A turn ends after maxTurn, so that a client that stops
+// reading its replies cannot block other clients.
+const (
+	largeBytes = 64 << 10
+	maxTurn    = time.Second
+)
 
-// reader reads the length-prefixed messages of gRPC.
+// reader reads the length-prefixed messages of one call.
 type reader struct {
-	codec         encoding.CodecV2
-	maxBytes      int
-	decompressing chan struct{} // a semaphore
+	*guard
+	ctx    context.Context
+	stream rawStream
+	turn   *time.Timer // ends the call's turn; nil: it has none
 }
 
-func newReader(codec encoding.CodecV2, maxBytes int) *reader {
-	return &reader{codec: codec, maxBytes: maxBytes, decompressing: make(chan struct{}, maxDecompressing)}
+// release says that the handler is finished with the latest message.
+func (r *reader) release() {
+	if r.turn != nil && r.turn.Stop() {
+		<-r.large
+	}
+	r.turn = nil
 }
 
 // headerBytes is the size of a message's header: a flag for compression, and the length.
@@ -41,8 +51,8 @@ const headerBytes = 5
 var errNotOneMessage = status.Error(codes.Internal, "this method takes exactly one request message")
 
 // readOnly reads the message of a call that must have exactly one.
-func (r *reader) readOnly(ctx context.Context, stream rawStream, m any) error {
-	data, compressed, err := r.receive(stream)
+func (r *reader) readOnly(m any) error {
+	data, compressed, err := r.receive()
 	if err == io.EOF {
 		return errNotOneMessage
 	}
@@ -50,9 +60,9 @@ func (r *reader) readOnly(ctx context.Context, stream rawStream, m any) error {
 		return err
 	}
 	defer data.Free()
-	switch err := stream.ReadMessageHeader(make([]byte, headerBytes)); err {
+	switch err := r.stream.ReadMessageHeader(make([]byte, headerBytes)); err {
 	case io.EOF:
-		return r.decode(ctx, stream, data, compressed, m)
+		return r.decode(data, compressed, m)
 	case nil:
 		return errNotOneMessage
 	default:
@@ -61,18 +71,19 @@ func (r *reader) readOnly(ctx context.Context, stream rawStream, m any) error {
 }
 
 // readNext reads the next message of a stream. It returns io.EOF after the last message.
-func (r *reader) readNext(ctx context.Context, stream rawStream, m any) error {
-	data, compressed, err := r.receive(stream)
+func (r *reader) readNext(m any) error {
+	r.release()
+	data, compressed, err := r.receive()
 	if err != nil {
 		return err
 	}
 	defer data.Free()
-	return r.decode(ctx, stream, data, compressed, m)
+	return r.decode(data, compressed, m)
 }
 
-func (r *reader) receive(stream rawStream) (data mem.BufferSlice, compressed bool, err error) {
+func (r *reader) receive() (data mem.BufferSlice, compressed bool, err error) {
 	header := make([]byte, headerBytes)
-	err = stream.ReadMessageHeader(header)
+	err = r.stream.ReadMessageHeader(header)
 	if err == io.EOF {
 		return nil, false, io.EOF
 	}
@@ -83,34 +94,45 @@ func (r *reader) receive(stream rawStream) (data mem.BufferSlice, compressed boo
 	if int64(length) > int64(r.maxBytes) {
 		return nil, false, r.tooLarge()
 	}
-	data, err = stream.Read(int(length))
+	data, err = r.stream.Read(int(length))
 	if err != nil {
 		return nil, false, receiveError(err)
 	}
 	return data, header[0] != 0, nil
 }
 
-func (r *reader) decode(ctx context.Context, stream rawStream, data mem.BufferSlice, compressed bool, m any) error {
+func (r *reader) decode(data mem.BufferSlice, compressed bool, m any) error {
 	if !compressed {
 		return r.unmarshal(data, m)
 	}
-	select {
-	case r.decompressing <- struct{}{}:
-		defer func() { <-r.decompressing }()
-	case <-ctx.Done():
-		return status.FromContextError(ctx.Err()).Err()
+	plain, err := r.decompress(data, min(largeBytes, r.maxBytes))
+	if err == nil && plain.Len() > largeBytes {
+		plain.Free()
+		plain, err = r.decompressLarge(data)
 	}
-	plain, err := r.decompress(stream.RecvCompress(), data)
 	defer plain.Free()
 	if err != nil {
 		return err
 	}
+	if plain.Len() > r.maxBytes {
+		return r.tooLarge()
+	}
 	return r.unmarshal(plain, m)
 }
 
-// decompress returns buffers that the caller must free, also after an error.
-func (r *reader) decompress(name string, data mem.BufferSlice) (mem.BufferSlice, error) {
-	compressor := encoding.GetCompressor(name)
+func (r *reader) decompressLarge(data mem.BufferSlice) (mem.BufferSlice, error) {
+	select {
+	case r.large <- struct{}{}:
+		r.turn = time.AfterFunc(maxTurn, func() { <-r.large })
+		return r.decompress(data, r.maxBytes)
+	case <-r.ctx.Done():
+		return nil, status.FromContextError(r.ctx.Err()).Err()
+	}
+}
+
+// decompress stops one byte after limit. The caller must free the buffers, also after an error.
+func (r *reader) decompress(data mem.BufferSlice, limit int) (mem.BufferSlice, error) {
+	compressor := encoding.GetCompressor(r.stream.RecvCompress())
 	if compressor == nil {
 		return nil, status.Error(codes.Internal, "the message is compressed, but grpc-encoding names no compression")
 	}
@@ -123,12 +145,9 @@ func (r *reader) decompress(name string, data mem.BufferSlice) (mem.BufferSlice,
 	if closer, ok := decompressed.(io.Closer); ok {
 		defer closer.Close()
 	}
-	plain, err := mem.ReadAll(io.LimitReader(decompressed, int64(r.maxBytes)+1), mem.DefaultBufferPool())
+	plain, err := mem.ReadAll(io.LimitReader(decompressed, int64(limit)+1), mem.DefaultBufferPool())
 	if err != nil {
 		return plain, status.Errorf(codes.Internal, "cannot decompress the message: %v", err)
-	}
-	if plain.Len() > r.maxBytes {
-		return plain, r.tooLarge()
 	}
 	return plain, nil
 }
