@@ -46,11 +46,15 @@ func (s *Store) Latest(digests []uint64) (latest uint64, ok bool) {
 	return latest, place >= 0
 }
 
-// noteAnnounced notes that the store includes what a member has announced.
+// noteAnnounced notes the digest that a member has announced, if the store has had the same digest.
+// A pull from the member is no proof of that digest: the member may have restarted in between, and
+// lost entries.
 func (s *Store) noteAnnounced(member membership.NodeID, digest uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.included[member] = memberDigests{digest, s.included[member].pulled}
+	if digest == s.Summary().Digest || s.journal.find(digest) >= 0 {
+		s.included[member] = memberDigests{digest, s.included[member].pulled}
+	}
 }
 
 // notePulled notes that the store includes what a member had when it was asked.

@@ -30,3 +30,21 @@ func TestAMemberIsAskedForWhatFollowsTheLastPull(t *testing.T) {
 		}
 	})
 }
+
+// A member announces a change, and restarts without it before it is asked. The store must not tell
+// other members that it includes the change: they would never send it.
+func TestAChangeThatOneMemberHasLostComesFromAnother(t *testing.T) {
+	play(t, func(t *testing.T, p *pulling) {
+		complete := storeWith(t, "writer", "first", "second")
+		restarted := storeWith(t, "writer", "first")
+		p.join("restarted", complete.Summary(), from(restarted))
+		p.join("complete", complete.Summary(), func(context.Context) ([]Entry, uint64, error) {
+			latest, _ := complete.Latest(append(p.store.Included(), p.store.Summary().Digest))
+			entries, digest, _ := complete.Since(latest)
+			return entries, digest, nil
+		})
+		if p.store.Summary() != complete.Summary() {
+			t.Errorf("the store has %+v, want %+v", p.store.Summary(), complete.Summary())
+		}
+	})
+}

@@ -130,9 +130,8 @@ func (p *puller) differing(members []membership.Member) (differ []membership.Mem
 	present := map[membership.NodeID]bool{}
 	for _, m := range members {
 		present[m.ID] = true
-		if p.includes(m) {
-			p.store.noteAnnounced(m.ID, m.Rules.Digest)
-		} else {
+		p.store.noteAnnounced(m.ID, m.Rules.Digest)
+		if !p.includes(m) {
 			differ = append(differ, m)
 		}
 	}
