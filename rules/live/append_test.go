@@ -203,3 +203,21 @@ func FuzzScreen(f *testing.F) {
 		}
 	})
 }
+
+func TestEntriesFromBeforeTheLoadAreWrittenWithTheNextChange(t *testing.T) {
+	dir := t.TempDir()
+	first, _ := keptIn(t, dir)
+	if _, _, err := first.Merge(withClients(100)); err != nil {
+		t.Fatal(err)
+	}
+	s := NewStore("b")
+	put(t, s, client("early"), limits(1))
+	if _, err := s.keepIn(dir); err != nil {
+		t.Fatal(err)
+	}
+	put(t, s, client("next"), limits(1))
+	digest, _ := readAsReleased(t, dir)
+	if digest != s.Summary().Digest {
+		t.Errorf("the file has digest %x, want %x", digest, s.Summary().Digest)
+	}
+}

@@ -41,6 +41,8 @@ type storeFile struct {
 	store   *Store
 	file    *keptfile.Growing
 	written volume // in the file, superseded entries included
+
+	incomplete bool // the store had entries before it loaded the file
 }
 
 // load returns the entries of the file.
@@ -57,7 +59,7 @@ func (f *storeFile) load() (entries []Entry, warnings []string, err error) {
 func (f *storeFile) save(changed []Entry) error {
 	more := volumeOf(changed)
 	grown := volume{f.written.entries + more.entries, f.written.bytes + more.bytes}
-	if f.worthAppending(more, grown) && f.supersede(changed) {
+	if !f.incomplete && f.worthAppending(more, grown) && f.supersede(changed) {
 		err := f.file.Append(encodeMore(changed))
 		if !errors.Is(err, keptfile.ErrCannotAppend) {
 			f.written = grown
@@ -65,12 +67,12 @@ func (f *storeFile) save(changed []Entry) error {
 		}
 	}
 	all := f.store.all(changed)
-	f.written = volumeOf(all)
+	f.written, f.incomplete = volumeOf(all), false
 	return f.file.Save(encode(all))
 }
 
 // worthAppending is false if the file would be twice as large as needed. It is also false for a large
-// change, because the change after it would have to write it a second time.
+// change, because each addition is written again with the next one.
 func (f *storeFile) worthAppending(more, grown volume) bool {
 	entries := len(f.store.entries)
 	needed := f.store.bytes + entries*entryOverhead

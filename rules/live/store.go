@@ -64,12 +64,13 @@ func (s *Store) keepIn(dir string) (warnings []string, err error) {
 	if err != nil {
 		return warnings, err
 	}
-	_, more, err := s.Merge(entries)
+	merged, more, err := s.Merge(entries)
 	if err != nil {
 		return warnings, fmt.Errorf("%s: %w", FileIn(dir).Path(), err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	f.incomplete = merged < len(s.entries)
 	s.keep = f.save
 	return append(warnings, more...), nil
 }
