@@ -3,6 +3,7 @@ package keptfile
 import (
 	"bytes"
 	"crypto/sha256"
+	"encoding"
 	"errors"
 	"hash"
 	"io/fs"
@@ -13,19 +14,19 @@ import (
 // minGrowing is the size from which appending is worth a spare copy.
 const minGrowing = 16 << 10
 
-// ErrCannotAppend means that Append has changed nothing, and that the content has to be saved whole.
+// ErrCannotAppend means that Append has not changed the content, which has to be saved whole.
 var ErrCannotAppend = errors.New("the file has to be written whole")
 
 // Growing is a File whose content can be extended at a cost that does not depend on its size. It is
 // not safe for concurrent use.
 //
-// Like Save, Append never touches the current file: it prepares a complete new file, and renames it.
-// But it makes the new file out of the one before, which lacks only the last two additions. It writes
-// those and a new checksum. So the files on disk are always the ones that Save would have left, and
-// any reader of a File reads them.
+// Like Save, Append never writes to the current file: it prepares a complete new file and renames it
+// into place. It makes the new file out of the previous file, which lacks only the last addition and
+// the new one, by writing these two and a new checksum. A successful Append leaves the same files as
+// Save would, so [File.Load] reads them. After a crash or an error the previous file may be missing.
 //
-// After a Save or Load the one before may have any content, so these leave a spare copy for the first
-// Append.
+// After a Save or Load the previous file may have any content, so both write a spare copy of the
+// current file for the first Append.
 type Growing struct {
 	file    File
 	trailer []byte // ends the content; additions go in front of it
@@ -104,7 +105,7 @@ func (g *Growing) Append(more []byte) error {
 		return ErrCannotAppend
 	}
 	sum.Write(more)
-	whole, err := sum.(hash.Cloner).Clone()
+	whole, err := cloneSum(sum)
 	if err != nil {
 		return ErrCannotAppend
 	}
@@ -119,6 +120,17 @@ func (g *Growing) Append(more []byte) error {
 	g.spare = spare{g.file.Path() + beforeSuffix, g.current, slices.Clone(more)}
 	g.sum, g.current = sum, info
 	return nil
+}
+
+// cloneSum copies the state of a SHA-256 hash. It does not use hash.Cloner, which a program built
+// with GOFIPS140=v1.0.0 lacks.
+func cloneSum(sum hash.Hash) (hash.Hash, error) {
+	state, err := sum.(encoding.BinaryMarshaler).MarshalBinary()
+	if err != nil {
+		return nil, err
+	}
+	clone := sha256.New()
+	return clone, clone.(encoding.BinaryUnmarshaler).UnmarshalBinary(state)
 }
 
 // extendSpare turns the spare into the new file.

@@ -4,7 +4,7 @@ package keptfile
 
 import "os"
 
-// Without flock, two processes cannot share a directory.
+// Without flock, nothing keeps Append from changing a file that another process is reading.
 
 func lockToRead(*os.File) {}
 
