@@ -11,8 +11,8 @@ const (
 	// learnAhead is how many rules of one change the table learns before a check needs them. A table
 	// forgets rules that no counter uses when it has many more.
 	learnAhead = 10_000
-	// maxForgotten is after how many replaced rules the metrics drop all the rules that they have
-	// cached. A check that runs during a change may cache a replaced rule again.
+	// maxForgotten is the number of replaced rules after which the metrics drop their whole cache of
+	// rules. That bounds a leak: a check that runs during a change may cache a replaced rule again.
 	maxForgotten = 50_000
 )
 
@@ -25,8 +25,8 @@ type preparer struct {
 	forgotten int           // rules, since the metrics last dropped all
 }
 
-// prepare has the table learn new rules before another node asks by them, which spares that node
-// to send them, and starts their metrics.
+// prepare adds new rules to the table, so that other nodes need not send them with a check, and
+// starts their metrics.
 func (p *preparer) prepare(set *rules.Set) {
 	var old, added, addedByClients []*limit.Rule
 	for name := range rules.Changed(p.set, set) {
