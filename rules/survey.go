@@ -12,7 +12,7 @@ const (
 	maxYAMLDepth    = 32      // of a rule file in YAML
 	maxTreeDepth    = 300     // of JSON and of domains, each of whose levels takes two
 	maxEntityValues = 100_000 // of a tier or client: twice what MaxRules rules with all fields have
-	maxDomainValues = 1 << 20
+	maxDomainValues = 1_500_000
 	maxDomainBytes  = 12 << 20 // as canonical JSON; nodes exchange entities of up to 16 MiB
 )
 
