@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/internal/address"
+	"github.com/ringlimit/ringlimit/internal/textfile"
 	"github.com/ringlimit/ringlimit/internal/trust"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -107,7 +108,7 @@ func (a *App) read() (err error) {
 		}
 	}
 	for _, name := range a.SecretFiles {
-		data, err := os.ReadFile(name)
+		data, err := textfile.ReadFile(name, maxSecretBytes)
 		if err != nil {
 			return fmt.Errorf("secret_file: %w", err)
 		}
@@ -116,7 +117,7 @@ func (a *App) read() (err error) {
 	if a.adminToken, err = readToken("admin_token_file", a.AdminTokenFile); err != nil || a.Rules == "" {
 		return err
 	}
-	data, err := os.ReadFile(a.Rules)
+	data, err := textfile.ReadFile(a.Rules, rules.MaxFileBytes)
 	if err != nil {
 		return fmt.Errorf("rules: %w", err)
 	}

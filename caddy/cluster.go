@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"strings"
 	"time"
 
@@ -89,7 +88,7 @@ func (c *Cluster) read() (key clientKey, err error) {
 	key.settings = string(settings)
 	files := cmp.Or(c.TLS, new(TLS))
 	read := func(setting, name string) string {
-		text, readErr := readText(setting, name)
+		text, readErr := readText(setting, name, maxPEMBytes)
 		err = errors.Join(err, readErr)
 		return text
 	}
@@ -114,12 +113,18 @@ func (k *clientKey) tls() (*tls.Config, error) {
 	return cfg, err
 }
 
+// The size limits of files, which are those of the ringlimit command.
+const (
+	maxSecretBytes = 4096    // of a secret or a token
+	maxPEMBytes    = 1 << 20 // of certificates or a key
+)
+
 // readText returns the text of the file that a setting names, or "" if it names none.
-func readText(setting, name string) (string, error) {
+func readText(setting, name string, limit int) (string, error) {
 	if name == "" {
 		return "", nil
 	}
-	data, err := os.ReadFile(name)
+	data, err := textfile.ReadFile(name, limit)
 	if err == nil {
 		data, err = textfile.Decode(data)
 	}
@@ -138,7 +143,7 @@ const minToken = 16
 
 // readToken is readText for a file with one token.
 func readToken(setting, name string) (string, error) {
-	token, err := readText(setting, name)
+	token, err := readText(setting, name, maxSecretBytes)
 	if token != "" && (len(token) < minToken || strings.ContainsFunc(token, func(c rune) bool { return c <= ' ' || c > '~' })) {
 		return "", fmt.Errorf("%s: %s must have one token and nothing else: at least %d printable ASCII characters without spaces", setting, name, minToken)
 	}
