@@ -13,10 +13,11 @@ import (
 	"github.com/ringlimit/ringlimit/internal/textfile"
 )
 
-// Versions up to 0.2.0 read rule files with goccy/go-yaml, which accepts some text that is not
-// valid YAML, such as {limit:5} for {limit: 5}. Those files have to keep working, so a small
-// file that we refuse gets a second chance with that library. The library is too slow for large
-// files, and these limits keep it from becoming expensive.
+// Versions up to 0.2.0 read rule files with goccy/go-yaml. It accepts some text that is not valid
+// YAML, such as {limit:5} for {limit: 5}, and departs from the standard in some valid text, such as
+// strings of several lines. Those files have to keep their meaning, so the library goes first. It
+// is too slow for large files, and these limits keep it from becoming expensive. Our own scanner
+// reads the files that are too large for the library, and explains the files that have mistakes.
 const (
 	maxLenientBytes  = 4 << 20
 	maxLenientValues = 300_000 // as syntax.MaxValues estimates them

@@ -26,31 +26,28 @@ func Parse(file string, data []byte) (*Set, error) {
 	if errors.Is(err, errDomainFile) {
 		return ParseDomains([]File{{file, data}}, false)
 	}
-	if !doc.json && found.entries[DomainEntity] > 0 && !isOverLimit(err) {
-		// Metadata may have any keys, so no error tells us that the library reads {a:b} as {a: b}.
-		if set := parseWithLibrary(file, r.source.text, found); set != nil {
+	if !doc.json && !isOverLimit(err) {
+		set := parseWithLibrary(file, r.source.text, found)
+		if set != nil {
 			return set, nil
 		}
 	}
 	r.json = doc.json
 	if err != nil {
 		r.reportScan(err)
-	} else if set := r.readFile(doc); set != nil {
-		return set, nil
-	}
-	if doc.json || isOverLimit(err) || r.gaveUp() {
 		return nil, r.err()
 	}
-	if set := parseWithLibrary(file, r.source.text, found); set != nil {
+	set := r.readFile(doc)
+	if set != nil {
 		return set, nil
 	}
-	if err == nil {
+	if !doc.json && !r.gaveUp() {
 		r.reportNearJSON()
 	}
 	return nil, r.err()
 }
 
-// parseWithLibrary returns the rules of a file that we refuse but a YAML library reads, or nil.
+// parseWithLibrary returns the rules of a small YAML file as version 0.2.0 read them, or nil.
 func parseWithLibrary(file string, text []byte, found *survey) *Set {
 	if found.entries[ClientEntity] > maxLenientKeys {
 		return nil
