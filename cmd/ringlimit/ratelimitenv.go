@@ -170,6 +170,7 @@ func (v *variables) answers() envoyfront.Config {
 		Stats:     stats.New(v.ratio("NEAR_LIMIT_RATIO", stats.DefaultNear)),
 
 		CalendarMonth:  v.is("USE_CALENDAR_MONTH_RATE_LIMIT", false),
+		QuotaGroups:    v.is("RINGLIMIT_QUOTA_GROUPS", false),
 		PerUnitHeaders: v.is("LIMIT_PER_UNIT_HEADERS_ENABLED", false),
 	}
 	cfg.Stats.SanitizeDots = v.is("SANITIZE_DESCRIPTOR_METRIC_DOTS", false)

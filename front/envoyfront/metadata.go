@@ -29,7 +29,8 @@ func metadataOf(in *rls.RateLimitRequest, req *descriptor.Request, resp *descrip
 	if len(passed) > 0 {
 		all["metadata"] = passed
 	}
-	if backends := passedBackends(req, resp); len(backends) > 0 {
+	backends := passedBackends(req, resp)
+	if len(backends) > 0 {
 		all["passedBackends"] = backends
 	}
 	made, _ := structpb.NewStruct(all) // no error: all values are those of JSON
@@ -40,9 +41,9 @@ func metadataOf(in *rls.RateLimitRequest, req *descriptor.Request, resp *descrip
 func available(s *descriptor.Status) bool { return !s.Over() && !s.Exhausted }
 
 // passedBackends lists the models that have quota left, so that a gateway can route the request to one of them.
-// It is empty for a request without quotas.
+// It is empty for a request without quota groups.
 func passedBackends(req *descriptor.Request, resp *descriptor.Response) (backends []any) {
-	if !slices.ContainsFunc(resp.Statuses, func(s descriptor.Status) bool { return s.Quota }) {
+	if !req.QuotaGroups || !slices.ContainsFunc(resp.Statuses, func(s descriptor.Status) bool { return s.Quota }) {
 		return nil
 	}
 	skip := map[descriptor.Model]bool{{}: true}

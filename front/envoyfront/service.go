@@ -63,6 +63,7 @@ type Config struct {
 	Uncharged bool
 
 	CalendarMonth  bool     // see descriptor.Request
+	QuotaGroups    bool     // see descriptor.Request; also adds passedBackends to the metadata
 	RequestHeaders *Headers // for Envoy to add to the request that it forwards; nil: none
 	PerUnitHeaders bool     // add response headers for each unit of time, such as RateLimit-Remaining-Minutes
 
@@ -158,7 +159,8 @@ func (s *Service) warn(message, key, value string) {
 func (s *Service) request(in *rls.RateLimitRequest) *descriptor.Request {
 	req := &descriptor.Request{
 		Domain: in.Domain, Descriptors: make([]descriptor.Descriptor, len(in.Descriptors)),
-		Shadow: s.cfg.Shadow, Quota: s.cfg.Quota, Overdraft: s.cfg.Overdraft, CalendarMonth: s.cfg.CalendarMonth,
+		Shadow: s.cfg.Shadow, Quota: s.cfg.Quota, Overdraft: s.cfg.Overdraft,
+		CalendarMonth: s.cfg.CalendarMonth, QuotaGroups: s.cfg.QuotaGroups,
 	}
 	for i, from := range in.Descriptors {
 		d := &req.Descriptors[i]

@@ -253,7 +253,7 @@ func TestPrometheus(t *testing.T) {
 
 // The quotas of one model apply together, and a request passes while one model has room in all of them.
 func TestQuotaGroups(t *testing.T) {
-	s := service(t, Config{Metadata: true})
+	s := service(t, Config{Metadata: true, QuotaGroups: true})
 	const a, b = "backend_name=a; backend_name=a,tenant=t", "backend_name=b; backend_name=b,tenant=t"
 	for _, step := range []struct{ descriptors, want string }{
 		{a, "OK [map[backend_name:a model_name_override:]]"},
@@ -267,6 +267,21 @@ func TestQuotaGroups(t *testing.T) {
 		}
 		if got := fmt.Sprint(resp.OverallCode, resp.DynamicMetadata.AsMap()["passedBackends"]); got != step.want {
 			t.Errorf("%s: got %s, want %s", step.descriptors, got, step.want)
+		}
+	}
+}
+
+// By default a request passes while any of its quotas has room, as in Envoy's service.
+func TestQuotasAreNotGroupedByDefault(t *testing.T) {
+	s := service(t, Config{Metadata: true})
+	for call := range 2 { // the first uses up the tenant's quota
+		resp, err := s.ShouldRateLimit(t.Context(), request(t, "backend_name=a; backend_name=a,tenant=t"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := fmt.Sprint(resp.OverallCode, resp.DynamicMetadata.AsMap()["passedBackends"])
+		if got != "OK <nil>" {
+			t.Errorf("call %d: got %s, want OK without passedBackends", call, got)
 		}
 	}
 }

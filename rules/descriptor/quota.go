@@ -37,7 +37,7 @@ func (q *decision) joinGroup(i int) {
 	d := &q.req.Descriptors[i]
 	model := d.Model()
 	k := slices.IndexFunc(q.groups, func(g quotaGroup) bool {
-		return g.model == model && (model != Model{} || slices.Equal(g.pairs, d.Pairs))
+		return q.req.QuotaGroups && g.model == model && (model != Model{} || slices.Equal(g.pairs, d.Pairs))
 	})
 	if k < 0 {
 		k = len(q.groups)

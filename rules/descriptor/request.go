@@ -19,6 +19,9 @@ type Request struct {
 	// CalendarMonth makes a fixed window of one month end on the first of the next month, 00:00 UTC.
 	// Otherwise a month has 30 days.
 	CalendarMonth bool
+
+	// QuotaGroups makes the quotas of one model apply together. Otherwise each quota is a group by itself.
+	QuotaGroups bool
 }
 
 // Descriptor names a limit and a counter.
@@ -69,7 +72,7 @@ type Status struct {
 	Charged bool // the hits were taken, or are held
 	Quota   bool // it refuses the request only if all quota groups are exhausted
 
-	Exhausted bool // a quota of its group, which is the quotas of one model, has no room
+	Exhausted bool // a quota of its group has no room; see Request.QuotaGroups
 	Replaced  bool // it has matched a limit that another limit of the request replaces
 
 	counter counterName
