@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -17,32 +16,10 @@ func commandLine(argv []string, env lookup) []string {
 	switch filepath.Base(argv[0]) {
 	case "ratelimit": // as the manifests of Envoy's service call it
 		return append([]string{"ratelimit"}, argv[1:]...)
-	case "ringlimit-entrypoint":
+	case entryPoint:
 		return containerCommand(argv[1:], env)
 	}
 	return argv[1:]
-}
-
-// containerCommand is the entry point of the image. The image runs `ringlimit serve` by default, but a manifest
-// for Envoy's service has no command either, so the environment has to tell the two apart.
-func containerCommand(args []string, env lookup) []string {
-	switch {
-	case len(args) > 0 && slices.Contains([]string{"ringlimit", "ratelimit"}, filepath.Base(args[0])):
-		return commandLine(args, env)
-	case configuresEnvoyService(env):
-		return append([]string{"ratelimit"}, args...)
-	case len(args) == 0:
-		return []string{"serve"}
-	}
-	return args
-}
-
-// configuresEnvoyService reports whether the environment says where Envoy's service finds its limits. Without
-// such a variable that service limits nothing.
-func configuresEnvoyService(env lookup) bool {
-	v := &variables{env: env}
-	runtime := v.text("RUNTIME_ROOT", "") + v.text("RUNTIME_SUBDIRECTORY", "") + v.text("RUNTIME_APPDIRECTORY", "")
-	return runtime != "" || strings.EqualFold(v.text("CONFIG_TYPE", ""), "GRPC_XDS_SOTW")
 }
 
 // serviceArguments reads the arguments of the command ratelimit. Envoy's service reads none and so accepts any;

@@ -1,6 +1,7 @@
 // Command ringlimit runs the nodes of a rate-limiting cluster, and sends requests to them.
 //
 //	main.go              from arguments to exit code
+//	entrypoint.go        chooses what a container runs
 //	serve.go, dev.go     runs one node, or a whole cluster in one process
 //	ratelimit*.go        runs one node in the place of Envoy's rate limit service
 //	settings.go, load.go reads the settings: flags, environment, file, defaults
@@ -31,6 +32,12 @@ var errInterrupted = errors.New("interrupted")
 // process runs the command and returns its exit code. The first SIGINT or SIGTERM stops it
 // properly, the second one at once.
 func process() int {
+	other := otherProgram(os.Args)
+	if other != "" {
+		err := syscall.Exec(other, os.Args[1:], os.Environ()) // returns only if it fails
+		fmt.Fprintf(os.Stderr, "ringlimit: cannot run %s: %v\n", other, err)
+		return exitError
+	}
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
 	signals := make(chan os.Signal, 2) // room for both, however fast they come

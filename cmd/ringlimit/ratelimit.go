@@ -64,6 +64,7 @@ settings of serve can be given as variables, too. See docs/envoy.md.`,
 			if from["rules"] != runtimeOrigin { // RINGLIMIT_RULES names exactly what to read
 				s.folder.namesakes, s.folder.awaited = false, false
 			}
+			ruleSource{name: s.rules, folder: s.folder}.skipBadNamesakes(log)
 			return c.serveNode(cmd.Context(), s, from, log, func(ctx context.Context, i *instance, up func(*ringlimit.Node, *listeners)) error {
 				i.audit = audit.With("node", i.name)
 				return in.run(ctx, i, up)
@@ -100,7 +101,7 @@ type standIn struct {
 func (s *standIn) run(ctx context.Context, i *instance, up func(*ringlimit.Node, *listeners)) error {
 	i.pollRules = 250 * time.Millisecond // the service takes changes at once
 	if i.file != nil && i.settings.folder.awaited {
-		i.log.Warn("the directory of limits does not exist; it is read once it does", "directory", i.settings.rules)
+		i.log.Error("the directory of limits does not exist; until it does, every request passes unless other replicas have limits", "directory", i.settings.rules)
 	}
 	if err := prepareCluster(i, s.service); err != nil {
 		return err

@@ -24,10 +24,40 @@ func TestCommandLine(t *testing.T) {
 		{"/bin/ringlimit-entrypoint /bin/ringlimit members", "RUNTIME_ROOT=/data", "members"},
 		{"/bin/ringlimit-entrypoint /bin/ratelimit", "", "ratelimit"},
 		{"/bin/ringlimit-entrypoint", "RUNTIME_SUBDIRECTORY=ratelimit", "ratelimit"},
+		{"/bin/ringlimit-entrypoint", "RUNTIME_WATCH_ROOT=false", "ratelimit"},
+		{"/bin/ringlimit-entrypoint", "RUNTIME_ROOT=/data RINGLIMIT_RULES=/rules.yaml", "serve"},
+		{"/bin/ringlimit-entrypoint", "RUNTIME_ROOT=/data RINGLIMIT_CONFIG=/ringlimit.yaml", "serve"},
 		{"/bin/ringlimit-entrypoint --x=y", "CONFIG_TYPE=GRPC_XDS_SOTW", "ratelimit --x=y"},
 	} {
-		if got := strings.Join(commandLine(strings.Fields(c.argv), environment(c.variable)), " "); got != c.want {
+		if got := strings.Join(commandLine(strings.Fields(c.argv), environment(strings.Fields(c.variable)...)), " "); got != c.want {
 			t.Errorf("%s %s: got %q, want %q", c.variable, c.argv, got, c.want)
+		}
+	}
+}
+
+func TestEntryPointRunsOtherPrograms(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("PATH", dir)
+	wrapper := filepath.Join(dir, "wrapper")
+	for _, path := range []string{wrapper, filepath.Join(dir, "ringlimit")} {
+		if err := os.WriteFile(path, nil, 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range []struct {
+		argv []string
+		want string
+	}{
+		{[]string{entryPoint, "wrapper", "ringlimit", "serve"}, wrapper},
+		{[]string{entryPoint, wrapper}, wrapper},
+		{[]string{entryPoint, "ringlimit", "serve"}, ""},
+		{[]string{entryPoint, "version"}, ""},
+		{[]string{entryPoint}, ""},
+		{[]string{"ringlimit", "wrapper"}, ""},
+	} {
+		got := otherProgram(c.argv)
+		if got != c.want {
+			t.Errorf("%q: got %q, want %q", c.argv, got, c.want)
 		}
 	}
 }
@@ -117,6 +147,37 @@ func TestRatelimitStartsWhereTheServiceDoes(t *testing.T) {
 	}
 	awaitPage(t, at.Admin+"/metrics", "ratelimit_service_config_load_error [1-9]")
 	expectCalls(t, at, "429")
+}
+
+func TestRatelimitStartsBesideABackupOfItsFolder(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	for _, dir := range []string{"/limits/config", "/limits/config.bak"} {
+		if err := os.MkdirAll(root+dir, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		writeFile(t, root+dir+"/web.yaml", oneAYear)
+	}
+	expectCalls(t, replica(t, "RUNTIME_ROOT="+root, "RUNTIME_SUBDIRECTORY=limits"), "200", "429")
+}
+
+func TestLostFolderIsAnErrorBesideOtherFiles(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "config")
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, dir+".yaml", "domain: other")
+	writeFile(t, dir+"/web.yaml", oneAYear)
+	source := ruleSource{name: dir, folder: &folderOptions{namesakes: true, awaited: true}}
+	if _, err := source.load(); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.RemoveAll(dir); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := source.load(); err == nil {
+		t.Error("a lost volume removes its limits")
+	}
 }
 
 func TestFolderOfDanglingLinksIsAnError(t *testing.T) {

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,12 +13,15 @@ import (
 // turns each path into a name with dots, and takes all names that begin with "config.". So config.yaml counts as
 // well as config/shop.yaml, and neither has to exist.
 //
-// Once there have been files, it is an error if all are gone, so that a lost volume removes no limits.
+// It is an error if the directory or everything disappears, so that a lost volume removes no limits.
 func (s ruleSource) addRuntime(list *listing) error {
 	var paths []string
 	_, missing := os.Stat(s.name)
 	if !errors.Is(missing, fs.ErrNotExist) {
+		s.folder.existed = true
 		paths = append(paths, s.name)
+	} else if s.folder.existed {
+		return missing
 	}
 	if s.folder.namesakes {
 		paths = append(paths, namesakes(s.name)...)
@@ -35,6 +39,27 @@ func (s ruleSource) addRuntime(list *listing) error {
 		}
 	}
 	return nil
+}
+
+// skipBadNamesakes restricts the source to its directory if the directory has valid limits by itself, but not
+// together with what lies beside it. So a backup such as config.bak does not keep a replica from starting.
+func (s ruleSource) skipBadNamesakes(log *slog.Logger) {
+	beside := namesakes(s.name)
+	if !s.folder.namesakes || len(beside) == 0 {
+		return
+	}
+	_, problem := s.load()
+	if problem == nil {
+		return
+	}
+	directory := ruleSource{name: s.name, folder: &folderOptions{merge: s.folder.merge, dotFiles: s.folder.dotFiles}}
+	set, err := directory.load()
+	if err != nil || set.Empty() {
+		return
+	}
+	s.folder.namesakes = false
+	log.Error("the files beside the directory of limits cannot be used, and are ignored until a restart",
+		"files", strings.Join(beside, ","), "problem", problems(problem)[0])
 }
 
 // namesakes returns the paths that consist of this one, a dot and more, in sorted order.

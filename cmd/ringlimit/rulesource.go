@@ -24,7 +24,8 @@ type folderOptions struct {
 
 	// These are for the runtime directory of Envoy's service; see addRuntime.
 	namesakes bool // config.yaml and the like are read beside the directory config
-	awaited   bool // the directory has never been there, which is no error
+	awaited   bool // neither the directory nor a namesake has been there, which is no error
+	existed   bool // the directory itself has been there
 }
 
 // Bounds on a folder, which may be the wrong one, or have a link to itself.
