@@ -62,6 +62,7 @@ type Rules struct {
 // New makes Rules that have none yet; see Load, Begin and Run.
 func New(cfg Config) *Rules {
 	store := NewStore(cfg.Node)
+	store.peers = cfg.Peers
 	store.rules.Store(cfg.Empty) // what comes later has its options
 	r := &Rules{
 		cfg: cfg, store: store,

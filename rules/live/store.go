@@ -15,6 +15,8 @@ import (
 
 // Store is one node's copy of the cluster's rules. It is safe for concurrent use.
 type Store struct {
+	peers Peers // that have to read what is written; nil if there is no cluster
+
 	node    string
 	keep    func(changed []Entry) error // nil: there is no data directory
 	rules   atomic.Pointer[rules.Set]

@@ -114,6 +114,9 @@ func (s *Store) write(changes map[rules.EntityName][]byte) ([]Entry, error) {
 		if err := e.Check(); err != nil {
 			return nil, err
 		}
+		if err := checkReadable(s.peers, e); err != nil {
+			return nil, err
+		}
 		written = append(written, e)
 	}
 	if version.Count > maxCount || !s.fits(written, s.room.half()) {
