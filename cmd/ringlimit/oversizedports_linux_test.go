@@ -51,6 +51,7 @@ func TestPortsRefuseOversizedInput(t *testing.T) {
 		{"http attributes", "serve", "at most 32", httpPort.post("/v1/checks", "", `{"checks":[{"key":"k","attributes":{`+manyAttributes(300_000)+"}}]}")},
 		{"http nesting", "serve", "^400.*max depth", httpPort.post("/v1/checks", "", `{"checks":[`+strings.Repeat("[", 3*mib))},
 		{"admin body", "serve", "^413.*1048576 bytes", adminPort.postSpaces("/v1/limits/free", 10*mib)},
+		{"admin domain", "serve", "^413.*12582912 bytes", adminPort.postSpaces("/v1/domains/edge", 120*mib)},
 		{"json body", "ratelimit", "^400.*1048576 bytes", httpPort.postSpaces("/json", 10*mib)},
 		{"json descriptors", "ratelimit", "^400.*descriptors.*at most 192", httpPort.post("/json", "", `{"descriptors":[`+strings.Repeat("{},", 340_000)+"{}]}")},
 		{"json entries", "ratelimit", "^400.*entries.*at most 32768", httpPort.post("/json", "", `{"descriptors":[{"entries":[`+strings.Repeat("{},", 340_000)+"{}]}]}")},

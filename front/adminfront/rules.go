@@ -158,7 +158,7 @@ func (s *server) put(w http.ResponseWriter, r *http.Request, e Entity) {
 	write, err := s.readWrite(r, e)
 	var body []byte
 	if err == nil {
-		body, err = readBody(w, r)
+		body, err = readBody(w, r, maxBodyOf(e.Kind))
 	}
 	var now Document
 	var created bool
@@ -217,21 +217,31 @@ func (s *server) refuseWrite(w http.ResponseWriter, r *http.Request, e Entity, e
 	refuse(w, err)
 }
 
-// maxBody is the size of the largest body of a PUT, as much as one tier or client may have.
-const maxBody = 1 << 20
+// The largest bodies of a PUT are as large as the entities may be.
+const (
+	maxBody       = 1 << 20
+	maxDomainBody = 12 << 20
+)
+
+func maxBodyOf(kind Kind) int64 {
+	if kind == Domain {
+		return maxDomainBody
+	}
+	return maxBody
+}
 
 // readBody reads the whole body of a PUT.
-func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+func readBody(w http.ResponseWriter, r *http.Request, maxBytes int64) ([]byte, error) {
 	if err := checkContentType(r.Header); err != nil {
 		return nil, err
 	}
-	if r.ContentLength > maxBody {
+	if r.ContentLength > maxBytes {
 		w.Header().Set("Connection", "close") // otherwise the server would wait for the body before it responds
-		return nil, tooLarge()
+		return nil, tooLarge(maxBytes)
 	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBytes))
 	if _, over := errors.AsType[*http.MaxBytesError](err); over {
-		return nil, tooLarge()
+		return nil, tooLarge(maxBytes)
 	}
 	if err != nil {
 		return nil, &limit.InputError{Field: "body", Problem: "ended before its time"}
@@ -242,8 +252,8 @@ func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	return body, nil
 }
 
-func tooLarge() error {
-	return front.NewProblem(http.StatusRequestEntityTooLarge, "body", fmt.Sprintf("body: is too large; at most %d bytes are allowed", maxBody))
+func tooLarge(maxBytes int64) error {
+	return front.NewProblem(http.StatusRequestEntityTooLarge, "body", fmt.Sprintf("body: is too large; at most %d bytes are allowed", maxBytes))
 }
 
 // checkContentType requires the media type application/json. A page of another site cannot send

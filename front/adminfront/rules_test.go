@@ -154,6 +154,7 @@ func TestRefusedWrites(t *testing.T) {
 		want                     string
 	}{
 		{"too large", "PUT", "/v1/limits/a", strings.Repeat(" ", maxBody+1), nil, 413, `"field":"body"`},
+		{"too large a domain", "PUT", "/v1/domains/a", strings.Repeat(" ", maxDomainBody+1), nil, 413, "12582912 bytes"},
 		{"no type", "PUT", "/v1/limits/a", "{}", []string{"Content-Type: "}, 415, `"field":"Content-Type"`},
 		{"a form's type", "PUT", "/v1/limits/a", "{}", []string{"Content-Type: text/plain"}, 415, `"field":"Content-Type"`},
 		{"another charset", "PUT", "/v1/limits/a", "{}", []string{"Content-Type: application/json; charset=latin1"}, 415, `"field":"Content-Type"`},
