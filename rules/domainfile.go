@@ -116,6 +116,10 @@ func (r *reader) decodeYAML(text []byte) *yaml.Node {
 		r.reportScan(scanErr)
 		return nil
 	}
+	if hasOtherLineEnds(text) && syntax.MaxValues(text) > maxDomainValues {
+		r.report(position{}, "", "may have more than %d keys and values; save the file with Unix or Windows line ends", maxDomainValues)
+		return nil
+	}
 	var first, second yaml.Node
 	documents := yaml.NewDecoder(bytes.NewReader(text))
 	err := documents.Decode(&first)
@@ -134,6 +138,12 @@ func (r *reader) decodeYAML(text []byte) *yaml.Node {
 		r.warn(position{second.Line, second.Column}, "", "is a second document, which limits nothing; give each domain a file")
 	}
 	return first.Content[0]
+}
+
+// hasOtherLineEnds reports whether the library ends a line where our scanner does not. The library may
+// then find values that the scanner took for a comment, and did not count.
+func hasOtherLineEnds(text []byte) bool {
+	return bytes.ContainsAny(text, "\u0085\u2028\u2029") || bytes.Count(text, []byte("\r")) > bytes.Count(text, []byte("\r\n"))
 }
 
 // scalarKinds are the kinds of YAML's tags. All other scalars are text.

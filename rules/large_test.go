@@ -88,6 +88,8 @@ func TestRefusalsAreCheap(t *testing.T) {
 		{"tiny values outside", "other: [" + tiny + "]", "has more than 100000 keys and values"},
 		{"tiny values in a domain", "domain: a\ndescriptors: [" + tiny + "]", "has more than 1500000 keys and values"},
 		{"tiny values in a JSON domain", `{"domain":"a","descriptors":[` + tiny + "1]}", "has more than 1500000 keys and values"},
+		{"tiny values after a Unicode line end", "domain: a\n#\u2028descriptors: [" + tiny + "]", "more than 1500000 keys and values"},
+		{"tiny values after a carriage return", "domain: a\n#\rdescriptors: [" + tiny + "]", "carriage return"},
 		{"tiny values after a complex key", "domain: a\n? b\n: [" + tiny + "]", "has a complex key"},
 		{"too many clients", string(clientFiles["block"](MaxClients + 1)), "is one too many"},
 		{"nesting", "tiers: " + strings.Repeat("[", 1<<20), "levels deep"},

@@ -9,10 +9,13 @@ func ScanYAML(data []byte, maxDepth int, visit Visitor) error {
 	s := &scanner{locator: newLocator(data), maxDepth: maxDepth, visit: visit}
 	s.startLine(0)
 	err := s.documents()
-	if err == nil {
+	switch {
+	case err != nil:
+		return s.blame(err)
+	case s.refusal != nil:
 		return s.refusal
 	}
-	return s.blame(err)
+	return s.badComment
 }
 
 // scanner is a recursive descent parser of YAML.
@@ -25,6 +28,7 @@ type scanner struct {
 	depth, maxDepth int
 	visit           Visitor
 	refusal         error // the visitor's error, while the scan goes on to look for an unclosed bracket
+	badComment      error // for the first comment that has a carriage return inside
 
 	evidence
 }
@@ -108,12 +112,23 @@ func (s *scanner) skipToLineEnd() {
 	}
 }
 
+// skipComment moves to the end of the line. Editors show a carriage return as a line end, so the
+// text after it must not silently become part of the comment.
+func (s *scanner) skipComment() {
+	start := s.next
+	s.skipToLineEnd()
+	stray := bytes.IndexByte(bytes.TrimRight(s.data[start:s.next], " \t\r"), '\r')
+	if stray >= 0 && s.badComment == nil {
+		s.badComment = malformed(s.position(start+stray), strayCarriageReturn)
+	}
+}
+
 // skipSpace moves to the next token, past comments and line ends.
 func (s *scanner) skipSpace() {
 	for {
 		s.skipBlanks()
 		if s.peek() == '#' {
-			s.skipToLineEnd()
+			s.skipComment()
 		}
 		if s.next >= len(s.data) || s.peek() != '\n' {
 			return
