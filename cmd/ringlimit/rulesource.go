@@ -97,8 +97,8 @@ func (s ruleSource) add(list *listing, name string, depth int) error {
 	info, err := os.Stat(name)
 	switch {
 	case err != nil:
-		list.names = append(list.names, name) // reading it says what is wrong
-		return nil
+		list.names = append(list.names, name)
+		return nil //nolint:nilerr // reading the file says what is wrong
 	case info.IsDir() && s.folder != nil:
 		return s.addFolder(list, name, depth)
 	}
