@@ -35,7 +35,7 @@ func checkStandardReading(t failer, text string) {
 	t.Helper()
 	ours := scanTree(t, text)
 	var standard yaml.Node
-	if ours == nil || yaml.Unmarshal([]byte(text), &standard) != nil {
+	if ours == nil || yaml.Unmarshal([]byte(text), &standard) != nil || standard.IsZero() {
 		return
 	}
 	theirs := new(reader).expand(standard.Content[0])
@@ -78,7 +78,7 @@ func setKindsOfScalars(v *value, n *yaml.Node) {
 }
 
 func drawScalar(t *rapid.T) string {
-	pieces := []string{"a", "1", "0", ".", "...", "_", "e", "x", "a b", "a:b", "/", "a-", "a#", "a*", "a''", `a\n`, `\u00e9`, "é",
+	pieces := []string{"a", "1", "0", ".", "...", "_", "e", "x", "a b", "a:b", "/", "a-", "a#", "a?", "a*", "a''", `a\n`, `\u00e9`, "é",
 		"=", "+", "a%", "a&", "a!", "true", "null", "~", "a\n      b", "a\n\n      b", "a\n\n  \n      b", "\u00a0"}
 	return strings.Join(rapid.SliceOfN(rapid.SampledFrom(pieces), 1, 5).Draw(t, "scalar"), "")
 }
