@@ -14,6 +14,12 @@ rules: |
       - {name: global, algorithm: sliding_window_log, limit: 100, window: 60s}
 # A ConfigMap with the key rules.yaml, in its place.
 existingRules: ""
+# A Job validates the rules at each install and upgrade, and an error fails the release. This leaves the Job out.
+skipRuleCheck: false
+
+# A pod is Ready once it serves as a member of the cluster. With true, a pod that waits for a quorum also turns Ready
+# after 10 to 60 seconds and allows its share of each limit (docs/operations.md), and `helm --wait` reports success.
+readyWithoutQuorum: false
 
 # Lines of the settings file (docs/configuration.md), but for names and addresses. A change restarts the pods.
 settings:

@@ -17,6 +17,10 @@ metadata:
   labels: {{- include "ringlimit.labels" (first .) | nindent 4 }}
 {{- end }}
 
+{{- define "ringlimit.image" -}}
+{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- end }}
+
 {{- define "ringlimit.secret" -}}
 {{ .Values.existingSecret | default (include "ringlimit.name" .) }}
 {{- end }}

@@ -23,6 +23,17 @@ spec:
     - {name: tcp-gossip, port: 7703}
     - {name: udp-gossip, port: 7703, protocol: UDP}
     - {name: admin, port: 7704}
+---
+# A headless Service has no DNS record until a pod has an address, and name servers cache "no such host", often for
+# 30 seconds. This Service has its record from the start.
+apiVersion: v1
+kind: Service # for nodes that start together
+{{ include "ringlimit.metadata" (list . "-join") }}
+spec:
+  publishNotReadyAddresses: true
+  selector: {{- include "ringlimit.labels" . | nindent 4 }}
+  ports:
+    - {name: tcp-gossip, port: 7703}
 {{- if include "ringlimit.region" . }}
 ---
 apiVersion: v1

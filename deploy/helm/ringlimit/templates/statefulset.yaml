@@ -1,5 +1,6 @@
 {{- $name := include "ringlimit.name" . }}
 {{- $region := include "ringlimit.region" . }}
+{{- $readiness := empty .Values.readyWithoutQuorum | ternary "/readyz?serving" "/readyz" }}
 {{- $scheme := empty .Values.tlsSecret | ternary "HTTP" "HTTPS" -}}
 apiVersion: apps/v1
 kind: StatefulSet # pods keep their names, and so their counters
@@ -37,7 +38,7 @@ spec:
       securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
       containers:
         - name: ringlimit
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: {{ include "ringlimit.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command: [ringlimit, serve, --log-format=json, --detailed-exit-codes]
           terminationMessagePolicy: FallbackToLogsOnError
@@ -49,7 +50,7 @@ spec:
             - {name: RINGLIMIT_PEER, value: ":7702"}
             - {name: RINGLIMIT_GOSSIP, value: ":7703"}
             - {name: RINGLIMIT_ADMIN, value: ":7704"}
-            - {name: RINGLIMIT_JOIN, value: "{{ $name }}-members:7703"}
+            - {name: RINGLIMIT_JOIN, value: "{{ $name }}-members:7703,{{ $name }}-join:7703"}
             - {name: RINGLIMIT_CONFIG, value: /etc/ringlimit/ringlimit.yaml}
             - {name: RINGLIMIT_RULES, value: /etc/ringlimit/rules.yaml}
             - {name: RINGLIMIT_SECRET_FILE, value: /etc/ringlimit/secrets}
@@ -80,7 +81,7 @@ spec:
             {{- if $region }}
             - {name: region, containerPort: 7705}
             {{- end }}
-          readinessProbe: {httpGet: {path: /readyz, port: http, scheme: {{ $scheme }}}, periodSeconds: 2}
+          readinessProbe: {httpGet: {path: {{ quote $readiness }}, port: http, scheme: {{ $scheme }}}, periodSeconds: 2}
           livenessProbe: {httpGet: {path: /livez, port: http, scheme: {{ $scheme }}}, timeoutSeconds: 5}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext: {{- toYaml .Values.securityContext | nindent 12 }}
