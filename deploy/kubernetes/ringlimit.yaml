@@ -75,6 +75,23 @@ spec:
     - {name: udp-gossip, port: 7703, protocol: UDP}
     - {name: admin, port: 7704}
 ---
+# A headless Service has no DNS record until a pod has an address, and name servers cache "no such host", often for
+# 30 seconds. This Service has its record from the start.
+apiVersion: v1
+kind: Service # for nodes that start together
+metadata:
+  name: ringlimit-join
+  labels:
+    app.kubernetes.io/name: ringlimit
+    app.kubernetes.io/instance: "ringlimit"
+spec:
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: ringlimit
+    app.kubernetes.io/instance: "ringlimit"
+  ports:
+    - {name: tcp-gossip, port: 7703}
+---
 apiVersion: apps/v1
 kind: StatefulSet # pods keep their names, and so their counters
 metadata:
@@ -134,7 +151,7 @@ spec:
             - {name: RINGLIMIT_PEER, value: ":7702"}
             - {name: RINGLIMIT_GOSSIP, value: ":7703"}
             - {name: RINGLIMIT_ADMIN, value: ":7704"}
-            - {name: RINGLIMIT_JOIN, value: "ringlimit-members:7703"}
+            - {name: RINGLIMIT_JOIN, value: "ringlimit-members:7703,ringlimit-join:7703"}
             - {name: RINGLIMIT_CONFIG, value: /etc/ringlimit/ringlimit.yaml}
             - {name: RINGLIMIT_RULES, value: /etc/ringlimit/rules.yaml}
             - {name: RINGLIMIT_SECRET_FILE, value: /etc/ringlimit/secrets}
@@ -147,7 +164,7 @@ spec:
             - {name: gossip, containerPort: 7703}
             - {name: gossip-udp, containerPort: 7703, protocol: UDP}
             - {name: admin, containerPort: 7704}
-          readinessProbe: {httpGet: {path: /readyz, port: http, scheme: HTTP}, periodSeconds: 2}
+          readinessProbe: {httpGet: {path: "/readyz?serving", port: http, scheme: HTTP}, periodSeconds: 2}
           livenessProbe: {httpGet: {path: /livez, port: http, scheme: HTTP}, timeoutSeconds: 5}
           resources:
             limits:
