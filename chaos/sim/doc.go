@@ -9,6 +9,7 @@
 //	node     one process: a core, its counters, its clock
 //	gossip   what memberlist would show to each node, and when it notices a death
 //	caller   checks, and how they find an owner
+//	fallback how a check is answered when no owner does
 //	fault    what is done to the cluster
 //	disk     what processes leave behind
 //	blackout the end of all of them, or of all that have some counters, and what it may cost

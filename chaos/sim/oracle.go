@@ -25,6 +25,9 @@ type key struct {
 	admitted []int64 // when admissions were decided that a caller heard of
 	changed  int64   // when the rule changed; 0 when it did not
 	charged  history // all that was decided, whether answered or not
+
+	// The times of the requests that clients were allowed. Each request is in one of these lists at most.
+	byOwners, byFallback []int64
 }
 
 // reference is one counter that no fault touches.
@@ -47,14 +50,15 @@ type oracle struct {
 	keys  []*key
 	rules map[*node]bool // which have heard of the rule change
 
-	mostHolders int
-	asked       int
-	unanswered  int
-	verdicts    int
-	refusals    int
-	worst       float64  // excess, in percent of the limit
-	worstBare   float64  // the same of the keys that have no replicas
-	faults      []string // what happened, for the report
+	mostHolders      int
+	asked            int
+	unanswered       int
+	verdicts         int
+	refusals         int
+	worst            float64  // excess, in percent of the limit
+	worstBare        float64  // the same of the keys that have no replicas
+	total, totalBare float64  // both again, with what on_failure allowed
+	faults           []string // what happened, for the report
 
 	splits  []*split
 	lost    int  // partitions of which a fault hit everything there was
@@ -82,6 +86,11 @@ func (k *key) rule(n *node) *limit.Rule {
 	return k.old
 }
 
+// call is a check of cost 1, by the rule as the node knows it.
+func (k *key) call(n *node) owner.Call {
+	return owner.Call{ID: k.id, Partition: k.partition, Charge: limit.Charge{Counter: []byte(k.name), Rule: k.rule(n), Cost: 1}}
+}
+
 // decided takes note of a verdict.
 func (o *oracle) decided(n *node, k *key, allowed bool) {
 	o.verdicts++
@@ -100,13 +109,13 @@ func (o *oracle) decided(n *node, k *key, allowed bool) {
 	}
 }
 
-// excess is how many admissions one counter that no fault touches would have
+// excess is how many of the admissions one counter that no fault touches would have
 // refused.
-func (k *key) excess() (n int64) {
-	slices.Sort(k.admitted) // replies may overtake each other
+func (k *key) excess(admitted []int64) (n int64) {
+	slices.Sort(admitted) // replies may overtake each other
 	before, after := k.judge(k.old), k.judge(k.new)
 	r := reference{rule: before}
-	for _, at := range k.admitted {
+	for _, at := range admitted {
 		if k.changed != 0 && at >= k.changed && r.rule.Limit < after.Limit { // the larger of both
 			r.state, r.rule = after.Carry(r.rule, r.state, at), after
 		}
@@ -339,7 +348,7 @@ func (n *node) remaining(k *key) int64 {
 
 func (o *oracle) verdict() {
 	for _, k := range o.keys {
-		excess := k.excess()
+		excess := k.excess(k.admitted)
 		if excess > k.promised {
 			o.wrong("%s: %d more than its limit of %d allows; the documentation says %d at most", k.name, excess, k.old.Limit, k.promised)
 		}
@@ -352,5 +361,22 @@ func (o *oracle) verdict() {
 		} else {
 			o.worst = max(o.worst, percent)
 		}
+		o.judgeTotal(k)
+	}
+}
+
+// judgeTotal bounds what clients were allowed beyond the limit, by owners and on_failure together.
+func (o *oracle) judgeTotal(k *key) {
+	total := k.excess(slices.Concat(k.byOwners, k.byFallback))
+	byOwners, byFallback := min(k.excused, k.promised), o.fallbackAllowance(k)
+	if total > byOwners+byFallback {
+		o.wrong("%s: %d more than its limit of %d allows, from all sources; the bound is %d for owners and %d for on_failure",
+			k.name, total, k.old.Limit, byOwners, byFallback)
+	}
+	percent := 100 * float64(total) / float64(k.old.Limit)
+	if k.slack < 0 {
+		o.totalBare = max(o.totalBare, percent)
+	} else {
+		o.total = max(o.total, percent)
 	}
 }

@@ -40,6 +40,8 @@ type Result struct {
 	Unanswered int
 	Excess     float64 // the most over-admitted key, in percent of its limit
 	Bare       float64 // the same among those whose rule wants no replicas
+	Total      float64 // as Excess, with what on_failure allowed
+	BareTotal  float64 // as Bare, with what on_failure allowed
 	Holders    int     // of one partition, at most
 	Lost       int     // partitions of which faults hit everything there was
 	Holds      HoldResult
@@ -92,6 +94,7 @@ func (w *world) result() Result {
 	r := Result{
 		Hash: w.hash.Sum64(), Checks: w.asked, Verdicts: w.verdicts, Refusals: w.refusals,
 		Unanswered: w.unanswered, Holders: w.mostHolders, Faults: w.faults, Broken: w.broken, Excess: w.worst, Bare: w.worstBare, Lost: w.lost,
+		Total: w.total, BareTotal: w.totalBare,
 	}
 	if w.holding != nil {
 		r.Holds = w.holding.HoldResult

@@ -82,14 +82,17 @@ func each(t *testing.T, seeds int, config func(seed uint64) Config) (worst Resul
 		r := run(t, t.Name(), config(uint64(i+1)))
 		worst.Excess = max(worst.Excess, r.Excess)
 		worst.Bare = max(worst.Bare, r.Bare)
+		worst.Total = max(worst.Total, r.Total)
+		worst.BareTotal = max(worst.BareTotal, r.BareTotal)
 		worst.Holders = max(worst.Holders, r.Holders)
 		worst.Unanswered += r.Unanswered
 		worst.Lost += r.Lost
 		worst.Checks += r.Checks
 		worst.Refusals += r.Refusals
 	}
-	t.Logf("%d seeds: excess at most %.1f %%, without copies %.1f %%; holders at most %d, lost %d, unanswered %.3f %% of %d checks, refused %d",
-		seeds, worst.Excess, worst.Bare, worst.Holders, worst.Lost, 100*float64(worst.Unanswered)/float64(worst.Checks), worst.Checks, worst.Refusals)
+	t.Logf("%d seeds: excess by owners %.1f %%, from all sources %.1f %%; without replicas %.1f %% and %.1f %%", seeds, worst.Excess, worst.Total, worst.Bare, worst.BareTotal)
+	t.Logf("holders at most %d, lost %d, unanswered %.3f %% of %d checks, refused %d",
+		worst.Holders, worst.Lost, 100*float64(worst.Unanswered)/float64(worst.Checks), worst.Checks, worst.Refusals)
 	if worst.Refusals == 0 {
 		t.Error("nobody was refused: the limits were not used up")
 	}

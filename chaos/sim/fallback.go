@@ -1,0 +1,113 @@
+package sim
+
+import (
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// fallback is what a process keeps for on_failure: local. Package forward needs goroutines and
+// timers, so the order of its steps is repeated here. The tables and the shares are the real ones.
+type fallback struct {
+	denials map[*key]denial
+	shares  *owner.Table // nil until it is needed
+}
+
+// denial is an owner's refusal, as a gateway remembers it.
+type denial struct {
+	rule  *limit.Rule
+	until int64 // virtual time
+}
+
+// timeOut answers a check that no owner has decided in time. A paused gateway answers when it wakes.
+func (c *check) timeOut() {
+	n := c.from
+	n.run(func() {
+		if n.boots != c.run {
+			return
+		}
+		allowed := n.decideAlone(c.key)
+		n.w.note("%d %s: on_failure for %s: %v\n", n.w.now, n.id, c.key.name, allowed)
+		if allowed {
+			c.key.byFallback = append(c.key.byFallback, n.w.now+start)
+		}
+	})
+}
+
+// hear takes an owner's verdict, unless on_failure has answered the check already.
+func (c *check) hear(v *limit.Verdict) {
+	if c.over {
+		return
+	}
+	c.over = true
+	denials := c.from.fallback.denials
+	if v.Allowed {
+		c.key.byOwners = append(c.key.byOwners, c.decided+start)
+		delete(denials, c.key)
+		return
+	}
+	sent := c.deadline - patience
+	denials[c.key] = denial{rule: c.rule, until: sent + int64(v.RetryAfter)}
+}
+
+// decideAlone reports whether on_failure: local allows a request. The node gives out its share of
+// the limit only if nothing that it can see says that the limit is used up.
+func (n *node) decideAlone(k *key) bool {
+	call := k.call(n)
+	if n.refuses(&call) || n.remembersDenial(k) || n.standbyRefuses(&call) {
+		return false
+	}
+	if n.fallback.shares == nil {
+		n.fallback.shares = owner.NewTable(owner.Config{Partitions: 1, Now: n.clock})
+		n.fallback.shares.SetPhase(0, owner.Holding)
+	}
+	call.Partition, call.Rule = 0, call.Rule.Share(n.sharers())
+	var v limit.Verdict
+	if err := n.fallback.shares.Decide(n.clock(), &call, &v); err != nil {
+		n.w.wrong("%s cannot count its share of %s: %v", n.id, k.name, err)
+	}
+	return v.Allowed
+}
+
+// refuses reports whether the node has a counter or a replica that refuses the call.
+func (n *node) refuses(call *owner.Call) bool {
+	return n.table.Refuses(n.clock(), call, new(limit.Verdict))
+}
+
+func (n *node) remembersDenial(k *key) bool {
+	d := n.fallback.denials[k]
+	return d.rule == k.rule(n) && n.w.now < d.until
+}
+
+// standbyRefuses looks at the replica on the standby, if the node can reach it. The look takes no time.
+func (n *node) standbyRefuses(call *owner.Call) bool {
+	r := n.core.Ring()
+	i := r.Standby(call.Partition)
+	if i < 0 {
+		return false
+	}
+	standby := n.w.node(r.Nodes()[i])
+	return n.w.touch(n, standby) && standby.refuses(call)
+}
+
+// sharers is the number of nodes among which this node divides a limit.
+func (n *node) sharers() int {
+	members := 0
+	for _, s := range n.sightings {
+		if !s.dead {
+			members++
+		}
+	}
+	return max(1, members, len(n.core.Ring().Nodes()))
+}
+
+// fallbackAllowance is how much on_failure may add to the excess of a key: no more than it has
+// allowed, and no more than one limit and what refills between its first and its last admission.
+func (o *oracle) fallbackAllowance(k *key) int64 {
+	count := len(k.byFallback)
+	if count == 0 {
+		return 0
+	}
+	span := k.byFallback[count-1] - k.byFallback[0]
+	l := o.limit(k)
+	return min(int64(count), l+l*span/int64(k.old.Window))
+}
