@@ -1,9 +1,10 @@
-// Package cgroup bounds the memory of processes by control groups, of version 1
-// or 2. No group outlives the harness, whatever becomes of it: a keeper removes
+// Package cgroup limits the memory or the CPU time of processes with control groups, of
+// version 1 or 2. No group outlives the harness, whatever becomes of it: a keeper removes
 // them, a process of its own that sees the harness go.
 //
 //	find.go    where groups can be made, and by what files they are bounded
 //	cgroup.go  a group, and how a process gets into it
+//	cpu.go     how a group is throttled
 //	keeper.go  how the groups go
 package cgroup
 
@@ -16,21 +17,23 @@ import (
 	"strings"
 )
 
-// ErrUnable is why there are no memory cgroups here. A scenario that needs them
+// ErrUnable is why there are no cgroups here. A scenario that needs them
 // is skipped.
-var ErrUnable = errors.New("memory cgroups cannot be made here")
+var ErrUnable = errors.New("cgroups cannot be made here")
 
-// Memory makes groups whose processes get so much memory and no more.
-type Memory struct {
+// Groups makes the groups of one controller, memory or CPU. Close removes them all.
+type Groups struct {
 	place  place
-	max    int64
+	max    int64 // bytes of memory for each group; 0: no limit
 	keeper *keeper
 }
 
-// New finds out where groups can be made, and removes what harnesses that are
-// gone may have left there. max is in bytes. Close removes all groups.
-func New(max int64) (*Memory, error) {
-	p, err := find()
+// NewMemory makes groups whose processes get so many bytes of memory and no more.
+func NewMemory(bytes int64) (*Groups, error) { return newGroups(memory, bytes) }
+
+// newGroups finds out where groups can be made, and removes what earlier runs have left there.
+func newGroups(controller string, bytes int64) (*Groups, error) {
+	p, err := find(controller)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnable, err)
 	}
@@ -39,24 +42,27 @@ func New(max int64) (*Memory, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Memory{place: p, max: max, keeper: k}, nil
+	return &Groups{place: p, max: bytes, keeper: k}, nil
 }
 
 // Group is one cgroup. A nil Group bounds nothing.
 type Group struct {
-	dir    string
-	events string // the file that counts what happened
+	dir   string
+	place place
 }
 
 // Group makes a group. Its name must be unique in this process and fit for a
-// folder. A nil Memory makes a nil Group.
-func (m *Memory) Group(name string) (*Group, error) {
+// folder. A nil Groups makes a nil Group.
+func (m *Groups) Group(name string) (*Group, error) {
 	if m == nil {
 		return nil, nil
 	}
-	g := &Group{dir: m.keeper.prefix + name, events: m.place.events}
+	g := &Group{dir: m.keeper.prefix + name, place: m.place}
 	if err := os.Mkdir(g.dir, 0o755); err != nil {
 		return nil, fmt.Errorf("%w: %w (are you root?)", ErrUnable, err)
+	}
+	if m.max == 0 {
+		return g, g.Throttle(0) // fails early if the kernel has no CPU quotas
 	}
 	return g, m.place.bound(g.dir, m.max)
 }
@@ -80,7 +86,7 @@ func (g *Group) Kills() int {
 	if g == nil {
 		return 0
 	}
-	text, err := os.ReadFile(filepath.Join(g.dir, g.events))
+	text, err := os.ReadFile(filepath.Join(g.dir, g.place.events))
 	if err != nil {
 		return 0
 	}
@@ -94,7 +100,7 @@ func (g *Group) Kills() int {
 }
 
 // Close removes all groups, once the processes in them are gone.
-func (m *Memory) Close() error {
+func (m *Groups) Close() error {
 	if m == nil {
 		return nil
 	}

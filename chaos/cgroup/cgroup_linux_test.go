@@ -32,12 +32,49 @@ func TestChoose(t *testing.T) {
 		{"version 2, not for children", mounts + mount2(plain), "", plain + "/cgroup.subtree_control does not list memory"},
 		{"damaged", "31 30 0:28\n\n - \n- cgroup2", "", "no cgroup hierarchy"},
 	} {
-		p, err := choose(tt.mounts)
+		p, err := choose(tt.mounts, memory)
 		if got := strings.TrimSpace(p.top + " " + p.events); got != tt.want {
 			t.Errorf("%s: found %q, want %q", tt.name, got, tt.want)
 		}
 		if tt.fault == "" && err != nil || tt.fault != "" && !strings.Contains(fmt.Sprint(err), tt.fault) {
 			t.Errorf("%s: error is %v, want %q", tt.name, err, tt.fault)
+		}
+	}
+}
+
+func TestChooseCPU(t *testing.T) {
+	p, err := choose(mount1("/memory")+mounts, cpu) // cpuacct is another controller
+	if err != nil || p.top != "/sys/fs/cgroup/cpu" {
+		t.Errorf("found %q, %v", p.top, err)
+	}
+	_, err = choose(mount2(unified(t, "cpuset memory")), cpu)
+	if !strings.Contains(fmt.Sprint(err), "does not list cpu") {
+		t.Errorf("without the controller the error is %v", err)
+	}
+}
+
+func TestThrottle(t *testing.T) {
+	for _, tt := range []struct {
+		place      place
+		percent    int
+		file, want string
+	}{
+		{version1("/"), 10, "cpu.cfs_quota_us", "10000"},
+		{version1("/"), 0, "cpu.cfs_quota_us", "-1"},
+		{version2("/"), 10, "cpu.max", "10000"},
+		{version2("/"), 0, "cpu.max", "max"},
+	} {
+		g := &Group{dir: t.TempDir(), place: tt.place}
+		if err := g.Throttle(tt.percent); !errors.Is(err, ErrUnable) {
+			t.Errorf("without %s the error is %v", tt.file, err)
+		}
+		file := filepath.Join(g.dir, tt.file)
+		if err := errors.Join(os.WriteFile(file, nil, 0o600), g.Throttle(tt.percent)); err != nil {
+			t.Fatal(err)
+		}
+		got, err := os.ReadFile(file)
+		if err != nil || string(got) != tt.want {
+			t.Errorf("%d %%: %s has %q, %v; want %q", tt.percent, tt.file, got, err, tt.want)
 		}
 	}
 }
@@ -100,7 +137,7 @@ func TestKills(t *testing.T) {
 		{"low 0\nhigh 0\nmax 9\noom 4\noom_kill 2\noom_group_kill 7\n", 2},
 		{"oom_kill_disable 0\nunder_oom 0\n", 0}, // before Linux 4.13
 	} {
-		g := &Group{dir: t.TempDir(), events: "events"}
+		g := &Group{dir: t.TempDir(), place: place{events: "events"}}
 		if err := os.WriteFile(filepath.Join(g.dir, "events"), []byte(tt.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -111,7 +148,7 @@ func TestKills(t *testing.T) {
 }
 
 func TestNothingBounded(t *testing.T) {
-	var m *Memory
+	var m *Groups
 	g, err := m.Group("x")
 	if g != nil || err != nil || g.Through() != nil || g.Kills() != 0 || m.Close() != nil {
 		t.Errorf("a group without a bound: %v, %v", g, err)
@@ -120,9 +157,9 @@ func TestNothingBounded(t *testing.T) {
 
 const bound = 32 << 20
 
-func newMemory(t *testing.T) (*Memory, *Group) {
+func newMemory(t *testing.T) (*Groups, *Group) {
 	t.Helper()
-	m, err := New(bound)
+	m, err := NewMemory(bound)
 	if errors.Is(err, ErrUnable) {
 		t.Skip(err)
 	}

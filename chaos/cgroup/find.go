@@ -11,13 +11,21 @@ import (
 	"strings"
 )
 
+// The controllers, as the kernel names them.
+const (
+	memory = "memory"
+	cpu    = "cpu"
+)
+
 // place is where groups are made: at the top of the hierarchy as it is seen from
 // here. Further down, version 2 gives no memory to the children of a group that
 // has processes, as ours has.
 type place struct {
 	top    string
 	limits []limit
-	events string
+	events string // the file that counts what happened to memory
+
+	quota, noQuota string // the file of the CPU quota, and the text that means no limit
 }
 
 // limit is a file that a bound is written to.
@@ -33,11 +41,23 @@ func none(int64) string    { return "0" }
 // version1 bounds memory, then memory and swap together: the order matters, as
 // the second must never be below the first.
 func version1(top string) place {
-	return place{top, []limit{{"memory.limit_in_bytes", all, false}, {"memory.memsw.limit_in_bytes", all, true}}, "memory.oom_control"}
+	return place{
+		top:     top,
+		limits:  []limit{{"memory.limit_in_bytes", all, false}, {"memory.memsw.limit_in_bytes", all, true}},
+		events:  "memory.oom_control",
+		quota:   "cpu.cfs_quota_us",
+		noQuota: "-1",
+	}
 }
 
 func version2(top string) place {
-	return place{top, []limit{{"memory.max", all, false}, {"memory.swap.max", none, true}}, "memory.events"}
+	return place{
+		top:     top,
+		limits:  []limit{{"memory.max", all, false}, {"memory.swap.max", none, true}},
+		events:  "memory.events",
+		quota:   "cpu.max",
+		noQuota: "max",
+	}
 }
 
 // bound writes the limits of a group.
@@ -61,18 +81,18 @@ func write(file, text string) error {
 	return errors.Join(err, f.Close())
 }
 
-// find looks for the hierarchy that has the memory controller.
-func find() (place, error) {
+// find looks for the hierarchy that has the controller.
+func find(controller string) (place, error) {
 	mounts, err := os.ReadFile("/proc/self/mountinfo")
 	if err != nil {
 		return place{}, err
 	}
-	return choose(string(mounts))
+	return choose(string(mounts), controller)
 }
 
 // choose reads /proc/self/mountinfo; see proc_pid_mountinfo(5). A controller is
 // in one hierarchy only, so that the first that has it is the one.
-func choose(mounts string) (place, error) {
+func choose(mounts, controller string) (place, error) {
 	var problems []error
 	for line := range strings.Lines(mounts) {
 		head, tail, _ := strings.Cut(line, " - ")
@@ -82,11 +102,11 @@ func choose(mounts string) (place, error) {
 		}
 		switch top := mount[4]; kind[0] {
 		case "cgroup":
-			if slices.Contains(strings.Split(kind[2], ","), "memory") {
+			if slices.Contains(strings.Split(kind[2], ","), controller) {
 				return version1(top), nil
 			}
 		case "cgroup2":
-			err := delegates(top)
+			err := delegates(top, controller)
 			if err == nil {
 				return version2(top), nil
 			}
@@ -94,17 +114,17 @@ func choose(mounts string) (place, error) {
 		}
 	}
 	if len(problems) == 0 {
-		return place{}, errors.New("no cgroup hierarchy with a memory controller is mounted")
+		return place{}, fmt.Errorf("no cgroup hierarchy with a %s controller is mounted", controller)
 	}
 	return place{}, errors.Join(problems...)
 }
 
 // delegates says whether children of a group of version 2 can be bounded.
-func delegates(top string) error {
+func delegates(top, controller string) error {
 	file := filepath.Join(top, "cgroup.subtree_control")
 	text, err := os.ReadFile(file)
-	if err == nil && !slices.Contains(strings.Fields(string(text)), "memory") {
-		err = fmt.Errorf("%s does not list memory", file)
+	if err == nil && !slices.Contains(strings.Fields(string(text)), controller) {
+		err = fmt.Errorf("%s does not list %s", file, controller)
 	}
 	return err
 }

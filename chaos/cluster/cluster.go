@@ -32,7 +32,7 @@ type Config struct {
 	Network Network
 	Flags   []string       // of every node, beside those that say where it is
 	Files   int            // file descriptors that a node may have; 0: as many as we
-	Memory  *cgroup.Memory // where each node gets a group of its own; nil: it gets none
+	Cgroups *cgroup.Groups // where each node gets a group of its own; nil: it gets none
 	Data    bool           // each node has a data directory
 	Mounts  mounts.Config  // what of the file system is each node's own
 	Static  bool           // a node is told of all others to join, and not only of those that run
@@ -82,7 +82,7 @@ func (c *Cluster) Close() error {
 	for _, n := range c.Nodes() {
 		n.http.CloseIdleConnections()
 	}
-	return errors.Join(c.Network.Close(), c.Memory.Close(), c.Names.Close())
+	return errors.Join(c.Network.Close(), c.Cgroups.Close(), c.Names.Close())
 }
 
 // idle is how many connections to a node are kept for its clients.
@@ -103,7 +103,7 @@ func (c *Cluster) Add(s Variant) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	group, err := c.Memory.Group(name)
+	group, err := c.Cgroups.Group(name)
 	if err != nil {
 		return nil, err
 	}

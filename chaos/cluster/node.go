@@ -40,7 +40,7 @@ type Node struct {
 
 	cluster *Cluster
 	place   Place
-	group   *cgroup.Group // nil: its memory has no bound
+	group   *cgroup.Group // nil: neither its memory nor its CPU time can be limited
 	view    *mounts.View  // nil: it sees the file system as we do
 	http    *http.Client
 	life    atomic.Pointer[load.Life] // of its latest process, until that is told to end
@@ -218,6 +218,9 @@ func (n *Node) Terminate() error {
 
 // Pause sends SIGSTOP.
 func (n *Node) Pause() error { return n.signal(syscall.SIGSTOP, history.Paused, paused, nil) }
+
+// Throttle limits the node to a percentage of one core; 0 removes the limit. The cluster must have CPU cgroups.
+func (n *Node) Throttle(percent int) error { return n.group.Throttle(percent) }
 
 // Resume sends SIGCONT.
 func (n *Node) Resume() error { return n.signal(syscall.SIGCONT, history.Resumed, up, nil) }

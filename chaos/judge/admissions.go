@@ -14,6 +14,7 @@ type sums struct {
 	beyond          int64 // above A and what is excused, of the worst key; see excused
 	fallback, spare int64 // admitted by on_failure: of the worst key; what it might be
 	below, short    int64 // refused below the limit: keys, and by how much the worst
+	all             totals
 }
 
 // admissions judges each class by its worst key.
@@ -42,6 +43,7 @@ func (c *Case) admissions(t *tally, e *excuses) []Line {
 func (c *Case) addUp(s *sums, class *scenario.Class, a *account, e *excuses) {
 	from, to := c.wall(a.first), c.wall(a.last)
 	s.keys++
+	c.addToTotals(&s.all, class, a, e)
 	if extra := a.owner - Admits(class, from, to); extra > 0 {
 		s.over++
 		s.total += extra
@@ -127,6 +129,7 @@ func (c *Case) classLines(class *scenario.Class, s *sums) []Line {
 	default:
 		lines = append(lines, bound(name, promised, s.extra, "%s", note))
 	}
+	lines = append(lines, c.totalLines(class, s)...)
 	name = fmt.Sprintf("%s: admissions by on_failure: %s, a key", class.Name, class.OnFailure)
 	switch class.OnFailure {
 	case "deny":

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"math"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
@@ -16,6 +17,10 @@ type account struct {
 	unknown     int64 // without an owner's verdict: charged or not
 	recent      int64 // of what owners admitted: what no disk may have had; see recency
 	refused     bool  // an owner refused it at the end
+
+	denied       int64 // checks that any source denied
+	firstRefusal int64 // when an owner's refusal first returned
+	afterRefusal int64 // admitted after that, by any source
 }
 
 // tally is what the whole run came to.
@@ -42,13 +47,16 @@ func tallies(c *Case, away absence) *tally {
 		}
 		t.answer(r)
 	}
+	if c.Bounds.StaysUsedUp {
+		t.countAfterRefusals(c)
+	}
 	return t
 }
 
 func (t *tally) account(key uint32, r *history.Record) *account {
 	a := t.accounts[key]
 	if a == nil {
-		a = &account{first: r.Call}
+		a = &account{first: r.Call, firstRefusal: math.MaxInt64}
 		t.accounts[key] = a
 	}
 	return a
@@ -56,6 +64,9 @@ func (t *tally) account(key uint32, r *history.Record) *account {
 
 func (a *account) add(r *history.Record) {
 	a.first, a.last = min(a.first, r.Call), max(a.last, r.Return)
+	if r.Fault == history.Answered && !r.Allowed {
+		a.denied++
+	}
 	cost := int64(r.Cost)
 	switch {
 	case !r.ByOwner():
@@ -68,6 +79,7 @@ func (a *account) add(r *history.Record) {
 		a.refused = false
 	default:
 		a.refused = true
+		a.firstRefusal = min(a.firstRefusal, r.Return)
 	}
 }
 

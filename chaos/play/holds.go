@@ -73,5 +73,8 @@ func (st *stage) killPrograms(n int) error {
 
 // chargeable lists the current keys that checks can use up.
 func (st *stage) chargeable() []uint32 {
-	return slices.DeleteFunc(st.keys.Current(), func(key uint32) bool { return st.keys.Class(key).Algorithm == scenario.Concurrency })
+	return slices.DeleteFunc(st.keys.Current(), func(key uint32) bool {
+		class := st.keys.Class(key)
+		return class.Algorithm == scenario.Concurrency || class.NeverFull
+	})
 }

@@ -79,6 +79,7 @@ type stage struct {
 
 	regions  regions
 	demand   atomic.Pointer[scenario.Load] // the latest step of its kind
+	only     atomic.Pointer[cluster.Node]  // if not nil, the node that gets all checks
 	expected []judge.Expected
 
 	noted map[uint32]time.Time // see scenario.NoteResets
@@ -156,7 +157,7 @@ func newStage(s *scenario.Scenario, opts Options) (*stage, error) {
 // build makes the cluster's network, and the cluster without a node.
 func (st *stage) build() error {
 	group := &process.Group{}
-	memory, err := st.memory()
+	cgroups, err := st.cgroups()
 	if err != nil {
 		return err
 	}
@@ -167,7 +168,7 @@ func (st *stage) build() error {
 	}
 	if err == nil {
 		st.cluster, err = cluster.New(cluster.Config{
-			Binary: st.Binary, Dir: st.Dir, Network: net, Flags: st.Serve, Files: st.Files, Memory: memory, Group: group, History: st.history,
+			Binary: st.Binary, Dir: st.Dir, Network: net, Flags: st.Serve, Files: st.Files, Cgroups: cgroups, Group: group, History: st.history,
 			Data: st.Data, Mounts: views, Static: st.Join == scenario.ByAddresses, Names: st.names,
 		}, st.keys.Rules(nil))
 	}
@@ -176,7 +177,7 @@ func (st *stage) build() error {
 	}
 	if err != nil {
 		group.Kill()
-		err = errors.Join(err, memory.Close(), st.names.Close())
+		err = errors.Join(err, cgroups.Close(), st.names.Close())
 		if net != nil {
 			err = errors.Join(err, net.Close())
 		}
@@ -184,12 +185,15 @@ func (st *stage) build() error {
 	return err
 }
 
-// memory is where the nodes' memory is bounded, if it is.
-func (st *stage) memory() (*cgroup.Memory, error) {
-	if st.Memory == 0 {
-		return nil, nil
+// cgroups limits the nodes' memory or CPU time. It is nil if the scenario limits neither.
+func (st *stage) cgroups() (*cgroup.Groups, error) {
+	switch {
+	case st.Memory > 0:
+		return cgroup.NewMemory(st.Memory)
+	case st.Throttles:
+		return cgroup.NewCPU()
 	}
-	return cgroup.New(st.Memory)
+	return nil, nil
 }
 
 func (st *stage) network(group *process.Group) (cluster.Network, error) {

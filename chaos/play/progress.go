@@ -121,6 +121,8 @@ func describeDisturbance(s *scenario.Step) string {
 		return fmt.Sprint("SIGTERM ", s.Signal.Nodes)
 	case s.Pause != nil:
 		return fmt.Sprintf("SIGSTOP %s for %v", s.Pause.Nodes, s.Pause.For)
+	case s.Throttle != nil:
+		return describeThrottle(s.Throttle)
 	case s.Restart != nil:
 		return fmt.Sprint("restart ", s.Restart.Nodes)
 	case s.Attack != nil:

@@ -136,6 +136,10 @@ func (st *stage) setLinks(to scenario.Links) {
 // endpoints are those that clients choose from, each as often as the load weighs its region.
 func (st *stage) endpoints() []load.Endpoint {
 	ready, l := st.cluster.Endpoints(), st.demand.Load()
+	only := st.only.Load()
+	if only != nil {
+		return slices.DeleteFunc(ready, func(e load.Endpoint) bool { return e.Node != only.Number })
+	}
 	if l == nil || len(l.Regions) == 0 {
 		return ready
 	}

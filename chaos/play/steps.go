@@ -49,7 +49,7 @@ func (st *stage) step(ctx context.Context, s *scenario.Step) error {
 		st.demand.Store(s.Load)
 		st.load.Set(s.Load.Steady, s.Load.Bursty)
 	case s.Fill != nil:
-		return within(ctx, s.Fill.Within, func(ctx context.Context) error { return st.clients.Fill(ctx, st.chargeable()) })
+		return within(ctx, s.Fill.Within, func(ctx context.Context) error { return st.fill(ctx, s.Fill) })
 	case s.Flood != nil:
 		return within(ctx, s.Flood.Within, func(ctx context.Context) error { return st.clients.Flood(ctx, st.keys.Once()) })
 	case s.Wait > 0:
@@ -85,6 +85,8 @@ func (st *stage) disturb(ctx context.Context, s *scenario.Step) error {
 		return st.signal(ctx, s.Signal)
 	case s.Pause != nil:
 		return st.pause(ctx, s.Pause)
+	case s.Throttle != nil:
+		return st.throttle(ctx, s.Throttle)
 	case s.Restart != nil:
 		return st.restart(ctx, s.Restart)
 	case s.Attack != nil:

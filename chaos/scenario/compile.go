@@ -32,18 +32,19 @@ const defaultPatience = 2 * time.Second
 
 // compiler turns a file into a Scenario and collects what is wrong with it.
 type compiler struct {
-	name     string
-	root     ast.Node
-	slow     bool // the network can delay
-	other    bool // the nodes begin as another program
-	data     bool // they have data directories
-	disk     bool // … each on a file system of its own
-	named    bool // they find each other by a name
-	clients  int  // how many hold through package client
-	problems []error
-	counters []Class  // for steps that name one
-	files    []string // names of rule files, for the same
-	regions  []string // … and of regions
+	name      string
+	root      ast.Node
+	slow      bool // the network can delay
+	other     bool // the nodes begin as another program
+	data      bool // they have data directories
+	disk      bool // … each on a file system of its own
+	named     bool // they find each other by a name
+	throttles bool // a step limits their CPU time
+	clients   int  // how many hold through package client
+	problems  []error
+	counters  []Class  // for steps that name one
+	files     []string // names of rule files, for the same
+	regions   []string // … and of regions
 }
 
 // wrong reports a problem at a path such as $.steps[3].join.
@@ -92,6 +93,10 @@ func (c *compiler) scenario(f *file) *Scenario {
 	s.Steps = c.steps("$.steps", f.Steps)
 	if n := Count(s.Steps); n > maxSteps {
 		c.wrong("$.steps", "are %d with all repetitions; at most %d are allowed", n, maxSteps)
+	}
+	s.Throttles = c.throttles
+	if s.Throttles && s.Memory > 0 {
+		c.wrong("$.cgroup_memory", "cannot be combined with the step throttle")
 	}
 	if c.named && s.Net != Loopback {
 		c.wrong("$.join_by", "must not be name with network: %s: the harness resolves names on loopback only", s.Net)
@@ -177,6 +182,7 @@ func (c *compiler) class(path string, k *counter) Class {
 		Scope:      c.word(path+".scope", k.Scope, "region", Global),
 		Keys:       c.number(path+".keys", k.Keys, 1, maxKeys),
 		Once:       k.Once,
+		NeverFull:  k.NeverFull,
 		Reserve:    int64(c.number(path+".reserve", k.Reserve, 0, int(max(k.Limit, 0)))),
 	}
 }
@@ -197,6 +203,7 @@ func (c *compiler) bounds(b *bounds) Bounds {
 		Thawed:     b.Thawed,
 		Growth:     c.share("$.bounds.growth", b.Growth),
 
+		StaysUsedUp: b.StaysUsedUp,
 		EveryWindow: b.EveryWindow,
 		Latency:     c.optional("$.bounds.latency", b.Latency),
 		Free:        c.optional("$.bounds.free", b.Free),

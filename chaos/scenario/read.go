@@ -52,6 +52,7 @@ type (
 		Scope      string `yaml:"scope"`
 		Keys       int    `yaml:"keys"`
 		Once       bool   `yaml:"once"`
+		NeverFull  bool   `yaml:"never_full"`
 		Reserve    int    `yaml:"reserve"`
 	}
 	holds struct {
@@ -91,6 +92,8 @@ type (
 		Links     string   `yaml:"links"`
 
 		Region      *RegionStep `yaml:"region"`
+		Throttle    *throttle   `yaml:"throttle"`
+		FillAtEach  string      `yaml:"fill_at_each_node"`
 		KillClients int         `yaml:"kill_clients"`
 	}
 	load struct {
@@ -121,6 +124,11 @@ type (
 	pause struct {
 		Node string `yaml:"node"`
 		For  string `yaml:"for"`
+	}
+	throttle struct {
+		Nodes   string `yaml:"nodes"`
+		Percent int    `yaml:"percent"`
+		For     string `yaml:"for"`
 	}
 	restart struct {
 		Nodes  string `yaml:"nodes"`
@@ -195,6 +203,7 @@ type (
 		Thawed     bool   `yaml:"thawed"`
 		Growth     string `yaml:"growth"`
 
+		StaysUsedUp bool   `yaml:"stays_used_up"`
 		EveryWindow bool   `yaml:"every_window"`
 		Latency     string `yaml:"latency"`
 		Free        string `yaml:"free"`

@@ -60,19 +60,19 @@ func TestRead(t *testing.T) {
 	if s.Client != (Client{3 * time.Second, 90}) {
 		t.Errorf("client is %+v", s.Client)
 	}
-	bucket := Class{"bucket", "token_bucket", 50, time.Hour, 7, "deny", "sync", "region", 2, false, 0}
+	bucket := Class{"bucket", "token_bucket", 50, time.Hour, 7, "deny", "sync", "region", 2, false, false, 0}
 	if len(s.Counts) != 2 || s.Counts[1] != bucket {
 		t.Errorf("counters are %+v", s.Counts)
 	}
-	bounds := Bounds{Share{Percent: 1}, 2, 0, false, Share{Unbounded: true}, Share{Percent: 5}, Share{}, time.Second, 2 * time.Second, 3 * time.Second, 4 * time.Second, true, Share{Percent: 20}, false, 0, 0}
+	bounds := Bounds{Share{Percent: 1}, 2, 0, false, Share{Unbounded: true}, Share{Percent: 5}, Share{}, time.Second, 2 * time.Second, 3 * time.Second, 4 * time.Second, true, Share{Percent: 20}, false, false, 0, 0}
 	if s.Bounds != bounds {
 		t.Errorf("bounds are %+v", s.Bounds)
 	}
 	want := []string{
-		"Load {400 100 map[]}", "Load {0 0 map[]}", "Fill {1m0s}", "Wait 200ms", "Fresh true", "Settle 20s",
+		"Load {400 100 map[]}", "Load {0 0 map[]}", "Fill {1m0s false}", "Wait 200ms", "Fresh true", "Settle 20s",
 		"Join {2 true 24h0m0s false  }", "Join {1 false 0s false  }", "Signal {true owner_and_standby 5s}", "Signal {false 1 20s}",
 		"Pause {any 8s}", "Start down", "Restart {all true 50ms 20s true}", "Resets note",
-		"Cut {[0] [1 2] false udp 30 false 0s 0s}", "Heal true", "Join {1 true 0s true  }", "Flood {1m30s}", "Attack {slow_headers all 900 5s}", "Random {30m0s 2s [kill cut]}", "Repeat 20",
+		"Cut {[0] [1 2] false udp 30 false 0s 0s}", "Heal true", "Join {1 true 0s true  }", "Flood {1m30s false}", "Attack {slow_headers all 900 5s}", "Random {30m0s 2s [kill cut]}", "Repeat 20",
 		"Join {1 false 0s false ring it says why}", "Limit {3 bucket 49}",
 	}
 	for i, w := range want {

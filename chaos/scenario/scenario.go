@@ -31,6 +31,8 @@ type Scenario struct {
 	Steps  []Step
 	Bounds Bounds
 
+	Throttles bool // a step limits CPU time, so each node needs a cgroup
+
 	Regions   []Region      // none: there is one cluster
 	LinkDelay time.Duration // between regions, each way
 }
@@ -93,6 +95,7 @@ type Class struct {
 	Scope      string // Global, or another word for a count in each cluster
 	Keys       int
 	Once       bool  // for Flood: each key is asked for once, by nothing else
+	NeverFull  bool  // the load never reaches the limit: Fill skips the keys, and every denial is wrong
 	Reserve    int64 // what each request holds of a rule with a window; 0: its keys are checked
 }
 
@@ -138,6 +141,7 @@ type Step struct {
 	Region  *RegionStep
 	Links   Links
 
+	Throttle    *Throttle
 	KillClients int // so many of Holds.Clients die, and others take their places
 }
 
@@ -148,7 +152,10 @@ type Load struct {
 }
 
 // Fill asks for every key until its owner refuses it.
-type Fill struct{ Within time.Duration }
+type Fill struct {
+	Within   time.Duration
+	EachNode bool // through each node in turn
+}
 
 // Join adds new nodes.
 type Join struct {
@@ -174,6 +181,13 @@ type Signal struct {
 type Pause struct {
 	Nodes Target
 	For   time.Duration
+}
+
+// Throttle limits the CPU time of each of the nodes for a while.
+type Throttle struct {
+	Nodes   Target
+	Percent int // of one core
+	For     time.Duration
 }
 
 // Restart ends and starts each of the nodes in turn, under its old name and
@@ -392,6 +406,7 @@ type Bounds struct {
 	Thawed     bool          // what a paused process found on waking is not charged
 	Growth     Share         // of memory, goroutines and files from the second to the last quarter of the run; a percentage, or 0: not judged
 
+	StaysUsedUp bool          // after an owner has refused a key, no source admits it
 	EveryWindow bool          // Extra holds in every window of a sliding log, and not only over the life of a key
 	Latency     time.Duration // of 999 checks in 1,000
 	Free        time.Duration // for which a slot of a concurrency limit is taken by nobody

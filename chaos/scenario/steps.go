@@ -47,9 +47,11 @@ func (c *compiler) step(at string, s *step) Step {
 			Regions: c.demand(at+".load.regions", s.Load.Regions),
 		}}
 	case s.Fill != "":
-		return Step{Fill: &Fill{c.span(at+".fill", s.Fill, 0, maxSpan)}}
+		return Step{Fill: &Fill{Within: c.span(at+".fill", s.Fill, 0, maxSpan)}}
+	case s.FillAtEach != "":
+		return Step{Fill: &Fill{Within: c.span(at+".fill_at_each_node", s.FillAtEach, 0, maxSpan), EachNode: true}}
 	case s.Flood != "":
-		return Step{Flood: &Fill{c.span(at+".flood", s.Flood, 0, maxSpan)}}
+		return Step{Flood: &Fill{Within: c.span(at+".flood", s.Flood, 0, maxSpan)}}
 	case s.Random != nil:
 		return Step{Random: c.random(at+".random", s.Random)}
 	case s.Wait != "":
@@ -99,6 +101,8 @@ func (c *compiler) nodeStep(at string, s *step) Step {
 		}}
 	case s.Pause != nil:
 		return Step{Pause: &Pause{c.target(at+".pause.node", s.Pause.Node), c.span(at+".pause.for", s.Pause.For, 0, maxSpan)}}
+	case s.Throttle != nil:
+		return Step{Throttle: c.throttle(at+".throttle", s.Throttle)}
 	case s.Restart != nil:
 		if s.Restart.Back && !c.other {
 			c.wrong(at+".restart.back", "needs the scenario's from: there is no program to go back to")
@@ -122,6 +126,15 @@ func (c *compiler) nodeStep(at string, s *step) Step {
 		return Step{Disk: c.fill(at+".free_disk", s.FreeDisk, false)}
 	}
 	return Step{Start: c.target(at+".start", s.Start)}
+}
+
+func (c *compiler) throttle(at string, t *throttle) *Throttle {
+	c.throttles = true
+	return &Throttle{
+		Nodes:   c.target(at+".nodes", t.Nodes),
+		Percent: c.number(at+".percent", t.Percent, 1, 100),
+		For:     c.span(at+".for", t.For, 0, maxSpan),
+	}
 }
 
 // reaping is how long the kernel may take to end a process that was killed.

@@ -1,0 +1,55 @@
+package play
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/ringlimit/ringlimit/chaos/cluster"
+	"github.com/ringlimit/ringlimit/chaos/history"
+	"github.com/ringlimit/ringlimit/chaos/scenario"
+)
+
+// throttle limits the CPU time of nodes for a while.
+func (st *stage) throttle(ctx context.Context, t *scenario.Throttle) error {
+	nodes, err := st.choose(ctx, t.Nodes)
+	if err != nil {
+		return err
+	}
+	st.history.Mark(history.Event{Kind: history.Note, Node: history.NoNode, Text: describeThrottle(t)})
+	if err := limitCPU(nodes, t.Percent); err != nil {
+		return err
+	}
+	if err := wait(ctx, t.For); err != nil {
+		return err
+	}
+	return limitCPU(nodes, 0)
+}
+
+func limitCPU(nodes []*cluster.Node, percent int) error {
+	for _, n := range nodes {
+		if err := n.Throttle(percent); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func describeThrottle(t *scenario.Throttle) string {
+	return fmt.Sprintf("limit %s to %d %% of a core for %v", t.Nodes, t.Percent, t.For)
+}
+
+// fill uses up the keys. If the step says so, it does that through each node in turn, so that
+// every node has seen every key denied.
+func (st *stage) fill(ctx context.Context, f *scenario.Fill) error {
+	if !f.EachNode {
+		return st.clients.Fill(ctx, st.chargeable())
+	}
+	defer st.only.Store(nil)
+	for _, n := range st.cluster.Running() {
+		st.only.Store(n)
+		if err := st.clients.Fill(ctx, st.chargeable()); err != nil {
+			return fmt.Errorf("through %s: %w", n.Name, err)
+		}
+	}
+	return nil
+}
