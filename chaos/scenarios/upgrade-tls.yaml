@@ -1,5 +1,5 @@
 about: >-
-  Under load a cluster of the released version, which speaks plain text, is upgraded, requires TLS, and goes
+  Under load a cluster of version 0.1.0, which speaks plain text, is upgraded, requires TLS, and goes
   over to certificates of its own.
 from: e4743e8
 serve: [--deadline=500ms]

@@ -1,5 +1,5 @@
 about: >-
-  Nodes of the released version are replaced by this one, one after the other, under load, and
+  Nodes of version 0.1.0 are replaced by this one, one after the other, under load, and
   back. Then all are stopped, and start as the other version on the same data directories.
 from: e4743e8
 serve: [--deadline=500ms]
@@ -26,7 +26,7 @@ steps:
   - wait: 2s
   - load: {}
   - fill: 60s
-  - terminate: {nodes: all, wait: 30s} # the released version forgets
+  - terminate: {nodes: all, wait: 30s} # version 0.1.0 forgets
   - setup: {nodes: down, back: false}
   - start: down
   - settle: 20s
