@@ -21,6 +21,10 @@ func (r *round) wait(until int64) {
 	if r.late > 0 {
 		until = min(until, r.deadline)
 	}
+	if r.late > 0 && !r.slow { // for other nodes' calls, the inbox is rung at that time
+		until = min(until, r.halfway())
+	}
+	defer r.lookIfSlow()
 	if until == never && (r.ctx.Done() == nil || len(r.calls) == 1 && r.waitsForAnswers()) {
 		<-r.inbox.Rung()
 		r.receive()
@@ -152,6 +156,12 @@ func (r *round) settle(from, end int) {
 func (r *round) finish(from, end int) {
 	r.open -= end - from
 	r.conclude(from, end)
+	for k := from; k < end; k++ {
+		r.states[k].finished = true
+		if mayBeUsedUp(r.results[k].Err) {
+			r.lookAfterFailure(k)
+		}
+	}
 	s := &r.states[from]
 	if r.results[from].Err == nil && r.taken == 0 {
 		r.heard(s)
@@ -201,6 +211,7 @@ func (r *round) verdict(k int) (*limit.Verdict, error) {
 	c, result := &r.calls[k], &r.results[k]
 	rule := c.Rule // on_failure counts by another
 	if result.Err != nil {
+		r.awaitLooks()
 		v, err := r.router.fail(r.began, c, r.states[k].node, result.Err)
 		if err != nil {
 			return nil, err

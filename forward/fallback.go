@@ -18,11 +18,12 @@ const maxShares = 1 << 10
 // fallback answers by on_failure. For on_failure: local each of n nodes counts
 // by itself against an n-th of the limit, and against an n-th of what the
 // backends can bear: with the owners gone, keys may be spread over all nodes.
-// What was used up before stays so: a limit that refuses by the counter as this
-// node last knew it gets no share. The fallback's counters live on between
+// A limit that is known to be used up gets no share: known from this node's replica,
+// from a denial that it has seen, or from a look at the standby. The fallback's counters live on between
 // outages: an owner that comes and goes must not give out a fresh share each time.
 type fallback struct {
 	known    Known
+	usedUp   *usedUp
 	table    Fallback
 	capacity int64 // checks a second of the whole cluster
 
@@ -33,11 +34,11 @@ type fallback struct {
 	level  limit.State // of bucket
 }
 
-func newFallback(known Known, table Fallback, capacity int64) *fallback {
+func newFallback(known Known, usedUp *usedUp, table Fallback, capacity int64) *fallback {
 	if capacity <= 0 {
 		capacity = DefaultFallbackCapacity
 	}
-	return &fallback{known: known, table: table, capacity: min(capacity, limit.MaxLimit)}
+	return &fallback{known: known, usedUp: usedUp, table: table, capacity: min(capacity, limit.MaxLimit)}
 }
 
 // decide answers a Take or a Peek as one of n nodes. It may change c.
@@ -58,9 +59,14 @@ func (f *fallback) decide(now int64, c *owner.Call, n int) limit.Verdict {
 	return v
 }
 
+// knownToDeny answers a call into v if this node knows that the owner would deny it.
+func (f *fallback) knownToDeny(now int64, c *owner.Call, v *limit.Verdict) bool {
+	return f.known.Refuses(now, c, v) || f.usedUp.denies(now, c, v)
+}
+
 func (f *fallback) local(now int64, c *owner.Call, n int) limit.Verdict {
 	var v limit.Verdict
-	if f.known.Refuses(now, c, &v) {
+	if f.knownToDeny(now, c, &v) {
 		return v
 	}
 	whole := c.Rule

@@ -213,7 +213,7 @@ type full struct{}
 func (full) Decide(int64, *owner.Call, *limit.Verdict) error { return owner.ErrFull }
 
 func TestFallbackSharesAreBounded(t *testing.T) {
-	f := newFallback(table(1, wall), table(1, wall), 0)
+	f := newFallback(table(1, wall), newUsedUp(0), table(1, wall), 0)
 	for i := range int64(2*maxShares + 1) {
 		f.share(0, tokens(t, 100+i), 2)
 	}

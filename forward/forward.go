@@ -20,6 +20,7 @@
 //	round               each owner is handed its calls
 //	answers             the answers are waited for
 //	search              what nobody has counted is asked anew
+//	usedup, look        what on_failure knows about a counter: earlier denials, and the standby's replica
 //	fallback, refunds   on_failure, and what a refused request had taken
 //	settle              the end of a hold
 //	leases              beside the checks: units of busy counters are borrowed
@@ -75,7 +76,7 @@ type Peer interface {
 	//
 	// With rules, each call brings its rule's definition. Without, the answer to one whose
 	// rule the owner lacks is ErrUnknownRule, and it is to be asked again with rules. Ask
-	// keeps nothing of calls.
+	// keeps nothing of calls. If an answer is missing at the inbox's RemindAt, the inbox is rung.
 	Ask(calls []owner.Call, rules bool, deadline int64, to *batch.Inbox, first int)
 }
 

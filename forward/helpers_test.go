@@ -92,13 +92,15 @@ func (f localFunc) DecideFrame(now, deadline int64, calls []owner.Call, results 
 
 func (localFunc) Cancel(int, owner.Late) {}
 
-// peerFunc is a peer that is a function, and answers before Ask returns.
+// peerFunc is a peer that is a function, and answers before Ask returns. It has no replicas to look at.
 type peerFunc func(c *owner.Call, deadline int64) (limit.Verdict, error)
 
 func (f peerFunc) Ask(calls []owner.Call, _ bool, deadline int64, to *batch.Inbox, first int) {
 	for i := range calls {
-		var a batch.Answer
-		a.Verdict, a.Err = f(&calls[i], deadline)
+		a := batch.Answer{Err: owner.ErrNotHolder}
+		if !calls[i].Look {
+			a.Verdict, a.Err = f(&calls[i], deadline)
+		}
 		to.Put(first+i, &a)
 	}
 	to.Ring()

@@ -59,8 +59,7 @@ func (r *round) askOwner(c *owner.Call, to int, v *limit.Verdict) error {
 	}
 	r.calls = append(r.calls, *c)
 	peer.Ask(r.calls, false, r.deadline, r.inbox, 0)
-	err := r.inbox.Only(v)
-	r.now = r.router.cfg.Now()
+	err := r.awaitOnly(v)
 	if err != nil {
 		return cmp.Or(r.cancelled(), err)
 	}
@@ -69,6 +68,21 @@ func (r *round) askOwner(c *owner.Call, to int, v *limit.Verdict) error {
 	r.router.cfg.Observer.Forwarded(time.Duration(r.now - r.began))
 	r.router.note(r.began, c, v, r.routes.ring.Nodes()[to], false)
 	return nil
+}
+
+// awaitOnly waits for the answer to the only call, and writes its verdict into v.
+func (r *round) awaitOnly(v *limit.Verdict) error {
+	for {
+		<-r.inbox.Rung() // also halfway to the deadline, and perhaps for an earlier caller
+		answered, err := r.inbox.TakeOne(v)
+		r.now = r.router.cfg.Now()
+		if answered {
+			return err
+		}
+		if r.now >= r.halfway() {
+			r.look(0)
+		}
+	}
 }
 
 // goOn has the only call of a round decided. err is what its owner has answered already; with

@@ -175,6 +175,7 @@ func (q *request) fallBack() {
 		if result.Err == nil {
 			continue
 		}
+		q.awaitLooks()
 		if refused {
 			c.Mode = limit.Peek
 		}

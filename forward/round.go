@@ -46,23 +46,27 @@ type round struct {
 	awaited int             // answers that the inbox is to have
 	late    int             // those of this very node, which may never come
 	timer   *time.Timer
+
+	slow  bool   // half of the time has passed, and the open calls have their looks
+	looks *looks // nil: there are none
 }
 
 // state is how far a call has come.
 type state struct {
-	index   int               // the caller's
-	routes  *routes           // by which the owner was looked up
-	node    membership.NodeID // that was asked, or is to be asked; empty: nobody owns the counter
-	peer    Peer              // the same node; nil for this one, and when its address is not known
-	here    bool              // it is this node
-	hinted  bool              // another node has named it
-	anew    bool              // the owner is to be looked up again
-	rules   bool              // the rule's definition is to travel along
-	shown   bool              // a view has answered the call; nobody is asked
-	awaited bool              // the inbox is to have the answer
-	waited  bool              // this node has put its answer off
-	charged bool              // this node has charged the call, and on_failure has answered it
-	at      int64             // when to ask
+	index    int               // the caller's
+	routes   *routes           // by which the owner was looked up
+	node     membership.NodeID // that was asked, or is to be asked; empty: nobody owns the counter
+	peer     Peer              // the same node; nil for this one, and when its address is not known
+	here     bool              // it is this node
+	hinted   bool              // another node has named it
+	anew     bool              // the owner is to be looked up again
+	rules    bool              // the rule's definition is to travel along
+	shown    bool              // a view has answered the call; nobody is asked
+	awaited  bool              // the inbox is to have the answer
+	waited   bool              // this node has put its answer off
+	charged  bool              // this node has charged the call, and on_failure has answered it
+	finished bool              // it has an owner's verdict, or will get none
+	at       int64             // when to ask
 }
 
 // never is later than any time.
@@ -80,6 +84,7 @@ func (r *Router) newRound() *round {
 func (r *round) begin(ctx context.Context, router *Router, now int64, t *routes) {
 	r.router, r.ctx, r.began, r.now, r.routes = router, ctx, now, now, t
 	r.deadline = router.deadline(ctx, now)
+	r.inbox.RemindAt = r.halfway()
 }
 
 // release lets go of what is the caller's. What counts calls is 0 when none is open.
@@ -88,6 +93,8 @@ func (r *round) release() {
 	clear(r.results)
 	r.owners, r.calls, r.results, r.states = r.owners[:0], r.calls[:0], r.results[:0], r.states[:0]
 	r.known.Rule = nil
+	r.slow = false
+	r.looks = nil
 	r.ctx, r.answer, r.joined, r.refused, r.taken = nil, nil, false, false, 0
 	r.router.rounds.Put(r)
 }

@@ -12,12 +12,13 @@ const none = -1
 
 // routes is a ring and the ways to its nodes. It is immutable.
 type routes struct {
-	ring  *ring.Ring        // nil before the first one is published
-	id    membership.NodeID // this node's, in the ring or not
-	self  int               // index in the ring's nodes; none when this node owns nothing
-	peers []Peer            // by index; nil for self, and where the way is not known
-	peer  func(membership.NodeID) Peer
-	empty int64 // since when nobody has owned anything; 0: somebody does
+	ring    *ring.Ring        // nil before the first one is published
+	id      membership.NodeID // this node's, in the ring or not
+	self    int               // index in the ring's nodes; none when this node owns nothing
+	peers   []Peer            // by index; nil for self, and where the way is not known
+	peer    func(membership.NodeID) Peer
+	changed int64 // when the ring was published
+	empty   int64 // since when nobody has owned anything; 0: somebody does
 }
 
 func newRoutes(rg *ring.Ring, self membership.NodeID, peer func(membership.NodeID) Peer) *routes {

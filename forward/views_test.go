@@ -116,6 +116,9 @@ func TestViewOfALostOwner(t *testing.T) {
 		defer k.Close()
 		asked := 0
 		k.b.fails = func(c *owner.Call) error {
+			if c.Look {
+				return ErrTimeout
+			}
 			if asked++; c.Mode != limit.Peek {
 				t.Errorf("asked for %+v", c)
 			}

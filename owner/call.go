@@ -19,6 +19,9 @@ type Call struct {
 	Joined bool
 	// Shadow says that a refusal of this call does not refuse its group.
 	Shadow bool
+	// Look says that a node which does not hold the counter answers this Peek at once: with a denial if
+	// its replica denies, and otherwise with ErrNotHolder.
+	Look bool
 	// Older says that the caller is of a version that knows no holds, and can be told of none.
 	Older bool
 }

@@ -7,6 +7,7 @@ package ring
 import (
 	"encoding/binary"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/cespare/xxhash/v2"
@@ -24,6 +25,7 @@ type Ring struct {
 	fingerprint uint64
 	builder     *Builder
 	standby     []atomic.Pointer[[]int32] // by owner; see Standby
+	making      sync.Mutex                // held to fill standby, so that callers who come together do the work once
 }
 
 // New builds the ring of these members, in any order; one named twice counts
@@ -60,12 +62,22 @@ func (r *Ring) Standby(partition int) int {
 	owner := r.owner[partition]
 	without := r.standby[owner].Load()
 	if without == nil {
-		others := slices.Delete(slices.Clone(r.nodes), int(owner), int(owner)+1)
-		table := r.builder.owners(others, r.nodes)
-		without = &table
-		r.standby[owner].Store(without)
+		without = r.ownersWithout(owner)
 	}
 	return int((*without)[partition])
+}
+
+// ownersWithout makes the table of owners for the ring without one node.
+func (r *Ring) ownersWithout(node int32) *[]int32 {
+	r.making.Lock()
+	defer r.making.Unlock()
+	if made := r.standby[node].Load(); made != nil {
+		return made
+	}
+	others := slices.Delete(slices.Clone(r.nodes), int(node), int(node)+1)
+	table := r.builder.owners(others, r.nodes)
+	r.standby[node].Store(&table)
+	return &table
 }
 
 // Partitions is how many there are.

@@ -193,6 +193,7 @@ func (d *frameDecider) add(r *record) error {
 	c.ID, c.Partition, c.Joined, c.Shadow = id, d.cfg.Partition(id.Hi), r.joined, r.shadow
 	c.Counter, c.Rule, c.Cost, c.Mode, c.Age = r.name, rule, r.cost, r.mode, r.age
 	c.Hold, c.Older = r.hold, d.older
+	c.Look = r.shadow && r.mode == limit.Peek
 	return nil
 }
 

@@ -90,7 +90,7 @@ func (r *record) describe(calls []owner.Call, i int, rules bool, version int64) 
 		rule = rule.ForOlderNodes()
 	}
 	r.mode, r.rule, r.cost, r.name, r.age = c.Mode, rule.ID(), c.Cost, c.Counter, c.Age
-	r.joined, r.shadow, r.hold = i > 0, c.Shadow && len(calls) > 1, c.Hold
+	r.joined, r.shadow, r.hold = i > 0, c.Look || c.Shadow && len(calls) > 1, c.Hold
 	if rules {
 		r.body = rule.Encode()
 	}

@@ -163,6 +163,10 @@ type Answer struct {
 // the garbage collector. All methods are safe for concurrent use, and quick: they are called
 // under locks.
 type Inbox struct {
+	// RemindAt, unless it is 0, is when a Batcher rings for a call that has no answer yet, so that the
+	// caller needs no timer of its own. The caller sets it before it adds calls.
+	RemindAt int64
+
 	bell chan struct{} // capacity 1; a ring may be of an earlier caller
 
 	mu      sync.Mutex
@@ -200,16 +204,6 @@ func (b *Inbox) Ring() {
 
 // Rung receives after a Ring, and perhaps after one that was for an earlier caller.
 func (b *Inbox) Rung() <-chan struct{} { return b.bell }
-
-// Only waits for the only answer that is to come, and writes its verdict into v.
-func (b *Inbox) Only(v *limit.Verdict) error {
-	for {
-		<-b.bell // perhaps for an earlier caller: then there is no answer yet
-		if ok, err := b.TakeOne(v); ok {
-			return err
-		}
-	}
-}
 
 // Take returns what has arrived, in exchange for empty room for what comes next.
 func (b *Inbox) Take(room []Arrival) []Arrival {

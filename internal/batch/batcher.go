@@ -290,12 +290,13 @@ type Entry struct {
 	b        *Batcher
 	open     *callers // what the calls are added to
 	deadline int64
+	due      int64 // when the first of the added calls needs attention
 }
 
 // Enter begins to add calls that have to be answered by the deadline.
 func (b *Batcher) Enter(deadline int64) Entry {
 	b.mu.Lock()
-	return Entry{b: b, deadline: deadline}
+	return Entry{b: b, deadline: deadline, due: deadline}
 }
 
 // Reserve makes room in one frame for so many calls, of at most so many bytes together. They
@@ -325,7 +326,9 @@ func (e *Entry) Bytes() []byte { return e.open.frame.Bytes }
 func (e *Entry) Add(to *Inbox, index int, bytes []byte) {
 	e.b.queued += len(bytes) - len(e.open.frame.Bytes)
 	e.b.pending++
-	e.open.add(slot{to, index, e.deadline}, bytes)
+	s := slot{inbox: to, index: index, deadline: e.deadline, remindAt: to.RemindAt}
+	e.due = min(e.due, s.due())
+	e.open.add(s, bytes)
 }
 
 // Leave sends what may leave.
@@ -334,7 +337,7 @@ func (e *Entry) Leave() {
 	leads := false
 	if e.open != nil {
 		b.load.Store(int64(b.pending))
-		b.due(e.deadline)
+		b.due(e.due)
 		leads = b.claimLead()
 	}
 	b.mu.Unlock()

@@ -526,3 +526,28 @@ func TestFramesLeaveInOrder(t *testing.T) {
 		t.Errorf("%d frames", len(out.sent))
 	}
 }
+
+func TestCallerIsRemindedOnce(t *testing.T) {
+	b := newTestBatcher(false)
+	b.Start(&wire{})
+	to := NewInbox()
+	to.RemindAt = 25
+	e := b.Enter(50)
+	if err := e.Reserve(1, 1); err != nil {
+		t.Fatal(err)
+	}
+	e.Add(to, 0, append(e.Bytes(), '1'))
+	e.Leave()
+	var rung []int64
+	for _, b.now = range []int64{24, 25, 30, 50} {
+		b.scan()
+		select {
+		case <-to.Rung():
+			rung = append(rung, b.now)
+		default:
+		}
+	}
+	if arrived := to.Take(nil); !slices.Equal(rung, []int64{25, 50}) || b.wakes[0] != 25 || len(arrived) != 1 || arrived[0].Err != errTimeout {
+		t.Errorf("rung at %v, woken after %v, answers %v", rung, b.wakes, arrived)
+	}
+}

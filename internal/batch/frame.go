@@ -44,6 +44,15 @@ type slot struct {
 	inbox    *Inbox // nil: nobody waits for it any more
 	index    int
 	deadline int64
+	remindAt int64 // 0: no reminder, or it has been given
+}
+
+// due is when the slot has to be looked at next.
+func (s *slot) due() int64 {
+	if s.remindAt == 0 {
+		return s.deadline
+	}
+	return min(s.remindAt, s.deadline)
 }
 
 // callers are those of one frame. They are in the batcher's queue, or in flight.
@@ -51,8 +60,8 @@ type callers struct {
 	frame    *Frame // until it is sent: the sender has it then
 	slots    []slot // in the order of the calls
 	left     int    // how many of them have no answer
-	earliest int64  // no deadline is before it
-	latest   int64  // nor after it
+	earliest int64  // no slot is due before it
+	latest   int64  // no deadline is after it
 }
 
 // hasRoom says whether so many more calls fit, of so many bytes together.
@@ -66,7 +75,7 @@ func (c *callers) add(s slot, bytes []byte) {
 	c.frame.ends = append(c.frame.ends, len(bytes))
 	c.slots = append(c.slots, s)
 	c.left++
-	c.earliest = min(c.earliest, s.deadline)
+	c.earliest = min(c.earliest, s.due())
 	c.latest = max(c.latest, s.deadline)
 }
 
@@ -80,7 +89,8 @@ func (c *callers) take(i int) slot {
 	return s
 }
 
-// expire answers the calls whose deadline has passed, and returns how many.
+// expire answers the calls whose deadline has passed, and returns how many. It also gives the
+// reminders that are due.
 func (c *callers) expire(now int64, why error) (n int) {
 	if now < c.earliest {
 		return 0
@@ -93,7 +103,8 @@ func (c *callers) expire(now int64, why error) (n int) {
 			c.take(i).fail(why)
 			n++
 		default:
-			c.earliest = min(c.earliest, s.deadline)
+			s.remindIfDue(now)
+			c.earliest = min(c.earliest, s.due())
 		}
 	}
 	return n
@@ -108,6 +119,13 @@ func (c *callers) fail(why error) (n int) {
 		}
 	}
 	return n
+}
+
+func (s *slot) remindIfDue(now int64) {
+	if s.remindAt != 0 && s.remindAt <= now {
+		s.remindAt = 0
+		s.inbox.Ring()
+	}
 }
 
 func (s slot) fail(why error) {

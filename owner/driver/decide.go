@@ -71,6 +71,11 @@ func (d *Driver) redirect(deadline int64, calls []owner.Call, results []owner.Re
 		end = owner.GroupEnd(calls, i)
 		switch r := &results[i]; {
 		case !errors.Is(r.Err, owner.ErrNotHolder):
+		case calls[i].Look:
+			*r = owner.Result{}
+			if !d.cfg.Table.Refuses(d.cfg.Now(), &calls[i], &r.Verdict) {
+				*r = owner.Result{Err: d.notMine("")}
+			}
 		case end-i > 1:
 			for k := i; k < end; k++ {
 				results[k] = owner.Result{Err: d.notMine("")}

@@ -696,6 +696,9 @@ type Frame struct {
 	// Of a group all calls are counted or none. The rule itself is sent only to an owner that has
 	// answered that it does not know it.
 	//
+	// A look with bit 4 is never part of a group. It asks for a denial by the receiver's replica, if the
+	// receiver does not hold the counter. Nodes of 0.2.0 and earlier answer it like any other look.
+	//
 	// Answers, one after the other: a byte, and what follows it:
 	//
 	//	1 admitted, 2 denied  byte: the reason; uvarints: limit, remaining, and in nanoseconds

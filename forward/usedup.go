@@ -1,0 +1,71 @@
+package forward
+
+import (
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// usedUpFactor is how many times more entries usedUp has than the deny cache. Its entries last for
+// hours, not seconds.
+const usedUpFactor = 4
+
+// usedUp remembers denials until their retry time, for on_failure: local. Unlike the deny cache it is
+// consulted only when the owner does not answer, so it delays no refund and no raised limit. When it is
+// full, the denials that end first are dropped.
+type usedUp struct{ cache[shortage] }
+
+// shortage says that a counter denies this cost, and so every larger cost. Its times are like those of
+// a denial.
+type shortage struct {
+	cost, limit, remaining, retryAt, resetAt int64
+}
+
+func newUsedUp(denyCacheSize int) *usedUp {
+	if denyCacheSize <= 0 {
+		denyCacheSize = DefaultDenyCacheSize
+	}
+	return &usedUp{newCache[shortage](usedUpFactor * denyCacheSize)}
+}
+
+// denies answers a Take or a Peek into v if the counter is known to deny it. For a larger cost than the
+// remembered one, the true wait may be longer than v says.
+func (u *usedUp) denies(now int64, c *owner.Call, v *limit.Verdict) bool {
+	known := u.recall(now, c)
+	if known == nil || c.Least() < known.cost {
+		return false
+	}
+	*v = limit.Verdict{Limit: known.limit, Remaining: known.remaining, RetryAfter: left(known.retryAt, now), ResetAfter: left(known.resetAt, now)}
+	if c.Least() > known.limit {
+		v.Reason = limit.CostExceedsLimit
+		v.RetryAfter = 0
+	}
+	return true
+}
+
+// add remembers the denial of a call that was sent and answered at the given times.
+func (u *usedUp) add(sent, received int64, c *owner.Call, v *limit.Verdict) {
+	until := sent + int64(min(v.RetryAfter, limit.MaxWindow))
+	if v.Allowed || v.Reason != limit.NoReason || until <= received || c.Rule.OnFailure != limit.FailLocal {
+		return
+	}
+	known := u.recall(received, c)
+	if known != nil && known.cost < c.Least() && v.Remaining < known.cost {
+		return // it still holds, and covers more costs
+	}
+	u.keep(sent, until, c, shortage{
+		cost: c.Least(), limit: v.Limit, remaining: v.Remaining,
+		retryAt: received + int64(min(v.RetryAfter, limit.MaxWindow)), resetAt: received + int64(min(v.ResetAfter, limit.MaxWindow)),
+	})
+}
+
+// allowed drops a denial that the owner has contradicted, as it does after a refund at another node.
+// sent is when the allowed call was sent.
+func (u *usedUp) allowed(sent int64, c *owner.Call, v *limit.Verdict) {
+	known := u.recall(sent, c)
+	if known == nil || c.Hold.Kind == limit.Resumed || c.Mode == limit.Settle {
+		return
+	}
+	if v.Remaining >= known.cost {
+		u.forget(sent, c.ID)
+	}
+}

@@ -1,0 +1,130 @@
+package forward
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// flakyOwner is another node that decides by a table of its own, unless it is down.
+type flakyOwner struct {
+	table *owner.Table
+	down  bool
+}
+
+func withFlakyOwner(t testing.TB) (*fixture, *flakyOwner) {
+	f := newFixture(t, nil)
+	o := &flakyOwner{table: table(params.Partitions, wall)}
+	f.publish(t, map[membership.NodeID]Peer{other: peerFunc(func(c *owner.Call, _ int64) (limit.Verdict, error) {
+		if o.down {
+			return limit.Verdict{}, ErrTimeout
+		}
+		return answer(o.table, c)
+	})})
+	return f, o
+}
+
+func daily(t testing.TB, n int64) *limit.Rule {
+	return ruleOf(t, limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: n, Window: 24 * time.Hour})
+}
+
+func TestDenialLastsUntilItsRetryTime(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f, o := withFlakyOwner(t)
+		rule := daily(t, 10)
+		name := f.nameOf(t, other)
+		f.take(t, name, rule, 8)
+		f.take(t, name, rule, 3) // denied
+		o.down = true
+		time.Sleep(23 * time.Hour)
+		for _, cost := range []int64{3, 4} {
+			v := f.take(t, name, rule, cost)
+			if v.Allowed || v.Source != limit.SourceFallback || v.RetryAfter != time.Hour || v.Limit != 10 {
+				t.Errorf("cost %d after 23 hours: %+v", cost, v)
+			}
+		}
+		if v := f.take(t, name, rule, 1); !v.Allowed {
+			t.Errorf("a smaller cost was never denied: %+v", v)
+		}
+		time.Sleep(time.Hour)
+		if v := f.take(t, name, rule, 3); !v.Allowed {
+			t.Errorf("after the retry time: %+v", v)
+		}
+	})
+}
+
+func TestRememberedDenialYieldsToTheOwner(t *testing.T) {
+	for name, change := range map[string]func(*testing.T, *flakyOwner, *owner.Call){
+		"a refund at another node": func(_ *testing.T, o *flakyOwner, c *owner.Call) { answer(o.table, c) },
+		"a raised limit":           func(t *testing.T, _ *flakyOwner, c *owner.Call) { c.Rule = daily(t, 20) },
+	} {
+		bubble.Test(t, func(t *testing.T) {
+			f, o := withFlakyOwner(t)
+			c := owner.Call{Charge: limit.Charge{Counter: f.nameOf(t, other), Rule: daily(t, 10), Cost: 5, Mode: limit.Refund}}
+			c.ID = f.cfg.Place.ID(c.Counter)
+			c.Partition, _, _ = f.Locate(c.Counter)
+			f.take(t, c.Counter, c.Rule, 10)
+			f.take(t, c.Counter, c.Rule, 1) // denied
+			change(t, o, &c)
+			time.Sleep(maxDenial)
+			if v := f.take(t, c.Counter, c.Rule, 1); !v.Allowed || v.Source != limit.SourceForwarded {
+				t.Errorf("%s, while the owner answers: %+v", name, v)
+			}
+			o.down = true
+			if v := f.take(t, c.Counter, c.Rule, 1); !v.Allowed {
+				t.Errorf("%s, in a later outage: %+v", name, v)
+			}
+		})
+	}
+}
+
+// Without refunds, whatever usedUp denies the owner denies too, for at least as long.
+func TestLawUsedUpDeniesOnlyWhatTheOwnerWould(t *testing.T) {
+	algorithms := []limit.Algorithm{limit.TokenBucket, limit.LeakyBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter}
+	rapid.Check(t, func(rt *rapid.T) {
+		rule := ruleOf(t, limit.Spec{Algorithm: rapid.SampledFrom(algorithms).Draw(rt, "algorithm"), Limit: 10, Window: time.Minute})
+		remembered := newUsedUp(1)
+		var state limit.State
+		now := int64(1_700_000_000 * time.Second)
+		for range 100 {
+			now += rapid.Int64Range(0, int64(10*time.Second)).Draw(rt, "pause")
+			c := owner.Call{Charge: limit.Charge{Rule: rule, Cost: rapid.Int64Range(1, 12).Draw(rt, "cost")}}
+			var known, truth limit.Verdict
+			denied := remembered.denies(now, &c, &known)
+			rule.Apply(&c.Charge, &state, &truth, now)
+			if denied && (truth.Allowed || truth.Reason != known.Reason || truth.RetryAfter < known.RetryAfter) {
+				rt.Fatalf("remembered %+v, but the owner says %+v", known, truth)
+			}
+			if rapid.Bool().Draw(rt, "asked here") {
+				remembered.add(now, now, &c, &truth)
+			}
+		}
+	})
+}
+
+func TestUsedUpIsBoundedAndKeepsTheLongestDenials(t *testing.T) {
+	remembered := newUsedUp(64)
+	call := func(key string) *owner.Call {
+		return &owner.Call{ID: owner.Seed(1).ID([]byte(key)), Charge: limit.Charge{Rule: daily(t, 1), Cost: 1}}
+	}
+	remembered.add(1, 1, call("quota"), &limit.Verdict{Limit: 1, RetryAfter: time.Hour})
+	for i := range 5000 {
+		remembered.add(1, 1, call(fmt.Sprint(i)), &limit.Verdict{Limit: 1, RetryAfter: time.Second})
+	}
+	kept := 0
+	for i := range 5000 {
+		if remembered.denies(2, call(fmt.Sprint(i)), new(limit.Verdict)) {
+			kept++
+		}
+	}
+	if kept == 0 || kept >= 64*usedUpFactor || !remembered.denies(2, call("quota"), new(limit.Verdict)) {
+		t.Errorf("%d short denials were kept, or the long one was dropped", kept)
+	}
+}
