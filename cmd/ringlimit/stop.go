@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner/disk"
 )
@@ -21,6 +22,7 @@ const requestsTimeout = 10 * time.Second
 type drainableNode interface {
 	Name() string
 	Members() []membership.Member
+	Partitions() []ringlimit.PartitionInfo
 	// Drain hands all counters over to other nodes. If ctx ends first, the error says how many are
 	// left. The node still answers requests.
 	Drain(ctx context.Context) error
@@ -38,9 +40,6 @@ func (r *runningInstance) shutDown(ctx context.Context, node drainableNode) erro
 	r.grpc.SetReady(false)
 	notice, cancel := context.WithTimeout(ctx, r.shutdownDelay)
 	defer cancel()
-	if !replaceable(node) {
-		r.waitForCallers(notice, node) // without another node, a draining one decides by on_failure
-	}
 	draining, cancel := context.WithTimeout(ctx, r.settings.drainTimeout)
 	defer cancel()
 	left := r.handOver(draining, node)
@@ -62,15 +61,22 @@ func replaceable(node drainableNode) bool {
 	return slices.ContainsFunc(node.Members(), func(m membership.Member) bool { return m.Owns() && string(m.ID) != node.Name() })
 }
 
+// standsIn reports whether this node decides for other nodes that are stopping.
+func standsIn(node drainableNode) bool {
+	name := membership.NodeID(node.Name())
+	othersStop := slices.ContainsFunc(node.Members(), func(m membership.Member) bool { return m.State == membership.Draining && m.ID != name })
+	return othersStop && slices.ContainsFunc(node.Partitions(), func(p ringlimit.PartitionInfo) bool { return p.Owner == name })
+}
+
 // quiet is the time without requests after which a node assumes that no more will come.
 const quiet = time.Second
 
 // waitForCallers waits for the end of the notice, when callers have turned to other nodes. If
-// there is no other node, it returns as soon as no requests come any more.
+// no other node serves or depends on this one, it returns as soon as no requests come any more.
 func (r *runningInstance) waitForCallers(notice context.Context, node drainableNode) {
 	ticker := time.NewTicker(healthInterval)
 	defer ticker.Stop()
-	for replaceable(node) || r.node.sinceLastRequest() < quiet {
+	for replaceable(node) || r.node.sinceLastRequest() < quiet || standsIn(node) {
 		select {
 		case <-ticker.C:
 		case <-notice.Done():

@@ -35,11 +35,11 @@ type leaver struct {
 	stand *nodeProxy
 	takes time.Duration // to hand over
 	done  []string
-	cut   bool      // Leave had no time left
-	alone bool      // no other node owns counters
-	ends  bool      // the other nodes stop too, once this one has drained
-	asked time.Time // when it was asked to hand over
-	fails error     // of Leave
+	cut   bool  // Leave had no time left
+	alone bool  // no other node owns counters
+	ends  bool  // the other nodes stop too, once this one has drained
+	owns  bool  // it stands in for the other nodes
+	fails error // of Leave
 }
 
 func (l *leaver) Name() string { return "leaver" }
@@ -52,8 +52,14 @@ func (l *leaver) Members() []membership.Member {
 	return []membership.Member{{ID: "leaver", State: membership.Serving, Owner: true}, other}
 }
 
+func (l *leaver) Partitions() []ringlimit.PartitionInfo {
+	if l.owns {
+		return []ringlimit.PartitionInfo{{Owner: "leaver"}}
+	}
+	return []ringlimit.PartitionInfo{{Owner: "other"}}
+}
+
 func (l *leaver) Drain(ctx context.Context) error {
-	l.asked = time.Now()
 	if l.stand.draining.Load() {
 		l.done = append(l.done, "drain")
 	}
@@ -134,8 +140,8 @@ func TestStopFailsOnlyForMissingCounters(t *testing.T) {
 	}
 }
 
-// A node without a successor decides until its servers stop: draining earlier would only forget
-// its counters sooner. If no requests come, it does not wait for load balancers.
+// A node without a successor does not wait for load balancers if no requests come, unless it
+// decides for other nodes that are stopping.
 func TestStopWithoutAnotherNode(t *testing.T) {
 	const notice = 7 * time.Second
 	for name, test := range map[string]struct {
@@ -146,6 +152,7 @@ func TestStopWithoutAnotherNode(t *testing.T) {
 		"alone":               {node: leaver{alone: true}, want: quiet},
 		"alone, and asked":    {node: leaver{alone: true}, every: 300 * time.Millisecond, want: notice},
 		"together with all":   {node: leaver{ends: true}, want: quiet},
+		"standing in":         {node: leaver{ends: true, owns: true}, want: notice},
 		"together, and asked": {node: leaver{ends: true}, every: 300 * time.Millisecond, want: notice},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -169,9 +176,6 @@ func TestStopWithoutAnotherNode(t *testing.T) {
 				began := time.Now()
 				if err := r.shutDown(t.Context(), node); err != nil || time.Since(began) != test.want {
 					t.Errorf("ended with %v after %v, want %v", err, time.Since(began), test.want)
-				}
-				if kept := node.asked.Sub(began); node.alone && kept != test.want {
-					t.Errorf("it decided for %v, want %v", kept, test.want)
 				}
 			})
 		})

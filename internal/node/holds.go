@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"time"
 
@@ -188,7 +187,7 @@ func (h *holds) settleAll(ctx context.Context) {
 	h.registry.SettleAll()
 	ctx, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
-	for h.registry.Len() > 0 && slices.ContainsFunc(h.node.Members(), membership.Member.Owns) && ctx.Err() == nil {
+	for h.registry.Len() > 0 && h.node.driver.HasOwner() && ctx.Err() == nil {
 		time.Sleep(time.Millisecond)
 	}
 	if left := h.registry.Len(); left > 0 {

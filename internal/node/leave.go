@@ -3,26 +3,51 @@ package node
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
 // Drain gives every counter of this node to the node that is to own it next. It returns when
-// the others have all of them, when there is no other node, or when ctx ends.
+// the others have all of them, when there is no other node, or when ctx ends. Until it leaves,
+// the node stands in whenever no other owner serves.
 func (n *Node) Drain(ctx context.Context) error {
 	n.leaving.Store(true)
 	if n.gone.Load() {
 		return forward.ErrLeft
 	}
-	n.entry.stop()                                                // a node that still looks for members would begin to serve while it drains
-	if !slices.ContainsFunc(n.others(), membership.Member.Owns) { // then nobody decides after it
-		n.holds.settleAll(ctx)
-	}
+	n.entry.stop() // a node that still looks for members would begin to serve while it drains
 	return n.driver.Drain(ctx)
+}
+
+const (
+	// outlastTime is how long a stand-in waits in Leave for the other nodes that stop.
+	outlastTime = 5 * time.Second
+	// lastMoment is the time that a stand-in has for that wait, and then for the hand-over, even
+	// if the context has ended.
+	lastMoment = time.Second
+)
+
+// drainForGood is Drain for a node that is about to leave. A stand-in first waits for the other
+// nodes that stop. If they take too long, it hands its counters to one of them.
+func (n *Node) drainForGood(ctx context.Context) error {
+	err := n.Drain(ctx)
+	if err != nil {
+		n.driver.Outlast(ctx) // returns at once, since ctx has ended
+		return err
+	}
+	waiting, cancel := atLeast(ctx, lastMoment)
+	defer cancel()
+	waiting, cancel = context.WithTimeout(waiting, outlastTime)
+	defer cancel()
+	if n.driver.Outlast(waiting) {
+		return nil
+	}
+	handingOver, cancel := atLeast(ctx, lastMoment)
+	defer cancel()
+	n.driver.Resign(handingOver)
+	return n.driver.Drain(handingOver)
 }
 
 // leaveTime is how long a node that has no counters left takes to tell the others that it
@@ -36,9 +61,9 @@ const leaveTime = 3 * time.Second
 // returned.
 func (n *Node) Leave(ctx context.Context) error {
 	n.leave.Do(func() {
-		n.left = n.Drain(ctx)
+		n.left = n.drainForGood(ctx)
 		handedOver := n.left == nil && n.entry.progress.Load().state == serving && n.table.Stats().Holding == 0
-		if handedOver {
+		if handedOver && !n.seesStandIn() {
 			if _, err := n.updateList(true); err != nil {
 				n.cfg.Logger.Warn("the list of members could not be written; this node will wait for some that it need not wait for", "error", err)
 			}

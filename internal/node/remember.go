@@ -58,6 +58,9 @@ func (n *Node) updateList(gone bool) (changed bool, err error) {
 	defer n.listing.Unlock()
 	self, was := n.me(), n.list.Load()
 	self.State = n.driver.Self().State
+	if n.leaving.Load() {
+		self.State = membership.Draining // also while it stands in
+	}
 	list := was.Next(self, *n.view.Load(), gone)
 	if list.Equal(*was) {
 		return false, nil
@@ -69,4 +72,18 @@ func (n *Node) updateList(gone bool) (changed bool, err error) {
 	}
 	n.list.Store(&list)
 	return true, nil
+}
+
+// seesStandIn reports whether an owner that gossip still shows as serving may be a stand-in, whose
+// announcement that it drains is on its way. A list that named only a stand-in would keep the
+// cluster from starting without that node.
+func (n *Node) seesStandIn() bool {
+	view := n.view.Load()
+	for _, r := range n.driver.Records() {
+		shown, ok := view.Find(r.ID)
+		if ok && shown.Owns() && r.State == membership.Serving && r.Seq > shown.Seq {
+			return true
+		}
+	}
+	return false
 }

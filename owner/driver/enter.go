@@ -75,31 +75,6 @@ func (d *Driver) serving() bool {
 	return d.core.Self().State == membership.Serving && !d.core.Fenced() && d.core.Acquiring() == 0
 }
 
-// Drain gives all partitions away, and the replicas that it keeps, and returns when
-// the others have them, or when there is nobody who could. When ctx ends before,
-// the error says how many were left. Replicas whose holders live are waited for as
-// well, since until there are others a crash would lose counters, but they are no
-// error: nothing goes with this node that is not elsewhere.
-func (d *Driver) Drain(ctx context.Context) error {
-	d.become(membership.Draining)
-	err := d.until(ctx, d.core.Drained)
-	if err == nil {
-		return nil
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	switch partitions, copies := d.core.Left(); {
-	case partitions > 0:
-		return fmt.Errorf("%d partitions were not handed over: %w", partitions, err)
-	case copies > 0:
-		return fmt.Errorf("copies of %d partitions, whose holders may be gone, were not handed over: %w", copies, err)
-	}
-	return nil
-}
-
-// Depart is the event that this node says goodbye to the gossip, after Drain.
-func (d *Driver) Depart() { d.event(d.core.Depart) }
-
 // until waits for a state that events lead to. reached is called under the lock.
 func (d *Driver) until(ctx context.Context, reached func() bool) error {
 	for {

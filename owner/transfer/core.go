@@ -39,6 +39,7 @@ type Core struct {
 	later    membership.BootID // see LaterRun
 	laterAt  int64             // when the others spoke of it last
 	departed bool              // see Depart
+	standIn  standIn
 
 	// What the event wants to be done.
 	actions []Action
@@ -216,6 +217,7 @@ func (c *Core) Receive(now int64, from membership.NodeID, boot membership.BootID
 // settle brings the ring up to date with the records, and the phases with the
 // ring. It ends every event.
 func (c *Core) settle() {
+	c.reviewStandIn()
 	if c.changed {
 		changed := c.view.rebuild(c.cfg.Ring, c.now)
 		if changed {

@@ -76,11 +76,14 @@ func (c *Core) Depart(now int64) {
 	c.settle()
 }
 
-// declare changes this node's own record.
+// declare changes this node's own record. Gossip goes on showing a stand-in as draining, because
+// other nodes must not count on it to stay; they get its later record with the core's messages.
 func (c *Core) declare(r Record) {
 	c.view.put(r, c.now)
 	c.changed = true
-	c.do(Announce{r})
+	if !c.standIn.stopping || r.State == membership.Draining {
+		c.do(Announce{r})
+	}
 }
 
 // refute answers what others say of this node: dead, or what it never said.
@@ -117,7 +120,7 @@ func (c *Core) damped(s membership.State) membership.State {
 		}
 	}
 	d.deaths = append(recent, c.now)
-	if len(d.deaths) < deathsToHold || s != membership.Serving {
+	if len(d.deaths) < deathsToHold || s != membership.Serving || c.standIn.stopping {
 		return s
 	}
 	d.until = c.now + holdDown<<min(d.holds, maxHolds)

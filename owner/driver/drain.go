@@ -1,0 +1,92 @@
+package driver
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/owner/transfer"
+)
+
+// Drain gives all partitions away, and the replicas that it keeps, and returns when
+// the others have them, or when there is nobody who could. When ctx ends before,
+// the error says how many were left. Replicas whose holders live are waited for as
+// well, since until there are others a crash would lose counters, but they are no
+// error: nothing goes with this node that is not elsewhere.
+//
+// From the first call until Outlast returns, this node stands in whenever no other owner serves:
+// it takes all partitions and decides for them.
+func (d *Driver) Drain(ctx context.Context) error {
+	d.event(d.core.Drain)
+	err := d.until(ctx, d.core.Drained)
+	if err == nil {
+		return nil
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch partitions, copies := d.core.Left(); {
+	case partitions > 0:
+		return fmt.Errorf("%d partitions were not handed over: %w", partitions, err)
+	case copies > 0:
+		return fmt.Errorf("copies of %d partitions, whose holders may be gone, were not handed over: %w", copies, err)
+	}
+	return nil
+}
+
+// Outlast follows Drain. If this node stands in, Outlast waits until the other nodes that stop
+// have left, or until a new owner has taken over. It reports false if ctx ends first. In both
+// cases the node does not begin to stand in afterwards.
+func (d *Driver) Outlast(ctx context.Context) bool {
+	err := d.until(ctx, func() bool {
+		done := d.core.Drained() && len(d.core.StandsInFor()) == 0
+		if done {
+			d.core.StayAsIs() // under the same lock, or the node might take partitions over in between
+		}
+		return done
+	})
+	if err != nil {
+		d.event(func(int64) { d.core.StayAsIs() })
+	}
+	return err == nil
+}
+
+// successorTime is how long a stand-in that resigns waits for another node to stand in. Nodes of
+// version 0.2.0 and earlier never do.
+const successorTime = 500 * time.Millisecond
+
+// Resign asks the other owners that stop to stand in for this node, and waits until one of them
+// does, for a moment at most. Call Drain afterwards to wait for the hand-over. If there is no other
+// owner, this node keeps deciding.
+func (d *Driver) Resign(ctx context.Context) {
+	resigned := false
+	d.event(func(now int64) {
+		resigned = d.core.Found() || slices.ContainsFunc(d.core.StandsInFor(), func(r transfer.Record) bool { return r.Owner })
+		if resigned {
+			d.core.Resign(now)
+		}
+	})
+	if !resigned {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, successorTime)
+	defer cancel()
+	_ = d.until(ctx, d.core.Found) // without a successor, the counters go to the disk
+}
+
+// HasOwner reports whether any node serves, which may be a stand-in.
+func (d *Driver) HasOwner() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return len(d.core.Ring().Nodes()) > 0
+}
+
+// Records returns what this node knows of the members. The caller must not change it.
+func (d *Driver) Records() []transfer.Record {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.core.Records()
+}
+
+// Depart is the event that this node says goodbye to the gossip, after Drain.
+func (d *Driver) Depart() { d.event(d.core.Depart) }
