@@ -16,6 +16,9 @@ var ErrLeft error = forward.ErrLeft
 // come back. If ctx ends first, the error says how many partitions are left. Their counters
 // are lost with this node, except for those with a replica. Another call of Drain goes
 // on waiting.
+//
+// If all nodes drain, one of them takes all counters and decides for the others until
+// they have left, or until a new node serves.
 func (n *Node) Drain(ctx context.Context) error { return n.node.Drain(ctx) }
 
 // Leave drains the node (see Drain), tells the cluster that it leaves, lets the checks of
@@ -23,4 +26,7 @@ func (n *Node) Drain(ctx context.Context) error { return n.node.Drain(ctx) }
 // and returns when every goroutine of the node has ended. From then on its checks fail with
 // ErrLeft. If ctx ends first, the node does not finish the rest. The error says what was lost.
 // Later calls return what the first one returned.
+//
+// A node that decides for other draining nodes waits up to 5 seconds for them to leave
+// first. After that it hands its counters to one of them.
 func (n *Node) Leave(ctx context.Context) error { return n.node.Leave(ctx) }
