@@ -153,9 +153,7 @@ func (c *Config) resolveAddress(field, s string) (netip.AddrPort, error) {
 	if host == "" {
 		host = "0.0.0.0"
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 2*lookupTimeout)
-	defer cancel()
-	ips, err := resolve(ctx, c.Lookup, host)
+	ips, err := resolve(context.Background(), c.Lookup, host)
 	if err == nil {
 		err = Reachable(ips[0])
 	}

@@ -30,6 +30,8 @@ type Gossip struct {
 	cfg           Config
 	keys          *keys
 	joinAddresses []joinAddress
+	listed        int // how many of joinAddresses come from Config.Join; the rest is remembered
+	lookups       *lookups
 	addr          netip.AddrPort
 	bindAddr      netip.Addr // the address to listen on; unspecified: all
 	list          *memberlist.Memberlist
@@ -39,6 +41,7 @@ type Gossip struct {
 	mailbox       *membership.Mailbox
 	announced     chan struct{} // signals that we have announced something; see repeatAnnouncements
 	joinCalled    atomic.Bool   // Join was called, so rejoin tries the join addresses too
+	joining       atomic.Int32  // how many calls of Join are running
 	joined        chan struct{} // signals that a Join has ended; see rejoin
 
 	// ops guards memberlist's UpdateNode, Leave and Shutdown: UpdateNode races with itself, and
@@ -63,6 +66,7 @@ func Start(cfg Config) (*Gossip, error) {
 	if err != nil {
 		return nil, fmt.Errorf("gossip: join: %w", err)
 	}
+	listed := len(joinAddresses)
 	joinAddresses = append(joinAddresses, cfg.remembered()...)
 	mc, err := cfg.memberlistConfig()
 	if err != nil {
@@ -85,7 +89,7 @@ func Start(cfg Config) (*Gossip, error) {
 	g := &Gossip{
 		cfg: cfg, keys: keys, joinAddresses: joinAddresses, addr: netip.AddrPortFrom(ip.Unmap(), self.Port),
 		list: list, roster: r, search: newSearch(refused), delegate: d, mailbox: membership.NewMailbox(), ops: make(channelMutex, 1),
-		announced: make(chan struct{}, 1), joined: make(chan struct{}, 1),
+		announced: make(chan struct{}, 1), joined: make(chan struct{}, 1), listed: listed, lookups: newLookups(),
 	}
 	g.bindAddr, _ = netip.ParseAddr(mc.BindAddr)
 	r.setAddr(g.addr)

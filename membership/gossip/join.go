@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/ringlimit/ringlimit/membership"
 )
 
 // joinError has the error of each address that Join tried.
@@ -48,13 +50,15 @@ func (g *Gossip) Join(ctx context.Context) error {
 		for _, s := range g.joinAddresses {
 			untried[s.text] = nil
 		}
-		g.search.aim(nil, untried, time.Now())
+		g.search.aim(targets{unresolved: untried}, nil, time.Now())
 		g.joinCalled.Store(true)
 	}
 	if len(g.joinAddresses) == 0 {
 		return nil
 	}
 	defer g.hurry()
+	g.joining.Add(1)
+	defer g.joining.Add(-1)
 	for {
 		g.try(ctx)
 		if !g.roster.alone() {
@@ -65,6 +69,7 @@ func (g *Gossip) Join(ctx context.Context) error {
 		}
 		select {
 		case <-time.After(retryJoin):
+		case <-g.lookups.late:
 		case <-ctx.Done():
 			return &joinError{g.Search().Errors, ctx.Err()}
 		case <-g.ctx.Done():
@@ -84,13 +89,11 @@ func (g *Gossip) hurry() {
 // rejoin regularly dials join addresses and lost members that are not in the view. Nothing else
 // heals a partition once memberlist has forgotten the other side.
 func (g *Gossip) rejoin() {
+	started := time.Now()
 	for {
-		pause := rejoinEvery + rand.N(rejoinEvery)
-		if g.joinCalled.Load() && !g.Search().Complete {
-			pause = retryJoin
-		}
 		select {
-		case <-time.After(pause):
+		case <-time.After(g.rejoinPause(time.Since(started))):
+		case <-g.lookups.late:
 		case <-g.joined:
 			continue
 		case <-g.ctx.Done():
@@ -103,6 +106,21 @@ func (g *Gossip) rejoin() {
 	}
 }
 
+// rejoinPause returns the time until the next round. A node that has just started looks more often, because
+// its first look may have failed while its network was being set up. So does a node that waits to serve.
+func (g *Gossip) rejoinPause(age time.Duration) time.Duration {
+	usual := rejoinEvery + rand.N(rejoinEvery)
+	switch {
+	case !g.joinCalled.Load() || len(g.joinAddresses) == 0 || g.joining.Load() > 0:
+		return usual
+	case !g.Search().Complete:
+		return retryJoin
+	case g.roster.announcement().State == membership.Joining:
+		return min(max(age/backoffDivisor, retryJoin), rejoinWaiting)
+	}
+	return min(max(age/backoffDivisor, retryJoin), usual)
+}
+
 // hasLeft reports whether we have left. It does not wait for ops, which is held while
 // memberlist sends an announcement.
 func (g *Gossip) hasLeft() bool { return g.left.Load() }
@@ -110,17 +128,15 @@ func (g *Gossip) hasLeft() bool { return g.left.Load() }
 // try dials a few addresses at once that are not members. It returns as soon as one answers,
 // because that one knows all others, or when ctx ends. Close waits for the dials that are left.
 func (g *Gossip) try(ctx context.Context) {
-	targets := g.roster.lostAddresses(time.Now())
-	unresolved := map[string]error{}
+	var next targets
 	if g.joinCalled.Load() {
-		targets = append(targets, g.resolveJoin(ctx, unresolved)...)
+		next = g.resolveJoin(ctx)
 	}
 	if ctx.Err() != nil {
-		return // which is why names were not resolved
+		return
 	}
-	members := g.roster.addresses()
-	targets = slices.DeleteFunc(targets, func(addr netip.AddrPort) bool { return members[addr.String()] })
-	g.tryKeys(ctx, g.search.aim(targets, unresolved, time.Now()))
+	next.earlier = append(next.earlier, g.roster.lostAddresses(time.Now())...)
+	g.tryKeys(ctx, g.search.aim(next, g.roster.addresses(), time.Now()))
 }
 
 // dial tries to join at addresses, all at once. It returns those that have another secret, once each has
@@ -156,26 +172,6 @@ func (g *Gossip) dial(ctx context.Context, addrs []netip.AddrPort, last bool) (a
 		}
 	}
 	return again
-}
-
-// resolveJoin resolves the join addresses. It notes those that cannot be resolved.
-func (g *Gossip) resolveJoin(ctx context.Context, unresolved map[string]error) []netip.AddrPort {
-	var targets []netip.AddrPort
-	for _, s := range g.joinAddresses {
-		ips, err := resolve(ctx, g.cfg.Lookup, s.host)
-		if err != nil {
-			unresolved[s.text] = explainLookup(err)
-			continue
-		}
-		port := s.port
-		if port == 0 {
-			port = g.cfg.sharedPort()
-		}
-		for _, ip := range ips {
-			targets = append(targets, netip.AddrPortFrom(ip, port))
-		}
-	}
-	return targets
 }
 
 // joinAt exchanges member lists with one address. memberlist takes up to TCPTimeout for it, and

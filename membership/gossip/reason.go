@@ -20,8 +20,10 @@ func (r *reason) Error() string { return r.text }
 // error, but that connects nobody.
 var ErrSelf error = &reason{text: "this is the node itself", nobody: true}
 
+// ErrUntried is the reason in Search.Errors until the first attempt at an address has ended.
+var ErrUntried error = &reason{text: "no answer yet"}
+
 var (
-	errNoAnswer   = &reason{text: "no answer yet"}
 	errNoHost     = &reason{text: "no such host", nobody: true}
 	errNoServer   = &reason{text: "the name server does not answer"}
 	errClosedPort = &reason{text: "connection refused", nobody: true}
@@ -43,7 +45,9 @@ func isNobody(err error) bool {
 	return ok && r.nobody
 }
 
-func isRefusal(err error) bool {
+// IsRefusal reports whether an error in Search.Errors comes from a node that cannot be in one cluster with
+// this node.
+func IsRefusal(err error) bool {
 	r, ok := errors.AsType[*reason](err)
 	return ok && r.refused
 }

@@ -24,6 +24,9 @@ type Search struct {
 	// Refused says of each address where a node is that cannot be in one cluster with this one
 	// what keeps them apart: "10.0.0.2:7703 has another secret".
 	Refused []string
+	// Listed has the ip:port addresses in Errors that Config.Join leads to, sorted. The other addresses
+	// belonged to members once, and may belong to anybody today.
+	Listed []string
 }
 
 // Search returns how the search for members goes.
@@ -50,22 +53,41 @@ type search struct {
 type attempt struct {
 	at  time.Time
 	err error // what came of it, or of the one before while it is under way
+
+	listed  bool      // Config.Join leads to the address
+	refused time.Time // when the address last refused this node
+}
+
+// targets are the addresses to try.
+type targets struct {
+	listed     []netip.AddrPort // from Config.Join
+	earlier    []netip.AddrPort // of earlier members
+	unresolved map[string]error // names without an address; nil: no answer yet
 }
 
 func newSearch(r *refusals) *search { return &search{refusals: r, tried: map[string]attempt{}} }
 
-// aim says which addresses are to be tried from now on, and which names could not be resolved; nil:
-// not tried yet. All others are forgotten. It returns a few addresses to try now: those that have waited for
-// longest.
-func (s *search) aim(addrs []netip.AddrPort, unresolved map[string]error, now time.Time) []netip.AddrPort {
+// aim says which addresses are to be tried from now on, except those of members. All others are forgotten,
+// but a listed address stays while it refuses this node: a failed lookup does not mean that its cluster
+// is gone. aim returns a few addresses to try now: those that have waited for longest.
+func (s *search) aim(next targets, members map[string]bool, now time.Time) []netip.AddrPort {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	for text, a := range s.tried {
+		if a.listed && IsRefusal(a.err) {
+			next.listed = append(next.listed, netip.MustParseAddrPort(text))
+		}
+	}
+	addrs := slices.Concat(next.listed, next.earlier)
+	addrs = slices.DeleteFunc(addrs, func(addr netip.AddrPort) bool { return members[addr.String()] })
 	tried := map[string]attempt{}
 	for _, addr := range addrs {
-		tried[addr.String()] = s.tried[addr.String()]
+		a := s.tried[addr.String()]
+		a.listed = slices.Contains(next.listed, addr)
+		tried[addr.String()] = a
 	}
-	for name, err := range unresolved {
-		tried[name] = attempt{now, err}
+	for name, err := range next.unresolved {
+		tried[name] = attempt{at: now, err: err}
 	}
 	s.tried = tried
 	s.judge(now)
@@ -78,7 +100,9 @@ func (s *search) aim(addrs []netip.AddrPort, unresolved map[string]error, now ti
 	})
 	addrs = addrs[:min(len(addrs), dialsAtOnce)]
 	for _, addr := range addrs {
-		tried[addr.String()] = attempt{now, tried[addr.String()].err}
+		a := tried[addr.String()]
+		a.at = now
+		tried[addr.String()] = a
 	}
 	return addrs
 }
@@ -87,14 +111,22 @@ func (s *search) aim(addrs []netip.AddrPort, unresolved map[string]error, now ti
 func (s *search) record(addr string, err error, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, ok := s.tried[addr]; !ok {
+	a, ok := s.tried[addr]
+	if !ok {
 		return
 	}
 	if err == nil {
 		delete(s.tried, addr)
 		return
 	}
-	s.tried[addr] = attempt{now, err}
+	a.at = now
+	switch {
+	case IsRefusal(err):
+		a.err, a.refused = err, now
+	case isNobody(err) || now.Sub(a.refused) >= refusalLasts:
+		a.err = err
+	}
+	s.tried[addr] = a
 	s.judge(now)
 	if why, ok := errors.AsType[*reason](err); ok && why.refused {
 		s.refusals.tell(addr, why)
@@ -126,8 +158,11 @@ func (s *search) state(members map[string]bool, now time.Time) Search {
 	for _, addr := range slices.Sorted(maps.Keys(s.tried)) {
 		err := s.tried[addr].err
 		state.Complete = state.Complete && err != nil
-		state.Errors[addr] = cmp.Or[error](err, errNoAnswer)
-		if isRefusal(err) {
+		state.Errors[addr] = cmp.Or(err, ErrUntried)
+		if s.tried[addr].listed {
+			state.Listed = append(state.Listed, addr)
+		}
+		if IsRefusal(err) {
 			state.Refused = append(state.Refused, addr+" "+err.Error())
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"net"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -49,7 +50,7 @@ func TestSearchWhereNobodyIs(t *testing.T) {
 func TestSearchWithoutCertainty(t *testing.T) {
 	withWorld(t, func(w *world) {
 		w.net.Vacate(addr(7))
-		var fail error
+		var fail atomic.Pointer[net.DNSError]
 		n := w.start(2, joinBy("name.example", addr(7)), func(c *Config) {
 			c.Lookup = func(ctx context.Context, _ string) ([]string, error) {
 				select {
@@ -57,31 +58,31 @@ func TestSearchWithoutCertainty(t *testing.T) {
 				case <-ctx.Done():
 					return nil, ctx.Err()
 				}
-				if fail != nil {
-					return nil, fail
+				if err := fail.Load(); err != nil {
+					return nil, err
 				}
 				return []string{"10.0.0.7"}, nil
 			}
 		})
 		_ = joinFor(n, 100*time.Millisecond)
-		if s := n.Search(); s.Complete || s.Nobody != 0 || !maps.Equal(texts(s), map[string]string{"name.example": "no answer yet", addr(7): "no answer yet"}) {
+		if s := n.Search(); s.Complete || s.Nobody != 0 || !maps.Equal(texts(s), map[string]string{"name.example": "no answer yet", addr(7): "connection refused"}) {
 			t.Errorf("while the name is looked up: %+v", s)
 		}
-		_ = joinFor(n, 6*time.Second)
+		_ = joinFor(n, 5900*time.Millisecond) // the lookup has gone on, and ends after a second
 		if s := n.Search(); !s.Complete || s.Nobody != 5*time.Second {
 			t.Errorf("one name and one address of one machine: %+v", s)
 		}
-		for want, err := range map[string]error{
-			"server misbehaving":              &net.DNSError{Err: "server misbehaving", Name: "name.example", IsTemporary: true},
-			"the name server does not answer": &net.DNSError{Err: "i/o timeout", Name: "name.example", IsTimeout: true},
+		for want, err := range map[string]*net.DNSError{
+			"server misbehaving":              {Err: "server misbehaving", Name: "name.example", IsTemporary: true},
+			"the name server does not answer": {Err: "i/o timeout", Name: "name.example", IsTimeout: true},
 		} {
-			fail = err
+			fail.Store(err)
 			_ = joinFor(n, 5*time.Second)
 			if s := n.Search(); !s.Complete || s.Nobody != 0 || texts(s)["name.example"] != want {
 				t.Errorf("want %s: %+v", want, s)
 			}
 		}
-		fail = nil
+		fail.Store(nil)
 		w.net.Cut(func(_, to string) bool { return to == addr(7) })
 		_ = joinFor(n, 5*time.Second)
 		if s := n.Search(); s.Nobody != 0 || !maps.Equal(texts(s), map[string]string{addr(7): "no answer"}) {

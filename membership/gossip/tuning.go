@@ -30,8 +30,21 @@ const (
 	// retryJoin is the time between the rounds of a Join.
 	retryJoin = 500 * time.Millisecond
 
-	// lookupTimeout limits one DNS look-up.
-	lookupTimeout = 2 * time.Second
+	// After Join, the pause between rounds is the node's age divided by backoffDivisor: 1 s after 10 s, and
+	// the usual pause after a minute or two. While the node does not serve, it is at most rejoinWaiting.
+	backoffDivisor = 10
+	rejoinWaiting  = 2 * time.Second
+
+	// lookupTimeout only ends a lookup that hangs. The resolver has its own timeouts, usually 5 s for each
+	// silent name server and each search domain, and it needs that time to get to a server that answers.
+	lookupTimeout = 2 * time.Minute
+
+	// lookupPatience is how long a round waits for lookups. A later answer starts another round.
+	lookupPatience = 20 * time.Millisecond
+
+	// refusalLasts is how long a refusal stands while its address is silent. One lost attempt does not
+	// mean that the other node is gone.
+	refusalLasts = 5 * time.Second
 
 	// spreadTimeout is how long Announce and Leave wait until their announcement is sent. That
 	// usually takes about three gossip intervals.
