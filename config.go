@@ -65,6 +65,11 @@ type Config struct {
 	// Lookup returns the IP addresses that a name in Join stands for. It is called again every few seconds,
 	// and need not know all members. Default: DNS.
 	Lookup func(ctx context.Context, host string) ([]string, error)
+	// Probe asks the node at an IP address that Join leads to whether it serves, by another way than gossip.
+	// It is called for addresses that cannot be joined, and should return within a second or two. This node
+	// does not begin a cluster while such a node serves. After an error, or without Probe, only a node that
+	// refuses this one is assumed to serve.
+	Probe func(ctx context.Context, host string) (serves bool, err error)
 	// JoinTimeout is how long Start waits until the node may serve. After that Start returns, and
 	// the node keeps trying. Default 10 s.
 	JoinTimeout time.Duration
@@ -209,6 +214,7 @@ func (c *Config) internal() node.Config {
 		HTTP:             c.HTTP,
 		Join:             c.Join,
 		Lookup:           c.Lookup,
+		Probe:            c.Probe,
 		JoinTimeout:      c.JoinTimeout,
 		Expect:           c.Expect,
 		Cluster:          c.Cluster,

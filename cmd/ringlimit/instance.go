@@ -47,6 +47,8 @@ type instance struct {
 	pollRules time.Duration
 	// lookup resolves the names that the node joins by; nil: DNS does.
 	lookup func(ctx context.Context, host string) ([]string, error)
+	// probe asks a node that cannot be joined whether it serves; nil: there is no way to ask.
+	probe func(ctx context.Context, host string) (bool, error)
 }
 
 // newInstance reads the files that the settings name.
@@ -282,6 +284,7 @@ func (r *runningInstance) config() ringlimit.Config {
 		Advertise:        s.advertise,
 		Join:             s.join,
 		Lookup:           r.lookup,
+		Probe:            r.probe,
 		Expect:           s.expect,
 		Cluster:          s.cluster,
 		Secrets:          r.secrets.latest(),

@@ -20,6 +20,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/envoyfront"
 	"github.com/ringlimit/ringlimit/front/envoyfront/stats"
 	"github.com/ringlimit/ringlimit/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/replicas"
 	"github.com/ringlimit/ringlimit/internal/tlsfile"
 	"github.com/ringlimit/ringlimit/internal/xds"
 	"github.com/ringlimit/ringlimit/rules"
@@ -54,7 +55,7 @@ settings of serve can be given as variables, too. See docs/envoy.md.`,
 			if err := errors.Join(append(v.problems, err, hostErr)...); err != nil {
 				return err
 			}
-			if in.service, err = v.place(s, v.text("HOSTNAME", hostname)); err != nil {
+			if in.finder, err = v.place(s, v.text("HOSTNAME", hostname), os.Environ()); err != nil {
 				return err
 			}
 			if ignored > 0 {
@@ -81,7 +82,9 @@ type standIn struct {
 	socket     string // a Unix socket in the place of the gRPC port; empty: none
 	clientName string // that a client's certificate has to have; empty: any
 	debug      string // address
-	service    string // address at which replicas are found; empty: none
+
+	finder          *replicas.Finder
+	waitsForCluster bool // do not begin alone beside a cluster that cannot be joined
 
 	prometheus               string // address; empty: none
 	metricsPath, mappingFile string
@@ -103,7 +106,8 @@ func (s *standIn) run(ctx context.Context, i *instance, up func(*ringlimit.Node,
 	if i.file != nil && i.settings.folder.awaited {
 		i.log.Error("the directory of limits does not exist; until it does, every request passes unless other replicas have limits", "directory", i.settings.rules)
 	}
-	if err := prepareCluster(i, s.service); err != nil {
+	i.probe = s.probeReplica
+	if err := prepareCluster(i, s.finder); err != nil {
 		return err
 	}
 	var err error
@@ -122,7 +126,19 @@ func (s *standIn) run(ctx context.Context, i *instance, up func(*ringlimit.Node,
 		return err
 	}
 	defer s.pushStats()()
-	return s.serve(ctx, func(n *ringlimit.Node, l *listeners) { started(); up(n, l) }, s.followXDS)
+	var served *ringlimit.Node
+	err = s.serve(ctx, func(n *ringlimit.Node, l *listeners) {
+		started()
+		if served == nil && n.Serving() == nil {
+			served = n
+			s.warnIfOnlyCopy(n, "all counters will be lost if this replica stops while it is alone")
+		}
+		up(n, l)
+	}, s.followXDS)
+	if served != nil {
+		s.warnIfOnlyCopy(served, "all counters are lost with this stop")
+	}
+	return err
 }
 
 // pushStats feeds statsd until stop is called, which is after the last call was answered.

@@ -6,9 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/internal/replicas"
+	"github.com/ringlimit/ringlimit/membership"
 )
 
 const (
@@ -24,24 +27,28 @@ func ifUnset(address, preset string) string {
 	return address
 }
 
-// place decides where a replica listens for the others, and how it finds them. It returns the address of
-// the service that leads to them, if that is how. One that is told of no others opens no port for them.
-func (v *variables) place(s *settings, hostname string) (service string, err error) {
+// place decides where a replica listens for the others, and how it finds them. A replica that is told of no
+// others opens no port for them.
+func (v *variables) place(s *settings, hostname string, environ []string) (*replicas.Finder, error) {
 	host, port, _ := net.SplitHostPort(s.grpc)
+	finder := &replicas.Finder{Port: port, TLS: s.tlsCert != ""}
+	var workload string
 	if len(s.join) == 0 {
-		var name string
-		if name, service = v.service(hostname, port); service != "" {
-			s.join = []string{serviceAlias}
-			if s.cluster == defaultSettings().cluster { // a pod may get the address that one of another service had
-				s.cluster = name
-			}
+		workload, finder.Service = v.service(hostname, port, environ)
+	}
+	if finder.Service != "" {
+		s.join = []string{serviceAlias}
+		if s.cluster == defaultSettings().cluster { // a pod may get the address that one of another service had
+			s.cluster = workload
+			// Up to 0.2.0, a pod with a shortened name was a cluster of its own, which nobody can join.
+			finder.IgnoreOld = replicas.Shortened(hostname) && v.text("RINGLIMIT_SERVICE", "") == ""
 		}
 	}
 	peer, gossip := anyLocalPort, anyLocalPort
 	if len(s.join) > 0 || len(s.secretFiles) > 0 || s.advertise != "" {
 		own, err := v.ownHost(s, host)
 		if err != nil {
-			return "", err
+			return nil, err
 		}
 		peer, gossip = net.JoinHostPort(own, "7702"), net.JoinHostPort(own, "7703")
 	}
@@ -49,14 +56,16 @@ func (v *variables) place(s *settings, hostname string) (service string, err err
 	if s.name == "" && s.dataDir == "" {
 		s.name = hostName(hostname, "-"+strings.TrimPrefix(s.grpc, "0.0.0.0:"))
 	}
-	return service, nil
+	return finder, nil
 }
 
-// service returns the name and address of what balances the replicas' gRPC ports, or nothing.
-func (v *variables) service(hostname, port string) (name, address string) {
-	name = v.text("RINGLIMIT_SERVICE", "")
+// service returns a name that all replicas share, and the address of what balances their gRPC ports. Both
+// are empty if there is no such service.
+func (v *variables) service(hostname, port string, environ []string) (workload, address string) {
+	name := v.text("RINGLIMIT_SERVICE", "")
+	workload = name
 	if name == "" && v.text("KUBERNETES_SERVICE_HOST", "") != "" {
-		name = replicas.Workload(hostname)
+		name, workload = replicas.Service(hostname, port, environ), replicas.Workload(hostname)
 	}
 	if name == "" || strings.EqualFold(name, "none") {
 		return "", ""
@@ -64,8 +73,8 @@ func (v *variables) service(hostname, port string) (name, address string) {
 	if host, _, err := net.SplitHostPort(name); err == nil {
 		return host, name
 	}
-	told := strings.ToUpper(strings.ReplaceAll(name, "-", "_")) + "_SERVICE_" // by Kubernetes, of services that were there first
-	return name, net.JoinHostPort(v.text(told+"HOST", name), v.text(told+"PORT_GRPC", port))
+	prefix := replicas.VariablePrefix(name)
+	return workload, net.JoinHostPort(v.text(prefix+"HOST", name), v.text(prefix+"PORT_GRPC", port))
 }
 
 // ownHost is where a replica listens for the others.
@@ -109,17 +118,42 @@ func freeAdminAddress(grpcHost string) string {
 const serviceAlias = "replicas.invalid"
 
 // lookupThrough resolves serviceAlias.
-func lookupThrough(service string, withTLS bool) func(context.Context, string) ([]string, error) {
+func lookupThrough(finder *replicas.Finder) func(context.Context, string) ([]string, error) {
 	return func(ctx context.Context, host string) ([]string, error) {
 		if host != serviceAlias {
 			return net.DefaultResolver.LookupHost(ctx, host)
 		}
-		hosts, err := replicas.Find(ctx, service, withTLS)
+		hosts, err := finder.Find(ctx)
 		if err != nil { // not wrapped: the gossip would keep only what the name server said
-			return nil, fmt.Errorf("the service %s leads to no replica, and RINGLIMIT_SERVICE names another: %v", service, err)
+			return nil, fmt.Errorf("the service %s leads to no replica, and RINGLIMIT_SERVICE names another: %v", finder.Service, err)
 		}
 		return hosts, nil
 	}
+}
+
+var errSameHost = errors.New("the gRPC port at this host is this replica's own")
+
+// probeReplica reports whether the replica at a host that cannot be joined serves.
+func (s *standIn) probeReplica(ctx context.Context, host string) (bool, error) {
+	if !s.waitsForCluster {
+		return false, nil
+	}
+	grpcHost, _, _ := net.SplitHostPort(s.settings.grpc)
+	gossipHost, _, _ := s.describe() // empty while the node starts
+	if host == grpcHost || host == gossipHost {
+		return false, errSameHost
+	}
+	return s.finder.Serves(ctx, host)
+}
+
+// warnIfOnlyCopy logs a warning if no other replica and no disk has the counters of this replica.
+func (s *standIn) warnIfOnlyCopy(n *ringlimit.Node, consequence string) {
+	takesOver := func(m membership.Member) bool { return m.Owns() && string(m.ID) != n.Name() }
+	if s.settings.dataDir != "" || !s.settings.owner || slices.ContainsFunc(n.Members(), takesOver) {
+		return
+	}
+	s.log.Warn("no other replica serves and there is no data directory, so "+consequence,
+		"advice", "set RINGLIMIT_DATA_DIR to a persistent volume, or run at least two replicas and replace them one at a time (strategy: RollingUpdate)")
 }
 
 // secretsFromKey takes the private key that all replicas have for the cluster's secret. When the key is
@@ -145,10 +179,10 @@ func secretsFromKey(file string) (*secretsInUse, error) {
 
 // prepareCluster gives an instance what it needs to find its replicas and to trust them, and says what it
 // lacks.
-func prepareCluster(i *instance, service string) (err error) {
+func prepareCluster(i *instance, finder *replicas.Finder) (err error) {
 	s := i.settings
-	if service != "" {
-		i.lookup = lookupThrough(service, s.tlsCert != "")
+	if finder.Service != "" {
+		i.lookup = lookupThrough(finder)
 	}
 	switch {
 	case s.gossip == anyLocalPort && len(s.join) == 0:

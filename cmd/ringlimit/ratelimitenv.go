@@ -151,6 +151,8 @@ func (v *variables) standIn() *standIn {
 		debug:       net.JoinHostPort(strings.Trim(v.text("DEBUG_HOST", "0.0.0.0"), "[]"), strconv.Itoa(v.integer("DEBUG_PORT", 6070))),
 		startEmpty:  v.is("FORCE_START_WITHOUT_INITIAL_CONFIG", false),
 		needsDomain: v.is("HEALTHY_WITH_AT_LEAST_ONE_CONFIG_LOADED", false),
+
+		waitsForCluster: v.is("RINGLIMIT_WAIT_FOR_CLUSTER", true),
 	}
 	if !v.is("DISABLE_STATS", false) {
 		v.metrics(s)

@@ -39,7 +39,7 @@ func (s *standIn) addServers(starting context.Context, started func()) error {
 	}
 	s.grpcConfig.TLS, s.envoy.Checker = wantingName(s.doors.grpc(), s.clientName), s
 	service := s.newGRPC(s.grpcConfig, s.envoy)
-	replicas.Register(s.grpc, s.gossipHost)
+	replicas.Register(s.grpc, s.describe)
 	admin := s.listeners.admin
 	if !loopback(s.settings.admin) { // on loopback no command would find its name in the certificate
 		admin = s.doors.http(admin)
@@ -126,13 +126,14 @@ func wantingName(cfg *tls.Config, name string) *tls.Config {
 	return cfg
 }
 
-func (s *standIn) gossipHost() (string, error) {
+// describe returns the host at which this replica gossips, and whether it serves.
+func (s *standIn) describe() (host string, serves bool, err error) {
 	n := s.node.current.Load()
 	if n == nil {
-		return "", errJoining
+		return "", false, errJoining
 	}
-	host, _, err := net.SplitHostPort(n.GossipAddr())
-	return host, err
+	host, _, err = net.SplitHostPort(n.GossipAddr())
+	return host, n.Serving() == nil, err
 }
 
 // registerMetrics falls back to the default mapping if the file is missing or wrong: limits matter more than

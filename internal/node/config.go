@@ -34,6 +34,7 @@ type Config struct {
 	HTTP             string
 	Join             []string
 	Lookup           func(ctx context.Context, host string) ([]string, error)
+	Probe            func(ctx context.Context, host string) (serves bool, err error)
 	JoinTimeout      time.Duration
 	Expect           int
 	Cluster          string

@@ -22,9 +22,6 @@ const (
 	// onlySelfTime is how long the join addresses have to lead to this node alone until it is
 	// taken for the whole cluster. Name servers keep old answers for less.
 	onlySelfTime = 60 * time.Second
-	// refusedTime is how long a node that may begin alone goes on trying one that has refused it. A lone node with
-	// two secrets learns by the first attempt which of them to use.
-	refusedTime = 5 * time.Second
 	// exchangeTime is how long a node that begins waits for the others to tell whom they know.
 	exchangeTime = 5 * time.Second
 	// unreachedTries is how often in a row the others have to fail to connect to a node that serves until it
@@ -69,6 +66,7 @@ func (e *entry) start(ctx context.Context) {
 	e.proceed(progress{looking, "reading counters from the disk", alone.Parts()})
 	e.node.background.Go(func() {
 		defer close(e.ended)
+		e.node.recordName()
 		e.node.loadDisk(ctx) // before others hear that this node waits
 		e.run(ctx)
 	})
@@ -216,6 +214,10 @@ func (e *entry) decide(ctx context.Context) (d bootstrap.Decision, others []boot
 	search := e.node.gossip.Load().Search()
 	s := e.situation(&search, e.node.askOthers(ctx))
 	e.searched = search.Complete
+	if reason := e.node.keptOut(ctx, &search, &s); reason != "" {
+		e.proceed(progress{refused, reason, s.Parts()})
+		return bootstrap.Decision{}, s.Others
+	}
 	d = bootstrap.Decide(s)
 	if !d.Serve {
 		e.proceed(judge(&search, &s, time.Since(e.began), d.Reason))
@@ -231,14 +233,15 @@ func (e *entry) decide(ctx context.Context) (d bootstrap.Decision, others []boot
 
 func (e *entry) situation(search *gossip.Search, others []bootstrap.Node) bootstrap.Situation {
 	tried := search.Complete && search.Found == (len(others) > 0) // else gossip has yet to show whom it has found
-	mayRelent := len(search.Refused) > 0 && !search.Found && time.Since(e.began) < refusedTime
 	return bootstrap.Situation{
 		Self:   bootstrap.Node{Member: e.node.me(), List: *e.node.list.Load()},
 		Others: others,
 		Expect: e.expect(search),
-		Tried:  tried && !mayRelent,
+		Tried:  tried,
 		Waited: e.arrivals.Waited(time.Now(), others),
 		Begin:  e.told.Load(),
+
+		SameDisk: e.node.sameDisk(others),
 	}
 }
 

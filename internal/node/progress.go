@@ -19,7 +19,7 @@ const (
 	looking   state = iota // for members
 	gathering              // others are here, but it may not serve beside them yet
 	sharing                // nobody else can be expected to answer soon
-	refused                // by the only nodes that answer
+	refused                // by the only nodes that answer, or by a cluster that serves
 	unreached              // by the members that it has found
 	acquiring              // it may serve, and takes over the counters that it owns
 	serving
@@ -56,6 +56,8 @@ func judge(search *gossip.Search, s *bootstrap.Situation, running time.Duration,
 	switch {
 	case len(search.Refused) > 0 && !search.Found:
 		is.state, is.reason = refused, strings.Join(search.Refused, ", ")
+	case slices.ContainsFunc(s.Others, bootstrap.Node.Owns):
+		// A member serves but does not answer. If this node were ready, a rollout would stop that member.
 	case s.Self.Owner && (search.Nobody >= nobodyTime || running >= silenceTime):
 		is.state = sharing
 	case len(search.Errors) > 0 && len(s.Others) == 0:
@@ -92,7 +94,10 @@ func causes(errs map[string]error) string {
 	const most = 3
 	var all []string
 	for _, address := range slices.Sorted(maps.Keys(errs)) {
-		if err := errs[address]; !errors.Is(err, gossip.ErrSelf) {
+		switch err := errs[address]; {
+		case gossip.IsRefusal(err):
+			all = append(all, address+" "+err.Error())
+		case !errors.Is(err, gossip.ErrSelf):
 			all = append(all, address+": "+err.Error())
 		}
 	}

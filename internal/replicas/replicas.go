@@ -7,15 +7,12 @@ package replicas
 import (
 	"context"
 	"crypto/tls"
-	"math/rand/v2"
-	"net"
-	"regexp"
-	"slices"
-	"sync"
+	"strings"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/types/known/emptypb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
@@ -24,65 +21,54 @@ import (
 
 const service, method = "ringlimit.internal.Replica", "GossipHost"
 
-// Register has a server tell the host at which its node gossips.
-func Register(server grpc.ServiceRegistrar, host func() (string, error)) {
-	answer := func(_ any, _ context.Context, read func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
+// The header stateKey of an answer says whether the replica serves. Versions up to 0.2.0 do not send it.
+const (
+	stateKey     = "ringlimit-state"
+	stateServing = "serving"
+	stateWaiting = "waiting"
+)
+
+// Register has a server tell the host at which its node gossips, and whether the node serves.
+func Register(server grpc.ServiceRegistrar, describe func() (host string, serves bool, err error)) {
+	answer := func(_ any, ctx context.Context, read func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 		if err := read(new(emptypb.Empty)); err != nil {
 			return nil, err
 		}
-		is, err := host()
-		return wrapperspb.String(is), err
+		host, serves, err := describe()
+		if err != nil {
+			return nil, err
+		}
+		state := stateWaiting
+		if serves {
+			state = stateServing
+		}
+		return wrapperspb.String(host), grpc.SetHeader(ctx, metadata.Pairs(stateKey, state))
 	}
 	grpcguard.Public(server).RegisterService(&grpc.ServiceDesc{ServiceName: service, Methods: []grpc.MethodDesc{{MethodName: method, Handler: answer}}}, nil)
 }
 
-// tries is how many connections Find makes. One may lead to the node itself, or to a replica of another
-// program while the image changes.
-const tries = 4
-
-// Find returns the hosts of some replicas behind host:port.
-func Find(ctx context.Context, address string, withTLS bool) (hosts []string, err error) {
-	name, port, _ := net.SplitHostPort(address)
-	ips, err := net.DefaultResolver.LookupHost(ctx, name)
-	if err != nil {
-		return nil, err
-	}
-	var found [tries]string
-	var errs [tries]error
-	var asking sync.WaitGroup
-	for i, first := 0, rand.N(len(ips)); i < tries; i++ { // a headless service has an address for each replica
-		asking.Go(func() { found[i], errs[i] = ask(ctx, net.JoinHostPort(ips[(first+i)%len(ips)], port), withTLS) })
-	}
-	asking.Wait()
-	if hosts = slices.DeleteFunc(found[:], func(host string) bool { return host == "" }); len(hosts) == 0 {
-		return nil, errs[0]
-	}
-	return hosts, nil
+// reply is what a replica says about itself.
+type reply struct {
+	host  string
+	state string // empty: the replica does not say
 }
 
-func ask(ctx context.Context, address string, withTLS bool) (string, error) {
+func (f *Finder) ask(ctx context.Context, address string) (reply, error) {
 	shown := insecure.NewCredentials()
-	if withTLS {
+	if f.TLS {
 		shown = credentials.NewTLS(&tls.Config{InsecureSkipVerify: true}) // nothing is sent, and the answer is a hint
 	}
-	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(shown), grpc.WithNoProxy())
+	options := []grpc.DialOption{grpc.WithTransportCredentials(shown), grpc.WithNoProxy()}
+	if f.Dial != nil {
+		options = append(options, grpc.WithContextDialer(f.Dial))
+	}
+	conn, err := grpc.NewClient("passthrough:///"+address, options...)
 	if err != nil {
-		return "", err
+		return reply{}, err
 	}
 	defer conn.Close()
 	var host wrapperspb.StringValue
-	err = conn.Invoke(ctx, "/"+service+"/"+method, new(emptypb.Empty), &host)
-	return host.Value, err
-}
-
-// podName has the name of the workload, and what a Deployment, DaemonSet or StatefulSet adds to it.
-// Kubernetes makes up such endings without vowels.
-var podName = regexp.MustCompile(`^(.+?)((-[b-df-hj-np-tv-xz24-9]{6,10})?-[b-df-hj-np-tv-xz24-9]{5}|-\d+)$`)
-
-// Workload returns the name of what has made a pod. As a rule its service has the same.
-func Workload(pod string) string {
-	if parts := podName.FindStringSubmatch(pod); parts != nil {
-		return parts[1]
-	}
-	return pod
+	var header metadata.MD
+	err = conn.Invoke(ctx, "/"+service+"/"+method, new(emptypb.Empty), &host, grpc.Header(&header))
+	return reply{host.Value, strings.Join(header.Get(stateKey), "")}, err
 }

@@ -27,6 +27,9 @@ type Situation struct {
 	Tried bool
 	// Waited is for how long this node has waited and nobody else has come; see Arrivals.
 	Waited time.Duration
+	// SameDisk has the names of other nodes that ran on this node's data directory, if its counters are
+	// here. A pod of a Deployment has a new name each time, and the volume of the pod before.
+	SameDisk []membership.NodeID
 	// Begin says that a person wants this node to serve with the counters that are here.
 	Begin bool
 }
@@ -154,7 +157,7 @@ func (s *Situation) begin(here []Node) Decision {
 	wanted := latest(here)
 	var missing []string
 	for _, id := range wanted {
-		if !isHere(here, id) {
+		if !isHere(here, id) && !slices.Contains(s.SameDisk, id) {
 			missing = append(missing, string(id))
 		}
 	}

@@ -71,6 +71,7 @@ type Disk struct {
 	latest atomic.Uint64 // the number of the latest file in dir
 	health health
 	syncer syncer
+	read   atomic.Bool // see Loaded
 
 	// turn has a place for whoever works with what follows, for a whole round. It is no mutex, as
 	// tests in virtual time could not wait for one.
@@ -112,6 +113,9 @@ func (d *Disk) head() head {
 // process uses the data directory or it cannot be read, Run does it when it can. Load returns when
 // ctx ends and after a minute, even if the disk does not answer: what is read later is kept, too.
 func (d *Disk) Load(ctx context.Context) { d.load(ctx, func() {}) }
+
+// Loaded reports whether this node has the data directory, and has read its counters.
+func (d *Disk) Loaded() bool { return d.read.Load() }
 
 // Reload reads them once more, as the table has lost them: they lie elsewhere from now on.
 func (d *Disk) Reload(ctx context.Context) {
@@ -155,6 +159,7 @@ func (d *Disk) begin(ctx context.Context) bool {
 		return false
 	}
 	if d.loaded = d.readAll(ctx); d.loaded {
+		d.read.Store(true)
 		d.health.recovered()
 		d.syncer.open()
 	}

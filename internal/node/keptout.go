@@ -1,0 +1,71 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"sync"
+
+	"github.com/ringlimit/ringlimit/membership/bootstrap"
+	"github.com/ringlimit/ringlimit/membership/gossip"
+)
+
+// howToOverride ends the reason of a node that is kept out of a cluster.
+const howToOverride = "; this node waits until it can join or those nodes are gone; to start without their counters: ringlimit begin, or Node.Begin"
+
+// keptOut returns why this node must not begin a cluster: its join addresses lead to a cluster that it
+// cannot join. A second cluster would give out every limit again, and once it was ready, a rollout would
+// stop the nodes that have the counters. The result is empty if nothing keeps the node from beginning.
+func (n *Node) keptOut(ctx context.Context, search *gossip.Search, s *bootstrap.Situation) string {
+	if s.Begin || !s.Self.Owner || slices.ContainsFunc(s.Others, bootstrap.Node.Owns) {
+		return ""
+	}
+	serving, refusing := n.probeListed(ctx, search)
+	if len(serving) > 0 {
+		return "a cluster serves, but cannot be joined" + causes(serving) + howToOverride
+	}
+	// A node that refuses may be waiting itself. Where a cluster needs several nodes to begin, one node with a
+	// wrong secret must not stop all the others.
+	outnumbered := s.Expect > 1 && len(refusing) <= len(s.Others)
+	if len(refusing) == 0 || outnumbered {
+		return ""
+	}
+	return "refused" + causes(refusing) + howToOverride
+}
+
+// probeListed returns the errors of the join addresses at which a node is known to serve, and of those at
+// which a node refuses this one and may serve.
+func (n *Node) probeListed(ctx context.Context, search *gossip.Search) (serving, refusing map[string]error) {
+	serving, refusing = map[string]error{}, map[string]error{}
+	var mu sync.Mutex
+	var probing sync.WaitGroup
+	for _, address := range search.Listed {
+		cause := search.Errors[address]
+		if errors.Is(cause, gossip.ErrSelf) || errors.Is(cause, gossip.ErrUntried) {
+			continue
+		}
+		probing.Go(func() {
+			serves, known := n.probe(ctx, address)
+			mu.Lock()
+			defer mu.Unlock()
+			switch {
+			case serves:
+				serving[address] = cause
+			case !known && gossip.IsRefusal(cause):
+				refusing[address] = cause
+			}
+		})
+	}
+	probing.Wait()
+	return serving, refusing
+}
+
+func (n *Node) probe(ctx context.Context, address string) (serves, known bool) {
+	if n.cfg.Probe == nil {
+		return false, false
+	}
+	host, _, _ := net.SplitHostPort(address)
+	serves, err := n.cfg.Probe(ctx, host)
+	return serves && err == nil, err == nil
+}

@@ -1,0 +1,33 @@
+package node
+
+import (
+	"slices"
+
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/membership/bootstrap"
+)
+
+// recordName notes in the data directory that this node runs on it.
+func (n *Node) recordName() {
+	if n.cfg.DataDir == "" {
+		return
+	}
+	if err := bootstrap.RecordName(n.cfg.DataDir, n.self.Name()); err != nil {
+		n.cfg.Logger.Warn("the node's name cannot be written to the data directory; a later node with another name will wait for this one", "error", err)
+	}
+}
+
+// sameDisk returns the names of the nodes that ran on this node's data directory, if the directory's counters
+// are here: this node has read them, or another node that waits has the directory. The result is empty while
+// a process that is out of sight has it.
+func (n *Node) sameDisk(others []bootstrap.Node) []membership.NodeID {
+	if n.disk == nil {
+		return nil
+	}
+	names := bootstrap.RecordedNames(n.cfg.DataDir)
+	shares := func(o bootstrap.Node) bool { return !o.Silent && slices.Contains(names, o.Name()) }
+	if n.disk.Loaded() || slices.ContainsFunc(others, shares) {
+		return names
+	}
+	return nil
+}
