@@ -53,7 +53,7 @@ func stopAllUnderTraffic(t *testing.T, nodes []*Node, plans []stopPlan) {
 	all.Wait()
 }
 
-// usedUpCluster starts nodes that have disks, remember each other, and have written their counters.
+// usedUpCluster starts nodes that have disks, remember each other, and have just used up many keys.
 func usedUpCluster(t *testing.T, configs []Config) []*Node {
 	t.Helper()
 	nodes := startAll(t, configs...)
@@ -65,8 +65,8 @@ func usedUpCluster(t *testing.T, configs []Config) []*Node {
 		}
 	}
 	settle(t, owners...)
+	time.Sleep(2 * time.Second)
 	useUp(t, nodes)
-	time.Sleep(4 * time.Second)
 	return nodes
 }
 

@@ -75,15 +75,16 @@ type Disk struct {
 
 	// turn has a place for whoever works with what follows, for a whole round. It is no mutex, as
 	// tests in virtual time could not wait for one.
-	turn   chan struct{}
-	lock   *os.File      // nil: this node may not write
-	loaded bool          // all that there was has been read
-	filled []atomic.Bool // by partition: counters of it were read
-	closed bool
-	ending atomic.Bool // Finish has been called: nothing is begun any more
-	log    log
-	round  round
-	pass   pass
+	turn     chan struct{}
+	lock     *os.File      // nil: this node may not write
+	loaded   bool          // all that there was has been read
+	filled   []atomic.Bool // by partition: counters of it were read
+	closed   bool
+	ending   atomic.Bool // Finish has been called: nothing is begun any more
+	stopping atomic.Bool // PrepareStop has been called
+	log      log
+	round    round
+	pass     pass
 }
 
 // New makes a Disk that does nothing before Load.

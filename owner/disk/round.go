@@ -191,7 +191,7 @@ func (d *Disk) advance(upTo int) {
 	if counters := d.cfg.Table.Stats().Counters; counters > 0 {
 		p.changed = float64(d.round.changed) / float64(counters)
 	}
-	if upTo < d.cfg.Partitions || !p.later && p.rounds < handOver && d.gaveAway() {
+	if upTo < d.cfg.Partitions || d.keepsOldFiles() || !p.later && p.rounds < handOver && d.gaveAway() {
 		return
 	}
 	if err := removeBefore(d.dir, p.first); err != nil {

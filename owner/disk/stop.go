@@ -1,0 +1,55 @@
+package disk
+
+import (
+	"context"
+	"time"
+
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// prepareTime is how long PrepareStop may delay a hand-over.
+const prepareTime = time.Second
+
+// PrepareStop writes the counters that have changed, before a stopping node gives them away. If
+// all nodes are stopping, the counters end up on one node, and the others must be able to start
+// again without it. For the same reason, older files are kept from now on.
+//
+// PrepareStop returns after a second at most. Only the first call has an effect.
+func (d *Disk) PrepareStop(ctx context.Context) {
+	if d.stopping.Swap(true) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, prepareTime)
+	defer cancel()
+	select {
+	case d.turn <- struct{}{}:
+	case <-ctx.Done():
+		return
+	}
+	written := make(chan struct{})
+	go func() {
+		defer close(written)
+		defer d.free()
+		if d.loaded && !d.closed {
+			_ = d.write(ctx, d.pass.next, nil) // it reports failures, and Finish tries again
+		}
+	}()
+	select {
+	case <-written:
+	case <-ctx.Done(): // the disk may never answer
+	}
+}
+
+// keepsOldFiles reports whether a stopping node may still need the files of earlier passes. Only
+// a node that ends with all partitions does not.
+func (d *Disk) keepsOldFiles() bool {
+	if !d.stopping.Load() {
+		return false
+	}
+	for p := range d.cfg.Partitions {
+		if d.cfg.Table.Phase(p) == owner.None {
+			return true
+		}
+	}
+	return !d.ending.Load()
+}
