@@ -18,6 +18,7 @@ type usedUp struct{ cache[shortage] }
 // a denial.
 type shortage struct {
 	cost, limit, remaining, retryAt, resetAt int64
+	received                                 int64 // when the denial arrived
 }
 
 func newUsedUp(denyCacheSize int) *usedUp {
@@ -53,19 +54,20 @@ func (u *usedUp) add(sent, received int64, c *owner.Call, v *limit.Verdict) {
 		return // it still holds, and covers more costs
 	}
 	u.keep(sent, until, c, shortage{
-		cost: c.Least(), limit: v.Limit, remaining: v.Remaining,
+		cost: c.Least(), limit: v.Limit, remaining: v.Remaining, received: received,
 		retryAt: received + int64(min(v.RetryAfter, limit.MaxWindow)), resetAt: received + int64(min(v.ResetAfter, limit.MaxWindow)),
 	})
 }
 
 // allowed drops a denial that the owner has contradicted, as it does after a refund at another node.
-// sent is when the allowed call was sent.
+// sent is when the allowed call was sent. A call that was sent before the denial arrived contradicts
+// nothing: its answer may have waited for the standby while the denial overtook it.
 func (u *usedUp) allowed(sent int64, c *owner.Call, v *limit.Verdict) {
 	known := u.recall(sent, c)
 	if known == nil || c.Hold.Kind == limit.Resumed || c.Mode == limit.Settle {
 		return
 	}
-	if v.Remaining >= known.cost {
+	if sent > known.received && v.Remaining >= known.cost {
 		u.forget(sent, c.ID)
 	}
 }

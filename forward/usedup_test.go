@@ -85,6 +85,17 @@ func TestRememberedDenialYieldsToTheOwner(t *testing.T) {
 	}
 }
 
+// An admission waits for the standby and a denial does not, so the denial of a burst may arrive first.
+func TestOvertakenAdmissionKeepsTheDenial(t *testing.T) {
+	remembered := newUsedUp(1)
+	c := &owner.Call{Charge: limit.Charge{Rule: daily(t, 5), Cost: 1}}
+	remembered.add(10, 20, c, &limit.Verdict{Limit: 5, RetryAfter: time.Hour})
+	remembered.allowed(10, c, &limit.Verdict{Allowed: true, Limit: 5, Remaining: 4})
+	if !remembered.denies(30, c, new(limit.Verdict)) {
+		t.Error("an admission from before the denial has erased it")
+	}
+}
+
 // Without refunds, whatever usedUp denies the owner denies too, for at least as long.
 func TestLawUsedUpDeniesOnlyWhatTheOwnerWould(t *testing.T) {
 	algorithms := []limit.Algorithm{limit.TokenBucket, limit.LeakyBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter}
