@@ -14,8 +14,8 @@ type fallback struct {
 
 // denial is an owner's refusal, as a gateway remembers it.
 type denial struct {
-	rule  *limit.Rule
-	until int64 // virtual time
+	rule            *limit.Rule
+	received, until int64 // virtual time
 }
 
 // timeOut answers a check that no owner has decided in time. A paused gateway answers when it wakes.
@@ -34,19 +34,22 @@ func (c *check) timeOut() {
 }
 
 // hear takes an owner's verdict, unless on_failure has answered the check already.
-func (c *check) hear(v *limit.Verdict) {
+func (c *check) hear() {
 	if c.over {
 		return
 	}
 	c.over = true
+	v := &c.verdict
 	denials := c.from.fallback.denials
+	sent := c.deadline - patience
 	if v.Allowed {
 		c.key.byOwners = append(c.key.byOwners, c.decided+start)
-		delete(denials, c.key)
+		if sent > denials[c.key].received && v.Remaining > 0 {
+			delete(denials, c.key)
+		}
 		return
 	}
-	sent := c.deadline - patience
-	denials[c.key] = denial{rule: c.rule, until: sent + int64(v.RetryAfter)}
+	denials[c.key] = denial{rule: c.rule, received: c.from.w.now, until: sent + int64(v.RetryAfter)}
 }
 
 // decideAlone reports whether on_failure: local allows a request. The node gives out its share of
