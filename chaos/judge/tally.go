@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"math"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
@@ -19,8 +18,7 @@ type account struct {
 	refused     bool  // an owner refused it at the end
 
 	denied       int64 // checks that any source denied
-	firstRefusal int64 // when an owner's refusal first returned
-	afterRefusal int64 // admitted after that, by any source
+	afterRefusal int64 // admitted by any source, at a node that had seen an owner refuse the key
 }
 
 // tally is what the whole run came to.
@@ -56,7 +54,7 @@ func tallies(c *Case, away absence) *tally {
 func (t *tally) account(key uint32, r *history.Record) *account {
 	a := t.accounts[key]
 	if a == nil {
-		a = &account{first: r.Call, firstRefusal: math.MaxInt64}
+		a = &account{first: r.Call}
 		t.accounts[key] = a
 	}
 	return a
@@ -79,7 +77,6 @@ func (a *account) add(r *history.Record) {
 		a.refused = false
 	default:
 		a.refused = true
-		a.firstRefusal = min(a.firstRefusal, r.Return)
 	}
 }
 

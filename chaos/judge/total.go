@@ -26,12 +26,24 @@ func (c *Case) addToTotals(t *totals, class *scenario.Class, a *account, e *excu
 	}
 }
 
-// countAfterRefusals adds up what each key was allowed in checks that began after an owner had refused it.
+// countAfterRefusals adds up what each key was allowed at nodes that had seen an owner refuse it.
 func (t *tally) countAfterRefusals(c *Case) {
+	type keyAtNode struct {
+		key  uint32
+		node uint16
+	}
+	firstRefusal := map[keyAtNode]int64{}
 	for r := range c.History.Records() {
-		a := t.accounts[r.Key]
-		if r.Allowed && r.Call > a.firstRefusal {
-			a.afterRefusal += int64(r.Cost)
+		where := keyAtNode{r.Key, r.Node}
+		at, seen := firstRefusal[where]
+		if r.ByOwner() && !r.Allowed && (!seen || r.Return < at) {
+			firstRefusal[where] = r.Return
+		}
+	}
+	for r := range c.History.Records() {
+		at, seen := firstRefusal[keyAtNode{r.Key, r.Node}]
+		if r.Allowed && seen && r.Call > at {
+			t.accounts[r.Key].afterRefusal += int64(r.Cost)
 		}
 	}
 }

@@ -406,7 +406,7 @@ type Bounds struct {
 	Thawed     bool          // what a paused process found on waking is not charged
 	Growth     Share         // of memory, goroutines and files from the second to the last quarter of the run; a percentage, or 0: not judged
 
-	StaysUsedUp bool          // after an owner has refused a key, no source admits it
+	StaysUsedUp bool          // a node that has seen an owner refuse a key admits it from no source
 	EveryWindow bool          // Extra holds in every window of a sliding log, and not only over the life of a key
 	Latency     time.Duration // of 999 checks in 1,000
 	Free        time.Duration // for which a slot of a concurrency limit is taken by nobody
