@@ -176,6 +176,7 @@ func (i *instance) start() (*runningInstance, error) {
 		Access:    r.doors.gate,
 		Loopback:  loopback(r.settings.http),
 		Ready:     r.node.ready,
+		Serving:   r.node.serving,
 		Warnings:  r.node.warnings,
 		Identity:  r.identity,
 		Logger:    r.log,

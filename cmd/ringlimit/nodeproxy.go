@@ -65,6 +65,15 @@ func (p *nodeProxy) ready() error {
 	return n.Ready()
 }
 
+// serving returns why the node is not a serving member of its cluster, or nil.
+func (p *nodeProxy) serving() error {
+	n := p.current.Load()
+	if n == nil {
+		return errJoining
+	}
+	return n.Serving()
+}
+
 // acceptsStreams returns why new streams are refused, or nil. A draining node accepts them,
 // because load balancers send clients until they notice that it is not ready.
 func (p *nodeProxy) acceptsStreams() error {

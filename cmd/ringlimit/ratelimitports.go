@@ -174,8 +174,12 @@ func (s *standIn) httpHandler(service *envoyfront.Service) http.Handler {
 		calls = localhost.NoReboundPages(calls)
 	}
 	mux.Handle("/json", s.node.closeConnections(calls))
-	mux.HandleFunc("/healthcheck", func(w http.ResponseWriter, _ *http.Request) {
-		if err := s.ready(); err != nil {
+	mux.HandleFunc("/healthcheck", func(w http.ResponseWriter, r *http.Request) {
+		err := s.ready()
+		if err == nil && r.URL.Query().Has("serving") {
+			err = s.node.serving()
+		}
+		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return
 		}

@@ -40,7 +40,7 @@ type settings struct {
 	shutdownDelay, drainTimeout     time.Duration
 	owner, leases                   bool
 	fallbackCapacity                int64
-	ignorePathCase                  bool
+	ignorePathCase, trustedNetwork  bool
 	names, logRefusals              string
 
 	identity httpfront.IdentityConfig // settings file only
@@ -113,6 +113,7 @@ func (s *settings) bind(fs *pflag.FlagSet) {
 	fs.StringVar(&s.tlsKey, "tls-key", s.tlsKey, "PEM file with the private key of --tls-cert")
 	fs.StringVar(&s.clientCA, "client-ca", s.clientCA, "PEM file with the authorities whose certificates clients may show")
 	fs.StringVar(&s.clientCerts, "client-certs", s.clientCerts, "ask: a client certificate is as good as a token; require: nobody may use the HTTP and gRPC API without one")
+	fs.BoolVar(&s.trustedNetwork, "trusted-network", s.trustedNetwork, "only trusted callers can reach this node: do not warn about ports without tokens or TLS")
 	fs.Var(&s.memory, "memory", "bound on the memory of counters, such as 512MiB")
 	fs.DurationVar(&s.deadline, "deadline", s.deadline, "how long a check may take that has to leave this node, or to wait here")
 	fs.DurationVar(&s.envoyDeadline, "envoy-deadline", s.envoyDeadline, "the same for Envoy's rate limit calls, if it is shorter; keep it below the timeout of Envoy's filter")
@@ -261,7 +262,7 @@ func (s *settings) warnings(from origins) (all []error) {
 	if s.expect == 1 && len(s.join) > 0 {
 		all = append(all, from.errorf("expect", "is 1: should this node not find the others at its first start, it serves alone, with the whole of every limit"))
 	}
-	if s.tokenFile == "" && s.clientCA == "" {
+	if s.tokenFile == "" && s.clientCA == "" && !s.trustedNetwork {
 		for _, a := range s.checkAddresses() {
 			if !loopback(a.address) {
 				all = append(all, from.errorf(a.setting, "whoever reaches %s may spend anybody's budget and give it back; --token-file or --client-ca keeps strangers out, or a firewall", a.address))
@@ -269,7 +270,7 @@ func (s *settings) warnings(from origins) (all []error) {
 		}
 	}
 	for _, a := range append(s.checkAddresses(), address{"admin", s.admin}) {
-		if s.tlsCert == "" && !loopback(a.address) {
+		if s.tlsCert == "" && !loopback(a.address) && !s.trustedNetwork {
 			all = append(all, from.errorf(a.setting, "%s speaks plain text, so that keys and tokens can be read on the network; --tls-cert encrypts it", a.address))
 		}
 	}

@@ -348,6 +348,19 @@ func TestStatus(t *testing.T) {
 	}
 }
 
+func TestReadyzCanRequireServing(t *testing.T) {
+	h := New(Config{Serving: func() error { return errors.New("sharing") }})
+	for path, want := range map[string]string{
+		"/readyz":         `{"status":"ok"}`,
+		"/readyz?serving": `{"status":"unavailable","reason":"sharing"}`,
+	} {
+		code, body := answer(do(h, httptest.NewRequest("GET", path, nil)))
+		if body != want || (code == 200) != (path == "/readyz") {
+			t.Errorf("%s: %d %s, want %s", path, code, body, want)
+		}
+	}
+}
+
 // A body may be encoded like a text file, as by an editor on Windows.
 func TestSavedBodies(t *testing.T) {
 	for how, body := range map[string]string{

@@ -48,6 +48,7 @@ type Config struct {
 	Explainer Explainer
 	Access    *access.Gate     // who may call; nil: everybody. /livez and /readyz answer all, and Middleware does not ask
 	Ready     func() error     // for /readyz: why the node must not get requests; nil: it always may
+	Serving   func() error     // for /readyz?serving: why a node that is ready is not a serving member yet; nil: it always is
 	Warnings  func() []string  // for /readyz: what should be corrected although the node serves; nil: nothing
 	Identity  *Identity        // nil: the default IdentityConfig
 	Now       func() time.Time // nil: time.Now
@@ -98,6 +99,9 @@ type Config struct {
 func (c Config) withDefaults() Config {
 	if c.Ready == nil {
 		c.Ready = func() error { return nil }
+	}
+	if c.Serving == nil {
+		c.Serving = func() error { return nil }
 	}
 	if c.Warnings == nil {
 		c.Warnings = func() []string { return nil }
@@ -272,9 +276,13 @@ type readiness struct {
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-func (s *server) readyz(w http.ResponseWriter, _ *http.Request) {
+func (s *server) readyz(w http.ResponseWriter, r *http.Request) {
 	status, is := http.StatusOK, readiness{Status: "ok", Warnings: s.Warnings()}
-	if err := s.Ready(); err != nil {
+	err := s.Ready()
+	if err == nil && r.URL.Query().Has("serving") {
+		err = s.Serving()
+	}
+	if err != nil {
 		status, is.Status, is.Reason = http.StatusServiceUnavailable, "unavailable", err.Error()
 	}
 	body, _ := json.Marshal(is, jsontext.AllowInvalidUTF8(true))
