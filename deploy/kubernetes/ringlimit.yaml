@@ -99,6 +99,8 @@ metadata:
   labels:
     app.kubernetes.io/name: ringlimit
     app.kubernetes.io/instance: "ringlimit"
+  annotations:
+    ringlimit/last-replicas: "3"
 spec:
   serviceName: ringlimit-members
   replicas: 3
@@ -157,6 +159,7 @@ spec:
             - {name: RINGLIMIT_SECRET_FILE, value: /etc/ringlimit/secrets}
             - {name: RINGLIMIT_ADMIN_TOKEN_FILE, value: /etc/ringlimit/admin-token}
             - {name: RINGLIMIT_DATA_DIR, value: /var/lib/ringlimit}
+            - {name: RINGLIMIT_TRUSTED_NETWORK, value: "true"}
           ports:
             - {name: http, containerPort: 7700}
             - {name: grpc, containerPort: 7701}

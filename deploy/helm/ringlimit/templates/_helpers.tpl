@@ -29,3 +29,24 @@ metadata:
 {{- define "ringlimit.region" -}}
 {{ (.Values.region).name | default "" }}
 {{- end }}
+
+{{/* "true" if only pods can reach the Service and the settings do not say otherwise. The notes then warn once, instead of every pod. */}}
+{{- define "ringlimit.trustsNetwork" -}}
+{{ if and (eq .Values.service.type "ClusterIP") (not (hasKey (.Values.settings | default dict) "trusted_network")) }}true{{ end }}
+{{- end }}
+
+{{/*
+The number of pods that have the counters on their volumes: replicas, or at 0 the number before that. A cluster that
+was stopped waits for a quorum of those pods, so starting it with fewer fails here, where the user sees it.
+*/}}
+{{- define "ringlimit.lastReplicas" -}}
+{{- $name := include "ringlimit.name" . }}
+{{- $wanted := int .Values.replicas }}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | default dict }}
+{{- $running := dig "spec" "replicas" 0 $live | int }}
+{{- $last := $running | default (dig "metadata" "annotations" "ringlimit/last-replicas" 0 $live) | int }}
+{{- if and .Values.persistence.enabled (eq $running 0) (gt $wanted 0) (lt $wanted $last) }}
+{{- fail (printf "the cluster was stopped with %d pods and its counters are on their volumes, so %d pods would wait for the others. Upgrade with --set replicas=%d --wait first, and then with --set replicas=%d. If those volumes are gone, run: kubectl -n %s annotate statefulset %s ringlimit/last-replicas-" $last $wanted $last $wanted .Release.Namespace $name) }}
+{{- end }}
+{{- $wanted | default $last }}
+{{- end }}

@@ -5,6 +5,8 @@
 apiVersion: apps/v1
 kind: StatefulSet # pods keep their names, and so their counters
 {{ include "ringlimit.metadata" (list . "") }}
+  annotations:
+    ringlimit/last-replicas: {{ include "ringlimit.lastReplicas" . | quote }}
 spec:
   serviceName: {{ $name }}-members
   replicas: {{ .Values.replicas }}
@@ -56,6 +58,9 @@ spec:
             - {name: RINGLIMIT_SECRET_FILE, value: /etc/ringlimit/secrets}
             - {name: RINGLIMIT_ADMIN_TOKEN_FILE, value: /etc/ringlimit/admin-token}
             - {name: RINGLIMIT_DATA_DIR, value: /var/lib/ringlimit}
+            {{- if include "ringlimit.trustsNetwork" . }}
+            - {name: RINGLIMIT_TRUSTED_NETWORK, value: "true"}
+            {{- end }}
             {{- if .Values.tlsSecret }}
             - {name: RINGLIMIT_TLS_CERT, value: /etc/ringlimit/tls.crt}
             - {name: RINGLIMIT_TLS_KEY, value: /etc/ringlimit/tls.key}
