@@ -14,9 +14,11 @@ import (
 
 	monitoring "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
 	apps "k8s.io/api/apps/v1"
+	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
 	networking "k8s.io/api/networking/v1"
 	policy "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 )
@@ -51,7 +53,7 @@ func write(t *testing.T, file, text string) {
 // decode refuses unknown and double fields, as the API server does.
 func decode(t *testing.T, manifests string) (all []runtime.Object) {
 	t.Helper()
-	scheme, kinds := runtime.NewScheme(), runtime.NewSchemeBuilder(apps.AddToScheme, core.AddToScheme, networking.AddToScheme, policy.AddToScheme, monitoring.AddToScheme)
+	scheme, kinds := runtime.NewScheme(), runtime.NewSchemeBuilder(apps.AddToScheme, batch.AddToScheme, core.AddToScheme, networking.AddToScheme, policy.AddToScheme, monitoring.AddToScheme)
 	if err := kinds.AddToScheme(scheme); err != nil {
 		t.Fatal(err)
 	}
@@ -136,6 +138,54 @@ func TestProgramTakesWhatThePodGives(t *testing.T) {
 	args := asPod(t, nil, "--set-file", "rules=../examples/rules.yaml",
 		"--set-json", `settings={"fallback_capacity":2000000,"log_refusals":"off","identity":{"trusted_proxies":["10.0.0.0/8"]}}`)
 	wantInOrder(t, args)
+}
+
+func TestDefaultValuesCauseNoWarning(t *testing.T) {
+	binary := program(t)
+	for values, wantWarning := range map[string]bool{
+		"replicas=3":                     false,
+		"service.type=LoadBalancer":      true,
+		"settings.trusted_network=false": true,
+	} {
+		t.Run(values, func(t *testing.T) {
+			out := run(t, binary, append(asPod(t, nil, "--set", values), "--check")...)
+			if strings.Contains(out, "WARN") != wantWarning {
+				t.Errorf("want a warning: %v, got\n%s", wantWarning, out)
+			}
+		})
+	}
+}
+
+// A Service that selected the pod of the rule check would send it requests.
+func TestRuleCheckIsBehindNoService(t *testing.T) {
+	var pod labels.Set
+	var services []*core.Service
+	for _, object := range decode(t, run(t, "helm", "template", chart, "-f", "testdata/everything.yaml")) {
+		switch o := object.(type) {
+		case *batch.Job:
+			pod = o.Spec.Template.Labels
+		case *core.Service:
+			services = append(services, o)
+		}
+	}
+	if pod == nil {
+		t.Fatal("there is no rule check")
+	}
+	for _, service := range services {
+		if labels.SelectorFromSet(service.Spec.Selector).Matches(pod) {
+			t.Errorf("%s selects the rule check", service.Name)
+		}
+	}
+}
+
+func TestManualShowsTheManifestsForEnvoy(t *testing.T) {
+	manual := read(t, "../docs/envoy.md")
+	for _, name := range []string{"envoy-gateway-values.yaml", "statefulset.yaml"} {
+		if !strings.Contains(manual, "```yaml\n"+read(t, "../examples/envoy/kubernetes/"+name)+"```\n") {
+			t.Errorf("docs/envoy.md does not show %s as it is", name)
+		}
+	}
+	decode(t, "---\n"+read(t, "../examples/envoy/kubernetes/statefulset.yaml"))
 }
 
 func wantInOrder(t *testing.T, args []string) {

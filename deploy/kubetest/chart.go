@@ -1,0 +1,161 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+)
+
+const (
+	chart       = "deploy/helm/ringlimit"
+	statefulSet = "statefulset/ringlimit"
+	testdata    = "deploy/kubetest/testdata/"
+)
+
+func chartStories(released string) []story {
+	return []story{
+		{"chart", true, connectHTTP, []event{
+			{"install", "`helm install`, 3 pods, after a failed attempt with a typo in the rules", install},
+			{"rule-change", "`helm upgrade` with another rule file", changeRules},
+			{"rule-typo", "`helm upgrade` with a typo in the rules, which must fail", upgradeWithTypo},
+			{"rollout", "`kubectl rollout restart`", thenAwait("rollout restart "+statefulSet, statefulSet, 3)},
+			{"force-delete", "one pod is deleted with `--force`", thenAwait("delete pod ringlimit-1 --force --grace-period 0", statefulSet, 3)},
+			{"delete-all", "all pods are deleted at once", thenAwait("delete pods --selector !job-name", statefulSet, 3)},
+			{"scale", "3 → 6 → 2 → 0 → 3 pods", scale(6, 2, 0, 3)},
+		}},
+		{"chart-six", true, connectHTTP, []event{
+			{"install-six", "`helm install`, 6 pods", installChart(chart, "test", 6)},
+			{"scale-through-zero", "6 → 0 pods; Helm refuses 3 and says to go through 6; 6 → 3", scaleThroughZero},
+		}},
+		{"chart-released", true, connectHTTP, []event{
+			{"install-released", "chart and image of version 0.2.0, with traffic once it serves", installReleased(released)},
+			{"upgrade", "`helm upgrade --reuse-values` from version 0.2.0", upgrade},
+		}},
+	}
+}
+
+func (ns *namespace) helm(ctx context.Context, chart string, args ...string) (string, error) {
+	return ns.run(ctx, "", "helm", append([]string{"upgrade", "--install", "ringlimit", chart}, args...)...)
+}
+
+// values differ from the defaults only so that all pods fit on one small node.
+func values(tag, rules string, replicas int) []string {
+	set := fmt.Sprintf("image.tag=%s,replicas=%d,resources.requests.cpu=100m,resources.requests.memory=64Mi", tag, replicas)
+	return []string{"--set", set, "--set-file", "rules=" + testdata + rules}
+}
+
+func installChart(chart, tag string, replicas int) func(context.Context, *namespace) error {
+	return func(ctx context.Context, ns *namespace) error {
+		if _, err := ns.helm(ctx, chart, values(tag, "rules.yaml", replicas)...); err != nil {
+			return err
+		}
+		return ns.awaitPods(ctx, statefulSet, replicas)
+	}
+}
+
+func install(ctx context.Context, ns *namespace) error {
+	if err := ns.requireRuleCheckFailure(ctx, values("test", "rules-typo.yaml", 3)...); err != nil {
+		return err
+	}
+	if err := installChart(chart, "test", 3)(ctx, ns); err != nil {
+		return err
+	}
+	for pod := range 3 {
+		logs, err := ns.output(ctx, fmt.Sprint("logs ringlimit-", pod))
+		if err != nil {
+			return err
+		}
+		// Later warnings depend on timing: for example, a pod warns if the others are slow to start.
+		start, _, _ := strings.Cut(logs, `"level":"INFO"`)
+		if strings.Contains(start, `"level":"WARN"`) {
+			return fmt.Errorf("the default values cause warnings:\n%s", start)
+		}
+	}
+	return nil
+}
+
+func (ns *namespace) requireRuleCheckFailure(ctx context.Context, args ...string) error {
+	out, err := ns.helm(ctx, chart, args...)
+	if err == nil {
+		return errors.New("a rule file with a typo was released")
+	}
+	if !strings.Contains(out, "limt") {
+		return fmt.Errorf("helm does not name the typo: %w", err)
+	}
+	return nil
+}
+
+func upgradeWithTypo(ctx context.Context, ns *namespace) error {
+	if err := ns.requireRuleCheckFailure(ctx, "--reuse-values", "--set-file", "rules="+testdata+"rules-typo.yaml"); err != nil {
+		return err
+	}
+	rules, err := ns.output(ctx, "get configmap ringlimit-rules --output jsonpath={.data}")
+	if err == nil && strings.Contains(rules, "limt") {
+		return errors.New("the typo has reached the pods' ConfigMap")
+	}
+	return err
+}
+
+func changeRules(ctx context.Context, ns *namespace) error {
+	if _, err := ns.helm(ctx, chart, "--reuse-values", "--set-file", "rules="+testdata+"rules-changed.yaml"); err != nil {
+		return err
+	}
+	if err := ns.refreshFiles(ctx); err != nil {
+		return err
+	}
+	return await(ctx, func() error {
+		return ns.kubectl(ctx, "exec ringlimit-0 -- ringlimit check probe --tier gold --cost 50")
+	})
+}
+
+func scale(sizes ...int) func(context.Context, *namespace) error {
+	return func(ctx context.Context, ns *namespace) error {
+		for _, size := range sizes {
+			if _, err := ns.helm(ctx, chart, "--reuse-values", "--set", fmt.Sprint("replicas=", size)); err != nil {
+				return err
+			}
+			if err := ns.awaitPods(ctx, statefulSet, size); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+func scaleThroughZero(ctx context.Context, ns *namespace) error {
+	if err := scale(0)(ctx, ns); err != nil {
+		return err
+	}
+	out, err := ns.helm(ctx, chart, "--reuse-values", "--set", "replicas=3")
+	if err == nil || !strings.Contains(out, "--set replicas=6") {
+		return fmt.Errorf("helm does not refuse to start 3 of 6 pods:\n%s", out)
+	}
+	return scale(6, 3)(ctx, ns)
+}
+
+// installReleased keeps traffic away until all pods serve, because that chart's pods can be Ready too early.
+func installReleased(source string) func(context.Context, *namespace) error {
+	return func(ctx context.Context, ns *namespace) error {
+		ns.closed.Store(true)
+		defer ns.closed.Store(false)
+		if err := installChart(filepath.Join(source, chart), "released", 3)(ctx, ns); err != nil {
+			return err
+		}
+		return await(ctx, func() error {
+			members, err := ns.output(ctx, "exec ringlimit-0 -- ringlimit members")
+			if err == nil && strings.Count(members, " serving ") != 3 {
+				return fmt.Errorf("not all pods serve:\n%s", members)
+			}
+			return err
+		})
+	}
+}
+
+func upgrade(ctx context.Context, ns *namespace) error {
+	if _, err := ns.helm(ctx, chart, "--reuse-values", "--set", "image.tag=test"); err != nil {
+		return err
+	}
+	return ns.awaitPods(ctx, statefulSet, 3)
+}

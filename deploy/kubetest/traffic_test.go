@@ -1,0 +1,41 @@
+package main
+
+import (
+	"errors"
+	"slices"
+	"testing"
+)
+
+func TestEveryAllowedRequestOverTheLimitIsExtra(t *testing.T) {
+	var load traffic
+	refused := errors.New("connection refused")
+	load.record(0, answer{}, refused) // nothing is installed yet
+	for range limit {
+		load.record(0, answer{allowed: true}, nil)
+	}
+	load.record(0, answer{}, nil)
+	load.record(0, answer{allowed: true}, nil)
+	load.record(0, answer{allowed: true, fallback: true}, nil)
+	load.record(0, answer{}, refused)
+	load.record(1, answer{allowed: true}, nil)
+	want := counts{requests: limit + 5, extra: 2, extraFallback: 1, failed: 1}
+	if got := load.takeCounts(); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestChosenEventsIncludeTheirInstall(t *testing.T) {
+	stories, err := choose(chartStories(""), []string{"upgrade", "rollout", "install"})
+	var got []string
+	for _, s := range stories {
+		for _, e := range s.events {
+			got = append(got, e.name)
+		}
+	}
+	if want := []string{"install", "rollout", "install-released", "upgrade"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q and %v, want %q", got, err, want)
+	}
+	if _, err := choose(chartStories(""), []string{"rolout"}); err == nil {
+		t.Error("an unknown event is accepted")
+	}
+}

@@ -1,0 +1,76 @@
+apiVersion: v1
+kind: Service
+metadata: {name: ratelimit-members}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: ringlimit, app: ratelimit}
+  ports: [{name: tcp-gossip, port: 7703}]
+---
+apiVersion: v1
+kind: Service # unlike a headless Service, it has a DNS record before the first pod starts
+metadata: {name: ratelimit-join}
+spec:
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: ringlimit, app: ratelimit}
+  ports: [{name: tcp-gossip, port: 7703}]
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: ratelimit}
+spec:
+  replicas: 3
+  serviceName: ratelimit-members
+  podManagementPolicy: Parallel # the first pod waits for the others
+  updateStrategy: {type: RollingUpdate}
+  minReadySeconds: 5
+  selector:
+    matchLabels: {app.kubernetes.io/name: ringlimit, app: ratelimit}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: ringlimit, app: ratelimit}
+      annotations: # for pods that get an Istio sidecar
+        traffic.sidecar.istio.io/excludeInboundPorts: "7702,7703"
+        traffic.sidecar.istio.io/excludeOutboundPorts: "7702,7703"
+    spec:
+      securityContext: {runAsNonRoot: true, fsGroup: 65534, fsGroupChangePolicy: OnRootMismatch}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {app: ratelimit}
+      containers:
+        - name: ratelimit
+          image: registry.example/ringlimit:TAG
+          command: [/bin/ratelimit]
+          env:
+            - {name: RUNTIME_ROOT, value: /data}
+            - {name: RUNTIME_SUBDIRECTORY, value: ratelimit}
+            - {name: RUNTIME_WATCH_ROOT, value: "false"}
+            - {name: RUNTIME_IGNOREDOTFILES, value: "true"}
+            - {name: USE_STATSD, value: "false"}
+            - {name: RINGLIMIT_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: RINGLIMIT_JOIN, value: "ratelimit-members:7703,ratelimit-join:7703"}
+            - {name: RINGLIMIT_EXPECT, value: "3"} # the number of replicas
+            - {name: RINGLIMIT_DATA_DIR, value: /var/lib/ringlimit}
+            - {name: RINGLIMIT_SECRET_FILE, value: /etc/ringlimit/secret}
+          ports: [{name: http, containerPort: 8080}, {name: grpc, containerPort: 8081}]
+          readinessProbe: {httpGet: {path: "/healthcheck?serving", port: http}, periodSeconds: 2}
+          resources:
+            requests: {cpu: 100m, memory: 256Mi}
+          volumeMounts:
+            - {name: config, mountPath: /data/ratelimit/config, readOnly: true}
+            - {name: secret, mountPath: /etc/ringlimit, readOnly: true}
+            - {name: data, mountPath: /var/lib/ringlimit}
+      volumes:
+        - {name: config, configMap: {name: ratelimit-config}}
+        - {name: secret, secret: {secretName: ringlimit, defaultMode: 288}} # 0440
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: 4Gi}}
