@@ -110,7 +110,11 @@ func (o *oracle) fallbackAllowance(k *key) int64 {
 	if count == 0 {
 		return 0
 	}
-	span := k.byFallback[count-1] - k.byFallback[0]
-	l := o.limit(k)
-	return min(int64(count), l+l*span/int64(k.old.Window))
+	first, last := k.byFallback[0], k.byFallback[count-1]
+	l, window := o.limit(k), int64(k.old.Window)
+	refill := l * (last - first) / window
+	if k.old.Algorithm == limit.FixedWindow { // it refills at once
+		refill = l * ((last+skewed)/window - (first-skewed)/window)
+	}
+	return min(int64(count), l+refill)
 }
