@@ -32,16 +32,26 @@ func (a *addresses) update(members []membership.Member, now time.Time) {
 		a.known = map[membership.NodeID]address{}
 	}
 	for id, at := range a.known {
-		switch {
-		case at.lost.IsZero(): // unless it is in this view too
+		if at.lost.IsZero() { // unless it is in this view too
 			a.known[id] = address{at.member, now}
-		case now.Sub(at.lost) > askable:
-			delete(a.known, id)
 		}
 	}
 	for _, m := range members {
 		a.known[m.ID] = address{member: m}
 	}
+}
+
+// expire forgets the members that have been gone for longer than askable, and returns them.
+func (a *addresses) expire(now time.Time) (expired []membership.Member) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for id, at := range a.known {
+		if !at.lost.IsZero() && now.Sub(at.lost) > askable {
+			expired = append(expired, at.member)
+			delete(a.known, id)
+		}
+	}
+	return expired
 }
 
 // find returns the latest run of a node that was heard of.

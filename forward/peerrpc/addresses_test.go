@@ -30,6 +30,7 @@ func TestAddressesOfMembersThatAreGone(t *testing.T) {
 	} {
 		now = now.Add(step.after)
 		all.update(step.members, now)
+		all.expire(now)
 		found, ok := all.find("b")
 		if found != step.b || ok != (step.b.ID != "") {
 			t.Errorf("step %d: found %+v, %v; want %+v", i, found, ok, step.b)

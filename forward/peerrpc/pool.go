@@ -48,6 +48,7 @@ type Pool struct {
 	wg     sync.WaitGroup // probes, and connections that are being closed
 
 	addresses addresses
+	expiring  sync.WaitGroup // dropDeparted
 
 	mu       sync.Mutex
 	cfg      *PoolConfig // never changed, but replaced by Rename: connections keep theirs
@@ -87,7 +88,41 @@ func NewPool(cfg PoolConfig) *Pool {
 	}
 	p := &Pool{cfg: &cfg, conns: map[membership.NodeID]*conn{}, probed: map[membership.NodeID]struct{}{}}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
+	p.expiring.Go(p.dropDeparted)
 	return p
+}
+
+// expireEvery is how often the pool looks for members that have been gone for longer than askable.
+const expireEvery = 5 * time.Second
+
+// dropDeparted closes the connections to departed members, until Close. They would otherwise be
+// dialed until the membership changes again, at addresses that may belong to other programs by then.
+func (p *Pool) dropDeparted() {
+	ticker := time.NewTicker(expireEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+			for _, m := range p.addresses.expire(time.Now()) {
+				p.drop(m)
+			}
+		case <-p.ctx.Done():
+			return
+		}
+	}
+}
+
+// drop closes the connection to a departed member, unless the member has come back.
+func (p *Pool) drop(m membership.Member) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	_, back := p.addresses.find(m.ID)
+	c := p.conns[m.ID]
+	if back || c == nil {
+		return
+	}
+	delete(p.conns, m.ID)
+	p.wg.Go(func() { c.retire(p.ctx) })
 }
 
 // SetMembers tells the pool who is in the cluster, and at which addresses. A member that is
@@ -258,6 +293,7 @@ func (p *Pool) Close() error {
 	p.replaceRenewed()
 	p.mu.Unlock()
 	p.cancel()
+	p.expiring.Wait()
 	p.retain(nil)
 	p.wg.Wait()
 	return nil
