@@ -11,7 +11,8 @@ type Winner struct {
 	Rule    *limit.Rule // with Name, Tier, OnFailure, Jitter and Shadow set
 	Missing string      // if not empty, refuse: the request lacks this property, and on_missing is deny
 	Counter []byte      // the counter's name; nil if a property is missing
-	Hashed  bool        // with BothNames: an earlier winner is the same limit under the client's key
+	Hashed  bool        // an earlier winner is the same limit under another name of the client
+	Former  bool        // and this is a name from before two clusters met; see Namer.SetFormerKeys
 
 	byAddress *addressLimit // the address's own limit beside the rule; nil: none
 }
@@ -26,6 +27,7 @@ type Matches struct {
 	counterNames []byte    // buffer for the winners' counter names
 	hashed       []byte    // the hashed name of a client whose key is a secret
 	renamed      *Matches  // the same limits under that name, if the client is counted by both; else nil
+	former       *Matches  // room for the same limits under a former name
 	entities     [2]entity // copies of the client and the tier
 	route        route     // the parsed route, if a rule needed it
 	otherPaths   []string  // the paths that other servers may read in the route's place
@@ -78,6 +80,14 @@ func (s *Set) Match(req *limit.Request, m *Matches) error {
 		return s.match(req, m, nil, nil)
 	}
 	m.hashed = s.namer.appendHash(m.hashed[:0], req.Key)
+	if err := s.matchHashed(req, m); err != nil {
+		return err
+	}
+	return s.matchFormer(req, m)
+}
+
+// matchHashed is Match for a client whose hashed name is m.hashed.
+func (s *Set) matchHashed(req *limit.Request, m *Matches) error {
 	if s.namer.names == HashedNames {
 		return s.match(req, m, m.hashed, m.hashed)
 	}
@@ -388,6 +398,9 @@ func (m *Matches) Forget() {
 		clear(others)
 	}
 	m.Winners, m.candidates = m.Winners[:0], m.candidates[:0]
+	if m.former != nil {
+		m.former.Forget()
+	}
 	if m.renamed != nil {
 		m.renamed.Forget()
 	}

@@ -44,8 +44,9 @@ const HashedPrefix = "~"
 
 // Namer hashes the keys of clients. It is safe for concurrent use.
 type Namer struct {
-	names Names
-	by    atomic.Pointer[keyed]
+	names  Names
+	by     atomic.Pointer[keyed]
+	former atomic.Pointer[[]*keyed] // see SetFormerKeys
 }
 
 // keyed is a key, ready for use.
@@ -88,15 +89,18 @@ const hashBytes = 16
 
 // appendHash appends the hashed name of the client with this key.
 func (n *Namer) appendHash(dst []byte, key string) []byte {
-	by := n.by.Load()
-	m := by.macs.Get().(*mac)
+	return n.by.Load().appendHash(dst, key)
+}
+
+func (k *keyed) appendHash(dst []byte, key string) []byte {
+	m := k.macs.Get().(*mac)
 	m.Reset()
 	m.key = append(m.key[:0], key...)
 	m.Write(m.key)
 	m.sum = m.Sum(m.sum[:0])
 	dst = base64.RawURLEncoding.AppendEncode(append(dst, HashedPrefix...), m.sum[:hashBytes])
 	clear(m.key)
-	by.macs.Put(m)
+	k.macs.Put(m)
 	return dst
 }
 
