@@ -64,6 +64,9 @@ func (r *Router) locate(now int64, t *routes, c *owner.Call, v *limit.Verdict) (
 	if to == none || to == t.self || c.Mode != limit.Take {
 		return to
 	}
+	if r.deniedByCarried(now, c, v) {
+		return answered
+	}
 	if r.leases != nil && c.Hold.Kind == limit.NoHold && r.leases.Take(now, c, v) || r.denied.find(now, c, v) {
 		v.Rule = c.Rule
 		return answered

@@ -92,6 +92,8 @@ type part struct {
 	due      int64 // when the Settle is to be sent again
 	state    state
 	fallback bool
+
+	successor *part // replaces this part; see Relocate
 }
 
 type state uint8
@@ -261,7 +263,11 @@ func (r *Registry) settle(p *part, cost int64) {
 	s, now := r.shard(p.serial), r.cfg.Now()
 	s.mu.Lock()
 	if p.state >= settling {
+		successor := p.successor
 		s.mu.Unlock()
+		if successor != nil {
+			r.settle(successor, cost)
+		}
 		return
 	}
 	if cost >= 0 {

@@ -53,7 +53,8 @@ func (r *Registry) List(partition int, now int64) owner.HoldList {
 	defer s.mu.Unlock()
 	list := owner.HoldList{Partition: partition, Last: s.last}
 	for _, p := range s.parts {
-		if state, ok := p.told(); ok {
+		state, ok := p.told()
+		if ok && r.inPlace(p) { // an owner refuses a list with a counter of another partition
 			list.Holds = append(list.Holds, owner.Hold{
 				Holder: r.cfg.Holder, Serial: p.serial, State: state,
 				ID: p.id, Name: p.counter, Rule: p.rule, Units: p.units, Age: time.Duration(max(0, now-p.began)),

@@ -30,6 +30,11 @@ func (t *Table) Export(p int, now int64, from Cursor, most int) (entries []Entry
 	pt := &t.partitions[p]
 	pt.mu.Lock()
 	defer pt.mu.Unlock()
+	return t.exportChunk(pt, now, from, most)
+}
+
+// exportChunk is Export for a caller that has the partition to itself.
+func (t *Table) exportChunk(pt *partition, now int64, from Cursor, most int) (entries []Entry, next Cursor, done bool) {
 	entries = make([]Entry, 0, max(0, min(most, pt.used)))
 	looked, stamps := 0, 0
 	lo, done := pt.walk(uint64(from), func(seg *segment, s *slot) bool {

@@ -4,7 +4,7 @@ import "sync/atomic"
 
 // Place says where the counters of a cluster lie: it has the seed of their hash. All parts of a
 // node share one. A node may learn the seed of its cluster late, and has another when its cluster
-// has joined a larger one; it holds no counters in that moment.
+// has joined a larger one; its counters are then placed again, see Table.Detach.
 type Place struct{ seed atomic.Uint64 }
 
 // NewPlace begins with a seed.

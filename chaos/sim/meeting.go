@@ -42,7 +42,7 @@ func Strangers(w *world) {
 			}
 		}
 	})
-	w.every(s, func() {
+	w.every(100*ms, func() {
 		for _, n := range w.nodes {
 			n.look()
 		}
@@ -69,7 +69,7 @@ func (n *node) goesOver() bool {
 	}
 	n.w.note("%d %s: goes over\n", n.w.now, n.id)
 	n.seed = seed
-	n.core.Reset(n.clock())
+	n.carry()
 	n.perform()
 	n.showMembers()
 	n.read()

@@ -13,6 +13,7 @@ import (
 // Config is one run.
 type Config struct {
 	Seed       uint64
+	Carried    bool // check that clusters that meet lose no counter
 	Nodes      int
 	Forwarders int // of them, that never own anything
 	Older      int // of them, the first ones, whose version knows no disks

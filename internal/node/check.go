@@ -209,10 +209,11 @@ func (n *Node) askSeveral(ctx context.Context, s *scratch, cost int64, mode limi
 			n.record(w.Counter, mode, &limits[i])
 		}
 	}
-	if n.cfg.Names == rules.BothNames && mode == limit.Take && s.reservation.hold == nil {
+	twoNames := slices.ContainsFunc(winners, func(w rules.Winner) bool { return w.Hashed })
+	if twoNames && mode == limit.Take && s.reservation.hold == nil {
 		n.levelBuckets(ctx, winners, limits)
 	}
-	if s.verdict[0] = n.combine(limits); s.verdict[0].Limits() == nil { // else it keeps them
+	if s.verdict[0] = combine(limits, twoNames); s.verdict[0].Limits() == nil { // else it keeps them
 		clear(limits)
 		s.limits = limits[:0]
 	}

@@ -131,16 +131,10 @@ func (e *entry) run(ctx context.Context) {
 // Or it has met a larger cluster, which places counters otherwise.
 func (e *entry) watch(ctx context.Context) {
 	n := e.node
-	for failed := 0; ; {
-		select {
-		case <-time.After(decideEvery):
-		case <-ctx.Done():
-			return
-		}
+	for failed := 0; e.awaitLook(ctx); {
 		n.learnBirth()
 		e.warnIfAlone(time.Now())
-		serves := slices.ContainsFunc(n.others(), membership.Member.Owns) // else there is no cluster to join
-		if serves && n.wantedSeed() != n.place.Seed() {
+		if n.outnumbered() {
 			n.cfg.Logger.Warn("another cluster with the same name and secret has as many nodes as this one or more, and places counters otherwise; this node leaves its own and joins that")
 			n.driver.Withdraw()
 			e.proceed(progress{state: acquiring, reason: "joining another cluster"})

@@ -18,6 +18,7 @@ func (n *Node) Drain(ctx context.Context) error {
 		return forward.ErrLeft
 	}
 	n.entry.stop() // a node that still looks for members would begin to serve while it drains
+	n.settleToLeave()
 	if n.disk != nil {
 		n.disk.PrepareStop(ctx)
 	}

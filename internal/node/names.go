@@ -98,6 +98,10 @@ func (n *Node) levelBuckets(ctx context.Context, winners []rules.Winner, limits 
 		if a := hashed.Rule.Algorithm; a != limit.TokenBucket && a != limit.LeakyBucket || hashed.Rule.Scope == limit.ScopeGlobal { // a part says too little
 			continue
 		}
+		if winners[i].Former {
+			n.levelToFormer(ctx, winners, limits, hashed)
+			continue
+		}
 		plain := &limits[slices.IndexFunc(limits, func(v limit.Verdict) bool { return v.Rule == hashed.Rule })]
 		if winners[i].Hashed && hashed.Remaining > plain.Remaining && ofOwner(plain) && ofOwner(hashed) {
 			n.lower(ctx, &winners[i], hashed.Remaining, plain.Remaining)
@@ -125,8 +129,8 @@ func (n *Node) lower(ctx context.Context, w *rules.Winner, has, want int64) {
 
 // combine is limit.Combine for the verdicts of all limits. A rule that counts the client by two names
 // is told once, by the counter that has less left.
-func (n *Node) combine(limits []limit.Verdict) limit.Verdict {
-	if n.cfg.Names != rules.BothNames {
+func combine(limits []limit.Verdict, twoNames bool) limit.Verdict {
+	if !twoNames {
 		return limit.Combine(limits)
 	}
 	told := limits[:0]

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
@@ -63,6 +64,8 @@ type Node struct {
 
 	view          atomic.Pointer[membership.View]
 	showing       sync.Mutex                     // held to show the driver its members
+	moving        sync.Mutex                     // held to move to another cluster
+	formerNames   map[owner.Seed]time.Time       // guarded by moving; see noteFormerNames
 	announcements chan announcement              // the latest is to be gossiped
 	list          atomic.Pointer[bootstrap.List] // of members; see remember
 	listing       sync.Mutex                     // held to change the list

@@ -2,6 +2,8 @@ package node
 
 import (
 	"context"
+	"slices"
+	"time"
 
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
@@ -30,13 +32,15 @@ func (n *Node) newborn() live.Birth {
 	return live.Birth{}
 }
 
-// learnBirth looks whether the record of this node's cluster has come.
+// learnBirth looks whether the record of this node's cluster has come, or those of clusters that joined it.
 func (n *Node) learnBirth() {
 	seed := uint64(n.place.Seed())
-	if n.birth.Load().Seed == seed {
+	if known := n.birth.Load(); known.Seed == seed {
+		n.shareFormerNames(known.NamingKey)
 		return
 	}
 	if b, ok := n.rules.Store().Birth(seed); ok {
+		n.shareFormerNames(b.NamingKey)
 		n.learnNames(b.NamingKey)
 		n.birth.Store(&b)
 		signal(n.listOutdated)
@@ -68,16 +72,75 @@ func (n *Node) wantedSeed() owner.Seed {
 	return owner.Seed(bootstrap.Seed(*n.view.Load(), n.secrets.birth.Seed))
 }
 
-// settle has a node that does not serve place counters as the others do or, if nobody serves, as the one
-// does that remembers the cluster. What it has from its disk it then reads once more.
-func (n *Node) settle(ctx context.Context) {
-	seed := n.wantedSeed()
-	if seed == n.place.Seed() {
-		return
+// outnumbered reports whether this node has met a cluster that it has to join.
+func (n *Node) outnumbered() bool {
+	serves := slices.ContainsFunc(n.others(), membership.Member.Owns) // else there is no cluster to join
+	return serves && n.wantedSeed() != n.place.Seed()
+}
+
+// awaitLook waits for the next regular look at the cluster, or until this node is outnumbered: the nodes
+// of a cluster should move together, since each has only some of its counters. It reports false if ctx ends.
+func (e *entry) awaitLook(ctx context.Context) bool {
+	due := time.After(decideEvery)
+	for {
+		select {
+		case <-e.news:
+			if e.node.outnumbered() {
+				return true
+			}
+		case <-due:
+			return true
+		case <-ctx.Done():
+			return false
+		}
 	}
-	n.driver.Reset(func() { n.place.Set(seed) })
+}
+
+// settle makes a node that does not serve place counters as the others do or, if nobody serves, as the
+// node does that remembers the cluster. It then reads its disk again, in case that was still being read.
+func (n *Node) settle(ctx context.Context) {
+	if n.moveTo(n.wantedSeed()) {
+		n.reloadDisk(ctx)
+	}
+}
+
+// settleToLeave moves a node that is about to drain to the cluster that remains without it. Otherwise
+// a node that is stopped just after two clusters met might find nobody to take its counters.
+func (n *Node) settleToLeave() {
+	var others membership.View
+	for _, m := range n.view.Load().Members {
+		if m.ID != n.id() && m.Owns() {
+			others.Members = append(others.Members, m)
+		}
+	}
+	if len(others.Members) > 0 && n.moveTo(owner.Seed(bootstrap.Seed(others, n.secrets.birth.Seed))) {
+		n.learnBirth()
+	}
+}
+
+// moveTo takes this node, with its counters and holds, to the cluster that has the seed. It reports
+// false if the node is there already. It cannot be canceled, because the rest of the counters would be lost.
+func (n *Node) moveTo(seed owner.Seed) bool {
+	n.moving.Lock()
+	defer n.moving.Unlock()
+	from := n.place.Seed()
+	if seed == from {
+		return false
+	}
+	former := n.driver.Reset(func() { n.place.Set(seed) })
+	n.holds.registry.Relocate()
+	now, namesUntil := n.clock.Now(), int64(0)
+	counters := n.driver.Carry(former, func(e *owner.Entry) (owner.ID, int) {
+		namesUntil = max(namesUntil, hashedUntil(e, now))
+		return n.locate(e.Name)
+	})
+	n.noteFormerNames(from, namesUntil)
+	if counters > 0 {
+		n.router.Carried()
+		n.cfg.Logger.Info("this node takes its counters along to the other cluster", "counters", counters)
+	}
 	n.announceSeed()
-	n.reloadDisk(ctx)
+	return true
 }
 
 // announceSeed tells the others how this node places counters. Some of them are in its cluster only now.

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -77,44 +78,25 @@ func TestReturnFromAnotherCluster(t *testing.T) {
 }
 
 // Two clusters that do not know each other meet by a node that joins both. The smaller one goes over to
-// the larger, with what is on its disks, and no counter lies at two places.
+// the larger, with its counters, and no counter lies at two places.
 func TestClustersThatMeet(t *testing.T) {
-	t.Run("the larger has counted", func(t *testing.T) { meet(t, func(_, larger []*Node) []*Node { return larger }) })
-	t.Run("the smaller has counted", func(t *testing.T) { meet(t, func(smaller, _ []*Node) []*Node { return smaller }) })
-}
-
-func meet(t *testing.T, counted func(smaller, larger []*Node) []*Node) {
-	bubble.Test(t, func(t *testing.T) {
-		m, set := newMemory(), parseRules(t, handoverRules)
-		smaller := startAll(t, lasting(t, m, 2, set)...)
-		settle(t, smaller...)
-		first := m.config(t, 2, set)
-		first.Join = nil
-		bornWith(t, &first, anotherBirth)
-		larger := []*Node{start(t, first)}
-		for i := 3; i < 6; i++ {
-			cfg := m.config(t, i, set)
-			cfg.Join = []string{host(2)}
-			larger = append(larger, start(t, cfg))
+	for _, disks := range []bool{false, true} {
+		for _, counted := range []string{"smaller", "larger"} {
+			t.Run(fmt.Sprintf("the %s has counted, disks %v", counted, disks), func(t *testing.T) {
+				bubble.Test(t, func(t *testing.T) {
+					s := twoClusters(t, parseRules(t, handoverRules), 3, func(cfg *Config) {
+						if disks && cfg.DataDir == "" {
+							cfg.DataDir = t.TempDir()
+						}
+					})
+					useUp(t, map[string][]*Node{"smaller": s.smaller, "larger": s.larger}[counted])
+					nodes := s.meet(t)
+					expectUsedUp(t, nodes)
+					stop(t, nodes...)
+				})
+			})
 		}
-		settle(t, larger...)
-		expectBirth(t, smaller[0].secrets.birth, smaller...)
-		expectBirth(t, anotherBirth, larger...)
-		useUp(t, counted(smaller, larger))
-		time.Sleep(10 * time.Second) // until it is on the disks
-
-		between := m.config(t, 6, set)
-		between.Join = []string{host(0), host(2)}
-		nodes := append(append(smaller, larger...), start(t, between))
-		time.Sleep(5 * time.Second)
-		settle(t, nodes...)
-		expectBirth(t, anotherBirth, nodes...)
-		for _, n := range nodes {
-			awaitServing(t, n, 10*time.Second)
-		}
-		expectUsedUp(t, nodes)
-		stop(t, nodes...)
-	})
+	}
 }
 
 // A node that owns nothing stays in its cluster, and ready, while it sees no owner.

@@ -56,16 +56,6 @@ func (d *Driver) Serve(ctx context.Context) error {
 // until Serve is called again. They go on without it.
 func (d *Driver) Withdraw() { d.become(membership.Joining) }
 
-// Reset has this node begin anew in another cluster: without counters, and without members until
-// Members is called. change has the counters lie elsewhere; it is called under the driver's lock, while
-// there are none.
-func (d *Driver) Reset(change func()) {
-	d.event(func(now int64) {
-		d.core.Reset(now)
-		change()
-	})
-}
-
 func (d *Driver) become(s membership.State) {
 	d.event(func(now int64) { d.core.Become(now, s) })
 }

@@ -11,8 +11,8 @@ import (
 // that has not asked for them by then runs a version that knows no disks.
 const diskOffers = 100
 
-// disk is about those counters of a partition that were read from this node's disk. They
-// are part of the replica here. Unlike that of a holder, its owner may lack them.
+// disk is about those counters of a partition that were read from this node's disk, or carried
+// over from another cluster. They are part of the replica here, but the owner may lack them.
 type disk struct {
 	offers int               // to be made yet; 0: there are no such counters
 	asker  membership.NodeID // who has asked for the replica since they were read, and will pull it
@@ -34,6 +34,16 @@ type written struct {
 func (c *Core) Keep(now int64, p int, at int64, entries []owner.Entry) {
 	c.at(now)
 	c.keepDisk(p, written{at, entries})
+	c.settle()
+}
+
+// Carry is Keep for counters that this node had before a Reset, placed by the new seed. They travel
+// to their owner as those from a disk do. But they may be on no disk, so a node that drains must
+// hand them over.
+func (c *Core) Carry(now int64, p int, at int64, entries []owner.Entry) {
+	c.at(now)
+	c.keepDisk(p, written{at, entries})
+	c.parts[p].disk.alone = false
 	c.settle()
 }
 

@@ -80,9 +80,10 @@ func (c *Core) detach(id membership.NodeID) {
 	}
 }
 
-// Reset is the event that this node goes over to another cluster, where counters lie elsewhere. It
-// begins anew, as if it had just been started: it has no counters, knows nobody, and joins. Numbers
-// go on, so that no late answer is taken for a new one.
+// Reset is the event that this node moves to another cluster, which places counters differently. It
+// starts over: its partitions are empty, it knows nobody, and it joins. The caller takes the counters
+// out of the store before, and brings them back with Carry. Numbers continue, so that no late answer
+// is taken for a new one.
 func (c *Core) Reset(now int64) {
 	c.at(now)
 	for p := range c.parts {

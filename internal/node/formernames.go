@@ -1,0 +1,63 @@
+package node
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// hashedUntil returns when a counter with a hashed name expires, and 0 for any other counter.
+func hashedUntil(e *owner.Entry, now int64) int64 {
+	if !bytes.Contains(e.Name, []byte(rules.HashedPrefix)) {
+		return 0
+	}
+	return e.Rule.FreshAt(e.Rule.Receive(e.State, now))
+}
+
+// noteFormerNames notes that this node has brought counters from the cluster with that seed, whose
+// hashed names are needed until the given time. n.moving is held.
+func (n *Node) noteFormerNames(seed owner.Seed, until int64) {
+	if n.namer == nil || until == 0 {
+		return
+	}
+	if n.formerNames == nil {
+		n.formerNames = map[owner.Seed]time.Time{}
+	}
+	// Rounded up, so that the nodes of that cluster mostly write the same time.
+	n.formerNames[seed] = time.Unix(0, until).Truncate(time.Minute).Add(time.Minute)
+}
+
+// shareFormerNames tells the cluster which naming keys this node's counters need, and counts clients
+// under all keys that any node needs. It is called every second, since another node may overwrite the
+// record with an earlier time.
+func (n *Node) shareFormerNames(current [16]byte) {
+	if n.namer == nil {
+		return
+	}
+	n.moving.Lock()
+	defer n.moving.Unlock()
+	now := time.Unix(0, n.clock.Now())
+	maps.DeleteFunc(n.formerNames, func(_ owner.Seed, until time.Time) bool { return now.After(until) })
+	for seed, until := range n.formerNames {
+		if err := n.rules.KeepNames(uint64(seed), until); err != nil {
+			n.cfg.Logger.Debug("the naming key of the former cluster is not recorded yet", "error", err)
+		}
+	}
+	n.namer.SetFormerKeys(n.rules.Store().FormerKeys(current, now))
+}
+
+// levelToFormer charges a client's buckets down to what the bucket under its former name has left, for
+// the reason given at levelBuckets.
+func (n *Node) levelToFormer(ctx context.Context, winners []rules.Winner, limits []limit.Verdict, former *limit.Verdict) {
+	for i := range limits {
+		current := &limits[i]
+		if !winners[i].Former && current.Rule == former.Rule && current.Remaining > former.Remaining && ofOwner(current) && ofOwner(former) {
+			n.lower(ctx, &winners[i], current.Remaining, former.Remaining)
+		}
+	}
+}

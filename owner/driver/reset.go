@@ -1,0 +1,45 @@
+package driver
+
+import (
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// carryChunk is how many counters Carry copies at a time: about two megabytes.
+const carryChunk = 1 << 14
+
+// Reset makes this node start over in another cluster. It has no members until Members is called.
+// change sets the new seed; it is called under the driver's lock, while the table is empty. The result
+// has the counters that were in the table, and must be passed to Carry.
+func (d *Driver) Reset(change func()) (former *owner.Former) {
+	d.event(func(now int64) {
+		former = d.cfg.Table.Detach()
+		d.core.Reset(now)
+		change()
+	})
+	return former
+}
+
+// Carry puts the counters from before a Reset where locate says, as replicas that their new owners
+// will merge, and returns their number. It holds the driver's lock only for a part of a chunk at a
+// time. It has to return before the next Reset, and before this node serves or drains.
+func (d *Driver) Carry(former *owner.Former, locate func(*owner.Entry) (owner.ID, int)) (counters int) {
+	at := d.cfg.Now()
+	byPartition := make([][]owner.Entry, d.cfg.Ring.Partitions)
+	for entries := range former.Drain(at, carryChunk) {
+		counters += len(entries)
+		for i := range entries {
+			id, p := locate(&entries[i])
+			entries[i].ID = id
+			byPartition[p] = append(byPartition[p], entries[i])
+		}
+		for p, moved := range byPartition {
+			if len(moved) == 0 {
+				continue
+			}
+			d.event(func(now int64) { d.core.Carry(now, p, at, moved) })
+			clear(moved) // the names would keep the old segments alive
+			byPartition[p] = moved[:0]
+		}
+	}
+	return counters
+}
