@@ -242,6 +242,7 @@ func (n *Node) gossipConfig() gossip.Config {
 		Cluster:    n.cfg.Cluster,
 		Logger:     n.cfg.Logger,
 	}
+	cfg.RememberedNames = n.list.Load().NamesByAddress()
 	if n.cfg.Advertise != "" {
 		_, port, _ := net.SplitHostPort(n.cfg.Gossip)
 		cfg.Advertise = net.JoinHostPort(n.cfg.Advertise, port)

@@ -70,6 +70,15 @@ func (l List) Has(id membership.NodeID) bool {
 	return found
 }
 
+// NamesByAddress returns the name of the member that was at each of Addresses.
+func (l List) NamesByAddress() map[string]membership.NodeID {
+	byAddress := make(map[string]membership.NodeID, len(l.Members))
+	for _, m := range l.Members {
+		byAddress[m.Gossip] = m.ID
+	}
+	return byAddress
+}
+
 // Addresses returns where the gossip of the members was: addresses to try beside the join
 // addresses.
 func (l List) Addresses() []string {

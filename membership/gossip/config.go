@@ -36,6 +36,9 @@ type Config struct {
 	// Remembered lists the gossip addresses of earlier members, ip:port each, which are tried like
 	// those in Join. One that is damaged is ignored.
 	Remembered []string
+	// RememberedNames has the names of those members, by address. An address is not dialed any more
+	// once its member has been found, there or elsewhere.
+	RememberedNames map[string]membership.NodeID
 	// Key encrypts all gossip. It has 32 bytes, the same on all nodes. If it is nil, gossip is in
 	// plain text, and accepts packets from anybody.
 	Key []byte

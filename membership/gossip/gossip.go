@@ -78,6 +78,7 @@ func Start(cfg Config) (*Gossip, error) {
 	}
 	mc.Keyring = keys.ring
 	r, refused := newRoster(cfg.Self), &refusals{log: cfg.Logger}
+	r.remembered = newRemembered(&cfg)
 	d := &delegate{roster: r, refusals: refused, log: cfg.Logger}
 	mc.Delegate, mc.Events, mc.Alive, mc.Merge = d, d, d, d
 	list, err := create(mc, refused)

@@ -135,6 +135,7 @@ func (g *Gossip) try(ctx context.Context) {
 	if ctx.Err() != nil {
 		return
 	}
+	next.earlier = g.roster.remembered.keep(next.earlier, time.Now())
 	next.earlier = append(next.earlier, g.roster.lostAddresses(time.Now())...)
 	g.tryKeys(ctx, g.search.aim(next, g.roster.addresses(), time.Now()))
 }

@@ -17,6 +17,8 @@ type roster struct {
 	name  string        // this node's memberlist name
 	dirty chan struct{} // signals a change
 
+	remembered *remembered // has its own lock
+
 	mu   sync.Mutex
 	self membership.Member
 	live map[string]peer // the other nodes, by memberlist name: one entry for each boot
@@ -40,7 +42,7 @@ type lostNode struct {
 func newRoster(self membership.Member) *roster {
 	return &roster{
 		name: nodeName(self), self: self, dirty: make(chan struct{}, 1),
-		live: map[string]peer{}, lost: map[netip.AddrPort]lostNode{},
+		remembered: new(remembered), live: map[string]peer{}, lost: map[netip.AddrPort]lostNode{},
 	}
 }
 
@@ -60,6 +62,7 @@ func (r *roster) put(name string, m membership.Member, addr netip.AddrPort, now 
 		since = old.since
 	}
 	r.live[name] = peer{m, addr, since}
+	r.remembered.found(m, addr, now)
 	maps.DeleteFunc(r.lost, func(a netip.AddrPort, l lostNode) bool { return a == addr || l.id == m.ID })
 	r.markDirty()
 }
