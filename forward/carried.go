@@ -28,3 +28,18 @@ func (r *Router) deniedByCarried(now int64, c *owner.Call, v *limit.Verdict) boo
 	v.Source, v.Rule = limit.SourceDenyCache, c.Rule
 	return true
 }
+
+// denyCarried finishes a call that was under way while this node moved to another cluster, if a
+// counter that the node brought along denies it.
+func (r *round) denyCarried(k int) bool {
+	c := &r.calls[k]
+	if r.joined || r.states[k].here || c.Mode != limit.Take {
+		return false
+	}
+	if !r.router.deniedByCarried(r.now, c, &r.results[k].Verdict) {
+		return false
+	}
+	r.results[k].Err = nil
+	r.settleAll(k, k+1)
+	return true
+}

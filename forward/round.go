@@ -129,7 +129,9 @@ func (r *round) ask() {
 			continue
 		}
 		r.prepare(k)
-		ready = append(ready, k)
+		if !r.denyCarried(k) {
+			ready = append(ready, k)
+		}
 	}
 	for from, end := 0, 0; from < len(ready); from = end {
 		first := ready[from]

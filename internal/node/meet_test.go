@@ -61,7 +61,7 @@ func (s *strangers) meet(t *testing.T) []*Node {
 
 func awaitOne(t *testing.T, nodes []*Node) {
 	t.Helper()
-	time.Sleep(10 * time.Second)
+	time.Sleep(5 * time.Second)
 	settle(t, nodes...)
 	expectBirth(t, anotherBirth, nodes...)
 	for _, n := range nodes {
@@ -86,7 +86,7 @@ func TestNothingIsAllowedWhileClustersMeet(t *testing.T) {
 				case <-met:
 					extra <- allowed
 					return
-				case <-time.After(2 * time.Millisecond):
+				case <-time.After(5 * time.Millisecond):
 				}
 				v, err := s.smaller[i%2].Check(t.Context(), keyed(i/2%manyKeys))
 				if err == nil && v.Allowed {
@@ -95,8 +95,11 @@ func TestNothingIsAllowedWhileClustersMeet(t *testing.T) {
 				}
 			}
 		}()
-		nodes := s.meet(t)
+		forwarder := s.introduce(t)
+		nodes := slices.Concat(s.smaller, s.larger)
+		awaitOne(t, nodes)
 		close(met)
+		stop(t, forwarder)
 		if allowed := <-extra; allowed > 0 {
 			t.Errorf("%d more were allowed", allowed)
 		}

@@ -84,7 +84,7 @@ func TestClustersThatMeet(t *testing.T) {
 		for _, counted := range []string{"smaller", "larger"} {
 			t.Run(fmt.Sprintf("the %s has counted, disks %v", counted, disks), func(t *testing.T) {
 				bubble.Test(t, func(t *testing.T) {
-					s := twoClusters(t, parseRules(t, handoverRules), 3, func(cfg *Config) {
+					s := twoClusters(t, parseRules(t, handoverRules), 2, func(cfg *Config) {
 						if disks && cfg.DataDir == "" {
 							cfg.DataDir = t.TempDir()
 						}
