@@ -12,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/buildinfo"
+	"github.com/ringlimit/ringlimit/internal/dial"
 	"github.com/ringlimit/ringlimit/internal/trust"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/gossip"
@@ -79,6 +80,9 @@ func (c *Config) setDefaults() {
 	setDefault(&c.Boot, newBootID())
 	if c.Listen == nil {
 		c.Listen = net.Listen
+	}
+	if c.Dial == nil {
+		c.Dial = new(dial.Dialer).TCP
 	}
 	if c.TuneGossip == nil {
 		c.TuneGossip = func(*gossip.Config) {}

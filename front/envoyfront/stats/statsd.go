@@ -6,10 +6,11 @@ import (
 	"io"
 	"log/slog"
 	"maps"
-	"net"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/dial"
 )
 
 // Statsd is a server to which counters are sent.
@@ -70,6 +71,8 @@ type pusher struct {
 	stats *Stats
 	to    Statsd
 	sent  map[*counter]uint64
+
+	dialer dial.Dialer
 }
 
 const pushTime = 2 * time.Second
@@ -77,7 +80,9 @@ const pushTime = 2 * time.Second
 // push connects anew each time, so that it never writes to a server that has gone meanwhile. Each line is
 // one write, and so one datagram.
 func (p *pusher) push() error {
-	conn, err := net.DialTimeout(p.to.Network, p.to.Address, pushTime)
+	ctx, cancel := context.WithTimeout(context.Background(), pushTime)
+	defer cancel()
+	conn, err := p.dialer.DialContext(ctx, p.to.Network, p.to.Address)
 	if err != nil {
 		return err
 	}
