@@ -22,6 +22,9 @@ const (
 	// onlySelfTime is how long the join addresses have to lead to this node alone until it is
 	// taken for the whole cluster. Name servers keep old answers for less.
 	onlySelfTime = 60 * time.Second
+	// recoveryTime is how long a node waits before it joins members that did not answer a moment ago. After a
+	// refused connection its driver takes a member for dead for 3 seconds, and would not ask for its counters.
+	recoveryTime = 3*time.Second + decideEvery
 	// exchangeTime is how long a node that begins waits for the others to tell whom they know.
 	exchangeTime = 5 * time.Second
 	// unreachedTries is how often in a row the others have to fail to connect to a node that serves until it
@@ -43,7 +46,8 @@ type entry struct {
 	rules    sync.Once     // to begin with the cluster's rules
 
 	// The goroutine alone uses these.
-	began    time.Time
+	began    time.Time // when it started to look, or last knew of a cluster that it could not join
+	shutOut  time.Time // when members last served and none of them answered
 	arrivals bootstrap.Arrivals
 	searched bool      // all addresses had been tried when it decided last
 	onlySelf time.Time // since when they have led to this node alone; zero: they do not
@@ -141,7 +145,7 @@ func (e *entry) watch(ctx context.Context) {
 			return
 		}
 		var err error
-		if n.driver.Stats().Fenced {
+		if serves && n.driver.Stats().Fenced { // the only owner keeps its counters: nobody could take them
 			err = n.askToConnect(ctx, n.others())
 		}
 		if err == nil {
@@ -209,10 +213,19 @@ func (e *entry) decide(ctx context.Context) (d bootstrap.Decision, others []boot
 	s := e.situation(&search, e.node.askOthers(ctx))
 	e.searched = search.Complete
 	if reason := e.node.keptOut(ctx, &search, &s); reason != "" {
+		e.began = time.Now()
 		e.proceed(progress{refused, reason, s.Parts()})
 		return bootstrap.Decision{}, s.Others
 	}
 	d = bootstrap.Decide(s)
+	if slices.ContainsFunc(s.Others, bootstrap.Node.Owns) {
+		e.began = time.Now() // if this node were ready, a rollout would stop the members that serve
+		if !d.Serve {
+			e.shutOut = time.Now()
+		} else if time.Since(e.shutOut) < recoveryTime {
+			d = bootstrap.Decision{Reason: "joining"}
+		}
+	}
 	if !d.Serve {
 		e.proceed(judge(&search, &s, time.Since(e.began), d.Reason))
 		return d, s.Others

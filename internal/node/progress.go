@@ -56,9 +56,7 @@ func judge(search *gossip.Search, s *bootstrap.Situation, running time.Duration,
 	switch {
 	case len(search.Refused) > 0 && !search.Found:
 		is.state, is.reason = refused, strings.Join(search.Refused, ", ")
-	case slices.ContainsFunc(s.Others, bootstrap.Node.Owns):
-		// A member serves but does not answer. If this node were ready, a rollout would stop that member.
-	case s.Self.Owner && (search.Nobody >= nobodyTime || running >= silenceTime):
+	case s.Self.Owner && (min(search.Nobody, running) >= nobodyTime || running >= silenceTime):
 		is.state = sharing
 	case len(search.Errors) > 0 && len(s.Others) == 0:
 		is.state, is.reason = looking, "looking for members"+causes(search.Errors)
