@@ -158,7 +158,7 @@ func (r *round) finish(from, end int) {
 	r.conclude(from, end)
 	for k := from; k < end; k++ {
 		r.states[k].finished = true
-		if mayBeUsedUp(r.results[k].Err) {
+		if leavesCounterUnknown(r.results[k].Err) {
 			r.lookAfterFailure(k)
 		}
 	}
@@ -170,11 +170,16 @@ func (r *round) finish(from, end int) {
 		if result := &r.results[k]; result.Err == nil {
 			r.router.note(r.began, &r.calls[k], &result.Verdict, s.node, s.here)
 		}
-		if r.answer != nil {
-			v, err := r.verdict(k)
-			r.answer(r.states[k].index, v, err)
+		if r.answer != nil && !r.putOff(k) {
+			r.tell(k)
 		}
 	}
+}
+
+// tell gives the caller the answer to an independent call.
+func (r *round) tell(k int) {
+	v, err := r.verdict(k)
+	r.answer(r.states[k].index, v, err)
 }
 
 // conclude says what an owner has taken: nothing if one of the calls was refused. While the

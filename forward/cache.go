@@ -75,6 +75,23 @@ func (m *cache[Word]) recall(now int64, c *owner.Call) *Word {
 	return nil
 }
 
+// recallIf is recall for a word on the counter under any rule that fits.
+func (m *cache[Word]) recallIf(now int64, id owner.ID, fits func(*Word) bool) *Word {
+	s, until := m.set(id)
+	if now >= until.Load() {
+		return nil
+	}
+	for i := range s.tags {
+		if s.tags[i].Load() != id.Hi {
+			continue
+		}
+		if e := s.entries[i].Load(); e != nil && e.id == id && now < e.until && fits(&e.word) {
+			return &e.word
+		}
+	}
+	return nil
+}
+
 // keep remembers a word on a call that was sent at the given time. If a refund came
 // since, nobody knows which the owner saw first.
 func (m *cache[Word]) keep(sent, until int64, c *owner.Call, word Word) {

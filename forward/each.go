@@ -34,5 +34,6 @@ func (r *Router) DecideEach(ctx context.Context, calls []owner.Call, answer func
 	}
 	q.plan(calls, false)
 	q.run()
+	q.answerPutOff()
 	q.release() // not after a panic of answer: the inbox would have answers for the next caller
 }

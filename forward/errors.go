@@ -43,9 +43,9 @@ func uncounted(err error) bool {
 	return errors.Is(err, owner.ErrNotHolder) || errors.Is(err, ErrAbsent) || errors.Is(err, ErrNoOwner)
 }
 
-// mayBeUsedUp says whether a call has failed in a way that says nothing about its counter. An owner
+// leavesCounterUnknown says whether a call has failed in a way that says nothing about its counter. An owner
 // without room for a counter has shown that the counter is new.
-func mayBeUsedUp(err error) bool {
+func leavesCounterUnknown(err error) bool {
 	return err != nil && !errors.Is(err, owner.ErrFull) && !errors.Is(err, context.Canceled)
 }
 

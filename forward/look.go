@@ -23,6 +23,7 @@ type looks struct {
 	sent    []owner.Call // by their index in the inbox
 	awaited int
 	covered map[int]bool // the round's calls that need no further look
+	failed  []int        // independent calls whose answers by on_failure wait for the looks
 }
 
 // halfway is when a round that still waits sends its looks.
@@ -92,7 +93,26 @@ func (r *round) sendLook(c *owner.Call, t *routes, to int) {
 	index := len(l.sent)
 	l.sent = append(l.sent, look)
 	l.awaited++
-	t.peers[to].Ask(l.sent[index:], false, r.deadline, l.inbox, index)
+	t.peers[to].Ask(l.sent[index:], true, r.deadline, l.inbox, index)
+}
+
+// putOff reports whether the answer to an independent call has to wait for looks. answerPutOff gives it
+// when the other calls are finished, so that it does not hold them up.
+func (r *round) putOff(k int) bool {
+	if r.results[k].Err == nil || r.looks == nil || r.looks.awaited == 0 {
+		return false
+	}
+	r.looks.failed = append(r.looks.failed, k)
+	return true
+}
+
+func (r *round) answerPutOff() {
+	if r.looks == nil {
+		return
+	}
+	for _, k := range r.looks.failed {
+		r.tell(k)
+	}
 }
 
 // awaitLooks waits for the answers to all looks, which come by the deadline, and remembers the denials.

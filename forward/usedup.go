@@ -17,8 +17,16 @@ type usedUp struct{ cache[shortage] }
 // shortage says that a counter denies this cost, and so every larger cost. Its times are like those of
 // a denial.
 type shortage struct {
-	cost, limit, remaining, retryAt, resetAt int64
-	received                                 int64 // when the denial arrived
+	rule                              *limit.Rule
+	cost, remaining, retryAt, resetAt int64
+	received                          int64 // when the denial arrived
+}
+
+// holdsUnder reports whether the counter also denies the cost under r: it is the same rule, or the
+// limit has been lowered.
+func (s *shortage) holdsUnder(r *limit.Rule) bool {
+	sameWindow := r.Algorithm == s.rule.Algorithm && r.Window == s.rule.Window && r.Calendar == s.rule.Calendar && r.Timezone == s.rule.Timezone
+	return sameWindow && r.Limit <= s.rule.Limit && r.Capacity() <= s.rule.Capacity()
 }
 
 func newUsedUp(denyCacheSize int) *usedUp {
@@ -31,12 +39,13 @@ func newUsedUp(denyCacheSize int) *usedUp {
 // denies answers a Take or a Peek into v if the counter is known to deny it. For a larger cost than the
 // remembered one, the true wait may be longer than v says.
 func (u *usedUp) denies(now int64, c *owner.Call, v *limit.Verdict) bool {
-	known := u.recall(now, c)
-	if known == nil || c.Least() < known.cost {
+	known := u.recallIf(now, c.ID, func(s *shortage) bool { return s.cost <= c.Least() && s.holdsUnder(c.Rule) })
+	if known == nil {
 		return false
 	}
-	*v = limit.Verdict{Limit: known.limit, Remaining: known.remaining, RetryAfter: left(known.retryAt, now), ResetAfter: left(known.resetAt, now)}
-	if c.Least() > known.limit {
+	*v = limit.Verdict{Limit: c.Rule.Capacity(), RetryAfter: left(known.retryAt, now), ResetAfter: left(known.resetAt, now)}
+	v.Remaining = max(0, known.remaining-(known.rule.Capacity()-v.Limit))
+	if c.Least() > v.Limit {
 		v.Reason = limit.CostExceedsLimit
 		v.RetryAfter = 0
 	}
@@ -54,7 +63,7 @@ func (u *usedUp) add(sent, received int64, c *owner.Call, v *limit.Verdict) {
 		return // it still holds, and covers more costs
 	}
 	u.keep(sent, until, c, shortage{
-		cost: c.Least(), limit: v.Limit, remaining: v.Remaining, received: received,
+		rule: c.Rule, cost: c.Least(), remaining: v.Remaining, received: received,
 		retryAt: received + int64(min(v.RetryAfter, limit.MaxWindow)), resetAt: received + int64(min(v.ResetAfter, limit.MaxWindow)),
 	})
 }
@@ -63,11 +72,11 @@ func (u *usedUp) add(sent, received int64, c *owner.Call, v *limit.Verdict) {
 // sent is when the allowed call was sent. A call that was sent before the denial arrived contradicts
 // nothing: its answer may have waited for the standby while the denial overtook it.
 func (u *usedUp) allowed(sent int64, c *owner.Call, v *limit.Verdict) {
-	known := u.recall(sent, c)
-	if known == nil || c.Hold.Kind == limit.Resumed || c.Mode == limit.Settle {
-		return
+	if c.Hold.Kind == limit.Resumed || c.Mode == limit.Settle {
+		return // these are allowed whatever is left
 	}
-	if sent > known.received && v.Remaining >= known.cost {
+	contradicted := func(s *shortage) bool { return sent > s.received && s.cost <= v.Remaining && s.holdsUnder(c.Rule) }
+	if u.recallIf(sent, c.ID, contradicted) != nil {
 		u.forget(sent, c.ID)
 	}
 }

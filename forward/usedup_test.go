@@ -2,6 +2,7 @@ package forward
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -60,6 +61,42 @@ func TestDenialLastsUntilItsRetryTime(t *testing.T) {
 	})
 }
 
+func TestDenialSurvivesALostRefundAndALoweredLimit(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f, o := withFlakyOwner(t)
+		name := f.nameOf(t, other)
+		f.take(t, name, daily(t, 10), 10)
+		f.take(t, name, daily(t, 10), 1) // denied
+		time.Sleep(time.Minute)
+		o.down = true
+		if _, err := f.Decide(t.Context(), &limit.Charge{Counter: name, Rule: daily(t, 10), Cost: 1, Mode: limit.Refund}); err == nil {
+			t.Fatal("the refund was not lost")
+		}
+		for _, n := range []int64{10, 8} {
+			if v := f.take(t, name, daily(t, n), 1); v.Allowed || v.Limit != n {
+				t.Errorf("at a limit of %d: %+v", n, v)
+			}
+		}
+	})
+}
+
+// After a refund that is too small for the denied cost, the remembered retry time may be too late.
+func TestRefundDropsTheDenial(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f, o := withFlakyOwner(t)
+		rule := tokens(t, 60)
+		name := f.nameOf(t, other)
+		f.take(t, name, rule, 60)
+		f.take(t, name, rule, 20) // denied for 20 s
+		f.Decide(t.Context(), &limit.Charge{Counter: name, Rule: rule, Cost: 15, Mode: limit.Refund})
+		o.down = true
+		time.Sleep(5 * time.Second)
+		if v := f.take(t, name, rule, 20); !v.Allowed {
+			t.Errorf("%+v", v)
+		}
+	})
+}
+
 func TestRememberedDenialYieldsToTheOwner(t *testing.T) {
 	for name, change := range map[string]func(*testing.T, *flakyOwner, *owner.Call){
 		"a refund at another node": func(_ *testing.T, o *flakyOwner, c *owner.Call) { answer(o.table, c) },
@@ -101,6 +138,10 @@ func TestLawUsedUpDeniesOnlyWhatTheOwnerWould(t *testing.T) {
 	algorithms := []limit.Algorithm{limit.TokenBucket, limit.LeakyBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter}
 	rapid.Check(t, func(rt *rapid.T) {
 		rule := ruleOf(t, limit.Spec{Algorithm: rapid.SampledFrom(algorithms).Draw(rt, "algorithm"), Limit: 10, Window: time.Minute})
+		spec := rule.Spec
+		spec.Limit = rapid.Int64Range(1, 10).Draw(rt, "lowered limit")
+		spec.Burst = 0
+		lowered := ruleOf(t, spec)
 		remembered := newUsedUp(1)
 		var state limit.State
 		now := int64(1_700_000_000 * time.Second)
@@ -108,6 +149,15 @@ func TestLawUsedUpDeniesOnlyWhatTheOwnerWould(t *testing.T) {
 			now += rapid.Int64Range(0, int64(10*time.Second)).Draw(rt, "pause")
 			c := owner.Call{Charge: limit.Charge{Rule: rule, Cost: rapid.Int64Range(1, 12).Draw(rt, "cost")}}
 			var known, truth limit.Verdict
+			peek := owner.Call{Charge: limit.Charge{Rule: lowered, Cost: c.Cost, Mode: limit.Peek}}
+			if remembered.denies(now, &peek, &known) {
+				carried := state
+				carried.Log = slices.Clone(state.Log)
+				lowered.ApplyCarried(rule, &peek.Charge, &carried, &truth, now)
+				if truth.Allowed {
+					rt.Fatalf("remembered %+v, but under the lowered limit the owner says %+v", known, truth)
+				}
+			}
 			denied := remembered.denies(now, &c, &known)
 			rule.Apply(&c.Charge, &state, &truth, now)
 			if denied && (truth.Allowed || truth.Reason != known.Reason || truth.RetryAfter < known.RetryAfter) {

@@ -85,15 +85,16 @@ func (a *answerer) goaway() { _ = a.send(&peerpb.Frame{Id: goawayID}) } // fails
 // frameDecider decides the frames of one stream, one at a time. Its slices are kept from
 // frame to frame.
 type frameDecider struct {
-	cfg     *ServerConfig
-	opened  uint64 // the epoch when the stream began
-	older   bool   // the caller knows no holds
-	late    *lateAnswers
-	calls   []owner.Call // what the Decider is asked
-	results []owner.Result
-	errs    []error       // one a record: why it is not among calls; nil: it is the next of them
-	brought []*limit.Rule // those that came with the frame
-	bodies  allowance     // of rules to read
+	cfg        *ServerConfig
+	opened     uint64 // the epoch when the stream began
+	older      bool   // the caller knows no holds
+	late       *lateAnswers
+	calls      []owner.Call // what the Decider is asked
+	results    []owner.Result
+	errs       []error       // one a record: why it is not among calls; nil: it is the next of them
+	brought    []*limit.Rule // those that came with the frame
+	bodies     allowance     // of rules to read
+	lookBodies allowance     // the same for looks, which must not use up what checks need
 }
 
 // newFrameDecider is called before the caller can send anything on the stream.
@@ -193,7 +194,7 @@ func (d *frameDecider) add(r *record) error {
 	c.ID, c.Partition, c.Joined, c.Shadow = id, d.cfg.Partition(id.Hi), r.joined, r.shadow
 	c.Counter, c.Rule, c.Cost, c.Mode, c.Age = r.name, rule, r.cost, r.mode, r.age
 	c.Hold, c.Older = r.hold, d.older
-	c.Look = r.shadow && r.mode == limit.Peek
+	c.Look = r.isLook()
 	return nil
 }
 
@@ -212,7 +213,11 @@ func (d *frameDecider) rule(r *record) (*limit.Rule, error) {
 			return rule, nil
 		}
 	}
-	if !d.bodies.take(d.cfg.Now(), maxBodies) {
+	bodies := &d.bodies
+	if r.isLook() {
+		bodies = &d.lookBodies
+	}
+	if !bodies.take(d.cfg.Now(), maxBodies) {
 		return nil, forward.ErrRejected
 	}
 	rule, err := ruleOf(r)

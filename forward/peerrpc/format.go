@@ -66,6 +66,9 @@ func (r *record) valid() bool {
 	return r.mode <= limit.Settle && r.cost >= least && r.cost <= limit.MaxCost && len(r.name) > 0
 }
 
+// isLook says whether the record asks for a denial by the receiver's replica; see owner.Call.
+func (r *record) isLook() bool { return r.shadow && r.mode == limit.Peek }
+
 // maxSize bounds what appendRecord adds, for a frame to have room.
 func (r *record) maxSize() int {
 	size := 1 + 8 + 4*binary.MaxVarintLen64 + len(r.name) + len(r.body)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // An owner falls silent. The other nodes have seen no denial, so only the standby knows that its keys are
@@ -76,4 +77,45 @@ tiers:
 		time.Sleep(7 * time.Millisecond)
 	}
 	checks.Wait()
+}
+
+// Envoy checks a quota of tokens with a hits_addend of 0, and may bring its own limit, which the
+// standby has never heard of.
+func TestOverdrawnEnvoyQuotasStayDeniedWhileTheOwnerIsSilent(t *testing.T) {
+	const silent, users = 3, 100
+	override := &descriptor.Rate{Requests: 50, Unit: descriptor.Year}
+	bubble.Test(t, func(t *testing.T) {
+		m := newMemory()
+		nodes := cluster(t, m, 4, parseRules(t, "domains: {edge: {descriptors: [{key: user, rate_limit: {unit: day, requests_per_unit: 100}}]}}"))
+		defer stop(t, nodes...)
+		refused := func(n *Node, user string, hits uint64, rate *descriptor.Rate) bool {
+			d := descriptor.Descriptor{Pairs: []descriptor.Pair{{Key: "user", Value: user}}, Hits: hits, OwnHits: true, Override: rate}
+			response, err := n.CheckDescriptors(t.Context(), &descriptor.Request{Domain: "edge", Descriptors: []descriptor.Descriptor{d}})
+			if err != nil {
+				t.Error(err)
+			}
+			return response.Refused
+		}
+		time.Sleep(6 * time.Second)
+		for u := range users {
+			refused(nodes[silent], fmt.Sprint("tokens", u), 150, nil)
+			refused(nodes[silent], fmt.Sprint("override", u), 150, override)
+		}
+		time.Sleep(time.Second)
+		m.isolate(silent)
+		defer m.heal(silent)
+		var checks sync.WaitGroup
+		for u := range users {
+			checks.Go(func() {
+				n := nodes[u%silent]
+				if !refused(n, fmt.Sprint("tokens", u), 0, nil) || !refused(n, fmt.Sprint("override", u), 1, override) {
+					t.Errorf("user %d passes", u)
+				}
+				if refused(n, fmt.Sprint("fresh", u), 0, nil) {
+					t.Errorf("the fresh user %d is refused", u)
+				}
+			})
+		}
+		checks.Wait()
+	})
 }

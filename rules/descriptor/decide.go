@@ -142,17 +142,34 @@ func (q *decision) refund() {
 // other algorithms when they have nothing left.
 func (q *decision) look() {
 	for k, v := range q.ask(limit.Peek, func(d *Descriptor, s *Status) (none limit.Charge) {
-		if d.Hits > 0 {
+		switch l := s.Limit; {
+		case d.Hits > 0:
 			return none
+		case l.unbounded == nil:
+			return limit.Charge{Rule: l.soft, Cost: 1}
+		default:
+			// This cost fits unless the counter is beyond its limit. The refusal is then an ordinary
+			// denial, which nodes remember and replicas confirm while the owner does not answer.
+			return limit.Charge{Rule: l.unbounded, Cost: max(1, limit.MaxLimit-l.Rule.Limit)}
 		}
-		return limit.Charge{Rule: cmp.Or(s.Limit.unbounded, s.Limit.soft), Cost: 1}
 	}) {
-		if s := q.note(k, v); s.Limit.unbounded != nil && v.Allowed {
-			parts := limit.MaxLimit / v.Limit // 1, unless on_failure has answered by this node's share
-			used, most := v.Limit-v.Remaining, s.Limit.Rule.Limit/parts
-			s.Allowed, s.Remaining = used <= most && most > 0, max(0, most-used)
+		if s := q.note(k, v); s.Limit.unbounded != nil && v.Limit > 0 {
+			s.compareWithLimit()
 		}
 	}
+}
+
+// compareWithLimit turns a verdict of the unbounded rule into a verdict of the limit itself.
+func (s *Status) compareWithLimit() {
+	parts := limit.MaxLimit / s.Verdict.Limit // 1, unless on_failure has answered by this node's share
+	if s.Reason == limit.Unavailable && parts == 1 {
+		return // on_failure denies, and knows no count
+	}
+	used := s.Verdict.Limit - s.Remaining
+	most := s.Limit.Rule.Limit / parts
+	s.Reason = limit.NoReason
+	s.Allowed = used <= most && most > 0
+	s.Remaining = max(0, most-used)
 }
 
 // take charges hits, or only tries them if the request is refused already. It reports whether some have

@@ -696,8 +696,8 @@ type Frame struct {
 	// Of a group all calls are counted or none. The rule itself is sent only to an owner that has
 	// answered that it does not know it.
 	//
-	// A look with bit 4 is never part of a group. It asks for a denial by the receiver's replica, if the
-	// receiver does not hold the counter. Nodes of 0.2.0 and earlier answer it like any other look.
+	// A call of mode 1 is never in a group. With bit 4 it asks for a denial by the receiver's replica, if the
+	// receiver does not hold the counter. Nodes of 0.2.0 and earlier ignore the bit.
 	//
 	// Answers, one after the other: a byte, and what follows it:
 	//

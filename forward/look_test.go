@@ -1,0 +1,72 @@
+package forward
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/batch"
+	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// slowPeer answers every call, looks included, after a delay.
+type slowPeer struct {
+	delay  time.Duration
+	answer batch.Answer
+}
+
+func (p slowPeer) Ask(calls []owner.Call, _ bool, _ int64, to *batch.Inbox, first int) {
+	for i := range calls {
+		time.AfterFunc(p.delay, func() {
+			to.Put(first+i, &p.answer)
+			to.Ring()
+		})
+	}
+}
+
+// An owner cannot be reached, and its standby takes 40 ms to deny. The denial is used, and another
+// call of the batch does not wait for it.
+func TestLookAfterAFailureHoldsUpNoOtherCall(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f := newFixture(t, nil)
+		f.publish(t, map[membership.NodeID]Peer{
+			other: slowPeer{0, batch.Answer{Err: ErrUnreachable}},
+			third: slowPeer{40 * time.Millisecond, batch.Answer{Verdict: limit.Verdict{Limit: 10, RetryAfter: time.Hour}}},
+			"d":   slowPeer{time.Millisecond, batch.Answer{Verdict: limit.Verdict{Allowed: true}}},
+		})
+		time.Sleep(takeoverTime)
+		calls := []owner.Call{
+			unitOf(f.nameWithStandby(t, other, third), daily(t, 10)),
+			unitOf(f.nameOf(t, "d"), daily(t, 10)),
+		}
+		var answers []string
+		began := time.Now()
+		f.DecideEach(t.Context(), calls, func(i int, v *limit.Verdict, _ error) {
+			answers = append(answers, fmt.Sprint(i, v.Allowed, v.Source, time.Since(began)))
+		})
+		if got := fmt.Sprint(answers); got != "[1 true forwarded 1ms 0 false fallback 40ms]" {
+			t.Error(got)
+		}
+	})
+}
+
+func unitOf(name []byte, rule *limit.Rule) owner.Call {
+	return owner.Call{Charge: limit.Charge{Counter: name, Rule: rule, Cost: 1}}
+}
+
+// nameWithStandby is a counter with this owner and this standby.
+func (f *fixture) nameWithStandby(t testing.TB, ownerID, standbyID membership.NodeID) []byte {
+	ring := f.routes.Load().ring
+	for i := range 1000 {
+		name := fmt.Appendf(nil, "counter-%d", i)
+		partition, id, _ := f.Locate(name)
+		if id == ownerID && ring.Standby(partition) == ring.Index(standbyID) {
+			return name
+		}
+	}
+	t.Fatalf("%s is no standby of %s", standbyID, ownerID)
+	return nil
+}
