@@ -145,7 +145,8 @@ func (e *entry) watch(ctx context.Context) {
 			return
 		}
 		var err error
-		if serves && n.driver.Stats().Fenced { // the only owner keeps its counters: nobody could take them
+		otherOwner := slices.ContainsFunc(n.others(), membership.Member.Owns)
+		if otherOwner && n.driver.Stats().Fenced { // the only owner keeps its counters: nobody could take them
 			err = n.askToConnect(ctx, n.others())
 		}
 		if err == nil {
