@@ -27,6 +27,6 @@ func (n *Node) Drain(ctx context.Context) error { return n.node.Drain(ctx) }
 // ErrLeft. If ctx ends first, the node does not finish the rest. The error says what was lost.
 // Later calls return what the first one returned.
 //
-// A node that decides for other draining nodes waits up to 5 seconds for them to leave
-// first. After that it hands its counters to one of them.
+// A node that decides for other draining nodes takes their counters, and then waits up to
+// 5 seconds for them to leave first. After that it hands the counters to one of them.
 func (n *Node) Leave(ctx context.Context) error { return n.node.Leave(ctx) }

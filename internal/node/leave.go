@@ -26,7 +26,9 @@ func (n *Node) Drain(ctx context.Context) error {
 }
 
 const (
-	// outlastTime is how long a stand-in waits in Leave for the other nodes that stop.
+	// takeOverTime is how long a stand-in waits in Leave for the counters of the other nodes.
+	takeOverTime = 10 * time.Second
+	// outlastTime is how long it then waits for the other nodes that stop.
 	outlastTime = 5 * time.Second
 	// lastMoment is the time that a stand-in has for that wait, and then for the hand-over, even
 	// if the context has ended.
@@ -41,6 +43,9 @@ func (n *Node) drainForGood(ctx context.Context) error {
 		n.driver.Outlast(ctx) // returns at once, since ctx has ended
 		return err
 	}
+	acquiring, cancel := context.WithTimeout(ctx, takeOverTime)
+	defer cancel()
+	n.driver.AwaitPartitions(acquiring) // the others cannot leave before, so this is not part of outlastTime
 	waiting, cancel := atLeast(ctx, lastMoment)
 	defer cancel()
 	waiting, cancel = context.WithTimeout(waiting, outlastTime)
@@ -50,7 +55,9 @@ func (n *Node) drainForGood(ctx context.Context) error {
 	}
 	handingOver, cancel := atLeast(ctx, lastMoment)
 	defer cancel()
-	n.driver.Resign(handingOver)
+	if !n.driver.Resign(handingOver) {
+		return nil // the counters go to the disk
+	}
 	return n.driver.Drain(handingOver)
 }
 

@@ -159,3 +159,55 @@ func TestDrainedNodesLeaveInTurn(t *testing.T) {
 		time.Sleep(lingering)
 	})
 }
+
+// When the stand-in is killed, another node takes its place, and the disks still have every counter.
+func TestStandInIsKilled(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		m := newMemory()
+		configs := lasting(t, m, 3, parseRules(t, handoverRules))
+		nodes := usedUpCluster(t, configs)
+		for _, i := range []int{2, 1, 0} {
+			if err := nodes[i].Drain(t.Context()); err != nil {
+				t.Error(err)
+			}
+		}
+		m.kill(0)
+		nodes[0].close(t.Context())
+		time.Sleep(time.Second)
+		for _, n := range nodes[1:] {
+			if v := check(t, n, limit.Request{Key: "new"}); v.Source == limit.SourceFallback {
+				t.Errorf("%s has no owner to ask: %+v", n.Name(), v)
+			}
+		}
+		stopAll(t, nodes[1:]...)
+		m.revive(0)
+		nodes = startAll(t, configs...)
+		defer stopAll(t, nodes...)
+		settle(t, nodes...)
+		expectUsedUp(t, nodes)
+	})
+}
+
+// Beside a node that never stands in, such as one of version 0.2.0, the stand-in decides until it
+// leaves. So it can still charge what its own requests hold.
+func TestStandInWithoutASuccessor(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		configs := lasting(t, newMemory(), 2, parseRules(t, handoverRules))
+		nodes := usedUpCluster(t, configs)
+		if err := nodes[1].Drain(t.Context()); err != nil {
+			t.Error(err)
+		}
+		nodes[1].driver.Outlast(t.Context()) // it does not stand in from here on
+		if _, _, err := nodes[0].Reserve(t.Context(), limit.Request{Key: "running", Tier: "bucket", Cost: 50}); err != nil {
+			t.Error(err)
+		}
+		stop(t, nodes[1], nodes[0])
+		nodes = startAll(t, configs...)
+		defer stopAll(t, nodes...)
+		settle(t, nodes...)
+		expectUsedUp(t, nodes)
+		if v := check(t, nodes[0], limit.Request{Key: "running", Tier: "bucket"}); v.Allowed {
+			t.Errorf("the held cost was not charged: %+v", v)
+		}
+	})
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
@@ -55,23 +56,47 @@ func (d *Driver) Outlast(ctx context.Context) bool {
 // version 0.2.0 and earlier never do.
 const successorTime = 500 * time.Millisecond
 
-// Resign asks the other owners that stop to stand in for this node, and waits until one of them
-// does, for a moment at most. Call Drain afterwards to wait for the hand-over. If there is no other
-// owner, this node keeps deciding.
-func (d *Driver) Resign(ctx context.Context) {
+// Resign asks the other owners that stop to stand in for this node, and reports whether one of
+// them does within a moment. If so, call Drain to wait for the hand-over. If not, this node decides
+// until it leaves.
+func (d *Driver) Resign(ctx context.Context) bool {
 	resigned := false
 	d.event(func(now int64) {
-		resigned = d.core.Found() || slices.ContainsFunc(d.core.StandsInFor(), func(r transfer.Record) bool { return r.Owner })
+		isOwner := func(r transfer.Record) bool { return r.Owner }
+		resigned = d.core.Found() || slices.ContainsFunc(d.core.StandsInFor(), isOwner)
 		if resigned {
 			d.core.Resign(now)
 		}
 	})
 	if !resigned {
-		return
+		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, successorTime)
 	defer cancel()
-	_ = d.until(ctx, d.core.Found) // without a successor, the counters go to the disk
+	if d.until(ctx, d.core.Found) == nil {
+		return true
+	}
+	d.become(membership.Serving)
+	return false
+}
+
+// AwaitPartitions waits until this node holds all partitions that it owns, or until ctx ends.
+func (d *Driver) AwaitPartitions(ctx context.Context) {
+	_ = d.until(ctx, func() bool { return d.core.Acquiring() == 0 })
+}
+
+// watchStandIn logs when this node begins or ceases to stand in. The caller holds mu.
+func (d *Driver) watchStandIn() {
+	standsIn := d.core.StandsIn()
+	if standsIn == d.standsIn {
+		return
+	}
+	d.standsIn = standsIn
+	if standsIn {
+		d.cfg.Logger.Info("no other owner serves; this node keeps deciding while it stops")
+	} else {
+		d.cfg.Logger.Info("this node stops deciding for the others, and drains again")
+	}
 }
 
 // HasOwner reports whether any node serves, which may be a stand-in.

@@ -66,6 +66,7 @@ type Driver struct {
 	published  *ring.Ring
 	alarm      int64 // when the timer will go off
 	closings   int   // that watchFence has seen
+	standsIn   bool  // as watchStandIn has seen it last
 	complained int64
 	stuck      stuck
 	changed    chan struct{} // closed after the next event, if somebody watches
@@ -146,6 +147,7 @@ func (d *Driver) perform() {
 		}
 		d.bound()
 	}
+	d.watchStandIn()
 	if r := d.core.Ring(); r != d.published {
 		d.publish(r)
 	}

@@ -36,9 +36,12 @@ func (c *Core) Resign(now int64) {
 	c.Become(now, membership.Draining)
 }
 
+// StandsIn reports whether this node serves although it is stopping.
+func (c *Core) StandsIn() bool { return c.standIn.stopping && c.Self().owns() }
+
 // StandsInFor lists the other members that are stopping, if this node decides for them.
 func (c *Core) StandsInFor() []Record {
-	if !c.standIn.stopping || !c.Self().owns() {
+	if !c.StandsIn() {
 		return nil
 	}
 	var draining []Record
