@@ -117,7 +117,7 @@ func (a *App) read() (err error) {
 	if a.adminToken, err = readToken("admin_token_file", a.AdminTokenFile); err != nil || a.Rules == "" {
 		return err
 	}
-	data, err := textfile.ReadFile(a.Rules, rules.MaxFileBytes)
+	data, err := textfile.ReadFile(a.Rules, rules.MaxSourceBytes)
 	if err != nil {
 		return fmt.Errorf("rules: %w", err)
 	}

@@ -17,7 +17,7 @@ func TestOversizedFilesAreRefused(t *testing.T) {
 		setting, global, directives string
 		limit                       int64
 	}{
-		{"rules", "ringlimit {\nrules " + file + "\n}", "ringlimit", rules.MaxFileBytes},
+		{"rules", "ringlimit {\nrules " + file + "\n}", "ringlimit", rules.MaxSourceBytes},
 		{"secret_file", s.embedded(1, "secret_file "+file), "ringlimit", 4096},
 		{"admin_token_file", s.embedded(1, "admin_token_file "+file), "ringlimit", 4096},
 		{"token_file", "", remote("token_file " + file), 4096},

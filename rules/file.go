@@ -56,7 +56,7 @@ func (f *fileReader) take(sectionKey string, m member) (taken bool, err error) {
 		f.keys[ed.name] = m.at
 		f.define(ed, m.value)
 	}
-	if f.gaveUp() || f.bytes > MaxFileBytes {
+	if f.gaveUp() || f.bytes > MaxSourceBytes {
 		return true, errGaveUp
 	}
 	return true, nil
@@ -102,8 +102,8 @@ func (f *fileReader) add(ed *entityDraft) {
 	f.checkBodySize(ed, e)
 	f.set.put(ed.name, e)
 	f.bytes += len(e.body)
-	if f.bytes > MaxFileBytes {
-		f.report(ed.at, ed.path, "is too much; all rules together may have at most %d bytes as JSON", MaxFileBytes)
+	if f.bytes > MaxSourceBytes {
+		f.report(ed.at, ed.path, "is too much; all rules together may have at most %d bytes as JSON", MaxSourceBytes)
 	}
 }
 

@@ -9,9 +9,14 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// MaxFileBytes is the size of the largest rule file. It is twice the size of the rules that a
+// MaxSourceBytes is the size of the largest rule file. It is twice the size of the rules that a
 // cluster accepts, which leaves room for indentation.
-const MaxFileBytes = 256 << 20
+const MaxSourceBytes = 256 << 20
+
+// MaxFileBytes is the size of the largest rule file that versions up to 0.2.0 read.
+//
+// Deprecated: [Parse] reads files of up to [MaxSourceBytes].
+const MaxFileBytes = 4 << 20
 
 // Parse reads and compiles a rule file, in YAML or JSON. file names it in messages. The
 // error is an *[Error] with all problems, not just the first. A route_pattern in the syntax of
@@ -19,7 +24,7 @@ const MaxFileBytes = 256 << 20
 // is read as by [ParseDomains].
 func Parse(file string, data []byte) (*Set, error) {
 	r := &reader{file: file}
-	if !r.load(data, MaxFileBytes) {
+	if !r.load(data, MaxSourceBytes) {
 		return nil, r.err()
 	}
 	doc, found, err := surveyFile(r.source.text)

@@ -217,7 +217,7 @@ func TestProblemShowsItsLine(t *testing.T) {
 }
 
 func TestBounds(t *testing.T) {
-	if _, err := Parse("rules.yaml", make([]byte, MaxFileBytes+1)); err == nil || !strings.Contains(err.Error(), "is 268435457 bytes long; at most 268435456 are allowed") {
+	if _, err := Parse("rules.yaml", make([]byte, MaxSourceBytes+1)); err == nil || !strings.Contains(err.Error(), "is 268435457 bytes long; at most 268435456 are allowed") {
 		t.Errorf("a large file: %v", err)
 	}
 	var file strings.Builder

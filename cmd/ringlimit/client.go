@@ -28,7 +28,7 @@ import (
 // Limits on a response, for a server that does not answer, or is not a node.
 const (
 	askTimeout = 10 * time.Second
-	maxAnswer  = rules.MaxFileBytes
+	maxAnswer  = rules.MaxSourceBytes
 )
 
 // client sends requests to one HTTP address of a node.

@@ -32,7 +32,7 @@ func TestFilesRefuseOversizedInput(t *testing.T) {
 		name, command, message string
 		write                  inputWriter
 	}{
-		{"rules size", validate, "larger than 268435456 bytes", sparseFile(10 * rules.MaxFileBytes)},
+		{"rules size", validate, "larger than 268435456 bytes", sparseFile(10 * rules.MaxSourceBytes)},
 		{"rules clients", validate, "at most 100000 clients", numberedLines("clients:\n", " c%d: {tier: a}\n", 10*rules.MaxClients, "")},
 		{"rules clients in JSON", validate, "at most 100000 clients", numberedLines(`{"clients":{`, `"c%d":{"tier":"a"},`, 10*rules.MaxClients, `"c":{}}}`)},
 		{"rules tiers", validate, "at most 1000 tiers", numberedLines("tiers:\n", " t%d: []\n", 10*rules.MaxTiers, "")},

@@ -63,7 +63,7 @@ func (s ruleSource) read() (*ruleText, error) {
 	if err != nil {
 		return nil, err
 	}
-	limit := rules.MaxFileBytes
+	limit := rules.MaxSourceBytes
 	if list.folder {
 		limit = rules.MaxDomainFileBytes
 	}

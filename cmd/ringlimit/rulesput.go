@@ -146,7 +146,7 @@ func (p *present) UnmarshalJSON([]byte) error {
 
 func readInput(file string) ([]byte, error) {
 	if file == "-" {
-		return textfile.ReadAll(os.Stdin, "stdin", rules.MaxFileBytes)
+		return textfile.ReadAll(os.Stdin, "stdin", rules.MaxSourceBytes)
 	}
-	return readBounded(file, rules.MaxFileBytes)
+	return readBounded(file, rules.MaxSourceBytes)
 }
