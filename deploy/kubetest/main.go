@@ -141,7 +141,7 @@ func (s story) play(logs string) []result {
 			r.err = playEvent(ctx, e, ns, load)
 			r.counts = load.takeCounts()
 			r.took = time.Since(began)
-			log.Printf("%s: %+v in %.0f s", e.name, r.counts, r.took.Seconds())
+			log.Printf("%s, %.0f s: %v", e.name, r.took.Seconds(), r.counts)
 		}
 		if r.err != nil && err == nil {
 			log.Printf("%s FAILED: %v\n%s", e.name, r.err, ns.describe(ctx))

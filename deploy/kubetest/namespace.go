@@ -22,7 +22,8 @@ type namespace struct {
 
 // run returns the command's output. An error includes that output.
 func (ns *namespace) run(ctx context.Context, input, program string, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, program, append([]string{"--namespace", ns.name}, args...)...)
+	// nice keeps the program from taking CPU time from the pods and the traffic.
+	cmd := exec.CommandContext(ctx, "nice", append([]string{program, "--namespace", ns.name}, args...)...)
 	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.CombinedOutput()
 	if err != nil {

@@ -32,6 +32,15 @@ type counts struct {
 	extra         int // allowed although the key had used up its limit
 	extraFallback int // those of the extra requests that on_failure allowed
 	failed        int // an error, or no answer in time
+	lastFailure   error
+}
+
+func (c counts) String() string {
+	text := fmt.Sprintf("%d requests, %d extra (%d marked as fallback), %d failed", c.requests, c.extra, c.extraFallback, c.failed)
+	if c.lastFailure != nil {
+		text += fmt.Sprintf(" (the last: %v)", c.lastFailure)
+	}
+	return text
 }
 
 // traffic checks all keys over and over, and counts the answers.
@@ -95,6 +104,7 @@ func (t *traffic) record(key int, a answer, err error) {
 	switch {
 	case err != nil:
 		t.counts.failed++
+		t.counts.lastFailure = err
 	case a.allowed:
 		t.denials[key] = 0
 		t.used[key]++

@@ -18,7 +18,7 @@ func TestEveryAllowedRequestOverTheLimitIsExtra(t *testing.T) {
 	load.record(0, answer{allowed: true, fallback: true}, nil)
 	load.record(0, answer{}, refused)
 	load.record(1, answer{allowed: true}, nil)
-	want := counts{requests: limit + 5, extra: 2, extraFallback: 1, failed: 1}
+	want := counts{requests: limit + 5, extra: 2, extraFallback: 1, failed: 1, lastFailure: refused}
 	if got := load.takeCounts(); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
