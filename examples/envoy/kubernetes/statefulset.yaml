@@ -56,6 +56,7 @@ spec:
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: RINGLIMIT_JOIN, value: "ratelimit-members:7703,ratelimit-join:7703"}
             - {name: RINGLIMIT_EXPECT, value: "3"} # the number of replicas
+            - {name: RINGLIMIT_ENVOY_DEADLINE, value: 50ms} # keep it below the gateway's timeout
             - {name: RINGLIMIT_DATA_DIR, value: /var/lib/ringlimit}
             - {name: RINGLIMIT_SECRET_FILE, value: /etc/ringlimit/secret}
           ports: [{name: http, containerPort: 8080}, {name: grpc, containerPort: 8081}]
