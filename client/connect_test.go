@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/resolver"
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/internal/bubble"
@@ -53,5 +54,36 @@ func TestCallsDoNotWaitForASilentNode(t *testing.T) {
 			})
 		}
 		callers.Wait()
+	})
+}
+
+// slowResolver answers after 5 seconds, like a resolver whose first name server is down.
+type slowResolver struct{ answer *time.Timer }
+
+func (slowResolver) Scheme() string                        { return "slow" }
+func (slowResolver) ResolveNow(resolver.ResolveNowOptions) {}
+func (r slowResolver) Close()                              { r.answer.Stop() }
+
+func (slowResolver) Build(target resolver.Target, cc resolver.ClientConn, _ resolver.BuildOptions) (resolver.Resolver, error) {
+	state := resolver.State{Addresses: []resolver.Address{{Addr: target.Endpoint()}}}
+	return slowResolver{time.AfterFunc(5*time.Second, func() { _ = cc.UpdateState(state) })}, nil
+}
+
+func TestConnectsAfterASlowLookup(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		n := newNodes(t)
+		n.start("a", perMinute(t, 1000))
+		c, err := client.New(client.Config{
+			Addresses:   []string{"slow:///a"},
+			DialOptions: []grpc.DialOption{grpc.WithContextDialer(n.dial), grpc.WithResolvers(slowResolver{})},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		time.Sleep(10 * time.Second)
+		if _, err := c.Check(t.Context(), key(0)); err != nil {
+			t.Error(err)
+		}
 	})
 }

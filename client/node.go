@@ -5,12 +5,14 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/netip"
 	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
@@ -21,6 +23,7 @@ import (
 
 const (
 	connectTimeout = 2 * time.Second       // for the connection and the node's welcome
+	lookupTimeout  = 30 * time.Second      // as in gRPC's resolver
 	firstPause     = 10 * time.Millisecond // between attempts
 	// maxReceived is more than a node puts into a message.
 	maxReceived = 16 << 20
@@ -155,6 +158,9 @@ func (n *node) attempt(ctx context.Context) (stood bool, err error) {
 	}
 	n.conn.set(cc)
 	defer n.conn.leave()
+	if n.is(batch.Down) { // calls do not wait for this attempt
+		n.awaitLookup(ctx, cc)
+	}
 	s, err := n.open(ctx, cc)
 	if err != nil {
 		return false, err
@@ -162,6 +168,18 @@ func (n *node) attempt(ctx context.Context) (stood bool, err error) {
 	defer s.End()
 	n.number.Store(numberOf(s.Header))
 	return true, n.serve(&stream{Stream: s})
+}
+
+// awaitLookup gives gRPC time to resolve the node's name and connect. A lookup may take longer than
+// connectTimeout: if the first name server is down, the resolver waits 5 seconds before it asks the next.
+func (n *node) awaitLookup(ctx context.Context, cc *grpc.ClientConn) {
+	if _, err := netip.ParseAddrPort(n.address); err == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	cc.Connect()
+	cc.WaitForStateChange(ctx, connectivity.Connecting)
 }
 
 // open opens a stream. There is no data connection where dial options may lead the gRPC
