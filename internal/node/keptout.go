@@ -52,7 +52,7 @@ func (n *Node) probeListed(ctx context.Context, search *gossip.Search) (serving,
 			switch {
 			case serves:
 				serving[address] = cause
-			case !known && gossip.IsRefusal(cause):
+			case !known && gossip.IsRefusal(cause) && !errors.Is(cause, gossip.ErrNoGossip):
 				refusing[address] = cause
 			}
 		})

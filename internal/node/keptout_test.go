@@ -7,6 +7,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership/bootstrap"
+	"github.com/ringlimit/ringlimit/membership/gossip"
 )
 
 // newPod is the configuration of a node that may begin alone, like a replica in Envoy mode. It joins nodes 0 to 2.
@@ -64,6 +66,16 @@ func TestKeptOutWhenOneSideHasNoSecret(t *testing.T) {
 		}
 		saysWhy(t, pod, false, why)
 		leaveAll(t, old, pod)
+	}
+}
+
+func TestAnotherKindOfServiceKeepsNoNodeOut(t *testing.T) {
+	const address = "10.0.0.66:7703"
+	search := gossip.Search{Listed: []string{address}, Errors: map[string]error{address: gossip.ErrNoGossip}}
+	s := bootstrap.Situation{Expect: 1}
+	s.Self.Owner = true
+	if reason := new(Node).keptOut(t.Context(), &search, &s); reason != "" {
+		t.Errorf("the node is kept out: %s", reason)
 	}
 }
 

@@ -23,6 +23,9 @@ var ErrSelf error = &reason{text: "this is the node itself", nobody: true}
 // ErrUntried is the reason in Search.Errors until the first attempt at an address has ended.
 var ErrUntried error = &reason{text: "no answer yet"}
 
+// ErrNoGossip is the reason in Search.Errors at an address where another kind of service answers.
+var ErrNoGossip error = errNoGossip
+
 var (
 	errNoHost     = &reason{text: "no such host", nobody: true}
 	errNoServer   = &reason{text: "the name server does not answer"}

@@ -54,8 +54,9 @@ type attempt struct {
 	at  time.Time
 	err error // what came of it, or of the one before while it is under way
 
-	listed  bool      // Config.Join leads to the address
-	refused time.Time // when the address last refused this node
+	listed   bool      // Config.Join leads to the address, or did so recently
+	resolved time.Time // when Config.Join last led to the address
+	refused  time.Time // when the address last refused this node
 }
 
 // targets are the addresses to try.
@@ -65,16 +66,27 @@ type targets struct {
 	unresolved map[string]error // names without an address; nil: no answer yet
 }
 
+// incomplete reports whether a name may stand for addresses that are missing, because its lookup failed.
+func (t targets) incomplete() bool {
+	for _, err := range t.unresolved {
+		if !isNobody(err) {
+			return true
+		}
+	}
+	return false
+}
+
 func newSearch(r *refusals) *search { return &search{refusals: r, tried: map[string]attempt{}} }
 
 // aim says which addresses are to be tried from now on, except those of members. All others are forgotten,
-// but a listed address stays while it refuses this node: a failed lookup does not mean that its cluster
-// is gone. aim returns a few addresses to try now: those that have waited for longest.
+// but a listed address that refuses this node stays for listingLasts, and while lookups fail: its cluster
+// may still be there. aim returns a few addresses to try now: those that have waited for longest.
 func (s *search) aim(next targets, members map[string]bool, now time.Time) []netip.AddrPort {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	resolved := next.listed
 	for text, a := range s.tried {
-		if a.listed && IsRefusal(a.err) {
+		if a.listed && IsRefusal(a.err) && (next.incomplete() || now.Sub(a.resolved) < listingLasts) {
 			next.listed = append(next.listed, netip.MustParseAddrPort(text))
 		}
 	}
@@ -84,6 +96,9 @@ func (s *search) aim(next targets, members map[string]bool, now time.Time) []net
 	for _, addr := range addrs {
 		a := s.tried[addr.String()]
 		a.listed = slices.Contains(next.listed, addr)
+		if slices.Contains(resolved, addr) {
+			a.resolved = now
+		}
 		tried[addr.String()] = a
 	}
 	for name, err := range next.unresolved {

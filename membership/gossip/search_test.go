@@ -3,8 +3,11 @@ package gossip
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"maps"
 	"net"
+	"net/netip"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -160,4 +163,33 @@ func TestSearchWithoutAddresses(t *testing.T) {
 			t.Errorf("%+v", s)
 		}
 	})
+}
+
+// A stale answer of a name server has led to a node of another cluster. That address is dropped a while
+// after the name has stopped leading to it, but not while lookups fail.
+func TestRefusingAddressIsDroppedWithItsName(t *testing.T) {
+	stranger := netip.MustParseAddrPort("10.0.0.66:7703")
+	for name, test := range map[string]struct {
+		later targets
+		stays bool
+	}{
+		"other address": {targets{listed: []netip.AddrPort{netip.MustParseAddrPort("10.0.0.2:7703")}}, false},
+		"no such host":  {targets{unresolved: map[string]error{"nodes": errNoHost}}, false},
+		"no answer":     {targets{unresolved: map[string]error{"nodes": errNoServer}}, true},
+	} {
+		s := newSearch(&refusals{log: slog.New(slog.DiscardHandler)})
+		began := time.Unix(1e9, 0)
+		s.aim(targets{listed: []netip.AddrPort{stranger}}, nil, began)
+		s.record(stranger.String(), errOtherCluster, began)
+		listedAfter := func(d time.Duration) bool {
+			s.aim(test.later, nil, began.Add(d))
+			return slices.Contains(s.state(nil, began.Add(d)).Listed, stranger.String())
+		}
+		if !listedAfter(listingLasts / 2) {
+			t.Errorf("%s: the address was dropped too early", name)
+		}
+		if got := listedAfter(listingLasts); got != test.stays {
+			t.Errorf("%s: the address is listed: %v, want %v", name, got, test.stays)
+		}
+	}
 }

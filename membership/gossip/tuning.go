@@ -46,6 +46,10 @@ const (
 	// mean that the other node is gone.
 	refusalLasts = 5 * time.Second
 
+	// listingLasts is how long an address that refuses this node counts as a join address after the names
+	// have stopped leading to it. A stale answer may have led to a node of an unrelated cluster.
+	listingLasts = time.Minute
+
 	// spreadTimeout is how long Announce and Leave wait until their announcement is sent. That
 	// usually takes about three gossip intervals.
 	spreadTimeout = time.Second
