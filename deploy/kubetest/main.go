@@ -15,11 +15,7 @@ import (
 	"time"
 )
 
-const (
-	eventTimeout = 5 * time.Minute
-	// parallelStories keeps the number of pods within what two cores can run.
-	parallelStories = 3
-)
+const eventTimeout = 5 * time.Minute
 
 // An event is something that an operator does. It has one row in the table.
 type event struct {
@@ -50,6 +46,7 @@ func main() {
 	list := flag.Bool("list", false, "print the names of the events instead of playing them")
 	released := flag.String("released", "", "`directory` with the source of the released version")
 	logs := flag.String("logs", os.TempDir(), "`directory` for the logs of all pods")
+	parallel := flag.Int("parallel", 3, "number of installations that run at the same time")
 	flag.Parse()
 	log.SetFlags(log.Ltime)
 
@@ -70,7 +67,7 @@ func main() {
 		}
 		return
 	}
-	results := playAll(stories, *logs)
+	results := playAll(stories, max(*parallel, 1), *logs)
 	printTable(os.Stdout, results)
 	if slices.ContainsFunc(results, result.failedTest) {
 		os.Exit(1)
@@ -107,9 +104,9 @@ func choose(stories []story, names []string) ([]story, error) {
 	return chosen, nil
 }
 
-func playAll(stories []story, logs string) []result {
+func playAll(stories []story, parallel int, logs string) []result {
 	results := make([][]result, len(stories))
-	slots := make(chan struct{}, parallelStories)
+	slots := make(chan struct{}, parallel)
 	var running sync.WaitGroup
 	for i, s := range stories {
 		slots <- struct{}{}
