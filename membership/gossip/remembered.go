@@ -12,15 +12,18 @@ import (
 
 // remembered holds the addresses in Config.Remembered that are still worth dialing. An address is
 // dropped when its member has been found, there or elsewhere: from then on the roster knows whether
-// the member left or was lost. The others are dropped after rememberLost in a cluster.
+// the member left or was lost. This node's own earlier address is dropped when any member has been
+// found. The other addresses are dropped rememberLost after that.
 type remembered struct {
+	self membership.NodeID
+
 	mu      sync.Mutex
 	members map[netip.AddrPort]membership.NodeID // the name is empty if it is not known
 	since   time.Time                            // when the first other member was found; zero: not yet
 }
 
 func newRemembered(cfg *Config) *remembered {
-	r := &remembered{members: map[netip.AddrPort]membership.NodeID{}}
+	r := &remembered{self: cfg.Self.Name(), members: map[netip.AddrPort]membership.NodeID{}}
 	for _, address := range cfg.remembered() {
 		addr := netip.AddrPortFrom(netip.MustParseAddr(address.host).Unmap(), address.port)
 		r.members[addr] = cfg.RememberedNames[address.text]
@@ -32,7 +35,9 @@ func newRemembered(cfg *Config) *remembered {
 func (r *remembered) found(m membership.Member, addr netip.AddrPort, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.members, func(a netip.AddrPort, name membership.NodeID) bool { return a == addr || name == m.Name() })
+	maps.DeleteFunc(r.members, func(a netip.AddrPort, name membership.NodeID) bool {
+		return a == addr || name == m.Name() || name == r.self
+	})
 	if r.since.IsZero() {
 		r.since = now
 	}

@@ -12,14 +12,15 @@ import (
 )
 
 // A member that came back at another address is not dialed at the old one, nor is one that came back and left.
+// Neither is this node's own earlier address.
 func TestRememberedMembersThatAreFound(t *testing.T) {
 	withWorld(t, func(w *world) {
-		for i := 5; i <= 6; i++ {
+		for i := 5; i <= 7; i++ {
 			w.net.Vacate(addr(i))
 		}
 		n := w.start(1, joinBy(), func(c *Config) {
-			c.Remembered = []string{addr(2), addr(5), addr(6)}
-			c.RememberedNames = map[string]membership.NodeID{addr(2): "n2", addr(5): "n3", addr(6): "n6"}
+			c.Remembered = []string{addr(2), addr(5), addr(6), addr(7)}
+			c.RememberedNames = map[string]membership.NodeID{addr(2): "n2", addr(5): "n3", addr(6): "n6", addr(7): "n1"}
 		})
 		leaving, moved := w.start(2), w.start(3)
 		for _, joining := range []*node{leaving, moved, n} {
@@ -38,7 +39,7 @@ func TestRememberedMembersThatAreFound(t *testing.T) {
 }
 
 func TestRememberedAddressesExpire(t *testing.T) {
-	r, now := newRemembered(&Config{Remembered: []string{addr(2)}}), time.Now()
+	r, now := newRemembered(&Config{Self: member("n1"), Remembered: []string{addr(2)}}), time.Now()
 	dialed := func(at time.Time) bool {
 		return len(r.keep([]netip.AddrPort{netip.MustParseAddrPort(addr(2))}, at)) > 0
 	}
