@@ -1,9 +1,9 @@
 package node
 
 import (
-	"bytes"
 	"context"
 	"maps"
+	"regexp"
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -11,9 +11,13 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
+// hashedName matches the hash of a client's key. The prefix alone would also match the bytes of an
+// IP address, or of the digest that names a counter of an Envoy domain.
+var hashedName = regexp.MustCompile(rules.HashedPrefix + `[\w-]{22}`)
+
 // hashedUntil returns when a counter with a hashed name expires, and 0 for any other counter.
 func hashedUntil(e *owner.Entry, now int64) int64 {
-	if !bytes.Contains(e.Name, []byte(rules.HashedPrefix)) {
+	if !hashedName.Match(e.Name) {
 		return 0
 	}
 	return e.Rule.FreshAt(e.Rule.Receive(e.State, now))
