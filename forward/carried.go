@@ -30,7 +30,8 @@ func (r *Router) deniedByCarried(now int64, c *owner.Call, v *limit.Verdict) boo
 }
 
 // denyCarried finishes a call that was under way while this node moved to another cluster, if a
-// counter that the node brought along denies it.
+// counter that the node brought along denies it. It skips the calls of a request with several limits,
+// because those are charged or refused together.
 func (r *round) denyCarried(k int) bool {
 	c := &r.calls[k]
 	if r.joined || r.states[k].here || c.Mode != limit.Take {
