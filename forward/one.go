@@ -31,7 +31,8 @@ func (r *Router) Decide(ctx context.Context, c *owner.Call, v *limit.Verdict) er
 	if to != none && to == t.self {
 		if late, err = r.cfg.Local.Decide(now, c, v); late == nil && err == nil {
 			r.outage.answered(now)
-			v.Source, v.Rule = limit.SourceOwner, c.Rule
+			r.noteOwn(now, c, v)
+			v.Rule = c.Rule
 			return nil
 		}
 	}

@@ -52,6 +52,12 @@ func (u *usedUp) denies(now int64, c *owner.Call, v *limit.Verdict) bool {
 	return true
 }
 
+// knows reports whether a denial of the call's cost, or of a smaller cost, is remembered.
+func (u *usedUp) knows(now int64, c *owner.Call) bool {
+	known := u.recall(now, c)
+	return known != nil && known.cost <= c.Least()
+}
+
 // add remembers the denial of a call that was sent and answered at the given times.
 func (u *usedUp) add(sent, received int64, c *owner.Call, v *limit.Verdict) {
 	until := sent + int64(min(v.RetryAfter, limit.MaxWindow))

@@ -61,6 +61,23 @@ func TestDenialLastsUntilItsRetryTime(t *testing.T) {
 	})
 }
 
+func TestOwnDenialOutlastsAHandOver(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f := newFixture(t, nil)
+		f.publish(t, nil)
+		rule := daily(t, 10)
+		name := f.nameOf(t, self)
+		f.take(t, name, rule, 10)
+		f.take(t, name, rule, 1) // denied
+		partition, _, _ := f.Locate(name)
+		f.local.SetPhase(partition, owner.Released)
+		f.local.SetPhase(partition, owner.None)
+		if v := f.take(t, name, rule, 1); v.Allowed || v.Source != limit.SourceFallback {
+			t.Errorf("%+v", v)
+		}
+	})
+}
+
 func TestDenialSurvivesALostRefundAndALoweredLimit(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		f, o := withFlakyOwner(t)
