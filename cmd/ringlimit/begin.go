@@ -16,7 +16,8 @@ func (c *command) begin() *cobra.Command {
 		Use:   "begin",
 		Short: "Start serving without waiting for missing nodes",
 		Long: `At startup, a node may wait for other nodes; its /readyz endpoint says why. This command
-tells the node to serve without the missing nodes. Other waiting nodes then join it.
+tells the node to start the cluster without the missing nodes. Any other nodes that are
+waiting then join that cluster.
 
 Counters stored only on the missing nodes are lost, so some clients get a fresh quota.
 

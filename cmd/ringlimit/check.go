@@ -60,8 +60,8 @@ func (c *command) check() *cobra.Command {
 against the client's limits. For a client without a key, use its IP address, as in
 ip:192.0.2.1.
 
-The check is denied if a concurrency limit has been reached. An allowed check does not
-count as a running request.
+If all slots of a concurrency limit are in use, the check is denied. This command never
+takes a slot itself.
 
 Exits with 0 if the request is allowed, 1 if it is denied, and 2 on an error.`,
 		Example: `  ringlimit check alice
@@ -80,7 +80,7 @@ Exits with 0 if the request is allowed, 1 if it is denied, and 2 on an error.`,
 	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier named "default")`)
 	f.Int64Var(&cost, "cost", 1, "number of units that the request consumes")
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
-	f.BoolVar(&req.Secret, "secret", false, "treat KEY as confidential, like an API key: if key hashing is on, the node hashes KEY")
+	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, like an API key, so that a node with key hashing turned on hashes it")
 	server.bind(f)
 	settings.AcceptSpellings(f)
 	return cmd

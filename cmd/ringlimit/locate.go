@@ -36,7 +36,7 @@ func (c *command) locate() *cobra.Command {
 which nodes have holds (reservations) on the counter. This uses no quota.
 
 KEY can be an IP address or an API key. Pass an API key unhashed, even if the nodes hash keys.
-The exception is a key that comes from a header and exceeds 512 bytes: pass "sha256:"
+Header values longer than 512 bytes are the exception. For such a key, pass "sha256:"
 followed by the key's SHA-256 hash.`,
 		Example: "  ringlimit locate cust_42 --route 'POST /v1/charges'",
 		Args:    exactArgs(1),

@@ -14,9 +14,10 @@ func (c *command) diffRules() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "diff FILE",
 		Short: "Compare a rule file with the active rules",
-		Long: `Show how a rule file differs from the active rules of a node. If you added a tier or a
-per-client override through the admin API and the file lacks it, the output shows it as
-removed. Reloading the file would not remove it.
+		Long: `Show how a rule file differs from the active rules of a node.
+
+The file may lack tiers or per-client overrides that you added through the admin API. The
+output lists them as removed, although reloading the file would keep them.
 
 Exits with 0 if there is no difference, 1 if there is a difference, and 2 on an error.`,
 		Example: "  ringlimit rules diff rules.yaml",

@@ -20,7 +20,7 @@ import (
 type target struct{ tier, client, domain string }
 
 func (t *target) bind(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&t.client, "client", "", "select this client's per-client override instead of a tier")
+	cmd.Flags().StringVar(&t.client, "client", "", "select the override for this client instead of a tier")
 	cmd.Flags().StringVar(&t.domain, "domain", "", "select this Envoy domain instead of a tier")
 	cmd.MarkFlagsMutuallyExclusive("client", "domain")
 }

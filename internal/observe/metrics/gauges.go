@@ -72,7 +72,7 @@ func (n *Node) collectors() []prometheus.Collector {
 		}, func() float64 { return float64(n.Counters().Refused) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name:        "ringlimit_evictions_total",
-			Help:        "Counters removed from memory. The reason label is always fresh, which means that the counter was removed because its full limit was available again.",
+			Help:        "Counters removed from memory because their full limit was available again. The label is always reason=fresh.",
 			ConstLabels: prometheus.Labels{"reason": "fresh"},
 		}, func() float64 { return float64(n.Counters().Dropped) }),
 	}
@@ -102,7 +102,7 @@ type namesakes struct {
 
 func newNamesakes(read func() []membership.Member) namesakes {
 	return namesakes{read, prometheus.NewDesc("ringlimit_namesakes",
-		"1 for each other process that uses this node's name. Rename one of the two.",
+		"1 if another process uses this node's name, with one series per process. Give each process its own name.",
 		[]string{"id", "gossip", "peer", "http"}, nil)}
 }
 

@@ -30,7 +30,7 @@ const (
 
 func newSettled() *counterVec {
 	return newCounterVec("ringlimit_settled_total",
-		"Total difference between the reserved and the final cost of this node's requests. With than_held=less, requests cost less than they reserved. With than_held=more, they cost more, and the extra cost was counted even if it exceeded the limit.",
+		"Total difference between the reserved and the final cost of this node's requests. A request that reserves 10 and costs 7 adds 3 to than_held=less. If it costs 12, it adds 2 to than_held=more. The client is charged the extra cost even if that exceeds the limit.",
 		"rule", "than_held")
 }
 
@@ -76,9 +76,9 @@ var (
 	holdsDesc = prometheus.NewDesc("ringlimit_holds",
 		"Open holds of requests that arrived at this node. A request has one hold per limit. Each hold stays open until the counter's owner confirms the request's final cost.", nil, nil)
 	heldDesc = prometheus.NewDesc("ringlimit_held",
-		"Open holds (reserved quota) on the counters that this node owns. Summed over all nodes, this metric roughly equals the sum of ringlimit_holds.", nil, nil)
+		"Open holds (reserved quota) on the counters that this node owns. The cluster-wide totals of this metric and ringlimit_holds are roughly equal.", nil, nil)
 	holdsEndedDesc = prometheus.NewDesc("ringlimit_holds_ended_total",
-		"Holds that ended. On the node that received the request, the by label is settle (the caller reported the final cost) or ttl (the hold expired). On the counter's owner, it is holder_gone (the receiving node stopped responding) or report (the receiving node reported that it no longer has the hold).",
+		"Holds that ended. The node that received the request records by=settle (the caller reported the final cost) or by=ttl (the hold expired). The counter's owner records by=holder_gone (the node with the hold stopped responding) or by=report (that node reported that it no longer has the hold).",
 		[]string{"by"}, nil)
 )
 

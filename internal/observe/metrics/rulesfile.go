@@ -10,10 +10,10 @@ type rulesFile struct {
 
 var (
 	rulesFileDesc = prometheus.NewDesc("ringlimit_rules_file",
-		"State of this node's rule file. The series for the current state is 1: applied, waiting (not all nodes have the changed file yet) or broken (unreadable). All three series are 0 if the node was given no rules.",
+		"State of this node's rule file: applied, waiting (not all nodes have the changed file yet) or broken (unreadable). The series for the current state is 1. All three series are 0 if the node was given no rules.",
 		[]string{"state"}, nil)
 	rulesFileWaitsDesc = prometheus.NewDesc("ringlimit_rules_file_waits_for",
-		"1 for each node that this node is waiting for before it applies its changed rule file. A node is listed if it had different rules within the last minute.",
+		"After a restart, this node applies a changed rule file only when all nodes have that file. The metric is 1 for each node that is delaying the change because it had different rules within the last minute.",
 		[]string{"id"}, nil)
 )
 

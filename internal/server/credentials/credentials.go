@@ -87,11 +87,11 @@ func Open(s *settings.Settings, log *slog.Logger) (*Store, error) {
 		files: map[string]pollFunc{},
 		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "ringlimit_file_refused_total",
-			Help: "Times a changed certificate, token or secret file was rejected. The previous contents stayed active. The file label names the setting for that file.",
+			Help: "Times a changed certificate, token or secret file was rejected. The previous contents stayed active. The file label is the setting that holds the file's path.",
 		}, []string{"file"}),
 		expiry: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "ringlimit_certificate_expiry_timestamp_seconds",
-			Help: "When the active certificate expires, in Unix time. The file label names the certificate's setting, such as tls_cert.",
+			Help: "When the active certificate expires, in Unix time. The file label is the setting that holds the certificate's path, such as tls_cert.",
 		}, []string{"file"}),
 	}
 	if s.TLSCert != "" {
