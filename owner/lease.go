@@ -238,9 +238,8 @@ func (t *Table) chargeInherited(p *partition, s *slot, now int64) (held, until i
 
 // inherit holds units that the state of a counter has as charged.
 func (t *Table) inherit(p *partition, s *slot, now, held, until int64) {
+	t.uncharge(p, s, now, held)
 	rule := t.rules.at(s.rule.number())
-	state, _ := rule.Refund(p.state(s, rule), now, held)
-	t.keep(p, s, logOf(s, rule), rule, &state)
 	p.setLoans(s.id, append(p.loans[s.id], loan{lease: inherited, right: held, until: until, region: rule.Scope == limit.ScopeGlobal}))
 }
 
@@ -256,4 +255,30 @@ func (t *Table) trimInherited(p *partition, s *slot, now, added int64) {
 	last := len(ls) - 1
 	excess := t.used(p, s, now, share) + ls.held() - share.Capacity()
 	ls[last].right -= max(0, min(excess, added, ls[:last].held()))
+}
+
+// mergeBesideLoans is mergeState for a counter that this node lends from, and a copy that does not say how much of it
+// is lent. A copy from a disk is like that, and may contain the same loans as charges. As in trimInherited, the units
+// that do not fit into a region's share are counted twice, so the merge leaves them out. A copy that exceeds the share
+// by itself shows a real debt, and is merged whole.
+func (t *Table) mergeBesideLoans(p *partition, now int64, s *slot, theirs *limit.Rule, state limit.State) {
+	before := t.used(p, s, now, t.rules.at(s.rule.number()))
+	t.mergeState(p, now, s, theirs, state)
+	share := t.rules.at(s.rule.number())
+	if !share.IsPart() {
+		return
+	}
+	used := t.used(p, s, now, share)
+	excess := used + p.loans[s.id].held() - share.Capacity()
+	countedTwice := min(excess, used-before)
+	if countedTwice > 0 && used <= share.Capacity() {
+		t.uncharge(p, s, now, countedTwice)
+	}
+}
+
+// uncharge takes units out of the state of a counter.
+func (t *Table) uncharge(p *partition, s *slot, now, units int64) {
+	rule := t.rules.at(s.rule.number())
+	state, _ := rule.Refund(p.state(s, rule), now, units)
+	t.keep(p, s, logOf(s, rule), rule, &state)
 }

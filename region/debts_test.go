@@ -261,6 +261,11 @@ func TestCopiesOfALoanMakeNoDebt(t *testing.T) {
 		"a copy returns to the owner": func(w *world, lender *site) {
 			_ = lender.table.Import(0, w.Now, w.export(lender))
 		},
+		"a stored copy returns to the owner": func(w *world, lender *site) {
+			stored := w.export(lender)
+			stored[0].Held = 0
+			_ = lender.table.Import(0, w.Now, stored)
+		},
 		"a stored copy is from the last window": func(w *world, lender *site) {
 			stored, storedAt := w.export(lender), w.Now
 			stored[0].Held = 0
