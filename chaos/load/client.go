@@ -21,9 +21,14 @@ type Clients struct {
 	Secret    bool              // the keys are secrets
 	Log       *slog.Logger      // for the first errors
 
+	// InTurn makes the clients take the endpoints in turn, so that each gets an even load. By default
+	// they choose at random.
+	InTurn bool
+
 	Shortest, Longest time.Duration    // that a request with a hold runs
 	Programs          func() []Program // which take the holds; nil, or none: the endpoints do
 
+	turn     atomic.Int64
 	homeless atomic.Int64
 	requests requests
 
@@ -63,10 +68,13 @@ func (c *Clients) pick(tried map[int]bool) (Endpoint, bool) {
 	if len(endpoints) == 0 {
 		return Endpoint{}, false
 	}
+	if c.InTurn {
+		return endpoints[c.turn.Add(1)%int64(len(endpoints))], true
+	}
 	return endpoints[c.intn(len(endpoints))], true
 }
 
-// call has ask run at a random endpoint, and at another when the connection is
+// call runs ask at an endpoint, and at another when the connection is
 // refused, which proves that nothing was counted. Without any endpoint nothing is
 // asked, and ok is false.
 func (c *Clients) call(ctx context.Context, ask func(context.Context, *Endpoint) error) (node int, fault history.Fault, ok bool) {

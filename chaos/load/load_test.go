@@ -246,3 +246,18 @@ func TestGenerator(t *testing.T) {
 		t.Errorf("%d checks, %d of them for the hot key", len(all), hot)
 	}
 }
+
+func TestClientsInTurnLoadEndpointsEvenly(t *testing.T) {
+	c := clients(Endpoint{Node: 0}, Endpoint{Node: 1}, Endpoint{Node: 2})
+	c.InTurn = true
+	for round := range 10 {
+		picked := map[int]bool{}
+		for range 3 {
+			endpoint, _ := c.pick(nil)
+			picked[endpoint.Node] = true
+		}
+		if len(picked) != 3 {
+			t.Fatalf("round %d reached only the nodes %v", round, picked)
+		}
+	}
+}

@@ -151,7 +151,8 @@ func newStage(s *scenario.Scenario, opts Options) (*stage, error) {
 	st.clients = load.New(&load.Clients{
 		Keys: st.keys, History: st.history, Endpoints: st.endpoints, Patience: s.Client.Patience, Secret: s.Secret,
 		Shortest: s.Holds.Shortest, Longest: s.Holds.Longest, Programs: st.programs.list,
-		Log: slog.New(slog.NewTextHandler(st.log, nil)),
+		Log:    slog.New(slog.NewTextHandler(st.log, nil)),
+		InTurn: len(s.Regions) > 0,
 	}, opts.Seed)
 	st.load = load.NewGenerator(st.clients, s.Client.Hot)
 	return st, nil
