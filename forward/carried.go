@@ -19,9 +19,12 @@ func (r *Router) Carried() { r.carriedUntil.Store(r.cfg.Now() + int64(carriedFor
 // cannot deny anything on the way, so calls wait instead of going to an owner that counts from zero.
 func (r *Router) SetMoving(moving bool) { r.moving.Store(moving) }
 
-// deniedByCarried answers a Take into v if a counter from another cluster denies it.
+// hasCarried reports whether counters from another cluster may still deny checks.
+func (r *Router) hasCarried(now int64) bool { return now < r.carriedUntil.Load() }
+
+// deniedByCarried answers a Take into v if a counter from another cluster denies it. Check hasCarried first.
 func (r *Router) deniedByCarried(now int64, c *owner.Call, v *limit.Verdict) bool {
-	if now >= r.carriedUntil.Load() || c.Hold.Kind == limit.Resumed {
+	if c.Hold.Kind == limit.Resumed {
 		return false
 	}
 	var denial limit.Verdict
@@ -57,7 +60,7 @@ func (r *round) overruleByCarried(k int) {
 // deniedSinceMove writes a denial to the call's result if a counter from another cluster denies the call.
 // It skips the calls of a request with several limits, because those are charged or refused together.
 func (r *round) deniedSinceMove(k int) bool {
-	if r.now >= r.router.carriedUntil.Load() || r.joined || r.states[k].here || r.calls[k].Mode != limit.Take {
+	if !r.router.hasCarried(r.now) || r.joined || r.states[k].here || r.calls[k].Mode != limit.Take {
 		return false
 	}
 	moved := r.calls[k] // it may still have the place that its counter had before the move

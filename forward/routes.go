@@ -57,14 +57,18 @@ func (t *routes) peerOf(id membership.NodeID) Peer {
 const answered = none - 1
 
 // locate finds a call's owner, and answers the call into v if a lease admits it, or the deny cache knows the
-// answer. A lease comes first: its units are this node's, whatever the owner has left.
+// answer. A lease comes first: its units are this node's, whatever the owner has left. While this node
+// moves to another cluster, a Take has no other node as its owner; see SetMoving.
 func (r *Router) locate(now int64, t *routes, c *owner.Call, v *limit.Verdict) (to int) {
 	c.ID = r.cfg.Place.ID(c.Counter)
 	c.Partition, to = t.locate(c.ID.Hi)
 	if to == none || to == t.self || c.Mode != limit.Take {
 		return to
 	}
-	if r.deniedByCarried(now, c, v) {
+	if r.moving.Load() { // read before carriedUntil, which is set just before the move ends
+		return none
+	}
+	if r.hasCarried(now) && r.deniedByCarried(now, c, v) {
 		return answered
 	}
 	if r.leases != nil && c.Hold.Kind == limit.NoHold && r.leases.Take(now, c, v) || r.denied.find(now, c, v) {
