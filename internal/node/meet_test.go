@@ -7,6 +7,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/ring"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -102,6 +104,30 @@ func TestNothingIsAllowedWhileClustersMeet(t *testing.T) {
 		stop(t, forwarder)
 		if allowed := <-extra; allowed > 0 {
 			t.Errorf("%d more were allowed", allowed)
+		}
+		stop(t, nodes...)
+	})
+}
+
+// A node that has not moved yet may ask a peer that has, and get a hint at an owner in the other cluster.
+func TestHintIntoAnotherClusterIsNotFollowed(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		s := twoClusters(t, parseRules(t, handoverRules), 2, asItIs)
+		late, moved := s.smaller[0], s.smaller[1]
+		late.joiner.stop() // so that it does not move by itself
+		nodes := slices.Concat(s.smaller, s.larger, []*Node{s.introduce(t)})
+		time.Sleep(10 * time.Second)
+		expectBirth(t, anotherBirth, moved)
+		outdated, err := ring.New(late.params, []membership.NodeID{moved.id()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		late.publish(outdated)
+		for i := range 20 {
+			v := check(t, late, keyed(i))
+			if v.Source == limit.SourceForwarded && v.Owner != ring.Number(moved.id()) {
+				t.Errorf("key %d was decided by a node of the other cluster", i)
+			}
 		}
 		stop(t, nodes...)
 	})

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 
+	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/ring"
 )
@@ -33,6 +34,7 @@ func (n *Node) adopt(v membership.View) {
 		n.pool.Rename(n.id())
 	}
 	n.chooseSecret(v.Members)
+	n.poolView.Store(&v)
 	n.pool.SetMembers(v.Members)
 	n.view.Store(&v)
 	n.updateSharers()
@@ -55,7 +57,22 @@ func signal(c chan<- struct{}) {
 
 // publish is called by the driver, under its lock and so in order.
 func (n *Node) publish(r *ring.Ring) {
-	n.router.Publish(r, n.id(), n.pool.Peer)
+	n.router.Publish(r, n.id(), func(id membership.NodeID) forward.Peer {
+		if r.Index(id) < 0 {
+			return n.hintedPeer(id)
+		}
+		return n.pool.Peer(id)
+	})
+}
+
+// hintedPeer returns a node that a hint names and the ring lacks, or nil if it is in another cluster. A peer
+// that has moved before this node hints at the owners there, which may still count from zero.
+func (n *Node) hintedPeer(id membership.NodeID) forward.Peer {
+	peer := n.pool.Peer(id) // first, so that poolView is at least as new
+	if m, known := n.poolView.Load().Find(id); known && !n.inCluster(m) {
+		return nil
+	}
+	return peer
 }
 
 // announcement is what this node says of itself by gossip.

@@ -65,13 +65,14 @@ type Node struct {
 	recorder   *watch.Recorder
 
 	view          atomic.Pointer[membership.View]
-	showing       sync.Mutex                     // held to show the driver its members
-	moving        sync.Mutex                     // held to move to another cluster
-	formerNames   map[owner.Seed]time.Time       // guarded by moving; see noteFormerNames
-	announcements chan announcement              // the latest is to be gossiped
-	list          atomic.Pointer[bootstrap.List] // of members; see remember
-	listing       sync.Mutex                     // held to change the list
-	listOutdated  chan struct{}                  // signals that it may have to change
+	poolView      atomic.Pointer[membership.View] // the same, but stored before the pool learns its addresses
+	showing       sync.Mutex                      // held to show the driver its members
+	moving        sync.Mutex                      // held to move to another cluster
+	formerNames   map[owner.Seed]time.Time        // guarded by moving; see noteFormerNames
+	announcements chan announcement               // the latest is to be gossiped
+	list          atomic.Pointer[bootstrap.List]  // of members; see remember
+	listing       sync.Mutex                      // held to change the list
+	listOutdated  chan struct{}                   // signals that it may have to change
 
 	configuring sync.Mutex // held to change configured
 	configured  *rules.Set // what this node was configured with last
