@@ -130,10 +130,9 @@ func (t *Table) receive(p *partition, now int64, e *Entry) error {
 	if at, found := p.find(e.ID); found {
 		held, until = t.chargeInherited(p, at.slot(), now)
 		if e.Held == 0 && len(p.loans[e.ID]) > 0 {
-			t.mergeBesideLoans(p, now, at.slot(), e.Rule, state)
-		} else {
-			t.mergeState(p, now, at.slot(), e.Rule, state)
+			state = t.trimCopy(p, at.slot(), now, e.Rule, state)
 		}
+		t.mergeState(p, now, at.slot(), e.Rule, state)
 	} else if t.makeRoom(p, e.ID, e.Name, state.Log, beyondBound) {
 		t.insert(p, e.ID, e.Name, e.Rule, &state)
 	} else {

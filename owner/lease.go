@@ -238,8 +238,9 @@ func (t *Table) chargeInherited(p *partition, s *slot, now int64) (held, until i
 
 // inherit holds units that the state of a counter has as charged.
 func (t *Table) inherit(p *partition, s *slot, now, held, until int64) {
-	t.uncharge(p, s, now, held)
 	rule := t.rules.at(s.rule.number())
+	state, _ := rule.Refund(p.state(s, rule), now, held)
+	t.keep(p, s, logOf(s, rule), rule, &state)
 	p.setLoans(s.id, append(p.loans[s.id], loan{lease: inherited, right: held, until: until, region: rule.Scope == limit.ScopeGlobal}))
 }
 
@@ -257,28 +258,24 @@ func (t *Table) trimInherited(p *partition, s *slot, now, added int64) {
 	ls[last].right -= max(0, min(excess, added, ls[:last].held()))
 }
 
-// mergeBesideLoans is mergeState for a counter that this node lends from, and a copy that does not say how much of it
-// is lent. A copy from a disk is like that, and may contain the same loans as charges. As in trimInherited, the units
-// that do not fit into a region's share are counted twice, so the merge leaves them out. A copy that exceeds the share
-// by itself shows a real debt, and is merged whole.
-func (t *Table) mergeBesideLoans(p *partition, now int64, s *slot, theirs *limit.Rule, state limit.State) {
-	before := t.used(p, s, now, t.rules.at(s.rule.number()))
-	t.mergeState(p, now, s, theirs, state)
+// trimCopy prepares a copy that marks nothing as lent for a merge with a counter that this node lends from. A copy
+// from a disk may contain the same loans as charges. As in trimInherited, the units that do not fit into a region's
+// share are counted twice, so trimCopy takes them out of the copy. A copy that exceeds the share by itself shows a
+// real debt, and stays whole.
+func (t *Table) trimCopy(p *partition, s *slot, now int64, rule *limit.Rule, state limit.State) limit.State {
 	share := t.rules.at(s.rule.number())
-	if !share.IsPart() {
-		return
+	if !share.IsPart() || share.Used(rule, state, now) > share.Capacity() {
+		return state
 	}
-	used := t.used(p, s, now, share)
-	excess := used + p.loans[s.id].held() - share.Capacity()
-	countedTwice := min(excess, used-before)
-	if countedTwice > 0 && used <= share.Capacity() {
-		t.uncharge(p, s, now, countedTwice)
+	fits := max(0, share.Capacity()-p.loans[s.id].held())
+	excess := func() int64 { return share.Used(rule, state, now) - fits }
+	if excess() <= 0 {
+		return state
 	}
-}
-
-// uncharge takes units out of the state of a counter.
-func (t *Table) uncharge(p *partition, s *slot, now, units int64) {
-	rule := t.rules.at(s.rule.number())
-	state, _ := rule.Refund(p.state(s, rule), now, units)
-	t.keep(p, s, logOf(s, rule), rule, &state)
+	state, _ = rule.Refund(state, now, excess())
+	// A sliding window counter may have the loans in its previous window, where a unit weighs less than 1.
+	for units := excess(); excess() > 0 && units <= limit.MaxCost; units *= 2 {
+		rule.Apply(&limit.Charge{Mode: limit.Refund, Cost: units, Age: rule.Cycle()}, &state, new(limit.Verdict), now)
+	}
+	return state
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/simkit"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
 )
 
 // slowWindow is so long that a bucket refills less than a unit in a minute.
@@ -266,6 +267,14 @@ func TestCopiesOfALoanMakeNoDebt(t *testing.T) {
 			stored[0].Held = 0
 			_ = lender.table.Import(0, w.Now, stored)
 		},
+		"a stored copy of the last window returns to the owner": func(w *world, lender *site) {
+			stored, storedAt := w.export(lender), w.Now
+			stored[0].Held = 0
+			w.idle(4 * time.Second)
+			restarted := &site{table: lender.newTable()}
+			_ = restarted.table.Import(0, storedAt, stored)
+			_ = lender.table.Import(0, w.Now, w.export(restarted))
+		},
 		"a stored copy is from the last window": func(w *world, lender *site) {
 			stored, storedAt := w.export(lender), w.Now
 			stored[0].Held = 0
@@ -342,6 +351,32 @@ func TestAnOverdrawnLenderKeepsItsDebtWhenItMoves(t *testing.T) {
 		state, _ := after.Rule.Refund(after.Rule.Receive(after.State, w.Now), w.Now, after.Held)
 		if left := after.Rule.Peek(state, w.Now, 1).Remaining; left > whole/3-1500+1 {
 			t.Errorf("without its loans, the lender has %d units left of %d, after a call that cost 1500", left, whole/3)
+		}
+	})
+}
+
+// Whatever a lender takes out of a stored copy, its own charges must last as long as they would have.
+func TestAStoredCopyOfALoanRefundsNothing(t *testing.T) {
+	forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *limit.Rule) {
+		a, b := w.regions[0], w.regions[1]
+		w.reserve(t, a, limit.Exact, 3500)
+		w.idle(2 * time.Second)
+		stored := w.export(b)
+		stored[0].Held = 0
+		w.idle(5 * time.Second)
+		w.take(b, 100)
+		before := w.export(b)[0]
+		_ = b.table.Import(0, w.Now, stored)
+		after := w.export(b)[0]
+		rule := after.Rule
+		for later := time.Duration(0); later < 2*rule.Cycle(); later += rule.Cycle() / 100 {
+			used := func(e owner.Entry) int64 {
+				state, _ := rule.Refund(rule.Receive(e.State, w.Now), w.Now, e.Held)
+				return rule.Used(rule, state, w.Now+int64(later))
+			}
+			if used(after) < used(before) {
+				t.Fatalf("after %v, %d units are used with the copy, and %d without it", later, used(after), used(before))
+			}
 		}
 	})
 }
