@@ -36,7 +36,7 @@ func (c *command) locate() *cobra.Command {
 which nodes have holds (reservations) on the counter. This uses no quota.
 
 KEY can be an IP address or an API key. Pass an API key unhashed, even if the nodes hash keys.
-Header values longer than 512 bytes are the exception. For such a key, pass "sha256:"
+But if the key comes from an HTTP header and is longer than 512 bytes, pass "sha256:"
 followed by the key's SHA-256 hash.`,
 		Example: "  ringlimit locate cust_42 --route 'POST /v1/charges'",
 		Args:    exactArgs(1),
@@ -63,7 +63,7 @@ followed by the key's SHA-256 hash.`,
 	f := cmd.Flags()
 	admin.bind(f, c.env)
 	f.StringVar(&route, "route", "", `route of the request, such as "POST /v1/charges"`)
-	f.StringVar(&tier, "tier", "", `tier of the client (default: the tier named "default")`)
+	f.StringVar(&tier, "tier", "", `tier of the client (default: the tier set in the client's override, or else "default")`)
 	f.StringVar(&ip, "ip", "", "IP address of the client")
 	return cmd
 }

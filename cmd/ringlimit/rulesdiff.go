@@ -16,8 +16,8 @@ func (c *command) diffRules() *cobra.Command {
 		Short: "Compare a rule file with the active rules",
 		Long: `Show how a rule file differs from the active rules of a node.
 
-The file may lack tiers or per-client overrides that you added through the admin API. The
-output lists them as removed, although reloading the file would keep them.
+If you added a tier or per-client override only through the admin API, the output lists it
+as removed. However, reloading the file does not remove it.
 
 Exits with 0 if there is no difference, 1 if there is a difference, and 2 on an error.`,
 		Example: "  ringlimit rules diff rules.yaml",

@@ -24,7 +24,7 @@ func (c *command) explainRules() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "explain {--key KEY | --domain NAME --descriptor PAIRS}",
 		Short: "Show which rules apply to a request and why",
-		Long:  `Show which rules match a request, which of them apply, and why. This uses no quota.`,
+		Long:  `Show which rules match a request, and why each one does or does not apply. This uses no quota.`,
 		Example: `  ringlimit rules explain --key cust_42 --route 'POST /v1/charges'
   ringlimit rules explain --rules edge.yaml --domain edge --descriptor plan=free,user=ann`,
 		Args: exactArgs(0),
@@ -67,7 +67,7 @@ func (c *command) explainRules() *cobra.Command {
 	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's override, or else "default")`)
 	f.StringVar(&ip, "ip", "", "IP address of the client")
 	f.StringToStringVar(&req.Attributes, "attribute", nil, "attribute of the request, as name=value (repeatable)")
-	f.IntVar(&bits, "ipv6-prefix", rules.DefaultIPv6Prefix, "with --rules: length of the IPv6 prefix that identifies a client, like the identity.ipv6_prefix setting")
+	f.IntVar(&bits, "ipv6-prefix", rules.DefaultIPv6Prefix, "length of the IPv6 prefix that identifies a client, like the identity.ipv6_prefix setting; used only with --rules")
 	f.StringVar(&file, "rules", "", "use this rule file instead of a node's active rules")
 	f.BoolVar(&ignorePathCase, "ignore-path-case", false, "match paths case-insensitively; not needed if the rules come from a node that has ignore_path_case turned on")
 	admin.bind(f, c.env)

@@ -72,7 +72,7 @@ func (n *Node) collectors() []prometheus.Collector {
 		}, func() float64 { return float64(n.Counters().Refused) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name:        "ringlimit_evictions_total",
-			Help:        "Counters removed from memory because their full limit was available again. The label is always reason=fresh.",
+			Help:        "Counters removed from memory because their usage had returned to zero. The label is always reason=fresh.",
 			ConstLabels: prometheus.Labels{"reason": "fresh"},
 		}, func() float64 { return float64(n.Counters().Dropped) }),
 	}
@@ -102,7 +102,7 @@ type namesakes struct {
 
 func newNamesakes(read func() []membership.Member) namesakes {
 	return namesakes{read, prometheus.NewDesc("ringlimit_namesakes",
-		"1 if another process uses this node's name, with one series per process. Give each process its own name.",
+		"One series, with the value 1, for each other process that uses this node's name. Give each process its own name.",
 		[]string{"id", "gossip", "peer", "http"}, nil)}
 }
 

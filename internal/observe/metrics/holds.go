@@ -78,7 +78,7 @@ var (
 	heldDesc = prometheus.NewDesc("ringlimit_held",
 		"Open holds (reserved quota) on the counters that this node owns. The cluster-wide totals of this metric and ringlimit_holds are roughly equal.", nil, nil)
 	holdsEndedDesc = prometheus.NewDesc("ringlimit_holds_ended_total",
-		"Holds that ended. The node that received the request records by=settle (the caller reported the final cost) or by=ttl (the hold expired). The counter's owner records by=holder_gone (the node with the hold stopped responding) or by=report (that node reported that it no longer has the hold).",
+		"Holds that ended. The holder is the node that received the request. It records by=settle (the caller reported the final cost) or by=ttl (the hold expired). The counter's owner records by=holder_gone (the holder stopped responding) or by=report (the holder reported that it no longer has the hold).",
 		[]string{"by"}, nil)
 )
 

@@ -45,9 +45,9 @@ func New(n Node) *Metrics {
 		disk:     newDisk(),
 		node:     n,
 		ends:     newHoldEnds(),
-		duration: newHistogram("ringlimit_check_duration_seconds", "Duration of checks that had to wait, for example for the owner or the replica. Other checks take about a microsecond and are not timed."),
+		duration: newHistogram("ringlimit_check_duration_seconds", "Duration of checks that had to wait, such as checks that waited for the owner or replica. Other checks take about a microsecond and are not timed."),
 		failures: counterBy("reason", forward.Reasons(), "ringlimit_forward_errors_total",
-			"Number of checks for which the counter's owner gave no decision, so the rule's on_failure setting applied. The reason label is timeout, unreachable, absent (the owner is gone), overloaded, rejected, no_owner, full (no counter memory), not_holder (the counter moved) or other. The series with reason=refund is an exception: it counts refunds (units given back) that did not reach the owner."),
+			"Checks that on_failure decided because the counter's owner gave no decision. The reason label is timeout, unreachable, absent (the owner is gone), overloaded, rejected, no_owner, full (no counter memory), not_holder (the counter moved) or other. With reason=refund, the metric instead counts refunds that did not reach the owner."),
 		fallback: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "ringlimit_fallback_active",
 			Help: "1 while the on_failure setting decides checks because an owner is unreachable.",
@@ -70,7 +70,7 @@ func New(n Node) *Metrics {
 			Help: "Times this node stopped deciding checks because it stalled or lost contact with the other nodes for more than a second.",
 		}),
 		unidentified: counterBy("reason", httpfront.UnidentifiedReasons(), "ringlimit_unidentified_total",
-			"Requests to /v1/authorize or the Go middleware whose client could not be identified. With reason=missing (no key) or reason=unusable (a repeated or invalid header), the request is rejected. With reason=shared_address, the request came through a proxy that is not in identity.trusted_proxies or did not send the client's address. Such a request counts against the proxy's IP address."),
+			"Requests to /v1/authorize or the Go middleware whose client could not be identified. With reason=missing (no key) or reason=unusable (a repeated or invalid header), the request is rejected. With reason=shared_address, the request counts against a proxy's IP address. Either the proxy is not in identity.trusted_proxies, or it did not send the client's address."),
 	}
 }
 
