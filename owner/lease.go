@@ -257,3 +257,25 @@ func (t *Table) trimInherited(p *partition, s *slot, now, added int64) {
 	excess := t.used(p, s, now, share) + ls.held() - share.Capacity()
 	ls[last].right -= max(0, min(excess, added, ls[:last].held()))
 }
+
+// trimCopy prepares a copy that marks nothing as lent for a merge with a counter that this node lends from. A copy
+// from a disk may contain the same loans as charges. As in trimInherited, the units that do not fit into a region's
+// share are counted twice, so trimCopy takes them out of the copy. A copy that exceeds the share by itself shows a
+// real debt, and stays whole.
+func (t *Table) trimCopy(p *partition, s *slot, now int64, rule *limit.Rule, state limit.State) limit.State {
+	share := t.rules.at(s.rule.number())
+	if !share.IsPart() || share.Used(rule, state, now) > share.Capacity() {
+		return state
+	}
+	fits := max(0, share.Capacity()-p.loans[s.id].held())
+	excess := func() int64 { return share.Used(rule, state, now) - fits }
+	if excess() <= 0 {
+		return state
+	}
+	state, _ = rule.Refund(state, now, excess())
+	// A sliding window counter may have the loans in its previous window, where a unit weighs less than 1.
+	for units := excess(); excess() > 0 && units <= limit.MaxCost; units *= 2 {
+		rule.Apply(&limit.Charge{Mode: limit.Refund, Cost: units, Age: rule.Cycle()}, &state, new(limit.Verdict), now)
+	}
+	return state
+}

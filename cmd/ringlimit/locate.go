@@ -39,7 +39,7 @@ func (c *command) locate() *cobra.Command {
 which nodes have holds (reservations) on the counter. This uses no quota.
 
 KEY can be an IP address or an API key. Pass an API key unhashed, even if the nodes hash keys.
-The exception is a key that comes from a header and exceeds 512 bytes: pass "sha256:"
+But if the key comes from an HTTP header and is longer than 512 bytes, pass "sha256:"
 followed by the key's SHA-256 hash.`,
 		Example: `  ringlimit locate cust_42 --route 'POST /v1/charges'
   ringlimit locate --domain edge --descriptor plan=free,user=ann`,
@@ -59,7 +59,7 @@ followed by the key's SHA-256 hash.`,
 	f := cmd.Flags()
 	admin.bind(f, c.env)
 	f.StringVar(&route, "route", "", `route of the request, such as "POST /v1/charges"`)
-	f.StringVar(&tier, "tier", "", `tier of the client (default: the tier named "default")`)
+	f.StringVar(&tier, "tier", "", `tier of the client (default: the tier set in the client's override, or else "default")`)
 	f.StringVar(&ip, "ip", "", "IP address of the client")
 	bindLimit(f, &own)
 	envoy.bindInPlaceOf(cmd, "route", "tier", "ip", "limit")

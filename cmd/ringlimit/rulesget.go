@@ -23,7 +23,7 @@ type target struct{ tier, client, domain, blocked, exempt string }
 var targetFlags = []string{"client", "domain", "blocked", "exempt"}
 
 func (t *target) bind(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&t.client, "client", "", "select this client's per-client override instead of a tier")
+	cmd.Flags().StringVar(&t.client, "client", "", "select the override for this client instead of a tier")
 	cmd.Flags().StringVar(&t.domain, "domain", "", "select this Envoy domain instead of a tier")
 	cmd.Flags().StringVar(&t.blocked, "blocked", "", "select this entry of blocked instead of a tier, such as ip=192.0.2.0/24")
 	cmd.Flags().StringVar(&t.exempt, "exempt", "", "select this entry of exempt instead of a tier, such as 'ip=10.0.0.0/8&route=GET /status'")
