@@ -114,3 +114,9 @@ func TestRulesThatCannotShareACounter(t *testing.T) {
 		}
 	}
 }
+
+func TestShadowRuleLeavesItsFormerCounterAlone(t *testing.T) {
+	s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): monthlyBody(10, `,"counter":"c"`)})
+	s = changedInUse(t, s, tierName("free"), monthlyBody(10, `,"shadow":true`))
+	expectCounters(t, s, limit.Request{Key: "a", Tier: "free"}, "free/monthly[a]")
+}
