@@ -72,19 +72,45 @@ func (s *Set) FormerCountersAfter(name EntityName, next *Set, now time.Time) (li
 	if !s.sharing && !next.sharing || !was.exists() || !is.exists() {
 		return nil, false
 	}
+	earlier := slices.Clone(s.former.of(name))
 	var moved []FormerCounter
 	for i, r := range is.rules {
 		k := slices.IndexFunc(was.rules, func(old *rule) bool { return old.nameParts == r.nameParts })
-		if k < 0 || r.unlimited || was.prefixOf(k) == is.prefixOf(i) {
+		if k < 0 || r.unlimited {
 			continue
 		}
-		until := now.Add(max(s.longestLifetime(&was.limits[k]), next.longestLifetime(&is.limits[i])) + spreadTime)
-		moved = append(moved, FormerCounter{[]byte(was.prefixOf(k)), []byte(is.prefixOf(i)), until.Truncate(time.Second).UTC()})
+		from, to := was.prefixOf(k), is.prefixOf(i)
+		before, after := &was.limits[k], &is.limits[i]
+		lastsLonger := len(earlier) > 0 && (lifetime(after) > lifetime(before) || after.MovesWindow(before))
+		if from == to && !lastsLonger {
+			continue
+		}
+		longest := max(s.longestLifetime(before), next.longestLifetime(after))
+		until := now.Add(longest + spreadTime).Truncate(time.Second).UTC()
+		if lastsLonger && prolong(earlier, from, until) {
+			changed = true
+		}
+		if from != to {
+			moved = append(moved, FormerCounter{From: []byte(from), To: []byte(to), Until: until})
+			changed = true
+		}
 	}
-	if len(moved) == 0 {
+	if !changed {
 		return nil, false
 	}
-	return append(redirect(s.former.of(name), moved), moved...), true
+	return append(redirect(earlier, moved), moved...), true
+}
+
+// prolong keeps the former counters that lead to prefix at least until the given time. It reports whether
+// that changed the list.
+func prolong(list []FormerCounter, prefix string, until time.Time) (changed bool) {
+	for i := range list {
+		if string(list[i].To) == prefix && list[i].Until.Before(until) {
+			list[i].Until = until
+			changed = true
+		}
+	}
+	return changed
 }
 
 // redirect returns earlier FormerCounters with the names that their rules have after they moved again.

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"bytes"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -119,4 +120,26 @@ func TestShadowRuleLeavesItsFormerCounterAlone(t *testing.T) {
 	s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): monthlyBody(10, `,"counter":"c"`)})
 	s = changedInUse(t, s, tierName("free"), monthlyBody(10, `,"shadow":true`))
 	expectCounters(t, s, limit.Request{Key: "a", Tier: "free"}, "free/monthly[a]")
+}
+
+func TestFormerCounterLastsAsLongAsItsUsage(t *testing.T) {
+	const day = 24 * time.Hour
+	free := tierName("free")
+	body := func(n int, window, more string) map[EntityName][]byte {
+		return map[EntityName][]byte{free: bytes.Replace(monthlyBody(n, more), []byte(`"month"`), []byte(window), 1)}
+	}
+	s := changed(t, new(Set), body(10, `"day"`, ""))
+	s = changedInUse(t, s, free, body(10, `"day"`, `,"counter":"c"`)[free])
+	if until := s.former.of(free)[0].Until; until.Before(time.Unix(0, 0).Add(day)) {
+		t.Errorf("the former counter of a day is dropped at %v", until)
+	}
+
+	later := time.Unix(3600, 0)
+	if list, ok := s.FormerCountersAfter(free, changed(t, s, body(20, `"day"`, `,"counter":"c"`)), later); ok {
+		t.Errorf("a higher limit changes the former counters to %v", list)
+	}
+	list, _ := s.FormerCountersAfter(free, changed(t, s, body(10, `"month"`, `,"counter":"c"`)), later)
+	if len(list) != 1 || list[0].Until.Before(later.Add(31*day)) {
+		t.Errorf("with a monthly window, the former counters are %v", list)
+	}
 }

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -34,5 +35,28 @@ func TestFormerCountersReachOtherNodesSurviveRestartsAndExpire(t *testing.T) {
 		expectNames(when, s, 2)
 		s.expireFormerCounters(time.Now().Add(3 * time.Minute))
 		expectNames(when+", later", s, 1)
+	}
+}
+
+func TestFormerCounterOfAMonthLastsAMonthAfterARestart(t *testing.T) {
+	const body = `{"rules":[{"name":"monthly",%s"algorithm":"fixed_window","limit":7,"window":"month"}]}`
+	const month = 31 * 24 * time.Hour
+	for _, name := range []rules.EntityName{tier("default"), {Kind: rules.ClientEntity, Name: "alice"}} {
+		dir, first, restarted := t.TempDir(), NewStore("a"), NewStore("a")
+		if _, err := first.keepIn(dir); err != nil {
+			t.Fatal(err)
+		}
+		put(t, first, name, fmt.Appendf(nil, body, ""))
+		var before, after rules.Matches
+		_ = first.Rules().Match(&limit.Request{Key: "alice"}, &before)
+		put(t, first, name, fmt.Appendf(nil, body, `"counter":"c",`))
+		if _, err := restarted.keepIn(dir); err != nil {
+			t.Fatal(err)
+		}
+		restarted.expireFormerCounters(time.Now().Add(month))
+		_ = restarted.Rules().Match(&limit.Request{Key: "alice"}, &after)
+		if len(after.Winners) != 2 || string(after.Winners[1].Counter) != string(before.Winners[0].Counter) {
+			t.Errorf("%s: a month later, the limits are %+v", name, after.Winners)
+		}
 	}
 }
