@@ -195,7 +195,7 @@ func (t *terms) explain(e *entity, r *rule) (text string) {
 		}
 	}
 	if !e.client && r.perClient() {
-		l = t.compile(l)
+		l = t.compile(*e, r)
 	}
 	if l.BillingDay != 0 {
 		text += fmt.Sprintf("; months start on day %d", l.BillingDay)

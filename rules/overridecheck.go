@@ -67,7 +67,7 @@ func (o *override) misfitWith(tier entity, r *rule) *misfit {
 	case !r.perClient():
 		return &misfit{text: fmt.Sprintf("the rule of the tier %s does not count by client, so clients share its counters; give the client its own rule or another tier", tier.tierName())}
 	}
-	_, err := o.applyTo(&tier.limits[r.index])
+	_, err := o.applyIn(tier, r)
 	if bad, ok := errors.AsType[*limit.SpecError](err); ok {
 		return &misfit{field: bad.Field, text: bad.Problem}
 	}
@@ -171,7 +171,7 @@ func (s *Set) reshapesOverriddenRule(was, is entity) bool {
 		if old == nil {
 			continue
 		}
-		if now == nil || old.perClient() != now.perClient() {
+		if now == nil || old.perClient() != now.perClient() || was.partnerOf(old) == nil && is.partnerOf(now) != nil {
 			return true
 		}
 		a, b := &was.limits[old.index], &is.limits[now.index]

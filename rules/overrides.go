@@ -2,6 +2,7 @@ package rules
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -107,6 +108,24 @@ func (ed *entityDraft) renderOverrides() map[string]overrideJSON {
 		all[ed.overrides[i].name] = ed.overrides[i].overrideJSON
 	}
 	return all
+}
+
+// applyIn returns a copy of a tier's rule with the override's fields. The error is a *[limit.SpecError].
+func (o *override) applyIn(tier entity, r *rule) (*limit.Rule, error) {
+	base := &tier.limits[r.index]
+	changed, err := o.applyTo(base)
+	if err != nil {
+		return nil, err
+	}
+	// Each check would move the counter into its own rule's window, and the shorter one would erase the usage.
+	if partner := tier.partnerOf(r); partner != nil && !sameWindows(base, changed) {
+		problem := fmt.Sprintf("cannot be overridden, because the rule shares its counter with the rule %q; give the client another tier", partner.name)
+		if o.Window == "" {
+			return nil, &limit.SpecError{Field: "timezone", Problem: problem}
+		}
+		return nil, &limit.SpecError{Field: "window", Problem: problem}
+	}
+	return changed, nil
 }
 
 // applyTo returns a copy of the rule with the override's fields. The error is a *[limit.SpecError].

@@ -69,14 +69,32 @@ func (d *ruleDraft) sharingProblem(other *ruleDraft) string {
 	switch {
 	case a.Algorithm != b.Algorithm || !slices.Equal(d.by, other.by):
 		return "which has another algorithm or by; make them equal, or use another counter name"
-	case a.Window != b.Window || a.Calendar != b.Calendar || d.rule.Timezone != other.rule.Timezone || a.Scope != b.Scope:
-		return "which has another window or scope; make them equal, or use another counter name"
+	case !sameWindows(d.rule, other.rule) || a.Scope != b.Scope:
+		return "which has another window, timezone, starts or scope; make them equal, or use another counter name"
 	case d.always || other.always:
 		return "and with always: true both could apply to one request; remove always, or use another counter name"
 	case d.pattern == other.pattern && d.priority == other.priority:
 		return "and both apply to the same requests; remove one of the rules, or use another counter name"
 	}
 	return ""
+}
+
+// sameWindows reports whether the windows of two rules have the same length and start in the same way.
+func sameWindows(a, b *limit.Rule) bool {
+	return a.Window == b.Window && a.Calendar == b.Calendar && a.Timezone == b.Timezone && a.Starts == b.Starts
+}
+
+// partnerOf returns another rule of the entity that has the same `counter` as r, or nil.
+func (e entity) partnerOf(r *rule) *rule {
+	if r.shared == nil {
+		return nil
+	}
+	for _, other := range e.rules {
+		if other != r && other.counterName() == r.shared.name {
+			return other
+		}
+	}
+	return nil
 }
 
 // shareCounters completes the limits of a request in a Set that has rules with `counter`, or had them

@@ -102,12 +102,13 @@ func TestGlobalRuleOfASharedCounter(t *testing.T) {
 func TestRulesThatCannotShareACounter(t *testing.T) {
 	const first = `{"name":"a","counter":"c","algorithm":"fixed_window","limit":5,"window":"1h"}`
 	for fields, want := range map[string]string{
-		`"algorithm":"fixed_window","window":"1h"`:                                    "both apply to the same requests",
-		`"algorithm":"fixed_window","window":"1h","route_pattern":"/a","always":true`: "both could apply",
-		`"algorithm":"fixed_window","window":"1s","route_pattern":"/a"`:               "another window",
-		`"algorithm":"token_bucket","window":"1h","route_pattern":"/a"`:               "another algorithm or by",
-		`"algorithm":"fixed_window","window":"1h","shadow":true`:                      "shadow: true",
-		`"algorithm":"fixed_window","window":"1h","route_pattern":"/a"`:               "<nil>",
+		`"algorithm":"fixed_window","window":"1h"`:                                               "both apply to the same requests",
+		`"algorithm":"fixed_window","window":"1h","route_pattern":"/a","always":true`:            "both could apply",
+		`"algorithm":"fixed_window","window":"1s","route_pattern":"/a"`:                          "another window",
+		`"algorithm":"fixed_window","window":"1h","route_pattern":"/a","starts":"first_request"`: "starts or scope",
+		`"algorithm":"token_bucket","window":"1h","route_pattern":"/a"`:                          "another algorithm or by",
+		`"algorithm":"fixed_window","window":"1h","shadow":true`:                                 "shadow: true",
+		`"algorithm":"fixed_window","window":"1h","route_pattern":"/a"`:                          "<nil>",
 	} {
 		_, err := ParseTierBody("free", []byte(`{"rules":[`+first+`,{"name":"b","counter":"c","limit":5,`+fields+`}]}`), nil)
 		if !strings.Contains(fmt.Sprint(err), want) {
@@ -141,5 +142,32 @@ func TestFormerCounterLastsAsLongAsItsUsage(t *testing.T) {
 	list, _ := s.FormerCountersAfter(free, changed(t, s, body(10, `"month"`, `,"counter":"c"`)), later)
 	if len(list) != 1 || list[0].Until.Before(later.Add(31*day)) {
 		t.Errorf("with a monthly window, the former counters are %v", list)
+	}
+}
+
+func TestOverrideCannotGiveOneCounterTwoWindows(t *testing.T) {
+	tier := func(counterOfB string) []byte {
+		return fmt.Appendf(nil, `{"rules":[
+			{"name":"a","route_pattern":"/a","counter":"c","algorithm":"fixed_window","limit":5,"window":"month"},
+			{"name":"b","route_pattern":"/b","counter":%q,"algorithm":"fixed_window","limit":5,"window":"month"}]}`, counterOfB)
+	}
+	client := func(override string) map[EntityName][]byte {
+		return map[EntityName][]byte{clientName("acme"): []byte(`{"tier":"pro","overrides":{"a":` + override + `}}`)}
+	}
+	shared := changed(t, new(Set), map[EntityName][]byte{tierName("pro"): tier("c")})
+	for override, want := range map[string]string{
+		`{"window":"1s"}`:              "a.window: cannot be overridden",
+		`{"timezone":"Europe/Berlin"}`: "a.timezone: cannot be overridden",
+		`{"window":"month","limit":9}`: "<nil>",
+	} {
+		if _, err := shared.With(client(override)); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: the error is %v, want %q", override, err, want)
+		}
+	}
+
+	apart := changed(t, changed(t, shared, map[EntityName][]byte{tierName("pro"): tier("d")}), client(`{"window":"1s"}`))
+	joined, warnings := apart.WithLenient(map[EntityName][]byte{tierName("pro"): tier("c")})
+	if w := match(t, joined, limit.Request{Key: "acme", Route: "/a"}); w.Rule.Calendar != limit.CalendarMonth || len(warnings) != 1 {
+		t.Errorf("once the counter is shared, the rule is %+v, with the warnings %q", w.Rule.Spec, warnings)
 	}
 }

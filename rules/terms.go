@@ -68,16 +68,18 @@ func (s *Set) versionOf(t *terms, base *limit.Rule) *limit.Rule {
 		return known
 	}
 	version := base
-	if r := s.tiers[base.Tier].ruleNamed(base.Name); r != nil && r.perClient() {
-		version = t.compile(base)
+	tier := s.tiers[base.Tier]
+	if r := tier.ruleNamed(base.Name); r != nil && r.perClient() {
+		version = t.compile(tier, r)
 	}
 	return t.remember(ruleVersion{base, version})
 }
 
-// compile applies the terms to a rule. It ignores an override that no longer fits the rule.
-func (t *terms) compile(base *limit.Rule) *limit.Rule {
-	if o := t.overrideOf(base.Name); o != nil {
-		changed, _ := o.applyTo(base)
+// compile applies the terms to a tier's rule. It ignores an override that no longer fits the rule.
+func (t *terms) compile(tier entity, r *rule) *limit.Rule {
+	base := &tier.limits[r.index]
+	if o := t.overrideOf(r.name); o != nil {
+		changed, _ := o.applyIn(tier, r)
 		base = cmp.Or(changed, base)
 	}
 	return onBillingDay(base, t.billingDay)
