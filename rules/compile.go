@@ -162,7 +162,9 @@ func (r *reader) compile(ed *entityDraft) entity {
 	e.terms = ed.terms()
 	for i, d := range ed.rules {
 		if !d.unlimited {
-			d.rule = onBillingDay(d.rule, ed.billingDay)
+			if d.counter == "" || slices.ContainsFunc(d.by, isClient) { // otherwise clients share the counter
+				d.rule = onBillingDay(d.rule, ed.billingDay)
+			}
 			e.limits[i] = d.limit(ed.name)
 		}
 	}

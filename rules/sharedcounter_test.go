@@ -171,3 +171,18 @@ func TestOverrideCannotGiveOneCounterTwoWindows(t *testing.T) {
 		t.Errorf("once the counter is shared, the rule is %+v, with the warnings %q", w.Rule.Spec, warnings)
 	}
 }
+
+func TestCounterOfSeveralClientsKeepsTheCalendarMonth(t *testing.T) {
+	req := limit.Request{Key: "a", Attributes: map[string]string{"org": "o"}}
+	for fields, want := range map[string]uint8{
+		`,"by":["attribute org"],"counter":"c"`: 0,
+		`,"by":["attribute org"]`:               17,
+		`,"counter":"c"`:                        17,
+	} {
+		body := append([]byte(`{"billing_day":17,`), monthlyBody(10, fields)[1:]...)
+		s := changed(t, new(Set), map[EntityName][]byte{clientName("a"): body})
+		if got := match(t, s, req).Rule.BillingDay; got != want {
+			t.Errorf("%s: months start on day %d, want %d", fields, got, want)
+		}
+	}
+}
