@@ -67,3 +67,15 @@ func TestBillingDayInASpec(t *testing.T) {
 		}
 	}
 }
+
+func TestDenialByAShortWindowKeepsTheBillingMonth(t *testing.T) {
+	month := billingRule(t, 17, "")
+	second := mustRule(t, Spec{Algorithm: FixedWindow, Limit: 10, Window: time.Second})
+	now := time.Date(2027, 1, 20, 0, 0, 0, 0, time.UTC).UnixNano()
+	state, _ := month.Take(State{}, now, 10)
+	var v Verdict
+	carried := second.ApplyCarried(month, &Charge{Mode: Take, Cost: 1}, &state, &v, now)
+	if v.Allowed || carried || month.Peek(state, now+int64(time.Hour), 1).Allowed {
+		t.Errorf("carried: %t, verdict %+v, state %+v", carried, v, state)
+	}
+}
