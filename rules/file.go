@@ -10,7 +10,7 @@ type fileReader struct {
 	keys    map[EntityName]position // where each entity is defined
 	tiers   []string
 	clients []*entityDraft // without their rules
-	bytes   int            // of the canonical bodies
+	bytes   int            // of the packed bodies
 
 	listItems map[EntityKind]int // how many entries of blocked and exempt have been read
 
@@ -102,8 +102,12 @@ func (f *fileReader) add(ed *entityDraft) {
 	e := f.compile(ed)
 	f.warnings = nil // the entity has them
 	f.checkBodySize(ed, e)
+	packed := PackEntity(ed.name, e.body)
+	if problem := packedProblem(ed.name, e.body, packed); problem != "" && f.found == 0 {
+		f.report(ed.at, ed.path, "%s", problem)
+	}
 	f.set.put(ed.name, e)
-	f.bytes += len(e.body)
+	f.bytes += len(packed)
 	if f.bytes > MaxSourceBytes {
 		f.report(ed.at, ed.path, "exceeds the size limit; all rules together may have at most %d bytes as JSON", MaxSourceBytes)
 	}

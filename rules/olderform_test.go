@@ -2,6 +2,7 @@ package rules
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -79,6 +80,38 @@ func TestFieldsOfAClientArePacked(t *testing.T) {
 	for n := range packed {
 		if back := UnpackEntity(name, packed[:n]); !bytes.Equal(back, packed[:n]) {
 			t.Fatalf("the first %d bytes became %s", n, back)
+		}
+	}
+}
+
+// A cluster that begins with a file stores it without further checks, so the file must be refused.
+func TestEntityWithoutAnOlderFormIsRefused(t *testing.T) {
+	tierOf := func(n int, fields func(i int) string) []byte {
+		var all []string
+		for i := range n {
+			all = append(all, fmt.Sprintf(`{"name":"r%d",%s,"algorithm":"fixed_window","limit":5,"window":"1h"}`, i, fields(i)))
+		}
+		return []byte(`{"rules":[` + strings.Join(all, ",") + `]}`)
+	}
+	always := func(int) string { return `"always":true` }
+	long := func(i int) string {
+		return fmt.Sprintf(`"route_pattern":"/%d","counter":"%0128d","block_for":"1h","starts":"first_request"`, i, i)
+	}
+	name := tierName(DefaultTier)
+	for want, body := range map[string][]byte{
+		"<nil>":                             tierOf(MaxTies, always),
+		"use fewer rules with always: true": tierOf(MaxTies+1, always),
+		"use fewer rules or overrides":      tierOf(MaxRules, long),
+	} {
+		canonical, err := ParseTierBody(name.Name, body, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, inFile := Parse("rules.json", fmt.Appendf(nil, `{"tiers":{"default":%s}}`, body))
+		for _, err := range []error{CheckPacked(name, canonical), inFile} {
+			if !strings.Contains(fmt.Sprint(err), want) {
+				t.Errorf("the error is %v, want %q", err, want)
+			}
 		}
 	}
 }

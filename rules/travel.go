@@ -88,16 +88,29 @@ func UnpackEntity(name EntityName, packed []byte) []byte {
 
 // CheckPacked returns an *[Error] if version 0.2.0 could not read what PackEntity makes of a valid body.
 func CheckPacked(name EntityName, body []byte) error {
-	field := NewField(name, body)
-	if field == "" {
+	text := packedProblem(name, body, PackEntity(name, body))
+	if text == "" {
 		return nil
 	}
-	_, problems := compileBody(name, PackEntity(name, body), false)
+	return newError([]Problem{{File: name.label(), Line: 1, Column: 1, Text: text}})
+}
+
+// packedProblem says why version 0.2.0 could not read the packed form of a valid body, or returns "".
+func packedProblem(name EntityName, body, packed []byte) string {
+	const intro = "must also be stored in a form that version 0.2.0 can read"
+	switch {
+	case len(bytes.TrimRight(packed, blanks)) == len(packed): // it has no remainder
+		return ""
+	case len(packed) > name.maxBytes():
+		return fmt.Sprintf("%s, which would be %d bytes long; at most %d are allowed, so use fewer rules or overrides", intro, len(packed), name.maxBytes())
+	case !bytes.Contains(body, []byte(`"always":`)) && !bytes.Contains(body, []byte(byEveryoneJSON)): // its older form only lacks fields
+		return ""
+	}
+	_, problems := compileBody(name, packed, false)
 	if len(problems) == 0 {
-		return nil
+		return ""
 	}
-	text := fmt.Sprintf("cannot be stored in a form that version 0.2.0 reads, because that form %s; use fewer rules", problems[0].Text)
-	return newError([]Problem{{File: name.label(), Line: 1, Column: 1, Field: field, Text: text}})
+	return fmt.Sprintf("%s; use fewer rules with always: true or by: [everyone], because in that form %s %s", intro, problems[0].Field, problems[0].Text)
 }
 
 func readBlanks(text []byte) []byte {
