@@ -127,3 +127,17 @@ func TestNewFieldTravelsInItsOlderForm(t *testing.T) {
 		t.Errorf("%s arrived as %s", written.Body, got.Body)
 	}
 }
+
+func TestStoreCountsThePackedSize(t *testing.T) {
+	store := NewStore("a")
+	put(t, store, tier("free"), []byte(withCounter))
+	put(t, store, tier("free"), []byte(strings.Replace(withCounter, "7", "8", 1)))
+	sent, _ := store.Newer(nil)
+	if want := len("free") + len(sent[0].Body); store.bytes != want {
+		t.Errorf("the store counts %d bytes, but sends %d", store.bytes, want)
+	}
+	store.room.bytes = 2 * (2*store.bytes - 1) // writes may fill half of the room
+	if _, _, err := store.Put(tier("paid"), []byte(withCounter), Precondition{}); err != ErrFull {
+		t.Errorf("the error is %v", err)
+	}
+}

@@ -150,7 +150,8 @@ func (s *Store) fits(changed []Entry, r room) bool {
 	return n <= len(s.entries) && size <= s.bytes || n <= r.entries && size <= r.bytes
 }
 
-func (e Entry) size() int { return len(e.Name.Name) + len(e.Body) }
+// size counts the packed body, because that is what the bounds on files and transfers apply to.
+func (e Entry) size() int { return len(e.Name.Name) + len(e.packed().Body) }
 
 // install puts changed in force, compiled as set. Each name occurs once in it.
 // s.mu is held.
@@ -160,7 +161,8 @@ func (s *Store) install(changed []Entry, set *rules.Set) {
 	names := make([]rules.EntityName, 0, len(changed))
 	for _, e := range changed {
 		old := s.entries[e.Name] // its zero value takes nothing away
-		stamp := e.Stamp()
+		packed := e.packed()     // only once: it has the same stamp and size as e
+		stamp := packed.Stamp()
 		next := stored{e, stamp, stamp.hash()}
 		s.entries[e.Name] = next
 		if old.hash != 0 {
@@ -168,7 +170,7 @@ func (s *Store) install(changed []Entry, set *rules.Set) {
 		} else if isRules(e.Name) {
 			s.held++
 		}
-		s.bytes += e.size()
+		s.bytes += packed.size()
 		s.noteExpiry(e)
 		_, isFileRecord := recorded(e.Name)
 		if isFileRecord {
