@@ -115,3 +115,44 @@ func TestEntityWithoutAnOlderFormIsRefused(t *testing.T) {
 		}
 	}
 }
+
+// Nodes compare the sums of packed bodies, so all versions must pack alike.
+func TestPackedFormNeverChanges(t *testing.T) {
+	body := `{"tier":"pro","billing_day":17,"rules":[{"name":"a","counter":"c","by":["client"],"always":true,"limit":5}]}`
+	const (
+		wantOlder = `{"tier":"pro","rules":[{"name":"a","by":["client","route"],"limit":5,"route_pattern":"*"}]}`
+		wantRest  = `{"f":[{"i":1,"k":"billing_day","v":17}],"r":[{"i":0,"a":["by","route_pattern"],` +
+			`"f":[{"i":1,"k":"counter","v":"c"},{"i":2,"k":"by","v":["client"]},{"i":3,"k":"always","v":true}]}]}`
+		openingBrace = "\t\n\r\n"
+	)
+	packed := PackEntity(clientName("alice"), []byte(body))
+	if !bytes.HasPrefix(packed, []byte(wantOlder+openingBrace)) {
+		t.Fatalf("the packed form is %q", packed)
+	}
+	if rest := readBlanks(packed[len(wantOlder):]); string(rest) != wantRest {
+		t.Errorf("the remainder is %s", rest)
+	}
+}
+
+// Whatever a peer sends, unpacking must not panic, and a remainder is used only if it packs to the same bytes.
+func FuzzUnpackEntity(f *testing.F) {
+	name := clientName("alice")
+	for _, body := range []string{
+		`{"tier":"pro","billing_day":17,"overrides":{"monthly":{"limit":9,"durability":"disk"}},"rules":[]}`,
+		`{"rules":[{"name":"a","counter":"c","by":["client"],"always":true,"durability":"disk"}]}`,
+		`{"rules":[{"name":"a","by":["route"]},{"name":"b","by":["everyone"]}]}`,
+	} {
+		older, rest := splitOlder(name, []byte(body))
+		f.Add(Pack(older), encode(rest))
+	}
+	f.Add([]byte(`{"rules":[null,5]}`), []byte(`{"f":[{"i":-1,"k":"rules"}],"r":[{"i":9,"o":true}]}`))
+	f.Add([]byte(`{"rules":[{}]}`), []byte(`{"r":[{"i":0,"a":["x"],"f":[{"i":99,"k":"always"}]}]}`))
+	f.Add([]byte(nil), []byte(`null`))
+	f.Fuzz(func(t *testing.T, older, rest []byte) {
+		packed := appendBlanks(slices.Clone(older), rest)
+		body := UnpackEntity(name, packed)
+		if !bytes.Equal(body, Unpack(packed)) && !bytes.Equal(PackEntity(name, body), packed) {
+			t.Errorf("%q became %q", packed, body)
+		}
+	})
+}

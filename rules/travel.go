@@ -65,11 +65,7 @@ func PackEntity(name EntityName, body []byte) []byte {
 	if rest == nil {
 		return Pack(body)
 	}
-	packed := Pack(older)
-	for _, b := range encode(rest) {
-		packed = append(packed, blanks[b>>6], blanks[b>>4&3], blanks[b>>2&3], blanks[b&3])
-	}
-	return packed
+	return appendBlanks(Pack(older), encode(rest))
 }
 
 // UnpackEntity reverses [PackEntity]. It ignores white space that PackEntity did not write.
@@ -113,6 +109,15 @@ func packedProblem(name EntityName, body, packed []byte) string {
 	return fmt.Sprintf("%s; use fewer rules with always: true or by: [everyone], because in that form %s %s", intro, problems[0].Field, problems[0].Text)
 }
 
+// appendBlanks appends data as white space.
+func appendBlanks(dst, data []byte) []byte {
+	for _, b := range data {
+		dst = append(dst, blanks[b>>6], blanks[b>>4&3], blanks[b>>2&3], blanks[b&3])
+	}
+	return dst
+}
+
+// readBlanks reverses appendBlanks.
 func readBlanks(text []byte) []byte {
 	data := make([]byte, (len(text)+3)/4)
 	for i, c := range text {
