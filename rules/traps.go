@@ -16,9 +16,9 @@ const (
 	maxClientWarnings = 10
 )
 
-// WarningsAbout returns those [Set.Warnings] that say how a tier or client switches off other rules, or has
-// overrides or bans without effect. The warnings about a tier include those about its clients. For a client, the
-// Set needs only that client, its tier and the default tier.
+// WarningsAbout returns the [Set.Warnings] about a tier or client that switches off other rules, or that has
+// overrides, counters or bans that do not work as intended. The warnings about a tier include the warnings
+// about its clients. For a client, the Set needs only that client, its tier and the default tier.
 func (s *Set) WarningsAbout(name EntityName) []string {
 	e := s.get(name)
 	switch {
@@ -36,7 +36,8 @@ func (s *Set) WarningsAbout(name EntityName) []string {
 	case name.Name == DefaultTier: // its rules concern all tiers and clients
 		return s.trapWarnings()
 	}
-	return append(s.tierTraps(name, e), groupWarnings(s.clients.All(), func(client entity) []string {
+	warnings := append(s.tierTraps(name, e), s.counterTraps(name.Name)...)
+	return append(warnings, groupWarnings(s.clients.All(), func(client entity) []string {
 		switch client.tierName() {
 		case name.Name:
 			return s.clientTraps(client)
@@ -52,6 +53,7 @@ func (s *Set) trapWarnings() (warnings []string) {
 	for name, e := range s.entities(TierEntity) {
 		warnings = append(warnings, s.tierTraps(name, e)...)
 	}
+	warnings = append(warnings, s.counterTraps("")...)
 	return append(warnings, groupWarnings(s.clients.All(), s.clientTraps)...)
 }
 

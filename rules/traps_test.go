@@ -62,3 +62,26 @@ func TestWarningsAboutClientsStayFew(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestWarningsOfCountersThatTiersCannotShare(t *testing.T) {
+	for fields, want := range map[string]string{
+		"algorithm: fixed_window, window: month":           "",
+		"algorithm: fixed_window, window: day":             "but another window",
+		"algorithm: fixed_window, window: month, by: [ip]": "but another algorithm or by",
+		"algorithm: token_bucket, window: 720h":            "but another algorithm or by",
+	} {
+		set := parsePlans(t, `
+tiers:
+  free: [{name: quota, counter: c, limit: 5, algorithm: fixed_window, window: month}]
+  other: []
+  pro: [{name: quota, counter: c, limit: 9, `+fields+`}]`)
+		for _, got := range [][]string{set.Warnings(), set.WarningsAbout(tierName("free")), set.WarningsAbout(tierName("pro"))} {
+			if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0], want)) {
+				t.Errorf("%s: got %q, want %q", fields, got, want)
+			}
+		}
+		if got := set.WarningsAbout(tierName("other")); len(got) > 0 {
+			t.Errorf("%s: another tier gets %q", fields, got)
+		}
+	}
+}
