@@ -472,8 +472,9 @@ paths:
         `name`, or is added to the tier.
 
         A single rule without a `name` replaces the rule with the same `route_pattern`. It inherits `name`, `by`,
-        `priority`, `on_missing`, `on_failure`, `durability`, `scope` and `retry_jitter` from that rule, unless it
-        sets them. If no rule has the pattern, the rule is added with the pattern as its name. If several rules have
+        `priority`, `counter`, `always`, `block_for`, `on_missing`, `on_failure`, `durability`, `scope` and
+        `retry_jitter` from that rule, unless it sets them.
+        If no rule has the pattern, the rule is added with the pattern as its name. If several rules have
         the pattern, it replaces the rule that is named after the pattern. If there is no such rule, the status is
         400.
       security: [{}, {adminToken: []}]

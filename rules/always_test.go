@@ -110,3 +110,14 @@ func TestMistakesWithAlwaysAndEveryone(t *testing.T) {
 		}
 	}
 }
+
+func TestRuleWithoutANameKeepsCounterAlwaysAndBlockFor(t *testing.T) {
+	const limits = `"route_pattern":"/login","algorithm":"fixed_window","window":"1h","limit":`
+	const kept = `{"name":"logins","counter":"c","always":true,"block_for":"2h",` + limits
+	current, _ := ParseTierBody("free", []byte(kept+`5}`), nil)
+	want, _ := ParseTierBody("free", []byte(kept+`9}`), nil)
+	got, err := ParseTierBody("free", []byte(`{`+limits+`9}`), current)
+	if err != nil || !bytes.Equal(got, want) {
+		t.Errorf("got %s, %v; want %s", got, err, want)
+	}
+}
