@@ -120,7 +120,7 @@ func TestNewFieldTravelsInItsOlderForm(t *testing.T) {
 	written := put(t, from, tier("free"), []byte(withCounter))
 	sent, _ := from.Newer(nil)
 	if len(sent) != 1 || strings.Contains(string(sent[0].Body), "counter") || sent[0].Stamp() != written.Stamp() {
-		t.Fatalf("it sends %q", sent)
+		t.Fatalf("it sends %+v", sent)
 	}
 	copyAll(t, to, from)
 	if got, _ := to.Get(tier("free")); string(got.Body) != string(written.Body) {
