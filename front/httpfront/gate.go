@@ -47,7 +47,7 @@ func (g *gate) admit(w http.ResponseWriter, r *http.Request, via entrypoint, pat
 		return g.refuseUnusable(err)
 	case a.Key != "":
 		return g.decide(w, r, via, a)
-	case g.checkLists(r, via, path, a):
+	case g.checkLists(r, path, a):
 		if a.verdict.Allowed {
 			return nil
 		}
