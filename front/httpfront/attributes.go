@@ -141,19 +141,24 @@ func originalHost(r *http.Request, believed bool) (string, error) {
 // normalizeHost drops the port and a final dot, and uses lowercase. Otherwise a client could get a
 // fresh counter for each way to spell a host.
 func normalizeHost(field, host string) (string, error) {
-	if strings.ContainsAny(host, ", \t@/\\?#") {
+	name := hostName(host)
+	if strings.ContainsAny(host, ", \t@/\\?#") || name == "" && host != "" {
 		return "", &limit.InputError{Field: field, Problem: "must be one host name, with an optional port"}
 	}
+	return name, nil
+}
+
+func hostName(host string) string {
 	if inBrackets, ok := strings.CutPrefix(host, "["); ok {
 		host, _, _ = strings.Cut(inBrackets, "]")
 	}
 	if strings.Count(host, ":") > 1 {
 		if addr, err := netip.ParseAddr(host); err == nil {
-			return address.Normal(addr).String(), nil
+			return address.Normal(addr).String()
 		}
 	}
 	host, _, _ = strings.Cut(host, ":")
-	return strings.ToLower(strings.TrimRight(host, ".")), nil
+	return strings.ToLower(strings.TrimRight(host, "."))
 }
 
 // forwardedQuery returns the query string in a proxy's route headers. Like forwardedRoute, it refuses

@@ -52,6 +52,8 @@ func TestAttributeValues(t *testing.T) {
 		{"host", viaAuthorize, proxy, authorizePath, []string{"X-Forwarded-Host: [2001:DB8:0::1]:80"}, "2001:db8::1"},
 		{"host", viaAuthorize, proxy, authorizePath, []string{"X-Forwarded-Host: a.example, b.example"}, refused},
 		{"host", viaAuthorize, proxy, authorizePath, []string{"X-Forwarded-Host: a.example", "X-Forwarded-Host: b"}, refused},
+		{"host", viaEdge, client, "http://:80/", nil, refused},
+		{"host", viaEdge, client, "http://./", nil, refused},
 		{"host", viaMiddleware, proxy, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "a.example"},
 		{"host", viaMiddleware, client, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "own.example"},
 		{"host", viaEdge, proxy, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "own.example"},
