@@ -172,3 +172,22 @@ func TestWarningAboutAnAttributeThatRequestsNeverHave(t *testing.T) {
 		}
 	}
 }
+
+func TestNoWarningAboutARequestWithItsOwnLimit(t *testing.T) {
+	var log bytes.Buffer
+	c := limited(t, 1000)
+	cfg := config(c)
+	cfg.Checker = countingByOrg{c}
+	cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
+	cfg.Request = func(_ *http.Request, q *limit.Request) error {
+		q.Limit = &limit.CallerLimit{Name: "own"}
+		return nil
+	}
+	h := gateHandler(cfg, viaMiddleware)
+	for range attributePatience {
+		do(h, from("192.0.2.1:1", "GET", "/"))
+	}
+	if len(c.asked) != attributePatience || strings.Contains(log.String(), "attribute=org") {
+		t.Errorf("after %d checks, the log is %q", len(c.asked), log.String())
+	}
+}

@@ -3,6 +3,8 @@ package httpfront
 import (
 	"slices"
 	"sync/atomic"
+
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // AttributeLister is an optional interface of [Config].Checker. With it, /v1/authorize and the middleware
@@ -23,9 +25,9 @@ type attributeWatch struct {
 }
 
 // watchAttributes warns once about each attribute that a rule counts by and no request has had.
-func (g *gate) watchAttributes(has map[string]string) {
+func (g *gate) watchAttributes(req *limit.Request) {
 	lister, ok := g.Checker.(AttributeLister)
-	if !ok {
+	if !ok || req.Limit != nil { // no rule applies to a request that has its own limit
 		return
 	}
 	counted := lister.CountedAttributes()
@@ -37,7 +39,7 @@ func (g *gate) watchAttributes(has map[string]string) {
 		if watch.done.Load() {
 			continue
 		}
-		if _, ok := has[attribute]; ok {
+		if _, ok := req.Attributes[attribute]; ok {
 			watch.done.Store(true)
 			continue
 		}

@@ -67,7 +67,7 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 			return g.refuseUnusable(err)
 		}
 	}
-	g.watchAttributes(req.Attributes)
+	g.watchAttributes(&req.Request)
 	if req.viaUnknownProxy {
 		g.warnOfUnknownProxy(req)
 	}
