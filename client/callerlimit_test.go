@@ -93,4 +93,7 @@ func TestAnOldNodeRefusesACallerLimit(t *testing.T) {
 			t.Errorf("call %d: %v", i, err)
 		}
 	}
+	if _, uncertain := errors.AsType[*limit.RefundError](refundErr); uncertain {
+		t.Errorf("the refused refund may not be retried: %v", refundErr)
+	}
 }

@@ -76,7 +76,7 @@ func refused(err error) bool {
 	case *limit.InputError:
 		return true
 	case *NodeError:
-		return e.Unavailable()
+		return e.Unavailable() || e.Code == codes.Unimplemented
 	}
 	return err == ErrOverloaded || err == errOverdue
 }
