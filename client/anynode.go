@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -18,7 +19,7 @@ func (c *Client) callAnyNode(ctx context.Context, method string, ask wire.Out) (
 	defer context.AfterFunc(c.ctx, cancel)()
 	l, cc, err := c.connection(timely)
 	if err != nil {
-		return "", err
+		return "", cmp.Or(ctx.Err(), err)
 	}
 	defer l.put(cc)
 	var answer wire.In
@@ -38,6 +39,8 @@ func anyNodeError(st *status.Status) error {
 		return &limit.InputError{Field: field, Problem: problem}
 	case codes.DeadlineExceeded:
 		return ErrTimeout
+	case codes.Canceled: // by Close
+		return ErrLost
 	case codes.Unimplemented:
 		return &NodeError{codes.Unimplemented, "the node does not support this call; upgrade it"}
 	}

@@ -3,7 +3,9 @@ package client_test
 import (
 	"context"
 	"errors"
+	"net"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc/codes"
 
@@ -39,5 +41,24 @@ func TestUsage(t *testing.T) {
 	_, err = c.Usage(t.Context(), limit.Request{Key: "ownerless"})
 	if node, ok := errors.AsType[*client.NodeError](err); !ok || node.Code != codes.Unavailable {
 		t.Errorf("without an owner: %v", err)
+	}
+}
+
+func TestUsageReturnsTheErrorOfItsContext(t *testing.T) {
+	c, err := client.New(client.Config{
+		Addresses: []string{"passthrough:///silent"}, Timeout: time.Minute,
+		Dial: func(ctx context.Context, _ string) (net.Conn, error) {
+			<-ctx.Done()
+			return nil, ctx.Err()
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := c.Usage(ctx, limit.Request{Key: "k"}); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v", err)
 	}
 }
