@@ -13,11 +13,22 @@ import (
 	"github.com/ringlimit/ringlimit/status"
 )
 
-// resetCommands returns the command that resets the client, if it has a limit of its own.
+// resetCommands returns the commands that reset the client, if it has a limit of its own. A reset with a route
+// leaves the other routes alone, and also empties counters that the route's clients share. So it comes second.
 func resetCommands(req *limit.Request, found *status.Lookup) []status.Command {
 	if !slices.ContainsFunc(found.Limits, func(l status.ClientLimit) bool { return !l.Shared }) {
 		return nil
 	}
+	allRoutes := *req
+	allRoutes.Route = ""
+	commands := appendCommand(nil, "Give the quota back, and lift the blocks of block_for", resetArguments(&allRoutes))
+	if req.Route == "" {
+		return commands
+	}
+	return appendCommand(commands, "Reset the limits of this route, including any that all its clients share", resetArguments(req))
+}
+
+func resetArguments(req *limit.Request) []string {
 	var flags []string
 	if req.IP.IsValid() {
 		flags = append(flags, "--ip", req.IP.String())
@@ -34,11 +45,10 @@ func resetCommands(req *limit.Request, found *status.Lookup) []status.Command {
 	if req.Secret {
 		flags = append(flags, "--secret")
 	}
-	words := slices.Concat([]string{"reset", req.Key}, flags)
 	if strings.HasPrefix(req.Key, "-") {
-		words = slices.Concat([]string{"reset"}, flags, []string{"--", req.Key})
+		return slices.Concat([]string{"reset"}, flags, []string{"--", req.Key})
 	}
-	return appendCommand(nil, "Give the quota back, and lift the blocks of block_for", words)
+	return slices.Concat([]string{"reset", req.Key}, flags)
 }
 
 // unblockCommands returns a command that deletes each of the blocks.

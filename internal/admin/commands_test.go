@@ -43,9 +43,10 @@ func TestResetCommand(t *testing.T) {
 		"ringlimit reset alice":              {Key: "alice"},
 		"ringlimit reset --secret -- --help": {Key: "--help", Secret: true},
 		"":                                   {Key: "alice\x00bob"},
-		"ringlimit reset 'a b' --ip 192.0.2.1 --tier pro --route 'GET /' --attribute org=acme": {
-			Key: "a b", IP: netip.MustParseAddr("192.0.2.1"), Tier: "pro", Route: "GET /", Attributes: map[string]string{"org": "acme"},
+		"ringlimit reset 'a b' --ip 192.0.2.1 --tier pro --attribute org=acme": {
+			Key: "a b", IP: netip.MustParseAddr("192.0.2.1"), Tier: "pro", Attributes: map[string]string{"org": "acme"},
 		},
+		"ringlimit reset bob\nringlimit reset bob --route 'GET /'": {Key: "bob", Route: "GET /"},
 	} {
 		if got := linesOf(resetCommands(&req, found)); got != want {
 			t.Errorf("got %q, want %q", got, want)
