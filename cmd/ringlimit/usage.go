@@ -60,6 +60,7 @@ A rule that counts by an address, an attribute or each route is shown only if yo
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
 	f.BoolVar(&req.Secret, "secret", false, "treat KEY as confidential, like an API key: if key hashing is on, the node hashes KEY")
+	bindLimit(f, &req.Limit)
 	server.bind(f)
 	settings.AcceptSpellings(f)
 	return cmd
