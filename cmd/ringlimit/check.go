@@ -154,6 +154,9 @@ func parseAttributes(pairs []string) (map[string]string, error) {
 		if !ok || name == "" {
 			return nil, fmt.Errorf("--attribute: %q is not a pair; write it like org=acme", pair)
 		}
+		if _, twice := attributes[name]; twice {
+			return nil, fmt.Errorf("--attribute: %q is set twice; pass it only once", name)
+		}
 		attributes[name] = value
 	}
 	return attributes, validText(map[string]string{"--attribute": strings.Join(pairs, " ")})
