@@ -71,7 +71,7 @@ It is safe to repeat a reset. Exits with 2 if another region did not confirm it.
 	f := cmd.Flags()
 	f.StringVar(&rule, "rule", "", "name of the only rule to reset (default: all rules of the client)")
 	f.StringVar(&req.Route, "route", "", `reset only the limits of this route, such as "POST /v1/charges"`)
-	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier named "default")`)
+	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's override, or else "default")`)
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
 	f.BoolVar(&req.Secret, "secret", false, "treat KEY as confidential, like an API key: if key hashing is on, the node hashes KEY")

@@ -56,7 +56,7 @@ A rule that counts by an address, an attribute or each route is shown only if yo
 	}
 	f := cmd.Flags()
 	f.StringVar(&req.Route, "route", "", `route for the rules that count each route separately, such as "GET /v1/users"`)
-	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier named "default")`)
+	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's override, or else "default")`)
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
 	f.BoolVar(&req.Secret, "secret", false, "treat KEY as confidential, like an API key: if key hashing is on, the node hashes KEY")
