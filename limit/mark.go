@@ -109,9 +109,17 @@ func (m Mark) Merge(other Mark, now int64) Mark {
 func (r *Rule) Covers(m Mark, s State, now int64) bool {
 	cycle := int64(r.Cycle())
 	if _, ok := r.strategy.(*bucket); ok { // its end says how high it is
-		return r.FreshAt(s)-min(cycle/10, markLinger/2) <= m.Until
+		return r.FreshAt(s)-m.bucketDelay(cycle, now) <= m.Until
 	}
 	return r.Counted(s, now) <= m.Peak+r.capacity/100 && r.FreshAt(s)-cycle/2 <= m.Until
+}
+
+// bucketDelay returns for how long a copy of a bucket may have traveled, if the bucket refills in cycle. A slow
+// bucket gets 1% of its refill time, as a window gets 1% of its limit. That allowance shrinks as the mark nears
+// its end, because another node may have dropped the mark and made new charges.
+func (m Mark) bucketDelay(cycle, now int64) int64 {
+	least := min(cycle/10, markLinger/2)
+	return max(least, min(cycle/100, (m.Until-now)/10))
 }
 
 // Counted returns how many units s counts. Unlike [Rule.Used], it counts the units of a sliding counter's

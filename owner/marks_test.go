@@ -242,6 +242,33 @@ func TestMarksEndAtDifferentTimes(t *testing.T) {
 	}
 }
 
+// A copy does not refill on its way, so a busy standby has a bucket that ends later than the holder's.
+func TestResetReachesADelayedCopy(t *testing.T) {
+	eachAlgorithm(t, func(t *testing.T, a limit.Algorithm) {
+		spec := per(100, 24*time.Hour, a)
+		if a == limit.LeakyBucket {
+			spec.Burst = 99
+			spec.Police = true
+		}
+		rule, now := mustRule(t, spec), minuteStart
+		holder := newSingle(t, rule, Holding).do(now, 100)
+		used := holder.copy(now).entries
+		now += int64(5 * time.Second)
+		standby := newSingle(t, rule, Replica).merge(now, Streamed, dated{now, used})
+		standby.merge(now, Streamed, holder.do(now, reset).copy(now)).wantLeft(now, 100, "the standby")
+	})
+}
+
+// A delayed mark outlives the holder's mark, and must not take the holder's new charges for refunded.
+func TestDelayedMarkKeepsNewCharges(t *testing.T) {
+	rule, now := mustRule(t, per(10_000, 24*time.Hour, limit.TokenBucket)), minuteStart
+	holder := newSingle(t, rule, Holding).do(now, 10_000, reset)
+	late := now + int64(5*time.Second)
+	standby := newSingle(t, rule, Replica).merge(late, Streamed, dated{late, holder.copy(now).entries})
+	now += int64(24*time.Hour + 3*time.Second)
+	standby.merge(now, Streamed, holder.do(now, 50).copy(now)).wantLeft(now, 9950, "the standby")
+}
+
 func TestStandbyAllowsAfterARefund(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, a limit.Algorithm) {
 		rule, now := perMinute(t, a, 10), minuteStart
