@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
@@ -75,5 +76,18 @@ func TestAResetLiftsThePerIPBackstop(t *testing.T) {
 	}
 	if v, _ := l.Check(t.Context(), req); !v.Allowed {
 		t.Errorf("after a reset: %+v", v)
+	}
+}
+
+// A refund reaches only the current window of a sliding counter, however large it is.
+func TestTheLargestRefundIsNoReset(t *testing.T) {
+	l := ringlimittest.New(rules.MustNew(rules.Tier("default", rules.Rule{Name: "hourly", Algorithm: limit.SlidingWindowCounter, Limit: 10, Window: time.Hour})))
+	if _, err := l.Check(t.Context(), limit.Request{Key: "k", Cost: 10}); err != nil {
+		t.Fatal(err)
+	}
+	l.Advance(90 * time.Minute)
+	v, err := l.Refund(t.Context(), limit.Request{Key: "k", Cost: limit.MaxCost})
+	if err != nil || v.Remaining != 5 {
+		t.Errorf("got %+v, %v; want 5 left", v, err)
 	}
 }

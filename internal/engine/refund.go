@@ -8,9 +8,16 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
+// beginRefund returns a scratch for a refund. Its cost stays below MaxCost, which an owner takes for a reset.
+func (e *Engine) beginRefund(req *limit.Request) *scratch {
+	s := e.begin(req, limit.Refund)
+	s.terms.Cost = min(s.terms.Cost, limit.MaxCost-1)
+	return s
+}
+
 // Refund gives req.Cost back to each limit that applies to req.
 func (e *Engine) Refund(ctx context.Context, req limit.Request) (v limit.Verdict, err error) {
-	s := e.begin(&req, limit.Refund)
+	s := e.beginRefund(&req)
 	defer e.release(s)
 	err = e.decide(ctx, e.cfg.Rules.Set(), &req, s, &v)
 	return v, err
@@ -22,7 +29,7 @@ func (e *Engine) RefundCharged(ctx context.Context, req limit.Request, checked l
 	if req.Peek || len(charged) == 0 {
 		return limit.Verdict{Allowed: true}, nil
 	}
-	s := e.begin(&req, limit.Refund)
+	s := e.beginRefund(&req)
 	defer e.release(s)
 	if err := e.match(e.cfg.Rules.Set(), &req, &s.matches); err != nil {
 		return limit.Verdict{}, err

@@ -133,10 +133,7 @@ tiers:
 		req := limit.Request{Key: ownedBy(t, nodes[0], "default", "node-2"), Cost: 1000}
 		check(t, nodes[0], req)
 		time.Sleep(5 * time.Second)
-		req.Cost = limit.MaxCost
-		if _, err := nodes[0].Refund(t.Context(), req); err != nil {
-			t.Fatal(err)
-		}
+		mustReset(t, nodes[0], req, "")
 		time.Sleep(5 * time.Second)
 		req.Cost = 1
 		check(t, nodes[0], req)

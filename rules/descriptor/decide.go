@@ -134,7 +134,8 @@ func (q *decision) refund() {
 		if !d.Negative || d.Hits == 0 {
 			return none
 		}
-		return limit.Charge{Rule: s.Limit.Rule, Cost: int64(d.Hits)}
+		cost := min(int64(d.Hits), limit.MaxCost-1) // an owner takes MaxCost for a reset
+		return limit.Charge{Rule: s.Limit.Rule, Cost: cost}
 	}) {
 		q.note(k, v).Allowed = true
 	}
