@@ -22,7 +22,7 @@ type denial struct {
 func (c *check) timeOut() {
 	n := c.from
 	n.run(func() {
-		if n.boots != c.run || c.key.block { // only an owner begins a block
+		if n.boots != c.run || c.key.isBlock() { // only an owner begins a block
 			return
 		}
 		allowed := n.decideAlone(c.key)
@@ -51,6 +51,7 @@ func (c *check) hear() {
 		return
 	}
 	denials[c.key] = denial{rule: c.rule, received: c.from.w.now, until: sent + int64(v.RetryAfter)}
+	c.from.w.mayBlock(c)
 }
 
 // decideAlone reports whether on_failure: local allows a request. The node gives out its share of

@@ -31,7 +31,8 @@ type key struct {
 
 	steps       []step // all decisions, in a run with refunds
 	lastDecided int64
-	block       bool  // see isBlock
+	block       *key  // that a denial of this key starts, or nil
+	blocks      *key  // whose block this key is, or nil
 	undoes      bool  // its callers often refund at once
 	unspent     int64 // admissions that callers have heard of and not refunded
 	lastRefund  int64 // when they last refunded many of those

@@ -9,6 +9,7 @@ import (
 // RefundResult is what came of the refunds of a run.
 type RefundResult struct {
 	Refunds, Resets int
+	Blocks, Lifts   int      // blocks that owners started, and resets of blocks
 	Undone          []string // keys for which an owner lacked more answered refunds than a standby may
 }
 
@@ -37,12 +38,25 @@ func (c *check) record() {
 		st.charged = true
 		st.room++
 	}
+	if st.charged && c.key.isBlock() {
+		c.from.w.refunds.Blocks++
+	}
 	c.step = len(c.key.steps)
 	c.key.steps = append(c.key.steps, st)
 }
 
 // isBlock reports whether the i-th key stands for a block, which is a log with room for one request.
 func (w *world) isBlock(i int) bool { return w.cfg.Refunds && i%15 == 2 }
+
+// isBlock reports whether the key stands for the block of another key.
+func (k *key) isBlock() bool { return k.blocks != nil }
+
+// mayBlock follows an owner's denial. If the key has block_for, the gateway asks to start its block.
+func (w *world) mayBlock(c *check) {
+	if c.key.block != nil && !w.closed {
+		w.ask(c.from, c.key.block)
+	}
+}
 
 // mayRefund follows an admission. Some keys often get it back at once, as when another limit denies.
 func (w *world) mayRefund(c *check) {
@@ -65,7 +79,7 @@ func (w *world) someoneRefunds() {
 		return
 	}
 	k.lastRefund = w.now
-	if k.block || w.chance(25) {
+	if k.isBlock() || w.chance(25) {
 		k.unspent = 0
 		w.refund(n, k, limit.MaxCost)
 		return
@@ -104,9 +118,12 @@ func (n *node) refund(c *check) {
 	w.note("%d %s: %s gets back %d, and has %d\n", w.now, n.id, k.name, c.back, c.verdict.Remaining)
 	c.decided = k.stamp(w.now)
 	c.record()
-	if c.back == limit.MaxCost {
+	switch {
+	case k.isBlock():
+		w.refunds.Lifts++
+	case c.back == limit.MaxCost:
 		w.refunds.Resets++
-	} else {
+	default:
 		w.refunds.Refunds++
 	}
 	if !n.unmarked { // that version does not replicate refunds

@@ -133,7 +133,11 @@ func (w *world) makeKeys() {
 		if w.isBlock(i) {
 			spec.Algorithm, spec.Limit = limit.SlidingWindowLog, 1
 		}
-		k := &key{name: fmt.Sprintf("k%d", i), promised: math.MaxInt64, block: w.isBlock(i), undoes: i%3 == 1}
+		k := &key{name: fmt.Sprintf("k%d", i), promised: math.MaxInt64, undoes: i%3 == 1}
+		if w.isBlock(i) {
+			k.blocks = w.keys[i-2]
+			k.blocks.block = k
+		}
 		k.old = mustRule(spec)
 		spec.Limit = max(1, spec.Limit*int64(2+i%4)/3) // less, the same, or more
 		if spec.Algorithm == limit.LeakyBucket {
@@ -181,6 +185,9 @@ func (w *world) sweep() {
 func (w *world) someone() {
 	n := w.nodes[w.rand.IntN(len(w.nodes))]
 	k := w.keys[min(w.rand.IntN(len(w.keys)), w.rand.IntN(len(w.keys)))]
+	if k.isBlock() { // only a denial starts a block
+		k = k.blocks
+	}
 	if !w.closed && n.running() && n.core.Self().State != membership.Joining {
 		w.ask(n, k)
 	}

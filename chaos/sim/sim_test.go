@@ -60,7 +60,11 @@ func report(r Result) (text string) {
 // Six random faults, some at once: what comes of them stays within what they
 // excuse.
 func TestMixedFaults(t *testing.T) {
-	each(t, *seeds, mixed)
+	r := each(t, *seeds, mixed).Refunds
+	t.Logf("%d refunds, %d resets, %d blocks started and %d lifted", r.Refunds, r.Resets, r.Blocks, r.Lifts)
+	if *seed == 0 && min(r.Refunds, r.Resets, r.Blocks, r.Lifts) == 0 {
+		t.Error("the callers did not refund, reset, start blocks and lift blocks")
+	}
 }
 
 // With this seed a node that only forwards restarts, and hears from the others before its gossip shows them.
@@ -95,6 +99,8 @@ func each(t *testing.T, seeds int, config func(seed uint64) Config) (worst Resul
 		worst.Refusals += r.Refusals
 		worst.Refunds.Refunds += r.Refunds.Refunds
 		worst.Refunds.Resets += r.Refunds.Resets
+		worst.Refunds.Blocks += r.Refunds.Blocks
+		worst.Refunds.Lifts += r.Refunds.Lifts
 		for _, k := range r.Refunds.Undone {
 			worst.Refunds.Undone = append(worst.Refunds.Undone, fmt.Sprintf("%s of seed %d", k, i+1))
 		}
