@@ -2,9 +2,9 @@ package limit
 
 import "time"
 
-// Held units are never written into a counter's state, because copies of a state merge to the stricter copy, so a
-// later refund would not last. They count beside the state, for at least as much as a charge made at the start of the
-// request would still count. Each admitted call would therefore have been admitted had all costs been known before.
+// Held units are never written into a counter's state, because some failures undo the refund that would have to
+// follow. They count beside the state, for at least as much as a charge made at the start of the request would still
+// count. Each admitted call would therefore have been admitted had all costs been known before.
 
 // Held is a hold on one counter. Its times are on the owner's clock.
 type Held struct {
