@@ -16,7 +16,7 @@ var (
 	ErrPrecondition = live.ErrPrecondition // the rules have changed since the caller read them
 	ErrNotFound     = live.ErrNotFound     // there is nothing to delete
 	ErrInUse        = live.ErrInUse        // the tier still has clients
-	ErrFull         = live.ErrFull         // there are too many tiers and clients
+	ErrFull         = live.ErrFull         // there are too many tiers, clients and list entries
 )
 
 // ErrNoRules is returned for a rule change on a node that has not received its cluster's rules. The

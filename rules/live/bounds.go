@@ -31,7 +31,7 @@ var (
 	// ErrInUse means that clients are in the tier.
 	ErrInUse = errors.New("the tier still has clients; move them to another tier first")
 	// ErrFull means that there are too many entities, deleted ones included.
-	ErrFull = errors.New("there are too many tiers and clients, including deleted ones")
+	ErrFull = errors.New("there are too many tiers, clients and entries of blocked and exempt, including deleted ones")
 )
 
 // Check says what no store would have written. Entries of others are checked

@@ -18,7 +18,7 @@
 //
 // A deleted entity stays as a tombstone, for a node that was away may still have
 // the entity. Clocks play no role, except that entries of blocked and exempt expire,
-// and that their tombstones are dropped a week later.
+// and that the tombstones of expired entries and of deleted blocks are dropped a week later.
 //
 // Each node also has configured rules, from a rule file or a program. A cluster without rules
 // begins with them. From then on the store has a record of what they said when they were last

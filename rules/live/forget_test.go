@@ -3,13 +3,14 @@ package live
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-const longAfter = keepExpiredFor + 24*time.Hour
+const longAfter = keepTombstonesFor + 24*time.Hour
 
 // expiredBlocks returns a store with n tombstones of expired blocks, and a later block that never ends.
 func expiredBlocks(t *testing.T, node string, n int) *Store {
@@ -27,17 +28,17 @@ func TestExpiredBlocksMakeRoom(t *testing.T) {
 	s := expiredBlocks(t, "a", 9)
 	s.room.entries = 20
 	name, body := rules.ListEntry{Client: "new"}.Entity(rules.BlockedEntity)
-	s.forgetExpired(blockEnd.Add(keepExpiredFor))
+	s.forgetTombstones(blockEnd.Add(keepTombstonesFor))
 	if _, _, err := s.Put(name, body, Precondition{}); !errors.Is(err, ErrFull) {
 		t.Fatalf("with recent tombstones, the error is %v", err)
 	}
 	s.peers = leveledPeers{level: 0}
-	s.forgetExpired(blockEnd.Add(longAfter))
+	s.forgetTombstones(blockEnd.Add(longAfter))
 	if len(s.entries) != 10 {
 		t.Errorf("beside an old node, %d of 10 entries are left", len(s.entries))
 	}
 	s.peers = nil
-	s.forgetExpired(blockEnd.Add(longAfter))
+	s.forgetTombstones(blockEnd.Add(longAfter))
 	putBlock(t, s, rules.ListEntry{Client: "new"})
 	wantBlocks(t, s, `{"client":"forever"},{"client":"new"}`)
 }
@@ -46,15 +47,14 @@ func TestNodesAgreeAfterForgettingExpiredBlocks(t *testing.T) {
 	later := blockEnd.Add(longAfter)
 	a, b, joined := expiredBlocks(t, "a", 3), NewStore("b"), NewStore("c")
 	exchangeAll(t, a, b)
-	a.forgetExpired(later)
+	a.forgetTombstones(later)
 	if !a.Includes(b.Summary().Digest) {
 		t.Error("node a would ask node b for the tombstones")
 	}
-	changes, _, _ := a.Since(0)
-	mergeAll(t, joined, changes)
+	copyAll(t, joined, a)
 	exchangeAll(t, a, b) // the tombstones come back
 	for _, s := range []*Store{a, b} {
-		s.forgetExpired(later)
+		s.forgetTombstones(later)
 		if s.Summary() != joined.Summary() || s.bytes != joined.bytes || len(s.entries) != 1 {
 			t.Errorf("node %s has %+v and %d entries, but a new node has %+v", s.node, s.Summary(), len(s.entries), joined.Summary())
 		}
@@ -65,9 +65,72 @@ func TestTheHighestCountIsNotForgotten(t *testing.T) {
 	s, restarted := NewStore("a"), NewStore("a")
 	putBlock(t, s, rules.ListEntry{Client: "c", Until: blockEnd})
 	mergeAll(t, s, s.expired(blockEnd))
-	s.forgetExpired(blockEnd.Add(longAfter))
+	s.forgetTombstones(blockEnd.Add(longAfter))
 	exchangeAll(t, s, restarted)
 	if s.Summary() != restarted.Summary() {
 		t.Errorf("a restart changes %+v to %+v", s.Summary(), restarted.Summary())
+	}
+}
+
+func TestDeletedBlocksAreForgotten(t *testing.T) {
+	s := NewStore("a")
+	s.keepHistory(time.Now)
+	exemption, body := rules.ListEntry{Client: "c"}.Entity(rules.ExemptEntity)
+	put(t, s, exemption, body)
+	remove(t, s, exemption)
+	for i := range 5 {
+		remove(t, s, putBlock(t, s, rules.ListEntry{Client: fmt.Sprint("c", i)}))
+	}
+	if changes := s.History(); changes[len(changes)-1].Node != "a" {
+		t.Errorf("the history ends with %+v", changes[len(changes)-1])
+	}
+	putBlock(t, s, rules.ListEntry{Client: "forever"})
+	s.forgetTombstones(time.Now().Add(keepTombstonesFor - 24*time.Hour))
+	if len(s.entries) != 7 {
+		t.Errorf("after six days, %d of 7 entries are left", len(s.entries))
+	}
+	s.forgetTombstones(time.Now().Add(longAfter))
+	if _, kept := s.entries[exemption]; !kept || len(s.entries) != 2 {
+		t.Errorf("want a block and the tombstone of the exemption, got %v", s.Digest())
+	}
+}
+
+// A rule file may hold a list from a feed, with other addresses every day.
+func TestBlocksThatLeaveTheFileMakeRoom(t *testing.T) {
+	s := NewStore("a")
+	s.room.entries = 2 * 50
+	if _, err := s.Initialize(file(t, map[string]int{"default": 1}), Birth{}); err != nil {
+		t.Fatal(err)
+	}
+	for round := range 10 {
+		var feed []rules.ListEntry
+		for i := range 10 {
+			feed = append(feed, rules.ListEntry{IP: fmt.Sprintf("10.0.%d.%d", round, i)})
+		}
+		c := newConfigured(rules.MustNew(rules.Blocked(feed...)))
+		if _, err := s.applyConfigured(c, nil); err != nil {
+			t.Fatalf("round %d: %v", round, err)
+		}
+		s.forgetTombstones(time.Now().Add(longAfter))
+		if all, _, _ := s.applied(c); !all || strings.Count(shown(s.Rules()), "blocked/") != len(feed) {
+			t.Fatalf("round %d: applied is %v, and the rules are\n%s", round, all, shown(s.Rules()))
+		}
+	}
+}
+
+func TestNodesAgreeAfterALongAbsence(t *testing.T) {
+	a, away := NewStore("a"), NewStore("b")
+	name := putBlock(t, a, rules.ListEntry{Client: "old"})
+	copyAll(t, away, a)
+	remove(t, a, name)
+	putBlock(t, a, rules.ListEntry{Client: "new"})
+	a.forgetTombstones(time.Now().Add(longAfter))
+	if a.Includes(away.Summary().Digest) {
+		t.Error("node a would not ask node b, which has a block that node a lacks")
+	}
+	copyAll(t, away, a)
+	copyAll(t, a, away)
+	if a.Summary() != away.Summary() {
+		t.Errorf("node a has %+v, but node b has %+v", a.Summary(), away.Summary())
 	}
 }

@@ -45,7 +45,8 @@ func (h *history) note(changed []Entry, from, to *rules.Set) {
 	written := map[Version][]rules.EntityName{}
 	for _, e := range changed {
 		if isRules(e.Name) && e.Version.Count > 0 {
-			written[e.Version] = append(written[e.Version], e.Name)
+			v := withoutDeletionDate(e.Version)
+			written[v] = append(written[v], e.Name)
 		}
 	}
 	versions := slices.SortedFunc(maps.Keys(written), Version.Compare)

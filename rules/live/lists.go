@@ -54,7 +54,7 @@ func (r *Rules) expire(ctx context.Context) {
 			if err != nil {
 				r.cfg.Logger.Warn("cannot delete the expired entries of blocked and exempt", "error", err)
 			}
-			r.store.forgetExpired(time.Now())
+			r.store.forgetTombstones(time.Now())
 		case <-ctx.Done():
 			return
 		}

@@ -127,7 +127,7 @@ func (s *Store) Since(theirs uint64) (entries []Entry, digest uint64, ok bool) {
 		return nil, digest, false
 	}
 	for name := range s.journal.since(i) {
-		if e, exists := s.entries[name]; exists { // see forgetExpired
+		if e, exists := s.entries[name]; exists { // see forgetTombstones
 			entries = append(entries, e.packed())
 		}
 	}

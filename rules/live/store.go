@@ -38,7 +38,8 @@ type Store struct {
 	included   map[membership.NodeID]memberDigests
 
 	counterExpiry map[rules.EntityName]time.Time // when the first former counter of each counter record expires
-	firstExpiry   string                         // the lowest Node among the tombstones of expired entries; see forgetExpired
+
+	oldestTombstone string // the earliest date of a tombstone, or ""; see forgetTombstones
 }
 
 // stored is an entry and what is computed once.
@@ -171,7 +172,7 @@ func (s *Store) install(changed []Entry, set *rules.Set) {
 			s.held++
 		}
 		s.bytes += packed.size()
-		s.noteExpiry(e)
+		s.noteTombstone(e)
 		_, isFileRecord := recorded(e.Name)
 		if isFileRecord {
 			s.records += next.hash - old.hash

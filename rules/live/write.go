@@ -112,12 +112,13 @@ func (s *Store) write(changes map[rules.EntityName][]byte) ([]Entry, error) {
 		return nil, err
 	}
 	version := Version{s.Summary().Version + 1, s.node}
-	all := s.counterRecords(changes, set, time.Now())
+	now := time.Now()
+	all := s.counterRecords(changes, set, now)
 	maps.Copy(all, changes)
 	old := s.oldMembers()
 	written := make([]Entry, 0, len(all))
 	for name, body := range all {
-		e := Entry{name, version, body}
+		e := withDeletionDate(Entry{name, version, body}, now)
 		if err := e.Check(); err != nil {
 			return nil, err
 		}
