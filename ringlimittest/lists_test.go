@@ -64,3 +64,21 @@ func TestListsApplyToRequestsWithoutAKey(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAResumedHoldPassesABlock(t *testing.T) {
+	l := ringlimittest.New(rules.MustNew(rules.Tier("default", rules.AtOnce("slots", 5)), rules.Blocked(rules.ListEntry{Client: "a"})))
+	req := limit.Request{Key: "a", Resume: true}
+	if v, err := l.Check(t.Context(), req); v.Reason != limit.Blocked || err != nil {
+		t.Errorf("a check: %+v, %v", v, err)
+	}
+	holding := req
+	holding.Holds = new(limit.Holds)
+	l.CheckAll(t.Context(), []limit.Request{req, holding}, func(i int, v *limit.Verdict, err error) {
+		if err != nil || v.Allowed != (i == 1) {
+			t.Errorf("request %d of a batch: %+v, %v", i, v, err)
+		}
+	})
+	if h, v, err := l.Reserve(t.Context(), req); h == nil || !v.Allowed || err != nil {
+		t.Errorf("a reservation: %v, %+v, %v", h, v, err)
+	}
+}

@@ -81,7 +81,7 @@ func (b *batch) add(i int) {
 	switch {
 	case err != nil:
 		b.reply(i, nil, err)
-	case b.set.HasLists() && b.engine.askLists(b.set, req, modeOf(req), &b.matches, &b.verdict):
+	case b.set.HasLists() && b.askLists(req):
 		b.engine.cfg.Metrics.Decided(&b.verdict, b.stripe)
 		b.reply(i, &b.verdict, nil)
 	case len(winners) == 0:

@@ -26,7 +26,7 @@ func (e *Engine) CheckLists(req limit.Request) (v limit.Verdict, listed bool) {
 
 // decideListed is decide for a request that is blocked or exempt. It reports whether the request is.
 func (e *Engine) decideListed(set *rules.Set, req *limit.Request, s *scratch, v *limit.Verdict) bool {
-	if !e.askLists(set, req, s.terms.Mode, &s.matches, &s.verdict[0]) {
+	if !e.askLists(set, req, &s.terms, &s.matches, &s.verdict[0]) {
 		return false
 	}
 	e.cfg.Metrics.Decided(&s.verdict[0], s.stripe)
@@ -34,12 +34,21 @@ func (e *Engine) decideListed(set *rules.Set, req *limit.Request, s *scratch, v 
 	return true
 }
 
+// askLists is [Engine.askLists] for a request of a batch. It writes the verdict to b.verdict.
+func (b *batch) askLists(req *limit.Request) bool {
+	terms := Terms{Mode: modeOf(req)}
+	if req.Holds != nil {
+		terms.Reservation = req
+	}
+	return b.engine.askLists(b.set, req, &terms, &b.matches, &b.verdict)
+}
+
 // askLists reports whether the request is blocked or exempt, and if so writes its verdict to v.
 //
 // A block does not stop a refund or a resumed hold. Both belong to a request that was allowed earlier.
-func (e *Engine) askLists(set *rules.Set, req *limit.Request, mode limit.Mode, m *rules.Matches, v *limit.Verdict) bool {
+func (e *Engine) askLists(set *rules.Set, req *limit.Request, terms *Terms, m *rules.Matches, v *limit.Verdict) bool {
 	now := e.now()
-	if mode == limit.Refund || req.Resume {
+	if !terms.obeysBlocks() {
 		exempt := set.IsExempt(req, now, m)
 		if exempt {
 			*v = limit.Verdict{Allowed: true}
@@ -51,7 +60,7 @@ func (e *Engine) askLists(set *rules.Set, req *limit.Request, mode limit.Mode, m
 		return false
 	}
 	*v = listing.Verdict(now)
-	if !v.Allowed && mode == limit.Take && e.cfg.Recorder != nil {
+	if !v.Allowed && terms.Mode == limit.Take && e.cfg.Recorder != nil {
 		e.recordBlocked(req, &listing.Entry, v)
 	}
 	return true
