@@ -268,3 +268,12 @@ func BenchmarkLists(b *testing.B) {
 		})
 	}
 }
+
+func TestBlocksOfFollowsTheIPv6Prefix(t *testing.T) {
+	set := MustNew(Blocked(ListEntry{IP: "2001:db8::1"}))
+	for _, req := range []limit.Request{{IP: netip.MustParseAddr("2001:db8::2")}, {Key: "ip:2001:db8::"}} {
+		if blocks := set.BlocksOf(&req, listNow); len(blocks) != 1 {
+			t.Errorf("%+v: got %v", req, blocks)
+		}
+	}
+}

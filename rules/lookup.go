@@ -18,7 +18,8 @@ func (s *Set) BlocksOf(req *limit.Request, now time.Time) []ListEntry {
 	var blocks []ListEntry
 	for _, entity := range s.blocked.entities.All() {
 		e := entity.listed
-		inNetwork := e.IP == "" || e.network.Contains(ip) || hasAddress && e.network.Contains(inKey)
+		network := s.networks.widen(e.network)
+		inNetwork := e.IP == "" || network.Contains(ip) || hasAddress && network.Contains(inKey)
 		if inNetwork && !e.Expired(now) && q.matchesClient(e.Client) {
 			blocks = append(blocks, e.ListEntry)
 		}
