@@ -18,6 +18,7 @@ type gate struct {
 	unidentified   [reasonCount]logThrottle
 	addressLimited logThrottle // limits the log lines of warnOfAddressLimit
 	undecided      logThrottle // limits the log lines of withoutVerdict
+	exemptProxy    logThrottle // limits the log lines of warnOfExemptProxy
 	lostRefunds    logThrottle
 	unusableCosts  logThrottle
 	adviceLogged   sync.Once // logs the advice of warnOfUnknownProxy
@@ -49,6 +50,7 @@ func (g *gate) admit(w http.ResponseWriter, r *http.Request, via entrypoint, pat
 		return g.decide(w, r, via, a)
 	case g.checkLists(r, path, a):
 		if a.verdict.Allowed {
+			g.warnOfExemptProxy(a)
 			return nil
 		}
 		return g.deny(w, &a.verdict)
@@ -79,6 +81,7 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 		g.warnOfAddressLimit(req, v)
 		return g.deny(w, v)
 	}
+	g.warnOfExemptProxy(a)
 	if v.Delay > 0 {
 		if err := g.waitTurn(w, r, v); err != nil {
 			a.hold.Settle(0) // it has never run

@@ -74,6 +74,25 @@ func (g *gate) warnOfUnknownProxy(req *headerRequest) {
 	}
 }
 
+// warnOfExemptProxy warns if an allowed request has the address of an unknown proxy, and that address is
+// exempt. All clients of the proxy are then exempt.
+func (g *gate) warnOfExemptProxy(a *admission) {
+	if !a.viaUnknownProxy || a.verdict.Rule != nil {
+		return
+	}
+	lists, ok := g.Checker.(ListChecker)
+	if !ok {
+		return
+	}
+	if v, listed := lists.CheckLists(limit.Request{IP: a.IP, Peek: true}); !listed || !v.Allowed {
+		return
+	}
+	if n, due := g.exemptProxy.count(g.Now()); due {
+		g.Logger.Warn("nothing limits the clients of a proxy, because they all have its IP address, which is exempt: "+
+			"add your proxy to identity.trusted_proxies, and configure it to send X-Forwarded-For", "requests", n, "proxy", a.IP)
+	}
+}
+
 // warnOfAddressLimit warns if an address is refused for what it did with many keys. It may
 // belong to a gateway that sends no headers of its own, and whose clients are then refused
 // because of each other.
