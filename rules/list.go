@@ -6,6 +6,7 @@ import (
 	"iter"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gaissmai/bart"
@@ -181,6 +182,36 @@ func (s *Set) checkListSizes(before *Set) (problems []Problem) {
 		}
 	}
 	return problems
+}
+
+// listWarnings warns of entries of blocked and exempt that do less than they seem to.
+func (s *Set) listWarnings() (warnings []string) {
+	for _, kind := range listKinds {
+		if s.count(kind) > 0 && len(s.domains) > 0 && len(s.tiers) == 0 {
+			warnings = append(warnings, fmt.Sprintf("%s: does not apply to Envoy's descriptors; "+
+				"give the domain a descriptor with that value and requests_per_unit: 0 or unlimited: true instead", kind))
+		}
+		if network, found := s.list(kind).firstNetworkAsClient(); found {
+			warnings = append(warnings, fmt.Sprintf("%s: client: %q matches only a key with exactly that text; "+
+				"to match requests from that network, write ip in place of client", kind, network))
+		}
+	}
+	return warnings
+}
+
+// firstNetworkAsClient returns the first client, in sorted order, that is written like a network.
+func (l *list) firstNetworkAsClient() (first string, found bool) {
+	for _, e := range l.entities.All() {
+		client := e.listed.Client
+		if e.listed.Secret || !strings.Contains(client, "/") || found && client >= first {
+			continue
+		}
+		if _, ok := address.ParsePrefix(address.CutKeyPrefix(client)); ok {
+			first = client
+			found = true
+		}
+	}
+	return first, found
 }
 
 // banWarnings warns of an entry for a network that has a limit of 0.

@@ -272,6 +272,7 @@ func (s *Set) Warnings() []string {
 		all = append(all, e.warnings...)
 	}
 	all = append(all, s.trapWarnings()...)
+	all = append(all, s.listWarnings()...)
 	return append(all, s.linkWarnings()...)
 }
 

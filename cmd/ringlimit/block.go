@@ -24,9 +24,11 @@ func (c *command) block() *cobra.Command {
 		Use:   "block IP-OR-KEY",
 		Short: "Block an IP address, a network or a client in the whole cluster",
 		Long: `Deny all requests from an IP address, a network or a client's key. A blocked address stays
-blocked whatever key it sends. Blocking it again replaces the end of the block.
+blocked whatever key it sends. Blocking it again replaces the end of the block, even of a
+block from the rule file.
 
-The block survives restarts and changes of the rule file.`,
+The block survives restarts and changes of the rule file. It does not apply to Envoy's
+descriptors, which only the limits of their domain decide.`,
 		Example: `  ringlimit block 192.0.2.0/24
   ringlimit block cust_13 --for 1h`,
 		Args: exactArgs(1),
