@@ -73,7 +73,7 @@ func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdic
 	if err := e.cfg.Rules.Set().Match(&req, &s.matches); err != nil {
 		return v, nil, err
 	}
-	if e.askLists(e.cfg.Rules.Set(), &req, limit.Peek, &s.matches, &s.verdict[0]) {
+	if e.askLists(e.cfg.Rules.Set(), &req, &s.terms, &s.matches, &s.verdict[0]) {
 		return s.verdict[0], nil, nil
 	}
 	if err := e.ask(ctx, s); err != nil {
