@@ -61,7 +61,7 @@ func (c *command) plan() *cobra.Command {
 	f.StringVar(&p.rules, "rules", "", "rule `file` to replay (default: the proposed rules)")
 	f.StringVar(&p.against, "against", "", "current rules to compare with: a rule `file`, or a node's admin URL such as http://127.0.0.1:7704")
 	f.StringArrayVar(&p.clients, "for", nil, "show details for the `client` with this key or IP address (repeatable)")
-	f.StringVar(&p.spare, "spare", "99.9%", "`percentage` of clients that should stay within the proposed limits")
+	f.StringVar(&p.spare, "spare", "99.9%", "`percentage` of clients that should stay within each proposed limit")
 	f.IntVar(&p.routes, "routes", 8, "propose separate rules for at most this many routes per tier")
 	f.StringVar(&p.proposal, "proposal", "", "write the proposed rules to this `file`")
 	f.StringVar(&p.report, "report", "", "write an HTML report to this `file`")

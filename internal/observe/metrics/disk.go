@@ -42,7 +42,7 @@ func newDisk() *disk {
 		}),
 		duration: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "ringlimit_disk_round_duration_seconds",
-			Help:    "Time taken to write the changed counters to disk. If a write takes one second and all nodes crash, they lose the last four seconds of counts: the three seconds between writes, plus the write.",
+			Help:    "Time taken to write the changed counters to disk. If a write takes one second and all nodes crash, they lose up to four seconds of counts: the three seconds between writes, plus the write.",
 			Buckets: prometheus.ExponentialBuckets(1e-3, 2, 14),
 		}),
 	}
