@@ -74,9 +74,9 @@ type holds struct {
 
 var (
 	holdsDesc = prometheus.NewDesc("ringlimit_holds",
-		"Open holds of requests that arrived at this node. A request has one hold per limit. Each hold stays open until the counter's owner confirms the request's final cost.", nil, nil)
+		"Number of holds that are open for requests that this node received. A request has one hold per limit. Each hold stays open until the counter's owner confirms the request's final cost.", nil, nil)
 	heldDesc = prometheus.NewDesc("ringlimit_held",
-		"Open holds (reserved quota) on the counters that this node owns. The cluster-wide totals of this metric and ringlimit_holds are roughly equal.", nil, nil)
+		"Number of holds (reserved quota) that are open on the counters that this node owns. The cluster-wide totals of this metric and ringlimit_holds are roughly equal.", nil, nil)
 	holdsEndedDesc = prometheus.NewDesc("ringlimit_holds_ended_total",
 		"Holds that ended. The holder is the node that received the request. It records by=settle (the caller reported the final cost) or by=ttl (the hold expired). The counter's owner records by=holder_gone (the holder stopped responding) or by=report (the holder reported that it no longer has the hold).",
 		[]string{"by"}, nil)

@@ -138,7 +138,7 @@ func (s *Settings) Bind(fs *pflag.FlagSet) {
 	fs.StringVar(&s.ClientCA, "client-ca", s.ClientCA, "PEM file with the CAs that sign client certificates")
 	fs.StringVar(&s.ClientCerts, "client-certs", s.ClientCerts, "client certificates on the HTTP and gRPC APIs: ask accepts a certificate instead of a token, and require rejects callers without a certificate")
 	fs.BoolVar(&s.TrustedNetwork, "trusted-network", s.TrustedNetwork, "do not warn about ports without tokens or TLS, because only trusted callers can reach this node")
-	fs.Var(&s.Memory, "memory", "memory limit for counters, such as 512MiB")
+	fs.Var(&s.Memory, "memory", "memory limit for counters, replicas and holds, such as 512MiB")
 	fs.DurationVar(&s.Deadline, "deadline", s.Deadline, "timeout for a check that is forwarded or has to wait")
 	fs.DurationVar(&s.EnvoyDeadline, "envoy-deadline", s.EnvoyDeadline, "timeout for Envoy's calls, if shorter than --deadline; keep it below the timeout of Envoy's filter")
 	fs.DurationVar(&s.MaxRetryWait, "max-retry-wait", s.MaxRetryWait, "add the header X-Should-Retry: false to a denial whose wait is longer than this, or that can never succeed; 0 turns it off")
