@@ -2543,7 +2543,7 @@ components:
           type: integer
           format: int64
         max_bytes:
-          description: The memory limit for counters.
+          description: The memory limit for counters, replicas and holds.
           type: integer
           format: int64
         acquiring:
