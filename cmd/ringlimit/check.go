@@ -60,8 +60,8 @@ func (c *command) check() *cobra.Command {
 against the client's limits. For a client without a key, use its IP address, as in
 ip:192.0.2.1.
 
-If all slots of a concurrency limit are in use, the check is denied. This command never
-takes a slot itself.
+If a concurrency limit is full, the check is denied. This command never counts against a
+concurrency limit.
 
 Exits with 0 if the request is allowed, 1 if it is denied, and 2 on an error.`,
 		Example: `  ringlimit check alice

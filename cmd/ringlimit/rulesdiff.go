@@ -17,7 +17,7 @@ func (c *command) diffRules() *cobra.Command {
 		Long: `Show how a rule file differs from the active rules of a node.
 
 If you added a tier or per-client override only through the admin API, the output lists it
-as removed. However, reloading the file does not remove it.
+as removed. However, reloading the file does not remove the tier or override.
 
 Exits with 0 if there is no difference, 1 if there is a difference, and 2 on an error.`,
 		Example: "  ringlimit rules diff rules.yaml",

@@ -25,10 +25,10 @@ func (c *command) serve() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Run a node",
-		Long: `Run a node and print its addresses. If the node must wait for other nodes, the same line of
-output says why. The node prints a second line when it is ready. A waiting node rejects checks
-for the first 10 seconds. It then follows each rule's on_failure setting, which by default
-allows a fraction of the limit. To end the wait, see "ringlimit begin".
+		Long: `Run a node and print its addresses on one line. If the node must wait for other nodes, that
+line says why. The node prints a second line when it is ready. A waiting node rejects checks
+for the first 10 seconds. After that, it follows each rule's on_failure setting, which by
+default allows a fraction of the limit. To end the wait, see "ringlimit begin".
 
 On SIGTERM or SIGINT, the node hands off its counters to the other nodes and keeps answering
 until the handoff is complete. The last node writes its counters to --data-dir instead. If

@@ -78,7 +78,7 @@ var (
 	heldDesc = prometheus.NewDesc("ringlimit_held",
 		"Number of holds (reserved quota) that are open on the counters that this node owns. The cluster-wide totals of this metric and ringlimit_holds are roughly equal.", nil, nil)
 	holdsEndedDesc = prometheus.NewDesc("ringlimit_holds_ended_total",
-		"Holds that ended. The holder is the node that received the request. It records by=settle (the caller reported the final cost) or by=ttl (the hold expired). The counter's owner records by=holder_gone (the holder stopped responding) or by=report (the holder reported that it no longer has the hold).",
+		"Holds that ended. The holder is the node that received the request. The holder records by=settle (the caller reported the final cost) or by=ttl (the hold expired). The counter's owner records by=holder_gone (the holder stopped responding) or by=report (the holder reported that it no longer has the hold).",
 		[]string{"by"}, nil)
 )
 

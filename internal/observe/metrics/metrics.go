@@ -70,7 +70,7 @@ func New(n Node) *Metrics {
 			Help: "Times this node stopped deciding checks because it stalled or lost contact with the other nodes for more than a second.",
 		}),
 		unidentified: counterBy("reason", httpfront.UnidentifiedReasons(), "ringlimit_unidentified_total",
-			"Requests to /v1/authorize or the Go middleware whose client could not be identified. With reason=missing (no key) or reason=unusable (a repeated or invalid header), the request is rejected. With reason=shared_address, the request counts against a proxy's IP address. Either the proxy is not in identity.trusted_proxies, or it did not send the client's address."),
+			"Requests for which /v1/authorize or the Go middleware could not identify the client. With reason=missing (no key) or reason=unusable (a repeated or invalid header), the request is rejected. With reason=shared_address, the request counts against a proxy's IP address. Either the proxy is not in identity.trusted_proxies, or it did not send the client's address."),
 	}
 }
 
