@@ -1,7 +1,9 @@
 package owner
 
 import (
+	"math"
 	"slices"
+	"sort"
 
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/borrow"
@@ -268,14 +270,20 @@ func (t *Table) trimCopy(p *partition, s *slot, now int64, rule *limit.Rule, sta
 		return state
 	}
 	fits := max(0, share.Capacity()-p.loans[s.id].held())
-	excess := func() int64 { return share.Used(rule, state, now) - fits }
-	if excess() <= 0 {
+	excess := share.Used(rule, state, now) - fits
+	if excess <= 0 {
 		return state
 	}
-	state, _ = rule.Refund(state, now, excess())
-	// A sliding window counter may have the loans in its previous window, where a unit weighs less than 1.
-	for units := excess(); excess() > 0 && units <= limit.MaxCost; units *= 2 {
-		rule.Apply(&limit.Charge{Mode: limit.Refund, Cost: units, Age: rule.Cycle()}, &state, new(limit.Verdict), now)
+	state, _ = rule.Refund(state, now, excess)
+	if rule.Algorithm != limit.SlidingWindowCounter {
+		return state
 	}
-	return state
+	// The loans may be in the previous window, where a unit weighs less than 1. Find the least refund that is enough.
+	refundPrevious := func(units int) limit.State {
+		trimmed := state
+		rule.Apply(&limit.Charge{Mode: limit.Refund, Cost: int64(units), Age: rule.Window}, &trimmed, new(limit.Verdict), now)
+		return trimmed
+	}
+	enough := func(units int) bool { return share.Used(rule, refundPrevious(units), now) <= fits }
+	return refundPrevious(sort.Search(int(min(rule.Limit, math.MaxInt)), enough))
 }

@@ -380,3 +380,28 @@ func TestAStoredCopyOfALoanRefundsNothing(t *testing.T) {
 		}
 	})
 }
+
+// A lender takes no more out of a stored copy than it must, so its whole share is then used or lent.
+func TestAStoredCopyIsTrimmedNoMoreThanNeeded(t *testing.T) {
+	forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *limit.Rule) {
+		w.Now -= int64(4 * time.Second) // before a window ends
+		a, b := w.regions[0], w.regions[1]
+		w.reserve(t, a, limit.Exact, 3500)
+		w.idle(2 * time.Second)
+		restarted := &site{table: b.newTable()}
+		stored := w.export(b)
+		stored[0].Held = 0
+		_ = restarted.table.Import(0, w.Now, stored)
+		w.idle(4 * time.Second)
+		copies := w.export(restarted)
+		if len(copies) == 0 { // the copy has ended with its fixed window
+			return
+		}
+		_ = b.table.Import(0, w.Now, copies)
+		merged := w.export(b)[0]
+		rule := merged.Rule
+		if used := rule.Used(rule, rule.Receive(merged.State, w.Now), w.Now); used != rule.Capacity() {
+			t.Errorf("%d units are used or lent, want the share of %d", used, rule.Capacity())
+		}
+	})
+}
