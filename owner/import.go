@@ -130,10 +130,7 @@ func (t *Table) receive(p *partition, now int64, e *Entry) error {
 	var held, until int64
 	if at, found := p.find(e.ID); found {
 		held, until = t.chargeInherited(p, at.slot(), now)
-		if e.Held == 0 && len(p.loans[e.ID]) > 0 {
-			theirs.state = t.trimCopy(p, at.slot(), now, e.Rule, theirs.state)
-		}
-		t.mergeCopy(p, now, at.slot(), &theirs, e.Origin)
+		t.mergeCopy(p, now, at.slot(), &theirs, e)
 	} else if t.makeRoom(p, e.ID, e.Name, state.Log, beyondBound) {
 		t.insertCopy(p, e, &theirs)
 	} else {

@@ -59,16 +59,17 @@ func (v *version) catchUp(other *version, now int64) {
 	}
 }
 
-// mergeCopy merges a copy into the counter in s. Each of the two first catches up with the refunds of the other.
-func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, from Origin) {
-	if from == Streamed && p.phase == Replica {
+// mergeCopy merges the copy that came in e into the counter in s. Each of the two first catches up with the refunds
+// of the other.
+func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, e *Entry) {
+	if e.Origin == Streamed && p.phase == Replica {
 		s.setFirsthand(false)
 	}
 	if mark := p.mark(s.id, now); mark != theirs.mark {
 		rule := t.rules.at(s.rule.number())
 		ours := version{rule, p.state(s, rule), mark, s.rule&firsthand != 0 || p.phase == Holding}
 		voidUntil := t.MarksVoidUntil(now)
-		if theirs.mark.Last > voidUntil || from == Streamed {
+		if theirs.mark.Last > voidUntil || e.Origin == Streamed {
 			ours.catchUp(theirs, now)
 		}
 		if ours.mark.Last > voidUntil {
@@ -76,6 +77,10 @@ func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, fro
 		}
 		t.keep(p, s, logOf(s, rule), rule, &ours.state)
 		t.setMark(p, s.id, mark.Merge(theirs.mark, now))
+	}
+	// A trimmed copy could pass for an earlier state of this counter, so it is trimmed only after it has caught up.
+	if e.Held == 0 && len(p.loans[s.id]) > 0 {
+		theirs.state = t.trimCopy(p, s, now, theirs.rule, theirs.state)
 	}
 	t.mergeState(p, now, s, theirs.rule, theirs.state)
 	if theirs.firsthand {
