@@ -130,13 +130,15 @@ func NewField(name EntityName, body []byte) string {
 }
 
 // olderRules returns an entity's rules as version 0.2.0 is to read them, with nil for a rule that
-// it must not have. The new fields are left out. But a rule with always: true or by: [everyone] must
-// not replace a rule that it would leave alone here.
+// it must not have. The new fields are left out. But a rule with always: true or by: [everyone] should
+// not replace a rule that it would leave alone here. Where it still can, olderFormTraps warns.
 func olderRules(name EntityName, rules []jsonObject) []jsonObject {
 	older := make([]jsonObject, len(rules))
 	for i, rule := range rules {
 		plain := rule.without(newRuleFields)
 		switch {
+		case rule.get("by") == byEveryoneJSON && rule.get("unlimited") != "" && name != (EntityName{TierEntity, DefaultTier}):
+			older[i] = nil // it would lift the limits by route of the tiers that come later
 		case rule.get("by") == byEveryoneJSON:
 			older[i] = countedByPattern(plain, byRouteJSON, rules)
 		case rule.get("always") != "":

@@ -30,13 +30,14 @@ func (s *Set) WarningsAbout(name EntityName) []string {
 		if e.tierName() == "" { // its overrides may be for any tier
 			describe = s.hiddenRules
 		}
-		return append(groupWarnings(only, describe), banWarnings(name, e)...)
+		return slices.Concat(groupWarnings(only, describe), banWarnings(name, e), groupWarnings(only, s.olderClientTraps()))
 	case name.Kind != TierEntity:
 		return nil
 	case name.Name == DefaultTier: // its rules concern all tiers and clients
 		return s.trapWarnings()
 	}
-	warnings := append(s.tierTraps(name, e), s.counterTraps(name.Name)...)
+	warnings := slices.Concat(s.tierTraps(name, e), s.counterTraps(name.Name), s.olderTierTraps(name, e))
+	warnings = append(warnings, groupWarnings(s.clients.All(), s.olderClientTraps())...)
 	return append(warnings, groupWarnings(s.clients.All(), func(client entity) []string {
 		switch client.tierName() {
 		case name.Name:
@@ -52,7 +53,9 @@ func (s *Set) WarningsAbout(name EntityName) []string {
 func (s *Set) trapWarnings() (warnings []string) {
 	for name, e := range s.entities(TierEntity) {
 		warnings = append(warnings, s.tierTraps(name, e)...)
+		warnings = append(warnings, s.olderTierTraps(name, e)...)
 	}
+	warnings = append(warnings, groupWarnings(s.clients.All(), s.olderClientTraps())...)
 	warnings = append(warnings, s.counterTraps("")...)
 	return append(warnings, groupWarnings(s.clients.All(), s.clientTraps)...)
 }
