@@ -39,6 +39,19 @@ func (s *Set) GlobalRuleOf(counter []byte, idsByHash map[string]string) *limit.R
 // GlobalRuleWithID returns the rule with scope: global that has this ID and may charge this counter, or nil.
 // idsByHash is as for [Set.GlobalRuleOf].
 func (s *Set) GlobalRuleWithID(counter []byte, id limit.RuleID, idsByHash map[string]string) *limit.Rule {
+	if rule := s.globalRuleNamedIn(counter, id, idsByHash); rule != nil {
+		return rule
+	}
+	for renamed := range s.former.newNames(counter) {
+		if rule := s.globalRuleNamedIn(renamed, id, idsByHash); rule != nil {
+			return rule
+		}
+	}
+	return nil
+}
+
+// globalRuleNamedIn is GlobalRuleWithID for a counter that is named after an existing rule or `counter`.
+func (s *Set) globalRuleNamedIn(counter []byte, id limit.RuleID, idsByHash map[string]string) *limit.Rule {
 	name, err := DescribeCounter(counter)
 	if err != nil || name.ByAddress {
 		return nil

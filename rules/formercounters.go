@@ -2,6 +2,8 @@ package rules
 
 import (
 	"bytes"
+	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -36,6 +38,45 @@ func (f *formerCounters) of(name EntityName) []FormerCounter {
 		return f.clients.Get(name.Name)
 	}
 	return f.tiers[name.Name]
+}
+
+// newNames yields the names that have replaced a counter's name. It visits every client that has
+// FormerCounters, because a name does not always lead to the client's entry.
+func (f *formerCounters) newNames(counter []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		client := cmp.Or(clientOfCounter(counter), "any") // the clients' own rules are found by name and ID alone
+		former := counter
+		if of, rest, _ := cutEntity(counter); of.Kind == ClientEntity {
+			client = of.Name
+			former = append([]byte(ownPrefix), rest...)
+		}
+		visit := func(list []FormerCounter) bool {
+			for _, c := range list {
+				values, found := bytes.CutPrefix(former, c.From)
+				if found && !yield(slices.Concat(prefixFor(client, c.To), values)) {
+					return false
+				}
+			}
+			return true
+		}
+		if !visit(f.ofTiers) {
+			return
+		}
+		for _, list := range f.clients.All() {
+			if !visit(list) {
+				return
+			}
+		}
+	}
+}
+
+// prefixFor returns the From or To of a FormerCounter as the names of a client's counters have it.
+func prefixFor(client string, prefix []byte) []byte {
+	parts, own := bytes.CutPrefix(prefix, []byte(ownPrefix))
+	if !own {
+		return prefix
+	}
+	return append(appendPart([]byte{0}, client), parts...)
 }
 
 // WithFormerCounters returns a copy of the Set in which some tiers and clients have other

@@ -99,6 +99,35 @@ func TestGlobalRuleOfASharedCounter(t *testing.T) {
 	}
 }
 
+// Other regions lend, and reset, only counters whose rule they find.
+func TestGlobalRuleOfAFormerCounter(t *testing.T) {
+	const global = `,"scope":"global"`
+	counters := []string{"", `,"counter":"c"`, `,"counter":"d"`}
+	for _, name := range []EntityName{tierName(DefaultTier), clientName("a")} {
+		for _, by := range []string{"", `,"by":["attribute org"]`} {
+			for i, from := range counters {
+				for _, to := range slices.Delete(slices.Clone(counters), i, i+1) {
+					s := changed(t, new(Set), map[EntityName][]byte{
+						name: monthlyBody(10, global+by+from), tierName("other"): monthlyBody(70, global+by),
+					})
+					s = changedInUse(t, s, name, monthlyBody(10, global+by+to))
+					other := slices.Collect(s.RulesOf(tierName("other")))[0]
+					winners := matchAll(t, s, limit.Request{Key: "a", Attributes: map[string]string{"org": "o"}})
+					if len(winners) != 2 {
+						t.Fatalf("%s from %q to %q: %d counters", name, from, to, len(winners))
+					}
+					for _, w := range winners {
+						found := s.GlobalRuleWithID(w.Counter, w.Rule.ID(), nil)
+						if found == nil || found.ID() != w.Rule.ID() || s.GlobalRuleWithID(w.Counter, other.ID(), nil) != nil {
+							t.Errorf("%s from %q to %q: %q has no rule, or the wrong rule", name, from, to, w.Counter)
+						}
+					}
+				}
+			}
+		}
+	}
+}
+
 func TestRulesThatCannotShareACounter(t *testing.T) {
 	const first = `{"name":"a","counter":"c","algorithm":"fixed_window","limit":5,"window":"1h"}`
 	for fields, want := range map[string]string{
