@@ -141,6 +141,9 @@ func (s *Set) ListEntry(name EntityName) (e ListEntry, ok bool) {
 	return found.listed.ListEntry, true
 }
 
+// HasBlocks reports whether the list blocked has entries.
+func (s *Set) HasBlocks() bool { return s.count(BlockedEntity) > 0 }
+
 // ListJSON returns the body of GET /v1/blocked or GET /v1/exempt, such as {"blocked":[…]}.
 func (s *Set) ListJSON(kind EntityKind) []byte {
 	return encode(map[EntityKind][]json.RawMessage{kind: s.listBodies(kind)})

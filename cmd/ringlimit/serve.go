@@ -115,7 +115,11 @@ func (c *command) runServer(ctx context.Context, s *settings.Settings, traces tr
 // announce prints the addresses of a server whose node has started.
 func (c *command) announce(srv *server.Server) {
 	if node := srv.Node(); node.Serving() == nil && node.Rules().Empty() {
-		srv.Log().Warn("there are no rules: every request is allowed")
+		message := "there are no rules: every request is allowed"
+		if node.Rules().HasBlocks() {
+			message += " unless it is blocked"
+		}
+		srv.Log().Warn(message)
 	}
 	at := srv.Addresses()
 	if err := c.out.print(at, func(w io.Writer) { printAddresses(w, at) }); err != nil {

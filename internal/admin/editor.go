@@ -119,7 +119,11 @@ func (e *Editor) Apply(set *rules.Set, by string, everything bool) error {
 	}
 	rules.LogChanges(e.audit, by, n.Rules().ForLog(changes))
 	if len(changes) > 0 && n.Rules().Empty() {
-		e.log.Warn("no rules are left: every request is allowed", "by", by)
+		message := "no rules are left: every request is allowed"
+		if n.Rules().HasBlocks() {
+			message += " unless it is blocked"
+		}
+		e.log.Warn(message, "by", by)
 	}
 	if err == nil && set != nil && len(changes) == 0 {
 		e.log.Info("the rule file contains no changes", "by", by)

@@ -36,7 +36,7 @@ func (n *Node) Status(ctx context.Context) status.Cluster {
 	sample, _ := sampleOf(n.Rules())
 	survey := watch.Survey{
 		Cluster: n.cfg.Cluster, Node: n.Name(), Time: time.Now(), Expect: n.cfg.Expect,
-		Rules: sample, Answers: answers,
+		Rules: sample, HasBlocks: n.Rules().HasBlocks(), Answers: answers,
 	}
 	cluster := survey.Status()
 	n.nameClients(cluster.Rules)

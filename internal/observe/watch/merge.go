@@ -20,6 +20,7 @@ type Survey struct {
 	Time          time.Time
 	Expect        int           // how many nodes should own counters; 0: unknown
 	Rules         []*limit.Rule // in force; the first, if there are very many
+	HasBlocks     bool          // the list blocked has entries
 	Answers       []Answer      // one for each member
 }
 

@@ -31,7 +31,11 @@ func (s *Survey) problems(c *status.Cluster) []status.Problem {
 	f.ofRegion()
 	f.ofTraffic()
 	if len(s.Rules) == 0 {
-		f.add(status.Warning, "There are no limits: every request is allowed", "Give the nodes a rule file.")
+		text := "There are no limits: every request is allowed"
+		if s.HasBlocks {
+			text += " unless it is blocked"
+		}
+		f.add(status.Warning, text, "Give the nodes a rule file.")
 	}
 	f.ofRules()
 	order := []status.Severity{status.Critical, status.Warning, status.Notice}

@@ -35,6 +35,10 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 		{"", func(_ *Survey, r *Report) { r.Departures = lost("n1", time.Minute) }}, // it is back
 		{"warning: Only 3 of 5 nodes are serving", func(s *Survey, _ *Report) { s.Expect = 5 }},
 		{"warning: There are no limits: every request is allowed", func(s *Survey, _ *Report) { s.Rules = nil }},
+		{"warning: There are no limits: every request is allowed unless it is blocked", func(s *Survey, _ *Report) {
+			s.Rules = nil
+			s.HasBlocks = true
+		}},
 		{"critical: No checks are being decided on n0", func(_ *Survey, r *Report) { r.Health.Fenced = true }},
 		{"warning: Counter memory is over 80% full on n0", func(_ *Survey, r *Report) { r.Health.Bytes, r.Health.MaxBytes = 81, 100 }},
 		{"warning: Counters cannot be written to disk on n0", func(_ *Survey, r *Report) { r.Health.DiskFailing = true }},
