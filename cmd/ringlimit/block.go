@@ -85,6 +85,10 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 	if err := node.Decode(a.Body, &stored); err != nil {
 		return err
 	}
+	if onlyDomains, _ := node.HasOnlyDomains(cmd.Context()); onlyDomains { // the write has succeeded anyway
+		fmt.Fprintln(c.stderr, "warning: the cluster has only Envoy domains, and blocks do not apply to their descriptors; "+
+			"give the domain a descriptor with that value and requests_per_unit: 0 instead")
+	}
 	created := a.Status == http.StatusCreated
 	return c.out.print(state{Entity: blockName(stored).String(), ETag: a.ETag, Created: &created, Body: a.Body}, func(w io.Writer) {
 		fmt.Fprintf(w, "blocked %s until %s\n", subjectOf(stored), endOf(stored, "it is unblocked"))
@@ -127,18 +131,44 @@ block that a rule's block_for has started, use "ringlimit reset".`,
 			if err != nil {
 				return err
 			}
-			_, err = node.Send(cmd.Context(), apiclient.Request{Method: http.MethodDelete, Path: apiclient.EntityPath(blockName(entry))})
-			if apiclient.IsNotFound(err) {
-				return fmt.Errorf("%s has no block of its own; ringlimit blocks lists all blocks", subjectOf(entry))
-			}
-			if err != nil {
-				return err
-			}
-			return c.out.print(deletion{blockName(entry).String(), true}, func(w io.Writer) { fmt.Fprintln(w, "unblocked", subjectOf(entry)) })
+			return c.deleteBlock(cmd, node, entry)
 		},
 	}
 	admin.bind(cmd.Flags(), c.env)
 	return cmd
+}
+
+// unblocking is the result of `unblock` with --output json.
+type unblocking struct {
+	deletion
+	StillBlockedBy []string `json:"still_blocked_by,omitempty"` // networks
+}
+
+func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry) error {
+	_, err := node.Send(cmd.Context(), apiclient.Request{Method: http.MethodDelete, Path: apiclient.EntityPath(blockName(entry))})
+	if apiclient.IsNotFound(err) {
+		return fmt.Errorf("%s has no block of its own; ringlimit blocks lists all blocks", subjectOf(entry))
+	}
+	if err != nil {
+		return err
+	}
+	result := unblocking{deletion: deletion{blockName(entry).String(), true}}
+	if entry.IP != "" {
+		remaining, err := node.BlocksAround(cmd.Context(), entry.IP, time.Now())
+		if err != nil {
+			fmt.Fprintln(c.stderr, "warning: cannot tell whether a wider network is blocked too:", err)
+		}
+		for _, e := range remaining {
+			result.StillBlockedBy = append(result.StillBlockedBy, e.IP)
+		}
+	}
+	return c.out.print(result, func(w io.Writer) {
+		if len(result.StillBlockedBy) == 0 {
+			fmt.Fprintln(w, "unblocked", subjectOf(entry))
+			return
+		}
+		fmt.Fprintf(w, "deleted the block of %s, but it is still blocked by %s\n", entry.IP, strings.Join(result.StillBlockedBy, " and "))
+	})
 }
 
 func (c *command) blocks() *cobra.Command {

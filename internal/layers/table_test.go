@@ -170,7 +170,7 @@ var layers = map[string]layer{
 		"the real rules and counters, without what needs a network or a clock"},
 	"internal/admin": {[]string{root, "front", "front/adminfront", "front/httpfront", "limit", "membership", "rules", "status"},
 		"the command and programs that embed a node have one admin API"},
-	"internal/admin/apiclient": {[]string{"front", "front/adminfront", "internal/admin", "internal/files/textfile", "limit", "rules"},
+	"internal/admin/apiclient": {[]string{"front", "front/adminfront", "internal/admin", "internal/base/address", "internal/files/textfile", "limit", "rules"},
 		"sends requests; it knows no flags and prints nothing"},
 	"admin": {[]string{root, "front", "front/adminfront", "front/httpfront", "internal/base/address", "internal/admin"},
 		"apart from the root, so that only programs that want them get the dashboard and net/http/pprof"},

@@ -5,8 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"net/netip"
+	"slices"
 	"strings"
+	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -30,6 +34,45 @@ func (c *Client) List(ctx context.Context, kind rules.EntityKind) ([]rules.ListE
 	var lists map[rules.EntityKind][]rules.ListEntry
 	err = c.Decode(body, &lists)
 	return lists[kind], err
+}
+
+// BlocksAround returns the blocks that deny all requests from an address or network at the given time.
+func (c *Client) BlocksAround(ctx context.Context, ip string, now time.Time) ([]rules.ListEntry, error) {
+	entries, err := c.List(ctx, rules.BlockedEntity)
+	if err != nil {
+		return nil, err
+	}
+	inner := c.networkOf(ip)
+	return slices.DeleteFunc(entries, func(e rules.ListEntry) bool {
+		outer := c.networkOf(e.IP)
+		covers := outer.Bits() <= inner.Bits() && outer.Contains(inner.Addr())
+		return !covers || e.Client != "" || e.Route != "" || e.Expired(now)
+	}), nil
+}
+
+// networkOf returns the network that an entry with this ip matches. A node widens a smaller IPv6 network
+// to its IPv6 prefix.
+func (c *Client) networkOf(ip string) netip.Prefix {
+	network, _ := address.ParsePrefix(ip)
+	if network.Addr().Is6() && c.ipv6Prefix > 0 {
+		return netip.PrefixFrom(network.Addr(), min(network.Bits(), c.ipv6Prefix))
+	}
+	return network
+}
+
+// HasOnlyDomains reports whether the node has Envoy domains and no tiers.
+func (c *Client) HasOnlyDomains(ctx context.Context) (bool, error) {
+	_, err := c.Get(ctx, EntityPath(rules.EntityName{Kind: rules.TierEntity, Name: rules.DefaultTier}))
+	if !IsNotFound(err) { // most clusters have this tier, which saves fetching all rules
+		return false, err
+	}
+	body, err := c.Get(ctx, "/v1/limits")
+	if err != nil {
+		return false, err
+	}
+	var all struct{ Tiers, Domains map[string]struct{} }
+	err = c.Decode(body, &all)
+	return err == nil && len(all.Tiers) == 0 && len(all.Domains) > 0, err
 }
 
 // addListBodies adds the entries of a list to bodies. It keeps their text, so that a field of a later version
