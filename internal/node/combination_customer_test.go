@@ -25,6 +25,8 @@ var (
 	greedyDemand = demand{name: "greedy", cost: amount{callEstimate / 2, callEstimate}, callsPerTurn: 2, calls: 30}
 	// An idle customer uses more than its region's share of a lowered limit, and falls silent before the event.
 	idleDemand = demand{name: "idle", cost: amount{fullQuota / 9, fullQuota / 8}, callsPerTurn: 1, calls: 1}
+	// A late customer begins after the audit, if the others have left a feature unused.
+	lateDemand = demand{name: "late"}
 )
 
 // hasBothDemands reports whether a pair has a modest and a greedy customer. To save time, the simpler pairs have one.

@@ -227,7 +227,7 @@ func (p *featurePair) writeOverrides(clients *strings.Builder, quota int64) {
 	if !p.overrides {
 		return
 	}
-	for _, d := range []demand{modestDemand, greedyDemand} {
+	for _, d := range []demand{modestDemand, greedyDemand, idleDemand, lateDemand} {
 		fmt.Fprintf(clients, "  %s-%s: {tier: %[1]s, overrides: {%[3]s: {limit: %d}}}\n", p.tier, d.name, costRules[0], quota)
 	}
 }

@@ -132,7 +132,7 @@ func runCombinations(t *testing.T, event clusterEvent, random *rand.Rand) {
 	traffic.Wait()
 	for _, p := range pairs {
 		if len(p.unusedFeatures()) > 0 {
-			traffic.Go(newCustomer(f, p, demand{name: "late"}).catchUp)
+			traffic.Go(newCustomer(f, p, lateDemand).catchUp)
 		}
 	}
 	traffic.Wait()
