@@ -31,12 +31,13 @@ func (c *customer) reset() {
 	}
 	c.pair.note("a reset")
 	for _, e := range c.entries {
-		if e.running {
+		if e.running && c.pair.holdsCosts() { // a hold stays, but a call with only a slot has been charged
 			continue
 		}
 		e.counts.least = 0
 		e.counts.most = max(0, e.counts.most)
-		if !c.pair.global && !c.pair.leases { // otherwise the units may be reported after the reset
+		mayBorrow := c.pair.global && c.demand == greedyDemand // the others have not used half of their share
+		if !mayBorrow && !e.from(limit.SourceLease) {          // such units may be reported after the reset
 			e.counts.most = 0
 		}
 	}
