@@ -16,6 +16,9 @@ func (r *Regions) shareOf(now int64, counter []byte, counted *limit.Rule) (share
 	whole := p.set.GlobalRuleOf(counter, *r.idsByHash.Load())
 	if whole == nil && counted.Scope == limit.ScopeGlobal {
 		whole = p.set.GlobalRuleWithID(counter, counted.WholeID(), *r.idsByHash.Load())
+		if whole == nil { // the limit has changed
+			whole = p.set.SoleSharedRuleOf(counter, *r.idsByHash.Load())
+		}
 	}
 	if whole == nil {
 		return nil, 0

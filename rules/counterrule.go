@@ -77,6 +77,70 @@ func (s *Set) globalRuleNamedIn(counter []byte, id limit.RuleID, idsByHash map[s
 	return nil
 }
 
+// SoleSharedRuleOf returns the rule with scope: global that charges a counter of rules with `counter`, or the
+// counter that such a rule had before. It returns nil unless the limit is the same in whichever tier the client is.
+// idsByHash is as for [Set.GlobalRuleOf].
+func (s *Set) SoleSharedRuleOf(counter []byte, idsByHash map[string]string) *limit.Rule {
+	name := s.sharedNameOf(counter)
+	if name == "" {
+		return nil
+	}
+	var candidates []*limit.Rule
+	inTiers := 0
+	for _, tier := range s.tiers {
+		for shared, r := range tier.sharedRules {
+			inTiers++
+			if shared.name == name {
+				candidates = append(candidates, s.versionFor(counter, r, idsByHash))
+			}
+		}
+	}
+	if inTiers < s.index.sharedRules { // clients have such rules too
+		client := clientOfCounter(counter)
+		if client == "" {
+			return nil
+		}
+		if e := s.clientNamed(client, idsByHash); e.exists() {
+			for shared, r := range e.sharedRules {
+				if shared.name == name {
+					candidates = append(candidates, r)
+				}
+			}
+		}
+	}
+	differs := func(r *limit.Rule) bool { return r.Scope != limit.ScopeGlobal || r.ID() != candidates[0].ID() }
+	if len(candidates) == 0 || slices.ContainsFunc(candidates, differs) {
+		return nil
+	}
+	return candidates[0]
+}
+
+// sharedNameOf returns the `counter` under which rules charge a counter, or "".
+func (s *Set) sharedNameOf(counter []byte) string {
+	name, err := DescribeCounter(counter)
+	if err != nil || name.ByAddress {
+		return ""
+	}
+	_, rest, _ := cutEntity(counter)
+	for _, tier := range s.tiers {
+		for _, r := range tier.rules {
+			if r.shared != nil && strings.HasPrefix(string(counter), r.shared.prefix) {
+				return r.shared.name
+			}
+		}
+	}
+	e := s.get(name.Of)
+	if !e.exists() {
+		return ""
+	}
+	for _, r := range e.rules {
+		if strings.HasPrefix(string(rest), r.nameParts) {
+			return r.counterName()
+		}
+	}
+	return ""
+}
+
 // IDsByHash maps hashed names to the plain ids of the clients that have global rules of their own, overrides or
 // a billing day. If names are hashed, it visits every client.
 func (s *Set) IDsByHash() map[string]string {

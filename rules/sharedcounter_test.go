@@ -128,6 +128,36 @@ func TestGlobalRuleOfAFormerCounter(t *testing.T) {
 	}
 }
 
+func TestSoleSharedRuleOf(t *testing.T) {
+	const global, shared = `,"scope":"global"`, `,"scope":"global","counter":"c"`
+	s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): monthlyBody(10, global)})
+	s = changedInUse(t, s, tierName("free"), monthlyBody(5, shared))
+	expect := func(key string, want int64) {
+		t.Helper()
+		winners := matchAll(t, s, limit.Request{Key: key, Tier: "free"})
+		if len(winners) != 2 {
+			t.Fatalf("%s has %d counters, want the shared and the former counter", key, len(winners))
+		}
+		for _, w := range winners {
+			var got int64
+			if r := s.SoleSharedRuleOf(w.Counter, nil); r != nil {
+				got = r.Limit
+			}
+			if got != want {
+				t.Errorf("%q: found the limit %d, want %d", w.Counter, got, want)
+			}
+		}
+	}
+	expect("a", 5)
+	s = changedInUse(t, s, tierName("pro"), monthlyBody(5, shared))
+	expect("a", 5)
+	s = changedInUse(t, s, EntityName{ClientEntity, "big"}, monthlyBody(90, shared))
+	expect("a", 5)
+	expect("big", 0)
+	s = changedInUse(t, s, tierName("pro"), monthlyBody(50, shared))
+	expect("a", 0)
+}
+
 func TestRulesThatCannotShareACounter(t *testing.T) {
 	const first = `{"name":"a","counter":"c","algorithm":"fixed_window","limit":5,"window":"1h"}`
 	for fields, want := range map[string]string{

@@ -43,15 +43,20 @@ func (s *Set) termsOfCounter(counter []byte, idsByHash map[string]string) *terms
 	if name == "" {
 		return nil
 	}
-	entry := s.clientEntry(&limit.Request{Key: name}, nil)
-	if entry == "" {
-		entry = idsByHash[name]
-	}
-	e := s.clients.Get(entry)
+	e := s.clientNamed(name, idsByHash)
 	if !e.exists() {
 		return nil
 	}
 	return e.terms
+}
+
+// clientNamed returns the entry of a client as a counter names it.
+func (s *Set) clientNamed(name string, idsByHash map[string]string) entity {
+	entry := s.clientEntry(&limit.Request{Key: name}, nil)
+	if entry == "" {
+		entry = idsByHash[name]
+	}
+	return s.clients.Get(entry)
 }
 
 // clientOfCounter returns the value of `client` in a counter's name, or "".
