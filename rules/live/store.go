@@ -45,9 +45,16 @@ type Store struct {
 // stored is an entry and what is computed once.
 type stored struct {
 	Entry
-	stamp Stamp
-	hash  uint64
+	stamp      Stamp
+	hash       uint64
+	packedBody []byte // for most entries, the same bytes as Body
 }
+
+// packed is [Entry.packed] without the work.
+func (e stored) packed() Entry { return Entry{e.Name, e.Version, e.packedBody} }
+
+// size is [Entry.size] without the work.
+func (e stored) size() int { return len(e.Name.Name) + len(e.packedBody) }
 
 // NewStore makes an empty store for the node of this name.
 func NewStore(node string) *Store {
@@ -164,7 +171,7 @@ func (s *Store) install(changed []Entry, set *rules.Set) {
 		old := s.entries[e.Name] // its zero value takes nothing away
 		packed := e.packed()     // only once: it has the same stamp and size as e
 		stamp := packed.Stamp()
-		next := stored{e, stamp, stamp.hash()}
+		next := stored{e, stamp, stamp.hash(), packed.Body}
 		s.entries[e.Name] = next
 		if old.hash != 0 {
 			s.bytes -= old.size()
