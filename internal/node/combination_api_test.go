@@ -43,15 +43,64 @@ func (d *decision) from(source limit.Source) bool {
 	return false
 }
 
-// nodeAPI makes the calls that Go programs and the HTTP and gRPC servers make.
-type nodeAPI struct {
-	ctx  context.Context
-	pair *featurePair
-	key  string
+// enforced returns the number of limits that may deny a request.
+func (d *decision) enforced() int {
+	if _, found := d.limits[shadowRule]; found {
+		return len(d.limits) - 1
+	}
+	return len(d.limits)
 }
 
+// nodeAPI makes the calls that Go programs and the HTTP and gRPC servers make.
+type nodeAPI struct {
+	ctx      context.Context
+	pair     *featurePair
+	key      string
+	tier     string
+	requests *int // so far
+}
+
+func newNodeAPI(ctx context.Context, p *featurePair, customer string) nodeAPI {
+	return nodeAPI{ctx: ctx, pair: p, key: p.tier + "-" + customer, tier: p.tierOf(customer), requests: new(int)}
+}
+
+// request returns the next request. It varies what must not matter to the pair's counters.
 func (a nodeAPI) request(cost int64) limit.Request {
-	return limit.Request{Limit: a.pair.callerLimit(), Key: a.key, Tier: a.pair.tier, Cost: cost, Secret: a.pair.hashed, Attributes: map[string]string{"org": a.key}}
+	req := limit.Request{
+		Limit: a.pair.callerLimit(), Key: a.key, Tier: a.tier, Cost: cost, Secret: a.pair.hashed,
+		Attributes: map[string]string{"org": a.key},
+	}
+	*a.requests++
+	if a.pair.hasTwinTiers() && *a.requests%2 == 1 {
+		req.Tier += twinSuffix
+	}
+	if len(a.pair.by) > 0 && *a.requests%3 != 0 {
+		req.Key += "-colleague"
+	}
+	if a.pair.always {
+		req.Route = unlimitedRoute
+	}
+	return req
+}
+
+// decided returns the decision for a request that charges or holds units, and notes which features the request used.
+func (a nodeAPI) decided(req *limit.Request, v limit.Verdict) decision {
+	d := decisionOf(v)
+	first, found := d.limits[costRules[0]]
+	if !found || !d.allowed {
+		return d
+	}
+	note := func(evidence string, happened bool) {
+		if happened {
+			a.pair.note(evidence)
+		}
+	}
+	note("more than the tier's limit", first.Limit > tierQuota)
+	note("a month with a billing day", first.Rule.BillingDay == pairBillingDay)
+	note("a charge in the twin tier", first.Rule.Tier == a.tier+twinSuffix)
+	note("a charge on the unlimited route", req.Route == unlimitedRoute)
+	note("a charge of a colleague", req.Key != a.key)
+	return d
 }
 
 func decisionOf(v limit.Verdict) decision {
@@ -61,14 +110,17 @@ func decisionOf(v limit.Verdict) decision {
 		limits = []limit.Verdict{v}
 	}
 	for _, l := range limits {
-		d.limits[l.Rule.Name] = l
+		if !slices.Contains(unlimitedRules, l.Rule.Name) {
+			d.limits[l.Rule.Name] = l
+		}
 	}
 	return d
 }
 
 func (a nodeAPI) check(m *fleetMember, cost int64) (decision, error) {
-	v, err := m.Check(a.ctx, a.request(cost))
-	return decisionOf(v), err
+	req := a.request(cost)
+	v, err := m.Check(a.ctx, req)
+	return a.decided(&req, v), err
 }
 
 func (a nodeAPI) reserve(m *fleetMember, units int64, byID bool) (decision, error) {
@@ -79,7 +131,7 @@ func (a nodeAPI) reserve(m *fleetMember, units int64, byID bool) (decision, erro
 		req.Estimate = units
 	}
 	hold, v, err := m.Reserve(a.ctx, req)
-	d := decisionOf(v)
+	d := a.decided(&req, v)
 	if byID && hold != nil {
 		d.id = m.Keep(hold, 10*time.Minute)
 	} else {

@@ -13,29 +13,17 @@ import (
 var callerFeature = feature{"caller_limits", func(p *featurePair) { p.caller = true }, saw("a caller's limit")}
 
 var callerPartners = []string{
-	"token_bucket", leakyQueue, "fixed_window", "sliding_window_log", "sliding_window_counter",
-	"refunds", "go_holds", "id_holds", "leases", "hashed_names", "forwarder",
+	"token_bucket", leakyQueue, "fixed_window", firstRequest, "sliding_window_log", "sliding_window_counter",
+	"refunds", "resets", "go_holds", "id_holds", "leases", "lists", "hashed_names", "forwarder",
 }
 
 func callerPairs(random *rand.Rand) []*featurePair {
-	anyAlgorithm := []string{"token_bucket", "fixed_window", "sliding_window_log", "sliding_window_counter"}
 	var pairs []*featurePair
 	for _, partner := range features {
 		if !slices.Contains(callerPartners, partner.name) {
 			continue
 		}
-		p := &featurePair{
-			name:       partner.name + "+" + callerFeature.name,
-			tier:       "caller_" + partner.name,
-			features:   [2]feature{partner, callerFeature},
-			random:     rand.New(rand.NewPCG(random.Uint64(), 0)),
-			durability: []string{"auto", "sync", "disk"}[random.IntN(3)],
-		}
-		partner.enable(p)
-		callerFeature.enable(p)
-		if len(p.algorithms) == 0 {
-			p.algorithms = []string{anyAlgorithm[random.IntN(len(anyAlgorithm))]}
-		}
+		p := newPair(random, "caller_"+partner.name, partner, callerFeature)
 		p.callerQuota.Store(fullQuota)
 		pairs = append(pairs, p)
 	}
@@ -49,6 +37,10 @@ func (p *featurePair) callerLimit() *limit.CallerLimit {
 	}
 	l := &limit.CallerLimit{Name: costRules[0], Limit: p.callerQuota.Load(), Window: pairWindow, OnFailure: limit.FailDeny}
 	l.Algorithm, _ = limit.ParseAlgorithm(strings.Replace(p.algorithms[0], leakyQueue, "leaky_bucket", 1))
+	if p.algorithms[0] == firstRequest {
+		l.Algorithm = limit.FixedWindow
+		l.Starts = limit.StartsFirstRequest
+	}
 	l.Durability, _ = limit.ParseDurability(p.durability)
 	if p.hasQueue() {
 		l.Burst = l.Limit - 1

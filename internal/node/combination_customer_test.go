@@ -32,7 +32,7 @@ var (
 // hasBothDemands reports whether a pair has a modest and a greedy customer. To save time, the simpler pairs have one.
 func (p *featurePair) hasBothDemands() bool { return p.reserves() || p.global }
 
-func (p *featurePair) demands() []demand {
+func (p *featurePair) chooseDemands() []demand {
 	both := []demand{modestDemand, greedyDemand}
 	if p.global {
 		return append(both, idleDemand)
@@ -48,6 +48,7 @@ type customer struct {
 	ledger
 	demand demand
 	api    customerAPI
+	logins nodeAPI // see attempt
 	random *rand.Rand
 	hosts  []int // that it asks
 
@@ -64,6 +65,7 @@ func newCustomer(f *fleet, p *featurePair, d demand) *customer {
 		hosts:  nearOwners,
 	}
 	c.api = c.apiFor(d.name)
+	c.logins = newNodeAPI(f.t.Context(), p, "blocked-"+d.name)
 	switch {
 	case p.forwarder:
 		c.hosts = []int{forwarderHost}
@@ -77,7 +79,7 @@ func (c *customer) apiFor(key string) customerAPI {
 	if c.pair.envoy {
 		return envoyAPI{c.fleet.t.Context(), c.pair, key}
 	}
-	return nodeAPI{c.fleet.t.Context(), c.pair, c.pair.tier + "-" + key}
+	return newNodeAPI(c.fleet.t.Context(), c.pair, key)
 }
 
 // errorf reports the customer's first failure. Later failures usually follow from it.
@@ -197,7 +199,7 @@ func (c *customer) ask(m *fleetMember, units, cost int64, reserves bool) *ledger
 	default:
 		c.judgeDenial(e, fits)
 		time.Sleep(time.Microsecond) // until the other limits have their units back
-		if len(e.limits) > 1 && !holdsCost && (c.refundMayBeUndone() || c.failing()) {
+		if e.enforced() > 1 && !holdsCost && (c.refundMayBeUndone() || c.failing()) {
 			e.counts.most = units // another limit was charged and refunded, and the refund may be lost or undone
 			e.late = e.late || c.failing()
 		}
@@ -279,7 +281,7 @@ func (c *customer) judgeAdmission(e *ledgerEntry, units int64, holdsCost bool, q
 func (c *customer) served(i int) int64 {
 	sum := -c.mayForget(i)
 	for _, e := range c.entries {
-		if !e.running && (c.pair.algorithms[i] != "fixed_window" || !c.fromLastWindow(e) && !e.early || e.counts.least < 0) {
+		if !e.running && (!c.pair.windowEnds(i) || !c.fromLastWindow(e) && !e.early || e.counts.least < 0) {
 			sum += e.counts.least
 		}
 	}
@@ -303,7 +305,7 @@ func (c *customer) enterAdmission(e *ledgerEntry, cost int64, holdsCost bool) {
 	if _, found := e.limits["second"]; found {
 		c.pair.note("a charge of two limits")
 	}
-	if trial, found := e.limits["trial"]; found && !trial.Allowed {
+	if trial, found := e.limits[shadowRule]; found && !trial.Allowed {
 		c.pair.note("a denial by the shadow limit")
 	}
 	if rule := e.limits["first"].Rule; rule != nil && rule.Tier == limit.CallerTier {

@@ -25,6 +25,8 @@ type clusterEvent struct {
 	// stopsAll means that no node is left to keep a hold or to answer.
 	stopsAll bool
 
+	changesRules bool
+
 	dataDirs   bool
 	durability string // of all rules; by default the seed chooses it for each pair
 	memory     int64
@@ -39,8 +41,8 @@ var clusterEvents = []clusterEvent{
 	{name: "partition", happen: (*fleet).partition, moves: 2, fails: true, splits: true, undoesRefunds: true},
 	{name: "full_stop", happen: (*fleet).fullStop, moves: 3, stopsAll: true, dataDirs: true},
 	{name: "kill_all", happen: (*fleet).killAll, moves: 2, fails: true, stopsAll: true, dataDirs: true, durability: "disk"},
-	{name: "raise_limit", happen: func(f *fleet) { f.changeQuota(fullQuota * 3 / 2) }, moves: 1},
-	{name: "lower_limit", happen: func(f *fleet) { f.changeQuota(fullQuota / 5) }, moves: 1},
+	{name: "raise_limit", happen: func(f *fleet) { f.changeQuota(fullQuota * 3 / 2) }, moves: 1, changesRules: true},
+	{name: "lower_limit", happen: func(f *fleet) { f.changeQuota(fullQuota / 5) }, moves: 1, changesRules: true},
 	{name: "upgrade", happen: (*fleet).upgrade, moves: 6, dataDirs: true},
 	{name: "hoarder", happen: (*fleet).hoard, memory: 1 << 20},
 }

@@ -93,6 +93,9 @@ func startFleet(t *testing.T, event clusterEvent, pairs []*featurePair, random *
 	f.smallestQuota.Store(fullQuota)
 	f.largestQuota.Store(fullQuota)
 	f.windowEnd = time.Unix(0, (time.Now().UnixNano()/int64(pairWindow)+1)*int64(pairWindow))
+	if day := f.windowEnd.UTC().Day(); day != pairBillingDay {
+		t.Fatalf("the window ends on day %d of the month, but the billing day is %d", day, pairBillingDay)
+	}
 	f.start = f.windowEnd.Add(-beat/2 - time.Duration(5+random.IntN(8))*beat) // the window ends between two beats
 	time.Sleep(time.Until(f.start))
 

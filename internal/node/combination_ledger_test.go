@@ -97,7 +97,7 @@ func (l *ledger) used(i int) amount {
 		case e.running && !l.surelyHolds(e):
 			counts.least = min(counts.least, e.cost)
 		}
-		if l.pair.algorithms[i] == "fixed_window" && (l.fromLastWindow(e) || e.early) {
+		if l.pair.windowEnds(i) && (l.fromLastWindow(e) || e.early) {
 			paidLate := l.pair.global && l.fleet.debtsPaidLate.Load()
 			if !e.late && !e.early && !e.running && !paidLate {
 				continue

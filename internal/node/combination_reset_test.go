@@ -8,7 +8,20 @@ import (
 )
 
 func (a nodeAPI) reset(m *fleetMember) (limit.ResetResult, error) {
-	return m.Reset(a.ctx, a.request(0), "")
+	if !a.pair.countsEveryone() {
+		return m.Reset(a.ctx, a.request(0), "")
+	}
+	var all limit.ResetResult
+	for _, rule := range costRules[:len(a.pair.algorithms)] { // a counter for everyone is reset only by name
+		result, err := m.Reset(a.ctx, a.request(0), rule)
+		if err != nil {
+			return result, err
+		}
+		all.Rules = append(all.Rules, result.Rules...)
+		all.UnreachedNodes = append(all.UnreachedNodes, result.UnreachedNodes...)
+		all.UnreachedRegions = append(all.UnreachedRegions, result.UnreachedRegions...)
+	}
+	return all, nil
 }
 
 func (a envoyAPI) reset(m *fleetMember) (limit.ResetResult, error) {

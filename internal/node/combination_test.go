@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -15,7 +16,9 @@ import (
 
 // The combination test runs every pair of features through every event, on real nodes in virtual time.
 //
-//	combination_features_test.go  the table of features, and the rules of a pair
+//	combination_features_test.go  the table of features
+//	combination_bundle_test.go    which features run together
+//	combination_rules_test.go     the rule file
 //	combination_events_test.go    the table of events, and what each may cost
 //	combination_fleet_test.go     the nodes
 //	combination_customer_test.go  the traffic of one key
@@ -29,12 +32,12 @@ import (
 //	go test ./internal/node -run 'TestCombinations/seed=7$/crash' -combinations.seeds=7 -combinations.pair=leases+regions -count=20
 var (
 	combinationSeeds = flag.Int("combinations.seeds", 0, "run the combination test with the seeds from 1 to this number")
-	combinationPair  = flag.String("combinations.pair", "", "run only the pairs whose names contain this text")
+	combinationPair  = flag.String("combinations.pair", "", "run only the pairs that have these features, such as leases+regions")
 )
 
 func TestCombinations(t *testing.T) {
 	if *combinationSeeds == 0 {
-		t.Skip("a seed takes over ten CPU seconds; run it with -combinations.seeds=1")
+		t.Skip("a seed takes over twenty CPU seconds; run it with -combinations.seeds=1")
 	}
 	for seed := 1; seed <= *combinationSeeds; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
@@ -55,7 +58,9 @@ func TestCombinations(t *testing.T) {
 // TestRefusedCombinations checks the pairs that TestCombinations leaves out.
 func TestRefusedCombinations(t *testing.T) {
 	refused := 0
-	for _, p := range featurePairs(rand.New(rand.NewPCG(1, 1))) {
+	random := rand.New(rand.NewPCG(1, 1))
+	for first, second := range everyTwo(features) {
+		p := newPair(random, "pair", first, second)
 		words, wantError := refusedPairs[p.name]
 		_, err := rules.Parse("rules.yaml", []byte(pairRules([]*featurePair{p}, fullQuota)))
 		if (err != nil) != wantError {
@@ -77,29 +82,45 @@ func TestRefusedCombinations(t *testing.T) {
 	}
 }
 
+// TestAllFeaturesMeet checks that bundles leave no pair out, whatever the seed.
+func TestAllFeaturesMeet(t *testing.T) {
+	for seed := range uint64(10) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		pairs := featurePairs(random)
+		for first, second := range everyTwo(features) {
+			met := slices.ContainsFunc(pairs, func(p *featurePair) bool { return p.uses(first.name, second.name) })
+			if met == isRefused(first, second) {
+				t.Errorf("seed %d: %s and %s meet: %t, want %t", seed, first.name, second.name, met, !met)
+			}
+		}
+		if got := len(callerPairs(random)); got != len(callerPartners) {
+			t.Errorf("seed %d: a caller's limit meets %d features, want %d", seed, got, len(callerPartners))
+		}
+	}
+}
+
 // runCombinations takes all pairs through one event. They share the nodes, but each has its own rules and keys.
 func runCombinations(t *testing.T, event clusterEvent, random *rand.Rand) {
 	var pairs []*featurePair
 	for _, p := range append(featurePairs(random), callerPairs(random)...) {
-		_, refused := refusedPairs[p.name]
-		if refused || !strings.Contains(p.name, *combinationPair) {
+		if *combinationPair != "" && !p.uses(strings.Split(*combinationPair, "+")...) {
 			continue
 		}
 		if event.durability != "" {
 			p.durability = event.durability
 		}
+		p.addsCounter = p.counter && event.changesRules
 		pairs = append(pairs, p)
 	}
-	want := len(features)*(len(features)-1)/2 - len(refusedPairs) + len(callerPartners)
-	if *combinationPair == "" && len(pairs) != want || len(pairs) == 0 {
-		t.Fatalf("%d of %d pairs run", len(pairs), want)
+	if len(pairs) == 0 {
+		t.Fatalf("no pair has the features %s", *combinationPair)
 	}
 
 	f := startFleet(t, event, pairs, random)
 	defer f.stop()
 	var customers []*customer
 	for _, p := range pairs {
-		for _, d := range p.demands() {
+		for _, d := range p.demands {
 			customers = append(customers, newCustomer(f, p, d))
 		}
 	}
