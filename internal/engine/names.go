@@ -54,7 +54,7 @@ func (e *Engine) levelBuckets(ctx context.Context, winners []rules.Winner, limit
 // requests may do the same concurrently, so it refunds what turns out to be too much. If the owner does not
 // answer, the next request tries again.
 func (e *Engine) levelBucket(ctx context.Context, w *rules.Winner, current, old *limit.Verdict) {
-	excess := current.Remaining - old.Remaining
+	excess := uncharged(current) - uncharged(old)
 	if excess <= 0 || old.Reason == limit.Blocked || !isFromOwner(current) || !isFromOwner(old) {
 		return
 	}
@@ -66,10 +66,13 @@ func (e *Engine) levelBucket(ctx context.Context, w *rules.Winner, current, old 
 		return v
 	}
 	v := charge(limit.Take, excess)
-	if v.Allowed && v.Remaining < old.Remaining {
-		charge(limit.Refund, min(excess, old.Remaining-v.Remaining))
+	if v.Allowed && uncharged(&v) < uncharged(old) {
+		charge(limit.Refund, min(excess, uncharged(old)-uncharged(&v)))
 	}
 }
+
+// uncharged returns what a bucket has left without its holds, whose units may yet come back.
+func uncharged(v *limit.Verdict) int64 { return v.Remaining + v.InUse }
 
 // isFromOwner reports whether v is current. A verdict from a lease may be a tick old.
 func isFromOwner(v *limit.Verdict) bool {

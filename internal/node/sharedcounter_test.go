@@ -58,3 +58,26 @@ func addCounter(t *testing.T, algorithm string) {
 		t.Errorf("a smaller plan gave a fresh quota: %+v", v)
 	}
 }
+
+// A bucket under a new name takes over the charges of the former bucket, but not its holds.
+func TestAddingACounterDoesNotChargeHolds(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		const rule = `[{"name":"quota","counter":%q,"algorithm":"token_bucket","limit":100,"window":"87600h"}]`
+		nodes := cluster(t, newMemory(), 1, parseRules(t, `{"tiers":{"default":`+fmt.Sprintf(rule, "")+`}}`))
+		defer stop(t, nodes...)
+		hold, v, err := nodes[0].Reserve(t.Context(), limit.Request{Key: "a", Estimate: 60})
+		if hold == nil {
+			t.Fatalf("no hold: %+v, %v", v, err)
+		}
+		_, err = nodes[0].PutLimits("default", []byte(`{"rules":`+fmt.Sprintf(rule, "plan")+`}`), live.Precondition{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		check(t, nodes[0], limit.Request{Key: "a"})
+		hold.Settle(5)
+		time.Sleep(time.Second)
+		if v := check(t, nodes[0], limit.Request{Key: "a"}); v.Remaining != 93 {
+			t.Errorf("%d are left after charges of 7, want 93", v.Remaining)
+		}
+	})
+}
