@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -208,7 +209,10 @@ func (a envoyAPI) settle(m *fleetMember, id string, cost int64) (bool, error) {
 }
 
 func (a envoyAPI) refund(m *fleetMember, cost int64) error {
-	_, err := a.ask(m, descriptor.Descriptor{Hits: uint64(cost), OwnHits: true, Negative: true}, "slots")
+	d, err := a.ask(m, descriptor.Descriptor{Hits: uint64(cost), OwnHits: true, Negative: true}, "slots")
+	if err == nil && (d.from(limit.NoSource) || d.from(limit.SourceFallback)) { // Envoy gets no error for a lost refund
+		return errors.New("no owner has answered")
+	}
 	return err
 }
 

@@ -39,8 +39,7 @@ func (c *customer) compareCounters() int64 {
 	if c.pair.global {
 		away = c.peek(c.otherRegion()) // first, because it must know of a debt without any request at home
 	}
-	home := c.peek(c.hosts)
-	c.compareUsage(home)
+	home := c.peekAndCompareUsage()
 	if slots := home.limits["slots"]; c.pair.concurrency && slots.Remaining != pairSlots {
 		c.errorf("%d of %d slots are free after all calls have ended", slots.Remaining, pairSlots)
 	}

@@ -6,17 +6,18 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// compareUsage checks that a report of usage agrees with a peek, which the audit compares with the ledger. Every
+// peekAndCompareUsage returns a peek for the audit, and checks that a report of usage agrees with it. Every
 // pair does this, so usage needs no row of its own. Envoy's descriptors have no usage.
-func (c *customer) compareUsage(peeked decision) {
+func (c *customer) peekAndCompareUsage() decision {
 	api, ok := c.api.(nodeAPI)
 	if !ok {
-		return
+		return c.peek(c.hosts)
 	}
 	usage, err := c.pick(c.hosts).Usage(api.ctx, api.request(0))
 	if err != nil {
 		c.errorf("usage: %v", err)
 	}
+	peeked := c.peek(c.hosts) // second, because a denied peek makes a region borrow
 	for name, v := range peeked.limits {
 		i := slices.IndexFunc(usage.Limits, func(l limit.LimitUsage) bool { return l.Rule == name })
 		if (i < 0) != v.Rule.Shadow {
@@ -31,4 +32,5 @@ func (c *customer) compareUsage(peeked decision) {
 			c.errorf("usage is %+v, but a peek has %d of %d left", l, v.Remaining, v.Limit)
 		}
 	}
+	return peeked
 }
