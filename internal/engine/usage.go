@@ -168,13 +168,23 @@ func (g *gauge) blockUntil(end time.Time) {
 // merge adds the gauge of the same rule under another name of the client.
 func (g *gauge) merge(other *gauge) {
 	first := *g
-	if other.Used > g.Used || other.Used == g.Used && other.ResetAt.After(g.ResetAt) {
+	if other.isFullerThan(g) {
 		g.LimitUsage = other.LimitUsage
 		g.retryAt = other.retryAt
 	}
 	g.blockUntil(first.BlockedUntil)
 	g.blockUntil(other.BlockedUntil)
 	g.unanswered = first.unanswered || other.unanswered
+}
+
+func (g *gauge) isFullerThan(other *gauge) bool {
+	switch {
+	case g.Used != other.Used:
+		return g.Used > other.Used
+	case g.Regional && g.Remaining != other.Remaining: // they have borrowed different amounts
+		return g.Remaining < other.Remaining
+	}
+	return g.ResetAt.After(other.ResetAt)
 }
 
 func reportedTime(t time.Time) time.Time { return t.Round(time.Millisecond).UTC() }
