@@ -105,7 +105,8 @@ func (e *Engine) readGauges(ctx context.Context, winners []rules.Winner) ([]gaug
 	return slices.DeleteFunc(gauges, func(g gauge) bool { return g.winner.Rule.Quiet && (g.unanswered || g.Remaining > 0) }), nil
 }
 
-// peekCall returns a call that only looks at the counter. No cache or lease answers a peek.
+// peekCall returns a call that only looks at the counter. No lease answers a peek, and the deny cache
+// answers only for a block.
 func (e *Engine) peekCall(w *rules.Winner) owner.Call {
 	call := owner.Call{Charge: limit.Charge{Counter: w.Counter, Rule: w.Rule, Mode: limit.Peek, Cost: 1}}
 	e.useRegionShare(&call)
@@ -150,9 +151,12 @@ func newGauge(w rules.Winner, v *limit.Verdict, now time.Time) gauge {
 	return g
 }
 
-// addBlock adds the verdict of the counter that records the rule's block.
+// addBlock adds the verdict of the counter that records the rule's block. A cached denial is as good as
+// the owner's answer, because it has the end of the block, and a reset clears it.
 func (g *gauge) addBlock(v *limit.Verdict, now time.Time) {
-	g.unanswered = g.unanswered || !isFromOwner(v)
+	if !isFromOwner(v) && v.Source != limit.SourceDenyCache {
+		g.unanswered = true
+	}
 	if v.RetryAfter > 0 {
 		g.blockUntil(reportedTime(now.Add(v.RetryAfter)))
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 const blockingTier = `
@@ -41,6 +42,32 @@ func TestBlockedClientCostsNoHop(t *testing.T) {
 					t.Errorf("%s at %s: %+v", req.Key, n.Name(), v)
 				}
 			}
+		}
+	})
+}
+
+func TestUsageWhileABlockIsCached(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		nodes := cluster(t, newMemory(), 3, parseRules(t, fmt.Sprintf(blockingTier, "1h")))
+		defer stop(t, nodes...)
+		expect := func(req limit.Request, state string, blockedFor time.Duration) {
+			t.Helper()
+			for _, n := range nodes {
+				usage, err := n.Usage(t.Context(), req)
+				if err != nil || max(0, time.Until(usage.Limits[0].BlockedUntil)).Round(time.Minute) != blockedFor {
+					t.Errorf("the usage of %s at %s: %+v, %v; want a block of %v", req.Key, n.Name(), usage, err, blockedFor)
+				}
+				found, err := n.Lookup(t.Context(), req)
+				if err != nil || found.Limits[0].State != state {
+					t.Errorf("the lookup of %s at %s: %+v, %v; want %s", req.Key, n.Name(), found, err, state)
+				}
+			}
+		}
+		for _, req := range blockKeys(t, nodes[0]) {
+			denyEverywhere(t, nodes, req)
+			expect(req, status.LimitBlocked, time.Hour)
+			mustReset(t, nodes[1], req, "")
+			expect(req, status.LimitOpen, 0)
 		}
 	})
 }
