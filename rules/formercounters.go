@@ -114,6 +114,7 @@ func (s *Set) FormerCountersAfter(name EntityName, next *Set, now time.Time) (li
 		return nil, false
 	}
 	earlier := slices.Clone(s.former.of(name))
+	ofTiers := slices.Clone(s.former.ofTiers)
 	var moved []FormerCounter
 	for i, r := range is.rules {
 		k := slices.IndexFunc(was.rules, func(old *rule) bool { return old.nameParts == r.nameParts })
@@ -122,14 +123,15 @@ func (s *Set) FormerCountersAfter(name EntityName, next *Set, now time.Time) (li
 		}
 		from, to := was.prefixOf(k), is.prefixOf(i)
 		before, after := &was.limits[k], &is.limits[i]
-		lastsLonger := len(earlier) > 0 && (lifetime(after) > lifetime(before) || after.MovesWindow(before))
+		lastsLonger := len(earlier)+len(ofTiers) > 0 && (lifetime(after) > lifetime(before) || after.MovesWindow(before))
 		if from == to && !lastsLonger {
 			continue
 		}
 		longest := max(s.longestLifetime(before), next.longestLifetime(after))
 		until := now.Add(longest + spreadTime).Truncate(time.Second).UTC()
-		if lastsLonger && prolong(earlier, from, until) {
-			changed = true
+		if lastsLonger {
+			prolong(ofTiers, from, until)
+			changed = prolong(earlier, from, until) || changed
 		}
 		if from != to {
 			moved = append(moved, FormerCounter{From: []byte(from), To: []byte(to), Until: until})
@@ -139,7 +141,7 @@ func (s *Set) FormerCountersAfter(name EntityName, next *Set, now time.Time) (li
 	if !changed {
 		return nil, false
 	}
-	return append(redirect(earlier, moved), moved...), true
+	return afterMoves(earlier, ofTiers, moved), true
 }
 
 // prolong keeps the former counters that lead to prefix at least until the given time. It reports whether
@@ -154,18 +156,49 @@ func prolong(list []FormerCounter, prefix string, until time.Time) (changed bool
 	return changed
 }
 
-// redirect returns earlier FormerCounters with the names that their rules have after they moved again.
-func redirect(earlier, moved []FormerCounter) (list []FormerCounter) {
+// afterMoves returns the FormerCounters of a tier or client whose rules have moved to new names. earlier is
+// its previous list, and ofTiers has the previous lists of all tiers.
+//
+// A client that changed tiers under a shared counter may have most of its usage in a former counter of its
+// earlier tier. So a rule that leaves a shared counter takes along the former counters of all tiers, and
+// leaves its own for the rules that stay.
+func afterMoves(earlier, ofTiers, moved []FormerCounter) (list []FormerCounter) {
 	for _, f := range earlier {
-		i := slices.IndexFunc(moved, func(m FormerCounter) bool { return bytes.Equal(m.From, f.To) })
-		if i >= 0 {
-			f.To = moved[i].To
-		}
-		if !bytes.Equal(f.From, f.To) {
+		left := slices.ContainsFunc(moved, func(m FormerCounter) bool { return bytes.Equal(m.From, f.To) })
+		if !left || isSharedPrefix(f.To) {
 			list = append(list, f)
 		}
 	}
+	known := slices.Concat(earlier, ofTiers)
+	for _, m := range moved {
+		for _, f := range known {
+			if bytes.Equal(f.To, m.From) && !bytes.Equal(f.From, m.To) {
+				f.To = m.To
+				list = addOrProlong(list, f)
+			}
+		}
+		list = addOrProlong(list, m)
+	}
 	return list
+}
+
+// addOrProlong adds f to the list. If the list has the same names already, it keeps the later end.
+func addOrProlong(list []FormerCounter, f FormerCounter) []FormerCounter {
+	i := slices.IndexFunc(list, func(other FormerCounter) bool {
+		return bytes.Equal(other.From, f.From) && bytes.Equal(other.To, f.To)
+	})
+	if i < 0 {
+		return append(list, f)
+	}
+	if list[i].Until.Before(f.Until) {
+		list[i].Until = f.Until
+	}
+	return list
+}
+
+// isSharedPrefix reports whether the From or To of a FormerCounter belongs to a `counter`.
+func isSharedPrefix(prefix []byte) bool {
+	return bytes.HasPrefix(prefix, appendPart(nil, sharedTier))
 }
 
 // prefixOf returns how the names of a rule's counters begin, as a FormerCounter has it.

@@ -60,13 +60,46 @@ func TestCounterIsSharedAndKeepsFormerNames(t *testing.T) {
 	expectCounters(t, s, own, "/c[b] b/monthly[b] free/monthly[b] pro/monthly[b]")
 
 	s = changedInUse(t, s, tierName("free"), monthlyBody(10, `,"counter":"d"`))
-	expectCounters(t, s, free, "/d[a] free/monthly[a] /c[a]")
+	expectCounters(t, s, free, "/d[a] free/monthly[a] pro/monthly[a] /c[a]")
+	expectCounters(t, s, pro, "/c[a] pro/monthly[a] free/monthly[a]")
 	s = changedInUse(t, s, tierName("free"), monthlyBody(10, ""))
-	expectCounters(t, s, free, "free/monthly[a] /c[a] /d[a]")
+	expectCounters(t, s, free, "free/monthly[a] pro/monthly[a] /c[a] /d[a]")
 
 	s = s.WithFormerCounters(map[EntityName][]FormerCounter{tierName("free"): nil, tierName("pro"): nil, clientName("b"): nil})
 	expectCounters(t, s, pro, "/c[a]")
 	expectCounters(t, s, own, "/c[b]")
+}
+
+// Usage may be in any counter that a client was charged to, so no change of `counter` may drop one.
+func TestLawChangesOfCounterDropNoName(t *testing.T) {
+	entities := []EntityName{tierName("free"), tierName("pro"), clientName("b")}
+	requests := []limit.Request{{Key: "a", Tier: "free"}, {Key: "a", Tier: "pro"}, {Key: "b"}}
+	var explore func(s *Set, history []string)
+	explore = func(s *Set, history []string) {
+		if len(history) == 4 {
+			return
+		}
+		for _, name := range entities {
+			for _, counter := range []string{"", `,"counter":"c"`, `,"counter":"d"`} {
+				next := changedInUse(t, s, name, monthlyBody(10, counter))
+				steps := append(slices.Clone(history), name.Name+counter)
+				for _, req := range requests {
+					after := matchAll(t, next, req)
+					for _, w := range matchAll(t, s, req) {
+						if indexOfCounter(after, w.Counter) < 0 {
+							t.Fatalf("after %q, %s in the tier %q is no longer charged to %q", steps, req.Key, req.Tier, w.Counter)
+						}
+					}
+				}
+				explore(next, steps)
+			}
+		}
+	}
+	bodies := map[EntityName][]byte{}
+	for _, name := range entities {
+		bodies[name] = monthlyBody(10, "")
+	}
+	explore(changed(t, new(Set), bodies), nil)
 }
 
 func TestSharedCounterIsChargedOnce(t *testing.T) {

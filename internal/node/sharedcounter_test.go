@@ -59,6 +59,39 @@ func addCounter(t *testing.T, algorithm string) {
 	}
 }
 
+func TestRemovingACounterKeepsUsageFromAnEarlierTier(t *testing.T) {
+	const rule = `[{"name":"quota","counter":%q,"algorithm":"fixed_window","limit":500,"window":"month"}]`
+	for name, steps := range map[string][][2]string{ // the counters of free and pro
+		"both at once": {{"", ""}},
+		"free first":   {{"", "plan"}, {"", ""}},
+		"pro first":    {{"plan", ""}, {"", ""}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
+				file := func(free, pro string) string {
+					return fmt.Sprintf(`{"tiers":{"free":`+rule+`,"pro":`+rule+`}}`, free, pro)
+				}
+				nodes := cluster(t, newMemory(), 2, parseRules(t, file("", "")))
+				defer stop(t, nodes...)
+				apply := func(free, pro string) {
+					if _, err := nodes[0].ApplyRules(parseRules(t, file(free, pro))); err != nil {
+						t.Fatal(err)
+					}
+					time.Sleep(2 * time.Second)
+				}
+				check(t, nodes[1], limit.Request{Key: "a", Tier: "free", Cost: 185})
+				apply("plan", "plan")
+				inPro := limit.Request{Key: "a", Tier: "pro", Cost: 35}
+				check(t, nodes[1], inPro)
+				for _, counters := range steps {
+					apply(counters[0], counters[1])
+					expectUsed(t, nodes[1], inPro, 220)
+				}
+			})
+		})
+	}
+}
+
 // A bucket under a new name takes over the charges of the former bucket, but not its holds.
 func TestAddingACounterDoesNotChargeHolds(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
