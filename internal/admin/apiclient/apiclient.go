@@ -150,11 +150,17 @@ type Error struct {
 	Clients []string // the clients that prevent the change
 }
 
+// Error leaves out lines and columns, because the user has not seen a body that a command made. For a body
+// from a file, use [Error.Lines].
 func (e *Error) Error() string {
-	if len(e.Errors) > 0 {
-		return strings.Join(e.Lines("line "), "\n")
+	if len(e.Errors) == 0 {
+		return e.Detail
 	}
-	return e.Detail
+	var lines []string
+	for _, p := range e.Errors {
+		lines = append(lines, admin.FieldLine(p.Field, p.Detail))
+	}
+	return strings.Join(lines, "\n")
 }
 
 // Lines returns the errors in the request's body. Each begins with where, such as a file name, and its line and column.
