@@ -3,6 +3,7 @@ package client_test
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"strings"
 	"sync"
@@ -46,8 +47,11 @@ func (nodeWithoutLimits) CheckStream(s grpc.BidiStreamingServer[ringlimitv1.Chec
 	}
 	for taken := uint64(1); ; taken++ {
 		m, err := s.Recv()
-		if err != nil {
+		if errors.Is(err, io.EOF) {
 			return nil
+		}
+		if err != nil {
+			return err
 		}
 		answer := &ringlimitv1.CheckStreamResponse{Taken: taken}
 		for _, call := range m.Calls {
