@@ -104,6 +104,7 @@ type part struct {
 	state    state
 	fallback bool
 	lost     bool // the registry has given up sending the Settle
+	listed   bool // a list had the part, so an owner may have it whatever its verdict is
 
 	successor *part  // replaces this part; see Relocate
 	watched   *watch // nil: nobody has waited for the part
@@ -271,8 +272,22 @@ func (r *Registry) conclude(p *part, v *limit.Verdict, admitted bool) {
 		r.withdraw(p, fallback && v.Held > 0)
 		v.Remaining, v.InUse, v.Held = min(v.Limit, v.Remaining+v.Held), max(0, v.InUse-v.Held), 0
 	default:
-		r.drop(p)
+		if !r.dropUnlisted(p) {
+			r.withdraw(p, false)
+		}
 	}
+}
+
+// dropUnlisted removes a denied part, unless a list had it. A new owner counts such a part until it is withdrawn.
+func (r *Registry) dropUnlisted(p *part) (dropped bool) {
+	s := r.shard(p.serial)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p.listed || p.state >= settling {
+		return false
+	}
+	r.remove(s, p)
+	return true
 }
 
 // withdraw settles, at no cost, a part that was not admitted but that an owner or on_failure may have entered.

@@ -225,3 +225,21 @@ func TestSharesAddUpByNode(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+// A counter that moves takes along the requests that are still asking for it. If such a request is denied, the new
+// owner must hear of it at once, or the request would keep a slot until the next report.
+func TestADeniedHoldIsWithdrawnIfAListHadIt(t *testing.T) {
+	for _, listed := range []bool{false, true} {
+		f := newFixture()
+		calls := []owner.Call{take("a", slots, 1)}
+		h := mustBegin(t, f.Registry, calls)
+		if listed {
+			f.List(f.partitionOf(calls[0].Hold.Serial), f.now)
+		}
+		f.Conclude(h, calls, []limit.Verdict{{Rule: slots, Source: limit.SourceOwner, Reason: limit.InUse}})
+		withdrawn := len(f.sent) == 1 && f.sent[0].Cost == 0 && !f.sent[0].fallback
+		if withdrawn != listed {
+			t.Errorf("listed %t: sent %+v", listed, f.sent)
+		}
+	}
+}
