@@ -35,9 +35,15 @@ func (c *customer) catchUp() {
 
 // compareCounters checks what each counter has left, and returns the least of these amounts.
 func (c *customer) compareCounters() int64 {
-	var away decision
+	var awayAtFirst, away decision
 	if c.pair.global {
-		away = c.peek(c.otherRegion()) // first, because it must know of a debt without any request at home
+		awayAtFirst = c.peek(c.otherRegion()) // first, because it must know of a debt without any request at home
+		away = awayAtFirst
+		if !away.allowed {
+			// A denied peek makes that region borrow. Units on their way would be missing in both regions.
+			time.Sleep(7 * time.Millisecond)
+			away = c.peek(c.otherRegion())
+		}
 	}
 	home := c.peek(c.hosts)
 	if slots := home.limits["slots"]; c.pair.concurrency && slots.Remaining != pairSlots {
@@ -49,7 +55,7 @@ func (c *customer) compareCounters() int64 {
 		left := home.limits[rule].Remaining + away.limits[rule].Remaining
 		used := c.used(i)
 		if c.pair.global && c.fleet.event.moves > 0 {
-			used.most += quota/2 - away.limits[rule].Remaining // after a move, all that was lent may count as used
+			used.most += quota/2 - awayAtFirst.limits[rule].Remaining // after a move, all that was lent may count as used
 		}
 		want := amount{max(0, quota-used.most), max(0, quota-used.least)}
 		if c.pair.global && c.pair.holdsCosts() {
