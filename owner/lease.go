@@ -285,5 +285,5 @@ func (t *Table) trimCopy(p *partition, s *slot, now int64, rule *limit.Rule, sta
 		return trimmed
 	}
 	enough := func(units int) bool { return share.Used(rule, refundPrevious(units), now) <= fits }
-	return refundPrevious(sort.Search(int(min(rule.Limit, math.MaxInt)), enough))
+	return refundPrevious(sort.Search(int(min(max(state.B, state.C), math.MaxInt)), enough))
 }
