@@ -61,6 +61,9 @@ func (c *customer) compareCounters() int64 {
 		if c.pair.global && c.pair.holdsCosts() {
 			want.most += c.overdrawn()
 		}
+		if first := awayAtFirst.limits[rule].Remaining; first > want.most {
+			c.errorf("%q has %d left in the other region alone, want at most %d", rule, first, want.most)
+		}
 		if left < want.least || left > want.most || home.limits[rule].InUse > 0 {
 			c.errorf("%q has %d left (%d in the other region) and %d in use, want %d to %d left", rule,
 				left, away.limits[rule].Remaining, home.limits[rule].InUse, want.least, want.most)
