@@ -82,10 +82,12 @@ type ledger struct {
 	costs map[string][]int64 // of each Settle, repeats included
 	first map[string]int     // calls of Config.Send
 	ends  map[int64]int      // calls of Config.Ended, by cost
+
+	listed map[string]bool // the counters that a list has named
 }
 
 func newLedger() *ledger {
-	return &ledger{costs: map[string][]int64{}, first: map[string]int{}, ends: map[int64]int{}}
+	return &ledger{costs: map[string][]int64{}, first: map[string]int{}, ends: map[int64]int{}, listed: map[string]bool{}}
 }
 
 func (l *ledger) sent(c owner.Call) {
@@ -107,9 +109,17 @@ func (l *ledger) ended(e End) {
 	l.ends[e.Cost]++
 }
 
+func (l *ledger) noteListed(list owner.HoldList) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, h := range list.Holds {
+		l.listed[string(h.Name)] = true
+	}
+}
+
 // audit checks the ledger after all requests have been settled. An admitted call is settled once, either with
 // its caller's cost or, by SettleAll, with what it holds, and all calls of a request agree on which.
-// A call that was not admitted is settled with 0 if it may have been entered, and otherwise not at all.
+// A call that was not admitted is settled with 0 if it may have been entered or was listed, and otherwise not at all.
 func (l *ledger) audit(t *testing.T, requests []*request) {
 	t.Helper()
 	for _, req := range requests {
@@ -118,7 +128,7 @@ func (l *ledger) audit(t *testing.T, requests []*request) {
 			name := string(c.Counter)
 			costs := slices.Compact(l.costs[name])
 			switch a := req.answers[i]; {
-			case a == refused && !req.gaveUp:
+			case a == refused && !req.gaveUp && !l.listed[name]:
 				if len(costs) > 0 {
 					t.Fatalf("%s was refused, but settled with %v", name, costs)
 				}
@@ -338,7 +348,7 @@ func TestConcurrentUse(t *testing.T) {
 	}
 	report := func() {
 		r.Report(now.Load())
-		r.List(0, now.Load())
+		book.noteListed(r.List(0, now.Load()))
 	}
 
 	var done atomic.Bool
