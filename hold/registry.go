@@ -104,7 +104,7 @@ type part struct {
 	state    state
 	fallback bool
 	lost     bool // the registry has given up sending the Settle
-	listed   bool // a list had the part, so an owner may have it whatever its verdict is
+	listed   bool // List has reported the part, so an owner may count it even if it is denied
 
 	successor *part  // replaces this part; see Relocate
 	watched   *watch // nil: nobody has waited for the part
@@ -278,7 +278,8 @@ func (r *Registry) conclude(p *part, v *limit.Verdict, admitted bool) {
 	}
 }
 
-// dropUnlisted removes a denied part, unless a list had it. A new owner counts such a part until it is withdrawn.
+// dropUnlisted removes a denied part, unless List has reported it. A new owner counts a reported part until the
+// part is withdrawn.
 func (r *Registry) dropUnlisted(p *part) (dropped bool) {
 	s := r.shard(p.serial)
 	s.mu.Lock()

@@ -260,10 +260,9 @@ func (t *Table) trimInherited(p *partition, s *slot, now, added int64) {
 	ls[last].right -= max(0, min(excess, added, ls[:last].held()))
 }
 
-// trimCopy prepares a copy that marks nothing as lent for a merge with a counter that this node lends from. A copy
-// from a disk may contain the same loans as charges. As in trimInherited, the units that do not fit into a region's
-// share are counted twice, so trimCopy takes them out of the copy. A copy that exceeds the share by itself shows a
-// real debt, and stays whole.
+// trimCopy keeps a merge from counting this node's loans twice. A copy from a disk records lent units as ordinary
+// charges. If the copy's usage plus the current loans exceeds the region's share, trimCopy removes the excess from
+// the copy. A copy that exceeds the share on its own shows a real debt, and is returned unchanged.
 func (t *Table) trimCopy(p *partition, s *slot, now int64, rule *limit.Rule, state limit.State) limit.State {
 	share := t.rules.at(s.rule.number())
 	if !share.IsPart() || share.Used(rule, state, now) > share.Capacity() {

@@ -74,7 +74,7 @@ func (c *Clients) pick(tried map[int]bool) (Endpoint, bool) {
 	return endpoints[c.intn(len(endpoints))], true
 }
 
-// call runs ask at an endpoint, and at another when the connection is
+// call calls ask with an endpoint, and tries another if the connection is
 // refused, which proves that nothing was counted. Without any endpoint nothing is
 // asked, and ok is false.
 func (c *Clients) call(ctx context.Context, ask func(context.Context, *Endpoint) error) (node int, fault history.Fault, ok bool) {

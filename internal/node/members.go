@@ -65,8 +65,9 @@ func (n *Node) publish(r *ring.Ring) {
 	})
 }
 
-// hintedPeer returns a node that a hint names and the ring lacks, or nil if it is in another cluster. A peer
-// that has moved before this node hints at the owners there, which may still count from zero.
+// hintedPeer returns the peer for a node that is not on the ring but is named in a hint. It returns nil if that node
+// is in another cluster. When two clusters merge, a peer that has already moved sends hints to the other cluster's
+// owners, which may not have received the counters yet.
 func (n *Node) hintedPeer(id membership.NodeID) forward.Peer {
 	peer := n.pool.Peer(id) // first, so that poolView is at least as new
 	if m, known := n.poolView.Load().Find(id); known && !n.inCluster(m) {

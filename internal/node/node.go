@@ -65,11 +65,11 @@ type Node struct {
 	recorder   *watch.Recorder
 
 	view          atomic.Pointer[membership.View]
-	poolView      atomic.Pointer[membership.View] // the same, but stored before the pool learns its addresses
+	poolView      atomic.Pointer[membership.View] // like view, but stored before the pool learns the members' addresses
 	showing       sync.Mutex                      // held to show the driver its members
 	moving        sync.Mutex                      // held to move to another cluster
 	formerNames   map[owner.Seed]time.Time        // guarded by moving; see noteFormerNames
-	announcements chan announcement               // the latest is to be gossiped
+	announcements chan announcement               // only the latest announcement is gossiped
 	list          atomic.Pointer[bootstrap.List]  // of members; see remember
 	listing       sync.Mutex                      // held to change the list
 	listOutdated  chan struct{}                   // signals that it may have to change
