@@ -78,10 +78,10 @@ func (s *Set) globalRuleNamedIn(counter []byte, id limit.RuleID, idsByHash map[s
 }
 
 // SoleSharedRuleOf returns the rule with scope: global that charges a counter of rules with `counter`, or the
-// counter that such a rule had before. It returns nil unless the limit is the same in whichever tier the client is.
-// idsByHash is as for [Set.GlobalRuleOf].
+// counter that such a rule had before it had any `counter`. It returns nil unless the limit is the same in whichever
+// tier the client is. idsByHash is as for [Set.GlobalRuleOf].
 func (s *Set) SoleSharedRuleOf(counter []byte, idsByHash map[string]string) *limit.Rule {
-	name := s.sharedNameOf(counter)
+	name := s.sharedNameOf(counter, idsByHash)
 	if name == "" {
 		return nil
 	}
@@ -116,29 +116,43 @@ func (s *Set) SoleSharedRuleOf(counter []byte, idsByHash map[string]string) *lim
 }
 
 // sharedNameOf returns the `counter` under which rules charge a counter, or "".
-func (s *Set) sharedNameOf(counter []byte) string {
+func (s *Set) sharedNameOf(counter []byte, idsByHash map[string]string) string {
 	name, err := DescribeCounter(counter)
 	if err != nil || name.ByAddress {
 		return ""
 	}
-	_, rest, _ := cutEntity(counter)
-	for _, tier := range s.tiers {
-		for _, r := range tier.rules {
-			if r.shared != nil && strings.HasPrefix(string(counter), r.shared.prefix) {
-				return r.shared.name
+	if name.Shared {
+		for _, tier := range s.tiers {
+			if tier.sharesCounter(counter) {
+				return name.Rule
 			}
 		}
+		if s.clientNamed(clientOfCounter(counter), idsByHash).sharesCounter(counter) {
+			return name.Rule
+		}
+		return ""
 	}
 	e := s.get(name.Of)
+	if name.Of.Kind == ClientEntity {
+		e = s.clientNamed(name.Of.Name, idsByHash)
+	}
 	if !e.exists() {
 		return ""
 	}
+	_, rest, _ := cutEntity(counter)
 	for _, r := range e.rules {
 		if strings.HasPrefix(string(rest), r.nameParts) {
 			return r.counterName()
 		}
 	}
 	return ""
+}
+
+// sharesCounter reports whether a counter is named after the `counter` of one of the entity's rules.
+func (e entity) sharesCounter(counter []byte) bool {
+	return e.exists() && slices.ContainsFunc(e.rules, func(r *rule) bool {
+		return r.shared != nil && strings.HasPrefix(string(counter), r.shared.prefix)
+	})
 }
 
 // IDsByHash maps hashed names to the plain ids of the clients that have global rules of their own, overrides or

@@ -191,6 +191,26 @@ func TestSoleSharedRuleOf(t *testing.T) {
 	expect("a", 0)
 }
 
+func TestSoleSharedRuleOfAClientsOwnRule(t *testing.T) {
+	const global, shared = `,"scope":"global"`, `,"scope":"global","counter":"c"`
+	s := changed(t, new(Set), map[EntityName][]byte{
+		clientName("a"): monthlyBody(10, global), clientName("b"): monthlyBody(90, shared),
+	})
+	s = s.HashingNames(NewNamer(HashedNames, [16]byte{1}))
+	s = changedInUse(t, s, clientName("a"), monthlyBody(5, shared))
+	for _, secret := range []bool{false, true} {
+		winners := matchAll(t, s, limit.Request{Key: "a", Secret: secret})
+		if len(winners) != 2 {
+			t.Fatalf("secret %t: %d counters, want the shared and the former counter", secret, len(winners))
+		}
+		for _, w := range winners {
+			if r := s.SoleSharedRuleOf(w.Counter, s.IDsByHash()); r == nil || r.Limit != 5 {
+				t.Errorf("%q: found %v, want the rule with the limit 5", w.Counter, r)
+			}
+		}
+	}
+}
+
 func TestRulesThatCannotShareACounter(t *testing.T) {
 	const first = `{"name":"a","counter":"c","algorithm":"fixed_window","limit":5,"window":"1h"}`
 	for fields, want := range map[string]string{
