@@ -18,7 +18,8 @@ const (
 
 // WarningsAbout returns the [Set.Warnings] about a tier or client that switches off other rules, or that has
 // overrides, counters or bans that do not work as intended. The warnings about a tier include the warnings
-// about its clients. For a client, the Set needs only that client, its tier and the default tier.
+// about its clients. For a client, the Set needs only that client, its tier and the default tier. The warnings
+// about version 0.2.0 are an exception: they compare every client in the Set with every tier in the Set.
 func (s *Set) WarningsAbout(name EntityName) []string {
 	e := s.get(name)
 	switch {
