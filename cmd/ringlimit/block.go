@@ -23,12 +23,12 @@ func (c *command) block() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "block IP-OR-KEY",
 		Short: "Block an IP address, a network or a client in the whole cluster",
-		Long: `Deny all requests from an IP address, a network or a client's key. A blocked address stays
-blocked whatever key it sends. Blocking it again replaces the end of the block, even of a
-block from the rule file.
+		Long: `Deny all requests from an IP address, a network or a client's key. Requests from a blocked
+address are denied whatever key they carry. If the same address, network or key is already
+blocked, this command replaces that block's end time, even if the block is from the rule file.
 
-The block survives restarts and changes of the rule file. It does not apply to Envoy's
-descriptors, which only the limits of their domain decide.`,
+The block survives restarts and changes to the rule file. It has no effect when Envoy sends
+descriptors, because only the limits in their domain apply to those requests.`,
 		Example: `  ringlimit block 192.0.2.0/24
   ringlimit block cust_13 --for 1h`,
 		Args: exactArgs(1),
@@ -52,8 +52,8 @@ descriptors, which only the limits of their domain decide.`,
 		},
 	}
 	admin.bind(cmd.Flags(), c.env)
-	cmd.Flags().DurationVar(&duration, "for", 0, "end the block after this time, such as 1h (default: never)")
-	cmd.Flags().BoolVar(&secret, "secret", false, "store only the hash of the key; requires nodes that hash names")
+	cmd.Flags().DurationVar(&duration, "for", 0, "how long the block lasts, such as 1h; without this flag, it lasts until you remove it")
+	cmd.Flags().BoolVar(&secret, "secret", false, "store only the hash of the key; key hashing must be on")
 	return cmd
 }
 
@@ -115,8 +115,9 @@ func (c *command) unblock() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "unblock IP-OR-KEY",
 		Short: "End the block of an IP address, a network or a client",
-		Long: `Delete the entry of the list blocked that is for exactly this address, network or key. If
-the rule file has the entry, remove it there too, or a SIGHUP brings it back.
+		Long: `Remove an address, network or key from the "blocked" list. The argument must match the entry
+exactly: unblocking one address does not lift a block on its network. If the entry is in the
+rule file, remove it there too. Otherwise, the next SIGHUP restores it.
 
 To delete an entry with several fields, use "ringlimit rules delete --blocked". To lift a
 block that a rule's block_for has started, use "ringlimit reset".`,
@@ -174,9 +175,10 @@ func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry 
 func (c *command) blocks() *cobra.Command {
 	var admin adminFlags
 	cmd := &cobra.Command{
-		Use:     "blocks",
-		Short:   "List the blocked addresses, networks and clients",
-		Long:    `List the entries of the list blocked that have not ended, from the rule file and from "ringlimit block".`,
+		Use:   "blocks",
+		Short: "List the blocked addresses, networks and clients",
+		Long: `Show the active entries in the "blocked" list, whether they come from the rule file or from
+"ringlimit block". Blocks that a rule's block_for has started are not shown.`,
 		Example: "  ringlimit blocks",
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -44,14 +44,16 @@ func (c *command) reset() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "reset {KEY | --domain NAME --descriptor PAIRS}",
 		Short: "Give a client its whole quota back",
-		Long: `Empty the counters of the client KEY, and lift the blocks of block_for. Describe the client
-as for "ringlimit check". Without --route, the reset covers all routes.
+		Long: `Empty the counters of the client KEY, and lift any block that a rule's block_for has started.
+Identify the client with the same flags as for "ringlimit check". Without --route, the reset
+covers all routes.
 
-A rule that counts by an address or an attribute is reset only if you pass --ip or
---attribute. If KEY is an address, it is also the default of --ip. A limit that all
-clients share is reset only if you name it with --rule.
+To reset a rule that counts by IP address or by an attribute, pass --ip or --attribute. If
+KEY is an IP address, --ip defaults to that address. To reset a limit that all clients share,
+name it with --rule. If they share it per route, passing --route also resets it.
 
-It is safe to repeat a reset. Exits with 2 if another region did not confirm it.`,
+You can safely repeat a reset. If another region does not confirm the reset of a global limit,
+the command exits with 2.`,
 		Example: `  ringlimit reset alice
   ringlimit reset alice --rule logins --ip 198.51.100.7
   ringlimit reset --domain edge --descriptor plan=free,user=ann`,
@@ -69,7 +71,7 @@ It is safe to repeat a reset. Exits with 2 if another region did not confirm it.
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&rule, "rule", "", "name of the only rule to reset (default: all rules of the client)")
+	f.StringVar(&rule, "rule", "", "reset only the rule with this name (default: all of the client's rules)")
 	f.StringVar(&req.Route, "route", "", `reset only the limits of this route, such as "POST /v1/charges"`)
 	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's override, or else "default")`)
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")

@@ -39,11 +39,12 @@ func (c *command) usage() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "usage KEY",
 		Short: "Show what a client has used of its limits",
-		Long: `Show all limits of the client KEY, on all routes. This charges nothing. Describe the client
-as for "ringlimit check".
+		Long: `Show how much of each limit the client KEY has used, on all routes. This uses no quota.
+Identify the client with the same flags as for "ringlimit check".
 
-A rule that counts by an address, an attribute or each route is shown only if you pass
---ip, --attribute or --route. If KEY is an address, it is also the default of --ip.`,
+To see a rule that counts by IP address or by an attribute, pass --ip or --attribute. If KEY
+is an IP address, --ip defaults to that address. To see a rule that counts each route
+separately, pass --route.`,
 		Example: `  ringlimit usage alice
   ringlimit usage cust_42 --tier pro --attribute org=acme`,
 		Args: exactArgs(1),
@@ -55,7 +56,7 @@ A rule that counts by an address, an attribute or each route is shown only if yo
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&req.Route, "route", "", `route for the rules that count each route separately, such as "GET /v1/users"`)
+	f.StringVar(&req.Route, "route", "", `route to show, such as "GET /v1/users", for rules that count each route separately`)
 	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's override, or else "default")`)
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")

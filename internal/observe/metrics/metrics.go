@@ -60,7 +60,7 @@ func New(n Node) *Metrics {
 		changes: counterBy("result", []string{changeMade, changeRefused}, "ringlimit_rule_changes_total",
 			"Rule changes requested on this node. Each change is either applied (result=made) or rejected (result=refused). Loading a rule file that differs from the active rules counts as one change."),
 		resets: counterBy("result", []string{resetDone, resetFailed}, "ringlimit_resets_total",
-			"Resets of clients that this node was asked for, by a caller or by another region. The result label is done or failed. Invalid requests are not counted."),
+			"Requests to reset a client that this node received from a caller or from another region. The result label is done or failed. Invalid requests are not counted."),
 		handoffs: counterBy("direction", []string{handoffIn, handoffOut}, "ringlimit_handoff_partitions_total",
 			"Ring partitions handed off to this node (direction=in) or by this node (direction=out)."),
 		handoff: prometheus.NewHistogram(prometheus.HistogramOpts{
