@@ -266,6 +266,7 @@ func (n *Node) run() {
 	n.background.Go(func() { n.renewConnections(ctx) })
 	n.background.Go(func() { n.gossipAnnouncements(ctx) })
 	n.background.Go(func() { n.rules.Run(ctx) })
+	n.background.Go(func() { n.copyCounters(ctx) })
 	n.background.Go(func() { n.holds.run(ctx) })
 	n.background.Go(func() { n.regions.Run(ctx) })
 	n.background.Go(func() { n.serveRegions(ctx) })

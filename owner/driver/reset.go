@@ -4,8 +4,8 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// carryChunk is how many counters Carry copies at a time: about two megabytes.
-const carryChunk = 1 << 14
+// CarryChunk is how many counters Carry copies at a time: about two megabytes. It suits Merge too.
+const CarryChunk = 1 << 14
 
 // Reset is Detach for a node that drops its counters.
 func (d *Driver) Reset(change func()) { d.Detach(change) }
@@ -27,22 +27,29 @@ func (d *Driver) Detach(change func()) (former *owner.Former) {
 // time. It has to return before the next Detach, and before this node serves or drains.
 func (d *Driver) Carry(former *owner.Former, locate func(*owner.Entry) (owner.ID, int)) (counters int) {
 	at := d.cfg.Now()
-	byPartition := make([][]owner.Entry, d.cfg.Ring.Partitions)
-	for entries := range former.Drain(at, carryChunk) {
+	for entries := range former.Drain(at, CarryChunk) {
 		counters += len(entries)
-		for i := range entries {
-			id, p := locate(&entries[i])
-			entries[i].ID = id
-			byPartition[p] = append(byPartition[p], entries[i])
-		}
-		for p, moved := range byPartition {
-			if len(moved) == 0 {
-				continue
-			}
-			d.event(func(now int64) { d.core.Carry(now, p, at, moved) })
-			clear(moved) // the names would keep the old segments alive
-			byPartition[p] = moved[:0]
-		}
+		d.carry(at, entries, locate)
 	}
 	return counters
+}
+
+// Merge is like Carry for copies of counters that were made just now. It may be called while the node
+// serves, but not during a Detach.
+func (d *Driver) Merge(copies []owner.Entry, locate func(*owner.Entry) (owner.ID, int)) {
+	d.carry(d.cfg.Now(), copies, locate)
+}
+
+func (d *Driver) carry(at int64, entries []owner.Entry, locate func(*owner.Entry) (owner.ID, int)) {
+	byPartition := make([][]owner.Entry, d.cfg.Ring.Partitions)
+	for i := range entries {
+		id, p := locate(&entries[i])
+		entries[i].ID = id
+		byPartition[p] = append(byPartition[p], entries[i])
+	}
+	for p, moved := range byPartition {
+		if len(moved) > 0 {
+			d.event(func(now int64) { d.core.Carry(now, p, at, moved) })
+		}
+	}
 }
