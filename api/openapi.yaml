@@ -553,9 +553,9 @@ paths:
     get:
       operationId: getClient
       tags: [Rules]
-      summary: Get a per-client override
+      summary: Get a client's entry
       description: |
-        An override with `secret: true` is stored under a hash. You can still request it by its key, and
+        An entry with `secret: true` is stored under a hash. You can still request it by its key, and
         `Content-Location` then has the stored path.
       security: [{}, {adminToken: []}]
       parameters:
@@ -584,7 +584,7 @@ paths:
     put:
       operationId: putClient
       tags: [Rules]
-      summary: Create or replace a per-client override
+      summary: Create or replace a client's entry
       description: |
         The body needs `tier`, `rules` or both.
       security: [{}, {adminToken: []}]
@@ -628,7 +628,7 @@ paths:
     delete:
       operationId: deleteClient
       tags: [Rules]
-      summary: Delete a per-client override
+      summary: Delete a client's entry
       description: |
         Afterwards, the client uses the tier that its requests name, or `default`.
       security: [{}, {adminToken: []}]
@@ -1843,7 +1843,7 @@ components:
 
     TierName:
       description: >-
-        The client's tier. Without it, the tier comes from the client's override, or is `default`. An unknown tier is
+        The client's tier. Without it, the tier comes from the client's entry, or is `default`. An unknown tier is
         an error.
       type: string
       nullable: true
@@ -2444,7 +2444,7 @@ components:
           type: object
           additionalProperties: {$ref: '#/components/schemas/Tier'}
         clients:
-          description: The per-client overrides, by key.
+          description: The client entries, by key.
           type: object
           additionalProperties: {$ref: '#/components/schemas/Client'}
         domains:
@@ -2503,7 +2503,7 @@ components:
         - $ref: '#/components/schemas/Rule'
 
     Client:
-      description: A per-client override.
+      description: A client's entry.
       type: object
       additionalProperties: false
       properties:
@@ -2511,7 +2511,7 @@ components:
           description: The client's tier.
           type: string
         secret:
-          description: Stores the override under a hash of the key. The nodes must hash names.
+          description: Stores the entry under a hash of the key. The nodes must hash names.
           type: boolean
         billing_day:
           description: The day on which the client's `month` windows start. In a shorter month, they start on the last day.
@@ -2837,7 +2837,7 @@ components:
               description: The node that owns the counter. Absent if no rule applies.
               type: string
             tier:
-              description: The tier of the rule. Absent if the rule belongs to a per-client override.
+              description: The tier of the rule. Absent if the rule belongs to a client's entry.
               type: string
             holders:
               description: The nodes whose requests hold part of the most restrictive limit.

@@ -87,7 +87,7 @@ Exits with 0 if the request is allowed, 1 if it is denied, and 2 on an error.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&req.Route, "route", "", `route of the request, such as "POST /v1/charges"`)
-	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's override, or else "default")`)
+	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's entry, or else "default")`)
 	f.Int64Var(&cost, "cost", 1, "number of units that the request consumes")
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, like an API key; if key hashing is on, the node hashes KEY")

@@ -59,7 +59,7 @@ followed by the key's SHA-256 hash.`,
 	f := cmd.Flags()
 	admin.bind(f, c.env)
 	f.StringVar(&route, "route", "", `route of the request, such as "POST /v1/charges"`)
-	f.StringVar(&tier, "tier", "", `tier of the client (default: the tier set in the client's override, or else "default")`)
+	f.StringVar(&tier, "tier", "", `tier of the client (default: the tier set in the client's entry, or else "default")`)
 	f.StringVar(&ip, "ip", "", "IP address of the client")
 	bindLimit(f, &own)
 	envoy.bindInPlaceOf(cmd, "route", "tier", "ip", "limit")

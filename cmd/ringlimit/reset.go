@@ -73,7 +73,7 @@ the command exits with 2.`,
 	f := cmd.Flags()
 	f.StringVar(&rule, "rule", "", "reset only the rule with this name (default: all of the client's rules)")
 	f.StringVar(&req.Route, "route", "", `reset only the limits of this route, such as "POST /v1/charges"`)
-	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's override, or else "default")`)
+	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's entry, or else "default")`)
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
 	f.BoolVar(&req.Secret, "secret", false, "treat KEY as confidential, like an API key: if key hashing is on, the node hashes KEY")

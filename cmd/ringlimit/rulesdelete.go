@@ -25,7 +25,7 @@ func (c *command) deleteRules() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "delete {TIER | --client ID | --domain NAME | --blocked NAME | --exempt NAME}",
 		Short: "Delete a tier, client, domain or list entry in the whole cluster",
-		Long: `Delete a tier, a per-client override, an Envoy domain, or an entry in the "blocked" or
+		Long: `Delete a tier, a client's entry, an Envoy domain, or an entry in the "blocked" or
 "exempt" list. You cannot delete a tier while clients are assigned to it. If the item is in
 the rule file, remove it there too. Otherwise, the next SIGHUP restores it.`,
 		Example: `  ringlimit rules delete trial

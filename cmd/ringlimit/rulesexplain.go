@@ -65,7 +65,7 @@ func (c *command) explainRules() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&req.Key, "key", "", "key of the client; for a client without a key, use the form ip:192.0.2.1")
 	f.StringVar(&req.Route, "route", "", `route of the request, such as "POST /v1/charges"`)
-	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's override, or else "default")`)
+	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's entry, or else "default")`)
 	f.StringVar(&ip, "ip", "", "IP address of the client")
 	f.StringToStringVar(&req.Attributes, "attribute", nil, "attribute of the request, as name=value (repeatable)")
 	f.IntVar(&bits, "ipv6-prefix", rules.DefaultIPv6Prefix, "length of the IPv6 prefix that identifies a client, like the identity.ipv6_prefix setting; used only with --rules")

@@ -23,7 +23,7 @@ type target struct{ tier, client, domain, blocked, exempt string }
 var targetFlags = []string{"client", "domain", "blocked", "exempt"}
 
 func (t *target) bind(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&t.client, "client", "", "select the override for this client instead of a tier")
+	cmd.Flags().StringVar(&t.client, "client", "", "select this client's entry instead of a tier")
 	cmd.Flags().StringVar(&t.domain, "domain", "", "select this Envoy domain instead of a tier")
 	cmd.Flags().StringVar(&t.blocked, "blocked", "", "select an entry in the blocked list, such as ip=192.0.2.0/24, instead of a tier")
 	cmd.Flags().StringVar(&t.exempt, "exempt", "", "select an entry in the exempt list, such as 'ip=10.0.0.0/8&route=GET /status', instead of a tier")

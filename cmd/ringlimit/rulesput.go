@@ -29,12 +29,12 @@ JSON bodies below. Use - for stdin.
 
   {"rules":[…]}             replaces all rules of a tier
   {"name":…,"limit":…,…}    adds or replaces one rule of a tier
-  {"tier":…,"rules":[…]}    replaces a per-client override
+  {"tier":…,"rules":[…]}    replaces a client's entry
   {"descriptors":[…]}       replaces a domain
   {} or {"until":…}         adds or replaces the entry named by --blocked or --exempt
 
-If any part of FILE is invalid, nothing changes. To delete a tier, override, domain or list
-entry, use "ringlimit rules delete".`,
+If any part of FILE is invalid, nothing changes. To delete a tier, client entry, domain or
+list entry, use "ringlimit rules delete".`,
 		Example: `  ringlimit rules put free rules.yaml
   ringlimit rules put free rule.json --if-match 5-gateway-1-6d1f0c52b7a94e83
   ringlimit rules put --client cust_42 customer.json`,

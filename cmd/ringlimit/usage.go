@@ -57,7 +57,7 @@ separately, pass --route.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&req.Route, "route", "", `route to show, such as "GET /v1/users", for rules that count each route separately`)
-	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's override, or else "default")`)
+	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's entry, or else "default")`)
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
 	f.BoolVar(&req.Secret, "secret", false, "treat KEY as confidential, like an API key: if key hashing is on, the node hashes KEY")
