@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // shareOf implements owner.Debts.Share. It runs under a partition's lock, so it does not renew the parts.
@@ -15,15 +16,28 @@ func (r *Regions) shareOf(now int64, counter []byte, counted *limit.Rule) (share
 	}
 	whole := p.set.GlobalRuleOf(counter, *r.idsByHash.Load())
 	if whole == nil && counted.Scope == limit.ScopeGlobal {
-		whole = p.set.GlobalRuleWithID(counter, counted.WholeID(), *r.idsByHash.Load())
-		if whole == nil { // the limit has changed
-			whole = p.set.SoleSharedRuleOf(counter, *r.idsByHash.Load())
-		}
+		whole = p.set.GlobalRuleAfter(p.earlier, counter, counted.WholeID(), *r.idsByHash.Load())
 	}
 	if whole == nil {
 		return nil, 0
 	}
 	return p.withGrace(now, whole)
+}
+
+// keptSets is how many replaced Sets a node remembers.
+const keptSets = 8
+
+// earlierFor returns the Sets to remember once next replaces p.set, newest first. A counter that several tiers
+// share has only the ID of its latest rule, and these Sets tell which tier had that rule.
+func (p *parts) earlierFor(next *rules.Set) []*rules.Set {
+	if p == nil || p.history == nil {
+		return nil
+	}
+	if !p.set.HasGlobalRules() || p.set.GlobalDigest() == next.GlobalDigest() {
+		return p.earlier
+	}
+	kept := p.earlier[:min(len(p.earlier), keptSets-1)]
+	return append([]*rules.Set{p.set}, kept...)
 }
 
 // withGrace returns the region's part of a rule, and by how much the region may exceed it without a debt.

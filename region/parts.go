@@ -16,6 +16,8 @@ type parts struct {
 	kept    *History // what the record says; nil: there is none
 	history *History // with the Set's list as its latest; nil: the cluster is no region
 
+	earlier []*rules.Set // see earlierFor
+
 	rules sync.Map // of *part, by the whole *limit.Rule
 }
 
@@ -88,6 +90,7 @@ func (r *Regions) current() *parts {
 func (r *Regions) renew() *parts {
 	set := r.cfg.Rules.Set() // before the record: if both change in between, this is called again
 	p := newParts(r.cfg.Now(), r.cfg.Name, set, r.cfg.Rules.RegionHistory())
+	p.earlier = r.parts.Load().earlierFor(set)
 	r.parts.Store(p)
 	return p
 }

@@ -77,42 +77,133 @@ func (s *Set) globalRuleNamedIn(counter []byte, id limit.RuleID, idsByHash map[s
 	return nil
 }
 
-// SoleSharedRuleOf returns the rule with scope: global that charges a counter of rules with `counter`, or the
-// counter that such a rule had before it had any `counter`. It returns nil unless the limit is the same in whichever
-// tier the client is. idsByHash is as for [Set.GlobalRuleOf].
-func (s *Set) SoleSharedRuleOf(counter []byte, idsByHash map[string]string) *limit.Rule {
+// GlobalRuleAfter returns the rule with scope: global that now applies to a counter that was last charged
+// under the rule with this ID, or nil. earlier has Sets that s has replaced. They tell which of several
+// rules with the same `counter` had the ID. If several rules may have had it, the result is the rule that
+// still has it, or else the highest limit. idsByHash is as for [Set.GlobalRuleOf].
+func (s *Set) GlobalRuleAfter(earlier []*Set, counter []byte, id limit.RuleID, idsByHash map[string]string) *limit.Rule {
+	unchanged := s.GlobalRuleWithID(counter, id, idsByHash)
+	entry := s.entryOfCounter(counter, idsByHash)
+	if unchanged != nil && !entry.exists() {
+		return unchanged
+	}
 	name := s.sharedNameOf(counter, idsByHash)
 	if name == "" {
-		return nil
+		return unchanged
 	}
-	var candidates []*limit.Rule
-	inTiers := 0
-	for _, tier := range s.tiers {
-		for shared, r := range tier.sharedRules {
-			inTiers++
-			if shared.name == name {
-				candidates = append(candidates, s.versionFor(counter, r, idsByHash))
+	all := s.rulesSharing(name, entry)
+	for _, candidates := range [][]*limit.Rule{rulesForEntry(all, entry), all} {
+		if i := slices.IndexFunc(candidates, func(r *limit.Rule) bool { return r.ID() == id }); i >= 0 {
+			return candidates[i]
+		}
+		var changed []*limit.Rule
+		for _, r := range candidates {
+			hadID := func(old *Set) bool { return old.hasRuleWithID(r, id, old.entryOfCounter(counter, idsByHash)) }
+			if slices.ContainsFunc(earlier, hadID) {
+				changed = append(changed, r)
 			}
 		}
+		if len(changed) > 0 {
+			return highestGlobal(changed)
+		}
 	}
-	if inTiers < s.index.sharedRules { // clients have such rules too
-		client := clientOfCounter(counter)
-		if client == "" {
+	if unchanged != nil {
+		return unchanged
+	}
+	if clientOfCounter(counter) == "" && s.clientsShareCounters() { // any client's own rule may have charged it
+		return nil
+	}
+	return highestGlobal(all)
+}
+
+// entryOfCounter returns the entry of the client that a counter counts, or the zero entity.
+func (s *Set) entryOfCounter(counter []byte, idsByHash map[string]string) entity {
+	client := clientOfCounter(counter)
+	if client == "" {
+		return entity{}
+	}
+	return s.clientNamed(client, idsByHash)
+}
+
+// rulesSharing returns the rules with this `counter` of a client's entry, and the client's versions of such
+// rules of all tiers. The entry need not exist.
+func (s *Set) rulesSharing(name string, entry entity) (sharing []*limit.Rule) {
+	for _, tier := range s.tierNames {
+		for shared, r := range s.tiers[tier].sharedRules {
+			if shared.name != name {
+				continue
+			}
+			if entry.exists() && entry.hasTerms {
+				r = s.versionOf(entry.terms, r)
+			}
+			sharing = append(sharing, r)
+		}
+	}
+	if !entry.exists() {
+		return sharing
+	}
+	for shared, r := range entry.sharedRules {
+		if shared.name == name {
+			sharing = append(sharing, r)
+		}
+	}
+	return sharing
+}
+
+// rulesForEntry returns those of the rules that can apply to a client whose requests name no tier. It returns
+// nil if the client has no entry with a tier, because its requests may well name one.
+func rulesForEntry(all []*limit.Rule, entry entity) []*limit.Rule {
+	if !entry.exists() || entry.tierName() == "" {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(r *limit.Rule) bool {
+		return r.Tier != "" && r.Tier != entry.tierName() && r.Tier != DefaultTier
+	})
+}
+
+// hasRuleWithID reports whether the rule that has the tier and the name of later has this ID for a client.
+// The client's entry need not exist.
+func (s *Set) hasRuleWithID(later *limit.Rule, id limit.RuleID, entry entity) bool {
+	e := entry
+	if later.Tier != "" {
+		e = s.tiers[later.Tier]
+	}
+	if !e.exists() {
+		return false
+	}
+	r := e.ruleNamed(later.Name)
+	if r == nil {
+		return false
+	}
+	if later.Tier != "" && entry.exists() && entry.hasTerms && r.perClient() {
+		return entry.terms.compile(e, r).ID() == id // versionOf would displace the version that checks use
+	}
+	return e.limits[r.index].ID() == id
+}
+
+// highestGlobal returns the rule with the largest capacity. It returns nil unless all rules are global and
+// have the same windows.
+func highestGlobal(candidates []*limit.Rule) (highest *limit.Rule) {
+	for _, r := range candidates {
+		if r.Scope != limit.ScopeGlobal || !sameWindows(r, candidates[0]) {
 			return nil
 		}
-		if e := s.clientNamed(client, idsByHash); e.exists() {
-			for shared, r := range e.sharedRules {
-				if shared.name == name {
-					candidates = append(candidates, r)
-				}
-			}
+		if highest == nil || r.Capacity() > highest.Capacity() {
+			highest = r
 		}
 	}
-	differs := func(r *limit.Rule) bool { return r.Scope != limit.ScopeGlobal || r.ID() != candidates[0].ID() }
-	if len(candidates) == 0 || slices.ContainsFunc(candidates, differs) {
-		return nil
+	return highest
+}
+
+// clientsShareCounters reports whether any client has a rule of its own with `counter`.
+func (s *Set) clientsShareCounters() bool {
+	inTiers := 0
+	for _, tier := range s.tiers {
+		for range tier.sharedRules {
+			inTiers++
+		}
 	}
-	return candidates[0]
+	return inTiers < s.index.sharedRules
 }
 
 // sharedNameOf returns the `counter` under which rules charge a counter, or "".
@@ -156,7 +247,7 @@ func (e entity) sharesCounter(counter []byte) bool {
 }
 
 // IDsByHash maps hashed names to the plain ids of the clients that have global rules of their own, overrides or
-// a billing day. If names are hashed, it visits every client.
+// a billing day, or a tier if rules share counters. If names are hashed, it visits every client.
 func (s *Set) IDsByHash() map[string]string {
 	if s.namer == nil {
 		return nil
@@ -164,7 +255,8 @@ func (s *Set) IDsByHash() map[string]string {
 	isGlobal := func(r limit.Rule) bool { return r.Scope == limit.ScopeGlobal }
 	ids := map[string]string{}
 	for id, e := range s.clients.All() {
-		if !strings.HasPrefix(id, HashedPrefix) && (e.hasTerms || slices.ContainsFunc(e.limits, isGlobal)) {
+		needed := e.hasTerms || s.sharing && e.tierName() != "" || slices.ContainsFunc(e.limits, isGlobal)
+		if needed && !strings.HasPrefix(id, HashedPrefix) {
 			ids[s.namer.Hash(id)] = id
 		}
 	}

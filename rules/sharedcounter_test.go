@@ -161,7 +161,7 @@ func TestGlobalRuleOfAFormerCounter(t *testing.T) {
 	}
 }
 
-func TestSoleSharedRuleOf(t *testing.T) {
+func TestGlobalRuleAfterAForgottenLimitIsTheHighest(t *testing.T) {
 	const global, shared = `,"scope":"global"`, `,"scope":"global","counter":"c"`
 	s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): monthlyBody(10, global)})
 	s = changedInUse(t, s, tierName("free"), monthlyBody(5, shared))
@@ -173,7 +173,7 @@ func TestSoleSharedRuleOf(t *testing.T) {
 		}
 		for _, w := range winners {
 			var got int64
-			if r := s.SoleSharedRuleOf(w.Counter, nil); r != nil {
+			if r := s.GlobalRuleAfter(nil, w.Counter, 0, nil); r != nil {
 				got = r.Limit
 			}
 			if got != want {
@@ -186,12 +186,14 @@ func TestSoleSharedRuleOf(t *testing.T) {
 	expect("a", 5)
 	s = changedInUse(t, s, EntityName{ClientEntity, "big"}, monthlyBody(90, shared))
 	expect("a", 5)
-	expect("big", 0)
+	expect("big", 90)
 	s = changedInUse(t, s, tierName("pro"), monthlyBody(50, shared))
+	expect("a", 50)
+	s = changedInUse(t, s, tierName("local"), monthlyBody(70, `,"counter":"c"`))
 	expect("a", 0)
 }
 
-func TestSoleSharedRuleOfAClientsOwnRule(t *testing.T) {
+func TestGlobalRuleAfterFindsAClientsOwnRule(t *testing.T) {
 	const global, shared = `,"scope":"global"`, `,"scope":"global","counter":"c"`
 	s := changed(t, new(Set), map[EntityName][]byte{
 		clientName("a"): monthlyBody(10, global), clientName("b"): monthlyBody(90, shared),
@@ -204,10 +206,47 @@ func TestSoleSharedRuleOfAClientsOwnRule(t *testing.T) {
 			t.Fatalf("secret %t: %d counters, want the shared and the former counter", secret, len(winners))
 		}
 		for _, w := range winners {
-			if r := s.SoleSharedRuleOf(w.Counter, s.IDsByHash()); r == nil || r.Limit != 5 {
+			if r := s.GlobalRuleAfter(nil, w.Counter, 0, s.IDsByHash()); r == nil || r.Limit != 5 {
 				t.Errorf("%q: found %v, want the rule with the limit 5", w.Counter, r)
 			}
 		}
+	}
+}
+
+func TestGlobalRuleAfterAChange(t *testing.T) {
+	type bodies = map[EntityName][]byte
+	quota := func(n int) []byte { return monthlyBody(n, `,"scope":"global","counter":"c"`) }
+	free, pro, client := tierName("free"), tierName("pro"), clientName("a")
+	inFree := []byte(`{"tier":"free"}`)
+	onBillingDay := []byte(`{"tier":"free","billing_day":17}`)
+	overridden := []byte(`{"tier":"free","overrides":{"monthly":{"limit":7}}}`)
+	for name, c := range map[string]struct {
+		before, after bodies // before changes free: 10 and pro: 50
+		tier          string // of the request
+		want          int64
+	}{
+		"the request names the tier":      {nil, bodies{free: quota(5)}, "free", 5},
+		"another tier is lowered":         {nil, bodies{free: quota(5)}, "pro", 50},
+		"the request overrules the entry": {bodies{client: inFree}, bodies{free: quota(5), pro: quota(40)}, "pro", 40},
+		"a billing day":                   {bodies{client: onBillingDay}, bodies{free: quota(5)}, "", 5},
+		"a new override":                  {bodies{client: inFree}, bodies{client: overridden}, "", 7},
+		"the client's own rule":           {bodies{client: quota(30)}, bodies{client: quota(20)}, "", 20},
+		"equal limits and an entry":       {bodies{client: inFree, pro: quota(10)}, bodies{free: quota(5)}, "", 5},
+		"equal limits and no entry":       {bodies{pro: quota(10)}, bodies{free: quota(5), pro: quota(8)}, "free", 8},
+		"an equal limit is raised":        {bodies{pro: quota(10)}, bodies{pro: quota(50)}, "free", 10},
+	} {
+		t.Run(name, func(t *testing.T) {
+			old := changed(t, changed(t, new(Set), bodies{free: quota(10), pro: quota(50)}), c.before)
+			w := matchAll(t, old, limit.Request{Key: "a", Tier: c.tier})[0]
+			s := changed(t, old, c.after)
+			got := s.GlobalRuleAfter([]*Set{old}, w.Counter, w.Rule.ID(), nil)
+			if got == nil || got.Limit != c.want {
+				t.Fatalf("found %+v, want the limit %d", got, c.want)
+			}
+			if again := s.GlobalRuleAfter([]*Set{old}, w.Counter, got.ID(), nil); again != got {
+				t.Errorf("the rule that was found leads to %+v", again)
+			}
+		})
 	}
 }
 

@@ -93,6 +93,60 @@ func TestALoweredGlobalLimitOfAHashedClient(t *testing.T) {
 	})
 }
 
+// The counter's name has no tier, and the client sends no request to its first region after the change.
+func TestALoweredGlobalLimitOfASharedCounter(t *testing.T) {
+	for name, c := range map[string]struct {
+		req limit.Request
+		pro int
+	}{
+		"the request names the tier":  {limit.Request{Key: "other", Tier: "free"}, 9000},
+		"the entry names the tier":    {limit.Request{Key: "key"}, 9000},
+		"equal limits and hashed key": {limit.Request{Key: "key", Secret: true}, 2000},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
+				p := newPlanet(t)
+				withLimit := func(free int) *rules.Set {
+					const body = `{"rules":[{"name":"quota","counter":"c","scope":"global","algorithm":"fixed_window","limit":%d,"window":"month"}]}`
+					set, err := p.rules(2).With(map[rules.EntityName][]byte{
+						tierOf("free"):                          fmt.Appendf(nil, body, free),
+						tierOf("pro"):                           fmt.Appendf(nil, body, c.pro),
+						{Kind: rules.ClientEntity, Name: "key"}: []byte(`{"tier":"free"}`),
+					})
+					if err != nil {
+						t.Fatal(err)
+					}
+					return set
+				}
+				hashed := func(c *Config) {
+					c.Names = rules.HashedNames
+					c.Secrets = [][]byte{[]byte("the secret that all regions began with")}
+				}
+				a, b := p.start(0, withLimit(2000), hashed), p.start(1, withLimit(2000), hashed)
+				defer stop(t, append(a, b...)...)
+				for _, cost := range []int64{799, 1} {
+					req := c.req
+					req.Cost = cost
+					if v := check(t, a[0], req); !v.Allowed {
+						t.Fatalf("%+v", v)
+					}
+				}
+				for _, free := range []int{1800, 1000} { // only the second change makes a debt
+					for _, n := range []*Node{a[0], b[0]} {
+						if _, err := n.ApplyRules(withLimit(free)); err != nil {
+							t.Fatal(err)
+						}
+					}
+					time.Sleep(5 * time.Second)
+				}
+				if v := check(t, b[0], c.req); v.Remaining > 199 || v.Remaining < 189 {
+					t.Errorf("want 199 units to remain: %+v", v)
+				}
+			})
+		})
+	}
+}
+
 func TestHoldsBorrowFromOtherRegions(t *testing.T) {
 	for name, weight := range map[string]int64{"half": 1, "no share": 0} {
 		t.Run(name, func(t *testing.T) {
