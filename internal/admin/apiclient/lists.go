@@ -60,7 +60,7 @@ func (c *Client) networkOf(ip string) netip.Prefix {
 	return network
 }
 
-// HasOnlyDomains reports whether the node has Envoy domains and no tiers.
+// HasOnlyDomains reports whether the node has Envoy domains, but no tiers and no clients with rules of their own.
 func (c *Client) HasOnlyDomains(ctx context.Context) (bool, error) {
 	_, err := c.Get(ctx, EntityPath(rules.EntityName{Kind: rules.TierEntity, Name: rules.DefaultTier}))
 	if !IsNotFound(err) { // most clusters have this tier, which saves fetching all rules
@@ -70,9 +70,19 @@ func (c *Client) HasOnlyDomains(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	var all struct{ Tiers, Domains map[string]struct{} }
-	err = c.Decode(body, &all)
-	return err == nil && len(all.Tiers) == 0 && len(all.Domains) > 0, err
+	var all struct {
+		Tiers, Domains map[string]struct{}
+		Clients        map[string]struct{ Rules []struct{} }
+	}
+	if err := c.Decode(body, &all); err != nil {
+		return false, err
+	}
+	for _, client := range all.Clients {
+		if len(client.Rules) > 0 {
+			return false, nil
+		}
+	}
+	return len(all.Tiers) == 0 && len(all.Domains) > 0, nil
 }
 
 // addListBodies adds the entries of a list to bodies. It keeps their text, so that a field of a later version
