@@ -37,14 +37,15 @@ func (n *Node) copyCounters(ctx context.Context) {
 		seen = set
 		needed := set.CounterCopies()
 		if !made.Includes(needed) {
-			n.copyInRounds(ctx)
+			n.copyInRounds(ctx, needed)
 		}
 		made = needed
 	}
 }
 
-// copyInRounds makes the copies that the current rules need, and logs the result.
-func (n *Node) copyInRounds(ctx context.Context) {
+// copyInRounds makes the copies that the current rules need, and logs the result. It logs no success if
+// the rules have come to need more than the planned copies, because those copies have missed some rounds.
+func (n *Node) copyInRounds(ctx context.Context, planned *rules.CounterCopies) {
 	for _, pause := range copyPauses {
 		if wait.Sleep(ctx, pause) != nil || n.leaving.Load() {
 			return
@@ -54,7 +55,9 @@ func (n *Node) copyInRounds(ctx context.Context) {
 			return
 		}
 	}
-	n.cfg.Logger.Info("copied the usage of shared counters")
+	if planned.Includes(n.Rules().CounterCopies()) {
+		n.cfg.Logger.Info("copied the usage of shared counters")
+	}
 }
 
 // copyOnce copies the counters that this node decides for.

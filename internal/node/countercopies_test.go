@@ -134,3 +134,28 @@ func TestCopiesLeaveRoomForNewClients(t *testing.T) {
 		}
 	})
 }
+
+// An operator rolls back on seeing the log line, so it must wait for the tier that was changed last.
+func TestCopiesAreNotReportedBeforeALaterRemovalIsCopied(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		withCounters := func(free, pro string) *rules.Set {
+			const rule = `[{"name":"quota","counter":%q,"algorithm":"fixed_window","limit":500,"window":"87600h"}]`
+			return parseRules(t, fmt.Sprintf(`{"tiers":{"free":`+rule+`,"pro":`+rule+`}}`, free, pro))
+		}
+		const copied = "copied the usage of shared counters"
+		var log logged
+		cfg := newMemory().config(t, 0, withCounters("plan", "plan"))
+		cfg.Logger = log.logger()
+		n := start(t, cfg)
+		defer stop(t, n)
+		applyAndWait(t, n, withCounters("", "plan"), 25*time.Second)
+		applyAndWait(t, n, withCounters("", ""), 25*time.Second)
+		if log.count(copied) != 0 {
+			t.Error("the node reports the copies before the second tier has had all rounds")
+		}
+		time.Sleep(15 * time.Second)
+		if got := log.count(copied); got != 1 {
+			t.Errorf("the node has reported the copies %d times, want once", got)
+		}
+	})
+}
