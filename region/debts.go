@@ -30,14 +30,14 @@ const keptSets = 8
 // earlierFor returns the Sets to remember once next replaces p.set, newest first. A counter that several tiers
 // share has only the ID of its latest rule, and these Sets tell which tier had that rule.
 func (p *parts) earlierFor(next *rules.Set) []*rules.Set {
-	if p == nil || p.history == nil {
+	if p == nil || p.history == nil || !next.HasGlobalRules() || !next.SharesCounters() {
 		return nil
 	}
 	if !p.set.HasGlobalRules() || p.set.GlobalDigest() == next.GlobalDigest() {
 		return p.earlier
 	}
 	kept := p.earlier[:min(len(p.earlier), keptSets-1)]
-	return append([]*rules.Set{p.set}, kept...)
+	return append([]*rules.Set{p.set.AsEarlier()}, kept...)
 }
 
 // withGrace returns the region's part of a rule, and by how much the region may exceed it without a debt.

@@ -116,6 +116,15 @@ func (s *Set) GlobalRuleAfter(earlier []*Set, counter []byte, id limit.RuleID, i
 	return highestGlobal(all)
 }
 
+// SharesCounters reports whether any rule has `counter`.
+func (s *Set) SharesCounters() bool { return s.index.sharedRules > 0 }
+
+// AsEarlier returns as much of the Set as [Set.GlobalRuleAfter] needs of an earlier Set, and is of no other use.
+// The result does not keep the Set's domains, lists, indexes and cached JSON in memory.
+func (s *Set) AsEarlier() *Set {
+	return &Set{tiers: s.tiers, clients: s.clients, networks: s.networks}
+}
+
 // entryOfCounter returns the entry of the client that a counter counts, or the zero entity.
 func (s *Set) entryOfCounter(counter []byte, idsByHash map[string]string) entity {
 	client := clientOfCounter(counter)

@@ -239,11 +239,11 @@ func TestGlobalRuleAfterAChange(t *testing.T) {
 			old := changed(t, changed(t, new(Set), bodies{free: quota(10), pro: quota(50)}), c.before)
 			w := matchAll(t, old, limit.Request{Key: "a", Tier: c.tier})[0]
 			s := changed(t, old, c.after)
-			got := s.GlobalRuleAfter([]*Set{old}, w.Counter, w.Rule.ID(), nil)
+			got := s.GlobalRuleAfter([]*Set{old.AsEarlier()}, w.Counter, w.Rule.ID(), nil)
 			if got == nil || got.Limit != c.want {
 				t.Fatalf("found %+v, want the limit %d", got, c.want)
 			}
-			if again := s.GlobalRuleAfter([]*Set{old}, w.Counter, got.ID(), nil); again != got {
+			if again := s.GlobalRuleAfter([]*Set{old.AsEarlier()}, w.Counter, got.ID(), nil); again != got {
 				t.Errorf("the rule that was found leads to %+v", again)
 			}
 		})
