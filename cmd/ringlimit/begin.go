@@ -15,9 +15,8 @@ func (c *command) begin() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "begin",
 		Short: "Start serving without waiting for missing nodes",
-		Long: `At startup, a node may wait for other nodes; its /readyz endpoint says why. This command
-tells the node to start the cluster without the missing nodes. Any other nodes that are
-waiting then join that cluster.
+		Long: `Tell a node that is waiting for other nodes to start the cluster without them. Any other
+waiting nodes then join that cluster. A node's /readyz endpoint says why the node is waiting.
 
 Counters stored only on the missing nodes are lost, so some clients get a fresh quota.
 

@@ -14,7 +14,7 @@ type limitFlag struct{ to *json.RawMessage }
 
 // bindLimit defines the flag --limit.
 func bindLimit(f *pflag.FlagSet, to *json.RawMessage) {
-	f.Var(limitFlag{to}, "limit", "your own limit in JSON, which applies in place of the rules, such as "+limitExample)
+	f.Var(limitFlag{to}, "limit", "limit to apply instead of the rules, in JSON such as "+limitExample)
 }
 
 func (l limitFlag) String() string { return string(*l.to) }

@@ -63,11 +63,11 @@ func (c *command) check() *cobra.Command {
 		Use:   "check KEY",
 		Short: "Check a request against the limits and count it",
 		Long: `Ask a node whether the client KEY may make a request. If the request is allowed, it counts
-against the client's limits. For a client without a key, use its IP address, as in
-ip:192.0.2.1.
+against the client's limits. If the client has no key, pass its IP address as KEY, in the
+form ip:192.0.2.1.
 
-If a concurrency limit is full, the check is denied. This command never counts against a
-concurrency limit.
+A concurrency limit denies the request if all its slots are taken, but this command never
+takes a slot.
 
 Exits with 0 if the request is allowed, 1 if it is denied, and 2 on an error.`,
 		Example: `  ringlimit check alice
@@ -87,10 +87,10 @@ Exits with 0 if the request is allowed, 1 if it is denied, and 2 on an error.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&req.Route, "route", "", `route of the request, such as "POST /v1/charges"`)
-	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's entry, or else "default")`)
+	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the client's assigned tier, or else the tier "default")`)
 	f.Int64Var(&cost, "cost", 1, "number of units that the request consumes")
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
-	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, like an API key; if key hashing is on, the node hashes KEY")
+	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that the node hashes it if key hashing is on")
 	f.BoolVar(&req.Peek, "peek", false, "show the result without counting the request")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
 	bindLimit(f, &req.Limit)

@@ -60,7 +60,7 @@ func (a *adminFlags) bind(f *pflag.FlagSet, env settings.Env) {
 	a.env = env
 	a.tls.bind(f)
 	f.StringVar(&a.address, "admin", defaultAdmin, "admin address of a node")
-	f.StringVar(&a.tokenFile, "admin-token-file", "", "file with an admin token; if you use the default --admin address, the file defaults to $RINGLIMIT_ADMIN_TOKEN_FILE")
+	f.StringVar(&a.tokenFile, "admin-token-file", "", "file with an admin token (default: $RINGLIMIT_ADMIN_TOKEN_FILE, but only for the default --admin address)")
 }
 
 func (a *adminFlags) client() (*apiclient.Client, error) {

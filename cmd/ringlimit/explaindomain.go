@@ -23,7 +23,7 @@ type descriptorFlags struct {
 // bindInPlaceOf adds the flags, which cannot be combined with the named flags.
 func (f *descriptorFlags) bindInPlaceOf(cmd *cobra.Command, others ...string) {
 	cmd.Flags().StringVar(&f.domain, "domain", "", "domain of the Envoy request")
-	cmd.Flags().StringArrayVar(&f.descriptors, "descriptor", nil, "descriptor of the Envoy request, such as plan=free,user=ann; put double quotes around a pair that contains a comma (repeatable)")
+	cmd.Flags().StringArrayVar(&f.descriptors, "descriptor", nil, "Envoy descriptor, as key=value pairs such as plan=free,user=ann (repeatable); if a value contains a comma, put its pair in double quotes")
 	cmd.MarkFlagsRequiredTogether("domain", "descriptor")
 	for _, other := range others {
 		cmd.MarkFlagsMutuallyExclusive("domain", other)

@@ -35,11 +35,11 @@ func (c *command) locate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "locate {KEY | --domain NAME --descriptor PAIRS}",
 		Short: "Show which node owns a client's counter and how much is left",
-		Long: `Show which node owns the counter of the client KEY, how much of the limit is left, and
-which nodes have holds (reservations) on the counter. This uses no quota.
+		Long: `Show which node owns a client's counter, how much of the limit is left, and which nodes have
+reserved quota (holds) on the counter. This command uses no quota.
 
-KEY can be an IP address or an API key. Pass an API key unhashed, even if the nodes hash keys.
-But if the key comes from an HTTP header and is longer than 512 bytes, pass "sha256:"
+KEY is the client's IP address or API key. Pass the original key, even if key hashing is on.
+The exception is a key from an HTTP header that is longer than 512 bytes: pass "sha256:"
 followed by the key's SHA-256 hash.`,
 		Example: `  ringlimit locate cust_42 --route 'POST /v1/charges'
   ringlimit locate --domain edge --descriptor plan=free,user=ann`,
@@ -59,7 +59,7 @@ followed by the key's SHA-256 hash.`,
 	f := cmd.Flags()
 	admin.bind(f, c.env)
 	f.StringVar(&route, "route", "", `route of the request, such as "POST /v1/charges"`)
-	f.StringVar(&tier, "tier", "", `tier of the client (default: the tier set in the client's entry, or else "default")`)
+	f.StringVar(&tier, "tier", "", `tier of the client (default: the client's assigned tier, or else the tier "default")`)
 	f.StringVar(&ip, "ip", "", "IP address of the client")
 	bindLimit(f, &own)
 	envoy.bindInPlaceOf(cmd, "route", "tier", "ip", "limit")

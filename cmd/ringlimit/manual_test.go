@@ -24,7 +24,8 @@ var guides = map[string]string{
 	"ringlimit plan": "In the flags below, FIELD names a log field, a header (`X-API-Key`) or a query parameter (`arg_key` for `?key=`).\n" +
 		"See [Choosing limits from access logs](plan.md).",
 	"ringlimit ratelimit": "See [Replacing Envoy's rate limit service](envoy.md).",
-	"ringlimit serve": "Every setting in [Configuration](configuration.md) except `identity` is also a flag. SIGTERM\n" +
+	"ringlimit serve": "[Startup and quorum](operations.md#startup-and-quorum) explains how a waiting node answers checks, and how to end the wait.\n\n" +
+		"Every setting in [Configuration](configuration.md) except `identity` is also a flag. SIGTERM\n" +
 		"[stops the node](operations.md), and SIGHUP [reloads the rule file](rule-file.md).",
 }
 

@@ -13,9 +13,9 @@ func (c *command) ratelimit() *cobra.Command {
 		Use:   "ratelimit",
 		Short: "Run a node as a drop-in replacement for Envoy's rate limit service",
 		Long: `Run a node as a drop-in replacement for Envoy's rate limit service, without Redis. The node
-uses the same environment variables, ports (8080, 8081 and 6070), paths and metrics, and
-reads the same configuration from files or an xDS server. If you rename the ringlimit
-executable to "ratelimit", it runs this command.
+uses that service's environment variables, ports (8080, 8081 and 6070), paths and metrics,
+and reads the same configuration from files or an xDS server. If you rename the ringlimit
+executable to "ratelimit", it runs this command automatically.
 
 In Kubernetes, nodes find each other through the Service that has the name of their
 Deployment. To use another Service, set RINGLIMIT_SERVICE. Outside Kubernetes, set

@@ -44,16 +44,17 @@ func (c *command) reset() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "reset {KEY | --domain NAME --descriptor PAIRS}",
 		Short: "Give a client its whole quota back",
-		Long: `Empty the counters of the client KEY, and lift any block that a rule's block_for has started.
-Identify the client with the same flags as for "ringlimit check". Without --route, the reset
-covers all routes.
+		Long: `Set the usage of the client KEY to zero. If a rule's block_for setting has blocked the
+client, the reset also lifts the block. Identify the client with the same flags as for
+"ringlimit check". Without --route, the reset covers all routes.
 
 To reset a rule that counts by IP address or by an attribute, pass --ip or --attribute. If
-KEY is an IP address, --ip defaults to that address. To reset a limit that all clients share,
-name it with --rule. If they share it per route, passing --route also resets it.
+KEY is an IP address, --ip defaults to that address. To reset a counter that all clients
+share, name its rule with --rule. If the rule has one shared counter per route, --route
+resets that route's counter.
 
-You can safely repeat a reset. If another region does not confirm the reset of a global limit,
-the command exits with 2.`,
+A global limit is reset in every region. If a region does not confirm the reset, the command
+exits with 2. You can safely repeat a reset.`,
 		Example: `  ringlimit reset alice
   ringlimit reset alice --rule logins --ip 198.51.100.7
   ringlimit reset --domain edge --descriptor plan=free,user=ann`,
@@ -73,10 +74,10 @@ the command exits with 2.`,
 	f := cmd.Flags()
 	f.StringVar(&rule, "rule", "", "reset only the rule with this name (default: all of the client's rules)")
 	f.StringVar(&req.Route, "route", "", `reset only the limits of this route, such as "POST /v1/charges"`)
-	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's entry, or else "default")`)
+	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the client's assigned tier, or else the tier "default")`)
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
-	f.BoolVar(&req.Secret, "secret", false, "treat KEY as confidential, like an API key: if key hashing is on, the node hashes KEY")
+	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that the node hashes it if key hashing is on")
 	bindLimit(f, &req.Limit)
 	envoy.bindInPlaceOf(cmd, "rule", "limit", "route", "tier", "ip", "attribute", "secret")
 	server.bind(f)

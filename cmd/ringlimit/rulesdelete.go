@@ -26,8 +26,8 @@ func (c *command) deleteRules() *cobra.Command {
 		Use:   "delete {TIER | --client ID | --domain NAME | --blocked NAME | --exempt NAME}",
 		Short: "Delete a tier, client, domain or list entry in the whole cluster",
 		Long: `Delete a tier, a client's entry, an Envoy domain, or an entry in the "blocked" or
-"exempt" list. You cannot delete a tier while clients are assigned to it. If the item is in
-the rule file, remove it there too. Otherwise, the next SIGHUP restores it.`,
+"exempt" list. You cannot delete a tier while clients are assigned to it. Also remove the
+deleted item from the rule file, or the next SIGHUP will restore the item.`,
 		Example: `  ringlimit rules delete trial
   ringlimit rules delete --client cust_42
   ringlimit rules delete --exempt 'route=GET /healthz'`,

@@ -16,8 +16,8 @@ func (c *command) diffRules() *cobra.Command {
 		Short: "Compare a rule file with the active rules",
 		Long: `Show how a rule file differs from the active rules of a node.
 
-If you added a tier or a client entry only through the admin API, the output lists it
-as removed. However, reloading the file does not remove the tier or the entry.
+Tiers and client entries that you added through the admin API are listed as removed if the
+file lacks them. However, they stay active when you reload the file.
 
 Exits with 0 if there is no difference, 1 if there is a difference, and 2 on an error.`,
 		Example: "  ringlimit rules diff rules.yaml",

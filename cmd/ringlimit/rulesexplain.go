@@ -25,7 +25,8 @@ func (c *command) explainRules() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "explain {--key KEY | --domain NAME --descriptor PAIRS}",
 		Short: "Show which rules apply to a request and why",
-		Long:  `Show which rules match a request, and why each one does or does not apply. This uses no quota.`,
+		Long: `Show which rules match a request, and why each rule does or does not apply. This command
+uses no quota.`,
 		Example: `  ringlimit rules explain --key cust_42 --route 'POST /v1/charges'
   ringlimit rules explain --rules edge.yaml --domain edge --descriptor plan=free,user=ann`,
 		Args: exactArgs(0),
@@ -63,14 +64,14 @@ func (c *command) explainRules() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&req.Key, "key", "", "key of the client; for a client without a key, use the form ip:192.0.2.1")
+	f.StringVar(&req.Key, "key", "", "key of the client, or its IP address in the form ip:192.0.2.1")
 	f.StringVar(&req.Route, "route", "", `route of the request, such as "POST /v1/charges"`)
-	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's entry, or else "default")`)
+	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the client's assigned tier, or else the tier "default")`)
 	f.StringVar(&ip, "ip", "", "IP address of the client")
 	f.StringToStringVar(&req.Attributes, "attribute", nil, "attribute of the request, as name=value (repeatable)")
 	f.IntVar(&bits, "ipv6-prefix", rules.DefaultIPv6Prefix, "length of the IPv6 prefix that identifies a client, like the identity.ipv6_prefix setting; used only with --rules")
 	f.StringVar(&file, "rules", "", "use this rule file instead of a node's active rules")
-	f.BoolVar(&ignorePathCase, "ignore-path-case", false, "match paths case-insensitively; not needed if the rules come from a node that has ignore_path_case turned on")
+	f.BoolVar(&ignorePathCase, "ignore-path-case", false, "match paths case-insensitively; automatic if you query a node that has ignore_path_case turned on")
 	admin.bind(f, c.env)
 	envoy.bindInPlaceOf(cmd, "key")
 	cmd.MarkFlagsMutuallyExclusive("rules", "admin")

@@ -25,8 +25,8 @@ var targetFlags = []string{"client", "domain", "blocked", "exempt"}
 func (t *target) bind(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&t.client, "client", "", "select this client's entry instead of a tier")
 	cmd.Flags().StringVar(&t.domain, "domain", "", "select this Envoy domain instead of a tier")
-	cmd.Flags().StringVar(&t.blocked, "blocked", "", "select an entry in the blocked list, such as ip=192.0.2.0/24, instead of a tier")
-	cmd.Flags().StringVar(&t.exempt, "exempt", "", "select an entry in the exempt list, such as 'ip=10.0.0.0/8&route=GET /status', instead of a tier")
+	cmd.Flags().StringVar(&t.blocked, "blocked", "", "select an entry in the \"blocked\" list, such as ip=192.0.2.0/24")
+	cmd.Flags().StringVar(&t.exempt, "exempt", "", "select an entry in the \"exempt\" list, such as 'ip=10.0.0.0/8&route=GET /status'")
 	cmd.MarkFlagsMutuallyExclusive(targetFlags...)
 }
 
@@ -87,8 +87,8 @@ func (c *command) getRules() *cobra.Command {
 		Long: `Print the active rules as JSON, with one rule per line.
 
 Without arguments, the output is a complete rule file. If you select one tier, client or
-Envoy domain, you can pass the output to "ringlimit rules put". The rules' version (ETag)
-is printed to stderr, for use with "rules put --if-match".`,
+Envoy domain, the output is valid input for "ringlimit rules put". The version of the rules
+(their ETag) is printed to stderr, for use with "rules put --if-match".`,
 		Example: `  ringlimit rules get > rules.json
   ringlimit rules get free`,
 		Args: cobra.MaximumNArgs(1),

@@ -24,8 +24,8 @@ func (c *command) putRules() *cobra.Command {
 		Short: "Change the rules of a tier, client or domain in the whole cluster",
 		Long: `Change the rules of a tier, client or Envoy domain in the whole cluster.
 
-FILE is either a rule file (YAML or JSON) that contains the tier or client, or one of the
-JSON bodies below. Use - for stdin.
+FILE can be a rule file (YAML or JSON) that defines the tier or client. It can also contain
+one of the JSON bodies below. Use - for stdin.
 
   {"rules":[…]}             replaces all rules of a tier
   {"name":…,"limit":…,…}    adds or replaces one rule of a tier

@@ -25,10 +25,12 @@ func (c *command) serve() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Run a node",
-		Long: `Run a node and print its addresses on one line. If the node must wait for other nodes, that
-line says why. The node prints a second line when it is ready. A waiting node rejects checks
-for the first 10 seconds. After that, it follows each rule's on_failure setting, which by
-default allows a fraction of the limit. To end the wait, see "ringlimit begin".
+		Long: `Run a node. The node prints one line with its addresses. If it must wait for other nodes,
+that line says why, and a second line follows when the node is ready.
+
+A waiting node rejects checks for the first 10 seconds. After that, it follows each rule's
+on_failure setting, which by default allows a fraction of the limit. To end the wait, see
+"ringlimit begin".
 
 On SIGTERM or SIGINT, the node hands off its counters to the other nodes and keeps answering
 until the handoff is complete. The last node writes its counters to --data-dir instead. If
@@ -70,8 +72,8 @@ variables, and environment variables override the file.`,
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", "YAML settings file")
-	cmd.Flags().BoolVar(&check, "check", false, "validate the settings and the files they name, then exit without opening ports or writing files")
-	cmd.Flags().BoolVar(&c.detailedExit, "detailed-exit-codes", false, "exit with 78 (not 2) for invalid settings or files, and with 74 if counters were not handed off or saved at shutdown")
+	cmd.Flags().BoolVar(&check, "check", false, "validate the settings and the files that they refer to, then exit without opening ports or writing files")
+	cmd.Flags().BoolVar(&c.detailedExit, "detailed-exit-codes", false, "exit with 78 instead of 2 if a setting or file is invalid; exit with 74 if some counters could not be handed off or saved at shutdown")
 	settings.Default().Bind(cmd.Flags())
 	c.addLogFormat(cmd)
 	return cmd

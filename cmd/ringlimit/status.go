@@ -136,7 +136,7 @@ func (c *command) rulesHistory() *cobra.Command {
 		Use:   "history",
 		Short: "List recent rule changes",
 		Long: `List the last 100 rule changes, collected from all running nodes. To find out who made a
-change, read the log of the node where it was made.`,
+change, read the log of the node where the change was made.`,
 		Example: "  ringlimit rules history",
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -33,7 +33,7 @@ denied most often, the clients with less than 20% of a limit left, and totals fo
 		},
 	}
 	admin.bind(cmd.Flags(), c.env)
-	cmd.Flags().IntVarP(&lines, "lines", "n", 10, "number of rows in each list; JSON output ignores this and lists up to 100 clients")
+	cmd.Flags().IntVarP(&lines, "lines", "n", 10, "number of rows in each list; JSON output ignores this flag and shows up to 100 clients")
 	return cmd
 }
 

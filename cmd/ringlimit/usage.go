@@ -39,8 +39,8 @@ func (c *command) usage() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "usage KEY",
 		Short: "Show what a client has used of its limits",
-		Long: `Show how much of each limit the client KEY has used, on all routes. This uses no quota.
-Identify the client with the same flags as for "ringlimit check".
+		Long: `Show how much of each limit the client KEY has used, on all routes. This command uses no
+quota. Identify the client with the same flags as for "ringlimit check".
 
 To see a rule that counts by IP address or by an attribute, pass --ip or --attribute. If KEY
 is an IP address, --ip defaults to that address. To see a rule that counts each route
@@ -56,11 +56,11 @@ separately, pass --route.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&req.Route, "route", "", `route to show, such as "GET /v1/users", for rules that count each route separately`)
-	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the tier set in the client's entry, or else "default")`)
+	f.StringVar(&req.Route, "route", "", `route to show if a rule counts each route separately, such as "GET /v1/users"`)
+	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the client's assigned tier, or else the tier "default")`)
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
-	f.BoolVar(&req.Secret, "secret", false, "treat KEY as confidential, like an API key: if key hashing is on, the node hashes KEY")
+	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that the node hashes it if key hashing is on")
 	bindLimit(f, &req.Limit)
 	server.bind(f)
 	settings.AcceptSpellings(f)

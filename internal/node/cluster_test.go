@@ -303,7 +303,7 @@ func TestMetricsComeAndGoWithTheNode(t *testing.T) {
 # HELP ringlimit_members Cluster members that this node sees, including itself.
 # TYPE ringlimit_members gauge
 ringlimit_members 1
-# HELP ringlimit_partitions_owned Ring partitions whose counters this node currently decides.
+# HELP ringlimit_partitions_owned Ring partitions (groups of counters) that this node currently owns.
 # TYPE ringlimit_partitions_owned gauge
 ringlimit_partitions_owned 1024
 # HELP ringlimit_counters Counters in memory.

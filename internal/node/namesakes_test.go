@@ -65,7 +65,7 @@ func TestTwoProcessesUnderOneName(t *testing.T) {
 					}
 				}
 				want := fmt.Sprintf(`
-# HELP ringlimit_namesakes One series, with the value 1, for each other process that uses this node's name. Give each process its own name.
+# HELP ringlimit_namesakes 1 for each other process that uses this node's name. Give each process its own name.
 # TYPE ringlimit_namesakes gauge
 ringlimit_namesakes{gossip=%q,http="",id=%q,peer=%q} 1
 `, earlier.GossipAddr(), earlier.Name(), earlier.PeerAddr())

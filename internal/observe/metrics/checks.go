@@ -22,7 +22,7 @@ type checks struct {
 }
 
 func newChecks(borrows bool) *checks {
-	c := &checks{borrows: borrows, settled: newSettled(), series: newCounterVec("ringlimit_checks_total", "Number of checks. The rule label joins the tier and the rule with a slash, as in free/hourly. For a rule in a client's entry, nothing comes before the slash, as in /hourly. The verdict label is allowed, denied or shadow_denied (over a limit that is not enforced). The source label is owner (this node decided), forwarded (another node decided), lease (this node used borrowed quota), deny_cache (a cached denial) or fallback (on_failure decided). A rule may need a value from the request, such as an attribute, to select a counter. If that value is missing, the source label is empty.",
+	c := &checks{borrows: borrows, settled: newSettled(), series: newCounterVec("ringlimit_checks_total", "Number of checks. The rule label names the tier and the rule, as in free/hourly. A client's own rule has no tier, as in /hourly. The verdict label is allowed, denied or shadow_denied (over a limit that is not enforced). The source label is owner (this node decided), forwarded (another node decided), lease (this node used borrowed quota), deny_cache (a cached denial) or fallback (on_failure decided). The source label is empty if the request lacked a value that the rule needs, such as an attribute.",
 		"rule", "verdict", "source")}
 	c.RulesChanged()
 	return c

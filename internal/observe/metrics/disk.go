@@ -38,11 +38,11 @@ func newDisk() *disk {
 		}),
 		damaged: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "ringlimit_disk_damaged_total",
-			Help: "Damaged parts of counter files found at startup. The counters in those parts were skipped.",
+			Help: "Damaged parts that the node found in its counter files at startup. The counters in those parts were not loaded.",
 		}),
 		duration: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "ringlimit_disk_round_duration_seconds",
-			Help:    "Time taken to write the changed counters to disk. If a write takes one second and all nodes crash, they lose up to four seconds of counts: the three seconds between writes, plus the write.",
+			Help:    "Time taken to write the changed counters to disk. If all nodes crash, they can lose three seconds of usage (the time between writes) plus this duration.",
 			Buckets: prometheus.ExponentialBuckets(1e-3, 2, 14),
 		}),
 	}

@@ -42,13 +42,13 @@ func (n *Node) collectors() []prometheus.Collector {
 			func() float64 { return float64(len(n.Members())) }),
 		gauge("ringlimit_members_expected", "Expected number of nodes (the expect setting), or 0 if unset.",
 			func() float64 { return float64(n.Expect) }),
-		gauge("ringlimit_members_owning", "Members that are serving and that own counters, as this node sees them.",
+		gauge("ringlimit_members_owning", "Members that are serving and that own counters, according to this node.",
 			func() float64 { return float64(len(membership.View{Members: n.Members()}.Owners())) }),
-		gauge("ringlimit_members_without_tls", "Members that have no cluster secret or run an older version, and so do not accept TLS from other nodes. Traffic to these members is not encrypted.",
+		gauge("ringlimit_members_without_tls", "Members that do not accept TLS from other nodes, because they have no cluster secret or run an older version. Traffic to these members is not encrypted.",
 			func() float64 { return float64(n.withoutTLS()) }),
 		gauge("ringlimit_rules_version", "Version of the latest rule change that this node has seen, or 0 if the rules come only from the rule file.",
 			func() float64 { return float64(n.Rules().Version) }),
-		gauge("ringlimit_partitions_owned", "Ring partitions whose counters this node currently decides.",
+		gauge("ringlimit_partitions_owned", "Ring partitions (groups of counters) that this node currently owns.",
 			func() float64 { return float64(n.Counters().Holding) }),
 		gauge("ringlimit_leases", "Leases (quota borrowed from a counter's owner) that this node has or is requesting.",
 			func() float64 { return float64(n.Leases()) }),
@@ -68,7 +68,7 @@ func (n *Node) collectors() []prometheus.Collector {
 			func() float64 { return oneIf(n.Partitions().Fenced) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "ringlimit_counters_refused_total",
-			Help: "Counters not created because the counter memory was full. Their checks were decided by on_failure.",
+			Help: "Counters that could not be created because the counter memory was full. Checks on these counters were decided by on_failure.",
 		}, func() float64 { return float64(n.Counters().Refused) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name:        "ringlimit_evictions_total",
@@ -102,7 +102,7 @@ type namesakes struct {
 
 func newNamesakes(read func() []membership.Member) namesakes {
 	return namesakes{read, prometheus.NewDesc("ringlimit_namesakes",
-		"One series, with the value 1, for each other process that uses this node's name. Give each process its own name.",
+		"1 for each other process that uses this node's name. Give each process its own name.",
 		[]string{"id", "gossip", "peer", "http"}, nil)}
 }
 

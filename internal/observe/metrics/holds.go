@@ -17,7 +17,7 @@ type holdEnds struct {
 func newHoldEnds() *holdEnds {
 	return &holdEnds{lost: prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "ringlimit_settles_lost_total",
-		Help: "Number of times this node gave up sending a hold's final cost to the counter's owner, after a minute without an answer. These costs may not have been counted.",
+		Help: "Holds whose final cost may not have been counted. This node tried for a minute to report the cost, but the counter's owner did not answer.",
 	})}
 }
 
@@ -30,7 +30,7 @@ const (
 
 func newSettled() *counterVec {
 	return newCounterVec("ringlimit_settled_total",
-		"Total difference between the reserved and the final cost of this node's requests. A request that reserves 10 and costs 7 adds 3 to than_held=less. If it costs 12, it adds 2 to than_held=more. The client is charged the extra cost even if that exceeds the limit.",
+		"Total difference between the reserved and the final cost of this node's requests. If a request reserves 10, a final cost of 7 adds 3 to the series than_held=less, and a final cost of 12 adds 2 to than_held=more. The client is charged the extra cost even if it then exceeds its limit.",
 		"rule", "than_held")
 }
 
@@ -74,11 +74,11 @@ type holds struct {
 
 var (
 	holdsDesc = prometheus.NewDesc("ringlimit_holds",
-		"Number of holds that are open for requests that this node received. A request has one hold per limit. Each hold stays open until the counter's owner confirms the request's final cost.", nil, nil)
+		"Open holds (quota reservations) for requests that this node received. A request has one hold per limit. Each hold stays open until the counter's owner confirms the request's final cost.", nil, nil)
 	heldDesc = prometheus.NewDesc("ringlimit_held",
-		"Number of holds (reserved quota) that are open on the counters that this node owns. The cluster-wide totals of this metric and ringlimit_holds are roughly equal.", nil, nil)
+		"Open holds (quota reservations) on the counters that this node owns. Summed over all nodes, this metric roughly equals ringlimit_holds.", nil, nil)
 	holdsEndedDesc = prometheus.NewDesc("ringlimit_holds_ended_total",
-		"Holds that ended. The holder is the node that received the request. The holder records by=settle (the caller reported the final cost) or by=ttl (the hold expired). The counter's owner records by=holder_gone (the holder stopped responding) or by=report (the holder reported that it no longer has the hold).",
+		"Holds that ended, labeled by cause. The node that received the request (the holder) reports two causes: settle (the caller sent the final cost) and ttl (the hold expired). The counter's owner reports two more: holder_gone (the holder stopped responding) and report (the holder said that it no longer has the hold).",
 		[]string{"by"}, nil)
 )
 

@@ -46,34 +46,34 @@ func New(n Node) *Metrics {
 		disk:     newDisk(),
 		node:     n,
 		ends:     newHoldEnds(),
-		duration: newHistogram("ringlimit_check_duration_seconds", "Duration of checks that had to wait, such as checks that waited for the owner or replica. Other checks take about a microsecond and are not timed."),
+		duration: newHistogram("ringlimit_check_duration_seconds", "Duration of checks that had to wait, for example for the counter's owner or replica. Other checks take about a microsecond and are not timed."),
 		failures: counterBy("reason", forward.Reasons(), "ringlimit_forward_errors_total",
-			"Checks that on_failure decided because the counter's owner gave no decision. The reason label is timeout, unreachable, absent (the owner is gone), overloaded, rejected, no_owner, full (no counter memory), not_holder (the counter moved) or other. With reason=refund, the metric instead counts refunds that did not reach the owner."),
+			"Checks that the counter's owner failed to decide, so that the on_failure setting applied. The reason label is timeout, unreachable, absent (the owner is gone), overloaded, rejected, no_owner, full (no counter memory), not_holder (the counter moved) or other. A separate series, reason=refund, counts refunds that did not reach the owner."),
 		fallback: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "ringlimit_fallback_active",
-			Help: "1 while the on_failure setting decides checks because an owner is unreachable.",
+			Help: "1 while a counter's owner is unreachable and the on_failure setting decides checks instead.",
 		}),
 		mismatches: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "ringlimit_ring_mismatches_total",
-			Help: "Forwarded checks whose sender and receiver disagreed about which nodes own counters. A few are normal when nodes join or leave.",
+			Help: "Checks forwarded between two nodes that disagreed about which node owns which counters. A few mismatches are normal when nodes join or leave.",
 		}),
 		changes: counterBy("result", []string{changeMade, changeRefused}, "ringlimit_rule_changes_total",
 			"Rule changes requested on this node. Each change is either applied (result=made) or rejected (result=refused). Loading a rule file that differs from the active rules counts as one change."),
 		resets: counterBy("result", []string{resetDone, resetFailed}, "ringlimit_resets_total",
-			"Requests to reset a client that this node received from a caller or from another region. The result label is done or failed. Invalid requests are not counted."),
+			"Reset requests that this node received, from a caller or another region. The result label is done or failed. Invalid requests are not counted."),
 		handoffs: counterBy("direction", []string{handoffIn, handoffOut}, "ringlimit_handoff_partitions_total",
 			"Ring partitions handed off to this node (direction=in) or by this node (direction=out)."),
 		handoff: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "ringlimit_handoff_duration_seconds",
-			Help:    "Time this node took to take over a ring partition. The previous owner keeps deciding checks for most of that time.",
+			Help:    "Duration of a ring partition's handoff to this node. The previous owner keeps deciding checks for most of that time.",
 			Buckets: prometheus.ExponentialBuckets(1e-3, 2, 14),
 		}),
 		fences: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "ringlimit_fences_total",
-			Help: "Times this node stopped deciding checks because it stalled or lost contact with the other nodes for more than a second.",
+			Help: "Times this node stopped deciding checks because it was stalled or cut off from the other nodes for over a second.",
 		}),
 		unidentified: counterBy("reason", httpfront.UnidentifiedReasons(), "ringlimit_unidentified_total",
-			"Requests for which /v1/authorize or the Go middleware could not identify the client. With reason=missing (no key) or reason=unusable (a repeated or invalid header), the request is rejected. With reason=shared_address, the request counts against a proxy's IP address. Either the proxy is not in identity.trusted_proxies, or it did not send the client's address."),
+			"Requests for which /v1/authorize or the Go middleware could not identify the client. With reason=missing (no key) or reason=unusable (a repeated or invalid header), the request was rejected. With reason=shared_address, the request was counted under a proxy's IP address. This happens when the proxy is not in identity.trusted_proxies or does not send the client's address."),
 	}
 }
 

@@ -17,11 +17,11 @@ var (
 	roundTripDesc = prometheus.NewDesc("ringlimit_region_link_round_trip_seconds",
 		"Latest round-trip time to the region. The series is absent while the region is disconnected.", []string{"region"}, nil)
 	limitsDifferDesc = prometheus.NewDesc("ringlimit_region_limits_differ",
-		"1 while this node knows that its own region and the region in the label define a global limit differently, otherwise 0. To see which limit, run ringlimit status.", []string{"region"}, nil)
+		"1 if this node has found a global limit that is defined differently in the given region, otherwise 0. To see which limit, run ringlimit status.", []string{"region"}, nil)
 	borrowingDesc = prometheus.NewDesc("ringlimit_region_borrowing",
 		"Counters for which this node borrows quota from other regions.", nil, nil)
 	waitingDesc = prometheus.NewDesc("ringlimit_region_waiting",
-		"Regions that have not received your latest change to the list of regions. Until they receive it, this region's share of a global limit cannot grow.", nil, nil)
+		"Regions that have not received your latest change to the list of regions. Until they receive the change, this region's share of a global limit cannot grow.", nil, nil)
 )
 
 // Describe implements prometheus.Collector.

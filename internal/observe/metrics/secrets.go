@@ -12,7 +12,7 @@ type secrets struct {
 }
 
 var secretsDesc = prometheus.NewDesc("ringlimit_secret_members",
-	"Members that accept each cluster secret. The label is the secret's ID, a short hash. During a rotation, remove the old secret once all members accept the new secret.",
+	"Number of members that accept a cluster secret. The label is the secret's ID, a short hash. During a rotation, remove the old secret once all members accept the new secret.",
 	[]string{"secret"}, nil)
 
 // Describe implements prometheus.Collector.
