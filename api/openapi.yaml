@@ -2117,7 +2117,7 @@ components:
           type: string
           minLength: 1
         cost:
-          description: The real cost of the request. The default is the amount that was held.
+          description: The real cost of the request. The default is the amount that you asked to reserve.
           type: integer
           nullable: true
           format: int64

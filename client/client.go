@@ -117,7 +117,7 @@ func New(cfg Config) (*Client, error) {
 	return c, nil
 }
 
-// Close settles any remaining holds at their held amounts, and waits up to Config.Timeout for the
+// Close settles any remaining holds at their estimates, and waits up to Config.Timeout for the
 // nodes to receive all costs. It then fails the calls in progress and waits for all of the client's
 // goroutines to exit.
 func (c *Client) Close() {

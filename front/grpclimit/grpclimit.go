@@ -17,7 +17,7 @@
 //
 // A call holds its concurrency limits, and its limits with an estimate, until its handler returns or
 // panics. Its cost is then the value passed to [Spent]. Without such a value, the cost is the number
-// in [Config].CostHeader, or otherwise the held amount.
+// in [Config].CostHeader, or otherwise the estimate.
 package grpclimit
 
 import (

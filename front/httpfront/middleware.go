@@ -26,7 +26,7 @@ import (
 //
 // A request holds its concurrency limits, and its limits with an estimate, until the handler returns
 // or panics. Its cost is then the value passed to [Spent]. Without such a value, the cost is the
-// number in [Config].CostHeader, or otherwise the held amount.
+// number in [Config].CostHeader, or otherwise the estimate.
 func Middleware(cfg Config) func(next http.Handler) http.Handler {
 	l := NewLimiter(cfg)
 	return func(next http.Handler) http.Handler {

@@ -901,7 +901,7 @@ type SettleRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The hold id that Reserve returned.
 	Hold string `protobuf:"bytes,1,opt,name=hold,proto3" json:"hold,omitempty"`
-	// The actual cost, from 0 to 2^53-1. If absent, the held amount is charged.
+	// The actual cost, from 0 to 2^53-1. If absent, the amount that you asked to reserve is charged.
 	Cost          *int64 `protobuf:"varint,2,opt,name=cost,proto3,oneof" json:"cost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1920,7 +1920,7 @@ func (*Call_Reserve) isCall_Call() {}
 func (*Call_Settle) isCall_Call() {}
 
 // HoldTerms describes the hold of a call on a stream. Such a hold has no ttl. It ends 5 to
-// 6 seconds after the stream's last message, and the held amount is then charged.
+// 6 seconds after the stream's last message, and its estimate is then charged.
 type HoldTerms struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Chosen by the client, starting at 1. Each hold on a stream needs its own number.

@@ -137,7 +137,7 @@ func (s *Settings) Bind(fs *pflag.FlagSet) {
 	fs.StringVar(&s.RegionKey, "region-key", s.RegionKey, "PEM file with the private key for --region-cert")
 	fs.StringVar(&s.RegionCA, "region-ca", s.RegionCA, "PEM file with the CAs that sign other regions' certificates")
 	fs.StringVar(&s.TokenFile, "token-file", s.TokenFile, "file with tokens for the HTTP and gRPC APIs, one per line, each with optional permissions: check, refund, read (default: no token required)")
-	fs.StringVar(&s.TLSCert, "tls-cert", s.TLSCert, "PEM file with the server certificate; if set, the HTTP, gRPC and admin APIs accept only TLS")
+	fs.StringVar(&s.TLSCert, "tls-cert", s.TLSCert, "PEM file with the server certificate; if set, the HTTP, gRPC, SPOE and admin ports accept only TLS")
 	fs.StringVar(&s.TLSKey, "tls-key", s.TLSKey, "PEM file with the private key for --tls-cert")
 	fs.StringVar(&s.ClientCA, "client-ca", s.ClientCA, "PEM file with the CAs that sign client certificates")
 	fs.StringVar(&s.ClientCerts, "client-certs", s.ClientCerts, "client certificates on the HTTP and gRPC APIs: ask accepts a certificate instead of a token, and require rejects callers without a certificate")
