@@ -152,10 +152,28 @@ type listEntry struct{ json.RawMessage }
 
 func (e listEntry) text(w io.Writer) { fmt.Fprintf(w, "%s\n", e.RawMessage) }
 
+// entry is a tier, a client or an Envoy domain.
 type entry struct {
 	Tier        string            `json:"tier"`
 	Rules       []json.RawMessage `json:"rules"`
 	Descriptors []json.RawMessage `json:"descriptors"` // of a domain; else nil
+
+	others map[string]json.RawMessage // all other fields, such as overrides
+}
+
+// UnmarshalJSON keeps every field, even a field of a later version, because the output serves as a backup.
+func (e *entry) UnmarshalJSON(data []byte) error {
+	type namedFields entry // lacks this method
+	if err := json.Unmarshal(data, (*namedFields)(e)); err != nil {
+		return err
+	}
+	if err := json.Unmarshal(data, &e.others); err != nil {
+		return err
+	}
+	delete(e.others, "tier")
+	delete(e.others, "rules")
+	delete(e.others, "descriptors")
+	return nil
 }
 
 // text prints a rule file with each rule on its own line, so that a diff of two files shows
@@ -205,6 +223,9 @@ func (e entry) write(b *bytes.Buffer) {
 	b.WriteString("{")
 	if e.Tier != "" {
 		b.WriteString(`"tier": ` + quoted(e.Tier) + `, `)
+	}
+	for _, field := range slices.Sorted(maps.Keys(e.others)) {
+		fmt.Fprintf(b, "%s: %s, ", quoted(field), e.others[field])
 	}
 	if e.Descriptors != nil {
 		b.WriteString(`"descriptors": `)
