@@ -1098,8 +1098,8 @@ paths:
       tags: [Cluster]
       summary: Get a client's usage and the owner of its counter
       description: |
-        Returns the decision that a check with cost 1 would get, and counts nothing. An unknown or repeated query
-        parameter is an error.
+        Returns the decision that a check with cost 1 would get, and counts nothing. An unknown query parameter is an
+        error. Only `attribute` may be repeated.
       security: [{}, {adminToken: []}]
       parameters:
         - name: route
@@ -1114,6 +1114,10 @@ paths:
           in: query
           description: The client's IP address, as in a check.
           schema: {type: string}
+        - name: attribute
+          in: query
+          description: An attribute of the client, written like `org=acme`. Repeat the parameter for each attribute.
+          schema: {type: array, items: {type: string}}
         - name: limit
           in: query
           description: The caller's own limit as JSON, as in a check.

@@ -212,7 +212,7 @@ func (c *checker) cluster(n *node) {
 	c.expect(n, 200, api("GET", "/livez", ""))
 	c.expect(n, 200, api("GET", "/readyz", ""))
 	c.expect(n, 200, api("GET", "/readyz?serving", ""))
-	c.expect(n, 200, admin("GET", "/v1/keys/alice?route=GET+/a&ip=192.0.2.1", ""))
+	c.expect(n, 200, admin("GET", "/v1/keys/alice?route=GET+/a&ip=192.0.2.1&attribute=org=acme&attribute=team=a", ""))
 	c.expect(n, 200, admin("GET", "/v1/keys/exempt", ""))
 	c.expect(n, 400, admin("GET", "/v1/keys/alice?unknown=1", ""))
 	c.expect(n, 200, admin("GET", "/v1/status", ""))

@@ -31,6 +31,7 @@ func (c *command) locate() *cobra.Command {
 	var admin adminFlags
 	var envoy descriptorFlags
 	var route, tier, ip string
+	var attributes []string
 	var own json.RawMessage
 	cmd := &cobra.Command{
 		Use:   "locate {KEY | --domain NAME --descriptor PAIRS}",
@@ -40,8 +41,11 @@ reserved quota (holds) on the counter. This command uses no quota.
 
 KEY is the client's IP address or API key. Pass the original key, even if key hashing is on.
 The exception is a key from an HTTP header that is longer than 512 bytes: pass "sha256:"
-followed by the key's SHA-256 hash.`,
+followed by the key's SHA-256 hash.
+
+To see a rule that counts by an attribute, pass --attribute.`,
 		Example: `  ringlimit locate cust_42 --route 'POST /v1/charges'
+  ringlimit locate bob --attribute org=acme
   ringlimit locate --domain edge --descriptor plan=free,user=ann`,
 		Args: envoy.orKey,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -52,8 +56,14 @@ followed by the key's SHA-256 hash.`,
 			if err := validText(map[string]string{"KEY": key, "--route": route, "--tier": tier, "--ip": ip}); err != nil {
 				return err
 			}
-			path := "/v1/keys/" + url.PathEscape(key) + query("route", route, "tier", tier, "ip", ip, "limit", string(own))
-			return c.showLocation(cmd, &admin, path, key)
+			if _, err := parseAttributes(attributes); err != nil {
+				return err
+			}
+			parameters := []string{"route", route, "tier", tier, "ip", ip, "limit", string(own)}
+			for _, pair := range attributes {
+				parameters = append(parameters, "attribute", pair)
+			}
+			return c.showLocation(cmd, &admin, "/v1/keys/"+url.PathEscape(key)+query(parameters...), key)
 		},
 	}
 	f := cmd.Flags()
@@ -61,8 +71,9 @@ followed by the key's SHA-256 hash.`,
 	f.StringVar(&route, "route", "", `route of the request, such as "POST /v1/charges"`)
 	f.StringVar(&tier, "tier", "", `tier of the client (default: the client's assigned tier, or else the tier "default")`)
 	f.StringVar(&ip, "ip", "", "IP address of the client")
+	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
 	bindLimit(f, &own)
-	envoy.bindInPlaceOf(cmd, "route", "tier", "ip", "limit")
+	envoy.bindInPlaceOf(cmd, "route", "tier", "ip", "attribute", "limit")
 	return cmd
 }
 
@@ -97,7 +108,7 @@ func query(pairs ...string) string {
 	values := url.Values{}
 	for i := 0; i < len(pairs); i += 2 {
 		if pairs[i+1] != "" {
-			values.Set(pairs[i], pairs[i+1])
+			values.Add(pairs[i], pairs[i+1])
 		}
 	}
 	if len(values) == 0 {

@@ -116,6 +116,14 @@ func TestKey(t *testing.T) {
 	}
 }
 
+func TestKeyWithAttributes(t *testing.T) {
+	c := &cluster{}
+	get200(t, newDoor(c), "/v1/keys/bob?attribute=org=acme&attribute=team%3Da%3Db%2Cc")
+	if got := c.asked.Attributes; len(got) != 2 || got["org"] != "acme" || got["team"] != "a=b,c" {
+		t.Errorf("attributes are %q", got)
+	}
+}
+
 // Any key can be looked up, whatever characters it has.
 func TestKeysOfAllKinds(t *testing.T) {
 	c := &cluster{}
@@ -154,6 +162,9 @@ func TestErrors(t *testing.T) {
 		{"GET", "/v1/keys/a?ip=x", 400, `"field":"ip"`},
 		{"GET", "/v1/keys/a?teir=free", 400, `"field":"teir"`},
 		{"GET", "/v1/keys/a?tier=a&tier=b", 400, `"field":"tier"`},
+		{"GET", "/v1/keys/a?attribute=org", 400, `write it like attribute=org=acme`},
+		{"GET", "/v1/keys/a?attribute==acme", 400, `"field":"attribute"`},
+		{"GET", "/v1/keys/a?attribute=org=a&attribute=org=b", 400, `is given more than once`},
 		{"GET", "/v1/keys/a?tier=%zz", 400, `"field":"query"`},
 		{"DELETE", "/v1/keys/a", 405, `use GET, HEAD`},
 		{"POST", "/v1/members", 405, `use GET, HEAD`},

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -40,6 +41,10 @@ func locateRequest(key string, u *url.URL) (limit.Request, error) {
 	}
 	for name, values := range query {
 		switch value := values[0]; {
+		case name == "attribute":
+			if req.Attributes, err = parseAttributes(values); err != nil {
+				return req, err
+			}
 		case len(values) > 1:
 			return req, &limit.InputError{Field: name, Problem: "is given more than once"}
 		case name == "route":
@@ -55,10 +60,26 @@ func locateRequest(key string, u *url.URL) (limit.Request, error) {
 				return req, err
 			}
 		default:
-			return req, &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: "unknown parameter; expected one of: route, tier, ip, limit"}
+			return req, &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: "unknown parameter; expected one of: route, tier, ip, attribute, limit"}
 		}
 	}
 	return req, nil
+}
+
+// parseAttributes reads the values of the parameter attribute, such as org=acme.
+func parseAttributes(pairs []string) (map[string]string, error) {
+	attributes := make(map[string]string, len(pairs))
+	for _, pair := range pairs {
+		name, value, ok := strings.Cut(pair, "=")
+		if !ok || name == "" {
+			return nil, &limit.InputError{Field: "attribute", Problem: fmt.Sprintf("%.60q is not a pair; write it like attribute=org=acme", pair)}
+		}
+		if _, twice := attributes[name]; twice {
+			return nil, &limit.InputError{Field: "attribute", Problem: fmt.Sprintf("%.60q is given more than once", name)}
+		}
+		attributes[name] = value
+	}
+	return attributes, nil
 }
 
 func appendLocation(b []byte, at *Location, now time.Time) []byte {
