@@ -148,7 +148,7 @@ type unblocking struct {
 func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry) error {
 	_, err := node.Send(cmd.Context(), apiclient.Request{Method: http.MethodDelete, Path: apiclient.EntityPath(blockName(entry))})
 	if apiclient.IsNotFound(err) {
-		return fmt.Errorf("%s has no block of its own; ringlimit blocks lists all blocks", subjectOf(entry))
+		return errNotListed(entry)
 	}
 	if err != nil {
 		return err
@@ -172,13 +172,27 @@ func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry 
 	})
 }
 
+// errNotListed explains that unblock found no entry, and names the other blocks that may deny the client.
+func errNotListed(entry rules.ListEntry) error {
+	text := subjectOf(entry) + ` has no entry of its own in the blocked list, which "ringlimit blocks" shows`
+	if strings.Contains(entry.IP, "/") { // a reset takes no network
+		return errors.New(text)
+	}
+	return fmt.Errorf(`%s; to lift a block that a rule's block_for has started, run "ringlimit reset %s"`, text, cmp.Or(entry.IP, "KEY"))
+}
+
+// blockForNote follows the output of blocks.
+const blockForNote = `note: blocks that a rule's block_for has started are not in this list; ` +
+	`"ringlimit usage IP-OR-KEY" shows such a block, and "ringlimit reset IP-OR-KEY" lifts it`
+
 func (c *command) blocks() *cobra.Command {
 	var admin adminFlags
 	cmd := &cobra.Command{
 		Use:   "blocks",
 		Short: "List the blocked addresses, networks and clients",
 		Long: `Show the active entries in the "blocked" list, whether they come from the rule file or from
-"ringlimit block". Blocks that a rule's block_for has started are not shown.`,
+"ringlimit block". Blocks that a rule's block_for has started are not shown. To see such a
+block, use "ringlimit usage". To lift it, use "ringlimit reset".`,
 		Example: "  ringlimit blocks",
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -192,7 +206,10 @@ func (c *command) blocks() *cobra.Command {
 			}
 			now := time.Now()
 			active := slices.DeleteFunc(append([]rules.ListEntry{}, entries...), func(e rules.ListEntry) bool { return e.Expired(now) })
-			return c.out.print(map[string]any{"blocked": active}, func(w io.Writer) { blocksText(w, active) })
+			return c.out.print(map[string]any{"blocked": active}, func(w io.Writer) {
+				blocksText(w, active)
+				fmt.Fprintln(c.stderr, blockForNote)
+			})
 		},
 	}
 	admin.bind(cmd.Flags(), c.env)
@@ -201,7 +218,7 @@ func (c *command) blocks() *cobra.Command {
 
 func blocksText(w io.Writer, entries []rules.ListEntry) {
 	if len(entries) == 0 {
-		fmt.Fprintln(w, "nothing is blocked")
+		fmt.Fprintln(w, "the blocked list is empty")
 		return
 	}
 	rows := [][]string{{"IP", "CLIENT", "ROUTE", "UNTIL"}}
