@@ -2834,15 +2834,18 @@ components:
               description: The key as it is counted. It may be a hash, or the normalized form of an IP address.
               type: string
             partition:
-              description: The ring partition of the counter. Absent if no rule applies.
+              description: The ring partition of the counter. Absent if no rule applies, or if the request is in `blocked`.
               type: integer
               format: int64
             owner:
-              description: The node that owns the counter. Absent if no rule applies.
+              description: The node that owns the counter. Absent if no rule applies, or if the request is in `blocked`.
               type: string
             tier:
               description: The tier of the rule. Absent if the rule belongs to a client's entry.
               type: string
+            exempt:
+              description: True if the request is exempt, so that no counter applies. Otherwise it is absent.
+              type: boolean
             holders:
               description: The nodes whose requests hold part of the most restrictive limit.
               type: array

@@ -176,6 +176,7 @@ func (c *checker) ruleChanges(n *node) {
 	c.conditionalReads(n, "/v1/blocked")
 	c.conditionalReads(n, "/v1/exempt")
 	c.expectText(n, 200, admin("GET", "/v1/keys/alice?ip=203.0.113.9", ""), `"reason":"blocked"`)
+	c.expectText(n, 200, admin("GET", "/v1/keys/probe?route=/healthz", ""), `"exempt":true`)
 	c.expect(n, 201, admin("PUT", "/v1/clients/acme", overridesBody))
 	c.expectText(n, 200, admin("GET", "/v1/clients/acme", ""), `"overrides"`, `"billing_day"`)
 	c.expect(n, 204, admin("DELETE", "/v1/clients/acme", ""))

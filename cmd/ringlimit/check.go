@@ -191,11 +191,14 @@ func (v verdict) line() string {
 		}
 		return fmt.Sprintf("denied, %s: rule %s", v.Reason, v.Rule)
 	}
-	if v.Source == "" && v.Reason == "blocked" { // by the list, which has no counter
+	if v.inBlockedList() {
 		return v.listedLine()
 	}
 	return fmt.Sprintf("%s: %s; rule %s, decided by %s", v.decision(), v.remaining(), v.Rule, v.Source)
 }
+
+// inBlockedList reports whether the blocked list has denied the request. Unlike block_for, the list has no counter.
+func (v verdict) inBlockedList() bool { return v.Source == "" && v.Reason == "blocked" }
 
 func (v verdict) listedLine() string {
 	if v.RetryAfterMS == nil {

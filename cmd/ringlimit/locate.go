@@ -15,6 +15,7 @@ type location struct {
 	Partition int      `json:"partition"`
 	Owner     string   `json:"owner"`
 	Tier      string   `json:"tier"`
+	Exempt    bool     `json:"exempt"`
 	Holders   []holder `json:"holders"`
 	verdict
 }
@@ -126,7 +127,12 @@ func (l location) textFor(asked string) string {
 }
 
 func (l location) text() string {
-	if l.Limit == nil {
+	switch {
+	case l.Exempt:
+		return "the request is exempt, so no counter applies; a check now: allowed"
+	case l.inBlockedList():
+		return "the request is in the blocked list, so no counter applies; a check now: " + l.verdict.text()
+	case l.Limit == nil:
 		return l.verdict.text()
 	}
 	owner := l.Owner

@@ -71,6 +71,7 @@ type Location struct {
 	Owner     string        // node ID; empty if the ring has no owner
 	Verdict   limit.Verdict // of a peek; without a Rule, no rule counts the request
 	Holding   *Holding      // nil: nothing of the counter is held
+	Exempt    bool          // the request matches an entry of exempt
 }
 
 // Holding is which nodes hold some of a counter. A Location has a pointer to it, and so can be compared.

@@ -15,7 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// key responds with {"key","partition","owner","tier","holders"} and the members of the verdict that a
+// key responds with {"key","partition","owner","tier","exempt","holders"} and the members of the verdict that a
 // check of cost 1 would get now. It counts nothing. If the key is an address, the response may
 // have the key that the servers make of it.
 func (s *server) key(w http.ResponseWriter, r *http.Request, key string) {
@@ -90,6 +90,9 @@ func appendLocation(b []byte, at *Location, now time.Time) []byte {
 		if tier := at.Verdict.Rule.Tier; tier != "" { // otherwise the rule is the client's own
 			b, _ = jsontext.AppendQuote(append(b, `,"tier":`...), tier)
 		}
+	}
+	if at.Exempt {
+		b = append(b, `,"exempt":true`...)
 	}
 	if at.Holding != nil {
 		b = appendHolders(b, at.Holding.Holders)

@@ -121,6 +121,7 @@ func (a cluster) Locate(ctx context.Context, req limit.Request) (adminfront.Loca
 		}
 		if i == 0 || leavesLess(&at.Verdict, &best.Verdict) {
 			best = shownLocation(&at)
+			best.Exempt = at.Verdict.Rule == nil && n.Listing(req).Kind == rules.ExemptEntity
 		}
 	}
 	return best, nil
