@@ -75,9 +75,6 @@ func blockName(e rules.ListEntry) rules.EntityName {
 func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry) error {
 	_, body := entry.Entity(rules.BlockedEntity)
 	a, err := node.Send(cmd.Context(), apiclient.Request{Method: http.MethodPut, Path: apiclient.EntityPath(blockName(entry)), Body: body})
-	if apiclient.IsNotFound(err) {
-		return fmt.Errorf("%s runs a version that cannot block; upgrade that node first", node.Base)
-	}
 	if err != nil {
 		return err
 	}
@@ -147,7 +144,7 @@ type unblocking struct {
 
 func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry) error {
 	_, err := node.Send(cmd.Context(), apiclient.Request{Method: http.MethodDelete, Path: apiclient.EntityPath(blockName(entry))})
-	if apiclient.IsNotFound(err) {
+	if apiclient.IsNotFound(err) && !apiclient.IsUnsupported(err) {
 		return errNotListed(entry)
 	}
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
@@ -73,9 +72,6 @@ func (c *command) askUsage(cmd *cobra.Command, server serverFlags, req *resetReq
 		return err
 	}
 	body, err := node.Post(cmd.Context(), "/v1/usage", req)
-	if apiclient.IsNotFound(err) {
-		return fmt.Errorf("%s does not report usage; check --server, or upgrade that node", node.Base)
-	}
 	if err != nil {
 		return err
 	}

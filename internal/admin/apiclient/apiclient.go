@@ -143,11 +143,14 @@ func (c *Client) unreachable(err error) error {
 type Error struct {
 	Status int
 	Detail string
+	Field  string     // the field or parameter that is wrong; may be empty
 	Errors []struct { // everything that is wrong with a body
 		Field, Detail string
 		Line, Column  int
 	}
 	Clients []string // the clients that prevent the change
+
+	unknownPath bool // the node has no such endpoint
 }
 
 // Error leaves out lines and columns, because the user has not seen a body that a command made. For a body
@@ -180,6 +183,7 @@ func (c *Client) refusal(resp *http.Response, body []byte) error {
 		return fmt.Errorf("%s needs a valid token; pass the token file with %s", c.Base, c.TokenFlag)
 	}
 	problem.Status = resp.StatusCode
+	c.adviseUpgrade(problem)
 	return problem
 }
 

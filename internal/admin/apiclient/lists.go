@@ -22,12 +22,9 @@ func IsNotFound(err error) bool {
 	return ok && refused.Status == http.StatusNotFound
 }
 
-// List returns the entries of blocked or exempt. A node whose version has no such lists has no entries.
+// List returns the entries of blocked or exempt.
 func (c *Client) List(ctx context.Context, kind rules.EntityKind) ([]rules.ListEntry, error) {
 	body, err := c.Get(ctx, "/v1/"+string(kind))
-	if IsNotFound(err) {
-		return nil, nil
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +101,7 @@ func (c *Client) withLists(ctx context.Context, set *rules.Set, key string) (*ru
 	bodies := map[rules.EntityName][]byte{}
 	for _, kind := range listKinds {
 		entries, err := c.List(ctx, kind)
-		if err != nil {
+		if err != nil && !IsUnsupported(err) { // version 0.2.0 has no lists
 			return nil, err
 		}
 		candidates := map[rules.ListEntry]bool{} // the hashed entries, as they would be for this key

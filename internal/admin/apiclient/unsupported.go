@@ -1,0 +1,39 @@
+package apiclient
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+)
+
+// unknownPathDetails are the details with which nodes refuse a path that has no endpoint.
+var unknownPathDetails = []string{"there is nothing at this path", "no such path"}
+
+// unknownFlagDetails are the beginnings of the details with which version 0.2.0 refuses what a newer flag sends.
+// The field that each one names is also the name of the flag.
+var unknownFlagDetails = []string{
+	"limit: is not a field here",
+	"limit: is not a parameter here",
+	"attribute: is not a parameter here",
+	"attribute: is there twice",
+}
+
+// IsUnsupported reports whether a node has no endpoint for the request.
+func IsUnsupported(err error) bool {
+	refused, ok := errors.AsType[*Error](err)
+	return ok && refused.unknownPath
+}
+
+// adviseUpgrade rewords a refusal that means that the node is too old for the command or for one of its flags.
+func (c *Client) adviseUpgrade(problem *Error) {
+	beginsDetail := func(text string) bool { return strings.HasPrefix(problem.Detail, text) }
+	switch {
+	case problem.Status == http.StatusNotFound && slices.Contains(unknownPathDetails, problem.Detail):
+		problem.unknownPath = true
+		problem.Detail = c.Base + " does not support this command; check the port, or upgrade that node"
+	case problem.Status == http.StatusBadRequest && slices.ContainsFunc(unknownFlagDetails, beginsDetail):
+		problem.Detail = fmt.Sprintf("%s does not support --%s for this command; upgrade that node", c.Base, problem.Field)
+	}
+}
