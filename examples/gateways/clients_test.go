@@ -49,6 +49,14 @@ func TestClients(t *testing.T) {
 			t.Run("proxy in front", func(t *testing.T) { proxied(t, clientAt(t, l.proxy), r, l.host(t), l.host(t)) })
 			t.Run("attributes", func(t *testing.T) { attributes(t, l.client(t), r) })
 			t.Run("its own 403", func(t *testing.T) { ownRefusals(t, l.client(t), r, g) })
+			t.Run("invalid input", func(t *testing.T) { invalidInput(t, l.client(t), r, g) })
+			if g.setsOrg[0] != "" {
+				t.Run("sets an attribute", func(t *testing.T) {
+					edited := *g
+					edited.adds = g.setsOrg
+					overwrittenAttribute(t, l.client(t), edited.start(t, l, closed, app, n.addresses(g)...))
+				})
+			}
 			if g.port != "" {
 				t.Run("all headers", func(t *testing.T) { allHeaders(t, l.client(t), r) })
 				t.Run("odd requests", func(t *testing.T) { oddRequests(t, l.client(t), r) })
@@ -158,6 +166,27 @@ func attributes(t *testing.T, c *client, r running) {
 		if a := c.get(t, r.url+test.path, test.header, fmt.Sprintf("X-API-Key: %s-%d", c.host, i)); a.status != test.want {
 			t.Errorf("%+v: %v", test, a)
 		}
+	}
+}
+
+// If the gateway sets the organization on the marked line, the client's header does not choose the counter.
+func overwrittenAttribute(t *testing.T, c *client, r running) {
+	for i, want := range []int{200, 429} {
+		claimed := fmt.Sprintf("X-Org-Id: %s-%d", c.host, i)
+		if a := c.get(t, r.url+"/org", claimed); a.status != want {
+			t.Errorf("with %q: %v, want %d", claimed, a, want)
+		}
+	}
+}
+
+// ringlimit rejects a request that names two teams.
+func invalidInput(t *testing.T, c *client, r running, g *gateway) {
+	want := 400
+	if g.only429 {
+		want = 429
+	}
+	if a := c.get(t, r.url+"/team?team=a&team=b"); a.status != want {
+		t.Errorf("%v, want %d", a, want)
 	}
 }
 

@@ -36,10 +36,12 @@ type gateway struct {
 	around  string // the program's other settings; FILE stands for the file
 
 	adds    [2]string // a text in the file, and what replaces it
+	setsOrg [2]string // the same, to make the gateway set X-Org-Id to HOST; empty: no single line does that
 	forbids []string  // paths that the gateway itself answers with 403
 
 	silent  bool // cannot add headers to an admitted request's response, nor respond with a gRPC status
 	lenient bool // treats a refusal with status 503 like no response
+	only429 bool // responds with 429 to every refusal
 	strict  bool // refuses requests that list X-Forwarded-For in Connection
 	noHints bool // takes an application's 103 for the final response
 	repeats bool // Go's HTTP client always repeats a GET if a kept connection breaks
@@ -60,7 +62,8 @@ func all() []gateway {
 			name: "nginx", command: []string{"nginx", "-c", "DIR/main.yaml"},
 			file: "nginx/ringlimit.conf", listens: "listen 80;", at: "listen HTTP; listen GRPC http2;",
 			adds:    [2]string{"proxy_pass http://app;", "location /denied/ { deny all; } location /folder/ { alias DIR/; } proxy_pass http://app;"},
-			forbids: []string{"/denied/", "/folder/"}, noHints: true,
+			forbids: []string{"/denied/", "/folder/"}, noHints: true, only429: true,
+			setsOrg: [2]string{"# proxy_set_header X-Org-Id ORG;", "proxy_set_header X-Org-Id HOST;"},
 			around: `daemon off; master_process off; pid DIR/pid; error_log DIR/error.log;
 events {}
 http {
@@ -70,24 +73,27 @@ FILE}
 `,
 		},
 		{
-			name: "caddy", repeats: true, command: []string{"env", "HOME=DIR", "caddy", "run", "--adapter", "caddyfile", "--config", "DIR/main.yaml"},
+			name: "caddy", repeats: true, command: []string{"env", "HOME=DIR", "PROGRAM", "run", "--adapter", "caddyfile", "--config", "DIR/main.yaml"},
 			file: "caddy/Caddyfile", listens: "api.example.com", at: "http://HTTP, http://GRPC",
-			around: "{\n\tadmin off\n\tauto_https off\n\tdefault_bind HOST\n\tservers {\n\t\tprotocols h1 h2c\n\t}\n}\nFILE",
+			setsOrg: [2]string{"# header_up X-Org-Id ORG", "header_up X-Org-Id HOST"},
+			around:  "{\n\tadmin off\n\tauto_https off\n\tdefault_bind HOST\n\tservers {\n\t\tprotocols h1 h2c\n\t}\n}\nFILE",
 		},
 		{
 			name: "haproxy", command: []string{"haproxy", "-db", "-f", "DIR/main.yaml"},
 			file: "haproxy/haproxy.cfg", beside: "haproxy/ringlimit.lua", listens: "bind :80", at: "bind HTTP,GRPC", around: "FILE",
+			setsOrg: [2]string{`list(sent["x-org-id"])`, `{ "HOST" }`},
 		},
 		{
 			name: "caddy-module", program: "caddy-ringlimit", port: grpcPort,
 			command: []string{"env", "HOME=DIR", "PROGRAM", "run", "--adapter", "caddyfile", "--config", "DIR/main.yaml"},
 			file:    "caddy-module/Caddyfile", listens: "api.example.com", at: "http://HTTP, http://GRPC",
-			adds:   [2]string{"\t\twhen_gone", "max_retry_wait 1m\nwhen_gone"},
+			adds:   [2]string{"\t\twhen_gone", "max_retry_wait 1m\nattributes {\norg header:X-Org-Id\nhost host\nteam query:team\n}\nwhen_gone"},
 			around: "{\n\tadmin off\n\tauto_https off\n\tdefault_bind HOST\n\tservers {\n\t\tprotocols h1 h2c\n\t\ttrusted_proxies static PROXY/32\n\t\ttrusted_proxies_strict\n\t}\n}\nFILE",
 		},
 		{
 			name: "haproxy-spoe", program: "haproxy", port: spoePort, command: []string{"haproxy", "-db", "-f", "DIR/main.yaml"},
 			file: "haproxy-spoe/haproxy.cfg", beside: "haproxy-spoe/ringlimit.conf", listens: "bind :80", at: "bind HTTP,GRPC", around: "FILE",
+			setsOrg: [2]string{"# http-request set-header X-Org-Id ORG", "http-request set-header X-Org-Id HOST"},
 		},
 		{
 			name: "haproxy3-spoe", program: "haproxy3", port: spoePort, command: []string{"haproxy3", "-db", "-f", "DIR/main.yaml"},
@@ -96,6 +102,7 @@ FILE}
 		{
 			name: "apache2", command: []string{"apache2", "-X", "-f", "DIR/main.yaml"}, needs: "/usr/share/lua/5.3/socket/http.lua",
 			file: "apache/ringlimit.conf", beside: "apache/ringlimit.lua", listens: "<VirtualHost *:80>", at: "<VirtualHost HTTP GRPC>",
+			setsOrg: [2]string{`r.headers_in["X-Org-Id"]`, `"HOST"`},
 			around: `ServerName localhost
 PidFile DIR/pid
 ErrorLog DIR/error.log
@@ -113,8 +120,9 @@ Protocols h2c http/1.1
 FILE`,
 		},
 		{
-			name: "traefik", repeats: true, silent: true, command: []string{"traefik", "--configfile=DIR/main.yaml"},
+			name: "traefik", repeats: true, silent: true, only429: true, command: []string{"traefik", "--configfile=DIR/main.yaml"},
 			file: "traefik/traefik.yaml", beside: "traefik/ringlimit.yaml", listens: `":80"`, at: `"HTTP"`, around: "FILE",
+			setsOrg: [2]string{"# X-Org-Id: ORG", "X-Org-Id: HOST"},
 		},
 		{
 			name: "envoy", strict: true, lenient: true, command: []string{"envoy", "--use-dynamic-base-id", "-c", "DIR/main.yaml"},

@@ -129,10 +129,11 @@ func TestMarked(t *testing.T) {
 			t.Errorf("%s has %d lines that say open or closed, want 1", g.name, n)
 		}
 		const patience = "longer than your leaky_bucket rules let a request wait"
+		const attributes = "the headers of identity.attributes"
 		changes := map[string][]string{
-			"":       {"the nodes' HTTP addresses", "the header of identity.", patience},
+			"":       {"the nodes' HTTP addresses", "the header of identity.", attributes, patience},
 			grpcPort: {"the nodes' gRPC addresses"},
-			spoePort: {"the nodes' SPOE addresses", patience},
+			spoePort: {"the nodes' SPOE addresses", attributes, patience},
 		}
 		for _, change := range append(changes[g.port], "your application") {
 			if n := strings.Count(string(text), "RINGLIMIT: "+change); n != 1 {

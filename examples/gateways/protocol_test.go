@@ -65,9 +65,13 @@ func TestDenied(t *testing.T) {
 			n.does(denies)
 		}
 		s.asked()
+		want := 503
+		if g.only429 {
+			want = 429
+		}
 		a := s.client.get(t, s.url)
-		if asked := len(s.asked()); a.status != 503 && a.status != 429 || asked != 1 {
-			t.Errorf("%v, want 503 or 429; asked %d times, want once", a, asked)
+		if asked := len(s.asked()); a.status != want || asked != 1 {
+			t.Errorf("%v, want %d; asked %d times, want once", a, want, asked)
 		}
 	})
 }

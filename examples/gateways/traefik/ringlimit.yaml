@@ -47,6 +47,9 @@ http:
           X-Original-Method: ""
           X-Original-Uri: ""
           X-Tier: "" # RINGLIMIT: the header of identity.tier
+          # ringlimit gets the client's own X-Org-Id unless you set the header here, or in an
+          # authentication middleware before `ringlimit`. Replace ORG with the organization.
+          # X-Org-Id: ORG # RINGLIMIT: the headers of identity.attributes
     # Retry only after a failed connection or a 503. After any other error, the request may
     # have been counted.
     again:
