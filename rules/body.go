@@ -136,7 +136,7 @@ func (r *reader) readTier(ed *entityDraft, v *value) {
 	}
 	for _, f := range fields {
 		if f.key != "rules" {
-			r.report(f.at, join("", f.key), "unknown field; a tier has only the field rules")
+			r.reportUnknown(f, "", "a tier has only the field rules")
 			continue
 		}
 		items, _ := r.items(f.value, f.key, `[{"name":"global","algorithm":"token_bucket","limit":100,"window":"60s"}]`)

@@ -81,7 +81,7 @@ func (d *ruleDraft) setField(e member) {
 	f, known := d.fieldOf(e.key)
 	switch {
 	case !known:
-		d.report(e.at, join(d.path, e.key), "unknown field; expected one of: %s", strings.Join(fieldNames(), ", "))
+		d.reportUnknown(e, d.path, "expected one of: "+strings.Join(fieldNames(), ", "))
 	case f.isLeftOut(e.value):
 		d.empty[e.key] = e.value.at
 	default:

@@ -130,7 +130,7 @@ func (f *fileReader) readSection(m member) {
 	s, isSection := sections[m.key]
 	switch {
 	case !isSection && m.key != "regions":
-		f.report(m.at, join("", m.key), "unknown field; expected one of: tiers, clients, domains, regions, blocked, exempt")
+		f.reportUnknown(m, "", "expected one of: tiers, clients, domains, regions, blocked, exempt")
 	case m.value.kind == nullValue && m.key != "tiers":
 	case s.kind.IsList():
 		f.readList(m)

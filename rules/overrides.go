@@ -37,8 +37,11 @@ var overridable = []string{"limit", "window", "timezone", "burst", "estimate", "
 const overrideExample = "{limit: 5000}"
 
 func (r *reader) readBillingDay(ed *entityDraft, v *value, path string) {
-	day, ok := r.integer(v, path)
-	if ok && (day < 1 || day > limit.MaxBillingDay) {
+	day, ok := v.asInt()
+	switch {
+	case !ok:
+		r.report(v.at, path, "is %s; it must be a day of the month in plain digits, like 17", v.describe())
+	case day < 1 || day > limit.MaxBillingDay:
 		r.report(v.at, path, "is %d; it must be a day of the month, from 1 to %d", day, limit.MaxBillingDay)
 	}
 	ed.billingDay = uint8(day)
@@ -46,10 +49,20 @@ func (r *reader) readBillingDay(ed *entityDraft, v *value, path string) {
 
 func (r *reader) readOverrides(ed *entityDraft, v *value, path string) {
 	entries, _ := r.entries(v, path, "{monthly: "+overrideExample+"}")
+	if i := slices.IndexFunc(entries, r.isRuleField); i >= 0 {
+		r.report(entries[i].at, path, "the rule's name is missing; put the fields under the name of the tier's rule, like {monthly: %s}", overrideExample)
+		return
+	}
 	for _, e := range r.atMost(entries, MaxRules, "overrides") {
 		ed.overrides = append(ed.overrides, r.readOverride(e, join(path, e.key)))
 	}
 	slices.SortFunc(ed.overrides, func(a, b override) int { return cmp.Compare(a.name, b.name) })
+}
+
+// isRuleField reports whether a member of overrides is a field of a rule, rather than a rule that is named like a field.
+func (r *reader) isRuleField(e member) bool {
+	_, known := r.fieldOf(e.key)
+	return known && e.value.kind != mappingValue
 }
 
 func (r *reader) readOverride(e member, path string) override {
@@ -67,7 +80,7 @@ func (r *reader) readOverride(e member, path string) override {
 		case known:
 			r.report(f.at, join(path, f.key), "cannot be overridden; override only %s, or give the client another tier", strings.Join(overridable, ", "))
 		default:
-			r.report(f.at, join(path, f.key), "unknown field; expected one of: %s", strings.Join(overridable, ", "))
+			r.reportUnknown(f, path, "expected one of: "+strings.Join(overridable, ", "))
 		}
 	}
 	switch {

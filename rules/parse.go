@@ -123,10 +123,28 @@ func (r *reader) readClient(ed *entityDraft, v *value) {
 			if _, ok := new(networks).parse(ed.name.Name); ok && ed.secret {
 				r.report(f.value.at, path, "is true, but the client is an IP address or network, which cannot be secret; remove it")
 			}
+		case "limit":
+			r.report(f.at, path, "belongs to a rule; to change the limit of a tier's rule for this client, write %s", clientFieldExamples["overrides"])
 		default:
 			r.report(f.at, path, "unknown field; expected one of: tier, rules, secret, overrides, billing_day")
 		}
 	}
+}
+
+// clientFieldExamples has an example for each field of a client entry that is easily put into a rule or a tier.
+var clientFieldExamples = map[string]string{
+	"billing_day": "billing_day: 17",
+	"overrides":   "overrides: {monthly: " + overrideExample + "}",
+}
+
+// reportUnknown reports an unknown field of the mapping at path. For a field of a client entry, it says where the
+// field belongs. For any other field, it says what is expected.
+func (r *reader) reportUnknown(f member, path, expected string) {
+	if example, ok := clientFieldExamples[f.key]; ok {
+		r.report(f.at, join(path, f.key), "belongs to an entry under clients; move it there, like clients: {cust_42: {%s}}", example)
+		return
+	}
+	r.report(f.at, join(path, f.key), "unknown field; %s", expected)
 }
 
 // indexed returns the path of each item of a list.

@@ -57,6 +57,9 @@ func TestParseProblems(t *testing.T) {
 			"rules.yaml:1:16: tiers.free[0].name: is missing", "rules.yaml:1:16: tiers.free[0].algorithm: is missing",
 			"rules.yaml:1:16: tiers.free[0].limit: is missing", "rules.yaml:1:16: tiers.free[0].window: is missing"}},
 
+		{"billing_day in a rule", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, billing_day: 2}"), []string{"rules.yaml:4:64: tiers.free[1].billing_day: belongs to an entry under clients; move it there, like clients: {cust_42: {billing_day: 17}}"}},
+		{"overrides in a rule", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, overrides: {}}"), []string{"rules.yaml:4:64: tiers.free[1].overrides: belongs to an entry under clients"}},
+		{"overrides as a section", "tiers: {free: []}\noverrides: {}\n", []string{"rules.yaml:2:1: overrides: belongs to an entry under clients"}},
 		{"typo", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, brust: 2}"), []string{"rules.yaml:4:64: tiers.free[1].brust: unknown field; expected one of: name, route_pattern, by, counter, algorithm"}},
 		{"field twice", rule("{name: b, algorithm: token_bucket, limit: 1, limit: 2, window: 1s}"), []string{"rules.yaml:4:52: tiers.free[1].limit: appears twice, first in line 4"}},
 		{"name twice", rule("{name: a, algorithm: token_bucket, limit: 1, window: 1s}"), []string{`rules.yaml:4:14: tiers.free[1].name: "a" is already the name of the rule in line 3`}},

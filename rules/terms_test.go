@@ -140,7 +140,13 @@ func TestOverridesFollowTheirTier(t *testing.T) {
 func TestMistakesInTerms(t *testing.T) {
 	set := parsePlans(t, plansFile)
 	for fields, want := range map[string]string{
-		`"billing_day":0`:                                "billing_day: is 0",
+		`"billing_day":0`:                           "billing_day: is 0",
+		`"billing_day":"17th"`:                      `billing_day: is "17th"; it must be a day of the month in plain digits, like 17`,
+		`"overrides":{"limit":5}`:                   "overrides: the rule's name is missing",
+		`"overrides":{"name":"monthly","limit":5}`:  "overrides: the rule's name is missing",
+		`"overrides":{"limit":{"limit":5}}`:         "overrides.limit: the tier pro has no rule with this name",
+		`"overrides":{"monthly":{"billing_day":5}}`: "monthly.billing_day: belongs to an entry under clients",
+		`"limit":5`:                                      "limit: belongs to a rule; to change the limit of a tier's rule for this client, write overrides: {",
 		`"billing_day":288`:                              "billing_day: is 288",
 		`"overrides":{"montly":{"limit":1}}`:             "overrides.montly: the tier pro has no rule with this name; remove the override, or use one of: monthly, exports, hourly",
 		`"overrides":{"monthly":{}}`:                     "overrides.monthly: is empty",

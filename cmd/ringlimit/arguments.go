@@ -83,13 +83,29 @@ func subcommand(cmd *cobra.Command, args []string) error {
 func flagError(cmd *cobra.Command, err error) error {
 	if wrong, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		f := wrong.GetFlag()
-		return fmt.Errorf("--%s: %q is not %s", f.Name, wrong.GetValue(), settings.DescribeType(f.Value.Type()))
+		return fmt.Errorf("--%s: %q is not %s", f.Name, wrong.GetValue(), expectedValue(f))
 	}
 	if bare, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
 		f := bare.GetFlag()
-		return fmt.Errorf("--%s: missing value; want %s", f.Name, settings.DescribeType(f.Value.Type()))
+		return fmt.Errorf("--%s: missing value; want %s", f.Name, expectedValue(f))
 	}
 	return fmt.Errorf("%w; %s --help lists the flags", err, cmd.CommandPath())
+}
+
+// expectedValueKey is the annotation in which a flag describes its values.
+const expectedValueKey = "ringlimit_expected_value"
+
+// describeValue sets how errors describe the values of a flag, if the description of its type does not fit.
+func describeValue(f *pflag.Flag, description string) {
+	f.Annotations = map[string][]string{expectedValueKey: {description}}
+}
+
+// expectedValue describes the values that a flag takes, for an error message.
+func expectedValue(f *pflag.Flag) string {
+	if description, ok := f.Annotations[expectedValueKey]; ok {
+		return description[0]
+	}
+	return settings.DescribeType(f.Value.Type())
 }
 
 // plural returns "1 rule" or "2 rules".

@@ -53,6 +53,7 @@ descriptors, because only the limits in their domain apply to those requests.`,
 	}
 	admin.bind(cmd.Flags(), c.env)
 	cmd.Flags().DurationVar(&duration, "for", 0, "how long the block lasts, such as 1h; without this flag, it lasts until you remove it")
+	describeValue(cmd.Flags().Lookup("for"), "a duration; write it like 30m or 1h, and write days as hours, like 168h for 7 days")
 	cmd.Flags().BoolVar(&secret, "secret", false, "store only the hash of the key; key hashing must be on")
 	return cmd
 }

@@ -15,6 +15,7 @@ type limitFlag struct{ to *json.RawMessage }
 // bindLimit defines the flag --limit.
 func bindLimit(f *pflag.FlagSet, to *json.RawMessage) {
 	f.Var(limitFlag{to}, "limit", "limit to apply instead of the rules, in JSON such as "+limitExample)
+	describeValue(f.Lookup("limit"), "a JSON object; write it like "+limitExample)
 }
 
 func (l limitFlag) String() string { return string(*l.to) }
