@@ -46,7 +46,8 @@ func (c *command) reset() *cobra.Command {
 		Short: "Give a client its whole quota back",
 		Long: `Set the usage of the client KEY to zero. If a rule's block_for setting has blocked the
 client, the reset also lifts the block. Identify the client with the same flags as for
-"ringlimit check". Without --route, the reset covers all routes.
+"ringlimit check". Without --route, the reset covers all routes. If the client has no key,
+pass its IP address as KEY, in the form ip:192.0.2.1.
 
 To reset a rule that counts by IP address or by an attribute, pass --ip or --attribute. If
 KEY is an IP address, --ip defaults to that address. To reset a counter that all clients

@@ -39,7 +39,8 @@ func (c *command) usage() *cobra.Command {
 		Use:   "usage KEY",
 		Short: "Show what a client has used of its limits",
 		Long: `Show how much of each limit the client KEY has used, on all routes. This command uses no
-quota. Identify the client with the same flags as for "ringlimit check".
+quota. Identify the client with the same flags as for "ringlimit check". If the client has no
+key, pass its IP address as KEY, in the form ip:192.0.2.1.
 
 To see a rule that counts by IP address or by an attribute, pass --ip or --attribute. If KEY
 is an IP address, --ip defaults to that address. To see a rule that counts each route
