@@ -173,20 +173,15 @@ func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry 
 // errNotListed explains that unblock found no entry, and names the other blocks that may deny the client.
 func errNotListed(entry rules.ListEntry) error {
 	text := subjectOf(entry) + ` has no entry of its own in the blocked list, which "ringlimit blocks" shows`
-	const advice = "to lift a block that a rule's block_for has started, run"
-	switch {
-	case entry.IP == "":
-		return fmt.Errorf(`%s; %s "ringlimit reset KEY"`, text, advice)
-	case strings.Contains(entry.IP, "/"): // a reset takes no network
+	if strings.Contains(entry.IP, "/") { // a reset takes no network
 		return errors.New(text)
 	}
-	return fmt.Errorf(`%s; %s "ringlimit reset %[3]s", or "ringlimit reset ip:%[3]s" for a client without a key`, text, advice, entry.IP)
+	return fmt.Errorf(`%s; to lift a block that a rule's block_for has started, run "ringlimit reset %s"`, text, cmp.Or(entry.IP, "KEY"))
 }
 
 // blockForNote follows the output of blocks.
 const blockForNote = `note: blocks that a rule's block_for has started are not in this list; ` +
-	`"ringlimit usage IP-OR-KEY" shows such a block, and "ringlimit reset IP-OR-KEY" lifts it; ` +
-	"for a client without a key, write its address like ip:192.0.2.1"
+	`"ringlimit locate IP-OR-KEY" shows such a block, and "ringlimit reset IP-OR-KEY" lifts it`
 
 func (c *command) blocks() *cobra.Command {
 	var admin adminFlags

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
@@ -31,8 +33,8 @@ type resetRequest struct {
 // resetResult is the response to POST /v1/reset.
 type resetResult struct {
 	Rules            []string `json:"rules"`
-	UnreachedNodes   []string `json:"unreached_nodes"`
-	UnreachedRegions []string `json:"unreached_regions"`
+	UnreachedNodes   []string `json:"unreached_nodes,omitempty"`
+	UnreachedRegions []string `json:"unreached_regions,omitempty"`
 }
 
 func (c *command) reset() *cobra.Command {
@@ -47,7 +49,8 @@ func (c *command) reset() *cobra.Command {
 		Long: `Set the usage of the client KEY to zero. If a rule's block_for setting has blocked the
 client, the reset also lifts the block. Identify the client with the same flags as for
 "ringlimit check". Without --route, the reset covers all routes. If the client has no key,
-pass its IP address as KEY, in the form ip:192.0.2.1.
+pass its IP address as KEY. A gateway counts IPv6 clients by network, so pass the first
+address of that network, such as 2001:db8:0:1::.
 
 To reset a rule that counts by IP address or by an attribute, pass --ip or --attribute. If
 KEY is an IP address, --ip defaults to that address. To reset a counter that all clients
@@ -105,23 +108,58 @@ func (r *resetRequest) complete(args, attributes []string) error {
 	})
 }
 
+// keys returns the keys to reset. An IP address stands for two keys: an application may send the address
+// as it is, and a gateway adds a prefix.
+func (r *resetRequest) keys() []string {
+	addr, err := netip.ParseAddr(r.Key)
+	if err != nil {
+		return []string{r.Key}
+	}
+	return []string{r.Key, address.KeyPrefix + address.Normal(addr).String()}
+}
+
 func (c *command) askReset(cmd *cobra.Command, server serverFlags, req *resetRequest) error {
 	node, err := server.client()
 	if err != nil {
 		return err
 	}
-	body, err := node.Post(cmd.Context(), "/v1/reset", req)
-	if err != nil {
-		return err
+	result := resetResult{Rules: []string{}}
+	for _, key := range req.keys() {
+		req.Key = key
+		body, err := node.Post(cmd.Context(), "/v1/reset", req)
+		if err != nil {
+			return err
+		}
+		var part resetResult
+		if err := node.Decode(body, &part); err != nil {
+			return err
+		}
+		result.add(&part)
 	}
-	var result resetResult
-	if err := c.out.show(node, body, &result, result.print); err != nil {
+	if err := c.out.print(&result, result.print); err != nil {
 		return err
 	}
 	if len(result.UnreachedRegions) > 0 {
 		return errors.New("these regions did not confirm the reset of a global limit: " + strings.Join(result.UnreachedRegions, ", ") + "; repeat the reset, or run it there")
 	}
 	return nil
+}
+
+// add merges the result of another reset into r.
+func (r *resetResult) add(other *resetResult) {
+	r.Rules = appendNew(r.Rules, other.Rules)
+	r.UnreachedNodes = appendNew(r.UnreachedNodes, other.UnreachedNodes)
+	r.UnreachedRegions = appendNew(r.UnreachedRegions, other.UnreachedRegions)
+}
+
+// appendNew appends the names that list does not have yet.
+func appendNew(list, names []string) []string {
+	for _, name := range names {
+		if !slices.Contains(list, name) {
+			list = append(list, name)
+		}
+	}
+	return list
 }
 
 func (r *resetResult) print(w io.Writer) {
