@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
@@ -115,7 +114,7 @@ func (r *resetRequest) keys() []string {
 	if err != nil {
 		return []string{r.Key}
 	}
-	return []string{r.Key, address.KeyPrefix + address.Normal(addr).String()}
+	return []string{r.Key, "ip:" + addr.Unmap().String()}
 }
 
 func (c *command) askReset(cmd *cobra.Command, server serverFlags, req *resetRequest) error {
