@@ -66,10 +66,11 @@ func (s *Set) IsExempt(req *limit.Request, now time.Time, m *Matches) bool {
 	return s.searchList(ExemptEntity, req, now, m) != nil
 }
 
-// listSearch is the state of one search in one list.
+// listSearch is the state of one search in one list. Its methods must let none of its pointers escape to the
+// heap. The compiler does not tell the fields apart, so every check would then allocate its request.
 type listSearch struct {
 	search
-	namer   *Namer
+	set     *Set
 	blocked bool // the list is blocked, so a doubt counts as a match
 	now     time.Time
 	found   *listEntry
@@ -81,7 +82,12 @@ func (s *Set) searchList(kind EntityKind, req *limit.Request, now time.Time, m *
 	if l.entities.Len() == 0 {
 		return nil
 	}
-	q := listSearch{search: search{req: req, m: m, ignoreCase: s.ignoreCase}, namer: s.namer, blocked: kind == BlockedEntity, now: now}
+	q := listSearch{
+		search:  search{req: req, m: m, ignoreCase: s.ignoreCase, trace: &m.candidates},
+		set:     s,
+		blocked: kind == BlockedEntity,
+		now:     now,
+	}
 	if l.byNetwork.table != nil {
 		q.tryAddresses(&l.byNetwork, &s.networks)
 	}
@@ -142,8 +148,8 @@ func (q *listSearch) matchesClient(client string) bool {
 
 // hashedKey returns the hashed name of the request's client, or nil if it has none.
 func (q *listSearch) hashedKey() []byte {
-	if q.name == nil && q.namer != nil && q.req.Secret {
-		q.m.hashed = q.namer.appendHash(q.m.hashed[:0], q.req.Key)
+	if q.name == nil && q.set.namer != nil && q.req.Secret {
+		q.m.hashed = q.set.namer.appendHash(q.m.hashed[:0], q.req.Key)
 		q.name = q.m.hashed
 	}
 	return q.name
@@ -183,7 +189,6 @@ func (q *listSearch) matchesRoute(pattern *level) bool {
 // matchesPath reports whether the current reading of the route matches the pattern.
 func (q *listSearch) matchesPath(pattern *level) bool {
 	q.m.candidates = q.m.candidates[:0]
-	q.trace = &q.m.candidates
 	q.tryLevel(pattern)
 	return len(q.m.candidates) > 0
 }

@@ -12,7 +12,7 @@ import (
 // BlocksOf returns all entries of blocked that match the request's client on any route, sorted by name.
 // It visits every entry, so it is too slow for checks.
 func (s *Set) BlocksOf(req *limit.Request, now time.Time) []ListEntry {
-	q := listSearch{search: search{req: req, m: new(Matches)}, namer: s.namer}
+	q := listSearch{search: search{req: req, m: new(Matches)}, set: s}
 	ip := address.Normal(req.IP)
 	inKey, hasAddress := s.networks.keyAddress(req)
 	var blocks []ListEntry
