@@ -75,7 +75,7 @@ func TestPrecedence(t *testing.T) {
 // Every flag of serve is also a variable and a line of the file, with the same spellings.
 func TestEverySettingFromEverySource(t *testing.T) {
 	values := map[string]string{
-		"identity-attributes": "org=header:X-Org",
+		"identity-attributes": "org=header:X-Org", "caller-limits": "false",
 
 		"name": "n", "data-dir": "/d", "http": "localhost:1", "grpc": "localhost:2", "spoe": "localhost:7", "peer": "localhost:3",
 		"gossip": "localhost:4", "admin": "localhost:5", "advertise": "localhost", "join": "localhost:6", "expect": "5", "cluster": "c",
