@@ -106,8 +106,8 @@ func (a cluster) Locate(ctx context.Context, req limit.Request) (adminfront.Loca
 	if err != nil {
 		return adminfront.Location{}, err
 	}
-	req.IP = a.identity.Network(req.IP)                     // like the HTTP server does
-	req.Secret = n.Rules().EntryOf(req.Key).Name != req.Key // else nobody knows what its callers say
+	req.IP = a.identity.Network(req.IP) // like the HTTP server does
+	req.Secret = hasSecretEntry(n, req) // else nobody knows what its callers say
 	readings := a.identity.Readings(req)
 	if !req.Secret && n.Rules().Names() != rules.PlainNames {
 		req.Secret = true
@@ -125,6 +125,16 @@ func (a cluster) Locate(ctx context.Context, req limit.Request) (adminfront.Loca
 		}
 	}
 	return best, nil
+}
+
+// hasSecretEntry reports whether the request matches an entry of clients, blocked or exempt by the hash of its key.
+func hasSecretEntry(n *ringlimit.Node, req limit.Request) bool {
+	if n.Rules().EntryOf(req.Key).Name != req.Key {
+		return true
+	}
+	req.Secret = true
+	listed := n.Listing(req).Entry.Client
+	return listed != "" && listed != req.Key
 }
 
 // LocateDescriptor implements adminfront.DescriptorLocator.
