@@ -181,7 +181,7 @@ func errNotListed(entry rules.ListEntry) error {
 
 // blockForNote follows the output of blocks.
 const blockForNote = `note: blocks that a rule's block_for has started are not in this list; ` +
-	`"ringlimit locate IP-OR-KEY" shows such a block, and "ringlimit reset IP-OR-KEY" lifts it`
+	`"ringlimit usage KEY" or "ringlimit usage ip:ADDRESS" shows such a block, and "ringlimit reset IP-OR-KEY" lifts it`
 
 func (c *command) blocks() *cobra.Command {
 	var admin adminFlags
