@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"net/http"
@@ -47,8 +48,33 @@ func (e *Engine) matchReset(req *limit.Request, rule string) ([]rules.Winner, er
 	if req.Peek {
 		return nil, &limit.InputError{Field: "peek", Problem: "is not supported by a reset; leave it out"}
 	}
-	req.Claimed = req.IP.IsValid() // the per-IP backstop may be what denies the client
 	set := e.cfg.Rules.Set()
+	winners, err := e.matchCounters(set, req)
+	if err != nil {
+		return nil, err
+	}
+	// The per-IP backstop may be what denies the client, and only a claimed key has it. The first match is
+	// still needed, because a claimed key does not match the entry of a network.
+	if req.IP.IsValid() && !req.Claimed {
+		claimed := *req
+		claimed.Claimed = true
+		more, err := e.matchCounters(set, &claimed)
+		if err != nil {
+			return nil, err
+		}
+		winners = appendNewWinners(winners, more)
+	}
+	if e.nameUnknown(req) {
+		return nil, front.NewProblem(http.StatusServiceUnavailable, "", "the node cannot hash keys yet; try again, or try another node")
+	}
+	if rule != "" {
+		return onlyRule(winners, rule)
+	}
+	return withoutShared(winners, req.Route != ""), nil
+}
+
+// matchCounters returns the limits of req.Route, or of all routes if it is empty, whose counters can be reset.
+func (e *Engine) matchCounters(set *rules.Set, req *limit.Request) ([]rules.Winner, error) {
 	m := e.newMatches()
 	err := e.match(set, req, &m)
 	if err == nil && req.Route == "" && req.Limit == nil {
@@ -57,14 +83,20 @@ func (e *Engine) matchReset(req *limit.Request, rule string) ([]rules.Winner, er
 	if err != nil {
 		return nil, err
 	}
-	if e.nameUnknown(req) {
-		return nil, front.NewProblem(http.StatusServiceUnavailable, "", "the node cannot hash keys yet; try again, or try another node")
+	return slices.DeleteFunc(m.Winners, func(w rules.Winner) bool { return w.Counter == nil || !resettable(w.Rule) }), nil
+}
+
+// appendNewWinners appends the winners that list does not have yet.
+func appendNewWinners(list, winners []rules.Winner) []rules.Winner {
+	for _, w := range winners {
+		same := func(other rules.Winner) bool {
+			return other.Rule.Name == w.Rule.Name && bytes.Equal(other.Counter, w.Counter)
+		}
+		if !slices.ContainsFunc(list, same) {
+			list = append(list, w)
+		}
 	}
-	winners := slices.DeleteFunc(m.Winners, func(w rules.Winner) bool { return w.Counter == nil || !resettable(w.Rule) })
-	if rule != "" {
-		return onlyRule(winners, rule)
-	}
-	return withoutShared(winners, req.Route != ""), nil
+	return list
 }
 
 // resettable reports whether a rule's counters have charges. A concurrency limit has only holds, which
