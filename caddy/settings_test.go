@@ -61,6 +61,9 @@ func TestEveryNodeSettingIsAnOption(t *testing.T) {
 		switch old := value.Interface().(type) {
 		case bool:
 			value.SetBool(!old)
+			if old && option != "forwarder" { // an option alone can only turn something on
+				option += " false"
+			}
 		case string:
 			option += " x"
 			value.SetString("x")
