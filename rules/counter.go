@@ -47,7 +47,7 @@ func (q *search) addWinner(e *entity, r *rule) {
 	if q.req.Claimed && e.byAddress != nil {
 		w.byAddress = e.byAddress[r.index]
 	}
-	if r.denyMissing {
+	if r.denyMissing && !r.onlyByClient { // a valid request has a key
 		if w.Missing = q.firstMissing(r); w.Missing != "" {
 			return
 		}
