@@ -429,8 +429,10 @@ func (c *customer) refund(m *fleetMember, units int64) {
 	if err == nil {
 		c.pair.note("a refund")
 	}
+	// As with a check, a process that was killed during the call would not have answered.
+	unanswered := err != nil && c.fleet.disturbed() || !m.answers()
 	// A region does not take back units that it has borrowed.
-	if err != nil && c.fleet.disturbed() || c.refundMayBeUndone() || c.pair.global {
+	if unanswered || c.refundMayBeUndone() || c.pair.global {
 		e.counts.most = 0
 	}
 }
