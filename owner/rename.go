@@ -7,19 +7,19 @@ import (
 	"time"
 )
 
-// renameSlots is how many counters Renamed looks at under one hold of a partition's lock.
+// renameSlots is how many counters Renamed reads before it unlocks the partition.
 const renameSlots = 256
 
 // renameDelay is how long a copy waits for its chunk to fill. A copy's times are relative, so a late copy
 // would move its usage into a later window. It would also lack the refunds that were made meanwhile.
 const renameDelay = int64(20 * time.Millisecond)
 
-// A Renamer yields the other names that a counter is to be copied to. It is called under a partition's lock.
+// A Renamer yields the new names for a counter's copies. It is called while the partition is locked.
 type Renamer func(*Entry) iter.Seq[[]byte]
 
-// Renamed yields copies of the counters that this node decides for, in chunks of up to about the given size. Each
-// counter has one copy for every name that rename yields. The copies have no IDs yet, and do not count what
-// is lent as used.
+// Renamed yields copies of the counters that this node owns, in chunks of up to about the given size. Each
+// counter has one copy for every name that rename yields. The copies have no IDs yet, and do not count leased
+// units as used.
 func (t *Table) Renamed(size int, rename Renamer) iter.Seq[[]Entry] {
 	return func(yield func([]Entry) bool) {
 		var copies []Entry
@@ -46,7 +46,7 @@ func (t *Table) Renamed(size int, rename Renamer) iter.Seq[[]Entry] {
 	}
 }
 
-// renameStep appends the copies of a partition's next counters. It returns where to go on, or that it is done.
+// renameStep appends the copies of a partition's next counters. It returns the position to continue from.
 func (t *Table) renameStep(p *partition, from uint64, rename Renamer, copies *[]Entry) (next uint64, done bool) {
 	if from > 0 {
 		runtime.Gosched() // checks that wait for the lock go first

@@ -9,7 +9,7 @@ import (
 )
 
 // CounterCopies says which counters must be copied to other names, because `counter` was removed from a
-// rule. Version 0.2.0 knows no [FormerCounter], so after a rollback it finds only the usage that the
+// rule. Version 0.2.0 ignores [FormerCounter], so after a rollback it finds only the usage that the
 // rule's own counters have.
 type CounterCopies struct {
 	set     *Set

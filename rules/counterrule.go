@@ -119,7 +119,7 @@ func (s *Set) GlobalRuleAfter(earlier []*Set, counter []byte, id limit.RuleID, i
 // SharesCounters reports whether any rule has `counter`.
 func (s *Set) SharesCounters() bool { return s.index.sharedRules > 0 }
 
-// AsEarlier returns as much of the Set as [Set.GlobalRuleAfter] needs of an earlier Set, and is of no other use.
+// AsEarlier returns a partial copy of the Set. Use it only as an earlier Set for [Set.GlobalRuleAfter].
 // The result does not keep the Set's domains, lists, indexes and cached JSON in memory.
 func (s *Set) AsEarlier() *Set {
 	return &Set{tiers: s.tiers, clients: s.clients, networks: s.networks}
@@ -159,8 +159,8 @@ func (s *Set) rulesSharing(name string, entry entity) (sharing []*limit.Rule) {
 	return sharing
 }
 
-// rulesForEntry returns those of the rules that can apply to a client whose requests name no tier. It returns
-// nil if the client has no entry with a tier, because its requests may well name one.
+// rulesForEntry returns the rules that can apply to a client whose requests name no tier. It returns
+// nil if the client has no entry with a tier, because its requests can then name any tier.
 func rulesForEntry(all []*limit.Rule, entry entity) []*limit.Rule {
 	if !entry.exists() || entry.tierName() == "" {
 		return nil

@@ -107,7 +107,7 @@ func (a cluster) Locate(ctx context.Context, req limit.Request) (adminfront.Loca
 		return adminfront.Location{}, err
 	}
 	req.IP = a.identity.Network(req.IP) // like the HTTP server does
-	req.Secret = hasSecretEntry(n, req) // else nobody knows what its callers say
+	req.Secret = hasSecretEntry(n, req) // otherwise, both forms of the key are tried below
 	readings := a.identity.Readings(req)
 	if !req.Secret && n.Rules().Names() != rules.PlainNames {
 		req.Secret = true

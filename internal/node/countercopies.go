@@ -44,7 +44,7 @@ func (n *Node) copyCounters(ctx context.Context) {
 }
 
 // copyInRounds makes the copies that the current rules need, and logs the result. It logs no success if
-// the rules have come to need more than the planned copies, because those copies have missed some rounds.
+// a rule change has added copies since the rounds began, because the added copies have missed some rounds.
 func (n *Node) copyInRounds(ctx context.Context, planned *rules.CounterCopies) {
 	for _, pause := range copyPauses {
 		if wait.Sleep(ctx, pause) != nil || n.leaving.Load() {
@@ -60,7 +60,7 @@ func (n *Node) copyInRounds(ctx context.Context, planned *rules.CounterCopies) {
 	}
 }
 
-// copyOnce copies the counters that this node decides for.
+// copyOnce copies the counters that this node owns.
 func (n *Node) copyOnce() error {
 	copies := n.Rules().CounterCopies()
 	if copies == nil {

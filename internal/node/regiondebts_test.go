@@ -58,6 +58,12 @@ func TestALoweredGlobalLimitCountsWhatWasUsed(t *testing.T) {
 	}
 }
 
+// hashRegionKeys makes a node hash keys with a secret that all regions share.
+func hashRegionKeys(c *Config) {
+	c.Names = rules.HashedNames
+	c.Secrets = [][]byte{[]byte("the secret that all regions began with")}
+}
+
 // The counter is named after a hash, but its rule belongs to the plain key.
 func TestALoweredGlobalLimitOfAHashedClient(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
@@ -70,11 +76,7 @@ func TestALoweredGlobalLimitOfAHashedClient(t *testing.T) {
 			}
 			return set
 		}
-		hashed := func(c *Config) {
-			c.Names = rules.HashedNames
-			c.Secrets = [][]byte{[]byte("the secret that all regions began with")}
-		}
-		a, b := p.start(0, withLimit(2000), hashed), p.start(1, withLimit(2000), hashed)
+		a, b := p.start(0, withLimit(2000), hashRegionKeys), p.start(1, withLimit(2000), hashRegionKeys)
 		defer stop(t, append(a, b...)...)
 		for _, cost := range []int64{799, 1} {
 			if v := check(t, a[0], limit.Request{Key: "key", Secret: true, Cost: cost}); !v.Allowed {
@@ -118,11 +120,7 @@ func TestALoweredGlobalLimitOfASharedCounter(t *testing.T) {
 					}
 					return set
 				}
-				hashed := func(c *Config) {
-					c.Names = rules.HashedNames
-					c.Secrets = [][]byte{[]byte("the secret that all regions began with")}
-				}
-				a, b := p.start(0, withLimit(2000), hashed), p.start(1, withLimit(2000), hashed)
+				a, b := p.start(0, withLimit(2000), hashRegionKeys), p.start(1, withLimit(2000), hashRegionKeys)
 				defer stop(t, append(a, b...)...)
 				for _, cost := range []int64{799, 1} {
 					req := c.req

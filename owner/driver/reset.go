@@ -4,7 +4,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// CarryChunk is how many counters Carry copies at a time: about two megabytes. It suits Merge too.
+// CarryChunk is how many counters Carry copies at a time: about two megabytes. Callers of Merge use the same size.
 const CarryChunk = 1 << 14
 
 // Reset is Detach for a node that drops its counters.
