@@ -10,7 +10,7 @@ import "time"
 type Mark struct {
 	Life     int64 // an id, chosen with the first refund; totals of different lives are not compared
 	Returned int64 // the units that were refunded in this life
-	Peak     int64 // the most that was used before a refund
+	Peak     int64 // the most that a copy from before a refund can count, including lent units
 	Until    int64 // when everything that was used before the refunds has expired
 	Last     int64 // the time of the latest refund
 }

@@ -96,7 +96,7 @@ func check(t fataler, tab *Table) {
 			}
 		}
 		checkLogs(t, tab, p)
-		bytes += p.bytes() + markBytes*int64(len(p.marks))
+		bytes += p.bytes() + markBytes*int64(len(p.marks)) + pastLoanBytes*int64(len(p.pastLoans))
 		p.mu.Unlock()
 	}
 	if used := tab.memory.used.Load(); used != bytes {

@@ -95,6 +95,7 @@ func (t *Table) renew(p *partition, s *slot, now int64, c *Call, r *borrow.Reque
 	if t.rules.at(s.rule.number()).ID() == c.Rule.ID() { // else it might not fit when it is spent
 		l.right += ls.more(l, c.Rule, r, v.Remaining)
 	}
+	t.noteLoans(p, c.ID, c.Rule, now, ls.held())
 	l.setClaim(now, c.Rule, r)
 	c.Rule.BesideLent(&v, now, 1, ls.held())
 	reply := borrow.Reply{Right: l.right, Free: v.Remaining, RetryAfter: v.RetryAfter, ResetAfter: v.ResetAfter}

@@ -82,10 +82,7 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 	rule := t.rules.at(s.rule.number())
 	state := p.state(s, rule)
 	used := rule.Counted(state, now)
-	if lent > 0 { // copies have these units as charged
-		state = withHeld(rule, state, now, lent)
-	}
-	freshAt := rule.FreshAt(state)
+	excess, freshAt := p.highestCopy(s.id, rule, state, now, lent)
 	if c.resets() {
 		t.keep(p, s, logOf(s, rule), rule, &limit.State{})
 	}
@@ -99,10 +96,27 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 	switch {
 	case returned <= 0 || t.marking.off:
 	case t.mayMark(p, c):
-		t.setMark(p, s.id, p.marks[s.id].Add(now, returned, used+lent, freshAt))
+		t.setMark(p, s.id, p.marks[s.id].Add(now, returned, used+excess, freshAt))
 	default:
-		p.unmarked = p.unmarked.Add(now, returned, used+lent, freshAt)
+		p.unmarked = p.unmarked.Add(now, returned, used+excess, freshAt)
 	}
+}
+
+// highestCopy returns by how many units an earlier copy of a counter can exceed its state, and when such a copy
+// expires at the latest. A copy counts lent units as used, even if they have since been returned.
+func (p *partition) highestCopy(id ID, rule *limit.Rule, state limit.State, now, lent int64) (excess, freshAt int64) {
+	excess = max(lent, min(p.pastLoans[id].most(now), rule.Capacity()))
+	switch {
+	case excess == 0:
+		return 0, rule.FreshAt(state)
+	case rule.Algorithm == limit.SlidingWindowLog: // withHeld would copy the whole log
+		return excess, max(rule.FreshAt(state), now+int64(rule.Window))
+	}
+	freshAt = rule.FreshAt(withHeld(rule, state, now, excess))
+	if rule.Algorithm == limit.SlidingWindowCounter {
+		excess *= 2 // merged copies can have a loan in each of the two windows
+	}
+	return excess, freshAt
 }
 
 // hasUnmarked reports whether a reset has to outweigh copies that are higher than its counter, because an

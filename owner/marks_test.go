@@ -148,6 +148,110 @@ func TestLawCopiesMergeToTheLatest(t *testing.T) {
 	t.Run("first_request", func(t *testing.T) { law(t, fromFirstRequest(t)) })
 }
 
+// Law: a copy has the units of a lease as charged. If the lease was returned, merging that copy wastes those units
+// at most, and undoes no later refund.
+func TestLawReturnedLeasesUndoNoRefund(t *testing.T) {
+	const capacity, mostLent = 10_000, 200
+	eachAlgorithm(t, func(t *testing.T, a limit.Algorithm) {
+		rule := perMinute(t, a, capacity)
+		mayWaste := int64(mostLent + 1) // a bucket rounds its refill
+		if a == limit.SlidingWindowCounter {
+			mayWaste = 2 * mostLent // one lease in each window
+		}
+		for seed := range uint64(histories) {
+			r, now := rand.New(rand.NewPCG(seed, 4)), minuteStart
+			holder := newSingle(t, rule, Holding)
+			var copies, more []dated
+			for range 1 + r.IntN(4) {
+				holder.do(now, 1+r.Int64N(3000))
+				copies = append(copies, holder.copyDuringLease(now, mostLent))
+				more, now = holder.live(r, now, 1+r.IntN(3))
+				copies = append(copies, more...)
+			}
+			merged := newSingle(t, rule, Acquiring).merge(now, Copied, pick(r, copies, r.IntN(12))...)
+			for i, got := range merged.left(now) {
+				if want := holder.left(now)[i]; got > want || got < want-mayWaste {
+					t.Fatalf("seed %d: %d are left, want %d to %d", seed, got, want-mayWaste, want)
+				}
+			}
+		}
+	})
+}
+
+// regionShare returns one region's half of a global limit of 20,000 per minute.
+func regionShare(t *testing.T, a limit.Algorithm) *limit.Rule {
+	spec := perMinute(t, a, 20_000).Spec
+	spec.Scope = limit.ScopeGlobal
+	whole := mustRule(t, spec)
+	return whole.WithPart(whole.PartOf(0, 1, 2))
+}
+
+func TestReturnedRegionLoanUndoesNoReset(t *testing.T) {
+	eachAlgorithm(t, func(t *testing.T, a limit.Algorithm) {
+		share, now := regionShare(t, a), minuteStart
+		lender := newSingle(t, share, Holding).do(now, 4000)
+		saved := lender.copyDuringLease(now, 3000)
+		lender.do(now, reset)
+		next := newSingle(t, share, Acquiring).merge(now, Copied, saved, lender.copy(now))
+		next.wantLeft(now, 10_000-3000, "only the loan counts as used")
+
+		lender.Sweep(now+int64(4*time.Minute), 1)
+		if s := lender.Stats(); s.Counters != 0 || s.Bytes != 0 {
+			t.Errorf("after everything has expired: %+v", s)
+		}
+	})
+}
+
+// A large loan long ago must not let a mark lower a copy that was counted elsewhere.
+func TestPastLoansExpire(t *testing.T) {
+	eachAlgorithm(t, func(t *testing.T, a limit.Algorithm) {
+		share, now := regionShare(t, a), minuteStart
+		lender := newSingle(t, share, Holding).do(now, 1)
+		lender.copyDuringLease(now, 4500)
+		for range 20 {
+			now += int64(20 * time.Second)
+			lender.do(now, 1).copyDuringLease(now, 10)
+		}
+		for range 100 {
+			lender.do(now, 90, -90)
+		}
+		elsewhere := newSingle(t, share, Holding).do(now, 4400).copy(now)
+		next := newSingle(t, share, Acquiring).merge(now, Copied, elsewhere, lender.copy(now))
+		if left := next.left(now)[0]; left > 10_000-4400 {
+			t.Errorf("%d are left, although 4,400 were used elsewhere", left)
+		}
+	})
+}
+
+func TestPastLoansStayWithinTheMemory(t *testing.T) {
+	lender := newSingle(t, perMinute(t, limit.FixedWindow, 10_000), Holding).do(minuteStart, 1)
+	lender.memory.max = lender.Stats().Bytes
+	lender.copyDuringLease(minuteStart, 100)
+	if used := lender.Stats().Bytes; used > lender.memory.max {
+		t.Errorf("%d bytes are used, want at most %d", used, lender.memory.max)
+	}
+}
+
+// copyDuringLease lends units, makes a copy as a disk has it, and takes the units back unspent. The borrower of a
+// global rule is another region.
+func (s single) copyDuringLease(now, units int64) dated {
+	s.t.Helper()
+	region := s.rule.IsPart()
+	_, err := s.Lend(now, s.call(limit.Take, 1), &borrow.Request{Lease: 7, Number: 1, Want: units, Region: region})
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	saved := s.copy(now)
+	for i := range saved.entries {
+		saved.entries[i].Held = 0
+	}
+	_, err = s.Lend(now, s.call(limit.Take, 1), &borrow.Request{Lease: 7, Number: 2, Region: region})
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return saved
+}
+
 func fromFirstRequest(t *testing.T) *limit.Rule {
 	spec := per(1000, time.Minute, limit.FixedWindow)
 	spec.Starts = limit.StartsFirstRequest
@@ -225,6 +329,34 @@ func TestCopiesThatWereCountedApart(t *testing.T) {
 	// docs/guarantees.md names these two exceptions.
 	holder(1000, -1000).merge(now, Copied, used).wantLeft(now, 1000, "a holder that began with nothing meets a late disk")
 	newSingle(t, rule, Acquiring).merge(now, Copied, used, refunded).wantLeft(now, 1000, "neither copy is firsthand")
+}
+
+// Each version of a mark may lower a copy again, but a copy above the peak is never lowered.
+func TestRepeatedRefundsDoNotEraseACopy(t *testing.T) {
+	eachAlgorithm(t, func(t *testing.T, a limit.Algorithm) {
+		rule, now := regionShare(t, a), minuteStart
+		elsewhere := newSingle(t, rule, Holding).do(now, 390).copy(now)
+		next := newSingle(t, rule, Replica).merge(now, Copied, elsewhere)
+		churned := newSingle(t, rule, Holding)
+		for range 100 {
+			next.merge(now, Copied, churned.do(now, 90, -90).copy(now))
+		}
+		next.wantLeft(now, 10_000-390, "after the merges")
+	})
+}
+
+// A copy that was delayed still counts units that expired at the holder just before the reset.
+func TestResetReachesACopyAsUnitsExpire(t *testing.T) {
+	const second = int64(time.Second)
+	for a, expiry := range map[limit.Algorithm]int64{limit.SlidingWindowLog: 60 * second, limit.SlidingWindowCounter: 119 * second} {
+		rule := perMinute(t, a, 1000)
+		sent := minuteStart + expiry - 30*second
+		holder := newSingle(t, rule, Holding).do(minuteStart, 500).do(sent, 400)
+		arrived := sent + second/5
+		standby := newSingle(t, rule, Replica).merge(arrived, Streamed, dated{arrived, holder.copy(sent).entries})
+		now := minuteStart + expiry + second/10
+		standby.merge(now, Streamed, holder.do(now, reset).copy(now)).wantLeft(now+second, 1000, a.String())
+	}
 }
 
 // The standby drops its mark a little later than the holder, and must not take new charges for refunded.

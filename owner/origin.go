@@ -1,6 +1,10 @@
 package owner
 
-import "github.com/ringlimit/ringlimit/limit"
+import (
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
 
 // Origin says what kind of copy an Entry is, and so whether refunds may be taken out of it.
 type Origin uint8
@@ -46,18 +50,23 @@ type version struct {
 	firsthand bool
 }
 
-// catchUp takes the refunds out of v that only the other copy knows.
-func (v *version) catchUp(other *version, now int64) {
+// catchUp takes the refunds out of v that only the other copy knows. The argument lag is for how long v may have
+// been in transit. For that long, v still counts units that have expired in the other copy.
+func (v *version) catchUp(other *version, now, lag int64) {
 	units := other.mark.Beyond(v.mark, now)
 	if units == 0 || v.firsthand || now >= other.mark.Until { // by then, whatever still counts was charged later
 		return
 	}
 	earlier := v.rule.Covers(other.mark, v.state, now) ||
+		lag > 0 && v.rule.Covers(other.mark, v.state, now+lag) ||
 		other.rule.Covers(other.mark, other.rule.Carry(v.rule, v.state, now), now)
 	if earlier {
 		v.state = v.rule.Lower(v.state, v.rule.Carry(other.rule, other.state, now), now, units)
 	}
 }
+
+// standbyLag returns by how much a standby's counter may lag behind the holder's, and still get all its refunds.
+func standbyLag(rule *limit.Rule) int64 { return int64(min(rule.Cycle()/100, time.Second)) }
 
 // mergeCopy merges the copy that came in e into the counter in s. Each of the two first catches up with the refunds
 // of the other.
@@ -69,11 +78,14 @@ func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, e *
 		rule := t.rules.at(s.rule.number())
 		ours := version{rule, p.state(s, rule), mark, s.rule&firsthand != 0 || p.phase == Holding}
 		voidUntil := t.MarksVoidUntil(now)
-		if theirs.mark.Last > voidUntil || e.Origin == Streamed {
-			ours.catchUp(theirs, now)
+		switch {
+		case e.Origin == Streamed:
+			ours.catchUp(theirs, now, standbyLag(rule))
+		case theirs.mark.Last > voidUntil:
+			ours.catchUp(theirs, now, 0)
 		}
 		if ours.mark.Last > voidUntil {
-			theirs.catchUp(&ours, now)
+			theirs.catchUp(&ours, now, 0)
 		}
 		t.keep(p, s, logOf(s, rule), rule, &ours.state)
 		t.setMark(p, s.id, mark.Merge(theirs.mark, now))

@@ -135,6 +135,7 @@ func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
 	if m, marked := p.marks[s.id]; marked && m.Gone(now) {
 		t.dropMark(p, s.id)
 	}
+	t.expirePastLoans(p, s.id, now)
 	if !t.isFresh(p, s, now) {
 		return false
 	}
@@ -154,6 +155,7 @@ func (t *Table) isFresh(p *partition, s *slot, now int64) bool {
 func (t *Table) drop(p *partition, at place) {
 	s := at.slot()
 	t.dropMark(p, s.id)
+	t.dropPastLoans(p, s.id)
 	t.memory.add(-p.freeLog(logOf(s, t.rules.at(s.rule.number()))))
 	at.seg.names.drop(s.name)
 	t.rules.release(s.rule.number())

@@ -110,6 +110,7 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	}
 	if ph == None {
 		t.dropMarks(pt)
+		t.dropAllPastLoans(pt)
 		gone, stamps = pt.clear()
 		pt.floor, pt.fullUntil = 0, 0
 	}
