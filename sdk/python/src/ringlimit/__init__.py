@@ -1,0 +1,27 @@
+"""A client for ringlimit, a distributed rate limiter."""
+
+from ._async_client import AsyncClient, AsyncHold
+from ._client import Client, Hold
+from ._errors import DeadlineError, Error, InputError, LostError, NodeError, UnavailableError
+from ._identity import Identity
+from ._types import Decision, Fields, Limit, LimitUsage, Reset, Usage
+
+__all__ = [
+    "AsyncClient",
+    "AsyncHold",
+    "Client",
+    "DeadlineError",
+    "Decision",
+    "Error",
+    "Fields",
+    "Hold",
+    "Identity",
+    "InputError",
+    "Limit",
+    "LimitUsage",
+    "LostError",
+    "NodeError",
+    "Reset",
+    "UnavailableError",
+    "Usage",
+]

@@ -1,0 +1,90 @@
+"""What the blocking and the asyncio client have in common."""
+
+import logging
+import math
+import os
+import ssl
+import time
+import weakref
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Sequence
+
+from ._errors import Error, InputError
+from ._nodes import Nodes
+from ._types import Decision
+
+_LOG_INTERVAL_SECONDS = 10
+
+_logger = logging.getLogger("ringlimit")
+_clients: "weakref.WeakSet[BaseClient]" = weakref.WeakSet()
+
+
+class BaseClient(ABC):
+    def __init__(
+        self,
+        addresses: str | Sequence[str],
+        *,
+        deadline: float = 1.0,
+        fail_open: bool = False,
+        token: str | None = None,
+        tls: ssl.SSLContext | None = None,
+        on_error: Callable[[Error], object] | None = None,
+    ) -> None:
+        """Create a client, which connects when it is first used.
+
+        Args:
+            addresses: The HTTP addresses of the nodes, as a list or separated by commas.
+            deadline: The seconds that a call may take, including failover.
+            fail_open: Whether to allow a request that the cluster did not decide.
+            token: The authentication token, if the nodes require one.
+            tls: Turns on TLS. An https:// address without this argument uses the system's CAs.
+            on_error: Receives each error that is not raised. By default such errors are logged.
+        """
+        if not 0 < deadline < math.inf:
+            raise ValueError(f"deadline is {deadline}; it must be a positive number of seconds")
+        self._nodes = Nodes(addresses, token, tls)
+        self._timeout = deadline
+        self._fail_open = fail_open
+        self._on_error = on_error
+        self._next_log_time = -math.inf
+        self._unlogged_errors = 0
+        self._init_connections()
+        _clients.add(self)
+
+    @abstractmethod
+    def _init_connections(self) -> None:
+        """Start with no connections and no waiting checks."""
+
+    def _after_fork(self) -> None:
+        self._nodes.shuffle()
+        self._init_connections()
+
+    def _deadline(self) -> float:
+        return time.monotonic() + self._timeout
+
+    def _undecided(self, error: Error) -> Decision:
+        """Fail open or closed. Invalid input never fails open, because end users could provoke it."""
+        if isinstance(error, InputError):
+            raise error
+        self._report(error)
+        return Decision(allowed=self._fail_open, error=error)
+
+    def _report(self, error: Error) -> None:
+        if self._on_error:
+            self._on_error(error)
+            return
+        self._unlogged_errors += 1
+        now = time.monotonic()
+        if now >= self._next_log_time:
+            self._next_log_time = now + _LOG_INTERVAL_SECONDS
+            _logger.warning("a call to ringlimit failed (%d since the last warning): %s", self._unlogged_errors, error)
+            self._unlogged_errors = 0
+
+
+def _after_fork() -> None:
+    for client in _clients:
+        client._after_fork()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_after_fork)

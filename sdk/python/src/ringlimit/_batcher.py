@@ -1,0 +1,88 @@
+"""Batches the checks of concurrent threads. The callers take turns to send, so there is no background thread."""
+
+import threading
+import time
+from collections import deque
+
+from ._errors import Error, LostError
+from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, expired_in_queue, take_batch
+from ._transport import Transport
+from ._types import Decision
+
+
+class _ThreadCheck(Check):
+    def __init__(self, body: bytes, deadline: float) -> None:
+        super().__init__(body, deadline)
+        self.batch_to_send: list[_ThreadCheck] = []
+        self.wakeup = threading.Lock()  # released when the check has an outcome or a batch to send
+        self.wakeup.acquire()
+
+
+class Batcher:
+    def __init__(self, transport: Transport) -> None:
+        self._transport = transport
+        self._lock = threading.Lock()
+        self._queue: deque[_ThreadCheck] = deque()
+        self._senders = 0
+
+    def check(self, body: bytes, deadline: float) -> Decision:
+        check = _ThreadCheck(body, deadline)
+        try:
+            if not self._enqueue_or_lead(check):
+                self._wait(check)
+        finally:
+            # Even an interrupted caller sends its batch, because other callers depend on it.
+            if check.batch_to_send:
+                self._send(check)
+        return check.result()
+
+    def _enqueue_or_lead(self, check: _ThreadCheck) -> bool:
+        """Report whether the caller can send its check at once."""
+        with self._lock:
+            if self._senders == MAX_BATCHES_IN_FLIGHT:
+                self._queue.append(check)
+                return False
+            self._senders += 1
+            check.batch_to_send = [check]
+            return True
+
+    def _wait(self, check: _ThreadCheck) -> None:
+        woken = False
+        try:
+            woken = check.wakeup.acquire(timeout=max(0, check.deadline - time.monotonic()))
+        finally:
+            if not woken:
+                self._withdraw(check)
+
+    def _withdraw(self, check: _ThreadCheck) -> None:
+        with self._lock:
+            if check in self._queue:
+                self._queue.remove(check)
+                check.outcome = expired_in_queue()
+
+    def _send(self, sender: _ThreadCheck) -> None:
+        checks = sender.batch_to_send
+        sender.batch_to_send = []
+        batch = Batch(checks)
+        try:
+            self._transport.send(batch, sender.deadline)
+        except Error as error:
+            batch.fail(error)
+        except BaseException:
+            batch.fail(LostError("the thread that sent the check was interrupted"))
+            raise
+        finally:
+            self._appoint_next_sender()
+            for check in checks:
+                if check is not sender:
+                    check.wakeup.release()
+
+    def _appoint_next_sender(self) -> None:
+        with self._lock:
+            if not self._queue:
+                self._senders -= 1
+                return
+            checks = take_batch(self._queue)
+            sender = checks[-1]  # the newest check has the latest deadline
+            sender.batch_to_send = checks
+            sender.wakeup.release()

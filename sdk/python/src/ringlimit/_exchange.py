@@ -1,0 +1,166 @@
+"""What a call sends, what it makes of the response, and when it may go to another node. This module does no I/O."""
+
+import json
+import time
+from collections import deque
+from collections.abc import Callable, Mapping, Sequence
+from typing import Generic, Protocol, TypeVar
+
+from ._errors import DeadlineError, Error, InputError, LostError, UnavailableError, problem_error
+from ._http import Response
+from ._nodes import Node, Nodes
+from ._types import Decision, Json, parse_decision
+
+T = TypeVar("T")
+T_co = TypeVar("T_co", covariant=True)
+
+# Checks queue up, and so form a batch, while this many batches are in flight.
+MAX_BATCHES_IN_FLIGHT = 2
+
+_MAX_REQUEST_BYTES = 64 << 10
+_MAX_BATCH_CHECKS = 1000
+_MAX_BATCH_BYTES = 1 << 20
+
+_encode_json = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
+
+
+def encode(request: Mapping[str, object]) -> bytes:
+    """Return the request as JSON. Refuse any request that would make a node reject a whole batch."""
+    try:
+        body = _encode_json(request).encode()
+    except (TypeError, ValueError) as error:
+        raise InputError(f"the request cannot be encoded as JSON: {error}") from error
+    if len(body) > _MAX_REQUEST_BYTES:
+        raise InputError(f"the request is larger than {_MAX_REQUEST_BYTES} bytes")
+    return body
+
+
+class Exchange(Protocol[T_co]):
+    path: bytes
+    body: bytes
+    repeatable: bool
+    """Whether it is harmless if two nodes carry out the request."""
+
+    def parse(self, body: Json, /) -> T_co: ...
+
+
+class Call(Generic[T]):
+    """A request that is not batched."""
+
+    def __init__(
+        self, path: bytes, request: Mapping[str, object], parse: Callable[[Json], T], *, repeatable: bool = False
+    ) -> None:
+        self.path = path
+        self.body = encode(request)
+        self.parse = parse
+        self.repeatable = repeatable
+
+
+class Check:
+    """A check that waits for the response to its batch."""
+
+    def __init__(self, body: bytes, deadline: float) -> None:
+        self.body = body
+        self.deadline = deadline
+        self.outcome: Decision | Error | None = None
+
+    def result(self) -> Decision:
+        if isinstance(self.outcome, Decision):
+            return self.outcome
+        raise self.outcome or DeadlineError()
+
+
+CheckT = TypeVar("CheckT", bound=Check)
+
+
+def take_batch(queue: deque[CheckT]) -> list[CheckT]:
+    batch: list[CheckT] = []
+    size = 0
+    while queue and len(batch) < _MAX_BATCH_CHECKS and size < _MAX_BATCH_BYTES:
+        batch.append(queue.popleft())
+        size += len(batch[-1].body)
+    return batch
+
+
+def expired_in_queue() -> UnavailableError:
+    return UnavailableError("the deadline passed before the check could be sent")
+
+
+class Batch:
+    """Checks that share a request. The body contains only the checks that no node has decided yet."""
+
+    path = b"/v1/checks"
+    repeatable = False
+
+    def __init__(self, checks: Sequence[Check]) -> None:
+        self._set_undecided(checks)
+
+    def parse(self, body: Json) -> None:
+        outcomes = [_outcome(verdict) for verdict in body["verdicts"]]
+        refused = []
+        refusal = None
+        for check, outcome in zip(self._undecided, outcomes, strict=True):
+            if isinstance(outcome, UnavailableError):
+                refused.append(check)
+                refusal = outcome
+            else:
+                check.outcome = outcome
+        if refusal:
+            self._set_undecided(refused)
+            raise refusal
+
+    def fail(self, error: Error) -> None:
+        for check in self._undecided:
+            check.outcome = error
+
+    def _set_undecided(self, checks: Sequence[Check]) -> None:
+        self._undecided = checks
+        self.body = b'{"checks":[%b]}' % b",".join([check.body for check in checks])
+
+
+def _outcome(verdict: Json) -> Decision | Error:
+    return problem_error(verdict["error"]) if "error" in verdict else parse_decision(verdict)
+
+
+def read_response(exchange: Exchange[T], response: Response) -> T:
+    try:
+        body = json.loads(response.body.decode())
+        if response.status == 200:
+            return exchange.parse(body)
+        error = problem_error(body)
+    except (AttributeError, KeyError, TypeError, ValueError) as cause:
+        # A proxy's 503, unlike a node's, does not prove that nothing was counted.
+        raise LostError(f"the response with status {response.status} is not from a ringlimit node") from cause
+    raise error
+
+
+class Failover:
+    """The attempts of one call, at most one for each node."""
+
+    def __init__(self, nodes: Nodes, repeatable: bool, deadline: float) -> None:
+        self._nodes = nodes
+        self._untried = nodes.order[::-1]
+        self._repeatable = repeatable
+        self._deadline = deadline
+        self._failures: list[str] = []
+        self._error_type: type[Error] = UnavailableError
+
+    def next_attempt(self) -> tuple[Node, float]:
+        """Return the next node and its time to connect, which leaves time for the other nodes."""
+        time_left = self._deadline - time.monotonic()
+        if time_left <= 0:
+            self._failures.append("the deadline passed")
+        if time_left <= 0 or not self._untried:
+            raise self._error_type("no node answered: " + "; ".join(self._failures))
+        connect_timeout = time_left / len(self._untried)
+        return self._untried.pop(), connect_timeout
+
+    def failed(self, node: Node, error: UnavailableError | LostError | DeadlineError) -> None:
+        """Record a failed attempt. Raise the error if another attempt could count the call twice."""
+        self._nodes.demote(node)
+        self._failures.append(f"{node.address}: {error}")
+        if isinstance(error, UnavailableError):
+            return
+        if not self._repeatable:
+            raise error
+        self._error_type = type(error)

@@ -1,0 +1,64 @@
+"""The part of HTTP/1.1 that the nodes use. General HTTP clients take more CPU time than all the rest of a check."""
+
+from typing import NamedTuple
+
+_MAX_RESPONSE_BYTES = 64 << 20
+
+
+class Response(NamedTuple):
+    status: int
+    body: bytes
+    closes: bool
+    """Whether the node closes the connection after this response."""
+
+
+class ResponseParser:
+    """Reads one response from the bytes of a connection."""
+
+    def __init__(self) -> None:
+        self._data = b""
+
+    def feed(self, data: bytes) -> Response | None:
+        """Return the response once it is complete. Raise ValueError if it is malformed."""
+        self._data += data
+        if len(self._data) > _MAX_RESPONSE_BYTES:
+            raise ValueError("the response is too large")
+        head, complete, rest = self._data.partition(b"\r\n\r\n")
+        if not complete:
+            return None
+        if not head.startswith(b"HTTP/1."):
+            raise ValueError("the response is not HTTP/1.1")
+        head = head.lower()
+        body = _read_body(head, rest)
+        if body is None:
+            return None
+        return Response(int(head[9:12]), body, _header(head, b"\r\nconnection:") == b"close")
+
+
+def _header(head: bytes, prefix: bytes) -> bytes:
+    return head.partition(prefix)[2].partition(b"\r\n")[0].strip()
+
+
+def _read_body(head: bytes, data: bytes) -> bytes | None:
+    if length := _header(head, b"\r\ncontent-length:"):
+        if len(data) > int(length):
+            raise ValueError("the response is longer than its Content-Length")
+        return data if len(data) == int(length) else None
+    if _header(head, b"\r\ntransfer-encoding:") == b"chunked":
+        return _read_chunks(data)
+    raise ValueError(f"the response has status {int(head[9:12])} and no length")
+
+
+def _read_chunks(data: bytes) -> bytes | None:
+    chunks: list[bytes] = []
+    position = 0
+    while (line_end := data.find(b"\r\n", position)) >= 0:
+        size = int(data[position:line_end].partition(b";")[0], 16)
+        if size < 0:
+            raise ValueError("a chunk has a negative size")
+        if size == 0:
+            return b"".join(chunks) if data.endswith(b"\r\n\r\n", line_end) else None
+        start = line_end + 2
+        chunks.append(data[start : start + size])
+        position = start + size + 2
+    return None

@@ -1,0 +1,58 @@
+"""The nodes of a cluster, and the order in which a client tries them."""
+
+import random
+import ssl
+from collections.abc import Sequence
+from urllib.parse import urlsplit
+
+_DEFAULT_PORT = 7700
+
+# Nodes close a connection after two idle minutes. A request that crossed the close would be lost.
+MAX_IDLE_SECONDS = 60
+
+
+class Node:
+    def __init__(self, address: str, token: str | None, tls: ssl.SSLContext | None) -> None:
+        default_scheme = "https" if tls else "http"
+        url = urlsplit(address if "://" in address else f"{default_scheme}://{address}")
+        if "@" in url.netloc:
+            raise ValueError("an address must not contain credentials; pass the token separately")
+        if url.scheme not in ("http", "https") or not url.hostname or url.path.strip("/") or url.query:
+            raise ValueError(f"{address!r} is not the address of a node; write it like 10.0.0.1:7700")
+        if tls and url.scheme == "http":
+            raise ValueError(f"{address!r} does not use TLS, but tls is set")
+        if url.scheme == "https" and not tls:
+            tls = ssl.create_default_context()
+        self.address = url.netloc
+        self.host = url.hostname
+        self.port = url.port or _DEFAULT_PORT
+        self.tls = tls
+        headers = f"Host: {url.netloc}\r\nContent-Type: application/json\r\n"
+        if token:
+            headers += f"Authorization: Bearer {token}\r\n"
+        self._headers = headers.encode()
+
+    def request(self, path: bytes, body: bytes) -> bytes:
+        return b"POST %b HTTP/1.1\r\n%bContent-Length: %d\r\n\r\n%b" % (path, self._headers, len(body), body)
+
+
+class Nodes:
+    """A client stays with one node until that node fails or begins to shut down."""
+
+    def __init__(self, addresses: str | Sequence[str], token: str | None, tls: ssl.SSLContext | None) -> None:
+        if isinstance(addresses, str):
+            addresses = addresses.split(",")
+        if not addresses:
+            raise ValueError("addresses is empty; list at least one node")
+        if token and not token.isprintable():
+            raise ValueError("the token contains a line break or another control character")
+        # The list is replaced rather than changed, so threads can read it without a lock.
+        self.order = [Node(address.strip(), token, tls) for address in addresses]
+        self.shuffle()
+
+    def shuffle(self) -> None:
+        """Choose a random order, so that processes spread over the nodes."""
+        self.order = random.SystemRandom().sample(self.order, len(self.order))
+
+    def demote(self, node: Node) -> None:
+        self.order = [other for other in self.order if other is not node] + [node]

@@ -1,0 +1,168 @@
+"""The requests and results of the HTTP API."""
+
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any, Literal, Required, TypedDict
+
+from ._errors import Error
+
+Json = dict[str, Any]
+
+
+class Limit(TypedDict, total=False):
+    """A limit that applies instead of the cluster's rules. Each field has the same meaning as in a rule."""
+
+    name: Required[str]
+    algorithm: Required[
+        Literal[
+            "token_bucket",
+            "leaky_bucket",
+            "fixed_window",
+            "sliding_window_log",
+            "sliding_window_counter",
+            "concurrency",
+        ]
+    ]
+    limit: Required[int]
+    window: str
+    window_s: int
+    burst: int
+    starts: Literal["clock", "first_request"]
+    timezone: str
+    estimate: int
+    durability: Literal["auto", "sync", "disk", "none"]
+    on_failure: Literal["local", "allow", "deny"]
+
+
+class Fields(TypedDict, total=False):
+    """The optional fields of a request."""
+
+    route: str
+    cost: int
+    tier: str
+    ip: str
+    attributes: dict[str, str]
+    secret: bool
+    claimed: bool
+    limit: Limit
+
+
+@dataclass(slots=True)
+class Decision:
+    """The answer to a check. Durations are in seconds. The figures are None if no counter applies."""
+
+    allowed: bool
+    limit: int | None = None
+    remaining: int | None = None
+    retry_after: float | None = None
+    reset_at: datetime | None = None
+    rule: str | None = None
+    source: str | None = None
+    reason: str | None = None
+    delay: float = 0
+    held: int = 0
+    in_use: int = 0
+    shadow: bool = False
+    limits: tuple["Decision", ...] = ()
+    error: Error | None = None
+    """Why the cluster did not decide. If there is an error, the client's fail_open setting decided."""
+
+    def __bool__(self) -> bool:
+        return self.allowed
+
+
+@dataclass(slots=True)
+class LimitUsage:
+    """How much of one limit a client has used."""
+
+    rule: str
+    limit: int
+    used: int
+    remaining: int
+    reset_at: datetime | None
+    in_use: int
+    blocked_until: datetime | None
+    shared: bool
+    region_share: float | None
+
+
+@dataclass(slots=True)
+class Usage:
+    """How much of each limit a client has used."""
+
+    limits: list[LimitUsage]
+    exempt: bool
+    blocked: bool
+    blocked_until: datetime | None
+
+
+@dataclass(slots=True)
+class Reset:
+    """The rules that were reset, and the nodes and regions that did not confirm the reset."""
+
+    rules: list[str]
+    unreached_nodes: list[str]
+    unreached_regions: list[str]
+
+
+def parse_decision(body: Json) -> Decision:
+    retry_after_ms = body.get("retry_after_ms")
+    limits = body.get("limits")
+    return Decision(
+        allowed=body["allowed"],
+        limit=body.get("limit"),
+        remaining=body.get("remaining"),
+        retry_after=None if retry_after_ms is None else retry_after_ms / 1000,
+        reset_at=_parse_time(body.get("reset_at")),
+        rule=body.get("rule"),
+        source=body.get("source"),
+        reason=body.get("reason"),
+        delay=body.get("delay_ms", 0) / 1000,
+        held=body.get("held", 0),
+        in_use=body.get("in_use", 0),
+        shadow=body.get("shadow", False),
+        limits=tuple(map(parse_decision, limits)) if limits else (),
+    )
+
+
+def parse_reservation(body: Json) -> tuple[Decision, str | None]:
+    return parse_decision(body), body.get("hold")
+
+
+def parse_usage(body: Json) -> Usage:
+    return Usage(
+        limits=[_parse_limit_usage(limit) for limit in body["limits"]],
+        exempt=body.get("exempt", False),
+        blocked=body.get("blocked", False),
+        blocked_until=_parse_time(body.get("blocked_until")),
+    )
+
+
+def parse_reset(body: Json) -> Reset:
+    return Reset(body["rules"], body.get("unreached_nodes", []), body.get("unreached_regions", []))
+
+
+def parse_renewed(body: Json) -> bool:
+    return not body["unknown"]
+
+
+def parse_settled(body: Json) -> bool:
+    return bool(body["settled"])
+
+
+def _parse_limit_usage(body: Json) -> LimitUsage:
+    return LimitUsage(
+        rule=body["rule"],
+        limit=body["limit"],
+        used=body["used"],
+        remaining=body["remaining"],
+        reset_at=_parse_time(body.get("reset_at")),
+        in_use=body.get("in_use", 0),
+        blocked_until=_parse_time(body.get("blocked_until")),
+        shared=body.get("shared", False),
+        region_share=body.get("region_share"),
+    )
+
+
+def _parse_time(text: str | None) -> datetime | None:
+    return datetime.fromisoformat(text) if text else None

@@ -1,0 +1,46 @@
+"""A server that fails in ways that a real node cannot be made to fail on demand."""
+
+import json
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any
+
+from cluster import free_address
+
+Request = dict[str, Any]
+Reply = tuple[int, object] | None  # None closes the connection without a response
+
+UNAVAILABLE = {"status": 503, "detail": "the node is joining"}
+
+
+def allow_all(request: Request) -> Reply:
+    return 200, {"verdicts": [{"allowed": True} for _ in request["checks"]]}
+
+
+@contextmanager
+def fake_node(answer: Callable[[Request], Reply]) -> Iterator[tuple[str, list[Request]]]:
+    """Yield the server's address and the list of the requests that it has received."""
+    requests: list[Request] = []
+
+    class Handler(BaseHTTPRequestHandler):
+        protocol_version = "HTTP/1.1"
+
+        def do_POST(self) -> None:
+            request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+            requests.append(request)
+            reply = answer(request)
+            self.close_connection = reply is None
+            if reply:
+                body = json.dumps(reply[1]).encode()
+                self.wfile.write(b"HTTP/1.1 %d X\r\nContent-Length: %d\r\n\r\n%b" % (reply[0], len(body), body))
+
+    address = free_address()
+    host, port = address.split(":")
+    with ThreadingHTTPServer((host, int(port)), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=[0.01]).start()
+        try:
+            yield address, requests
+        finally:
+            server.shutdown()

@@ -1,0 +1,287 @@
+"""The behavior that both clients share. Each test runs once for each client."""
+
+import asyncio
+import inspect
+import os
+import ssl
+import subprocess
+import threading
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from typing import Any, cast
+
+import pytest
+from cluster import free_address, run_cluster, wait_until
+from fake_node import UNAVAILABLE, Reply, Request, allow_all, fake_node
+
+from ringlimit import (
+    AsyncClient,
+    Client,
+    DeadlineError,
+    Error,
+    InputError,
+    Limit,
+    LostError,
+    NodeError,
+    UnavailableError,
+)
+
+Connect = Callable[..., Client]
+
+
+class Blocking:
+    """Gives an AsyncClient or AsyncHold the interface of its blocking counterpart."""
+
+    def __init__(self, target: Any, loop: asyncio.AbstractEventLoop) -> None:
+        self._target = target
+        self._loop = loop
+
+    def __getattr__(self, name: str) -> Any:
+        attribute = getattr(self._target, name)
+        if inspect.iscoroutinefunction(attribute):
+            return lambda *args, **kwargs: self._run(attribute(*args, **kwargs))
+        return attribute
+
+    @contextmanager
+    def reserve(self, *args: Any, **kwargs: Any) -> Iterator["Blocking"]:
+        manager = self._target.reserve(*args, **kwargs)
+        try:
+            yield Blocking(self._run(manager.__aenter__()), self._loop)
+        finally:
+            self._run(manager.__aexit__(None, None, None))
+
+    def _run(self, coroutine: Any) -> Any:
+        return asyncio.run_coroutine_threadsafe(coroutine, self._loop).result()
+
+
+@pytest.fixture(params=["sync", "async"])
+def connect(request: pytest.FixtureRequest) -> Iterator[Connect]:
+    """Create clients that try their nodes in the given order."""
+    loop = asyncio.new_event_loop()
+    thread = threading.Thread(target=loop.run_forever)
+    thread.start()
+
+    def create(addresses: list[str], **options: Any) -> Client:
+        options.setdefault("deadline", 60)
+        if request.param == "sync":
+            client = Client(addresses, **options)
+        else:
+            client = cast(Client, Blocking(AsyncClient(addresses, **options), loop))
+        client._nodes.order.sort(key=lambda node: addresses.index(node.address))
+        clients.callback(client.close)
+        return client
+
+    with ExitStack() as clients:
+        yield create
+    loop.call_soon_threadsafe(loop.stop)
+    thread.join()
+    loop.close()
+
+
+def test_check_peek_refund_usage_and_reset(connect: Connect, addresses: list[str], key: str) -> None:
+    client = connect(addresses)
+    first = client.check(key, cost=3)
+    assert (first.allowed, first.limit, first.remaining, first.rule) == (True, 3, 0, "hourly")
+    denial = client.check(key)
+    assert not denial
+    assert denial.retry_after
+    assert denial.error is None
+    assert client.refund(key).remaining == 1
+    assert client.peek(key)
+    assert {limit.rule: limit.used for limit in client.usage(key).limits}["hourly"] == 2
+    assert client.reset(key, rule="hourly").rules == ["hourly"]
+    assert client.check(key, cost=3)
+
+
+def test_hold_settles_its_cost_or_else_its_estimate(connect: Connect, addresses: list[str], key: str) -> None:
+    client = connect(addresses)
+    limit = Limit(name="words", algorithm="sliding_window_log", limit=100, window="1h")
+    with client.reserve(key, estimate=30, limit=limit) as hold:
+        assert hold.decision.held == 30
+        assert hold.renew()
+        with pytest.raises(InputError):
+            hold.settle(-1)
+        assert hold.settle(12)
+        assert not hold.renew()
+    with pytest.raises(ZeroDivisionError), client.reserve(key, estimate=30, limit=limit):
+        raise ZeroDivisionError
+    usage = client.usage(key, limit=limit).limits[0]
+    assert (usage.used, usage.in_use) == (42, 0)
+
+
+def test_concurrent_checks_get_their_own_decisions(connect: Connect, addresses: list[str], key: str) -> None:
+    client = connect(addresses)
+
+    def check(size: int) -> int | None:
+        return client.check(f"{key}{size}", tier="pro", cost=size).remaining
+
+    with ThreadPoolExecutor(64) as pool:
+        assert list(pool.map(check, range(1, 501))) == [1000 - size for size in range(1, 501)]
+
+
+@pytest.mark.parametrize("bad_key", ["", "k" * 513, "k" * 5_000_000, "\ud800"], ids=["empty", "long", "huge", "utf8"])
+def test_invalid_input_never_fails_open(connect: Connect, addresses: list[str], bad_key: str) -> None:
+    with pytest.raises(InputError):
+        connect(addresses, fail_open=True).check(bad_key)
+
+
+def test_checks_queue_up_into_one_batch(connect: Connect) -> None:
+    release = threading.Event()
+
+    def answer(request: Request) -> Reply:
+        release.wait()
+        return allow_all(request)
+
+    with fake_node(answer) as (address, requests), ThreadPoolExecutor(20) as pool:
+        client: Any = connect([address])
+        results = [pool.submit(client.check, "k")]
+        wait_until(lambda: len(requests) == 1)
+        results.append(pool.submit(client.check, "k"))
+        wait_until(lambda: len(requests) == 2)
+        results += [pool.submit(client.check, "k") for _ in range(18)]
+        batcher = client._batcher if isinstance(client, Client) else next(iter(client._batchers.values()))
+        wait_until(lambda: len(batcher._queue) == 18)
+        release.set()
+        assert all(result.result() for result in results)
+    assert [len(request["checks"]) for request in requests] == [1, 1, 18]
+
+
+@pytest.mark.parametrize("refusal", [(503, UNAVAILABLE), (200, {"verdicts": [{"error": UNAVAILABLE}]})])
+def test_fails_over_if_nothing_was_counted(connect: Connect, addresses: list[str], key: str, refusal: Reply) -> None:
+    with fake_node(lambda _: refusal) as (address, requests):
+        client = connect([free_address(), address, *addresses])
+        assert [client.check(key).remaining for _ in range(2)] == [2, 1]
+    assert len(requests) == 1
+
+
+@pytest.mark.parametrize("reply", [None, (503, "a proxy's error"), (200, {"verdicts": []}), (200, {})])
+def test_never_repeats_a_check_that_may_have_counted(
+    connect: Connect, addresses: list[str], key: str, reply: Reply
+) -> None:
+    with fake_node(lambda _: reply) as (address, requests):
+        client = connect([address, *addresses])
+        assert isinstance(client.check(key).error, LostError)
+        assert client.check(key).remaining == 2
+    assert len(requests) == 1
+
+
+def test_repeats_only_harmless_calls(connect: Connect, addresses: list[str], key: str) -> None:
+    with fake_node(lambda _: None) as (address, _):
+        assert connect([address, *addresses]).usage(key).limits
+        with pytest.raises(LostError):
+            connect([address, *addresses]).refund(key)
+        with connect([address, *addresses]).reserve(key) as hold:
+            assert isinstance(hold.decision.error, LostError)
+
+
+def test_deadline(connect: Connect) -> None:
+    release = threading.Event()
+
+    def hang(_: Request) -> None:
+        release.wait()
+
+    with fake_node(hang) as (address, _), ThreadPoolExecutor(8) as pool:
+        decisions = list(pool.map(connect([address], deadline=0.2).check, "abcdefgh"))
+        release.set()
+    assert all(isinstance(decision.error, DeadlineError | UnavailableError) for decision in decisions)
+
+
+@pytest.mark.parametrize("fail_open", [False, True])
+def test_fails_open_or_closed_and_reports(connect: Connect, fail_open: bool) -> None:
+    errors: list[Error] = []
+    decision = connect([free_address()], fail_open=fail_open, on_error=errors.append).check("k")
+    assert decision.allowed == fail_open
+    assert isinstance(decision.error, UnavailableError)
+    assert errors == [decision.error]
+
+
+def test_logs_failures_by_default(connect: Connect, caplog: pytest.LogCaptureFixture) -> None:
+    address = free_address()
+    connect([address]).check("k")
+    assert address in caplog.text
+
+
+def test_reconnects_after_a_restart(connect: Connect, tmp_path: Path) -> None:
+    with run_cluster(tmp_path, size=1) as [node]:
+        client = connect([node.address])
+        assert client.check("k")
+        node.restart()
+        assert client.check("k")
+
+
+def test_tls_and_token(connect: Connect, tmp_path: Path) -> None:
+    token = "0123456789abcdef"
+    (tmp_path / "tokens").write_text(token)
+    command = (
+        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key -out cert"
+        " -subj /CN=node -addext subjectAltName=IP:127.0.0.1"
+    )
+    subprocess.run(command.split(), cwd=tmp_path, check=True, capture_output=True)
+    flags = [f"--tls-cert={tmp_path}/cert", f"--tls-key={tmp_path}/key", f"--token-file={tmp_path}/tokens"]
+    tls = ssl.create_default_context(cafile=tmp_path / "cert")
+    with run_cluster(tmp_path, size=1, flags=flags, tls=tls) as [node]:
+        client = connect([node.address], tls=tls, token=token)
+        assert [client.check("k").remaining for _ in range(2)] == [2, 1]
+        unauthorized = connect([node.address], tls=tls).check("k").error
+        assert isinstance(unauthorized, NodeError)
+        assert unauthorized.status == 401
+        untrusted = connect([node.address], tls=ssl.create_default_context(), token=token).check("k").error
+        assert "certificate" in str(untrusted)
+
+
+@pytest.mark.parametrize("kind", [Client, AsyncClient])
+def test_parent_and_child_check_independently(addresses: list[str], key: str, kind: Any) -> None:
+    client = kind(addresses, deadline=60)
+
+    async def count_down(own_key: str, cost: int) -> bool:
+        for step in range(1, 51):
+            result = client.check(own_key, tier="pro", cost=cost)
+            decision = await result if kind is AsyncClient else result
+            if decision.remaining != 1000 - step * cost:
+                return False
+        return True
+
+    assert asyncio.run(count_down(key, 1))
+    child = os.fork()
+    if child == 0:
+        status = 1
+        try:
+            status = 0 if asyncio.run(count_down(key + "child", 2)) else 1
+        finally:
+            os._exit(status)
+    assert asyncio.run(count_down(key + "parent", 3))
+    assert os.waitpid(child, 0)[1] == 0
+
+
+def test_large_batch_survives_invalid_and_cancelled_checks(addresses: list[str], key: str) -> None:
+    async def run() -> None:
+        async with AsyncClient(addresses, deadline=60) as client:
+            invalid = asyncio.create_task(client.check(""))
+            cancelled = asyncio.create_task(client.check(key, tier="pro"))
+            checks = [asyncio.create_task(client.check(key, tier="pro")) for _ in range(2500)]
+            await asyncio.sleep(0)
+            cancelled.cancel()
+            decisions = await asyncio.gather(*checks)
+            assert not any(decision.error for decision in decisions)
+            assert sum(decision.allowed for decision in decisions) == 1000
+            assert isinstance(invalid.exception(), InputError)
+
+    asyncio.run(run())
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"addresses": []},
+        {"addresses": "ftp://127.0.0.1"},
+        {"addresses": "127.0.0.1:port"},
+        {"addresses": "http://127.0.0.1", "tls": ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)},
+        {"addresses": "127.0.0.1", "token": "token\n"},
+        {"addresses": "127.0.0.1", "deadline": 0},
+    ],
+)
+def test_refuses_invalid_options(options: dict[str, Any]) -> None:
+    with pytest.raises(ValueError):
+        Client(**options)
