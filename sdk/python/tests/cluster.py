@@ -18,8 +18,11 @@ tiers:
     - {name: load, route_pattern: GET /load, algorithm: sliding_window_log, limit: 50, window: 1h}
     - {name: single, route_pattern: GET /single, algorithm: concurrency, limit: 1}
     - {name: tokens, route_pattern: GET /tokens, algorithm: sliding_window_log, limit: 100, window: 1h, estimate: 30}
+    - {name: paced, route_pattern: GET /paced, algorithm: leaky_bucket, limit: 10, window: 1s, burst: 5}
   pro:
     - {name: pro, algorithm: sliding_window_log, limit: 1000, window: 1h}
+blocked:
+  - {client: banned}
 """
 
 # The ports lie above Linux's ephemeral range, so that no outgoing connection takes the port of a restarting node.

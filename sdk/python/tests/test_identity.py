@@ -1,0 +1,74 @@
+from typing import Any
+
+import pytest
+
+from ringlimit import Identity, InputError
+from ringlimit._identity import HttpRequest
+
+PROXY = {"trusted_proxies": ["10.0.0.0/8"]}
+XFF = "x-forwarded-for"
+
+
+def request(peer: str, headers: dict[str, str], method: str = "GET") -> HttpRequest:
+    return HttpRequest(method, "/", peer, {name: [value] for name, value in headers.items()})
+
+
+@pytest.mark.parametrize(
+    ("options", "peer", "headers", "key", "claimed"),
+    [
+        ({}, "192.0.2.1", {}, "ip:192.0.2.1", False),
+        ({}, "::ffff:192.0.2.1", {}, "ip:192.0.2.1", False),
+        ({}, "2001:db8:0:1::5%eth0", {}, "ip:2001:db8:0:1::", False),
+        ({"ipv6_prefix": 48}, "2001:db8:0:1::5", {}, "ip:2001:db8::", False),
+        ({}, "", {}, "", False),
+        ({}, "192.0.2.1", {XFF: "198.51.100.7"}, "ip:192.0.2.1", False),
+        (PROXY, "192.0.2.1", {XFF: "198.51.100.7"}, "ip:192.0.2.1", False),
+        (PROXY, "10.0.0.1", {XFF: "192.0.2.9, 198.51.100.7:80,, 10.0.0.2"}, "ip:198.51.100.7", False),
+        (PROXY, "10.0.0.1", {XFF: "[2001:db8::1]:80"}, "ip:2001:db8::", False),
+        (PROXY, "10.0.0.1", {XFF: "192.0.2.9, unknown"}, "ip:10.0.0.1", False),
+        ({"trusted_proxies": ["unix"]}, "", {XFF: "192.0.2.9"}, "ip:192.0.2.9", False),
+        ({}, "192.0.2.1", {"x-api-key": "k"}, "k", True),
+        ({}, "192.0.2.1", {"x-api-key": " "}, "ip:192.0.2.1", False),
+        ({}, "192.0.2.1", {"x-api-key": "\xc3\xa0"}, "à", True),
+        ({}, "192.0.2.1", {"x-api-key": "k", "via": "proxy"}, "k", False),
+        (PROXY, "192.0.2.1", {"x-api-key": "k", "via": "proxy"}, "k", True),
+        ({"address_limit": False}, "192.0.2.1", {"x-api-key": "k"}, "k", False),
+        ({"key": ["header:Authorization"]}, "192.0.2.1", {"authorization": "bEARER  a"}, "Bearer a", True),
+        ({"key": ["header:X-Real-IP"], **PROXY}, "10.0.0.1", {"x-real-ip": "2001:DB8::1"}, "2001:db8::", False),
+        ({"key": ["header:X-Real-IP"], **PROXY}, "192.0.2.1", {"x-real-ip": "192.0.2.9"}, "192.0.2.9", True),
+    ],
+)
+def test_key(options: dict[str, Any], peer: str, headers: dict[str, str], key: str, claimed: bool) -> None:
+    found, fields = Identity(**options).read(request(peer, headers))
+    assert (found, fields.get("claimed", False)) == (key, claimed)
+
+
+@pytest.mark.parametrize("values", [["a", "b"], ["\xff"], ["ip:192.0.2.9"]])
+def test_unusable_key(values: list[str]) -> None:
+    with pytest.raises(InputError):
+        Identity().read(HttpRequest("GET", "/", "192.0.2.1", {"x-api-key": values}))
+
+
+@pytest.mark.parametrize(("source", "secret"), [("header:X-Tenant", True), ("header:X-Tenant:plain", False)])
+def test_header_is_secret_unless_plain(source: str, secret: bool) -> None:
+    assert Identity(key=[source]).read(request("192.0.2.1", {"x-tenant": "a"}))[1]["secret"] == secret
+
+
+def test_anonymous_visitor_cannot_name_a_user() -> None:
+    assert Identity().read(request("192.0.2.1", {"x-api-key": "alice"}), own_key="")[0] == "ip:192.0.2.1"
+
+
+def test_preflight_needs_no_key() -> None:
+    headers = {"origin": "https://app.test", "access-control-request-method": "GET", "via": "proxy"}
+    preflight = request("192.0.2.1", headers, "OPTIONS")
+    assert Identity().read(preflight)[0] == ""
+    assert not Identity().needs_key(preflight)
+
+
+@pytest.mark.parametrize(
+    "options",
+    [{"key": ["cookie:a"]}, {"key": "ip"}, {"missing": "x"}, {"ipv6_prefix": 0}, {"trusted_proxies": ["10.0.0.1/8"]}],
+)
+def test_refuses_invalid_options(options: dict[str, Any]) -> None:
+    with pytest.raises(ValueError):
+        Identity(**options)
