@@ -1,0 +1,158 @@
+import random
+import time
+from collections.abc import Iterator
+from typing import Any
+
+import flask_limiter
+import pytest
+import slowapi
+from cluster import free_address, run_redis, wait_until
+from fake_node import fake_node
+from fastapi import FastAPI, Request, Response
+from flask import Flask
+from limits import parse
+from limits.errors import ConfigurationError, StorageError
+from limits.storage import storage_from_string
+from limits.strategies import STRATEGIES, RateLimiter
+from starlette.testclient import TestClient
+
+import ringlimit.limits
+
+OPTIONS: dict[str, Any] = {"deadline": 60}
+
+
+@pytest.fixture(params=["fixed-window", "moving-window"])
+def strategy(request: pytest.FixtureRequest) -> str:
+    return str(request.param)
+
+
+@pytest.fixture
+def uri(addresses: list[str]) -> str:
+    return "ringlimit://" + ",".join(addresses)
+
+
+@pytest.fixture(scope="module")
+def redis_uri(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+    with run_redis(tmp_path_factory.mktemp("redis")) as uri:
+        yield uri
+
+
+def limiter(strategy: str, uri: str, **options: Any) -> RateLimiter:
+    return STRATEGIES[strategy](storage_from_string(uri, **options))
+
+
+def play(rate_limiter: RateLimiter, key: str) -> list[object]:
+    """Return the results of a seeded sequence of calls."""
+    choices = random.Random(36)
+    items = [parse(text) for text in ("0/hour", "1/hour", "5/hour", "5 per 2 hours", "20/day")]
+    results: list[object] = []
+    for _ in range(1000):
+        item = choices.choice(items)
+        user = key + choices.choice(["a", "b/c", "é", "long" * 200])
+        cost = choices.choice([1, 1, 1, 2, 6])
+        match choices.choices(["hit", "test", "stats", "clear"], [12, 3, 3, 2])[0]:
+            case "hit":
+                results.append(rate_limiter.hit(item, user, cost=cost))
+            case "test":
+                results.append(rate_limiter.test(item, user, cost=cost))
+            case "stats":
+                results.append(rate_limiter.get_window_stats(item, user).remaining)
+            case "clear":
+                rate_limiter.clear(item, user)
+    return results
+
+
+def test_decides_like_redis(strategy: str, uri: str, redis_uri: str, key: str) -> None:
+    expected = play(limiter(strategy, redis_uri), key)
+    assert sum(result is True for result in expected) > 100
+    assert sum(result is False for result in expected) > 100
+    assert play(limiter(strategy, uri, **OPTIONS), key) == expected
+
+
+def test_reset_time_follows_the_first_hit(strategy: str, uri: str, key: str) -> None:
+    rate_limiter = limiter(strategy, uri, **OPTIONS)
+    item = parse("3/hour")
+    before = time.time()
+    rate_limiter.hit(item, key)
+    after = time.time()
+    time.sleep(0.3)
+    for _ in range(2):
+        rate_limiter.hit(item, key)
+        asked = time.time()
+        first_hit = rate_limiter.get_window_stats(item, key).reset_time - 3600
+        latency = time.time() - asked
+        assert before - 0.1 <= first_hit <= after + latency + 0.1
+
+
+def test_window_expires(strategy: str, uri: str, key: str) -> None:
+    rate_limiter = limiter(strategy, uri, **OPTIONS)
+    assert rate_limiter.hit(parse("1/second"), key)
+    wait_until(lambda: rate_limiter.hit(parse("1/second"), key))
+
+
+def test_free_hit(strategy: str, uri: str, key: str) -> None:
+    rate_limiter = limiter(strategy, uri, **OPTIONS)
+    assert [rate_limiter.hit(parse("1/hour"), key, cost=cost) for cost in (0, 1, 0, 1)] == [True, True, True, False]
+
+
+def test_flask_limiter(strategy: str, uri: str, key: str) -> None:
+    app = Flask(__name__)
+    extension = flask_limiter.Limiter(
+        lambda: key, app=app, storage_uri=uri, storage_options=OPTIONS, strategy=strategy, headers_enabled=True
+    )
+
+    @app.get("/")
+    @extension.limit("2/hour")
+    def hello() -> str:
+        return "hello"
+
+    responses = [app.test_client().get("/") for _ in range(3)]
+    assert [response.status_code for response in responses] == [200, 200, 429]
+    assert [response.headers["X-RateLimit-Remaining"] for response in responses] == ["1", "0", "0"]
+
+
+def test_slowapi(strategy: str, uri: str, key: str) -> None:
+    app = FastAPI()
+    extension = slowapi.Limiter(
+        lambda: key, storage_uri=uri, storage_options=OPTIONS, strategy=strategy, headers_enabled=True
+    )
+
+    @app.get("/")
+    @extension.limit("2/hour")
+    def hello(request: Request) -> Response:
+        return Response("hello")
+
+    responses = [TestClient(app).get("/") for _ in range(3)]
+    assert [response.status_code for response in responses] == [200, 200, 429]
+    assert [response.headers["X-RateLimit-Remaining"] for response in responses[:2]] == ["1", "0"]
+
+
+def test_unsupported_strategy_fails_at_startup(uri: str) -> None:
+    with pytest.raises(NotImplementedError, match=r"SlidingWindowCounter.* not implemented .*RinglimitStorage"):
+        flask_limiter.Limiter(lambda: "k", app=Flask(__name__), storage_uri=uri, strategy="sliding-window-counter")
+
+
+def test_invalid_configuration(uri: str) -> None:
+    with pytest.raises(ConfigurationError):
+        storage_from_string("ringlimit://")
+    with pytest.raises(ConfigurationError, match="socket_timeout"):
+        storage_from_string(uri, socket_timeout=1)
+
+
+def test_health(uri: str) -> None:
+    assert ringlimit.limits.RinglimitStorage(uri, **OPTIONS).check()
+    assert not ringlimit.limits.RinglimitStorage(f"ringlimit://{free_address()}").check()
+
+
+def test_failures_are_raised_unless_failing_open(strategy: str) -> None:
+    item = parse("1/hour")
+    verdicts = {"verdicts": [{"allowed": False, "reason": "unavailable"}]}
+    with fake_node(lambda _: (200, verdicts)) as (without_owner, _):
+        for uri in (f"ringlimit://{free_address()}", f"ringlimit://{without_owner}"):
+            with pytest.raises(ringlimit.UnavailableError):
+                limiter(strategy, uri, **OPTIONS).hit(item)
+            with pytest.raises(StorageError):
+                limiter(strategy, uri, wrap_exceptions=True, **OPTIONS).hit(item)
+            failing_open = limiter(strategy, uri, fail_open=True, **OPTIONS)
+            assert failing_open.hit(item)
+            assert failing_open.get_window_stats(item).remaining == 1
