@@ -126,7 +126,7 @@ def run_server(command: Sequence[str], address: str, environment: dict[str, str]
             wait_until(is_listening)
             yield
         finally:
-            process.kill()
+            process.terminate()  # not kill, so that Gunicorn stops its worker
 
 
 @contextmanager
