@@ -2,6 +2,7 @@
 
 import asyncio
 import inspect
+import math
 import os
 import ssl
 import subprocess
@@ -27,6 +28,7 @@ from ringlimit import (
     NodeError,
     UnavailableError,
 )
+from ringlimit._exchange import Batch, Check, encode
 
 Connect = Callable[..., Client]
 
@@ -224,11 +226,22 @@ def test_tls_and_token(connect: Connect, tmp_path: Path) -> None:
     with run_cluster(tmp_path, size=1, flags=flags, tls=tls) as [node]:
         client = connect([node.address], tls=tls, token=token)
         assert [client.check("k").remaining for _ in range(2)] == [2, 1]
+        with ThreadPoolExecutor(200) as pool:  # the batches span many TLS records
+            decisions = pool.map(lambda _: client.check("k", tier="pro", route="GET /" + "x" * 8000), range(400))
+            assert all(decisions)
         unauthorized = connect([node.address], tls=tls).check("k").error
         assert isinstance(unauthorized, NodeError)
         assert unauthorized.status == 401
         untrusted = connect([node.address], tls=ssl.create_default_context(), token=token).check("k").error
         assert "certificate" in str(untrusted)
+
+
+def test_batch_larger_than_the_socket_buffers(addresses: list[str], key: str) -> None:
+    request = encode({"key": key, "tier": "pro", "route": "GET /" + "x" * 4000})
+    checks = [Check(request, math.inf) for _ in range(1000)]
+    with Client(addresses, deadline=60) as client:
+        client._transport.send(Batch(checks), client._deadline())
+    assert {check.result().remaining for check in checks} == set(range(1000))
 
 
 @pytest.mark.parametrize("kind", [Client, AsyncClient])

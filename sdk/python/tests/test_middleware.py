@@ -90,7 +90,7 @@ def test_invalid_input_never_fails_open(framework: str, addresses: list[str]) ->
     assert site.get("/" + "x" * 9000).status_code == 400
 
 
-@pytest.mark.parametrize("path", ["/load?page=2", "/%6coad"])
+@pytest.mark.parametrize("path", ["/load?page=2", "/%6coad", "/jobs:cancel"])
 def test_route_selects_the_rule(framework: str, addresses: list[str], path: str) -> None:
     assert Site(framework, addresses).get(path).headers["RateLimit-Limit"] == "50"
 

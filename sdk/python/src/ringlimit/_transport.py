@@ -2,6 +2,7 @@
 
 import selectors
 import socket
+import ssl
 import time
 from collections import deque
 from typing import TypeVar
@@ -16,6 +17,9 @@ T = TypeVar("T")
 # select cannot watch high file descriptors, but Windows has no poll.
 _Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
 
+# The size of the largest TLS record. A smaller read could leave data in the TLS layer, where a selector cannot see it.
+_READ_BYTES = 16384
+
 
 class _Connection:
     def __init__(self, node: Node, timeout: float) -> None:
@@ -26,6 +30,8 @@ class _Connection:
                 self._socket = node.tls.wrap_socket(self._socket, server_hostname=node.host)
         except OSError as error:
             raise UnavailableError(f"cannot connect: {error}") from error
+        # A socket with a timeout would need three more system calls for each request.
+        self._socket.setblocking(False)
         self._selector = _Selector()
         self._selector.register(self._socket, selectors.EVENT_READ)
         self._last_used = time.monotonic()
@@ -35,17 +41,9 @@ class _Connection:
         return time.monotonic() - self._last_used < MAX_IDLE_SECONDS and not self._selector.select(0)
 
     def round_trip(self, request: bytes, deadline: float) -> Response:
-        parser = ResponseParser()
-        response = None
         try:
-            self._set_deadline(deadline)
-            self._socket.sendall(request)
-            while response is None:
-                self._set_deadline(deadline)
-                data = self._socket.recv(65536)
-                if not data:
-                    raise ConnectionError("the node closed the connection")
-                response = parser.feed(data)
+            self._write(request, deadline)
+            response = self._read(deadline)
         except TimeoutError as error:
             raise DeadlineError from error
         except (OSError, ValueError) as error:
@@ -56,11 +54,39 @@ class _Connection:
     def close(self) -> None:
         self._socket.close()
 
-    def _set_deadline(self, deadline: float) -> None:
-        time_left = deadline - time.monotonic()
-        if time_left <= 0:
-            raise TimeoutError
-        self._socket.settimeout(time_left)
+    def _write(self, data: bytes, deadline: float) -> None:
+        while data:
+            try:
+                sent = self._socket.send(data)
+                data = data[sent:]
+            except (BlockingIOError, ssl.SSLWantWriteError):
+                self._wait_until_writable(deadline)
+            except ssl.SSLWantReadError:
+                _wait(self._selector, deadline)
+
+    def _read(self, deadline: float) -> Response:
+        parser = ResponseParser()
+        while True:
+            _wait(self._selector, deadline)
+            try:
+                data = self._socket.recv(_READ_BYTES)
+            except (BlockingIOError, ssl.SSLWantReadError):
+                continue
+            if not data:
+                raise ConnectionError("the node closed the connection")
+            if response := parser.feed(data):
+                return response
+
+    def _wait_until_writable(self, deadline: float) -> None:
+        with _Selector() as selector:
+            selector.register(self._socket, selectors.EVENT_WRITE)
+            _wait(selector, deadline)
+
+
+def _wait(selector: selectors.BaseSelector, deadline: float) -> None:
+    time_left = deadline - time.monotonic()
+    if time_left <= 0 or not selector.select(time_left):
+        raise TimeoutError
 
 
 class Transport:
