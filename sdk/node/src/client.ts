@@ -1,0 +1,154 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ConnectionOptions } from "node:tls";
+import { Batcher } from "./batcher.js";
+import { asError, invalid, RinglimitError } from "./errors.js";
+import { DeniedError, Hold, type Reservation } from "./hold.js";
+import { Cluster } from "./transport/cluster.js";
+import type { CheckRequest, Decision, ReserveRequest, ResetRequest, ResetResult, Usage } from "./types.js";
+import { throttledWarning } from "./warning.js";
+import { decodeDecision, decodeReset, decodeUsage, encodeRequest } from "./wire.js";
+import type { WireDecision, WireReset, WireUsage } from "./wire.js";
+
+export interface ClientOptions {
+  /** The HTTP addresses of the nodes, such as `10.0.0.1:7700` or `https://ringlimit.internal:7700`. */
+  addresses: readonly string[];
+  /** The deadline for each call, including failover. The default is 1,000. */
+  timeoutMs?: number;
+  /** Whether to allow a request if its check fails. The default is false. */
+  failOpen?: boolean;
+  /** Receives each failure that is not thrown. By default, failures become process warnings. */
+  onError?: (error: Error) => void;
+  token?: string;
+  /** Turns on TLS. The options are those of `tls.connect`, such as `ca`, `cert` and `key`. */
+  tls?: ConnectionOptions;
+}
+
+const maxTimeoutMs = 2 ** 31 - 1; // the longest timer
+const defaultTtlSeconds = 60;
+
+/** A client for a ringlimit cluster. It batches concurrent checks, so share one client across your program. */
+export class Client {
+  readonly #cluster: Cluster;
+  readonly #batcher: Batcher;
+  readonly #timeoutMs: number;
+  readonly #failOpen: boolean;
+  readonly #onError: (error: Error) => void;
+  #closed = false;
+
+  constructor(options: ClientOptions) {
+    this.#timeoutMs = options.timeoutMs ?? 1000;
+    if (!(this.#timeoutMs > 0 && this.#timeoutMs <= maxTimeoutMs)) {
+      throw invalid("timeoutMs", `is ${this.#timeoutMs}; it must be from 1 to ${maxTimeoutMs}`);
+    }
+    this.#failOpen = options.failOpen ?? false;
+    this.#onError = options.onError ?? throttledWarning();
+    this.#cluster = new Cluster(options.addresses, options);
+    this.#batcher = new Batcher(this.#cluster);
+  }
+
+  /**
+   * Decides whether a request is allowed, and if so counts its cost. It throws only if the request is invalid. After
+   * any other failure, `failOpen` decides, and the decision has an `error`.
+   */
+  async check(request: CheckRequest): Promise<Decision> {
+    try {
+      return await this.#batcher.check(encodeRequest(request), this.#deadline());
+    } catch (error) {
+      return this.#decideAfter(error);
+    }
+  }
+
+  /** Like `check`, but counts nothing. */
+  async peek(request: CheckRequest): Promise<Decision> {
+    try {
+      return await this.#batcher.check(encodeRequest(request, { peek: true }), this.#deadline());
+    } catch (error) {
+      return this.#decideAfter(error);
+    }
+  }
+
+  /** Gives `cost` units back. Do not repeat a refund whose error has `mayHaveCounted`. */
+  async refund(request: CheckRequest): Promise<Decision> {
+    return decodeDecision(await this.#post<WireDecision>("/v1/refund", encodeRequest(request), false));
+  }
+
+  /** Gives a client its whole quota back. */
+  async reset(request: ResetRequest): Promise<ResetResult> {
+    return decodeReset(await this.#post<WireReset>("/v1/reset", encodeRequest(request, { rule: request.rule }), true));
+  }
+
+  /** Reports how much of each limit a client has used. */
+  async usage(request: CheckRequest): Promise<Usage> {
+    return decodeUsage(await this.#post<WireUsage>("/v1/usage", encodeRequest(request), true));
+  }
+
+  /** Like `check`, but reserves the quota until you settle the hold or the hold expires. */
+  async reserve(request: ReserveRequest): Promise<Reservation> {
+    const ttlSeconds = request.ttlSeconds ?? defaultTtlSeconds;
+    try {
+      const body = encodeRequest(request, { estimate: request.estimate, ttl_s: ttlSeconds });
+      const wire = await this.#post<WireDecision>("/v1/reserve", body, false);
+      const hold = wire.hold
+        ? new Hold(wire.hold, ttlSeconds, (path, json) => this.#post(path, json, true))
+        : undefined;
+      return { ...decodeDecision(wire), hold };
+    } catch (error) {
+      return this.#decideAfter(error);
+    }
+  }
+
+  /**
+   * Reserves quota, waits for any delay, and calls `work`. The hold is renewed until `work` returns or throws, and is
+   * then settled with the `cost` that `work` has set. A denial throws a DeniedError.
+   */
+  async withHold<Result>(
+    request: ReserveRequest,
+    work: (hold: Pick<Hold, "cost">) => Result | Promise<Result>,
+  ): Promise<Result> {
+    const { hold, ...decision } = await this.reserve(request);
+    if (!decision.allowed) {
+      throw new DeniedError(decision);
+    }
+    hold?.keepAlive(this.report);
+    try {
+      if (decision.delayMs) {
+        await sleep(decision.delayMs);
+      }
+      return await work(hold ?? { cost: undefined });
+    } finally {
+      await hold?.settle().catch(this.report);
+    }
+  }
+
+  /** Passes a failure to `onError`. It is for background work, which has no caller to throw to. */
+  readonly report = (error: unknown): void => {
+    this.#onError(asError(error));
+  };
+
+  /** Lets running calls finish, and closes the connections. Idle connections never keep the process alive. */
+  close(): void {
+    this.#closed = true;
+    this.#cluster.close();
+  }
+
+  async #post<Body>(path: string, body: string, idempotent: boolean): Promise<Body> {
+    return this.#cluster.post({ path, body, deadline: this.#deadline(), idempotent, tried: [] });
+  }
+
+  /** Returns the deadline for a new call, or throws if the client takes no more calls. */
+  #deadline(): number {
+    if (this.#closed) {
+      throw new RinglimitError("closed", "the client is closed");
+    }
+    return performance.now() + this.#timeoutMs;
+  }
+
+  #decideAfter(error: unknown): Decision {
+    // An invalid request must never fail open, because an end user may be able to cause it.
+    if (!(error instanceof RinglimitError) || error.code === "invalid") {
+      throw error;
+    }
+    this.report(error);
+    return this.#failOpen ? { allowed: true, error } : { allowed: false, reason: "unavailable", error };
+  }
+}

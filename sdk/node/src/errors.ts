@@ -1,0 +1,65 @@
+/**
+ * Why a call failed.
+ *
+ * - `invalid`: a field of the request is invalid.
+ * - `unavailable`: no node could take the call.
+ * - `lost`: the connection broke before the response arrived.
+ * - `timeout`: the deadline passed.
+ * - `rejected`: a node returned another error, for example because the token is unknown.
+ * - `closed`: the client is closed.
+ */
+export type ErrorCode = "invalid" | "unavailable" | "lost" | "timeout" | "rejected" | "closed";
+
+interface Details {
+  mayHaveCounted?: boolean;
+  status?: number;
+  field?: string;
+}
+
+/** A failed call. A denial is not an error. */
+export class RinglimitError extends Error {
+  override readonly name = "RinglimitError";
+  /** Whether the call may have taken effect. If so, do not repeat a check or a refund. */
+  readonly mayHaveCounted: boolean;
+  /** The HTTP status, if a node returned the error. */
+  readonly status: number | undefined;
+  /** The name of the invalid field. */
+  readonly field: string | undefined;
+
+  constructor(
+    readonly code: ErrorCode,
+    message: string,
+    details: Details = {},
+  ) {
+    super(message);
+    this.mayHaveCounted = details.mayHaveCounted ?? false;
+    this.status = details.status;
+    this.field = details.field;
+  }
+}
+
+/** An error response in the format of RFC 9457. */
+export interface Problem {
+  status: number;
+  detail?: string;
+  field?: string;
+}
+
+export function invalid(field: string, problem: string): RinglimitError {
+  return new RinglimitError("invalid", `${field}: ${problem}`, { field });
+}
+
+export function errorOfProblem({ status, detail, field }: Problem): RinglimitError {
+  const message = detail ?? `the node returned status ${status}`;
+  if (status === 400 || status === 413) {
+    return new RinglimitError("invalid", message, { status, field });
+  }
+  if (status === 503) {
+    return new RinglimitError("unavailable", message, { status });
+  }
+  return new RinglimitError("rejected", message, { status, field, mayHaveCounted: status === 424 || status >= 500 });
+}
+
+export function asError(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : new Error(String(thrown));
+}

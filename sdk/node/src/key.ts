@@ -1,0 +1,11 @@
+import { createHash } from "node:crypto";
+
+export const maxKeyBytes = 512;
+
+/** Returns the key, or its hash if the key is longer than a node accepts. */
+export function fitKey(key: string | Buffer): string {
+  if (Buffer.byteLength(key) <= maxKeyBytes) {
+    return key.toString();
+  }
+  return `sha256:${createHash("sha256").update(key).digest("hex")}`;
+}

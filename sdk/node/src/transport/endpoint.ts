@@ -1,0 +1,129 @@
+import type { ConnectionOptions } from "node:tls";
+import { invalid } from "../errors.js";
+import { Connection, type Target } from "./connection.js";
+import type { Response } from "./response.js";
+
+// A stopping node closes idle connections after its shutdown_delay, 7 seconds by default, and a request that is written
+// at that moment is lost. A connection that has been idle for less time cannot be closed yet.
+const maxIdleMs = 5000;
+const probeIntervalMs = 1000;
+const probeTimeoutMs = 1000;
+
+export interface Credentials {
+  token?: string;
+  tls?: ConnectionOptions;
+}
+
+/** One node: its connections, and whether it should get calls. */
+export class Endpoint {
+  /** False from a failure or a sign of shutdown until the node reports that it is ready. */
+  healthy = true;
+  running = 0;
+
+  readonly #target: Target;
+  readonly #headers: string;
+  readonly #idle: { connection: Connection; since: number }[] = [];
+  #nextProbe = 0;
+  #closed = false;
+
+  constructor(
+    readonly address: string,
+    { token, tls }: Credentials,
+  ) {
+    const url = parseAddress(address, tls !== undefined);
+    const secure = url.protocol === "https:";
+    this.#target = {
+      host: url.hostname.replace(/^\[|\]$/g, ""),
+      port: Number(url.port || (secure ? 443 : 80)),
+      tls: secure ? (tls ?? {}) : undefined,
+    };
+    this.#headers = `Host: ${url.host}\r\n`;
+    if (token !== undefined) {
+      if (!/^[!-~]+$/.test(token)) {
+        throw invalid("token", "must consist of printable ASCII characters, without spaces or line breaks");
+      }
+      this.#headers += `Ringlimit-Token: ${token}\r\n`;
+    }
+  }
+
+  post(path: string, body: string, timeoutMs: number, connectTimeoutMs: number): Promise<Response> {
+    const bodyHeaders = `Content-Type: application/json\r\nContent-Length: ${Buffer.byteLength(body)}\r\n`;
+    return this.#send(
+      `POST ${path} HTTP/1.1\r\n${this.#headers}${bodyHeaders}\r\n${body}`,
+      timeoutMs,
+      connectTimeoutMs,
+    );
+  }
+
+  /** Keeps calls away from the node while another node is healthy. */
+  avoid(): void {
+    this.healthy = false;
+    this.#closeIdle();
+  }
+
+  /** Asks in the background whether the node is ready again, at most once a second. */
+  probe(): void {
+    const now = performance.now();
+    if (now < this.#nextProbe) {
+      return;
+    }
+    this.#nextProbe = now + probeIntervalMs;
+    this.#send(`GET /readyz?serving HTTP/1.1\r\n${this.#headers}\r\n`, probeTimeoutMs, probeTimeoutMs).then(
+      (response) => (this.healthy = response.status === 200 && !response.closes),
+      () => (this.healthy = false),
+    );
+  }
+
+  /** Closes each connection as soon as it is idle. */
+  close(): void {
+    this.#closed = true;
+    this.#closeIdle();
+  }
+
+  async #send(message: string, timeoutMs: number, connectTimeoutMs: number): Promise<Response> {
+    const connection = this.#takeIdle() ?? new Connection(this.#target, connectTimeoutMs);
+    this.running++;
+    try {
+      const response = await connection.send(message, timeoutMs);
+      if (response.closes) {
+        this.avoid(); // a node closes connections when it is stopping
+      }
+      if (response.closes || this.#closed) {
+        connection.close();
+      } else {
+        this.#idle.push({ connection, since: performance.now() });
+      }
+      return response;
+    } finally {
+      this.running--;
+    }
+  }
+
+  #takeIdle(): Connection | undefined {
+    for (let idle = this.#idle.pop(); idle; idle = this.#idle.pop()) {
+      if (idle.connection.open && performance.now() - idle.since < maxIdleMs) {
+        return idle.connection;
+      }
+      idle.connection.close();
+    }
+    return undefined;
+  }
+
+  #closeIdle(): void {
+    for (const { connection } of this.#idle.splice(0)) {
+      connection.close();
+    }
+  }
+}
+
+function parseAddress(address: string, secure: boolean): URL {
+  const text = address.includes("://") ? address : `${secure ? "https" : "http"}://${address}`;
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (!url || !/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/`) {
+    throw invalid("addresses", "each address must look like host:7700 or https://host:7700");
+  }
+  if (secure && url.protocol === "http:") {
+    throw invalid("addresses", `${address} is plain text, but the option tls is set`);
+  }
+  return url;
+}

@@ -1,0 +1,99 @@
+import type { RinglimitError } from "./errors.js";
+
+/** A limit that applies instead of the cluster's rules. The fields have the same meaning as in a rule. */
+export interface Limit {
+  name: string;
+  algorithm:
+    "token_bucket" | "leaky_bucket" | "fixed_window" | "sliding_window_log" | "sliding_window_counter" | "concurrency";
+  limit: number;
+  /** A duration such as `60s`. Every algorithm except `concurrency` needs a window. */
+  window?: string;
+  burst?: number;
+  starts?: "clock" | "first_request";
+  timezone?: string;
+  estimate?: number;
+  durability?: "auto" | "sync" | "disk" | "none";
+  onFailure?: "local" | "allow" | "deny";
+}
+
+export interface CheckRequest {
+  /** Identifies the client. It must be 1 to 512 bytes long. */
+  key: string;
+  /** The request's method and path, such as `GET /orders`. */
+  route?: string;
+  /** The units to consume. The default is 1. */
+  cost?: number;
+  tier?: string;
+  ip?: string;
+  attributes?: Record<string, string>;
+  /** Marks the key as confidential, so that nodes can hash it. */
+  secret?: boolean;
+  /** Marks the key as unverified, so that the per-IP backstop applies to `ip`. */
+  claimed?: boolean;
+  limit?: Limit;
+}
+
+export interface ReserveRequest extends CheckRequest {
+  /** The units to reserve, if the cost is not known yet. */
+  estimate?: number;
+  /** The hold's lifetime. The default is 60. */
+  ttlSeconds?: number;
+}
+
+export interface ResetRequest extends CheckRequest {
+  /** The name of the only rule to reset. */
+  rule?: string;
+}
+
+export type Reason =
+  "cost_exceeds_limit" | "missing_dimension" | "unavailable" | "in_use" | "too_many_holds" | "blocked";
+
+/** The answer to a check. If no rule applies, only `allowed` is set. */
+export interface Decision {
+  allowed: boolean;
+  rule?: string;
+  limit?: number;
+  remaining?: number;
+  /** How long until the same request would be allowed. */
+  retryAfterMs?: number;
+  /** When the full quota will be available again. */
+  resetAt?: Date;
+  /** How long you must delay the request. Only `leaky_bucket` rules set this field. */
+  delayMs?: number;
+  held?: number;
+  inUse?: number;
+  /** Why the request was denied. It is undefined if the client has used up its quota. */
+  reason?: Reason;
+  source?: "owner" | "deny_cache" | "fallback";
+  /** One decision for each limit, if several limits apply. */
+  limits?: Decision[];
+  /** Whether this entry of `limits` belongs to a dry-run rule. */
+  shadow?: boolean;
+  /** Set if the call failed, so that the `failOpen` option decided. */
+  error?: RinglimitError;
+}
+
+export interface LimitUsage {
+  rule: string;
+  limit: number;
+  used: number;
+  remaining: number;
+  resetAt?: Date;
+  inUse?: number;
+  blockedUntil?: Date;
+  shared?: boolean;
+  regionShare?: number;
+}
+
+export interface Usage {
+  limits: LimitUsage[];
+  blocked: boolean;
+  blockedUntil?: Date;
+  exempt: boolean;
+}
+
+export interface ResetResult {
+  rules: string[];
+  unreachedNodes: string[];
+  unreachedRegions: string[];
+}

@@ -1,0 +1,204 @@
+import assert from "node:assert/strict";
+import { after, before, test, type TestContext } from "node:test";
+import { Client, DeniedError, type Limit } from "../src/index.js";
+import { dailyRule, freeAddress, TestCluster, TestNode } from "./support/cluster.js";
+import { eventually } from "./support/processes.js";
+import { type Behavior, relay, startProxy } from "./support/proxy.js";
+
+const cluster = new TestCluster();
+let client: Client;
+
+before(async () => {
+  await cluster.start([dailyRule("daily", 100)]);
+  client = cluster.client();
+});
+after(() => cluster.stop());
+
+const ignore = () => undefined;
+const proxy = (t: TestContext, behavior: Behavior) => startProxy(t, cluster.addresses[0] ?? "", behavior);
+const used = async (key: string) => (await client.usage({ key })).limits[0]?.used;
+
+const hangUpAfterForwarding: Behavior = async (response, forward) => {
+  await forward();
+  response.destroy();
+};
+
+test("check, peek, refund, usage and reset share a counter", async () => {
+  const key = "älice";
+  const first = await client.check({ key, cost: 60 });
+  assert.deepEqual([first.allowed, first.rule, first.limit, first.remaining], [true, "daily", 100, 40]);
+  assert.ok(first.resetAt instanceof Date);
+  const second = await client.check({ key, cost: 60 });
+  assert.equal(second.allowed, false);
+  assert.ok(second.retryAfterMs);
+  assert.equal((await client.peek({ key })).allowed, true);
+  assert.equal((await client.refund({ key, cost: 10 })).remaining, 50);
+  assert.equal(await used(key), 50);
+  assert.deepEqual((await client.reset({ key })).rules, ["daily"]);
+  assert.equal(await used(key), 0);
+});
+
+test("a caller's limit replaces the rules", async () => {
+  const limit: Limit = { name: "login", algorithm: "token_bucket", limit: 1, window: "24h", onFailure: "deny" };
+  assert.equal((await client.check({ key: "bob", limit })).allowed, true);
+  assert.equal((await client.check({ key: "bob", limit })).allowed, false);
+});
+
+test("concurrent checks share requests, and each gets its own decision", async (t) => {
+  const { address, posts } = await proxy(t, relay);
+  const batching = cluster.client({ addresses: [address] });
+  const costs = Array.from({ length: 1500 }, (_, i) => 1 + (i % 100));
+  const decisions = await Promise.all(costs.map((cost, i) => batching.check({ key: `batch-${i}`, cost })));
+  assert.deepEqual(
+    decisions.map(({ remaining }) => remaining),
+    costs.map((cost) => 100 - cost),
+  );
+  assert.deepEqual(posts, ["/v1/checks", "/v1/checks"]);
+});
+
+test("a batch stays within the size that a node accepts", async () => {
+  const route = `GET /${"x".repeat(8000)}`;
+  const decisions = await Promise.all(Array.from({ length: 600 }, () => client.check({ key: "large", route })));
+  assert.equal(decisions.filter(({ allowed }) => allowed).length, 100);
+  assert.ok(decisions.every(({ error }) => !error));
+});
+
+test("an invalid check neither fails open nor affects its batch", async () => {
+  const open = cluster.client({ failOpen: true });
+  const keys = ["", "x".repeat(513), "x".repeat(5 << 20), "\ud800", "\\\udc00"];
+  const refusals = keys.map((key) => assert.rejects(open.check({ key }), { code: "invalid" }));
+  const valid = open.check({ key: "\\ud800 😀" });
+  await Promise.all(refusals);
+  assert.equal((await valid).remaining, 99);
+});
+
+test("checks fail over from a node that is down", async () => {
+  const failing = cluster.client({ addresses: [await freeAddress(), await freeAddress(), cluster.addresses[0] ?? ""] });
+  for (const remaining of [99, 98, 97]) {
+    assert.equal((await failing.check({ key: "down" })).remaining, remaining);
+  }
+});
+
+test("a node gets checks again once it is ready", async (t) => {
+  const withoutRules = await TestNode.create([]);
+  const recovering = cluster.client({ addresses: [withoutRules.http, cluster.addresses[0] ?? ""] });
+  const ruleOfCheck = async () => (await recovering.peek({ key: "recovering" })).rule;
+  assert.deepEqual([await ruleOfCheck(), await ruleOfCheck()], ["daily", "daily"]);
+  const program = withoutRules.start();
+  t.after(() => program.stop());
+  await eventually("the new node answers", async () => (await ruleOfCheck()) === undefined);
+});
+
+for (const [name, status, body] of [
+  ["a batch", 503, '{"status":503}'],
+  ["a check", 200, '{"verdicts":[{"error":{"status":503}}]}'],
+] as const) {
+  test(`checks fail over from a node that declines ${name}`, async (t) => {
+    const { address, posts } = await proxy(t, (response) => void response.writeHead(status).end(body));
+    const failing = cluster.client({ addresses: [address, cluster.addresses[0] ?? ""] });
+    assert.equal((await failing.check({ key: name })).remaining, 99);
+    assert.equal((await failing.check({ key: name })).remaining, 98);
+    assert.ok(posts.length > 0);
+  });
+}
+
+test("a call that may have been counted is never repeated", async (t) => {
+  const { address, posts } = await proxy(t, hangUpAfterForwarding);
+  const losing = cluster.client({ addresses: [address, address], onError: ignore });
+  const { error } = await losing.check({ key: "lost", cost: 10 });
+  assert.deepEqual([error?.code, error?.mayHaveCounted], ["lost", true]);
+  await assert.rejects(losing.refund({ key: "lost", cost: 3 }), { code: "lost", mayHaveCounted: true });
+  assert.equal(await used("lost"), 7);
+  assert.equal((await losing.reserve({ key: "lost" })).error?.code, "lost");
+  assert.deepEqual(posts, ["/v1/checks", "/v1/refund", "/v1/reserve"]);
+});
+
+test("a proxy's own 503 is not a reason to repeat a check", async (t) => {
+  const { address, posts } = await proxy(t, (response) => void response.writeHead(503).end("upstream reset"));
+  const { error } = await cluster.client({ addresses: [address, address], onError: ignore }).check({ key: "proxy" });
+  assert.equal(error?.mayHaveCounted, true);
+  assert.equal(posts.length, 1);
+});
+
+test("a call that is safe to repeat fails over after a lost response", async (t) => {
+  const { address, posts } = await proxy(t, hangUpAfterForwarding);
+  const losing = cluster.client({ addresses: [address, cluster.addresses[0] ?? ""] });
+  await losing.usage({ key: "repeat" });
+  await losing.usage({ key: "repeat" });
+  assert.deepEqual(posts, ["/v1/usage"]);
+});
+
+test("a check of a hung node ends at the deadline", async (t) => {
+  const { address, posts } = await proxy(t, ignore);
+  const decision = await cluster
+    .client({ addresses: [address], timeoutMs: 100, onError: ignore })
+    .check({ key: "hung" });
+  assert.equal(decision.error?.code, "timeout");
+  assert.ok(posts.length <= 1);
+});
+
+for (const failOpen of [false, true]) {
+  test(`with failOpen: ${String(failOpen)}, a failure decides and is reported`, async () => {
+    const errors: Error[] = [];
+    const failing = cluster.client({
+      addresses: [await freeAddress()],
+      failOpen,
+      onError: (error) => errors.push(error),
+    });
+    const { allowed, error } = await failing.check({ key: "nobody" });
+    assert.deepEqual([allowed, error?.code, error?.mayHaveCounted], [failOpen, "unavailable", false]);
+    assert.deepEqual(errors, [error]);
+  });
+}
+
+test("close lets running checks finish, and refuses new calls", async () => {
+  const closing = cluster.client();
+  const running = closing.check({ key: "closing" });
+  closing.close();
+  assert.equal((await running).remaining, 99);
+  await assert.rejects(closing.usage({ key: "closing" }), { code: "closed" });
+});
+
+test("invalid options are refused at once", () => {
+  const addresses = cluster.addresses;
+  for (const options of [
+    { addresses: [] },
+    { addresses: ["redis://127.0.0.1:1"] },
+    { addresses: ["127.0.0.1:1/v1"] },
+    { addresses: ["http://127.0.0.1:1"], tls: {} },
+    { addresses, token: "line\r\nbreak" },
+    { addresses, timeoutMs: 0 },
+  ]) {
+    assert.throws(() => new Client(options), { code: "invalid" });
+  }
+});
+
+test("a hold reserves quota until it is settled", async () => {
+  const { hold, held } = await client.reserve({ key: "hold", estimate: 30 });
+  assert.ok(hold);
+  assert.equal(held, 30);
+  assert.equal(await hold.renew(), true);
+  await hold.settle(12);
+  assert.equal(await used("hold"), 12);
+  assert.equal(await hold.renew(), false);
+});
+
+test("withHold settles even if the work throws", async () => {
+  const failing = client.withHold({ key: "work", estimate: 30 }, (hold) => {
+    hold.cost = 5;
+    throw new RangeError("the work failed");
+  });
+  await assert.rejects(failing, RangeError);
+  assert.equal(await used("work"), 5);
+  await assert.rejects(client.withHold({ key: "work", cost: 100 }, ignore), DeniedError);
+});
+
+test("withHold renews the hold while the work runs", async (t) => {
+  const { address, posts } = await proxy(t, relay);
+  t.mock.timers.enable({ apis: ["setInterval"] });
+  await cluster.client({ addresses: [address] }).withHold({ key: "renew", ttlSeconds: 600 }, async () => {
+    t.mock.timers.tick(200_000);
+    await eventually("the hold is renewed", () => posts.includes("/v1/renew"));
+  });
+  assert.deepEqual(posts, ["/v1/reserve", "/v1/renew", "/v1/settle"]);
+});

@@ -1,0 +1,42 @@
+import { once } from "node:events";
+import http from "node:http";
+import { text } from "node:stream/consumers";
+import type { TestContext } from "node:test";
+import { freePort } from "./processes.js";
+
+/** Ends a response in place of the node. `forward` passes the request to the node, and returns the node's body. */
+export type Behavior = (response: http.ServerResponse, forward: () => Promise<string>) => void | Promise<void>;
+
+export const relay: Behavior = async (response, forward) => {
+  response.end(await forward());
+};
+
+/** Starts a proxy in front of a node. The proxy records the path of each POST. */
+export async function startProxy(
+  t: TestContext,
+  node: string,
+  behavior: Behavior,
+): Promise<{ address: string; posts: string[] }> {
+  const posts: string[] = [];
+  const server = http.createServer((request, response) => {
+    const path = request.url ?? "";
+    if (request.method !== "POST") {
+      response.writeHead(503).end();
+      return;
+    }
+    posts.push(path);
+    void behavior(response, async () => {
+      const body = await text(request);
+      const answer = await fetch(`http://${node}${path}`, {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body,
+      });
+      return answer.text();
+    });
+  });
+  const port = await freePort();
+  await once(server.listen(port, "127.0.0.1"), "listening");
+  t.after(() => server.close().closeAllConnections());
+  return { address: `127.0.0.1:${port}`, posts };
+}
