@@ -1,0 +1,73 @@
+import { BlockList, isIP, SocketAddress } from "node:net";
+import { invalid } from "../errors.js";
+
+/** Returns an IP address in standard notation, without a port or zone, or undefined if the text is no address. */
+export function parseAddress(text: string): string | undefined {
+  const host = /^\[(.*)\](?::\d+)?$/.exec(text)?.[1] ?? /^([\d.]+):\d+$/.exec(text)?.[1] ?? text;
+  switch (isIP(host)) {
+    case 4:
+      return host;
+    case 6:
+      return /^::ffff:(\d+\.\d+\.\d+\.\d+)$/.exec(host)?.[1] ?? normalizeIPv6(host.replace(/%.*/, ""));
+    default:
+      return undefined;
+  }
+}
+
+function normalizeIPv6(address: string): string {
+  return new SocketAddress({ address, family: "ipv6" }).address.replace(/^::ffff:(?=\d+\.)/, "");
+}
+
+/** Returns the part of an address that identifies a client: the whole IPv4 address, or an IPv6 prefix. */
+export function networkOf(address: string, ipv6Prefix: number): string {
+  if (!address.includes(":")) {
+    return address;
+  }
+  const masked = groupsOf(address).map((group, i) => {
+    const droppedBits = Math.min(16, Math.max(0, 16 * (i + 1) - ipv6Prefix));
+    return ((group >> droppedBits) << droppedBits).toString(16);
+  });
+  return normalizeIPv6(masked.join(":"));
+}
+
+function groupsOf(address: string): number[] {
+  const hexadecimal = new URL(`http://[${address}]`).hostname.slice(1, -1); // rewrites a dotted ending
+  const [head = [], tail = []] = hexadecimal.split("::").map((part) => (part ? part.split(":") : []));
+  const zeros = Array<string>(8 - head.length - tail.length).fill("0");
+  return [...head, ...zeros, ...tail].map((group) => Number.parseInt(group, 16));
+}
+
+/** The proxies whose X-Forwarded-For header is believed. */
+export class TrustedProxies {
+  readonly #networks = new BlockList();
+  readonly #unix: boolean;
+  readonly #empty: boolean;
+
+  constructor(entries: readonly string[]) {
+    this.#unix = entries.includes("unix");
+    this.#empty = entries.length === 0;
+    for (const entry of entries.filter((entry) => entry !== "unix")) {
+      const [, host = "", length] = /^([^/]*)(?:\/(\d+))?$/.exec(entry) ?? [];
+      const address = parseAddress(host);
+      const bits = address?.includes(":") ? 128 : 32;
+      const prefix = Number(length ?? bits);
+      if (address === undefined || prefix > bits) {
+        throw invalid("trustedProxies", `"${entry}" is not a network; write it like 10.0.0.0/8, or unix for a socket`);
+      }
+      this.#networks.addSubnet(address, prefix, familyOf(address));
+    }
+  }
+
+  get empty(): boolean {
+    return this.#empty;
+  }
+
+  /** An undefined address stands for a Unix socket. */
+  has(address: string | undefined): boolean {
+    return address === undefined ? this.#unix : !this.#empty && this.#networks.check(address, familyOf(address));
+  }
+}
+
+function familyOf(address: string): "ipv4" | "ipv6" {
+  return address.includes(":") ? "ipv6" : "ipv4";
+}
