@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any, cast
 
 import pytest
-from cluster import free_address, run_cluster, wait_until
+from cluster import Node, free_address, run_cluster, wait_until
 from fake_node import UNAVAILABLE, Reply, Request, allow_all, fake_node
 
 from ringlimit import (
@@ -211,6 +211,17 @@ def test_reconnects_after_a_restart(connect: Connect, tmp_path: Path) -> None:
         assert client.check("k")
         node.restart()
         assert client.check("k")
+
+
+def test_reconnects_although_the_event_loop_missed_the_restart(tmp_path: Path) -> None:
+    async def run(node: Node) -> None:
+        async with AsyncClient(node.address, deadline=60) as client:
+            assert await client.check("k")
+            node.restart()  # blocks the event loop
+            assert await client.check("k")
+
+    with run_cluster(tmp_path, size=1) as [node]:
+        asyncio.run(run(node))
 
 
 def test_tls_and_token(connect: Connect, tmp_path: Path) -> None:

@@ -1,6 +1,7 @@
 """Connections to the nodes for one asyncio event loop."""
 
 import asyncio
+import selectors
 import time
 from typing import TypeVar, cast
 
@@ -8,6 +9,7 @@ from ._errors import DeadlineError, Error, LostError, UnavailableError
 from ._exchange import Exchange, Failover, read_response
 from ._http import Response, ResponseParser
 from ._nodes import MAX_IDLE_SECONDS, Node, Nodes
+from ._transport import Selector
 
 T = TypeVar("T")
 
@@ -21,6 +23,8 @@ class _Connection(asyncio.Protocol):
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)
+        self._selector = Selector()
+        self._selector.register(transport.get_extra_info("socket"), selectors.EVENT_READ)
 
     def data_received(self, data: bytes) -> None:
         if self._response is None or self._response.done():
@@ -38,7 +42,9 @@ class _Connection(asyncio.Protocol):
         self._fail(LostError(f"the response was lost: {error or 'the node closed the connection'}"))
 
     def is_usable(self) -> bool:
-        return time.monotonic() - self._last_used < MAX_IDLE_SECONDS and not self._transport.is_closing()
+        if self._transport.is_closing() or time.monotonic() - self._last_used >= MAX_IDLE_SECONDS:
+            return False
+        return not self._selector.select(0)  # a busy event loop may not have noticed that the node has closed it
 
     async def round_trip(self, request: bytes, deadline: float) -> Response:
         if self._transport.is_closing():

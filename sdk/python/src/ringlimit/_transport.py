@@ -15,7 +15,7 @@ from ._nodes import MAX_IDLE_SECONDS, Node, Nodes
 T = TypeVar("T")
 
 # select cannot watch high file descriptors, but Windows has no poll.
-_Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
+Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
 
 # The size of the largest TLS record. A smaller read could leave data in the TLS layer, where a selector cannot see it.
 _READ_BYTES = 16384
@@ -32,7 +32,7 @@ class _Connection:
             raise UnavailableError(f"cannot connect: {error}") from error
         # A socket with a timeout would need three more system calls for each request.
         self._socket.setblocking(False)
-        self._selector = _Selector()
+        self._selector = Selector()
         self._selector.register(self._socket, selectors.EVENT_READ)
         self._last_used = time.monotonic()
 
@@ -78,7 +78,7 @@ class _Connection:
                 return response
 
     def _wait_until_writable(self, deadline: float) -> None:
-        with _Selector() as selector:
+        with Selector() as selector:
             selector.register(self._socket, selectors.EVENT_WRITE)
             _wait(selector, deadline)
 
