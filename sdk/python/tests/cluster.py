@@ -67,7 +67,7 @@ class Node:
             f"--grpc={free_address()}",
             f"--peer={free_address()}",
             f"--admin={free_address()}",
-            "--deadline=10s",
+            "--deadline=50s",
             "--shutdown-delay=1s",
             *flags,
         ]

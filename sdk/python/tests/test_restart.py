@@ -29,7 +29,10 @@ def run_applications(nodes: str) -> Iterator[list[str]]:
     wsgi_address = free_address()
     port = asgi_address.split(":")[1]
     uvicorn = f"uvicorn --host 127.0.0.1 --port {port} --timeout-keep-alive 600 --factory restart_apps:asgi_app"
-    gunicorn = f"gunicorn --bind {wsgi_address} --threads 8 --keep-alive 600 --timeout 0 restart_apps:wsgi_app()"
+    gunicorn = (
+        f"gunicorn --bind {wsgi_address} --threads 8 --keep-alive 600 --timeout 0 --no-control-socket"
+        " restart_apps:wsgi_app()"
+    )
     with (
         run_server([sys.executable, "-m", *uvicorn.split()], asgi_address, environment),
         run_server([sys.executable, "-m", *gunicorn.split()], wsgi_address, environment),
