@@ -6,8 +6,8 @@ import { expressRedisStore, startRedis } from "../test/support/redis.js";
 
 const rounds = 5;
 const checksPerRound = new Map([
-  [1, 2000],
-  [64, 12_800],
+  [1, 4000],
+  [64, 25_600],
 ]);
 
 /** Returns this process's CPU time per check, in microseconds. */

@@ -15,12 +15,13 @@ interface Check {
   reject: (error: unknown) => void;
 }
 
-/** Sends the checks from one turn of the event loop in one request. */
+/** Sends concurrent checks in one request. */
 export class Batcher {
   readonly #cluster: Cluster;
   readonly #queue: Check[] = [];
   #scheduled = false;
   #running = 0;
+  #lastBatchSize = 0;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -34,8 +35,13 @@ export class Batcher {
   }
 
   #schedule(): void {
-    if (!this.#scheduled && this.#queue.length > 0) {
-      this.#scheduled = true;
+    if (this.#scheduled || this.#queue.length === 0) {
+      return;
+    }
+    this.#scheduled = true;
+    if (this.#running === 0 && this.#lastBatchSize === 1) {
+      process.nextTick(() => this.#flush()); // at low load, waiting for other sockets' checks would only cost CPU
+    } else {
       setImmediate(() => this.#flush());
     }
   }
@@ -73,6 +79,7 @@ export class Batcher {
     const tried: Endpoint[] = [];
     let undecided = batch;
     this.#running++;
+    this.#lastBatchSize = batch.length;
     try {
       while (undecided.length > 0) {
         undecided = await this.#send(undecided, tried);

@@ -50,8 +50,10 @@ const unpairedSurrogate = /(?<!\\)(?:\\\\)*\\ud[89a-f]/;
 /** Encodes a request. It refuses input for which a node would reject the whole batch. */
 export function encodeRequest(request: CheckRequest, extra?: ExtraFields): string {
   const { key, route, cost, tier, ip, attributes, secret, claimed } = request;
-  const limit = request.limit && encodeLimit(request.limit);
-  const json = JSON.stringify({ key, route, cost, tier, ip, attributes, secret, claimed, limit, ...extra });
+  let json = JSON.stringify({ key, route, cost, tier, ip, attributes, secret, claimed, ...extra });
+  if (request.limit && json !== "{}") {
+    json = `${json.slice(0, -1)},"limit":${encodeLimit(request.limit)}}`;
+  }
   if (json.length > maxRequestLength) {
     throw invalid("request", `is too large; at most ${maxRequestLength} bytes are allowed`);
   }
@@ -61,19 +63,19 @@ export function encodeRequest(request: CheckRequest, extra?: ExtraFields): strin
   return json;
 }
 
-function encodeLimit({
-  name,
-  algorithm,
-  limit,
-  window,
-  burst,
-  starts,
-  timezone,
-  estimate,
-  durability,
-  onFailure,
-}: Limit): object {
-  return { name, algorithm, limit, window, burst, starts, timezone, estimate, durability, on_failure: onFailure };
+// A store sends the same frozen limit with every check.
+const encodedLimits = new WeakMap<Limit, string>();
+
+function encodeLimit(limit: Limit): string {
+  let json = encodedLimits.get(limit);
+  if (json === undefined) {
+    const { onFailure, ...fields } = limit;
+    json = JSON.stringify({ ...fields, on_failure: onFailure });
+    if (Object.isFrozen(limit)) {
+      encodedLimits.set(limit, json);
+    }
+  }
+  return json;
 }
 
 export function decodeDecision(wire: WireDecision): Decision {

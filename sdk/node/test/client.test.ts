@@ -137,6 +137,15 @@ test("a check of a hung node ends at the deadline", async (t) => {
   assert.ok(posts.length <= 1);
 });
 
+test("the deadline also applies on a connection that is reused", async (t) => {
+  let behavior = relay;
+  const { address } = await proxy(t, (response, forward) => behavior(response, forward));
+  const reusing = cluster.client({ addresses: [address], timeoutMs: 300, onError: ignore });
+  await eventually("a check succeeds", async () => !(await reusing.peek({ key: "reused" })).error);
+  behavior = ignore;
+  assert.equal((await reusing.check({ key: "reused" })).error?.code, "timeout");
+});
+
 for (const failOpen of [false, true]) {
   test(`with failOpen: ${String(failOpen)}, a failure decides and is reported`, async () => {
     const errors: Error[] = [];

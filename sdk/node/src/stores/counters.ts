@@ -26,7 +26,7 @@ export class Counters {
     }
     this.#client = client;
     this.#windowMs = Math.ceil(windowMs);
-    this.#limit = {
+    this.#limit = Object.freeze({
       name: `${name}-${this.#windowMs}ms`,
       algorithm: "fixed_window",
       starts: "first_request",
@@ -34,7 +34,7 @@ export class Counters {
       limit: capacity,
       durability: "sync", // by default, a crash may lose 1% of the limit, which would be the whole count
       onFailure: "deny", // a node's share of the limit would allow everything
-    };
+    });
   }
 
   async add(key: string, amount: number): Promise<Count> {

@@ -21,6 +21,7 @@ export interface Store {
 class PrefixedStore implements Store {
   readonly #client: Client;
   readonly #prefix: string;
+  #latest: { timeWindow: number; counters: Counters } | undefined; // the window may differ between requests
 
   constructor(client: Client, prefix: string, settings: Settings) {
     for (const option of ["continueExceeding", "exponentialBackoff"] as const) {
@@ -50,7 +51,10 @@ class PrefixedStore implements Store {
   }
 
   #counters(timeWindow: number): Counters {
-    return new Counters(this.#client, "fastify-rate-limit", timeWindow);
+    if (this.#latest?.timeWindow !== timeWindow) {
+      this.#latest = { timeWindow, counters: new Counters(this.#client, "fastify-rate-limit", timeWindow) };
+    }
+    return this.#latest.counters;
   }
 }
 

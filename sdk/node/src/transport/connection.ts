@@ -10,10 +10,12 @@ export interface Target {
   tls: tls.ConnectionOptions | undefined;
 }
 
+const readBuffer = Buffer.allocUnsafe(64 * 1024); // shared by all connections
+
 interface Exchange {
   message: string;
   sent: boolean;
-  timer: NodeJS.Timeout;
+  deadline: number;
   resolve: (response: Response) => void;
   reject: (error: RinglimitError) => void;
 }
@@ -28,25 +30,26 @@ export class Connection {
   #established = false;
   #exchange: Exchange | undefined;
   #received: Buffer | undefined;
+  #watchdog: { timer: NodeJS.Timeout; at: number } | undefined;
 
   constructor(target: Target, connectTimeoutMs: number) {
     const { host, port } = target;
     const servername = net.isIP(host) === 0 ? host : undefined;
-    const socket = target.tls ? tls.connect({ servername, ...target.tls, host, port }) : net.connect(port, host);
+    const onread = { buffer: readBuffer, callback: (length: number) => this.#read(readBuffer.subarray(0, length)) };
+    const options = { host, port, onread }; // onread bypasses the socket's stream
+    const socket = target.tls ? tls.connect({ servername, ...target.tls, ...options }) : net.connect(options);
     this.#socket = socket;
     socket.setNoDelay(true);
-    socket.unref(); // the timer of a running exchange keeps the process alive
     const connectTimer = afterPendingInput(connectTimeoutMs, () => {
       if (!this.#established) {
         this.#fail("unavailable", "connecting timed out");
       }
-    }).unref();
+    });
     socket.once(target.tls ? "secureConnect" : "connect", () => {
       clearTimeout(connectTimer);
       this.#established = true;
       this.#write();
     });
-    socket.on("data", (bytes: Buffer) => this.#read(bytes));
     socket.on("error", (error: NodeJS.ErrnoException) => this.#break(error.message || String(error.code)));
     socket.on("end", () => this.#break("the node closed the connection"));
   }
@@ -57,13 +60,10 @@ export class Connection {
 
   send(message: string, timeoutMs: number): Promise<Response> {
     return new Promise((resolve, reject) => {
-      const timer = afterPendingInput(timeoutMs, () => {
-        if (this.#exchange === exchange) {
-          this.#fail("timeout", "no response arrived in time");
-        }
-      });
-      const exchange: Exchange = { message, sent: false, timer, resolve, reject };
-      this.#exchange = exchange;
+      const deadline = performance.now() + timeoutMs;
+      this.#exchange = { message, sent: false, deadline, resolve, reject };
+      this.#socket.ref();
+      this.#watch(deadline);
       if (this.#established) {
         this.#write();
       }
@@ -71,6 +71,7 @@ export class Connection {
   }
 
   close(): void {
+    this.#stopWatching();
     this.#socket.destroy();
   }
 
@@ -81,20 +82,51 @@ export class Connection {
     }
   }
 
-  #read(bytes: Buffer): void {
-    if (!this.#exchange) {
-      this.close();
+  /** Looks at the running exchange by this time. Exchanges share the timer, because a timer each would be costly. */
+  #watch(deadline: number): void {
+    if (this.#watchdog && this.#watchdog.at <= deadline) {
       return;
     }
-    this.#received = this.#received ? Buffer.concat([this.#received, bytes]) : bytes;
+    clearTimeout(this.#watchdog?.timer);
+    const timer = afterPendingInput(deadline - performance.now(), () => this.#enforceDeadline());
+    this.#watchdog = { timer, at: deadline };
+  }
+
+  #enforceDeadline(): void {
+    this.#stopWatching();
+    if (!this.#exchange) {
+      return;
+    }
+    if (performance.now() < this.#exchange.deadline) {
+      this.#watch(this.#exchange.deadline);
+    } else {
+      this.#fail("timeout", "no response arrived in time");
+    }
+  }
+
+  #stopWatching(): void {
+    clearTimeout(this.#watchdog?.timer);
+    this.#watchdog = undefined;
+  }
+
+  /** The bytes are valid only during the call. It returns true, so that the socket continues to read. */
+  #read(bytes: Buffer): true {
+    if (!this.#exchange) {
+      this.close();
+      return true;
+    }
+    const received = this.#received ? Buffer.concat([this.#received, bytes]) : bytes;
     try {
-      const response = parseResponse(this.#received);
+      const response = parseResponse(received);
       if (response) {
         this.#endExchange()?.resolve(response);
+      } else {
+        this.#received = received === bytes ? Buffer.from(bytes) : received;
       }
     } catch (error) {
       this.#break(asError(error).message);
     }
+    return true;
   }
 
   #break(message: string): void {
@@ -109,7 +141,7 @@ export class Connection {
 
   #endExchange(): Exchange | undefined {
     const exchange = this.#exchange;
-    clearTimeout(exchange?.timer);
+    this.#socket.unref(); // an idle connection does not keep the process alive
     this.#exchange = undefined;
     this.#received = undefined;
     return exchange;
@@ -121,5 +153,5 @@ export class Connection {
  * run before input, although the response may have arrived in time.
  */
 function afterPendingInput(ms: number, callback: () => void): NodeJS.Timeout {
-  return setTimeout(() => setImmediate(callback), Math.ceil(ms));
+  return setTimeout(() => setImmediate(callback), Math.max(1, Math.ceil(ms))).unref();
 }
