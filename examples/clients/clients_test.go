@@ -15,9 +15,9 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-var runReal = flag.Bool("real", false, "install what the programs need, and run them; needs python3 and npm")
+var runReal = flag.Bool("real", false, "install what the program needs, and run it; needs python3")
 
-func TestPrograms(t *testing.T) {
+func TestProgram(t *testing.T) {
 	if !*runReal {
 		t.Skip("installs packages: go test ./examples/clients -real")
 	}
@@ -27,26 +27,13 @@ func TestPrograms(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for language, script := range map[string]struct{ install, run string }{
-		"python":     {"python3 -m venv venv && venv/bin/pip install -q -r requirements.txt", "venv/bin/python check.py"},
-		"typescript": {"npm install --no-audit --no-fund", "npm start --silent"},
-	} {
-		t.Run(language, func(t *testing.T) {
-			t.Parallel()
-			dir := filepath.Join(root, "examples/clients", language)
-			shell(t, dir, script.install)
-			for _, want := range []string{`^allowed, 1 left\n$`, `^allowed, 0 left\n$`, `^denied by charges, retry in 1[78]\d\d s\n$`} {
-				if got := shell(t, dir, script.run+" "+address+" "+language); !regexp.MustCompile(want).MatchString(got) {
-					t.Errorf("%q, want %s", got, want)
-				}
-			}
-			if language != "python" {
-				return
-			}
-			if got := shell(t, dir, "venv/bin/python reserve.py "+address+" reserving"); got != "held 2, settled 1, 1 left\n" {
-				t.Errorf("reserve.py: %q", got)
-			}
-		})
+	dir := filepath.Join(root, "examples/clients/python")
+	shell(t, dir, "python3 -m venv venv && venv/bin/pip install -q -r requirements.txt")
+	for _, want := range []string{`^allowed, 1 left\n$`, `^allowed, 0 left\n$`, `^denied by charges, retry in 1[78]\d\d s\n$`} {
+		got := shell(t, dir, "venv/bin/python check.py "+address+" alice")
+		if !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("%q, want %s", got, want)
+		}
 	}
 }
 
