@@ -68,7 +68,7 @@ func (b *batch) read(ask string) (err error) {
 }
 
 // appendResult appends the result of one check.
-func (b *batch) appendResult(out []byte, v *limit.Verdict, explanation []byte, err error) []byte {
+func (b *batch) appendResult(out []byte, _ int, v *limit.Verdict, explanation []byte, err error) []byte {
 	if err != nil {
 		return wire.AppendResultError(out, (*wire.Error)(b.server.failure(err)))
 	}

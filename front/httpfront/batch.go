@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/ringlimit/ringlimit/front/internal/checks"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -13,6 +12,7 @@ const maxChecks = 1000
 func (s *server) checks(w http.ResponseWriter, r *http.Request) {
 	buf := s.getBuffers()
 	defer s.putBuffers(buf)
+	defer buf.middlewareChecks.release()
 	err := s.readChecks(buf, w, r)
 	if err == nil && buf.batch.Explains() {
 		err = s.mayExplain(r)
@@ -25,7 +25,7 @@ func (s *server) checks(w http.ResponseWriter, r *http.Request) {
 		s.problem(err).Write(w)
 		return
 	}
-	buf.response = appendResults(buf.response[:0], &buf.batch)
+	buf.response = s.appendResults(buf.response[:0], buf)
 	s.writeJSON(w, http.StatusOK, buf.response)
 }
 
@@ -86,26 +86,42 @@ func (s *server) readBatch(buf *buffers) error {
 func (s *server) readBatchItem(buf *buffers) {
 	req, err := buf.item.check("check", checkFields)
 	req.IP = s.Identity.Network(req.IP)
+	if err == nil && req.response {
+		var c middlewareCheck
+		if c, err = s.newMiddlewareCheck(&req); err == nil {
+			buf.middlewareChecks.add(buf.batch.Len(), c)
+			req = c.checkRequest
+		}
+	}
 	buf.batch.Add(req.Request, req.explain, err)
 }
 
-// appendResult appends the result of one check of a batch.
-func (s *server) appendResult(b []byte, v *limit.Verdict, explanation []byte, err error) []byte {
+// appendResult appends the result of the check with index i.
+func (s *server) appendResult(b []byte, buf *buffers, i int, v *limit.Verdict, explanation []byte, err error) []byte {
+	if c := buf.middlewareChecks.at(i); c != nil {
+		b, err = s.appendMiddlewareDecision(b, &buf.recorder, c, v, explanation, err)
+	} else if err == nil {
+		b = appendVerdict(b, v, explanation, s.Now())
+	}
 	if err == nil {
-		return appendVerdict(b, v, explanation, s.Now())
+		return b
 	}
 	b = append(b, `{"error":`...)
 	b = append(b, s.problem(err).JSON()...)
 	return append(b, '}')
 }
 
-func appendResults(b []byte, batch *checks.Batch) []byte {
+// appendResults appends the response to a batch that has succeeded, and keeps the holds of its checks.
+func (s *server) appendResults(b []byte, buf *buffers) []byte {
 	b = append(b, `{"verdicts":[`...)
-	for i, result := range batch.Results() {
+	for i, result := range buf.batch.Results() {
 		if i > 0 {
 			b = append(b, ',')
 		}
 		b = append(b, result...)
+		if c := buf.middlewareChecks.at(i); c != nil {
+			b = s.keepHold(b, c)
+		}
 	}
 	return append(b, "]}"...)
 }

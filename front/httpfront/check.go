@@ -18,7 +18,8 @@ import (
 
 const (
 	refundFields = fieldKey | fieldSecret | fieldClaimed | fieldRoute | fieldCost | fieldTier | fieldIP | fieldAttributes | fieldLimit
-	checkFields  = refundFields | fieldPeek | fieldExplain
+	usageFields  = refundFields | fieldPeek | fieldExplain
+	checkFields  = usageFields | fieldResponse | fieldEstimate | fieldTTL
 )
 
 // decideFunc is Checker.Check or Checker.Refund.
@@ -46,17 +47,28 @@ func (s *server) respond(w http.ResponseWriter, r *http.Request, fields fieldSet
 	buf := s.getBuffers()
 	defer s.putBuffers(buf)
 	req, err := s.readCheck(buf, w, r, fields)
-	var v limit.Verdict
-	var explanation []byte
-	if err == nil {
-		v, explanation, err = s.answer(r.Context(), &req, decide)
+	switch {
+	case err != nil:
+	case req.response:
+		err = s.answerMiddleware(r.Context(), buf, &req)
+	default:
+		err = s.answerPlain(r.Context(), buf, &req, decide)
 	}
 	if err != nil {
 		s.problem(err).Write(w)
 		return
 	}
-	buf.response = appendVerdict(buf.response[:0], &v, explanation, s.Now())
 	s.writeJSON(w, http.StatusOK, buf.response)
+}
+
+// answerPlain decides a request without the field response, and leaves the decision in buf.response.
+func (s *server) answerPlain(ctx context.Context, buf *buffers, req *checkRequest, decide decideFunc) error {
+	v, explanation, err := s.answer(ctx, req, decide)
+	if err != nil {
+		return err
+	}
+	buf.response = appendVerdict(buf.response[:0], &v, explanation, s.Now())
+	return nil
 }
 
 func (s *server) readCheck(buf *buffers, w http.ResponseWriter, r *http.Request, fields fieldSet) (checkRequest, error) {
@@ -106,10 +118,18 @@ type buffers struct {
 	item     decoder // reads one check of a batch
 	batch    checks.Batch
 	response []byte
+
+	middlewareChecks middlewareChecks // of the batch
+	recorder         responseRecorder
 }
 
 func (s *server) newBuffers() *buffers {
-	return &buffers{decoder: newDecoder(), item: newDecoder(), batch: checks.Batch{Encode: s.appendResult}}
+	buf := &buffers{decoder: newDecoder(), item: newDecoder()}
+	buf.batch.Encode = func(b []byte, i int, v *limit.Verdict, explanation []byte, err error) []byte {
+		return s.appendResult(b, buf, i, v, explanation, err)
+	}
+	buf.batch.Retry = buf.middlewareChecks.retry
+	return buf
 }
 
 // getBuffers returns buffers, to be given back with putBuffers.

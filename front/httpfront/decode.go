@@ -66,6 +66,7 @@ const (
 	fieldRule
 	fieldDomain
 	fieldDescriptors
+	fieldResponse
 )
 
 func fieldOf(name []byte) fieldSet {
@@ -106,6 +107,8 @@ func fieldOf(name []byte) fieldSet {
 		return fieldDomain
 	case "descriptors":
 		return fieldDescriptors
+	case "response":
+		return fieldResponse
 	}
 	return 0
 }
@@ -126,7 +129,7 @@ func expectedValue(name string) (string, bool) {
 		return ttlSyntax, true
 	case fieldHolds, fieldDescriptors:
 		return "a list of strings", true
-	case fieldPeek, fieldExplain, fieldSecret, fieldClaimed:
+	case fieldPeek, fieldExplain, fieldSecret, fieldClaimed, fieldResponse:
 		return "true or false", true
 	case fieldAttributes:
 		return "an object of strings", true
@@ -140,18 +143,47 @@ func expectedValue(name string) (string, bool) {
 // checkRequest is a check as the client sent it.
 type checkRequest struct {
 	limit.Request
-	explain bool          // the client also wants to know which rules apply
-	ttl     time.Duration // of a reservation; 0: not given
+	explain  bool          // the client also wants to know which rules apply
+	response bool          // the client also wants the response that the middleware would send
+	ttl      time.Duration // of a reservation; 0: not given
 }
 
 // check reads a check that may have the given fields. what names the object in errors.
 func (d *decoder) check(what string, fields fieldSet) (checkRequest, error) {
 	var req checkRequest
-	seen, err := d.fields(what, fields, func(f fieldSet) error { return d.value(f, &req) })
-	if err == nil && seen&fieldKey == 0 {
-		err = &limit.InputError{Field: "key", Problem: "is missing; it must name who is limited"}
+	nullKey := false
+	seen, err := d.fields(what, fields, func(f fieldSet) error {
+		if f == fieldKey && d.json.PeekKind() == jsontext.KindNull { // response may follow, and make the key optional
+			nullKey = true
+			return d.skipNull()
+		}
+		return d.value(f, &req)
+	})
+	switch {
+	case err != nil:
+	case nullKey && !req.response:
+		err = &limit.InputError{Field: "key", Problem: "is null; it must be a string"}
+	case seen&fieldKey == 0 && !req.response:
+		err = errMissingKey()
+	case fields&fieldResponse != 0:
+		err = req.validateHolding()
 	}
 	return req, err
+}
+
+func errMissingKey() error {
+	return &limit.InputError{Field: "key", Problem: "is missing; it must name who is limited"}
+}
+
+// validateHolding checks the fields by which a check, unlike a reservation, asks to hold.
+func (req *checkRequest) validateHolding() error {
+	switch {
+	case req.ttl > 0 && !req.response:
+		return &limit.InputError{Field: "ttl_s", Problem: `needs "response": true; add that field, or send the request to /v1/reserve`}
+	case req.Estimate > 0 && req.ttl == 0:
+		return &limit.InputError{Field: "estimate", Problem: `needs ttl_s and "response": true; add those fields, or send the request to /v1/reserve`}
+	}
+	return nil
 }
 
 // fields reads an object that may have each of the given fields once, and returns those that it has.
@@ -200,7 +232,9 @@ func errUnknownField(name []byte, fields fieldSet) error {
 		known += ", rule, domain, descriptors"
 	case fields == reserveFields:
 		known += ", peek, explain, estimate, ttl_s"
-	case fields&fieldPeek != 0:
+	case fields == checkFields:
+		known += ", peek, explain, response, estimate, ttl_s"
+	case fields == usageFields:
 		known += ", peek, explain"
 	}
 	return &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: "unknown field; expected one of: " + known}
@@ -241,6 +275,8 @@ func (d *decoder) value(f fieldSet, req *checkRequest) (err error) {
 		req.Claimed, err = d.bool("claimed")
 	case fieldExplain:
 		req.explain, err = d.bool("explain")
+	case fieldResponse:
+		req.response, err = d.bool("response")
 	}
 	return err
 }

@@ -53,7 +53,7 @@ func (g *gate) admit(w http.ResponseWriter, r *http.Request, via entrypoint, pat
 			g.warnOfExemptProxy(a)
 			return nil
 		}
-		return g.deny(w, &a.verdict)
+		return g.deny(w.Header(), &a.verdict, g.Now())
 	case a.preflight || g.Identity.allowMissing:
 		return nil
 	}
@@ -79,7 +79,7 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 	}
 	if !v.Allowed {
 		g.warnOfAddressLimit(req, v)
-		return g.deny(w, v)
+		return g.deny(w.Header(), v, g.Now())
 	}
 	g.warnOfExemptProxy(a)
 	if v.Delay > 0 {
@@ -94,9 +94,9 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 }
 
 // deny sets the headers of a denial, and returns the response.
-func (g *gate) deny(w http.ResponseWriter, v *limit.Verdict) error {
-	front.SetShouldRetry(w.Header(), v, g.MaxRetryWait)
-	return front.Deny(w.Header(), v, g.Now(), g.Rand())
+func (g *gate) deny(h http.Header, v *limit.Verdict, now time.Time) *front.Problem {
+	front.SetShouldRetry(h, v, g.MaxRetryWait)
+	return front.Deny(h, v, now, g.Rand())
 }
 
 // withoutVerdict is admit for an error of the Checker.
@@ -134,15 +134,23 @@ func (g *gate) refuseUnusable(err error) error {
 	return g.problem(err)
 }
 
-// check uses the default tier if the request's tier is unknown: the client did not choose it,
-// and should not be refused for it.
 func (g *gate) check(ctx context.Context, a *admission) error {
 	err := g.ask(ctx, a)
-	if input, bad := errors.AsType[*limit.InputError](err); bad && a.Tier != "" && input.Field == "tier" {
-		a.Tier = ""
+	if dropUnknownTier(&a.Request, err) {
 		return g.ask(ctx, a)
 	}
 	return err
+}
+
+// dropUnknownTier removes the request's tier if err says that it is unknown, and reports whether it did.
+// The client did not choose the tier, and should not be refused for it.
+func dropUnknownTier(req *limit.Request, err error) bool {
+	input, bad := errors.AsType[*limit.InputError](err)
+	if !bad || req.Tier == "" || input.Field != "tier" {
+		return false
+	}
+	req.Tier = ""
+	return true
 }
 
 func (g *gate) ask(ctx context.Context, a *admission) (err error) {
@@ -153,11 +161,19 @@ func (g *gate) ask(ctx context.Context, a *admission) (err error) {
 	req := a.Request
 	req.Holds = new(limit.Holds)
 	a.verdict, err = g.Checker.Check(ctx, req)
-	if a.hold = req.Holds.Hold(); err != nil || !a.verdict.Allowed { // a wrapper may refuse what its node has admitted
-		a.hold.Settle(0)
-		a.hold = nil
-	}
+	a.hold = holdIfAllowed(req.Holds, &a.verdict, err)
 	return err
+}
+
+// holdIfAllowed returns what a check has added to holds. If the check has failed or is denied, it settles
+// the holds with 0 and returns nil: a wrapper may refuse what its node has admitted.
+func holdIfAllowed(holds *limit.Holds, v *limit.Verdict, err error) *limit.Hold {
+	hold := holds.Hold()
+	if err != nil || !v.Allowed {
+		hold.Settle(0)
+		return nil
+	}
+	return hold
 }
 
 // waitTurn waits until it is the request's turn, and makes v the verdict of that moment.

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	reserveFields = checkFields | fieldEstimate | fieldTTL
+	reserveFields = usageFields | fieldEstimate | fieldTTL
 	settleFields  = fieldHold | fieldCost
 	renewFields   = fieldHolds | fieldTTL
 )
@@ -70,11 +70,17 @@ func (s *server) reserve(buf *buffers, w http.ResponseWriter, r *http.Request) e
 	}
 	b := appendVerdict(buf.response[:0], &v, explanation, s.Now())
 	if v.Allowed && !req.Peek { // also if nothing is held: the caller settles whatever is admitted, and need not know the rules
-		b, _ = jsontext.AppendQuote(append(b[:len(b)-1], `,"hold":`...), s.keep(r.Context(), hold, cmp.Or(req.ttl, limit.DefaultHoldTTL)))
-		b = append(b, '}')
+		b = appendHoldID(b, s.keep(r.Context(), hold, cmp.Or(req.ttl, limit.DefaultHoldTTL)))
 	}
 	buf.response = b
 	return nil
+}
+
+// appendHoldID adds the field hold to the decision that b ends with.
+func appendHoldID(b []byte, id string) []byte {
+	b = append(b[:len(b)-1], `,"hold":`...)
+	b, _ = jsontext.AppendQuote(b, id)
+	return append(b, '}')
 }
 
 // keep returns the id of a hold, or "" if the caller has hung up: it would never learn the id, and leave its slots

@@ -79,7 +79,7 @@ func TestCallsAboutHolds(t *testing.T) {
 		{"reserve", `{"key":"k","cost":5,"estimate":7}`, 400, "cannot be combined with cost", "[]"},
 		{"reserve", `{"key":"k","ttl_s":86401}`, 400, "ttl_s: is 86401; it must be a plain integer from 1 to 86400", "[]"},
 		{"reserve", `{"key":"k","hold":"n.1"}`, 400, "estimate, ttl_s", "[]"},
-		{"check", `{"key":"k","estimate":7}`, 400, "estimate: unknown field", "[]"},
+		{"check", `{"key":"k","estimate":7}`, 400, "estimate: needs ttl_s", "[]"},
 		{"settle", `{"hold":"n.1","cost":0}`, 200, `{"settled":true}`, "[settle 0]"},
 		{"settle", `{"hold":"n.1"}`, 200, `{"settled":true}`, "[settle -1]"},
 		{"settle", `{"hold":"gone"}`, 404, "hold: is unknown", "[settle -1]"},

@@ -9,7 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-const resetFields = checkFields | fieldRule | fieldDomain | fieldDescriptors
+const resetFields = usageFields | fieldRule | fieldDomain | fieldDescriptors
 
 // resetResponse is the body of the response to POST /v1/reset.
 type resetResponse struct {

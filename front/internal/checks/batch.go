@@ -24,18 +24,28 @@ type Explainer interface {
 // Batch holds the checks of one request and their results. A verdict is only valid for a moment,
 // so each result is encoded when it arrives. Results returns them in the order of the checks.
 type Batch struct {
-	// Encode appends the result of one check: an error, or a verdict with an explanation if the
-	// check asks for one.
-	Encode func(b []byte, v *limit.Verdict, explanation []byte, err error) []byte
+	// Encode appends the result of the check with index i: an error, or a verdict with an explanation if
+	// the check asks for one.
+	Encode func(b []byte, i int, v *limit.Verdict, explanation []byte, err error) []byte
+	// Retry, if not nil, is called if deciding the check with index i fails. It may correct req and
+	// return true. The check is then decided again, after the other checks.
+	Retry func(i int, req *limit.Request, err error) bool
 	// Valid are the checks to decide.
 	Valid []limit.Request
 
 	indexOf   []int  // of each valid check, its index in the request
 	explain   []bool // for each valid check
 	explained int    // how many checks ask for an explanation
+	retried   []retry
 
 	results []byte
 	spans   [][2]int // of each check, where its result is in results
+}
+
+// retry is a check that Batch.Retry has corrected.
+type retry struct {
+	valid int // its index in Valid
+	req   limit.Request
 }
 
 // Grow makes room for n checks, and results of so many bytes.
@@ -90,9 +100,29 @@ func (b *Batch) Explained() iter.Seq[limit.Request] {
 // Decide has all checks decided together. If one is to be explained, they are decided one by one:
 // otherwise it would not be known in which order those with the same key are decided.
 func (b *Batch) Decide(ctx context.Context, checker front.Checker, explainer Explainer) {
+	b.decideValid(ctx, checker, explainer)
+	for len(b.retried) > 0 {
+		b.keepRetried()
+		b.decideValid(ctx, checker, explainer)
+	}
+}
+
+// keepRetried removes the checks that have their results from Valid, and corrects the others.
+func (b *Batch) keepRetried() {
+	slices.SortFunc(b.retried, func(x, y retry) int { return x.valid - y.valid })
+	for to, r := range b.retried {
+		b.Valid[to], b.indexOf[to], b.explain[to] = r.req, b.indexOf[r.valid], b.explain[r.valid]
+	}
+	n := len(b.retried)
+	clear(b.Valid[n:])
+	b.Valid, b.indexOf, b.explain = b.Valid[:n], b.indexOf[:n], b.explain[:n]
+	b.retried = nil
+}
+
+func (b *Batch) decideValid(ctx context.Context, checker front.Checker, explainer Explainer) {
 	if !b.Explains() {
 		front.CheckAll(ctx, checker, b.Valid, func(i int, v *limit.Verdict, err error) {
-			b.finish(b.indexOf[i], v, nil, err)
+			b.decided(i, v, nil, err)
 		})
 		return
 	}
@@ -110,13 +140,26 @@ func (b *Batch) Decide(ctx context.Context, checker front.Checker, explainer Exp
 			}
 			finishing.Lock()
 			defer finishing.Unlock()
-			b.finish(b.indexOf[i], &v, explanation, err)
+			b.decided(i, &v, explanation, err)
 		})
+}
+
+// decided takes the answer to Valid[valid].
+func (b *Batch) decided(valid int, v *limit.Verdict, explanation []byte, err error) {
+	i := b.indexOf[valid]
+	if err != nil && b.Retry != nil {
+		req := b.Valid[valid] // a copy, because the Checker may still be reading Valid
+		if b.Retry(i, &req, err) {
+			b.retried = append(b.retried, retry{valid, req})
+			return
+		}
+	}
+	b.finish(i, v, explanation, err)
 }
 
 func (b *Batch) finish(i int, v *limit.Verdict, explanation []byte, err error) {
 	start := len(b.results)
-	b.results = b.Encode(b.results, v, explanation, err)
+	b.results = b.Encode(b.results, i, v, explanation, err)
 	b.spans[i] = [2]int{start, len(b.results)}
 }
 

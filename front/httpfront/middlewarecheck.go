@@ -1,0 +1,150 @@
+package httpfront
+
+import (
+	"context"
+	"errors"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// middlewareCheck is a check with the field response. It comes from middleware in another process, and
+// is decided as [Middleware] would decide it.
+type middlewareCheck struct {
+	checkRequest
+	hold *limit.Hold // what the allowed check holds
+	kept bool        // the Keeper has the hold
+}
+
+func (s *server) newMiddlewareCheck(req *checkRequest) (middlewareCheck, error) {
+	c := middlewareCheck{checkRequest: *req}
+	if c.ttl == 0 {
+		return c, nil
+	}
+	if s.keeper == nil {
+		return c, errNoKeeper()
+	}
+	c.Holds = new(limit.Holds)
+	return c, nil
+}
+
+// answerMiddleware decides a single check with the field response, and leaves the decision in buf.response.
+func (s *server) answerMiddleware(ctx context.Context, buf *buffers, req *checkRequest) error {
+	c, err := s.newMiddlewareCheck(req)
+	if err != nil {
+		return err
+	}
+	defer c.release()
+	v, explanation, err := s.answer(ctx, &c.checkRequest, s.Checker.Check)
+	if c.retry(err) {
+		v, explanation, err = s.answer(ctx, &c.checkRequest, s.Checker.Check)
+	}
+	b, err := s.appendMiddlewareDecision(buf.response[:0], &buf.recorder, &c, &v, explanation, err)
+	if err != nil {
+		return err
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	buf.response = s.keepHold(b, &c)
+	return nil
+}
+
+// retry reports whether the check is to be decided again after err, and if so corrects the check.
+func (c *middlewareCheck) retry(err error) bool {
+	if !dropUnknownTier(&c.Request, err) {
+		return false
+	}
+	if c.Holds != nil {
+		c.release()
+		c.Holds = new(limit.Holds)
+	}
+	return true
+}
+
+// appendMiddlewareDecision takes the Checker's answer, and appends the decision with its response. If
+// there is no decision, it returns b unchanged and the error.
+func (s *server) appendMiddlewareDecision(b []byte, recorder *responseRecorder, c *middlewareCheck, v *limit.Verdict, explanation []byte, err error) ([]byte, error) {
+	if c.Holds != nil {
+		c.hold = holdIfAllowed(c.Holds, v, err)
+	}
+	if _, bad := errors.AsType[*limit.InputError](err); bad && c.Key == "" {
+		v, err = s.decideKeyless(&c.Request)
+	}
+	if err != nil {
+		return b, err
+	}
+	now := s.Now()
+	b = appendVerdict(b, v, explanation, now)
+	s.record(recorder, v, now)
+	return appendResponse(b, recorder), nil
+}
+
+// decideKeyless returns the verdict of the lists blocked and exempt. If neither list matches, the
+// error leaves the request to the caller's policy for a missing key.
+func (s *server) decideKeyless(req *limit.Request) (*limit.Verdict, error) {
+	lists, ok := s.Checker.(ListChecker)
+	if !ok {
+		return nil, errMissingKey()
+	}
+	v, listed := lists.CheckLists(*req)
+	if !listed {
+		return nil, errMissingKey()
+	}
+	return &v, nil
+}
+
+// keepHold gives the check's hold, if any, to the Keeper, and adds its id to the decision that b ends with.
+func (s *server) keepHold(b []byte, c *middlewareCheck) []byte {
+	if c.hold == nil {
+		return b
+	}
+	c.kept = true
+	return appendHoldID(b, s.keeper.Keep(c.hold, c.ttl))
+}
+
+// release settles what the check holds with 0, unless the hold is kept. The caller never learns an id
+// for such a hold, and does not run the request.
+func (c *middlewareCheck) release() {
+	if c.Holds != nil && !c.kept {
+		c.Holds.Hold().Settle(0)
+	}
+}
+
+// middlewareChecks has the checks of a batch that have the field response, at their indexes. It stays
+// empty for a batch without such checks.
+type middlewareChecks []middlewareCheck
+
+// add adds the check with index i, which must be greater than all earlier indexes.
+func (cs *middlewareChecks) add(i int, c middlewareCheck) {
+	for len(*cs) < i {
+		*cs = append(*cs, middlewareCheck{})
+	}
+	*cs = append(*cs, c)
+}
+
+// at returns the check with index i, or nil if that check lacks the field response.
+func (cs *middlewareChecks) at(i int) *middlewareCheck {
+	if i >= len(*cs) || !(*cs)[i].response {
+		return nil
+	}
+	return &(*cs)[i]
+}
+
+// retry is the Retry function of the batch.
+func (cs *middlewareChecks) retry(i int, req *limit.Request, err error) bool {
+	c := cs.at(i)
+	if c == nil || !c.retry(err) {
+		return false
+	}
+	*req = c.Request
+	return true
+}
+
+// release releases and removes all checks.
+func (cs *middlewareChecks) release() {
+	for i := range *cs {
+		(*cs)[i].release()
+	}
+	clear(*cs)
+	*cs = (*cs)[:0]
+}
