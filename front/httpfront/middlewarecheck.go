@@ -11,8 +11,7 @@ import (
 // is decided as [Middleware] would decide it.
 type middlewareCheck struct {
 	checkRequest
-	hold *limit.Hold // what the allowed check holds
-	kept bool        // the Keeper has the hold
+	hold *limit.Hold // takes the place of Holds from the decision until the Keeper has the hold
 }
 
 func (s *server) newMiddlewareCheck(req *checkRequest) (middlewareCheck, error) {
@@ -66,8 +65,9 @@ func (c *middlewareCheck) retry(err error) bool {
 func (s *server) appendMiddlewareDecision(b []byte, recorder *responseRecorder, c *middlewareCheck, v *limit.Verdict, explanation []byte, err error) ([]byte, error) {
 	if c.Holds != nil {
 		c.hold = holdIfAllowed(c.Holds, v, err)
+		c.Holds = nil
 	}
-	if _, bad := errors.AsType[*limit.InputError](err); bad && c.Key == "" {
+	if input, bad := errors.AsType[*limit.InputError](err); bad && input.Field == "key" && c.Key == "" {
 		v, err = s.decideKeyless(&c.Request)
 	}
 	if err != nil {
@@ -98,16 +98,18 @@ func (s *server) keepHold(b []byte, c *middlewareCheck) []byte {
 	if c.hold == nil {
 		return b
 	}
-	c.kept = true
-	return appendHoldID(b, s.keeper.Keep(c.hold, c.ttl))
+	id := s.keeper.Keep(c.hold, c.ttl)
+	c.hold = nil
+	return appendHoldID(b, id)
 }
 
 // release settles what the check holds with 0, unless the hold is kept. The caller never learns an id
 // for such a hold, and does not run the request.
 func (c *middlewareCheck) release() {
-	if c.Holds != nil && !c.kept {
+	if c.Holds != nil {
 		c.Holds.Hold().Settle(0)
 	}
+	c.hold.Settle(0)
 }
 
 // middlewareChecks has the checks of a batch that have the field response, at their indexes. It stays

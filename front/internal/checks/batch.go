@@ -58,7 +58,7 @@ func (b *Batch) Grow(n, bytes int) {
 func (b *Batch) Reset() {
 	clear(b.Valid)
 	b.Valid, b.indexOf, b.explain, b.explained = b.Valid[:0], b.indexOf[:0], b.explain[:0], 0
-	b.results, b.spans = b.results[:0], b.spans[:0]
+	b.results, b.spans, b.retried = b.results[:0], b.spans[:0], nil
 }
 
 // Len returns the number of checks so far.
