@@ -43,6 +43,17 @@ func BenchmarkChecks100(b *testing.B) {
 	}), "checks/ratio")
 }
 
+// BenchmarkCheckWithResponse measures the check of remote middleware, and reports the ratio to BenchmarkCheck's.
+func BenchmarkCheckWithResponse(b *testing.B) {
+	h := allowing(b)
+	ask := asker(h, "/v1/check", strings.Replace(benchBody, "{", `{"response":true,`, 1))
+	b.ReportAllocs()
+	for b.Loop() {
+		ask()
+	}
+	b.ReportMetric(ratio(b, asker(h, "/v1/check", benchBody)), "check/ratio")
+}
+
 // BenchmarkAuthorize measures the request of a proxy, and reports the ratio to BenchmarkCheck's.
 func BenchmarkAuthorize(b *testing.B) {
 	h := allowing(b)

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -23,6 +24,7 @@ func FuzzCheck(f *testing.F) {
 	f.Add([]byte(`{"key":"\u0000\r\n","route":"POST /v1/charges","cost":2,"tier":"free","ip":"2001:DB8::1","attributes":{"plan":"x"},"peek":true}`))
 	f.Add([]byte(`{"key":"a","explain":true,"peek":false}`))
 	f.Add([]byte(`{"key":"a","cost":null,"attributes":{"org":null}}`))
+	f.Add([]byte(`{"key":null,"ip":"192.0.2.1","response":true,"ttl_s":60,"estimate":5}`))
 	d := newDecoder()
 	f.Fuzz(func(t *testing.T, body []byte) {
 		d.reset(body, string(body))
@@ -47,11 +49,17 @@ func sameAsLibrary(t *testing.T, body []byte, got checkRequest) {
 		Cost                 int64
 		Attributes           map[string]*string
 		Peek, Explain        bool
+		Response             bool
+		Estimate             int64
+		TTL                  int64 `json:"ttl_s"`
 	}
 	if err := json.Unmarshal(body, &want); err != nil {
 		t.Fatalf("%q: %v", body, err)
 	}
 	if got.Key != want.Key || got.Route != want.Route || got.Tier != want.Tier || got.Cost != want.Cost || got.Peek != want.Peek || got.explain != want.Explain {
+		t.Fatalf("%q: %+v, want %+v", body, got, want)
+	}
+	if got.response != want.Response || got.Estimate != want.Estimate || got.ttl != time.Duration(want.TTL)*time.Second {
 		t.Fatalf("%q: %+v, want %+v", body, got, want)
 	}
 	maps.DeleteFunc(want.Attributes, func(_ string, value *string) bool { return value == nil })
@@ -66,6 +74,7 @@ func FuzzChecks(f *testing.F) {
 	f.Add(`{"checks":[{"key":"a"},{"key":NaN}]}`)
 	f.Add(`{"checks":[],"checks":[]} `)
 	f.Add(`{"checks":[{"key":"a","explain":true},{"key":"b","explain":false},{"key":"c","explain":1}]}`)
+	f.Add(`{"checks":[{"key":"a"},{"key":"a","response":true,"tier":"gold"},{"response":true},{"key":"b","response":true,"ttl_s":1}]}`)
 	c := limited(f, 1<<40)
 	h := New(config(c))
 	f.Fuzz(func(t *testing.T, body string) {
