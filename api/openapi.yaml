@@ -60,6 +60,7 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '500': {$ref: '#/components/responses/InternalError'}
+        '501': {$ref: '#/components/responses/NoHolds'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/checks:
@@ -106,7 +107,7 @@ paths:
         required: true
         content:
           application/json:
-            schema: {$ref: '#/components/schemas/CheckRequest'}
+            schema: {$ref: '#/components/schemas/UsageRequest'}
             example: {key: alice}
       responses:
         '200':
@@ -1848,7 +1849,7 @@ components:
     TierName:
       description: >-
         The client's tier. Without it, the tier comes from the client's entry, or is `default`. An unknown tier is
-        an error.
+        an error, except in a check with `response`.
       type: string
       nullable: true
 
@@ -1923,7 +1924,52 @@ components:
       default: 60
 
     CheckRequest:
-      description: A request to decide.
+      description: A request to decide. It needs `key` unless `response` is true.
+      type: object
+      additionalProperties: false
+      properties:
+        key:
+          description: >-
+            Identifies the client, for example by user ID or API key. At most 512 bytes. With `response`, a check
+            without a key is decided if the `blocked` or `exempt` list matches it, and is otherwise an error.
+          type: string
+          nullable: true
+          maxLength: 512
+        route: {$ref: '#/components/schemas/Route'}
+        cost: {$ref: '#/components/schemas/Cost'}
+        tier: {$ref: '#/components/schemas/TierName'}
+        ip: {$ref: '#/components/schemas/IP'}
+        attributes: {$ref: '#/components/schemas/Attributes'}
+        secret: {$ref: '#/components/schemas/Secret'}
+        claimed: {$ref: '#/components/schemas/Claimed'}
+        limit: {$ref: '#/components/schemas/CallerLimit'}
+        peek: {$ref: '#/components/schemas/Peek'}
+        explain: {$ref: '#/components/schemas/Explain'}
+        response:
+          description: >-
+            Adds `response` to the decision, for middleware. An unknown `tier` is then ignored.
+          type: boolean
+          nullable: true
+        ttl_s:
+          description: >-
+            Makes the check hold its concurrency limits and its limits with an estimate, for this many seconds. Other
+            limits are charged as usual. It needs `response`.
+          type: integer
+          nullable: true
+          format: int64
+          minimum: 1
+          maximum: 86400
+        estimate:
+          description: >-
+            The amount to hold in place of a rule's own `estimate`. It needs `ttl_s`, and cannot be combined with `cost`.
+          type: integer
+          nullable: true
+          format: int64
+          minimum: 1
+          maximum: 9007199254740991
+
+    UsageRequest:
+      description: The client whose usage to get, described as in a check.
       type: object
       additionalProperties: false
       required: [key]
@@ -2238,7 +2284,7 @@ components:
               type: array
               items: {$ref: '#/components/schemas/LimitDecision'}
 
-    CheckResponse:
+    ExplainedDecision:
       description: A decision with an optional explanation.
       allOf:
         - $ref: '#/components/schemas/Decision'
@@ -2249,10 +2295,38 @@ components:
               type: array
               items: {$ref: '#/components/schemas/RuleExplanation'}
 
+    CheckResponse:
+      description: The decision for a check.
+      allOf:
+        - $ref: '#/components/schemas/ExplainedDecision'
+        - type: object
+          properties:
+            response: {$ref: '#/components/schemas/MiddlewareResponse'}
+            hold:
+              description: The ID for `/v1/settle` and `/v1/renew`. Present only if the check has `ttl_s` and holds something.
+              type: string
+
+    MiddlewareResponse:
+      description: What the Go middleware would send to the client. Present if the check set `response`.
+      type: object
+      required: [headers]
+      properties:
+        headers:
+          description: The headers to set, as they are after `delay_ms` has passed. There may be none.
+          type: object
+          additionalProperties: {type: string}
+        status:
+          description: The status to send. Present if the request is denied.
+          type: integer
+          enum: [429, 503]
+        body:
+          description: The body to send unchanged, which is a `Problem` as JSON. Present if the request is denied.
+          type: string
+
     ReserveResponse:
       description: A decision with a hold.
       allOf:
-        - $ref: '#/components/schemas/CheckResponse'
+        - $ref: '#/components/schemas/ExplainedDecision'
         - type: object
           properties:
             hold:

@@ -24,6 +24,7 @@ func TestRealTrafficMatchesTheDescription(t *testing.T) {
 	})
 	c.checks(n)
 	c.holds(n)
+	c.middleware(n)
 	c.gateways(n)
 	c.ruleChanges(n)
 	c.cluster(n)
@@ -110,6 +111,18 @@ func (c *checker) holds(n *node) {
 	c.expect(n, 404, api("POST", "/v1/settle", `{"hold":"ended"}`))
 }
 
+func (c *checker) middleware(n *node) {
+	slot := api("POST", "/v1/check", `{"key":"frank","tier":"slots","response":true,"ttl_s":600,"estimate":5,"explain":true}`)
+	hold := c.field(c.expect(n, 200, slot), "hold")
+	c.expectText(n, 200, slot, `"status":429`, `"Retry-After"`, `"body"`)
+	c.expect(n, 200, api("POST", "/v1/settle", `{"hold":"`+hold+`"}`))
+	c.expectText(n, 200, api("POST", "/v1/check", `{"key":"exempt","response":true}`), `"headers":{}`)
+	c.expectText(n, 400, api("POST", "/v1/check", `{"response":true}`), `"field":"key"`)
+	c.expectText(n, 200, api("POST", "/v1/checks", `{"checks":[
+		{"key":"frank","tier":"slots","response":true,"ttl_s":600},{"key":"frank","tier":"unknown","response":true},{"key":null,"response":true}]}`),
+		`"hold"`, `"RateLimit-Limit":"100"`, `"field":"key"`)
+}
+
 func (c *checker) gateways(n *node) {
 	for _, path := range []string{"/v1/authorize", "/v1/authorize/orders"} {
 		r := api("GET", path, "").with("X-API-Key", "dave")
@@ -176,6 +189,7 @@ func (c *checker) ruleChanges(n *node) {
 	c.conditionalReads(n, "/v1/blocked")
 	c.conditionalReads(n, "/v1/exempt")
 	c.expectText(n, 200, admin("GET", "/v1/keys/alice?ip=203.0.113.9", ""), `"reason":"blocked"`)
+	c.expectText(n, 200, api("POST", "/v1/check", `{"ip":"203.0.113.9","response":true}`), `"reason":"blocked"`, `"status":429`)
 	c.expectText(n, 200, admin("GET", "/v1/keys/probe?route=/healthz", ""), `"exempt":true`)
 	c.expect(n, 201, admin("PUT", "/v1/clients/acme", overridesBody))
 	c.expectText(n, 200, admin("GET", "/v1/clients/acme", ""), `"overrides"`, `"billing_day"`)
