@@ -21,13 +21,11 @@ from limits import parse
 from limits.storage import RedisStorage
 from limits.strategies import FixedWindowRateLimiter
 
-from ringlimit import AsyncClient, Limit
-from ringlimit.limits import RinglimitStorage
+from ringlimit.limits import AsyncRinglimitStorage, RinglimitStorage
 
 CHECKS = 3200
 ROUNDS = 5
 ITEM = parse("1000000/hour")
-LIMIT = Limit(name="bench", algorithm="fixed_window", limit=1_000_000, window="1h", durability="sync")
 
 Run = Callable[[int], None]
 
@@ -84,12 +82,14 @@ def main(directory: Path) -> None:
             "threads", partial(run_threads, partial(storage.hit, ITEM)), partial(run_threads, partial(redis.hit, ITEM))
         )
 
-        client = AsyncClient(addresses, deadline=60)
-        async_storage = limits.aio.storage.RedisStorage(f"async+{redis_uri}", implementation="redispy")
-        async_redis = limits.aio.strategies.FixedWindowRateLimiter(async_storage)
+        async_storage = limits.aio.strategies.FixedWindowRateLimiter(
+            AsyncRinglimitStorage(f"async+ringlimit://{addresses}", deadline=60)
+        )
+        redis_storage = limits.aio.storage.RedisStorage(f"async+{redis_uri}", implementation="redispy")
+        async_redis = limits.aio.strategies.FixedWindowRateLimiter(redis_storage)
         compare(
             "asyncio",
-            partial(run_tasks, runner, partial(client.check, limit=LIMIT)),
+            partial(run_tasks, runner, partial(async_storage.hit, ITEM)),
             partial(run_tasks, runner, partial(async_redis.hit, ITEM)),
         )
 

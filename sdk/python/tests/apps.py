@@ -18,7 +18,17 @@ from ringlimit import AsyncClient, Client, asgi, wsgi
 # The middleware must replace this header.
 HEADERS = {"RateLimit-Limit": "999"}
 
-urlpatterns = [re_path("", lambda request: HttpResponse("hello", headers=HEADERS))]
+
+def work() -> None:
+    """Runs in each handler. A test can replace it."""
+
+
+def django_hello(request: object) -> Any:
+    work()
+    return HttpResponse("hello", headers=HEADERS)
+
+
+urlpatterns = [re_path("", django_hello)]
 settings.configure(ROOT_URLCONF=__name__, ALLOWED_HOSTS=["*"], SECRET_KEY="test")
 django.setup()
 
@@ -29,6 +39,7 @@ def fastapi_app(client: AsyncClient, **options: Any) -> Any:
 
     @app.get("/{path:path}")
     async def hello(request: Request, spent: int | None = None) -> Response:
+        work()
         if spent is not None:
             await request.scope["ringlimit.hold"].settle(spent)
         return Response("hello", headers=HEADERS)
@@ -42,6 +53,7 @@ def flask_app(client: Client, **options: Any) -> Any:
 
     @app.get("/<path:path>")
     def hello(path: str) -> tuple[str, dict[str, str]]:
+        work()
         if "spent" in flask_request.args:
             flask_request.environ["ringlimit.hold"].settle(int(flask_request.args["spent"]))
         return "hello", HEADERS

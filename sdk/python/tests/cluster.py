@@ -20,14 +20,23 @@ tiers:
     - {name: single, route_pattern: GET /single, algorithm: concurrency, limit: 1}
     - {name: tokens, route_pattern: GET /tokens, algorithm: sliding_window_log, limit: 100, window: 1h, estimate: 30}
     - {name: paced, route_pattern: GET /paced, algorithm: leaky_bucket, limit: 10, window: 1s, burst: 5}
+    - {name: bucket, route_pattern: GET /bucket, algorithm: token_bucket, limit: 1, window: 1h, burst: 2}
+    - {name: fixed, route_pattern: GET /fixed, algorithm: fixed_window, limit: 2, window: 1h, starts: first_request}
+    - {name: several, route_pattern: GET /several, algorithm: sliding_window_log, limit: 2, window: 1h}
+    - {name: daily, route_pattern: GET /several, algorithm: sliding_window_log, limit: 2, window: 24h}
+    - {name: strict, route_pattern: GET /strict, algorithm: sliding_window_log, limit: 1, window: 1h, block_for: 2h}
   pro:
     - {name: pro, algorithm: sliding_window_log, limit: 1000, window: 1h}
 blocked:
   - {client: banned}
+  - {route: GET /closed}
+exempt:
+  - {route: GET /open}
 """
 
 # The ports lie above Linux's ephemeral range, so that no outgoing connection takes the port of a restarting node.
-_ports = iter(random.sample(range(61000, 65536), 4000))
+# Two test runs at the same time must set TEST_PORT_SET to 0 and 1, so that they use different ports.
+_ports = iter(random.sample(range(61000 + int(os.environ.get("TEST_PORT_SET", 0)), 65536, 2), 2000))
 
 
 def free_address() -> str:

@@ -1,10 +1,15 @@
+import asyncio
+import threading
 import uuid
 from collections.abc import Iterator
+from contextlib import ExitStack
+from typing import Any, cast
 
 import pytest
+from blocking import Blocking, Connect
 from cluster import run_cluster
 
-from ringlimit import Client
+from ringlimit import AsyncClient, Client
 
 
 @pytest.fixture(scope="session")
@@ -22,3 +27,33 @@ def client(addresses: list[str]) -> Iterator[Client]:
 @pytest.fixture
 def key() -> str:
     return uuid.uuid4().hex
+
+
+@pytest.fixture
+def loop() -> Iterator[asyncio.AbstractEventLoop]:
+    """An event loop that runs in another thread."""
+    loop = asyncio.new_event_loop()
+    thread = threading.Thread(target=loop.run_forever)
+    thread.start()
+    yield loop
+    loop.call_soon_threadsafe(loop.stop)
+    thread.join()
+    loop.close()
+
+
+@pytest.fixture(params=["sync", "async"])
+def connect(request: pytest.FixtureRequest, loop: asyncio.AbstractEventLoop) -> Iterator[Connect]:
+    """Create clients that try their nodes in the given order."""
+
+    def create(addresses: list[str], **options: Any) -> Client:
+        options.setdefault("deadline", 60)
+        if request.param == "sync":
+            client = Client(addresses, **options)
+        else:
+            client = cast(Client, Blocking(AsyncClient(addresses, **options), loop))
+        client._nodes.order.sort(key=lambda node: addresses.index(node.address))
+        clients.callback(client.close)
+        return client
+
+    with ExitStack() as clients:
+        yield create

@@ -15,6 +15,11 @@ Reply = tuple[int, object] | None  # None closes the connection without a respon
 UNAVAILABLE = {"status": 503, "detail": "the node is joining"}
 
 
+def refuse_as_version_020(field: str) -> Reply:
+    detail = f"{field}: is not a field here; there are key, route, cost, tier, ip, attributes, secret, peek, explain"
+    return 200, {"verdicts": [{"error": {"status": 400, "detail": detail, "field": field}}]}
+
+
 def allow_all(request: Request) -> Reply:
     return 200, {"verdicts": [{"allowed": True} for _ in request["checks"]]}
 

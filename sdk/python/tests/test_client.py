@@ -1,85 +1,31 @@
 """The behavior that both clients share. Each test runs once for each client."""
 
 import asyncio
-import inspect
 import math
 import os
 import ssl
-import subprocess
 import threading
-from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager
 from pathlib import Path
-from typing import Any, cast
+from typing import Any
 
 import pytest
+from blocking import Connect
 from cluster import Node, free_address, run_cluster, wait_until
-from fake_node import UNAVAILABLE, Reply, Request, allow_all, fake_node
+from fake_node import UNAVAILABLE, Reply, Request, allow_all, fake_node, refuse_as_version_020
 
 from ringlimit import (
     AsyncClient,
     Client,
     DeadlineError,
+    DeniedError,
     Error,
     InputError,
     Limit,
     LostError,
-    NodeError,
     UnavailableError,
 )
 from ringlimit._exchange import Batch, Check, encode
-
-Connect = Callable[..., Client]
-
-
-class Blocking:
-    """Gives an AsyncClient or AsyncHold the interface of its blocking counterpart."""
-
-    def __init__(self, target: Any, loop: asyncio.AbstractEventLoop) -> None:
-        self._target = target
-        self._loop = loop
-
-    def __getattr__(self, name: str) -> Any:
-        attribute = getattr(self._target, name)
-        if inspect.iscoroutinefunction(attribute):
-            return lambda *args, **kwargs: self._run(attribute(*args, **kwargs))
-        return attribute
-
-    @contextmanager
-    def reserve(self, *args: Any, **kwargs: Any) -> Iterator["Blocking"]:
-        manager = self._target.reserve(*args, **kwargs)
-        try:
-            yield Blocking(self._run(manager.__aenter__()), self._loop)
-        finally:
-            self._run(manager.__aexit__(None, None, None))
-
-    def _run(self, coroutine: Any) -> Any:
-        return asyncio.run_coroutine_threadsafe(coroutine, self._loop).result()
-
-
-@pytest.fixture(params=["sync", "async"])
-def connect(request: pytest.FixtureRequest) -> Iterator[Connect]:
-    """Create clients that try their nodes in the given order."""
-    loop = asyncio.new_event_loop()
-    thread = threading.Thread(target=loop.run_forever)
-    thread.start()
-
-    def create(addresses: list[str], **options: Any) -> Client:
-        options.setdefault("deadline", 60)
-        if request.param == "sync":
-            client = Client(addresses, **options)
-        else:
-            client = cast(Client, Blocking(AsyncClient(addresses, **options), loop))
-        client._nodes.order.sort(key=lambda node: addresses.index(node.address))
-        clients.callback(client.close)
-        return client
-
-    with ExitStack() as clients:
-        yield create
-    loop.call_soon_threadsafe(loop.stop)
-    thread.join()
-    loop.close()
 
 
 def test_check_peek_refund_usage_and_reset(connect: Connect, addresses: list[str], key: str) -> None:
@@ -95,22 +41,6 @@ def test_check_peek_refund_usage_and_reset(connect: Connect, addresses: list[str
     assert {limit.rule: limit.used for limit in client.usage(key).limits}["hourly"] == 2
     assert client.reset(key, rule="hourly").rules == ["hourly"]
     assert client.check(key, cost=3)
-
-
-def test_hold_settles_its_cost_or_else_its_estimate(connect: Connect, addresses: list[str], key: str) -> None:
-    client = connect(addresses)
-    limit = Limit(name="words", algorithm="sliding_window_log", limit=100, window="1h")
-    with client.reserve(key, estimate=30, limit=limit) as hold:
-        assert hold.decision.held == 30
-        assert hold.renew()
-        with pytest.raises(InputError):
-            hold.settle(-1)
-        assert hold.settle(12)
-        assert not hold.renew()
-    with pytest.raises(ZeroDivisionError), client.reserve(key, estimate=30, limit=limit):
-        raise ZeroDivisionError
-    usage = client.usage(key, limit=limit).limits[0]
-    assert (usage.used, usage.in_use) == (42, 0)
 
 
 def test_concurrent_checks_get_their_own_decisions(connect: Connect, addresses: list[str], key: str) -> None:
@@ -174,8 +104,16 @@ def test_repeats_only_harmless_calls(connect: Connect, addresses: list[str], key
         assert connect([address, *addresses]).usage(key).limits
         with pytest.raises(LostError):
             connect([address, *addresses]).refund(key)
-        with connect([address, *addresses]).reserve(key) as hold:
-            assert isinstance(hold.decision.error, LostError)
+        with pytest.raises(DeniedError) as denial, connect([address, *addresses]).reserve(key):
+            pass
+        assert isinstance(denial.value.decision.error, LostError)
+
+
+def test_skips_a_node_that_is_too_old(connect: Connect, addresses: list[str], key: str) -> None:
+    limit = Limit(name="login", algorithm="sliding_window_log", limit=5, window="1h")
+    with fake_node(lambda _: refuse_as_version_020("limit")) as (address, _):
+        assert "too old" in str(connect([address]).check(key, limit=limit).error)
+        assert connect([address, *addresses]).check(key, limit=limit).remaining == 4
 
 
 def test_deadline(connect: Connect) -> None:
@@ -222,29 +160,6 @@ def test_reconnects_although_the_event_loop_missed_the_restart(tmp_path: Path) -
 
     with run_cluster(tmp_path, size=1) as [node]:
         asyncio.run(run(node))
-
-
-def test_tls_and_token(connect: Connect, tmp_path: Path) -> None:
-    token = "0123456789abcdef"
-    (tmp_path / "tokens").write_text(token)
-    command = (
-        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key -out cert"
-        " -subj /CN=node -addext subjectAltName=IP:127.0.0.1"
-    )
-    subprocess.run(command.split(), cwd=tmp_path, check=True, capture_output=True)
-    flags = [f"--tls-cert={tmp_path}/cert", f"--tls-key={tmp_path}/key", f"--token-file={tmp_path}/tokens"]
-    tls = ssl.create_default_context(cafile=tmp_path / "cert")
-    with run_cluster(tmp_path, size=1, flags=flags, tls=tls) as [node]:
-        client = connect([node.address], tls=tls, token=token)
-        assert [client.check("k").remaining for _ in range(2)] == [2, 1]
-        with ThreadPoolExecutor(200) as pool:  # the batches span many TLS records
-            decisions = pool.map(lambda _: client.check("k", tier="pro", route="GET /" + "x" * 8000), range(400))
-            assert all(decisions)
-        unauthorized = connect([node.address], tls=tls).check("k").error
-        assert isinstance(unauthorized, NodeError)
-        assert unauthorized.status == 401
-        untrusted = connect([node.address], tls=ssl.create_default_context(), token=token).check("k").error
-        assert "certificate" in str(untrusted)
 
 
 def test_batch_larger_than_the_socket_buffers(addresses: list[str], key: str) -> None:

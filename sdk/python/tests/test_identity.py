@@ -20,6 +20,9 @@ def request(peer: str, headers: dict[str, str], method: str = "GET") -> HttpRequ
         ({}, "::ffff:192.0.2.1", {}, "ip:192.0.2.1", False),
         ({}, "2001:db8:0:1::5%eth0", {}, "ip:2001:db8:0:1::", False),
         ({"ipv6_prefix": 48}, "2001:db8:0:1::5", {}, "ip:2001:db8::", False),
+        ({}, "64:ff9b::192.0.2.1", {}, "ip:192.0.2.1", False),
+        ({"trusted_proxies": ["::ffff:10.0.0.0/104"]}, "10.0.0.1", {XFF: "192.0.2.9"}, "ip:192.0.2.9", False),
+        ({}, "192.0.2.1", {"x-api-key": "\xc2\xa0k\xe2\x80\x83"}, "k", True),
         ({}, "", {}, "", False),
         ({}, "192.0.2.1", {XFF: "198.51.100.7"}, "ip:192.0.2.1", False),
         (PROXY, "192.0.2.1", {XFF: "198.51.100.7"}, "ip:192.0.2.1", False),
@@ -58,6 +61,18 @@ def test_anonymous_visitor_cannot_name_a_user() -> None:
     assert Identity().read(request("192.0.2.1", {"x-api-key": "alice"}), own_key="")[0] == "ip:192.0.2.1"
 
 
+def test_application_supplies_the_address() -> None:
+    proxied = request("192.0.2.1", {"via": "proxy"})
+    key, fields = Identity().read(proxied, own_fields={"ip": "2001:DB8::1"})
+    assert (key, fields["ip"]) == ("ip:2001:db8::", "2001:db8::")
+    assert Identity().read(proxied, "alice", {"ip": "198.51.100.7"})[1]["claimed"]
+    assert not Identity().read(proxied, "alice", {"ip": "198.51.100.7", "claimed": False})[1]["claimed"]
+
+
+def test_empty_headers_do_not_make_a_preflight() -> None:
+    assert Identity().needs_key(request("192.0.2.1", {"origin": "", "access-control-request-method": ""}, "OPTIONS"))
+
+
 def test_preflight_needs_no_key() -> None:
     headers = {"origin": "https://app.test", "access-control-request-method": "GET", "via": "proxy"}
     preflight = request("192.0.2.1", headers, "OPTIONS")
@@ -67,7 +82,15 @@ def test_preflight_needs_no_key() -> None:
 
 @pytest.mark.parametrize(
     "options",
-    [{"key": ["cookie:a"]}, {"key": "ip"}, {"missing": "x"}, {"ipv6_prefix": 0}, {"trusted_proxies": ["10.0.0.1/8"]}],
+    [
+        {"key": ["cookie:a"]},
+        {"key": ["header:Host"]},
+        {"address_limit": "off"},
+        {"key": "ip"},
+        {"missing": "x"},
+        {"ipv6_prefix": 0},
+        {"trusted_proxies": ["10.0.0.1/8"]},
+    ],
 )
 def test_refuses_invalid_options(options: dict[str, Any]) -> None:
     with pytest.raises(ValueError):

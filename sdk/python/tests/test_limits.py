@@ -1,11 +1,14 @@
+import asyncio
 import random
 import time
-from collections.abc import Iterator
-from typing import Any
+from collections.abc import Callable, Iterator
+from typing import Any, cast
 
 import flask_limiter
+import limits.aio.strategies
 import pytest
 import slowapi
+from blocking import Blocking
 from cluster import free_address, run_redis, wait_until
 from fake_node import fake_node
 from fastapi import FastAPI, Request, Response
@@ -19,6 +22,8 @@ from starlette.testclient import TestClient
 import ringlimit.limits
 
 OPTIONS: dict[str, Any] = {"deadline": 60}
+
+Create = Callable[..., RateLimiter]
 
 
 @pytest.fixture(params=["fixed-window", "moving-window"])
@@ -37,8 +42,16 @@ def redis_uri(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
         yield uri
 
 
-def limiter(strategy: str, uri: str, **options: Any) -> RateLimiter:
-    return STRATEGIES[strategy](storage_from_string(uri, **options))
+@pytest.fixture(params=["sync", "async"])
+def limiter(request: pytest.FixtureRequest, loop: asyncio.AbstractEventLoop) -> Create:
+    def create(strategy: str, uri: str, **options: Any) -> RateLimiter:
+        if request.param == "sync":
+            return STRATEGIES[strategy](storage_from_string(uri, **options))
+        storage = storage_from_string(f"async+{uri}", **options)
+        kind: Any = limits.aio.strategies.STRATEGIES[strategy]
+        return cast(RateLimiter, Blocking(kind(storage), loop))
+
+    return create
 
 
 def play(rate_limiter: RateLimiter, key: str) -> list[object]:
@@ -62,14 +75,14 @@ def play(rate_limiter: RateLimiter, key: str) -> list[object]:
     return results
 
 
-def test_decides_like_redis(strategy: str, uri: str, redis_uri: str, key: str) -> None:
-    expected = play(limiter(strategy, redis_uri), key)
+def test_decides_like_redis(limiter: Create, strategy: str, uri: str, redis_uri: str, key: str) -> None:
+    expected = play(STRATEGIES[strategy](storage_from_string(redis_uri)), key)
     assert sum(result is True for result in expected) > 100
     assert sum(result is False for result in expected) > 100
     assert play(limiter(strategy, uri, **OPTIONS), key) == expected
 
 
-def test_reset_time_follows_the_first_hit(strategy: str, uri: str, key: str) -> None:
+def test_reset_time_follows_the_first_hit(limiter: Create, strategy: str, uri: str, key: str) -> None:
     rate_limiter = limiter(strategy, uri, **OPTIONS)
     item = parse("3/hour")
     before = time.time()
@@ -84,13 +97,13 @@ def test_reset_time_follows_the_first_hit(strategy: str, uri: str, key: str) -> 
         assert before - 0.1 <= first_hit <= after + latency + 0.1
 
 
-def test_window_expires(strategy: str, uri: str, key: str) -> None:
+def test_window_expires(limiter: Create, strategy: str, uri: str, key: str) -> None:
     rate_limiter = limiter(strategy, uri, **OPTIONS)
     assert rate_limiter.hit(parse("1/second"), key)
     wait_until(lambda: rate_limiter.hit(parse("1/second"), key))
 
 
-def test_free_hit(strategy: str, uri: str, key: str) -> None:
+def test_free_hit(limiter: Create, strategy: str, uri: str, key: str) -> None:
     rate_limiter = limiter(strategy, uri, **OPTIONS)
     assert [rate_limiter.hit(parse("1/hour"), key, cost=cost) for cost in (0, 1, 0, 1)] == [True, True, True, False]
 
@@ -132,6 +145,11 @@ def test_unsupported_strategy_fails_at_startup(uri: str) -> None:
         flask_limiter.Limiter(lambda: "k", app=Flask(__name__), storage_uri=uri, strategy="sliding-window-counter")
 
 
+def test_unsupported_async_strategy_fails_at_startup(uri: str) -> None:
+    with pytest.raises(NotImplementedError, match=r"SlidingWindowCounter.* not implemented .*AsyncRinglimitStorage"):
+        limits.aio.strategies.SlidingWindowCounterRateLimiter(storage_from_string(f"async+{uri}"))
+
+
 def test_invalid_configuration(uri: str) -> None:
     with pytest.raises(ConfigurationError):
         storage_from_string("ringlimit://")
@@ -144,7 +162,7 @@ def test_health(uri: str) -> None:
     assert not ringlimit.limits.RinglimitStorage(f"ringlimit://{free_address()}").check()
 
 
-def test_failures_are_raised_unless_failing_open(strategy: str) -> None:
+def test_failures_are_raised_unless_failing_open(limiter: Create, strategy: str) -> None:
     item = parse("1/hour")
     verdicts = {"verdicts": [{"allowed": False, "reason": "unavailable"}]}
     with fake_node(lambda _: (200, verdicts)) as (without_owner, _):

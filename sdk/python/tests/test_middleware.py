@@ -1,12 +1,15 @@
 import asyncio
 import hashlib
 import itertools
+import re
+from collections.abc import Iterator
 from typing import Any
 
 import httpx
 import pytest
 from apps import ASGI_APPS, WSGI_APPS
-from cluster import free_address
+from cluster import free_address, wait_until
+from fake_node import fake_node, refuse_as_version_020
 from fastapi import FastAPI, WebSocket
 from flask import Flask
 from starlette.testclient import TestClient, WebSocketDenialResponse
@@ -24,17 +27,18 @@ class Site:
         self.client: Any = (AsyncClient if framework in ASGI_APPS else Client)(
             addresses, deadline=60, fail_open=fail_open
         )
-        self._app = (ASGI_APPS | WSGI_APPS)[framework](self.client, **options)
+        self.client._nodes.order.sort(key=lambda node: addresses.index(node.address))
+        self.app = (ASGI_APPS | WSGI_APPS)[framework](self.client, **options)
 
     def get(self, path: str = "/hello", key: str | None = None) -> httpx.Response:
         request = httpx.Request("GET", f"http://app.test{path}", headers={"X-API-Key": key} if key else {})
         if isinstance(self.client, AsyncClient):
             return asyncio.run(self._send_async(request))
-        with self.client, httpx.Client(transport=httpx.WSGITransport(self._app, remote_addr=self.peer)) as http:
+        with self.client, httpx.Client(transport=httpx.WSGITransport(self.app, remote_addr=self.peer)) as http:
             return http.send(request)
 
     async def _send_async(self, request: httpx.Request) -> httpx.Response:
-        transport = httpx.ASGITransport(self._app, client=(self.peer, 1234))
+        transport = httpx.ASGITransport(self.app, client=(self.peer, 1234))
         async with self.client, httpx.AsyncClient(transport=transport) as http:
             return await http.send(request)
 
@@ -44,22 +48,70 @@ def framework(request: pytest.FixtureRequest) -> str:
     return str(request.param)
 
 
-def test_responses_match_those_of_a_node(framework: str, addresses: list[str], key: str) -> None:
-    site = Site(framework, addresses)
+@pytest.fixture(scope="module")
+def node(addresses: list[str]) -> Iterator[httpx.Client]:
     with httpx.Client(base_url=f"http://{addresses[0]}", trust_env=False, timeout=60) as node:
-        for status in (200, 200, 200, 429):
-            ours = site.get(key=key)
-            theirs = node.get("/v1/authorize/hello", headers={"X-API-Key": key + "-node"})
-            assert ours.status_code == theirs.status_code == status
-            for name in ("RateLimit-Limit", "RateLimit-Remaining", "X-RateLimit-Limit", "X-RateLimit-Remaining"):
-                assert ours.headers[name] == theirs.headers[name]
-            assert 0 < int(ours.headers["RateLimit-Reset"]) <= 3600
-            assert "X-RateLimit-Reset" in ours.headers
-    for name in ("Content-Type", "Cache-Control"):
-        assert ours.headers[name] == theirs.headers[name]
-    expected = theirs.json() | {"retry_after": int(ours.headers["Retry-After"])}
-    del expected["window"]  # a decision does not include the rule's window
-    assert ours.json() == expected
+        yield node
+
+
+def without_times(response: httpx.Response) -> tuple[int, dict[str, str], str]:
+    """Return the status, headers and body, with N for each number that depends on the clock or on jitter."""
+    headers = {name: re.sub(r";t=\d+", ";t=N", value) for name, value in response.headers.items()}
+    for name in ("ratelimit-reset", "x-ratelimit-reset", "retry-after", "retry-after-ms"):
+        if name in headers:
+            headers[name] = re.sub(r"\d+", "N", headers[name])
+    for name in ("date", "content-length"):
+        headers.pop(name, None)
+    if response.status_code == 200:  # the content is the application's
+        return 200, {name: value for name, value in headers.items() if "ratelimit" in name}, ""
+    assert int(response.headers["content-length"]) == len(response.content)
+    return response.status_code, headers, re.sub(r'"retry_after":\d+', '"retry_after":N', response.text)
+
+
+@pytest.mark.parametrize("path", ["/hello", "/bucket", "/fixed", "/strict", "/closed"])
+def test_responses_match_those_of_a_node(
+    framework: str, addresses: list[str], node: httpx.Client, key: str, path: str
+) -> None:
+    site = Site(framework, addresses)
+    for _ in range(4):
+        ours = site.get(path, key)
+        theirs = node.get(f"/v1/authorize{path}", headers={"X-API-Key": key + "-node"})
+        assert without_times(ours) == without_times(theirs)
+    assert ours.status_code == 429
+
+
+def test_headers_of_several_limits_match(framework: str, addresses: list[str], node: httpx.Client, key: str) -> None:
+    """The headers of a denial depend on which nodes own the counters, so only an allowed request is comparable."""
+    ours = Site(framework, addresses).get("/several", key)
+    theirs = node.get("/v1/authorize/several", headers={"X-API-Key": key + "-node"})
+    assert "daily" in ours.headers["RateLimit-Policy"]
+    assert without_times(ours) == without_times(theirs)
+
+
+def test_concurrency_denial_matches_that_of_a_node(
+    framework: str, addresses: list[str], client: Client, node: httpx.Client, key: str
+) -> None:
+    with client.reserve(key, route="GET /single"):
+        ours = Site(framework, addresses).get("/single", key)
+        theirs = node.get("/v1/authorize/single", headers={"X-API-Key": key})
+    assert ours.status_code == 429
+    assert without_times(ours) == without_times(theirs)
+
+
+def test_invalid_key_gets_the_response_of_a_node(framework: str, addresses: list[str], node: httpx.Client) -> None:
+    ours = Site(framework, addresses).get(key="ip:192.0.2.1")
+    theirs = node.get("/v1/authorize/hello", headers={"X-API-Key": "ip:192.0.2.1"})
+    assert without_times(ours) == without_times(theirs)
+
+
+@pytest.mark.parametrize("fail_open", [False, True])
+def test_node_that_is_too_old(
+    framework: str, addresses: list[str], fail_open: bool, caplog: pytest.LogCaptureFixture
+) -> None:
+    with fake_node(lambda request: refuse_as_version_020(next(iter(request["checks"][0])))) as (old, _):
+        assert Site(framework, [old], fail_open).get().status_code == (200 if fail_open else 503)
+        assert "too old" in caplog.text
+        assert Site(framework, [old, *addresses], fail_open).get().headers["RateLimit-Remaining"] == "2"
 
 
 def test_blocked_client(framework: str, addresses: list[str]) -> None:
@@ -110,6 +162,69 @@ def test_missing_key(framework: str, addresses: list[str], missing: Any, status:
     assert Site(framework, addresses, identity=identity).get().status_code == status
 
 
+@pytest.mark.parametrize("missing", ["deny", "allow"])
+def test_lists_apply_without_a_key(framework: str, addresses: list[str], missing: Any) -> None:
+    site = Site(framework, addresses, identity=Identity(key=["header:X-API-Key"], missing=missing))
+    assert site.get("/open").status_code == 200
+    assert site.get("/closed").json()["detail"] == "the client is blocked"
+
+
+def test_failing_open_does_not_waive_the_key(framework: str) -> None:
+    response = Site(framework, [free_address()], True, identity=Identity(key=["header:X-API-Key"])).get()
+    assert response.status_code == 429
+    assert response.json()["detail"].endswith("it needs the header X-Api-Key")
+
+
+def test_unknown_tier_falls_back(framework: str, addresses: list[str]) -> None:
+    assert Site(framework, addresses, fields=lambda _: {"tier": "gone"}).get().headers["RateLimit-Limit"] == "3"
+
+
+def test_async_key_and_fields(addresses: list[str], client: Client, key: str) -> None:
+    async def own_key(_: object) -> str:
+        return key
+
+    async def fields(_: object) -> dict[str, object]:
+        return {"tier": "pro", "cost": 7}
+
+    Site("fastapi", addresses, key=own_key, fields=fields).get()
+    assert client.peek(key, tier="pro").remaining == 993
+    with pytest.raises(TypeError, match="async"):
+        Site("flask", addresses, key=own_key)
+
+
+def test_ordinary_request_makes_one_call(framework: str) -> None:
+    with fake_node(lambda _: (200, {"verdicts": [{"allowed": True, "response": {"headers": {}}}]})) as (address, calls):
+        assert Site(framework, [address]).get().status_code == 200
+    assert len(calls) == 1
+
+
+def test_renews_the_hold_while_a_request_runs(framework: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("ringlimit._holds._RENEWALS_PER_TTL", 3000)
+    decision = {"allowed": True, "hold": "h", "response": {"headers": {}}}
+    renewal = {"holds": ["h"], "ttl_s": 60}
+
+    def respond_after_a_renewal() -> None:
+        wait_until(lambda: renewal in calls)
+
+    monkeypatch.setattr("apps.work", respond_after_a_renewal)
+    with fake_node(lambda _: (200, {"verdicts": [decision], "unknown": [], "settled": True})) as (address, calls):
+        assert Site(framework, [address]).get().status_code == 200
+    assert renewal in calls
+    assert {"hold": "h"} in calls
+
+
+@pytest.mark.parametrize("kind", ["asgi", "wsgi"])
+def test_settles_if_the_application_raises(kind: str, addresses: list[str], client: Client, key: str) -> None:
+    def fail(*_: object) -> Any:
+        raise ZeroDivisionError
+
+    site = Site(f"django-{kind}", addresses)
+    site.app = (asgi if kind == "asgi" else wsgi).RateLimitMiddleware(fail, site.client)
+    with pytest.raises(ZeroDivisionError):
+        site.get("/single", key)
+    assert client.peek(key, route="GET /single")
+
+
 def test_application_supplies_key_and_fields(framework: str, addresses: list[str], client: Client, key: str) -> None:
     Site(framework, addresses, key=lambda _: key, fields=lambda _: {"tier": "pro", "cost": 7}).get()
     assert client.peek(key, tier="pro").remaining == 993
@@ -122,24 +237,26 @@ def test_leaky_bucket(framework: str, addresses: list[str]) -> None:
 
 
 def test_holds_a_concurrency_limit(framework: str, addresses: list[str], client: Client, key: str) -> None:
-    site = Site(framework, addresses, hold_ttl=600)
+    site = Site(framework, addresses)
     assert [site.get("/single", key).status_code for _ in range(2)] == [200, 200]
     with client.reserve(key, route="GET /single", ttl=600):
         response = site.get("/single", key)
-    assert (response.status_code, response.headers["Retry-After"]) == (429, "1")
+    assert response.status_code == 429
+    assert response.headers["Retry-After"] in ("1", "2")  # with jitter
 
 
 @pytest.mark.parametrize("name", ["fastapi", "flask"])
 def test_handler_settles_the_cost(name: str, addresses: list[str], client: Client, key: str) -> None:
-    site = Site(name, addresses, hold_ttl=600)
+    site = Site(name, addresses)
     site.get("/tokens?spent=4", key)
     site.get("/tokens", key)
+    assert site.get("/hello?spent=4", key).status_code == 200  # nothing is held
     assert {limit.rule: limit.used for limit in client.usage(key).limits}["tokens"] == 34
 
 
 def test_streamed_response_keeps_its_hold(client: Client, key: str) -> None:
     app = Flask(__name__)
-    app.wsgi_app = wsgi.RateLimitMiddleware(app.wsgi_app, client, hold_ttl=600)  # type: ignore[method-assign]
+    app.wsgi_app = wsgi.RateLimitMiddleware(app.wsgi_app, client)  # type: ignore[method-assign]
     app.add_url_rule("/single", view_func=lambda: iter(["a", "b"]))
     with app.test_client().get("/single", headers={"X-API-Key": key}):
         assert not client.peek(key, route="GET /single")

@@ -2,7 +2,7 @@
 
 from ._async_client import AsyncClient, AsyncHold
 from ._client import Client, Hold
-from ._errors import DeadlineError, Error, InputError, LostError, NodeError, UnavailableError
+from ._errors import DeadlineError, DeniedError, Error, InputError, LostError, NodeError, UnavailableError
 from ._identity import Identity
 from ._types import Decision, Fields, Limit, LimitUsage, Reset, Usage
 
@@ -12,6 +12,7 @@ __all__ = [
     "Client",
     "DeadlineError",
     "Decision",
+    "DeniedError",
     "Error",
     "Fields",
     "Hold",

@@ -3,11 +3,15 @@
 import asyncio
 import time
 from collections import deque
+from collections.abc import Callable, Coroutine
+from typing import Any, TypeVar
 
 from ._async_transport import AsyncTransport
 from ._errors import Error
 from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, expired_in_queue, take_batch
 from ._types import Decision
+
+T = TypeVar("T")
 
 
 class _TaskCheck(Check):
@@ -15,6 +19,7 @@ class _TaskCheck(Check):
         super().__init__(body, deadline)
         self.wakeup = wakeup
         self.sent = False
+        self.abandoned = False
 
     def wake(self) -> None:
         if not self.wakeup.done():
@@ -22,11 +27,14 @@ class _TaskCheck(Check):
 
 
 class AsyncBatcher:
-    def __init__(self, transport: AsyncTransport) -> None:
+    def __init__(self, transport: AsyncTransport, release: Callable[[Decision], Coroutine[Any, Any, None]]) -> None:
+        """The batcher calls release for each hold that no caller receives."""
         self.transport = transport
+        self._release = release
         self._loop = asyncio.get_running_loop()
         self._queue: deque[_TaskCheck] = deque()
         self._senders: set[asyncio.Task[None]] = set()
+        self._tasks: set[asyncio.Task[Any]] = set()
 
     async def check(self, body: bytes, deadline: float) -> Decision:
         check = _TaskCheck(body, deadline, self._loop.create_future())
@@ -36,16 +44,35 @@ class AsyncBatcher:
         timer = self._loop.call_later(deadline - time.monotonic(), check.wake)
         try:
             await check.wakeup
+        except asyncio.CancelledError:
+            self._abandon(check)
+            raise
         finally:
             timer.cancel()
         if not check.sent:
             raise expired_in_queue()
+        if check.outcome is None:  # the deadline has passed
+            self._abandon(check)
         return check.result()
 
+    def start_task(self, coroutine: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+        """Start a task that may outlive its caller, and that close waits for."""
+        task = self._loop.create_task(coroutine)
+        task.add_done_callback(self._tasks.remove)
+        self._tasks.add(task)
+        return task
+
     async def close(self) -> None:
-        while self._senders:
-            await asyncio.wait(self._senders)
+        while self._senders or self._tasks:
+            await asyncio.wait(self._senders | self._tasks)
         self.transport.close()
+
+    def _abandon(self, check: _TaskCheck) -> None:
+        """Release the check's hold if it has arrived. Otherwise the sender calls this method again."""
+        check.abandoned = True
+        if isinstance(check.outcome, Decision) and check.outcome.hold_id:
+            self.start_task(self._release(check.outcome))
+            check.outcome = None
 
     def _start_sender(self) -> None:
         if self._queue and len(self._senders) < MAX_BATCHES_IN_FLIGHT:
@@ -69,4 +96,6 @@ class AsyncBatcher:
         except Error as error:
             batch.fail(error)
         for check in checks:
+            if check.abandoned:
+                self._abandon(check)
             check.wake()

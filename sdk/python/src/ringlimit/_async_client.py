@@ -8,21 +8,10 @@ from typing import Self, TypeVar, Unpack
 from ._async_batcher import AsyncBatcher
 from ._async_transport import AsyncTransport
 from ._base_client import BaseClient
-from ._errors import Error, InputError
+from ._errors import DeniedError, Error, InputError
 from ._exchange import Call, encode
-from ._types import (
-    Decision,
-    Fields,
-    Json,
-    Reset,
-    Usage,
-    parse_decision,
-    parse_renewed,
-    parse_reservation,
-    parse_reset,
-    parse_settled,
-    parse_usage,
-)
+from ._holds import DEFAULT_TTL, BaseHold
+from ._types import Decision, Fields, Json, Reset, Usage, parse_decision, parse_reset, parse_usage
 
 T = TypeVar("T")
 
@@ -53,23 +42,29 @@ class AsyncClient(BaseClient):
 
     @asynccontextmanager
     async def reserve(
-        self, key: str, *, estimate: int | None = None, ttl: int = 60, **fields: Unpack[Fields]
+        self, key: str, *, estimate: int | None = None, ttl: int = DEFAULT_TTL, **fields: Unpack[Fields]
     ) -> AsyncIterator["AsyncHold"]:
-        """Reserve quota for at most ttl seconds, and settle when the block ends. Test hold.allowed in the block."""
+        """Reserve quota while the block runs, after waiting for any delay. A denial raises DeniedError.
+
+        The hold is renewed in the background. If the process dies, the hold expires after ttl seconds.
+        """
         request = {"key": key, "estimate": estimate, "ttl_s": ttl, **fields}
         try:
-            decision, hold_id = await self._send(Call(b"/v1/reserve", request, parse_reservation))
+            decision = await self._send(Call(b"/v1/reserve", request, parse_decision))
         except Error as error:
-            decision, hold_id = self._undecided(error), None
-        hold = AsyncHold(self, decision, hold_id, ttl)
+            decision = self._undecided(error)
+        if not decision.allowed:
+            raise DeniedError(decision) from decision.error
+        hold = await self._begin(decision, ttl)
         try:
             yield hold
         finally:
             await hold.settle()
 
     async def close(self) -> None:
-        """Wait for the checks of the running event loop, and close its idle connections."""
+        """Wait for the checks and settlements of the running event loop, and close the idle connections."""
         await self._batcher().close()
+        self._transport.close()
 
     async def __aenter__(self) -> Self:
         return self
@@ -78,13 +73,14 @@ class AsyncClient(BaseClient):
         await self.close()
 
     def _init_connections(self) -> None:
+        super()._init_connections()
         self._batchers: dict[asyncio.AbstractEventLoop, AsyncBatcher] = {}
 
     def _batcher(self) -> AsyncBatcher:
         loop = asyncio.get_running_loop()
         if loop not in self._batchers:
             self._forget_closed_loops()
-            self._batchers[loop] = AsyncBatcher(AsyncTransport(self._nodes))
+            self._batchers[loop] = AsyncBatcher(AsyncTransport(self._nodes), self._release)
         return self._batchers[loop]
 
     def _forget_closed_loops(self) -> None:
@@ -101,41 +97,46 @@ class AsyncClient(BaseClient):
     async def _send(self, call: Call[T]) -> T:
         return await self._batcher().transport.send(call, self._deadline())
 
+    async def _begin(self, decision: Decision, ttl: int) -> "AsyncHold":
+        """Take over the hold of an allowed request, and wait for the request's turn."""
+        hold = AsyncHold(self, decision, ttl)
+        if decision.delay:
+            try:
+                await asyncio.sleep(decision.delay)
+            except asyncio.CancelledError:
+                await hold.settle(0)  # the request has never run
+                raise
+        return hold
 
-class AsyncHold:
+    async def _release(self, decision: Decision) -> None:
+        """End the hold of a check whose caller has stopped waiting."""
+        await AsyncHold(self, decision, DEFAULT_TTL).settle(0)
+
+
+class AsyncHold(BaseHold):
     """Quota that is reserved while a request runs."""
 
-    def __init__(self, client: AsyncClient, decision: Decision, hold_id: str | None, ttl: int) -> None:
-        self.decision = decision
-        self.allowed = decision.allowed
+    def __init__(self, client: AsyncClient, decision: Decision, ttl: int) -> None:
+        super().__init__(client._renewer, decision, ttl)
         self._client = client
-        self._id = hold_id
-        self._ttl = ttl
-
-    def __bool__(self) -> bool:
-        return self.allowed
-
-    async def renew(self) -> bool:
-        """Restart the hold's lifetime. Return False if the hold has already ended."""
-        if not self._id:
-            return False
-        request = {"holds": [self._id], "ttl_s": self._ttl}
-        return await self._client._send(Call(b"/v1/renew", request, parse_renewed, repeatable=True))
 
     async def settle(self, cost: int | None = None) -> bool:
         """End the hold and count the cost, which defaults to the estimate. Report whether this call stored the cost.
 
         The work is already done, so a failure goes to on_error. The only error raised is InputError.
         """
-        if not self._id:
+        call = self._end(cost)
+        if not call:
             return False
-        request = {"hold": self._id, "cost": cost}
+        # Starlette cancels every await of a cancelled request, which would leave the quota reserved.
+        return await asyncio.shield(self._client._batcher().start_task(self._send(call)))
+
+    async def _send(self, call: Call[bool]) -> bool:
         try:
-            settled = await self._client._send(Call(b"/v1/settle", request, parse_settled, repeatable=True))
+            return await self._client._send(call)
         except InputError:
+            self._resume()
             raise
         except Error as error:
             self._client._report(error)
-            settled = False
-        self._id = None
-        return settled
+            return False

@@ -6,12 +6,17 @@ import os
 import ssl
 import time
 import weakref
-from abc import ABC, abstractmethod
 from collections.abc import Callable, Sequence
+from typing import TypeVar
 
 from ._errors import Error, InputError
+from ._exchange import Call
+from ._holds import Renewer
 from ._nodes import Nodes
+from ._transport import Transport
 from ._types import Decision
+
+T = TypeVar("T")
 
 _LOG_INTERVAL_SECONDS = 10
 
@@ -19,7 +24,7 @@ _logger = logging.getLogger("ringlimit")
 _clients: "weakref.WeakSet[BaseClient]" = weakref.WeakSet()
 
 
-class BaseClient(ABC):
+class BaseClient:
     def __init__(
         self,
         addresses: str | Sequence[str],
@@ -51,13 +56,18 @@ class BaseClient(ABC):
         self._init_connections()
         _clients.add(self)
 
-    @abstractmethod
     def _init_connections(self) -> None:
-        """Start with no connections and no waiting checks."""
+        """Start with no connections, no waiting checks and no holds."""
+        self._transport = Transport(self._nodes)
+        self._renewer = Renewer(self._send_blocking, self._report)
 
     def _after_fork(self) -> None:
+        self._transport.close()  # closes only the child's copies of the sockets
         self._nodes.shuffle()
         self._init_connections()
+
+    def _send_blocking(self, call: Call[T]) -> T:
+        return self._transport.send(call, self._deadline())
 
     def _deadline(self) -> float:
         return time.monotonic() + self._timeout

@@ -1,29 +1,16 @@
 """The blocking client."""
 
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Self, TypeVar, Unpack
+from typing import Self, Unpack
 
 from ._base_client import BaseClient
 from ._batcher import Batcher
-from ._errors import Error, InputError
+from ._errors import DeniedError, Error, InputError
 from ._exchange import Call, encode
-from ._transport import Transport
-from ._types import (
-    Decision,
-    Fields,
-    Json,
-    Reset,
-    Usage,
-    parse_decision,
-    parse_renewed,
-    parse_reservation,
-    parse_reset,
-    parse_settled,
-    parse_usage,
-)
-
-T = TypeVar("T")
+from ._holds import DEFAULT_TTL, BaseHold
+from ._types import Decision, Fields, Json, Reset, Usage, parse_decision, parse_reset, parse_usage
 
 
 class Client(BaseClient):
@@ -39,28 +26,33 @@ class Client(BaseClient):
 
     def refund(self, key: str, **fields: Unpack[Fields]) -> Decision:
         """Give the cost of a request back."""
-        return self._send(Call(b"/v1/refund", {"key": key, **fields}, parse_decision))
+        return self._send_blocking(Call(b"/v1/refund", {"key": key, **fields}, parse_decision))
 
     def reset(self, key: str, *, rule: str | None = None, **fields: Unpack[Fields]) -> Reset:
         """Give a key its whole quota back, for all rules or for the named rule."""
         request = {"key": key, "rule": rule, **fields}
-        return self._send(Call(b"/v1/reset", request, parse_reset, repeatable=True))
+        return self._send_blocking(Call(b"/v1/reset", request, parse_reset, repeatable=True))
 
     def usage(self, key: str, **fields: Unpack[Fields]) -> Usage:
         """Report how much of each limit a key has used."""
-        return self._send(Call(b"/v1/usage", {"key": key, **fields}, parse_usage, repeatable=True))
+        return self._send_blocking(Call(b"/v1/usage", {"key": key, **fields}, parse_usage, repeatable=True))
 
     @contextmanager
     def reserve(
-        self, key: str, *, estimate: int | None = None, ttl: int = 60, **fields: Unpack[Fields]
+        self, key: str, *, estimate: int | None = None, ttl: int = DEFAULT_TTL, **fields: Unpack[Fields]
     ) -> Iterator["Hold"]:
-        """Reserve quota for at most ttl seconds, and settle when the block ends. Test hold.allowed in the block."""
+        """Reserve quota while the block runs, after waiting for any delay. A denial raises DeniedError.
+
+        The hold is renewed in the background. If the process dies, the hold expires after ttl seconds.
+        """
         request = {"key": key, "estimate": estimate, "ttl_s": ttl, **fields}
         try:
-            decision, hold_id = self._send(Call(b"/v1/reserve", request, parse_reservation))
+            decision = self._send_blocking(Call(b"/v1/reserve", request, parse_decision))
         except Error as error:
-            decision, hold_id = self._undecided(error), None
-        hold = Hold(self, decision, hold_id, ttl)
+            decision = self._undecided(error)
+        if not decision.allowed:
+            raise DeniedError(decision) from decision.error
+        hold = self._begin(decision, ttl)
         try:
             yield hold
         finally:
@@ -77,12 +69,8 @@ class Client(BaseClient):
         self.close()
 
     def _init_connections(self) -> None:
-        self._transport = Transport(self._nodes)
+        super()._init_connections()
         self._batcher = Batcher(self._transport)
-
-    def _after_fork(self) -> None:
-        self.close()  # closes only the child's copies of the sockets
-        super()._after_fork()
 
     def _check(self, request: Json) -> Decision:
         try:
@@ -90,44 +78,38 @@ class Client(BaseClient):
         except Error as error:
             return self._undecided(error)
 
-    def _send(self, call: Call[T]) -> T:
-        return self._transport.send(call, self._deadline())
+    def _begin(self, decision: Decision, ttl: int) -> "Hold":
+        """Take over the hold of an allowed request, and wait for the request's turn."""
+        hold = Hold(self, decision, ttl)
+        if decision.delay:
+            try:
+                time.sleep(decision.delay)
+            except BaseException:
+                hold.settle(0)  # the request has never run
+                raise
+        return hold
 
 
-class Hold:
+class Hold(BaseHold):
     """Quota that is reserved while a request runs."""
 
-    def __init__(self, client: Client, decision: Decision, hold_id: str | None, ttl: int) -> None:
-        self.decision = decision
-        self.allowed = decision.allowed
+    def __init__(self, client: Client, decision: Decision, ttl: int) -> None:
+        super().__init__(client._renewer, decision, ttl)
         self._client = client
-        self._id = hold_id
-        self._ttl = ttl
-
-    def __bool__(self) -> bool:
-        return self.allowed
-
-    def renew(self) -> bool:
-        """Restart the hold's lifetime. Return False if the hold has already ended."""
-        if not self._id:
-            return False
-        request = {"holds": [self._id], "ttl_s": self._ttl}
-        return self._client._send(Call(b"/v1/renew", request, parse_renewed, repeatable=True))
 
     def settle(self, cost: int | None = None) -> bool:
         """End the hold and count the cost, which defaults to the estimate. Report whether this call stored the cost.
 
         The work is already done, so a failure goes to on_error. The only error raised is InputError.
         """
-        if not self._id:
+        call = self._end(cost)
+        if not call:
             return False
-        request = {"hold": self._id, "cost": cost}
         try:
-            settled = self._client._send(Call(b"/v1/settle", request, parse_settled, repeatable=True))
+            return self._client._send_blocking(call)
         except InputError:
+            self._resume()
             raise
         except Error as error:
             self._client._report(error)
-            settled = False
-        self._id = None
-        return settled
+            return False

@@ -1,10 +1,17 @@
 """The errors of a call."""
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from ._types import Decision
+
+# The fields of a check that nodes of version 0.2.0 do not know, and the words with which those nodes refuse a field.
+_NEWER_FIELDS = ("claimed", "limit")
+_OLD_REFUSAL = "is not a field here"
 
 
 class Error(Exception):
-    """The base class of the errors in this package."""
+    """The base class of the errors of a call that has failed."""
 
 
 class InputError(Error, ValueError):
@@ -38,12 +45,31 @@ class NodeError(Error):
         self.status = status
 
 
+class DeniedError(Exception):
+    """The request of reserve was denied. It is not an Error, so that code that tolerates failures still stops."""
+
+    def __init__(self, decision: "Decision") -> None:
+        super().__init__(decision)
+        self.decision = decision
+
+    def __str__(self) -> str:
+        return f"the request was denied: {self.decision.error or self.decision.reason or 'the quota is used up'}"
+
+
 def problem_error(problem: dict[str, Any]) -> Error:
     """Return the error for a node's problem document."""
     status = problem["status"]
     detail = problem.get("detail", "")
+    field = problem.get("field", "")
+    if status == 400 and _is_too_old(field, detail):
+        return UnavailableError(f"the node is too old, because it does not know the field {field}; upgrade the node")
     if status in (400, 413):
-        return InputError(detail, problem.get("field", ""))
+        return InputError(detail, field)
     if status == 503:
         return UnavailableError(detail)
     return NodeError(f"status {status}: {detail}", status)
+
+
+def _is_too_old(field: str, detail: str) -> bool:
+    """Only the middleware sets the field response, so that field is never invalid."""
+    return field == "response" or (field in _NEWER_FIELDS and _OLD_REFUSAL in detail)

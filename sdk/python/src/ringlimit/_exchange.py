@@ -51,7 +51,8 @@ class Call(Generic[T]):
         self, path: bytes, request: Mapping[str, object], parse: Callable[[Json], T], *, repeatable: bool = False
     ) -> None:
         self.path = path
-        self.body = encode(request)
+        # Nodes of version 0.2.0 refuse null.
+        self.body = encode({name: value for name, value in request.items() if value is not None})
         self.parse = parse
         self.repeatable = repeatable
 

@@ -1,44 +1,81 @@
-"""Turns an HTTP request into a check, for both kinds of middleware."""
+"""Turns an HTTP request into a check, and the decision into a response, for both kinds of middleware."""
 
-from collections.abc import Callable
+import json
 from http import HTTPStatus
-from typing import Generic, TypeVar
 
 from ._errors import InputError
 from ._identity import HttpRequest, Identity
-from ._responses import Refusal
-from ._types import Fields
+from ._types import Decision, Fields, Json
 
-Source = TypeVar("Source")
+Headers = list[tuple[str, str]]
 
 HOLD_KEY = "ringlimit.hold"
 
+_MAX_TTL = 86400
 
-class Gate(Generic[Source]):
-    """Source is the ASGI scope or the WSGI environ, which the application's callbacks receive."""
 
-    def __init__(
-        self,
-        identity: Identity | None,
-        key: Callable[[Source], str | None] | None,
-        fields: Callable[[Source], Fields] | None,
-    ) -> None:
+class Refusal(Exception):
+    """Ends a request with an error response."""
+
+    def __init__(self, status: int, headers: dict[str, str], body: str) -> None:
+        self.status = HTTPStatus(status)
+        self.body = body.encode()
+        self.headers = [*headers.items(), ("Content-Length", str(len(self.body)))]
+
+
+class Gate:
+    def __init__(self, identity: Identity | None, has_own_keys: bool, hold_ttl: int) -> None:
+        if type(hold_ttl) is not int or not 1 <= hold_ttl <= _MAX_TTL:
+            raise ValueError(f"hold_ttl is {hold_ttl!r}; it must be a whole number of seconds from 1 to {_MAX_TTL}")
         self._identity = identity or Identity()
-        self._key = key
-        self._fields = fields
+        self._has_own_keys = has_own_keys
+        self.hold_ttl = hold_ttl
 
-    def read(self, request: HttpRequest, source: Source) -> tuple[str, Fields]:
-        """Return the key and the fields of the check. The key is empty if the request passes without a check."""
-        own_key = (self._key(source) or "") if self._key else None
-        key, fields = self._identity.read(request, own_key)
-        if not key and self._identity.needs_key(request):
-            raise Refusal(HTTPStatus.TOO_MANY_REQUESTS, {"detail": "the request does not identify its client"})
-        if key and self._fields:
-            fields.update(self._fields(source))
-        return key, fields
+    def read(self, request: HttpRequest, own_key: str | None, own_fields: Fields | None) -> Json:
+        """Return the check for a request. Without a key, the check only applies the blocked and exempt lists."""
+        if self._has_own_keys:
+            own_key = own_key or ""
+        try:
+            key, fields = self._identity.read(request, own_key, own_fields)
+        except InputError as error:
+            raise _invalid(error) from None
+        # The field response comes first, so that a node that is too old names that field in its error.
+        check = {"response": True, "ttl_s": self.hold_ttl, **fields}
+        if key:
+            check["key"] = key
+        return check
+
+    def decide_rejected(self, request: HttpRequest, check: Json, error: InputError) -> Decision:
+        """Decide a request whose check the node has rejected. Only a request that needs no key can pass."""
+        if "key" in check or error.field != "key":
+            raise _invalid(error)
+        self._refuse_if_key_is_needed(request)
+        return Decision(allowed=True, response={"headers": {}})
+
+    def admit(self, request: HttpRequest, check: Json, decision: Decision) -> Headers:
+        """Return the rate limit headers of an allowed request, or raise the Refusal of a denied request."""
+        if response := decision.response:
+            if not decision.allowed:
+                raise Refusal(response["status"], response["headers"], response["body"])
+            return list(response["headers"].items())
+        if "key" not in check:
+            self._refuse_if_key_is_needed(request)  # failing open does not waive the key
+        if not decision.allowed:
+            raise _problem(HTTPStatus.SERVICE_UNAVAILABLE, {"detail": "no node could be reached to decide the request"})
+        return []
+
+    def _refuse_if_key_is_needed(self, request: HttpRequest) -> None:
+        if self._identity.needs_key(request):
+            sources = self._identity.describe_sources(self._has_own_keys)
+            detail = f"the request does not identify its client; it needs {sources}"
+            raise _problem(HTTPStatus.TOO_MANY_REQUESTS, {"detail": detail}, {"X-Should-Retry": "false"})
 
 
-def refusal_for(error: Refusal | InputError) -> Refusal:
-    if isinstance(error, Refusal):
-        return error
-    return Refusal(HTTPStatus.BAD_REQUEST, {"detail": str(error), "field": error.field})
+def _invalid(error: InputError) -> Refusal:
+    return _problem(HTTPStatus.BAD_REQUEST, {"detail": str(error), "field": error.field})
+
+
+def _problem(status: HTTPStatus, members: Json, headers: dict[str, str] | None = None) -> Refusal:
+    problem = {"type": "about:blank", "title": status.phrase, "status": status.value, **members}
+    headers = {"Content-Type": "application/problem+json", "Cache-Control": "no-store", **(headers or {})}
+    return Refusal(status, headers, json.dumps(problem, separators=(",", ":")))

@@ -3,19 +3,21 @@
 import hashlib
 import re
 from collections.abc import Mapping, Sequence
-from ipaddress import IPv4Address, IPv6Address, ip_address, ip_network
+from ipaddress import IPv6Address
 from typing import Literal, NamedTuple
 
+from ._addresses import Address, parse_address, parse_bare_address, parse_network
 from ._errors import InputError
 from ._types import Fields
-
-Address = IPv4Address | IPv6Address
 
 _MAX_KEY_BYTES = 512
 _KEY_SOURCE = re.compile(r"header:([\w!#$%&'*+.^`|~-]+)(:plain)?", re.ASCII)
 _ADDRESS_HEADER = re.compile(r"(.*-)?(ip|ipv6|clientip|realip|remoteip|socketip|addr|remoteaddr|address)")
 _PROXY_HEADER = re.compile(r"forwarded|via|x-real-ip|x-(forwarded|original|envoy)-.*")
-_ADDRESS_WITH_PORT = re.compile(r"\[(.+)\](?::\d+)?|([^:]+):\d+")
+_CONNECTION_HEADERS = ("host", "content-length", "transfer-encoding", "trailer")
+
+# What Go trims from a header's value. An application may trim the same, and would then take many keys for one client.
+_SPACES = " \t\n\v\f\r\x85\xa0\u1680\u2028\u2029\u202f\u205f\u3000" + "".join(map(chr, range(0x2000, 0x200B)))
 
 
 class HttpRequest(NamedTuple):
@@ -56,6 +58,8 @@ class Identity:
             raise ValueError("key and trusted_proxies must be lists")
         if missing not in ("deny", "allow"):
             raise ValueError(f"missing is {missing!r}; it must be deny or allow")
+        if not isinstance(address_limit, bool):
+            raise ValueError(f"address_limit is {address_limit!r}; it must be True or False")
         if not 1 <= ipv6_prefix <= 128:
             raise ValueError(f"ipv6_prefix is {ipv6_prefix}; it must be from 1 to 128")
         self._sources = [_parse_source(text) for text in key or ["header:X-API-Key", "ip"]]
@@ -63,16 +67,45 @@ class Identity:
         self._fallback_sources = self._sources if key else [_parse_source("ip")]
         self._allow_missing = missing == "allow"
         self._trusts_unix = "unix" in trusted_proxies
-        self._trusted = [ip_network(text) for text in trusted_proxies if text != "unix"]
+        self._trusted = [parse_network(text) for text in trusted_proxies if text != "unix"]
         self._address_limit = address_limit
         self._ipv6_host_bits = 128 - ipv6_prefix
 
-    def read(self, request: HttpRequest, own_key: str | None = None) -> tuple[str, Fields]:
+    def read(
+        self, request: HttpRequest, own_key: str | None = None, own_fields: Fields | None = None
+    ) -> tuple[str, Fields]:
         """Return the key and the fields of the request's check. The key is empty if the request has none.
 
         own_key is None if the application never supplies keys, and empty if it has no key for this request.
         """
         origin = self._origin(request)
+        overrides = own_fields.copy() if own_fields else Fields()
+        if own_ip := overrides.pop("ip", None):
+            origin = self._with_own_address(origin, own_ip)
+        key, fields = self._read(request, own_key, origin)
+        return key, fields | overrides
+
+    def needs_key(self, request: HttpRequest) -> bool:
+        """Report whether to deny the request if it has no key."""
+        return not self._allow_missing and not _is_preflight(request)
+
+    def describe_sources(self, has_own_keys: bool) -> str:
+        """Name what a request without a key lacks."""
+        sources = self._fallback_sources if has_own_keys else self._sources
+        return " or ".join(
+            f"the header {_canonical(header)}" if header else "a known client address" for header, _ in sources
+        )
+
+    def _with_own_address(self, origin: _Origin, text: str) -> _Origin:
+        address = parse_address(text)
+        if not address:
+            raise InputError("ip: is not an IP address", "ip")
+        address = self._network(address)
+        if address == origin.address:
+            return origin
+        return origin._replace(address=address, certain=True, via_unknown_proxy=False)
+
+    def _read(self, request: HttpRequest, own_key: str | None, origin: _Origin) -> tuple[str, Fields]:
         fields: Fields = {"route": f"{request.method} {request.path}"}
         if origin.address:
             fields["ip"] = str(origin.address)
@@ -88,14 +121,10 @@ class Identity:
                 return "" if is_shared_preflight else f"ip:{origin.address}", fields
         return "", fields
 
-    def needs_key(self, request: HttpRequest) -> bool:
-        """Report whether to deny the request if it has no key."""
-        return not self._allow_missing and not _is_preflight(request)
-
     def _describe_header_key(self, key: str, header: str, secret: bool, origin: _Origin, fields: Fields) -> str:
         """Set the fields that depend on a key from a header, and return the key in its usual spelling."""
         may_claim = self._address_limit and bool(origin.address)
-        address = _parse_address(key) if _ADDRESS_HEADER.fullmatch(header) else None
+        address = parse_address(key) if _ADDRESS_HEADER.fullmatch(header) else None
         if not address:
             fields["secret"] = secret
             fields["claimed"] = may_claim and not origin.via_unknown_proxy
@@ -108,7 +137,7 @@ class Identity:
         return str(address)
 
     def _origin(self, request: HttpRequest) -> _Origin:
-        address = _parse_address(request.peer)
+        address = parse_address(request.peer)
         trusted = self._trusts(address)
         if trusted:
             address, certain = self._follow_forwarded_for(address, request.headers.get("x-forwarded-for", ()))
@@ -122,7 +151,7 @@ class Identity:
         reported = False
         entries = [entry.strip() for entry in ",".join(lines).split(",")]
         for entry in filter(None, reversed(entries)):
-            address = _parse_address(entry)
+            address = parse_address(entry)
             if not address:
                 return nearest, False
             nearest = address
@@ -148,28 +177,13 @@ def _parse_source(text: str) -> _KeySource:
     match = _KEY_SOURCE.fullmatch(text)
     if not match:
         raise ValueError(f"the key source {text!r} is unknown; it must be header:NAME, header:NAME:plain or ip")
+    if match[1].lower() in _CONNECTION_HEADERS:
+        raise ValueError(f"{match[1]} is a connection-level header and cannot be a key source")
     return _KeySource(match[1].lower(), secret=not match[2])
 
 
-def _parse_address(text: str) -> Address | None:
-    """Parse an address that may have a port."""
-    if match := _ADDRESS_WITH_PORT.fullmatch(text):
-        text = match[1] or match[2]
-    return _parse_bare_address(text)
-
-
-def _parse_bare_address(text: str) -> Address | None:
-    try:
-        address = ip_address(text)
-    except ValueError:
-        return None
-    if isinstance(address, IPv6Address):
-        return address.ipv4_mapped or IPv6Address(address.packed)  # without the zone
-    return address
-
-
 def _normalize_if_address(key: str) -> str:
-    address = _parse_bare_address(key) if ":" in key else None
+    address = parse_bare_address(key) if ":" in key else None
     return str(address) if address else key
 
 
@@ -177,12 +191,17 @@ def _header_key(request: HttpRequest, name: str) -> str:
     values = request.headers.get(name)
     if not values:
         return ""
+    field = _canonical(name)
     if len(values) > 1:
-        raise InputError(f"{name}: appears {len(values)} times; send it only once", name)
-    value = values[0].strip(" \t")
+        raise InputError(f"{field}: appears {len(values)} times; send it only once", field)
+    value = values[0].encode("latin-1").decode(errors="surrogateescape").strip(_SPACES)
     if name == "authorization":
         value = _normalize_credentials(value)
-    return _usable_key(name, value.encode("latin-1"))
+    return _usable_key(field, value.encode(errors="surrogateescape"))
+
+
+def _canonical(header: str) -> str:
+    return "-".join(map(str.capitalize, header.split("-")))
 
 
 def _normalize_credentials(value: str) -> str:
@@ -204,5 +223,5 @@ def _usable_key(field: str, value: bytes) -> str:
 
 
 def _is_preflight(request: HttpRequest) -> bool:
-    headers = request.headers
-    return request.method == "OPTIONS" and "origin" in headers and "access-control-request-method" in headers
+    required = ("origin", "access-control-request-method")
+    return request.method == "OPTIONS" and all(request.headers.get(name, [""])[0] for name in required)

@@ -1,6 +1,6 @@
 """The requests and results of the HTTP API."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Literal, Required, TypedDict
 
@@ -66,6 +66,9 @@ class Decision:
     limits: tuple["Decision", ...] = ()
     error: Error | None = None
     """Why the cluster did not decide. If there is an error, the client's fail_open setting decided."""
+    hold_id: str | None = field(default=None, repr=False)
+    response: Json | None = field(default=None, repr=False)
+    """The HTTP response that the node has prepared. Only the middleware asks for it."""
 
     def __bool__(self) -> bool:
         return self.allowed
@@ -122,11 +125,9 @@ def parse_decision(body: Json) -> Decision:
         in_use=body.get("in_use", 0),
         shadow=body.get("shadow", False),
         limits=tuple(map(parse_decision, limits)) if limits else (),
+        hold_id=body.get("hold"),
+        response=body.get("response"),
     )
-
-
-def parse_reservation(body: Json) -> tuple[Decision, str | None]:
-    return parse_decision(body), body.get("hold")
 
 
 def parse_usage(body: Json) -> Usage:
@@ -142,8 +143,8 @@ def parse_reset(body: Json) -> Reset:
     return Reset(body["rules"], body.get("unreached_nodes", []), body.get("unreached_regions", []))
 
 
-def parse_renewed(body: Json) -> bool:
-    return not body["unknown"]
+def parse_unknown_holds(body: Json) -> list[str]:
+    return list(body["unknown"])
 
 
 def parse_settled(body: Json) -> bool:

@@ -1,19 +1,20 @@
 """Rate limiting middleware for ASGI applications on asyncio, such as FastAPI, Starlette and Django."""
 
-import asyncio
+import inspect
 from collections.abc import Awaitable, Callable, MutableMapping
-from contextlib import AsyncExitStack
-from typing import Any
+from typing import Any, TypeVar
 from urllib.parse import quote
 
-from ._async_client import AsyncClient
+from ._async_client import AsyncClient, AsyncHold
 from ._errors import InputError
-from ._gate import HOLD_KEY, Gate, refusal_for
+from ._gate import HOLD_KEY, Gate, Headers, Refusal
+from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
-from ._responses import Headers, Refusal, admit
 from ._types import Fields
 
 __all__ = ["RateLimitMiddleware"]
+
+T = TypeVar("T")
 
 Scope = MutableMapping[str, Any]
 Message = MutableMapping[str, Any]
@@ -31,51 +32,58 @@ class RateLimitMiddleware:
         client: AsyncClient,
         *,
         identity: Identity | None = None,
-        key: Callable[[Scope], str | None] | None = None,
-        fields: Callable[[Scope], Fields] | None = None,
-        hold_ttl: int | None = None,
+        key: Callable[[Scope], str | Awaitable[str | None] | None] | None = None,
+        fields: Callable[[Scope], Fields | Awaitable[Fields]] | None = None,
+        hold_ttl: int = DEFAULT_TTL,
     ) -> None:
         """Check each HTTP request and WebSocket handshake against the cluster's rules.
+
+        The functions key and fields may be async.
 
         Args:
             identity: How to identify clients. The default is the X-API-Key header, or else the IP address.
             key: Returns the request's key. If it returns None, the client's IP address is the key.
             fields: Returns further fields of the check, such as tier, cost and attributes.
-            hold_ttl: Reserves quota while each request runs, for at most this many seconds.
+            hold_ttl: The seconds after which a request's hold expires if this process dies.
         """
         if not isinstance(client, AsyncClient):
             raise TypeError("the ASGI middleware needs an AsyncClient")
         self._app = app
         self._client = client
-        self._gate = Gate(identity, key, fields)
-        self._hold_ttl = hold_ttl
+        self._key = key
+        self._fields = fields
+        self._gate = Gate(identity, key is not None, hold_ttl)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         if scope["type"] not in ("http", "websocket"):
             await self._app(scope, receive, send)
             return
-        async with AsyncExitStack() as holds:
-            try:
-                headers = await self._admit(scope, holds)
-            except (Refusal, InputError) as error:
-                await _refuse(scope, send, refusal_for(error))
-                return
+        try:
+            hold, headers = await self._admit(scope)
+        except Refusal as refusal:
+            await _refuse(scope, send, refusal)
+            return
+        scope[HOLD_KEY] = hold
+        try:
             await self._app(scope, receive, _with_headers(send, headers))
+        finally:
+            await hold.settle()
 
-    async def _admit(self, scope: Scope, holds: AsyncExitStack) -> Headers:
-        key, fields = self._gate.read(_http_request(scope), scope)
-        if not key:
-            return []
-        if self._hold_ttl:
-            hold = await holds.enter_async_context(self._client.reserve(key, ttl=self._hold_ttl, **fields))
-            scope[HOLD_KEY] = hold
-            decision = hold.decision
-        else:
-            decision = await self._client.check(key, **fields)
-        headers = admit(decision)
-        if decision.delay:
-            await asyncio.sleep(decision.delay)
-        return headers
+    async def _admit(self, scope: Scope) -> tuple[AsyncHold, Headers]:
+        request = _http_request(scope)
+        own_key = await _resolve(self._key(scope)) if self._key else None
+        own_fields = await _resolve(self._fields(scope)) if self._fields else None
+        check = self._gate.read(request, own_key, own_fields)
+        try:
+            decision = await self._client._check(check)
+        except InputError as error:
+            decision = self._gate.decide_rejected(request, check, error)
+        headers = self._gate.admit(request, check, decision)
+        return await self._client._begin(decision, self._gate.hold_ttl), headers
+
+
+async def _resolve(result: T | Awaitable[T]) -> T:
+    return await result if inspect.isawaitable(result) else result
 
 
 def _http_request(scope: Scope) -> HttpRequest:

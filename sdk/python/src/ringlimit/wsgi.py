@@ -1,17 +1,16 @@
 """Rate limiting middleware for WSGI applications, such as Flask and Django."""
 
-import time
+import inspect
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import ExitStack
 from typing import Any
 from urllib.parse import quote
 from wsgiref.types import StartResponse, WSGIApplication, WSGIEnvironment
 
-from ._client import Client
+from ._client import Client, Hold
 from ._errors import InputError
-from ._gate import HOLD_KEY, Gate, refusal_for
+from ._gate import HOLD_KEY, Gate, Headers, Refusal
+from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
-from ._responses import Headers, Refusal, admit
 from ._types import Fields
 
 __all__ = ["RateLimitMiddleware"]
@@ -26,7 +25,7 @@ class RateLimitMiddleware:
         identity: Identity | None = None,
         key: Callable[[WSGIEnvironment], str | None] | None = None,
         fields: Callable[[WSGIEnvironment], Fields] | None = None,
-        hold_ttl: int | None = None,
+        hold_ttl: int = DEFAULT_TTL,
     ) -> None:
         """Check each request against the cluster's rules.
 
@@ -34,56 +33,61 @@ class RateLimitMiddleware:
             identity: How to identify clients. The default is the X-API-Key header, or else the IP address.
             key: Returns the request's key. If it returns None, the client's IP address is the key.
             fields: Returns further fields of the check, such as tier, cost and attributes.
-            hold_ttl: Reserves quota while each request runs, for at most this many seconds.
+            hold_ttl: The seconds after which a request's hold expires if this process dies.
         """
         if not isinstance(client, Client):
             raise TypeError("the WSGI middleware needs a Client")
+        if inspect.iscoroutinefunction(key) or inspect.iscoroutinefunction(fields):
+            raise TypeError("in the WSGI middleware, key and fields must not be async")
         self._app = app
         self._client = client
-        self._gate = Gate(identity, key, fields)
-        self._hold_ttl = hold_ttl
+        self._key = key
+        self._fields = fields
+        self._gate = Gate(identity, key is not None, hold_ttl)
 
     def __call__(self, environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
-        with ExitStack() as holds:
-            try:
-                headers = self._admit(environ, holds)
-            except (Refusal, InputError) as error:
-                refusal = refusal_for(error)
-                start_response(f"{refusal.status.value} {refusal.status.phrase}", refusal.headers)
-                return [refusal.body]
+        try:
+            hold, headers = self._admit(environ)
+        except Refusal as refusal:
+            start_response(f"{refusal.status.value} {refusal.status.phrase}", refusal.headers)
+            return [refusal.body]
+        environ[HOLD_KEY] = hold
+        try:
             body = self._app(environ, _with_headers(start_response, headers))
-            return _HeldBody(body, holds.pop_all()) if self._hold_ttl else body
+        except BaseException:
+            hold.settle()
+            raise
+        return _HeldBody(body, hold) if hold.decision.hold_id else body
 
-    def _admit(self, environ: WSGIEnvironment, holds: ExitStack) -> Headers:
-        key, fields = self._gate.read(_http_request(environ), environ)
-        if not key:
-            return []
-        if self._hold_ttl:
-            hold = holds.enter_context(self._client.reserve(key, ttl=self._hold_ttl, **fields))
-            environ[HOLD_KEY] = hold
-            decision = hold.decision
-        else:
-            decision = self._client.check(key, **fields)
-        headers = admit(decision)
-        if decision.delay:
-            time.sleep(decision.delay)
-        return headers
+    def _admit(self, environ: WSGIEnvironment) -> tuple[Hold, Headers]:
+        request = _http_request(environ)
+        own_key = self._key(environ) if self._key else None
+        own_fields = self._fields(environ) if self._fields else None
+        check = self._gate.read(request, own_key, own_fields)
+        try:
+            decision = self._client._check(check)
+        except InputError as error:
+            decision = self._gate.decide_rejected(request, check, error)
+        headers = self._gate.admit(request, check, decision)
+        return self._client._begin(decision, self._gate.hold_ttl), headers
 
 
 class _HeldBody:
     """A response body that settles the request's hold when the server closes the body."""
 
-    def __init__(self, body: Iterable[bytes], holds: ExitStack) -> None:
+    def __init__(self, body: Iterable[bytes], hold: Hold) -> None:
         self._body = body
-        self._holds = holds
+        self._hold = hold
 
     def __iter__(self) -> Iterator[bytes]:
         return iter(self._body)
 
     def close(self) -> None:
-        with self._holds:
+        try:
             if hasattr(self._body, "close"):
                 self._body.close()
+        finally:
+            self._hold.settle()
 
 
 def _http_request(environ: WSGIEnvironment) -> HttpRequest:

@@ -1,0 +1,43 @@
+"""Parses IP addresses, so that all spellings of an address are equal."""
+
+import re
+from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_network
+
+Address = IPv4Address | IPv6Address
+Network = IPv4Network | IPv6Network
+
+_WITH_PORT = re.compile(r"\[(.+)\](?::[0-9]+)?|([^:]+):[0-9]+")
+
+# The last four bytes of such an address are those of an IPv4 client behind a NAT64 translator.
+_TRANSLATED = IPv6Network("64:ff9b::/96")
+
+
+def parse_address(text: str) -> Address | None:
+    """Parse an address that may have brackets and a port."""
+    if match := _WITH_PORT.fullmatch(text):
+        text = match[1] or match[2]
+    return parse_bare_address(text)
+
+
+def parse_bare_address(text: str) -> Address | None:
+    try:
+        return _normalize(ip_address(text))
+    except ValueError:
+        return None
+
+
+def parse_network(text: str) -> Network:
+    """Parse a network or a single address. Raise ValueError if it has bits set beyond its prefix length."""
+    network = ip_network(text.strip())
+    address = _normalize(network.network_address)
+    if address.version != network.version:
+        return IPv4Network((address, network.prefixlen - 96))
+    return network
+
+
+def _normalize(address: Address) -> Address:
+    if isinstance(address, IPv4Address):
+        return address
+    if address in _TRANSLATED:
+        return IPv4Address(address.packed[12:])
+    return address.ipv4_mapped or IPv6Address(address.packed)  # without the zone

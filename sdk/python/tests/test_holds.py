@@ -1,0 +1,218 @@
+import asyncio
+import os
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import ExitStack
+from typing import Any
+
+import anyio
+import pytest
+from blocking import Connect
+from cluster import free_address, wait_until
+from fake_node import UNAVAILABLE, Reply, Request, fake_node
+
+from ringlimit import AsyncClient, Client, DeniedError, Error, InputError, Limit, UnavailableError
+
+SINGLE = "GET /single"
+
+
+class Keeper:
+    """Answers like a node that allows everything."""
+
+    def __init__(self) -> None:
+        self.renewals: list[list[str]] = []
+        self.settlements: list[Request] = []
+        self.renewal_reply: Reply = 200, {"unknown": []}
+        self.delay_ms = 0
+        self.address = ""
+
+    def answer(self, request: Request) -> Reply:
+        if "holds" in request:
+            self.renewals.append(request["holds"])
+            return self.renewal_reply
+        if "hold" in request:
+            self.settlements.append(request)
+            return 200, {"settled": True}
+        return 200, {"allowed": True, "hold": request["key"], "delay_ms": self.delay_ms}
+
+    def wait_for_renewals(self, count: int) -> None:
+        target = len(self.renewals) + count
+        wait_until(lambda: len(self.renewals) >= target)
+
+
+@pytest.fixture
+def keeper(monkeypatch: pytest.MonkeyPatch) -> Iterator[Keeper]:
+    monkeypatch.setattr("ringlimit._holds._RENEWALS_PER_TTL", 3000)  # every 20 ms with the default lifetime
+    keeper = Keeper()
+    with fake_node(keeper.answer) as (keeper.address, _):
+        yield keeper
+
+
+def test_settles_the_cost_or_else_the_estimate(connect: Connect, addresses: list[str], key: str) -> None:
+    client = connect(addresses)
+    limit = Limit(name="words", algorithm="sliding_window_log", limit=100, window="1h")
+    with client.reserve(key, estimate=30, limit=limit) as hold:
+        assert hold.decision.held == 30
+        with pytest.raises(InputError):
+            hold.settle(-1)
+        assert hold.settle(12)
+        assert not hold.settle(12)
+    with pytest.raises(ZeroDivisionError), client.reserve(key, estimate=30, limit=limit):
+        raise ZeroDivisionError
+    usage = client.usage(key, limit=limit).limits[0]
+    assert (usage.used, usage.in_use) == (42, 0)
+
+
+def test_denied_block_does_not_run(connect: Connect, addresses: list[str], key: str) -> None:
+    client = connect(addresses)
+    with client.reserve(key, route=SINGLE), pytest.raises(DeniedError, match="in_use"):  # noqa: SIM117
+        with client.reserve(key, route=SINGLE):
+            pytest.fail("the block ran")
+
+
+def test_undecided_block_runs_only_if_failing_open(connect: Connect) -> None:
+    with pytest.raises(DeniedError) as denial, connect([free_address()]).reserve("k"):
+        pytest.fail("the block ran")
+    assert isinstance(denial.value.__cause__, UnavailableError)
+    with connect([free_address()], fail_open=True).reserve("k") as hold:
+        assert not hold.settle(1)
+
+
+def test_waits_for_the_delay(connect: Connect, keeper: Keeper) -> None:
+    keeper.delay_ms = 100
+    start = time.monotonic()
+    with connect([keeper.address]).reserve("k"):
+        assert time.monotonic() - start >= 0.1
+
+
+def test_node_accepts_renewals(connect: Connect, addresses: list[str], key: str) -> None:
+    errors: list[Error] = []
+    client = connect(addresses, on_error=errors.append)
+    with client.reserve(key, route=SINGLE) as hold:
+        assert hold.decision.hold_id
+        client._renewer._renew([hold.decision.hold_id], 60)
+    assert not errors
+
+
+def test_holds_share_renewals_until_they_are_settled(connect: Connect, keeper: Keeper) -> None:
+    client = connect([keeper.address])
+    with client.reserve("slow", ttl=86400), client.reserve("a"), client.reserve("b") as hold:
+        wait_until(lambda: ["a", "b"] in keeper.renewals)
+        hold.settle()
+        keeper.wait_for_renewals(2)
+        assert keeper.renewals[-1] == ["a"]
+
+
+def test_splits_large_renewals(keeper: Keeper, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("ringlimit._holds._MAX_HOLDS_PER_CALL", 2)
+    with Client(keeper.address, deadline=60) as client, ExitStack() as holds:
+        for key in "abcde":
+            holds.enter_context(client.reserve(key))
+        wait_until(lambda: {key for ids in keeper.renewals[-3:] for key in ids} == set("abcde"))
+    assert max(map(len, keeper.renewals)) <= 2
+
+
+def test_thread_ends_without_holds_and_starts_again(connect: Connect, keeper: Keeper) -> None:
+    client = connect([keeper.address])
+    for _ in range(2):
+        with client.reserve("k"):
+            keeper.wait_for_renewals(1)
+        wait_until(lambda: not client._renewer._running)
+
+
+def test_keeps_renewing_after_a_failure(connect: Connect, keeper: Keeper) -> None:
+    def fail(error: Error) -> None:
+        raise error
+
+    keeper.renewal_reply = 503, UNAVAILABLE
+    with connect([keeper.address], on_error=fail).reserve("k"):
+        keeper.wait_for_renewals(2)
+
+
+def test_reports_a_lost_hold_once(connect: Connect, keeper: Keeper) -> None:
+    errors: list[Error] = []
+    keeper.renewal_reply = 200, {"unknown": ["k"]}
+    client = connect([keeper.address], on_error=errors.append)
+    with client.reserve("k"):
+        wait_until(lambda: keeper.renewals and not client._renewer._running)
+    assert ["ended before" in str(error) for error in errors] == [True]
+
+
+@pytest.mark.parametrize("kind", [Client, AsyncClient])
+def test_child_renews_only_its_own_holds(keeper: Keeper, kind: Any) -> None:
+    client = kind(keeper.address, deadline=60)
+
+    async def reserve(key: str, block: Any) -> None:
+        if kind is Client:
+            with client.reserve(key):
+                block()
+        else:
+            async with client.reserve(key):
+                block()  # also shows that a blocked event loop does not stop the renewals
+
+    def fork() -> None:
+        readable, writable = os.pipe()
+        child = os.fork()
+        if child == 0:
+            try:
+                os.close(writable)
+                thread = threading.Thread(target=asyncio.run, args=[reserve("child", lambda: os.read(readable, 1))])
+                thread.start()
+                thread.join()
+            finally:
+                os._exit(0)
+        try:
+            wait_until(lambda: ["child"] in keeper.renewals and ["parent"] in keeper.renewals)
+        finally:
+            os.close(writable)
+            os.close(readable)
+            os.waitpid(child, 0)
+
+    asyncio.run(reserve("parent", fork))
+    assert all(len(ids) == 1 for ids in keeper.renewals)
+
+
+def test_cancelled_block_settles(keeper: Keeper) -> None:
+    async def run() -> None:
+        async with AsyncClient(keeper.address, deadline=60) as client:
+            with anyio.CancelScope() as scope:  # cancels every await, as in Starlette
+                async with client.reserve("k"):
+                    scope.cancel()
+                    await asyncio.Event().wait()
+
+    asyncio.run(run())
+    assert keeper.settlements == [{"hold": "k"}]
+
+
+def test_request_that_is_cancelled_during_its_delay_costs_nothing(keeper: Keeper) -> None:
+    keeper.delay_ms = 3_600_000
+
+    async def run() -> None:
+        async with AsyncClient(keeper.address, deadline=60) as client:
+            waiting = asyncio.create_task(client.reserve("k").__aenter__())
+            await asyncio.to_thread(keeper.wait_for_renewals, 1)
+            waiting.cancel()
+            await asyncio.wait([waiting])
+
+    asyncio.run(run())
+    assert keeper.settlements == [{"hold": "k", "cost": 0}]
+
+
+def test_cancelled_check_releases_its_hold() -> None:
+    release = threading.Event()
+
+    def answer(request: Request) -> Reply:
+        release.wait()
+        return 200, {"verdicts": [{"allowed": True, "hold": "h"}], "settled": True}
+
+    async def run() -> None:
+        async with AsyncClient(address, deadline=60) as client:
+            check = asyncio.create_task(client.check("k"))
+            await asyncio.to_thread(wait_until, lambda: requests)
+            check.cancel()
+            release.set()
+
+    with fake_node(answer) as (address, requests):
+        asyncio.run(run())
+    assert requests[1:] == [{"hold": "h", "cost": 0}]
