@@ -87,11 +87,17 @@ func (b *batch) add(i int) {
 	case len(winners) == 0:
 		b.verdict = Combine(nil, nil)
 		b.reply(i, &b.verdict, nil)
-	case needsOneCall(winners) && req.Holds == nil && !b.engine.nameUnknown(req):
+	case needsOneCall(winners) && !mayHold(req, winners[0].Rule) && !b.engine.nameUnknown(req):
 		b.addCall(i, &winners[0])
 	default:
 		b.separate = append(b.separate, i)
 	}
+}
+
+// mayHold reports whether a check has to be decided as a reservation. Middleware offers to hold with every check, but
+// most rules hold nothing.
+func mayHold(req *limit.Request, rule *limit.Rule) bool {
+	return req.Holds != nil && (rule.Holds() || req.Resume)
 }
 
 func (b *batch) addCall(i int, w *rules.Winner) {

@@ -102,6 +102,17 @@ func TestEveryCheckCollectsHolds(t *testing.T) {
 	}
 }
 
+func TestRulesThatHoldNothingChargeEveryCheck(t *testing.T) {
+	e := newEngine(rules.Tier("default", rules.PerHour("all", 10)))
+	for name, check := range checkers(t, e) {
+		var holds limit.Holds
+		v, err := check(limit.Request{Key: name, Cost: 3, Holds: &holds})
+		if err != nil || v.Remaining != 7 || v.Held != 0 || holds.Hold() != nil {
+			t.Errorf("%s: %+v, %v, and the hold %v; want 7 left and no hold", name, v, err, holds.Hold())
+		}
+	}
+}
+
 func TestFailLastsUntilItIsUndone(t *testing.T) {
 	e := newEngine(rules.Tier("default", rules.PerHour("all", 1)))
 	outage := errors.New("outage")
