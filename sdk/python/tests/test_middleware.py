@@ -3,12 +3,13 @@ import hashlib
 import itertools
 import re
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 import httpx
 import pytest
 from apps import ASGI_APPS, WSGI_APPS
-from cluster import free_address, wait_until
+from cluster import free_address, run_cluster, wait_until
 from fake_node import fake_node, refuse_as_version_020
 from fastapi import FastAPI, WebSocket
 from flask import Flask
@@ -101,6 +102,15 @@ def test_concurrency_denial_matches_that_of_a_node(
 def test_invalid_key_gets_the_response_of_a_node(framework: str, addresses: list[str], node: httpx.Client) -> None:
     ours = Site(framework, addresses).get(key="ip:192.0.2.1")
     theirs = node.get("/v1/authorize/hello", headers={"X-API-Key": "ip:192.0.2.1"})
+    assert without_times(ours) == without_times(theirs)
+
+
+def test_missing_key_gets_the_response_of_a_node(tmp_path: Path) -> None:
+    (tmp_path / "config.yaml").write_text("identity: {key: ['header:X-API-Key']}")
+    with run_cluster(tmp_path, size=1, flags=[f"--config={tmp_path}/config.yaml"]) as [node]:
+        ours = Site("flask", [node.address], identity=Identity(key=["header:X-API-Key"])).get()
+        theirs = httpx.get(f"http://{node.address}/v1/authorize/hello", trust_env=False, timeout=60)
+    assert ours.status_code == 429
     assert without_times(ours) == without_times(theirs)
 
 

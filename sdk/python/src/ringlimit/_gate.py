@@ -68,14 +68,14 @@ class Gate:
         if self._identity.needs_key(request):
             sources = self._identity.describe_sources(self._has_own_keys)
             detail = f"the request does not identify its client; it needs {sources}"
-            raise _problem(HTTPStatus.TOO_MANY_REQUESTS, {"detail": detail}, {"X-Should-Retry": "false"})
+            raise _problem(HTTPStatus.TOO_MANY_REQUESTS, {"detail": detail})
 
 
 def _invalid(error: InputError) -> Refusal:
     return _problem(HTTPStatus.BAD_REQUEST, {"detail": str(error), "field": error.field})
 
 
-def _problem(status: HTTPStatus, members: Json, headers: dict[str, str] | None = None) -> Refusal:
+def _problem(status: HTTPStatus, members: Json) -> Refusal:
     problem = {"type": "about:blank", "title": status.phrase, "status": status.value, **members}
-    headers = {"Content-Type": "application/problem+json", "Cache-Control": "no-store", **(headers or {})}
+    headers = {"Content-Type": "application/problem+json", "Cache-Control": "no-store"}
     return Refusal(status, headers, json.dumps(problem, separators=(",", ":")))
