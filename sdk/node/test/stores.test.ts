@@ -5,10 +5,12 @@ import fastifyRateLimit, { type RateLimitPluginOptions } from "@fastify/rate-lim
 import express from "express";
 import { type Options, rateLimit, type Store } from "express-rate-limit";
 import fastify from "fastify";
-import { type RateLimiterAbstract, RateLimiterRedis, RateLimiterRes } from "rate-limiter-flexible";
+import { type RateLimiterAbstract, RateLimiterMemory, RateLimiterRedis, RateLimiterRes } from "rate-limiter-flexible";
+import { Counters } from "../src/stores/counters.js";
 import { RinglimitStore } from "../src/stores/express-rate-limit.js";
 import { ringlimitStore } from "../src/stores/fastify-rate-limit.js";
 import { RateLimiterRinglimit } from "../src/stores/rate-limiter-flexible.js";
+import { Timers } from "../src/stores/timers.js";
 import { freeAddress, TestCluster } from "./support/cluster.js";
 import { get } from "./support/http.js";
 import { eventually, freePort } from "./support/processes.js";
@@ -102,13 +104,13 @@ test("a count expires with its window", async () => {
   await eventually("the count has expired", async () => (await store.get("brief")) === undefined);
 });
 
-async function fastifySubject(t: TestContext, options: RateLimitPluginOptions): Promise<Subject> {
+async function fastifySubject(t: TestContext, options: RateLimitPluginOptions, keyPrefix = ""): Promise<Subject> {
   const app = fastify();
   t.after(() => app.close());
   await app.register(fastifyRateLimit, {
     max: 12,
     timeWindow: dayMs,
-    keyGenerator: ({ headers }) => String(headers.key),
+    keyGenerator: ({ headers }) => keyPrefix + String(headers.key),
     ...options,
   });
   const manual = app.createRateLimit();
@@ -136,10 +138,55 @@ test("@fastify/rate-limit decides as it does with Redis", async (t) => {
   );
 });
 
-test("@fastify/rate-limit fails at start-up with an option that extends the window", async (t) => {
+test("@fastify/rate-limit with continueExceeding decides as it does with Redis", async (t) => {
+  const subject = async (options: RateLimitPluginOptions): Promise<Subject> => {
+    const call = await fastifySubject(t, { ...options, continueExceeding: true }, "exceeding-");
+    return (key, roll) => call(key, roll >= 10 && roll < 20 ? 0 : roll); // a refund does not lift a penalty
+  };
+  await compare(await subject({ store: ringlimitStore(cluster.client()) }), await subject({ redis: redis.client }));
+});
+
+test("with continueExceeding, a penalty outlasts the count and restarts with each request", async () => {
+  const client = cluster.client();
+  const store = new (ringlimitStore(client, { prefix: "" }))({ continueExceeding: true });
+  const increment = () => new Promise((resolve) => store.incr("penalty", (_, result) => resolve(result), dayMs, 1));
+  const penalties = new Timers(client, "fastify-rate-limit-penalty");
+  await increment();
+  await increment();
+  await new Counters(client, "fastify-rate-limit", dayMs).clear("penalty"); // as at the end of the window
+  await penalties.set("penalty", dayMs / 4);
+  assert.deepEqual(await increment(), { current: 2, ttl: dayMs });
+  assert.equal(Math.round((await penalties.read("penalty")) / dayMs), 1);
+});
+
+test("@fastify/rate-limit fails at start-up with options that the store cannot support", async (t) => {
   const store = ringlimitStore(cluster.client());
-  await assert.rejects(fastifySubject(t, { store, continueExceeding: true }), /continueExceeding: is not supported/);
   await assert.rejects(fastifySubject(t, { store, exponentialBackoff: true }), /exponentialBackoff: is not supported/);
+  await assert.rejects(fastifySubject(t, { store, continueExceeding: true, ban: 3 }), /ban: is not supported/);
+});
+
+test("leases distort neither counters nor timers", async (t) => {
+  const leasing = new TestCluster();
+  t.after(() => leasing.stop());
+  await leasing.start([], {}, ["--leases"]);
+  const client = leasing.client();
+  const counters = new Counters(client, "hot", dayMs);
+  const timers = new Timers(client, "hot");
+  for (let total = 1; total <= 600; total++) {
+    const [count] = await Promise.all([counters.add("alice", 1), timers.move("alice", dayMs - 1, dayMs)]);
+    assert.equal(count.total, total);
+  }
+  assert.ok((await timers.read("alice")) <= 600);
+});
+
+test("concurrent calls that set a timer do not add up", async () => {
+  const timers = new Timers(cluster.client(), "concurrent");
+  for (const days of [3, 1, 5]) {
+    await Promise.all(Array.from({ length: 50 }, () => timers.set("alice", days * dayMs)));
+    assert.equal(Math.round((await timers.read("alice")) / dayMs), days);
+  }
+  await Promise.all(Array.from({ length: 50 }, () => timers.set("alice", Infinity)));
+  assert.equal(await timers.read("alice"), Infinity);
 });
 
 async function consume(limiter: RateLimiterAbstract, key: string, points: number): Promise<[boolean, RateLimiterRes]> {
@@ -151,8 +198,8 @@ async function consume(limiter: RateLimiterAbstract, key: string, points: number
   }
 }
 
-function flexibleSubject(limiter: RateLimiterAbstract): Subject {
-  const blocks = limiter.blockDuration > 0; // a block freezes the count, and a reward does not lift it
+function flexibleSubject(limiter: RateLimiterAbstract, blocksByHand: boolean): Subject {
+  const blocks = blocksByHand || limiter.blockDuration > 0; // a block freezes the count, and a reward does not lift it
   return async (key, roll) => {
     if (roll < 10) {
       return { details: await limiter.delete(key) };
@@ -164,8 +211,16 @@ function flexibleSubject(limiter: RateLimiterAbstract): Subject {
       await limiter.penalty(key, 2);
       return { details: (await limiter.reward(key, 1)).consumedPoints };
     }
+    if (roll >= 94) {
+      return { details: (await limiter.set(key, roll - 93, limiter.duration)).toJSON() };
+    }
+    if (roll >= 86 && blocksByHand) {
+      const seconds = (1 + (roll % 4)) * 2 * 86_400;
+      const result = await (roll < 92 ? limiter.block(key, seconds) : limiter.set(key, 20, seconds));
+      return { details: result.toJSON() };
+    }
     const [allowed, result] = await consume(limiter, key, 1 + (roll % 3));
-    const days = Math.round(result.msBeforeNext / dayMs);
+    const days = result.msBeforeNext < 0 ? "endless" : Math.round(result.msBeforeNext / dayMs);
     return {
       allowed,
       details: [result.remainingPoints, result.isFirstInDuration, days, blocks || result.consumedPoints],
@@ -173,16 +228,17 @@ function flexibleSubject(limiter: RateLimiterAbstract): Subject {
   };
 }
 
-for (const [keyPrefix, options] of Object.entries({
-  "a window": { duration: 86_400 },
-  "no window": { duration: 0 },
-  "a block": { duration: 86_400, blockDuration: 3 * 86_400 },
-})) {
+for (const [keyPrefix, options, blocksByHand] of [
+  ["a window", { duration: 86_400 }, false],
+  ["no window", { duration: 0 }, false],
+  ["block()", { duration: 86_400 }, true],
+  ["blockDuration", { duration: 86_400, blockDuration: 3 * 86_400 }, true],
+] as const) {
   test(`rate-limiter-flexible with ${keyPrefix} decides as it does with Redis`, async () => {
     const common = { keyPrefix, points: 10, ...options };
     await compare(
-      flexibleSubject(new RateLimiterRinglimit({ ...common, storeClient: cluster.client() })),
-      flexibleSubject(new RateLimiterRedis({ ...common, storeClient: redis.client })),
+      flexibleSubject(new RateLimiterRinglimit({ ...common, storeClient: cluster.client() }), blocksByHand),
+      flexibleSubject(new RateLimiterRedis({ ...common, storeClient: redis.client }), blocksByHand),
     );
   });
 }
@@ -198,9 +254,42 @@ test("rate-limiter-flexible starts afresh after a block", async () => {
   await eventually("the block has ended", async () => (await consume(limiter, "afresh", 2))[0]);
 });
 
-test("rate-limiter-flexible refuses a duration for one key", async () => {
+// Redis is no model here, because consume() gives an endless block the limiter's duration.
+test("rate-limiter-flexible blocks a key until it is deleted", async () => {
   const limiter = new RateLimiterRinglimit({ storeClient: cluster.client(), points: 2, duration: 60 });
-  await assert.rejects(limiter.block(), /block: is not supported/);
-  await assert.rejects(limiter.set(), /set: is not supported/);
-  await assert.rejects(limiter.consume("alice", 1, { customDuration: 5 }), /customDuration: is not supported/);
+  await limiter.block("endless", 0);
+  const [allowed, { msBeforeNext }] = await consume(limiter, "endless", 1);
+  assert.deepEqual([allowed, msBeforeNext], [false, -1]);
+  await limiter.delete("endless");
+  assert.equal((await consume(limiter, "endless", 1))[0], true);
+});
+
+test("rate-limiter-flexible allows nothing extra while a block begins", async () => {
+  const options = { points: 5, duration: 86_400, blockDuration: 86_400 };
+  const results = await Promise.all(
+    Array.from({ length: 8 }, async () => {
+      const limiter = new RateLimiterRinglimit({ ...options, storeClient: cluster.client() });
+      const allowed = [];
+      for (let i = 0; i < 10; i++) {
+        allowed.push((await consume(limiter, "flood", 1))[0]);
+      }
+      return allowed;
+    }),
+  );
+  assert.ok(results.flat().filter(Boolean).length <= 5);
+});
+
+test("rate-limiter-flexible refuses a window for one key, even with an insurance limiter", async () => {
+  const options = { points: 2, duration: 60 };
+  const insuranceLimiter = new RateLimiterMemory(options);
+  const limiter = new RateLimiterRinglimit({ ...options, insuranceLimiter, storeClient: cluster.client() });
+  await assert.rejects(limiter.set("alice", 1, 5), /secDuration: must equal/);
+  await assert.rejects(limiter.consume("alice", 1, { customDuration: 5 }), /customDuration: must equal/);
+});
+
+test("rate-limiter-flexible uses its insurance limiter after a failure", async () => {
+  const options = { points: 2, duration: 60 };
+  const storeClient = cluster.client({ addresses: [await freeAddress()], onError: () => undefined });
+  const limiter = new RateLimiterRinglimit({ ...options, storeClient, insuranceLimiter: new RateLimiterMemory(options) });
+  assert.equal((await limiter.consume("alice")).remainingPoints, 1);
 });

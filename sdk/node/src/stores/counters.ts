@@ -1,7 +1,8 @@
 import type { Client } from "../client.js";
-import { invalid, RinglimitError } from "../errors.js";
+import { invalid } from "../errors.js";
 import { fitKey } from "../key.js";
 import type { CheckRequest, Decision, Limit } from "../types.js";
+import { throwIfFailed } from "./failure.js";
 
 export interface Count {
   total: number;
@@ -9,8 +10,9 @@ export interface Count {
   leftMs: number;
 }
 
-// The libraries compare the count with their own limit, so the node's limit must never be reached.
-const capacity = 1e15;
+// The libraries compare the count with their own limit, so the node's limit must never be reached. Nodes never lease
+// a limit of exactly this size, which matters because leased units would look like used units.
+export const capacity = Number.MAX_SAFE_INTEGER;
 
 export const maxWindowMs = 876_600 * 3_600_000;
 
@@ -55,18 +57,19 @@ export class Counters {
     await this.#client.reset(this.#request(key));
   }
 
+  /** Replaces a count and starts a new window. Concurrent calls may see the count at zero in between. */
+  async replace(key: string, amount: number): Promise<Count> {
+    await this.clear(key);
+    return amount === 0 ? this.read(key) : this.add(key, amount);
+  }
+
   #request(key: string, cost?: number): CheckRequest {
     return { key: fitKey(key), cost, secret: true, limit: this.#limit };
   }
 
-  /** Throws after a failure, so that the library's own setting for store errors decides. */
-  #countOf({ error, reason, allowed, remaining, resetAt }: Decision, added: number): Count {
-    if (error) {
-      throw error;
-    }
-    if (reason === "unavailable") {
-      throw new RinglimitError("unavailable", "the counter's owner did not answer", { mayHaveCounted: true });
-    }
+  #countOf(decision: Decision, added: number): Count {
+    throwIfFailed(decision);
+    const { allowed, remaining, resetAt } = decision;
     if (!allowed) {
       return { total: capacity, leftMs: this.#windowMs }; // the key is blocked
     }

@@ -1,6 +1,7 @@
 import type { Client } from "../client.js";
 import { asError, invalid } from "../errors.js";
 import { type Count, Counters } from "./counters.js";
+import { Timers } from "./timers.js";
 
 type Callback = (error: Error | null, result?: { current: number; ttl: number }) => void;
 
@@ -8,46 +9,75 @@ type Callback = (error: Error | null, result?: { current: number; ttl: number })
 interface Settings {
   continueExceeding?: boolean;
   exponentialBackoff?: boolean;
+  ban?: number;
   routeInfo?: { method?: string | string[]; url?: string };
 }
 
 export interface Store {
-  incr(key: string, callback: Callback, timeWindow: number): void;
-  read(key: string, callback: Callback, timeWindow: number): void;
-  decr(key: string, callback: Callback, timeWindow: number): void;
+  incr(key: string, callback: Callback, timeWindow: number, max: number): void;
+  read(key: string, callback: Callback, timeWindow: number, max: number): void;
+  decr(key: string, callback: Callback, timeWindow: number, max: number): void;
   child(settings: object): Store;
 }
 
 class PrefixedStore implements Store {
   readonly #client: Client;
   readonly #prefix: string;
+  readonly #penalties: Timers | undefined; // for continueExceeding
   #latest: { timeWindow: number; counters: Counters } | undefined; // the window may differ between requests
 
   constructor(client: Client, prefix: string, settings: Settings) {
-    for (const option of ["continueExceeding", "exponentialBackoff"] as const) {
-      if (settings[option]) {
-        throw invalid(option, "is not supported by the ringlimit store, which cannot extend a window");
-      }
+    // Both options need a count that lasts as long as the penalty, but a counter's end cannot be moved.
+    if (settings.exponentialBackoff && !settings.continueExceeding) {
+      throw invalid("exponentialBackoff", "is not supported by the ringlimit store; use continueExceeding instead");
+    }
+    if (settings.continueExceeding && (settings.ban ?? -1) >= 0) {
+      throw invalid("ban", "is not supported by the ringlimit store together with continueExceeding");
     }
     this.#client = client;
     this.#prefix = prefix;
+    this.#penalties = settings.continueExceeding ? new Timers(client, "fastify-rate-limit-penalty") : undefined;
   }
 
-  incr(key: string, callback: Callback, timeWindow: number): void {
-    answer(callback, () => this.#counters(timeWindow).add(this.#prefix + key, 1));
+  incr(key: string, callback: Callback, timeWindow: number, max: number): void {
+    answer(callback, this.#increment(this.#prefix + key, timeWindow, max));
   }
 
-  read(key: string, callback: Callback, timeWindow: number): void {
-    answer(callback, () => this.#counters(timeWindow).read(this.#prefix + key));
+  read(key: string, callback: Callback, timeWindow: number, max: number): void {
+    answer(callback, this.#read(this.#prefix + key, timeWindow, max));
   }
 
-  decr(key: string, callback: Callback, timeWindow: number): void {
-    answer(callback, () => this.#counters(timeWindow).subtract(this.#prefix + key, 1));
+  decr(key: string, callback: Callback, timeWindow: number, max: number): void {
+    answer(callback, this.#decrement(this.#prefix + key, timeWindow, max));
   }
 
   child(settings: Settings): Store {
     const { method = "", url = "" } = settings.routeInfo ?? {};
     return new PrefixedStore(this.#client, `${this.#prefix}${String(method)}${url}-`, settings);
+  }
+
+  async #increment(key: string, timeWindow: number, max: number): Promise<Count> {
+    const counting = this.#counters(timeWindow).add(key, 1);
+    if (!this.#penalties) {
+      return counting;
+    }
+    const [count, penaltyMs] = await Promise.all([counting, this.#penalties.read(key)]);
+    if (count.total <= max && penaltyMs === 0) {
+      return count;
+    }
+    await this.#penalties.move(key, penaltyMs, timeWindow);
+    return penalized(count, timeWindow, max);
+  }
+
+  async #read(key: string, timeWindow: number, max: number): Promise<Count> {
+    const [count, penaltyMs] = await Promise.all([this.#counters(timeWindow).read(key), this.#penalties?.read(key)]);
+    return penaltyMs ? penalized(count, penaltyMs, max) : count;
+  }
+
+  async #decrement(key: string, timeWindow: number, max: number): Promise<Count> {
+    const count = await this.#counters(timeWindow).subtract(key, 1);
+    const penaltyMs = await this.#penalties?.read(key);
+    return penaltyMs ? penalized(count, penaltyMs, max) : count;
   }
 
   #counters(timeWindow: number): Counters {
@@ -58,13 +88,16 @@ class PrefixedStore implements Store {
   }
 }
 
-function answer(callback: Callback, count: () => Promise<Count>): void {
-  Promise.resolve()
-    .then(count)
-    .then(
-      ({ total, leftMs }) => callback(null, { current: total, ttl: leftMs }),
-      (error: unknown) => callback(asError(error)),
-    );
+/** A penalty can outlast the counter's window, and the client stays over the limit until the penalty ends. */
+function penalized({ total }: Count, leftMs: number, max: number): Count {
+  return { total: Math.max(total, max + 1), leftMs };
+}
+
+function answer(callback: Callback, count: Promise<Count>): void {
+  count.then(
+    ({ total, leftMs }) => callback(null, { current: total, ttl: leftMs }),
+    (error: unknown) => callback(asError(error)),
+  );
 }
 
 /** Returns a class for the `store` option of @fastify/rate-limit. `prefix` keeps different applications apart. */

@@ -1,108 +1,118 @@
 import { RateLimiterRedis, RateLimiterRes } from "rate-limiter-flexible";
 import type { IRateLimiterStoreOptions, RateLimiterStoreAbstract } from "rate-limiter-flexible";
 import type { Client } from "../client.js";
-import { invalid } from "../errors.js";
+import { invalid, RinglimitError } from "../errors.js";
 import { type Count, Counters, maxWindowMs } from "./counters.js";
+import { Timers } from "./timers.js";
+
+type Settle = (value: unknown) => void;
+
+declare class LibraryStore extends RateLimiterStoreAbstract {
+  /** Passes a failed call to the insurance limiter. */
+  protected _handleError(error: unknown, method: string, resolve: Settle, reject: Settle, args: unknown[]): void;
+}
 
 // The library declares the base class of its stores, but does not export it.
-const BaseStore = Object.getPrototypeOf(RateLimiterRedis) as typeof RateLimiterStoreAbstract;
+const BaseStore = Object.getPrototypeOf(RateLimiterRedis) as typeof LibraryStore;
 
 export interface RateLimiterRinglimitOptions extends IRateLimiterStoreOptions {
   storeClient: Client;
 }
 
-/**
- * A limiter for rate-limiter-flexible. A counter's end cannot be moved, so a block is a second counter whose window is
- * `blockDuration`.
- */
+/** A limiter for rate-limiter-flexible. A counter's end cannot be moved, so a block is a timer next to the counter. */
 export class RateLimiterRinglimit extends BaseStore {
   readonly #counters: Counters;
-  readonly #blocks: Counters | undefined;
+  readonly #blocks: Timers;
 
   constructor(options: RateLimiterRinglimitOptions) {
     super(options);
     const client = options.storeClient;
     this.#counters = new Counters(client, "rate-limiter-flexible", this.duration * 1000 || maxWindowMs);
-    if (this.blockDuration > 0) {
-      this.#blocks = new Counters(client, `rate-limiter-flexible-${this.duration}s-block`, this.blockDuration * 1000);
-    }
+    this.#blocks = new Timers(client, `rate-limiter-flexible-${this.duration}s-block`);
   }
 
-  override block(): Promise<never> {
-    return Promise.reject(unsupported("block"));
-  }
-
-  override set(): Promise<never> {
-    return Promise.reject(unsupported("set"));
-  }
-
-  protected async _upsert(
-    key: string,
-    points: number | string,
-    durationMs: number,
-    startsBlock: boolean,
-  ): Promise<Count> {
+  protected async _upsert(key: string, points: number | string, durationMs: number, replaces: boolean): Promise<Count> {
     const amount = Number(points);
-    if (startsBlock && this.#blocks) {
-      const block = await this.#blocks.add(key, amount);
-      await this.#counters.clear(key); // the client starts afresh after the block
-      return block;
+    if (replaces && amount > this.points) {
+      return this.#block(key, durationMs);
     }
     if (durationMs !== this.duration * 1000) {
-      throw unsupported("customDuration");
+      const field = replaces ? "secDuration" : "customDuration";
+      throw invalid(field, "must equal the limiter's duration; create a RateLimiterRinglimit for each duration");
     }
-    const count = await this.#change(key, amount);
-    // The block is read last, so that a request that finds the counter cleared also finds the block.
-    const block = await this.#blockOf(key);
-    if (!block) {
-      return count;
-    }
-    if (amount <= 0) {
-      return block;
-    }
-    await this.#counters.subtract(key, amount);
-    return { total: block.total + amount, leftMs: block.leftMs };
+    return replaces ? this.#replace(key, amount) : this.#change(key, amount);
   }
 
   protected async _get(key: string): Promise<Count | null> {
-    const count = (await this.#blockOf(key)) ?? (await this.#read(key));
-    return count.total === 0 ? null : count;
+    const [count, blockMs] = await Promise.all([this.#counters.read(key), this.#blocks.read(key)]);
+    if (blockMs > 0) {
+      return this.#blockedCount(blockMs, 0);
+    }
+    return count.total === 0 ? null : this.#markEndless(count);
   }
 
   protected async _delete(key: string): Promise<boolean> {
     const existed = (await this._get(key)) !== null;
-    await Promise.all([this.#counters.clear(key), this.#blocks?.clear(key)]);
+    await Promise.all([this.#counters.clear(key), this.#blocks.clear(key)]);
     return existed;
   }
 
   protected _getRateLimiterRes(_key: string, changedPoints: number, { total, leftMs }: Count): RateLimiterRes {
-    return new RateLimiterRes(Math.max(this.points - total, 0), leftMs, total, total === changedPoints);
+    const msBeforeNext = leftMs === Infinity ? -1 : leftMs;
+    return new RateLimiterRes(Math.max(this.points - total, 0), msBeforeNext, total, total === changedPoints);
+  }
+
+  /** The insurance limiter would hide an invalid call, and would count it only in this process. */
+  protected override _handleError(error: unknown, method: string, resolve: Settle, reject: Settle, args: unknown[]) {
+    if (error instanceof RinglimitError && error.code === "invalid" && error.status === undefined) {
+      reject(error);
+    } else {
+      super._handleError(error, method, resolve, reject, args);
+    }
+  }
+
+  async #block(key: string, durationMs: number): Promise<Count> {
+    const blockMs = durationMs > 0 ? durationMs : Infinity;
+    await this.#blocks.set(key, blockMs);
+    await this.#counters.clear(key); // the client starts afresh after the block
+    return this.#blockedCount(blockMs, 0);
+  }
+
+  async #replace(key: string, amount: number): Promise<Count> {
+    const count = await this.#counters.replace(key, amount);
+    await this.#blocks.clear(key);
+    return count;
   }
 
   async #change(key: string, amount: number): Promise<Count> {
-    if (amount === 0) {
-      return this.#read(key);
+    const counting = this.#count(key, amount);
+    if (this.blockDuration > 0) {
+      // Blocks then begin under load. A request that finds the counter cleared must also find the block.
+      await counting;
     }
-    return this.#markEndless(
-      await (amount < 0 ? this.#counters.subtract(key, -amount) : this.#counters.add(key, amount)),
-    );
+    const [count, blockMs] = await Promise.all([counting, this.#blocks.read(key)]);
+    if (blockMs === 0) {
+      return this.#markEndless(count);
+    }
+    if (amount > 0) {
+      await this.#counters.subtract(key, amount);
+    }
+    return this.#blockedCount(blockMs, Math.max(amount, 0));
   }
 
-  async #read(key: string): Promise<Count> {
-    return this.#markEndless(await this.#counters.read(key));
+  #count(key: string, amount: number): Promise<Count> {
+    if (amount === 0) {
+      return this.#counters.read(key);
+    }
+    return amount < 0 ? this.#counters.subtract(key, -amount) : this.#counters.add(key, amount);
   }
 
-  /** The library expects -1 as the time left of a counter that never expires. */
+  /** Returns a count beyond the threshold for a block, so that the library does not start the block again. */
+  #blockedCount(leftMs: number, added: number): Count {
+    return { total: Math.max(this.points + 1, this.blockOnConsumed || 0) + added, leftMs };
+  }
+
   #markEndless(count: Count): Count {
-    return this.duration === 0 ? { total: count.total, leftMs: -1 } : count;
+    return this.duration === 0 ? { total: count.total, leftMs: Infinity } : count;
   }
-
-  async #blockOf(key: string): Promise<Count | undefined> {
-    const block = await this.#blocks?.read(key);
-    return block?.total ? block : undefined;
-  }
-}
-
-function unsupported(feature: string): Error {
-  return invalid(feature, "is not supported by RateLimiterRinglimit, which cannot give one key its own duration");
 }

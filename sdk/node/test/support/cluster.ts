@@ -68,11 +68,11 @@ export class TestCluster {
     return this.nodes.map((node) => node.http);
   }
 
-  async start(rules: object[], lists: object = {}): Promise<void> {
+  async start(rules: object[], lists: object = {}, flags: string[] = []): Promise<void> {
     const file = path.join(this.#directory, "rules.json");
     writeFileSync(file, JSON.stringify({ tiers: { default: rules }, ...lists }));
     for (const name of ["a", "b", "c"]) {
-      this.nodes.push(await TestNode.create([`--name=${name}`, `--rules=${file}`, "--expect=3"]));
+      this.nodes.push(await TestNode.create([`--name=${name}`, `--rules=${file}`, "--expect=3", ...flags]));
     }
     for (const node of this.nodes) {
       node.flags.push(...this.nodes.map(({ gossip }) => `--join=${gossip}`));
