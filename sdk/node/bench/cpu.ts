@@ -4,10 +4,12 @@ import { RinglimitStore } from "../src/stores/express-rate-limit.js";
 import { TestCluster } from "../test/support/cluster.js";
 import { expressRedisStore, startRedis } from "../test/support/redis.js";
 
-const rounds = 5;
+// Many short rounds that alternate between the stores expose both stores to the same noise.
+const warmUpRounds = 40;
+const rounds = 60;
 const checksPerRound = new Map([
-  [1, 4000],
-  [64, 25_600],
+  [1, 250],
+  [64, 1600],
 ]);
 
 /** Returns this process's CPU time per check, in microseconds. */
@@ -36,12 +38,12 @@ async function compare(ringlimit: Store, redis: Store): Promise<void> {
   for (const [concurrency, checks] of checksPerRound) {
     const ringlimitTimes = [];
     const redisTimes = [];
-    for (let round = 0; round <= rounds; round++) {
+    for (let round = 0; round < warmUpRounds + rounds; round++) {
       ringlimitTimes.push(await measure(ringlimit, concurrency, checks));
       redisTimes.push(await measure(redis, concurrency, checks));
     }
-    const ours = median(ringlimitTimes.slice(1)); // the first round warms up the compiler
-    const theirs = median(redisTimes.slice(1));
+    const ours = median(ringlimitTimes.slice(warmUpRounds));
+    const theirs = median(redisTimes.slice(warmUpRounds));
     const figures = [
       ours.toFixed(1).padStart(12),
       theirs.toFixed(1).padStart(8),

@@ -1,17 +1,16 @@
-import { errorOfProblem, RinglimitError } from "./errors.js";
-import type { Cluster } from "./transport/cluster.js";
-import type { Endpoint } from "./transport/endpoint.js";
-import type { Decision } from "./types.js";
-import { decodeDecision, type WireDecision } from "./wire.js";
+import { errorOfProblem, type Problem, RinglimitError } from "./errors.js";
+import type { Call, Cluster } from "./transport/cluster.js";
+import type { WireDecision } from "./wire.js";
 
 const maxBatchChecks = 1000;
 const maxBatchLength = 1024 * 1024; // a node accepts 4 MiB, and a UTF-16 code unit takes at most 3 bytes
 const maxRunningBatches = 32;
+const tooOld = "the node is too old for this middleware; upgrade it to a version after 0.2.0";
 
 interface Check {
   json: string;
   deadline: number;
-  resolve: (decision: Decision) => void;
+  resolve: (decision: WireDecision) => void;
   reject: (error: unknown) => void;
 }
 
@@ -27,7 +26,7 @@ export class Batcher {
     this.#cluster = cluster;
   }
 
-  check(json: string, deadline: number): Promise<Decision> {
+  check(json: string, deadline: number): Promise<WireDecision> {
     return new Promise((resolve, reject) => {
       this.#queue.push({ json, deadline, resolve, reject });
       this.#schedule();
@@ -76,13 +75,16 @@ export class Batcher {
   }
 
   async #run(batch: Check[]): Promise<void> {
-    const tried: Endpoint[] = [];
+    const deadline = batch[0]?.deadline ?? 0; // the oldest check comes first
+    const call: Call = { path: "/v1/checks", body: "", deadline, idempotent: false, tried: [], failures: [] };
     let undecided = batch;
     this.#running++;
     this.#lastBatchSize = batch.length;
     try {
       while (undecided.length > 0) {
-        undecided = await this.#send(undecided, tried);
+        call.body = encodeBatch(undecided);
+        const { verdicts } = await this.#cluster.post<{ verdicts?: WireDecision[] }>(call);
+        undecided = deliver(undecided, verdicts ?? [], call);
       }
     } catch (error) {
       for (const check of undecided) {
@@ -92,28 +94,39 @@ export class Batcher {
     this.#running--;
     this.#schedule();
   }
+}
 
-  /** Returns the checks that the node declined with status 503, which another node may decide. */
-  async #send(checks: Check[], tried: Endpoint[]): Promise<Check[]> {
-    const body = `{"checks":[${checks.map((check) => check.json).join(",")}]}`;
-    const deadline = checks[0]?.deadline ?? 0; // the oldest check comes first
-    const call = { path: "/v1/checks", body, deadline, idempotent: false, tried };
-    const { verdicts } = await this.#cluster.post<{ verdicts?: WireDecision[] }>(call);
-    const declined: Check[] = [];
-    checks.forEach((check, i) => {
-      const verdict = verdicts?.[i];
-      if (!verdict) {
-        check.reject(
-          new RinglimitError("lost", "the response has no decision for the check", { mayHaveCounted: true }),
-        );
-      } else if (!verdict.error) {
-        check.resolve(decodeDecision(verdict));
-      } else if (verdict.error.status === 503) {
-        declined.push(check);
-      } else {
-        check.reject(errorOfProblem(verdict.error));
-      }
-    });
-    return declined;
+function encodeBatch(checks: Check[]): string {
+  let list = "";
+  for (const { json } of checks) {
+    list += list ? `,${json}` : json;
   }
+  return `{"checks":[${list}]}`;
+}
+
+/** Gives each check its result. It returns the checks that the node declined, which another node may decide. */
+function deliver(checks: Check[], verdicts: WireDecision[], call: Call): Check[] {
+  const declined: Check[] = [];
+  let failure: string | undefined;
+  checks.forEach((check, i) => {
+    const verdict = verdicts[i];
+    if (!verdict) {
+      check.reject(new RinglimitError("lost", "the response has no decision for the check", { mayHaveCounted: true }));
+    } else if (!verdict.error) {
+      check.resolve(verdict);
+    } else if (verdict.error.status === 503 || isFromOldNode(verdict.error)) {
+      declined.push(check);
+      failure = isFromOldNode(verdict.error) ? tooOld : errorOfProblem(verdict.error).message;
+    } else {
+      check.reject(errorOfProblem(verdict.error));
+    }
+  });
+  if (failure !== undefined) {
+    call.failures.push(`${call.tried.at(-1)?.address ?? ""}: ${failure}`);
+  }
+  return declined;
+}
+
+function isFromOldNode({ status, field }: Problem): boolean {
+  return status === 400 && field === "response";
 }

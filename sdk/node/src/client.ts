@@ -4,10 +4,11 @@ import { Batcher } from "./batcher.js";
 import { asError, invalid, RinglimitError } from "./errors.js";
 import { DeniedError, Hold, type Reservation } from "./hold.js";
 import { Cluster } from "./transport/cluster.js";
-import type { CheckRequest, Decision, ReserveRequest, ResetRequest, ResetResult, Usage } from "./types.js";
+import type { CheckRequest, Decision, ExplainableRequest, ReserveRequest } from "./types.js";
+import type { ResetRequest, ResetResult, Usage } from "./types.js";
 import { throttledWarning } from "./warning.js";
 import { decodeDecision, decodeReset, decodeUsage, encodeRequest } from "./wire.js";
-import type { WireDecision, WireReset, WireUsage } from "./wire.js";
+import type { WireDecision, WireReset, WireResponse, WireUsage } from "./wire.js";
 
 export interface ClientOptions {
   /** The HTTP addresses of the nodes, such as `10.0.0.1:7700` or `https://ringlimit.internal:7700`. */
@@ -21,6 +22,11 @@ export interface ClientOptions {
   token?: string;
   /** Turns on TLS. The options are those of `tls.connect`, such as `ca`, `cert` and `key`. */
   tls?: ConnectionOptions;
+}
+
+/** A decision for middleware. It has no `response` if the call failed, so that `failOpen` decided. */
+export interface MiddlewareDecision extends Pick<Reservation, "allowed" | "delayMs" | "hold"> {
+  response?: WireResponse;
 }
 
 const maxTimeoutMs = 2 ** 31 - 1; // the longest timer
@@ -50,21 +56,13 @@ export class Client {
    * Decides whether a request is allowed, and if so counts its cost. It throws only if the request is invalid. After
    * any other failure, `failOpen` decides, and the decision has an `error`.
    */
-  async check(request: CheckRequest): Promise<Decision> {
-    try {
-      return await this.#batcher.check(encodeRequest(request), this.#deadline());
-    } catch (error) {
-      return this.#decideAfter(error);
-    }
+  check(request: ExplainableRequest): Promise<Decision> {
+    return this.#check(request, false);
   }
 
   /** Like `check`, but counts nothing. */
-  async peek(request: CheckRequest): Promise<Decision> {
-    try {
-      return await this.#batcher.check(encodeRequest(request, { peek: true }), this.#deadline());
-    } catch (error) {
-      return this.#decideAfter(error);
-    }
+  peek(request: ExplainableRequest): Promise<Decision> {
+    return this.#check(request, true);
   }
 
   /** Gives `cost` units back. Do not repeat a refund whose error has `mayHaveCounted`. */
@@ -88,10 +86,7 @@ export class Client {
     try {
       const body = encodeRequest(request, { estimate: request.estimate, ttl_s: ttlSeconds });
       const wire = await this.#post<WireDecision>("/v1/reserve", body, false);
-      const hold = wire.hold
-        ? new Hold(wire.hold, ttlSeconds, (path, json) => this.#post(path, json, true))
-        : undefined;
-      return { ...decodeDecision(wire), hold };
+      return { ...decodeDecision(wire), hold: this.#holdOf(wire, ttlSeconds) };
     } catch (error) {
       return this.#decideAfter(error);
     }
@@ -120,6 +115,20 @@ export class Client {
     }
   }
 
+  /** For this package's middleware only. It holds what the rules require, and asks the node for the response. */
+  async decideForMiddleware(request: Partial<ReserveRequest>): Promise<MiddlewareDecision> {
+    const ttlSeconds = request.ttlSeconds ?? defaultTtlSeconds;
+    try {
+      // An old node names the first field that it does not know, and the batcher looks for the name "response".
+      const json = encodeRequest(request, { response: true, ttl_s: ttlSeconds, estimate: request.estimate });
+      const wire = await this.#batcher.check(json, this.#deadline());
+      const hold = this.#holdOf(wire, ttlSeconds);
+      return { allowed: wire.allowed, delayMs: wire.delay_ms, response: wire.response, hold };
+    } catch (error) {
+      return this.#decideAfter(error);
+    }
+  }
+
   /** Passes a failure to `onError`. It is for background work, which has no caller to throw to. */
   readonly report = (error: unknown): void => {
     this.#onError(asError(error));
@@ -131,8 +140,26 @@ export class Client {
     this.#cluster.close();
   }
 
+  async #check(request: ExplainableRequest, peek: boolean): Promise<Decision> {
+    const { explain } = request;
+    try {
+      const json = encodeRequest(request, peek || explain ? { peek, explain } : undefined);
+      // A node limits the explanations in a batch, and may refuse the whole batch because of an explanation.
+      const call = explain
+        ? this.#post<WireDecision>("/v1/check", json, false)
+        : this.#batcher.check(json, this.#deadline());
+      return decodeDecision(await call);
+    } catch (error) {
+      return this.#decideAfter(error);
+    }
+  }
+
   async #post<Body>(path: string, body: string, idempotent: boolean): Promise<Body> {
-    return this.#cluster.post({ path, body, deadline: this.#deadline(), idempotent, tried: [] });
+    return this.#cluster.post({ path, body, deadline: this.#deadline(), idempotent, tried: [], failures: [] });
+  }
+
+  #holdOf({ hold }: WireDecision, ttlSeconds: number): Hold | undefined {
+    return hold ? new Hold(hold, ttlSeconds, (path, json) => this.#post(path, json, true)) : undefined;
   }
 
   /** Returns the deadline for a new call, or throws if the client takes no more calls. */

@@ -9,23 +9,21 @@ export class Hold {
   /** The real cost, for `settle`. If it is undefined, the reserved cost or estimate is counted. */
   cost: number | undefined;
 
-  readonly #ttlSeconds: number;
   readonly #post: Post;
   #renewals: NodeJS.Timeout | undefined;
   #settled: Promise<unknown> | undefined;
 
   constructor(
     readonly id: string,
-    ttlSeconds: number,
+    readonly ttlSeconds: number,
     post: Post,
   ) {
-    this.#ttlSeconds = ttlSeconds;
     this.#post = post;
   }
 
   /** Restarts the hold's lifetime. It returns false if the hold has already ended. */
   async renew(): Promise<boolean> {
-    const body = JSON.stringify({ holds: [this.id], ttl_s: this.#ttlSeconds });
+    const body = JSON.stringify({ holds: [this.id], ttl_s: this.ttlSeconds });
     const { unknown } = await this.#post<{ unknown: string[] }>("/v1/renew", body);
     return unknown.length === 0;
   }
@@ -39,7 +37,7 @@ export class Hold {
         throw new RinglimitError("rejected", "the hold ended before it was settled");
       }
     };
-    this.#renewals ??= setInterval(() => void renew().catch(onError), (this.#ttlSeconds * 1000) / 3).unref();
+    this.#renewals ??= setInterval(() => void renew().catch(onError), (this.ttlSeconds * 1000) / 3).unref();
   }
 
   /** Ends the hold and counts the real cost. After it has succeeded, further calls do nothing. */

@@ -33,6 +33,11 @@ export interface CheckRequest {
   limit?: Limit;
 }
 
+export interface ExplainableRequest extends CheckRequest {
+  /** Adds `explain` to the decision. Such a check is not batched. */
+  explain?: boolean;
+}
+
 export interface ReserveRequest extends CheckRequest {
   /** The units to reserve, if the cost is not known yet. */
   estimate?: number;
@@ -69,8 +74,25 @@ export interface Decision {
   limits?: Decision[];
   /** Whether this entry of `limits` belongs to a dry-run rule. */
   shadow?: boolean;
+  /** Every rule that was considered, if the request set `explain`. */
+  explain?: RuleExplanation[];
   /** Set if the call failed, so that the `failOpen` option decided. */
   error?: RinglimitError;
+}
+
+/** Whether one rule applies to a request, and why. */
+export interface RuleExplanation {
+  level: string;
+  /** Where the rule is defined, such as `tier/free`. */
+  of: string;
+  name: string;
+  routePattern?: string;
+  by: string[];
+  priority: number;
+  unlimited?: boolean;
+  shadow?: boolean;
+  applies: boolean;
+  outcome: string;
 }
 
 export interface LimitUsage {

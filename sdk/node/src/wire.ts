@@ -1,6 +1,6 @@
 // Converts between this package's types and the JSON of the HTTP API.
 import { invalid, type Problem } from "./errors.js";
-import type { CheckRequest, Decision, Limit, LimitUsage, ResetResult, Usage } from "./types.js";
+import type { CheckRequest, Decision, Limit, LimitUsage, ResetResult, RuleExplanation, Usage } from "./types.js";
 
 export interface WireDecision extends Pick<
   Decision,
@@ -12,7 +12,20 @@ export interface WireDecision extends Pick<
   in_use?: number;
   limits?: WireDecision[];
   hold?: string;
+  explain?: WireExplanation[];
+  response?: WireResponse;
   error?: Problem;
+}
+
+/** What middleware sends to its client. Only a denial has `status` and `body`. */
+export interface WireResponse {
+  headers: Record<string, string>;
+  status?: number;
+  body?: string;
+}
+
+interface WireExplanation extends Omit<RuleExplanation, "routePattern"> {
+  route_pattern?: string;
 }
 
 interface WireLimitUsage extends Pick<LimitUsage, "rule" | "limit" | "used" | "remaining" | "shared"> {
@@ -36,7 +49,9 @@ export interface WireReset {
 }
 
 interface ExtraFields {
+  response?: boolean;
   peek?: boolean;
+  explain?: boolean;
   estimate?: number;
   ttl_s?: number;
   rule?: string;
@@ -48,12 +63,25 @@ const maxRequestLength = 64 * 1024;
 const unpairedSurrogate = /(?<!\\)(?:\\\\)*\\ud[89a-f]/;
 
 /** Encodes a request. It refuses input for which a node would reject the whole batch. */
-export function encodeRequest(request: CheckRequest, extra?: ExtraFields): string {
-  const { key, route, cost, tier, ip, attributes, secret, claimed } = request;
-  let json = JSON.stringify({ key, route, cost, tier, ip, attributes, secret, claimed, ...extra });
-  if (request.limit && json !== "{}") {
-    json = `${json.slice(0, -1)},"limit":${encodeLimit(request.limit)}}`;
+export function encodeRequest(request: Partial<CheckRequest>, extra?: ExtraFields): string {
+  let json = "";
+  json += encodeField("key", request.key);
+  json += encodeField("route", request.route);
+  json += encodeField("cost", request.cost);
+  json += encodeField("tier", request.tier);
+  json += encodeField("ip", request.ip);
+  json += encodeField("attributes", request.attributes);
+  json += encodeField("secret", request.secret);
+  json += encodeField("claimed", request.claimed);
+  if (extra) {
+    for (const [name, value] of Object.entries(extra)) {
+      json += encodeField(name, value);
+    }
   }
+  if (request.limit) {
+    json += `,"limit":${encodeLimit(request.limit)}`;
+  }
+  json = `{${json.slice(1)}}`;
   if (json.length > maxRequestLength) {
     throw invalid("request", `is too large; at most ${maxRequestLength} bytes are allowed`);
   }
@@ -61,6 +89,25 @@ export function encodeRequest(request: CheckRequest, extra?: ExtraFields): strin
     throw invalid("request", "contains a string that is not valid Unicode");
   }
   return json;
+}
+
+function encodeField(name: string, value: unknown): string {
+  switch (typeof value) {
+    case "undefined":
+      return "";
+    case "boolean":
+      return value ? `,"${name}":true` : "";
+    case "number":
+      if (!Number.isFinite(value)) {
+        throw invalid(name, `is ${value}; it must be an integer`); // JSON would make it null, which means the default
+      }
+      return `,"${name}":${value}`;
+    case "string":
+    case "object":
+      return `,"${name}":${JSON.stringify(value)}`;
+    default:
+      throw invalid(name, `must not be a ${typeof value}`);
+  }
 }
 
 // A store sends the same frozen limit with every check.
@@ -93,7 +140,12 @@ export function decodeDecision(wire: WireDecision): Decision {
     source: wire.source,
     limits: wire.limits?.map(decodeDecision),
     shadow: wire.shadow,
+    explain: wire.explain?.map(decodeExplanation),
   };
+}
+
+function decodeExplanation({ route_pattern, ...fields }: WireExplanation): RuleExplanation {
+  return { ...fields, routePattern: route_pattern };
 }
 
 export function decodeUsage(wire: WireUsage): Usage {

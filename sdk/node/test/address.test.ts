@@ -17,7 +17,11 @@ test("every spelling of an address gives the same network", () => {
 });
 
 test("an invalid proxy is refused", () => {
-  for (const entry of ["localhost", "10.0.0.0/33", "10.0.0.0/", ""]) {
+  for (const entry of ["localhost", "10.0.0.0/33", "10.0.0.0/", "", "10.0.0.1/8", "2001:db8::1/32"]) {
     assert.throws(() => new TrustedProxies([entry]), { code: "invalid" });
   }
+});
+
+test("an IPv6 network contains no IPv4 address", () => {
+  assert.equal(new TrustedProxies(["::/0"]).has("192.0.2.1"), false);
 });

@@ -44,6 +44,19 @@ test("a caller's limit replaces the rules", async () => {
   assert.equal((await client.check({ key: "bob", limit })).allowed, false);
 });
 
+test("any number of concurrent checks can ask for an explanation", async () => {
+  const decisions = await Promise.all(Array.from({ length: 40 }, () => client.peek({ key: "why", explain: true })));
+  for (const { explain } of decisions) {
+    assert.deepEqual([explain?.[0]?.name, explain?.[0]?.applies], ["daily", true]);
+  }
+  assert.equal(await used("why"), 0);
+});
+
+test("a cost that is not a finite number does not become the default cost", async () => {
+  await assert.rejects(client.check({ key: "nan", cost: NaN }), { code: "invalid", field: "cost" });
+  await assert.rejects(client.check({ key: "nan", cost: Infinity }), { code: "invalid", field: "cost" });
+});
+
 test("concurrent checks share requests, and each gets its own decision", async (t) => {
   const { address, posts } = await proxy(t, relay);
   const batching = cluster.client({ addresses: [address] });

@@ -1,8 +1,13 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import type { IncomingHttpHeaders } from "node:http";
+import { mkdtempSync, rmSync } from "node:fs";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import net from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { after, before, test, type TestContext } from "node:test";
+import { text } from "node:stream/consumers";
 import express from "express";
 import fastify from "fastify";
 import type { Client, Hold } from "../src/index.js";
@@ -11,35 +16,52 @@ import { ringlimit as forFastify, type MiddlewareOptions } from "../src/middlewa
 import { dailyRule, freeAddress, TestCluster } from "./support/cluster.js";
 import { type Answer, get } from "./support/http.js";
 import { eventually, freePort } from "./support/processes.js";
+import { relay, startProxy } from "./support/proxy.js";
 
-type Options = MiddlewareOptions<{ headers: IncomingHttpHeaders }>;
-type Handler = (hold: Hold | undefined) => Promise<void>;
-type Serve = (t: TestContext, port: number, client: Client, options: Options, handler: Handler) => Promise<void>;
+type Request = Pick<IncomingMessage, "headers" | "socket">;
+type Options = MiddlewareOptions<Request>;
+type Handler = (hold: Hold | undefined, response: ServerResponse) => Promise<void>;
+type Place = number | string; // a port, or the path of a Unix socket
+type Serve = (t: TestContext, place: Place, client: Client, options: Options, handler: Handler) => Promise<void>;
+
+const listenOptions = (place: Place) => (typeof place === "string" ? { path: place } : { port: place, host: "127.0.0.1" });
 
 const frameworks: Record<string, Serve> = {
-  async Express(t, port, client, options, handler) {
+  async Express(t, place, client, options, handler) {
     const app = express().set("env", "test");
-    const { request } = options;
-    app.use(forExpress(client, { ...options, request: request && (({ headers }) => request({ headers })) }));
+    app.use(forExpress(client, options));
     app.use(async (_, response) => {
-      await handler(response.locals.ringlimitHold as Hold | undefined);
+      await handler(response.locals.ringlimitHold as Hold | undefined, response);
       response.send("ok");
     });
-    const server = app.listen(port, "127.0.0.1");
+    const server = app.listen(listenOptions(place));
     t.after(() => server.close().closeAllConnections());
     await once(server, "listening");
   },
-  async Fastify(t, port, client, options, handler) {
-    const app = fastify({ forceCloseConnections: true });
+  async Fastify(t, place, client, options, handler) {
+    const app = fastify({ forceCloseConnections: true, routerOptions: { caseSensitive: false } });
     app.addHook("onRequest", forFastify(client, options));
-    app.get("/*", async (request) => {
-      await handler(request.ringlimitHold);
+    app.all("/*", async (request, reply) => {
+      await handler(request.ringlimitHold, reply.raw);
       return "ok";
     });
     t.after(() => app.close());
-    await app.listen({ port, host: "127.0.0.1" });
+    await app.listen(listenOptions(place));
   },
 };
+
+const steady = { limit: 2, window: "48h", retry_jitter: "none" };
+const comparedRules = [
+  { name: "bucket", route_pattern: "/bucket", algorithm: "token_bucket", ...steady, burst: 1 },
+  { name: "log", route_pattern: "/log", algorithm: "sliding_window_log", ...steady },
+  { name: "queue", route_pattern: "/queue", algorithm: "leaky_bucket", ...steady, burst: 1, delay: false },
+  dailyRule("block", 1, { route_pattern: "/block", block_for: "48h", retry_jitter: "none" }),
+  dailyRule("never", 0, { route_pattern: "/never" }),
+  dailyRule("organization", 5, { route_pattern: "/organization", by: ["attribute org"], on_missing: "deny" }),
+  dailyRule("shadow", 1, { route_pattern: "/shadow", shadow: true }),
+  dailyRule("narrow", 2, { route_pattern: "/several", retry_jitter: "none" }),
+  { name: "wide", route_pattern: "/several", algorithm: "sliding_window_log", ...steady, limit: 5 },
+];
 
 const cluster = new TestCluster();
 before(() =>
@@ -47,28 +69,52 @@ before(() =>
     [
       dailyRule("two", 2, { route_pattern: "GET /two", retry_jitter: "none" }),
       dailyRule("tokens", 100, { route_pattern: "GET /tokens", estimate: 30 }),
-      { name: "slots", route_pattern: "GET /slots", algorithm: "concurrency", limit: 1 },
+      { name: "slots", route_pattern: "GET /slots", algorithm: "concurrency", limit: 1, retry_jitter: "none" },
+      ...comparedRules,
     ],
-    { blocked: [{ client: "mallory" }] },
+    {
+      blocked: [{ client: "mallory" }, { route: "/closed" }],
+      exempt: [{ route: "/health" }],
+    },
   ),
 );
 after(() => cluster.stop());
+
+const directory = mkdtempSync(join(tmpdir(), "ringlimit-"));
+after(() => rmSync(directory, { recursive: true }));
+
+const preflight = ["Origin: http://example.com", "Access-Control-Request-Method: GET"];
 
 async function used(key: string, rule: string): Promise<number | undefined> {
   const { limits } = await cluster.client().usage({ key });
   return limits.find((limit) => limit.rule === rule)?.used;
 }
 
-/** Returns the parts of a response that the middleware shares with /v1/authorize, with times rounded to a day. */
-function comparable({ status, headers, body }: Answer): object {
-  const rounded = (text: string) => text.replace(/\b86\d{3}\b/g, "86400").replace(/^\d{10}$/, "timestamp");
-  const names = Object.keys(headers).filter((name) => /ratelimit|retry-after|cache-control/.test(name));
-  const values = Object.fromEntries(names.map((name) => [name, rounded(String(headers[name]))]));
-  // A decision of the JSON API does not contain the rule's window.
-  values["ratelimit-policy"] = values["ratelimit-policy"]?.replace(/;w=\w+/g, "") ?? "";
-  const withoutWindow = (name: string, value: unknown) => (name === "window" ? undefined : value);
-  const problem = status === 200 ? [] : [headers["content-type"], JSON.parse(rounded(body), withoutWindow) as unknown];
-  return { status, values, problem };
+const transportHeaders = ["connection", "content-length", "date", "keep-alive", "transfer-encoding", "x-powered-by"];
+
+/** Returns the parts of a response that come from ringlimit. Times are rounded, because the clock moves. */
+function comparable({ status, headers, body }: Answer) {
+  const round = (digits: string) => String(Math.round(Number(digits) / 86_400) * 86_400);
+  const rounded = (value: string) => value.replace(/\b\d{5,6}\b/g, round).replace(/^\d{10}$/, "timestamp");
+  const handlerHeaders = status === 200 ? ["cache-control", "content-type", "etag"] : [];
+  const names = Object.keys(headers).filter((name) => ![...transportHeaders, ...handlerHeaders].includes(name));
+  return {
+    status,
+    headers: Object.fromEntries(names.map((name) => [name, rounded(String(headers[name]))])),
+    body: status === 200 ? "" : rounded(body),
+  };
+}
+
+function connect(address: string): net.Socket {
+  const port = address.split(":")[1];
+  return port === undefined ? net.connect(address) : net.connect(Number(port), "127.0.0.1");
+}
+
+/** Sends a request that http.request would not send. It returns the response's status. */
+async function statusOf(address: string, line: string, headers: string[]): Promise<number> {
+  const socket = connect(address);
+  socket.write([`${line} HTTP/1.1`, "Host: test", "Connection: close", ...headers, "", ""].join("\r\n"));
+  return Number((await text(socket)).split(" ")[1]);
 }
 
 for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
@@ -86,11 +132,88 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
 
   test(`${name}: responses match those of /v1/authorize`, async (t) => {
     const app = await start(t, { addressLimit: false });
-    for (const key of [name, name, name, "mallory"]) {
-      const actual = await get(app, "/two?query", { "x-api-key": key });
-      const otherKey = key === name ? `${name}-gateway` : key;
-      const expected = await get(cluster.addresses[0] ?? "", "/v1/authorize/two", { "x-api-key": otherKey });
-      assert.deepEqual(comparable(actual), comparable(expected));
+    const paths = [...new Set(comparedRules.map((rule) => (rule as { route_pattern: string }).route_pattern))];
+    const statuses = new Set();
+    for (const path of [...paths, "/two", "/closed", "/health", "/unlimited"]) {
+      for (const key of [name, name, name, "mallory"]) {
+        const actual = await get(app, `${path}?query`, { "x-api-key": key });
+        const otherKey = key === name ? `${name}-gateway` : key;
+        const expected = await get(cluster.addresses[0] ?? "", `/v1/authorize${path}`, { "x-api-key": otherKey });
+        assert.deepEqual({ path, ...comparable(actual) }, { path, ...comparable(expected) });
+        statuses.add(actual.status);
+      }
+    }
+    assert.deepEqual(statuses, new Set([200, 429]));
+  });
+
+  test(`${name}: lowercasePath can be turned off`, async (t) => {
+    const app = await start(t, { lowercasePath: false });
+    assert.equal((await get(app, "/NEVER")).status, 200);
+  });
+
+  test(`${name}: a request without a key meets the lists, and is otherwise denied`, async (t) => {
+    const socket = join(directory, `${name}.sock`);
+    await serve(t, socket, cluster.client(), {}, () => Promise.resolve());
+    assert.equal(await statusOf(socket, "GET /health", []), 200);
+    assert.equal(await statusOf(socket, "GET /unlimited", []), 429);
+    assert.equal(await statusOf(socket, "OPTIONS /never", preflight), 200);
+    assert.equal(await statusOf(socket, "OPTIONS /closed", preflight), 429);
+  });
+
+  test(`${name}: a request without a key does not fail open`, async (t) => {
+    const socket = join(directory, `${name}-open.sock`);
+    const client = cluster.client({ addresses: [await freeAddress()], failOpen: true, onError: () => undefined });
+    await serve(t, socket, client, {}, () => Promise.resolve());
+    assert.equal(await statusOf(socket, "GET /unlimited", []), 429);
+  });
+
+  test(`${name}: a preflight counts only if its client's address is known`, async (t) => {
+    const app = await start(t, behindProxy);
+    assert.equal(await statusOf(app, "OPTIONS /never", [...preflight, "Via: 1.1 proxy"]), 200);
+    assert.equal(await statusOf(app, "OPTIONS /never", [...preflight, "X-Forwarded-For: 192.0.2.1"]), 429);
+  });
+
+  test(`${name}: a client cannot push out the proxy's header`, async (t) => {
+    const app = await start(t, behindProxy);
+    const headers = ["X-Forwarded-For: 192.0.2.1", ...Array<string>(1100).fill("a: b"), "X-Forwarded-For: 192.0.2.2"];
+    assert.equal(await statusOf(app, "GET /unlimited", headers), 400);
+  });
+
+  test(`${name}: a header for addresses gives one key for each network`, async (t) => {
+    const app = await start(t, { ...behindProxy, keyHeader: "X-Real-IP" });
+    await get(app, "/two", { "x-real-ip": `2001:db8:2:${index + 1}::5` });
+    await get(app, "/two", { "x-real-ip": `[2001:DB8:2:${index + 1}:1::6]:443` });
+    assert.equal(await used(`2001:db8:2:${index + 1}::`, "two"), 2);
+  });
+
+  test(`${name}: a client that hangs up cannot hide its address`, async (t) => {
+    const { address, posts } = await startProxy(t, cluster.addresses[0] ?? "", relay);
+    let asked = false;
+    const request = async ({ socket }: Request) => {
+      if (!asked) {
+        socket.destroy();
+        await once(socket, "close");
+      }
+      asked = true;
+      return { key: "anybody" };
+    };
+    const app = await start(t, { request }, cluster.client({ addresses: [address] }));
+    await assert.rejects(get(app, "/unlimited"));
+    assert.equal((await get(app, "/unlimited")).status, 200);
+    assert.deepEqual(posts, ["/v1/checks"]);
+  });
+
+  test(`${name}: a node of version 0.2.0 is a failure of that node`, async (t) => {
+    const body = '{"verdicts":[{"error":{"status":400,"detail":"response: unknown field","field":"response"}}]}';
+    const old = await startProxy(t, "", (response) => void response.end(body));
+    const mixed = await start(t, {}, cluster.client({ addresses: [old.address, cluster.addresses[0] ?? ""] }));
+    assert.deepEqual([(await get(mixed, "/never")).status, (await get(mixed, "/never")).status], [429, 429]);
+    assert.ok(old.posts.length > 0);
+    for (const failOpen of [false, true]) {
+      const errors: Error[] = [];
+      const client = cluster.client({ addresses: [old.address], failOpen, onError: (error) => errors.push(error) });
+      assert.equal((await get(await start(t, {}, client), "/never")).status, failOpen ? 200 : 503);
+      assert.match(String(errors), /too old/);
     }
   });
 
@@ -99,7 +222,7 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
     const token = name.repeat(100);
     assert.equal((await get(app, "/two", { authorization: `Bearer ${token}` })).status, 200);
     assert.equal((await get(app, "/two", { authorization: `bEARER   ${token}` })).status, 200);
-    for (const target of ["/two", "/tw%6f", "/two#fragment", `http://${app}/two`]) {
+    for (const target of ["/two", "/two/", "/TWO", "/%54wo", "/tw%6f", "/two#fragment", `http://${app}/two`]) {
       assert.equal((await get(app, target, { authorization: `Bearer ${token}` })).status, 429, target);
     }
     assert.equal(await used(`sha256:${createHash("sha256").update(`Bearer ${token}`).digest("hex")}`, "two"), 2);
@@ -156,7 +279,7 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
   test(`${name}: a request holds its slot until the response ends`, async (t) => {
     const headers = { "x-api-key": `${name}-slots` };
     let nested: Answer | undefined;
-    const app: string = await start(t, { holds: true }, cluster.client(), async () => {
+    const app: string = await start(t, {}, cluster.client(), async () => {
       nested = await get(app, "/slots", headers);
     });
     assert.equal((await get(app, "/slots", headers)).status, 200);
@@ -164,8 +287,48 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
     await eventually("the slot is free", async () => (await used(`${name}-slots`, "slots")) === 0);
   });
 
+  test(`${name}: a client that hangs up keeps its slot until the handler ends`, async (t) => {
+    const key = `${name}-hang-up`;
+    let usedAfterHangUp: number | undefined;
+    const app = await start(t, {}, cluster.client(), async (_, response) => {
+      socket.destroy();
+      await once(response, "close");
+      for (let i = 0; i < 5; i++) {
+        usedAfterHangUp = await used(key, "slots"); // each round trip would let an early settlement arrive
+      }
+      finished = true;
+    });
+    let finished = false;
+    const socket = connect(app);
+    socket.write(`GET /slots HTTP/1.1\r\nHost: test\r\nX-API-Key: ${key}\r\n\r\n`);
+    await eventually("the slot is free", async () => finished && (await used(key, "slots")) === 0);
+    assert.equal(usedAfterHangUp, 1);
+  });
+
+  test(`${name}: a stream and a pipelined request free their slots when the client hangs up`, async (t) => {
+    const keys = [`${name}-first`, `${name}-pipelined`];
+    let running = 0;
+    const app = await start(t, {}, cluster.client(), (_, response) => {
+      response.writeHead(200).write("more to come");
+      running++;
+      return new Promise(() => undefined);
+    });
+    const socket = connect(app);
+    socket.write(keys.map((key) => `GET /slots HTTP/1.1\r\nHost: test\r\nX-API-Key: ${key}\r\n\r\n`).join(""));
+    await eventually("both handlers run", () => running === 2);
+    socket.destroy();
+    for (const key of keys) {
+      await eventually("the slot is free", async () => (await used(key, "slots")) === 0);
+    }
+  });
+
+  test(`${name}: a key may be a number`, async (t) => {
+    await get(await start(t, { request: () => ({ key: index }), addressLimit: false }), "/two");
+    assert.equal(await used(String(index), "two"), 1);
+  });
+
   test(`${name}: a handler reports the real cost`, async (t) => {
-    const app = await start(t, { holds: true }, cluster.client(), (hold) => {
+    const app = await start(t, {}, cluster.client(), (hold) => {
       assert.ok(hold);
       hold.cost = 12;
       return Promise.resolve();
@@ -174,3 +337,9 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
     await eventually("the cost is counted", async () => (await used(`${name}-cost`, "tokens")) === 12);
   });
 }
+
+test("an invalid key header is refused at once", () => {
+  for (const keyHeader of ["", "header:X-API-Key"]) {
+    assert.throws(() => forExpress(cluster.client(), { keyHeader }), { code: "invalid" });
+  }
+});

@@ -9,8 +9,8 @@ import { TestNode } from "./support/cluster.js";
 import { eventually } from "./support/processes.js";
 
 const directory = mkdtempSync(path.join(tmpdir(), "ringlimit-"));
-const cert = path.join(directory, "cert.pem");
-const key = path.join(directory, "key.pem");
+const { cert, key } = createCertificate("node");
+const application = createCertificate("application");
 const tokens = path.join(directory, "tokens");
 const token = "a-token-that-may-only-check";
 let node: TestNode;
@@ -20,12 +20,24 @@ function connect(options: Partial<ClientOptions> = {}): Client {
   return new Client({ addresses: [node.http], timeoutMs: 60_000, tls, token, onError: () => undefined, ...options });
 }
 
+/** Creates a self-signed certificate and its key, and returns their paths. */
+function createCertificate(name: string): { cert: string; key: string } {
+  const files = { cert: path.join(directory, `${name}.pem`), key: path.join(directory, `${name}.key`) };
+  const request = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=${name}`.split(" ");
+  request.push("-addext", "subjectAltName=IP:127.0.0.1", "-keyout", files.key, "-out", files.cert);
+  execFileSync("openssl", request, { stdio: "pipe" });
+  return files;
+}
+
+function connectWith(files: { cert: string; key: string }): Client {
+  const tls = { ca: readFileSync(cert), cert: readFileSync(files.cert), key: readFileSync(files.key) };
+  return connect({ tls, token: undefined });
+}
+
 before(async () => {
-  const request =
-    "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=node -addext subjectAltName=IP:127.0.0.1";
-  execFileSync("openssl", [...request.split(" "), "-keyout", key, "-out", cert], { stdio: "pipe" });
   writeFileSync(tokens, `${token} check\n`, { mode: 0o600 });
-  node = await TestNode.create([`--tls-cert=${cert}`, `--tls-key=${key}`, `--token-file=${tokens}`]);
+  const tlsFlags = [`--tls-cert=${cert}`, `--tls-key=${key}`, `--client-ca=${application.cert}`];
+  node = await TestNode.create([...tlsFlags, `--token-file=${tokens}`]);
   await node.start().waitFor(node.http);
   await eventually("the node answers", async () => !(await connect().check({ key: "alice" })).error);
 });
@@ -53,6 +65,18 @@ test("nothing is sent to a node with an untrusted certificate", async () => {
 
 test("a plain-text client of a TLS port fails closed", async () => {
   const { allowed, error } = await connect({ tls: undefined }).check({ key: "alice" });
+  assert.equal(allowed, false);
+  assert.ok(error);
+});
+
+test("a client certificate grants all permissions", async () => {
+  const client = connectWith(application);
+  assert.equal((await client.check({ key: "alice" })).allowed, true);
+  assert.equal((await client.refund({ key: "alice" })).allowed, true);
+});
+
+test("an unknown client certificate fails closed", async () => {
+  const { allowed, error } = await connectWith(createCertificate("stranger")).check({ key: "alice" });
   assert.equal(allowed, false);
   assert.ok(error);
 });

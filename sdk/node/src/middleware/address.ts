@@ -39,7 +39,7 @@ function groupsOf(address: string): number[] {
 
 /** The proxies whose X-Forwarded-For header is believed. */
 export class TrustedProxies {
-  readonly #networks = new BlockList();
+  readonly #networks = { ipv4: new BlockList(), ipv6: new BlockList() }; // in one list, ::/0 would match IPv4
   readonly #unix: boolean;
   readonly #empty: boolean;
 
@@ -54,7 +54,11 @@ export class TrustedProxies {
       if (address === undefined || prefix > bits) {
         throw invalid("trustedProxies", `"${entry}" is not a network; write it like 10.0.0.0/8, or unix for a socket`);
       }
-      this.#networks.addSubnet(address, prefix, familyOf(address));
+      if (hasHostBits(address, prefix)) {
+        throw invalid("trustedProxies", `"${entry}" has bits set beyond its prefix length`);
+      }
+      const family = familyOf(address);
+      this.#networks[family].addSubnet(address, prefix, family);
     }
   }
 
@@ -64,8 +68,21 @@ export class TrustedProxies {
 
   /** An undefined address stands for a Unix socket. */
   has(address: string | undefined): boolean {
-    return address === undefined ? this.#unix : !this.#empty && this.#networks.check(address, familyOf(address));
+    if (address === undefined) {
+      return this.#unix;
+    }
+    const family = familyOf(address);
+    return !this.#empty && this.#networks[family].check(address, family);
   }
+}
+
+/** With such bits, it is not clear whether the address or its network is meant. */
+function hasHostBits(address: string, prefix: number): boolean {
+  if (address.includes(":")) {
+    return networkOf(address, prefix) !== address;
+  }
+  const value = address.split(".").reduce((sum, part) => sum * 256 + Number(part), 0);
+  return value % 2 ** (32 - prefix) !== 0;
 }
 
 function familyOf(address: string): "ipv4" | "ipv6" {

@@ -7,16 +7,21 @@ export type { MiddlewareOptions, RequestFields } from "./gate.js";
 /** Returns Express middleware that applies the cluster's rules. A request's hold is in `res.locals.ringlimitHold`. */
 export function ringlimit(client: Client, options: MiddlewareOptions<Request> = {}): RequestHandler {
   const gate = new Gate(client, options);
+  const lowercasePath = options.lowercasePath ?? true; // a Router ignores case even if its application does not
   return (request, response, next) => {
     gate
-      .admit(request, request, response, request.originalUrl)
-      .then(({ headers, refusal, hold }) => {
-        response.set(headers);
-        if (refusal) {
-          response.status(refusal.status).end(refusal.body);
+      .admit(request, { request, response, target: request.originalUrl, lowercasePath })
+      .then(({ headers, status, body, hold }) => {
+        for (const [name, value] of Object.entries(headers)) {
+          response.setHeader(name, value);
+        }
+        if (status !== undefined) {
+          response.status(status).end(body);
           return;
         }
-        response.locals.ringlimitHold = hold;
+        if (hold) {
+          response.locals.ringlimitHold = hold;
+        }
         next();
       })
       .catch(next);

@@ -7,7 +7,7 @@ export type { MiddlewareOptions, RequestFields } from "./gate.js";
 
 declare module "fastify" {
   interface FastifyRequest {
-    /** The request's hold, if the option `holds` is set. */
+    /** The request's hold, if a rule holds quota for the request. */
     ringlimitHold?: Hold;
   }
 }
@@ -18,17 +18,25 @@ type Hook = (request: FastifyRequest, reply: FastifyReply, done: (error?: Error)
 export function ringlimit(client: Client, options: MiddlewareOptions<FastifyRequest> = {}): Hook {
   const gate = new Gate(client, options);
   return (request, reply, done) => {
+    const lowercasePath = options.lowercasePath ?? ignoresCase(request);
     gate
-      .admit(request, request.raw, reply.raw, request.originalUrl)
-      .then(({ headers, refusal, hold }) => {
+      .admit(request, { request: request.raw, response: reply.raw, target: request.originalUrl, lowercasePath })
+      .then(({ headers, status, body = "", hold }) => {
         void reply.headers(headers);
-        if (refusal) {
-          void reply.code(refusal.status).send(Buffer.from(refusal.body));
+        if (status !== undefined) {
+          void reply.code(status).send(Buffer.from(body)); // for a string, Fastify would change the Content-Type
           return;
         }
-        request.ringlimitHold = hold;
+        if (hold) {
+          request.ringlimitHold = hold;
+        }
         done();
       })
       .catch(done);
   };
+}
+
+function ignoresCase({ server }: FastifyRequest): boolean {
+  const { caseSensitive, routerOptions } = server.initialConfig;
+  return caseSensitive === false || routerOptions?.caseSensitive === false;
 }

@@ -1,16 +1,19 @@
-import type { IncomingMessage, ServerResponse } from "node:http";
+import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Client } from "../client.js";
+import type { Client, MiddlewareDecision } from "../client.js";
 import { RinglimitError } from "../errors.js";
-import type { Hold, Reservation } from "../hold.js";
+import type { Hold } from "../hold.js";
 import { fitKey } from "../key.js";
 import type { ReserveRequest } from "../types.js";
-import { type Headers, headersOf } from "./headers.js";
-import { Identity, type IdentityOptions } from "./identity.js";
-import { problem, type ProblemBody, problemOfDenial } from "./problem.js";
+import type { WireResponse } from "../wire.js";
+import { type ClientFields, Identity, type IdentityOptions, isPreflight } from "./identity.js";
+import { routeOf } from "./route.js";
+import { settleAtEnd } from "./settle.js";
 
 /** What the application knows about a request. */
-export type RequestFields = Partial<Omit<ReserveRequest, "ip">>;
+export interface RequestFields extends Omit<ReserveRequest, "key" | "ip"> {
+  key?: string | number | bigint | null;
+}
 
 export interface MiddlewareOptions<Request> extends IdentityOptions {
   /**
@@ -18,104 +21,115 @@ export interface MiddlewareOptions<Request> extends IdentityOptions {
    * address, or first by `keyHeader` if you have set that option.
    */
   request?: (request: Request) => RequestFields | Promise<RequestFields>;
-  /** Holds quota until the response ends, as concurrency limits require. Such checks are not batched. */
-  holds?: boolean;
+  /**
+   * Whether to check the path in lowercase, so that `/Login` cannot avoid a rule for `/login`. The default is true in
+   * Express. In Fastify, the default is true only if the router's option `caseSensitive` is false.
+   */
+  lowercasePath?: boolean;
 }
 
-export interface Admission {
-  headers: Headers;
-  /** The response, if the request may not continue. */
-  refusal?: { status: number; body: string };
+/** A request and its response, without the framework. */
+export interface Exchange {
+  request: IncomingMessage;
+  response: ServerResponse;
+  /** The request's target, as the client sent it. */
+  target: string;
+  lowercasePath: boolean;
+}
+
+/** The request may continue only if there is no `status`. */
+export interface Admission extends WireResponse {
   hold?: Hold;
 }
 
 /** The part of the middleware that is the same in every framework. */
 export class Gate<Request> {
   readonly #client: Client;
-  readonly #options: MiddlewareOptions<Request>;
+  readonly #fieldsOf: MiddlewareOptions<Request>["request"];
   readonly #identity: Identity;
 
   constructor(client: Client, options: MiddlewareOptions<Request>) {
     this.#client = client;
-    this.#options = options;
+    this.#fieldsOf = options.request;
     // An application that names its users does not expect that strangers can name a user in X-API-Key.
     const keyHeader = options.keyHeader ?? (options.request ? false : undefined);
     this.#identity = new Identity({ ...options, keyHeader });
   }
 
-  /** Decides a request, and waits for any delay. `url` is the request's target, as the client sent it. */
-  async admit(request: Request, raw: IncomingMessage, response: ServerResponse, url: string): Promise<Admission> {
-    const fields = (await this.#options.request?.(request)) ?? {};
-    let decision: Reservation;
+  /** Decides a request, and waits for any delay. */
+  async admit(request: Request, exchange: Exchange): Promise<Admission> {
+    const fields = (await this.#fieldsOf?.(request)) ?? {};
+    if (hasLostItsAddress(exchange.request)) {
+      return ended();
+    }
     try {
-      const client = this.#identity.identify(raw, fields.key);
-      if (!client) {
-        return isPreflight(raw) ? { headers: {} } : refuse(problem(429, "the request does not identify its client"));
+      const client = this.#identity.identify(exchange.request, textOfKey(fields.key));
+      const route = fields.route ?? routeOf(exchange.request.method ?? "GET", exchange.target, exchange.lowercasePath);
+      if (client.key === undefined) {
+        return await this.#admitWithoutKey(exchange.request, client.ip, route);
       }
-      decision = await this.#decide({
-        ...fields,
-        ...client,
-        route: fields.route ?? routeOf(raw.method ?? "GET", url),
-        secret: client.secret ?? (fields.key ? fields.secret : undefined),
-        claimed: client.claimed && fields.claimed !== false,
-        attributes: fields.attributes && usableAttributes(fields.attributes),
-      });
+      const decision = await this.#client.decideForMiddleware(checkOf(fields, client, route));
+      return await this.#follow(decision, exchange);
     } catch (error) {
-      if (error instanceof RinglimitError && error.code === "invalid") {
-        return refuse(problem(400, error.message, error.field));
-      }
-      throw error;
-    }
-    if (!decision.allowed) {
-      return refuse(problemOfDenial(decision), headersOf(decision, Date.now()));
-    }
-    if (decision.hold) {
-      this.#settleOnClose(decision.hold, response);
-    }
-    if (decision.delayMs) {
-      await sleep(decision.delayMs);
-    }
-    if (decision.hold && response.closed) {
-      // The hold has ended, so the handler would run outside its limit.
-      return refuse(problem(503, "the request ended before it was decided"));
-    }
-    return { headers: headersOf(decision, Date.now()), hold: decision.hold };
-  }
-
-  /** Uses the default tier if the request's tier is unknown, because the client did not choose the tier. */
-  async #decide(request: ReserveRequest): Promise<Reservation> {
-    try {
-      return await (this.#options.holds ? this.#client.reserve(request) : this.#client.check(request));
-    } catch (error) {
-      if (error instanceof RinglimitError && error.field === "tier" && request.tier !== undefined) {
-        return this.#decide({ ...request, tier: undefined });
+      if (isInvalid(error)) {
+        return refuse(400, error.message, error.field);
       }
       throw error;
     }
   }
 
-  #settleOnClose(hold: Hold, response: ServerResponse): void {
-    const { report } = this.#client;
-    if (response.closed) {
-      hold.settle(0).catch(report);
-      return;
+  /** Only the blocked and exempt lists apply to a request without a key. */
+  async #admitWithoutKey(request: IncomingMessage, ip: string | undefined, route: string): Promise<Admission> {
+    try {
+      const { allowed, response } = await this.#client.decideForMiddleware({ ip, route });
+      if (response || !allowed) {
+        return response ?? undecided();
+      }
+    } catch (error) {
+      if (!isInvalid(error) || error.field !== "key") {
+        throw error;
+      }
     }
-    hold.keepAlive(report);
-    response.once("close", () => void hold.settle().catch(report));
+    if (isPreflight(request)) {
+      return { headers: {} };
+    }
+    return refuse(429, `the request does not identify its client; it needs ${this.#identity.sources}`);
+  }
+
+  async #follow({ allowed, delayMs, response, hold }: MiddlewareDecision, exchange: Exchange): Promise<Admission> {
+    if (!response) {
+      return allowed ? { headers: {} } : undecided();
+    }
+    hold?.keepAlive(this.#client.report);
+    if (delayMs) {
+      await sleep(delayMs);
+    }
+    if (!hold) {
+      return response;
+    }
+    if (exchange.request.socket.destroyed) {
+      hold.settle(0).catch(this.#client.report);
+      return ended();
+    }
+    settleAtEnd(hold, exchange.request, exchange.response, this.#client.report);
+    return { headers: response.headers, hold };
   }
 }
 
-function refuse(body: ProblemBody, headers: Headers = {}): Admission {
+function checkOf(fields: RequestFields, client: ClientFields, route: string): Partial<ReserveRequest> {
   return {
-    headers: { ...headers, "Content-Type": "application/problem+json", "Cache-Control": "no-store" },
-    refusal: { status: body.status, body: JSON.stringify(body) },
+    ...fields,
+    key: client.key,
+    ip: client.ip,
+    route,
+    secret: client.secret ?? fields.secret,
+    claimed: client.claimed && fields.claimed !== false,
+    attributes: fields.attributes && usableAttributes(fields.attributes),
   };
 }
 
-/** Keeps only the path, as routers do, also of a target such as http://host/path#fragment. The node decodes the path. */
-function routeOf(method: string, url: string): string {
-  const path = url.replace(/[?#].*/s, "").replace(/^[a-z][a-z\d+.-]*:\/\/[^/]*/i, "");
-  return `${method} ${path || "/"}`;
+function textOfKey(key: RequestFields["key"]): string {
+  return typeof key === "number" || typeof key === "bigint" ? String(key) : (key ?? "");
 }
 
 function usableAttributes(attributes: Record<string, string>): Record<string, string> {
@@ -123,7 +137,28 @@ function usableAttributes(attributes: Record<string, string>): Record<string, st
   return Object.fromEntries(present.map(([name, value]) => [name, fitKey(value)]));
 }
 
-/** Browsers send a CORS preflight without the application's headers, so a preflight needs no key. */
-function isPreflight({ method, headers }: IncomingMessage): boolean {
-  return method === "OPTIONS" && headers.origin !== undefined && headers["access-control-request-method"] !== undefined;
+/** A TCP connection that its client has reset has no remote address, and must not pass for a Unix socket. */
+function hasLostItsAddress({ socket }: IncomingMessage): boolean {
+  return socket.remoteAddress === undefined && (socket.destroyed || socket.localAddress !== undefined);
+}
+
+function isInvalid(error: unknown): error is RinglimitError {
+  return error instanceof RinglimitError && error.code === "invalid";
+}
+
+function ended(): Admission {
+  return refuse(503, "the request ended before it was decided");
+}
+
+function undecided(): Admission {
+  return refuse(503, "no node could be reached to decide the request");
+}
+
+/** Returns the response to a request that no node has decided. */
+function refuse(status: number, detail: string, field?: string): Admission {
+  return {
+    status,
+    headers: { "Content-Type": "application/problem+json", "Cache-Control": "no-store" },
+    body: JSON.stringify({ type: "about:blank", title: STATUS_CODES[status], status, detail, field }),
+  };
 }

@@ -1,8 +1,8 @@
 import { isUtf8 } from "node:buffer";
-import type { IncomingMessage } from "node:http";
+import type { IncomingMessage, Server } from "node:http";
+import { isIP } from "node:net";
 import { invalid } from "../errors.js";
 import { fitKey, maxKeyBytes } from "../key.js";
-import type { CheckRequest } from "../types.js";
 import { networkOf, parseAddress, TrustedProxies } from "./address.js";
 
 export interface IdentityOptions {
@@ -16,15 +16,32 @@ export interface IdentityOptions {
   ipv6Prefix?: number;
 }
 
-export type ClientFields = Pick<CheckRequest, "key" | "ip" | "secret" | "claimed">;
+export interface ClientFields {
+  /** Undefined if the request has no key, or needs none. */
+  key: string | undefined;
+  ip: string | undefined;
+  claimed?: boolean;
+  /** Undefined if the key is the application's. */
+  secret?: boolean;
+}
 
 interface ClientAddress {
   address: string | undefined;
+  /** The connection comes from a trusted proxy. */
+  proxied: boolean;
+  /** The client cannot have chosen the address. */
+  certain: boolean;
   /** A proxy did not say who its client is, or is not trusted, so all its clients may have this address. */
   shared: boolean;
 }
 
 const proxyHeader = /^(forwarded$|via$|x-real-ip$|x-forwarded-|x-original-|x-envoy-)/;
+
+// Proxies send their client's address in headers such as X-Real-IP. In other headers, an address may be a name.
+const addressHeader = /(^|-)(ip|ipv6|clientip|realip|remoteip|socketip|addr|remoteaddr|address)$/;
+
+const headerName = /^[\w!#$%&'*+.^`|~-]+$/;
+const defaultMaxHeaders = 1000;
 
 /** Identifies the client of a request, by the same rules as the Go middleware. */
 export class Identity {
@@ -34,58 +51,85 @@ export class Identity {
   readonly #ipv6Prefix: number;
   #warned = false;
 
-  constructor({ keyHeader = "x-api-key", trustedProxies = [], addressLimit = true, ipv6Prefix = 64 }: IdentityOptions) {
+  constructor({ keyHeader = "X-Api-Key", trustedProxies = [], addressLimit = true, ipv6Prefix = 64 }: IdentityOptions) {
     if (!Number.isInteger(ipv6Prefix) || ipv6Prefix < 1 || ipv6Prefix > 128) {
       throw invalid("ipv6Prefix", `is ${ipv6Prefix}; it must be from 1 to 128`);
     }
-    this.#keyHeader = keyHeader && keyHeader.toLowerCase();
+    if (keyHeader !== false && !headerName.test(keyHeader)) {
+      throw invalid("keyHeader", `"${keyHeader}" is not a valid header name; use letters, digits and -`);
+    }
+    this.#keyHeader = keyHeader;
     this.#proxies = new TrustedProxies(trustedProxies);
     this.#addressLimit = addressLimit;
     this.#ipv6Prefix = ipv6Prefix;
   }
 
-  /** Returns undefined if the request has neither a key nor an address. `key` is the application's choice, if any. */
-  identify(request: IncomingMessage, key: string | undefined): ClientFields | undefined {
-    const { address, shared } = this.#addressOf(request);
-    const ip = address && networkOf(address, this.#ipv6Prefix);
-    const claimed = this.#addressLimit && ip !== undefined && !shared;
-    if (shared) {
+  /** Says what a request without a key lacks. */
+  get sources(): string {
+    return this.#keyHeader ? `the header ${this.#keyHeader} or a known client address` : "a known client address";
+  }
+
+  /** `key` is the application's choice, or empty. */
+  identify(request: IncomingMessage, key: string): ClientFields {
+    refuseDroppedHeaders(request);
+    const client = this.#addressOf(request);
+    const ip = client.address && networkOf(client.address, this.#ipv6Prefix);
+    const claimed = this.#addressLimit && ip !== undefined && !client.shared;
+    const headerKey = !key && this.#keyHeader && keyInHeader(request, this.#keyHeader);
+    const keyAddress = headerKey && this.#addressInKey(headerKey);
+    if (keyAddress && client.proxied && (!client.certain || keyAddress === ip)) {
+      return { key: keyAddress, ip: keyAddress, secret: false }; // the proxy reports the address in this header
+    }
+    if (client.shared) {
       this.#warnOfSharedAddress();
     }
     if (key) {
       return { key: usableKey("key", key), ip, claimed };
     }
-    const headerKey = this.#keyHeader && keyInHeader(request, this.#keyHeader);
-    if (headerKey) {
-      return { key: headerKey, ip, claimed, secret: true };
+    if (keyAddress) {
+      return { key: keyAddress, ip, claimed: claimed && client.certain, secret: false };
     }
-    return ip === undefined ? undefined : { key: `ip:${ip}`, ip };
+    if (headerKey) {
+      return { key: normalizeKey(headerKey), ip, claimed, secret: true };
+    }
+    if (ip === undefined || (client.shared && isPreflight(request))) {
+      return { key: undefined, ip };
+    }
+    return { key: `ip:${ip}`, ip, secret: false };
+  }
+
+  /** Returns the client's network if the key's header is meant for addresses and has an address. */
+  #addressInKey(key: string): string | undefined {
+    const address = addressHeader.test(String(this.#keyHeader).toLowerCase()) ? parseAddress(key) : undefined;
+    return address && networkOf(address, this.#ipv6Prefix);
   }
 
   #addressOf(request: IncomingMessage): ClientAddress {
-    let address = parseAddress(request.socket.remoteAddress ?? "");
-    if (!this.#proxies.has(address)) {
-      // If the proxies are known, everybody else is a client.
-      return { address, shared: this.#proxies.empty && hasProxyHeader(request) };
-    }
-    // Only the entries that trusted proxies have appended prove anything.
+    const peer = parseAddress(request.socket.remoteAddress ?? "");
+    const proxied = this.#proxies.has(peer);
+    // If the proxies are known, everybody else is a client.
+    const { address, certain } = proxied
+      ? this.#forwardedFor(request, peer)
+      : { address: peer, certain: !this.#proxies.empty };
+    return { address, proxied, certain, shared: !certain && hasProxyHeader(request) };
+  }
+
+  /** Reads X-Forwarded-For from the right, because only the entries that trusted proxies have added prove anything. */
+  #forwardedFor(request: IncomingMessage, peer: string | undefined): Pick<ClientAddress, "address" | "certain"> {
     const entries = headerValues(request, "x-forwarded-for").flatMap((line) => line.split(","));
-    let reported = false;
-    for (const entry of entries
-      .map((text) => text.trim())
-      .filter(Boolean)
-      .reverse()) {
-      const hop = parseAddress(entry);
+    const hops = entries.map((entry) => entry.trim()).filter(Boolean);
+    let address = peer;
+    for (const text of hops.toReversed()) {
+      const hop = parseAddress(text);
       if (hop === undefined) {
-        return { address, shared: true };
+        return { address, certain: false };
       }
       address = hop;
-      reported = true;
       if (!this.#proxies.has(hop)) {
         break;
       }
     }
-    return { address, shared: !reported && hasProxyHeader(request) };
+    return { address, certain: hops.length > 0 };
   }
 
   #warnOfSharedAddress(): void {
@@ -100,6 +144,19 @@ export class Identity {
   }
 }
 
+/** Browsers send a CORS preflight without the application's headers, so a preflight needs no key. */
+export function isPreflight({ method, headers }: IncomingMessage): boolean {
+  return method === "OPTIONS" && Boolean(headers.origin) && Boolean(headers["access-control-request-method"]);
+}
+
+/** Node.js silently drops headers beyond a maximum. A client could use that to drop the headers that a proxy adds. */
+function refuseDroppedHeaders({ rawHeaders, socket }: IncomingMessage): void {
+  const maxHeaders = (socket as { server?: Server }).server?.maxHeadersCount ?? defaultMaxHeaders;
+  if (maxHeaders > 0 && rawHeaders.length >= 2 * maxHeaders) {
+    throw invalid("headers", `are too many; send fewer than ${maxHeaders}`);
+  }
+}
+
 function hasProxyHeader(request: IncomingMessage): boolean {
   return Object.keys(request.headers).some((name) => proxyHeader.test(name));
 }
@@ -110,12 +167,13 @@ function headerValues({ rawHeaders }: IncomingMessage, name: string): string[] {
 }
 
 function keyInHeader(request: IncomingMessage, name: string): string {
-  const values = headerValues(request, name);
+  const lowercaseName = name.toLowerCase();
+  const values = headerValues(request, lowercaseName);
   if (values.length > 1) {
     throw invalid(name, `appears ${values.length} times; send it only once`);
   }
   const value = values[0] ?? "";
-  const bytes = Buffer.from(name === "authorization" ? normalizeCredentials(value) : value, "latin1");
+  const bytes = Buffer.from(lowercaseName === "authorization" ? normalizeCredentials(value) : value, "latin1");
   if (bytes.length > maxKeyBytes) {
     return fitKey(bytes);
   }
@@ -128,6 +186,11 @@ function keyInHeader(request: IncomingMessage, name: string): string {
 /** Spells the usual schemes in one way, because a client could otherwise get a new key for each spelling. */
 function normalizeCredentials(value: string): string {
   return value.replace(/^bearer +/i, "Bearer ").replace(/^basic +/i, "Basic ");
+}
+
+/** Spells an IP address in one way. It is not cut to a network, because 1001::5 may be a tenant's fifth user. */
+function normalizeKey(key: string): string {
+  return isIP(key) === 6 ? (parseAddress(key) ?? key) : key;
 }
 
 function usableKey(field: string, text: string): string {

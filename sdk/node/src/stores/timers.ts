@@ -4,8 +4,9 @@ import type { CheckRequest, Decision, Limit } from "../types.js";
 import { capacity } from "./counters.js";
 import { throwIfFailed } from "./failure.js";
 
-const tokensPerMs = 4000; // a bucket must refill within 100 years
-const longestMs = Math.floor(capacity / tokensPerMs / 2); // 35 years; a bucket that refuses more already has this much
+const tokensPerMs = 6361; // divides the capacity, so that a bucket refills in a whole number of milliseconds
+const refillMs = capacity / tokensPerMs;
+const longestMs = Math.floor(refillMs / 2); // 22 years; a bucket that refuses more time already has this much
 const endlessMs = longestMs / 2; // a timer with more time left counts as endless
 
 /**
@@ -21,9 +22,8 @@ export class Timers {
     this.#limit = Object.freeze({
       name,
       algorithm: "token_bucket",
-      limit: 1000 * tokensPerMs,
-      window: "1s",
-      burst: capacity,
+      limit: capacity,
+      window: `${refillMs}ms`,
       durability: "sync",
       onFailure: "deny",
     });

@@ -11,6 +11,8 @@ export interface Call {
   idempotent: boolean;
   /** The nodes that have already failed this call. Cluster.post adds each node that it tries. */
   tried: Endpoint[];
+  /** Why those nodes have failed the call. */
+  failures: string[];
 }
 
 /** Sends each call to one of the nodes, and fails over to the other nodes when that is safe. */
@@ -27,7 +29,7 @@ export class Cluster {
 
   /** Returns the parsed body of the response. */
   async post<Body>(call: Call): Promise<Body> {
-    const failures: string[] = [];
+    const { failures } = call;
     let mayHaveCounted = false;
     for (;;) {
       const leftMs = call.deadline - performance.now();

@@ -12,11 +12,12 @@ export function parseResponse(bytes: Buffer): Response | undefined {
   if (bytes.length > maxResponseBytes) {
     throw new Error("the response is too large");
   }
-  const headEnd = bytes.indexOf("\r\n\r\n");
+  const text = bytes.toString("latin1"); // one character per byte; searching a string is cheaper than a Buffer
+  const headEnd = text.indexOf("\r\n\r\n");
   if (headEnd < 0) {
     return undefined;
   }
-  const head = bytes.toString("latin1", 0, headEnd + 2);
+  const head = text.slice(0, headEnd + 2);
   const status = /^HTTP\/1\.1 (\d{3})/.exec(head)?.[1];
   if (status === undefined) {
     throw new Error("the response is not HTTP/1.1; check the port, and whether the node requires TLS");

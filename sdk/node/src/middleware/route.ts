@@ -1,0 +1,19 @@
+/**
+ * Returns the route of a request. It keeps only the path, as routers do, also of a target such as
+ * http://host/path#fragment. The path stays percent-encoded, because the node decodes it.
+ */
+export function routeOf(method: string, target: string, lowercasePath: boolean): string {
+  const path = target.replace(/[?#].*/s, "").replace(/^[a-z][a-z\d+.-]*:\/\/[^/\\]*/i, "") || "/";
+  return `${method} ${lowercasePath ? lowercase(path) : path}`;
+}
+
+function lowercase(path: string): string {
+  return path.toLowerCase().replace(/(?:%[\da-f]{2})+/g, lowercaseEscapes);
+}
+
+/** A router may decode %41 to A, and then match it with a. */
+function lowercaseEscapes(escapes: string): string {
+  const text = Buffer.from(escapes.replaceAll("%", ""), "hex").toString();
+  const lowercased = text.toLowerCase();
+  return lowercased === text ? escapes : Buffer.from(lowercased).toString("hex").replace(/../g, "%$&");
+}
