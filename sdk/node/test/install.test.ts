@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { after, before, test } from "node:test";
+import { after, before, test, type TestContext } from "node:test";
 import { promisify } from "node:util";
 import { dailyRule, TestCluster } from "./support/cluster.js";
 import { get } from "./support/http.js";
@@ -14,8 +14,17 @@ const project = mkdtempSync(path.join(tmpdir(), "ringlimit-"));
 const cluster = new TestCluster();
 
 async function run(cwd: string, command: string, ...args: string[]): Promise<string> {
-  const { stdout } = await promisify(execFile)(command, args, { cwd });
+  const env = { ...process.env, npm_config_prefer_offline: "true", npm_config_audit: "false" };
+  const { stdout } = await promisify(execFile)(command, args, { cwd, env }).catch((error: unknown) => {
+    throw new Error(`${String(error)}${(error as { stdout: string }).stdout}`); // tsc and pnpm print errors there
+  });
   return stdout;
+}
+
+function temporaryDirectory(t: TestContext): string {
+  const directory = mkdtempSync(path.join(tmpdir(), "ringlimit-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  return directory;
 }
 
 before(async () => {
@@ -26,8 +35,8 @@ before(async () => {
   const [archive = ""] = readdirSync(project);
   writeFileSync(path.join(project, "package.json"), "{}");
   await run(project, "npm", "install", "--offline", "--no-audit", "--no-fund", `./${archive}`);
-  for (const library of ["node_modules/express", "node_modules/rate-limiter-flexible"]) {
-    symlinkSync(path.join(root, library), path.join(project, library));
+  for (const library of ["express", "fastify", "rate-limiter-flexible", "@types"]) {
+    symlinkSync(path.join(root, "node_modules", library), path.join(project, "node_modules", library));
   }
 });
 
@@ -66,6 +75,52 @@ for (const [file, load] of Object.entries(formats)) {
     assert.equal(await run(project, process.execPath, file), "99\n");
   });
 }
+
+for (const [moduleResolution, module, files] of [
+  ["node16", "node16", ["types.mts", "types.cts"]],
+  ["bundler", "esnext", ["types.ts"]],
+] as const) {
+  test(`the archive's types resolve with moduleResolution ${moduleResolution}`, async () => {
+    const entries = [...Object.entries(imports), ["ringlimit/fastify", "ringlimit"] as const];
+    const lines = entries.flatMap(([from, name], i) => [
+      `import { ${name} as export${i} } from "${from}";`,
+      "// @ts-expect-error: only the type any would be a number",
+      `export const number${i}: number = export${i};`,
+    ]);
+    for (const file of files) {
+      writeFileSync(path.join(project, file), lines.join("\n"));
+    }
+    const options = `--noEmit --strict --skipLibCheck --target es2022 --lib es2022 --types node --module ${module}`;
+    const tsc = path.join(root, "node_modules/.bin/tsc");
+    await run(project, tsc, ...options.split(" "), "--moduleResolution", moduleResolution, ...files);
+  });
+}
+
+/** Commits the package's files as they are now, in the same subdirectory as in this repository. */
+async function commitCopy(repository: string): Promise<string> {
+  const filter = (file: string) => !["node_modules", "build", "dist"].includes(path.relative(root, file));
+  cpSync(root, path.join(repository, "sdk/node"), { recursive: true, filter });
+  const identity = ["-c", "user.name=test", "-c", "user.email=test@example.com", "-c", "commit.gpgSign=false"];
+  await run(repository, "git", "init");
+  await run(repository, "git", "add", ".");
+  await run(repository, "git", ...identity, "commit", "--message=test");
+  return (await run(repository, "git", "rev-parse", "HEAD")).trim();
+}
+
+test("pnpm installs the package from a git URL", async (t) => {
+  const repository = temporaryDirectory(t);
+  const application = temporaryDirectory(t);
+  const url = `git+file://${repository}#${await commitCopy(repository)}&path:/sdk/node`;
+  const pnpm = path.join(root, "node_modules/.bin/pnpm");
+  writeFileSync(path.join(application, "package.json"), "{}");
+  await run(application, pnpm, "add", "--store-dir=store", `--allow-build=ringlimit@${url}`, url);
+  const program = `
+    const { Client } = require("ringlimit");
+    const client = new Client({ addresses: ${JSON.stringify(cluster.addresses)}, timeoutMs: 60000 });
+    client.check({ key: "pnpm" }).then((decision) => console.log(String(decision.remaining)));
+  `;
+  assert.equal(await run(application, process.execPath, "--eval", program), "99\n");
+});
 
 test("the application in docs/node.md runs", async (t) => {
   const page = readFileSync(path.join(root, "../../docs/node.md"), "utf8");

@@ -24,7 +24,8 @@ type Handler = (hold: Hold | undefined, response: ServerResponse) => Promise<voi
 type Place = number | string; // a port, or the path of a Unix socket
 type Serve = (t: TestContext, place: Place, client: Client, options: Options, handler: Handler) => Promise<void>;
 
-const listenOptions = (place: Place) => (typeof place === "string" ? { path: place } : { port: place, host: "127.0.0.1" });
+const listenOptions = (place: Place) =>
+  typeof place === "string" ? { path: place } : { port: place, host: "127.0.0.1" };
 
 const frameworks: Record<string, Serve> = {
   async Express(t, place, client, options, handler) {

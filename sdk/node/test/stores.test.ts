@@ -173,16 +173,20 @@ test("leases distort neither counters nor timers", async (t) => {
   const counters = new Counters(client, "hot", dayMs);
   const timers = new Timers(client, "hot");
   for (let total = 1; total <= 600; total++) {
-    const [count] = await Promise.all([counters.add("alice", 1), timers.move("alice", dayMs - 1, dayMs)]);
+    const [count] = await Promise.all([
+      counters.add("alice", 1),
+      timers.move("alice", (total - 1) * dayMs, total * dayMs),
+    ]);
     assert.equal(count.total, total);
   }
-  assert.ok((await timers.read("alice")) <= 600);
+  assert.equal(Math.round((await timers.read("alice")) / dayMs), 600);
 });
 
-test("concurrent calls that set a timer do not add up", async () => {
+test("concurrent calls that set a timer neither add up nor cancel each other", async () => {
   const timers = new Timers(cluster.client(), "concurrent");
-  for (const days of [3, 1, 5]) {
-    await Promise.all(Array.from({ length: 50 }, () => timers.set("alice", days * dayMs)));
+  const rivals = Array.from({ length: 10 }, () => new Timers(cluster.client(), "concurrent"));
+  for (const days of [3, 1, 5, 2, 4, 1]) {
+    await Promise.all(rivals.flatMap((rival) => [1, 2, 3].map(() => rival.set("alice", days * dayMs))));
     assert.equal(Math.round((await timers.read("alice")) / dayMs), days);
   }
   await Promise.all(Array.from({ length: 50 }, () => timers.set("alice", Infinity)));
@@ -264,6 +268,13 @@ test("rate-limiter-flexible blocks a key until it is deleted", async () => {
   assert.equal((await consume(limiter, "endless", 1))[0], true);
 });
 
+test("rate-limiter-flexible obeys the blocked and exempt lists", async () => {
+  const limiter = new RateLimiterRinglimit({ storeClient: cluster.client(), keyPrefix: "rl", points: 2, duration: 60 });
+  await Promise.all([limiter.block("mallory", 86_400), limiter.block("monitor", 86_400)]);
+  assert.equal((await consume(limiter, "mallory", 1))[0], false);
+  assert.equal((await consume(limiter, "monitor", 1))[0], true);
+});
+
 test("rate-limiter-flexible allows nothing extra while a block begins", async () => {
   const options = { points: 5, duration: 86_400, blockDuration: 86_400 };
   const results = await Promise.all(
@@ -290,6 +301,10 @@ test("rate-limiter-flexible refuses a window for one key, even with an insurance
 test("rate-limiter-flexible uses its insurance limiter after a failure", async () => {
   const options = { points: 2, duration: 60 };
   const storeClient = cluster.client({ addresses: [await freeAddress()], onError: () => undefined });
-  const limiter = new RateLimiterRinglimit({ ...options, storeClient, insuranceLimiter: new RateLimiterMemory(options) });
+  const limiter = new RateLimiterRinglimit({
+    ...options,
+    storeClient,
+    insuranceLimiter: new RateLimiterMemory(options),
+  });
   assert.equal((await limiter.consume("alice")).remainingPoints, 1);
 });

@@ -7,6 +7,7 @@ import { Timers } from "./timers.js";
 
 type Settle = (value: unknown) => void;
 
+// eslint-disable-next-line @typescript-eslint/no-unused-vars -- only a class can declare a protected method
 declare class LibraryStore extends RateLimiterStoreAbstract {
   /** Passes a failed call to the insurance limiter. */
   protected _handleError(error: unknown, method: string, resolve: Settle, reject: Settle, args: unknown[]): void;

@@ -39,15 +39,23 @@ export class Timers {
     await this.move(key, await this.#peek(key), ms);
   }
 
-  /** Like `set`, for a caller that has just read that `fromMs` are left. */
+  /**
+   * Like `set`, for a caller that has just read that `fromMs` are left. Concurrent calls can take away each other's
+   * time, so a call ends only after it has seen enough time left.
+   */
   async move(key: string, fromMs: number, toMs: number): Promise<void> {
-    const targetMs = Math.min(Math.ceil(toMs), longestMs);
-    let leftMs = fromMs;
-    if (leftMs > targetMs) {
-      leftMs = leftMsOf(await this.#client.refund(this.#request(key, leftMs - targetMs)));
-    }
-    if (leftMs < targetMs) {
-      await this.#extend(key, targetMs - leftMs, targetMs);
+    const end = performance.now() + Math.min(toMs, longestMs);
+    const wantedMs = () => Math.ceil(end - performance.now());
+    let leftMs = await this.#shorten(key, fromMs, fromMs - wantedMs());
+    for (let targetMs = wantedMs(); leftMs < targetMs; targetMs = wantedMs()) {
+      const addedMs = targetMs - leftMs;
+      const decision = await this.#client.check(this.#request(key, addedMs));
+      leftMs = leftMsOf(decision);
+      if (!decision.allowed || isListed(decision)) {
+        return;
+      }
+      const excessMs = Math.min(leftMs - targetMs, addedMs); // positive if another call has added time too
+      leftMs = await this.#shorten(key, leftMs, excessMs);
     }
   }
 
@@ -55,13 +63,9 @@ export class Timers {
     await this.#client.reset(this.#request(key));
   }
 
-  /** Takes the added time back as far as a concurrent call has already added that time. */
-  async #extend(key: string, addedMs: number, targetMs: number): Promise<void> {
-    const decision = await this.#client.check(this.#request(key, addedMs));
-    const excessMs = Math.min(leftMsOf(decision) - targetMs, addedMs);
-    if (decision.allowed && excessMs > 0) {
-      await this.#client.refund(this.#request(key, excessMs));
-    }
+  /** Takes away any excess, and returns the time that is then left. */
+  async #shorten(key: string, leftMs: number, excessMs: number): Promise<number> {
+    return excessMs > 0 ? leftMsOf(await this.#client.refund(this.#request(key, excessMs))) : leftMs;
   }
 
   async #peek(key: string): Promise<number> {
@@ -75,8 +79,10 @@ export class Timers {
 
 function leftMsOf(decision: Decision): number {
   throwIfFailed(decision);
-  if (decision.reason === "blocked" || decision.remaining === undefined) {
-    return 0; // the key is in the blocked or exempt list
-  }
-  return Math.ceil((capacity - decision.remaining) / tokensPerMs);
+  return isListed(decision) ? 0 : Math.ceil((capacity - (decision.remaining ?? 0)) / tokensPerMs);
+}
+
+/** Reports whether the key is in the blocked or exempt list, so that it has no timer. */
+function isListed({ reason, remaining }: Decision): boolean {
+  return reason === "blocked" || remaining === undefined;
 }
