@@ -112,6 +112,19 @@ func (m *cache[Word]) forget(now int64, id owner.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.forgot = max(s.forgot, now)
+	s.drop(id)
+}
+
+// drop removes the entries of a counter. Unlike forget, it still keeps the answers that are under way.
+func (m *cache[Word]) drop(id owner.ID) {
+	s, _ := m.set(id)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.drop(id)
+}
+
+// drop removes the entries of a counter. s.mu is held.
+func (s *cacheSet[Word]) drop(id owner.ID) {
 	for i := range s.entries {
 		if e := s.entries[i].Load(); e != nil && e.id == id {
 			s.entries[i].Store(nil)

@@ -12,6 +12,25 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
+// The request that uses up two limits must not leave an earlier view of one of them behind.
+func TestDenialShowsAllUsedUpLimits(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		k := newTrio(t)
+		defer k.Close()
+		charges := []limit.Charge{
+			unit(k.named(t, self, 1), hourly(t, limit.FixedWindow, 2)),
+			unit(k.named(t, third, 2), hourly(t, limit.FixedWindow, 2)),
+		}
+		k.takeAll(t, charges...)
+		k.takeAll(t, charges...)
+		for i, v := range k.takeAll(t, charges...) {
+			if v.Allowed || v.Remaining != 0 {
+				t.Errorf("limit %d: %+v; want a denial with nothing left", i, v)
+			}
+		}
+	})
+}
+
 // A flood of requests that one limit refuses costs a hop a second for each of the
 // others, and every answer shows all of them: wherever the one is counted. The
 // times that are shown shrink.
