@@ -400,9 +400,23 @@ func (c *customer) mayFail(nodes ...*fleetMember) bool {
 func (c *customer) settleUnsureHolds() {
 	for _, e := range c.entries {
 		if e.unsure && e.id != "" {
-			_, _ = c.api.settle(c.pick(c.settlingHosts()), e.id, e.cost) // most of them have ended
+			c.settleAgain(e)
 		}
 		e.unsure = false
+	}
+}
+
+// settleAgain repeats a settle for as long as the error says to try again. Just after a partition has healed, two nodes
+// may not have reconnected yet.
+func (c *customer) settleAgain(e *ledgerEntry) {
+	for range 5 {
+		m := c.pick(c.settlingHosts())
+		_, err := c.api.settle(m, e.id, e.cost)
+		e.what += fmt.Sprintf("; again by %s at %v: %v", m.Name(), time.Since(c.fleet.start), err)
+		if err == nil || errors.Is(err, limit.ErrNoHold) {
+			return
+		}
+		c.fleet.sleepBeats(1)
 	}
 }
 
