@@ -1,7 +1,9 @@
 import asyncio
 import hashlib
 import itertools
+import math
 import re
+import uuid
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -288,3 +290,21 @@ def test_limits_websocket_handshakes(addresses: list[str], key: str) -> None:
         with pytest.raises(WebSocketDenialResponse) as denial, http.websocket_connect("/socket"):
             pass
     assert denial.value.status_code == 429
+
+
+def test_key_may_be_a_number_or_a_uuid(framework: str, addresses: list[str], client: Client) -> None:
+    for user in (0, uuid.uuid4().int, uuid.uuid4()):
+        client.reset(str(user))
+        assert Site(framework, addresses, key=lambda _, user=user: user).get().status_code == 200
+        assert client.peek(str(user)).remaining == 2
+
+
+@pytest.mark.parametrize("user", [False, b"alice", object()], ids=["bool", "bytes", "object"])
+def test_key_of_another_type_is_a_bug(framework: str, user: object) -> None:
+    with pytest.raises(TypeError, match="the key function returned"):
+        Site(framework, [free_address()], True, key=lambda _: user).get()
+
+
+@pytest.mark.parametrize("cost", [math.nan, True, 0, 1.5])
+def test_invalid_cost_never_fails_open(addresses: list[str], cost: object) -> None:
+    assert Site("flask", addresses, True, fields=lambda _: {"cost": cost}).get().status_code == 400

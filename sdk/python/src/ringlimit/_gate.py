@@ -2,12 +2,14 @@
 
 import json
 from http import HTTPStatus
+from uuid import UUID
 
 from ._errors import InputError
 from ._identity import HttpRequest, Identity
 from ._types import Decision, Fields, Json
 
 Headers = list[tuple[str, str]]
+OwnKey = str | int | UUID | None
 
 HOLD_KEY = "ringlimit.hold"
 
@@ -31,12 +33,11 @@ class Gate:
         self._has_own_keys = has_own_keys
         self.hold_ttl = hold_ttl
 
-    def read(self, request: HttpRequest, own_key: str | None, own_fields: Fields | None) -> Json:
+    def read(self, request: HttpRequest, own_key: OwnKey, own_fields: Fields | None) -> Json:
         """Return the check for a request. Without a key, the check only applies the blocked and exempt lists."""
-        if self._has_own_keys:
-            own_key = own_key or ""
+        key_text = _key_text(own_key) if self._has_own_keys else None
         try:
-            key, fields = self._identity.read(request, own_key, own_fields)
+            key, fields = self._identity.read(request, key_text, own_fields)
         except InputError as error:
             raise _invalid(error) from None
         # The field response comes first, so that a node that is too old names that field in its error.
@@ -69,6 +70,15 @@ class Gate:
             sources = self._identity.describe_sources(self._has_own_keys)
             detail = f"the request does not identify its client; it needs {sources}"
             raise _problem(HTTPStatus.TOO_MANY_REQUESTS, {"detail": detail})
+
+
+def _key_text(key: object) -> str:
+    """Refuse other types, because the text of an object may differ in each request or be the same for all users."""
+    if key is None:
+        return ""
+    if isinstance(key, bool) or not isinstance(key, str | int | UUID):
+        raise TypeError(f"the key function returned a {type(key).__name__}; it must return a str, int, UUID or None")
+    return str(key)
 
 
 def _invalid(error: InputError) -> Refusal:

@@ -7,7 +7,7 @@ from urllib.parse import quote
 
 from ._async_client import AsyncClient, AsyncHold
 from ._errors import InputError
-from ._gate import HOLD_KEY, Gate, Headers, Refusal
+from ._gate import HOLD_KEY, Gate, Headers, OwnKey, Refusal
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
 from ._types import Fields
@@ -32,7 +32,7 @@ class RateLimitMiddleware:
         client: AsyncClient,
         *,
         identity: Identity | None = None,
-        key: Callable[[Scope], str | Awaitable[str | None] | None] | None = None,
+        key: Callable[[Scope], OwnKey | Awaitable[OwnKey]] | None = None,
         fields: Callable[[Scope], Fields | Awaitable[Fields]] | None = None,
         hold_ttl: int = DEFAULT_TTL,
     ) -> None:

@@ -8,7 +8,7 @@ from wsgiref.types import StartResponse, WSGIApplication, WSGIEnvironment
 
 from ._client import Client, Hold
 from ._errors import InputError
-from ._gate import HOLD_KEY, Gate, Headers, Refusal
+from ._gate import HOLD_KEY, Gate, Headers, OwnKey, Refusal
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
 from ._types import Fields
@@ -23,7 +23,7 @@ class RateLimitMiddleware:
         client: Client,
         *,
         identity: Identity | None = None,
-        key: Callable[[WSGIEnvironment], str | None] | None = None,
+        key: Callable[[WSGIEnvironment], OwnKey] | None = None,
         fields: Callable[[WSGIEnvironment], Fields] | None = None,
         hold_ttl: int = DEFAULT_TTL,
     ) -> None:
