@@ -30,6 +30,8 @@ def request(peer: str, headers: dict[str, str], method: str = "GET") -> HttpRequ
         (PROXY, "10.0.0.1", {XFF: "[2001:db8::1]:80"}, "ip:2001:db8::", False),
         (PROXY, "10.0.0.1", {XFF: "192.0.2.9, unknown"}, "ip:10.0.0.1", False),
         ({"trusted_proxies": ["unix"]}, "", {XFF: "192.0.2.9"}, "ip:192.0.2.9", False),
+        ({"trusted_proxies": ["unix"]}, "localhost", {XFF: "192.0.2.9"}, "ip:192.0.2.9", False),
+        ({"trusted_proxies": ["unix"]}, "unknown", {XFF: "192.0.2.9"}, "", False),
         ({}, "192.0.2.1", {"x-api-key": "k"}, "k", True),
         ({}, "192.0.2.1", {"x-api-key": " "}, "ip:192.0.2.1", False),
         ({}, "192.0.2.1", {"x-api-key": "\xc3\xa0"}, "à", True),

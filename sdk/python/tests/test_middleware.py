@@ -13,7 +13,7 @@ import pytest
 from apps import ASGI_APPS, WSGI_APPS
 from cluster import free_address, run_cluster, wait_until
 from fake_node import fake_node, refuse_as_version_020
-from fastapi import FastAPI, WebSocket
+from fastapi import FastAPI, Response, WebSocket
 from flask import Flask
 from starlette.testclient import TestClient, WebSocketDenialResponse
 
@@ -308,3 +308,24 @@ def test_key_of_another_type_is_a_bug(framework: str, user: object) -> None:
 @pytest.mark.parametrize("cost", [math.nan, True, 0, 1.5])
 def test_invalid_cost_never_fails_open(addresses: list[str], cost: object) -> None:
     assert Site("flask", addresses, True, fields=lambda _: {"cost": cost}).get().status_code == 400
+
+
+def call_asgi(addresses: list[str], key: str, **scope: Any) -> asgi.Message:
+    """Return the first message of the response to a request with this scope."""
+    messages: list[asgi.Message] = []
+
+    async def send(message: asgi.Message) -> None:
+        messages.append(message)
+
+    async def run() -> None:
+        request = {"type": "http", "method": "GET", "path": "/", "headers": [(b"x-api-key", key.encode())], **scope}
+        async with AsyncClient(addresses, deadline=60) as client:
+            await asgi.RateLimitMiddleware(Response(), client)(request, asyncio.Queue[asgi.Message]().get, send)
+
+    asyncio.run(run())
+    return messages[0]
+
+
+@pytest.mark.parametrize(("server", "status"), [(("127.0.0.1", 80), 400), (("/run/app", None), 200), (None, 200)])
+def test_only_a_unix_socket_may_have_no_address(addresses: list[str], key: str, server: object, status: int) -> None:
+    assert call_asgi(addresses, key, client=None, server=server)["status"] == status

@@ -62,14 +62,14 @@ class Gate:
         if "key" not in check:
             self._refuse_if_key_is_needed(request)  # failing open does not waive the key
         if not decision.allowed:
-            raise _problem(HTTPStatus.SERVICE_UNAVAILABLE, {"detail": "no node could be reached to decide the request"})
+            raise problem(HTTPStatus.SERVICE_UNAVAILABLE, {"detail": "no node could be reached to decide the request"})
         return []
 
     def _refuse_if_key_is_needed(self, request: HttpRequest) -> None:
         if self._identity.needs_key(request):
             sources = self._identity.describe_sources(self._has_own_keys)
             detail = f"the request does not identify its client; it needs {sources}"
-            raise _problem(HTTPStatus.TOO_MANY_REQUESTS, {"detail": detail})
+            raise problem(HTTPStatus.TOO_MANY_REQUESTS, {"detail": detail})
 
 
 def _key_text(key: object) -> str:
@@ -82,10 +82,10 @@ def _key_text(key: object) -> str:
 
 
 def _invalid(error: InputError) -> Refusal:
-    return _problem(HTTPStatus.BAD_REQUEST, {"detail": str(error), "field": error.field})
+    return problem(HTTPStatus.BAD_REQUEST, {"detail": str(error), "field": error.field})
 
 
-def _problem(status: HTTPStatus, members: Json) -> Refusal:
-    problem = {"type": "about:blank", "title": status.phrase, "status": status.value, **members}
+def problem(status: HTTPStatus, members: Json) -> Refusal:
+    document = {"type": "about:blank", "title": status.phrase, "status": status.value, **members}
     headers = {"Content-Type": "application/problem+json", "Cache-Control": "no-store"}
-    return Refusal(status, headers, json.dumps(problem, separators=(",", ":")))
+    return Refusal(status, headers, json.dumps(document, separators=(",", ":")))

@@ -16,6 +16,9 @@ _ADDRESS_HEADER = re.compile(r"(.*-)?(ip|ipv6|clientip|realip|remoteip|socketip|
 _PROXY_HEADER = re.compile(r"forwarded|via|x-real-ip|x-(forwarded|original|envoy)-.*")
 _CONNECTION_HEADERS = ("host", "content-length", "transfer-encoding", "trailer")
 
+# What servers report as the peer of a Unix socket. Waitress says localhost, and Werkzeug says <local>.
+_UNIX_PEERS = ("", "localhost", "<local>")
+
 # What Go trims from a header's value. An application may trim the same, and would then take many keys for one client.
 _SPACES = " \t\n\v\f\r\x85\xa0\u1680\u2028\u2029\u202f\u205f\u3000" + "".join(map(chr, range(0x2000, 0x200B)))
 
@@ -25,7 +28,7 @@ class HttpRequest(NamedTuple):
     path: str
     """The path, percent-encoded and without the query."""
     peer: str
-    """The address of the connection. It is empty for a Unix socket."""
+    """The address of the connection. For a Unix socket, it is one of _UNIX_PEERS."""
     headers: Mapping[str, Sequence[str]]
     """The values of each header, decoded as Latin-1. The names are in lowercase."""
 
@@ -138,7 +141,7 @@ class Identity:
 
     def _origin(self, request: HttpRequest) -> _Origin:
         address = parse_address(request.peer)
-        trusted = self._trusts(address)
+        trusted = self._trusts(address) if address else self._trusts_unix and request.peer in _UNIX_PEERS
         if trusted:
             address, certain = self._follow_forwarded_for(address, request.headers.get("x-forwarded-for", ()))
         else:
@@ -160,9 +163,7 @@ class Identity:
                 break
         return nearest, reported
 
-    def _trusts(self, address: Address | None) -> bool:
-        if not address:
-            return self._trusts_unix
+    def _trusts(self, address: Address) -> bool:
         return any(address in network for network in self._trusted)
 
     def _network(self, address: Address) -> Address:

@@ -2,12 +2,13 @@
 
 import inspect
 from collections.abc import Awaitable, Callable, MutableMapping
+from http import HTTPStatus
 from typing import Any, TypeVar
 from urllib.parse import quote
 
 from ._async_client import AsyncClient, AsyncHold
 from ._errors import InputError
-from ._gate import HOLD_KEY, Gate, Headers, OwnKey, Refusal
+from ._gate import HOLD_KEY, Gate, Headers, OwnKey, Refusal, problem
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
 from ._types import Fields
@@ -92,8 +93,17 @@ def _http_request(scope: Scope) -> HttpRequest:
         headers.setdefault(name.decode("latin-1").lower(), []).append(value.decode("latin-1"))
     # Frameworks route by the decoded path. With raw_path, /a%2Fb would reach the handler of /a/b but avoid its rule.
     path = quote(scope["path"], errors="replace")
-    peer = scope["client"][0] if scope.get("client") else ""
-    return HttpRequest(scope.get("method", "GET").upper(), path, peer, headers)
+    return HttpRequest(scope.get("method", "GET").upper(), path, _peer(scope), headers)
+
+
+def _peer(scope: Scope) -> str:
+    if client := scope.get("client"):
+        return str(client[0])
+    _, server_port = scope.get("server") or (None, None)
+    if server_port is None:
+        return ""  # a Unix socket
+    # Uvicorn reports no address if the client resets the connection at once, but still runs the request.
+    raise problem(HTTPStatus.BAD_REQUEST, {"detail": "the connection has no client address"})
 
 
 def _encode(headers: Headers) -> list[tuple[bytes, bytes]]:

@@ -99,8 +99,8 @@ def _http_request(environ: WSGIEnvironment) -> HttpRequest:
     # Flask routes //a like /a, so extra leading slashes must not avoid a rule.
     path_info = "/" + environ.get("PATH_INFO", "").lstrip("/")
     path = quote(environ.get("SCRIPT_NAME", "") + path_info, encoding="latin-1", errors="replace")
-    # Flask and Django accept a method in any case.
-    return HttpRequest(environ["REQUEST_METHOD"].upper(), path, environ.get("REMOTE_ADDR", ""), headers)
+    method = environ["REQUEST_METHOD"].upper()  # Flask and Django accept a method in any case
+    return HttpRequest(method, path, environ.get("REMOTE_ADDR", "unknown"), headers)
 
 
 def _with_headers(start_response: StartResponse, added: Headers) -> StartResponse:
