@@ -329,3 +329,14 @@ def call_asgi(addresses: list[str], key: str, **scope: Any) -> asgi.Message:
 @pytest.mark.parametrize(("server", "status"), [(("127.0.0.1", 80), 400), (("/run/app", None), 200), (None, 200)])
 def test_only_a_unix_socket_may_have_no_address(addresses: list[str], key: str, server: object, status: int) -> None:
     assert call_asgi(addresses, key, client=None, server=server)["status"] == status
+
+
+@pytest.mark.parametrize(("root_path", "path"), [("/app", "/app/apples"), ("/app", "/apples"), ("/", "/app/apples")])
+def test_route_includes_the_root_path(addresses: list[str], key: str, root_path: str, path: str) -> None:
+    assert (b"ratelimit-limit", b"50") in call_asgi(addresses, key, root_path=root_path, path=path)["headers"]
+
+
+def test_route_includes_the_script_name(client: Client, key: str) -> None:
+    http = WSGI_APPS["flask"](client).test_client()
+    response = http.get("/apples", base_url="http://app.test/app", headers={"X-API-Key": key})
+    assert response.headers["RateLimit-Limit"] == "50"
