@@ -64,6 +64,7 @@ class Node:
     def __init__(self, directory: Path, name: str, flags: Sequence[str]) -> None:
         self.address = free_address()
         self.gossip = free_address()
+        self.admin = free_address()
         self._log = directory / f"{name}.log"
         rules = directory / "rules.yaml"
         rules.write_text(RULES)
@@ -76,7 +77,7 @@ class Node:
             f"--gossip={self.gossip}",
             f"--grpc={free_address()}",
             f"--peer={free_address()}",
-            f"--admin={free_address()}",
+            f"--admin={self.admin}",
             "--deadline=50s",
             "--shutdown-delay=1s",
             *flags,

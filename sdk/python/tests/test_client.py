@@ -23,6 +23,7 @@ from ringlimit import (
     InputError,
     Limit,
     LostError,
+    NodeError,
     UnavailableError,
 )
 from ringlimit._exchange import Batch, Check, encode
@@ -224,3 +225,21 @@ def test_large_batch_survives_invalid_and_cancelled_checks(addresses: list[str],
 def test_refuses_invalid_options(options: dict[str, Any]) -> None:
     with pytest.raises(ValueError):
         Client(**options)
+
+
+def test_skips_an_admin_port(connect: Connect, tmp_path: Path) -> None:
+    with run_cluster(tmp_path, size=1) as [node]:
+        assert "admin port" in str(connect([node.admin]).check("k").error)
+        assert connect([node.admin, node.address]).check("k").remaining == 2
+
+
+@pytest.mark.parametrize(("reply", "kind"), [(None, LostError), ((500, {"status": 500}), NodeError)])
+def test_names_and_leaves_a_node_that_fails(
+    connect: Connect, addresses: list[str], key: str, reply: Reply, kind: type[Error]
+) -> None:
+    with fake_node(lambda _: reply) as (address, _):
+        client = connect([address, *addresses])
+        error = client.check(key).error
+        assert isinstance(error, kind)
+        assert address in str(error)
+        assert client.check(key).remaining == 2

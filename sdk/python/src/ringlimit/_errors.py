@@ -9,6 +9,9 @@ if TYPE_CHECKING:
 _NEWER_FIELDS = ("claimed", "limit")
 _OLD_REFUSAL = "is not a field here"
 
+# The words with which the admin port refuses a call.
+_ADMIN_REFUSAL = "no such path"
+
 
 class Error(Exception):
     """The base class of the errors of a call that has failed."""
@@ -65,6 +68,8 @@ def problem_error(problem: dict[str, Any]) -> Error:
         return UnavailableError(f"the node is too old, because it does not know the field {field}; upgrade the node")
     if status in (400, 413):
         return InputError(detail, field)
+    if status == 404 and detail == _ADMIN_REFUSAL:
+        return UnavailableError("this is the node's admin port; use its HTTP port")
     if status == 503:
         return UnavailableError(detail)
     return NodeError(f"status {status}: {detail}", status)

@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Callable, Mapping, Sequence
 from typing import Generic, Protocol, TypeVar
 
-from ._errors import DeadlineError, Error, InputError, LostError, UnavailableError, problem_error
+from ._errors import DeadlineError, Error, InputError, LostError, NodeError, UnavailableError, problem_error
 from ._http import Response
 from ._nodes import Node, Nodes
 from ._types import Decision, Json, parse_decision
@@ -20,6 +20,9 @@ MAX_BATCHES_IN_FLIGHT = 2
 _MAX_REQUEST_BYTES = 64 << 10
 _MAX_BATCH_CHECKS = 1000
 _MAX_BATCH_BYTES = 1 << 20
+
+# The errors after which a client prefers another node.
+NODE_FAILURES = (UnavailableError, LostError, DeadlineError, NodeError)
 
 _encode_json = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
 
@@ -156,12 +159,14 @@ class Failover:
         connect_timeout = time_left / len(self._untried)
         return self._untried.pop(), connect_timeout
 
-    def failed(self, node: Node, error: UnavailableError | LostError | DeadlineError) -> None:
+    def failed(self, node: Node, error: Error) -> None:
         """Record a failed attempt. Raise the error if another attempt could count the call twice."""
         self._nodes.demote(node)
         self._failures.append(f"{node.address}: {error}")
         if isinstance(error, UnavailableError):
             return
+        if isinstance(error, NodeError):
+            raise NodeError(f"{node.address}: {error}", error.status) from error
         if not self._repeatable:
-            raise error
+            raise type(error)(f"{node.address}: {error}") from error
         self._error_type = type(error)

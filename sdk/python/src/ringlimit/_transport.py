@@ -8,7 +8,7 @@ from collections import deque
 from typing import TypeVar
 
 from ._errors import DeadlineError, LostError, UnavailableError
-from ._exchange import Exchange, Failover, read_response
+from ._exchange import NODE_FAILURES, Exchange, Failover, read_response
 from ._http import Response, ResponseParser
 from ._nodes import MAX_IDLE_SECONDS, Node, Nodes
 
@@ -103,7 +103,7 @@ class Transport:
             try:
                 request = node.request(exchange.path, exchange.body)
                 return read_response(exchange, self._round_trip(node, request, connect_timeout, deadline))
-            except (UnavailableError, LostError, DeadlineError) as error:
+            except NODE_FAILURES as error:
                 self._close_idle(node)
                 failover.failed(node, error)
 
