@@ -3,6 +3,7 @@ import os
 import threading
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from typing import Any
 
@@ -12,9 +13,20 @@ from blocking import Connect
 from cluster import free_address, wait_until
 from fake_node import UNAVAILABLE, Reply, Request, fake_node
 
-from ringlimit import AsyncClient, Client, DeniedError, Error, InputError, Limit, UnavailableError
+from ringlimit import (
+    AsyncClient,
+    Client,
+    DeadlineError,
+    Decision,
+    DeniedError,
+    Error,
+    InputError,
+    Limit,
+    UnavailableError,
+)
 
 SINGLE = "GET /single"
+HELD = {"allowed": True, "hold": "h"}
 
 
 class Keeper:
@@ -199,20 +211,59 @@ def test_request_that_is_cancelled_during_its_delay_costs_nothing(keeper: Keeper
     assert keeper.settlements == [{"hold": "k", "cost": 0}]
 
 
-def test_cancelled_check_releases_its_hold() -> None:
+@pytest.mark.parametrize("method", ["check", "reserve"])
+def test_cancelled_call_releases_its_hold(method: str) -> None:
     release = threading.Event()
 
     def answer(request: Request) -> Reply:
         release.wait()
-        return 200, {"verdicts": [{"allowed": True, "hold": "h"}], "settled": True}
+        return 200, {**HELD, "verdicts": [HELD], "settled": True}
 
     async def run() -> None:
         async with AsyncClient(address, deadline=60) as client:
-            check = asyncio.create_task(client.check("k"))
+            call = asyncio.create_task(client.check("k") if method == "check" else reserve(client))
             await asyncio.to_thread(wait_until, lambda: requests)
-            check.cancel()
+            call.cancel()
+            await asyncio.wait([call])
             release.set()
+
+    async def reserve(client: AsyncClient) -> Decision:
+        async with client.reserve("k"):
+            pytest.fail("the block ran")
 
     with fake_node(answer) as (address, requests):
         asyncio.run(run())
     assert requests[1:] == [{"hold": "h", "cost": 0}]
+
+
+def test_thread_that_stops_waiting_loses_no_hold(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("ringlimit._batcher.MAX_BATCHES_IN_FLIGHT", 1)
+    replies = threading.Semaphore(0)
+    time_is_up = threading.Event()
+
+    def answer(request: Request) -> Reply:
+        replies.acquire(timeout=60)
+        return 200, {"verdicts": [{**HELD, "hold": check["key"]} for check in request.get("checks", ())], "settled": 1}
+
+    def wait_or_give_up(check: Any) -> None:
+        if b"impatient" in check.body:
+            time_is_up.wait(60)
+            check.deadline = 0
+        wait(check)
+
+    with fake_node(answer) as (address, requests), Client(address, deadline=60) as client, ThreadPoolExecutor() as pool:
+        wait = client._batcher._wait
+        monkeypatch.setattr(client._batcher, "_wait", wait_or_give_up)
+        pool.submit(client.check, "first")
+        wait_until(lambda: requests)
+        impatient = pool.submit(client.check, "impatient")
+        wait_until(lambda: len(client._batcher._queue) == 1)
+        sender = pool.submit(client.check, "sender")
+        wait_until(lambda: len(client._batcher._queue) == 2)
+        replies.release()
+        wait_until(lambda: len(requests) == 2)
+        time_is_up.set()
+        assert isinstance(impatient.result().error, DeadlineError)
+        replies.release(2)
+        assert sender.result().hold_id == "sender"
+    assert requests[2:] == [{"hold": "impatient", "cost": 0}]

@@ -50,7 +50,7 @@ class AsyncClient(BaseClient):
         """
         request = {"key": key, "estimate": estimate, "ttl_s": ttl, **fields}
         try:
-            decision = await self._send(Call(b"/v1/reserve", request, parse_decision))
+            decision = await self._reserve(Call(b"/v1/reserve", request, parse_decision))
         except Error as error:
             decision = self._undecided(error)
         if not decision.allowed:
@@ -96,6 +96,22 @@ class AsyncClient(BaseClient):
 
     async def _send(self, call: Call[T]) -> T:
         return await self._batcher().transport.send(call, self._deadline())
+
+    async def _reserve(self, call: Call[Decision]) -> Decision:
+        """Send a call that takes a hold. If the caller is cancelled, release the hold when it arrives."""
+        batcher = self._batcher()
+        reservation = batcher.start_task(self._send(call))
+        try:
+            return await asyncio.shield(reservation)
+        except asyncio.CancelledError:
+            batcher.start_task(self._release_on_arrival(reservation))
+            raise
+
+    async def _release_on_arrival(self, reservation: asyncio.Task[Decision]) -> None:
+        try:
+            await self._release(await reservation)
+        except Error as error:
+            self._report(error)
 
     async def _begin(self, decision: Decision, ttl: int) -> "AsyncHold":
         """Take over the hold of an allowed request, and wait for the request's turn."""

@@ -3,8 +3,9 @@
 import threading
 import time
 from collections import deque
+from collections.abc import Callable
 
-from ._errors import Error, LostError
+from ._errors import DeadlineError, Error, LostError
 from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, expired_in_queue, take_batch
 from ._transport import Transport
 from ._types import Decision
@@ -16,11 +17,14 @@ class _ThreadCheck(Check):
         self.batch_to_send: list[_ThreadCheck] = []
         self.wakeup = threading.Lock()  # released when the check has an outcome or a batch to send
         self.wakeup.acquire()
+        self.abandoned = False
 
 
 class Batcher:
-    def __init__(self, transport: Transport) -> None:
+    def __init__(self, transport: Transport, release: Callable[[Decision], None]) -> None:
+        """The batcher calls release for each hold that no caller receives."""
         self._transport = transport
+        self._release = release
         self._lock = threading.Lock()
         self._queue: deque[_ThreadCheck] = deque()
         self._senders = 0
@@ -34,6 +38,8 @@ class Batcher:
             # Even an interrupted caller sends its batch, because other callers depend on it.
             if check.batch_to_send:
                 self._send(check)
+        if check.abandoned:
+            raise DeadlineError
         return check.result()
 
     def _enqueue_or_lead(self, check: _ThreadCheck) -> bool:
@@ -59,6 +65,8 @@ class Batcher:
             if check in self._queue:
                 self._queue.remove(check)
                 check.outcome = expired_in_queue()
+            elif check.outcome is None and not check.batch_to_send:
+                check.abandoned = True
 
     def _send(self, sender: _ThreadCheck) -> None:
         checks = sender.batch_to_send
@@ -76,6 +84,14 @@ class Batcher:
             for check in checks:
                 if check is not sender:
                     check.wakeup.release()
+        self._release_abandoned(checks)
+
+    def _release_abandoned(self, checks: list[_ThreadCheck]) -> None:
+        with self._lock:
+            outcomes = [check.outcome for check in checks if check.abandoned]
+        for outcome in outcomes:
+            if isinstance(outcome, Decision) and outcome.hold_id:
+                self._release(outcome)
 
     def _appoint_next_sender(self) -> None:
         with self._lock:

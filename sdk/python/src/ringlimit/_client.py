@@ -70,7 +70,7 @@ class Client(BaseClient):
 
     def _init_connections(self) -> None:
         super()._init_connections()
-        self._batcher = Batcher(self._transport)
+        self._batcher = Batcher(self._transport, self._release)
 
     def _check(self, request: Json) -> Decision:
         try:
@@ -88,6 +88,10 @@ class Client(BaseClient):
                 hold.settle(0)  # the request has never run
                 raise
         return hold
+
+    def _release(self, decision: Decision) -> None:
+        """End the hold of a check whose caller has stopped waiting."""
+        Hold(self, decision, DEFAULT_TTL).settle(0)
 
 
 class Hold(BaseHold):
