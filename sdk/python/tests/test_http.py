@@ -1,3 +1,6 @@
+import random
+from contextlib import suppress
+
 import pytest
 
 from ringlimit._http import Response, ResponseParser
@@ -24,8 +27,55 @@ def test_response_may_arrive_byte_by_byte(rest: bytes) -> None:
         b"HTTP/1.1 200 OK\r\n\r\n",
         b"HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\nab",
         b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n-6\r\n",
+        b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nabc0\r\n\r\n",
     ],
 )
 def test_malformed_response(data: bytes) -> None:
     with pytest.raises(ValueError):
         ResponseParser().feed(data)
+
+
+FRAGMENTS = [b"\r\n", b"\r", b"0", b"0\r\n\r\n", b"-", b";", b"\xff", b"f" * 20, b"\r\nContent-Length: 1"]
+
+
+def split(choices: random.Random, data: bytes) -> list[bytes]:
+    pieces = []
+    while data:
+        size = choices.randint(1, 40)
+        pieces.append(data[:size])
+        data = data[size:]
+    return pieces
+
+
+def random_response(choices: random.Random) -> tuple[bytes, Response]:
+    body = b"".join(choices.choices(FRAGMENTS, k=choices.randrange(10)))
+    response = Response(choices.choice([200, 400, 503]), body, closes=choices.random() < 0.5)
+    headers = [b"X-Content-Length: 3", b"Connection: close" if response.closes else b"Connection: keep-alive"]
+    if choices.random() < 0.5:
+        headers.append(b"content-LENGTH: %d" % len(body))
+    else:
+        headers.append(b"Transfer-Encoding: chunked")
+        body = b"".join(b"%x\r\n%b\r\n" % (len(chunk), chunk) for chunk in [*split(choices, body), b""])
+    choices.shuffle(headers)
+    return b"HTTP/1.1 %d X\r\n%b\r\n\r\n%b" % (response.status, b"\r\n".join(headers), body), response
+
+
+def test_random_responses_may_arrive_in_any_pieces() -> None:
+    choices = random.Random(1)
+    for _ in range(3000):
+        data, response = random_response(choices)
+        *incomplete, last = map(ResponseParser().feed, split(choices, data))
+        assert not any(incomplete), data
+        assert last == response, data
+
+
+def test_damaged_responses_raise_only_value_error() -> None:
+    choices = random.Random(2)
+    for _ in range(10_000):
+        data, _ = random_response(choices)
+        start = choices.randrange(len(data))
+        damaged = data[:start] + choices.choice(FRAGMENTS) + data[start + choices.randrange(4) :]
+        parser = ResponseParser()
+        with suppress(ValueError):
+            for piece in split(choices, damaged):
+                parser.feed(piece)

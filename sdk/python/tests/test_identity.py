@@ -1,3 +1,4 @@
+import random
 from typing import Any
 
 import pytest
@@ -97,3 +98,20 @@ def test_preflight_needs_no_key() -> None:
 def test_refuses_invalid_options(options: dict[str, Any]) -> None:
     with pytest.raises(ValueError):
         Identity(**options)
+
+
+def test_random_headers_never_hide_the_address_that_the_proxy_reported() -> None:
+    fragments = ["10.0.0.2", "::", "ffff", "ip:", ":80", "[", "]", "%", ",", " ", "\xff", "\xc2\xa0", "k" * 300]
+    choices = random.Random(3)
+    identity = Identity(trusted_proxies=["10.0.0.0/8"])
+    for _ in range(5000):
+        forged, sent_key = ("".join(choices.choices(fragments, k=choices.randrange(6))) for _ in range(2))
+        assert identity.read(request("10.0.0.1", {XFF: forged}))[0].startswith("ip:")
+        try:
+            key, fields = identity.read(request("10.0.0.1", {XFF: f"{forged}, 192.0.2.9", "x-api-key": sent_key}))
+        except InputError:
+            assert "ip:" in sent_key or "\xff" in sent_key
+            continue
+        assert fields["ip"] == "192.0.2.9"
+        assert 0 < len(key.encode()) <= 512
+        assert key == "ip:192.0.2.9" or fields["claimed"]

@@ -32,7 +32,11 @@ class ResponseParser:
         body = _read_body(head, rest)
         if body is None:
             return None
-        return Response(int(head[9:12]), body, _header(head, b"\r\nconnection:") == b"close")
+        return Response(_status(head), body, _header(head, b"\r\nconnection:") == b"close")
+
+
+def _status(head: bytes) -> int:
+    return int(head[9:12])
 
 
 def _header(head: bytes, prefix: bytes) -> bytes:
@@ -46,7 +50,7 @@ def _read_body(head: bytes, data: bytes) -> bytes | None:
         return data if len(data) == int(length) else None
     if _header(head, b"\r\ntransfer-encoding:") == b"chunked":
         return _read_chunks(data)
-    raise ValueError(f"the response has status {int(head[9:12])} and no length")
+    raise ValueError(f"the response has status {_status(head)} and no length")
 
 
 def _read_chunks(data: bytes) -> bytes | None:
@@ -59,6 +63,9 @@ def _read_chunks(data: bytes) -> bytes | None:
         if size == 0:
             return b"".join(chunks) if data.endswith(b"\r\n\r\n", line_end) else None
         start = line_end + 2
-        chunks.append(data[start : start + size])
-        position = start + size + 2
+        end = start + size
+        if not b"\r\n".startswith(data[end : end + 2]):
+            raise ValueError("a chunk is longer than its size")
+        chunks.append(data[start:end])
+        position = end + 2
     return None
