@@ -344,3 +344,14 @@ test("an invalid key header is refused at once", () => {
     assert.throws(() => forExpress(cluster.client(), { keyHeader }), { code: "invalid" });
   }
 });
+
+test("Fastify: a semicolon ends the path only if it does so for the router", async (t) => {
+  for (const useSemicolonDelimiter of [false, true]) {
+    const app = fastify({ routerOptions: { useSemicolonDelimiter } as object });
+    t.after(() => app.close());
+    app.addHook("onRequest", forFastify(cluster.client()));
+    app.get("/never", () => "ok");
+    const { statusCode } = await app.inject("/never;a/b");
+    assert.equal(statusCode, useSemicolonDelimiter ? 429 : 404);
+  }
+});

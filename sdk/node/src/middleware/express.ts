@@ -8,9 +8,10 @@ export type { MiddlewareOptions, RequestFields } from "./gate.js";
 export function ringlimit(client: Client, options: MiddlewareOptions<Request> = {}): RequestHandler {
   const gate = new Gate(client, options);
   const lowercasePath = options.lowercasePath ?? true; // a Router ignores case even if its application does not
+  const routing = { lowercasePath, semicolonEndsPath: false };
   return (request, response, next) => {
     gate
-      .admit(request, { request, response, target: request.originalUrl, lowercasePath })
+      .admit(request, { request, response, target: request.originalUrl, routing })
       .then(({ headers, status, body, hold }) => {
         for (const [name, value] of Object.entries(headers)) {
           response.setHeader(name, value);

@@ -19,8 +19,9 @@ export function ringlimit(client: Client, options: MiddlewareOptions<FastifyRequ
   const gate = new Gate(client, options);
   return (request, reply, done) => {
     const lowercasePath = options.lowercasePath ?? ignoresCase(request);
+    const routing = { lowercasePath, semicolonEndsPath: endsPathAtSemicolon(request) };
     gate
-      .admit(request, { request: request.raw, response: reply.raw, target: request.originalUrl, lowercasePath })
+      .admit(request, { request: request.raw, response: reply.raw, target: request.originalUrl, routing })
       .then(({ headers, status, body = "", hold }) => {
         void reply.headers(headers);
         if (status !== undefined) {
@@ -39,4 +40,11 @@ export function ringlimit(client: Client, options: MiddlewareOptions<FastifyRequ
 function ignoresCase({ server }: FastifyRequest): boolean {
   const { caseSensitive, routerOptions } = server.initialConfig;
   return caseSensitive === false || routerOptions?.caseSensitive === false;
+}
+
+/** Old releases of Fastify have no such option, and always end a path at a semicolon. */
+function endsPathAtSemicolon({ server }: FastifyRequest): boolean {
+  const { useSemicolonDelimiter, routerOptions } = server.initialConfig;
+  const router = routerOptions as { useSemicolonDelimiter?: boolean } | undefined; // Fastify's type omits the option
+  return useSemicolonDelimiter !== false || router?.useSemicolonDelimiter === true;
 }

@@ -7,7 +7,7 @@ import { fitKey } from "../key.js";
 import type { ReserveRequest } from "../types.js";
 import type { WireResponse } from "../wire.js";
 import { type ClientFields, Identity, type IdentityOptions, isPreflight } from "./identity.js";
-import { routeOf } from "./route.js";
+import { routeOf, type Routing } from "./route.js";
 import { settleAtEnd } from "./settle.js";
 
 /** What the application knows about a request. */
@@ -34,7 +34,7 @@ export interface Exchange {
   response: ServerResponse;
   /** The request's target, as the client sent it. */
   target: string;
-  lowercasePath: boolean;
+  routing: Routing;
 }
 
 /** The request may continue only if there is no `status`. */
@@ -64,7 +64,7 @@ export class Gate<Request> {
     }
     try {
       const client = this.#identity.identify(exchange.request, textOfKey(fields.key));
-      const route = fields.route ?? routeOf(exchange.request.method ?? "GET", exchange.target, exchange.lowercasePath);
+      const route = fields.route ?? routeOf(exchange.request.method ?? "GET", exchange.target, exchange.routing);
       if (client.key === undefined) {
         return await this.#admitWithoutKey(exchange.request, client.ip, route);
       }

@@ -1,9 +1,24 @@
+import { invalid } from "../errors.js";
+
+/** How an application's router reads a path. */
+export interface Routing {
+  lowercasePath: boolean;
+  semicolonEndsPath: boolean;
+}
+
+const schemeAndHost = /^[a-z][a-z\d+.-]*:\/\/[^/\\?#]*(?=\/|$)/i;
+
 /**
  * Returns the route of a request. It keeps only the path, as routers do, also of a target such as
  * http://host/path#fragment. The path stays percent-encoded, because the node decodes it.
  */
-export function routeOf(method: string, target: string, lowercasePath: boolean): string {
-  const path = target.replace(/[?#].*/s, "").replace(/^[a-z][a-z\d+.-]*:\/\/[^/\\]*/i, "") || "/";
+export function routeOf(method: string, target: string, { lowercasePath, semicolonEndsPath }: Routing): string {
+  const pathAndQuery = target.replace(schemeAndHost, "") || "/";
+  if (!pathAndQuery.startsWith("/") && pathAndQuery !== "*") {
+    // Some routers find the path /login in *login, and in http://host?/login.
+    throw invalid("route", "has no path that begins with /");
+  }
+  const path = pathAndQuery.replace(semicolonEndsPath ? /[?#;].*/s : /[?#].*/s, "");
   return `${method} ${lowercasePath ? lowercase(path) : path}`;
 }
 
