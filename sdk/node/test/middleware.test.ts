@@ -323,6 +323,24 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
     }
   });
 
+  test(`${name}: a response that ends during the check leaves no hold behind`, async (t) => {
+    const key = `${name}-timeout`;
+    const { address, posts } = await startProxy(t, cluster.addresses[0] ?? "", relay);
+    const answerEarly = async ({ socket }: Request) => {
+      const response = (socket as unknown as { _httpMessage: ServerResponse })._httpMessage;
+      await once(response.writeHead(504).end(), "close");
+      return { key };
+    };
+    const handler = t.mock.fn(() => Promise.resolve());
+    const app = await start(t, { request: answerEarly }, cluster.client({ addresses: [address] }), handler);
+    const socket = connect(app);
+    t.after(() => socket.destroy());
+    socket.write("GET /slots HTTP/1.1\r\nHost: test\r\n\r\n");
+    await eventually("the hold is settled", () => posts.includes("/v1/settle"));
+    await eventually("the slot is free", async () => (await used(key, "slots")) === 0);
+    assert.equal(handler.mock.callCount(), 0);
+  });
+
   test(`${name}: a key may be a number`, async (t) => {
     await get(await start(t, { request: () => ({ key: index }), addressLimit: false }), "/two");
     assert.equal(await used(String(index), "two"), 1);

@@ -13,6 +13,9 @@ export function ringlimit(client: Client, options: MiddlewareOptions<Request> = 
     gate
       .admit(request, { request, response, target: request.originalUrl, routing })
       .then(({ headers, status, body, hold }) => {
+        if (response.writableEnded) {
+          return; // other middleware, such as a timeout, has answered during the check
+        }
         for (const [name, value] of Object.entries(headers)) {
           response.setHeader(name, value);
         }

@@ -23,6 +23,9 @@ export function ringlimit(client: Client, options: MiddlewareOptions<FastifyRequ
     gate
       .admit(request, { request: request.raw, response: reply.raw, target: request.originalUrl, routing })
       .then(({ headers, status, body = "", hold }) => {
+        if (reply.sent) {
+          return; // other code, such as a timeout, has answered during the check
+        }
         void reply.headers(headers);
         if (status !== undefined) {
           void reply.code(status).send(Buffer.from(body)); // for a string, Fastify would change the Content-Type

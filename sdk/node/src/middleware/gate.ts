@@ -107,7 +107,7 @@ export class Gate<Request> {
     if (!hold) {
       return response;
     }
-    if (exchange.request.socket.destroyed) {
+    if (exchange.request.socket.destroyed || exchange.response.writableEnded) {
       hold.settle(0).catch(this.#client.report);
       return ended();
     }
