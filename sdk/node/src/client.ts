@@ -159,7 +159,13 @@ export class Client {
   }
 
   #holdOf({ hold }: WireDecision, ttlSeconds: number): Hold | undefined {
-    return hold ? new Hold(hold, ttlSeconds, (path, json) => this.#post(path, json, true)) : undefined;
+    return hold ? new Hold(hold, ttlSeconds, (path, body) => this.#postForHold(path, body)) : undefined;
+  }
+
+  /** Works even after `close`, because the work that has the hold may still be running. */
+  #postForHold<Body>(path: string, body: string): Promise<Body> {
+    const deadline = performance.now() + this.#timeoutMs;
+    return this.#cluster.post({ path, body, deadline, idempotent: true, tried: [], failures: [] });
   }
 
   /** Returns the deadline for a new call, or throws if the client takes no more calls. */

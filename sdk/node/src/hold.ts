@@ -1,4 +1,4 @@
-import { RinglimitError } from "./errors.js";
+import { invalid, RinglimitError } from "./errors.js";
 import type { Decision } from "./types.js";
 
 /** Sends a call that is safe to repeat. */
@@ -40,8 +40,19 @@ export class Hold {
     this.#renewals ??= setInterval(() => void renew().catch(onError), (this.ttlSeconds * 1000) / 3).unref();
   }
 
-  /** Ends the hold and counts the real cost. After it has succeeded, further calls do nothing. */
+  /**
+   * Ends the hold and counts the real cost. After it has succeeded, further calls do nothing. If the cost is invalid,
+   * it ends the hold as if there were no cost, and then throws.
+   */
   async settle(cost = this.cost): Promise<void> {
+    const valid = cost === undefined || (Number.isSafeInteger(cost) && cost >= 0);
+    await this.#end(valid ? cost : undefined);
+    if (!valid) {
+      throw invalid("cost", `is ${cost}; it must be an integer of at least 0, so the reserved amount was counted`);
+    }
+  }
+
+  async #end(cost: number | undefined): Promise<void> {
     this.#stopRenewing();
     this.#settled ??= this.#post("/v1/settle", JSON.stringify({ hold: this.id, cost }));
     try {

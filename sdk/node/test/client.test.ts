@@ -224,3 +224,23 @@ test("withHold renews the hold while the work runs", async (t) => {
   });
   assert.deepEqual(posts, ["/v1/reserve", "/v1/renew", "/v1/settle"]);
 });
+
+test("a hold can be settled after close", async () => {
+  const closing = cluster.client();
+  await closing.withHold({ key: "closed", estimate: 30 }, (hold) => {
+    closing.close();
+    hold.cost = 5;
+  });
+  assert.equal(await used("closed"), 5);
+});
+
+test("an invalid cost is an error, but still ends the hold", async () => {
+  for (const cost of [NaN, 1.5, -1]) {
+    const key = `invalid-${cost}`;
+    const { hold } = await client.reserve({ key, estimate: 30 });
+    assert.ok(hold);
+    await assert.rejects(hold.settle(cost), { code: "invalid", field: "cost" });
+    assert.equal(await hold.renew(), false);
+    assert.equal(await used(key), 30);
+  }
+});
