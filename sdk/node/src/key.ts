@@ -9,3 +9,11 @@ export function fitKey(key: string | Buffer): string {
   }
   return `sha256:${createHash("sha256").update(key).digest("hex")}`;
 }
+
+/**
+ * Returns the key for a store. A Redis client accepts a number, and replaces unpaired surrogates. If a store failed for
+ * such a key, an end user could pass as a store error.
+ */
+export function storeKey(key: string | number): string {
+  return fitKey(Buffer.from(String(key)));
+}

@@ -1,6 +1,6 @@
 import type { Client } from "../client.js";
 import { invalid } from "../errors.js";
-import { fitKey } from "../key.js";
+import { storeKey } from "../key.js";
 import type { CheckRequest, Decision, Limit } from "../types.js";
 import { throwIfFailed } from "./failure.js";
 
@@ -64,7 +64,7 @@ export class Counters {
   }
 
   #request(key: string, cost?: number): CheckRequest {
-    return { key: fitKey(key), cost, secret: true, limit: this.#limit };
+    return { key: storeKey(key), cost, secret: true, limit: this.#limit };
   }
 
   #countOf(decision: Decision, added: number): Count {

@@ -1,5 +1,5 @@
 import type { Client } from "../client.js";
-import { fitKey } from "../key.js";
+import { storeKey } from "../key.js";
 import type { CheckRequest, Decision, Limit } from "../types.js";
 import { capacity } from "./counters.js";
 import { throwIfFailed } from "./failure.js";
@@ -73,7 +73,7 @@ export class Timers {
   }
 
   #request(key: string, ms?: number): CheckRequest {
-    return { key: fitKey(key), cost: ms && ms * tokensPerMs, secret: true, limit: this.#limit };
+    return { key: storeKey(key), cost: ms && ms * tokensPerMs, secret: true, limit: this.#limit };
   }
 }
 
