@@ -92,6 +92,21 @@ test("checks fail over from a node that is down", async () => {
   }
 });
 
+test("checks fail over from an admin port, and the error gives the address", async () => {
+  const admin = cluster.nodes[0]?.admin ?? "";
+  const mixed = cluster.client({ addresses: [admin, cluster.addresses[0] ?? ""] });
+  for (const remaining of [99, 98, 97]) {
+    assert.equal((await mixed.check({ key: "admin" })).remaining, remaining);
+  }
+  const { error } = await cluster.client({ addresses: [admin], onError: ignore }).check({ key: "admin" });
+  assert.match(String(error), new RegExp(`${admin}: .*HTTP port`));
+});
+
+test("the error says if a port does not use TLS", async () => {
+  const { error } = await cluster.client({ tls: {}, onError: ignore }).check({ key: "plain" });
+  assert.match(String(error), /does not use TLS/);
+});
+
 test("a node gets checks again once it is ready", async (t) => {
   const withoutRules = await TestNode.create([]);
   const recovering = cluster.client({ addresses: [withoutRules.http, cluster.addresses[0] ?? ""] });
@@ -203,6 +218,13 @@ test("a hold reserves quota until it is settled", async () => {
   await hold.settle(12);
   assert.equal(await used("hold"), 12);
   assert.equal(await hold.renew(), false);
+});
+
+test("settling an unknown hold is the node's error, not a wrong port", async () => {
+  const { hold } = await client.reserve({ key: "unknown-hold" });
+  assert.ok(hold);
+  Object.assign(hold, { id: hold.id.replace(/\..*/, `.${"A".repeat(26)}`) });
+  await assert.rejects(hold.settle(), { code: "rejected", status: 404 });
 });
 
 test("withHold settles even if the work throws", async () => {

@@ -97,6 +97,9 @@ function bodyOf({ status, body }: Response): unknown {
   }
   const problem = json as Partial<Problem> | undefined;
   if (problem?.status === status) {
+    if (status === 404 && !problem.field) {
+      throw new RinglimitError("unavailable", "the path does not exist; check that this is the node's HTTP port");
+    }
     throw errorOfProblem({ ...problem, status });
   }
   // A proxy may have written this response after it passed the call on.

@@ -28,6 +28,7 @@ interface Exchange {
 export class Connection {
   readonly #socket: net.Socket;
   #established = false;
+  #hasAnswered = false;
   #exchange: Exchange | undefined;
   #received: Buffer | undefined;
   #watchdog: { timer: NodeJS.Timeout; at: number } | undefined;
@@ -50,8 +51,11 @@ export class Connection {
       this.#established = true;
       this.#write();
     });
-    socket.on("error", (error: NodeJS.ErrnoException) => this.#break(error.message || String(error.code)));
-    socket.on("end", () => this.#break("the node closed the connection"));
+    socket.on("error", (error: NodeJS.ErrnoException) => this.#break(describe(error)));
+    socket.on("end", () => {
+      const advice = this.#hasAnswered ? "" : "; check that this is the node's HTTP port";
+      this.#break(`the node closed the connection${advice}`);
+    });
   }
 
   get open(): boolean {
@@ -119,6 +123,7 @@ export class Connection {
     try {
       const response = parseResponse(received);
       if (response) {
+        this.#hasAnswered = true;
         this.#endExchange()?.resolve(response);
       } else {
         this.#received = received === bytes ? Buffer.from(bytes) : received;
@@ -146,6 +151,13 @@ export class Connection {
     this.#received = undefined;
     return exchange;
   }
+}
+
+function describe({ code, message }: NodeJS.ErrnoException): string {
+  if (code === "ERR_SSL_WRONG_VERSION_NUMBER") {
+    return "the port does not use TLS";
+  }
+  return message.trim() || String(code);
 }
 
 /**
