@@ -14,6 +14,7 @@ import { Timers } from "../src/stores/timers.js";
 import { freeAddress, TestCluster } from "./support/cluster.js";
 import { get } from "./support/http.js";
 import { eventually, freePort } from "./support/processes.js";
+import { seededRandom } from "./support/random.js";
 import { expressRedisStore, startRedis, type TestRedis } from "./support/redis.js";
 
 const dayMs = 86_400_000;
@@ -37,8 +38,7 @@ type Subject = (key: string, roll: number) => Promise<Outcome>;
 /** Makes the same seeded sequence of calls with both stores. */
 async function compare(withRinglimit: Subject, withRedis: Subject): Promise<void> {
   const keys = ["alice", "bob", "ip:192.0.2.1", "x".repeat(600), `${"x".repeat(600)}y`];
-  let state = 36;
-  const random = (bound: number) => (state = (state * 48271) % 0x7fffffff) % bound;
+  const random = seededRandom(36);
   const seen = { allowed: 0, denied: 0 };
   for (let step = 0; step < 300; step++) {
     const key = keys[random(keys.length)] ?? "";

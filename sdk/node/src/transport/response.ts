@@ -30,15 +30,19 @@ export function parseResponse(bytes: Buffer): Response | undefined {
 }
 
 function parseBody(head: string, bytes: Buffer, start: number): string | undefined {
-  const length = /\ncontent-length: *(\d+)\r/i.exec(head)?.[1];
-  if (length !== undefined) {
-    const end = start + Number(length);
-    return bytes.length < end ? undefined : bytes.toString("utf8", start, end);
-  }
   if (/\ntransfer-encoding: *chunked\r/i.test(head)) {
     return parseChunks(bytes, start);
   }
-  throw new Error("the response has no length");
+  const length = /\ncontent-length: *(\d+)\r/i.exec(head)?.[1];
+  if (length === undefined) {
+    throw new Error("the response has no length");
+  }
+  const end = start + Number(length);
+  if (bytes.length < end) {
+    return undefined;
+  }
+  refuseExtraBytes(bytes, end);
+  return bytes.toString("utf8", start, end);
 }
 
 function parseChunks(bytes: Buffer, start: number): string | undefined {
@@ -48,15 +52,39 @@ function parseChunks(bytes: Buffer, start: number): string | undefined {
     if (lineEnd < 0) {
       return undefined;
     }
-    const size = Number.parseInt(bytes.toString("latin1", offset, lineEnd), 16);
-    if (!(size >= 0)) {
-      throw new Error("the response has an invalid chunk size");
-    }
+    const size = parseChunkSize(bytes.toString("latin1", offset, lineEnd));
     if (size === 0) {
-      return bytes.includes("\r\n\r\n", lineEnd) ? Buffer.concat(chunks).toString() : undefined;
+      const trailerEnd = bytes.indexOf("\r\n\r\n", lineEnd);
+      if (trailerEnd < 0) {
+        return undefined;
+      }
+      refuseExtraBytes(bytes, trailerEnd + 4);
+      return Buffer.concat(chunks).toString();
     }
     const dataStart = lineEnd + 2;
-    chunks.push(bytes.subarray(dataStart, dataStart + size));
-    offset = dataStart + size + 2;
+    const dataEnd = dataStart + size;
+    offset = dataEnd + 2;
+    if (bytes.length < offset) {
+      return undefined;
+    }
+    if (bytes.toString("latin1", dataEnd, offset) !== "\r\n") {
+      throw new Error("the response has a chunk that is longer than its size");
+    }
+    chunks.push(bytes.subarray(dataStart, dataEnd));
+  }
+}
+
+function parseChunkSize(line: string): number {
+  const digits = /^([\da-f]{1,8})(?:;|$)/i.exec(line)?.[1];
+  if (digits === undefined) {
+    throw new Error("the response has an invalid chunk size");
+  }
+  return Number.parseInt(digits, 16);
+}
+
+/** After extra bytes, it is not clear where the next response on the connection begins. */
+function refuseExtraBytes(bytes: Buffer, end: number): void {
+  if (bytes.length > end) {
+    throw new Error("the response is longer than it declares");
   }
 }
