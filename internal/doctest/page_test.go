@@ -56,7 +56,11 @@ func files(t *testing.T, suffix string) []string {
 }
 
 func isIgnored(directory string) bool {
-	return directory == "dist" || directory == "bin" || directory == "node_modules" || directory == ".git"
+	switch directory {
+	case "dist", "bin", "node_modules", ".venv", ".git":
+		return true
+	}
+	return false
 }
 
 func read(t *testing.T, name string) []byte {

@@ -126,6 +126,8 @@ func TestOffenders(t *testing.T) {
 			got := check(t, fstest.MapFS{
 				tt.file:            {Data: []byte(text)},
 				"limit/sub/go.mod": {Data: []byte("module sub\n")},
+
+				"sdk/node/node_modules/flatted/flatted.go": {Data: []byte("package flatted\n")},
 			})
 			switch {
 			case tt.want == "" && len(got) > 0:

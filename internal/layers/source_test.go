@@ -40,7 +40,7 @@ func readSources(fsys fs.FS, set *token.FileSet) ([]source, error) {
 	return all, err
 }
 
-// skipFolder skips the folders that the go command skips.
+// skipFolder skips the folders that the go command skips, including the folder that go.mod ignores.
 func skipFolder(fsys fs.FS, name string) error {
 	base := path.Base(name)
 	if name == "." {
@@ -49,7 +49,7 @@ func skipFolder(fsys fs.FS, name string) error {
 	if _, err := fs.Stat(fsys, path.Join(name, "go.mod")); err == nil {
 		return fs.SkipDir
 	}
-	if base == "testdata" || base == "vendor" || base[0] == '.' || base[0] == '_' {
+	if base == "testdata" || base == "vendor" || base == "node_modules" || base[0] == '.' || base[0] == '_' {
 		return fs.SkipDir
 	}
 	return nil
