@@ -107,7 +107,7 @@ func (s *server) settle(buf *buffers, w http.ResponseWriter, r *http.Request) er
 		return err
 	}
 	if id == "" {
-		return &limit.InputError{Field: "hold", Problem: "is missing or empty; it must be the id that /v1/reserve returned"}
+		return &limit.InputError{Field: "hold", Problem: "is missing or empty; it must be the id that /v1/reserve or a check returned"}
 	}
 	buf.response = append(buf.response[:0], `{"settled":true}`...)
 	return askAgain(s.keeper.Settle(r.Context(), id, cost))
@@ -128,7 +128,7 @@ func (s *server) renew(buf *buffers, w http.ResponseWriter, r *http.Request) err
 		return err
 	}
 	if seen&fieldHolds == 0 {
-		return &limit.InputError{Field: "holds", Problem: "is missing; it must list ids that /v1/reserve returned"}
+		return &limit.InputError{Field: "holds", Problem: "is missing; it must list ids that /v1/reserve or a check returned"}
 	}
 	unknown, err := s.keeper.Renew(r.Context(), ids, ttl)
 	if err != nil {
