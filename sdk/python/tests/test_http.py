@@ -35,6 +35,11 @@ def test_malformed_response(data: bytes) -> None:
         ResponseParser().feed(data)
 
 
+def test_explains_the_refusal_of_a_tls_port() -> None:
+    with pytest.raises(ValueError, match="require TLS"):
+        ResponseParser().feed(b"HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n")
+
+
 FRAGMENTS = [b"\r\n", b"\r", b"0", b"0\r\n\r\n", b"-", b";", b"\xff", b"f" * 20, b"\r\nContent-Length: 1"]
 
 

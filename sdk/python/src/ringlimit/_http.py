@@ -4,6 +4,9 @@ from typing import NamedTuple
 
 _MAX_RESPONSE_BYTES = 64 << 20
 
+# The head, in lowercase, with which a TLS port answers a request in plain text.
+_TLS_REFUSAL = b"http/1.0 400 bad request"
+
 
 class Response(NamedTuple):
     status: int
@@ -50,6 +53,8 @@ def _read_body(head: bytes, data: bytes) -> bytes | None:
         return data if len(data) == int(length) else None
     if _header(head, b"\r\ntransfer-encoding:") == b"chunked":
         return _read_chunks(data)
+    if head == _TLS_REFUSAL:
+        raise ValueError("the node seems to require TLS; set tls or use an https:// address")
     raise ValueError(f"the response has status {_status(head)} and no length")
 
 
