@@ -17,7 +17,7 @@ tiers:
     - {name: hourly, algorithm: sliding_window_log, limit: 3, window: 1h}
     - {name: load, route_pattern: GET /load, algorithm: sliding_window_log, limit: 50, window: 1h}
     - {name: cancel, route_pattern: "GET /jobs%3Acancel", algorithm: sliding_window_log, limit: 50, window: 1h}
-    - {name: mounted, route_pattern: GET /app/apples, algorithm: sliding_window_log, limit: 50, window: 1h}
+    - {name: mounted, route_pattern: GET /apples, algorithm: sliding_window_log, limit: 50, window: 1h}
     - {name: single, route_pattern: GET /single, algorithm: concurrency, limit: 1}
     - {name: tokens, route_pattern: GET /tokens, algorithm: sliding_window_log, limit: 100, window: 1h, estimate: 30}
     - {name: paced, route_pattern: GET /paced, algorithm: leaky_bucket, limit: 10, window: 1s, burst: 5}

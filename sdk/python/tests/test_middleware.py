@@ -331,12 +331,12 @@ def test_only_a_unix_socket_may_have_no_address(addresses: list[str], key: str, 
     assert call_asgi(addresses, key, client=None, server=server)["status"] == status
 
 
-@pytest.mark.parametrize(("root_path", "path"), [("/app", "/app/apples"), ("/app", "/apples"), ("/", "/app/apples")])
-def test_route_includes_the_root_path(addresses: list[str], key: str, root_path: str, path: str) -> None:
+@pytest.mark.parametrize(("root_path", "path"), [("/app", "/app/apples"), ("/app", "/apples"), ("/", "/apples")])
+def test_route_omits_the_root_path(addresses: list[str], key: str, root_path: str, path: str) -> None:
     assert (b"ratelimit-limit", b"50") in call_asgi(addresses, key, root_path=root_path, path=path)["headers"]
 
 
-def test_route_includes_the_script_name(client: Client, key: str) -> None:
+def test_route_omits_the_script_name(client: Client, key: str) -> None:
     http = WSGI_APPS["flask"](client).test_client()
     response = http.get("/apples", base_url="http://app.test/app", headers={"X-API-Key": key})
     assert response.headers["RateLimit-Limit"] == "50"

@@ -92,17 +92,17 @@ def _http_request(scope: Scope) -> HttpRequest:
     for name, value in scope["headers"]:
         headers.setdefault(name.decode("latin-1").lower(), []).append(value.decode("latin-1"))
     # Frameworks route by the decoded path. With raw_path, /a%2Fb would reach the handler of /a/b but avoid its rule.
-    path = quote(_full_path(scope), errors="replace")
+    path = quote(_routed_path(scope), errors="replace")
     return HttpRequest(scope.get("method", "GET").upper(), path, _peer(scope), headers)
 
 
-def _full_path(scope: Scope) -> str:
-    """Return the path with the application's prefix. Frameworks serve a path both with and without the prefix."""
+def _routed_path(scope: Scope) -> str:
+    """Return the path without the application's prefix. Frameworks serve a path both with and without the prefix."""
     path: str = scope["path"]
     prefix: str = scope.get("root_path", "").rstrip("/")
     if path == prefix or path.startswith(prefix + "/"):
-        return path
-    return prefix + path
+        return path.removeprefix(prefix) or "/"
+    return path
 
 
 def _peer(scope: Scope) -> str:

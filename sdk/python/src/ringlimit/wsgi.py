@@ -98,7 +98,8 @@ def _http_request(environ: WSGIEnvironment) -> HttpRequest:
     }
     # Flask routes //a like /a, so extra leading slashes must not avoid a rule.
     path_info = "/" + environ.get("PATH_INFO", "").lstrip("/")
-    path = quote(environ.get("SCRIPT_NAME", "") + path_info, encoding="latin-1", errors="replace")
+    # SCRIPT_NAME is left out, because some servers take it from a request header.
+    path = quote(path_info, encoding="latin-1", errors="replace")
     method = environ["REQUEST_METHOD"].upper()  # Flask and Django accept a method in any case
     return HttpRequest(method, path, environ.get("REMOTE_ADDR", "unknown"), headers)
 
