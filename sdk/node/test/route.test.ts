@@ -10,7 +10,6 @@ test("a route has only the target's path", () => {
     ["/a?http://host/b", "/a"],
     ["HTTP://user@host:80/a?b", "/a"],
     ["http://host", "/"],
-    ["*", "*"],
   ] as const) {
     assert.equal(routeOf("GET", target, routing), `GET ${path}`);
   }
@@ -20,4 +19,9 @@ test("a target in which routers find different paths is refused", () => {
   for (const target of ["*login", "http://host?/login", "http://host#/login", "http://host\\login"]) {
     assert.throws(() => routeOf("GET", target, routing), { code: "invalid", field: "route" }, target);
   }
+});
+
+test("only OPTIONS may have the target *", () => {
+  assert.equal(routeOf("OPTIONS", "*", routing), "OPTIONS *");
+  assert.throws(() => routeOf("GET", "*", routing), { code: "invalid", field: "route" });
 });

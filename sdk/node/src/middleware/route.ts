@@ -14,8 +14,9 @@ const schemeAndHost = /^[a-z][a-z\d+.-]*:\/\/[^/\\?#]*(?=\/|$)/i;
  */
 export function routeOf(method: string, target: string, { lowercasePath, semicolonEndsPath }: Routing): string {
   const pathAndQuery = target.replace(schemeAndHost, "") || "/";
-  if (!pathAndQuery.startsWith("/") && pathAndQuery !== "*") {
-    // Some routers find the path /login in *login, and in http://host?/login.
+  const isAboutServer = method === "OPTIONS" && target === "*";
+  if (!pathAndQuery.startsWith("/") && !isAboutServer) {
+    // Some routers read * as the path /, and both *login and http://host?/login as the path /login.
     throw invalid("route", "has no path that begins with /");
   }
   const path = pathAndQuery.replace(semicolonEndsPath ? /[?#;].*/s : /[?#].*/s, "");
