@@ -7,13 +7,18 @@ export function fitKey(key: string | Buffer): string {
   if (Buffer.byteLength(key) <= maxKeyBytes) {
     return key.toString();
   }
-  return `sha256:${createHash("sha256").update(key).digest("hex")}`;
+  return hashKey(key);
 }
 
 /**
- * Returns the key for a store. A Redis client accepts a number, and replaces unpaired surrogates. If a store failed for
- * such a key, an end user could pass as a store error.
+ * Returns the key for a store. A Redis client accepts numbers and empty keys, and replaces unpaired surrogates. If a
+ * store failed for such a key, an end user could avoid the limit by causing a store error.
  */
 export function storeKey(key: string | number): string {
-  return fitKey(Buffer.from(String(key)));
+  const bytes = Buffer.from(String(key));
+  return bytes.length === 0 ? hashKey(bytes) : fitKey(bytes);
+}
+
+function hashKey(key: string | Buffer): string {
+  return `sha256:${createHash("sha256").update(key).digest("hex")}`;
 }
