@@ -46,8 +46,9 @@ export class Hold {
    */
   async settle(cost = this.cost): Promise<void> {
     const valid = cost === undefined || (Number.isSafeInteger(cost) && cost >= 0);
+    const alreadyEnding = this.#settled !== undefined;
     await this.#end(valid ? cost : undefined);
-    if (!valid) {
+    if (!valid && !alreadyEnding) {
       throw invalid("cost", `is ${cost}; it must be an integer of at least 0, so the reserved amount was counted`);
     }
   }

@@ -266,3 +266,12 @@ test("an invalid cost is an error, but still ends the hold", async () => {
     assert.equal(await used(key), 30);
   }
 });
+
+test("an invalid cost does not matter once the hold is settled", async () => {
+  const { hold } = await client.reserve({ key: "settled", estimate: 30 });
+  assert.ok(hold);
+  hold.cost = 4.5;
+  await hold.settle(5);
+  await hold.settle();
+  assert.equal(await used("settled"), 5);
+});
