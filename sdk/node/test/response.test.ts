@@ -66,7 +66,7 @@ test("a random response is parsed at its last byte, and only then", () => {
   }
 });
 
-test("a damaged response causes only the parser's own errors, and leaves no bytes over", () => {
+test("a damaged response causes only the parser's own errors, and is never complete before its last byte", () => {
   const random = seededRandom(2);
   const seen = { incomplete: 0, complete: 0, refused: 0 };
   for (let i = 0; i < 5000; i++) {
