@@ -66,7 +66,10 @@ def _read_chunks(data: bytes) -> bytes | None:
         if size < 0:
             raise ValueError("a chunk has a negative size")
         if size == 0:
-            return b"".join(chunks) if data.endswith(b"\r\n\r\n", line_end) else None
+            _, complete, extra = data[line_end:].partition(b"\r\n\r\n")
+            if extra:
+                raise ValueError("the response continues after its last chunk")
+            return b"".join(chunks) if complete else None
         start = line_end + 2
         end = start + size
         if not b"\r\n".startswith(data[end : end + 2]):
