@@ -243,3 +243,13 @@ def test_names_and_leaves_a_node_that_fails(
         assert isinstance(error, kind)
         assert address in str(error)
         assert client.check(key).remaining == 2
+
+
+@pytest.mark.parametrize("status", [404, 424])
+def test_keeps_a_node_whose_error_concerns_only_the_call(connect: Connect, addresses: list[str], status: int) -> None:
+    with fake_node(lambda _: (status, {"status": status})) as (address, requests):
+        client = connect([address, *addresses])
+        for _ in range(2):
+            with pytest.raises(NodeError):
+                client.refund("k")
+    assert len(requests) == 2

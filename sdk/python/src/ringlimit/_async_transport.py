@@ -6,7 +6,7 @@ import time
 from typing import TypeVar, cast
 
 from ._errors import DeadlineError, Error, LostError, UnavailableError
-from ._exchange import NODE_FAILURES, Exchange, Failover, read_response
+from ._exchange import Exchange, Failover, is_node_failure, read_response
 from ._http import Response, ResponseParser
 from ._nodes import MAX_IDLE_SECONDS, Node, Nodes
 from ._transport import Selector
@@ -94,7 +94,9 @@ class AsyncTransport:
             try:
                 request = node.request(exchange.path, exchange.body)
                 return read_response(exchange, await self._round_trip(node, request, connect_timeout, deadline))
-            except NODE_FAILURES as error:
+            except Error as error:
+                if not is_node_failure(error):
+                    raise
                 self._close_idle(node)
                 failover.failed(node, error)
 

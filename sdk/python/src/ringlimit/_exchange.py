@@ -21,8 +21,8 @@ _MAX_REQUEST_BYTES = 64 << 10
 _MAX_BATCH_CHECKS = 1000
 _MAX_BATCH_BYTES = 1 << 20
 
-# The errors after which a client prefers another node.
-NODE_FAILURES = (UnavailableError, LostError, DeadlineError, NodeError)
+# A healthy node answers with these statuses if a hold has ended, or if a refund did not complete.
+_STATUSES_OF_HEALTHY_NODES = (404, 424)
 
 _encode_json = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
 
@@ -136,6 +136,13 @@ def read_response(exchange: Exchange[T], response: Response) -> T:
         # A proxy's 503, unlike a node's, does not prove that nothing was counted.
         raise LostError(f"the response with status {response.status} is not from a ringlimit node") from cause
     raise error
+
+
+def is_node_failure(error: Error) -> bool:
+    """Report whether the client should prefer another node after this error."""
+    if isinstance(error, NodeError):
+        return error.status not in _STATUSES_OF_HEALTHY_NODES
+    return not isinstance(error, InputError)
 
 
 class Failover:

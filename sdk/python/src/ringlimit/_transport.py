@@ -7,8 +7,8 @@ import time
 from collections import deque
 from typing import TypeVar
 
-from ._errors import DeadlineError, LostError, UnavailableError
-from ._exchange import NODE_FAILURES, Exchange, Failover, read_response
+from ._errors import DeadlineError, Error, LostError, UnavailableError
+from ._exchange import Exchange, Failover, is_node_failure, read_response
 from ._http import Response, ResponseParser
 from ._nodes import MAX_IDLE_SECONDS, Node, Nodes
 
@@ -103,7 +103,9 @@ class Transport:
             try:
                 request = node.request(exchange.path, exchange.body)
                 return read_response(exchange, self._round_trip(node, request, connect_timeout, deadline))
-            except NODE_FAILURES as error:
+            except Error as error:
+                if not is_node_failure(error):
+                    raise
                 self._close_idle(node)
                 failover.failed(node, error)
 
