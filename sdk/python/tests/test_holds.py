@@ -264,6 +264,7 @@ def test_thread_that_stops_waiting_loses_no_hold(monkeypatch: pytest.MonkeyPatch
         wait_until(lambda: len(requests) == 2)
         time_is_up.set()
         assert isinstance(impatient.result().error, DeadlineError)
-        replies.release(2)
-        assert sender.result().hold_id == "sender"
+        replies.release()
+        assert sender.result(timeout=30).hold_id == "sender"  # the sender does not wait for the settlement
+        replies.release()
     assert requests[2:] == [{"hold": "impatient", "cost": 0}]

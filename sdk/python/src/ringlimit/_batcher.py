@@ -1,4 +1,4 @@
-"""Batches the checks of concurrent threads. The callers take turns to send, so there is no background thread."""
+"""Batches the checks of concurrent threads. The callers take turns to send, so no background thread sends checks."""
 
 import threading
 import time
@@ -28,6 +28,7 @@ class Batcher:
         self._lock = threading.Lock()
         self._queue: deque[_ThreadCheck] = deque()
         self._senders = 0
+        self._releasers: list[threading.Thread] = []
 
     def check(self, body: bytes, deadline: float) -> Decision:
         check = _ThreadCheck(body, deadline)
@@ -41,6 +42,11 @@ class Batcher:
         if check.abandoned:
             raise DeadlineError
         return check.result()
+
+    def close(self) -> None:
+        """Wait until the holds that no caller has received are released."""
+        for releaser in self._releasers:
+            releaser.join()
 
     def _enqueue_or_lead(self, check: _ThreadCheck) -> bool:
         """Report whether the caller can send its check at once."""
@@ -87,11 +93,21 @@ class Batcher:
         self._release_abandoned(checks)
 
     def _release_abandoned(self, checks: list[_ThreadCheck]) -> None:
+        """Release the holds in another thread, so that the sender returns by its own deadline."""
         with self._lock:
             outcomes = [check.outcome for check in checks if check.abandoned]
-        for outcome in outcomes:
-            if isinstance(outcome, Decision) and outcome.hold_id:
-                self._release(outcome)
+        held = [outcome for outcome in outcomes if isinstance(outcome, Decision) and outcome.hold_id]
+        if not held:
+            return
+        releaser = threading.Thread(target=self._release_all, args=[held], name="ringlimit-releaser", daemon=True)
+        releaser.start()
+        with self._lock:
+            running = [thread for thread in self._releasers if thread.is_alive()]
+            self._releasers = [*running, releaser]
+
+    def _release_all(self, decisions: list[Decision]) -> None:
+        for decision in decisions:
+            self._release(decision)
 
     def _appoint_next_sender(self) -> None:
         with self._lock:

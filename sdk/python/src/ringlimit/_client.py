@@ -59,7 +59,8 @@ class Client(BaseClient):
             hold.settle()
 
     def close(self) -> None:
-        """Close the idle connections. A later call connects again."""
+        """Wait for settlements in the background, and close the idle connections. A later call connects again."""
+        self._batcher.close()
         self._transport.close()
 
     def __enter__(self) -> Self:
