@@ -12,6 +12,8 @@ import httpx
 import pytest
 from apps import ASGI_APPS, WSGI_APPS
 from cluster import free_address, run_cluster, wait_until
+from django.core.asgi import get_asgi_application
+from django.test import override_settings
 from fake_node import fake_node, refuse_as_version_020
 from fastapi import FastAPI, Response, WebSocket
 from flask import Flask
@@ -334,6 +336,20 @@ def test_only_a_unix_socket_may_have_no_address(addresses: list[str], key: str, 
 @pytest.mark.parametrize(("root_path", "path"), [("/app", "/app/apples"), ("/app", "/apples"), ("/", "/apples")])
 def test_route_omits_the_root_path(addresses: list[str], key: str, root_path: str, path: str) -> None:
     assert (b"ratelimit-limit", b"50") in call_asgi(addresses, key, root_path=root_path, path=path)["headers"]
+
+
+@pytest.mark.filterwarnings("ignore:The `root_path` parameter is deprecated")
+@pytest.mark.parametrize("path", ["/app/apples", "/apples"])
+def test_route_omits_a_prefix_that_the_application_sets(addresses: list[str], key: str, path: str) -> None:
+    async def get(app: Any) -> httpx.Response:
+        async with AsyncClient(addresses, deadline=60) as client:
+            transport = httpx.ASGITransport(asgi.RateLimitMiddleware(app, client))
+            async with httpx.AsyncClient(transport=transport, headers={"X-API-Key": key}) as http:
+                return await http.get(f"http://app.test{path}")
+
+    assert asyncio.run(get(FastAPI(root_path="/app"))).headers["RateLimit-Limit"] == "50"
+    with override_settings(FORCE_SCRIPT_NAME="/app"):
+        assert asyncio.run(get(get_asgi_application())).headers["RateLimit-Limit"] == "50"
 
 
 def test_route_omits_the_script_name(client: Client, key: str) -> None:

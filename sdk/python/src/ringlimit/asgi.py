@@ -1,6 +1,7 @@
 """Rate limiting middleware for ASGI applications on asyncio, such as FastAPI, Starlette and Django."""
 
 import inspect
+import sys
 from collections.abc import Awaitable, Callable, MutableMapping
 from http import HTTPStatus
 from typing import Any, TypeVar
@@ -50,6 +51,7 @@ class RateLimitMiddleware:
         if not isinstance(client, AsyncClient):
             raise TypeError("the ASGI middleware needs an AsyncClient")
         self._app = app
+        self._own_prefix = _own_prefix(app)
         self._client = client
         self._key = key
         self._fields = fields
@@ -71,7 +73,7 @@ class RateLimitMiddleware:
             await hold.settle()
 
     async def _admit(self, scope: Scope) -> tuple[AsyncHold, Headers]:
-        request = _http_request(scope)
+        request = _http_request(scope, self._own_prefix)
         own_key = await _resolve(self._key(scope)) if self._key else None
         own_fields = await _resolve(self._fields(scope)) if self._fields else None
         check = self._gate.read(request, own_key, own_fields)
@@ -87,19 +89,30 @@ async def _resolve(result: T | Awaitable[T]) -> T:
     return await result if inspect.isawaitable(result) else result
 
 
-def _http_request(scope: Scope) -> HttpRequest:
+def _own_prefix(app: Application) -> str:
+    """Return the prefix that a Django or FastAPI application uses instead of the server's root_path, if any."""
+    django_asgi = sys.modules.get("django.core.handlers.asgi")
+    if django_asgi and isinstance(app, django_asgi.ASGIHandler):
+        return sys.modules["django.conf"].settings.FORCE_SCRIPT_NAME or ""
+    fastapi = sys.modules.get("fastapi")
+    if fastapi and isinstance(app, fastapi.FastAPI):
+        return getattr(app, "root_path", "") or ""  # FastAPI has deprecated root_path, and may remove it
+    return ""
+
+
+def _http_request(scope: Scope, own_prefix: str) -> HttpRequest:
     headers: dict[str, list[str]] = {}
     for name, value in scope["headers"]:
         headers.setdefault(name.decode("latin-1").lower(), []).append(value.decode("latin-1"))
     # Frameworks route by the decoded path. With raw_path, /a%2Fb would reach the handler of /a/b but avoid its rule.
-    path = quote(_routed_path(scope), errors="replace")
+    path = quote(_routed_path(scope, own_prefix), errors="replace")
     return HttpRequest(scope.get("method", "GET").upper(), path, _peer(scope), headers)
 
 
-def _routed_path(scope: Scope) -> str:
+def _routed_path(scope: Scope, own_prefix: str) -> str:
     """Return the path without the application's prefix. Frameworks serve a path both with and without the prefix."""
     path: str = scope["path"]
-    prefix: str = scope.get("root_path", "").rstrip("/")
+    prefix: str = (own_prefix or scope.get("root_path", "")).rstrip("/")
     if path == prefix or path.startswith(prefix + "/"):
         return path.removeprefix(prefix) or "/"
     return path
