@@ -5,7 +5,8 @@ import type { WireDecision } from "./wire.js";
 const maxBatchChecks = 1000;
 const maxBatchLength = 1024 * 1024; // a node accepts 4 MiB, and a UTF-16 code unit takes at most 3 bytes
 const maxRunningBatches = 32;
-const tooOld = "the node is too old for this middleware; upgrade it to a version after 0.2.0";
+const newFields = ["response", "limit", "claimed"]; // version 0.2.0 does not know them
+const tooOld = "the node is too old for this call; upgrade it to a version after 0.2.0";
 
 interface Check {
   json: string;
@@ -127,6 +128,6 @@ function deliver(checks: Check[], verdicts: WireDecision[], call: Call): Check[]
   return declined;
 }
 
-function isFromOldNode({ status, field }: Problem): boolean {
-  return status === 400 && field === "response";
+function isFromOldNode({ status, field = "", detail = "" }: Problem): boolean {
+  return status === 400 && newFields.includes(field) && detail.startsWith(`${field}: unknown field`);
 }

@@ -275,3 +275,18 @@ test("an invalid cost does not matter once the hold is settled", async () => {
   await hold.settle();
   assert.equal(await used("settled"), 5);
 });
+
+for (const [cause, status, body] of [
+  ["does not know the token", 401, '{"status":401,"detail":"the token is unknown"}'],
+  ["is too old", 200, '{"verdicts":[{"error":{"status":400,"detail":"claimed: unknown field","field":"claimed"}}]}'],
+] as const) {
+  test(`a check goes to another node if a node ${cause}`, async (t) => {
+    const refusing = await startProxy(t, "", (response) => void response.writeHead(status).end(body));
+    const client = cluster.client({ addresses: [refusing.address, cluster.addresses[0] ?? ""] });
+    for (let i = 0; i < 2; i++) {
+      const { error } = await client.peek({ key: "alice", ip: "192.0.2.1", claimed: true });
+      assert.equal(error, undefined);
+    }
+    assert.ok(refusing.posts.length > 0);
+  });
+}

@@ -31,12 +31,16 @@ export class Cluster {
   async post<Body>(call: Call): Promise<Body> {
     const { failures } = call;
     let mayHaveCounted = false;
+    let unauthorized: RinglimitError | undefined;
     for (;;) {
       const leftMs = call.deadline - performance.now();
       if (leftMs <= 0) {
         throw new RinglimitError("timeout", ["the deadline passed", ...failures].join("; "), { mayHaveCounted });
       }
       const endpoint = this.#choose(call.tried);
+      if (!endpoint && unauthorized && !mayHaveCounted) {
+        throw unauthorized;
+      }
       if (!endpoint) {
         throw new RinglimitError("unavailable", ["no node is available", ...failures].join("; "), { mayHaveCounted });
       }
@@ -46,6 +50,11 @@ export class Cluster {
         const response = await endpoint.post(call.path, call.body, call.idempotent ? shareMs : leftMs, shareMs);
         return bodyOf(response) as Body;
       } catch (error) {
+        if (error instanceof RinglimitError && error.status === 401) {
+          unauthorized = error; // another node may know the token, for example while tokens are rotated
+          failures.push(`${endpoint.address}: ${error.message}`);
+          continue;
+        }
         if (!(error instanceof RinglimitError) || error.code === "invalid" || error.code === "rejected") {
           throw error;
         }
