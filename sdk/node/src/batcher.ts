@@ -129,5 +129,5 @@ function deliver(checks: Check[], verdicts: WireDecision[], call: Call): Check[]
 }
 
 function isFromOldNode({ status, field = "", detail = "" }: Problem): boolean {
-  return status === 400 && newFields.includes(field) && detail.startsWith(`${field}: unknown field`);
+  return status === 400 && newFields.includes(field) && detail.startsWith(`${field}: is not a field here`);
 }
