@@ -6,6 +6,7 @@ import type { Response } from "./response.js";
 // A stopping node closes idle connections after its shutdown_delay, 7 seconds by default, and a request that is written
 // at that moment is lost. A connection that has been idle for less time cannot be closed yet.
 const maxIdleMs = 5000;
+const defaultPort = 7700;
 const probeIntervalMs = 1000;
 const probeTimeoutMs = 1000;
 
@@ -116,8 +117,9 @@ export class Endpoint {
   }
 }
 
-function parseAddress(address: string, secure: boolean): URL {
-  const text = address.includes("://") ? address : `${secure ? "https" : "http"}://${address}`;
+export function parseAddress(address: string, secure: boolean): URL {
+  const hostAndPort = /:\d+\/?$/.test(address) ? address : `${address}:${defaultPort}`;
+  const text = address.includes("://") ? address : `${secure ? "https" : "http"}://${hostAndPort}`;
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (!url || !/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/`) {
     throw invalid("addresses", "each address must look like host:7700 or https://host:7700");
