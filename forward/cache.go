@@ -115,7 +115,7 @@ func (m *cache[Word]) forget(now int64, id owner.ID) {
 	s.drop(id)
 }
 
-// drop removes the entries of a counter. Unlike forget, it lets keep store the answers to calls that are in flight.
+// drop removes the entries of a counter. Unlike forget, it does not discard the answers to calls in flight.
 func (m *cache[Word]) drop(id owner.ID) {
 	s, _ := m.set(id)
 	s.mu.Lock()

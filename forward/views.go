@@ -45,8 +45,9 @@ func (w *views) find(now int64, c *owner.Call, v *limit.Verdict) bool {
 func left(at, now int64) time.Duration { return time.Duration(max(0, at-now)) }
 
 // add remembers the verdict that a call sent at sent has had by now. It ends when
-// the verdict would be another: when the wait is over, or all is back. If a call took the
-// last of a limit, add only drops the earlier view, because the verdict does not say how long the next call must wait.
+// the verdict would change: when the wait is over, or the full quota is available again.
+// If the call used up the limit, add only drops the earlier view, because the verdict does
+// not say how long the next call must wait.
 func (w *views) add(sent, now int64, c *owner.Call, v *limit.Verdict, taken bool) {
 	if taken && v.Remaining < c.Cost {
 		w.drop(c.ID)

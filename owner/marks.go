@@ -102,8 +102,9 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 	}
 }
 
-// highestCopy returns by how many units an earlier copy of a counter can exceed its state, and when such a copy
-// expires at the latest. A copy counts lent units as used, even if they have since been returned.
+// highestCopy returns how many more units an earlier copy can count than the counter does, and the latest time
+// at which such a copy expires.
+// A copy counts lent units as used, even if they have since been returned.
 func (p *partition) highestCopy(id ID, rule *limit.Rule, state limit.State, now, lent int64) (excess, freshAt int64) {
 	excess = max(lent, min(p.pastLoans[id].most(now), rule.Capacity()))
 	switch {

@@ -50,8 +50,8 @@ type version struct {
 	firsthand bool
 }
 
-// catchUp takes the refunds out of v that only the other copy knows. The argument lag is for how long v may have
-// been in transit. For that long, v still counts units that have expired in the other copy.
+// catchUp takes the refunds out of v that only the other copy knows. The argument lag is how long v may have
+// been in transit. Because of that delay, v may still count units that have expired in the other copy.
 func (v *version) catchUp(other *version, now, lag int64) {
 	units := other.mark.Beyond(v.mark, now)
 	if units == 0 || v.firsthand || now >= other.mark.Until { // by then, whatever still counts was charged later
@@ -65,7 +65,7 @@ func (v *version) catchUp(other *version, now, lag int64) {
 	}
 }
 
-// standbyLag returns by how much a standby's counter may lag behind the holder's, and still get all its refunds.
+// standbyLag returns how far a replica may lag behind the holder's counter without missing a refund.
 func standbyLag(rule *limit.Rule) int64 { return int64(min(rule.Cycle()/100, time.Second)) }
 
 // mergeCopy merges the copy that came in e into the counter in s. Each of the two first catches up with the refunds

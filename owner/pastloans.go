@@ -37,7 +37,7 @@ func (l pastLoans) add(now int64, lent lentAmount) pastLoans {
 	return l
 }
 
-// noteLoans records how many units of a counter are lent now. It records nothing for a new counter if memory is full.
+// noteLoans records how many units of a counter are lent now. If memory is full, it only updates existing entries.
 func (t *Table) noteLoans(p *partition, id ID, rule *limit.Rule, now, lent int64) {
 	if lent == 0 || t.marking.off {
 		return
@@ -52,7 +52,7 @@ func (t *Table) noteLoans(p *partition, id ID, rule *limit.Rule, now, lent int64
 	if p.pastLoans == nil {
 		p.pastLoans = map[ID]pastLoans{}
 	}
-	// The loan runs, a replica holds it for as long again, and a charge then counts for at most two windows.
+	// The loan lasts up to HeirHolds, a replica may hold it just as long, and the charge then counts for two windows.
 	lasts := 2 * (rule.HeirHolds() + min(rule.Cycle(), limit.MaxWindow/2))
 	p.pastLoans[id] = past.add(now, lentAmount{lent, now + int64(lasts)})
 	p.mostPastLoans = max(p.mostPastLoans, len(p.pastLoans))

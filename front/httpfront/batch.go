@@ -88,7 +88,8 @@ func (s *server) readBatchItem(buf *buffers) {
 	req.IP = s.Identity.Network(req.IP)
 	if err == nil && req.response {
 		var c middlewareCheck
-		if c, err = s.newMiddlewareCheck(&req); err == nil {
+		c, err = s.newMiddlewareCheck(&req)
+		if err == nil {
 			buf.middlewareChecks.add(buf.batch.Len(), c)
 			req = c.checkRequest
 		}

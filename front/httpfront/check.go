@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	refundFields = fieldKey | fieldSecret | fieldClaimed | fieldRoute | fieldCost | fieldTier | fieldIP | fieldAttributes | fieldLimit
-	usageFields  = refundFields | fieldPeek | fieldExplain
-	checkFields  = usageFields | fieldResponse | fieldEstimate | fieldTTL
+	refundFields     = fieldKey | fieldSecret | fieldClaimed | fieldRoute | fieldCost | fieldTier | fieldIP | fieldAttributes | fieldLimit
+	plainCheckFields = refundFields | fieldPeek | fieldExplain
+	checkFields      = plainCheckFields | fieldResponse | fieldEstimate | fieldTTL
 )
 
 // decideFunc is Checker.Check or Checker.Refund.
@@ -61,7 +61,7 @@ func (s *server) respond(w http.ResponseWriter, r *http.Request, fields fieldSet
 	s.writeJSON(w, http.StatusOK, buf.response)
 }
 
-// answerPlain decides a request without the field response, and leaves the decision in buf.response.
+// answerPlain decides a request that does not set "response", and leaves the decision in buf.response.
 func (s *server) answerPlain(ctx context.Context, buf *buffers, req *checkRequest, decide decideFunc) error {
 	v, explanation, err := s.answer(ctx, req, decide)
 	if err != nil {

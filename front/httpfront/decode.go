@@ -175,7 +175,7 @@ func errMissingKey() error {
 	return &limit.InputError{Field: "key", Problem: "is missing; it must name who is limited"}
 }
 
-// validateHolding checks the fields by which a check, unlike a reservation, asks to hold.
+// validateHolding reports an error if a check has ttl_s without response, or estimate without ttl_s.
 func (req *checkRequest) validateHolding() error {
 	switch {
 	case req.ttl > 0 && !req.response:
@@ -234,7 +234,7 @@ func errUnknownField(name []byte, fields fieldSet) error {
 		known += ", peek, explain, estimate, ttl_s"
 	case fields == checkFields:
 		known += ", peek, explain, response, estimate, ttl_s"
-	case fields == usageFields:
+	case fields == plainCheckFields:
 		known += ", peek, explain"
 	}
 	return &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: "unknown field; expected one of: " + known}

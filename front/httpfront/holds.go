@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	reserveFields = usageFields | fieldEstimate | fieldTTL
+	reserveFields = plainCheckFields | fieldEstimate | fieldTTL
 	settleFields  = fieldHold | fieldCost
 	renewFields   = fieldHolds | fieldTTL
 )
@@ -76,7 +76,7 @@ func (s *server) reserve(buf *buffers, w http.ResponseWriter, r *http.Request) e
 	return nil
 }
 
-// appendHoldID adds the field hold to the decision that b ends with.
+// appendHoldID adds the "hold" field to the decision at the end of b.
 func appendHoldID(b []byte, id string) []byte {
 	b = append(b[:len(b)-1], `,"hold":`...)
 	b, _ = jsontext.AppendQuote(b, id)

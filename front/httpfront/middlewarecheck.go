@@ -7,11 +7,11 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// middlewareCheck is a check with the field response. It comes from middleware in another process, and
-// is decided as [Middleware] would decide it.
+// middlewareCheck is a check that sets "response". It comes from middleware in another process, and gets the
+// same decision as it would from [Middleware].
 type middlewareCheck struct {
 	checkRequest
-	hold *limit.Hold // takes the place of Holds from the decision until the Keeper has the hold
+	hold *limit.Hold // set after the decision, until the hold is given to the Keeper
 }
 
 func (s *server) newMiddlewareCheck(req *checkRequest) (middlewareCheck, error) {
@@ -26,7 +26,7 @@ func (s *server) newMiddlewareCheck(req *checkRequest) (middlewareCheck, error) 
 	return c, nil
 }
 
-// answerMiddleware decides a single check with the field response, and leaves the decision in buf.response.
+// answerMiddleware decides a single check that sets "response", and leaves the decision in buf.response.
 func (s *server) answerMiddleware(ctx context.Context, buf *buffers, req *checkRequest) error {
 	c, err := s.newMiddlewareCheck(req)
 	if err != nil {
@@ -48,7 +48,7 @@ func (s *server) answerMiddleware(ctx context.Context, buf *buffers, req *checkR
 	return nil
 }
 
-// retry reports whether the check is to be decided again after err, and if so corrects the check.
+// retry reports whether err is about an unknown tier. If so, it removes the tier, and the caller repeats the check.
 func (c *middlewareCheck) retry(err error) bool {
 	if !dropUnknownTier(&c.Request, err) {
 		return false
@@ -93,7 +93,7 @@ func (s *server) decideKeyless(req *limit.Request) (*limit.Verdict, error) {
 	return &v, nil
 }
 
-// keepHold gives the check's hold, if any, to the Keeper, and adds its id to the decision that b ends with.
+// keepHold gives the check's hold, if any, to the Keeper, and adds its id to the decision at the end of b.
 func (s *server) keepHold(b []byte, c *middlewareCheck) []byte {
 	if c.hold == nil {
 		return b
@@ -103,8 +103,8 @@ func (s *server) keepHold(b []byte, c *middlewareCheck) []byte {
 	return appendHoldID(b, id)
 }
 
-// release settles what the check holds with 0, unless the hold is kept. The caller never learns an id
-// for such a hold, and does not run the request.
+// release settles the check's hold with a cost of 0, unless the Keeper has it. The caller never gets an id
+// for such a hold, so it will not run the request.
 func (c *middlewareCheck) release() {
 	if c.Holds != nil {
 		c.Holds.Hold().Settle(0)
@@ -112,8 +112,8 @@ func (c *middlewareCheck) release() {
 	c.hold.Settle(0)
 }
 
-// middlewareChecks has the checks of a batch that have the field response, at their indexes. It stays
-// empty for a batch without such checks.
+// middlewareChecks lists the checks of a batch that set "response", by their index in the batch. It is
+// empty if there are no such checks.
 type middlewareChecks []middlewareCheck
 
 // add adds the check with index i, which must be greater than all earlier indexes.
@@ -124,7 +124,7 @@ func (cs *middlewareChecks) add(i int, c middlewareCheck) {
 	*cs = append(*cs, c)
 }
 
-// at returns the check with index i, or nil if that check lacks the field response.
+// at returns the check with index i, or nil if that check does not set "response".
 func (cs *middlewareChecks) at(i int) *middlewareCheck {
 	if i >= len(*cs) || !(*cs)[i].response {
 		return nil

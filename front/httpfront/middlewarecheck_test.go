@@ -169,7 +169,8 @@ func TestAMixedBatch(t *testing.T) {
 	rest := body
 	for _, text := range want {
 		var found bool
-		if _, rest, found = strings.Cut(rest, text); !found {
+		_, rest, found = strings.Cut(rest, text)
+		if !found {
 			t.Fatalf("%s is missing or out of order in %s", text, body)
 		}
 	}

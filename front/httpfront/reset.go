@@ -9,7 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-const resetFields = usageFields | fieldRule | fieldDomain | fieldDescriptors
+const resetFields = plainCheckFields | fieldRule | fieldDomain | fieldDescriptors
 
 // resetResponse is the body of the response to POST /v1/reset.
 type resetResponse struct {

@@ -14,8 +14,8 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// responseRecorder is an http.ResponseWriter that keeps what the middleware would send, for the field
-// response of a decision.
+// responseRecorder is an http.ResponseWriter that keeps what the middleware would send. The result
+// becomes the "response" field of a decision.
 type responseRecorder struct {
 	header http.Header
 	status int // 0: the request is allowed, and the application writes the status and the body
@@ -40,8 +40,8 @@ func (r *responseRecorder) reset() {
 	r.body = r.body[:0]
 }
 
-// record records the middleware's response to a verdict of the time now. It does not wait for the verdict's
-// delay, but advances v and the headers to the end of the delay.
+// record records the middleware's response to a verdict that was made at now. It does not wait for the
+// verdict's delay, but updates v and the headers as if the delay had passed.
 func (g *gate) record(r *responseRecorder, v *limit.Verdict, now time.Time) {
 	r.reset()
 	if !v.Allowed {
@@ -55,7 +55,7 @@ func (g *gate) record(r *responseRecorder, v *limit.Verdict, now time.Time) {
 	front.SetHeaders(r.header, v, now)
 }
 
-// appendResponse adds the field response to the decision that b ends with.
+// appendResponse adds the "response" field to the decision at the end of b.
 func appendResponse(b []byte, r *responseRecorder) []byte {
 	b = append(b[:len(b)-1], `,"response":{"headers":`...)
 	b = appendHeaders(b, r.header)

@@ -42,7 +42,7 @@ func (s *server) usage(w http.ResponseWriter, r *http.Request) {
 func (s *server) answerUsage(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	buf := s.getBuffers()
 	defer s.putBuffers(buf)
-	req, err := s.readCheck(buf, w, r, usageFields)
+	req, err := s.readCheck(buf, w, r, plainCheckFields)
 	if err != nil {
 		return nil, err
 	}

@@ -107,7 +107,7 @@ func (b *Batch) Decide(ctx context.Context, checker front.Checker, explainer Exp
 	}
 }
 
-// keepRetried removes the checks that have their results from Valid, and corrects the others.
+// keepRetried leaves only the checks to retry in Valid, in their corrected form.
 func (b *Batch) keepRetried() {
 	slices.SortFunc(b.retried, func(x, y retry) int { return x.valid - y.valid })
 	for to, r := range b.retried {
@@ -144,7 +144,7 @@ func (b *Batch) decideValid(ctx context.Context, checker front.Checker, explaine
 		})
 }
 
-// decided takes the answer to Valid[valid].
+// decided records the answer to Valid[valid].
 func (b *Batch) decided(valid int, v *limit.Verdict, explanation []byte, err error) {
 	i := b.indexOf[valid]
 	if err != nil && b.Retry != nil {
