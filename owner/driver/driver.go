@@ -59,6 +59,7 @@ type Driver struct {
 	disk    Disk          // nil: this node keeps no counters on disk
 	noDisk  sync.Once     // a rule has asked for one all the same
 	epoch   atomic.Uint64 // the core's
+	starved atomic.Int64  // the core's Starvation
 
 	mu         sync.Mutex
 	rings      rings

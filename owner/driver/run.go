@@ -46,6 +46,7 @@ func (d *Driver) tick(slept time.Duration) {
 			}
 		}
 		d.core.Tick(now)
+		d.starved.Store(d.core.Starvation())
 		d.parked.sweep(now)
 		d.stuck.note(d, now)
 	})
@@ -56,3 +57,10 @@ func (d *Driver) untilAlarm() time.Duration {
 	defer d.mu.Unlock()
 	return time.Duration(d.alarm - d.cfg.Now())
 }
+
+// waitsPerCall is roughly how often the two processes wait for a CPU during a call on a new connection.
+const waitsPerCall = 20
+
+// Patience returns how much longer than usual this node should wait for a peer, because the node is
+// itself short of CPU. It is 0 on a healthy machine, and 4 seconds at most. It takes no lock.
+func (d *Driver) Patience() time.Duration { return waitsPerCall * time.Duration(d.starved.Load()) }

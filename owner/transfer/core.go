@@ -32,6 +32,9 @@ type Core struct {
 	changed bool // the records changed since the last review
 	joined  bool // and a member came that must be asked for partitions
 
+	heartbeats heartbeats
+	lateness   lateness
+
 	// What this node knows of the members, and of itself.
 	gossip   membership.View // as it is
 	unseenAt int64           // when to look next who is not in it
@@ -54,6 +57,7 @@ type Core struct {
 	attempt uint64
 	number  uint64 // of the latest release
 	offerAt int64
+	ringAt  int64 // when the ring last changed
 
 	replication
 }
@@ -149,6 +153,7 @@ func (c *Core) owns(p int) bool { return !c.fence.closed && c.view.owner(p) == c
 // Tick is the event that time has passed.
 func (c *Core) Tick(now int64) {
 	c.at(now)
+	c.lateness.record(c.wake, now)
 	c.wake = neverThis
 	c.beat()
 	c.changed = c.returned() || c.changed
@@ -162,7 +167,7 @@ func (c *Core) Tick(now int64) {
 	c.retransmit()
 	c.settle()
 	if now >= c.offerAt {
-		c.offerAt = now + offerEvery
+		c.offerAt = c.nextOffer()
 		c.offer()
 	}
 	c.promptRefutals()
@@ -221,9 +226,9 @@ func (c *Core) settle() {
 	if c.changed {
 		changed := c.view.rebuild(c.cfg.Ring, c.now)
 		if changed {
-			c.offerAt = c.now
+			c.ringAt = c.now
 			c.replicaOffers.soon()
-			c.arm(c.now)
+			c.offerSoon()
 		}
 		if c.joined {
 			c.renewRounds()
@@ -241,7 +246,7 @@ func (c *Core) settle() {
 }
 
 func (c *Core) do(a Action)                          { c.actions = append(c.actions, a) }
-func (c *Core) arm(at int64)                         { c.wake = min(c.wake, at) }
+func (c *Core) arm(at int64)                         { c.wake = min(c.wake, max(at, c.now)) }
 func (c *Core) send(to membership.NodeID, m Message) { c.do(Send{to, m}) }
 
 // rearm finds out what the next tick is for.

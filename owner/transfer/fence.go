@@ -1,29 +1,19 @@
 package transfer
 
-import (
-	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/owner"
-)
+import "github.com/ringlimit/ringlimit/owner"
 
-const (
-	heartbeatEvery = 100 * ms
-	// allEvery is how often records are asked for whatever the sums say.
-	allEvery = 10_000 * ms
-	// FenceAfter is how long a node decides without a sign of life from the others. Gossip
-	// takes longer to declare it dead, so that it stops before they go on without it.
-	FenceAfter = 1_000 * ms
-)
+// FenceAfter is how long a node decides without an answer from any peer. Gossip takes longer to
+// declare the node dead, so the node stops before the others go on without it.
+const FenceAfter = 1_000 * ms
 
 // fence is what tells a node that it may have been replaced without noticing.
 type fence struct {
-	closed      bool
-	times       int    // that it closed because the node stood still or lost the others
-	epoch       uint64 // how often it has opened
-	since       int64  // when it closed
-	ticked      int64  // the latest tick: a process that stands still has none
-	contact     int64  // when the latest question left that a peer has answered
-	heartbeatAt int64  // when to ask next
-	allAt       int64  // when to ask for all records next
+	closed  bool
+	times   int    // that it closed because the node stood still or lost the others
+	epoch   uint64 // how often it has opened
+	since   int64  // when it closed
+	ticked  int64  // the latest tick: a process that stands still has none
+	contact int64  // when the latest question left that a peer has answered
 }
 
 // DecideUntil is until when this node may decide. When it has passed, no event may come
@@ -82,7 +72,7 @@ func (c *Core) close() {
 		}
 	}
 	c.changed = true
-	c.fence.heartbeatAt = c.now
+	c.heartbeats.next = c.now
 	c.arm(c.now)
 }
 
@@ -92,14 +82,20 @@ func (c *Core) open() {
 	c.fence.closed, c.fence.contact = false, c.now
 	c.fence.epoch++
 	for i := range c.view.members {
-		c.view.members[i].awaited = c.now
+		c.view.members[i].awaited = 0
+	}
+	if c.congested() {
+		// A new record preempts a report of this node's death, but makes work for every member.
+		// If there is such a report, the answers to Acquire bring it, and this node refutes it.
+		c.changed = true
+		return
 	}
 	r := c.Self()
 	r.Seq++
 	c.declare(r)
 }
 
-// beat asks the others for a sign of life. A node that is alone has nobody to lose.
+// beat sends heartbeats when they are due. A node that is alone has nobody to lose.
 func (c *Core) beat() {
 	c.fence.ticked = c.now
 	if c.Alone() {
@@ -108,56 +104,9 @@ func (c *Core) beat() {
 			c.open()
 		}
 	}
-	if c.now >= c.fence.heartbeatAt {
-		c.fence.heartbeatAt = c.now + heartbeatEvery
+	if c.now >= c.heartbeats.next {
 		c.sendHeartbeats()
 		c.appointMissing()
 	}
-	c.arm(c.fence.heartbeatAt)
-}
-
-func (c *Core) sendHeartbeats() {
-	sum := c.sumToTell()
-	for i := range c.view.members {
-		if m := &c.view.members[i]; m.ID != c.cfg.Self.ID && !m.gone(c.now) {
-			c.send(m.ID, &Heartbeat{c.now, sum})
-		}
-	}
-}
-
-// sumToTell is 0 now and then: the sum does not contain the ages of the dead, and
-// two different views may have one sum. It is 0 behind the closed fence, too: a node
-// that was cut off begins again with what the others know.
-func (c *Core) sumToTell() uint64 {
-	if c.fence.closed || c.now >= c.fence.allAt {
-		c.fence.allAt = c.now + allEvery
-		return 0
-	}
-	return c.view.sumOf(c.now)
-}
-
-// handleHeartbeat leaves out the records that the sender has: they would change nothing.
-func (c *Core) handleHeartbeat(from membership.NodeID, m *Heartbeat) {
-	back := &HeartbeatReply{At: m.At}
-	if m.Sum == 0 || m.Sum != c.view.sumOf(c.now) {
-		back.Records = c.view.list(c.now)
-	}
-	c.send(from, back)
-}
-
-func (c *Core) handleHeartbeatReply(from membership.NodeID, boot membership.BootID, m *HeartbeatReply) {
-	if m.At > c.now {
-		return // this node has sent no such heartbeat
-	}
-	if known := c.view.find(from); known != nil && known.Boot == boot {
-		known.travelled(c.now - m.At)
-		known.told = max(known.told, m.At)
-	}
-	c.learn(m.Records)
-	if c.fence.closed && m.At >= c.fence.since {
-		c.open()
-	}
-	if !c.fence.closed {
-		c.fence.contact = max(c.fence.contact, m.At)
-	}
+	c.arm(c.heartbeats.next)
 }

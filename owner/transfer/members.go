@@ -37,6 +37,11 @@ func (c *Core) Members(now int64, v membership.View) {
 	}
 	c.gossip = v
 	c.learn(records)
+	for _, shown := range v.Members {
+		if m := c.view.find(shown.ID); m != nil && m.Boot == shown.Boot {
+			m.gossiped = true
+		}
+	}
 	c.settle()
 	c.promptRefutals()
 }
@@ -80,16 +85,25 @@ func (c *Core) declareUnseen() {
 		case m.State == Dead || m.ID == c.cfg.Self.ID || c.shown(m):
 			m.unseen = 0
 			continue
-		case m.unseen == 0 || stoodStill:
+		case m.unseen == 0 || stoodStill || c.congested() && !m.gossiped:
 			m.unseen = c.now
 		}
-		if c.now-max(m.unseen, m.heard) >= unseenFor {
+		if c.now-max(m.unseen, m.heard) >= c.unseenLimit(m) {
 			r := m.Record
 			r.State = Dead
 			dead = append(dead, r)
 		}
 	}
 	c.learn(dead)
+}
+
+// unseenLimit returns how long a member that gossip does not show may be silent. Without the
+// member's address this node cannot ask it, and must wait for its own turn to get a heartbeat.
+func (c *Core) unseenLimit(m *member) int64 {
+	if m.gossiped {
+		return unseenFor
+	}
+	return max(unseenFor, 2*c.allTurns())
 }
 
 // shown says whether gossip shows this run of a member, or a later one.

@@ -45,6 +45,8 @@ func (c *Core) offerTo(p int) membership.NodeID {
 func (c *Core) offerReplicas() {
 	if c.view.ring.Index(c.cfg.Self.ID) < 0 {
 		c.replicaOffers.soon() // all of them should be elsewhere
+	} else if c.congested() && c.now-c.ringAt < longestPause {
+		return // to drop a replica takes another ring, which may be out of date in a moment
 	}
 	if !c.replicaOffers.due(c.now) {
 		return

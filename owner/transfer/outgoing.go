@@ -48,6 +48,10 @@ func (c *Core) flush() {
 }
 
 func (c *Core) sendBatches(to membership.NodeID, batches []Batch) {
+	hasCounters := slices.ContainsFunc(batches, func(b Batch) bool { return len(b.Chunk.Entries) > 0 })
+	if m := c.view.find(to); m != nil && hasCounters {
+		m.replicated = c.now
+	}
 	fill(batches, c.cfg.Chunk, func(b *Batch) int { return weight(b.Chunk.Entries) }, func(some []Batch) {
 		c.send(to, &Replicate{some})
 	})

@@ -38,6 +38,7 @@ type replica struct {
 	boot     membership.BootID
 	stream   uint64
 	heard    int64 // when it last acknowledged, or had nothing to
+	resent   int64 // see retransmitSlowly
 	ticks    int   // at which it was found quiet, in a row
 	listed   bool  // the partition is in Core.unacked
 	snapshot snapshot
@@ -158,6 +159,8 @@ func (c *Core) retransmit() {
 		r := &c.parts[p].replica
 		switch r.listed = false; {
 		case !c.busy(p):
+		case c.canWait(p):
+			c.retransmitSlowly(p)
 		case c.silent(r):
 			c.replaceStandby(p)
 		default:

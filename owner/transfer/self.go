@@ -38,7 +38,8 @@ func (c *Core) Found() bool {
 func (c *Core) Exchange(now int64, beside []Record) {
 	c.at(now)
 	c.learn(beside)
-	c.fence.heartbeatAt = now
+	c.heartbeats.next = now
+	c.heartbeats.exchanged = now
 	c.arm(now)
 	c.settle()
 }

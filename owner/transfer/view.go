@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/membership"
@@ -28,28 +29,31 @@ type member struct {
 	slow    bool  // because it did not acknowledge, though it talked all the while
 	heard   int64 // when its latest message came
 	told    int64 // when the latest heartbeat left that it has answered, with its records if they are others
-	awaited int64 // since when it could have answered one
+	asked   int64 // when the latest heartbeat to it left
+	awaited int64 // when the first heartbeat left since its latest answer, or 0
 	unseen  int64 // since when gossip has not shown it, as far as this node looked; 0 while it does
-	trip    int64 // how long a message to it and its answer take; see travelled
+	trip    int64 // how long a message to it and its answer take; see answered
+
+	replicated int64 // when this node last sent it counters to keep as a standby
+	gossiped   bool  // gossip has shown it, so this node has learned its address
 }
 
 // longestTrip bounds the time, for a heartbeat may have waited in a process that stood still.
 const longestTrip = 200 * ms
 
-// travelled notes how long an answer took. The longest counts, and is forgotten by
-// an eighth with each heartbeat: the silence of a distant or busy node has to last longer
-// than that of a near one, whose answers come at once.
-func (m *member) travelled(took int64) { m.trip = min(max(took, m.trip-m.trip/8), longestTrip) }
+// answered records the answer to the heartbeat that left at the given time. The longest round trip
+// counts, and shrinks by an eighth with each beat: a distant or busy node may be silent for longer
+// than a near node, whose answers come at once.
+func (m *member) answered(left, now int64) {
+	beats := max(1, (left-m.told)/heartbeatEvery)
+	remembered := int64(float64(m.trip) * math.Pow(7.0/8, float64(beats)))
+	m.trip = min(max(now-left, remembered), longestTrip)
+	m.told = max(m.told, left)
+	m.awaited = 0
+}
 
 // gone says that no process answers under this record.
 func (m *member) gone(now int64) bool { return m.State == Dead || now < m.refused }
-
-// unreached says that a member joins and does not answer, though gossip shows it: its peer port
-// cannot be opened. So it decides nothing, see fence, and what it has is merged when it can be
-// reached.
-func (m *member) unreached(now int64) bool {
-	return m.State == membership.Joining && now-max(m.told, m.awaited) >= joinerGrace
-}
 
 // view is the members as this node sees them, itself included.
 type view struct {
@@ -86,8 +90,7 @@ func (v *view) put(r Record, now int64) (came bool) {
 	m := &v.members[i]
 	came = r.State != Dead && (!ok || m.State == Dead || m.Boot != r.Boot)
 	if m.Boot != r.Boot {
-		m.awaited = now
-		m.refused, m.unfit, m.heard, m.told, m.trip, m.unseen = 0, 0, 0, 0, 0, 0 // another process
+		*m = member{} // another process
 	}
 	if r.State == Dead {
 		m.died = r.died(now)

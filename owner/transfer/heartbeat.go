@@ -1,0 +1,187 @@
+package transfer
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/membership"
+)
+
+const (
+	heartbeatEvery = 100 * ms
+	// allEvery is how often records are asked for whatever the sums say.
+	allEvery = 10_000 * ms
+	// fanOut is how many peers get a heartbeat at once when one peer is not enough.
+	fanOut = 4
+	// A node that has had no answer for searchAfter asks all its peers within searchBeats beats.
+	// That must fit into FenceAfter, because any single peer can keep the fence open.
+	searchAfter = 250 * ms
+	searchBeats = 6
+	// watchStandbyFor is how long after its latest batch a standby is watched.
+	watchStandbyFor = 1_000 * ms
+)
+
+// heartbeats is the schedule of a node's heartbeats. The fence needs an answer from only one peer,
+// so an idle node asks one peer at each beat, whatever the size of the cluster.
+type heartbeats struct {
+	next      int64             // time of the next beat
+	last      int64             // time of the previous beat
+	allAt     int64             // when to ask for all records next
+	exchanged int64             // when Exchange was called, or 0
+	responder membership.NodeID // the peer that answered last
+	answered  int64             // when it did
+}
+
+// nextMultiple returns the first multiple of interval after now. Periodic jobs that run at such
+// times wake the process together, which costs much less than waking it for each job.
+func nextMultiple(now, interval int64) int64 { return now - now%interval + interval }
+
+// sendHeartbeats sends the heartbeats of one beat.
+func (c *Core) sendHeartbeats() {
+	sum := c.sumToTell()
+	peers := c.peersInTurn()
+	inTurn := c.turnsPerBeat(len(peers))
+	holdOwners := c.ownersOfHolds()
+	watched := 0
+	for i, m := range peers {
+		switch {
+		case i < inTurn || holdOwners[m.ID] || c.mustAsk(m):
+		case watched < fanOut && !c.congested() && c.watches(m):
+			watched++
+		default:
+			continue
+		}
+		m.asked = c.now
+		m.awaited = cmp.Or(m.awaited, c.now)
+		c.send(m.ID, &Heartbeat{c.now, sum})
+	}
+	c.heartbeats.last = c.now
+	c.heartbeats.next = nextMultiple(c.now, heartbeatEvery)
+}
+
+// peersInTurn returns the living peers, starting with the peer that was asked longest ago. Ties
+// start after this node's name, so that the nodes do not all ask the same peer.
+func (c *Core) peersInTurn() []*member {
+	members := c.view.members
+	self, _ := c.view.search(c.cfg.Self.ID)
+	peers := make([]*member, 0, len(members))
+	for i := 1; i < len(members); i++ {
+		m := &members[(self+i)%len(members)]
+		if !m.gone(c.now) {
+			peers = append(peers, m)
+		}
+	}
+	slices.SortStableFunc(peers, func(a, b *member) int { return cmp.Compare(a.asked, b.asked) })
+	return peers
+}
+
+// turnsPerBeat returns how many of the peers have their turn at this beat.
+func (c *Core) turnsPerBeat(peers int) int {
+	switch {
+	case c.congested():
+		return 1
+	case c.fence.closed:
+		return fanOut
+	case c.now-c.heartbeats.answered >= searchAfter:
+		return max(fanOut, (peers+searchBeats-1)/searchBeats)
+	case c.unanswered() && peers < smallCluster:
+		return peers
+	}
+	return 1
+}
+
+// unanswered reports whether no peer has answered the previous beat.
+func (c *Core) unanswered() bool { return c.fence.contact < c.heartbeats.last }
+
+// mustAsk reports whether a peer gets a heartbeat out of turn. That is so for the peer that is most
+// likely to answer when others have not, and for the peers that Exchange waits for.
+func (c *Core) mustAsk(m *member) bool {
+	if m.ID == c.heartbeats.responder && c.unanswered() {
+		return true
+	}
+	return m.told < c.heartbeats.exchanged && c.Self().State == membership.Joining
+}
+
+// watches reports whether this node needs more frequent answers from a peer than the turns give.
+func (c *Core) watches(m *member) bool {
+	switch {
+	case m.told == 0: // it is new, and its round-trip time is unknown
+	case c.now < m.replicated+watchStandbyFor: // replies may wait for it; see silent
+	case c.now < m.unfit: // it can be a standby again once it answers
+	case m.State == membership.Joining && m.awaited != 0: // see unreached
+	case m.unseen != 0: // see declareUnseen
+	default:
+		return false
+	}
+	return true
+}
+
+// ownersOfHolds returns the owners of the counters on which this node has holds. They need a
+// heartbeat at every beat, or they would end the holds if gossip declared this node dead by mistake.
+func (c *Core) ownersOfHolds() map[membership.NodeID]bool {
+	if counted, ok := c.cfg.Registry.(interface{ Len() int }); ok && counted.Len() == 0 {
+		return nil
+	}
+	owners := map[membership.NodeID]bool{}
+	for p := range c.parts {
+		if !c.cfg.Registry.Has(p) {
+			continue
+		}
+		owners[c.view.owner(p)] = true
+		if c.owns(p) {
+			owners[c.standby(p)] = true // it would take over
+		}
+	}
+	return owners
+}
+
+// sumToTell is 0 now and then: the sum does not contain the ages of the dead, and
+// two different views may have one sum. It is 0 behind the closed fence, too: a node
+// that was cut off begins again with what the others know.
+func (c *Core) sumToTell() uint64 {
+	if c.fence.closed || c.now >= c.heartbeats.allAt {
+		c.heartbeats.allAt = c.now + allEvery
+		return 0
+	}
+	return c.view.sumOf(c.now)
+}
+
+// handleHeartbeat leaves out the records that the sender has: they would change nothing.
+func (c *Core) handleHeartbeat(from membership.NodeID, m *Heartbeat) {
+	back := &HeartbeatReply{At: m.At}
+	if m.Sum == 0 || m.Sum != c.view.sumOf(c.now) {
+		back.Records = c.view.list(c.now)
+	}
+	c.send(from, back)
+}
+
+func (c *Core) handleHeartbeatReply(from membership.NodeID, boot membership.BootID, m *HeartbeatReply) {
+	if m.At > c.now {
+		return // this node has sent no such heartbeat
+	}
+	if known := c.view.find(from); known != nil && known.Boot == boot {
+		known.answered(m.At, c.now)
+		c.heartbeats.responder = from
+		c.heartbeats.answered = c.now
+	}
+	c.learn(m.Records)
+	if c.fence.closed && m.At >= c.fence.since {
+		c.open()
+	}
+	if !c.fence.closed {
+		c.fence.contact = max(c.fence.contact, m.At)
+	}
+}
+
+// unreached reports whether a member is joining and does not answer, although gossip shows it. Its
+// peer port cannot be opened, so its fence is closed. Its counters are merged once it can be reached.
+func (c *Core) unreached(m *member) bool {
+	grace := joinerGrace
+	if c.congested() { // a heartbeat is then repeated only in the member's next turn
+		grace += 2 * c.allTurns()
+	}
+	return m.State == membership.Joining && m.awaited != 0 && c.now-m.awaited >= grace
+}
+
+// allTurns returns the time in which an idle node sends a heartbeat to every member.
+func (c *Core) allTurns() int64 { return int64(len(c.gossip.Members)) * heartbeatEvery }

@@ -1,0 +1,71 @@
+package transfer
+
+// A late answer is usually slow rather than lost, and repeating the question makes it slower. That
+// hardly matters among a few nodes, but the number of questions grows with the square of the
+// cluster's size. Larger clusters therefore repeat their messages less often.
+const (
+	// smallCluster is the largest number of members that repeat questions without backoff.
+	smallCluster = 6
+	// longestAskPause bounds the time between two questions to a silent source.
+	longestAskPause = 1_000 * ms
+	// While no reply waits for a standby, a congested node repeats a batch after congestedResend,
+	// and replaces the standby after congestedStandbyGrace.
+	congestedResend       = 1_500 * ms
+	congestedStandbyGrace = 5_000 * ms
+)
+
+// askPause returns how long to wait for a source's answer before asking again.
+func (c *Core) askPause(s *source) int64 {
+	m := c.view.find(s.node)
+	extra := int64(len(c.gossip.Members) - smallCluster)
+	if extra <= 0 || m == nil || m.State == Dead {
+		return askAgain
+	}
+	longest := min((1+extra)*askAgain, longestAskPause)
+	if c.congested() {
+		return longest
+	}
+	return min(max(askAgain+2*m.trip, 4*s.waited), longest)
+}
+
+// nextOffer returns when to repeat the offers.
+func (c *Core) nextOffer() int64 {
+	if c.congested() {
+		return c.now + longestAskPause
+	}
+	return nextMultiple(c.now, offerEvery)
+}
+
+// offerSoon makes the offers at once, unless this node is congested. A new owner asks for its
+// partitions without an offer.
+func (c *Core) offerSoon() {
+	if !c.congested() {
+		c.offerAt = c.now
+		c.arm(c.now)
+	}
+}
+
+// canWait reports whether a partition's standby gets more time than usual. Replacing a standby takes
+// a new ring and new snapshots, so a congested node hurries only if replies wait for the standby.
+func (c *Core) canWait(p int) bool {
+	if !c.congested() || c.now-c.parts[p].replica.heard >= congestedStandbyGrace {
+		return false
+	}
+	l := &c.ledgers[p]
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.waits) == 0
+}
+
+// retransmitSlowly repeats what a standby has not acknowledged for congestedResend.
+func (c *Core) retransmitSlowly(p int) {
+	r := &c.parts[p].replica
+	r.listed = true
+	c.unacked = append(c.unacked, p)
+	if c.now-max(r.heard, r.resent) < congestedResend {
+		return
+	}
+	r.resent = c.now
+	c.resend(p)
+	c.pump(p)
+}
