@@ -57,7 +57,9 @@ type Core struct {
 	attempt uint64
 	number  uint64 // of the latest release
 	offerAt int64
-	ringAt  int64 // when the ring last changed
+
+	ringAt     int64      // when the ring last changed
+	formerRing *ring.Ring // the ring before the latest series of changes, or nil
 
 	replication
 }
@@ -117,6 +119,7 @@ func New(cfg Config, now int64) *Core {
 		replication: replication{ledgers: make([]ledger, cfg.Partitions), snapshots: map[membership.NodeID]int{}},
 	}
 	c.fence.ticked, c.fence.contact = now, now
+	c.heartbeats = heartbeats{last: now, answered: now, turn: cfg.Self.ID}
 	c.view.put(cfg.Self, now)
 	c.changed = true
 	c.settle()
@@ -224,8 +227,12 @@ func (c *Core) Receive(now int64, from membership.NodeID, boot membership.BootID
 func (c *Core) settle() {
 	c.reviewStandIn()
 	if c.changed {
+		before := c.view.ring
 		changed := c.view.rebuild(c.cfg.Ring, c.now)
 		if changed {
+			if !c.ringIsNew() {
+				c.formerRing = before
+			}
 			c.ringAt = c.now
 			c.replicaOffers.soon()
 			c.offerSoon()
@@ -244,6 +251,11 @@ func (c *Core) settle() {
 	}
 	c.flush()
 }
+
+// ringSettles is how long handoffs and further changes are likely after the ring has changed.
+const ringSettles = 10_000 * ms
+
+func (c *Core) ringIsNew() bool { return c.now-c.ringAt < ringSettles }
 
 func (c *Core) do(a Action)                          { c.actions = append(c.actions, a) }
 func (c *Core) arm(at int64)                         { c.wake = min(c.wake, max(at, c.now)) }

@@ -82,7 +82,7 @@ func (c *Core) open() {
 	c.fence.closed, c.fence.contact = false, c.now
 	c.fence.epoch++
 	for i := range c.view.members {
-		c.view.members[i].awaited = 0
+		c.view.members[i].missed = 0
 	}
 	if c.congested() {
 		// A new record preempts a report of this node's death, but makes work for every member.

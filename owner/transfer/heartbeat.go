@@ -17,6 +17,8 @@ const (
 	// That must fit into FenceAfter, because any single peer can keep the fence open.
 	searchAfter = 250 * ms
 	searchBeats = 6
+	// missesToGiveUp is how many heartbeats in a row a member must miss to count as unreached.
+	missesToGiveUp = 4
 	// watchStandbyFor is how long after its latest batch a standby is watched.
 	watchStandbyFor = 1_000 * ms
 )
@@ -28,6 +30,7 @@ type heartbeats struct {
 	last      int64             // time of the previous beat
 	allAt     int64             // when to ask for all records next
 	exchanged int64             // when Exchange was called, or 0
+	turn      membership.NodeID // the peer that had the latest turn; each node starts after itself
 	responder membership.NodeID // the peer that answered last
 	answered  int64             // when it did
 }
@@ -39,53 +42,67 @@ func nextMultiple(now, interval int64) int64 { return now - now%interval + inter
 // sendHeartbeats sends the heartbeats of one beat.
 func (c *Core) sendHeartbeats() {
 	sum := c.sumToTell()
-	peers := c.peersInTurn()
-	inTurn := c.turnsPerBeat(len(peers))
-	holdOwners := c.ownersOfHolds()
-	watched := 0
-	for i, m := range peers {
-		switch {
-		case i < inTurn || holdOwners[m.ID] || c.mustAsk(m):
-		case watched < fanOut && !c.congested() && c.watches(m):
-			watched++
-		default:
-			continue
+	for _, m := range c.choosePeers() {
+		if m.missed == 0 {
+			m.awaited = max(m.told, c.heartbeats.last, c.now-heartbeatEvery)
 		}
+		m.missed++
 		m.asked = c.now
-		m.awaited = cmp.Or(m.awaited, c.now)
 		c.send(m.ID, &Heartbeat{c.now, sum})
 	}
 	c.heartbeats.last = c.now
 	c.heartbeats.next = nextMultiple(c.now, heartbeatEvery)
 }
 
-// peersInTurn returns the living peers, starting with the peer that was asked longest ago. Ties
-// start after this node's name, so that the nodes do not all ask the same peer.
+// choosePeers returns the peers that get a heartbeat at this beat, and advances the turn.
+func (c *Core) choosePeers() []*member {
+	peers := c.peersInTurn()
+	inTurn := c.turnsPerBeat(len(peers))
+	holdOwners := c.ownersOfHolds()
+	var chosen, watched []*member
+	for i, m := range peers {
+		switch {
+		case i < inTurn:
+			chosen = append(chosen, m)
+			c.heartbeats.turn = m.ID
+		case holdOwners[m.ID] || c.mustAsk(m):
+			chosen = append(chosen, m)
+		case !c.congested() && c.watches(m):
+			watched = append(watched, m)
+		}
+	}
+	slices.SortStableFunc(watched, func(a, b *member) int { return cmp.Compare(a.asked, b.asked) })
+	return append(chosen, watched[:min(fanOut, len(watched))]...)
+}
+
+// peersInTurn returns the living peers, starting with the peer whose turn is next.
 func (c *Core) peersInTurn() []*member {
 	members := c.view.members
-	self, _ := c.view.search(c.cfg.Self.ID)
+	first, found := c.view.search(c.heartbeats.turn)
+	if found {
+		first++
+	}
 	peers := make([]*member, 0, len(members))
-	for i := 1; i < len(members); i++ {
-		m := &members[(self+i)%len(members)]
-		if !m.gone(c.now) {
+	for i := range members {
+		m := &members[(first+i)%len(members)]
+		if m.ID != c.cfg.Self.ID && !m.gone(c.now) {
 			peers = append(peers, m)
 		}
 	}
-	slices.SortStableFunc(peers, func(a, b *member) int { return cmp.Compare(a.asked, b.asked) })
 	return peers
 }
 
 // turnsPerBeat returns how many of the peers have their turn at this beat.
 func (c *Core) turnsPerBeat(peers int) int {
 	switch {
-	case c.congested():
+	case c.unanswered() && peers < smallCluster:
+		return peers
+	case c.fence.closed && c.congested():
 		return 1
 	case c.fence.closed:
 		return fanOut
-	case c.now-c.heartbeats.answered >= searchAfter:
+	case c.unanswered() && c.now-c.heartbeats.answered >= searchAfter:
 		return max(fanOut, (peers+searchBeats-1)/searchBeats)
-	case c.unanswered() && peers < smallCluster:
-		return peers
 	}
 	return 1
 }
@@ -93,13 +110,16 @@ func (c *Core) turnsPerBeat(peers int) int {
 // unanswered reports whether no peer has answered the previous beat.
 func (c *Core) unanswered() bool { return c.fence.contact < c.heartbeats.last }
 
-// mustAsk reports whether a peer gets a heartbeat out of turn. That is so for the peer that is most
-// likely to answer when others have not, and for the peers that Exchange waits for.
+// mustAsk reports whether a peer gets a heartbeat at every beat.
 func (c *Core) mustAsk(m *member) bool {
-	if m.ID == c.heartbeats.responder && c.unanswered() {
-		return true
+	switch {
+	case m.ID == c.heartbeats.responder && c.unanswered(): // it is the most likely to answer
+	case m.told < c.heartbeats.exchanged && c.Self().State == membership.Joining: // see Exchange
+	case m.unseen != 0 && m.gossiped: // see declareUnseen
+	default:
+		return false
 	}
-	return m.told < c.heartbeats.exchanged && c.Self().State == membership.Joining
+	return true
 }
 
 // watches reports whether this node needs more frequent answers from a peer than the turns give.
@@ -108,8 +128,7 @@ func (c *Core) watches(m *member) bool {
 	case m.told == 0: // it is new, and its round-trip time is unknown
 	case c.now < m.replicated+watchStandbyFor: // replies may wait for it; see silent
 	case c.now < m.unfit: // it can be a standby again once it answers
-	case m.State == membership.Joining && m.awaited != 0: // see unreached
-	case m.unseen != 0: // see declareUnseen
+	case m.State == membership.Joining: // see unreached
 	default:
 		return false
 	}
@@ -128,6 +147,9 @@ func (c *Core) ownersOfHolds() map[membership.NodeID]bool {
 			continue
 		}
 		owners[c.view.owner(p)] = true
+		if c.formerRing != nil && c.ringIsNew() {
+			owners[ownerIn(c.formerRing, p)] = true // it decides until the handoff
+		}
 		if c.owns(p) {
 			owners[c.standby(p)] = true // it would take over
 		}
@@ -176,12 +198,8 @@ func (c *Core) handleHeartbeatReply(from membership.NodeID, boot membership.Boot
 // unreached reports whether a member is joining and does not answer, although gossip shows it. Its
 // peer port cannot be opened, so its fence is closed. Its counters are merged once it can be reached.
 func (c *Core) unreached(m *member) bool {
-	grace := joinerGrace
-	if c.congested() { // a heartbeat is then repeated only in the member's next turn
-		grace += 2 * c.allTurns()
-	}
-	return m.State == membership.Joining && m.awaited != 0 && c.now-m.awaited >= grace
+	return m.State == membership.Joining && m.missed >= missesToGiveUp && c.now-m.awaited >= joinerGrace
 }
 
-// allTurns returns the time in which an idle node sends a heartbeat to every member.
-func (c *Core) allTurns() int64 { return int64(len(c.gossip.Members)) * heartbeatEvery }
+// heartbeatCycle returns the time in which an idle node sends a heartbeat to every member.
+func (c *Core) heartbeatCycle() int64 { return int64(len(c.gossip.Members)) * heartbeatEvery }

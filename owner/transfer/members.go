@@ -61,8 +61,12 @@ func (c *Core) vanished(m membership.Member) Record {
 // only a newer record of their own undoes it. They are told again until they have
 // made one, for a message may be lost.
 func (c *Core) promptRefutals() {
-	for _, shown := range c.gossip.Members {
-		if m := c.view.find(shown.ID); m != nil && m.State == Dead && m.Boot == shown.Boot {
+	for i := range c.view.members {
+		m := &c.view.members[i]
+		if m.State != Dead {
+			continue
+		}
+		if shown, ok := c.gossip.Find(m.ID); ok && shown.Boot == m.Boot {
 			c.send(m.ID, &Members{Records: c.view.list(c.now)})
 		}
 	}
@@ -103,7 +107,7 @@ func (c *Core) unseenLimit(m *member) int64 {
 	if m.gossiped {
 		return unseenFor
 	}
-	return max(unseenFor, 2*c.allTurns())
+	return max(unseenFor, 2*c.heartbeatCycle())
 }
 
 // shown says whether gossip shows this run of a member, or a later one.
@@ -128,9 +132,13 @@ func (c *Core) Refused(now int64, id membership.NodeID) {
 
 // reportRefusal tells everybody which process has refused a connection.
 func (c *Core) reportRefusal(by membership.NodeID) {
+	report := &Members{Refusing: []membership.NodeID{by}}
+	if !c.large() { // every node tells every other node, so the records would add up to N³
+		report.Records = c.view.list(c.now)
+	}
 	for i := range c.view.members {
 		if m := &c.view.members[i]; m.ID != by && m.ID != c.cfg.Self.ID && !m.gone(c.now) {
-			c.send(m.ID, &Members{Records: c.view.list(c.now), Refusing: []membership.NodeID{by}})
+			c.send(m.ID, report)
 		}
 	}
 }
@@ -147,7 +155,10 @@ func (c *Core) verify(ids []membership.NodeID) {
 
 // learn merges records into the view.
 func (c *Core) learn(records []Record) {
-	for _, r := range records {
+	for i, r := range records {
+		if r.State != Dead && i < len(c.view.members) && c.view.members[i].Record == r {
+			continue // most senders know the same members, so this saves nearly all searches
+		}
 		m := c.view.find(r.ID)
 		switch {
 		case m != nil && !r.newer(m.Record):

@@ -45,8 +45,8 @@ func (c *Core) offerTo(p int) membership.NodeID {
 func (c *Core) offerReplicas() {
 	if c.view.ring.Index(c.cfg.Self.ID) < 0 {
 		c.replicaOffers.soon() // all of them should be elsewhere
-	} else if c.congested() && c.now-c.ringAt < longestPause {
-		return // to drop a replica takes another ring, which may be out of date in a moment
+	} else if c.congested() && c.ringIsNew() {
+		return // dropping a replica requires building a standby ring, which may soon be out of date
 	}
 	if !c.replicaOffers.due(c.now) {
 		return

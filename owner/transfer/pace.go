@@ -8,11 +8,13 @@ const (
 	smallCluster = 6
 	// longestAskPause bounds the time between two questions to a silent source.
 	longestAskPause = 1_000 * ms
-	// While no reply waits for a standby, a congested node repeats a batch after congestedResend,
-	// and replaces the standby after congestedStandbyGrace.
-	congestedResend       = 1_500 * ms
-	congestedStandbyGrace = 5_000 * ms
+	// While no reply waits for a standby, a congested node repeats a batch and replaces the standby
+	// after these multiples of its Starvation, which is after 1.6 s and 5 s at most.
+	resendFactor  = 8
+	replaceFactor = 25
 )
+
+func (c *Core) large() bool { return len(c.gossip.Members) > smallCluster }
 
 // askPause returns how long to wait for a source's answer before asking again.
 func (c *Core) askPause(s *source) int64 {
@@ -25,7 +27,7 @@ func (c *Core) askPause(s *source) int64 {
 	if c.congested() {
 		return longest
 	}
-	return min(max(askAgain+2*m.trip, 4*s.waited), longest)
+	return min(max(askAgain+2*m.trip, 4*s.pause), longest)
 }
 
 // nextOffer returns when to repeat the offers.
@@ -48,7 +50,7 @@ func (c *Core) offerSoon() {
 // canWait reports whether a partition's standby gets more time than usual. Replacing a standby takes
 // a new ring and new snapshots, so a congested node hurries only if replies wait for the standby.
 func (c *Core) canWait(p int) bool {
-	if !c.congested() || c.now-c.parts[p].replica.heard >= congestedStandbyGrace {
+	if !c.congested() || c.now-c.parts[p].replica.heard >= replaceFactor*c.Starvation() {
 		return false
 	}
 	l := &c.ledgers[p]
@@ -57,12 +59,12 @@ func (c *Core) canWait(p int) bool {
 	return len(l.waits) == 0
 }
 
-// retransmitSlowly repeats what a standby has not acknowledged for congestedResend.
+// retransmitSlowly repeats what a standby has not acknowledged for a while.
 func (c *Core) retransmitSlowly(p int) {
 	r := &c.parts[p].replica
 	r.listed = true
 	c.unacked = append(c.unacked, p)
-	if c.now-max(r.heard, r.resent) < congestedResend {
+	if c.now-max(r.heard, r.resent) < resendFactor*c.Starvation() {
 		return
 	}
 	r.resent = c.now

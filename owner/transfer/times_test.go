@@ -10,6 +10,7 @@ func TestTimesFitTogether(t *testing.T) {
 		why         string
 	}{
 		{5 * heartbeatEvery, FenceAfter, "some lost heartbeats close no fence"},
+		{searchAfter + (searchBeats+1)*heartbeatEvery, FenceAfter, "a node has asked every peer before its fence closes"},
 		{longestTrip, FenceAfter, "nor does a distant node"},
 		{silentAfter, slowAfter, "a standby that talks is given more time than one that says nothing"},
 		{slowAfter, FenceAfter, "a standby is replaced before the node stops for lack of others"},

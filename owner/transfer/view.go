@@ -30,10 +30,12 @@ type member struct {
 	heard   int64 // when its latest message came
 	told    int64 // when the latest heartbeat left that it has answered, with its records if they are others
 	asked   int64 // when the latest heartbeat to it left
-	awaited int64 // when the first heartbeat left since its latest answer, or 0
+	missed  int   // heartbeats sent since its latest answer
+	awaited int64 // the beat before the first of those
 	unseen  int64 // since when gossip has not shown it, as far as this node looked; 0 while it does
 	trip    int64 // how long a message to it and its answer take; see answered
 
+	measured   int64 // when trip was computed
 	replicated int64 // when this node last sent it counters to keep as a standby
 	gossiped   bool  // gossip has shown it, so this node has learned its address
 }
@@ -45,11 +47,12 @@ const longestTrip = 200 * ms
 // counts, and shrinks by an eighth with each beat: a distant or busy node may be silent for longer
 // than a near node, whose answers come at once.
 func (m *member) answered(left, now int64) {
-	beats := max(1, (left-m.told)/heartbeatEvery)
+	beats := max(1, (now-m.measured)/heartbeatEvery)
 	remembered := int64(float64(m.trip) * math.Pow(7.0/8, float64(beats)))
 	m.trip = min(max(now-left, remembered), longestTrip)
+	m.measured = now
 	m.told = max(m.told, left)
-	m.awaited = 0
+	m.missed = 0
 }
 
 // gone says that no process answers under this record.
@@ -73,6 +76,19 @@ func (v *view) find(id membership.NodeID) *member {
 	if !ok {
 		return nil
 	}
+	return &v.members[i]
+}
+
+// findAt is like find, but it looks at the given index first, and updates that index.
+func (v *view) findAt(index *int, id membership.NodeID) *member {
+	if *index < len(v.members) && v.members[*index].ID == id {
+		return &v.members[*index]
+	}
+	i, ok := v.search(id)
+	if !ok {
+		return nil
+	}
+	*index = i
 	return &v.members[i]
 }
 

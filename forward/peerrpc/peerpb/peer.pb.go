@@ -2102,8 +2102,9 @@ func (x *Members) GetRefusing() [][]byte {
 // Acquire asks for partitions that the sender owns and does not hold.
 //
 // A new owner sends it to all members, all that it wants of a node in one message, and again
-// every 20 ms while there is no reply. First it asks who has counters, then it pulls them. The
-// receiver sends AcquireReply. With the first pull a holder releases the partition: it decides no
+// every 20 ms while there is no reply, or with backoff in a large cluster.
+// First it asks who has counters, then it pulls them.
+// The receiver sends AcquireReply. With the first pull a holder releases the partition: it decides no
 // more, and keeps the counters as they are until an Ack. To ask twice does no harm: the answer is
 // the same.
 type Acquire struct {
@@ -2379,7 +2380,8 @@ func (x *Releases) GetNumbers() []uint64 {
 
 // Offer tells an owner of partitions that it should hold and the sender has.
 //
-// A node sends it every 100 ms while that is so. The receiver acquires the partitions; or it
+// A node sends it every 100 ms while that is so, or every second if it is short of CPU.
+// The receiver acquires the partitions; or it
 // sends Ack if it has these very releases, Nack and Members if it is not the owner, or Drop for
 // replicas that are needed no longer. When an Offer is lost, the next one says the same.
 type Offer struct {
@@ -2643,7 +2645,7 @@ func (x *Drop) GetPartitions() []uint32 {
 	return nil
 }
 
-// Heartbeat asks for a sign of life. Each node sends it to each other node every 100 ms, and
+// Heartbeat asks whether a peer is there. A node sends it to at least one peer every 100 ms, and
 // stops deciding when for a second nobody has replied. A lost one is made up for by the next.
 type Heartbeat struct {
 	state protoimpl.MessageState `protogen:"open.v1"`

@@ -1,0 +1,191 @@
+package transfer
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// fleet returns node a in a cluster of the given size. Only a, b and c own partitions.
+func fleet(t *testing.T, size int) (p *peer, others []membership.NodeID) {
+	others = []membership.NodeID{"b", "c"}
+	for i := 3; i < size; i++ {
+		others = append(others, membership.NodeID(fmt.Sprintf("n%03d", i)))
+	}
+	view := membership.View{Members: []membership.Member{{ID: "a", Boot: 1, Seq: 1, State: membership.Joining, Owner: true}}}
+	var records []Record
+	for i, id := range others {
+		m := membership.Member{ID: id, Boot: 1, Seq: 1, State: membership.Serving, Owner: i < 2}
+		view.Members = append(view.Members, m)
+		records = append(records, RecordOf(m))
+	}
+	p = newPeer(t, records...)
+	p.Members(p.now, view)
+	return p, others
+}
+
+// settledFleet is fleet after node a has its partitions and their replicas.
+func settledFleet(t *testing.T, size int) (*peer, []membership.NodeID) {
+	p, others := fleet(t, size)
+	for _, id := range others {
+		p.deny(id)
+	}
+	p.converse(10*time.Second, others...)
+	return p, others
+}
+
+// traffic counts messages by their receiver.
+type traffic struct{ heartbeats, acquires map[membership.NodeID]int }
+
+// converse lets time pass while the given peers answer heartbeats and batches.
+func (p *peer) converse(d time.Duration, answering ...membership.NodeID) traffic {
+	sent := traffic{map[membership.NodeID]int{}, map[membership.NodeID]int{}}
+	for range d / (10 * time.Millisecond) {
+		p.pass(10 * time.Millisecond)
+		for ; len(p.wants) > 0; p.wants = p.wants[1:] {
+			send, _ := p.wants[0].(Send)
+			var reply Message
+			switch m := send.Message.(type) {
+			case *Acquire:
+				sent.acquires[send.To]++
+			case *Heartbeat:
+				sent.heartbeats[send.To]++
+				reply = &HeartbeatReply{At: m.At}
+			case *Replicate:
+				receipts := &ReplicateReply{}
+				for _, b := range m.Batches {
+					receipts.Receipts = append(receipts.Receipts, Receipt{Partition: b.Partition, Stream: b.Stream, Number: b.Number})
+				}
+				reply = receipts
+			}
+			if reply != nil && slices.Contains(answering, send.To) {
+				p.hear(send.To, reply)
+			}
+		}
+	}
+	return sent
+}
+
+// tickLate makes the next tick late.
+func (p *peer) tickLate() {
+	p.now = p.Next() + 300*ms
+	p.Tick(p.now)
+	p.hear("b", &HeartbeatReply{At: p.now})
+}
+
+func (p *peer) starve() {
+	p.tickLate()
+	p.tickLate()
+}
+
+func TestAnIdleNodeSendsTenHeartbeatsPerSecond(t *testing.T) {
+	for _, size := range []int{3, 20, 200} {
+		p, others := settledFleet(t, size)
+		sent := p.converse(20*time.Second, others...).heartbeats
+		total := 0
+		for _, n := range sent {
+			total += n
+		}
+		if total != 200 || len(sent) != len(others) {
+			t.Errorf("%d members: %d heartbeats to %d peers in 20 s", size, total, len(sent))
+		}
+	}
+}
+
+func TestAnySinglePeerKeepsTheFenceOpen(t *testing.T) {
+	for _, size := range []int{3, 7, 60} {
+		for i := range size - 1 {
+			p, others := settledFleet(t, size)
+			if i%2 == 1 {
+				p.starve()
+			}
+			p.converse(3*time.Second, others[i])
+			if p.Closings() != 0 {
+				t.Fatalf("%d members: the fence closed although %s answers", size, others[i])
+			}
+			p.converse(1100 * time.Millisecond)
+			if !p.Fenced() {
+				t.Fatalf("%d members: the fence is open although no peer answers", size)
+			}
+		}
+	}
+}
+
+// Its latest heartbeat may be seconds old, but it has missed none.
+func TestAMemberThatWithdrawsIsStillReachable(t *testing.T) {
+	p, others := settledFleet(t, 60)
+	for _, id := range others {
+		p.Learn(p.now, []Record{{ID: id, Boot: 1, Seq: 2, State: membership.Joining}})
+		if p.unreached(p.view.find(id)) {
+			t.Fatalf("%s counts as unreached", id)
+		}
+	}
+}
+
+// holdsIn is a registry with holds in one partition.
+type holdsIn int
+
+func (h holdsIn) Has(partition int) bool   { return partition == int(h) }
+func (holdsIn) In(int, int64) []owner.Hold { return nil }
+
+func TestTheOwnerOfAHoldGetsEveryHeartbeat(t *testing.T) {
+	p, others := settledFleet(t, 60)
+	for i := range partitions {
+		p.cfg.Registry = holdsIn(i)
+		to := p.Partition(i).Owner
+		if to == "a" {
+			to = p.Partition(i).Standby
+		}
+		if n := p.converse(time.Second, others...).heartbeats[to]; n != 10 {
+			t.Errorf("partition %d: %s got %d heartbeats in a second", i, to, n)
+		}
+	}
+}
+
+func TestLargeClustersRepeatQuestionsWithBackoff(t *testing.T) {
+	for size, want := range map[int][2]int{3: {250, 251}, 60: {6, 9}} {
+		p, others := fleet(t, size)
+		if n := p.converse(5*time.Second, others...).acquires["b"]; n < want[0] || n > want[1] {
+			t.Errorf("%d members: asked %d times in 5 s, want %d to %d", size, n, want[0], want[1])
+		}
+	}
+}
+
+func TestStarvationIsBoundedAndPasses(t *testing.T) {
+	p, others := settledFleet(t, 3)
+	p.tickLate()
+	if p.Starvation() != 0 {
+		t.Errorf("starvation is %d after a single pause", p.Starvation())
+	}
+	p.starve()
+	if p.Starvation() != maxStarvation {
+		t.Errorf("starvation is %d after several late ticks", p.Starvation())
+	}
+	p.converse(5*time.Second, others...)
+	if p.Starvation() != 0 {
+		t.Errorf("starvation is still %d after 5 s", p.Starvation())
+	}
+}
+
+func TestACongestedNodeReplacesAStandbyWhenRepliesWait(t *testing.T) {
+	p, _ := settledFleet(t, 20)
+	i := owned(t, "a", "b", "c")[0]
+	first := p.Partition(i).Standby
+	p.starve()
+	p.Charge(i, owner.ID{Lo: 1}, 1, 100, "does not wait")
+	p.Replicate(p.now)
+	p.converse(500*time.Millisecond, "n003")
+	if p.Partition(i).Standby != first {
+		t.Fatal("the standby was replaced although no reply waits")
+	}
+	p.Charge(i, owner.ID{Lo: 2}, 1, 0, "waits")
+	p.Replicate(p.now)
+	p.pass(50 * time.Millisecond)
+	if p.Partition(i).Standby == first || len(p.replied()) != 1 {
+		t.Error("the reply still waits for a silent standby")
+	}
+}
