@@ -17,6 +17,8 @@ type quick struct {
 	*net.TCPConn
 	raw     syscall.RawConn
 	in, out half
+
+	received bool // the latest call of drain has read bytes; see await
 }
 
 func newQuick(conn net.Conn) Conn {
@@ -111,13 +113,28 @@ func (q *quick) Receive(space func() []byte, took func(n int) error) error {
 	q.in.Lock()
 	defer q.in.Unlock()
 	defer func() { q.in.bytes = nil }()
+	return q.await(func(fd uintptr) (bool, error) { return q.drain(fd, space, took) })
+}
+
+// await calls drain whenever there is something to read, until drain is done. It also calls drain
+// within lookAgain after any bytes. An idle connection has no timer, because a node has hundreds
+// of connections.
+func (q *quick) await(drain func(fd uintptr) (done bool, end error)) error {
 	var end error
+	var timed bool
 	read := func(fd uintptr) (done bool) {
-		done, end = q.drain(fd, space, took)
-		return done
+		q.received = false
+		done, end = drain(fd)
+		if done || timed || !q.received {
+			return done
+		}
+		timed = true
+		end = q.SetReadDeadline(time.Now().Add(lookAgain))
+		return end != nil
 	}
 	for {
-		if err := q.SetReadDeadline(time.Now().Add(lookAgain)); err != nil {
+		timed = false
+		if err := q.SetReadDeadline(time.Time{}); err != nil {
 			return err
 		}
 		if err := q.raw.Read(read); !errors.Is(err, os.ErrDeadlineExceeded) {
@@ -136,6 +153,7 @@ func (q *quick) drain(fd uintptr, space func() []byte, took func(n int) error) (
 		if err := q.readError(); err != nil {
 			return true, err
 		}
+		q.received = true
 		all := q.in.n < len(q.in.bytes)
 		if err := took(q.in.n); err != nil {
 			return true, err

@@ -1,16 +1,13 @@
 package socket
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"io"
 	"net"
-	"os"
 	"syscall"
-	"time"
 )
 
 func secure(ctx context.Context, c net.Conn, cfg *tls.Config, as func(net.Conn, *tls.Config) *tls.Conn) (Conn, error) {
@@ -38,21 +35,12 @@ type quickSecured struct {
 // Receive implements Conn. As with a quick connection nobody reads in order to learn that there is
 // nothing more: TLS reads within the wait for the connection.
 func (s *quickSecured) Receive(space func() []byte, took func(n int) error) error {
-	var end error
-	read := func(fd uintptr) (done bool) {
+	return s.records.await(func(fd uintptr) (done bool, end error) {
 		s.records.fd, s.records.drained = fd, false
 		done, end = s.drain(space, took)
 		s.records.fd = 0
-		return done
-	}
-	for {
-		if err := s.records.SetReadDeadline(time.Now().Add(lookAgain)); err != nil {
-			return err
-		}
-		if err := s.records.raw.Read(read); !errors.Is(err, os.ErrDeadlineExceeded) {
-			return cmp.Or(end, err)
-		}
-	}
+		return done, end
+	})
 }
 
 // drain reads what is there. It is done when the connection is, or took has enough.
@@ -139,6 +127,7 @@ func (r *records) more() error {
 		case n == 0:
 			return io.EOF
 		default:
+			r.received = true
 			r.drained = n < len(room)
 			r.to += n
 			return nil
