@@ -65,7 +65,7 @@ func (t *Table) ImportHolds(partition int, now int64, all []Hold) {
 }
 
 func (t *Table) importHold(p *partition, now int64, h *Hold) {
-	by := p.holder(now, h.Holder)
+	by := t.holder(p, now, h.Holder)
 	had, known := by.running[h.Serial]
 	if known && (had.state > h.State || had.state == h.State && had.Units >= h.Units) || by.hasSettled(h.Serial) {
 		return
@@ -179,7 +179,7 @@ func (t *Table) Reconcile(now int64, holder uint64, list *HoldList) {
 			t.importHold(p, now, &h)
 		}
 	}
-	by := p.holder(now, holder)
+	by := t.holder(p, now, holder)
 	for serial, h := range by.running {
 		if serial <= list.Last && !listed[serial] {
 			t.strike(p, by, serial, &h)
@@ -194,6 +194,9 @@ type Silence func(holder uint64) (heard int64, patience time.Duration)
 
 // TendHolds lets long holds fade, and ends those of holders that are gone. Until it is called they count on.
 func (t *Table) TendHolds(now int64, silence Silence) {
+	if t.withHolds.Load() == 0 {
+		return
+	}
 	for i := range t.partitions {
 		p := &t.partitions[i]
 		p.mu.Lock()

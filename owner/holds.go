@@ -88,8 +88,9 @@ func (p *partition) inUse(id ID) int64 {
 }
 
 // holder returns the holds of that run, which it makes if there are none.
-func (p *partition) holder(now int64, id uint64) *holder {
+func (t *Table) holder(p *partition, now int64, id uint64) *holder {
 	if p.holds == nil {
+		t.withHolds.Add(1)
 		p.holds = &holds{holders: map[uint64]*holder{}, sums: map[ID]heldSum{}, due: math.MaxInt64}
 	}
 	by := p.holds.holders[id]
@@ -162,7 +163,7 @@ func (t *Table) strike(p *partition, by *holder, serial uint64, h *hold) {
 
 // undoHold is for a call of a group that fails after it was taken.
 func (t *Table) undoHold(p *partition, now int64, c *Call) {
-	by := p.holder(now, c.Hold.Holder)
+	by := t.holder(p, now, c.Hold.Holder)
 	if h, known := by.running[c.Hold.Serial]; known {
 		t.strike(p, by, c.Hold.Serial, &h)
 	}
@@ -173,6 +174,7 @@ func (t *Table) dropHolds(p *partition) {
 	if p.holds != nil {
 		t.CountHoldBytes(-p.holds.bytes)
 		p.holds = nil
+		t.withHolds.Add(-1)
 	}
 }
 

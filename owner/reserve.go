@@ -4,7 +4,7 @@ import "github.com/ringlimit/ringlimit/limit"
 
 // reserve answers a Take that holds its cost, or the Peek before it. To ask twice takes once.
 func (t *Table) reserve(p *partition, now int64, c *Call, v *limit.Verdict) error {
-	by := p.holder(now, c.Hold.Holder)
+	by := t.holder(p, now, c.Hold.Holder)
 	had, known := by.running[c.Hold.Serial]
 	look := Call{ID: c.ID, Charge: limit.Charge{Rule: c.Rule, Cost: c.Least(), Mode: limit.Peek}}
 	at, found := p.find(c.ID)

@@ -12,7 +12,7 @@ import (
 // endHold answers a Settle. One of a hold that this node does not know is charged all the same: its holder was
 // taken for dead, or has admitted it by on_failure.
 func (t *Table) endHold(p *partition, now int64, c *Call, v *limit.Verdict) error {
-	by := p.holder(now, c.Hold.Holder)
+	by := t.holder(p, now, c.Hold.Holder)
 	h, known := by.running[c.Hold.Serial]
 	first := known || !by.hasSettled(c.Hold.Serial)
 	if first && c.Cost > 0 && c.Rule.Algorithm != limit.Concurrency {

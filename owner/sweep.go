@@ -10,6 +10,10 @@ const (
 	// sweepRound is how long the sweep takes over all partitions, and so about
 	// how long a counter that equals a fresh one may stay.
 	sweepRound = 20 * time.Second
+	// A table of up to smallTable bytes is swept in smallSteps steps, because waking the process
+	// for each partition would cost more than the sweep.
+	smallTable = 4 << 20
+	smallSteps = 16
 	// rushPause is the least time between two rounds in a hurry, for which a
 	// new counter that was refused asks.
 	rushPause = time.Second
@@ -27,9 +31,11 @@ const (
 	usualWaste, tightWaste = 3, 8
 )
 
-// Run sweeps the table, one partition at a time, until ctx ends.
+// Run sweeps the table, a few partitions at a time, until ctx ends.
 func (t *Table) Run(ctx context.Context) {
-	tick := time.NewTicker(max(sweepRound/time.Duration(len(t.partitions)), time.Microsecond))
+	perPartition := max(sweepRound/time.Duration(len(t.partitions)), time.Microsecond)
+	step := 1
+	tick := time.NewTicker(perPartition)
 	defer tick.Stop()
 	rushed := t.now() - int64(rushPause)
 	for {
@@ -37,7 +43,11 @@ func (t *Table) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			t.Sweep(t.now(), 1)
+			if next := t.partitionsPerStep(); next != step {
+				step = next
+				tick.Reset(time.Duration(step) * perPartition)
+			}
+			t.Sweep(t.now(), step)
 		case <-t.pressed:
 			if now := t.now(); now-rushed >= int64(rushPause) {
 				rushed = now
@@ -47,6 +57,14 @@ func (t *Table) Run(ctx context.Context) {
 	}
 }
 
+// partitionsPerStep returns how many partitions Run sweeps each time that it wakes up.
+func (t *Table) partitionsPerStep() int {
+	if t.memory.used.Load() > smallTable {
+		return 1
+	}
+	return max(1, len(t.partitions)/smallSteps)
+}
+
 // rush sweeps every partition at once.
 func (t *Table) rush(ctx context.Context) {
 	for range t.partitions {
@@ -54,6 +72,7 @@ func (t *Table) rush(ctx context.Context) {
 			return
 		}
 		t.Sweep(t.now(), 1)
+		runtime.Gosched()
 	}
 }
 
@@ -79,7 +98,7 @@ func (t *Table) sweep(p *partition, now int64) (dropped int) {
 		dropped += n
 		if more && looks%sweepBurst == 0 {
 			time.Sleep(sweepRest)
-		} else {
+		} else if more {
 			runtime.Gosched()
 		}
 	}

@@ -44,6 +44,7 @@ type Table struct {
 
 	dropped, refused  atomic.Int64
 	struck, abandoned atomic.Int64
+	withHolds         atomic.Int64 // partitions that TendHolds has to visit
 
 	borrowing borrowing
 	marking   marking

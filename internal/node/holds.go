@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -78,12 +79,13 @@ func (h *holds) relocate() {
 // run repeats Settles, reports, and tends the holds of this node's counters, until ctx ends.
 func (h *holds) run(ctx context.Context) {
 	h.own.start()
-	ticker := time.NewTicker(hold.TendEvery)
-	defer ticker.Stop()
+	timer := time.NewTimer(wait.UntilMultiple(time.Now(), hold.TendEvery))
+	defer timer.Stop()
 	for {
 		select {
-		case <-ticker.C:
+		case <-timer.C:
 			h.tend(h.node.clock.Now())
+			timer.Reset(wait.UntilMultiple(time.Now(), hold.TendEvery))
 		case <-ctx.Done():
 			for _, by := range h.all() {
 				by.stop()
