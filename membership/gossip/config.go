@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/hashicorp/memberlist"
 
@@ -50,6 +51,8 @@ type Config struct {
 	Transport memberlist.Transport
 	// Lookup resolves DNS names; nil: the system's resolver does.
 	Lookup func(ctx context.Context, host string) ([]string, error)
+	// Patience returns how much longer to wait for a member before suspecting it. It may be nil.
+	Patience func() time.Duration
 	// Logger gets warnings and errors; nil: nothing is logged.
 	Logger *slog.Logger
 }
@@ -59,6 +62,9 @@ type Config struct {
 func (c *Config) check() error {
 	if c.Lookup == nil {
 		c.Lookup = net.DefaultResolver.LookupHost
+	}
+	if c.Patience == nil {
+		c.Patience = func() time.Duration { return 0 }
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

@@ -99,7 +99,7 @@ func TestMixedFamilies(t *testing.T) {
 
 func TestLogLevels(t *testing.T) {
 	var b bytes.Buffer
-	l := newLogger(&refusals{log: slog.New(slog.NewTextHandler(&b, &slog.HandlerOptions{Level: slog.LevelDebug}))})
+	l := newLogger(&refusals{log: slog.New(slog.NewTextHandler(&b, &slog.HandlerOptions{Level: slog.LevelDebug}))}, noPatience)
 	for line, want := range map[string]string{
 		"[DEBUG] memberlist: Stream connection": "level=DEBUG msg=\"Stream connection\"",
 		"[INFO] memberlist: Suspect n1":         "level=INFO msg=\"Suspect n1\"",

@@ -3,13 +3,14 @@ package gossip
 import (
 	"errors"
 	"strings"
+	"time"
 
 	"github.com/hashicorp/memberlist"
 )
 
 // create starts memberlist behind a gate. It opens the sockets, unless there is a transport.
-func create(mc *memberlist.Config, r *refusals) (*memberlist.Memberlist, error) {
-	mc.Logger = newLogger(r)
+func create(mc *memberlist.Config, r *refusals, patience func() time.Duration) (*memberlist.Memberlist, error) {
+	mc.Logger = newLogger(r, patience)
 	if mc.Transport == nil {
 		sockets, err := listen(mc)
 		if err != nil {
@@ -17,7 +18,7 @@ func create(mc *memberlist.Config, r *refusals) (*memberlist.Memberlist, error) 
 		}
 		mc.Transport = sockets
 	}
-	g := newGate(mc.Transport, mc, r)
+	g := newGate(mc.Transport, mc, r, patience)
 	mc.Transport = g
 	list, err := memberlist.Create(mc)
 	if err != nil {

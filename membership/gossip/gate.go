@@ -20,6 +20,7 @@ type gate struct {
 	cluster  string
 	keys     *memberlist.Keyring // nil: gossip is in plain text
 	timeout  time.Duration
+	patience func() time.Duration
 	refusals *refusals
 	streams  chan net.Conn // of this cluster
 	packets  chan *memberlist.Packet
@@ -27,9 +28,9 @@ type gate struct {
 	done     chan struct{}
 }
 
-func newGate(t memberlist.Transport, mc *memberlist.Config, r *refusals) *gate {
+func newGate(t memberlist.Transport, mc *memberlist.Config, r *refusals, patience func() time.Duration) *gate {
 	g := &gate{
-		Transport: t, cluster: mc.Label, keys: mc.Keyring, timeout: mc.TCPTimeout, refusals: r,
+		Transport: t, cluster: mc.Label, keys: mc.Keyring, timeout: mc.TCPTimeout, refusals: r, patience: patience,
 		streams: make(chan net.Conn), packets: make(chan *memberlist.Packet), done: make(chan struct{}),
 	}
 	go g.accept()
@@ -54,7 +55,7 @@ func (g *gate) accept() {
 	for {
 		select {
 		case c := <-g.Transport.StreamCh():
-			go g.admit(c)
+			go g.admit(patientConn{c, g.patience})
 		case <-g.done:
 			return
 		}

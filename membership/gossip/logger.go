@@ -16,13 +16,14 @@ const linesPerSecond = 50
 
 // newLogger returns a logger for memberlist that writes to slog. Its lines contain their level
 // as text.
-func newLogger(r *refusals) *log.Logger {
-	return log.New(&lineWriter{to: r.log, refusals: r}, "", 0)
+func newLogger(r *refusals, patience func() time.Duration) *log.Logger {
+	return log.New(&lineWriter{to: r.log, refusals: r, patience: patience}, "", 0)
 }
 
 type lineWriter struct {
 	to       *slog.Logger
 	refusals *refusals
+	patience func() time.Duration
 
 	mu      sync.Mutex
 	second  time.Time
@@ -35,6 +36,9 @@ func (w *lineWriter) Write(line []byte) (int, error) {
 	level, text := parseLine(string(line))
 	if level == slog.LevelWarn && w.isRefusal(text) {
 		return len(line), nil
+	}
+	if strings.Contains(text, "but UDP probes failed") && w.patience() > 0 {
+		level = slog.LevelDebug // the cause is a lack of CPU, not the network
 	}
 	if !w.to.Enabled(context.Background(), level) {
 		return len(line), nil
