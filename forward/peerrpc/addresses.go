@@ -71,3 +71,15 @@ func (a *addresses) members() []membership.Member {
 	}
 	return all
 }
+
+// present counts the members of the latest view.
+func (a *addresses) present() (n int) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, at := range a.known {
+		if at.lost.IsZero() {
+			n++
+		}
+	}
+	return n
+}

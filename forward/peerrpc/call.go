@@ -18,6 +18,9 @@ func batchConfig(now func() int64) batch.Config {
 // Ask implements forward.Peer. The calls enter the frames together, beside those of other
 // callers.
 func (c *conn) Ask(calls []owner.Call, rules bool, deadline int64, to *batch.Inbox, first int) {
+	if c.calls.State() == batch.Connecting {
+		c.turn.hurry()
+	}
 	e := c.calls.Enter(deadline)
 	defer e.Leave()
 	refused := false

@@ -15,6 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
 // conn is the connection to one run of one node, and its streams: one of checks, and those of
@@ -33,6 +34,10 @@ type conn struct {
 	stands chan struct{} // closed when checks can be sent for the first time
 	stood  sync.Once
 
+	turn    *turn         // for the first attempt
+	tried   chan struct{} // closed when the first attempt has succeeded or failed
+	endTurn func()        // closes tried, and lets the pool connect to the next peer
+
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 	ran    chan struct{} // closed when run has ended
@@ -40,16 +45,22 @@ type conn struct {
 
 // connect starts to connect, and to keep the connection. The caller owns the
 // conn and has to close it.
-func connect(peer membership.Member, cfg *PoolConfig) *conn {
+func connect(peer membership.Member, cfg *PoolConfig, turn *turn) *conn {
 	log := cfg.Logger.With("peer", string(peer.ID), "addr", peer.Peer)
 	c := &conn{
-		cfg: cfg, peer: peer,
+		cfg: cfg, peer: peer, turn: turn,
 		calls:    batch.New(batchConfig(cfg.Now)),
 		transfer: transferrpc.NewSender(log),
 		keeper:   dataconn.NewKeeper("a peer", firstPause, log),
 		stands:   make(chan struct{}),
+		tried:    make(chan struct{}),
 		ran:      make(chan struct{}),
 	}
+	c.endTurn = sync.OnceFunc(func() {
+		turn.end()
+		close(c.tried)
+	})
+	c.keeper.Spread = true
 	if c.isOld() {
 		c.transfer.UseCompatibleRules()
 	}
@@ -61,6 +72,21 @@ func connect(peer membership.Member, cfg *PoolConfig) *conn {
 
 // isOld reports whether the node runs version 0.2.0 or earlier.
 func (c *conn) isOld() bool { return c.peer.Level < membership.CurrentLevel }
+
+// send queues a transfer message. While the connection waits for its turn, heartbeats would only
+// pile up. Any message that checks may depend on ends that wait.
+func (c *conn) send(msg transfer.Message) {
+	if !c.turn.hasBegun() {
+		switch msg.(type) {
+		case *transfer.Heartbeat:
+			return
+		case *transfer.Offer, *transfer.Members:
+		default:
+			c.turn.skipQueue()
+		}
+	}
+	c.transfer.Send(msg)
+}
 
 // close fails all checks under way, drops the transfer messages and waits for every goroutine.
 func (c *conn) close() {
@@ -91,6 +117,7 @@ func (c *conn) leadsTo(m membership.Member) bool {
 // goaway or a failed attempt they fail at once, and transfer messages are dropped, until an
 // attempt succeeds.
 func (c *conn) run(ctx context.Context) {
+	c.turn.wait(ctx)
 	defer c.fail(batch.Down)
 	c.keeper.Run(ctx, c.attempt, func(atOnce bool, err error) (again bool) {
 		switch {
@@ -118,8 +145,9 @@ func (c *conn) fail(next batch.State) {
 // attempt connects, opens the streams and serves them to their end. It says
 // whether they stood, and why they ended.
 func (c *conn) attempt(ctx context.Context) (stood bool, err error) {
-	d := dialer{dial: c.cfg.Dial}
-	cc, err := c.cfg.client(c.peer, d.connect)
+	defer c.endTurn()
+	d := dialer{dial: c.cfg.dialInTime}
+	cc, err := c.cfg.client(c.peer, handshakeTimeout, d.connect)
 	if err != nil {
 		return false, err
 	}
@@ -133,23 +161,26 @@ func (c *conn) attempt(ctx context.Context) (stood bool, err error) {
 	}
 	defer s.End()
 	staying, leave := context.WithCancel(ctx)
-	var transfer sync.WaitGroup
-	transfer.Go(func() { c.transfer.Run(ctx, staying, cc) })
+	var sending sync.WaitGroup
+	sending.Go(func() { c.transfer.Run(ctx, staying, cc) })
 	err = c.serve(s)
 	leave()
 	if err != dataconn.ErrGoaway {
 		cancel()
 	}
-	transfer.Wait() // after a goaway: until the peer has what was sent to it
+	sending.Wait() // after a goaway: until the peer has what was sent to it
 	return true, err
 }
 
 // open opens the stream of checks, with a data connection if it can be had.
 func (c *conn) open(ctx context.Context, cc *grpc.ClientConn) (*dataconn.Stream, error) {
+	defer c.failChecksIfSlow()()
 	cfg := dataconn.Config{
-		Method: peerpb.Peer_Checks_FullMethodName, Timeout: connectTimeout, Bounds: dataBounds(maxReply),
-		TLS:  c.cfg.tlsFor(c.peer),
-		Dial: func(ctx context.Context, _ grpc.ClientStream) (net.Conn, error) { return c.cfg.Dial(ctx, c.peer.Peer) },
+		Method: peerpb.Peer_Checks_FullMethodName, Timeout: connectTimeout, HandshakeTimeout: handshakeTimeout, Bounds: dataBounds(maxReply),
+		TLS: c.cfg.tlsFor(c.peer),
+		Dial: func(ctx context.Context, _ grpc.ClientStream) (net.Conn, error) {
+			return c.cfg.dialInTime(ctx, c.peer.Peer)
+		},
 	}
 	s, err := cfg.Open(ctx, cc)
 	if err != nil {
@@ -167,12 +198,28 @@ func (c *conn) open(ctx context.Context, cc *grpc.ClientConn) (*dataconn.Stream,
 	return s, nil
 }
 
+// failChecksIfSlow keeps checks from waiting for a handshake that has taken connectTimeout. The
+// handshake goes on. Call stop when it is over.
+func (c *conn) failChecksIfSlow() (stop func()) {
+	failed := make(chan struct{})
+	slow := time.AfterFunc(connectTimeout, func() {
+		defer close(failed)
+		c.fail(batch.Down)
+	})
+	return func() {
+		if !slow.Stop() {
+			<-failed
+		}
+	}
+}
+
 // serve sends checks on a stream until it ends. After each answer it yields to the callers that
 // it has woken: they ask again before the reader goes to sleep. With the owner in the same
 // process, the one thread then does what would else take two that wake each other.
 func (c *conn) serve(opened *dataconn.Stream) error {
 	s := newStream(opened)
 	c.calls.Start(s)
+	c.endTurn()
 	c.stood.Do(func() { close(c.stands) })
 	return s.serve(c.calls, func() {
 		c.keeper.Heard()

@@ -3,9 +3,11 @@ package peerrpc
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"sync"
 	"syscall"
+	"time"
 )
 
 // dialer makes the one connection of an attempt. It notes whether the peer's
@@ -34,6 +36,22 @@ func (d *dialer) connect(ctx context.Context, addr string) (net.Conn, error) {
 	}
 	return c, err
 }
+
+// dialInTime gives up after c.timeout. The peer's kernel accepts a connection, so even a busy
+// peer does not need longer.
+func (c *PoolConfig) dialInTime(ctx context.Context, addr string) (net.Conn, error) {
+	timeout := c.timeout()
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	conn, err := c.Dial(ctx, addr)
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = fmt.Errorf("could not connect and complete the handshake within %v: %w", timeout.Round(time.Second), err)
+	}
+	return conn, err
+}
+
+// timeout is connectTimeout, and more while this node is short of CPU.
+func (c *PoolConfig) timeout() time.Duration { return connectTimeout + c.Patience() }
 
 func (d *dialer) hasMade() bool {
 	d.mu.Lock()

@@ -36,10 +36,9 @@ func (s *Server) List(ctx context.Context, _ *peerpb.ListRequest) (*peerpb.ListR
 	return r, nil
 }
 
-// List asks a member which members it remembers, on a connection of its own. One of protocol 4
-// remembers none.
+// List asks a member which members it remembers. A member of protocol 4 remembers none.
 func (p *Pool) List(ctx context.Context, m membership.Member) (l bootstrap.List, err error) {
-	err = p.once(ctx, m, func(ctx context.Context, cc *grpc.ClientConn) error {
+	err = p.shared(ctx, m, func(ctx context.Context, cc *grpc.ClientConn) error {
 		r, err := peerpb.NewPeerClient(cc).List(ctx, &peerpb.ListRequest{}, grpc.MaxCallRecvMsgSize(maxList))
 		if status.Code(err) == codes.Unimplemented {
 			return nil

@@ -14,13 +14,14 @@ import (
 )
 
 const (
-	connectTimeout = time.Second          // for the connection and the peer's welcome
-	firstPause     = 2 * time.Millisecond // between attempts
-	pingAfter      = 10 * time.Second     // of silence
-	pingTimeout    = 2 * time.Second
+	connectTimeout   = time.Second          // for the TCP connection, and for checks to wait for the peer's welcome
+	handshakeTimeout = 10 * time.Second     // for the welcome of a slow peer: to start over would make it slower
+	firstPause       = 2 * time.Millisecond // between attempts
+	pingAfter        = 10 * time.Second     // of silence
+	pingTimeout      = 2 * time.Second
 )
 
-// RenewEvery is how long a node uses a connection with TLS. AES-GCM is good for 2^24.5 records under one
+// RenewEvery is the longest that a node uses a connection with TLS. AES-GCM is good for 2^24.5 records under one
 // key (RFC 8446, 5.5), and crypto/tls never begins with another by itself: a busy connection has as many in
 // half an hour. A server closes what is twice as old. So it also parts from who came by a secret that is not
 // accepted any more.

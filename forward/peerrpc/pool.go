@@ -22,7 +22,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
-// PoolConfig is what a Pool needs. All fields but Dial and those of TLS are required.
+// PoolConfig is what a Pool needs. All fields but Dial, Patience and those of TLS are required.
 type PoolConfig struct {
 	Self  membership.NodeID
 	Boot  membership.BootID
@@ -33,6 +33,8 @@ type PoolConfig struct {
 	TLS *tls.Config
 	// RequireTLS has peers left alone that do not take it.
 	RequireTLS bool
+	// Patience returns how much longer to wait for a peer because this node is short of CPU.
+	Patience func() time.Duration
 	// Refused is called each time that a peer's machine refuses a connection, since no
 	// process listens there, and not when a peer just does not answer. It is called from
 	// goroutines of the pool, and may call all methods of the Pool but Close.
@@ -47,6 +49,7 @@ type Pool struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup // probes, and connections that are being closed
 
+	turns     turns
 	addresses addresses
 	expiring  sync.WaitGroup // dropDeparted
 
@@ -62,12 +65,12 @@ type Pool struct {
 var errNoTLS = errors.New("does not support TLS, which this node requires; upgrade it, or set peer_tls: auto on this node")
 
 // client connects to a peer by dial when it is first used.
-func (c *PoolConfig) client(to membership.Member, dial func(context.Context, string) (net.Conn, error)) (*grpc.ClientConn, error) {
+func (c *PoolConfig) client(to membership.Member, timeout time.Duration, dial func(context.Context, string) (net.Conn, error)) (*grpc.ClientConn, error) {
 	cfg := c.tlsFor(to)
 	if cfg == nil && c.RequireTLS {
 		return nil, fmt.Errorf("%s %w", to.ID, errNoTLS)
 	}
-	options := append(dataconn.DialOptions(connectTimeout, cfg, grpc.MaxCallRecvMsgSize(maxReply)), grpc.WithContextDialer(dial))
+	options := append(dataconn.DialOptions(timeout, cfg, grpc.MaxCallRecvMsgSize(maxReply)), grpc.WithContextDialer(dial))
 	// passthrough: dial resolves names, each time anew.
 	return grpc.NewClient("passthrough:///"+to.Peer, options...)
 }
@@ -86,7 +89,11 @@ func NewPool(cfg PoolConfig) *Pool {
 	if cfg.Dial == nil {
 		cfg.Dial = dialTCP
 	}
+	if cfg.Patience == nil {
+		cfg.Patience = func() time.Duration { return 0 }
+	}
 	p := &Pool{cfg: &cfg, conns: map[membership.NodeID]*conn{}, probed: map[membership.NodeID]struct{}{}}
+	p.turns.patience = cfg.Patience
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.expiring.Go(p.dropDeparted)
 	return p
@@ -196,7 +203,7 @@ func (p *Pool) send(m membership.Member, msg transfer.Message) {
 	}
 	c := p.to(m)
 	p.mu.Unlock()
-	c.transfer.Send(msg)
+	c.send(msg)
 }
 
 // to is the connection to a member. p.mu is held.
@@ -208,7 +215,7 @@ func (p *Pool) to(m membership.Member) *conn {
 	if c != nil {
 		p.replaced = append(p.replaced, c)
 	}
-	c = connect(m, p.cfg)
+	c = connect(m, p.cfg, p.newTurn())
 	p.conns[m.ID] = c
 	return c
 }
@@ -225,8 +232,11 @@ func (p *Pool) Rename(self membership.NodeID) {
 	clear(p.conns)
 }
 
+// renewTime is how long a new connection may take to replace an old connection.
+const renewTime = 5 * time.Second
+
 // Renew replaces the connections to all peers, by what Token and TLS say now, and returns when the new
-// ones stand. One that does not until ctx ends leaves the old one in its place. The old ones stay open until
+// ones stand. If a new connection takes too long, the old connection stays. The old ones stay open until
 // the next SetMembers and Prune: the router may have got them just now.
 func (p *Pool) Renew(ctx context.Context) {
 	p.mu.Lock()
@@ -240,7 +250,10 @@ func (p *Pool) Renew(ctx context.Context) {
 }
 
 func (p *Pool) renew(ctx context.Context, old *conn, cfg *PoolConfig) {
-	c := connect(old.peer, cfg)
+	c := connect(old.peer, cfg, p.newTurn())
+	c.turn.wait(ctx)
+	ctx, cancel := context.WithTimeout(ctx, renewTime+cfg.Patience())
+	defer cancel()
 	select {
 	case <-c.stands:
 	case <-ctx.Done():

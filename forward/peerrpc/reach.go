@@ -56,7 +56,7 @@ func (s *Server) Reach(ctx context.Context, _ *peerpb.ReachRequest) (*peerpb.Rea
 func (p *Pool) Reach(ctx context.Context, m membership.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, reachTime)
 	defer cancel()
-	return p.once(ctx, m, func(ctx context.Context, cc *grpc.ClientConn) error {
+	return p.shared(ctx, m, func(ctx context.Context, cc *grpc.ClientConn) error {
 		r, err := peerpb.NewPeerClient(cc).Reach(ctx, &peerpb.ReachRequest{})
 		switch {
 		case status.Code(err) == codes.Unimplemented:
@@ -76,7 +76,7 @@ func (p *Pool) Connect(ctx context.Context, id membership.NodeID, boot membershi
 	if !ok || m.Boot != boot {
 		return forward.ErrAbsent
 	}
-	deadline := time.Now().Add(connectTimeout)
+	deadline := time.Now().Add(connectTimeout + p.turns.patience())
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	_, err := p.List(ctx, m)

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/rulesrpc"
 	"github.com/ringlimit/ringlimit/membership"
@@ -41,35 +40,11 @@ func (s *Server) Rules(stream grpc.BidiStreamingServer[peerpb.RulesRequest, peer
 	}
 }
 
-// Rules asks a member for the rules that have lacks, as rulesrpc.Ask does, on a connection of
-// its own.
+// Rules asks a member for the rules that have lacks, as rulesrpc.Ask does.
 func (p *Pool) Rules(ctx context.Context, m membership.Member, have rulesrpc.Caller) (entries []live.Entry, digest uint64, err error) {
-	err = p.once(ctx, m, func(ctx context.Context, cc *grpc.ClientConn) error {
+	err = p.shared(ctx, m, func(ctx context.Context, cc *grpc.ClientConn) error {
 		entries, digest, err = rulesrpc.Ask(ctx, cc, have)
 		return err
 	})
 	return entries, digest, err
-}
-
-// once calls ask with a connection of its own to a member, and with a context that has the
-// handshake.
-func (p *Pool) once(ctx context.Context, m membership.Member, ask func(context.Context, *grpc.ClientConn) error) error {
-	p.mu.Lock()
-	cfg, c := p.cfg, p.conns[m.ID]
-	over := p.closed || c != nil && m.Boot < c.peer.Boot // the pool's time, or that run's
-	p.mu.Unlock()
-	if over {
-		return forward.ErrAbsent
-	}
-	dial := dialer{dial: cfg.Dial}
-	cc, err := cfg.client(m, dial.connect)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = cc.Close() }() // fails only when called twice
-	err = ask(hello(ctx, cfg, m.ID), cc)
-	if isRefused(dial.reason(err)) {
-		return status.Error(codes.Unavailable, "connection refused")
-	}
-	return err
 }

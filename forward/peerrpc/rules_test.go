@@ -156,7 +156,7 @@ func TestRulesStreamsEnd(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
 				p := givingRules(t, written(t, 3))
 				defer p.stop()
-				cc, err := p.pool.cfg.client(ownerMember, p.net.dial)
+				cc, err := p.pool.cfg.client(ownerMember, connectTimeout, p.net.dial)
 				if err != nil {
 					t.Fatal(err)
 				}

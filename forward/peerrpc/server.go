@@ -104,11 +104,12 @@ func NewServer(cfg ServerConfig) *Server {
 		cfg:      cfg,
 		refusals: refusals{log: cfg.Logger},
 	}
+	s.stopping, s.stop = context.WithCancel(context.Background())
 	s.data = dataconn.NewAcceptor(dataconn.AcceptorConfig{
 		Bounds: dataBounds(maxFrame + headBytes), TLS: cfg.TLS, Plain: !cfg.RequireTLS, Lifetime: 2 * RenewEvery, Refused: s.refusals.tellOfTLS,
+		HandshakeTimeout: handshakeTimeout, Stopping: s.stopping,
 	})
 	s.grpc = grpc.NewServer(append(serverOptions(), grpc.Creds(s.data))...)
-	s.stopping, s.stop = context.WithCancel(context.Background())
 	s.Rename(cfg.Self)
 	admit := func(ctx context.Context) error {
 		_, err := s.admit(ctx)

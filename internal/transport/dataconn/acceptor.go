@@ -35,6 +35,10 @@ type AcceptorConfig struct {
 	Plain bool
 	// Lifetime is after how long a connection with TLS is closed. 0: never.
 	Lifetime time.Duration
+	// HandshakeTimeout is how long a caller that has begun a TLS handshake may take to finish it, unless
+	// Stopping ends first. If it is 0, the deadline of gRPC applies.
+	HandshakeTimeout time.Duration
+	Stopping         context.Context // required with HandshakeTimeout
 	// Refused hears of each connection that TLS has refused: gRPC tells nobody. Nil: it is not told.
 	Refused func(from net.Addr, err error)
 }
@@ -200,6 +204,10 @@ func (a *Acceptor) begin(tcp net.Conn, first []byte) (net.Conn, credentials.Auth
 	}
 	if first[0] != beginsTLS {
 		return nil, nil, a.refuse(tcp, errPlain)
+	}
+	if a.HandshakeTimeout > 0 {
+		_ = tcp.SetDeadline(time.Now().Add(a.HandshakeTimeout)) // if this fails, so does the handshake
+		defer context.AfterFunc(a.Stopping, func() { _ = tcp.SetDeadline(time.Now()) })()
 	}
 	c, err := socket.Server(context.Background(), socket.Unread(tcp, bytes.Clone(first)), a.TLS)
 	if err != nil {

@@ -23,6 +23,8 @@ type Config struct {
 	// Timeout is for the connection and the server's header. A quarter of it is for the data
 	// connection: what stands between the two may take any connection and pass on only gRPC.
 	Timeout time.Duration
+	// HandshakeTimeout, if it is longer than Timeout, is how long a server that is merely slow may take.
+	HandshakeTimeout time.Duration
 	// Dial connects to where a stream has led. Nil: gRPC carries the messages.
 	Dial   func(context.Context, grpc.ClientStream) (net.Conn, error)
 	Bounds Bounds
@@ -49,8 +51,9 @@ type Stream struct {
 // one that is then refused. End it.
 func (c *Config) Open(ctx context.Context, cc *grpc.ClientConn) (*Stream, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	silent := fmt.Errorf("could not connect and complete the handshake within %v", c.Timeout)
-	patience := time.AfterFunc(c.Timeout, func() { cancel(silent) })
+	timeout := max(c.Timeout, c.HandshakeTimeout)
+	silent := fmt.Errorf("could not connect and complete the handshake within %v", timeout)
+	patience := time.AfterFunc(timeout, func() { cancel(silent) })
 	defer patience.Stop()
 	end := func() { cancel(nil) }
 	s, err := c.open(ctx, end, cc, c.Dial)
@@ -87,12 +90,15 @@ func (c *Config) open(ctx context.Context, end func(), cc *grpc.ClientConn, dial
 	if dial != nil {
 		ctx = withTicket(ctx, t)
 	}
+	began := time.Now()
 	stream, header, err := begin(ctx, cc, c.Method)
 	s := &Stream{Header: header, stream: stream, end: end, grpc: overGRPC{grpcStream: stream}}
 	if err != nil || dial == nil || !offered(header) {
 		return s, err
 	}
-	if s.data, err = c.connect(ctx, stream, dial, t); err != nil {
+	connecting, stop := context.WithTimeout(ctx, c.dataTimeout(time.Since(began)))
+	defer stop()
+	if s.data, err = c.connect(connecting, stream, dial, t); err != nil {
 		return nil, fmt.Errorf("%w: %w", errNone, err)
 	}
 	s.ended = make(chan struct{})
@@ -116,10 +122,17 @@ func begin(ctx context.Context, cc *grpc.ClientConn, method string) (grpc.Client
 
 var errNoWelcome = errors.New("the other end of the connection is not a ringlimit node")
 
+// dataTimeout returns how long a data connection may take, given how long its stream took to open.
+func (c *Config) dataTimeout(opening time.Duration) time.Duration {
+	slow := c.HandshakeTimeout / 2
+	if c.TLS == nil { // only then can a proxy tell the connection from gRPC, and swallow it
+		slow = min(slow, 4*opening)
+	}
+	return max(c.Timeout/4, slow)
+}
+
 // connect opens the data connection of a stream.
 func (c *Config) connect(ctx context.Context, stream grpc.ClientStream, dial dial, t ticket) (*Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.Timeout/4)
-	defer cancel()
 	tcp, err := dial(ctx, stream)
 	if err != nil {
 		return nil, err
