@@ -184,6 +184,7 @@ func (j *joiner) join(ctx context.Context) error {
 			j.logger.Info("this node can start serving", "because", decision.Reason)
 			return j.serve(ctx, others)
 		}
+		j.rest(ctx, len(others))
 		if err := j.awaitChange(ctx, decision.Again, joined); err != nil {
 			return err
 		}
@@ -245,7 +246,7 @@ func (j *joiner) serve(ctx context.Context, others []bootstrap.Node) error {
 // exchangeMembers makes sure that a node which begins a cluster knows all nodes that wait with it. It will
 // ask those nodes for the counters that they have read from their disks.
 func (j *joiner) exchangeMembers(ctx context.Context, others []bootstrap.Node) error {
-	ctx, cancel := context.WithTimeout(ctx, exchangeTime)
+	ctx, cancel := context.WithTimeout(ctx, exchangeTime+j.driver.Patience())
 	defer cancel()
 	var members []membership.Member
 	for _, o := range others {

@@ -3,6 +3,8 @@ package node
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -19,23 +21,85 @@ const (
 	// and they cannot give it counters before that.
 	connectTime = 3 * time.Second
 	heardTime   = 100 * time.Millisecond
-	askAgain    = 10 * time.Millisecond
+	// askAgain is the first pause before a member is asked again, and longestAskPause is the last.
+	askAgain        = 10 * time.Millisecond
+	longestAskPause = 160 * time.Millisecond
+	// askAtOnce is how many members are asked at a time when one answer is enough.
+	askAtOnce = 6
+	// restPerMember limits a waiting node to 20 questions per second.
+	restPerMember = 50 * time.Millisecond
 )
 
-// askOthers asks the other members for their lists. It returns early when one answers that serves:
-// this node joins it, whatever the others say.
+// connectToOthers waits until this node has begun to connect to every member, including members
+// that arrive meanwhile. Otherwise a member would count as silent before it was even asked.
+func (j *joiner) connectToOthers(ctx context.Context) {
+	for ctx.Err() == nil {
+		others := j.host.others()
+		if p := j.progress.Load(); p.state == looking && len(others) > askAtOnce {
+			j.setProgress(progress{looking, "connecting to the other members", p.parts})
+		}
+		j.pool.Open(ctx, others)
+		if len(j.host.others()) <= len(others) {
+			return
+		}
+	}
+}
+
+// rest pauses between two rounds of questions to many members. The member list changes all the time
+// while a fleet starts, and each change would have every node ask every other node again.
+func (j *joiner) rest(ctx context.Context, members int) {
+	if members <= askAtOnce {
+		return
+	}
+	over := time.After(time.Duration(members)*restPerMember + j.driver.Patience())
+	served := slices.ContainsFunc(j.host.others(), membership.Member.Owns)
+	defer signal(j.changed)
+	for {
+		select {
+		case <-j.changed:
+			if !served && slices.ContainsFunc(j.host.others(), membership.Member.Owns) {
+				return
+			}
+		case <-over:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// askOthers asks the other members for their lists. It returns early when a member that serves has
+// answered, because this node joins that member whatever the others say. In a large cluster, it
+// therefore tries one such member before it asks them all.
 func (j *joiner) askOthers(ctx context.Context) []bootstrap.Node {
+	var others []bootstrap.Node
+	var serving []int
+	for i, m := range j.host.others() {
+		others = append(others, bootstrap.Node{Member: m})
+		if m.Owns() {
+			serving = append(serving, i)
+		}
+	}
+	if len(others) > askAtOnce && len(serving) > 0 {
+		i := serving[rand.N(len(serving))]
+		j.askForLists(ctx, others[i:i+1])
+		if !others[i].Silent {
+			return others
+		}
+	}
+	j.askForLists(ctx, others)
+	return others
+}
+
+// askForLists sets List and Silent of each node, until a node that serves has answered.
+func (j *joiner) askForLists(ctx context.Context, others []bootstrap.Node) {
 	ctx, found := context.WithCancel(ctx)
 	defer found()
-	var others []bootstrap.Node
-	for _, m := range j.host.others() {
-		others = append(others, bootstrap.Node{Member: m})
-	}
 	var asking sync.WaitGroup
 	for i := range others {
 		asking.Go(func() {
 			o := &others[i]
-			asked, cancel := context.WithTimeout(ctx, listsTime)
+			asked, cancel := context.WithTimeout(ctx, listsTime+j.driver.Patience())
 			defer cancel()
 			list, err := j.pool.List(asked, o.Member)
 			o.List, o.Silent = list, err != nil && ctx.Err() == nil
@@ -45,7 +109,6 @@ func (j *joiner) askOthers(ctx context.Context) []bootstrap.Node {
 		})
 	}
 	asking.Wait()
-	return others
 }
 
 // answering lists the members that have answered, or have not been waited for.
@@ -64,8 +127,9 @@ func (j *joiner) askToConnect(ctx context.Context, others []membership.Member) e
 	ctx, cancel := context.WithTimeout(ctx, connectTime)
 	defer cancel()
 	answers := make(chan error, len(others))
-	for _, m := range others {
-		j.background.Go(func() { answers <- j.askOneToConnect(ctx, m) })
+	slots := make(chan struct{}, askAtOnce)
+	for _, i := range rand.Perm(len(others)) {
+		j.background.Go(func() { answers <- j.askOneToConnect(ctx, others[i], slots) })
 	}
 	reached, unreached := false, error(nil)
 	for range others {
@@ -83,15 +147,21 @@ func (j *joiner) askToConnect(ctx context.Context, others []membership.Member) e
 	return unreached
 }
 
-// askOneToConnect asks again while the member cannot tell.
-func (j *joiner) askOneToConnect(ctx context.Context, m membership.Member) error {
-	for {
+// askOneToConnect asks again while the member cannot tell. Each question takes one of the slots.
+func (j *joiner) askOneToConnect(ctx context.Context, m membership.Member, slots chan struct{}) error {
+	for pause := askAgain; ; pause = min(2*pause, longestAskPause) {
+		select {
+		case slots <- struct{}{}:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 		err := j.pool.Reach(ctx, m)
+		<-slots
 		if err == nil || errors.Is(err, peerrpc.ErrUnreached) {
 			return err
 		}
 		select {
-		case <-time.After(askAgain):
+		case <-time.After(pause):
 		case <-ctx.Done():
 			return err
 		}

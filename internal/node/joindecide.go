@@ -21,6 +21,7 @@ const (
 
 // decide checks whether this node may serve now, and records what it waits for if not.
 func (j *joiner) decide(ctx context.Context) (bootstrap.Decision, []bootstrap.Node) {
+	j.connectToOthers(ctx)
 	search := j.gossip().Search()
 	s := j.situation(&search, j.askOthers(ctx))
 	j.searched = search.Complete

@@ -43,7 +43,7 @@ func (n *Node) remember(ctx context.Context) {
 			continue
 		}
 		select {
-		case <-time.After(rememberEvery):
+		case <-time.After(rememberEvery + n.driver.Patience()):
 		case <-ctx.Done():
 			return
 		}

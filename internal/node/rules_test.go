@@ -337,7 +337,9 @@ func announcing(t *testing.T, m *memory, i int, s membership.RulesSummary) *goss
 	n := &Node{cfg: cfg, self: cfg.self(cfg.Peer, ring.Defaults().Placement()), secrets: newSecrets(cfg.Secrets)}
 	n.self.Rules = s
 	n.list.Store(new(bootstrap.List))
-	g, err := gossip.Start(n.gossipConfig())
+	config := n.gossipConfig()
+	config.Patience = nil // this node has no driver
+	g, err := gossip.Start(config)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -187,16 +188,14 @@ func (n *Node) chooseSecret(members []membership.Member) {
 	}
 }
 
-// renewTime is how long new connections may take.
-const renewTime = 5 * time.Second
-
 // renewConnections replaces the connections to other nodes from time to time, and when this node uses
 // another secret, until ctx ends.
 func (n *Node) renewConnections(ctx context.Context) {
 	if n.secrets.trust == nil {
 		return
 	}
-	due := time.NewTicker(peerrpc.RenewEvery)
+	jitter := rand.N(peerrpc.RenewEvery / 5) // nodes that started together must not renew together
+	due := time.NewTicker(peerrpc.RenewEvery - jitter)
 	defer due.Stop()
 	for {
 		select {
@@ -205,9 +204,7 @@ func (n *Node) renewConnections(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		renewing, cancel := context.WithTimeout(ctx, renewTime)
-		n.pool.Renew(renewing)
-		cancel()
+		n.pool.Renew(ctx)
 		signal(n.secrets.reconsider) // the router has to learn of them
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net"
 	"strings"
+	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
@@ -202,6 +203,7 @@ func (n *Node) newPool() *peerrpc.Pool {
 		RequireTLS: n.cfg.RequirePeerTLS,
 		Now:        n.clock.Now,
 		Dial:       n.cfg.Dial,
+		Patience:   func() time.Duration { return n.driver.Patience() },
 		Refused:    func(id membership.NodeID) { n.driver.Refused(id) },
 		Logger:     n.cfg.Logger,
 	})
@@ -242,6 +244,7 @@ func (n *Node) gossipConfig() gossip.Config {
 		Remembered: n.list.Load().Addresses(),
 		Key:        used,
 		Accept:     accepted,
+		Patience:   n.driver.Patience,
 		Cluster:    n.cfg.Cluster,
 		Logger:     n.cfg.Logger,
 	}
