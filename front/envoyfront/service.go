@@ -56,6 +56,9 @@ type Config struct {
 	// Allow returns an error if the caller of a gRPC call lacks the needed permission. If it is nil,
 	// every caller is allowed.
 	Allow func(ctx context.Context, needed access.Right) error
+	// Admit, if not nil, may delay or reject a call before its Deadline begins. The service calls done
+	// when the call is decided. Calls that refund or settle something skip Admit.
+	Admit func(ctx context.Context, descriptors int) (done func(), err error)
 
 	Shadow    bool                 // allow every request; the statuses still show each limit's decision
 	Quota     bool                 // see descriptor.Request
@@ -124,11 +127,19 @@ var grpcCodes = map[int]codes.Code{
 func (s *Service) answer(ctx context.Context, began time.Time, in *rls.RateLimitRequest, allow func(context.Context, access.Right) error) (*rls.RateLimitResponse, *front.Problem) {
 	req := s.request(in)
 	err := allow(ctx, access.Check)
-	if err == nil && slices.ContainsFunc(req.Descriptors, func(d descriptor.Descriptor) bool { return d.Negative }) {
+	refunds := slices.ContainsFunc(req.Descriptors, func(d descriptor.Descriptor) bool { return d.Negative })
+	if err == nil && refunds {
 		err = allow(ctx, access.Refund)
 	}
 	if err != nil {
 		return nil, s.failed(err)
+	}
+	if s.cfg.Admit != nil && !refunds && len(req.Settlements()) == 0 {
+		done, err := s.cfg.Admit(ctx, len(req.Descriptors))
+		if err != nil {
+			return nil, s.failed(err)
+		}
+		defer done()
 	}
 	asking, cancel := context.WithTimeout(ctx, s.cfg.Deadline)
 	defer cancel()

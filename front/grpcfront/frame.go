@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -78,6 +79,15 @@ func (f *frame) overdue() bool {
 	return !f.deadline.IsZero() && f.stream.server.cfg.Now().After(f.deadline)
 }
 
+// context returns the context for the frame's checks. They must not be charged if they become overdue
+// in the admission queue.
+func (f *frame) context() context.Context {
+	if f.deadline.IsZero() {
+		return f.stream.ctx
+	}
+	return admission.StartBy(f.stream.ctx, f.deadline)
+}
+
 // decideChecks has the checks of the frame decided. A worker calls it. If the frame also
 // has refunds or holds, other workers still use it, so its buffers are left to the garbage collector.
 func (f *frame) decideChecks() {
@@ -87,7 +97,7 @@ func (f *frame) decideChecks() {
 		f.withdrawHolding()
 	}
 	if len(f.checks) > 0 {
-		front.CheckAll(s.ctx, f.checker(), f.checks, f.onVerdict)
+		front.CheckAll(f.context(), f.checker(), f.checks, f.onVerdict)
 	}
 	s.replies.sendIfComplete(f)
 	if !f.shared {

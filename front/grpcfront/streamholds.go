@@ -85,7 +85,7 @@ func (f *frame) reserveCall(call *wire.Call) (v limit.Verdict, _ wire.Held, err 
 	if err != nil {
 		return v, wire.Held{}, err
 	}
-	h, v, err := reserver.Reserve(s.ctx, c.Request)
+	h, v, err := reserver.Reserve(f.context(), c.Request)
 	if h == nil {
 		return v, wire.Held{}, err
 	}

@@ -89,6 +89,7 @@ func (p *Parts) AddGRPC(port GRPCPort) (*grpcfront.Server, *envoyfront.Service) 
 	envoy.Deadline = s.settings.EnvoyDeadline
 	envoy.MaxRetryWait = s.settings.MaxRetryWait
 	envoy.Allow = s.grpc.Allow
+	envoy.Admit = s.node.admitEnvoy
 	envoy.Logger = s.log
 	service := envoyfront.New(envoy)
 	service.Register(s.grpc)

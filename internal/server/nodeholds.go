@@ -17,6 +17,13 @@ func (p *NodeProxy) Reserve(ctx context.Context, req limit.Request) (*limit.Hold
 	if err != nil {
 		return nil, limit.Verdict{}, err
 	}
+	if !req.Resume { // a resumed request is already running
+		_, ticket, err := p.admit(ctx, 1)
+		if err != nil {
+			return nil, limit.Verdict{}, err
+		}
+		defer p.queue.Leave(ticket)
+	}
 	h, v, err := n.Reserve(ctx, req)
 	return h, v, translateLeft(err)
 }

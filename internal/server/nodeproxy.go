@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/grpcfront"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
@@ -20,6 +21,7 @@ import (
 // probes must see that the process is alive, but not ready.
 type NodeProxy struct {
 	initial     *rules.Set // the rules to show until the node has started
+	queue       *admission.Queue
 	current     atomic.Pointer[ringlimit.Node]
 	draining    atomic.Bool
 	lastRequest atomic.Int64 // time of the last request while draining, in Unix nanoseconds
@@ -107,27 +109,29 @@ func (p *NodeProxy) get() (*ringlimit.Node, error) {
 
 // Check implements front.Checker.
 func (p *NodeProxy) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	n, err := p.get()
+	n, ticket, err := p.admit(ctx, 1)
 	if err != nil {
 		return limit.Verdict{}, err
 	}
+	defer p.queue.Leave(ticket)
 	v, err := n.Check(ctx, req)
 	return v, translateLeft(err)
 }
 
 // CheckAll implements front.BatchChecker.
 func (p *NodeProxy) CheckAll(ctx context.Context, reqs []limit.Request, answer func(i int, v *limit.Verdict, err error)) {
-	n, err := p.get()
+	n, ticket, err := p.admit(ctx, len(reqs))
 	if err != nil {
 		for i := range reqs {
 			answer(i, nil, err)
 		}
 		return
 	}
+	defer p.queue.Leave(ticket)
 	n.CheckAll(ctx, reqs, func(i int, v *limit.Verdict, err error) { answer(i, v, translateLeft(err)) })
 }
 
-// CheckDescriptors implements envoyfront.Checker.
+// CheckDescriptors implements envoyfront.Checker. The call has already passed admitEnvoy.
 func (p *NodeProxy) CheckDescriptors(ctx context.Context, req *descriptor.Request) (descriptor.Response, error) {
 	n, err := p.get()
 	if err != nil {
@@ -193,10 +197,11 @@ func translateLeft(err error) error {
 
 // CheckExplained implements Explainer of httpfront and grpcfront.
 func (p *NodeProxy) CheckExplained(ctx context.Context, req limit.Request) (limit.Verdict, []byte, error) {
-	n, err := p.get()
+	n, ticket, err := p.admit(ctx, 1)
 	if err != nil {
 		return limit.Verdict{}, nil, err
 	}
+	defer p.queue.Leave(ticket)
 	v, explanation, err := n.CheckExplained(ctx, req)
 	return v, explanation, translateLeft(err)
 }

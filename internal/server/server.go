@@ -20,6 +20,7 @@ import (
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
+	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
@@ -98,11 +99,12 @@ func New(s *settings.Settings, opts Options) (*Server, error) {
 		inputs:          inputs,
 		identity:        identity,
 		log:             inputs.Log,
-		node:            &NodeProxy{initial: inputs.Rules.WithoutSecretClients()},
+		node:            &NodeProxy{initial: inputs.Rules.WithoutSecretClients(), queue: admission.New()},
 		registry:        newRegistry(inputs),
 		requestsTimeout: requestsTimeout,
 		started:         make(chan struct{}),
 	}
+	srv.registry.MustRegister(queueMetrics(srv.node.queue)...)
 	srv.markStarted = sync.OnceFunc(func() { close(srv.started) })
 	audit := cmp.Or(opts.AuditLog, opts.Log).With("node", inputs.Name)
 	srv.editor = admin.NewEditor(srv.node.get, srv.log, audit)

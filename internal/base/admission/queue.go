@@ -1,0 +1,201 @@
+// Package admission keeps a node productive when it gets more checks than its CPUs can handle.
+//
+// Go's scheduler has no priorities. If a node started every check on arrival, messages from other nodes
+// would wait behind thousands of goroutines, and forwarded checks would time out after most of their
+// work was done. A [Queue] starts only a few checks at a time. The others sleep, and their deadline for
+// the owner's answer has not begun yet.
+//
+// A fixed limit would also hold checks back when those in progress are just waiting for a slow peer or
+// disk. So whenever a CPU is idle, the queue stops counting the checks in progress.
+package admission
+
+import (
+	"context"
+	"errors"
+	"runtime"
+	"sync"
+	"time"
+)
+
+const (
+	// The weight of a request estimates its CPU time: requestWeight, plus 1 for each of its checks.
+	requestWeight = 7
+	weightPerCPU  = 256
+
+	// maxWait also keeps a process that was suspended from charging checks whose callers are long gone.
+	maxWait    = time.Second
+	maxWaiting = 8192
+
+	// pollInterval is how often the queue looks for an idle CPU while requests are waiting.
+	pollInterval = time.Millisecond
+)
+
+// ErrOverloaded means that the queue was full, or that a request waited for too long.
+var ErrOverloaded = errors.New("the node is overloaded")
+
+// A Queue admits requests in the order of their arrival. It is safe for concurrent use.
+type Queue struct {
+	capacity   int
+	hasIdleCPU func() bool // called with mu held
+
+	mu      sync.Mutex
+	epoch   uint64 // requests that were admitted in earlier epochs no longer count
+	used    int    // the weight of this epoch's requests in progress
+	waiting []*waiter
+	polling bool // a call of poll is scheduled
+	stats   Stats
+}
+
+// Stats counts requests since the queue was created.
+type Stats struct {
+	Queued   uint64 // had to wait
+	Rejected uint64 // were not admitted
+}
+
+// A Ticket stands for an admitted request.
+type Ticket struct {
+	epoch  uint64
+	weight int
+}
+
+type waiter struct {
+	weight int
+	since  time.Time
+	turn   chan Ticket
+}
+
+// New returns a queue for the CPUs of this process.
+func New() *Queue {
+	return &Queue{capacity: weightPerCPU * runtime.GOMAXPROCS(0), hasIdleCPU: newScheduler().hasIdleCPU}
+}
+
+// Enter waits until a request with the given number of checks may start. Unless Enter returns an error,
+// the caller must call Leave as soon as the checks are decided.
+//
+// If ctx ends, Enter returns its error, but only when it is the request's turn. Until then the request
+// occupies its connection, which slows down a client that keeps giving up and sending more.
+func (q *Queue) Enter(ctx context.Context, checks int) (Ticket, error) {
+	ticket, w, err := q.admitOrEnqueue(requestWeight + checks)
+	if w == nil {
+		return ticket, err
+	}
+	ticket = <-w.turn
+	if err := w.expired(ctx, time.Now()); err != nil {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		q.stats.Rejected++
+		q.release(ticket)
+		return Ticket{}, err
+	}
+	return ticket, nil
+}
+
+// Leave makes room for the next request.
+func (q *Queue) Leave(t Ticket) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.release(t)
+}
+
+// Stats returns the current counts.
+func (q *Queue) Stats() Stats {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.stats
+}
+
+// admitOrEnqueue returns a ticket, a waiter or an error.
+func (q *Queue) admitOrEnqueue(weight int) (Ticket, *waiter, error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.used >= q.capacity && len(q.waiting) == 0 {
+		q.forgetIfIdle()
+	}
+	if q.used < q.capacity {
+		return q.take(weight), nil, nil
+	}
+	if len(q.waiting) >= maxWaiting {
+		q.stats.Rejected++
+		return Ticket{}, nil, ErrOverloaded
+	}
+	w := &waiter{weight: weight, since: time.Now(), turn: make(chan Ticket, 1)}
+	q.waiting = append(q.waiting, w)
+	q.stats.Queued++
+	q.schedulePoll()
+	return Ticket{}, w, nil
+}
+
+// poll keeps the queue moving if no request leaves.
+func (q *Queue) poll() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.polling = false
+	for len(q.waiting) > 0 && time.Since(q.waiting[0].since) >= maxWait {
+		q.pop().turn <- Ticket{} // it will find that it has expired
+	}
+	q.forgetIfIdle()
+	q.admitWaiting()
+	q.schedulePoll()
+}
+
+// The remaining methods of Queue require q.mu.
+
+func (q *Queue) take(weight int) Ticket {
+	q.used += weight
+	return Ticket{epoch: q.epoch, weight: weight}
+}
+
+func (q *Queue) release(t Ticket) {
+	if t.epoch == q.epoch {
+		q.used -= t.weight
+		q.admitWaiting()
+	}
+}
+
+// forgetIfIdle stops counting the requests in progress if they leave a CPU idle.
+func (q *Queue) forgetIfIdle() {
+	if q.hasIdleCPU() {
+		q.epoch++
+		q.used = 0
+	}
+}
+
+func (q *Queue) admitWaiting() {
+	for len(q.waiting) > 0 && q.used < q.capacity {
+		w := q.pop()
+		w.turn <- q.take(w.weight)
+	}
+}
+
+func (q *Queue) pop() *waiter {
+	w := q.waiting[0]
+	q.waiting[0] = nil
+	q.waiting = q.waiting[1:]
+	return w
+}
+
+func (q *Queue) schedulePoll() {
+	if len(q.waiting) > 0 && !q.polling {
+		q.polling = true
+		time.AfterFunc(pollInterval, q.poll)
+	}
+}
+
+// expired returns the reason why the request must not start any more, or nil.
+func (w *waiter) expired(ctx context.Context, now time.Time) error {
+	if latest, ok := ctx.Value(startByKey{}).(time.Time); ok && now.After(latest) {
+		return context.DeadlineExceeded
+	}
+	if now.Sub(w.since) >= maxWait {
+		return ErrOverloaded
+	}
+	return ctx.Err()
+}
+
+type startByKey struct{}
+
+// StartBy returns a context whose request fails if it is still queued at the given time. Unlike a
+// deadline, this needs no timer and does not affect a request that has started.
+func StartBy(ctx context.Context, latest time.Time) context.Context {
+	return context.WithValue(ctx, startByKey{}, latest)
+}

@@ -1,0 +1,154 @@
+package admission
+
+import (
+	"context"
+	"errors"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/bubble"
+)
+
+// fullQueue returns a queue with room for two single checks, and the ticket of a batch that fills it.
+// Its CPUs are busy until idle is set.
+func fullQueue(t *testing.T) (q *Queue, batch Ticket, idle *atomic.Bool) {
+	idle = new(atomic.Bool)
+	q = &Queue{capacity: 2 * (requestWeight + 1), hasIdleCPU: idle.Load}
+	batch, err := q.Enter(t.Context(), 1000)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return q, batch, idle
+}
+
+// enter starts a request that never leaves. The channel gets the result of Enter.
+func enter(ctx context.Context, q *Queue) <-chan error {
+	result := make(chan error, 1)
+	go func() {
+		_, err := q.Enter(ctx, 1)
+		result <- err
+	}()
+	synctest.Wait()
+	return result
+}
+
+func expect(t *testing.T, result <-chan error, want error, after time.Duration) {
+	t.Helper()
+	began := time.Now()
+	if err := <-result; !errors.Is(err, want) || time.Since(began) != after {
+		t.Errorf("got %v after %v, want %v after %v", err, time.Since(began), want, after)
+	}
+}
+
+func TestBusyNodeAdmitsInOrder(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		q, batch, _ := fullQueue(t)
+		first := enter(t.Context(), q)
+		second := enter(t.Context(), q)
+		third := enter(t.Context(), q)
+		q.Leave(batch)
+		expect(t, first, nil, 0)
+		expect(t, second, nil, 0)
+		expect(t, third, ErrOverloaded, maxWait)
+		if got := q.Stats(); got != (Stats{Queued: 3, Rejected: 1}) {
+			t.Errorf("the stats are %+v", got)
+		}
+	})
+}
+
+func TestChecksThatWaitForAPeerDelayNobody(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		q, _, idle := fullQueue(t)
+		queued := enter(t.Context(), q)
+		idle.Store(true)
+		expect(t, queued, nil, pollInterval)
+		for range 100 {
+			expect(t, enter(t.Context(), q), nil, 0)
+		}
+	})
+}
+
+func TestForgottenRequestMakesNoRoomWhenItLeaves(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		q, batch, idle := fullQueue(t)
+		idle.Store(true)
+		enter(t.Context(), q)
+		enter(t.Context(), q)
+		idle.Store(false)
+		q.Leave(batch)
+		expect(t, enter(t.Context(), q), ErrOverloaded, maxWait)
+	})
+}
+
+func TestAbandonedRequestsPassOnTheirTurn(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		q, batch, _ := fullQueue(t)
+		ctx, cancel := context.WithCancel(t.Context())
+		canceled := enter(ctx, q)
+		overdue := enter(StartBy(t.Context(), time.Now().Add(time.Millisecond)), q)
+		patient := enter(StartBy(t.Context(), time.Now().Add(time.Minute)), q)
+		cancel()
+		time.Sleep(10 * time.Millisecond)
+		q.Leave(batch)
+		expect(t, canceled, context.Canceled, 0)
+		expect(t, overdue, context.DeadlineExceeded, 0)
+		expect(t, patient, nil, 0)
+	})
+}
+
+func TestSuspendedProcessStartsNoOldRequest(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		q, batch, _ := fullQueue(t)
+		q.polling = true // no timer fires in a suspended process
+		old := enter(t.Context(), q)
+		time.Sleep(maxWait)
+		q.Leave(batch)
+		expect(t, old, ErrOverloaded, 0)
+	})
+}
+
+func TestFullQueueRejectsAtOnce(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		q, _, _ := fullQueue(t)
+		for range maxWaiting {
+			q.admitOrEnqueue(1)
+		}
+		expect(t, enter(t.Context(), q), ErrOverloaded, 0)
+	})
+}
+
+func TestSchedulerTellsBusyFromIdle(t *testing.T) {
+	s := newScheduler()
+	var stop atomic.Bool
+	var spinning sync.WaitGroup
+	for range 4 * runtime.GOMAXPROCS(0) {
+		spinning.Go(func() {
+			for !stop.Load() {
+				runtime.Gosched()
+			}
+		})
+	}
+	if s.hasIdleCPU() {
+		t.Error("a CPU is idle although goroutines wait for one")
+	}
+	stop.Store(true)
+	spinning.Wait()
+	for began := time.Now(); !s.hasIdleCPU(); runtime.Gosched() {
+		if time.Since(began) > time.Minute {
+			t.Fatal("no CPU is idle although nothing runs")
+		}
+	}
+}
+
+func BenchmarkEnterAndLeave(b *testing.B) {
+	q := New()
+	ctx := b.Context()
+	for b.Loop() {
+		ticket, _ := q.Enter(ctx, 1)
+		q.Leave(ticket)
+	}
+}
