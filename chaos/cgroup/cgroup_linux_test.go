@@ -54,27 +54,37 @@ func TestChooseCPU(t *testing.T) {
 }
 
 func TestThrottle(t *testing.T) {
+	type files map[string]string
 	for _, tt := range []struct {
-		place      place
-		percent    int
-		file, want string
+		place    place
+		throttle func(*Group, int) error
+		percent  int
+		want     files
 	}{
-		{version1("/"), 10, "cpu.cfs_quota_us", "10000"},
-		{version1("/"), 0, "cpu.cfs_quota_us", "-1"},
-		{version2("/"), 10, "cpu.max", "10000"},
-		{version2("/"), 0, "cpu.max", "max"},
+		{version1("/"), (*Group).Throttle, 10, files{"cpu.cfs_quota_us": "10000", "cpu.cfs_period_us": "100000"}},
+		{version1("/"), (*Group).Throttle, 0, files{"cpu.cfs_quota_us": "-1", "cpu.cfs_period_us": "100000"}},
+		{version1("/"), (*Group).ThrottleSmoothly, 20, files{"cpu.cfs_quota_us": "1000", "cpu.cfs_period_us": "5000"}},
+		{version2("/"), (*Group).Throttle, 10, files{"cpu.max": "10000 100000"}},
+		{version2("/"), (*Group).Throttle, 0, files{"cpu.max": "max 100000"}},
+		{version2("/"), (*Group).ThrottleSmoothly, 20, files{"cpu.max": "1000 5000"}},
 	} {
 		g := &Group{dir: t.TempDir(), place: &tt.place}
-		if err := g.Throttle(tt.percent); !errors.Is(err, ErrUnable) {
-			t.Errorf("without %s the error is %v", tt.file, err)
+		if err := tt.throttle(g, tt.percent); !errors.Is(err, ErrUnable) {
+			t.Errorf("without the files the error is %v", err)
 		}
-		file := filepath.Join(g.dir, tt.file)
-		if err := errors.Join(os.WriteFile(file, nil, 0o600), g.Throttle(tt.percent)); err != nil {
+		for file := range tt.want {
+			if err := os.WriteFile(filepath.Join(g.dir, file), nil, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := tt.throttle(g, tt.percent); err != nil {
 			t.Fatal(err)
 		}
-		got, err := os.ReadFile(file)
-		if err != nil || string(got) != tt.want {
-			t.Errorf("%d %%: %s has %q, %v; want %q", tt.percent, tt.file, got, err, tt.want)
+		for file, want := range tt.want {
+			got, err := os.ReadFile(filepath.Join(g.dir, file))
+			if err != nil || string(got) != want {
+				t.Errorf("%d %%: %s has %q, %v; want %q", tt.percent, file, got, err, want)
+			}
 		}
 	}
 }

@@ -26,6 +26,7 @@ type place struct {
 	events string // the file that counts what happened to memory
 
 	quota, noQuota string // the file of the CPU quota, and the text that means no limit
+	period         string // the file of the CPU period; empty: the period follows the quota in its file
 }
 
 // limit is a file that a bound is written to.
@@ -47,6 +48,7 @@ func version1(top string) place {
 		events:  "memory.oom_control",
 		quota:   "cpu.cfs_quota_us",
 		noQuota: "-1",
+		period:  "cpu.cfs_period_us",
 	}
 }
 

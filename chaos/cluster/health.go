@@ -26,6 +26,7 @@ type health struct {
 	ready  bool
 	was    bool // ready at least once since the process began
 	silent int  // probes without an answer, in a row
+	lapses int  // how often it has stopped being ready
 }
 
 func (h *health) reset() { *h = health{} }
@@ -74,7 +75,11 @@ func (n *Node) probed(err error) {
 	if n.state == down {
 		err = errDown
 	}
+	wasReady := n.health.ready
 	n.health.hear(err)
+	if wasReady && !n.health.ready {
+		n.health.lapses++
+	}
 	first := n.health.ready && !n.health.was
 	n.health.was = n.health.was || first
 	n.mu.Unlock()
@@ -92,5 +97,5 @@ func (n *Node) Ready() bool {
 
 // endpoint returns the address at which clients reach the node.
 func (n *Node) endpoint() load.Endpoint {
-	return load.Endpoint{Node: n.Number, Host: n.place.API + ":" + httpPort, Client: n.http, Life: n.life.Load()}
+	return load.Endpoint{Node: n.Number, Host: n.HTTP(), Client: n.http, Life: n.life.Load()}
 }

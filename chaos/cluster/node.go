@@ -65,6 +65,9 @@ const (
 // Gossip is the address by which others join.
 func (n *Node) Gossip() string { return net.JoinHostPort(n.place.Host, GossipPort) }
 
+// HTTP is the address of its HTTP port.
+func (n *Node) HTTP() string { return net.JoinHostPort(n.place.API, httpPort) }
+
 // GRPC is the address of its gRPC port.
 func (n *Node) GRPC() string { return net.JoinHostPort(n.place.API, grpcPort) }
 
@@ -221,6 +224,9 @@ func (n *Node) Pause() error { return n.signal(syscall.SIGSTOP, history.Paused, 
 
 // Throttle limits the node to a percentage of one core; 0 removes the limit. The cluster must have CPU cgroups.
 func (n *Node) Throttle(percent int) error { return n.group.Throttle(percent) }
+
+// ThrottleSmoothly is like Throttle, but stalls the node as briefly as possible.
+func (n *Node) ThrottleSmoothly(percent int) error { return n.group.ThrottleSmoothly(percent) }
 
 // Resume sends SIGCONT.
 func (n *Node) Resume() error { return n.signal(syscall.SIGCONT, history.Resumed, up, nil) }

@@ -27,6 +27,8 @@ type Case struct {
 	Stalled  time.Duration // for which the harness itself stood still, at most
 	Expected []Expected
 	Regions  map[int]string // of the nodes, by their numbers
+
+	Overloaded []Overloaded
 }
 
 // Line is one line of the verdict: a bound, or a figure without a bound.
@@ -78,6 +80,9 @@ func Judge(c *Case) []Line {
 	}
 	for i := range c.Expected {
 		lines = append(lines, c.expected(&c.Expected[i], t)...)
+	}
+	for i := range c.Overloaded {
+		lines = append(lines, c.Overloaded[i].lines()...)
 	}
 	lines = append(lines, c.answers(t)...)
 	if c.Bounds.Thawed {

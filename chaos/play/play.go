@@ -85,6 +85,8 @@ type stage struct {
 	only     atomic.Pointer[cluster.Node]  // if not nil, the node that gets all checks
 	expected []judge.Expected
 
+	overloaded []judge.Overloaded
+
 	noted map[uint32]time.Time // see scenario.NoteResets
 	moved time.Duration
 
@@ -121,7 +123,7 @@ func Play(ctx context.Context, s *scenario.Scenario, opts Options) (_ *Outcome, 
 	o.Lines = judge.Judge(&judge.Case{
 		Keys: st.keys, History: st.history, Bounds: s.Bounds, Moved: st.moved,
 		Homeless: st.clients.Homeless(), Withheld: st.load.Withheld(), Stalled: st.load.Stalled(),
-		Expected: st.expected, Regions: st.regionsOfNodes(),
+		Expected: st.expected, Regions: st.regionsOfNodes(), Overloaded: st.overloaded,
 	})
 	return o, nil
 }
@@ -174,7 +176,7 @@ func (st *stage) build() error {
 		st.cluster, err = cluster.New(cluster.Config{
 			Binary: st.Binary, Dir: st.Dir, Network: net, Flags: st.Serve, Files: st.Files, Cgroups: cgroups, Group: group, History: st.history,
 			Data: st.Data, Mounts: views, Static: st.Join == scenario.ByAddresses, Names: st.names,
-		}, st.keys.Rules(nil))
+		}, st.rules(nil))
 	}
 	if err == nil {
 		err = st.writeRules()
@@ -250,7 +252,7 @@ func (st *stage) boot(ctx context.Context) error {
 	}
 	var nodes []*cluster.Node
 	for range st.Nodes() {
-		n, err := st.cluster.Add(cluster.Variant{Binary: st.Builds[st.From]})
+		n, err := st.cluster.Add(cluster.Variant{Binary: st.Builds[st.From], Env: st.environment()})
 		if err != nil {
 			return err
 		}

@@ -123,6 +123,8 @@ func describeDisturbance(s *scenario.Step) string {
 		return fmt.Sprintf("SIGSTOP %s for %v", s.Pause.Nodes, s.Pause.For)
 	case s.Throttle != nil:
 		return describeThrottle(s.Throttle)
+	case s.Overload != nil:
+		return describeOverload(s.Overload)
 	case s.Restart != nil:
 		return fmt.Sprint("restart ", s.Restart.Nodes)
 	case s.Attack != nil:

@@ -17,7 +17,7 @@ import (
 func (st *stage) writeRules() (err error) {
 	st.files = map[string]string{scenario.OwnRules: ""}
 	for name, limits := range st.Rules {
-		if st.files[name], err = st.cluster.WriteRules(name, st.keys.Rules(limits)); err != nil {
+		if st.files[name], err = st.cluster.WriteRules(name, st.rules(limits)); err != nil {
 			return err
 		}
 	}

@@ -87,6 +87,8 @@ func (st *stage) disturb(ctx context.Context, s *scenario.Step) error {
 		return st.pause(ctx, s.Pause)
 	case s.Throttle != nil:
 		return st.throttle(ctx, s.Throttle)
+	case s.Overload != nil:
+		return st.overload(ctx, s.Overload)
 	case s.Restart != nil:
 		return st.restart(ctx, s.Restart)
 	case s.Attack != nil:

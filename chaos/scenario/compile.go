@@ -40,6 +40,7 @@ type compiler struct {
 	disk      bool // … each on a file system of its own
 	named     bool // they find each other by a name
 	throttles bool // a step limits their CPU time
+	overloads bool // a step overloads them
 	clients   int  // how many hold through package client
 	problems  []error
 	counters  []Class  // for steps that name one
@@ -94,6 +95,7 @@ func (c *compiler) scenario(f *file) *Scenario {
 	if n := Count(s.Steps); n > maxSteps {
 		c.wrong("$.steps", "are %d with all repetitions; at most %d are allowed", n, maxSteps)
 	}
+	s.Overloads = c.overloads
 	s.Throttles = c.throttles
 	if s.Throttles && s.Memory > 0 {
 		c.wrong("$.cgroup_memory", "cannot be combined with the step throttle")

@@ -93,6 +93,7 @@ type (
 
 		Region      *RegionStep `yaml:"region"`
 		Throttle    *throttle   `yaml:"throttle"`
+		Overload    *overload   `yaml:"overload"`
 		FillAtEach  string      `yaml:"fill_at_each_node"`
 		KillClients int         `yaml:"kill_clients"`
 	}
@@ -129,6 +130,13 @@ type (
 		Nodes   string `yaml:"nodes"`
 		Percent int    `yaml:"percent"`
 		For     string `yaml:"for"`
+	}
+	overload struct {
+		Protocol string `yaml:"protocol"`
+		Percent  int    `yaml:"percent"`
+		InFlight int    `yaml:"in_flight"`
+		Times    []int  `yaml:"times"`
+		For      string `yaml:"for"`
 	}
 	restart struct {
 		Nodes  string `yaml:"nodes"`

@@ -35,6 +35,7 @@ type Scenario struct {
 	Bounds Bounds
 
 	Throttles bool // a step limits CPU time, so each node needs a cgroup
+	Overloads bool // a step overloads the nodes, so they need the rules for that
 
 	Regions   []Region      // none: there is one cluster
 	LinkDelay time.Duration // between regions, each way
@@ -145,6 +146,7 @@ type Step struct {
 	Links   Links
 
 	Throttle    *Throttle
+	Overload    *Overload
 	KillClients int // so many of Holds.Clients die, and others take their places
 }
 

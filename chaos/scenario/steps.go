@@ -103,6 +103,8 @@ func (c *compiler) nodeStep(at string, s *step) Step {
 		return Step{Pause: &Pause{c.target(at+".pause.node", s.Pause.Node), c.span(at+".pause.for", s.Pause.For, 0, maxSpan)}}
 	case s.Throttle != nil:
 		return Step{Throttle: c.throttle(at+".throttle", s.Throttle)}
+	case s.Overload != nil:
+		return Step{Overload: c.overload(at+".overload", s.Overload)}
 	case s.Restart != nil:
 		if s.Restart.Back && !c.other {
 			c.wrong(at+".restart.back", "needs the scenario's from: there is no program to go back to")

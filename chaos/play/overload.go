@@ -1,0 +1,164 @@
+package play
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/ringlimit/ringlimit/chaos/cluster"
+	"github.com/ringlimit/ringlimit/chaos/history"
+	"github.com/ringlimit/ringlimit/chaos/judge"
+	"github.com/ringlimit/ringlimit/chaos/overload"
+	"github.com/ringlimit/ringlimit/chaos/scenario"
+)
+
+const (
+	warmUpTime   = 500 * time.Millisecond
+	peakTime     = 3 * time.Second
+	recoveryTime = time.Second // between the last answer of the overload and the light load
+	lightTime    = 2 * time.Second
+	lightShare   = 0.1 // of the peak rate
+
+	// These numbers of callers keep a node busy, but do not make its checks time out.
+	unaryCallers  = 64
+	streamCallers = 768
+)
+
+// overload carries out an overload step, and notes its measurements for the judge.
+func (st *stage) overload(ctx context.Context, o *scenario.Overload) error {
+	st.history.Mark(history.Event{Kind: history.Note, Node: history.NoNode, Text: describeOverload(o)})
+	nodes := st.cluster.Running()
+	var clients []overload.Client
+	for _, n := range nodes {
+		client, err := st.dial(n, o)
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		clients = append(clients, client)
+		if err := n.ThrottleSmoothly(o.Percent); err != nil {
+			return err
+		}
+	}
+	before, err := st.cluster.Strain()
+	if err != nil {
+		return err
+	}
+	check := func(ctx context.Context, node int) error { return clients[node].Check(ctx) }
+	result, err := st.runPhases(ctx, o, overload.Load{Check: check, Nodes: len(nodes), InFlight: o.InFlight})
+	if err != nil {
+		return err
+	}
+	after, err := st.cluster.Strain()
+	if err != nil {
+		return err
+	}
+	result.Memory = after.Memory
+	result.Deaths = after.Deaths - before.Deaths
+	result.Unready = after.Unready - before.Unready
+	st.overloaded = append(st.overloaded, result)
+	return limitCPU(nodes, 0)
+}
+
+func (st *stage) dial(n *cluster.Node, o *scenario.Overload) (overload.Client, error) {
+	address := n.GRPC()
+	if o.Protocol == scenario.HTTP {
+		address = n.HTTP()
+	}
+	return overload.Dial(overload.Config{Protocol: o.Protocol, Address: address, Timeout: st.Client.Patience, InFlight: o.InFlight})
+}
+
+// runPhases measures the peak, the multiples of it, the recovery, and the peak again.
+func (st *stage) runPhases(ctx context.Context, o *scenario.Overload, load overload.Load) (result judge.Overloaded, err error) {
+	result.Overload = o
+	result.PeakBefore, err = st.measurePeak(ctx, o.Protocol, load)
+	if err != nil {
+		return result, err
+	}
+	for _, times := range o.Times {
+		phase, err := st.offer(ctx, load, float64(times)*result.PeakBefore, o.For)
+		if err != nil {
+			return result, err
+		}
+		result.Phases = append(result.Phases, phase)
+	}
+	if err := wait(ctx, recoveryTime); err != nil {
+		return result, err
+	}
+	result.Recovery, err = st.offer(ctx, load, lightShare*result.PeakBefore, lightTime)
+	if err != nil {
+		return result, err
+	}
+	result.PeakAfter, err = st.measurePeak(ctx, o.Protocol, load)
+	return result, err
+}
+
+func (st *stage) measurePeak(ctx context.Context, protocol scenario.Protocol, load overload.Load) (float64, error) {
+	load.InFlight = unaryCallers
+	if protocol == scenario.Stream {
+		load.InFlight = streamCallers
+	}
+	load.Saturate(ctx, warmUpTime)
+	rates, err := st.measure(ctx, peakTime, func() overload.Totals { return load.Saturate(ctx, peakTime) })
+	return rates.Decided, err
+}
+
+func (st *stage) offer(ctx context.Context, load overload.Load, rate float64, d time.Duration) (judge.Rates, error) {
+	return st.measure(ctx, d, func() overload.Totals { return load.Offer(ctx, rate, d) })
+}
+
+// measure runs a load whose checks arrive for the duration d. Envoy's protocol does not say who decided
+// a check, so measure subtracts the fallbacks in the nodes' metrics from the answers. Some fallbacks
+// may have reached no client, which makes the result a lower bound.
+func (st *stage) measure(ctx context.Context, d time.Duration, run func() overload.Totals) (judge.Rates, error) {
+	allBefore, fallbacksBefore, err := st.verdicts(ctx)
+	if err != nil {
+		return judge.Rates{}, err
+	}
+	totals := run()
+	all, fallbacks, err := st.verdicts(ctx)
+	if err != nil {
+		return judge.Rates{}, err
+	}
+	decided := min(totals.Answered, all-allBefore) - (fallbacks - fallbacksBefore)
+	seconds := totals.Took.Seconds()
+	return judge.Rates{
+		Offered:  float64(totals.Offered) / d.Seconds(),
+		Sent:     float64(totals.Sent) / seconds,
+		Answered: float64(totals.Answered) / seconds,
+		Decided:  float64(max(0, decided)) / seconds,
+	}, nil
+}
+
+// metricsTime is how long the nodes may take to show their metrics after a load.
+const metricsTime = 10 * time.Second
+
+func (st *stage) verdicts(ctx context.Context) (all, fallbacks int64, err error) {
+	err = within(ctx, metricsTime, func(ctx context.Context) (err error) {
+		all, fallbacks, err = st.cluster.Verdicts(ctx)
+		return err
+	})
+	return all, fallbacks, err
+}
+
+// rules returns the scenario's rule file, with other limits for some classes.
+func (st *stage) rules(limits map[string]int64) []byte {
+	file := st.keys.Rules(limits)
+	if st.Overloads {
+		file = append(file, overload.Rules...)
+	}
+	return file
+}
+
+// environment gives nodes that will be overloaded one CPU. The kernel enforces a quota only at its
+// timer tick, so each further CPU overdraws the quota more and lengthens the stall that follows.
+func (st *stage) environment() string {
+	if st.Overloads {
+		return "GOMAXPROCS=1"
+	}
+	return ""
+}
+
+func describeOverload(o *scenario.Overload) string {
+	return fmt.Sprintf("offer %v times the peak rate over %s, for %v each", o.Times, o.Protocol, o.For)
+}
