@@ -1680,7 +1680,7 @@ components:
           schema: {$ref: '#/components/schemas/Problem'}
     AuthorizeUnavailable:
       description: >-
-        The node is joining or has left its cluster. The status is also 503 if the owner of the counter did not answer
+        The node is overloaded, is joining or has left its cluster. The status is also 503 if the owner of the counter did not answer
         and the rule has `on_failure: deny`.
       headers:
         Cache-Control: {$ref: '#/components/headers/Cache-Control'}
