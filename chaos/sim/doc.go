@@ -8,6 +8,7 @@
 //	network  messages, and what becomes of them
 //	node     one process: a core, its counters, its clock
 //	gossip   what memberlist would show to each node, and when it notices a death
+//	summary  cached results that keep the gossip of a large cluster cheap
 //	caller   checks, and how they find an owner
 //	fallback how a check is answered when no owner does
 //	fault    what is done to the cluster

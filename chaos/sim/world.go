@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"hash/fnv"
+	"hash/maphash"
 	"io"
 	"math/rand/v2"
 	"time"
@@ -30,13 +31,16 @@ type world struct {
 	serial uint64
 	closed bool // no client asks any more
 
-	announced int64 // when a node last said something new of itself
+	announced  int64        // when a node last said something new of itself
+	digestSeed maphash.Seed // see node.digest; it has no effect on the run
 
 	nodes []*node // by order of first start; a restarted node keeps its place
+	byID  map[membership.NodeID]*node
 	// founders start a cluster together; nil once it runs.
 	founders []*node
 	cut      map[link]bool
 	rings    map[string]*ring.Ring
+	builder  *ring.Builder
 	boots    membership.BootID
 
 	*oracle
@@ -52,7 +56,9 @@ type world struct {
 func newWorld(cfg Config) *world {
 	w := &world{
 		cfg: cfg, rand: rand.New(rand.NewPCG(cfg.Seed, 0x51d)), cut: map[link]bool{},
-		rings: map[string]*ring.Ring{}, hash: fnv.New64a(),
+		rings: map[string]*ring.Ring{}, hash: fnv.New64a(), byID: map[membership.NodeID]*node{},
+		builder:    ring.NewBuilder(ring.Params{Partitions: cfg.Partitions, VirtualNodes: 20, Load: 1.25}),
+		digestSeed: maphash.MakeSeed(),
 	}
 	w.oracle = newOracle(w)
 	return w
@@ -147,7 +153,7 @@ func (w *world) ringOf(ids []membership.NodeID) *ring.Ring {
 	if r := w.rings[key]; r != nil {
 		return r
 	}
-	r, err := ring.New(ring.Params{Partitions: w.cfg.Partitions, VirtualNodes: 20, Load: 1.25}, ids)
+	r, err := w.builder.Ring(ids)
 	if err != nil {
 		panic(err)
 	}
