@@ -21,6 +21,8 @@ const (
 	eventWindow = 5 * s
 	// idleWindow covers one period of the core's slowest periodic messages.
 	idleWindow = 10 * s
+	// idleHeartbeats is how many heartbeats an idle node may send in a second, in a cluster of any size.
+	idleHeartbeats = 10
 	// largestGossipStart is the largest cluster whose nodes find each other by gossip. In such a
 	// start each node sees its own sequence of rings, so the nodes cannot share them.
 	largestGossipStart = 60
@@ -29,7 +31,7 @@ const (
 // TestScale takes a cluster with the default ring through one membership change after another. It
 // checks that the cluster settles in time, and logs the messages that each change takes.
 func TestScale(t *testing.T) {
-	// With the GC percentage of TestMain alone, 1,000 nodes would take over 10 GiB.
+	// With the GC percentage of TestMain alone, 1,000 nodes could take all memory.
 	previous := debug.SetMemoryLimit(6 << 30)
 	defer debug.SetMemoryLimit(previous)
 
@@ -59,15 +61,15 @@ func testScale(t *testing.T, size int) {
 	}
 	measureIdle(t, w)
 
-	// Nodes that start together send their heartbeats together. Let the last ones arrive, or they would
-	// reveal the crash at once.
-	w.runUntil(w.now + 10*ms)
+	// All nodes send their heartbeats at about the same time. Put the events between two beats.
+	w.runUntil(w.now + 50*ms)
 
 	// The same node comes and goes, so that later events reuse the rings of earlier ones.
 	n := w.holder(0)
 	measureEvent(t, w, "leave", 1*s, n.leave)
 	measureEvent(t, w, "join", 1*s, n.join)
-	measureEvent(t, w, "crash", 1*s, n.stop)
+	// Without checks, no core may talk to the crashed node before gossip declares it dead.
+	measureEvent(t, w, "crash", longest+500*ms, n.stop)
 }
 
 // measureEvent causes an event, and checks that the cluster settles within the given time.
@@ -89,15 +91,21 @@ func measureEvent(t *testing.T, w *world, name string, within int64, event func(
 	checkStable(t, w)
 }
 
-// measureIdle checks that an idle cluster stays as it is.
+// measureIdle checks that an idle cluster stays as it is, and that its heartbeats do not grow with it.
 func measureIdle(t *testing.T, w *world) {
 	t.Helper()
+	// After a start, a node sends five heartbeats at each beat until every peer has answered one.
+	w.runUntil(max(w.now, int64(len(w.nodes))*20*ms+1*s))
 	sent := countTraffic(w)
 	w.runUntil(w.now + idleWindow)
 
 	t.Logf("idle: in %v, %v", time.Duration(idleWindow), sent)
 	if n := sent.byType["Acquire"] + sent.byType["Replicate"]; n > 0 {
 		t.Errorf("idle: the nodes sent %d messages that move partitions or replicas, want none", n)
+	}
+	rate := sent.perNode(sent.byType["Heartbeat"]) / time.Duration(idleWindow).Seconds()
+	if rate > idleHeartbeats {
+		t.Errorf("idle: a node sent %.1f heartbeats a second, want at most %d", rate, idleHeartbeats)
 	}
 	checkStable(t, w)
 }
