@@ -25,7 +25,12 @@ type Decider struct {
 
 // NewDecider is a decider with a token bucket of so many a second for each name.
 func NewDecider(perSecond int64) (*Decider, error) {
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: perSecond, Window: time.Second})
+	return NewDeciderPer(perSecond, time.Second)
+}
+
+// NewDeciderPer returns a decider that allows each name count checks per window.
+func NewDeciderPer(count int64, window time.Duration) (*Decider, error) {
+	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: count, Window: window})
 	if err != nil {
 		return nil, err
 	}

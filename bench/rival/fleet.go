@@ -10,11 +10,12 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/profile"
+	routing "github.com/ringlimit/ringlimit/forward"
 )
 
 // Fleet is real nodes of ringlimit, a process each, as `ringlimit serve` makes them.
 type Fleet struct {
-	replicated bool // the default tier has durability: auto, as users get it
+	defaults bool // use the default durability and deadline
 
 	limit  Limit
 	secret string // with one they speak TLS to each other
@@ -68,7 +69,7 @@ func (f *Fleet) Add(ctx context.Context, env *Env, owns bool) error {
 
 func (f *Fleet) run(ctx context.Context, env *Env, name string, owns bool) (fleetNode, error) {
 	args := []string{"serve", "--output", "json", "--name", name, "--rules", f.rules,
-		"--deadline", deadline.String(), "--memory", strconv.Itoa(room), "--owner=" + strconv.FormatBool(owns)}
+		"--deadline", f.deadline().String(), "--memory", strconv.Itoa(room), "--owner=" + strconv.FormatBool(owns)}
 	for _, port := range []string{"--http", "--grpc", "--peer", "--gossip", "--admin"} {
 		args = append(args, port, "127.0.0.1:0")
 	}
@@ -147,9 +148,16 @@ func (n *fleetNode) settled(ctx context.Context, members int, copies bool) (bool
 		(!copies || seen["ringlimit_partitions_unguarded"] == "0"), nil
 }
 
+func (f *Fleet) deadline() time.Duration {
+	if f.defaults {
+		return routing.DefaultDeadline
+	}
+	return deadline
+}
+
 func (f *Fleet) ruleText() string {
 	text := ruleText(f.limit)
-	if f.replicated {
+	if f.defaults {
 		return strings.Replace(text, "durability: none", "durability: auto", 1) // the default tier comes first
 	}
 	return text

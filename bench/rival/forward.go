@@ -25,6 +25,7 @@ func (f *forward) Start(ctx context.Context, env *Env) (err error) {
 	}
 	f.node, err = start(ctx, f.fleet.limit, ringlimit.Config{
 		Name: "gateway", Forwarder: true, Join: []string{f.fleet.nodes[0].Gossip}, Secret: []byte(f.fleet.secret),
+		Deadline: f.fleet.deadline(),
 	})
 	if err != nil {
 		return err

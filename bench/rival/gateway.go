@@ -147,7 +147,7 @@ func (b *behindGateway) Start(ctx context.Context, env *Env) error {
 	if err != nil {
 		return fmt.Errorf("%s %w: %s", b.program.name, errNotInstalled, b.program.install)
 	}
-	fleet := Fleet{limit: overNetwork, spoe: b.program.name == "haproxy"}
+	fleet := Fleet{limit: forLoad, spoe: b.program.name == "haproxy"}
 	if err := fleet.Start(ctx, env, b.nodes, 0); err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ func limitersInProcess() []Entry {
 		{Name: "go-limiter", Kind: InProcess, Memory: true, Also: lone, What: "sethvargo/go-limiter with its store in memory",
 			make: func(l Limit) Rival { return &goLimiter{limit: l} }},
 		{Name: "ringlimit-denied", Kind: InProcess, Refused: true, Only: []load.Cell{{Callers: 1, Keys: "one"}, {Callers: 64, Keys: "one"}}, What: "ringlimit: a denial that the node remembers (deny cache)",
-			make: func(Limit) Rival { return &denied{forward{fleet: Fleet{limit: overNetwork}, owners: 2}} }},
+			make: func(Limit) Rival { return &denied{forward{fleet: Fleet{limit: forLoad}, owners: 2}} }},
 	}
 }
 
@@ -79,8 +79,8 @@ func twoOwners() []Entry {
 	return []Entry{
 		{Name: "ringlimit-forward", Kind: TwoOwners, Narrow: true, Also: hot, What: "ringlimit: Node.Check that another process decides; a gateway, two owners, no copies",
 			make: func(l Limit) Rival { return &forward{fleet: Fleet{limit: l}, owners: 2} }},
-		{Name: "ringlimit-forward-auto", Kind: TwoOwners, Narrow: true, What: "the same with copies to a standby (durability: auto, the default)",
-			make: func(l Limit) Rival { return &forward{fleet: Fleet{limit: l}, owners: 2, tier: "auto"} }},
+		{Name: "ringlimit-forward-auto", Kind: TwoOwners, Narrow: true, What: "the same with the default durability (auto) and deadline",
+			make: func(l Limit) Rival { return &forward{fleet: Fleet{limit: l, defaults: true}, owners: 2} }},
 		{Name: "ringlimit-forward-sync", Kind: TwoOwners, Narrow: true, What: "the same, and each answer waits for the copy (durability: sync)",
 			make: func(l Limit) Rival { return &forward{fleet: Fleet{limit: l}, owners: 2, tier: "sync"} }},
 		{Name: "ringlimit-forward-two", Kind: TwoOwners, Narrow: true, What: "the first again, with two limits for each check",
@@ -112,10 +112,10 @@ func services() []Entry {
 			make: func(l Limit) Rival { return &grpcService{fleet: Fleet{limit: l}} }},
 		{Name: "ringlimit-http", Kind: Service, What: "ringlimit: /v1/check into three nodes",
 			make: func(l Limit) Rival { return &httpCheck{httpService{fleet: Fleet{limit: l}}} }},
-		{Name: "ringlimit-client-auto", Kind: Service, Only: tax, What: "ringlimit-client with replicas (durability: auto, the default)",
-			make: func(l Limit) Rival { return &streamClient{fleet: Fleet{limit: l, replicated: true}} }},
-		{Name: "ringlimit-http-auto", Kind: Service, Only: tax, What: "ringlimit-http with replicas (durability: auto, the default)",
-			make: func(l Limit) Rival { return &httpCheck{httpService{fleet: Fleet{limit: l, replicated: true}}} }},
+		{Name: "ringlimit-client-auto", Kind: Service, Only: tax, What: "ringlimit-client with the default durability (auto) and deadline",
+			make: func(l Limit) Rival { return &streamClient{fleet: Fleet{limit: l, defaults: true}} }},
+		{Name: "ringlimit-http-auto", Kind: Service, Only: tax, What: "ringlimit-http with the default durability (auto) and deadline",
+			make: func(l Limit) Rival { return &httpCheck{httpService{fleet: Fleet{limit: l, defaults: true}}} }},
 		{Name: "mesh", Kind: Service, What: "a unary gRPC mesh of three nodes",
 			make: func(Limit) Rival { return &mesh{} }},
 		{Name: "gubernator", Kind: Service, What: "gubernator: its client into three nodes",

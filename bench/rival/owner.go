@@ -1,6 +1,7 @@
 package rival
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -11,9 +12,9 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// deadline of the nodes here: on a busy machine a late answer is to count as late.
-// With the default, 50 ms, on_failure would answer it, and the cell would be lost. With a
-// longer one than this a node does more for each check than it does by default.
+// deadline replaces the default of 50 ms, except in the benchmarks of the default settings. On a busy
+// machine, a late answer then counts as latency. Otherwise on_failure would decide the check, and the
+// result would be discarded. With an even longer deadline, a node does extra work for each check.
 const deadline = 250 * time.Millisecond
 
 // timeout is how long the peers wait for an answer.
@@ -46,7 +47,8 @@ func start(ctx context.Context, l Limit, cfg ringlimit.Config) (*ringlimit.Node,
 	if err != nil {
 		return nil, err
 	}
-	cfg.Rules, cfg.Peer, cfg.Gossip, cfg.Deadline, cfg.Memory = set, "127.0.0.1:0", "127.0.0.1:0", deadline, room
+	cfg.Rules, cfg.Peer, cfg.Gossip, cfg.Memory = set, "127.0.0.1:0", "127.0.0.1:0", room
+	cfg.Deadline = cmp.Or(cfg.Deadline, deadline)
 	return ringlimit.Start(ctx, cfg)
 }
 

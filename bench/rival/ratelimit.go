@@ -93,7 +93,7 @@ func referenceWithRedis(ctx context.Context, env *Env) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("service_cmd %w: go install %s", errNotInstalled, referenceModule)
 	}
-	store := redisServer{limit: overNetwork, pool: 1}
+	store := redisServer{limit: forLoad, pool: 1}
 	if err := store.Start(ctx, env); err != nil {
 		return nil, err
 	}

@@ -35,14 +35,12 @@ type Limit struct {
 	Window time.Duration
 }
 
-// Limits of the loads. Nobody is ever refused by the first over a network. Within a
-// process one key is asked for more often than that; there a bucket is so large that no
-// run empties it, and a token takes a second to come back, so that a counter stays in
-// use. The third is for counters that stay for hours.
 var (
-	overNetwork = Limit{1_000_000, time.Second}
-	inProcess   = Limit{1_000_000_000, 30 * 365 * 24 * time.Hour}
-	forMemory   = Limit{10, 24 * time.Hour}
+	// forLoad is so large that no run uses it up. A token takes about a second to come back, so
+	// counters stay in use. A bucket that is already full again would not be replicated.
+	forLoad = Limit{1_000_000_000, 30 * 365 * 24 * time.Hour}
+	// forMemory keeps a counter in use for hours.
+	forMemory = Limit{10, 24 * time.Hour}
 )
 
 // Entry is a line of the list of contenders.
@@ -87,12 +85,7 @@ const (
 )
 
 // ForLoad makes the rival for the loads.
-func (e *Entry) ForLoad() Rival {
-	if e.Kind == InProcess {
-		return e.make(inProcess)
-	}
-	return e.make(overNetwork)
-}
+func (e *Entry) ForLoad() Rival { return e.make(forLoad) }
 
 // ForMemory makes it to be filled with counters.
 func (e *Entry) ForMemory() Rival { return e.make(forMemory) }

@@ -63,7 +63,7 @@ func serveDecider(out io.Writer, serve func(net.Listener, *baseline.Decider) err
 
 // listen is what a server that only decides is made of.
 func listen() (*baseline.Decider, net.Listener, error) {
-	d, err := baseline.NewDecider(overNetwork.Count)
+	d, err := baseline.NewDeciderPer(forLoad.Count, forLoad.Window)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -84,7 +84,7 @@ func serveMesh(out io.Writer, args []string) error {
 }
 
 func runMesh(out io.Writer, addresses []string, self int) error {
-	d, err := baseline.NewDecider(overNetwork.Count)
+	d, err := baseline.NewDeciderPer(forLoad.Count, forLoad.Window)
 	if err != nil {
 		return err
 	}

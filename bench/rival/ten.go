@@ -64,7 +64,7 @@ func (t *meshInside) Start(context.Context, *Env) error {
 		return err
 	}
 	for i := range t.n {
-		d, err := baseline.NewDecider(overNetwork.Count)
+		d, err := baseline.NewDeciderPer(forLoad.Count, forLoad.Window)
 		if err != nil {
 			return err
 		}
