@@ -16,8 +16,9 @@ import (
 // most restrictive limit, and Verdict.Limits lists all limits. The error is a *[limit.InputError] for
 // an invalid request, [context.Canceled], or [ErrLeft]. If the deadline of ctx passes, the rule's
 // on_failure setting decides the request.
-func (n *Node) Check(ctx context.Context, req Request) (Verdict, error) {
-	return n.node.Check(ctx, req)
+func (n *Node) Check(ctx context.Context, req Request) (v Verdict, err error) {
+	err = n.node.CheckWith(ctx, n.Rules(), &req, &v)
+	return v, err
 }
 
 // Wait blocks until req is allowed and its turn has come, and then returns nil. Use it to keep

@@ -60,7 +60,11 @@ func (r *round) askOwner(c *owner.Call, to int, v *limit.Verdict) error {
 	}
 	r.calls = append(r.calls, *c)
 	peer.Ask(r.calls, false, r.deadline, r.inbox, 0)
-	err := r.awaitOnly(v)
+	var err error
+	for arrived := false; !arrived; {
+		<-r.inbox.Rung() // also halfway to the deadline, and perhaps for an earlier caller
+		arrived, err = r.takeOnly(v)
+	}
 	if err != nil {
 		return cmp.Or(r.cancelled(), err)
 	}
@@ -71,19 +75,14 @@ func (r *round) askOwner(c *owner.Call, to int, v *limit.Verdict) error {
 	return nil
 }
 
-// awaitOnly waits for the answer to the only call, and writes its verdict into v.
-func (r *round) awaitOnly(v *limit.Verdict) error {
-	for {
-		<-r.inbox.Rung() // also halfway to the deadline, and perhaps for an earlier caller
-		answered, err := r.inbox.TakeOne(v)
-		r.now = r.router.cfg.Now()
-		if answered {
-			return err
-		}
-		if r.now >= r.halfway() {
-			r.look(0)
-		}
+// takeOnly writes the verdict of the only call into v, if the answer has arrived.
+func (r *round) takeOnly(v *limit.Verdict) (arrived bool, err error) {
+	arrived, err = r.inbox.TakeOne(v)
+	r.now = r.router.cfg.Now()
+	if !arrived && r.now >= r.halfway() {
+		r.look(0)
 	}
+	return arrived, err
 }
 
 // goOn has the only call of a round decided. err is what its owner has answered already; with

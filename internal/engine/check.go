@@ -11,13 +11,13 @@ import (
 
 // Check charges all limits that apply to req, or none if one of them refuses or req.Peek is set.
 func (e *Engine) Check(ctx context.Context, req limit.Request) (v limit.Verdict, err error) {
-	err = e.check(ctx, e.cfg.Rules.Set(), &req, &v)
+	err = e.CheckWith(ctx, e.cfg.Rules.Set(), &req, &v)
 	return v, err
 }
 
-// check is Check by the given rules. Every API that checks a request comes through here, or has made
-// sure that the result would be the same.
-func (e *Engine) check(ctx context.Context, set *rules.Set, req *limit.Request, v *limit.Verdict) error {
+// CheckWith is like Check, but uses the given rules, and copies neither the request nor the verdict.
+// Every API that checks a request comes through here, or has made sure that the result would be the same.
+func (e *Engine) CheckWith(ctx context.Context, set *rules.Set, req *limit.Request, v *limit.Verdict) error {
 	if req.Holds != nil {
 		return e.checkAndHold(ctx, set, req, v)
 	}
@@ -42,7 +42,7 @@ func (e *Engine) CheckExplained(ctx context.Context, req limit.Request) (v limit
 	if err != nil {
 		return v, nil, err
 	}
-	err = e.check(ctx, set, &req, &v)
+	err = e.CheckWith(ctx, set, &req, &v)
 	return v, explanation, err
 }
 

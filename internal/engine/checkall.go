@@ -141,7 +141,7 @@ func (b *batch) checkSeparately() {
 	front.SideBySide(len(b.separate), key, func(k int) {
 		i := b.separate[k]
 		v := new(limit.Verdict)
-		err := b.engine.check(b.ctx, b.set, &b.reqs[i], v)
+		err := b.engine.CheckWith(b.ctx, b.set, &b.reqs[i], v)
 		if err != nil {
 			v = nil
 		}

@@ -85,20 +85,17 @@ func (e *Engine) match(set *rules.Set, req *limit.Request, m *rules.Matches) err
 }
 
 // ask asks the counters of the limits in s.matches, and writes the verdict to s.verdict.
+//
+// The usual request has one counter, and is handled right here. Each function on the stack of a
+// forwarded check adds about 1% to its cost.
 func (e *Engine) ask(ctx context.Context, s *scratch) error {
-	var err error
 	s.hop.begin(e.cfg.Tracer)
-	if winners := s.matches.Winners; needsOneCall(winners) {
-		err = e.askOne(ctx, s, &winners[0])
-	} else {
-		err = e.askAll(ctx, s)
+	if !needsOneCall(s.matches.Winners) {
+		err := e.askAll(ctx, s)
+		s.hop.end(ctx, spanName(s.terms.Mode))
+		return err
 	}
-	s.hop.end(ctx, spanName(s.terms.Mode))
-	return err
-}
-
-// askOne is a faster askAll for the usual request, which has one counter.
-func (e *Engine) askOne(ctx context.Context, s *scratch, w *rules.Winner) error {
+	w := &s.matches.Winners[0]
 	call, v := &s.call[0], &s.verdict[0]
 	s.terms.fill(&call.Charge, w)
 	e.useRegionShare(call)
@@ -114,6 +111,7 @@ func (e *Engine) askOne(ctx context.Context, s *scratch, w *rules.Winner) error 
 	showWholeLimit(v)
 	s.hop.add(v)
 	e.record(w.Counter, s.terms.Mode, v)
+	s.hop.end(ctx, spanName(s.terms.Mode))
 	return nil
 }
 
