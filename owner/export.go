@@ -1,5 +1,7 @@
 package owner
 
+import "slices"
+
 // Cursor is a place in the order of a partition's counters. The zero Cursor is
 // the beginning.
 type Cursor uint64
@@ -55,9 +57,10 @@ func (t *Table) ExportThese(p int, now int64, ids []ID) (entries []Entry) {
 	pt := &t.partitions[p]
 	pt.mu.Lock()
 	defer pt.mu.Unlock()
-	for _, id := range ids {
+	for i, id := range ids {
 		if at, found := pt.find(id); found {
 			if e, used := t.export(pt, now, at.seg, at.slot()); used {
+				entries = slices.Grow(entries, len(ids)-i) // allocates only the first time
 				entries = append(entries, e)
 			}
 		}

@@ -10,8 +10,11 @@ import (
 // charge waits until no more than a given slack of the counter's charges would be lost with
 // this node. It reads no clock and knows no other node.
 type backlog struct {
-	progress map[owner.ID]progress
-	dirty    []owner.ID // counters to send, in the order of their first charge
+	// Only a charge looks a counter up by its ID. Everything else refers to it by its index in progress.
+	index    map[owner.ID]int
+	progress []progress
+	free     []int // unused elements of progress
+	dirty    []int // counters to send, in the order of their first charge
 	waits    []wait
 	sent     []batch // not acknowledged, ascending
 	spare    []batch // to be used again
@@ -25,47 +28,71 @@ type Reply any
 // progress is what one counter was charged since all of it was acknowledged, in units of
 // cost, and how much of that is.
 type progress struct {
+	id             owner.ID
 	charged, acked int64
-	born           uint64 // the latest batch when it was made: it is not in that one
+	batches        int32 // how many unacknowledged batches contain the counter
 	dirty          bool
 }
 
 // batch is counters on their way, and how far each was charged by then.
 type batch struct {
-	number  uint64
-	ids     []owner.ID
-	charged []int64
-	left    int64 // when it was sent first
-	at      int64 // when it was sent last
+	number uint64
+	ids    []owner.ID
+	totals []total // one for each of ids
+	left   int64   // when it was sent first
+	at     int64   // when it was sent last
+}
+
+// total is how much a counter had been charged when it was put in a batch.
+type total struct {
+	counter int
+	charged int64
 }
 
 // wait is a reply that may go when so much is acknowledged.
 type wait struct {
-	reply Reply
-	id    owner.ID
-	acked int64
+	reply   Reply
+	counter int
+	acked   int64
 }
 
 // charge enters a charge and returns how much of the counter's charges the standby lacks
 // now. If that is more than the slack, the reply waits.
 func (l *backlog) charge(id owner.ID, cost, slack int64, r Reply) (missing int64) {
-	p, ok := l.progress[id]
+	counter, ok := l.index[id]
 	if !ok {
-		if l.progress == nil {
-			l.progress = make(map[owner.ID]progress)
-		}
-		p.born = l.number
+		counter = l.add(id)
 	}
+	l.markDirty(counter)
+	p := &l.progress[counter]
 	p.charged += cost
-	if !p.dirty {
-		p.dirty = true
-		l.dirty = append(l.dirty, id)
-	}
-	l.progress[id] = p
 	if p.charged-p.acked > slack {
-		l.waits = append(l.waits, wait{r, id, p.charged - slack})
+		l.waits = append(l.waits, wait{r, counter, p.charged - slack})
 	}
 	return p.charged - p.acked
+}
+
+// add starts to track a counter, and returns its index.
+func (l *backlog) add(id owner.ID) (counter int) {
+	if last := len(l.free) - 1; last >= 0 {
+		counter, l.free = l.free[last], l.free[:last]
+		l.progress[counter] = progress{id: id}
+	} else {
+		counter = len(l.progress)
+		l.progress = append(l.progress, progress{id: id})
+	}
+	if l.index == nil {
+		l.index = make(map[owner.ID]int)
+	}
+	l.index[id] = counter
+	return counter
+}
+
+func (l *backlog) markDirty(counter int) {
+	if p := &l.progress[counter]; !p.dirty {
+		p.dirty = true
+		l.dirty = append(l.dirty, counter)
+	}
 }
 
 // batch takes up to so many dirty counters to send. Their states are to be read
@@ -77,14 +104,15 @@ func (l *backlog) batch(most int, now int64) batch {
 	}
 	n := min(most, len(l.dirty))
 	b.number, b.left, b.at = l.next(), now, now
-	b.ids, b.charged = append(b.ids[:0], l.dirty[:n]...), b.charged[:0]
-	l.dirty = slices.Delete(l.dirty, 0, n)
-	for _, id := range b.ids {
-		p := l.progress[id]
+	b.ids, b.totals = b.ids[:0], b.totals[:0]
+	for _, counter := range l.dirty[:n] {
+		p := &l.progress[counter]
 		p.dirty = false
-		l.progress[id] = p
-		b.charged = append(b.charged, p.charged)
+		p.batches++
+		b.ids = append(b.ids, p.id)
+		b.totals = append(b.totals, total{counter, p.charged})
 	}
+	l.dirty = slices.Delete(l.dirty, 0, n)
 	l.sent = append(l.sent, b)
 	return b
 }
@@ -93,14 +121,11 @@ func (l *backlog) batch(most int, now int64) batch {
 func (l *backlog) cut(number uint64, n int) {
 	i := slices.IndexFunc(l.sent, func(b batch) bool { return b.number == number })
 	b := &l.sent[i]
-	for _, id := range b.ids[n:] {
-		if p, ok := l.progress[id]; ok && !p.dirty {
-			p.dirty = true
-			l.progress[id] = p
-			l.dirty = append(l.dirty, id)
-		}
+	for _, t := range b.totals[n:] {
+		l.progress[t.counter].batches--
+		l.markDirty(t.counter)
 	}
-	b.ids, b.charged = b.ids[:n], b.charged[:n]
+	b.ids, b.totals = b.ids[:n], b.totals[:n]
 }
 
 func (l *backlog) next() uint64 {
@@ -117,31 +142,29 @@ func (l *backlog) acked(number uint64) []Reply {
 	}
 	b := l.sent[i]
 	l.sent = slices.Delete(l.sent, i, i+1)
-	for j, id := range b.ids {
-		l.match(id, b.charged[j], number)
+	for _, t := range b.totals {
+		l.match(t)
 	}
 	l.spare = append(l.spare, b)
 	return l.due()
 }
 
 // match takes note that a batch with so much of a counter's charges has arrived.
-func (l *backlog) match(id owner.ID, charged int64, number uint64) {
-	p, ok := l.progress[id]
-	if !ok || number <= p.born {
-		return // all of that was acknowledged; this is charged since
+func (l *backlog) match(t total) {
+	p := &l.progress[t.counter]
+	p.acked = max(p.acked, t.charged)
+	p.batches--
+	if p.batches == 0 && !p.dirty { // the standby has every charge
+		delete(l.index, p.id)
+		l.free = append(l.free, t.counter)
 	}
-	if p.acked = max(p.acked, charged); p.acked == p.charged {
-		delete(l.progress, id)
-		return
-	}
-	l.progress[id] = p
 }
 
-// due takes out the replies that may go. It follows every match, so that a reply never
-// waits for charges of the same counter that came after its own.
+// due takes out the replies that may go. It follows every match, so that no reply still
+// refers to an element of progress when that is reused.
 func (l *backlog) due() (replies []Reply) {
 	l.waits = slices.DeleteFunc(l.waits, func(w wait) bool {
-		if p, ok := l.progress[w.id]; ok && p.acked < w.acked {
+		if l.progress[w.counter].acked < w.acked {
 			return false
 		}
 		replies = append(replies, w.reply)

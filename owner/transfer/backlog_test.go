@@ -84,8 +84,8 @@ func TestLawBacklog(t *testing.T) {
 			}
 			check(k.acked(b.number))
 		}
-		if len(waiting) > 0 || len(k.progress) > 0 {
-			t.Fatalf("all has arrived; %d wait, the standby lacks %d", len(waiting), len(k.progress))
+		if len(waiting) > 0 || len(k.index) > 0 || len(k.free) != len(k.progress) {
+			t.Fatalf("all has arrived; %d wait, the standby lacks %d", len(waiting), len(k.index))
 		}
 	})
 }

@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -120,6 +121,7 @@ func (c *Core) Guarded(p int) bool { return c.ledgers[p].guarded.Load() }
 func (c *Core) Replicate(now int64) {
 	c.at(now)
 	c.taken = c.pending.take(c.taken)
+	slices.Sort(c.taken) // both nodes then read their partitions in memory order
 	for _, p := range c.taken {
 		c.ledgers[p].unlist()
 		c.pump(p)
@@ -182,8 +184,10 @@ func (l *ledger) cut(number uint64, n int) {
 	l.backlog.cut(number, n)
 }
 
-func (l *ledger) acked(number uint64) []Reply {
+// acked records that a batch has arrived. It returns the replies that may go, and whether the
+// next batch must be sent now.
+func (l *ledger) acked(number uint64) (replies []Reply, urgent bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.backlog.acked(number)
+	return l.backlog.acked(number), l.urgent
 }

@@ -47,12 +47,16 @@ func (c *Core) flush() {
 	}
 }
 
+// replicateMost is about how many counters share a Replicate message. It keeps the usual message below
+// 32 KiB. For a larger one, gRPC clears a buffer of 1 MiB on each side.
+const replicateMost = 256
+
 func (c *Core) sendBatches(to membership.NodeID, batches []Batch) {
 	hasCounters := slices.ContainsFunc(batches, func(b Batch) bool { return len(b.Chunk.Entries) > 0 })
 	if m := c.view.find(to); m != nil && hasCounters {
 		m.replicated = c.now
 	}
-	fill(batches, c.cfg.Chunk, func(b *Batch) int { return weight(b.Chunk.Entries) }, func(some []Batch) {
+	fill(batches, min(c.cfg.Chunk, replicateMost), func(b *Batch) int { return weight(b.Chunk.Entries) }, func(some []Batch) {
 		c.send(to, &Replicate{some})
 	})
 }

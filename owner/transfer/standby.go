@@ -11,7 +11,7 @@ func (c *Core) handleReplicate(from membership.NodeID, m *Replicate) {
 	if c.fence.closed {
 		return
 	}
-	back := &ReplicateReply{}
+	back := &ReplicateReply{Receipts: make([]Receipt, 0, len(m.Batches))}
 	for i := range m.Batches {
 		b := &m.Batches[i]
 		if b.Partition < 0 || b.Partition >= len(c.parts) {

@@ -97,6 +97,9 @@ func (c *Core) exportThese(p int, ids []owner.ID) (entries []owner.Entry, n int)
 	for heavy := 0; n < len(ids) && heavy < c.cfg.Chunk; {
 		some := ids[n:min(n+exportAtOnce, len(ids))]
 		more := c.cfg.Store.ExportThese(p, c.now, some)
+		if len(some) == len(ids) {
+			return more, len(ids) // the usual batch is small, and needs no copy
+		}
 		entries, n, heavy = append(entries, more...), n+len(some), heavy+weight(more)
 	}
 	return entries, n
