@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"slices"
 	"unique"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -91,10 +92,32 @@ func (s *Set) Match(req *limit.Request, m *Matches) error {
 	switch {
 	case req.Limit != nil:
 		return s.matchCaller(req, m)
-	case !req.Secret: // saves the usual check a call
-		return s.match(req, m, nil, nil)
+	case req.Secret:
+		return s.matchRules(req, m)
+	case req.Tier == "" && !req.Claimed && s.hasOneLimitPerKey():
+		s.matchDefault(req.Key, m)
+		return nil
 	}
-	return s.matchRules(req, m)
+	return s.match(req, m, nil, nil)
+}
+
+// hasOneLimitPerKey reports whether every request without a tier gets the same single limit, counted
+// by its key. Such requests need no search.
+func (s *Set) hasOneLimitPerKey() bool {
+	p := s.defaultTier.plan
+	if p == nil || !p.single || s.sharing || s.clients.Len() > 0 {
+		return false
+	}
+	return p.rules[0].onlyByClient && !p.rules[0].unlimited
+}
+
+// matchDefault makes the default tier's only rule the only winner.
+func (s *Set) matchDefault(key string, m *Matches) {
+	m.counterNames = append(m.counterNames[:0], s.defaultTier.counterPrefixes[0]...)
+	m.counterNames = appendPart(m.counterNames, key)
+	m.Winners = append(m.Winners[:0], Winner{})
+	m.Winners[0].Rule = &s.defaultTier.limits[0]
+	m.Winners[0].Counter = slices.Clip(m.counterNames)
 }
 
 // matchRules is Match for a request without its own limit.
@@ -135,9 +158,15 @@ func (s *Set) match(req *limit.Request, m *Matches, hashed, name []byte) error {
 	if err != nil {
 		return err
 	}
-	q := search{req: req, name: name, m: m, ignoreCase: s.ignoreCase}
-	q.searchEntity(client)
-	q.searchEntity(tier)
+	var q search // a composite literal would be built elsewhere and copied, which stalls the CPU
+	q.req = req
+	q.name = name
+	q.m = m
+	q.ignoreCase = s.ignoreCase
+	if client != nil || tier != nil {
+		q.searchEntity(client)
+		q.searchEntity(tier)
+	}
 	q.searchEntity(defaultTier)
 	if q.routeParsed && len(m.otherPaths) > 0 {
 		if err := q.addOtherReadings(client, tier, defaultTier); err != nil {

@@ -1,10 +1,14 @@
 package rules
 
 import (
+	"errors"
+	"net/netip"
 	"reflect"
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // searched returns the Set without the shortcut for entities with a single rule.
@@ -64,5 +68,38 @@ func TestLawSingleRuleAsSearched(t *testing.T) {
 	})
 	if sole == 0 || beside == 0 {
 		t.Errorf("%d requests met a sole rule, %d two of them", sole, beside)
+	}
+}
+
+func TestOneLimitPerKeyAsSearched(t *testing.T) {
+	const rule = "name: r, algorithm: token_bucket, limit: 5, window: 1s"
+	ip := netip.MustParseAddr("192.0.2.1")
+	requests := []limit.Request{{Key: "a"}, {Key: "b", IP: ip, Claimed: true}, {Key: "longer", Route: "GET /x", IP: ip}}
+	for text, shortcut := range map[string]bool{
+		"tiers: {default: [{" + rule + "}]}":               true,
+		"tiers: {default: [{" + rule + ", shadow: true}]}": true,
+		"tiers: {default: [{" + rule + ", by: [ip]}]}":     false,
+		"tiers: {default: [{" + rule + ", counter: c}]}":   false,
+		"tiers: {default: [{name: r, unlimited: true}]}":   false,
+
+		"{tiers: {default: [{" + rule + "}], pro: [{" + rule + "}]}, clients: {a: {tier: pro}}}": false,
+	} {
+		s, err := Parse("rules.yaml", []byte(text))
+		if err != nil {
+			t.Errorf("%s: %v", text, err)
+			continue
+		}
+		if s.hasOneLimitPerKey() != shortcut {
+			t.Errorf("%s: shortcut is %v, want %v", text, !shortcut, shortcut)
+		}
+		var got, want Matches
+		for _, req := range requests {
+			if err := errors.Join(s.Match(&req, &got), s.match(&req, &want, nil, nil)); err != nil {
+				t.Fatal(err)
+			}
+			if !reflect.DeepEqual(got.Winners, want.Winners) {
+				t.Errorf("%s: %+v has the limits %+v, want %+v", text, req, got.Winners, want.Winners)
+			}
+		}
 	}
 }
