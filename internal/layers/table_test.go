@@ -196,7 +196,7 @@ var layers = map[string]layer{
 		"the only assembler; the root and the command stand above it"},
 	"cmd/ringlimit": {[]string{"front", "front/adminfront", "internal/admin/apiclient", "internal/files/textfile", "internal/base/buildinfo", "internal/plan/...", "internal/server/...", "internal/transport/tlsfile", "limit", "rules", "rules/descriptor", "status"},
 		"the top: flags, help, output, and what belongs to the whole process"},
-	"internal/server": {[]string{root, "front/...", "internal/admin", "internal/base/address", "internal/base/admission", "internal/files/watch", "internal/base/buildinfo", "internal/server/nodeconfig", "internal/server/settings", "internal/server/tracing", "internal/transport/listen", "limit", "membership", "owner/disk", "ring", "rules", "rules/descriptor"},
+	"internal/server": {[]string{root, "front/...", "internal/base/wait", "internal/admin", "internal/base/address", "internal/base/admission", "internal/files/watch", "internal/base/buildinfo", "internal/server/nodeconfig", "internal/server/settings", "internal/server/tracing", "internal/transport/listen", "limit", "membership", "owner/disk", "ring", "rules", "rules/descriptor"},
 		"gives a node its ports and files; it does not know the command"},
 	"internal/server/settings": {[]string{root, "front/httpfront", "internal/base/address", "internal/files/syntax", "internal/files/textfile", "internal/validate", "rules"},
 		"names, defaults and validation; it opens no file that a setting names"},

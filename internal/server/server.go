@@ -21,6 +21,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
@@ -218,14 +219,12 @@ const healthInterval = 100 * time.Millisecond
 // watchNode updates the health until ctx ends. It calls up at once, and again if the node begins
 // to serve later.
 func (s *Server) watchNode(ctx context.Context, node interface{ Serving() error }, up func()) {
-	ticker := time.NewTicker(healthInterval)
-	defer ticker.Stop()
 	s.updateHealth()
 	serving := node.Serving() == nil
 	up()
 	for {
 		select {
-		case <-ticker.C:
+		case <-time.After(wait.UntilMultiple(time.Now(), healthInterval)):
 			s.updateHealth()
 			if !serving && node.Serving() == nil {
 				serving = true
