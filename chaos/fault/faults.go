@@ -55,8 +55,8 @@ var faults = []Fault{
 	{"time", []Edit{ // a state travels as a moment of its sender's clock
 		{
 			File: "owner/export.go",
-			Old:  "package owner\n",
-			New: `package owner
+			Old:  `import "slices"`,
+			New: `import "slices"
 
 import (
 	"golang.org/x/sys/unix"
