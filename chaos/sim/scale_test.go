@@ -68,8 +68,8 @@ func testScale(t *testing.T, size int) {
 	n := w.holder(0)
 	measureEvent(t, w, "leave", 1*s, n.leave)
 	measureEvent(t, w, "join", 1*s, n.join)
-	// Without checks, no core may talk to the crashed node before gossip declares it dead.
-	measureEvent(t, w, "crash", longest+500*ms, n.stop)
+	// Without checks, a node notices the crash when its heartbeat is refused.
+	measureEvent(t, w, "crash", s, n.stop)
 }
 
 // measureEvent causes an event, and checks that the cluster settles within the given time.
