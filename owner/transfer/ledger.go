@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"math"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -121,7 +120,6 @@ func (c *Core) Guarded(p int) bool { return c.ledgers[p].guarded.Load() }
 func (c *Core) Replicate(now int64) {
 	c.at(now)
 	c.taken = c.pending.take(c.taken)
-	slices.Sort(c.taken) // both nodes then read their partitions in memory order
 	for _, p := range c.taken {
 		c.ledgers[p].unlist()
 		c.pump(p)
@@ -184,10 +182,8 @@ func (l *ledger) cut(number uint64, n int) {
 	l.backlog.cut(number, n)
 }
 
-// acked records that a batch has arrived. It returns the replies that may go, and whether the
-// next batch must be sent now.
-func (l *ledger) acked(number uint64) (replies []Reply, urgent bool) {
+func (l *ledger) acked(number uint64) []Reply {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.backlog.acked(number), l.urgent
+	return l.backlog.acked(number)
 }

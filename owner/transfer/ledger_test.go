@@ -115,25 +115,6 @@ func TestAnAcknowledgementSendsWhatCouldNotLeave(t *testing.T) {
 	}
 }
 
-func TestAnAcknowledgementLeavesOtherChargesToReplicate(t *testing.T) {
-	p, mine := settled(t)
-	charge(p, mine[0], 1, 1, 100, 1)
-	p.Replicate(p.now)
-	p.drain()
-	if got := charge(p, mine[0], 2, 1, 100, 2); got != "waits false, later" {
-		t.Fatalf("second charge: %s", got)
-	}
-	p.confirm("b")
-	if early := p.confirm("b"); len(early) != 0 {
-		t.Errorf("the acknowledgement sent %d batches, want 0", len(early))
-	}
-	p.Replicate(p.now)
-	p.drain()
-	if sent := p.confirm("b"); len(sent) != 1 {
-		t.Errorf("Replicate sent %d batches, want 1", len(sent))
-	}
-}
-
 // A partition that is released keeps its standby: replies to what was charged before may
 // wait for batches that have not left yet.
 func TestRepliesGoAfterTheRelease(t *testing.T) {

@@ -247,15 +247,9 @@ func (c *Core) handleReplicateReply(from membership.NodeID, boot membership.Boot
 		r.heard = c.now
 		if r.snapshot.part != 0 && e.Number == r.snapshot.part {
 			c.snapshotAcked(e.Partition)
-			c.pump(e.Partition)
-			continue
+		} else {
+			c.sendReplies(c.ledgers[e.Partition].acked(e.Number))
 		}
-		replies, urgent := c.ledgers[e.Partition].acked(e.Number)
-		c.sendReplies(replies)
-		// Other charges wait for Replicate. If each acknowledgement sent them, a busy node
-		// would send a small batch on every round trip.
-		if urgent {
-			c.pump(e.Partition)
-		}
+		c.pump(e.Partition)
 	}
 }
