@@ -54,3 +54,13 @@ func TestOverloadRejectsChecksButNotRefunds(t *testing.T) {
 		t.Error("the refund was rejected")
 	}
 }
+
+func TestOverloadRejectsNothingInShadowMode(t *testing.T) {
+	s := New(Config{Checker: new(budgets), Shadow: true, Admit: func(context.Context, int) (func(), error) {
+		return nil, front.NewProblem(http.StatusServiceUnavailable, "", "overloaded")
+	}})
+	response, err := s.ShouldRateLimit(t.Context(), &rls.RateLimitRequest{})
+	if err != nil || response.GetOverallCode() != rls.RateLimitResponse_OK {
+		t.Errorf("got %v, %v", response, err)
+	}
+}

@@ -12,7 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 )
 
-// admit returns the node once a request with so many checks may start. Unless there is an error, the
+// admit returns the node once a request with this number of checks may start. Unless there is an error, the
 // caller must pass the ticket to p.queue.Leave. Only new checks are queued: rejecting a refund or a
 // settlement would leave a counter wrong.
 func (p *NodeProxy) admit(ctx context.Context, checks int) (*ringlimit.Node, admission.Ticket, error) {
