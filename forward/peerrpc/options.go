@@ -15,7 +15,7 @@ import (
 
 const (
 	connectTimeout   = time.Second          // for the TCP connection, and for checks to wait for the peer's welcome
-	handshakeTimeout = 10 * time.Second     // for the welcome of a slow peer: to start over would make it slower
+	handshakeTimeout = 10 * time.Second     // for the welcome of a slow peer: starting over would make it slower
 	firstPause       = 2 * time.Millisecond // between attempts
 	pingAfter        = 10 * time.Second     // of silence
 	pingTimeout      = 2 * time.Second

@@ -47,7 +47,7 @@ func (c *Core) flush() {
 	}
 }
 
-// replicateMost is about how many counters share a Replicate message. It keeps the usual message below
+// replicateMost is roughly how many counters share a Replicate message. It keeps the usual message below
 // 32 KiB. For a larger one, gRPC clears a buffer of 1 MiB on each side.
 const replicateMost = 256
 

@@ -189,3 +189,19 @@ func TestACongestedNodeReplacesAStandbyWhenRepliesWait(t *testing.T) {
 		t.Error("the reply still waits for a silent standby")
 	}
 }
+
+func TestACongestedNodeAsksANewMemberBeforeItGivesUp(t *testing.T) {
+	p, others := settledFleet(t, 20)
+	p.Learn(p.now, []Record{record("new", membership.Joining)})
+	p.converse(2500*time.Millisecond, others...)
+	p.starve()
+	p.Refused(p.now, "b")
+	p.Refused(p.now, "c")
+	if !slices.Contains(p.Awaited(), "new") {
+		t.Fatal("the new member is not awaited")
+	}
+	p.converse(2100*time.Millisecond, others[2:]...)
+	if slices.Contains(p.Awaited(), "new") {
+		t.Error("the new member is still awaited")
+	}
+}
