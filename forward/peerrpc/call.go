@@ -1,15 +1,18 @@
 package peerrpc
 
 import (
+	"time"
+
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
 func batchConfig(now func() int64) batch.Config {
 	return batch.Config{
-		Now: now, Prompt: true,
+		Now: now, Prompt: true, StalledAfter: time.Duration(transfer.FenceAfter),
 		NotSent: forward.ErrAbsent, Overloaded: forward.ErrOverloaded,
 		Overdue: forward.ErrTimeout, Timeout: forward.ErrTimeout, Lost: forward.ErrUnreachable,
 	}

@@ -55,10 +55,13 @@ func (b *Batcher) claim(read uint64, replies []Reply) (leads bool, err error) {
 	if read > b.sent {
 		return false, ErrUnasked
 	}
-	b.read = max(b.read, read)
 	if b.silent.Load() { // mostly not, and then each processor can keep a copy of it
 		b.silent.Store(false)
+		if b.stalled() {
+			b.failQueued(b.cfg.Overdue)
+		}
 	}
+	b.read = max(b.read, read)
 	for i := 0; i < len(replies); {
 		n, err := b.claimFrom(replies[i:])
 		if err != nil {
@@ -67,6 +70,15 @@ func (b *Batcher) claim(read uint64, replies []Reply) (leads bool, err error) {
 		i += n
 	}
 	return b.claimLead(), nil
+}
+
+// stalled reports whether a frame has been unread for Config.StalledAfter. b.mu is held.
+func (b *Batcher) stalled() bool {
+	if b.cfg.StalledAfter == 0 || b.read == b.sent {
+		return false
+	}
+	oldest := b.sentAt[(b.read+1)%MaxUnread]
+	return time.Duration(b.cfg.Now()-oldest) >= b.cfg.StalledAfter
 }
 
 // claimFrom finds the slots of the first replies, those to one frame, and returns how many

@@ -50,14 +50,18 @@ type Stream interface {
 	CloseSend() error
 }
 
-// Config says what a Batcher is to know of the other side. All fields but Prompt are
-// required.
+// Config says what a Batcher is to know of the other side. All fields but Prompt and
+// StalledAfter are required.
 type Config struct {
 	Now func() int64 // the clock of the deadlines, in nanoseconds
 	// Prompt says that the other side tells of each frame at once that it has read it. A
 	// small second frame then waits for that: it would follow on the heels of the first,
 	// cost as much, and split the crowd of callers for good.
 	Prompt bool
+	// StalledAfter, unless it is 0, is how long a frame may stay unread before the other side counts
+	// as stalled. When a stalled side answers again, the calls that have queued up fail as Overdue.
+	// Many are about to expire, and would be counted after their callers have given up.
+	StalledAfter time.Duration
 	// What calls come to that have no answer.
 	NotSent    error // there is no stream to send it on
 	Overloaded error // too many wait already
@@ -94,6 +98,7 @@ type Batcher struct {
 	sent    uint64              // the stream's latest frame
 	read    uint64              // the latest one that the other side has read
 	sizes   [MaxUnread]int      // calls of those in between, by id
+	sentAt  [MaxUnread]int64    // when they were sent
 	pending int                 // calls that are not answered
 	queued  int                 // bytes that are not sent
 	scanAt  int64               // when scan is due; math.MaxInt64: never
@@ -172,6 +177,7 @@ func (b *Batcher) take() (f *Frame, s Stream, more bool) {
 	b.queue = slices.Delete(b.queue, 0, 1)
 	b.sent++
 	b.sizes[b.sent%MaxUnread] = len(c.slots)
+	b.sentAt[b.sent%MaxUnread] = now
 	f, c.frame = c.frame, nil
 	f.ID, f.Patience = b.sent, time.Duration(max(0, c.latest-now))
 	b.queued -= len(f.Bytes)
@@ -209,7 +215,7 @@ func (b *Batcher) Break(next State) {
 		b.settle(id, c, c.fail(b.cfg.Lost))
 	}
 	if next == Down {
-		b.giveBack()
+		b.failQueued(b.cfg.NotSent)
 	}
 }
 
@@ -218,14 +224,14 @@ func (b *Batcher) GiveBack() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.State() == Connecting {
-		b.giveBack()
+		b.failQueued(b.cfg.NotSent)
 	}
 }
 
-// giveBack answers what was not sent. b.mu is held.
-func (b *Batcher) giveBack() {
+// failQueued answers what was not sent. b.mu is held.
+func (b *Batcher) failQueued(why error) {
 	for _, c := range b.queue {
-		b.count(-c.fail(b.cfg.NotSent))
+		b.count(-c.fail(why))
 		b.pool.put(c)
 	}
 	clear(b.queue)
@@ -262,7 +268,7 @@ func (b *Batcher) goAway() {
 	if b.stream != nil {
 		b.stream, b.ending = nil, b.stream
 	}
-	b.giveBack()
+	b.failQueued(b.cfg.NotSent)
 }
 
 // unlock releases b.mu, and closes the stream that is to be left if nobody waits on it.
