@@ -137,6 +137,7 @@ func (s *Service) answer(ctx context.Context, began time.Time, in *rls.RateLimit
 	if s.cfg.Admit != nil && !refunds && len(req.Settlements()) == 0 {
 		done, err := s.cfg.Admit(ctx, len(req.Descriptors))
 		if err != nil && req.Shadow { // an error would deny the request if Envoy fails closed
+			_ = s.failed(err) // counts and logs it
 			return &rls.RateLimitResponse{OverallCode: rls.RateLimitResponse_OK}, nil
 		}
 		if err != nil {
