@@ -9,10 +9,10 @@ const FenceAfter = 1_000 * ms
 // fence is what tells a node that it may have been replaced without noticing.
 type fence struct {
 	closed  bool
-	times   int    // that it closed because the node stood still or lost the others
+	times   int    // how often it closed because the node was paused or lost its peers
 	epoch   uint64 // how often it has opened
 	since   int64  // when it closed
-	ticked  int64  // the latest tick: a process that stands still has none
+	ticked  int64  // the latest tick: a paused process has none
 	contact int64  // when the latest question left that a peer has answered
 }
 
