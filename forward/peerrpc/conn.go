@@ -130,6 +130,9 @@ func (c *conn) run(ctx context.Context) {
 			c.cfg.Refused(c.peer.ID) // first: a caller whose check fails now may look for another node
 		}
 		c.fail(batch.Down)
+		if !isRefused(err) {
+			c.turn.of.waitToRetry(ctx)
+		}
 		return true
 	})
 }
@@ -147,7 +150,11 @@ func (c *conn) fail(next batch.State) {
 func (c *conn) attempt(ctx context.Context) (stood bool, err error) {
 	defer c.endTurn()
 	d := dialer{dial: c.cfg.dialInTime}
-	cc, err := c.cfg.client(c.peer, handshakeTimeout, d.connect)
+	var options []grpc.DialOption
+	if c.turn.of.large.Load() {
+		options = dataconn.SlowPingOptions(slowPingTimeout, c.cfg.tlsFor(c.peer))
+	}
+	cc, err := c.cfg.client(c.peer, handshakeTimeout, d.connect, options...)
 	if err != nil {
 		return false, err
 	}

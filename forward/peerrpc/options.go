@@ -18,7 +18,9 @@ const (
 	handshakeTimeout = 10 * time.Second     // for the welcome of a slow peer: starting over would make it slower
 	firstPause       = 2 * time.Millisecond // between attempts
 	pingAfter        = 10 * time.Second     // of silence
-	pingTimeout      = 2 * time.Second
+	// slowPingTimeout is how long a server, and a client in a large cluster, waits for the answer to a
+	// ping. Closing the connection to a slow peer would only give that peer another handshake to do.
+	slowPingTimeout = 20 * time.Second
 )
 
 // RenewEvery is the longest that a node uses a connection with TLS. AES-GCM is good for 2^24.5 records under one
@@ -36,7 +38,7 @@ func serverCodec() encoding.CodecV2 {
 
 func serverOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
-		grpc.KeepaliveParams(keepalive.ServerParameters{Time: pingAfter, Timeout: pingTimeout}),
+		grpc.KeepaliveParams(keepalive.ServerParameters{Time: pingAfter, Timeout: slowPingTimeout}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: pingAfter / 2, PermitWithoutStream: true}),
 		grpc.StaticStreamWindowSize(dataconn.Window),
 		grpc.StaticConnWindowSize(dataconn.Window),

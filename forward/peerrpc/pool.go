@@ -65,12 +65,13 @@ type Pool struct {
 var errNoTLS = errors.New("does not support TLS, which this node requires; upgrade it, or set peer_tls: auto on this node")
 
 // client connects to a peer by dial when it is first used.
-func (c *PoolConfig) client(to membership.Member, timeout time.Duration, dial func(context.Context, string) (net.Conn, error)) (*grpc.ClientConn, error) {
+func (c *PoolConfig) client(to membership.Member, timeout time.Duration, dial func(context.Context, string) (net.Conn, error), more ...grpc.DialOption) (*grpc.ClientConn, error) {
 	cfg := c.tlsFor(to)
 	if cfg == nil && c.RequireTLS {
 		return nil, fmt.Errorf("%s %w", to.ID, errNoTLS)
 	}
 	options := append(dataconn.DialOptions(timeout, cfg, grpc.MaxCallRecvMsgSize(maxReply)), grpc.WithContextDialer(dial))
+	options = append(options, more...)
 	// passthrough: dial resolves names, each time anew.
 	return grpc.NewClient("passthrough:///"+to.Peer, options...)
 }

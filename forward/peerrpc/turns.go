@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringlimit/ringlimit/membership"
@@ -21,10 +22,11 @@ const (
 	fewMembers = 8
 )
 
-// turns limits the concurrent first attempts to connect to peers. Later attempts need no turn,
-// because they are how a node notices at once that a peer has crashed.
+// turns limits the concurrent first attempts to connect to peers. The attempt after a broken
+// connection needs no turn, because it is how a node notices at once that a peer has crashed.
 type turns struct {
 	patience func() time.Duration
+	large    atomic.Bool // the cluster had more than fewMembers at the latest new connection
 
 	mu      sync.Mutex
 	running int
@@ -121,10 +123,22 @@ func (ts *turns) release() {
 	ts.fill()
 }
 
+// waitToRetry spaces out the attempts that follow failed attempts, while this node is starved.
+func (ts *turns) waitToRetry(ctx context.Context) {
+	if !ts.large.Load() || ts.patience() == 0 {
+		return
+	}
+	t := ts.add()
+	t.wait(ctx)
+	t.end()
+}
+
 // newTurn returns the turn for a new connection.
 func (p *Pool) newTurn() *turn {
 	t := p.turns.add()
-	if p.addresses.present() <= fewMembers {
+	large := p.addresses.present() > fewMembers
+	p.turns.large.Store(large)
+	if !large {
 		t.skipQueue()
 	}
 	return t

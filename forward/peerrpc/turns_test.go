@@ -108,3 +108,60 @@ func TestASlowHandshakeIsFinishedAndItsConnectionIsShared(t *testing.T) {
 		}
 	})
 }
+
+func TestAStarvedNodeSpacesOutItsRetries(t *testing.T) {
+	const peers = 10
+	for _, patience := range []time.Duration{0, 4 * time.Second} {
+		bubble.Test(t, func(t *testing.T) {
+			ts := &turns{patience: func() time.Duration { return patience }}
+			ts.large.Store(true)
+			began := time.Now()
+			var retries sync.WaitGroup
+			for range peers {
+				retries.Go(func() { ts.waitToRetry(t.Context()) })
+			}
+			retries.Wait()
+			if got, want := time.Since(began), (peers-1)*patience/4; got != want {
+				t.Errorf("with a patience of %v, the retries took %v, want %v", patience, got, want)
+			}
+		})
+	}
+}
+
+// slowConn delays what it reads, once slow is set.
+type slowConn struct {
+	net.Conn
+	slow *atomic.Bool
+}
+
+func (c slowConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if c.slow.Load() {
+		time.Sleep(3 * time.Second)
+	}
+	return n, err
+}
+
+func TestALargeClusterKeepsTheConnectionToASlowPeer(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		network := newNetwork()
+		serve(t, serverConfig("owner", holding(testPartitions)), network.listen(ownerMember.Peer))
+		var dials atomic.Int32
+		var slow atomic.Bool
+		pool := newPool(t, func(ctx context.Context, addr string) (net.Conn, error) {
+			dials.Add(1)
+			c, err := network.dial(ctx, addr)
+			return slowConn{c, &slow}, err
+		})
+		_, members, _ := silentFleet(t, 30)
+		pool.SetMembers(append(members, ownerMember))
+		<-pool.connTo(ownerMember).tried
+		slow.Store(true)
+		time.Sleep(time.Minute)
+		slow.Store(false)
+		time.Sleep(5 * time.Second)
+		if dials.Load() != 2 {
+			t.Errorf("dialed %d times, want once for gRPC and once for checks", dials.Load())
+		}
+	})
+}

@@ -1,10 +1,13 @@
 package dataconn
 
 import (
+	"context"
 	"crypto/tls"
+	"net"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/ringlimit/ringlimit/internal/transport/socket"
@@ -34,4 +37,29 @@ func DialOptions(timeout time.Duration, cfg *tls.Config, call ...grpc.CallOption
 		grpc.WithNoProxy(),
 		grpc.WithDisableServiceConfig(),
 	}
+}
+
+// SlowPingOptions, added after DialOptions, give the other process more time to answer a ping. Its
+// kernel must still acknowledge data as quickly as before, so a network failure is noticed as soon.
+func SlowPingOptions(timeout time.Duration, cfg *tls.Config) []grpc.DialOption {
+	return []grpc.DialOption{
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: pingAfter, Timeout: timeout}),
+		grpc.WithTransportCredentials(shortTCPTimeout{socket.Credentials(cfg)}),
+	}
+}
+
+// shortTCPTimeout restores TCP_USER_TIMEOUT, which gRPC sets to the ping timeout before the handshake.
+type shortTCPTimeout struct {
+	credentials.TransportCredentials
+}
+
+func (s shortTCPTimeout) Clone() credentials.TransportCredentials { return s }
+
+func (s shortTCPTimeout) ClientHandshake(ctx context.Context, authority string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		if err := abandonUnacknowledged(tcp, pingTimeout); err != nil {
+			return nil, nil, err
+		}
+	}
+	return s.TransportCredentials.ClientHandshake(ctx, authority, conn)
 }
