@@ -205,3 +205,19 @@ func TestACongestedNodeAsksANewMemberBeforeItGivesUp(t *testing.T) {
 		t.Error("the new member is still awaited")
 	}
 }
+
+func TestACongestedNodeKeepsItsCountersForANewMember(t *testing.T) {
+	p, others := settledFleet(t, 20)
+	p.Learn(p.now, []Record{record("new", membership.Joining)})
+	p.converse(2500*time.Millisecond, others...)
+	for _, id := range others {
+		p.view.find(id).State = membership.Draining
+	}
+	if !p.nobodyTakes() {
+		t.Fatal("a healthy node waits for a member that does not answer")
+	}
+	p.starve()
+	if p.nobodyTakes() {
+		t.Error("a starved node gives up on a member that it may not have dialed")
+	}
+}
