@@ -55,7 +55,7 @@ func (g *gate) accept() {
 	for {
 		select {
 		case c := <-g.Transport.StreamCh():
-			go g.admit(patientConn{c, g.patience})
+			go g.admit(&patientConn{Conn: c, patience: g.patience})
 		case <-g.done:
 			return
 		}

@@ -1,7 +1,9 @@
 package gossip
 
 import (
+	"errors"
 	"net"
+	"os"
 	"time"
 )
 
@@ -18,18 +20,49 @@ func (g *gate) DialTimeout(addr string, timeout time.Duration) (net.Conn, error)
 	if err != nil {
 		return nil, err
 	}
-	return patientConn{c, g.patience}, nil
+	return &patientConn{Conn: c, patience: g.patience}, nil
 }
 
-// patientConn extends the deadlines of a stream by Config.Patience.
+// patientConn extends the deadlines of a stream by Config.Patience. One goroutine at a time uses it.
 type patientConn struct {
 	net.Conn
 	patience func() time.Duration
+	deadline time.Time // without the extension
 }
 
-func (c patientConn) SetDeadline(deadline time.Time) error {
+func (c *patientConn) SetDeadline(deadline time.Time) error {
+	c.deadline = deadline
 	if !deadline.IsZero() {
 		deadline = deadline.Add(c.patience())
 	}
 	return c.Conn.SetDeadline(deadline)
+}
+
+// Read waits longer if the node has become starved since the deadline was set.
+func (c *patientConn) Read(p []byte) (int, error) {
+	for {
+		n, err := c.Conn.Read(p)
+		if n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
+			return n, err
+		}
+		extended := c.deadline.Add(c.patience())
+		if !extended.After(time.Now()) || c.Conn.SetDeadline(extended) != nil {
+			return 0, err
+		}
+	}
+}
+
+// membersPerPatience is the size of the largest cluster in which Config.Patience applies unchanged.
+const membersPerPatience = 15
+
+// scalePatience gives a larger cluster proportionally more patience. A false death there costs more,
+// because every member rebuilds its ring, and a member that all others contact stalls for longer.
+func scalePatience(patience func() time.Duration, members func() int) func() time.Duration {
+	return func() time.Duration {
+		extra := patience()
+		if extra == 0 {
+			return 0
+		}
+		return max(extra, extra*time.Duration(members())/membersPerPatience)
+	}
 }

@@ -1,7 +1,9 @@
 package gossip
 
 import (
+	"net"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -22,4 +24,29 @@ func TestAStarvedNodeIsSlowToAccuse(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestPatienceGrowsWithTheCluster(t *testing.T) {
+	for members, want := range map[int]time.Duration{3: time.Second, 15: time.Second, 60: 4 * time.Second} {
+		scaled := scalePatience(func() time.Duration { return time.Second }, func() int { return members })
+		if scaled() != want {
+			t.Errorf("%d members: got %v, want %v", members, scaled(), want)
+		}
+	}
+}
+
+func TestStarvationExtendsAReadThatHasBegun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		near, far := net.Pipe()
+		defer far.Close()
+		c := &patientConn{Conn: near, patience: noPatience}
+		began := time.Now()
+		if err := c.SetDeadline(began.Add(time.Second)); err != nil {
+			t.Fatal(err)
+		}
+		c.patience = func() time.Duration { return 2 * time.Second }
+		if _, err := c.Read(make([]byte, 1)); err == nil || time.Since(began) != 3*time.Second {
+			t.Errorf("got %v after %v, want a timeout after 3s", err, time.Since(began))
+		}
+	})
 }

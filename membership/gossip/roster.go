@@ -218,3 +218,10 @@ func (r *roster) namesakes() map[string]peer {
 	}
 	return found
 }
+
+// size returns the number of living members, including this node.
+func (r *roster) size() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return 1 + len(r.live)
+}
