@@ -37,6 +37,7 @@ type conn struct {
 	turn    *turn         // for the first attempt
 	tried   chan struct{} // closed when the first attempt has succeeded or failed
 	endTurn func()        // closes tried, and lets the pool connect to the next peer
+	urgent  chan struct{} // signals a message that checks may depend on
 
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
@@ -54,6 +55,7 @@ func connect(peer membership.Member, cfg *PoolConfig, turn *turn) *conn {
 		keeper:   dataconn.NewKeeper("a peer", firstPause, log),
 		stands:   make(chan struct{}),
 		tried:    make(chan struct{}),
+		urgent:   make(chan struct{}, 1),
 		ran:      make(chan struct{}),
 	}
 	c.endTurn = sync.OnceFunc(func() {
@@ -74,15 +76,22 @@ func connect(peer membership.Member, cfg *PoolConfig, turn *turn) *conn {
 func (c *conn) isOld() bool { return c.peer.Level < membership.CurrentLevel }
 
 // send queues a transfer message. While the connection waits for its turn, heartbeats would only
-// pile up. Any message that checks may depend on ends that wait.
+// pile up. Any message that checks may depend on ends that wait, and the wait before a retry.
 func (c *conn) send(msg transfer.Message) {
-	if !c.turn.hasBegun() {
-		switch msg.(type) {
-		case *transfer.Heartbeat:
+	waiting := !c.turn.hasBegun()
+	switch msg.(type) {
+	case *transfer.Heartbeat:
+		if waiting {
 			return
-		case *transfer.Offer, *transfer.Members:
-		default:
+		}
+	case *transfer.Offer, *transfer.Members:
+	default:
+		if waiting {
 			c.turn.skipQueue()
+		}
+		select {
+		case c.urgent <- struct{}{}:
+		default:
 		}
 	}
 	c.transfer.Send(msg)
@@ -130,8 +139,8 @@ func (c *conn) run(ctx context.Context) {
 			c.cfg.Refused(c.peer.ID) // first: a caller whose check fails now may look for another node
 		}
 		c.fail(batch.Down)
-		if !isRefused(err) {
-			c.turn.of.waitToRetry(ctx)
+		if !isRefused(err) && err != dataconn.ErrGoaway {
+			c.turn.of.waitToRetry(ctx, c.urgent)
 		}
 		return true
 	})

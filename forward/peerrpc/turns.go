@@ -22,8 +22,8 @@ const (
 	fewMembers = 8
 )
 
-// turns limits the concurrent first attempts to connect to peers. The attempt after a broken
-// connection needs no turn, because it is how a node notices at once that a peer has crashed.
+// turns limits the concurrent first attempts to connect to peers. Later attempts need no turn,
+// because they are how a node notices at once that a peer has crashed.
 type turns struct {
 	patience func() time.Duration
 	large    atomic.Bool // the cluster had more than fewMembers at the latest new connection
@@ -123,14 +123,18 @@ func (ts *turns) release() {
 	ts.fill()
 }
 
-// waitToRetry spaces out the attempts that follow failed attempts, while this node is starved.
-func (ts *turns) waitToRetry(ctx context.Context) {
-	if !ts.large.Load() || ts.patience() == 0 {
+// waitToRetry adds a random pause after a failed attempt, while this node is starved. An urgent
+// message ends the pause.
+func (ts *turns) waitToRetry(ctx context.Context, urgent <-chan struct{}) {
+	patience := ts.patience()
+	if !ts.large.Load() || patience == 0 {
 		return
 	}
-	t := ts.add()
-	t.wait(ctx)
-	t.end()
+	select {
+	case <-time.After(patience/2 + rand.N(patience/2+1)):
+	case <-urgent:
+	case <-ctx.Done():
+	}
 }
 
 // newTurn returns the turn for a new connection.

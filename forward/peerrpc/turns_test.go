@@ -109,23 +109,28 @@ func TestASlowHandshakeIsFinishedAndItsConnectionIsShared(t *testing.T) {
 	})
 }
 
-func TestAStarvedNodeSpacesOutItsRetries(t *testing.T) {
-	const peers = 10
-	for _, patience := range []time.Duration{0, 4 * time.Second} {
-		bubble.Test(t, func(t *testing.T) {
-			ts := &turns{patience: func() time.Duration { return patience }}
-			ts.large.Store(true)
+func TestAStarvedNodePausesBeforeARetryUnlessAMessageIsUrgent(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		const patience = 4 * time.Second
+		ts := &turns{patience: func() time.Duration { return patience }}
+		urgent := make(chan struct{}, 1)
+		pause := func() time.Duration {
 			began := time.Now()
-			var retries sync.WaitGroup
-			for range peers {
-				retries.Go(func() { ts.waitToRetry(t.Context()) })
-			}
-			retries.Wait()
-			if got, want := time.Since(began), (peers-1)*patience/4; got != want {
-				t.Errorf("with a patience of %v, the retries took %v, want %v", patience, got, want)
-			}
-		})
-	}
+			ts.waitToRetry(t.Context(), urgent)
+			return time.Since(began)
+		}
+		if got := pause(); got != 0 {
+			t.Errorf("paused for %v in a small cluster", got)
+		}
+		ts.large.Store(true)
+		if got := pause(); got < patience/2 || got > patience {
+			t.Errorf("paused for %v, want 2s to 4s", got)
+		}
+		urgent <- struct{}{}
+		if got := pause(); got != 0 {
+			t.Errorf("paused for %v with an urgent message", got)
+		}
+	})
 }
 
 // slowConn delays what it reads, once slow is set.

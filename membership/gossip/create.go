@@ -9,7 +9,7 @@ import (
 )
 
 // create starts memberlist behind a gate. It opens the sockets, unless there is a transport.
-func create(mc *memberlist.Config, r *refusals, patience func() time.Duration) (*memberlist.Memberlist, error) {
+func create(mc *memberlist.Config, r *refusals, patience func() time.Duration, members func() int) (*memberlist.Memberlist, error) {
 	mc.Logger = newLogger(r, patience)
 	if mc.Transport == nil {
 		sockets, err := listen(mc)
@@ -18,7 +18,7 @@ func create(mc *memberlist.Config, r *refusals, patience func() time.Duration) (
 		}
 		mc.Transport = sockets
 	}
-	g := newGate(mc.Transport, mc, r, patience)
+	g := newGate(mc.Transport, mc, r, patience, members)
 	mc.Transport = g
 	list, err := memberlist.Create(mc)
 	if err != nil {

@@ -21,17 +21,20 @@ type gate struct {
 	keys     *memberlist.Keyring // nil: gossip is in plain text
 	timeout  time.Duration
 	patience func() time.Duration
-	refusals *refusals
-	streams  chan net.Conn // of this cluster
-	packets  chan *memberlist.Packet
-	close    sync.Once
-	done     chan struct{}
+	// probePatience is for streams that may be probes. Joins get less, because Close waits for them.
+	probePatience func() time.Duration
+	refusals      *refusals
+	streams       chan net.Conn // of this cluster
+	packets       chan *memberlist.Packet
+	close         sync.Once
+	done          chan struct{}
 }
 
-func newGate(t memberlist.Transport, mc *memberlist.Config, r *refusals, patience func() time.Duration) *gate {
+func newGate(t memberlist.Transport, mc *memberlist.Config, r *refusals, patience func() time.Duration, members func() int) *gate {
 	g := &gate{
 		Transport: t, cluster: mc.Label, keys: mc.Keyring, timeout: mc.TCPTimeout, refusals: r, patience: patience,
-		streams: make(chan net.Conn), packets: make(chan *memberlist.Packet), done: make(chan struct{}),
+		probePatience: scalePatience(patience, members),
+		streams:       make(chan net.Conn), packets: make(chan *memberlist.Packet), done: make(chan struct{}),
 	}
 	go g.accept()
 	if g.keys == nil {
@@ -55,7 +58,7 @@ func (g *gate) accept() {
 	for {
 		select {
 		case c := <-g.Transport.StreamCh():
-			go g.admit(&patientConn{Conn: c, patience: g.patience})
+			go g.admit(&patientConn{Conn: c, patience: g.probePatience})
 		case <-g.done:
 			return
 		}

@@ -81,7 +81,7 @@ func Start(cfg Config) (*Gossip, error) {
 	r.remembered = newRemembered(&cfg)
 	d := &delegate{roster: r, refusals: refused, log: cfg.Logger}
 	mc.Delegate, mc.Events, mc.Alive, mc.Merge = d, d, d, d
-	list, err := create(mc, refused, scalePatience(cfg.Patience, r.size))
+	list, err := create(mc, refused, cfg.Patience, r.size)
 	if err != nil {
 		return nil, err
 	}

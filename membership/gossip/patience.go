@@ -13,17 +13,22 @@ import (
 // waits for the result. By giving that ping more time, a node that is short of CPU avoids accusing
 // members that are only slow. A crashed process still refuses the connection at once.
 func (g *gate) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
-	if extra := g.patience(); extra > 0 {
+	patience := g.patience
+	if timeout != g.timeout { // a probe passes the time that it has left
+		patience = g.probePatience
+	}
+	if extra := patience(); extra > 0 {
 		timeout = max(timeout, 0) + extra
 	}
 	c, err := g.Transport.DialTimeout(addr, timeout)
 	if err != nil {
 		return nil, err
 	}
-	return &patientConn{Conn: c, patience: g.patience}, nil
+	return &patientConn{Conn: c, patience: patience}, nil
 }
 
-// patientConn extends the deadlines of a stream by Config.Patience. One goroutine at a time uses it.
+// patientConn extends the deadlines of a stream by Config.Patience. Read and SetDeadline must not
+// be called concurrently.
 type patientConn struct {
 	net.Conn
 	patience func() time.Duration

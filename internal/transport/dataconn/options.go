@@ -39,8 +39,8 @@ func DialOptions(timeout time.Duration, cfg *tls.Config, call ...grpc.CallOption
 	}
 }
 
-// SlowPingOptions, added after DialOptions, give the other process more time to answer a ping. Its
-// kernel must still acknowledge data as quickly as before, so a network failure is noticed as soon.
+// SlowPingOptions, added after DialOptions, give the other process more time to answer a ping. On
+// Linux, the other end of the TCP connection must still acknowledge data within pingTimeout.
 func SlowPingOptions(timeout time.Duration, cfg *tls.Config) []grpc.DialOption {
 	return []grpc.DialOption{
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: pingAfter, Timeout: timeout}),
