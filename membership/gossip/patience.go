@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"sync"
 	"time"
 )
 
@@ -57,17 +58,30 @@ func (c *patientConn) Read(p []byte) (int, error) {
 	}
 }
 
-// membersPerPatience is the size of the largest cluster in which Config.Patience applies unchanged.
-const membersPerPatience = 15
+const (
+	// membersPerPatience is the size of the largest cluster in which Config.Patience applies unchanged.
+	membersPerPatience = 15
+	// patienceLasts is how long a node in a larger cluster stays patient after it was starved.
+	patienceLasts = 30 * time.Second
+)
 
 // scalePatience gives a larger cluster proportionally more patience. A false death there costs more,
 // because every member rebuilds its ring, and a member that all others contact stalls for longer.
+// The patience also lasts for a while, because one node with a quiet moment is enough to accuse a member.
 func scalePatience(patience func() time.Duration, members func() int) func() time.Duration {
+	var mu sync.Mutex
+	var peak time.Duration
+	var peakAt time.Time
 	return func() time.Duration {
-		extra := patience()
-		if extra == 0 {
-			return 0
+		extra, size := patience(), members()
+		if size <= membersPerPatience {
+			return extra
 		}
-		return max(extra, extra*time.Duration(members())/membersPerPatience)
+		mu.Lock()
+		defer mu.Unlock()
+		if extra >= peak || time.Since(peakAt) >= patienceLasts {
+			peak, peakAt = extra, time.Now()
+		}
+		return peak * time.Duration(size) / membersPerPatience
 	}
 }

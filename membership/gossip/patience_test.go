@@ -50,3 +50,19 @@ func TestStarvationExtendsAReadThatHasBegun(t *testing.T) {
 		}
 	})
 }
+
+func TestPatienceOutlastsStarvationOnlyInALargeCluster(t *testing.T) {
+	for members, want := range map[int]time.Duration{15: 0, 30: 2 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			patience := time.Second
+			scaled := scalePatience(func() time.Duration { return patience }, func() int { return members })
+			scaled()
+			patience = 0
+			soon := scaled()
+			time.Sleep(patienceLasts)
+			if soon != want || scaled() != 0 {
+				t.Errorf("%d members: got %v and then %v, want %v and then 0", members, soon, scaled(), want)
+			}
+		})
+	}
+}
