@@ -228,7 +228,7 @@ var layers = map[string]layer{
 		"sorts records, whatever they say"},
 	"internal/plan": {[]string{"hold", "internal/engine", "internal/plan/accesslog", "internal/base/address", "internal/plan/spool", "limit", "owner", "rules"},
 		"the real rules and counters, without a cluster or a clock"},
-	"internal/plan/report": {[]string{"internal/plan/accesslog", "internal/plan"},
+	"internal/plan/report": {[]string{"internal/base/address", "internal/plan/accesslog", "internal/plan", "rules"},
 		"draws a result; it decides nothing"},
 	"internal/base/address": {nil,
 		"all packages parse addresses alike"},
@@ -297,7 +297,7 @@ var dependencies = map[string]layer{
 		"whether the machine has slept; when a connection is given up; which network a thread is in"},
 	"golang.org/x/net": {[]string{"chaos/names"},
 		"the messages of name servers"},
-	"golang.org/x/text": {[]string{"internal/files/textfile"},
+	"golang.org/x/text": {[]string{"internal/plan/accesslog", "internal/files/textfile"},
 		"encodings are read in one place"},
 	"github.com/goccy/go-yaml": {[]string{"rules", "internal/server/settings", "chaos/scenario"},
 		"files are read at three places: the rules, the settings, the scenarios"},
@@ -323,6 +323,7 @@ var dependencies = map[string]layer{
 	"github.com/schollz/progressbar/v3": {[]string{"chaos", "cmd/ringlimit"}, "shows a run's progress on a terminal"},
 	"golang.org/x/sync":                 {[]string{"internal/server", "internal/server/dev", "front/spoefront", "internal/plan/accesslog"}, "errgroup runs the servers of a command, and the readers of a log; a semaphore bounds the memory of frames"},
 	"github.com/klauspost/compress":     {[]string{"internal/plan/accesslog", "internal/plan/spool"}, "logs in gzip and zstd, and what is sorted on disk"},
+	"github.com/itchyny/timefmt-go":     {[]string{"internal/plan/accesslog"}, "parses timestamps in the strftime formats of servers"},
 	"github.com/tidwall/gjson":          {[]string{"internal/plan/accesslog"}, "a few fields of many JSON lines, without an allocation"},
 }
 

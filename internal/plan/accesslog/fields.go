@@ -7,13 +7,19 @@ import (
 	"time"
 )
 
-// Options say how lines are read. A field is named as in the log, in any letter case, with - or _; a header by its
-// name; a parameter of the query as arg_NAME.
+// Options say how to read lines. A field is named as in the log, ignoring case and punctuation.
+// A header goes by its name, and a query parameter by arg_NAME.
 type Options struct {
-	Pattern    string         // a log_format of nginx, a LogFormat of Apache, or a format of Envoy; empty: the usual ones
-	Zone       *time.Location // of times that name none; nil: UTC
-	Client     string         // the field with the key; a line without one counts by its address
-	Address    string         // empty: the usual fields
+	Pattern      string         // in the syntax of nginx, Apache, Envoy or HAProxy; if empty, the format is detected
+	Zone         *time.Location // for timestamps without a zone; nil means UTC
+	TimeFormat   string         // in strftime syntax; if empty, common formats are recognized
+	DurationUnit time.Duration  // for durations without a unit; if 0, the format must imply the unit
+	SkipProxies  int            // how many addresses to skip at the end of a forwarded list
+
+	// If one of these fields is not named, the usual names are tried.
+	Time, Duration, Address, Method, Path, Status string
+
+	Client     string // the field with the key; a line without a key counts by its address
 	Cost, Tier string
 	Attributes []Attribute
 }
@@ -21,122 +27,152 @@ type Options struct {
 // Attribute is a value that rules may count by.
 type Attribute struct{ Name, Field string }
 
-// A role is what a field means. Those of the attributes follow.
+// A role is what a field means.
 const (
 	roleTime = iota
+	roleDate // completes a time of day
+	roleEnd  // when the request ended, if roleTime has its start
 	roleDuration
+	roleRequestPhase // AWS logs a duration in three phases
+	roleTargetPhase
+	roleResponsePhase
 	roleAddress
-	roleRequest // the request line
+	roleForwarded // shows that roleAddress may be a proxy
+	roleRequest   // the request line
 	roleMethod
 	rolePath
+	roleQuery
 	roleStatus
+	roleMessage // a whole log line inside a JSON object or CSV row
 	roleClient
 	roleCost
 	roleTier
-	roleAttributes
+	roleAttributes // the first attribute; the others follow
 )
 
-// usualFields lists the names for each role, the best first.
-func usualFields() [][]string {
-	return [][]string{
-		roleTime: {
-			"start_time", "startutc", "startlocal", "request_creation_time", "received", // when the request came: see startTimes
-			"msec", "ts", "time_iso8601", "time_local", "timestamp", "time", "date",
-		},
-		roleDuration: {"request_time", "duration_us", "duration_ms", "duration_s", "duration"},
-		roleAddress: {
-			"request_client_ip", "request_remote_ip", "request_remote_addr", "remote_addr", "clienthost", "clientaddr", "client_ip", "remote_ip",
-			"downstream_remote_address", "downstream_remote_address_without_port", "x_forwarded_for", "http_x_forwarded_for", "client", "ip",
-		},
-		roleRequest: {"request"},
-		roleMethod:  {"request_method", "requestmethod", "method", "http_method"},
-		rolePath:    {"request_uri", "requestpath", "x_envoy_origin_path", "http_x_envoy_original_path", "path", "http_path", "uri", "url"},
-		roleStatus:  {"status", "downstreamstatus", "response_code", "status_code"},
-	}
-}
-
-// startTimes is how many of the fields for roleTime have the beginning of a request, and not its end.
-const startTimes = 5
-
-// normal returns the one spelling of a field's name.
-func normal(name string) string {
-	return strings.Trim(strings.Map(func(c rune) rune {
-		if c >= 'a' && c <= 'z' || c >= '0' && c <= '9' {
-			return c
-		}
-		return '_'
-	}, strings.ToLower(name)), "_")
-}
-
-// spellings lists what the servers may call a field that a user has named.
-func spellings(field string) (all []string) {
-	name := normal(field)
-	if name == "" {
-		return nil
-	}
-	all = append(all, name)
-	for _, prefix := range []string{"", "http_", "request_headers_", "request_", "sent_http_", "upstream_http_", "resp_headers_", "downstream_", "origin_"} {
-		all = append(all, prefix+strings.TrimPrefix(name, "http_"))
-	}
-	return all
-}
-
-// fields has the names for each role.
+// fields gives roles to the fields of a log.
 type fields struct {
-	names     [][]string
-	asked     []string // by role, as the user has named it; empty: not by the user
-	arguments []string // by role, the parameter of the query
-	byAddress bool     // the field for the client is named like one for addresses
+	uses       map[string][]use  // by compact name
+	servers    map[string]server // by compact name
+	asked      []string          // by role, the field that the user named
+	askedRoles []int             // the roles for which the user named a field
+	arguments  map[int]string    // by role, the query parameter that the user named
+	byAddress  bool              // the client field is named like an address field
 }
+
+// A use is one role of a field. If two fields have the same role, the lower rank wins.
+type use struct{ role, rank int }
 
 func newFields(o *Options) *fields {
-	f := &fields{names: usualFields(), asked: make([]string, roleAttributes)}
-	f.asked[roleAddress], f.asked[roleClient], f.asked[roleCost], f.asked[roleTier] = o.Address, o.Client, o.Cost, o.Tier
+	f := &fields{uses: map[string][]use{}, servers: map[string]server{}, arguments: map[int]string{}}
+	f.asked = []string{
+		roleTime: o.Time, roleDuration: o.Duration, roleAddress: o.Address, roleMethod: o.Method, rolePath: o.Path,
+		roleStatus: o.Status, roleClient: o.Client, roleCost: o.Cost, roleTier: o.Tier,
+	}
 	for _, a := range o.Attributes {
 		f.asked = append(f.asked, a.Field)
 	}
-	f.names = append(f.names, make([][]string, len(f.asked)-len(f.names))...)
-	f.byAddress = regexp.MustCompile(`(^|_)ip($|_)|addr|forwarded|clienthost`).MatchString(normal(o.Client))
-	f.arguments = make([]string, len(f.asked))
-	for role, field := range f.asked {
-		if field != "" {
-			f.names[role] = spellings(field)
+	f.byAddress = regexp.MustCompile(`(^|_)ip($|_)|addr|forwarded|client(host|ip)|remoteip`).MatchString(normal(o.Client))
+	if o.SkipProxies > 0 && o.Address == "" && !f.byAddress {
+		f.asked[roleAddress] = "X-Forwarded-For"
+	}
+	for role, asked := range f.asked {
+		names := spellings(asked)
+		if asked != "" {
+			f.askedRoles = append(f.askedRoles, role)
+		} else if role < roleAttributes {
+			names = compactList(usualNames[role])
 		}
-		if name, ok := strings.CutPrefix(strings.TrimPrefix(field, "$"), "arg_"); ok {
+		for rank, name := range names {
+			f.uses[name] = append(f.uses[name], use{role, rank})
+		}
+		if name, ok := strings.CutPrefix(strings.TrimPrefix(asked, "$"), "arg_"); ok {
 			f.arguments[role] = name
+		}
+	}
+	for server, names := range signatures {
+		for _, name := range compactList(names) {
+			f.servers[name] = server
 		}
 	}
 	return f
 }
 
-// use is that a field has a role. Of two that have the same, the one of the lower rank counts.
-type use struct{ role, rank int }
-
-// uses returns the roles of a field, whose name is normal.
-func (f *fields) uses(name string) (all []use) {
-	for role, names := range f.names {
-		if rank := slices.Index(names, name); rank >= 0 {
-			all = append(all, use{role, rank})
-		}
-	}
-	return all
+// A field is a variable of a pattern, a JSON member or a column.
+type field struct {
+	name       string // in normal form
+	uses       []use
+	server     server        // the only server that has this field, if any
+	isStart    bool          // as a timestamp, it marks the start of the request
+	unit       time.Duration // as a duration, the unit that its name implies
+	timeFormat string        // as a timestamp, the strftime format that its pattern declares
 }
 
-// values is what a line has for each role.
+// named returns a new field with the roles that its name implies.
+func (f *fields) named(name string) *field {
+	key := compact(name)
+	n := &field{name: normal(name), uses: f.uses[key], server: f.servers[key]}
+	if n.has(roleTime) {
+		n.isStart = strings.Contains(key, "start") || slices.Contains(compactList(startNames), key)
+	}
+	if n.has(roleDuration) {
+		n.unit = unitInName(name)
+	}
+	return n
+}
+
+func (f *field) has(role int) bool {
+	return slices.ContainsFunc(f.uses, func(u use) bool { return u.role == role })
+}
+
+// fieldList is the fields of a format.
+type fieldList []*field
+
+func (l fieldList) has(role int) bool {
+	return slices.ContainsFunc(l, func(f *field) bool { return f.has(role) })
+}
+
+func (l fieldList) names() (names []string) {
+	for _, f := range l {
+		names = append(names, f.name)
+	}
+	return names
+}
+
+// firstMissing returns the first role for which the user named a field that is not in the list, or -1.
+func (f *fields) firstMissing(l fieldList) int {
+	for _, role := range f.askedRoles {
+		if f.arguments[role] == "" && !l.has(role) {
+			return role
+		}
+	}
+	return -1
+}
+
+// values holds what a line has for each role.
 type values []value
 
 type value struct {
-	text string // empty: nothing
+	text string // empty if the line has no value
+	from *field
 	rank int
 }
 
-func (vs values) set(uses []use, text string) {
+func (vs values) set(f *field, text string) {
 	if text == "" || text == "-" {
 		return
 	}
-	for _, u := range uses {
+	for _, u := range f.uses {
 		if v := &vs[u.role]; v.text == "" || u.rank < v.rank {
-			*v = value{text, u.rank}
+			*v = value{text, f, u.rank}
 		}
 	}
+}
+
+// name returns the name of the field that the value came from, if any.
+func (v *value) name() string {
+	if v.from == nil {
+		return ""
+	}
+	return v.from.name
 }

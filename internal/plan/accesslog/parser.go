@@ -4,97 +4,261 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
-
-	"github.com/tidwall/gjson"
 )
 
-const jsonFormat = "JSON"
-
-// parser reads lines. One goroutine uses it.
+// parser reads lines. One goroutine at a time may use it.
 type parser struct {
+	options  *Options
 	fields   *fields
-	patterns []*pattern // that have all fields which were asked for
-	lacking  []*pattern // the others
-	json     jsonField
-	members  int // how many json has, at all depths
+	custom   bool       // the user has given a pattern
+	patterns []*pattern // the patterns that have all the fields that the user named
+	lacking  []*pattern // the other patterns
+	json     jsonReader
+	table    table
 	clock    clock
 
-	values    values
-	hasRoutes bool     // the format of the line has a field for them
-	last      *pattern // that fitted last
-	lines     int
+	state state
+	last  shortcut
+
+	// What is known about the current line:
+	values     values
+	format     format
+	logged     int64 // its timestamp
+	repeats    int64 // how many requests it stands for
+	doubts     []string
+	droppedRow string // an unfinished CSV row that came before it
+}
+
+// state is what the parser has to know about earlier lines of the file.
+type state struct {
+	header         header
+	row            string // the start of a CSV row with a line break in a cell
+	stdout, stderr string // the starts of lines that a container runtime has split
+	docker         bool   // complete lines in JSON end in a newline
+	numbered       bool   // the lines have the numbers of grep -n
+	fromIIS        bool   // a #Software line names IIS
+}
+
+// shortcut remembers the latest match of a pattern. The next line probably matches in the same way.
+type shortcut struct {
+	pattern   *pattern
+	innermost wrappers // the wrappers that the line seemed to have
+	depth     int      // how many of them were real
+	hasMore   bool
+	uses      int
+}
+
+// format describes how a line was read.
+type format struct {
+	name   string
+	server server
+	wrappers
+}
+
+// String returns a text such as "Caddy JSON inside CRI".
+func (f format) String() string {
+	names := []string{f.name}
+	if f.server != "" && listed(f.name, "JSON CSV W3C") {
+		names[0] = string(f.server) + " " + f.name
+	}
+	for _, kind := range slices.Backward(f.kinds[:f.depth]) {
+		names = append(names, wrapperNames[kind])
+	}
+	return strings.Join(slices.Compact(names), " inside ")
 }
 
 func newParser(o *Options) (*parser, error) {
-	p := &parser{fields: newFields(o), clock: clock{zone: cmp.Or(o.Zone, time.UTC)}}
-	p.values = make(values, len(p.fields.names))
-	formats := usualFormats()
-	if o.Pattern != "" {
-		formats = [][2]string{{"the pattern", o.Pattern}}
-	}
-	for _, f := range formats {
-		pattern, err := compile(f[0], f[1], p.fields)
-		switch {
-		case err != nil:
-			return nil, fmt.Errorf("the pattern: %w", err)
-		case pattern.lacks(p.fields) < 0:
-			p.patterns = append(p.patterns, pattern)
-		case o.Pattern != "":
-			return nil, p.missing(pattern.lacks(p.fields), pattern.fieldNames())
-		default:
-			p.lacking = append(p.lacking, pattern)
+	p := &parser{options: o, fields: newFields(o), clock: clock{zone: cmp.Or(o.Zone, time.UTC), format: o.TimeFormat}}
+	p.values = make(values, len(p.fields.asked))
+	p.json.root.field = new(field)
+	var invalid error
+	for _, f := range textFormats(o.Pattern) {
+		pattern, err := compile(f, p.fields)
+		if err != nil {
+			invalid = fmt.Errorf("the pattern: %w", err)
+			continue
 		}
+		if f.name == customFormat {
+			p.custom = true
+			p.json.declared = jsonMembers(f.pattern)
+		}
+		if role := p.fields.firstMissing(pattern.fields); role >= 0 {
+			invalid = p.fields.missingError(role, pattern.fields.names())
+			p.lacking = append(p.lacking, pattern)
+			continue
+		}
+		p.patterns = append(p.patterns, pattern)
+	}
+	isUsable := len(p.patterns) > 0 || len(p.json.declared) > 1 || !p.custom && len(p.lacking) > 0
+	if !isUsable {
+		return nil, invalid
 	}
 	return p, nil
 }
 
-// missing is the error for a field that the log does not have.
-func (p *parser) missing(role int, has []string) error {
-	slices.Sort(has)
-	return fmt.Errorf("no line has the field %q; available fields: %s", p.fields.asked[role], strings.Join(slices.Compact(has[:min(len(has), 100)]), ", "))
+// parse reads a line into r, or returns why it cannot.
+func (p *parser) parse(line string, r *Request) (why string) {
+	p.repeats = 1
+	p.droppedRow = ""
+	why = p.parseWrapped(layer{text: line}, r)
+	if why == "" {
+		p.state.numbered = slices.Contains(p.format.kinds[:p.format.depth], numberWrapper)
+	}
+	return why
 }
 
-// explain returns why no line can be read, if that is a field which the format of this one lacks.
-func (p *parser) explain(line string) error {
-	for _, pattern := range p.lacking {
-		if pattern.match(line, p.values) {
-			return fmt.Errorf("%w (if the lines have more fields than the format %s, give their pattern with --format)", p.missing(pattern.lacks(p.fields), pattern.fieldNames()), pattern.name)
+// parseWrapped removes everything that looks like a wrapper, and then puts wrappers back until the
+// text has a known format.
+func (p *parser) parseWrapped(outer layer, r *Request) (why string) {
+	var room [mostWrappers + 1]layer
+	layers, why := p.unwrap(room[:0], outer)
+	if why != "" {
+		return why
+	}
+	innermost := layers[len(layers)-1]
+	if p.readDirective(innermost) {
+		return notALine
+	}
+	if p.takeShortcut(layers, r) {
+		return ""
+	}
+	why = noFormat
+	for _, l := range slices.Backward(layers) {
+		reason := p.parseLayer(l, innermost.wrappers, r)
+		if !mayBeMisread(reason) {
+			return reason
+		}
+		why = moreSpecific(why, reason)
+	}
+	if p.readCSVHeader(layers) {
+		return notALine
+	}
+	return why
+}
+
+// unwrap appends a text to layers, followed by what remains of the text after each prefix.
+func (p *parser) unwrap(layers []layer, l layer) (_ []layer, why string) {
+	for kind := noWrapper; ; l.wrappers = l.with(kind) {
+		if len(l.text) > chunkBytes {
+			return nil, tooLong
+		}
+		l.text = p.clean(l.text)
+		if l.text == "" && (len(layers) == 0 || kind == criWrapper) {
+			return nil, notALine
+		}
+		layers = append(layers, l)
+		l.text, kind = p.cutPrefix(l.text, kind)
+		if kind == noWrapper || l.depth == mostWrappers {
+			return layers, ""
+		}
+		if kind == criWrapper {
+			var complete bool
+			if l.text, complete = p.joinCRI(l.text); !complete {
+				return nil, notALine
+			}
 		}
 	}
-	return nil
 }
 
-// parse reads a line into r, and names its format; or it says why it cannot.
-func (p *parser) parse(line string, r *Request) (format string, logged int64, why string) {
-	if format = p.split(line); format == "" {
-		return "", 0, noFormat
+// clean removes colors and indentation, and expands rsyslog's summary of identical lines.
+func (p *parser) clean(text string) string {
+	if strings.Contains(text, "\x1b") {
+		text = colorCode().ReplaceAllString(text, "")
 	}
-	logged, why = p.request(r)
-	return format, logged, why
-}
-
-// split reads a line into p.values. It tries the format of the line before, and now and then all from the longest
-// on: a line that is cut may have fitted a shorter one.
-func (p *parser) split(line string) (format string) {
-	clear(p.values)
-	if p.lines++; p.last != nil && p.lines%64 != 0 && p.last.match(line, p.values) {
-		return p.last.name
-	}
-	if line[0] == '{' && gjson.Valid(line) {
-		if strings.Contains(line[:min(len(line), 100)], `"logger":"http.log.error`) {
-			return "" // Caddy has an access line for the same request
+	if strings.HasPrefix(text, "message repeated ") {
+		if m := repeated().FindStringSubmatch(text); m != nil {
+			p.repeats, _ = strconv.ParseInt(m[1], 10, 64) // at most six digits
+			p.repeats = max(p.repeats, 1)
+			return m[2]
 		}
-		p.last, p.hasRoutes = nil, true
-		p.json.read(gjson.Parse(line), p, 1)
-		return jsonFormat
+	}
+	if p.custom { // the pattern's first field may be empty
+		return text
+	}
+	return strings.TrimLeft(text, " ")
+}
+
+// takeShortcut tries to read a line like the previous line. Now and then it declines, in case a longer
+// format matches too.
+func (p *parser) takeShortcut(layers []layer, r *Request) bool {
+	const mostUses = 64
+	last := &p.last
+	index := last.depth - layers[0].depth
+	if last.pattern == nil || last.uses >= mostUses || index < 0 || layers[len(layers)-1].wrappers != last.innermost {
+		return false
+	}
+	last.uses++
+	hasMore, why := p.parseText(last.pattern, layers[index], r)
+	return why == "" && hasMore == last.hasMore
+}
+
+// parseLayer tries every format on a text.
+func (p *parser) parseLayer(l layer, innermost wrappers, r *Request) (why string) {
+	why = noFormat
+	isJSON := isObject(l.text)
+	if !isJSON && p.state.header.appliesTo(l) {
+		why = p.parseRow(l, r)
+		if !mayBeMisread(why) {
+			return why
+		}
 	}
 	for _, pattern := range p.patterns {
-		if pattern.match(line, p.values) {
-			p.last, p.hasRoutes = pattern, pattern.has(roleRequest) || pattern.has(rolePath)
-			return pattern.name
+		if isJSON && !strings.HasPrefix(pattern.prefix, "{") {
+			continue
 		}
+		hasMore, reason := p.parseText(pattern, l, r)
+		if !mayBeMisread(reason) {
+			p.last = shortcut{pattern: pattern, innermost: innermost, depth: l.depth, hasMore: hasMore}
+			return reason
+		}
+		why = moreSpecific(why, reason)
 	}
-	return ""
+	if isJSON {
+		return p.parseJSON(l, r)
+	}
+	if object, ok := caddyConsole(l.text); ok {
+		return p.parseJSON(layer{object, l.wrappers}, r)
+	}
+	return why
 }
+
+func (p *parser) parseText(pattern *pattern, l layer, r *Request) (hasMore bool, why string) {
+	clear(p.values)
+	m := matcher{values: p.values, clock: &p.clock}
+	if !m.match(pattern, l.text) {
+		return false, noFormat
+	}
+	p.format = format{pattern.name, pattern.server, l.wrappers}
+	return m.hasMore, p.request(r, pattern.hasRoutes)
+}
+
+// carriesLine reports whether the current JSON object or CSV row is only a wrapper around a line.
+func (p *parser) carriesLine() bool {
+	vs := p.values
+	isRequest := vs[roleMethod].text != "" || vs[roleRequest].text != ""
+	hasClient := vs[roleAddress].text != "" || vs[roleClient].text != ""
+	return vs[roleMessage].text != "" && (!isRequest || !hasClient) && p.format.depth < mostWrappers
+}
+
+// mayBeMisread reports whether a line could have failed for this reason because it has another format.
+func mayBeMisread(why string) bool {
+	switch why {
+	case noFormat, noTime, noTimeField, ambiguousDate, unknownZone, badAddress, wrongColumns:
+		return true
+	}
+	return false
+}
+
+// moreSpecific returns the first reason, unless that reason says nothing.
+func moreSpecific(first, second string) string {
+	if first == noFormat {
+		return second
+	}
+	return first
+}
+
+// doubt notes a problem with the current line, which is read all the same.
+func (p *parser) doubt(what string) { p.doubts = append(p.doubts, what) }

@@ -3,235 +3,135 @@ package accesslog
 import (
 	"errors"
 	"fmt"
-	"regexp"
-	"slices"
-	"strconv"
 	"strings"
+	"time"
 )
 
-const (
-	common = `$remote_addr $ident $remote_user [$time_local] "$request" $status $body_bytes_sent`
-	agent  = ` "$http_referer" "$http_user_agent"`
-	envoy  = `[$start_time] "$method $path $protocol" $status $response_flags `
-	hosts  = ` $upstream_service_time "$http_x_forwarded_for" "$http_user_agent" "$http_x_request_id" "$authority" "$upstream_host"`
-	aws    = ` $elb $remote_addr $target $request_processing_time $target_processing_time $response_processing_time $status $target_status ` +
-		`$received_bytes $sent_bytes "$request" "$http_user_agent" $ssl_cipher $ssl_protocol`
-)
-
-// usualFormats lists the text formats that need no pattern. A line may have more at its end, so longer ones come first.
-func usualFormats() [][2]string {
-	return [][2]string{
-		{"Traefik", strings.Replace(common, "time_local", "received", 1) + agent + ` $requests "$router" "$server" ${duration_ms}ms`},
-		{"nginx main", common + agent + ` "$http_x_forwarded_for"`},
-		{"combined", common + agent},
-		{"common", common},
-		{"vhost_combined", `$host ` + common + agent},
-		{"Istio", envoy + `$details $termination "$failure" $bytes_received $bytes_sent $duration_ms` + hosts + ` $cluster $upstream_local $downstream_local $remote_addr`},
-		{"Envoy", envoy + `$bytes_received $bytes_sent $duration_ms` + hosts},
-		{"AWS ALB", `$type $time` + aws + ` $target_group "$trace_id" "$domain" "$certificate" $priority $request_creation_time`},
-		{"AWS ELB", `$received` + aws},
-	}
-}
-
-// pattern is a text format: a text, and then fields, each with the text that ends it.
+// pattern is a compiled text format: a prefix, and then fields, each with the text that ends it.
 type pattern struct {
-	name   string
-	prefix string
-	parts  []part
+	textFormat
+	prefix    string
+	parts     []part
+	fields    fieldList
+	server    server
+	hasRoutes bool
 }
 
 type part struct {
-	field  string
-	end    string // empty: the line ends it
-	uses   []use
-	status bool
-	word   bool // it has no space
+	*field
+	end        string // if empty, the field is the last of the line
+	shape      shape
+	isList     bool      // the value may be a list such as "a, b"
+	beforePath bool      // end is the first slash of the next field, as in $host$request_uri
+	captures   fieldList // the fields inside HAProxy's {a|b}
 }
 
-// variables returns what finds the fields in a pattern, and what names each.
-func variables(text string) (*regexp.Regexp, func(match []string) string) {
-	if envoy := regexp.MustCompile(`%([A-Z][A-Z_]{2,})(?:\(([^)]*)\))?(?::\d+)?%`); envoy.MatchString(text) {
-		return envoy, envoyField
-	}
-	if strings.Contains(text, "$") {
-		return regexp.MustCompile(`\$(?:\{(\w+)\}|(\w+))`), func(m []string) string { return m[1] + m[2] }
-	}
-	return regexp.MustCompile(`%[<>!,\d]*(?:\{([^}]*)\})?([a-zA-Z])`), apacheField
-}
+// A shape is what the text of a field must look like. It keeps fields from shifting.
+type shape int
 
-func envoyField(m []string) string {
-	header, otherwise, _ := strings.Cut(m[2], "?")
-	switch m[1] {
-	case "REQ", "REQUEST_HEADER":
-		if strings.EqualFold(otherwise, ":path") {
-			return "path"
-		}
-		return "http_" + normal(header)
-	case "RESP", "RESPONSE_HEADER":
-		return "sent_http_" + header
-	case "DURATION":
-		return "duration_ms"
-	case "START_TIME":
-		return m[1]
-	}
-	return m[1] + "_" + m[2]
-}
+const (
+	anyText shape = iota
+	oneWord
+	number
+	statusCode
+	userName
+	bareTime     // a timestamp that may contain its own separator
+	bareRequest  // a request line without quotes
+	captureBlock // HAProxy's captured headers, which may be absent
+)
 
-func apacheField(m []string) string {
-	name, letter := m[1], m[2]
-	switch {
-	case letter == "i":
-		return "http_" + name
-	case letter == "o":
-		return "sent_http_" + name
-	case letter == "t" && strings.HasPrefix(name, "end:"):
-		return "time"
-	case letter == "T" && name != "":
-		return "duration_" + name
-	case letter == "a" && name == "c":
-		return "peer_addr"
-	}
-	known := map[string]string{
-		"h": "remote_addr", "a": "remote_addr", "u": "remote_user", "t": "received", "r": "request", "s": "status", "m": "request_method",
-		"U": "uri", "D": "duration_us", "T": "duration_s", "v": "host", "b": "body_bytes_sent", "B": "body_bytes_sent",
-	}
-	if field := known[letter]; field != "" {
-		return field
-	}
-	return strings.TrimSpace(name + " " + letter)
-}
+// mostCaptures is how many of HAProxy's captured request headers can be named.
+const mostCaptures = 8
 
-// compile reads a pattern.
-func compile(name, text string, f *fields) (*pattern, error) {
-	text = strings.NewReplacer(`\"`, `"`, `\t`, "\t", `\n`, "", "%U%q", "%U", "$is_args$args", "").Replace(strings.TrimSpace(text))
-	finds, fieldOf := variables(text)
-	if !strings.Contains(text, "$") {
-		text = strings.NewReplacer("%t", "[%t]", "%{sec}t.%{msec_frac}t", "%{sec}t", "%{sec}t.%{usec_frac}t", "%{sec}t").Replace(text)
-	}
-	texts, found := finds.Split(text, -1), finds.FindAllStringSubmatch(text, -1)
-	if len(found) == 0 {
+func compile(format textFormat, f *fields) (*pattern, error) {
+	prefix, variables := splitPattern(format.pattern)
+	if len(variables) == 0 {
 		return nil, errors.New("has no field; write it as in the server's configuration, like '$remote_addr [$time_local] \"$request\"' or '%h %t \"%r\"'")
 	}
-	p := &pattern{name: name, prefix: texts[0]}
-	for i, m := range found {
-		field := normal(fieldOf(m))
-		end := texts[i+1]
-		if end == "" && i < len(found)-1 {
-			return nil, fmt.Errorf("there is no separator between %s and %s", m[0], found[i+1][0])
+	p := &pattern{textFormat: format, prefix: prefix}
+	for i, v := range variables {
+		next := part{field: f.declared(v), end: v.after}
+		if i == 0 || variables[i-1].after != "" {
+			p.parts = append(p.parts, next)
+		} else if !p.addAdjacent(next) {
+			return nil, fmt.Errorf("there is no separator between %s and %s", variables[i-1].source, v.source)
 		}
-		p.parts = append(p.parts, part{
-			field: field, end: end, uses: f.uses(field), status: slices.Contains(f.names[roleStatus], field),
-			word: slices.Contains([]string{"remote_addr", "ident", "host", "type", "body_bytes_sent", "request_creation_time"}, field),
-		})
 	}
+	for i := range p.parts {
+		p.register(&p.parts[i], f)
+	}
+	for i := range p.parts {
+		p.parts[i].shape = p.shapeOf(&p.parts[i])
+	}
+	p.hasRoutes = p.fields.has(roleRequest) || p.fields.has(rolePath)
 	return p, nil
 }
 
-// lacks returns the first role that the user has asked for and that the pattern has no field for, or -1.
-func (p *pattern) lacks(f *fields) int {
-	for role, asked := range f.asked {
-		if asked != "" && f.arguments[role] == "" && !p.has(role) {
-			return role
-		}
+// declared returns the field for a variable of a pattern.
+func (f *fields) declared(v variable) *field {
+	n := f.named(v.name)
+	n.timeFormat = v.timeFormat
+	if listed(v.name, "request_time upstream_response_time") {
+		n.unit = time.Second
 	}
-	return -1
+	return n
 }
 
-func (p *pattern) has(role int) bool {
-	return slices.ContainsFunc(p.parts, func(part part) bool {
-		return slices.ContainsFunc(part.uses, func(u use) bool { return u.role == role })
-	})
+// addAdjacent adds a field that directly follows the previous field. It reports false if the two
+// have to be told apart and cannot be.
+func (p *pattern) addAdjacent(next part) bool {
+	last := &p.parts[len(p.parts)-1]
+	switch {
+	case last.has(rolePath) && (next.has(roleQuery) || next.name == "is_args"), len(last.uses)+len(next.uses) == 0:
+		last.end = next.end
+	case next.has(rolePath):
+		last.end = "/"
+		last.beforePath = true
+		p.parts = append(p.parts, next)
+	default:
+		return false
+	}
+	return true
 }
 
-func (p *pattern) fieldNames() (names []string) {
-	for _, part := range p.parts {
-		names = append(names, part.field)
+// register adds the fields of a part to the pattern's list.
+func (p *pattern) register(part *part, f *fields) {
+	p.fields = append(p.fields, part.field)
+	if part.server == cloudFront || part.server == iis {
+		p.server = part.server
 	}
-	return names
+	part.isList = part.has(roleAddress) || part.has(roleForwarded) || strings.HasPrefix(part.name, "upstream_") ||
+		strings.HasPrefix(part.name, "http_") || part.name == "host"
+	if part.name == requestCaptures {
+		for i := range mostCaptures {
+			part.captures = append(part.captures, f.named(fmt.Sprint("capture", i+1)))
+		}
+		p.fields = append(p.fields, part.captures...)
+	}
 }
 
-// mostRetries bounds how often a line is read anew from an earlier field.
-const mostRetries = 32
-
-// match reads a line into vs.
-func (p *pattern) match(line string, vs values) bool {
-	rest, ok := strings.CutPrefix(line, p.prefix)
-	retries := mostRetries
-	return ok && matchParts(p.parts, rest, vs, &retries)
-}
-
-// matchParts takes a field up to the first of its ends after which the rest fits: not all servers escape the quotes
-// in a request or a user agent.
-func matchParts(parts []part, rest string, vs values, retries *int) bool {
-	if len(parts) == 0 {
-		return rest == "" || rest[0] == ' ' || rest[0] == '\t'
+func (p *pattern) shapeOf(part *part) shape {
+	builtin := p.name != customFormat
+	enclosed := strings.HasPrefix(part.end, `"`) || strings.HasPrefix(part.end, "]")
+	switch {
+	case part.name == requestCaptures, part.name == responseCaptures:
+		return captureBlock
+	case part.name == "remote_user":
+		return userName
+	case part.has(roleStatus):
+		return statusCode
+	case listed(part.name, "remote_port s_port bytes_received request_length"), builtin && part.has(roleDuration):
+		return number
+	case enclosed:
+		return anyText
+	case listed(part.name, "remote_addr ident host type body_bytes_sent request_time duration_us duration_ms duration_s"):
+		return oneWord
+	case builtin && !listed(part.name, "details path more") && part.end != "\t":
+		return oneWord
+	case part.has(roleTime) && part.end != "" && !p.fields.has(roleDate):
+		return bareTime
+	case part.has(roleRequest) && strings.HasPrefix(part.end, " "):
+		return bareRequest
 	}
-	p := &parts[0]
-	for from := 0; *retries >= 0; *retries-- {
-		at := p.findEnd(rest, from)
-		if at < 0 || !p.fits(rest[:at]) {
-			return false
-		}
-		if matchParts(parts[1:], rest[at+len(p.end):], vs, retries) {
-			if len(p.uses) > 0 {
-				vs.set(p.uses, unescape(rest[:at]))
-			}
-			return true
-		}
-		from = at + 1
-	}
-	return false
-}
-
-// findEnd returns where the field may end next, or -1.
-func (p *part) findEnd(text string, from int) int {
-	if p.end == "" {
-		if at := strings.IndexByte(text, ' '); at >= 0 && (p.word || p.status) {
-			return at
-		}
-		return len(text)
-	}
-	for from <= len(text) {
-		at := strings.Index(text[from:], p.end)
-		if at < 0 {
-			break
-		}
-		before := text[:from+at]
-		if escapes := len(before) - len(strings.TrimRight(before, `\`)); p.end[0] != '"' || escapes%2 == 0 {
-			return from + at
-		}
-		from += at + 1
-	}
-	return -1
-}
-
-func (p *part) fits(text string) bool {
-	if p.field == "remote_user" { // it may have spaces, but must not swallow the address of a line with a prefix
-		return !strings.HasPrefix(text, "- ") && !strings.Contains(text, " - ")
-	}
-	if p.status {
-		return text == "-" || text != "" && len(text) <= 3 && strings.Trim(text, "0123456789") == ""
-	}
-	return !p.word || !strings.Contains(text, " ")
-}
-
-// unescape undoes \" and \xC3, as nginx and Apache write them.
-func unescape(text string) string {
-	if !strings.Contains(text, `\`) {
-		return text
-	}
-	var b []byte
-	for text != "" {
-		c, multibyte, rest, err := strconv.UnquoteChar(text, '"')
-		switch {
-		case err != nil || text[0] != '\\':
-			b, rest = append(b, text[0]), text[1:]
-		case multibyte:
-			b = append(b, string(c)...)
-		default:
-			b = append(b, byte(c))
-		}
-		text = rest
-	}
-	return string(b)
+	return anyText
 }

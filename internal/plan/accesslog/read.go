@@ -1,15 +1,13 @@
 package accesslog
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"runtime"
 	"slices"
-	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -25,9 +23,8 @@ type File struct {
 // which is valid during that call. The error says that a file cannot be opened, that none of its first lines can be
 // read, or that no line has a field that was asked for.
 func Read(ctx context.Context, files []File, o Options, each func(at int64, record []byte) error) (*Summary, error) {
-	r := &reader{each: each, summary: &Summary{Formats: map[string]int64{}, Unread: []Trouble{}, Doubts: []Trouble{}}}
 	workers := min(runtime.GOMAXPROCS(0), 8)
-	r.parsers = make(chan *parser, workers)
+	r := &reader{options: &o, each: each, summary: newSummary(), parsers: make(chan *parser, workers)}
 	for range workers {
 		p, err := newParser(&o)
 		if err != nil {
@@ -36,53 +33,39 @@ func Read(ctx context.Context, files []File, o Options, each func(at int64, reco
 		r.parsers <- p
 		r.fields, r.seen = p.fields, make([]bool, len(p.values))
 	}
-	for i, f := range files {
-		r.last = i == len(files)-1
+	for _, f := range files {
 		if err := r.readFile(ctx, f); err != nil {
 			return nil, fmt.Errorf("%s: %w", f.Name, err)
 		}
 	}
 	if r.summary.Requests == 0 {
-		return nil, errors.New("the log contains no requests")
+		return nil, cmp.Or(r.unreadable, explain(&o, nil))
 	}
 	return r.summary, r.checkFields()
 }
 
 type reader struct {
-	each    func(at int64, record []byte) error
-	parsers chan *parser // those that are idle
-	fields  *fields
-	summary *Summary
-	seen    []bool   // by role: some line has it
-	last    bool     // no file follows
-	extents []extent // of the files before
+	options    *Options
+	each       func(at int64, record []byte) error
+	parsers    chan *parser // the idle parsers
+	fields     *fields
+	summary    *Summary
+	seen       []bool   // by role, whether a line has a value
+	extents    []extent // of the earlier files
+	unreadable error    // about the first file that had lines but no requests
+
+	// state is the state after the latest chunk that was collected. A new chunk is parsed on the
+	// assumption that the state will stay the same, and is parsed again if it does not.
+	state atomic.Pointer[state]
 }
 
-// extent is what a copy of a file has in common with it, packed or not.
+// extent is what a copy of a file has in common with the original, compressed or not.
 type extent struct {
 	requests int64
 	from, to time.Time
 }
 
-const copied = "is in a file with the same request count and times as another file; if it is a copy, its requests count twice"
-
-// chunk is some lines of a file, and what becomes of them.
-type chunk struct {
-	text   string
-	long   bool  // a line that is too long comes before them
-	broken error // the file ends with them for that reason
-	parsed chan struct{}
-
-	summary     Summary
-	lines       int64 // with empty ones
-	first, last int64 // the times of its first and last line
-	seen        []bool
-	times       []int64
-	ends        []int
-	records     []byte
-}
-
-// hopeless is after how many lines without a request a file is given up.
+// hopeless is the number of lines without a request after which a file is rejected.
 const hopeless = 1000
 
 func (r *reader) readFile(ctx context.Context, f File) error {
@@ -91,11 +74,11 @@ func (r *reader) readFile(ctx context.Context, f File) error {
 		return err
 	}
 	defer file.Close()
-	text, done, err := open(file)
-	if err != nil {
-		return err
-	}
-	defer done()
+	return unpack(f.Name, file, 0, func(name string, text io.Reader) error { return r.readText(ctx, name, text) })
+}
+
+func (r *reader) readText(ctx context.Context, name string, text io.Reader) error {
+	r.state.Store(new(state))
 	group, ctx := errgroup.WithContext(ctx)
 	chunks := make(chan *chunk, cap(r.parsers))
 	group.Go(func() error {
@@ -106,158 +89,94 @@ func (r *reader) readFile(ctx context.Context, f File) error {
 			case <-ctx.Done():
 				return context.Cause(ctx)
 			}
-			p := <-r.parsers
-			group.Go(func() error { p.parseChunk(c); r.parsers <- p; close(c.parsed); return nil })
+			group.Go(func() error {
+				r.parse(c)
+				close(c.parsed)
+				return nil
+			})
 			return ctx.Err()
 		})
 	})
-	group.Go(func() error { return r.collect(f.Name, chunks) })
+	group.Go(func() error { return r.collect(name, chunks) })
 	return group.Wait()
 }
 
-const chunkBytes = 1 << 20
+func (r *reader) parse(c *chunk) {
+	p := <-r.parsers
+	p.parseChunk(c, *r.state.Load())
+	r.parsers <- p
+}
 
-// split cuts a text into chunks of whole lines.
-func split(text io.Reader, each func(*chunk) error) error {
-	buffer, kept, long := make([]byte, chunkBytes), 0, false
-	for {
-		n, err := io.ReadAtLeast(text, buffer[kept:], 1)
-		if kept += n; err == nil && kept < len(buffer) {
-			continue
-		}
-		c, from, end := &chunk{parsed: make(chan struct{})}, 0, kept
-		if err == nil {
-			end = bytes.LastIndexByte(buffer, '\n') + 1
-		} else if err != io.EOF {
-			c.broken = err
-		}
-		if end == 0 && err == nil {
-			long, kept = long || buffer[0] != 0, copy(buffer, withoutHole(buffer))
-			continue
-		}
-		if c.long, long = long, false; c.long {
-			from = bytes.IndexByte(append(buffer[:end:end], '\n'), '\n')
-		}
-		c.text = string(buffer[from:end])
-		kept = copy(buffer, buffer[end:kept])
-		if stop := each(c); stop != nil || err != nil {
-			return stop
-		}
+// await waits for the result of the next chunk in the file.
+func (r *reader) await(c *chunk) {
+	<-c.parsed
+	if c.before != *r.state.Load() {
+		r.parse(c)
+	}
+	r.state.Store(&c.after)
+	for role, seen := range c.seen {
+		r.seen[role] = r.seen[role] || seen
 	}
 }
 
-// withoutHole returns what is to be kept of a buffer that has no end of a line. A file that was truncated under a
-// server that goes on writing begins with zeros.
-func withoutHole(buffer []byte) []byte {
-	if buffer[0] != 0 {
-		return nil
-	}
-	return bytes.TrimLeft(buffer, "\x00")
-}
-
-func (p *parser) parseChunk(c *chunk) {
-	s := &c.summary
-	s.Formats, c.seen, c.records = map[string]int64{}, make([]bool, len(p.values)), make([]byte, 0, len(c.text)/3)
-	if c.long {
-		s.Lines++
-		note(&s.Unread, Trouble{What: tooLong, Count: 1, Line: 1})
-	}
-	p.last, p.lines = nil, 0 // so that it does not matter which parser has the chunk
-	var r Request
-	for line := range strings.Lines(c.text) {
-		c.lines++
-		if line = strings.TrimLeft(strings.TrimRight(line, "\r\n"), "\x00\ufeff"); strings.TrimSpace(line) == "" {
-			continue
-		}
-		s.Lines++
-		format, logged, why := p.parse(line, &r)
-		if why != "" {
-			note(&s.Unread, Trouble{What: why, Count: 1, Line: c.lines, line: line})
-			continue
-		}
-		if c.first == 0 {
-			c.first = logged
-		} else if logged < c.last-int64(stepBack) {
-			note(&s.Doubts, Trouble{What: steppedBack, Count: 1, Line: c.lines, line: line})
-		}
-		for role, v := range p.values {
-			c.seen[role] = c.seen[role] || v.text != ""
-		}
-		s.Formats[format]++
-		s.Fractions, s.Durations = s.Fractions || logged%int64(time.Second) != 0, s.Durations || r.Duration > 0
-		c.last, c.records = logged, r.append(c.records)
-		c.times, c.ends = append(c.times, r.Time), append(c.ends, len(c.records))
-	}
-	if s.Requests = int64(len(c.times)); s.Requests > 0 {
-		s.From, s.To = time.Unix(0, slices.Min(c.times)).UTC(), time.Unix(0, slices.Max(c.times)).UTC()
-	}
-}
-
-// collect passes on the requests of a file's chunks, in their order.
+// collect passes on the requests of a file's chunks, in order.
 func (r *reader) collect(file string, chunks <-chan *chunk) error {
-	var own Summary // of this file
-	own.Formats = map[string]int64{}
+	own := newSummary()
 	var lines, last int64
 	for c := range chunks {
-		<-c.parsed
+		r.await(c)
 		if c.first != 0 && c.first < last-int64(stepBack) {
 			note(&c.summary.Doubts, Trouble{What: steppedBack, Count: 1, Line: 1})
 		}
-		if c.broken != nil {
-			note(&c.summary.Doubts, Trouble{What: "is the last readable line of its file: " + c.broken.Error(), Count: 1, Line: c.lines})
-		}
 		own.add(&c.summary, file, lines)
-		if own.Requests == 0 && own.Lines >= hopeless {
-			break
+		lines += c.lines
+		last = cmp.Or(c.last, last)
+		switch {
+		case own.Requests == 0 && own.Lines >= hopeless:
+			return explain(r.options, own.Unread)
+		case own.Requests == 0 && c.broken != nil:
+			return readError(c.broken)
+		case c.broken != nil:
+			note(&own.Doubts, Trouble{What: "is the last readable line of its file: the file " + readError(c.broken).Error(), Count: 1, Line: lines})
 		}
-		lines, last = lines+c.lines, cmp.Or(c.last, last)
-		for role, seen := range c.seen {
-			r.seen[role] = r.seen[role] || seen
-		}
-		from := 0
-		for i, end := range c.ends {
-			if err := r.each(c.times[i], c.records[from:end]); err != nil {
-				return err
-			}
-			from = end
+		if err := c.each(r.each); err != nil {
+			return err
 		}
 	}
-	if own.Requests > 1 && slices.Contains(r.extents, extent{own.Requests, own.From, own.To}) {
-		note(&own.Doubts, Trouble{What: copied, Count: own.Requests, File: file, Line: 1})
-	}
-	r.extents = append(r.extents, extent{own.Requests, own.From, own.To})
-	r.summary.add(&own, file, 0)
-	if own.Requests == 0 && (own.Lines >= hopeless || own.Lines > 0 && r.last && r.summary.Requests == 0) {
-		return r.unreadable(&own.Unread[0])
-	}
+	r.finish(file, own, lines)
 	return nil
 }
 
-// unreadable is the error for a file that has no requests.
-func (r *reader) unreadable(first *Trouble) error {
-	p := <-r.parsers
-	defer func() { r.parsers <- p }()
-	if err := p.explain(first.line); err != nil {
-		return err
+// finish adds the summary of a file that has been read to its end.
+func (r *reader) finish(file string, own *Summary, lines int64) {
+	end := r.state.Load()
+	for _, start := range []string{end.row, end.stdout, end.stderr} {
+		if start != "" {
+			own.skip(Trouble{What: unfinished, Line: lines, line: start})
+		}
 	}
-	return fmt.Errorf("cannot parse any line; line %d %s (for a custom format, give a pattern with --format): %q", first.Line, first.What, first.Example)
+	if own.Requests > 1 && slices.Contains(r.extents, extent{own.Requests, own.From, own.To}) {
+		note(&own.Doubts, Trouble{What: copied, Count: own.Requests, Line: 1})
+	}
+	r.extents = append(r.extents, extent{own.Requests, own.From, own.To})
+	r.summary.add(own, file, 0)
+	if own.Requests == 0 && own.Lines > 0 && r.unreadable == nil {
+		r.unreadable = fmt.Errorf("%s: %w", file, explain(r.options, own.Unread))
+	}
 }
 
-// checkFields refuses a field that no line has: all clients would be their addresses, or all costs 1.
+// checkFields rejects a field that no line has. Otherwise all clients would be addresses, or all costs would be 1.
 func (r *reader) checkFields() error {
-	for role, asked := range r.fields.asked {
-		if asked == "" || r.seen[role] {
+	for _, role := range r.fields.askedRoles {
+		if r.seen[role] {
 			continue
 		}
-		var p *parser
-		var has []string
+		var available []string
 		for range cap(r.parsers) {
-			if p = <-r.parsers; p.last != nil {
-				has = append(has, p.last.fieldNames()...)
-			}
-			has = append(has, p.json.fieldNames()...)
+			p := <-r.parsers
+			available = append(available, p.seenFields()...)
 		}
-		return p.missing(role, has)
+		return r.fields.missingError(role, available)
 	}
 	return nil
 }

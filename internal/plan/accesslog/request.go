@@ -1,6 +1,7 @@
 package accesslog
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
@@ -12,7 +13,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -30,106 +30,97 @@ type Request struct {
 	Attributes []string // in the order of the Options; empty: it has none
 }
 
-// Why a line is not read.
-const (
-	noFormat  = "has no known format"
-	tooLong   = "is longer than 1 MiB"
-	noTime    = "has no valid timestamp"
-	noRequest = "is not an HTTP request"
-	noClient  = "does not identify the client"
-	badCost   = "has a cost that is not a whole number"
-)
-
-// request makes r of the values of a line, or says why not. logged is the line's own time.
-func (p *parser) request(r *Request) (logged int64, why string) {
+// request builds r from the values of the current line, or returns why it cannot.
+func (p *parser) request(r *Request, needsRoute bool) (why string) {
 	vs := p.values
-	logged, ok := p.clock.parse(vs[roleTime].text)
-	if !ok {
-		return 0, noTime
+	p.doubts = p.doubts[:0]
+	if p.logged, why = p.timestamp(); why != "" {
+		return why
 	}
-	*r = Request{Time: logged, Cost: -1, Attributes: r.Attributes[:0]}
+	*r = Request{Time: p.logged, Cost: -1, Attributes: r.Attributes[:0]}
 	p.timing(r)
 	if status, err := strconv.ParseUint(vs[roleStatus].text, 10, 10); err == nil {
 		r.Status = int(status)
 	}
-	if !p.route(r) {
-		return 0, noRequest
+	if why := p.route(r, needsRoute); why != "" {
+		return why
 	}
-	if !p.client(r) {
-		return 0, noClient
+	if why := p.client(r); why != "" {
+		return why
 	}
 	if text := vs[roleCost].text; text != "" {
 		cost, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 		if r.Cost = int64(cost); err != nil || cost < 0 || cost > limit.MaxCost || float64(r.Cost) != cost {
-			return 0, badCost
+			return badCost
 		}
 	}
 	r.Tier = usable(vs[roleTier].text)
 	for _, v := range vs[roleAttributes:] {
 		r.Attributes = append(r.Attributes, usable(v.text))
 	}
-	return logged, ""
+	return ""
 }
 
-// timing reads the duration, and makes the time that of the request's beginning. Caddy, Traefik and Envoy all have a
-// field named duration, each in another unit, and are told apart by their other fields.
-func (p *parser) timing(r *Request) {
-	name := func(role int) string { return p.fields.names[role][p.values[role].rank] }
-	text, unit, began := p.values[roleDuration].text, time.Second, p.values[roleTime].rank < startTimes
-	if text == "" {
-		return
-	}
-	switch field := name(roleDuration); {
-	case field == "duration_us":
-		unit = time.Microsecond
-	case field == "duration_ms":
-		unit = time.Millisecond
-	case field != "duration":
-	case name(roleTime) == "startutc" || name(roleTime) == "startlocal":
-		unit = time.Nanosecond
-	case name(roleTime) == "start_time" || name(roleStatus) == "response_code" && !strings.Contains(text, "."):
-		unit, began = time.Millisecond, true // Envoy has no other time, whatever it is called
-	}
-	if r.Duration = parseDuration(text, unit); !began {
-		r.Time -= int64(r.Duration)
-	}
-}
-
-// route reads method and path, and the parameters that were asked for. A server has no limit asked for what it
-// could not read as a request.
-func (p *parser) route(r *Request) bool {
-	method, target := p.values[roleMethod].text, p.values[rolePath].text
-	if line := p.values[roleRequest].text; line != "" && (method == "" || target == "") {
-		if strings.Contains(line, `] "`) { // a line that was cut, and the next one
-			return false
-		}
-		method, target, _ = strings.Cut(line, " ")
-		if at := strings.LastIndex(target, " HTTP/"); at >= 0 {
-			target = target[:at]
-		}
-	}
-	if method == "" && target == "" {
-		return !p.hasRoutes
-	}
-	if target != "" && target[0] != '/' {
-		if _, rest, absolute := strings.Cut(target, "://"); absolute {
-			_, rest, _ = strings.Cut(rest, "/")
-			target = "/" + rest
-		}
+// route sets the method and path of r, and reads the query parameters that the user named. A line
+// without a valid request is skipped, because the server would not have checked a limit for it.
+func (p *parser) route(r *Request, required bool) (why string) {
+	method, target, ok := p.methodAndTarget()
+	switch {
+	case target == "" && !required:
+		return ""
+	case target == "" && p.format.name == jsonFormat && p.values[roleRequest].text == "":
+		return noPath
 	}
 	path, query, _ := strings.Cut(target, "?")
-	if len(method) > 32 || strings.ContainsFunc(method, func(c rune) bool { return c < '-' || c > 'z' }) || path != "*" && !strings.HasPrefix(path, "/") {
-		return false
+	if !strings.HasPrefix(path, "/") {
+		if _, rest, absolute := strings.Cut(path, "://"); absolute {
+			_, rest, _ = strings.Cut(rest, "/")
+			path = "/" + rest
+		}
+	}
+	if !ok || !isMethod(method) || path != "*" && !strings.HasPrefix(path, "/") {
+		return noRequest
 	}
 	r.Method, r.Path = method, escaped(path)
-	p.readArguments(query)
-	return len(r.Method)+1+len(r.Path) <= limit.MaxRouteBytes
+	if len(r.Method)+1+len(r.Path) > limit.MaxRouteBytes {
+		return noRequest
+	}
+	if len(p.fields.arguments) > 0 {
+		p.readArguments(cmp.Or(query, strings.TrimPrefix(p.values[roleQuery].text, "?")))
+	}
+	return ""
+}
+
+// methodAndTarget reads the two from their own fields or from a request line.
+func (p *parser) methodAndTarget() (method, target string, ok bool) {
+	method, target = p.values[roleMethod].text, p.values[rolePath].text
+	line := p.values[roleRequest].text
+	switch {
+	case target != "" && target[0] >= 'A' && target[0] <= 'Z' && strings.Contains(target, " "):
+		line, target = target, "" // the path field has a whole request line
+	case line == "", method != "" && target != "":
+		return method, target, true
+	case line[0] == '/' && (method != "" || p.format.name == csvFormat): // the request field has only a path
+		return method, line, true
+	}
+	method, inLine, _ := strings.Cut(line, " ")
+	if at := strings.LastIndex(inLine, " HTTP/"); at >= 0 {
+		inLine = inLine[:at]
+	}
+	if p.options.Path == "" || target == "" {
+		target = inLine
+	}
+	return method, target, !strings.Contains(line, `] "`) // a truncated line that runs into the next line
+}
+
+func isMethod(text string) bool {
+	return len(text) <= 32 && !strings.ContainsFunc(text, func(c rune) bool { return c < '-' || c > 'z' })
 }
 
 func (p *parser) readArguments(query string) {
 	var parsed url.Values
 	for role, name := range p.fields.arguments {
-		if name == "" || p.values[role].text != "" {
+		if p.values[role].text != "" {
 			continue
 		}
 		if parsed == nil {
@@ -158,34 +149,6 @@ func escaped(path string) string {
 		}
 	}
 	return string(b)
-}
-
-// client reads key and address. As at a node, a key that looks like an address is one only if the request does not come
-// from another.
-func (p *parser) client(r *Request) bool {
-	r.Address, _ = lastAddress(p.values[roleAddress].text)
-	key := strings.TrimSpace(p.values[roleClient].text)
-	if addr, ok := lastAddress(key); ok && (p.fields.byAddress || !r.Address.IsValid() || addr == r.Address) {
-		r.Address, key = addr, ""
-	}
-	if key == "" && !r.Address.IsValid() { // the name of a host, where a server looks them up
-		key = p.values[roleAddress].text
-	}
-	r.Key = usable(key)
-	return r.Key != "" || r.Address.IsValid()
-}
-
-// lastAddress takes the end of a list, which the nearest proxy has written. What stands before it a client can make up.
-func lastAddress(text string) (netip.Addr, bool) {
-	if !strings.ContainsAny(text, ".:") {
-		return netip.Addr{}, false // spares the parser's error
-	}
-	text = text[strings.LastIndexByte(text, ',')+1:]
-	addr, ok := address.Parse(text)
-	if port := strings.LastIndexByte(text, ':'); !ok && port > 0 { // AWS writes IPv6 and a port without brackets
-		addr, ok = address.Parse(text[:port])
-	}
-	return addr, ok
 }
 
 // usable returns a text that a check can have: other bytes than UTF-8 are read as Latin-1, and one that is too

@@ -1,74 +1,179 @@
 package accesslog
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
+
+	"github.com/itchyny/timefmt-go"
 )
 
-// Times outside these years are taken for something else.
+// A value outside these years is not taken for a timestamp.
 const (
-	earliest = 631152000 * time.Second  // 1990
-	latest   = 4102444800 * time.Second // 2100
+	firstYear = 1990
+	lastYear  = 2099
 )
 
-// clock reads times. Many lines in a row have the same.
-type clock struct {
-	zone   *time.Location
-	text   string
-	time   int64
-	layout int // that fitted last
-}
-
-func layouts() [6]string {
-	return [...]string{"02/Jan/2006:15:04:05 -0700", time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05", time.DateTime, "2006/01/02 15:04:05"}
-}
-
-// parse returns Unix nanoseconds, in whole microseconds.
-func (c *clock) parse(text string) (int64, bool) {
-	if text == c.text {
-		return c.time, c.time != 0
-	}
-	at, ok := parseEpoch(text)
-	all := layouts()
-	for i := 0; i < len(all) && !ok; i++ {
-		layout := (c.layout + i) % len(all)
-		if t, err := time.ParseInLocation(all[layout], text, c.zone); err == nil && t.Year() > 1900 && t.Year() < 2200 {
-			at, ok, c.layout = time.Duration(t.UnixNano()), true, layout
+// layouts lists the unambiguous spellings of a time. Each also accepts fractions of a second.
+var layouts = sync.OnceValue(func() []string {
+	all := []string{"02/Jan/2006:15:04:05 -0700", time.RFC3339, time.UnixDate, time.RubyDate}
+	for _, zone := range []string{"", "Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " -0700 MST", " MST"} {
+		for _, local := range []string{
+			"2006-01-02T15:04:05", time.DateTime, "2006-01-02 3:04:05 PM", "2006/1/2 15:04:05", "20060102T150405", "20060102150405",
+			"2/Jan/2006:15:04:05", "2/Jan/2006 15:04:05", "2-Jan-2006 15:04:05", "2 Jan 2006 15:04:05", "2.1.2006 15:04:05",
+			"Mon, 2 Jan 2006 15:04:05", time.ANSIC, "Jan 2 2006 15:04:05", "Jan 2, 2006 15:04:05", "Jan 2, 2006 @ 15:04:05",
+			"Jan 2, 2006 3:04:05 PM", "Jan 2, 2006, 3:04:05 PM",
+		} {
+			all = append(all, local+zone)
 		}
 	}
-	if c.text, c.time = text, 0; ok && at >= earliest && at < latest {
-		c.time = int64(at.Truncate(time.Microsecond))
+	return all
+})
+
+// clock parses timestamps. It remembers the latest result, because consecutive lines often share it.
+type clock struct {
+	zone   *time.Location
+	format string // the user's strftime format
+	layout int    // index of the layout that matched last
+
+	text   string
+	inZone *time.Location
+	time   int64
+}
+
+// parse returns Unix nanoseconds, truncated to microseconds. declared is the strftime format that the
+// field's pattern gives, if any.
+func (c *clock) parse(text, declared string, zone *time.Location) (int64, bool) {
+	if text != c.text || zone != c.inZone {
+		c.text, c.inZone, c.time = text, zone, 0
+		if t := c.parseAny(text, declared); plausible(t) {
+			c.time = t.UnixMicro() * int64(time.Microsecond)
+		}
 	}
 	return c.time, c.time != 0
 }
 
-// parseEpoch reads seconds since 1970, or by their size milliseconds, microseconds or nanoseconds.
-func parseEpoch(text string) (time.Duration, bool) {
-	if len(text) < 9 || strings.Trim(text[:9], "0123456789.") != "" {
-		return 0, false
-	}
-	n, err := strconv.ParseFloat(text, 64)
-	for _, microseconds := range [...]float64{1e6, 1e3, 1, 1e-3} {
-		if us := n * microseconds; err == nil && us < float64(latest/time.Microsecond) {
-			return time.Duration(us+0.5) * time.Microsecond, true
-		}
-	}
-	return 0, false
+func plausible(t time.Time) bool {
+	year := t.Year()
+	return year >= firstYear && year <= lastYear
 }
 
-// longestRequest bounds a duration.
-const longestRequest = 7 * 24 * time.Hour
+func (c *clock) parseAny(text, declared string) time.Time {
+	const shortest, longest = 9, 64
+	if len(text) < shortest || len(text) > longest {
+		return time.Time{}
+	}
+	if text[0] == '[' || text[0] == ' ' || text[len(text)-1] == ' ' {
+		text = strings.Trim(text, "[] ")
+	}
+	for _, format := range [...]string{c.format, declared} {
+		if format == "" {
+			continue
+		}
+		if t, err := timefmt.ParseInLocation(text, strings.Trim(format, "[] "), c.inZone); err == nil && plausible(t) && c.knowsZone(t) {
+			return t
+		}
+	}
+	if t, ok := parseEpoch(text); ok {
+		return t
+	}
+	all := layouts()
+	for i := range all {
+		index := (c.layout + i) % len(all)
+		if t, err := time.ParseInLocation(all[index], text, c.inZone); err == nil && c.knowsZone(t) {
+			c.layout = index
+			return t
+		}
+	}
+	return time.Time{}
+}
 
-// parseDuration reads a number of that unit, or one with its own. What is neither counts as 0.
-func parseDuration(text string, unit time.Duration) time.Duration {
-	n, err := strconv.ParseFloat(text, 64)
-	if n *= float64(unit); err != nil {
-		d, _ := time.ParseDuration(text)
-		n = float64(d)
+// knowsZone rejects an unknown abbreviation such as CST, which package time would treat as UTC.
+func (c *clock) knowsZone(t time.Time) bool {
+	if t.Location() == c.inZone {
+		return true
 	}
-	if !(n > 0 && n < float64(longestRequest)) {
-		return 0
+	name, offset := t.Zone()
+	return name == "" || name == "UTC" || name == "GMT" || offset != 0 && !strings.HasPrefix(name, "GMT")
+}
+
+// parseEpoch reads seconds, milliseconds, microseconds or nanoseconds since 1970. Only one of these
+// units gives a plausible year.
+func parseEpoch(text string) (time.Time, bool) {
+	if !looksLikeEpoch(text) {
+		return time.Time{}, false
 	}
-	return time.Duration(n).Round(time.Microsecond)
+	n, err := parseNumber(text)
+	if err != nil {
+		return time.Time{}, false
+	}
+	const tooLate = 5e15 // microseconds, in the year 2128
+	for _, microseconds := range [...]float64{1e6, 1e3, 1, 1e-3} {
+		if us := n * microseconds; us < tooLate {
+			t := time.UnixMicro(int64(us + 0.5)).UTC()
+			return t, plausible(t)
+		}
+	}
+	return time.Time{}, false
+}
+
+func looksLikeEpoch(text string) bool {
+	return len(text) >= 9 && (isDigits(text[:9]) || text[1] == '.' && isDigits(text[2:9]))
+}
+
+// parseNumber accepts a decimal point or a decimal comma.
+func parseNumber(text string) (float64, error) {
+	return strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64)
+}
+
+// timestamp returns the time that the current line has, or the reason why it has none.
+func (p *parser) timestamp() (logged int64, why string) {
+	v := &p.values[roleTime]
+	if v.text == "" {
+		return 0, noTimeField
+	}
+	text := v.text
+	if date := p.values[roleDate].text; date != "" && isTimeOfDay(text) {
+		text = date + " " + text
+	}
+	zone := p.clock.zone
+	isW3C := p.format.name == w3cFormat || p.format.server == cloudFront || p.format.server == iis
+	if isW3C && v.name() != "time_local" {
+		zone = time.UTC
+	}
+	logged, ok := p.clock.parse(text, v.from.timeFormat, zone)
+	switch {
+	case ok:
+		return logged, ""
+	case dayOrMonthFirst().MatchString(text) && p.clock.format == "":
+		return 0, ambiguousDate
+	case zoneAbbreviation().MatchString(text):
+		return 0, unknownZone
+	}
+	return 0, noTime
+}
+
+var (
+	dayOrMonthFirst  = lazyRegexp(`^\d\d?[/-]\d\d?[/-]\d\d`)
+	zoneAbbreviation = lazyRegexp(`:\d\d[.\d]* [A-Z]{1,3}[^M\W]T\b`)
+)
+
+// lazyRegexp compiles an expression on first use, so that other commands do not pay for it.
+func lazyRegexp(expression string) func() *regexp.Regexp {
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) })
+}
+
+func isTimeOfDay(text string) bool { return len(text) > 2 && (text[1] == ':' || text[2] == ':') }
+
+func isDigit(c byte) bool { return c >= '0' && c <= '9' }
+
+func isDigits(text string) bool {
+	for i := range len(text) {
+		if !isDigit(text[i]) {
+			return false
+		}
+	}
+	return text != ""
 }
