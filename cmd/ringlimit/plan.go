@@ -10,37 +10,34 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/internal/plan"
-	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/plan/report"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
 // planFlags are those of the command plan.
 type planFlags struct {
-	log             accesslog.Options
-	attributes      []string
-	timezone, spare string
-	rules, against  string
-	proposal        string
-	report          string
-	clients         []string
-	routes          int
+	log            logFlags
+	spare          string
+	rules, against string
+	proposal       string
+	report         string
+	clients        []string
+	routes         int
 
-	madeUpKeys, ignorePathCase, realNames bool
+	madeUpKeys, ignorePathCase, realNames, staticRoutes bool
 
 	admin adminFlags
 }
 
 const planHelp = `Replay access logs against rules, or propose limits from the logs. No cluster is needed.
 
-LOG is an access log from nginx, Apache, Caddy, Traefik, Envoy or an AWS load balancer. It
-can be text or JSON, and it can be compressed. Use - for stdin. Logs can be in any order.
+LOG is an access log from a web server, proxy, CDN or cloud load balancer, as text, JSON or
+CSV. It can be compressed, and can come from kubectl, Docker or syslog. Use - for stdin.
+Logs can be in any order.
 
 Without --rules, the command proposes the smallest limits that would have affected only the
 busiest clients, and replays the logs against that proposal.
@@ -66,13 +63,8 @@ func (c *command) plan() *cobra.Command {
 	f.StringVar(&p.proposal, "proposal", "", "write the proposed rules to this `file`")
 	f.StringVar(&p.report, "report", "", "write an HTML report to this `file`")
 	f.BoolVar(&p.realNames, "real-names", false, "show real keys and IP addresses in the report instead of pseudonyms")
-	f.StringVar(&p.log.Pattern, "format", "", "`pattern` of the log lines, in nginx, Apache or Envoy syntax (default: detect common formats and JSON)")
-	f.StringVar(&p.log.Client, "client", "", "`FIELD` that identifies the client; if this flag or the field is missing, the IP address is used")
-	f.StringVar(&p.log.Address, "address", "", "`FIELD` with the client's IP address, such as X-Forwarded-For; if FIELD lists several addresses, the last is used")
-	f.StringVar(&p.log.Cost, "cost", "", "`FIELD` with the cost of a request (default: every request costs 1)")
-	f.StringVar(&p.log.Tier, "tier", "", "`FIELD` with the client's tier")
-	f.StringArrayVar(&p.attributes, "attribute", nil, "`NAME=FIELD` reads the request attribute NAME from FIELD (repeatable)")
-	f.StringVar(&p.timezone, "timezone", "UTC", "time `zone` to assume if a timestamp has none")
+	f.BoolVar(&p.staticRoutes, "static-routes", false, "also propose route rules for static assets, such as images and scripts")
+	p.log.bind(f)
 	f.BoolVar(&p.madeUpKeys, "made-up-keys", false, "simulate the per-IP backstop: together, all keys from one IP address can use ten times the per-client limit")
 	f.BoolVar(&p.ignorePathCase, "ignore-path-case", false, "match paths case-insensitively, like the ignore_path_case setting")
 	f.StringVar(&p.admin.tokenFile, "admin-token-file", "", "`file` with the admin token, if --against is a URL")
@@ -80,8 +72,8 @@ func (c *command) plan() *cobra.Command {
 	return cmd
 }
 
-func (c *command) runPlan(ctx context.Context, p *planFlags, names []string) error {
-	wish, err := p.read(names)
+func (c *command) runPlan(ctx context.Context, p *planFlags, logs []string) error {
+	wish, err := p.read(logs)
 	if err != nil {
 		return err
 	}
@@ -91,11 +83,11 @@ func (c *command) runPlan(ctx context.Context, p *planFlags, names []string) err
 	}
 	bar := newProgress(c.stderr)
 	defer bar.clear()
-	files, err := openLogs(names, bar)
+	files, err := openLogs(logs, bar)
 	if err != nil {
 		return err
 	}
-	traffic, err := plan.Load(ctx, files, p.log, bar.show)
+	traffic, err := plan.Load(ctx, files, p.log.Options, bar.show)
 	if err != nil {
 		return err
 	}
@@ -120,9 +112,14 @@ func (c *command) runPlan(ctx context.Context, p *planFlags, names []string) err
 	if page.Result, err = traffic.Replay(ctx, q); err != nil {
 		return err
 	}
+	page.Warnings = traffic.Warnings
+	page.Notes = append(planNotes(p, page.Result, q.Rules), page.Warnings...)
+	names, err := p.writeReport(page, func(text string) (map[string]string, error) { return traffic.KeysIn(ctx, text, q) })
+	if err != nil {
+		return err
+	}
 	bar.clear()
-	page.Notes = planNotes(p, page.Result, q.Rules)
-	return c.showPlan(p, page)
+	return c.showPlan(p, page, names)
 }
 
 // read checks what it can before any log is read, which may take minutes.
@@ -130,16 +127,10 @@ func (p *planFlags) read(logs []string) (wish plan.Wish, err error) {
 	if len(logs) == 0 {
 		return wish, errors.New("missing LOG; name one or more access logs, or - for stdin")
 	}
-	if p.log.Zone, err = time.LoadLocation(strings.TrimSpace(p.timezone)); err != nil {
-		return wish, fmt.Errorf("--timezone: %q is unknown; write it like Europe/Berlin", p.timezone)
+	if err := p.log.read(); err != nil {
+		return wish, err
 	}
-	for _, text := range p.attributes {
-		name, field, _ := strings.Cut(text, "=")
-		if name == "" || field == "" || len(p.attributes) > limit.MaxAttributes {
-			return wish, fmt.Errorf("--attribute: is %q; want NAME=FIELD, like org=X-Org, %d times at most", text, limit.MaxAttributes)
-		}
-		p.log.Attributes = append(p.log.Attributes, accesslog.Attribute{Name: name, Field: field})
-	}
+	wish.StaticRoutes = p.staticRoutes
 	if wish.Routes, wish.IgnorePathCase = p.routes, p.ignorePathCase; p.routes < 0 || p.routes > 100 {
 		return wish, fmt.Errorf("--routes: is %d; want 0 to 100", p.routes)
 	}
@@ -212,17 +203,25 @@ func (c *command) question(ctx context.Context, p *planFlags) (q plan.Question, 
 	return q, err
 }
 
-func (c *command) showPlan(p *planFlags, page report.Page) error {
-	var names report.Names
-	if p.report != "" {
-		if !p.realNames {
-			names = report.Pseudonyms()
-		}
-		var b bytes.Buffer
-		if err := errors.Join(report.Write(&b, page, names), os.WriteFile(p.report, b.Bytes(), 0o644)); err != nil {
-			return err
+// writeReport writes the report, if the user asked for it. It returns the pseudonyms in the report, if any.
+func (p *planFlags) writeReport(page report.Page, keysIn func(string) (map[string]string, error)) (names report.Names, err error) {
+	if p.report == "" {
+		return nil, nil
+	}
+	if !p.realNames {
+		names = report.Pseudonyms()
+		if page, err = report.Redact(page, names, keysIn); err != nil {
+			return nil, err
 		}
 	}
+	var b bytes.Buffer
+	if err := report.Write(&b, page); err != nil {
+		return nil, err
+	}
+	return names, os.WriteFile(p.report, b.Bytes(), 0o644)
+}
+
+func (c *command) showPlan(p *planFlags, page report.Page, names report.Names) error {
 	if p.proposal != "" {
 		if err := os.WriteFile(p.proposal, []byte(page.Proposal), 0o644); err != nil {
 			return err

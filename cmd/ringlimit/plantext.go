@@ -1,9 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -30,13 +30,10 @@ func planNotes(p *planFlags, r *plan.Result, set *rules.Set) []string {
 		}
 	}
 	if i := slices.IndexFunc(r.Rules, func(r *plan.Rule) bool { return r.Requests == 0 }); i >= 0 && p.rules != "" {
-		notes = append(notes, fmt.Sprintf("%s matches no request. Either the log lacks the method or route, or the rule needs --client, --tier or --attribute.", printable(r.Rules[i].Name)))
+		notes = append(notes, fmt.Sprintf("%q matches no request. Either the log lacks the method or route, or the rule needs --client, --tier or --attribute.", r.Rules[i].Name))
 	}
 	if p.madeUpKeys && p.rules == "" {
 		notes = append(notes, "The proposal covers limits per key. The per-IP backstop also applies, and may refuse clients that stay within the proposal.")
-	}
-	if r.Clients == 1 && r.Log.Requests > 1 {
-		notes = append(notes, "All requests come from one client. If the server is behind a proxy, use --address to name the field with the client's IP address.")
 	}
 	if r.Logged > 0 {
 		notes = append(notes, fmt.Sprintf("%s requests have status 429 in the log. These rules refuse %s of them, and %s other requests.",
@@ -61,6 +58,9 @@ const plotWidth = 60
 func (t planText) write(p *planFlags, page *report.Page) {
 	t.log()
 	for _, note := range page.Notes {
+		if slices.Contains(page.Warnings, note) {
+			note = "Warning: " + note
+		}
 		fmt.Fprintln(t.w, note)
 	}
 	if page.Proposal != "" && p.proposal == "" {
@@ -90,8 +90,15 @@ func (t planText) write(p *planFlags, page *report.Page) {
 
 func (t planText) log() {
 	l := t.Log
+	var formats []string
+	for _, s := range l.Samples {
+		formats = append(formats, s.Format)
+	}
 	fmt.Fprintf(t.w, "%s (%s) from %s to %s UTC.\n", english.Plural(int(l.Requests), "request", ""),
-		strings.Join(slices.Sorted(maps.Keys(l.Formats)), ", "), l.From.Format(time.DateTime), l.To.Format(time.DateTime))
+		strings.Join(formats, ", "), l.From.Format(time.DateTime), l.To.Format(time.DateTime))
+	for _, s := range l.Samples {
+		t.sample(s)
+	}
 	trouble := func(head string, of accesslog.Trouble) {
 		fmt.Fprintf(t.w, "%s, for example %s:%d, which %s\n", head, printable(of.File), of.Line, of.What)
 		if of.Example != "" {
@@ -104,6 +111,22 @@ func (t planText) log() {
 	for _, doubt := range l.Doubts {
 		trouble("Suspicious: "+plural(int(doubt.Count), "line"), doubt)
 	}
+}
+
+// sample shows how a line was read, so that a misreading is easy to see.
+func (t planText) sample(s accesslog.Sample) {
+	fields := []string{
+		s.Time.Format("2006-01-02 15:04:05.999999 UTC"),
+		fmt.Sprintf("client %s (%s)", printable(fmt.Sprintf("%.48s", s.Client)), s.ClientField),
+		fmt.Sprintf("%.80s", cmp.Or(s.Route, "no route (see --path)")),
+	}
+	if s.Status != 0 {
+		fields = append(fields, fmt.Sprint("status ", s.Status))
+	}
+	if s.Duration != 0 {
+		fields = append(fields, fmt.Sprint("took ", s.Duration))
+	}
+	fmt.Fprintf(t.w, "%s:%d was read as: %s\n", printable(s.File), s.Line, strings.Join(fields, ", "))
 }
 
 // part returns "5 of 1,000 requests (0.5 %)".

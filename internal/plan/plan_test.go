@@ -82,6 +82,10 @@ func TestLawAProposalIsTheSmallestThatSparesTheOthers(t *testing.T) {
 		result := must(traffic.Replay(t.Context(), Question{Rules: set}))(t)
 		spec, busiest := result.Rules[0].rule.Spec, result.Clients/20
 		seen[spec.Algorithm] = true
+		comment := fmt.Sprintf("up to %d in %s, with a burst of %d:", spec.Limit, Shortly(spec.Window), spec.Burst)
+		if comment = strings.Replace(comment, ", with a burst of 0", "", 1); !strings.Contains(text, comment) {
+			t.Errorf("no comment says %q:\n%s", comment, text)
+		}
 		smaller := rules.Rule{Name: "smaller", Algorithm: spec.Algorithm, Limit: spec.Limit, Window: spec.Window, Burst: spec.Burst - 1, NoDelay: spec.Police}
 		if spec.Burst == 0 {
 			smaller.Limit, smaller.Burst = spec.Limit-1, 0
@@ -187,5 +191,21 @@ func TestAProposalIsValidNamesNoClientAndKeepsItsWord(t *testing.T) {
 	result := must(traffic.Replay(t.Context(), Question{Rules: parse(t, text).IgnoringPathCase()}))(t)
 	if result.Refused != 0 || strings.Contains(text, "lice") || strings.Contains(text, "example") || strings.Contains(text, "113") {
 		t.Errorf("%d are refused by\n%s", result.Refused, text)
+	}
+}
+
+func TestStaticAssetsGetNoRouteRulesByDefault(t *testing.T) {
+	var lines []line
+	for i, path := range append(slices.Repeat([]string{"/app.js", "/img/Logo@2x.PNG", "/static/font"}, 100), "/login") {
+		lines = append(lines, line{at: time.Duration(i) * time.Millisecond, key: "a", path: path})
+	}
+	traffic := load(t, lines)
+	text := must(traffic.Propose(t.Context(), Wish{Spare: 1, Routes: 8}))(t)
+	result := must(traffic.Replay(t.Context(), Question{Rules: parse(t, text)}))(t)
+	if strings.Count(text, "route_pattern") != 1 || !strings.Contains(text, "/login") || result.Refused != 0 {
+		t.Errorf("%d are refused by\n%s", result.Refused, text)
+	}
+	if text := must(traffic.Propose(t.Context(), Wish{Spare: 1, Routes: 8, StaticRoutes: true}))(t); !strings.Contains(text, "/app.js") {
+		t.Errorf("no rule for /app.js:\n%s", text)
 	}
 }

@@ -19,6 +19,7 @@ type Wish struct {
 	Spare  float64 // the part of each rule's clients that it must refuse nothing; at most 1
 	Routes int     // how many routes of a tier may have a rule of their own
 
+	StaticRoutes   bool // static assets may have rules of their own
 	IgnorePathCase bool // as the setting of nodes
 }
 
@@ -61,6 +62,9 @@ func (t *Traffic) Propose(ctx context.Context, w Wish) (string, error) {
 	}
 	p.fillUnseen()
 	var b strings.Builder
+	for _, warning := range t.Warnings {
+		fmt.Fprintf(&b, "# Warning: %s\n", warning)
+	}
 	fmt.Fprintf(&b, "# The smallest limits that %s%% of each rule's clients would have stayed within,\n# from %s to %s. They have no headroom.\n",
 		strconv.FormatFloat(100*w.Spare, 'g', 10, 64), t.Log.From.Format(time.RFC3339), t.Log.To.Format(time.RFC3339))
 	p.write(&b)
@@ -97,7 +101,11 @@ func (t *Traffic) classify(w Wish) *proposal {
 		if _, err := rules.New(rules.Tier(tier)); tier != rules.DefaultTier && tier != anonymous && (err != nil || i >= mostTiers) {
 			continue // its requests are of the default tier
 		}
-		patterns := frequentRoutes(byTier[tier], w.Routes)
+		routes := byTier[tier]
+		if !w.StaticRoutes {
+			routes = slices.DeleteFunc(routes, func(r route) bool { return r.static })
+		}
+		patterns := frequentRoutes(routes, w.Routes)
 		for _, pattern := range patterns {
 			p.classes = append(p.classes, &class{tier: tier, name: pattern, pattern: pattern, peaks: newPeaks()})
 		}
@@ -160,6 +168,26 @@ func (c *class) chooseWindow(spare float64, span time.Duration) {
 // chooseAlgorithm goes by how much of a window's requests clients send at once.
 func (c *class) chooseAlgorithm() {
 	s, burst := &c.spec, c.needs.burst.sparing(c.busiest)
+	var why string
+	switch log := c.needs.log.sparing(c.busiest); {
+	case 10*burst <= s.Limit || burst == 1 && s.Limit > 1:
+		s.Algorithm, s.Burst, s.Police = limit.LeakyBucket, burst-1, true
+		why = "steady traffic, which suits a leaky bucket"
+	case 4*burst < 3*s.Limit:
+		s.Algorithm, s.Burst = limit.TokenBucket, burst
+		why = "bursts and pauses, which suit a token bucket"
+	case log <= smallLog:
+		s.Algorithm, s.Limit = limit.SlidingWindowLog, log
+		why = "mostly one burst, where a bucket would allow twice as much; a sliding window log is exact, and cheap at this size"
+	default:
+		s.Algorithm, s.Limit = limit.SlidingWindowCounter, c.needs.counter.sparing(c.busiest)
+		why = "mostly one burst, where a bucket would allow twice as much; a sliding window counter is cheap at any size"
+	}
+	c.reason = c.describeDemand() + ": " + why
+}
+
+// describeDemand describes the traffic with the numbers of the proposed rule.
+func (c *class) describeDemand() string {
 	who := fmt.Sprintf("all but the busiest %d of %d clients", c.busiest, c.peaks.clients)
 	switch {
 	case c.peaks.clients == 1:
@@ -167,21 +195,15 @@ func (c *class) chooseAlgorithm() {
 	case c.busiest == 0:
 		who = fmt.Sprintf("all %d clients", c.peaks.clients)
 	}
-	c.reason = fmt.Sprintf("%d requests; %s asked for up to %d in %s, with a burst of %d: ", c.peaks.requests, who, s.Limit, Shortly(s.Window), burst)
-	switch log := c.needs.log.sparing(c.busiest); {
-	case 10*burst <= s.Limit || burst == 1 && s.Limit > 1:
-		s.Algorithm, s.Burst, s.Police = limit.LeakyBucket, burst-1, true
-		c.reason += "steady traffic, which suits a leaky bucket"
-	case 4*burst < 3*s.Limit:
-		s.Algorithm, s.Burst = limit.TokenBucket, burst
-		c.reason += "bursts and pauses, which suit a token bucket"
-	case log <= smallLog:
-		s.Algorithm, s.Limit = limit.SlidingWindowLog, log
-		c.reason += "mostly one burst, where a bucket would allow twice as much; a sliding window log is exact, and cheap at this size"
-	default:
-		s.Algorithm, s.Limit = limit.SlidingWindowCounter, c.needs.counter.sparing(c.busiest)
-		c.reason += "mostly one burst, where a bucket would allow twice as much; a sliding window counter is cheap at any size"
+	requests := fmt.Sprint(c.peaks.requests, " requests")
+	if c.peaks.requests == 1 {
+		requests = "1 request"
 	}
+	text := fmt.Sprintf("%s; %s needed up to %d in %s", requests, who, c.spec.Limit, Shortly(c.spec.Window))
+	if c.spec.Burst > 0 {
+		text += fmt.Sprint(", with a burst of ", c.spec.Burst)
+	}
+	return text
 }
 
 // fillUnseen gives what the log does not have the most generous limit of its tier, or of all.
@@ -195,7 +217,7 @@ func (p *proposal) fillUnseen() {
 		}
 		inTier := func(other *class) int64 { return oneIf(other.tier == c.tier && other.peaks.clients > 0) }
 		like := slices.MaxFunc(p.classes, func(a, b *class) int { return cmp.Or(cmp.Compare(inTier(a), inTier(b)), cmp.Compare(rate(a), rate(b))) })
-		c.spec, c.reason = like.spec, "the log has no matching request; the limit is copied from "+like.tier+"/"+like.name
+		c.spec, c.reason = like.spec, "the log has no matching request; the limit is copied from "+strconv.Quote(like.tier+"/"+like.name)
 	}
 }
 

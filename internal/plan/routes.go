@@ -24,6 +24,7 @@ const (
 type route struct {
 	method   string
 	segments []string
+	static   bool // the path is an image, a script or a similar asset
 }
 
 // frequentRoutes returns the patterns of up to so many routes, the most frequent first.
@@ -113,5 +114,21 @@ func routeOf(method, path string) route {
 	if slices.Contains(segments[:len(segments)-1], "") {
 		return route{}
 	}
-	return route{method, segments}
+	return route{method, segments, isStatic(method, path)}
+}
+
+// isStatic reports whether a request is for a file that browsers load along with a page.
+func isStatic(method, path string) bool {
+	if method != "GET" && method != "" {
+		return false
+	}
+	path, _, _ = strings.Cut(strings.ToLower(path), ";")
+	switch path[strings.LastIndexByte(path, '.')+1:] {
+	case "css", "js", "mjs", "map", "wasm", "webmanifest",
+		"png", "jpg", "jpeg", "gif", "svg", "ico", "webp", "avif", "bmp",
+		"woff", "woff2", "ttf", "otf", "eot", "mp3", "mp4", "ogg", "webm":
+		return true
+	}
+	return strings.HasPrefix(path, "/static/") || strings.HasPrefix(path, "/_next/static/") ||
+		path == "/_next/image" || path == "/robots.txt" || path == "/manifest.json"
 }

@@ -55,7 +55,8 @@ func newTally(log *accesslog.Summary, q *Question) *tally {
 	}
 	if q.Against != nil {
 		t.Against = &Comparison{Changes: []string{}, Refusals: Refusals{Series: t.series()}}
-		for _, change := range rules.Diff(q.Against.WithoutSecretClients(), q.Rules.WithoutSecretClients()) {
+		t.Against.Diff = rules.Diff(q.Against.WithoutSecretClients(), q.Rules.WithoutSecretClients())
+		for _, change := range t.Against.Diff {
 			t.Against.Changes = append(t.Against.Changes, change.String())
 		}
 	}

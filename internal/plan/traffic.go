@@ -19,6 +19,8 @@ type Progress func(stage string, done, total int64)
 // Traffic is the requests of some logs.
 type Traffic struct {
 	Log *accesslog.Summary
+	// Warnings lists signs that the log was misread, and the flags that help. They name no client.
+	Warnings []string
 
 	attributes []accesslog.Attribute
 	requests   *spool.Spool
@@ -41,6 +43,7 @@ func Load(ctx context.Context, files []accesslog.File, o accesslog.Options, prog
 		t.Close()
 		return nil, err
 	}
+	t.Warnings = t.findWarnings()
 	return t, nil
 }
 

@@ -105,10 +105,11 @@ const named = c => [
   bars(`Requests per ${per} (refused requests in red)`, [asked(c.traffic), refused(c.series)], timeOf),
 ];
 
-const notes = [...page.notes, ...page.log.unread.map(t => `${number(t.count)} lines were skipped because each line ${t.what}.`), ...page.log.doubts.map(t => `In ${number(t.count)} cases, a line ${t.what}.`)];
+const notes = [...page.notes.filter(n => !page.warnings.includes(n)), ...page.log.unread.map(t => `${number(t.count)} lines were skipped because each line ${t.what}.`), ...page.log.doubts.map(t => `In ${number(t.count)} cases, a line ${t.what}.`)];
 
 document.querySelector("main").append(...[
   html("p", {class: "faint"}, `${moment(page.log.from)} to ${moment(page.log.to)} UTC`),
+  ...page.warnings.map(w => html("p", {role: "alert"}, html("strong", {}, "Warning: "), w)),
   html("p", {class: "headline"}, `${number(page.refused)} of ${number(page.log.requests)} requests (${share(page.refused, page.log.requests)}) would have been refused, ` +
     `from ${number(page.refused_clients)} of ${number(page.clients)} clients.`),
   bars(`Requests per ${per} (refused requests in red)`, [asked(page.traffic), refused(page.series)], timeOf),

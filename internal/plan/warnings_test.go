@@ -1,0 +1,47 @@
+package plan
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
+)
+
+func TestWarnings(t *testing.T) {
+	type options = accesslog.Options
+	// In the members, <n> takes n different values.
+	for _, test := range []struct {
+		members string
+		options options
+		want    string
+	}{
+		{`"ip":"192.0.2.<20>"`, options{}, ""},
+		{`"ip":"10.0.0.<20>"`, options{}, ""},
+		{`"remote_addr":"192.0.2.<20>","x_forwarded_for":"192.0.2.<20>"`, options{}, ""},
+		{`"ip":"10.0.0.1","key":"k<20>"`, options{Client: "key"}, ""},
+		{`"x_forwarded_for":"192.0.2.<20>, 10.0.0.1"`, options{SkipProxies: 1}, ""},
+		{`"x_forwarded_for":"192.0.2.<20>, 10.0.0.1"`, options{}, "--address x_forwarded_for --skip-proxies 1."},
+		{`"remote_addr":"198.51.100.<20>","x_forwarded_for":"192.0.2.<20>"`, options{}, "--address x_forwarded_for."},
+		{`"ip":"192.0.2.<2>"`, options{}, "4 clients or fewer"},
+		{`"ip":"10.0.0.<8>"`, options{}, "a few private addresses"},
+		{`"ip":"0.0.0.0"`, options{}, "placeholder"},
+		{`"key":"Bearer [REDACTED]"`, options{Client: "key"}, "placeholder"},
+		{`"key":"same"`, options{Client: "key"}, "--client"},
+		{`"key":"k<100>"`, options{Client: "key"}, "a different client"},
+		{`"ip":"192.0.2.<20>","request_time":250.125`, options{}, "--duration-unit"},
+	} {
+		var log strings.Builder
+		for i := range 100 {
+			members := test.members
+			for _, n := range []int{2, 8, 20, 100} {
+				members = strings.ReplaceAll(members, fmt.Sprintf("<%d>", n), fmt.Sprint(i%n))
+			}
+			fmt.Fprintf(&log, `{"ts":1760097336,"path":"/",%s}`+"\n", members)
+		}
+		got := strings.Join(loadText(t, log.String(), test.options).Warnings, "\n")
+		if !strings.Contains(got, test.want) || test.want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", test.members, got, test.want)
+		}
+	}
+}
