@@ -3,6 +3,7 @@ package accesslog
 import (
 	"bytes"
 	"io"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -19,14 +20,15 @@ type chunk struct {
 
 // result is what a parser has found in a chunk.
 type result struct {
-	before, after state
-	summary       Summary
-	lines         int64  // including empty lines
-	first, last   int64  // the timestamps of the first and the last request
-	format        format // of the last request
-	seen          []bool // by role, whether a line has a value
-	entries       []entry
-	records       []byte
+	before, after    state
+	summary          Summary
+	lines            int64  // including empty lines
+	first, last      int64  // the timestamps of the first and the last request
+	earliest, latest int64  // of the times at which the requests started
+	format           format // of the last request
+	seen             []bool // by role, whether a line has a value
+	entries          []entry
+	records          []byte
 }
 
 // An entry is one line that was read as a request.
@@ -93,7 +95,7 @@ func replaceLoneCRs(text []byte) {
 
 // parseChunk sets the result of a chunk, given the state after the previous chunk.
 func (p *parser) parseChunk(c *chunk, before state) {
-	c.result = result{before: before, summary: *newSummary(), seen: make([]bool, len(p.values))}
+	c.result = result{before: before, earliest: math.MaxInt64, summary: *newSummary(), seen: make([]bool, len(p.values))}
 	c.records = make([]byte, 0, len(c.text)/3)
 	c.entries = slices.Grow(c.entries, len(c.text)/150)
 	if c.long {
@@ -121,6 +123,8 @@ func (p *parser) parseChunk(c *chunk, before state) {
 		}
 	}
 	c.after = p.state
+	c.summary.From = time.Unix(0, c.earliest).UTC()
+	c.summary.To = time.Unix(0, c.latest).UTC()
 }
 
 // The first forwardingSample requests of a chunk are checked for signs of a proxy, and then one in as many.
@@ -153,7 +157,8 @@ func (c *result) add(p *parser, r *Request, line string) {
 	s.Lines++
 	s.Requests += p.repeats
 	s.Formats[p.format.name] += p.repeats
-	s.cover(time.Unix(0, r.Time).UTC())
+	c.earliest = min(c.earliest, r.Time)
+	c.latest = max(c.latest, r.Time)
 	s.Fractions = s.Fractions || p.logged%int64(time.Second) != 0
 	s.Durations = s.Durations || r.Duration > 0
 	s.Keys = s.Keys || r.Key != ""

@@ -22,6 +22,9 @@ func (p *parser) client(r *Request) (why string) {
 		}
 	}
 	r.Address, _ = p.pickAddress(logged.text)
+	if key == "" && r.Address.IsValid() {
+		return ""
+	}
 	if addr, ok := parseAddress(key[strings.LastIndexByte(key, ',')+1:]); ok && (!r.Address.IsValid() || addr == r.Address) {
 		r.Address, key = addr, ""
 	}

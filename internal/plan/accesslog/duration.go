@@ -94,7 +94,10 @@ func (p *parser) parseDuration(v *value) time.Duration {
 		p.doubt(badDuration)
 		return 0
 	}
-	unit := cmp.Or(p.options.DurationUnit, v.from.unit, impliedUnit(p.format, v))
+	unit := cmp.Or(p.options.DurationUnit, v.from.unit)
+	if unit == 0 {
+		unit = impliedUnit(p.format, v)
+	}
 	if unit == 0 && n > 0 {
 		p.doubt(unknownUnit)
 	}

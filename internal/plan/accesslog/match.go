@@ -30,6 +30,10 @@ func (m *matcher) matchParts(parts []part, text string) bool {
 		return text == "" || text[0] == ' ' || text[0] == '\t'
 	}
 	p := &parts[0]
+	if p.shape == skippedWord {
+		space := strings.IndexByte(text, ' ')
+		return space >= 0 && m.matchParts(parts[1:], text[space+1:])
+	}
 	if p.shape == captureBlock && !strings.HasPrefix(text, "{") {
 		rest, ok := strings.CutPrefix(strings.TrimPrefix(text, " "), strings.TrimPrefix(p.end, " ")) // HAProxy omits the space too
 		return ok && m.matchParts(parts[1:], rest)
@@ -66,12 +70,12 @@ func (p *part) findEnd(text string, from int) int {
 		return len(text)
 	}
 	for {
-		at := strings.Index(text[from:], p.end)
+		at := strings.IndexByte(text[from:], p.end[0])
 		if at < 0 {
 			return -1
 		}
 		at += from
-		if p.end[0] != '"' || !endsInEscape(text[:at]) {
+		if strings.HasPrefix(text[at:], p.end) && (p.end[0] != '"' || !endsInEscape(text[:at])) {
 			return at
 		}
 		from = at + 1
@@ -79,15 +83,18 @@ func (p *part) findEnd(text string, from int) int {
 }
 
 func endsInEscape(text string) bool {
-	backslashes := len(text) - len(strings.TrimRight(text, `\`))
-	return backslashes%2 == 1
+	escaped := false
+	for i := len(text) - 1; i >= 0 && text[i] == '\\'; i-- {
+		escaped = !escaped
+	}
+	return escaped
 }
 
 // allows reports whether the field can begin with this text.
 func (p *part) allows(text string) bool {
 	switch p.shape {
 	case oneWord:
-		return !strings.Contains(text, " ") || p.isList && strings.Count(text, " ") == strings.Count(text, ", ")
+		return strings.IndexByte(text, ' ') < 0 || p.isList && strings.Count(text, " ") == strings.Count(text, ", ")
 	case number:
 		return isDigits(text) || strings.Trim(text, "0123456789.+-") == ""
 	case statusCode:
@@ -138,7 +145,7 @@ func (m *matcher) setCaptures(fields fieldList, block string) {
 
 // unescape undoes \" and \xC3, as nginx and Apache write them.
 func unescape(text string) string {
-	if !strings.Contains(text, `\`) {
+	if strings.IndexByte(text, '\\') < 0 {
 		return text
 	}
 	var b []byte

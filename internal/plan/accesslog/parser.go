@@ -103,6 +103,10 @@ func newParser(o *Options) (*parser, error) {
 func (p *parser) parse(line string, r *Request) (why string) {
 	p.repeats = 1
 	p.droppedRow = ""
+	// After a line of a built-in format without wrappers, there is rarely anything to unwrap.
+	if !p.custom && p.takeShortcut([]layer{{text: line}}, r) && len(p.doubts) == 0 {
+		return ""
+	}
 	why = p.parseWrapped(layer{text: line}, r)
 	if why == "" {
 		p.state.numbered = slices.Contains(p.format.kinds[:p.format.depth], numberWrapper)
@@ -184,7 +188,7 @@ func (p *parser) clean(text string) string {
 // takeShortcut tries to read a line like the previous line. Now and then it declines, in case a longer
 // format matches too.
 func (p *parser) takeShortcut(layers []layer, r *Request) bool {
-	const mostUses = 64
+	const mostUses = 1024
 	last := &p.last
 	index := last.depth - layers[0].depth
 	if last.pattern == nil || last.uses >= mostUses || index < 0 || layers[len(layers)-1].wrappers != last.innermost {

@@ -32,6 +32,7 @@ type shape int
 const (
 	anyText shape = iota
 	oneWord
+	skippedWord // one word that has no role and ends at a space
 	number
 	statusCode
 	userName
@@ -61,7 +62,11 @@ func compile(format textFormat, f *fields) (*pattern, error) {
 		p.register(&p.parts[i], f)
 	}
 	for i := range p.parts {
-		p.parts[i].shape = p.shapeOf(&p.parts[i])
+		part := &p.parts[i]
+		part.shape = p.shapeOf(part)
+		if part.shape == oneWord && len(part.uses) == 0 && part.end == " " && !part.isList {
+			part.shape = skippedWord
+		}
 	}
 	p.hasRoutes = p.fields.has(roleRequest) || p.fields.has(rolePath)
 	return p, nil

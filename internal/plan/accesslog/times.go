@@ -125,7 +125,10 @@ func looksLikeEpoch(text string) bool {
 
 // parseNumber accepts a decimal point or a decimal comma.
 func parseNumber(text string) (float64, error) {
-	return strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64)
+	if strings.IndexByte(text, ',') >= 0 {
+		text = strings.Replace(text, ",", ".", 1)
+	}
+	return strconv.ParseFloat(text, 64)
 }
 
 // timestamp returns the time that the current line has, or the reason why it has none.
