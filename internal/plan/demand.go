@@ -28,6 +28,16 @@ func (d distribution) sparing(but int64) int64 {
 	return 1
 }
 
+// above returns how many clients need more than an amount.
+func (d distribution) above(amount int64) (clients int64) {
+	for need, n := range d {
+		if need > amount {
+			clients += n
+		}
+	}
+	return clients
+}
+
 // mostUnits bounds what is asked of one counter, so that it can be multiplied by an hour in microseconds.
 const mostUnits = 1 << 30
 

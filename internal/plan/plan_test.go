@@ -83,6 +83,8 @@ func TestLawAProposalIsTheSmallestThatSparesTheOthers(t *testing.T) {
 		spec, busiest := result.Rules[0].rule.Spec, result.Clients/20
 		seen[spec.Algorithm] = true
 		comment := fmt.Sprintf("up to %d in %s, with a burst of %d:", spec.Limit, Shortly(spec.Window), spec.Burst)
+		who := fmt.Sprintf("all but the busiest %d of %d clients needed ", result.RefusedClients, result.Clients)
+		comment = strings.Replace(who, "but the busiest 0 of ", "", 1) + comment
 		if comment = strings.Replace(comment, ", with a burst of 0", "", 1); !strings.Contains(text, comment) {
 			t.Errorf("no comment says %q:\n%s", comment, text)
 		}

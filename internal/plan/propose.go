@@ -168,6 +168,7 @@ func (c *class) chooseWindow(spare float64, span time.Duration) {
 // chooseAlgorithm goes by how much of a window's requests clients send at once.
 func (c *class) chooseAlgorithm() {
 	s, burst := &c.spec, c.needs.burst.sparing(c.busiest)
+	refused := c.needs.burst.above(burst)
 	var why string
 	switch log := c.needs.log.sparing(c.busiest); {
 	case 10*burst <= s.Limit || burst == 1 && s.Limit > 1:
@@ -178,21 +179,23 @@ func (c *class) chooseAlgorithm() {
 		why = "bursts and pauses, which suit a token bucket"
 	case log <= smallLog:
 		s.Algorithm, s.Limit = limit.SlidingWindowLog, log
+		refused = c.needs.log.above(s.Limit)
 		why = "mostly one burst, where a bucket would allow twice as much; a sliding window log is exact, and cheap at this size"
 	default:
 		s.Algorithm, s.Limit = limit.SlidingWindowCounter, c.needs.counter.sparing(c.busiest)
+		refused = c.needs.counter.above(s.Limit)
 		why = "mostly one burst, where a bucket would allow twice as much; a sliding window counter is cheap at any size"
 	}
-	c.reason = c.describeDemand() + ": " + why
+	c.reason = c.describeDemand(refused) + ": " + why
 }
 
 // describeDemand describes the traffic with the numbers of the proposed rule.
-func (c *class) describeDemand() string {
-	who := fmt.Sprintf("all but the busiest %d of %d clients", c.busiest, c.peaks.clients)
+func (c *class) describeDemand(refusedClients int64) string {
+	who := fmt.Sprintf("all but the busiest %d of %d clients", refusedClients, c.peaks.clients)
 	switch {
 	case c.peaks.clients == 1:
 		who = "the only client"
-	case c.busiest == 0:
+	case refusedClients == 0:
 		who = fmt.Sprintf("all %d clients", c.peaks.clients)
 	}
 	requests := fmt.Sprint(c.peaks.requests, " requests")

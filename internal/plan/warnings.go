@@ -17,7 +17,17 @@ func (t *Traffic) findWarnings() []string {
 	if 2*c.slow > c.requests {
 		warnings = append(warnings, fmt.Sprintf("Most requests seem to take over %v. If they did not, set --duration-unit.", slowRequest))
 	}
-	if skipped := t.Log.Lines - t.Log.Requests; skipped > t.Log.Requests {
+	if 2*c.withoutMethod > c.requests {
+		warnings = append(warnings, "Most requests have no method, so rules for a method do not match them. Name the field with --method.")
+	}
+	if !t.Log.Seconds && c.requests >= enoughRequests && t.Log.To.Sub(t.Log.From) >= time.Minute {
+		warnings = append(warnings, "The timestamps are whole minutes, so all requests in a minute count as one burst. Name a more precise field with --time.")
+	}
+	var skipped int64
+	for _, unread := range t.Log.Unread {
+		skipped += unread.Count
+	}
+	if skipped > t.Log.Requests {
 		warnings = append(warnings, "Most lines were skipped. If those lines are requests, this result covers only a part of the traffic.")
 	}
 	return slices.DeleteFunc(warnings, func(w string) bool { return w == "" })
@@ -35,7 +45,7 @@ const (
 
 // census counts the sampled requests.
 type census struct {
-	requests, withKey, placeholders, slow int
+	requests, withKey, withoutMethod, placeholders, slow int
 
 	byClient         map[string]int
 	byPrivateAddress map[string]int // only the requests without a key
@@ -55,6 +65,9 @@ func (t *Traffic) census() *census {
 		}
 		if isPlaceholder(&r.Request) {
 			c.placeholders++
+		}
+		if r.Method == "" && r.Path != "" {
+			c.withoutMethod++
 		}
 		if r.Duration > slowRequest {
 			c.slow++
@@ -98,6 +111,9 @@ func (c *census) proxyWarning(forwarded map[accesslog.Forwarding]int64) string {
 		return ""
 	}
 	flags := "--address " + commonest.Field
+	if commonest.Field == accesslog.UnnamedField {
+		flags = "--format to describe the end of the line, and --address"
+	}
 	if commonest.SkipProxies > 0 {
 		flags += fmt.Sprint(" --skip-proxies ", commonest.SkipProxies)
 	}

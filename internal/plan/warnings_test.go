@@ -37,11 +37,26 @@ func TestWarnings(t *testing.T) {
 			for _, n := range []int{2, 8, 20, 100} {
 				members = strings.ReplaceAll(members, fmt.Sprintf("<%d>", n), fmt.Sprint(i%n))
 			}
-			fmt.Fprintf(&log, `{"ts":1760097336,"path":"/",%s}`+"\n", members)
+			fmt.Fprintf(&log, `{"ts":1760097336,"method":"GET","path":"/",%s}`+"\n", members)
 		}
 		got := strings.Join(loadText(t, log.String(), test.options).Warnings, "\n")
 		if !strings.Contains(got, test.want) || test.want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", test.members, got, test.want)
+		}
+	}
+}
+
+func TestWarningsAboutOtherFields(t *testing.T) {
+	const line = `198.51.100.1 - - [10/Oct/2025:13:55:36 +0200] "GET / HTTP/1.1" 200 1 "-" "curl"`
+	for log, want := range map[string]string{
+		line + ` 0.086 "192.0.2.1"`:      "--format",
+		"192.0.2.1 " + line:              "--address host",
+		line + "\nhello\nworld":          "Most lines were skipped",
+		"time,ip,path\n1760097336,::1,/": "--method",
+		"time,ip\n" + strings.Repeat("1760097300,::1\n1760097360,::1\n", 10): "whole minutes",
+	} {
+		if got := loadText(t, log, accesslog.Options{}).Warnings; !strings.Contains(strings.Join(got, "\n"), want) {
+			t.Errorf("%s: got %q, want %q", log, got, want)
 		}
 	}
 }

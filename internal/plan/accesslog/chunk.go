@@ -161,6 +161,7 @@ func (c *result) add(p *parser, r *Request, line string) {
 	c.latest = max(c.latest, r.Time)
 	s.Fractions = s.Fractions || p.logged%int64(time.Second) != 0
 	s.Durations = s.Durations || r.Duration > 0
+	s.Seconds = s.Seconds || p.logged%int64(time.Minute) != 0
 	s.Keys = s.Keys || r.Key != ""
 	c.records = r.append(c.records)
 	c.entries = append(c.entries, entry{r.Time, len(c.records), p.repeats})

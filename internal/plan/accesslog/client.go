@@ -74,6 +74,11 @@ func parseAddress(text string) (netip.Addr, bool) {
 	if addr, ok := address.Parse(text); ok {
 		return addr, true
 	}
+	if strings.Contains(text, "/") { // PostgreSQL writes 192.0.2.1/32
+		if network, ok := address.ParsePrefix(text); ok && network.IsSingleIP() {
+			return network.Addr(), true
+		}
+	}
 	if m := forwardedFor().FindStringSubmatch(text); m != nil {
 		return address.Parse(m[1])
 	}
@@ -96,9 +101,6 @@ func (p *parser) forwarding(used netip.Addr) Forwarding {
 	if strings.Contains(p.values[roleAddress].text, ",") {
 		v = &p.values[roleAddress]
 	}
-	if v.text == "" {
-		return Forwarding{}
-	}
 	var hops []netip.Addr // nearest first
 	for _, entry := range slices.Backward(strings.Split(v.text, ",")) {
 		addr, _ := parseAddress(entry)
@@ -106,7 +108,24 @@ func (p *parser) forwarding(used netip.Addr) Forwarding {
 	}
 	next := slices.Index(hops, used) + 1
 	if next == len(hops) || !hops[next].IsValid() || hops[next] == used {
-		return Forwarding{}
+		return p.forwardingAtEnd(used)
 	}
 	return Forwarding{v.name(), next}
+}
+
+// UnnamedField stands for a field at the end of a line that the detected format does not have.
+const UnnamedField = "?"
+
+// forwardingAtEnd looks for a public address in the fields that people add to the common formats.
+func (p *parser) forwardingAtEnd(used netip.Addr) Forwarding {
+	if !strings.HasSuffix(p.format.name, "combined") && !strings.HasSuffix(p.format.name, "common") {
+		return Forwarding{}
+	}
+	for word := range strings.FieldsFuncSeq(p.more, func(c rune) bool { return strings.ContainsRune(` ",=`, c) }) {
+		addr, err := netip.ParseAddr(word)
+		if err == nil && addr != used && addr.IsGlobalUnicast() && !addr.IsPrivate() {
+			return Forwarding{Field: UnnamedField}
+		}
+	}
+	return Forwarding{}
 }

@@ -11,6 +11,7 @@
 //
 //	parser     finds the wrappers and the format of a line
 //	wrapper    the prefixes of Kubernetes, syslog and similar tools
+//	ambiguity  tells a prefix from a key at the start of a line
 //	formats    the built-in text formats
 //	pasted     finds a pattern in a server's configuration
 //	variables  the pattern syntax of nginx, Apache, Envoy and HAProxy

@@ -90,7 +90,8 @@ func (p *parser) parseDuration(v *value) time.Duration {
 		return p.bounded(float64(d))
 	}
 	n, err := parseNumber(v.text)
-	if err != nil {
+	mayBeThousands := len(v.text) > 4 && v.text[len(v.text)-4] == ',' && v.text[0] != '0' && p.state.header.separator != ';'
+	if err != nil || mayBeThousands {
 		p.doubt(badDuration)
 		return 0
 	}

@@ -51,7 +51,11 @@ func explain(o *Options, unread []Trouble) error {
 	case noFormat:
 		what = p.diagnose(t.line)
 	case noTime:
-		what += " (name its field with --time, or describe it with --time-format)"
+		what += " (it needs a year, a day and seconds; name its field with --time, or describe it with --time-format)"
+	case noTimeField:
+		if m := nestedList().FindStringSubmatch(t.line); m != nil {
+			what = fmt.Sprintf("seems to hold its entries in the array %q (extract them first, for example with jq -c)", m[1])
+		}
 	case noClient:
 		what += " (name a field with --address or --client)"
 	}
@@ -70,6 +74,7 @@ func (t Trouble) weight() int64 {
 }
 
 var (
+	nestedList = lazyRegexp(`"(events|entries|hits|[rR]ecords|results?|data|logs|items)":\s*\[\s*[{[]`)
 	binaryData = lazyRegexp(`[\x00-\x08\x0e-\x1a]`)
 	errorLog   = lazyRegexp(` \[(?:\w+:)?(?:emerg|alert|crit|error|warn|notice)\] `)
 	haproxyTCP = lazyRegexp(`\] \S+ \S+/\S+ -?\d+/-?\d+/\+?\d+ `)

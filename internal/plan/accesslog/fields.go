@@ -29,9 +29,10 @@ type Attribute struct{ Name, Field string }
 
 // A role is what a field means.
 const (
-	roleTime = iota
-	roleDate // completes a time of day
-	roleEnd  // when the request ended, if roleTime has its start
+	roleTime      = iota
+	roleDate      // completes a time of day
+	roleKongStart // better than roleTime, but only in Kong's logs
+	roleEnd       // when the request ended, if roleTime has its start
 	roleDuration
 	roleRequestPhase // AWS logs a duration in three phases
 	roleTargetPhase
@@ -72,9 +73,11 @@ func newFields(o *Options) *fields {
 	for _, a := range o.Attributes {
 		f.asked = append(f.asked, a.Field)
 	}
-	f.byAddress = regexp.MustCompile(`(^|_)ip($|_)|addr|forwarded|client(host|ip)|remoteip`).MatchString(normal(o.Client))
+	f.byAddress = regexp.MustCompile(`(^|_)ip($|_)|addr|forwarded|client(host|ip)|remoteip`).MatchString(normal(o.Client)) &&
+		!strings.Contains(normal(o.Client), "mail")
 	if o.SkipProxies > 0 && o.Address == "" && !f.byAddress {
 		f.asked[roleAddress] = "X-Forwarded-For"
+		f.uses["remoteaddr"] = []use{{roleAddress, len(spellings("X-Forwarded-For"))}} // some logs have the list there
 	}
 	for role, asked := range f.asked {
 		names := spellings(asked)
@@ -111,7 +114,11 @@ type field struct {
 // named returns a new field with the roles that its name implies.
 func (f *fields) named(name string) *field {
 	key := compact(name)
-	n := &field{name: normal(name), uses: f.uses[key], server: f.servers[key]}
+	n := &field{name: normal(name), server: f.servers[key]}
+	for _, u := range f.uses[key] {
+		u.rank = u.rank*spellingRanks + spellingRank(name, f.asked[u.role])
+		n.uses = append(n.uses, u)
+	}
 	if n.has(roleTime) {
 		n.isStart = strings.Contains(key, "start") || slices.Contains(compactList(startNames), key)
 	}
@@ -119,6 +126,22 @@ func (f *fields) named(name string) *field {
 		n.unit = unitInName(name)
 	}
 	return n
+}
+
+const spellingRanks = 4
+
+// spellingRank decides between names that differ only in case and punctuation. The user's spelling is
+// best. A name such as @timestamp is worst, because it usually comes from a log shipper.
+func spellingRank(name, asked string) int {
+	switch {
+	case name == asked:
+		return 0
+	case strings.HasPrefix(name, "@"):
+		return 3
+	case normal(name) == normal(asked):
+		return 1
+	}
+	return 2
 }
 
 func (f *field) has(role int) bool {
@@ -163,6 +186,9 @@ func (vs values) set(f *field, text string) {
 		return
 	}
 	for _, u := range f.uses {
+		if u.role == roleDuration && len(f.uses) > 1 && len(text) > 9 && (isDigits(text) || strings.Contains(text, ":")) {
+			continue // request_time can be a duration or a timestamp
+		}
 		if v := &vs[u.role]; v.text == "" || u.rank < v.rank {
 			*v = value{text, f, u.rank}
 		}

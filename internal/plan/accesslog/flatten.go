@@ -10,6 +10,9 @@ var indentedJSON = lazyRegexp(`^\s*(?:\[\s*\{|\{[ \t]*[\r\n])\s*"`)
 // decoder, it needs no memory for an object that is too long.
 type flattener struct {
 	transform.NopResetter
+	column            int  // of the next byte
+	indent            int  // the column of the current top-level object
+	pastIndent        bool // the current input line has more than white space
 	depth             int
 	inString, escaped bool
 	breaks            int  // line breaks that have yet to be written
@@ -23,6 +26,10 @@ func (f *flattener) Transform(dst, src []byte, _ bool) (written, read int, err e
 			return written, read, transform.ErrShortDst
 		}
 		c := src[read]
+		if c == '{' && (f.depth == 0 || !f.pastIndent && f.column == f.indent) {
+			f.depth = 0 // even if the previous object was cut off
+			f.indent = f.column
+		}
 		if f.depth == 0 && (f.breaks > 0 || f.lineUsed && c == '{') {
 			dst[written] = '\n'
 			written++
@@ -41,9 +48,13 @@ func (f *flattener) Transform(dst, src []byte, _ bool) (written, read int, err e
 
 // keep advances over a byte, and reports whether the byte belongs in the output.
 func (f *flattener) keep(c byte) bool {
+	f.column++
+	f.pastIndent = f.pastIndent || c > ' '
 	switch {
 	case c == '\n':
 		f.breaks++
+		f.column = 0
+		f.pastIndent = false
 		f.inString = false
 		return false
 	case f.escaped:

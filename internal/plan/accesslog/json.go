@@ -57,19 +57,25 @@ const dockerPiece = 16_000
 
 // parseMessage reads the line inside a JSON object.
 func (p *parser) parseMessage(l layer, r *Request) (why string) {
-	text, kind := p.values[roleMessage].text, jsonWrapper
-	if p.values[roleMessage].name() == "log" {
-		// Docker ends a complete line with a newline. Log shippers use the same field without newlines.
-		complete := strings.HasSuffix(text, "\n")
-		p.state.docker = p.state.docker || complete
-		if p.state.docker || len(text) >= dockerPiece && strings.HasPrefix(l.text, `{"log":`) {
-			kind = dockerWrapper
-			if text, complete = p.join(strings.Contains(l.text, `"stream":"stderr"`), text, complete); !complete {
-				return notALine
-			}
-		}
+	text := p.values[roleMessage].text
+	if p.values[roleMessage].name() != "log" {
+		return p.parseWrapped(layer{strings.TrimRight(text, "\r\n"), l.with(jsonWrapper)}, r)
 	}
-	return p.parseWrapped(layer{strings.TrimRight(text, "\r\n"), l.with(kind)}, r)
+	// Docker ends a complete line with a newline. Log shippers use the same field without newlines.
+	complete := strings.HasSuffix(text, "\n")
+	p.state.docker = p.state.docker || complete
+	if !complete && (len(text) < dockerPiece || !strings.HasPrefix(l.text, `{"log":`)) {
+		before := p.state
+		why = p.parseWrapped(layer{text, l.with(jsonWrapper)}, r)
+		if why == "" || !before.docker {
+			return why
+		}
+		p.state = before
+	}
+	if text, complete = p.join(strings.Contains(l.text, `"stream":"stderr"`), text, complete); !complete {
+		return notALine
+	}
+	return p.parseWrapped(layer{strings.TrimRight(text, "\r\n"), l.with(dockerWrapper)}, r)
 }
 
 // caddyConsole converts a line of Caddy's console encoder to JSON.
@@ -87,7 +93,7 @@ func (j *jsonField) member(key string, p *parser) *jsonField {
 	if m := j.members[key]; m != nil {
 		return m
 	}
-	m := &jsonField{field: p.fields.named(j.name + "_" + key)}
+	m := &jsonField{field: p.fields.named(strings.TrimPrefix(j.name+"."+key, "."))}
 	if v, ok := p.json.declared[key]; ok {
 		declared := p.fields.declared(v)
 		declared.uses = slices.Concat(declared.uses, m.uses)

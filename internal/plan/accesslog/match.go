@@ -13,20 +13,20 @@ type matcher struct {
 	values  values // set only if the line matches
 	clock   *clock
 	retries int
-	hasMore bool // the line goes on after the pattern
+	more    string // what follows the last field
 }
 
 func (m *matcher) match(p *pattern, line string) bool {
 	rest, ok := strings.CutPrefix(line, p.prefix)
 	m.retries = mostRetries
-	return ok && m.matchParts(p.parts, rest) && (!p.exact || !m.hasMore)
+	return ok && m.matchParts(p.parts, rest) && (!p.exact || m.more == "")
 }
 
 // matchParts ends a field at the first separator after which the rest of the line matches. Not all
 // servers escape the quotes in a request or a user agent.
 func (m *matcher) matchParts(parts []part, text string) bool {
 	if len(parts) == 0 {
-		m.hasMore = text != ""
+		m.more = text
 		return text == "" || text[0] == ' ' || text[0] == '\t'
 	}
 	p := &parts[0]

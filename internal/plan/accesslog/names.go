@@ -10,14 +10,15 @@ import (
 // also stands for ClientIP, "Client IP" and the nested JSON field client.ip.
 
 // startNames are the timestamps that mark the start of a request. Other timestamps mark its end.
-const startNames = "start_time start_utc start_local request_creation_time received started_at edge_start_timestamp accept_date"
+const startNames = "start_time start_utc start_local request_creation_time received edge_start_timestamp accept_date"
 
 // usualNames lists the field names for each role, best first.
 var usualNames = [roleAttributes]string{
 	roleTime: startNames + " msec ts time_iso8601 time_local timestamp_ms timestamp time datetime timestamp_utc time_utc" +
-		" time_micros time_generated time_generated_utc event_time date edge_end_timestamp request_time",
-	roleDate: "date date_local",
-	roleEnd:  "edge_end_timestamp time",
+		" time_micros time_generated time_generated_utc event_time started_at date edge_end_timestamp request_time",
+	roleDate:      "date date_local",
+	roleKongStart: "started_at",
+	roleEnd:       "edge_end_timestamp time",
 	roleDuration: "request_time duration_ns duration_us duration_ms duration_s duration_seconds latencies_request http_request_latency" +
 		" request_time_ms response_time_ms latency_ms elapsed_ms time_taken_ms time_taken_micros time_taken duration latency response_time elapsed",
 	roleRequestPhase:  "request_processing_time",
@@ -26,18 +27,18 @@ var usualNames = [roleAttributes]string{
 	roleAddress: "request_client_ip request_remote_ip request_remote_addr remote_addr client_host client_addr client_ip remote_ip" +
 		" http_request_remote_ip c_ip downstream_remote_address downstream_remote_address_without_port x_forwarded_for" +
 		" http_x_forwarded_for remote_address client_address client_ip_address source_ip src_ip request_ip ip_address ip client" +
-		" proxy_protocol_addr downstream_direct_remote_address proxy_add_x_forwarded_for http_x_real_ip http_cf_connecting_ip",
+		" req_remote_address proxy_protocol_addr downstream_direct_remote_address proxy_add_x_forwarded_for http_x_real_ip http_cf_connecting_ip",
 	roleForwarded: "x_forwarded_for http_x_forwarded_for request_headers_x_forwarded_for request_x_forwarded_for cs_x_forwarded_for" +
 		" proxy_add_x_forwarded_for forwarded_for xff http_forwarded http_cf_connecting_ip request_headers_cf_connecting_ip" +
 		" http_x_real_ip x_real_ip request_headers_x_real_ip capture1 capture2 capture3 capture4",
 	roleRequest: "request request_line http_request",
-	roleMethod:  "request_method method http_method cs_method client_request_method http_request_request_method http_request_method request_verb verb",
+	roleMethod:  "request_method method http_method cs_method client_request_method http_request_request_method http_request_method req_method request_verb verb",
 	rolePath: "request_uri request_path x_envoy_origin_path http_x_envoy_original_path client_request_uri client_request_path" +
-		" http_request_request_url cs_uri_stem cs_uri path http_path uri url request_url url_original url_path uri_path http_url document_uri",
+		" http_request_request_url cs_uri_stem cs_uri path http_path uri url request_url url_original url_path uri_path http_url req_url req_path document_uri",
 	roleQuery: "cs_uri_query query_string args query url_query",
 	roleStatus: "status downstream_status response_code status_code sc_status edge_response_status http_request_status response_status" +
-		" elb_status_code http_status http_status_code http_response_status_code",
-	roleMessage: "log message text_payload json_payload line raw content body",
+		" res_status_code elb_status_code http_status http_status_code http_response_status_code",
+	roleMessage: "log message text_payload json_payload line raw result_raw content body",
 }
 
 // headerPrefixes are what servers put before the name of a header.

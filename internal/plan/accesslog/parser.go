@@ -29,6 +29,7 @@ type parser struct {
 	logged     int64 // its timestamp
 	repeats    int64 // how many requests it stands for
 	doubts     []string
+	more       string // what follows the last field of its pattern
 	droppedRow string // an unfinished CSV row that came before it
 }
 
@@ -104,7 +105,7 @@ func (p *parser) parse(line string, r *Request) (why string) {
 	p.repeats = 1
 	p.droppedRow = ""
 	// After a line of a built-in format without wrappers, there is rarely anything to unwrap.
-	if !p.custom && p.takeShortcut([]layer{{text: line}}, r) && len(p.doubts) == 0 {
+	if !p.custom && p.state.header.text == "" && p.takeShortcut([]layer{{text: line}}, r) && len(p.doubts) == 0 {
 		return ""
 	}
 	why = p.parseWrapped(layer{text: line}, r)
@@ -122,14 +123,29 @@ func (p *parser) parseWrapped(outer layer, r *Request) (why string) {
 	if why != "" {
 		return why
 	}
+	ambiguous := false
+	if p.custom && (p.options.Client != "" || p.options.Tier != "" || len(p.options.Attributes) > 0) {
+		layers, ambiguous = p.keepOwnFields(layers, r)
+	}
+	why = p.parseLayers(layers, r)
+	if ambiguous {
+		p.doubt(ambiguousPrefix)
+	}
+	return why
+}
+
+// parseLayers reads the innermost layer that has a known format.
+func (p *parser) parseLayers(layers []layer, r *Request) (why string) {
 	innermost := layers[len(layers)-1]
 	if p.readDirective(innermost) {
 		return notALine
 	}
+	if why = p.parseAsRow(layers, r); !mayBeMisread(why) {
+		return why
+	}
 	if p.takeShortcut(layers, r) {
 		return ""
 	}
-	why = noFormat
 	for _, l := range slices.Backward(layers) {
 		reason := p.parseLayer(l, innermost.wrappers, r)
 		if !mayBeMisread(reason) {
@@ -199,16 +215,10 @@ func (p *parser) takeShortcut(layers []layer, r *Request) bool {
 	return why == "" && hasMore == last.hasMore
 }
 
-// parseLayer tries every format on a text.
+// parseLayer tries the text formats and JSON on a text.
 func (p *parser) parseLayer(l layer, innermost wrappers, r *Request) (why string) {
 	why = noFormat
 	isJSON := isObject(l.text)
-	if !isJSON && p.state.header.appliesTo(l) {
-		why = p.parseRow(l, r)
-		if !mayBeMisread(why) {
-			return why
-		}
-	}
 	for _, pattern := range p.patterns {
 		if isJSON && !strings.HasPrefix(pattern.prefix, "{") {
 			continue
@@ -229,14 +239,30 @@ func (p *parser) parseLayer(l layer, innermost wrappers, r *Request) (why string
 	return why
 }
 
+var padding = lazyRegexp(`  +`)
+
+// parseText reads a text with one pattern. A user's pattern also matches columns that are padded with spaces.
 func (p *parser) parseText(pattern *pattern, l layer, r *Request) (hasMore bool, why string) {
+	hasMore, why = p.applyPattern(pattern, l, r)
+	if why == "" || !p.custom || !strings.Contains(l.text, "  ") {
+		return hasMore, why
+	}
+	l.text = padding().ReplaceAllString(strings.TrimSpace(l.text), " ")
+	if hasMore, reason := p.applyPattern(pattern, l, r); reason == "" && !slices.Contains(p.doubts, ignoredAddress) {
+		return hasMore, ""
+	}
+	return hasMore, why
+}
+
+func (p *parser) applyPattern(pattern *pattern, l layer, r *Request) (hasMore bool, why string) {
 	clear(p.values)
 	m := matcher{values: p.values, clock: &p.clock}
 	if !m.match(pattern, l.text) {
 		return false, noFormat
 	}
 	p.format = format{pattern.name, pattern.server, l.wrappers}
-	return m.hasMore, p.request(r, pattern.hasRoutes)
+	p.more = m.more
+	return m.more != "", p.request(r, pattern.hasRoutes)
 }
 
 // carriesLine reports whether the current JSON object or CSV row is only a wrapper around a line.

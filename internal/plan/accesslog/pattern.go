@@ -3,6 +3,7 @@ package accesslog
 import (
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 )
@@ -104,6 +105,9 @@ func (p *pattern) register(part *part, f *fields) {
 	p.fields = append(p.fields, part.field)
 	if part.server == cloudFront || part.server == iis {
 		p.server = part.server
+	}
+	if part.name == "host" && p.name != customFormat { // X-Forwarded-For is often logged in its place
+		part.uses = append(part.uses, use{roleForwarded, math.MaxInt})
 	}
 	part.isList = part.has(roleAddress) || part.has(roleForwarded) || strings.HasPrefix(part.name, "upstream_") ||
 		strings.HasPrefix(part.name, "http_") || part.name == "host"

@@ -107,13 +107,15 @@ func TestFilesAsPeopleHaveThem(t *testing.T) {
 	const object = "{\n  \"ts\": 1760097336,\r\n  \"ip\": \"192.0.2.1\", \"x\": [\"}\\\"\"],\n  \"path\": \"/a\"\n}"
 	const row = "1760097336;192.0.2.1;/a;"
 	for name, text := range map[string]string{
-		"tar":                 string(z.EncodeAll(archive.Bytes(), nil)),
-		"lone CRs":            strings.ReplaceAll(plain, "\n", strings.Repeat("\r", chunkBytes/2)),
-		"indented JSON":       strings.Repeat(object+"\n", 3),
-		"a JSON array":        strings.ReplaceAll("["+object+","+object+","+object+"]", "\n", ""),
-		"a spreadsheet":       "Time; IP ;Path;Note\n" + row + "\"two\nlines\"\n;;;\n" + row + "5\" disk\nip,path,time\n192.0.2.1,/a,1760097336,\n",
-		"repeated by rsyslog": "Oct 10 11:55:36 host nginx: message repeated 3 times: [ " + combined + "]",
-		"gzip":                gz.String(), "zstd": string(z.EncodeAll([]byte(plain), nil)), "UTF-16": string(wide), "a mark": "\ufeff" + plain,
+		"tar":                        string(z.EncodeAll(archive.Bytes(), nil)),
+		"lone CRs":                   strings.ReplaceAll(plain, "\n", strings.Repeat("\r", chunkBytes/2)),
+		"indented JSON":              strings.Repeat(object+"\n", 3),
+		"a JSON array":               strings.ReplaceAll("["+object+","+object+","+object+"]", "\n", ""),
+		"a spreadsheet":              "Time; IP ;Path;Note\n" + row + "\"two\nlines\"\n;;;\n" + row + "5\" disk\nip,path,time\n192.0.2.1,/a,1760097336,\n",
+		"lines in CSV":               "Date,Content\n" + strings.Repeat(`2026-01-01T00:00:00Z,"`+strings.ReplaceAll(combined, `"`, `""`)+"\"\n", 3),
+		"Docker, then a log shipper": fmt.Sprintf("{\"log\":%q}\n{\"log\":%q}\n{\"log\":%[2]q}", clf+"\n", clf),
+		"repeated by rsyslog":        "Oct 10 11:55:36 host nginx: message repeated 3 times: [ " + combined + "]",
+		"gzip":                       gz.String(), "zstd": string(z.EncodeAll([]byte(plain), nil)), "UTF-16": string(wide), "a mark": "\ufeff" + plain,
 		"CRLF and empty lines": strings.ReplaceAll(plain, "\n", "\r\n\r\n"), "no last end": plain[:len(plain)-1],
 		"truncated under its writer": strings.Repeat("\x00", 2*chunkBytes+chunkBytes-20) + plain,
 	} {
@@ -169,6 +171,7 @@ func TestErrorsNameTheCause(t *testing.T) {
 		"is a truncated archive":                          {Options{}, "\x1f\x8b\x08"},
 		"cannot be read or unpacked":                      {Options{}, "BZh9 is not enough"},
 		"is a Parquet file":                               {Options{}, "PAR1"},
+		`in the array "events"`:                           {Options{}, `{"events":[{"message":"x"}]}`},
 		"is binary data":                                  {Options{}, "\x7fELF\x02\x01"},
 		"TCP log":                                         {Options{}, "192.0.2.1:5 [10/Oct/2025:11:55:36.443] fnt bck/srv1 0/0/5007 212 -- 0/0/0/0/3 0/0"},
 		"without its #Fields line":                        {Options{}, "2025-10-10 11:55:36 192.0.2.1 GET /a 200"},
@@ -264,10 +267,19 @@ func TestHeadersAndSplitLinesCarryAcrossChunks(t *testing.T) {
 	}
 }
 
-func TestATruncatedRowDoesNotSwallowTheNext(t *testing.T) {
-	got, s, err := read(t, Options{}, "time,ip,path\n1760097336,192.0.2.1,\"/a\n1760097336,192.0.2.1,\"/b\"\n")
-	if err != nil || len(got) != 1 || got[0].Path != "/b" || len(s.Unread) != 1 || s.Unread[0].Line != 2 {
-		t.Errorf("%v, %+v, %v", got, s, err)
+func TestABadLineDoesNotSwallowTheNext(t *testing.T) {
+	const header, row = "time,ip,path\n", "1760097336,::1,\"/a\"\n"
+	for text, skipped := range map[string]int64{
+		header + strings.Repeat("1760097336,::1,\"/cut\n", 2) + row:                   2,
+		header + "1760097336,::1,\"/cut\n" + strings.Repeat("x\n", 500) + row:         501,
+		header + "error,status,message\n" + row:                                       1,
+		"missing fields, path, status\nbad input, \"x\n" + clf:                        2,
+		"{\n \"ts\": 1\n{\n \"ts\": 1760097336, \"ip\": \"::1\", \"path\": \"/a\"\n}": 1,
+	} {
+		got, s, err := read(t, Options{}, text)
+		if err != nil || len(got) != 1 || got[0].Path != "/a" || s.Lines != skipped+1 {
+			t.Errorf("%.100q: %v, %+v, %v", text, got, s, err)
+		}
 	}
 }
 

@@ -72,12 +72,7 @@ func (p *parser) route(r *Request, required bool) (why string) {
 		return noPath
 	}
 	path, query, _ := strings.Cut(target, "?")
-	if !strings.HasPrefix(path, "/") {
-		if _, rest, absolute := strings.Cut(path, "://"); absolute {
-			_, rest, _ = strings.Cut(rest, "/")
-			path = "/" + rest
-		}
-	}
+	path = withoutHost(path)
 	if !ok || !isMethod(method) || path != "*" && !strings.HasPrefix(path, "/") {
 		return noRequest
 	}
@@ -95,6 +90,9 @@ func (p *parser) route(r *Request, required bool) (why string) {
 func (p *parser) methodAndTarget() (method, target string, ok bool) {
 	method, target = p.values[roleMethod].text, p.values[rolePath].text
 	line := p.values[roleRequest].text
+	if p.values[rolePath].name() == "path" && p.options.Path == "" && strings.Contains(line, "/") && !strings.Contains(line, target) {
+		target = "" // Logstash has the name of the log file there
+	}
 	switch {
 	case target != "" && target[0] >= 'A' && target[0] <= 'Z' && strings.Contains(target, " "):
 		line, target = target, "" // the path field has a whole request line
@@ -107,10 +105,28 @@ func (p *parser) methodAndTarget() (method, target string, ok bool) {
 	if at := strings.LastIndex(inLine, " HTTP/"); at >= 0 {
 		inLine = inLine[:at]
 	}
+	if p.options.Method != "" {
+		method = cmp.Or(p.values[roleMethod].text, method)
+	}
 	if p.options.Path == "" || target == "" {
 		target = inLine
 	}
 	return method, target, !strings.Contains(line, `] "`) // a truncated line that runs into the next line
+}
+
+// withoutHost returns the path of a URL such as https://example.com/a or example.com/a.
+func withoutHost(target string) string {
+	if strings.HasPrefix(target, "/") {
+		return target
+	}
+	if _, rest, absolute := strings.Cut(target, "://"); absolute {
+		_, path, _ := strings.Cut(rest, "/")
+		return "/" + path
+	}
+	if host, _, found := strings.Cut(target, "/"); found && hostName().MatchString(host) {
+		return target[len(host):]
+	}
+	return target
 }
 
 func isMethod(text string) bool {

@@ -23,7 +23,8 @@ type Summary struct {
 	// Samples has the first line of each format.
 	Samples []Sample `json:"samples"`
 
-	Keys bool `json:"-"` // some requests have a key
+	Seconds bool `json:"-"` // some timestamps are finer than minutes
+	Keys    bool `json:"-"` // some requests have a key
 	// Forwarded counts a sample of the requests by where they show a client behind a proxy.
 	Forwarded map[Forwarding]int64 `json:"-"`
 }
@@ -78,7 +79,7 @@ const (
 	wrongColumns  = "does not have the same number of columns as the header"
 	noTimeField   = "has no time field (name it with --time)"
 	noTime        = "has no valid timestamp"
-	ambiguousDate = "has a date that could start with the day or the month (use --time-format, such as '%d/%m/%Y %T')"
+	ambiguousDate = "has a date format that starts with the day or the month (use --time-format '%d/%m/%Y %T' or '%m/%d/%Y %T')"
 	unknownZone   = "has an ambiguous time zone abbreviation (name the zone with --timezone)"
 	noPath        = "has no path field (name it with --path)"
 	noRequest     = "is not an HTTP request"
@@ -89,13 +90,14 @@ const (
 
 // Doubts about a line that is read all the same.
 const (
-	steppedBack    = "is more than 10 minutes older than the line before; it is replayed at its own time"
-	copied         = "is in a file with the same request count and times as another file; if it is a copy, its requests count twice"
-	unknownUnit    = "has a duration without a known unit; the duration is ignored unless you pass --duration-unit"
-	badDuration    = "has a duration that is not a number or is longer than a week; the duration is ignored (see --duration and --duration-unit)"
-	namedHost      = "has a host name instead of an IP address; the name is used as the client's key (see --address)"
-	ignoredAddress = "has a client address that is not an IP address; only the key is used (see --address)"
-	shortList      = "has too few addresses for --skip-proxies; the first address is used"
+	steppedBack     = "is more than 10 minutes older than the line before; it is replayed at its own time"
+	copied          = "is in a file with the same request count and times as another file; if it is a copy, its requests count twice"
+	unknownUnit     = "has a duration without a known unit; the duration is ignored unless you pass --duration-unit"
+	badDuration     = "has a duration that is not a plain number or is longer than a week; the duration is ignored (see --duration and --duration-unit)"
+	namedHost       = "has a host name instead of an IP address; the name is used as the client's key (see --address)"
+	ignoredAddress  = "has a client address that is not an IP address; only the key is used (see --address)"
+	ambiguousPrefix = "may begin with a prefix; it is read as it stands (if it has a prefix, add the prefix to --format)"
+	shortList       = "has too few addresses for --skip-proxies; the first address is used"
 )
 
 // Trouble is something that is wrong with some lines, and the first of them.
@@ -130,8 +132,8 @@ func note(list *[]Trouble, t Trouble) {
 
 // skip counts a line that cannot be read.
 func (s *Summary) skip(t Trouble) {
-	s.Lines++
-	t.Count = 1
+	t.Count = 1 + int64(strings.Count(t.line, "\n")) // a CSV row may span lines
+	s.Lines += t.Count
 	note(&s.Unread, t)
 }
 
@@ -161,6 +163,7 @@ func (s *Summary) add(more *Summary, file string, before int64) {
 	for where, n := range more.Forwarded {
 		s.Forwarded[where] += n
 	}
+	s.Seconds = s.Seconds || more.Seconds
 	s.Keys = s.Keys || more.Keys
 	s.Lines, s.Requests = s.Lines+more.Lines, s.Requests+more.Requests
 	s.Fractions, s.Durations = s.Fractions || more.Fractions, s.Durations || more.Durations

@@ -18,9 +18,6 @@ type header struct {
 // csvSeparators are the separators that a CSV file may use.
 const csvSeparators = ",;\t|"
 
-// appliesTo reports whether a text can be a row. A row has no more wrappers than its header.
-func (h *header) appliesTo(l layer) bool { return h.text != "" && l.depth <= h.depth }
-
 // table has the columns of the current header.
 type table struct {
 	header    header
@@ -103,7 +100,7 @@ func (p *parser) readCSVHeader(layers []layer) bool {
 			}
 			h := header{l.text, separator, l.depth}
 			known := slices.DeleteFunc(p.columnsOf(h), func(f *field) bool { return len(f.uses) == 0 })
-			if len(known) > mostKnown {
+			if len(known) > mostKnown && describesRequests(known) {
 				best, mostKnown = h, len(known)
 			}
 		}
@@ -112,6 +109,11 @@ func (p *parser) readCSVHeader(layers []layer) bool {
 		p.setHeader(best)
 	}
 	return best.text != ""
+}
+
+// describesRequests tells a header from a stray line such as "missing fields, path, status".
+func describesRequests(columns fieldList) bool {
+	return columns.has(roleTime) && slices.ContainsFunc([]int{roleAddress, roleClient, rolePath, roleRequest, roleMessage}, columns.has)
 }
 
 // areNames reports whether cells look like the names of columns, and not like data.
@@ -137,6 +139,25 @@ func (p *parser) loadColumns() {
 	}
 }
 
+// parseAsRow reads a line as a row under the current header. A row has no more wrappers than its header.
+func (p *parser) parseAsRow(layers []layer, r *Request) (why string) {
+	why = noFormat
+	if p.state.header.text == "" || isObject(layers[len(layers)-1].text) {
+		return why
+	}
+	for _, l := range slices.Backward(layers) {
+		if l.depth > p.state.header.depth {
+			continue
+		}
+		reason := p.parseRow(l, r)
+		if !mayBeMisread(reason) {
+			return reason
+		}
+		why = moreSpecific(why, reason)
+	}
+	return why
+}
+
 func (p *parser) parseRow(l layer, r *Request) (why string) {
 	p.loadColumns()
 	t := &p.table
@@ -151,6 +172,9 @@ func (p *parser) parseRow(l layer, r *Request) (why string) {
 		return notALine
 	}
 	cells := t.split(row, t.header.separator)
+	if t.header.separator == 0 && len(cells) < len(t.columns) { // IIS does not escape a quote in a user agent
+		cells = strings.Fields(row)
+	}
 	filled := len(cells)
 	for filled > 0 && strings.TrimSpace(cells[filled-1]) == "" {
 		filled--
@@ -171,8 +195,11 @@ func (p *parser) parseRow(l layer, r *Request) (why string) {
 	return p.request(r, t.hasRoutes)
 }
 
-// longestRow bounds a CSV row that spans several lines.
-const longestRow = 64 << 10
+// Bounds on a CSV row that spans several lines.
+const (
+	longestRow   = 64 << 10
+	mostRowLines = 100
+)
 
 // joinRow collects the lines of a CSV row that has a line break in a quoted cell. A row that was cut
 // off inside quotes must not swallow the rows after it.
@@ -182,11 +209,12 @@ func (p *parser) joinRow(line string) (row string, complete bool) {
 	start := p.state.row
 	p.state.row = ""
 	if start != "" {
-		isWholeRow := strings.Count(line, `"`)%2 == 0 && len(t.split(line, t.header.separator)) == len(t.columns)
-		if isWholeRow || len(start) > longestRow {
+		cells := t.split(line, t.header.separator)
+		isNewRow := len(cells) == len(t.columns) && !strings.Contains(cells[0], `"`)
+		if isNewRow || len(start) > longestRow || strings.Count(start, "\n") >= mostRowLines {
 			p.droppedRow = start
 		} else {
-			line = start + " " + line
+			line = start + "\n" + line
 		}
 	}
 	if strings.Count(line, `"`)%2 == 0 {

@@ -18,7 +18,7 @@ const (
 
 // layouts lists the unambiguous spellings of a time. Each also accepts fractions of a second.
 var layouts = sync.OnceValue(func() []string {
-	all := []string{"02/Jan/2006:15:04:05 -0700", time.RFC3339, time.UnixDate, time.RubyDate}
+	all := []string{"02/Jan/2006:15:04:05 -0700", time.RFC3339, time.UnixDate, time.RubyDate, "Mon Jan 2 2006 15:04:05 GMT-0700"}
 	for _, zone := range []string{"", "Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " -0700 MST", " MST"} {
 		for _, local := range []string{
 			"2006-01-02T15:04:05", time.DateTime, "2006-01-02 3:04:05 PM", "2006/1/2 15:04:05", "20060102T150405", "20060102150405",
@@ -61,12 +61,15 @@ func plausible(t time.Time) bool {
 }
 
 func (c *clock) parseAny(text, declared string) time.Time {
-	const shortest, longest = 9, 64
+	const shortest, longest = 9, 96
 	if len(text) < shortest || len(text) > longest {
 		return time.Time{}
 	}
 	if text[0] == '[' || text[0] == ' ' || text[len(text)-1] == ' ' {
 		text = strings.Trim(text, "[] ")
+	}
+	if len(text) > len(time.RFC3339Nano) || strings.HasSuffix(text, "]") {
+		text = afterOffset().ReplaceAllString(text, "$1")
 	}
 	for _, format := range [...]string{c.format, declared} {
 		if format == "" {
@@ -134,6 +137,9 @@ func parseNumber(text string) (float64, error) {
 // timestamp returns the time that the current line has, or the reason why it has none.
 func (p *parser) timestamp() (logged int64, why string) {
 	v := &p.values[roleTime]
+	if start := &p.values[roleKongStart]; start.text != "" && p.format.server == kong && p.options.Time == "" {
+		*v = *start
+	}
 	if v.text == "" {
 		return 0, noTimeField
 	}
@@ -143,7 +149,7 @@ func (p *parser) timestamp() (logged int64, why string) {
 	}
 	zone := p.clock.zone
 	isW3C := p.format.name == w3cFormat || p.format.server == cloudFront || p.format.server == iis
-	if isW3C && v.name() != "time_local" {
+	if isW3C && v.name() != "time_local" || strings.HasSuffix(v.name(), "utc") {
 		zone = time.UTC
 	}
 	logged, ok := p.clock.parse(text, v.from.timeFormat, zone)
@@ -159,6 +165,8 @@ func (p *parser) timestamp() (logged int64, why string) {
 }
 
 var (
+	// afterOffset matches what Java, JavaScript and Go print after the UTC offset.
+	afterOffset      = lazyRegexp(`([+-]\d\d:?\d\d|Z)(?:\[.*\]| \(.*\)| \w+ m=\S+)$`)
 	dayOrMonthFirst  = lazyRegexp(`^\d\d?[/-]\d\d?[/-]\d\d`)
 	zoneAbbreviation = lazyRegexp(`:\d\d[.\d]* [A-Z]{1,3}[^M\W]T\b`)
 )

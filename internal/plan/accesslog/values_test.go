@@ -8,6 +8,7 @@ import (
 
 // pastedPatterns has patterns as they appear in configuration files, and the same request in each.
 var pastedPatterns = map[string]string{
+	`$msec $duration_ms $remote_addr $method $url $status`: "1760097336.000      0 192.0.2.1/32 GET    example.com/a 200",
 	"combined": combined,
 	"log_format main '$remote_addr - $remote_user [$time_local] ' # who's there\n   '\"$request\" $status';":                                  clf,
 	`'$remote_addr $time_local ' "$host $request $status"`:                                                                                    `192.0.2.1 10/Oct/2025:13:55:36 +0200 h GET /a HTTP/1.1 200`,
@@ -43,7 +44,7 @@ func TestSpellingsOfATime(t *testing.T) {
 		"2025-10-10T11:55:36Z", "2025-10-10 11:55:36+00", "2025-10-10 13:55:36,000", "2025-10-10 11:55:36.000 UTC",
 		"2025-10-10 06:55:36 -0500 CDT", "2025-10-10 13:55:36 CEST", "2025/10/10 13:55:36", "10.10.2025 13:55:36",
 		"[10/Oct/2025:11:55:36 +0000]", "Fri, 10 Oct 2025 11:55:36 GMT", "Fri Oct 10 13:55:36 2025", "Oct 10, 2025 @ 13:55:36.000",
-		"Oct 10, 2025 1:55:36 PM",
+		"Oct 10, 2025 1:55:36 PM", "2025-10-10T12:55:36+01:00[Europe/London]", "Fri Oct 10 2025 12:55:36 GMT+0100",
 	} {
 		for pattern, line := range map[string]string{"": `{"time":%q,"ip":"::1","path":"/"}`, "$time $remote_addr $uri": "%s ::1 /"} {
 			got, _, err := read(t, Options{Zone: berlin, Pattern: pattern}, fmt.Sprintf(line, text))
@@ -83,6 +84,36 @@ func TestSkippingProxies(t *testing.T) {
 		got, s, err := read(t, Options{SkipProxies: 1}, `{"ts":1760097336,"remote_addr":"::1","path":"/","x_forwarded_for":`+list+"}")
 		if err != nil || got[0].Address.String() != "192.0.2.1" || (len(s.Doubts) == 1) != (list == `"192.0.2.1"`) {
 			t.Errorf("%s: %v, %+v, %v", list, got, s, err)
+		}
+	}
+}
+
+func TestAKeyIsNotTakenForAPrefix(t *testing.T) {
+	for start, want := range map[string]string{
+		"acme.com:alice": "acme.com:alice", "acme corp ltd": "acme corp ltd", "42:alice": "42:alice", "org: alice": "org: alice",
+		"access.log:alice": "alice", "web-1 | alice": "alice", "web-7d9c6b-x2x4z app alice": "alice",
+		"prod web-0 app alice": "alice", "Jan  2 03:04:05 web1 app: alice": "alice",
+	} {
+		got, s, err := read(t, Options{Pattern: "$key|$msec", Client: "key"}, start+"|1760097336")
+		if err != nil || got[0].Key != want || (len(s.Doubts) == 1) != (start == want) {
+			t.Errorf("%s: %v, %+v, %v", start, got, s, err)
+		}
+	}
+}
+
+func TestTheRightFieldWins(t *testing.T) {
+	for members, o := range map[string]Options{
+		`"@timestamp":1760097999,"timestamp":1760097336,"request":"PUT /a"`:                   {},
+		`"timestamp":1760097999,"@timestamp":1760097336,"request":"PUT /a"`:                   {Time: "@timestamp"},
+		`"started_at":1760090000,"time":1760097336,"request":"PUT /a"`:                        {},
+		`"time":1760097999,"started_at":1760097336,"latencies":{"kong":1},"request":"PUT /a"`: {},
+		`"ts":1760097336,"path":"/var/log/access.log","verb":"PUT","request":"/a"`:            {},
+		`"ts":1760097336,"myverb":"GET","my_verb":"PUT","request":"POST /a"`:                  {Method: "my_verb"},
+		`"request_time":"2025-10-10T11:55:38Z","duration_ms":2000,"request":"PUT /a"`:         {},
+	} {
+		got, _, err := read(t, o, `{"ip":"::1",`+members+"}")
+		if err != nil || got[0].Time != 1760097336e9 || got[0].Method != "PUT" || got[0].Path != "/a" {
+			t.Errorf("%s: %v, %v", members, got, err)
 		}
 	}
 }

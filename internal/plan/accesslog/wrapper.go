@@ -62,6 +62,9 @@ func (p *parser) cutPrefix(text string, outer wrapper) (rest string, kind wrappe
 		return "", noWrapper
 	}
 	word, rest, _ := strings.Cut(text, " ")
+	if stamp, _, found := strings.Cut(word, "\t"); found && isTimestamp(stamp) && strings.Contains(word, "\t{") {
+		return text[strings.Index(word, "\t{")+1:], timeWrapper // Fluentd's time and tag
+	}
 	switch {
 	case isTimestamp(word):
 		if strings.HasPrefix(rest, "stdout ") || strings.HasPrefix(rest, "stderr ") {
@@ -167,7 +170,7 @@ func (p *parser) cutGrep(text, word string) (rest string, kind wrapper) {
 
 // startsWithIPv6 reports whether the number at the start of a word is the first group of an address.
 func startsWithIPv6(word, number string) bool {
-	inUse := len(number) == 4 || number == "0" || number == "64"
+	inUse := len(number) == 4 && number[0] == '2' || number == "0" || number == "64"
 	if !inUse {
 		return false
 	}

@@ -99,10 +99,7 @@ func tierChanges(diff []rules.Change, hide func(string) string) []string {
 	return slices.Compact(lines)
 }
 
-var (
-	quoted      = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-	addressLike = regexp.MustCompile(`\d+\.\d+\.\d+\.\d+|\b[[:xdigit:]]+:[[:xdigit:]]*:[[:xdigit:]:]*`)
-)
+var quoted = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 
 // inQuotes applies hide to the quoted strings in a text. It leaves numbers alone, so that a limit of 42
 // stays visible even if a client has the key 42.
@@ -141,7 +138,11 @@ func (h hider) hide(text string) string {
 	}
 	var b strings.Builder
 	for at := 0; at < len(text); {
-		if key, length := h.keyAt(text, at); length > 0 {
+		key, length := h.keyAt(text, at)
+		if addr := addressAt(text, at); addr != "" && len(addr) >= length {
+			key, length = plan.KeyOf(addr), len(addr)
+		}
+		if length > 0 {
 			b.WriteString(h.names(key))
 			at += length
 		} else {
@@ -149,12 +150,19 @@ func (h hider) hide(text string) string {
 			at++
 		}
 	}
-	return addressLike.ReplaceAllStringFunc(b.String(), func(candidate string) string {
-		if _, ok := address.Parse(candidate); ok {
-			return h.names(plan.KeyOf(candidate))
+	return b.String()
+}
+
+// addressAt returns the longest IP address that begins at an index of the text, if any.
+func addressAt(text string, at int) string {
+	const shortest, longest = len("1.2.3.4"), 45
+	candidate := text[at:min(len(text), at+longest)]
+	for end := len(candidate) - len(strings.TrimLeft(candidate, "0123456789abcdefABCDEF:.")); end >= shortest; end-- {
+		if _, ok := address.Parse(candidate[:end]); ok {
+			return candidate[:end]
 		}
-		return candidate
-	})
+	}
+	return ""
 }
 
 // keyAt returns the longest key that begins at an index of the text, and the length of its spelling.
