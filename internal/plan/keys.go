@@ -53,7 +53,7 @@ func (f keyFinder) find(key string) {
 		return
 	}
 	f.findSpelling(key, key)
-	token := key[strings.LastIndexByte(key, ' ')+1:] // without a scheme such as "Bearer"
+	token := key[strings.LastIndexAny(strings.TrimRight(key, "="), " =")+1:] // without "Bearer " or "Token token="
 	if url.QueryEscape(key) != key {
 		for _, spelling := range []string{token, literal(token), literal(key), url.QueryEscape(token)} {
 			f.findSpelling(spelling, key)

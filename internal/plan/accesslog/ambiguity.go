@@ -1,16 +1,22 @@
 package accesslog
 
-import "regexp"
+import (
+	"regexp"
+	"strings"
+)
+
+// podSuffix matches the random end of the name of a pod.
+const podSuffix = `-[bcdfghj-np-tv-xz24-9]{5} `
 
 // typicalPrefixes describes the wrappers that could also be the first fields of a user's pattern. For
 // example, "access.log:alice" is the output of grep, but "example.com:alice" is probably a key.
 var typicalPrefixes = map[wrapper]func() *regexp.Regexp{
-	grepWrapper:      lazyRegexp(`[._/-]log|log:$|^[./(]`),
+	grepWrapper:      lazyRegexp(`(?:\b|_|sys)logs?\b|^[./(]`),
 	numberWrapper:    lazyRegexp(`:\d+:$`),
 	syslogWrapper:    lazyRegexp(`\d\d:\d\d|<\d+>|\]: `),
 	composeWrapper:   lazyRegexp(`[-_.]\d|  \|`),
-	sternWrapper:     lazyRegexp(`-(?:\w+-\w{5}|\d) `),
-	namespaceWrapper: lazyRegexp(` \S+-(?:\w+-\w{5}|\d) \S+ $`),
+	sternWrapper:     lazyRegexp(podSuffix),
+	namespaceWrapper: lazyRegexp(podSuffix + `\S+ $`),
 }
 
 // keepOwnFields puts an untypical prefix back if the user's pattern matches the line with that prefix.
@@ -25,8 +31,13 @@ func (p *parser) keepOwnFields(layers []layer, r *Request) (kept []layer, ambigu
 		if typical == nil || typical().MatchString(prefix) || !p.matchesPattern(layers[i-1], r) {
 			continue
 		}
-		key, tier := r.Key, r.Tier
-		return layers[:i], p.matchesPattern(inner, r) && (r.Key != key || r.Tier != tier)
+		identity := identityOf(r)
+		// No key has the form "web-0 app alice" or "web | alice".
+		removed := strings.TrimSuffix(layers[i-1].text, inner.text)
+		if strings.ContainsAny(prefix, "-|") && strings.HasSuffix(removed, " ") && strings.Contains(identity, removed) {
+			continue
+		}
+		return layers[:i], p.matchesPattern(inner, r) && identityOf(r) != identity
 	}
 	return layers, false
 }
@@ -38,4 +49,9 @@ func (p *parser) matchesPattern(l layer, r *Request) bool {
 		}
 	}
 	return false
+}
+
+// identityOf joins the values of a request that can be any text.
+func identityOf(r *Request) string {
+	return r.Key + "\n" + r.Tier + "\n" + strings.Join(r.Attributes, "\n")
 }

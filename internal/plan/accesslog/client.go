@@ -118,7 +118,7 @@ const UnnamedField = "?"
 
 // forwardingAtEnd looks for a public address in the fields that people add to the common formats.
 func (p *parser) forwardingAtEnd(used netip.Addr) Forwarding {
-	if !strings.HasSuffix(p.format.name, "combined") && !strings.HasSuffix(p.format.name, "common") {
+	if !slices.Contains([]string{"common", "combined", "nginx main", "vhost_common", "vhost_combined"}, p.format.name) {
 		return Forwarding{}
 	}
 	for word := range strings.FieldsFuncSeq(p.more, func(c rune) bool { return strings.ContainsRune(` ",=`, c) }) {

@@ -97,7 +97,7 @@ func (p *parser) parseDuration(v *value) time.Duration {
 	}
 	unit := cmp.Or(p.options.DurationUnit, v.from.unit)
 	if unit == 0 {
-		unit = impliedUnit(p.format, v)
+		unit = p.impliedUnit(v)
 	}
 	if unit == 0 && n > 0 {
 		p.doubt(unknownUnit)
@@ -106,10 +106,11 @@ func (p *parser) parseDuration(v *value) time.Duration {
 }
 
 // impliedUnit returns the unit that a server uses for a field, or 0 if the unit is not certain.
-func impliedUnit(f format, v *value) time.Duration {
+func (p *parser) impliedUnit(v *value) time.Duration {
+	f := p.format
 	_, decimals, _ := strings.Cut(v.text, ".")
 	switch name := v.from.name; {
-	case name == "request_time" && (f.server == nginx || len(decimals) == 3):
+	case name == "request_time" && (f.server == nginx || len(decimals) == 3 || decimals != "" && p.values[roleAddress].name() == "remote_addr"):
 		return time.Second
 	case name == "duration" && f.server == caddy && !isDigits(v.text): // Caddy writes other units as whole numbers
 		return time.Second

@@ -29,10 +29,11 @@ type Attribute struct{ Name, Field string }
 
 // A role is what a field means.
 const (
-	roleTime      = iota
-	roleDate      // completes a time of day
-	roleKongStart // better than roleTime, but only in Kong's logs
-	roleEnd       // when the request ended, if roleTime has its start
+	roleTime        = iota
+	roleDate        // completes a time of day
+	roleKongStart   // better than roleTime, but only in Kong's logs
+	roleShipperTime // @timestamp, for lines whose own time cannot be read
+	roleEnd         // when the request ended, if roleTime has its start
 	roleDuration
 	roleRequestPhase // AWS logs a duration in three phases
 	roleTargetPhase
@@ -119,6 +120,9 @@ func (f *fields) named(name string) *field {
 		u.rank = u.rank*spellingRanks + spellingRank(name, f.asked[u.role])
 		n.uses = append(n.uses, u)
 	}
+	if name == "@timestamp" && f.asked[roleTime] == "" {
+		n.uses = append(n.uses, use{role: roleShipperTime})
+	}
 	if n.has(roleTime) {
 		n.isStart = strings.Contains(key, "start") || slices.Contains(compactList(startNames), key)
 	}
@@ -128,7 +132,11 @@ func (f *fields) named(name string) *field {
 	return n
 }
 
-const spellingRanks = 4
+const (
+	spellingRanks = 3
+	// shipperPenalty ranks a field that a log shipper has added below the fields of the server.
+	shipperPenalty = 1000
+)
 
 // spellingRank decides between names that differ only in case and punctuation. The user's spelling is
 // best. A name such as @timestamp is worst, because it usually comes from a log shipper.
@@ -137,7 +145,7 @@ func spellingRank(name, asked string) int {
 	case name == asked:
 		return 0
 	case strings.HasPrefix(name, "@"):
-		return 3
+		return shipperPenalty
 	case normal(name) == normal(asked):
 		return 1
 	}
@@ -186,8 +194,11 @@ func (vs values) set(f *field, text string) {
 		return
 	}
 	for _, u := range f.uses {
-		if u.role == roleDuration && len(f.uses) > 1 && len(text) > 9 && (isDigits(text) || strings.Contains(text, ":")) {
+		if u.role == roleDuration && len(f.uses) > 1 && len(text) > 12 && (isDigits(text) || strings.Contains(text, ":")) {
 			continue // request_time can be a duration or a timestamp
+		}
+		if u.role == rolePath && namesLogFile(f, text) {
+			u.rank += shipperPenalty
 		}
 		if v := &vs[u.role]; v.text == "" || u.rank < v.rank {
 			*v = value{text, f, u.rank}
@@ -201,4 +212,9 @@ func (v *value) name() string {
 		return ""
 	}
 	return v.from.name
+}
+
+// namesLogFile reports whether a value may be the name of the log file, which Logstash puts in the field path.
+func namesLogFile(f *field, text string) bool {
+	return f != nil && f.name == "path" && (strings.HasSuffix(text, ".log") || strings.HasSuffix(text, "_log") || strings.HasPrefix(text, "/var/log/"))
 }

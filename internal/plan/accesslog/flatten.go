@@ -10,9 +10,8 @@ var indentedJSON = lazyRegexp(`^\s*(?:\[\s*\{|\{[ \t]*[\r\n])\s*"`)
 // decoder, it needs no memory for an object that is too long.
 type flattener struct {
 	transform.NopResetter
-	column            int  // of the next byte
-	indent            int  // the column of the current top-level object
-	pastIndent        bool // the current input line has more than white space
+	previous          byte // the latest byte of the output
+	arrays            int  // open arrays inside the current object
 	depth             int
 	inString, escaped bool
 	breaks            int  // line breaks that have yet to be written
@@ -26,9 +25,8 @@ func (f *flattener) Transform(dst, src []byte, _ bool) (written, read int, err e
 			return written, read, transform.ErrShortDst
 		}
 		c := src[read]
-		if c == '{' && (f.depth == 0 || !f.pastIndent && f.column == f.indent) {
-			f.depth = 0 // even if the previous object was cut off
-			f.indent = f.column
+		if c == '{' && !f.inString && !f.expectsValue() { // the previous object has ended, or was cut off
+			f.depth, f.arrays = 0, 0
 		}
 		if f.depth == 0 && (f.breaks > 0 || f.lineUsed && c == '{') {
 			dst[written] = '\n'
@@ -39,6 +37,7 @@ func (f *flattener) Transform(dst, src []byte, _ bool) (written, read int, err e
 		}
 		read++
 		if f.keep(c) {
+			f.previous = c
 			dst[written] = c
 			written++
 		}
@@ -48,13 +47,9 @@ func (f *flattener) Transform(dst, src []byte, _ bool) (written, read int, err e
 
 // keep advances over a byte, and reports whether the byte belongs in the output.
 func (f *flattener) keep(c byte) bool {
-	f.column++
-	f.pastIndent = f.pastIndent || c > ' '
 	switch {
 	case c == '\n':
 		f.breaks++
-		f.column = 0
-		f.pastIndent = false
 		f.inString = false
 		return false
 	case f.escaped:
@@ -67,6 +62,10 @@ func (f *flattener) keep(c byte) bool {
 		f.lineUsed = true
 	case f.depth == 0:
 		return c != '[' && c != ']' && c != ',' && c != '\t'
+	case c == '[':
+		f.arrays++
+	case c == ']':
+		f.arrays--
 	case c == '}':
 		f.depth--
 	case c == '"':
@@ -75,4 +74,8 @@ func (f *flattener) keep(c byte) bool {
 		return c > ' '
 	}
 	return true
+}
+
+func (f *flattener) expectsValue() bool {
+	return f.previous == ':' || f.previous == '[' || f.previous == ',' && f.arrays > 0
 }

@@ -152,6 +152,8 @@ func unescape(text string) string {
 	for text != "" {
 		c, multibyte, rest, err := strconv.UnquoteChar(text, '"')
 		switch {
+		case strings.HasPrefix(text, `\/`): // from JSON
+			b, rest = append(b, '/'), text[2:]
 		case err != nil || text[0] != '\\':
 			b, rest = append(b, text[0]), text[1:]
 		case multibyte:

@@ -289,8 +289,8 @@ func FuzzChunks(f *testing.F) {
 	f.Add("a.log:1:#Fields: time c-ip", "a.log:2:1760097336 ::1")
 	f.Add("2025-10-10T11:55:36Z stdout P 1", "2025-10-10T11:55:36Z stdout F "+clf[1:])
 	f.Add(`{"log":"\n"}`+"\n"+`{"log":"<1>1 - - - - - - pod c "}`, fmt.Sprintf(`{"log":%q}`, clf+"\n"))
+	p, _ := newParser(new(Options))
 	f.Fuzz(func(t *testing.T, first, second string) {
-		p, _ := newParser(new(Options))
 		whole, a, b := &chunk{text: first + "\n" + second}, &chunk{text: first + "\n"}, &chunk{text: second}
 		p.parseChunk(a, state{})
 		p.parseChunk(whole, state{})

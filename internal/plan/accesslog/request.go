@@ -90,8 +90,9 @@ func (p *parser) route(r *Request, required bool) (why string) {
 func (p *parser) methodAndTarget() (method, target string, ok bool) {
 	method, target = p.values[roleMethod].text, p.values[rolePath].text
 	line := p.values[roleRequest].text
-	if p.values[rolePath].name() == "path" && p.options.Path == "" && strings.Contains(line, "/") && !strings.Contains(line, target) {
-		target = "" // Logstash has the name of the log file there
+	hasTarget := strings.HasPrefix(line, "/") || strings.Contains(line, " /")
+	if namesLogFile(p.values[rolePath].from, target) && hasTarget && p.options.Path == "" {
+		target = ""
 	}
 	switch {
 	case target != "" && target[0] >= 'A' && target[0] <= 'Z' && strings.Contains(target, " "):

@@ -97,6 +97,7 @@ const (
 	namedHost       = "has a host name instead of an IP address; the name is used as the client's key (see --address)"
 	ignoredAddress  = "has a client address that is not an IP address; only the key is used (see --address)"
 	ambiguousPrefix = "may begin with a prefix; it is read as it stands (if it has a prefix, add the prefix to --format)"
+	shipperTime     = "has a time field that cannot be read; @timestamp is used instead (see --time and --time-format)"
 	shortList       = "has too few addresses for --skip-proxies; the first address is used"
 )
 

@@ -189,7 +189,7 @@ func (p *parser) parseRow(l layer, r *Request) (why string) {
 	for i, column := range t.columns {
 		p.values.set(column, strings.TrimSpace(cells[i]))
 	}
-	if !t.hasRoutes && p.carriesLine() && p.values[roleAddress].text == "" && p.values[roleClient].text == "" {
+	if p.carriesLine() && p.values[roleAddress].text == "" && p.values[roleClient].text == "" {
 		return p.parseWrapped(layer{p.values[roleMessage].text, l.with(csvWrapper)}, r)
 	}
 	return p.request(r, t.hasRoutes)

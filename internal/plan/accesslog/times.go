@@ -153,6 +153,12 @@ func (p *parser) timestamp() (logged int64, why string) {
 		zone = time.UTC
 	}
 	logged, ok := p.clock.parse(text, v.from.timeFormat, zone)
+	if shipped := p.values[roleShipperTime]; !ok && shipped.text != "" && shipped.from != v.from {
+		*v = shipped
+		c := p.clock // the original remembers the failure, which is slow to repeat
+		logged, ok = c.parse(v.text, "", zone)
+		p.doubt(shipperTime)
+	}
 	switch {
 	case ok:
 		return logged, ""

@@ -8,8 +8,10 @@ import (
 
 // pastedPatterns has patterns as they appear in configuration files, and the same request in each.
 var pastedPatterns = map[string]string{
-	`$msec $duration_ms $remote_addr $method $url $status`: "1760097336.000      0 192.0.2.1/32 GET    example.com/a 200",
-	"combined": combined,
+	`$msec $duration_ms $remote_addr $method $url $status`:                                    "1760097336.000      0 192.0.2.1/32 GET    example.com/a 200",
+	`log-format '{"c":"%ci","t":%Ts,"m":"%HM","u":"%[capture.req.uri,json(utf8s)]","s":%ST}'`: `{"c":"192.0.2.1","t":1760097336,"m":"GET","u":"\/a?x=1","s":200}`,
+	`log-format "%{+Q}o %ci %Ts %hr %r %ST"`:                                                  `"192.0.2.1" 1760097336 "{a|b}" "GET /a HTTP/1.1" 200`,
+	"combined":                                                                                combined,
 	"log_format main '$remote_addr - $remote_user [$time_local] ' # who's there\n   '\"$request\" $status';":                                  clf,
 	`'$remote_addr $time_local ' "$host $request $status"`:                                                                                    `192.0.2.1 10/Oct/2025:13:55:36 +0200 h GET /a HTTP/1.1 200`,
 	`"$remote_addr" "$msec" "$request" "$status"`:                                                                                             `"192.0.2.1" "1760097336.000" "GET /a HTTP/1.1" "200"`,
@@ -92,6 +94,7 @@ func TestAKeyIsNotTakenForAPrefix(t *testing.T) {
 	for start, want := range map[string]string{
 		"acme.com:alice": "acme.com:alice", "acme corp ltd": "acme corp ltd", "42:alice": "42:alice", "org: alice": "org: alice",
 		"access.log:alice": "alice", "web-1 | alice": "alice", "web-7d9c6b-x2x4z app alice": "alice",
+		"blog:alice": "blog:alice", "nginx | alice": "alice",
 		"prod web-0 app alice": "alice", "Jan  2 03:04:05 web1 app: alice": "alice",
 	} {
 		got, s, err := read(t, Options{Pattern: "$key|$msec", Client: "key"}, start+"|1760097336")
@@ -105,6 +108,9 @@ func TestTheRightFieldWins(t *testing.T) {
 	for members, o := range map[string]Options{
 		`"@timestamp":1760097999,"timestamp":1760097336,"request":"PUT /a"`:                   {},
 		`"timestamp":1760097999,"@timestamp":1760097336,"request":"PUT /a"`:                   {Time: "@timestamp"},
+		`"@timestamp":1760097999,"time":1760097336,"path":"/a.log","verb":"PUT","uri":"/a"`:   {},
+		`"@timestamp":1760097336,"timestamp":"Oct 10 11:55:36","request":"PUT /a"`:            {},
+		`"ts":1760097336,"method":"PUT","path":"/a","request":"next=/home"`:                   {},
 		`"started_at":1760090000,"time":1760097336,"request":"PUT /a"`:                        {},
 		`"time":1760097999,"started_at":1760097336,"latencies":{"kong":1},"request":"PUT /a"`: {},
 		`"ts":1760097336,"path":"/var/log/access.log","verb":"PUT","request":"/a"`:            {},

@@ -2,6 +2,7 @@ package accesslog
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"strings"
 )
@@ -155,6 +156,10 @@ func fromHAProxy(m []string) variable {
 	if header := haproxyHeader().FindStringSubmatch(m[3]); header != nil {
 		return variable{name: "http_" + header[1]}
 	}
+	var index int
+	if _, err := fmt.Sscanf(m[3], "capture.req.hdr(%d)", &index); err == nil {
+		return variable{name: fmt.Sprint("capture", index+1)}
+	}
 	name, _, _ := strings.Cut(m[2]+m[3], ",") // converters follow the comma
 	return variable{name: cmp.Or(haproxyNames[name], name)}
 }
@@ -173,7 +178,7 @@ func quoteHAProxy(text string) string {
 		case name == "o":
 			quoteAll = quoted
 			return ""
-		case quoted && !listed(name, haproxyNumbers+" hr hs hrl hsl ts tsc"):
+		case quoted && !listed(name, haproxyNumbers+" hrl hsl ts tsc"):
 			return `"` + source + `"`
 		}
 		return source
