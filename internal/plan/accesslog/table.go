@@ -162,14 +162,15 @@ func (p *parser) parseRow(l layer, r *Request) (why string) {
 	p.loadColumns()
 	t := &p.table
 	p.format = format{csvFormat, t.server, l.wrappers}
-	row, complete := l.text, true
+	row, complete := p.joinRow(l.text)
+	if !complete {
+		return notALine
+	}
 	if t.header.separator == 0 {
 		p.format.name = w3cFormat
 		if p.state.fromIIS {
 			p.format.server = iis
 		}
-	} else if row, complete = p.joinRow(row); !complete {
-		return notALine
 	}
 	cells := t.split(row, t.header.separator)
 	if t.header.separator == 0 && len(cells) < len(t.columns) { // IIS does not escape a quote in a user agent
@@ -205,6 +206,9 @@ const (
 // off inside quotes must not swallow the rows after it.
 func (p *parser) joinRow(line string) (row string, complete bool) {
 	t := &p.table
+	if t.header.separator == 0 {
+		return line, true
+	}
 	separator := string(t.header.separator)
 	start := p.state.row
 	p.state.row = ""
