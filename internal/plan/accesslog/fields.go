@@ -121,7 +121,8 @@ func (f *fields) named(name string) *field {
 		n.uses = append(n.uses, u)
 	}
 	if name == "@timestamp" && f.asked[roleTime] == "" {
-		n.uses = append(n.uses, use{role: roleShipperTime})
+		n.uses = append(slices.DeleteFunc(n.uses, func(u use) bool { return u.role == roleTime }), use{role: roleShipperTime})
+		n.uses = append(n.uses, f.named("shipper_timestamp").uses...)
 	}
 	if n.has(roleTime) {
 		n.isStart = strings.Contains(key, "start") || slices.Contains(compactList(startNames), key)
@@ -133,7 +134,7 @@ func (f *fields) named(name string) *field {
 }
 
 const (
-	spellingRanks = 3
+	spellingRanks = 4
 	// shipperPenalty ranks a field that a log shipper has added below the fields of the server.
 	shipperPenalty = 1000
 )
@@ -145,7 +146,7 @@ func spellingRank(name, asked string) int {
 	case name == asked:
 		return 0
 	case strings.HasPrefix(name, "@"):
-		return shipperPenalty
+		return 3
 	case normal(name) == normal(asked):
 		return 1
 	}
@@ -194,7 +195,7 @@ func (vs values) set(f *field, text string) {
 		return
 	}
 	for _, u := range f.uses {
-		if u.role == roleDuration && len(f.uses) > 1 && len(text) > 12 && (isDigits(text) || strings.Contains(text, ":")) {
+		if u.role == roleDuration && len(f.uses) > 1 && len(text) > 9 && (isDigits(text) || strings.Contains(text, ":")) {
 			continue // request_time can be a duration or a timestamp
 		}
 		if u.role == rolePath && namesLogFile(f, text) {
@@ -216,5 +217,7 @@ func (v *value) name() string {
 
 // namesLogFile reports whether a value may be the name of the log file, which Logstash puts in the field path.
 func namesLogFile(f *field, text string) bool {
-	return f != nil && f.name == "path" && (strings.HasSuffix(text, ".log") || strings.HasSuffix(text, "_log") || strings.HasPrefix(text, "/var/log/"))
+	return f != nil && f.name == "path" && strings.Contains(text, "log") && logFileName().MatchString(text)
 }
+
+var logFileName = lazyRegexp(`[._]log\b|^/var/log/`)

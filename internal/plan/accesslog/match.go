@@ -34,7 +34,7 @@ func (m *matcher) matchParts(parts []part, text string) bool {
 		space := strings.IndexByte(text, ' ')
 		return space >= 0 && m.matchParts(parts[1:], text[space+1:])
 	}
-	if p.shape == captureBlock && !strings.HasPrefix(text, "{") {
+	if p.shape == captureBlock && !strings.HasPrefix(text, "{") && !strings.HasPrefix(text, `"{`) { // +Q adds quotes
 		rest, ok := strings.CutPrefix(strings.TrimPrefix(text, " "), strings.TrimPrefix(p.end, " ")) // HAProxy omits the space too
 		return ok && m.matchParts(parts[1:], rest)
 	}
@@ -123,7 +123,7 @@ func (m *matcher) isComplete(p *part, value, rest string) bool {
 	case bareRequest:
 		return value == "-" || strings.Contains(value, " ") && !strings.HasPrefix(rest, " HTTP/")
 	case captureBlock:
-		return strings.HasSuffix(value, "}")
+		return strings.HasSuffix(strings.TrimSuffix(value, `"`), "}")
 	}
 	// nginx separates the entries of a list with ", " or " : ".
 	continues := strings.HasSuffix(value, ",") || strings.HasSuffix(value, " :") || strings.HasPrefix(rest, " : ") && p.end == " "
@@ -131,7 +131,7 @@ func (m *matcher) isComplete(p *part, value, rest string) bool {
 }
 
 func (m *matcher) setCaptures(fields fieldList, block string) {
-	rest := strings.Trim(block, "{}")
+	rest := strings.Trim(block, `"{}`)
 	for _, f := range fields {
 		var text string
 		text, rest, _ = strings.Cut(rest, "|")

@@ -12,10 +12,10 @@ import (
 // startNames are the timestamps that mark the start of a request. Other timestamps mark its end.
 const startNames = "start_time start_utc start_local request_creation_time received edge_start_timestamp accept_date"
 
-// usualNames lists the field names for each role, best first.
+// usualNames lists the field names for each role, best first. shipper_timestamp marks the place of @timestamp.
 var usualNames = [roleAttributes]string{
 	roleTime: startNames + " msec ts time_iso8601 time_local timestamp_ms timestamp time datetime timestamp_utc time_utc" +
-		" time_micros time_generated time_generated_utc event_time started_at date edge_end_timestamp request_time",
+		" time_micros time_generated time_generated_utc event_time shipper_timestamp started_at date edge_end_timestamp request_time",
 	roleDate:      "date date_local",
 	roleKongStart: "started_at",
 	roleEnd:       "edge_end_timestamp time",

@@ -190,7 +190,9 @@ func (p *parser) parseRow(l layer, r *Request) (why string) {
 	for i, column := range t.columns {
 		p.values.set(column, strings.TrimSpace(cells[i]))
 	}
-	if p.carriesLine() && p.values[roleAddress].text == "" && p.values[roleClient].text == "" {
+	path := &p.values[rolePath]
+	hasRoute := path.text != "" && !namesLogFile(path.from, path.text)
+	if !hasRoute && p.carriesLine() && p.values[roleAddress].text == "" && p.values[roleClient].text == "" {
 		return p.parseWrapped(layer{p.values[roleMessage].text, l.with(csvWrapper)}, r)
 	}
 	return p.request(r, t.hasRoutes)

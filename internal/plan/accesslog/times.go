@@ -155,7 +155,7 @@ func (p *parser) timestamp() (logged int64, why string) {
 	logged, ok := p.clock.parse(text, v.from.timeFormat, zone)
 	if shipped := p.values[roleShipperTime]; !ok && shipped.text != "" && shipped.from != v.from {
 		*v = shipped
-		c := p.clock // the original remembers the failure, which is slow to repeat
+		c := p.clock // a copy, so that p.clock keeps the failed parse cached
 		logged, ok = c.parse(v.text, "", zone)
 		p.doubt(shipperTime)
 	}

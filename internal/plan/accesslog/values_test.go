@@ -10,8 +10,8 @@ import (
 var pastedPatterns = map[string]string{
 	`$msec $duration_ms $remote_addr $method $url $status`:                                    "1760097336.000      0 192.0.2.1/32 GET    example.com/a 200",
 	`log-format '{"c":"%ci","t":%Ts,"m":"%HM","u":"%[capture.req.uri,json(utf8s)]","s":%ST}'`: `{"c":"192.0.2.1","t":1760097336,"m":"GET","u":"\/a?x=1","s":200}`,
-	`log-format "%{+Q}o %ci %Ts %hr %r %ST"`:                                                  `"192.0.2.1" 1760097336 "{a|b}" "GET /a HTTP/1.1" 200`,
-	"combined":                                                                                combined,
+	`log-format "%{+Q}o %ci %Ts %hr %hs %r %ST"`:                                              `"192.0.2.1" 1760097336 "{a|b}" "GET /a HTTP/1.1" 200`,
+	"combined": combined,
 	"log_format main '$remote_addr - $remote_user [$time_local] ' # who's there\n   '\"$request\" $status';":                                  clf,
 	`'$remote_addr $time_local ' "$host $request $status"`:                                                                                    `192.0.2.1 10/Oct/2025:13:55:36 +0200 h GET /a HTTP/1.1 200`,
 	`"$remote_addr" "$msec" "$request" "$status"`:                                                                                             `"192.0.2.1" "1760097336.000" "GET /a HTTP/1.1" "200"`,
@@ -108,9 +108,11 @@ func TestTheRightFieldWins(t *testing.T) {
 	for members, o := range map[string]Options{
 		`"@timestamp":1760097999,"timestamp":1760097336,"request":"PUT /a"`:                   {},
 		`"timestamp":1760097999,"@timestamp":1760097336,"request":"PUT /a"`:                   {Time: "@timestamp"},
-		`"@timestamp":1760097999,"time":1760097336,"path":"/a.log","verb":"PUT","uri":"/a"`:   {},
+		`"@timestamp":1760097999,"time":1760097336,"path":"/a.log.1","verb":"PUT","uri":"/a"`: {},
 		`"@timestamp":1760097336,"timestamp":"Oct 10 11:55:36","request":"PUT /a"`:            {},
 		`"ts":1760097336,"method":"PUT","path":"/a","request":"next=/home"`:                   {},
+		`"date":1760097999,"@timestamp":1760097337,"request_time":1.000,"request":"PUT /a"`:   {},
+		`"request_time":1760097338,"duration_ms":2000,"request":"PUT /a"`:                     {},
 		`"started_at":1760090000,"time":1760097336,"request":"PUT /a"`:                        {},
 		`"time":1760097999,"started_at":1760097336,"latencies":{"kong":1},"request":"PUT /a"`: {},
 		`"ts":1760097336,"path":"/var/log/access.log","verb":"PUT","request":"/a"`:            {},

@@ -178,7 +178,7 @@ func quoteHAProxy(text string) string {
 		case name == "o":
 			quoteAll = quoted
 			return ""
-		case quoted && !listed(name, haproxyNumbers+" hrl hsl ts tsc"):
+		case quoted && !listed(name, haproxyNumbers+" hr hs hrl hsl ts tsc"):
 			return `"` + source + `"`
 		}
 		return source
