@@ -73,7 +73,7 @@ func (p *parser) readDirective(l layer) bool {
 			p.setHeader(header{text: strings.Join(strings.Fields(value), " "), depth: l.depth})
 		}
 	case "Software":
-		p.state.fromIIS = strings.Contains(value, "Microsoft")
+		p.state.fromIIS = strings.Contains(value, "Microsoft") || strings.Contains(value, "IIS")
 	default:
 		return listed(name, "Version Date Start-Date End-Date Remark")
 	}
