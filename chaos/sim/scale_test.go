@@ -59,6 +59,11 @@ func testScale(t *testing.T, size int) {
 	} else {
 		measureEvent(t, w, "start with known members", 2*s, w.startWithKnownMembers)
 	}
+	// A node sends extra heartbeats, 40 a second, until it has heard from every member once. With more
+	// than 200 members, that outlasts the five seconds of the start.
+	if size > 200 {
+		w.runUntil(w.now + int64(size-200)*25*ms)
+	}
 	measureIdle(t, w)
 
 	// All nodes send their heartbeats at about the same time. Put the events between two beats.
