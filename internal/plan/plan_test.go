@@ -85,7 +85,8 @@ func TestLawAProposalIsTheSmallestThatSparesTheOthers(t *testing.T) {
 		comment := fmt.Sprintf("up to %d in %s, with a burst of %d:", spec.Limit, Shortly(spec.Window), spec.Burst)
 		who := fmt.Sprintf("all but the busiest %d of %d clients needed ", result.RefusedClients, result.Clients)
 		comment = strings.Replace(who, "but the busiest 0 of ", "", 1) + comment
-		if comment = strings.Replace(comment, ", with a burst of 0", "", 1); !strings.Contains(text, comment) {
+		comment = strings.Replace(comment, ", with a burst of 0", "", 1)
+		if !strings.Contains(text, comment) {
 			t.Errorf("no comment says %q:\n%s", comment, text)
 		}
 		smaller := rules.Rule{Name: "smaller", Algorithm: spec.Algorithm, Limit: spec.Limit, Window: spec.Window, Burst: spec.Burst - 1, NoDelay: spec.Police}

@@ -19,9 +19,9 @@ var typicalPrefixes = map[wrapper]func() *regexp.Regexp{
 	namespaceWrapper: lazyRegexp(podSuffix + `\S+ $`),
 }
 
-// keepOwnFields puts an untypical prefix back if the user's pattern matches the line with that prefix.
+// keepOwnFields puts an unusual prefix back if the user's pattern matches the line with that prefix.
 // Unlike an address, a key can be any text, so a match without the prefix proves nothing. It also
-// reports whether removing the prefix would have given another client.
+// reports whether it had to choose between two different clients.
 func (p *parser) keepOwnFields(layers []layer, r *Request) (kept []layer, ambiguous bool) {
 	whole := layers[0].text
 	for i := 1; i < len(layers); i++ {
@@ -32,14 +32,15 @@ func (p *parser) keepOwnFields(layers []layer, r *Request) (kept []layer, ambigu
 			continue
 		}
 		identity := identityOf(r)
-		// No key has the form "web-0 app alice" or "web | alice".
+		// Few keys have the form "web-0 app alice" or "web | alice".
 		removed := strings.TrimSuffix(layers[i-1].text, inner.text)
 		if strings.ContainsAny(prefix, "-|") && strings.HasSuffix(removed, " ") && strings.Contains(identity, removed) {
+			ambiguous = true
 			continue
 		}
-		return layers[:i], p.matchesPattern(inner, r) && identityOf(r) != identity
+		return layers[:i], ambiguous || p.matchesPattern(inner, r) && identityOf(r) != identity
 	}
-	return layers, false
+	return layers, ambiguous
 }
 
 func (p *parser) matchesPattern(l layer, r *Request) bool {

@@ -45,7 +45,8 @@ func split(text io.Reader, each func(*chunk) error) error {
 	buffer, kept, long := make([]byte, chunkBytes), 0, false
 	for {
 		n, err := io.ReadAtLeast(text, buffer[kept:], 1)
-		if kept += n; err == nil && kept < len(buffer) {
+		kept += n
+		if err == nil && kept < len(buffer) {
 			continue
 		}
 		replaceLoneCRs(buffer[:kept])
@@ -56,10 +57,13 @@ func split(text io.Reader, each func(*chunk) error) error {
 			c.broken = err
 		}
 		if end == 0 && err == nil {
-			long, kept = long || buffer[0] != 0, copy(buffer, withoutHole(buffer))
+			long = long || buffer[0] != 0
+			kept = copy(buffer, withoutHole(buffer))
 			continue
 		}
-		if c.long, long = long, false; c.long {
+		c.long = long
+		long = false
+		if c.long {
 			from = bytes.IndexByte(append(buffer[:end:end], '\n'), '\n')
 		}
 		c.text = string(buffer[from:end])

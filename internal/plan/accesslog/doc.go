@@ -24,6 +24,7 @@
 //
 //	names      what servers call their fields
 //	fields     gives each field its roles
+//	values     picks the best value for each role
 //	request    builds and encodes a Request
 //	client     keys, addresses and forwarded lists
 //	times      timestamps

@@ -59,6 +59,7 @@ type fields struct {
 	asked      []string          // by role, the field that the user named
 	askedRoles []int             // the roles for which the user named a field
 	arguments  map[int]string    // by role, the query parameter that the user named
+	hasUnit    bool              // the user gave the unit of durations
 	byAddress  bool              // the client field is named like an address field
 }
 
@@ -74,6 +75,7 @@ func newFields(o *Options) *fields {
 	for _, a := range o.Attributes {
 		f.asked = append(f.asked, a.Field)
 	}
+	f.hasUnit = o.DurationUnit != 0
 	f.byAddress = regexp.MustCompile(`(^|_)ip($|_)|addr|forwarded|client(host|ip)|remoteip`).MatchString(normal(o.Client)) &&
 		!strings.Contains(normal(o.Client), "mail")
 	if o.SkipProxies > 0 && o.Address == "" && !f.byAddress {
@@ -109,35 +111,32 @@ type field struct {
 	server     server        // the only server that has this field, if any
 	isStart    bool          // as a timestamp, it marks the start of the request
 	unit       time.Duration // as a duration, the unit that its name implies
+	mayBeTime  bool          // as a duration, it may hold a timestamp instead
 	timeFormat string        // as a timestamp, the strftime format that its pattern declares
 }
 
 // named returns a new field with the roles that its name implies.
 func (f *fields) named(name string) *field {
 	key := compact(name)
+	if name == shipperTimestamp && f.asked[roleTime] == "" {
+		key = name // it has a rank of its own
+	}
 	n := &field{name: normal(name), server: f.servers[key]}
 	for _, u := range f.uses[key] {
 		u.rank = u.rank*spellingRanks + spellingRank(name, f.asked[u.role])
 		n.uses = append(n.uses, u)
-	}
-	if name == "@timestamp" && f.asked[roleTime] == "" {
-		n.uses = append(slices.DeleteFunc(n.uses, func(u use) bool { return u.role == roleTime }), use{role: roleShipperTime})
-		n.uses = append(n.uses, f.named("shipper_timestamp").uses...)
 	}
 	if n.has(roleTime) {
 		n.isStart = strings.Contains(key, "start") || slices.Contains(compactList(startNames), key)
 	}
 	if n.has(roleDuration) {
 		n.unit = unitInName(name)
+		n.mayBeTime = n.has(roleTime) && !f.hasUnit
 	}
 	return n
 }
 
-const (
-	spellingRanks = 4
-	// shipperPenalty ranks a field that a log shipper has added below the fields of the server.
-	shipperPenalty = 1000
-)
+const spellingRanks = 4
 
 // spellingRank decides between names that differ only in case and punctuation. The user's spelling is
 // best. A name such as @timestamp is worst, because it usually comes from a log shipper.
@@ -180,44 +179,3 @@ func (f *fields) firstMissing(l fieldList) int {
 	}
 	return -1
 }
-
-// values holds what a line has for each role.
-type values []value
-
-type value struct {
-	text string // empty if the line has no value
-	from *field
-	rank int
-}
-
-func (vs values) set(f *field, text string) {
-	if text == "" || text == "-" {
-		return
-	}
-	for _, u := range f.uses {
-		if u.role == roleDuration && len(f.uses) > 1 && len(text) > 9 && (isDigits(text) || strings.Contains(text, ":")) {
-			continue // request_time can be a duration or a timestamp
-		}
-		if u.role == rolePath && namesLogFile(f, text) {
-			u.rank += shipperPenalty
-		}
-		if v := &vs[u.role]; v.text == "" || u.rank < v.rank {
-			*v = value{text, f, u.rank}
-		}
-	}
-}
-
-// name returns the name of the field that the value came from, if any.
-func (v *value) name() string {
-	if v.from == nil {
-		return ""
-	}
-	return v.from.name
-}
-
-// namesLogFile reports whether a value may be the name of the log file, which Logstash puts in the field path.
-func namesLogFile(f *field, text string) bool {
-	return f != nil && f.name == "path" && strings.Contains(text, "log") && logFileName().MatchString(text)
-}
-
-var logFileName = lazyRegexp(`[._]log\b|^/var/log/`)

@@ -72,7 +72,8 @@ func (p *parser) parseMessage(l layer, r *Request) (why string) {
 		}
 		p.state = before
 	}
-	if text, complete = p.join(strings.Contains(l.text, `"stream":"stderr"`), text, complete); !complete {
+	text, complete = p.join(strings.Contains(l.text, `"stream":"stderr"`), text, complete)
+	if !complete {
 		return notALine
 	}
 	return p.parseWrapped(layer{strings.TrimRight(text, "\r\n"), l.with(dockerWrapper)}, r)

@@ -12,13 +12,17 @@ import (
 // startNames are the timestamps that mark the start of a request. Other timestamps mark its end.
 const startNames = "start_time start_utc start_local request_creation_time received edge_start_timestamp accept_date"
 
-// usualNames lists the field names for each role, best first. shipper_timestamp marks the place of @timestamp.
+// shipperTimestamp is the field that log shippers add. It is not the same as timestamp.
+const shipperTimestamp = "@timestamp"
+
+// usualNames lists the field names for each role, best first.
 var usualNames = [roleAttributes]string{
 	roleTime: startNames + " msec ts time_iso8601 time_local timestamp_ms timestamp time datetime timestamp_utc time_utc" +
-		" time_micros time_generated time_generated_utc event_time shipper_timestamp started_at date edge_end_timestamp request_time",
-	roleDate:      "date date_local",
-	roleKongStart: "started_at",
-	roleEnd:       "edge_end_timestamp time",
+		" time_micros time_generated time_generated_utc event_time @timestamp started_at date edge_end_timestamp request_time",
+	roleDate:        "date date_local",
+	roleKongStart:   "started_at",
+	roleShipperTime: shipperTimestamp,
+	roleEnd:         "edge_end_timestamp time",
 	roleDuration: "request_time duration_ns duration_us duration_ms duration_s duration_seconds latencies_request http_request_latency" +
 		" request_time_ms response_time_ms latency_ms elapsed_ms time_taken_ms time_taken_micros time_taken duration latency response_time elapsed",
 	roleRequestPhase:  "request_processing_time",

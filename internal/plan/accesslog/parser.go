@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -140,7 +139,8 @@ func (p *parser) parseLayers(layers []layer, r *Request) (why string) {
 	if p.readDirective(innermost) {
 		return notALine
 	}
-	if why = p.parseAsRow(layers, r); !mayBeMisread(why) {
+	why = p.parseAsRow(layers, r)
+	if !mayBeMisread(why) {
 		return why
 	}
 	if p.takeShortcut(layers, r) {
@@ -157,48 +157,6 @@ func (p *parser) parseLayers(layers []layer, r *Request) (why string) {
 		return notALine
 	}
 	return why
-}
-
-// unwrap appends a text to layers, followed by what remains of the text after each prefix.
-func (p *parser) unwrap(layers []layer, l layer) (_ []layer, why string) {
-	for kind := noWrapper; ; l.wrappers = l.with(kind) {
-		if len(l.text) > chunkBytes {
-			return nil, tooLong
-		}
-		l.text = p.clean(l.text)
-		if l.text == "" && (len(layers) == 0 || kind == criWrapper) {
-			return nil, notALine
-		}
-		layers = append(layers, l)
-		l.text, kind = p.cutPrefix(l.text, kind)
-		if kind == noWrapper || l.depth == mostWrappers {
-			return layers, ""
-		}
-		if kind == criWrapper {
-			var complete bool
-			if l.text, complete = p.joinCRI(l.text); !complete {
-				return nil, notALine
-			}
-		}
-	}
-}
-
-// clean removes colors and indentation, and expands rsyslog's summary of identical lines.
-func (p *parser) clean(text string) string {
-	if strings.Contains(text, "\x1b") {
-		text = colorCode().ReplaceAllString(text, "")
-	}
-	if strings.HasPrefix(text, "message repeated ") {
-		if m := repeated().FindStringSubmatch(text); m != nil {
-			p.repeats, _ = strconv.ParseInt(m[1], 10, 64) // at most six digits
-			p.repeats = max(p.repeats, 1)
-			return m[2]
-		}
-	}
-	if p.custom { // the pattern's first field may be empty
-		return text
-	}
-	return strings.TrimLeft(text, " ")
 }
 
 // takeShortcut tries to read a line like the previous line. Now and then it declines, in case a longer
@@ -290,5 +248,5 @@ func moreSpecific(first, second string) string {
 	return first
 }
 
-// doubt notes a problem with the current line, which is read all the same.
+// doubt notes a problem with the current line, which is read anyway.
 func (p *parser) doubt(what string) { p.doubts = append(p.doubts, what) }

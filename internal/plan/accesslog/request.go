@@ -34,7 +34,8 @@ type Request struct {
 func (p *parser) request(r *Request, needsRoute bool) (why string) {
 	vs := p.values
 	p.doubts = p.doubts[:0]
-	if p.logged, why = p.timestamp(); why != "" {
+	p.logged, why = p.timestamp()
+	if why != "" {
 		return why
 	}
 	*r = Request{Time: p.logged, Cost: -1, Attributes: r.Attributes[:0]}

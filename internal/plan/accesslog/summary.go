@@ -88,7 +88,7 @@ const (
 	badCost       = "has a cost that is not a whole number"
 )
 
-// Doubts about a line that is read all the same.
+// Doubts about a line that is read anyway.
 const (
 	steppedBack     = "is more than 10 minutes older than the line before; it is replayed at its own time"
 	copied          = "is in a file with the same request count and times as another file; if it is a copy, its requests count twice"
@@ -96,7 +96,7 @@ const (
 	badDuration     = "has a duration that is not a plain number or is longer than a week; the duration is ignored (see --duration and --duration-unit)"
 	namedHost       = "has a host name instead of an IP address; the name is used as the client's key (see --address)"
 	ignoredAddress  = "has a client address that is not an IP address; only the key is used (see --address)"
-	ambiguousPrefix = "may begin with a prefix; it is read as it stands (if it has a prefix, add the prefix to --format)"
+	ambiguousPrefix = "starts with text that could be a prefix or part of the key; check the clients, and add any prefix to --format"
 	shipperTime     = "has a time field that cannot be read; @timestamp is used instead (see --time and --time-format)"
 	shortList       = "has too few addresses for --skip-proxies; the first address is used"
 )

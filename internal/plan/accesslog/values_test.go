@@ -97,8 +97,9 @@ func TestAKeyIsNotTakenForAPrefix(t *testing.T) {
 		"blog:alice": "blog:alice", "nginx | alice": "alice",
 		"prod web-0 app alice": "alice", "Jan  2 03:04:05 web1 app: alice": "alice",
 	} {
+		uncertain := start == want || start == "prod web-0 app alice"
 		got, s, err := read(t, Options{Pattern: "$key|$msec", Client: "key"}, start+"|1760097336")
-		if err != nil || got[0].Key != want || (len(s.Doubts) == 1) != (start == want) {
+		if err != nil || got[0].Key != want || (len(s.Doubts) == 1) != uncertain {
 			t.Errorf("%s: %v, %+v, %v", start, got, s, err)
 		}
 	}
@@ -113,6 +114,7 @@ func TestTheRightFieldWins(t *testing.T) {
 		`"ts":1760097336,"method":"PUT","path":"/a","request":"next=/home"`:                   {},
 		`"date":1760097999,"@timestamp":1760097337,"request_time":1.000,"request":"PUT /a"`:   {},
 		`"request_time":1760097338,"duration_ms":2000,"request":"PUT /a"`:                     {},
+		`"ts":1760097338,"request_time":2000000000,"request":"PUT /a"`:                        {DurationUnit: time.Nanosecond},
 		`"started_at":1760090000,"time":1760097336,"request":"PUT /a"`:                        {},
 		`"time":1760097999,"started_at":1760097336,"latencies":{"kong":1},"request":"PUT /a"`: {},
 		`"ts":1760097336,"path":"/var/log/access.log","verb":"PUT","request":"/a"`:            {},

@@ -1,6 +1,9 @@
 package accesslog
 
-import "strings"
+import (
+	"strconv"
+	"strings"
+)
 
 // A wrapper is something that a tool puts around the lines of a log.
 type wrapper uint8
@@ -54,6 +57,49 @@ var (
 	rfc5424   = lazyRegexp(`^(?:\d+ )?<\d+>1 (?:\S+ ){5}(?:- |(?:\[[^\s\]]+(?: [^\s=]+="(?:[^"\\]|\\.)*")*\])+ )?`)
 	repeated  = lazyRegexp(`^message repeated (\d{1,6}) times: \[ ?(.*)\]$`)
 )
+
+// unwrap appends a text to layers, followed by what remains of the text after each prefix.
+func (p *parser) unwrap(layers []layer, l layer) (_ []layer, why string) {
+	for kind := noWrapper; ; l.wrappers = l.with(kind) {
+		if len(l.text) > chunkBytes {
+			return nil, tooLong
+		}
+		l.text = p.clean(l.text)
+		if l.text == "" && (len(layers) == 0 || kind == criWrapper) {
+			return nil, notALine
+		}
+		layers = append(layers, l)
+		l.text, kind = p.cutPrefix(l.text, kind)
+		if kind == noWrapper || l.depth == mostWrappers {
+			return layers, ""
+		}
+		if kind == criWrapper {
+			var complete bool
+			l.text, complete = p.joinCRI(l.text)
+			if !complete {
+				return nil, notALine
+			}
+		}
+	}
+}
+
+// clean removes colors and indentation, and expands rsyslog's summary of identical lines.
+func (p *parser) clean(text string) string {
+	if strings.Contains(text, "\x1b") {
+		text = colorCode().ReplaceAllString(text, "")
+	}
+	if strings.HasPrefix(text, "message repeated ") {
+		if m := repeated().FindStringSubmatch(text); m != nil {
+			p.repeats, _ = strconv.ParseInt(m[1], 10, 64) // at most six digits
+			p.repeats = max(p.repeats, 1)
+			return m[2]
+		}
+	}
+	if p.custom { // the pattern's first field may be empty
+		return text
+	}
+	return strings.TrimLeft(text, " ")
+}
 
 // cutPrefix removes one prefix from a text. What looks like a prefix may be the first field of the
 // log itself, so the parser also tries the text as it was.
