@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -47,23 +48,22 @@ const (
 type census struct {
 	requests, withKey, withoutMethod, placeholders, slow int
 
-	byClient         map[string]int
-	byPrivateAddress map[string]int // only the requests without a key
+	byKey     map[string]int
+	byAddress map[netip.Addr]int // only the requests without a key
 }
 
 func (t *Traffic) census() *census {
-	c := &census{requests: len(t.sample.records), byClient: map[string]int{}, byPrivateAddress: map[string]int{}}
-	var r request
+	c := &census{requests: len(t.sample.records), byKey: map[string]int{}, byAddress: map[netip.Addr]int{}}
+	var r accesslog.Request
 	for _, record := range t.sample.records {
 		r.Decode(0, record)
-		r.makeCheck(t.attributes)
-		c.byClient[r.check.Key]++
 		if r.Key != "" {
 			c.withKey++
-		} else if r.Address.IsPrivate() || !r.Address.IsGlobalUnicast() {
-			c.byPrivateAddress[r.check.Key]++
+			c.byKey[r.Key]++
+		} else {
+			c.byAddress[network(r.Address)]++
 		}
-		if isPlaceholder(&r.Request) {
+		if isPlaceholder(&r) {
 			c.placeholders++
 		}
 		if r.Method == "" && r.Path != "" {
@@ -131,24 +131,32 @@ func (c *census) countWarning() string {
 	if 2*c.withKey > c.requests {
 		advice = "Check that --client names a field that differs between clients."
 	}
+	perClient := slices.Collect(maps.Values(c.byKey))
+	var perPrivateAddress []int
+	for addr, requests := range c.byAddress {
+		perClient = append(perClient, requests)
+		if addr.IsPrivate() || !addr.IsGlobalUnicast() {
+			perPrivateAddress = append(perPrivateAddress, requests)
+		}
+	}
 	nearlyAll := c.requests * 9 / 10
 	switch {
-	case len(c.byClient) == 1 && c.requests > 1:
+	case len(perClient) == 1 && c.requests > 1:
 		return "All requests come from one client. " + advice
 	case c.requests < enoughRequests:
-	case len(c.byClient) >= nearlyAll:
+	case len(perClient) >= nearlyAll:
 		return "Nearly every request has a different client, so limits will seem far lower than they need to be. " +
 			"Use --client or --address to name a field that stays the same for each client, and a log that is not sampled."
-	case sumOfLargest(c.byClient, fewClients) >= nearlyAll:
+	case sumOfLargest(perClient, fewClients) >= nearlyAll:
 		return fmt.Sprintf("Nearly all requests come from %d clients or fewer. %s", fewClients, advice)
-	case sumOfLargest(c.byPrivateAddress, fewPrivateAddresses) >= nearlyAll:
+	case sumOfLargest(perPrivateAddress, fewPrivateAddresses) >= nearlyAll:
 		return "Nearly all requests come from a few private addresses. " + advice
 	}
 	return ""
 }
 
-func sumOfLargest(counts map[string]int, n int) (sum int) {
-	sorted := slices.Sorted(maps.Values(counts))
+func sumOfLargest(counts []int, n int) (sum int) {
+	sorted := slices.Sorted(slices.Values(counts))
 	for _, count := range sorted[max(0, len(sorted)-n):] {
 		sum += count
 	}
