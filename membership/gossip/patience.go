@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"time"
 )
@@ -70,8 +71,7 @@ const (
 // The patience also lasts for a while, because one node with a quiet moment is enough to accuse a member.
 func scalePatience(patience func() time.Duration, members func() int) func() time.Duration {
 	var mu sync.Mutex
-	var peak time.Duration
-	var peakAt time.Time
+	var recent recentPeak
 	return func() time.Duration {
 		extra, size := patience(), members()
 		if size <= membersPerPatience {
@@ -79,9 +79,26 @@ func scalePatience(patience func() time.Duration, members func() int) func() tim
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		if extra >= peak || time.Since(peakAt) >= patienceLasts {
-			peak, peakAt = extra, time.Now()
-		}
+		peak := recent.add(extra, time.Now())
 		return peak * time.Duration(size) / membersPerPatience
 	}
+}
+
+// recentPeak finds the highest patience within patienceLasts.
+type recentPeak struct {
+	samples []patienceSample // each is later and lower than the sample before it
+}
+
+type patienceSample struct {
+	extra time.Duration
+	at    time.Time
+}
+
+// add records a sample and returns the peak.
+func (p *recentPeak) add(extra time.Duration, now time.Time) time.Duration {
+	p.samples = slices.DeleteFunc(p.samples, func(s patienceSample) bool {
+		return s.extra <= extra || now.Sub(s.at) >= patienceLasts
+	})
+	p.samples = append(p.samples, patienceSample{extra, now})
+	return p.samples[0].extra
 }

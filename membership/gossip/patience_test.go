@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"pgregory.net/rapid"
 )
 
 func noPatience() time.Duration { return 0 }
@@ -65,4 +67,27 @@ func TestPatienceOutlastsStarvationOnlyInALargeCluster(t *testing.T) {
 			}
 		})
 	}
+}
+
+// When the peak expires, the lower samples after it must still count.
+func TestRecentPeakIsTheHighestRecentSample(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var recent recentPeak
+		var all []patienceSample
+		var now time.Time
+		for range 20 {
+			now = now.Add(time.Duration(rapid.IntRange(0, 35).Draw(t, "pause")) * time.Second)
+			extra := time.Duration(rapid.IntRange(0, 4).Draw(t, "patience")) * time.Second
+			all = append(all, patienceSample{extra, now})
+			var want time.Duration
+			for _, sample := range all {
+				if now.Sub(sample.at) < patienceLasts {
+					want = max(want, sample.extra)
+				}
+			}
+			if got := recent.add(extra, now); got != want {
+				t.Fatalf("got %v, want %v", got, want)
+			}
+		}
+	})
 }
