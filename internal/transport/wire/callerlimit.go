@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -54,63 +55,97 @@ func maxLimitSize(l *limit.CallerLimit) int {
 	return 160 + len(l.Name) + len(l.Timezone)
 }
 
-// callerLimit reads a CallerLimit. If a request has the field twice, the later limit counts as a whole.
-func (c *Check) callerLimit(s string) error {
-	l := new(limit.CallerLimit)
-	hasLimit := false
-	err := eachField(s, "limit", func(f field) (err error) {
-		switch f.tag {
-		case lKey | kindBytes:
-			if f.bytes != "" {
-				c.Key, err = text("limit.key", f.bytes)
-			}
-		case lLimit | kindVarint:
-			l.Limit = int64(f.number)
-			hasLimit = true
-		default:
-			err = setLimitField(l, &f)
+// limitField gathers a CallerLimit. Protobuf allows fields in any order and a submessage in several
+// parts, so the limit is only known at the end of the request.
+type limitField struct {
+	value    limit.CallerLimit // without the fields below
+	hasLimit bool
+	window   merged
+	key      string
+
+	algorithm, calendar, starts, onFailure, durability string
+}
+
+// addLimit reads a part of the request's limit.
+func (c *Check) addLimit(part string) error {
+	if c.gathered == nil {
+		c.gathered = new(limitField)
+	}
+	return eachField(part, "limit", c.gathered.set)
+}
+
+func (l *limitField) set(f field) (err error) {
+	switch f.tag {
+	case lName | kindBytes:
+		l.value.Name, err = text("limit.name", f.bytes)
+	case lAlgorithm | kindBytes:
+		l.algorithm, err = text("limit.algorithm", f.bytes)
+	case lLimit | kindVarint:
+		l.value.Limit = int64(f.number)
+		l.hasLimit = true
+	case lWindow | kindBytes:
+		if _, err := readDuration(f.bytes); err != nil {
+			return Malformed("limit.window")
 		}
-		return err
-	})
-	if bad, ok := errors.AsType[*limit.SpecError](err); ok {
-		return &limit.InputError{Field: "limit." + bad.Field, Problem: bad.Problem}
+		l.window.add(f.bytes)
+	case lCalendar | kindBytes:
+		l.calendar, err = text("limit.calendar", f.bytes)
+	case lTimezone | kindBytes:
+		l.value.Timezone, err = text("limit.timezone", f.bytes)
+	case lStarts | kindBytes:
+		l.starts, err = text("limit.starts", f.bytes)
+	case lBurst | kindVarint:
+		l.value.Burst = int64(f.number)
+	case lEstimate | kindVarint:
+		l.value.Estimate = int64(f.number)
+	case lOnFailure | kindBytes:
+		l.onFailure, err = text("limit.on_failure", f.bytes)
+	case lDurability | kindBytes:
+		l.durability, err = text("limit.durability", f.bytes)
+	case lKey | kindBytes:
+		l.key, err = text("limit.key", f.bytes)
 	}
-	if err == nil && !hasLimit {
-		err = &limit.InputError{Field: "limit.limit", Problem: "is missing; it must be the number of units to allow"}
-	}
-	c.Limit = l
 	return err
 }
 
-func setLimitField(l *limit.CallerLimit, f *field) (err error) {
-	if f.tag&7 == kindBytes && f.bytes == "" {
-		return nil // the default
+// finishLimit sets the request's limit, if it has one. Call it after the last field.
+func (c *Check) finishLimit() error {
+	l := c.gathered
+	if l == nil {
+		return nil
 	}
-	switch f.tag {
-	case lName | kindBytes:
-		l.Name, err = text("limit.name", f.bytes)
-	case lAlgorithm | kindBytes:
-		l.Algorithm, err = limit.ParseAlgorithm(f.bytes)
-	case lWindow | kindBytes:
-		if l.Window, err = readDuration(f.bytes); err != nil {
-			return Malformed("limit.window")
-		}
-	case lCalendar | kindBytes:
-		if l.Calendar, err = limit.ParseCalendar(f.bytes); err != nil {
-			return &limit.InputError{Field: "limit.calendar", Problem: "is unknown; use day or month"}
-		}
-	case lTimezone | kindBytes:
-		l.Timezone, err = text("limit.timezone", f.bytes)
-	case lStarts | kindBytes:
-		l.Starts, err = limit.ParseStarts(f.bytes)
-	case lBurst | kindVarint:
-		l.Burst = int64(f.number)
-	case lEstimate | kindVarint:
-		l.Estimate = int64(f.number)
-	case lOnFailure | kindBytes:
-		l.OnFailure, err = limit.ParseOnFailure(f.bytes)
-	case lDurability | kindBytes:
-		l.Durability, err = limit.ParseDurability(f.bytes)
+	c.gathered = nil
+	c.Limit = &l.value
+	c.Key = cmp.Or(l.key, c.Key)
+	return l.parse()
+}
+
+// parse completes l.value.
+func (l *limitField) parse() error {
+	v := &l.value
+	v.Window, _ = readDuration(l.window.String()) // set has checked each part
+	if parseName(l.calendar, &v.Calendar, limit.ParseCalendar) != nil {
+		return &limit.InputError{Field: "limit.calendar", Problem: "is unknown; use day or month"}
+	}
+	err := cmp.Or(
+		parseName(l.algorithm, &v.Algorithm, limit.ParseAlgorithm),
+		parseName(l.starts, &v.Starts, limit.ParseStarts),
+		parseName(l.onFailure, &v.OnFailure, limit.ParseOnFailure),
+		parseName(l.durability, &v.Durability, limit.ParseDurability),
+	)
+	if bad, ok := errors.AsType[*limit.SpecError](err); ok {
+		return &limit.InputError{Field: "limit." + bad.Field, Problem: bad.Problem}
+	}
+	if !l.hasLimit {
+		return &limit.InputError{Field: "limit.limit", Problem: "is missing; it must be the number of units to allow"}
+	}
+	return err
+}
+
+// parseName sets value to what the name stands for. An empty name leaves the default.
+func parseName[T any](name string, value *T, parse func(string) (T, error)) (err error) {
+	if name != "" {
+		*value, err = parse(name)
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"errors"
 	"testing"
 	"time"
@@ -13,7 +14,7 @@ import (
 )
 
 // What the generated code refuses we refuse, and what it accepts we read as it does,
-// unless the cost or the number of attributes is wrong.
+// unless the cost, the limit or the number of attributes is wrong.
 func FuzzReadCheck(f *testing.F) {
 	req := limit.Request{Key: "k\x00", Route: "GET /", Cost: 3, Tier: "free", Peek: true, Attributes: map[string]string{"a": "b"}}
 	f.Add(string(AppendCheck(nil, &req)))
@@ -25,14 +26,18 @@ func FuzzReadCheck(f *testing.F) {
 	f.Add("\x7b\x00\x00\x7c")                          // field 0 in a group
 	f.Add("\x0b\x80\x80\x80\x80\x40\x00\x0c\x0a\x01k") // a field in a group whose number is too large
 	f.Add("\x32\x06\x0a\x01\xff\x0a\x01a")             // two names in one entry
+	for _, request := range requestsWithLimits() {
+		f.Add(request)
+	}
 	f.Fuzz(func(t *testing.T, s string) {
 		var want ringlimitv1.CheckRequest
 		refused := proto.Unmarshal([]byte(s), &want)
+		wantLimit, validLimit := modelLimit(want.Limit)
 		var got Check
 		err := ReadCheck(s, &got)
 		if bad, ok := errors.AsType[*limit.InputError](err); err != nil && !ok {
 			t.Fatalf("%v is no input error", err)
-		} else if err != nil && refused == nil && bad.Field != "cost" && bad.Field != "attributes" && bad.Problem != errMalformed.Error() {
+		} else if err != nil && refused == nil && validLimit && bad.Field != "cost" && bad.Field != "attributes" && bad.Problem != errMalformed.Error() {
 			t.Fatalf("we refuse what is good: %v", err)
 		}
 		if err != nil {
@@ -41,11 +46,15 @@ func FuzzReadCheck(f *testing.F) {
 		if refused != nil {
 			t.Fatalf("we read what the generated code refuses: %v", refused)
 		}
+		if !validLimit {
+			t.Fatalf("accepted the invalid limit %v", want.Limit)
+		}
+		sameLimit(t, got.Limit, wantLimit)
 		if got.IP != want.Ip {
 			t.Fatalf("read the address %q, want %q", got.IP, want.Ip)
 		}
 		got.IP = ""
-		sameCheck(t, &got, &limit.Request{Key: want.Key, Route: want.Route, Cost: want.GetCost(), Tier: want.Tier, Peek: want.Peek, Claimed: want.Claimed, Secret: want.Secret, Attributes: want.Attributes})
+		sameCheck(t, &got, &limit.Request{Key: keyOf(&want), Route: want.Route, Cost: want.GetCost(), Tier: want.Tier, Peek: want.Peek, Claimed: want.Claimed, Secret: want.Secret, Attributes: want.Attributes})
 		if got.Explain != want.Explain || !utf8.ValidString(got.Key) {
 			t.Fatalf("read %+v", got)
 		}
@@ -65,6 +74,9 @@ func FuzzReadStream(f *testing.F) {
 	f.Add(string(AppendCall(nil, 1, AppendSettleCall(nil, &Settle{Session: "s", Number: 7}))))
 	f.Add("\x0a\x09\x12\x03\x0a\x01k\x12\x02\x18\x02\x12\x02\x08\x01\x12\x02\x10\x07") // in pieces
 	f.Add(string(AppendResult(nil, &v, []byte("[]"), time.Time{}, nil)))
+	for _, request := range requestsWithLimits() {
+		f.Add(string(AppendCall(nil, 1, appendString(nil, two, request))))
+	}
 	f.Fuzz(func(t *testing.T, s string) {
 		calls, timeout, err := ReadCalls(s, nil)
 		if len(calls) > MaxCalls {
@@ -112,7 +124,7 @@ func sameCalls(t *testing.T, got []Call, timeout time.Duration, want *ringlimitv
 				t.Fatalf("call %d settles %+v, want %v", i, s, w)
 			}
 		case err != nil:
-		case read.Key != w.GetCheck().GetKey()+w.GetRefund().GetKey()+w.GetPartialRefund().GetKey()+w.GetReserve().GetKey():
+		case read.Key != cmp.Or(keyOf(w.GetCheck()), keyOf(w.GetRefund()), keyOf(w.GetPartialRefund()), keyOf(w.GetReserve())):
 			t.Fatalf("call %d has the key %q, want %v", i, read.Key, w)
 		}
 		if number, _ := ReadTerms(&c, &read.Request); number != w.Terms.GetNumber() || read.Estimate != w.Terms.GetEstimate() || read.Resume != w.Terms.GetResume() {

@@ -66,6 +66,9 @@ func ReadReserve(s string, c *Check) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
+	if err := c.finishLimit(); err != nil {
+		return 0, err
+	}
 	return ttl.read()
 }
 

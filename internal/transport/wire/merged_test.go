@@ -17,6 +17,7 @@ func TestFieldInManyPartsIsReadInLinearSpace(t *testing.T) {
 		"timeout": {parts(two), readCalls},
 		"check":   {inCall(parts(two)), readCalls},
 		"terms":   {inCall(parts(seven)), readCalls},
+		"window":  {string(appendString(nil, n14, parts(lWindow))), func(message string) { ReadCheck(message, new(Check)) }},
 		"ttl":     {parts(two), func(message string) { ReadRenew(message) }},
 	} {
 		if allocations := testing.AllocsPerRun(1, func() { c.read(c.message) }); allocations > 50 {

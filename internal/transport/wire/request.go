@@ -13,6 +13,8 @@ type Check struct {
 	IP            string // not parsed
 	Explain       bool
 	Only          []*limit.Rule // of a refund: those that get it, by Name and Tier; nil: all limits
+
+	gathered *limitField // only while the request is being read
 }
 
 // AppendCheck appends the fields of a CheckRequest. The cost of a request is
@@ -68,7 +70,7 @@ func ReadCheck(s string, c *Check) error {
 			return err
 		}
 	}
-	return nil
+	return c.finishLimit()
 }
 
 // ReadRefund reads a RefundRequest: a check without the fields that it does not know,
@@ -150,7 +152,7 @@ func (c *Check) field(f *field) (err error) {
 	case n11 | kindVarint:
 		c.Secret = f.number != 0
 	case n14 | kindBytes:
-		err = c.callerLimit(f.bytes)
+		err = c.addLimit(f.bytes)
 	}
 	return err
 }

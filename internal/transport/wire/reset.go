@@ -28,7 +28,7 @@ func AppendResetDescriptors(b []byte, domain string, descriptors []string) []byt
 // ReadReset reads a ResetRequest. Its error is a *limit.InputError.
 func ReadReset(s string) (*Reset, error) {
 	r := new(Reset)
-	return r, eachField(s, "request", func(f field) (err error) {
+	err := eachField(s, "request", func(f field) (err error) {
 		switch f.tag {
 		case ten | kindBytes:
 			r.Rule, err = text("rule", f.bytes)
@@ -41,6 +41,10 @@ func ReadReset(s string) (*Reset, error) {
 		}
 		return err
 	})
+	if err != nil {
+		return r, err
+	}
+	return r, r.finishLimit()
 }
 
 func (r *Reset) addDescriptor(s string) error {
