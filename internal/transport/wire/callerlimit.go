@@ -58,7 +58,7 @@ func maxLimitSize(l *limit.CallerLimit) int {
 // limitField gathers a CallerLimit. Protobuf allows fields in any order and a submessage in several
 // parts, so the limit is only known at the end of the request.
 type limitField struct {
-	value    limit.CallerLimit // without the fields below
+	value    limit.CallerLimit // incomplete until parse
 	hasLimit bool
 	window   merged
 	key      string
