@@ -56,3 +56,29 @@ func (p *parser) matchesPattern(l layer, r *Request) bool {
 func identityOf(r *Request) string {
 	return r.Key + "\n" + r.Tier + "\n" + strings.Join(r.Attributes, "\n")
 }
+
+// keySeparator returns the character before an unquoted key, if nothing else marks the end of the key.
+// Such a key takes in an extra field, or the last words of an unquoted user agent before it.
+func keySeparator(parts []part) string {
+	for i := 1; i < len(parts); i++ {
+		key, before := parts[i], parts[i-1].end
+		if !key.has(roleClient) || key.shape != anyText {
+			continue
+		}
+		for _, separator := range []string{" ", "\t", "|", ",", ";"} {
+			if strings.HasSuffix(before, separator) && (key.end == "" || strings.HasPrefix(key.end, separator)) {
+				return separator
+			}
+		}
+	}
+	return ""
+}
+
+// spansFields reports whether a key contains the separator. The space in "Bearer abc" does not count.
+func spansFields(key, separator string) bool {
+	scheme, token, found := strings.Cut(key, " ")
+	if found && listed(strings.ToLower(scheme), "bearer basic token apikey api-key key") {
+		key = token
+	}
+	return strings.Contains(key, separator)
+}

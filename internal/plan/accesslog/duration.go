@@ -1,7 +1,6 @@
 package accesslog
 
 import (
-	"cmp"
 	"strings"
 	"time"
 )
@@ -95,7 +94,7 @@ func (p *parser) parseDuration(v *value) time.Duration {
 		p.doubt(badDuration)
 		return 0
 	}
-	unit := cmp.Or(p.options.DurationUnit, v.from.unit)
+	unit := v.from.unit
 	if unit == 0 {
 		unit = p.impliedUnit(v)
 	}

@@ -1,6 +1,7 @@
 package accesslog
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -59,7 +60,7 @@ type fields struct {
 	asked      []string          // by role, the field that the user named
 	askedRoles []int             // the roles for which the user named a field
 	arguments  map[int]string    // by role, the query parameter that the user named
-	hasUnit    bool              // the user gave the unit of durations
+	unit       time.Duration     // the unit of durations, if the user gave it
 	byAddress  bool              // the client field is named like an address field
 }
 
@@ -75,7 +76,7 @@ func newFields(o *Options) *fields {
 	for _, a := range o.Attributes {
 		f.asked = append(f.asked, a.Field)
 	}
-	f.hasUnit = o.DurationUnit != 0
+	f.unit = o.DurationUnit
 	f.byAddress = regexp.MustCompile(`(^|_)ip($|_)|addr|forwarded|client(host|ip)|remoteip`).MatchString(normal(o.Client)) &&
 		!strings.Contains(normal(o.Client), "mail")
 	if o.SkipProxies > 0 && o.Address == "" && !f.byAddress {
@@ -88,6 +89,9 @@ func newFields(o *Options) *fields {
 			f.askedRoles = append(f.askedRoles, role)
 		} else if role < roleAttributes {
 			names = compactList(usualNames[role])
+		}
+		if role == roleForwarded {
+			names = forwardedNames(f.asked[roleAddress] != "" || f.byAddress)
 		}
 		for rank, name := range names {
 			f.uses[name] = append(f.uses[name], use{role, rank})
@@ -110,7 +114,7 @@ type field struct {
 	uses       []use
 	server     server        // the only server that has this field, if any
 	isStart    bool          // as a timestamp, it marks the start of the request
-	unit       time.Duration // as a duration, the unit that its name implies
+	unit       time.Duration // as a duration, the unit that the user gave or that its name implies
 	mayBeTime  bool          // as a duration, it may hold a timestamp instead
 	timeFormat string        // as a timestamp, the strftime format that its pattern declares
 }
@@ -130,8 +134,8 @@ func (f *fields) named(name string) *field {
 		n.isStart = strings.Contains(key, "start") || slices.Contains(compactList(startNames), key)
 	}
 	if n.has(roleDuration) {
-		n.unit = unitInName(name)
-		n.mayBeTime = n.has(roleTime) && !f.hasUnit
+		n.unit = cmp.Or(f.unit, unitInName(name))
+		n.mayBeTime = n.has(roleTime)
 	}
 	return n
 }

@@ -12,13 +12,14 @@ import (
 // startNames are the timestamps that mark the start of a request. Other timestamps mark its end.
 const startNames = "start_time start_utc start_local request_creation_time received edge_start_timestamp accept_date"
 
-// shipperTimestamp is the field that log shippers add. It is not the same as timestamp.
+// shipperTimestamp is the field that log shippers add. As an exception, its punctuation matters:
+// it ranks below a field named timestamp.
 const shipperTimestamp = "@timestamp"
 
 // usualNames lists the field names for each role, best first.
 var usualNames = [roleAttributes]string{
 	roleTime: startNames + " msec ts time_iso8601 time_local timestamp_ms timestamp time datetime timestamp_utc time_utc" +
-		" time_micros time_generated time_generated_utc event_time @timestamp started_at date edge_end_timestamp request_time",
+		" time_micros time_generated time_generated_utc event_time request_time @timestamp started_at date edge_end_timestamp",
 	roleDate:        "date date_local",
 	roleKongStart:   "started_at",
 	roleShipperTime: shipperTimestamp,
@@ -32,9 +33,6 @@ var usualNames = [roleAttributes]string{
 		" http_request_remote_ip c_ip downstream_remote_address downstream_remote_address_without_port x_forwarded_for" +
 		" http_x_forwarded_for remote_address client_address client_ip_address source_ip src_ip request_ip ip_address ip client" +
 		" req_remote_address proxy_protocol_addr downstream_direct_remote_address proxy_add_x_forwarded_for http_x_real_ip http_cf_connecting_ip",
-	roleForwarded: "x_forwarded_for http_x_forwarded_for request_headers_x_forwarded_for request_x_forwarded_for cs_x_forwarded_for" +
-		" proxy_add_x_forwarded_for forwarded_for xff http_forwarded http_cf_connecting_ip request_headers_cf_connecting_ip" +
-		" http_x_real_ip x_real_ip request_headers_x_real_ip capture1 capture2 capture3 capture4",
 	roleRequest: "request request_line http_request",
 	roleMethod:  "request_method method http_method cs_method client_request_method http_request_request_method http_request_method req_method request_verb verb",
 	rolePath: "request_uri request_path x_envoy_origin_path http_x_envoy_original_path client_request_uri client_request_path" +
@@ -46,7 +44,23 @@ var usualNames = [roleAttributes]string{
 }
 
 // headerPrefixes are what servers put before the name of a header.
-const headerPrefixes = "http request_headers request sent_http upstream_http resp_headers response_headers downstream origin cs sc"
+const headerPrefixes = "http request_headers request sent_http upstream_http resp_headers response_headers downstream origin cs sc" +
+	" req_headers headers http_request_headers"
+
+// forwardedNames returns the compact names of the fields that may have the address of a client behind
+// a proxy, best first.
+func forwardedNames(userNamedAddress bool) []string {
+	names := spellings("X-Forwarded-For")
+	names = append(names, compactList("proxy_add_x_forwarded_for forwarded_for xff")...)
+	for _, header := range []string{"CF-Connecting-IP", "True-Client-IP", "Fastly-Client-IP", "Forwarded", "X-Real-IP"} {
+		names = append(names, spellings(header)...)
+	}
+	names = append(names, compactList("real_ip capture1 capture2 capture3 capture4")...)
+	if !userNamedAddress { // otherwise client_ip may be the proxy that the user wants to avoid
+		names = append(names, compact("client_ip"))
+	}
+	return slices.Compact(names)
+}
 
 // A server is the program that wrote a JSON, CSV or W3C log. It determines the unit of a duration.
 type server string

@@ -220,7 +220,11 @@ func (p *parser) applyPattern(pattern *pattern, l layer, r *Request) (hasMore bo
 	}
 	p.format = format{pattern.name, pattern.server, l.wrappers}
 	p.more = m.more
-	return m.more != "", p.request(r, pattern.hasRoutes)
+	why = p.request(r, pattern.hasRoutes)
+	if why == "" && pattern.keySeparator != "" && spansFields(r.Key, pattern.keySeparator) {
+		p.doubt(wideKey)
+	}
+	return m.more != "", why
 }
 
 // carriesLine reports whether the current JSON object or CSV row is only a wrapper around a line.

@@ -1,6 +1,7 @@
 package accesslog
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -11,11 +12,12 @@ import (
 // pattern is a compiled text format: a prefix, and then fields, each with the text that ends it.
 type pattern struct {
 	textFormat
-	prefix    string
-	parts     []part
-	fields    fieldList
-	server    server
-	hasRoutes bool
+	prefix       string
+	parts        []part
+	fields       fieldList
+	server       server
+	hasRoutes    bool
+	keySeparator string // what separates an unquoted key from its neighbors, if the pattern has such a key
 }
 
 type part struct {
@@ -69,6 +71,9 @@ func compile(format textFormat, f *fields) (*pattern, error) {
 			part.shape = skippedWord
 		}
 	}
+	if p.name == customFormat && !f.byAddress {
+		p.keySeparator = keySeparator(p.parts)
+	}
 	p.hasRoutes = p.fields.has(roleRequest) || p.fields.has(rolePath)
 	return p, nil
 }
@@ -78,7 +83,7 @@ func (f *fields) declared(v variable) *field {
 	n := f.named(v.name)
 	n.timeFormat = v.timeFormat
 	if listed(v.name, "request_time upstream_response_time") {
-		n.unit = time.Second
+		n.unit = cmp.Or(f.unit, time.Second)
 	}
 	return n
 }

@@ -1,9 +1,12 @@
 package accesslog
 
-import "strings"
+import (
+	"strings"
+	"time"
+)
 
-// shipperPenalty ranks a field that a log shipper has added below the fields of the server.
-const shipperPenalty = 1000
+// unlikelyPenalty ranks a field last if its value does not suit the role.
+const unlikelyPenalty = 1000
 
 // values holds what a line has for each role.
 type values []value
@@ -19,16 +22,44 @@ func (vs values) set(f *field, text string) {
 		return
 	}
 	for _, u := range f.uses {
-		if u.role == roleDuration && f.mayBeTime && len(text) > 9 && (isDigits(text) || strings.Contains(text, ":")) {
-			continue // request_time can be a duration or a timestamp
-		}
-		if u.role == rolePath && namesLogFile(f, text) {
-			u.rank += shipperPenalty
+		switch {
+		case u.role == roleDuration && f.holdsTimestamp(text):
+			continue
+		case u.role == roleTime && f.mayHoldQuantity(text), u.role == rolePath && namesLogFile(f, text):
+			u.rank += unlikelyPenalty
 		}
 		if v := &vs[u.role]; v.text == "" || u.rank < v.rank {
 			*v = value{text, f, u.rank}
 		}
 	}
+}
+
+// epochDigits is the length of a current Unix time in seconds.
+const epochDigits = 10
+
+// holdsTimestamp reports whether a field such as request_time has a timestamp instead of a duration.
+func (f *field) holdsTimestamp(text string) bool {
+	digits := epochDigits
+	if f.unit == time.Nanosecond { // one second already has ten digits
+		digits += 3
+	}
+	return f.mayBeTime && len(text) >= digits && (isDigits(text[:digits]) || strings.Contains(text, ":"))
+}
+
+// mayHoldQuantity reports whether a field such as time or received may have a duration or a size
+// instead of a timestamp.
+func (f *field) mayHoldQuantity(text string) bool {
+	if strings.Contains(text, ":") {
+		return false
+	}
+	if f.mayBeTime {
+		return true
+	}
+	whole, fraction, _ := strings.Cut(text, ".")
+	if len(whole) >= epochDigits {
+		return false
+	}
+	return isDigits(strings.TrimRight(whole+fraction, " nµums"))
 }
 
 // name returns the name of the field that the value came from, if any.

@@ -115,6 +115,11 @@ func TestTheRightFieldWins(t *testing.T) {
 		`"date":1760097999,"@timestamp":1760097337,"request_time":1.000,"request":"PUT /a"`:   {},
 		`"request_time":1760097338,"duration_ms":2000,"request":"PUT /a"`:                     {},
 		`"ts":1760097338,"request_time":2000000000,"request":"PUT /a"`:                        {DurationUnit: time.Nanosecond},
+		`"request_time":"2025-10-10T11:55:38Z","latency":2000,"request":"PUT /a"`:             {DurationUnit: time.Millisecond},
+		`"ts":1760097338,"request_time":1760097338,"latency":2000,"request":"PUT /a"`:         {DurationUnit: time.Millisecond},
+		`"@timestamp":1760097999,"request_time":"2025-10-10T11:55:36Z","request":"PUT /a"`:    {},
+		`"@timestamp":1760097338,"request_time":2000000000,"request":"PUT /a"`:                {DurationUnit: time.Nanosecond},
+		`"received":512,"time":"12.345678ms","datetime":1760097336,"request":"PUT /a"`:        {},
 		`"started_at":1760090000,"time":1760097336,"request":"PUT /a"`:                        {},
 		`"time":1760097999,"started_at":1760097336,"latencies":{"kong":1},"request":"PUT /a"`: {},
 		`"ts":1760097336,"path":"/var/log/access.log","verb":"PUT","request":"/a"`:            {},
@@ -124,6 +129,26 @@ func TestTheRightFieldWins(t *testing.T) {
 		got, _, err := read(t, o, `{"ip":"::1",`+members+"}")
 		if err != nil || got[0].Time != 1760097336e9 || got[0].Method != "PUT" || got[0].Path != "/a" {
 			t.Errorf("%s: %v, %v", members, got, err)
+		}
+	}
+}
+
+func TestAKeyThatMayIncludeAnotherFieldIsReported(t *testing.T) {
+	for _, test := range []struct {
+		pattern, line string
+		reported      bool
+	}{
+		{" $key", " alice 0.004", true},
+		{"|$key", "|alice|0.004", true},
+		{" $http_user_agent $key $status", " Mozilla/5.0 (X11) alice 200", true},
+		{" $key", " Bearer alice 0.004", true},
+		{" $key", " Bearer alice", false},
+		{"|$key", "|acme corp", false},
+		{` "$key"`, ` "acme corp" 0.004`, false},
+	} {
+		_, s, err := read(t, Options{Pattern: "$msec" + test.pattern, Client: "key"}, "1760097336"+test.line)
+		if err != nil || (len(s.Doubts) == 1) != test.reported {
+			t.Errorf("%s: %+v, %v", test.line, s, err)
 		}
 	}
 }
