@@ -39,7 +39,7 @@ LOG is an access log from a web server, proxy, CDN or cloud load balancer, as te
 CSV. It can be compressed, and can come from kubectl, Docker or syslog. Use - for stdin.
 Logs can be in any order.
 
-Without --rules, the command proposes the smallest limits that would have affected only the
+Without --rules, the command proposes limits that would have affected only the
 busiest clients, and replays the logs against that proposal.
 
 FIELD is the name of a log field, a header such as X-API-Key, or a query parameter such as

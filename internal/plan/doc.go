@@ -8,6 +8,6 @@
 //	ledger   the same requests, sorted by counter: so that one client after the other is looked at, in little memory
 //	study    what other limits would have done to the clients of a rule
 //	routes   finds the routes that are worth a rule
-//	propose  the smallest limits that spare all but the busiest clients
+//	propose  limits that spare all but the busiest clients
 //	demand   what one client needs of each algorithm
 package plan

@@ -40,7 +40,7 @@ type class struct {
 	reason              string
 }
 
-// Propose returns a rule file with the smallest limits that spare all but the busiest clients.
+// Propose returns a rule file whose limits fit the peak traffic of all but the busiest clients.
 func (t *Traffic) Propose(ctx context.Context, w Wish) (string, error) {
 	p := t.classify(w)
 	l := newLedger()
@@ -65,7 +65,7 @@ func (t *Traffic) Propose(ctx context.Context, w Wish) (string, error) {
 	for _, warning := range t.Warnings {
 		fmt.Fprintf(&b, "# Warning: %s\n", warning)
 	}
-	fmt.Fprintf(&b, "# The smallest limits that %s%% of each rule's clients would have stayed within,\n# from %s to %s. They have no headroom.\n",
+	fmt.Fprintf(&b, "# Limits that %s%% of each rule's clients would have stayed within,\n# from %s to %s. They match the peak traffic, with no headroom added.\n",
 		strconv.FormatFloat(100*w.Spare, 'g', 10, 64), t.Log.From.Format(time.RFC3339), t.Log.To.Format(time.RFC3339))
 	p.write(&b)
 	return b.String(), nil
@@ -81,8 +81,10 @@ type proposal struct {
 func (t *Traffic) classify(w Wish) *proposal {
 	sample, keys := make([]request, len(t.sample.records)), map[string]bool{}
 	for i, record := range t.sample.records {
-		if sample[i].Decode(0, record); sample[i].Key != "" {
-			keys[strings.ToLower(sample[i].Key)] = true
+		sample[i].Decode(0, record)
+		if key := strings.ToLower(sample[i].Key); key != "" {
+			keys[key] = true
+			keys[strings.TrimPrefix(key, "bearer ")] = true
 		}
 	}
 	p, byTier := new(proposal), map[string][]route{rules.DefaultTier: nil}
@@ -177,6 +179,10 @@ func (c *class) chooseAlgorithm() {
 	case 4*burst < 3*s.Limit:
 		s.Algorithm, s.Burst = limit.TokenBucket, burst
 		why = "bursts and pauses, which suit a token bucket"
+	case log == 1:
+		s.Algorithm, s.Limit = limit.SlidingWindowLog, 1
+		refused = c.needs.log.above(1)
+		why = "single requests; a sliding window log keeps them a window apart"
 	case log <= smallLog:
 		s.Algorithm, s.Limit = limit.SlidingWindowLog, log
 		refused = c.needs.log.above(s.Limit)

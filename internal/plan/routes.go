@@ -84,7 +84,10 @@ func isID(segment string) bool {
 func (r route) withoutClients(keys map[string]bool) route {
 	for i, segment := range r.segments {
 		plain, _ := url.PathUnescape(segment)
-		if _, isAddress := address.Parse(plain); isAddress || keys[strings.ToLower(plain)] || strings.Contains(plain, "@") {
+		plain = strings.ToLower(plain)
+		stem, _, _ := strings.Cut(plain, ".") // as in acme.xml
+		_, isAddress := address.Parse(plain)
+		if isAddress || keys[plain] || keys[stem] || strings.Contains(plain, "@") {
 			r.segments[i] = "0"
 		}
 	}
@@ -107,6 +110,7 @@ func routeOf(method, path string) route {
 	if !strings.HasPrefix(path, "/") {
 		return route{}
 	}
+	method = strings.ToUpper(method)
 	if method == "HEAD" { // a pattern with GET is for both
 		method = "GET"
 	}

@@ -9,12 +9,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/realclientip/realclientip-go/ranges"
+
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 )
 
 func (t *Traffic) findWarnings() []string {
 	c := t.census()
-	warnings := []string{c.placeholderWarning(), cmp.Or(c.proxyWarning(t.Log.Forwarded), c.countWarning())}
+	warnings := []string{c.placeholderWarning(), cmp.Or(c.proxyWarning(t.Log.Forwarded), c.cdnWarning(), c.countWarning())}
 	if 2*c.slow > c.requests {
 		warnings = append(warnings, fmt.Sprintf("Most requests seem to take over %v. If they did not, set --duration-unit.", slowRequest))
 	}
@@ -81,6 +83,9 @@ func isPlaceholder(r *accesslog.Request) bool {
 	if r.Key == "" {
 		return r.Address.IsUnspecified()
 	}
+	if r.Key == `\N` { // NULL in a database export
+		return true
+	}
 	switch strings.Trim(strings.TrimPrefix(strings.ToLower(r.Key), "bearer"), ` []<>()*-"'\`) {
 	case "", "null", "nil", "none", "undefined", "unknown", "n/a", "anonymous", "redacted", "filtered", "masked", "hidden", "xxx":
 		return true
@@ -123,6 +128,25 @@ func (c *census) proxyWarning(forwarded map[accesslog.Forwarding]int64) string {
 
 func compareForwarding(a, b accesslog.Forwarding) int {
 	return cmp.Or(cmp.Compare(a.Field, b.Field), cmp.Compare(a.SkipProxies, b.SkipProxies))
+}
+
+// cdnWarning looks for Cloudflare's proxies, which are so many that they look like ordinary clients.
+func (c *census) cdnWarning() string {
+	var networks []netip.Prefix
+	for _, text := range ranges.Cloudflare {
+		networks = append(networks, netip.MustParsePrefix(text))
+	}
+	proxied := 0
+	for addr, requests := range c.byAddress {
+		if slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(addr) }) {
+			proxied += requests
+		}
+	}
+	if 4*proxied < c.requests {
+		return ""
+	}
+	return fmt.Sprintf("The clients may be proxies: %d%% of the requests come from Cloudflare's addresses. "+
+		"Log the CF-Connecting-IP header, and use --address CF-Connecting-IP.", 100*proxied/c.requests)
 }
 
 // countWarning looks for implausibly few or many clients.
