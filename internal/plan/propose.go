@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -84,7 +85,7 @@ func (t *Traffic) classify(w Wish) *proposal {
 		sample[i].Decode(0, record)
 		if key := strings.ToLower(sample[i].Key); key != "" {
 			keys[key] = true
-			keys[strings.TrimPrefix(key, "bearer ")] = true
+			keys[accesslog.WithoutScheme(key)] = true
 		}
 	}
 	p, byTier := new(proposal), map[string][]route{rules.DefaultTier: nil}
@@ -96,7 +97,7 @@ func (t *Traffic) classify(w Wish) *proposal {
 			r.Path = strings.ToLower(r.Path)
 		}
 		tier := cmp.Or(r.Tier, rules.DefaultTier)
-		byTier[tier] = append(byTier[tier], routeOf(r.Method, r.Path).withoutClients(keys))
+		byTier[tier] = append(byTier[tier], routeOf(r.Method, r.Path).withoutClients(keys, accesslog.WithoutScheme(r.Key)))
 	}
 	tiers := slices.SortedFunc(maps.Keys(byTier), func(a, b string) int { return cmp.Or(len(byTier[b])-len(byTier[a]), cmp.Compare(a, b)) })
 	for i, tier := range tiers {
@@ -182,7 +183,7 @@ func (c *class) chooseAlgorithm() {
 	case log == 1:
 		s.Algorithm, s.Limit = limit.SlidingWindowLog, 1
 		refused = c.needs.log.above(1)
-		why = "single requests; a sliding window log keeps them a window apart"
+		why = "at most one request per window, which a sliding window log enforces exactly"
 	case log <= smallLog:
 		s.Algorithm, s.Limit = limit.SlidingWindowLog, log
 		refused = c.needs.log.above(s.Limit)

@@ -80,14 +80,14 @@ func isID(segment string) bool {
 }
 
 // withoutClients puts a number in the place of segments that name a client. Those belong in no rule and no report.
-// keys are in lower case.
-func (r route) withoutClients(keys map[string]bool) route {
+// keys are in lower case. The request's own key is also found in a file name such as acme.xml.
+func (r route) withoutClients(keys map[string]bool, ownKey string) route {
 	for i, segment := range r.segments {
 		plain, _ := url.PathUnescape(segment)
 		plain = strings.ToLower(plain)
-		stem, _, _ := strings.Cut(plain, ".") // as in acme.xml
+		isOwnFile := ownKey != "" && strings.HasPrefix(plain, strings.ToLower(ownKey)+".")
 		_, isAddress := address.Parse(plain)
-		if isAddress || keys[plain] || keys[stem] || strings.Contains(plain, "@") {
+		if isAddress || keys[plain] || isOwnFile || strings.Contains(plain, "@") {
 			r.segments[i] = "0"
 		}
 	}

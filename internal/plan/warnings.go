@@ -142,7 +142,7 @@ func (c *census) cdnWarning() string {
 			proxied += requests
 		}
 	}
-	if 4*proxied < c.requests {
+	if 2*proxied < c.requests {
 		return ""
 	}
 	return fmt.Sprintf("The clients may be proxies: %d%% of the requests come from Cloudflare's addresses. "+

@@ -73,12 +73,3 @@ func keySeparator(parts []part) string {
 	}
 	return ""
 }
-
-// spansFields reports whether a key contains the separator. The space in "Bearer abc" does not count.
-func spansFields(key, separator string) bool {
-	scheme, token, found := strings.Cut(key, " ")
-	if found && listed(strings.ToLower(scheme), "bearer basic token apikey api-key key") {
-		key = token
-	}
-	return strings.Contains(key, separator)
-}

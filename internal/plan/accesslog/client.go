@@ -110,6 +110,10 @@ func (p *parser) forwarding(used netip.Addr) Forwarding {
 	if next == len(hops) || !hops[next].IsValid() || hops[next] == used {
 		return p.forwardingAtEnd(used)
 	}
+	// In a field such as client_ip or X-Real-IP, a private address beside a public address is the proxy.
+	if strings.HasSuffix(v.name(), "ip") && isPublic(used) && !isPublic(hops[next]) {
+		return Forwarding{}
+	}
 	return Forwarding{v.name(), next}
 }
 
@@ -123,9 +127,20 @@ func (p *parser) forwardingAtEnd(used netip.Addr) Forwarding {
 	}
 	for word := range strings.FieldsFuncSeq(p.more, func(c rune) bool { return strings.ContainsRune(` ",=`, c) }) {
 		addr, err := netip.ParseAddr(word)
-		if err == nil && addr != used && addr.IsGlobalUnicast() && !addr.IsPrivate() {
+		if err == nil && addr != used && isPublic(addr) {
 			return Forwarding{Field: UnnamedField}
 		}
 	}
 	return Forwarding{}
+}
+
+func isPublic(addr netip.Addr) bool { return addr.IsGlobalUnicast() && !addr.IsPrivate() }
+
+// WithoutScheme removes an authentication scheme from a key such as "Bearer abc".
+func WithoutScheme(key string) string {
+	scheme, token, found := strings.Cut(key, " ")
+	if found && listed(strings.ToLower(scheme), "bearer basic token oauth jwt apikey api-key key") {
+		return token
+	}
+	return key
 }

@@ -50,16 +50,15 @@ const headerPrefixes = "http request_headers request sent_http upstream_http res
 // forwardedNames returns the compact names of the fields that may have the address of a client behind
 // a proxy, best first.
 func forwardedNames(userNamedAddress bool) []string {
-	names := spellings("X-Forwarded-For")
-	names = append(names, compactList("proxy_add_x_forwarded_for forwarded_for xff")...)
-	for _, header := range []string{"CF-Connecting-IP", "True-Client-IP", "Fastly-Client-IP", "Forwarded", "X-Real-IP"} {
+	var names []string
+	for _, header := range []string{"CF-Connecting-IP", "X-Forwarded-For", "True-Client-IP", "Fastly-Client-IP", "X-Real-IP"} {
 		names = append(names, spellings(header)...)
 	}
-	names = append(names, compactList("real_ip capture1 capture2 capture3 capture4")...)
+	names = append(names, compactList("proxy_add_x_forwarded_for forwarded_for xff http_forwarded real_ip capture1 capture2 capture3 capture4")...)
 	if !userNamedAddress { // otherwise client_ip may be the proxy that the user wants to avoid
 		names = append(names, compact("client_ip"))
 	}
-	return slices.Compact(names)
+	return names
 }
 
 // A server is the program that wrote a JSON, CSV or W3C log. It determines the unit of a duration.

@@ -221,7 +221,7 @@ func (p *parser) applyPattern(pattern *pattern, l layer, r *Request) (hasMore bo
 	p.format = format{pattern.name, pattern.server, l.wrappers}
 	p.more = m.more
 	why = p.request(r, pattern.hasRoutes)
-	if why == "" && pattern.keySeparator != "" && spansFields(r.Key, pattern.keySeparator) {
+	if why == "" && pattern.keySeparator != "" && strings.Contains(WithoutScheme(r.Key), pattern.keySeparator) {
 		p.doubt(wideKey)
 	}
 	return m.more != "", why

@@ -97,7 +97,7 @@ const (
 	namedHost       = "has a host name instead of an IP address; the name is used as the client's key (see --address)"
 	ignoredAddress  = "has a client address that is not an IP address; only the key is used (see --address)"
 	ambiguousPrefix = "starts with text that could be a prefix or part of the key; check the clients, and add any prefix to --format"
-	wideKey         = "has a key that may include another field; check that --format lists every field, and log values with spaces in quotes"
+	wideKey         = "has a key that may include another field; check that --format lists every field, and have the server put quotes around the key"
 	shipperTime     = "has a time field that cannot be read; @timestamp is used instead (see --time and --time-format)"
 	shortList       = "has too few addresses for --skip-proxies; the first address is used"
 )

@@ -49,17 +49,19 @@ func (f *field) holdsTimestamp(text string) bool {
 // mayHoldQuantity reports whether a field such as time or received may have a duration or a size
 // instead of a timestamp.
 func (f *field) mayHoldQuantity(text string) bool {
+	if f.mayBeTime {
+		// Ten digits could be a duration in nanoseconds, and 0:00:01 is a duration in Python.
+		return !f.holdsTimestamp(text) || len(text) == epochDigits || isTimeOfDay(text)
+	}
 	if strings.Contains(text, ":") {
 		return false
-	}
-	if f.mayBeTime {
-		return true
 	}
 	whole, fraction, _ := strings.Cut(text, ".")
 	if len(whole) >= epochDigits {
 		return false
 	}
-	return isDigits(strings.TrimRight(whole+fraction, " nµums"))
+	const unitLetters = " nµums"
+	return isDigits(strings.TrimRight(whole+fraction, unitLetters))
 }
 
 // name returns the name of the field that the value came from, if any.
