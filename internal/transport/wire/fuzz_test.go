@@ -74,7 +74,13 @@ func FuzzReadStream(f *testing.F) {
 	f.Add(string(AppendCall(nil, 1, AppendSettleCall(nil, &Settle{Session: "s", Number: 7}))))
 	f.Add("\x0a\x09\x12\x03\x0a\x01k\x12\x02\x18\x02\x12\x02\x08\x01\x12\x02\x10\x07") // in pieces
 	f.Add(string(AppendResult(nil, &v, []byte("[]"), time.Time{}, nil)))
+	ruleFields := new(ringlimitv1.Rule).ProtoReflect().Descriptor().Fields()
+	for i := range ruleFields.Len() { // refunds that name a rule with invalid UTF-8 in each field
+		rule := appendString(nil, uint64(ruleFields.Get(i).Number())<<3, "\xff")
+		f.Add(string(appendString(nil, ten, string(rule))))
+	}
 	for _, request := range requestsWithLimits() {
+		f.Add(request)
 		f.Add(string(AppendCall(nil, 1, appendString(nil, two, request))))
 	}
 	f.Fuzz(func(t *testing.T, s string) {

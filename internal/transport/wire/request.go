@@ -115,7 +115,7 @@ func readLimit(s string) (*limit.Rule, error) {
 			return nil, Malformed("only")
 		}
 		switch f.tag {
-		case rName | kindBytes, rTier | kindBytes, rAlgorithm | kindBytes, rCalendar | kindBytes, rTimezone | kindBytes:
+		case rName | kindBytes, rTier | kindBytes, rAlgorithm | kindBytes, rCalendar | kindBytes, rTimezone | kindBytes, rStarts | kindBytes:
 			if _, err := text("only", f.bytes); err != nil {
 				return nil, err
 			}
