@@ -122,8 +122,10 @@ func withoutHost(target string) string {
 		return target
 	}
 	if _, rest, absolute := strings.Cut(target, "://"); absolute {
-		_, path, _ := strings.Cut(rest, "/")
-		return "/" + path
+		if slash := strings.IndexByte(rest, '/'); slash >= 0 {
+			return rest[slash:]
+		}
+		return "/"
 	}
 	if host, _, found := strings.Cut(target, "/"); found && hostName().MatchString(host) {
 		return target[len(host):]

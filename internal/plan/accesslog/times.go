@@ -2,7 +2,6 @@ package accesslog
 
 import (
 	"regexp"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -126,14 +125,6 @@ func looksLikeEpoch(text string) bool {
 	return len(text) >= 9 && (isDigits(text[:9]) || text[1] == '.' && isDigits(text[2:9]))
 }
 
-// parseNumber accepts a decimal point or a decimal comma.
-func parseNumber(text string) (float64, error) {
-	if strings.IndexByte(text, ',') >= 0 {
-		text = strings.Replace(text, ",", ".", 1)
-	}
-	return strconv.ParseFloat(text, 64)
-}
-
 // timestamp returns the time that the current line has, or the reason why it has none.
 func (p *parser) timestamp() (logged int64, why string) {
 	v := &p.values[roleTime]
@@ -183,14 +174,3 @@ func lazyRegexp(expression string) func() *regexp.Regexp {
 }
 
 func isTimeOfDay(text string) bool { return len(text) > 2 && (text[1] == ':' || text[2] == ':') }
-
-func isDigit(c byte) bool { return c >= '0' && c <= '9' }
-
-func isDigits(text string) bool {
-	for i := range len(text) {
-		if !isDigit(text[i]) {
-			return false
-		}
-	}
-	return text != ""
-}
