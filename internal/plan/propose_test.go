@@ -22,3 +22,11 @@ func TestClientsShareTheRuleForARoute(t *testing.T) {
 		}
 	}
 }
+
+func TestAPageNamedLikeAUserKeepsItsRule(t *testing.T) {
+	traffic := loadText(t, "time,method,path,key\n1760097336,GET,/admin.php,admin\n", accesslog.Options{Client: "key"})
+	got, err := traffic.Propose(t.Context(), Wish{Spare: 1, Routes: 8})
+	if err != nil || !strings.Contains(got, `"GET /admin.php"`) {
+		t.Errorf("%v\n%s", err, got)
+	}
+}

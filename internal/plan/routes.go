@@ -80,12 +80,13 @@ func isID(segment string) bool {
 }
 
 // withoutClients puts a number in the place of segments that name a client. Those belong in no rule and no report.
-// keys are in lower case. The request's own key is also found in a file name such as acme.xml.
+// keys are in lower case. The request's own key is also found in a file name such as /feed/acme.xml,
+// but not at the top level, where /admin.php is the same page for everyone.
 func (r route) withoutClients(keys map[string]bool, ownKey string) route {
 	for i, segment := range r.segments {
 		plain, _ := url.PathUnescape(segment)
 		plain = strings.ToLower(plain)
-		isOwnFile := ownKey != "" && strings.HasPrefix(plain, strings.ToLower(ownKey)+".")
+		isOwnFile := i > 0 && ownKey != "" && strings.HasPrefix(plain, strings.ToLower(ownKey)+".")
 		_, isAddress := address.Parse(plain)
 		if isAddress || keys[plain] || isOwnFile || strings.Contains(plain, "@") {
 			r.segments[i] = "0"
