@@ -31,7 +31,7 @@ func isObject(text string) bool { return strings.HasPrefix(text, "{") && gjson.V
 
 // parseJSON reads an object, which is either a request or a wrapper around a line.
 func (p *parser) parseJSON(l layer, r *Request) (why string) {
-	if strings.Contains(l.text[:min(len(l.text), 100)], `"logger":"http.log.error`) {
+	if isCaddyError(l.text) {
 		return noRequest // Caddy also writes an access line for the same request
 	}
 	p.readObject(l)
@@ -44,6 +44,13 @@ func (p *parser) parseJSON(l layer, r *Request) (why string) {
 		p.readObject(l)
 	}
 	return p.request(r, true)
+}
+
+// isCaddyError reports whether an object is from Caddy's error log. It searches for the end of the
+// logger's name, because searching JSON for a text that starts with a quote is slow.
+func isCaddyError(object string) bool {
+	before, _, found := strings.Cut(object[:min(len(object), 100)], ".log.error")
+	return found && strings.HasSuffix(before, `"logger":"http`)
 }
 
 func (p *parser) readObject(l layer) {

@@ -91,9 +91,10 @@ func (p *parser) route(r *Request, required bool) (why string) {
 func (p *parser) methodAndTarget() (method, target string, ok bool) {
 	method, target = p.values[roleMethod].text, p.values[rolePath].text
 	line := p.values[roleRequest].text
-	hasTarget := strings.HasPrefix(line, "/") || strings.Contains(line, " /")
-	if namesLogFile(p.values[rolePath].from, target) && hasTarget && p.options.Path == "" {
-		target = ""
+	if line != "" && p.options.Path == "" && namesLogFile(p.values[rolePath].from, target) {
+		if line[0] == '/' || strings.Contains(line, " /") {
+			target = "" // the request field has the real target
+		}
 	}
 	switch {
 	case target != "" && target[0] >= 'A' && target[0] <= 'Z' && strings.Contains(target, " "):

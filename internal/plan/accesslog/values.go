@@ -22,16 +22,22 @@ func (vs values) set(f *field, text string) {
 		return
 	}
 	for _, u := range f.uses {
-		switch {
-		case u.role == roleDuration && f.holdsTimestamp(text):
+		if u.role == roleDuration && f.holdsTimestamp(text) {
 			continue
-		case u.role == roleTime && f.mayHoldQuantity(text), u.role == rolePath && namesLogFile(f, text):
-			u.rank += unlikelyPenalty
 		}
-		if v := &vs[u.role]; v.text == "" || u.rank < v.rank {
-			*v = value{text, f, u.rank}
+		known, next := &vs[u.role], value{text, f, u.rank}
+		if known.text == "" || next.rankAs(u.role) < known.rankAs(u.role) {
+			*known = next
 		}
 	}
+}
+
+// rankAs returns the rank of a value, with a penalty if its text does not suit the role.
+func (v *value) rankAs(role int) int {
+	if role == roleTime && v.from.mayHoldQuantity(v.text) || role == rolePath && namesLogFile(v.from, v.text) {
+		return v.rank + unlikelyPenalty
+	}
+	return v.rank
 }
 
 // epochDigits is the length of a current Unix time in seconds.
