@@ -97,7 +97,7 @@ func (t *Traffic) classify(w Wish) *proposal {
 			r.Path = strings.ToLower(r.Path)
 		}
 		tier := cmp.Or(r.Tier, rules.DefaultTier)
-		byTier[tier] = append(byTier[tier], routeOf(r.Method, r.Path).withoutClients(keys, accesslog.WithoutScheme(r.Key)))
+		byTier[tier] = append(byTier[tier], routeOf(r.Method, r.Path).withoutClients(keys))
 	}
 	tiers := slices.SortedFunc(maps.Keys(byTier), func(a, b string) int { return cmp.Or(len(byTier[b])-len(byTier[a]), cmp.Compare(a, b)) })
 	for i, tier := range tiers {

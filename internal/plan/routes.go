@@ -80,19 +80,26 @@ func isID(segment string) bool {
 }
 
 // withoutClients puts a number in the place of segments that name a client. Those belong in no rule and no report.
-// keys are in lower case. The request's own key is also found in a file name such as /feed/acme.xml,
-// but not at the top level, where /admin.php is the same page for everyone.
-func (r route) withoutClients(keys map[string]bool, ownKey string) route {
+// keys are in lower case.
+func (r route) withoutClients(keys map[string]bool) route {
 	for i, segment := range r.segments {
 		plain, _ := url.PathUnescape(segment)
 		plain = strings.ToLower(plain)
-		isOwnFile := i > 0 && ownKey != "" && strings.HasPrefix(plain, strings.ToLower(ownKey)+".")
 		_, isAddress := address.Parse(plain)
-		if isAddress || keys[plain] || isOwnFile || strings.Contains(plain, "@") {
+		if isAddress || keys[plain] || keys[withoutDataExtension(plain)] || strings.Contains(plain, "@") {
 			r.segments[i] = "0"
 		}
 	}
 	return r
+}
+
+// withoutDataExtension returns acme for acme.xml. It leaves the name of a page such as admin.php,
+// which is the same page for every client.
+func withoutDataExtension(segment string) string {
+	for _, extension := range []string{".json", ".xml", ".csv", ".rss", ".atom", ".ics"} {
+		segment = strings.TrimSuffix(segment, extension)
+	}
+	return segment
 }
 
 // literal returns a segment as a pattern has it.

@@ -86,7 +86,7 @@ func isPlaceholder(r *accesslog.Request) bool {
 	if r.Key == `\N` { // NULL in a database export
 		return true
 	}
-	switch strings.Trim(strings.TrimPrefix(strings.ToLower(r.Key), "bearer"), ` []<>()*-"'\`) {
+	switch strings.Trim(strings.TrimPrefix(strings.ToLower(accesslog.WithoutScheme(r.Key)), "bearer"), ` []<>()*-"'\`) {
 	case "", "null", "nil", "none", "undefined", "unknown", "n/a", "anonymous", "redacted", "filtered", "masked", "hidden", "xxx":
 		return true
 	}
@@ -142,6 +142,7 @@ func (c *census) cdnWarning() string {
 			proxied += requests
 		}
 	}
+	// A minority may be real clients, such as Cloudflare Workers.
 	if 2*proxied < c.requests {
 		return ""
 	}

@@ -110,7 +110,7 @@ func (p *parser) forwarding(used netip.Addr) Forwarding {
 	if next == len(hops) || !hops[next].IsValid() || hops[next] == used {
 		return p.forwardingAtEnd(used)
 	}
-	// In a field such as client_ip or X-Real-IP, a private address beside a public address is the proxy.
+	// If the address in use is public, a private address in client_ip or X-Real-IP belongs to a proxy.
 	if strings.HasSuffix(v.name(), "ip") && isPublic(used) && !isPublic(hops[next]) {
 		return Forwarding{}
 	}

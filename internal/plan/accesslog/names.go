@@ -50,11 +50,16 @@ const headerPrefixes = "http request_headers request sent_http upstream_http res
 // forwardedNames returns the compact names of the fields that may have the address of a client behind
 // a proxy, best first.
 func forwardedNames(userNamedAddress bool) []string {
-	var names []string
-	for _, header := range []string{"CF-Connecting-IP", "X-Forwarded-For", "True-Client-IP", "Fastly-Client-IP", "X-Real-IP"} {
-		names = append(names, spellings(header)...)
-	}
-	names = append(names, compactList("proxy_add_x_forwarded_for forwarded_for xff http_forwarded real_ip capture1 capture2 capture3 capture4")...)
+	names := slices.Concat(
+		spellings("CF-Connecting-IP"),
+		spellings("X-Forwarded-For"),
+		compactList("proxy_add_x_forwarded_for forwarded_for xff http_forwarded"),
+		spellings("True-Client-IP"),
+		spellings("Fastly-Client-IP"),
+		spellings("X-Real-IP"),
+		compactList("real_ip capture1 capture2 capture3 capture4"),
+		spellings("Forwarded"), // last, because a field with this name may only be a flag
+	)
 	if !userNamedAddress { // otherwise client_ip may be the proxy that the user wants to avoid
 		names = append(names, compact("client_ip"))
 	}

@@ -40,14 +40,17 @@ func (v *value) rankAs(role int) int {
 	return v.rank
 }
 
-// epochDigits is the length of a current Unix time in seconds.
-const epochDigits = 10
+// The lengths of a current Unix time in seconds and in milliseconds.
+const (
+	epochDigits      = 10
+	epochMilliDigits = 13
+)
 
 // holdsTimestamp reports whether a field such as request_time has a timestamp instead of a duration.
 func (f *field) holdsTimestamp(text string) bool {
 	digits := epochDigits
 	if f.unit == time.Nanosecond { // one second already has ten digits
-		digits += 3
+		digits = epochMilliDigits
 	}
 	return f.mayBeTime && len(text) >= digits && (isDigits(text[:digits]) || strings.Contains(text, ":"))
 }
@@ -56,8 +59,8 @@ func (f *field) holdsTimestamp(text string) bool {
 // instead of a timestamp.
 func (f *field) mayHoldQuantity(text string) bool {
 	if f.mayBeTime {
-		// Ten digits could be a duration in nanoseconds, and 0:00:01 is a duration in Python.
-		return !f.holdsTimestamp(text) || len(text) == epochDigits || isTimeOfDay(text)
+		// A shorter number could be a duration in nanoseconds, and 0:00:01 is a duration in Python.
+		return len(text) < epochMilliDigits || !f.holdsTimestamp(text) || isTimeOfDay(text)
 	}
 	if strings.Contains(text, ":") {
 		return false

@@ -122,6 +122,7 @@ func TestTheRightFieldWins(t *testing.T) {
 		`"received":512,"time":"12.345678ms","datetime":1760097336,"request":"PUT /a"`:        {},
 		`"date":"2025-10-10T11:55:36Z","request_time":"0:00:00.123000","request":"PUT /a"`:    {},
 		`"@timestamp":1760097999,"request_time":1760097336000,"request":"PUT /a"`:             {},
+		`"date":1760097336,"request_time":12000000000,"request":"PUT /a"`:                     {},
 		`"started_at":1760090000,"time":1760097336,"request":"PUT /a"`:                        {},
 		`"time":1760097999,"started_at":1760097336,"latencies":{"kong":1},"request":"PUT /a"`: {},
 		`"ts":1760097336,"path":"/var/log/access.log","verb":"PUT","request":"/a"`:            {},
