@@ -258,6 +258,8 @@ var layers = map[string]layer{
 		"virtual time for the tests of all packages"},
 	"internal/leakcheck": {nil,
 		"finds goroutines that the tests of any package have left"},
+	"internal/longtest": {nil,
+		"marks the long tests of any package"},
 	"internal/doctest": {nil,
 		"only tests, which read the Markdown files"},
 	"internal/layers": {nil,
@@ -392,10 +394,10 @@ var testImports = map[string]layer{
 }
 
 // testOnly lists our packages that only tests may import.
-var testOnly = []string{"internal/bubble", "internal/leakcheck", "internal/server/servertest", "internal/simkit", "membership/gossip/memnet"}
+var testOnly = []string{"internal/bubble", "internal/leakcheck", "internal/longtest", "internal/server/servertest", "internal/simkit", "membership/gossip/memnet"}
 
 // everyTest lists our packages that the tests of all folders may import.
-var everyTest = []string{"internal/bubble", "internal/leakcheck", "internal/server/servertest", "internal/simkit"}
+var everyTest = []string{"internal/bubble", "internal/leakcheck", "internal/longtest", "internal/server/servertest", "internal/simkit"}
 
 // testDependencies may be imported by every test, as may dependencies above, and
 // by nothing else.

@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ring"
 )
@@ -144,7 +145,7 @@ func TestClientReservesAndSettles(t *testing.T) {
 }
 
 func TestClientsHoldsOutliveTheirNode(t *testing.T) {
-	longTest(t)
+	longtest.Skip(t)
 	for name, end := range map[string]func(*served){
 		"it dies":       func(s *served) { s.m.kill(2) },
 		"it is cut off": func(s *served) { s.m.isolate(2) },

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"
@@ -90,7 +91,7 @@ func tiers(t *testing.T, free, paid, old int) *rules.Set {
 // nodes have them, an old replica that restarts in between changes nothing, and a rollback is a
 // change like any other. What was changed by API stays, unless they change that very tier.
 func TestRulesThatComeWithARollingRestart(t *testing.T) {
-	longTest(t)
+	longtest.Skip(t)
 	bubble.Test(t, func(t *testing.T) {
 		before, after := tiers(t, 10, 20, 30), tiers(t, 11, 20, 0)
 		r := newReplicas(t, before)

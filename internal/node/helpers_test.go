@@ -3,7 +3,6 @@ package node
 import (
 	"bytes"
 	"context"
-	"flag"
 	"log/slog"
 	"net/netip"
 	"os"
@@ -22,16 +21,6 @@ import (
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400) // nodes make much garbage when they start, and the tests start thousands
 	os.Exit(leakcheck.Run(m))
-}
-
-var long = flag.Bool("long", false, "also run the long scenarios")
-
-// longTest skips a test without -long, so that go test ./... stays quick. The step "long" of .ci/run runs it.
-func longTest(t *testing.T) {
-	t.Helper()
-	if !*long {
-		t.Skip("a long scenario; run it with -long")
-	}
 }
 
 func mustAddrPort(s string) netip.AddrPort { return netip.MustParseAddrPort(s) }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/rules/live"
 )
 
@@ -80,7 +81,7 @@ func TestReturnFromAnotherCluster(t *testing.T) {
 // Two clusters that do not know each other meet by a node that joins both. The smaller one goes over to
 // the larger, with its counters, and no counter lies at two places.
 func TestClustersThatMeet(t *testing.T) {
-	longTest(t)
+	longtest.Skip(t)
 	for _, disks := range []bool{false, true} {
 		for _, counted := range []string{"smaller", "larger"} {
 			t.Run(fmt.Sprintf("the %s has counted, disks %v", counted, disks), func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"
@@ -110,7 +111,7 @@ func costOfChanges(t *testing.T, clients int) (spent cost) {
 }
 
 func TestTheCostOfAChangeDoesNotDependOnTheNumberOfClients(t *testing.T) {
-	longTest(t)
+	longtest.Skip(t)
 	few, many := costOfChanges(t, 1000), costOfChanges(t, 20_000)
 	t.Logf("beside 1,000 clients %+v, beside 20,000 %+v", few, many)
 	if many.allocated > few.allocated*5/4 || many.written > few.written*2 {

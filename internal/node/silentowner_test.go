@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
@@ -15,7 +16,7 @@ import (
 // used up. They stay used up from the first moment until after the takeover, through every way of asking,
 // within the deadline, and without denying other keys.
 func TestUsedUpKeysStayDeniedWhileTheOwnerIsSilent(t *testing.T) {
-	longTest(t)
+	longtest.Skip(t)
 	ways := map[string]func(*testing.T, *Node, limit.Request) limit.Verdict{
 		"Check": check,
 		"CheckAll": func(t *testing.T, n *Node, req limit.Request) (verdict limit.Verdict) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -73,7 +74,7 @@ func usedUpCluster(t *testing.T, configs []Config) []*Node {
 // However the signals and delays fall, an owner answers every check until the last port closes,
 // and the cluster starts again at once with all its counters.
 func TestOneNodeDecidesWhileAllStop(t *testing.T) {
-	longTest(t)
+	longtest.Skip(t)
 	const ms, s = time.Millisecond, time.Second
 	for name, test := range map[string]struct {
 		plans     []stopPlan
@@ -107,7 +108,7 @@ func TestOneNodeDecidesWhileAllStop(t *testing.T) {
 
 // The cluster does not depend on the stand-in to start again.
 func TestAnyNodeMayReturnLateAfterAllStop(t *testing.T) {
-	longTest(t)
+	longtest.Skip(t)
 	for late := range 3 {
 		t.Run(fmt.Sprint(late), func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {

@@ -1,0 +1,6 @@
+//go:build race
+
+package longtest
+
+// raceEnabled reports whether this build has the race detector.
+const raceEnabled = true
