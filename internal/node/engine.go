@@ -15,9 +15,9 @@ func (n *Node) newEngine() *engine.Engine {
 	return engine.New(engine.Config{
 		Rules:       n.rules,
 		Counters:    n.router,
-		Holds:       n.holds.own.registry,
+		Holds:       n.holds.Holder.Registry(),
 		Now:         n.clock.Now,
-		Keeper:      n.envoyHolds,
+		Keeper:      n.holds.Envoy,
 		Namer:       n.namer,
 		NamerReady:  n.hasNamingKey,
 		RegionShare: n.regions.Part,
@@ -68,7 +68,7 @@ func (n *Node) locationOf(ctx context.Context, name string, counter []byte, v li
 	}
 	at.Partition, at.Owner, _ = n.router.Locate(counter)
 	if v.InUse > 0 {
-		at.Holding = &hold.Holding{Shares: n.holds.sharesOf(ctx, at.Owner, counter)}
+		at.Holding = &hold.Holding{Shares: n.holds.Owner.HoldingAt(ctx, at.Owner, counter)}
 	}
 	return at
 }

@@ -238,7 +238,7 @@ func entryPoints(t *testing.T, set *rules.Set, names rules.Names) (map[string]en
 // later at one node than at another.
 func lapseHolds(nodes ...*Node) {
 	for _, n := range nodes {
-		n.holds.holders.Tend(n.clock.Now(), n.driver.Life)
+		n.holds.Owner.Tend(n.clock.Now())
 	}
 }
 

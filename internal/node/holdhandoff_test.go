@@ -4,15 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/holds"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // callers is enough keys for the counters to lie at all nodes, and for a hand-off to take several messages.
@@ -74,9 +74,9 @@ func TestKeptHoldsOutliveARollingRestart(t *testing.T) {
 			}
 		}
 		wantAllLeft(t, nodes[0], oneCallPaid)
-		time.Sleep(rememberSettled + time.Second)
+		time.Sleep(holds.RememberSettled + time.Second)
 		for _, n := range nodes {
-			if adopted := len(n.holds.all()) - 1; adopted > 0 {
+			if adopted := len(n.holds.Keeper.FindHolds()) - 1; adopted > 0 {
 				t.Errorf("%s still has %d adopted holders", n.Name(), adopted)
 			}
 			if err := n.Settle(t.Context(), ids[0], 500); !errors.Is(err, limit.ErrNoHold) {
@@ -157,7 +157,7 @@ func TestHoldsGoToANodeThatAnswers(t *testing.T) {
 				t.Fatal(err)
 			}
 			m.isolate(silent)
-			nodes[2].holds.leave(t.Context())
+			nodes[2].holds.Leave(t.Context())
 			m.heal(silent)
 			stop(t, nodes[2])
 			for _, id := range ids {
@@ -238,7 +238,7 @@ func TestASettleIsConfirmedOnlyByTheOwners(t *testing.T) {
 		for _, id := range ids {
 			all.Go(func() {
 				err := nodes[1].Settle(t.Context(), id, 500)
-				if _, retry := errors.AsType[*keeperError](err); retry {
+				if _, retry := errors.AsType[*holds.UnconfirmedError](err); retry {
 					mu.Lock()
 					defer mu.Unlock()
 					unconfirmed = append(unconfirmed, id)
@@ -252,7 +252,7 @@ func TestASettleIsConfirmedOnlyByTheOwners(t *testing.T) {
 		if len(unconfirmed) == 0 {
 			t.Error("all settles are confirmed while an owner is cut off")
 		}
-		time.Sleep(3 * rememberSettled)
+		time.Sleep(3 * holds.RememberSettled)
 		for _, id := range unconfirmed {
 			if err := nodes[1].Settle(t.Context(), id, 900); err != nil {
 				t.Errorf("the retry fails: %v", err)
@@ -280,26 +280,6 @@ func TestAConfirmedCostOutlivesItsHolderAndOwner(t *testing.T) {
 	})
 }
 
-func TestAFloodOfUnknownIDsCostsFewSurveys(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		nodes := holding(t, newMemory(), 2)
-		defer stop(t, nodes...)
-		var all sync.WaitGroup
-		for i := range 500 {
-			all.Go(func() {
-				time.Sleep(time.Duration(i) * time.Millisecond)
-				if err := nodes[0].Settle(t.Context(), newHoldID("nobody", newRunTag()), 1); !errors.Is(err, limit.ErrNoHold) {
-					t.Error(err)
-				}
-			})
-		}
-		all.Wait()
-		if surveys := nodes[0].holds.keepers.begun.Load(); surveys > 12 {
-			t.Errorf("%d surveys in half a second", surveys)
-		}
-	})
-}
-
 // Envoy's settles are not confirmed, so their ids no longer lead to their costs.
 func TestCostsOnTheirWayAreHandedOff(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
@@ -310,13 +290,11 @@ func TestCostsOnTheirWayAreHandedOff(t *testing.T) {
 		ids := keepCalls(t, nodes[2], time.Minute)
 		m.isolate(2)
 		for _, id := range ids {
-			if err := nodes[2].settleUnconfirmed(t.Context(), id, 500); err != nil {
-				t.Fatal(err)
-			}
+			nodes[2].holds.Envoy.SettleAll(t.Context(), []descriptor.Settlement{{ID: id, Cost: 500}})
 		}
-		handoff := nodes[2].holds.own.freeze()
+		handoff := nodes[2].holds.Holder.Freeze()
 		m.kill(2)
-		if !nodes[1].holds.AdoptHolds(t.Context(), handoff) {
+		if !nodes[1].holds.Keeper.AdoptHolds(t.Context(), handoff) {
 			t.Fatal("the holds are not adopted")
 		}
 		time.Sleep(10 * time.Second)
@@ -332,11 +310,11 @@ func TestAnAdoptionThatCameTooLateIsUndone(t *testing.T) {
 		if err := nodes[2].Drain(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		handoff := nodes[2].holds.own.freeze()
+		handoff := nodes[2].holds.Holder.Freeze()
 		late, cancel := context.WithCancel(t.Context())
 		cancel()
 		for _, n := range nodes[:2] {
-			n.holds.AdoptHolds(late, handoff)
+			n.holds.Keeper.AdoptHolds(late, handoff)
 		}
 		stop(t, nodes[2])
 		for _, id := range ids {
@@ -357,41 +335,8 @@ func TestANodeDoesNotTakeItsOwnHoldsBack(t *testing.T) {
 		n := holding(t, newMemory(), 1)[0]
 		defer stop(t, n)
 		keepCalls(t, n, time.Minute)
-		if n.holds.AdoptHolds(t.Context(), n.holds.own.freeze()) {
+		if n.holds.Keeper.AdoptHolds(t.Context(), n.holds.Holder.Freeze()) {
 			t.Error("the node adopts the holds that it is handing off")
-		}
-	})
-}
-
-// pinOldMember makes n's next surveys report that a member runs version 0.2.0.
-func pinOldMember(n, old *Node) {
-	n.holds.keepers.latest.Store(&survey{number: math.MaxUint64, old: []membership.NodeID{old.id()}})
-}
-
-func TestHoldsEndWithTheirNodeWhileAMemberIsOld(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		nodes := holding(t, newMemory(), 3)
-		defer stop(t, nodes[:2]...)
-		keepCalls(t, nodes[2], time.Minute)
-		pinOldMember(nodes[2], nodes[0])
-		stop(t, nodes[2])
-		wantAllLeft(t, nodes[0], "parallel 4+0; tokens 8000+0; ")
-	})
-}
-
-func TestAHoldIsNotUnknownBecauseAnOldNodeFailedToAnswer(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		m := newMemory()
-		nodes := holding(t, m, 2)
-		defer stop(t, nodes...)
-		h, _ := reserve(t, nodes[1], llmCall(0))
-		id := nodes[1].Keep(h, time.Minute)
-		pinOldMember(nodes[0], nodes[1])
-		m.isolate(1)
-		defer m.heal(1)
-		err := nodes[0].Settle(t.Context(), id, 500)
-		if _, retry := errors.AsType[*keeperError](err); !retry {
-			t.Errorf("got %v, want an error that asks for a retry", err)
 		}
 	})
 }

@@ -79,9 +79,7 @@ func (n *Node) Leave(ctx context.Context) error {
 				n.cfg.Logger.Warn("cannot write the member list; after a restart, this node may wait for members that have left", "error", err)
 			}
 		}
-		holding := context.WithoutCancel(ctx) // the drain may have used up ctx, and these steps have their own limits
-		n.flushEnvoyHolds(holding)
-		n.holds.leave(holding)
+		n.holds.Leave(context.WithoutCancel(ctx)) // the drain may have used up ctx
 		writing, cancel := atLeast(ctx, leaveTime)
 		defer cancel()
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTime)
@@ -102,13 +100,6 @@ func (n *Node) Leave(ctx context.Context) error {
 	return n.left
 }
 
-// flushEnvoyHolds gives the costs that Envoy has reported to this node a last chance to reach their holds.
-func (n *Node) flushEnvoyHolds(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, settleTime)
-	defer cancel()
-	n.envoyHolds.flush(ctx)
-}
-
 // atLeast is ctx with at least that time left.
 func atLeast(ctx context.Context, left time.Duration) (context.Context, context.CancelFunc) {
 	if end, ends := ctx.Deadline(); ctx.Err() == nil && (!ends || time.Until(end) >= left) {
@@ -120,8 +111,8 @@ func atLeast(ctx context.Context, left time.Duration) (context.Context, context.
 // stopDeciding returns when the checks that were under way are decided, and no more will be.
 func (n *Node) stopDeciding(ctx context.Context) {
 	n.gone.Store(true)
-	n.envoyHolds.close()
 	if n.router != nil {
+		n.holds.Envoy.Close()
 		n.Fail(forward.ErrLeft)
 		n.router.End(ctx)
 	}

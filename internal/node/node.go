@@ -16,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/engine"
+	"github.com/ringlimit/ringlimit/internal/holds"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -48,8 +49,7 @@ type Node struct {
 	driver     *driver.Driver
 	disk       *disk.Disk // nil without a data directory
 	router     *forward.Router
-	holds      *holds
-	envoyHolds *envoyHolds
+	holds      *holds.Service
 	pool       *peerrpc.Pool
 	server     *peerrpc.Server
 	peer       net.Listener
@@ -123,6 +123,12 @@ func (n *Node) Members() []membership.Member {
 func (n *Node) others() []membership.Member {
 	self := n.id()
 	return slices.DeleteFunc(slices.Clone(n.Members()), func(m membership.Member) bool { return m.ID == self })
+}
+
+// locate returns the ID of a counter, and its partition.
+func (n *Node) locate(counter []byte) (owner.ID, int) {
+	id := n.place.ID(counter)
+	return id, n.nobody.Partition(id.Hi)
 }
 
 // PartitionInfo says what the nodes do with one part of the counters, as far as this node

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
+	"github.com/ringlimit/ringlimit/internal/holds"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/transport/listen"
 	"github.com/ringlimit/ringlimit/limit"
@@ -85,7 +86,7 @@ func newNode(cfg Config) (*Node, error) {
 	n.configured = cfg.Rules
 	n.rules = n.newRules()
 	n.table = owner.NewTable(owner.Config{Partitions: n.params.Partitions, Memory: cfg.Memory, Now: n.clock.Now, Place: n.place})
-	n.regions, n.holds = n.newRegions(), newHolds(n)
+	n.regions = n.newRegions()
 	n.fallback = newFallbackTable(cfg.Memory, n.clock.Now)
 	n.metrics = metrics.New(metrics.Node{
 		Members:    n.Members,
@@ -98,12 +99,11 @@ func newNode(cfg Config) (*Node, error) {
 		Expect:     cfg.Expect,
 		Borrows:    cfg.Leases,
 		Leases:     func() int { return n.router.Leases() },
-		Holds:      n.holds.Len,
+		Holds:      func() int { return n.holds.Len() },
 		Region:     n.regions.Status,
 	})
 	n.hashRuleLabels(n.Rules())
 	n.recorder = n.newRecorder()
-	n.envoyHolds = newEnvoyHolds(n, cfg.Logger)
 	if cfg.DataDir != "" {
 		if err := n.rules.Load(cfg.DataDir); err != nil {
 			return nil, &StartError{"data-dir", err}
@@ -152,10 +152,11 @@ func (n *Node) open() (err error) {
 // assemble makes the parts that need to know each other.
 func (n *Node) assemble() {
 	n.pool = n.newPool()
+	holders := new(holds.List)
 	n.driver = driver.New(driver.Config{
 		Self:     n.self,
 		Table:    n.table,
-		Registry: n.holds,
+		Registry: holders,
 		Ring:     n.params,
 		Now:      n.clock.Now,
 		Send:     n.pool.Send,
@@ -167,6 +168,7 @@ func (n *Node) assemble() {
 		Logger:   n.cfg.Logger,
 	})
 	n.router = n.newRouter()
+	n.holds = n.newHolds(holders)
 	n.Engine = n.newEngine()
 	n.server = n.newServer()
 	n.joiner = n.newJoiner()
@@ -217,8 +219,8 @@ func (n *Node) newServer() *peerrpc.Server {
 		RequireTLS: n.cfg.RequirePeerTLS,
 		Decider:    n.driver,
 		Lender:     n.driver,
-		Holds:      n.holds,
-		Keeper:     n.holds,
+		Holds:      n.holds.Owner,
+		Keeper:     n.holds.Keeper,
 		Forget:     func(ids []owner.ID) { n.router.Forget(ids) },
 		Part:       n.regions.PartFor,
 		Receive:    n.receive,
@@ -270,7 +272,7 @@ func (n *Node) run() {
 	n.background.Go(func() { n.gossipAnnouncements(ctx) })
 	n.background.Go(func() { n.rules.Run(ctx) })
 	n.background.Go(func() { n.copyCounters(ctx) })
-	n.background.Go(func() { n.holds.run(ctx) })
+	n.background.Go(func() { n.holds.Run(ctx) })
 	n.background.Go(func() { n.regions.Run(ctx) })
 	n.background.Go(func() { n.serveRegions(ctx) })
 	n.background.Go(func() { n.runDisk(ctx) })

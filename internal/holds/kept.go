@@ -1,4 +1,4 @@
-package node
+package holds
 
 import (
 	"context"
@@ -41,8 +41,8 @@ type keptHold struct {
 	until   time.Time
 }
 
-// rememberSettled is for how long a second Settle of a hold succeeds.
-const rememberSettled = 10 * time.Second
+// RememberSettled is how long the id of a settled hold is remembered, so that a repeated Settle succeeds.
+const RememberSettled = 10 * time.Second
 
 func newKept(run string, registry *hold.Registry) *kept {
 	return &kept{run: run, registry: registry, ended: make(chan struct{}), holds: map[string]*keptHold{}}
@@ -172,10 +172,10 @@ func (k *kept) startSettling(ctx context.Context, id string, cost int64, confirm
 	}
 	h.settled = true
 	if confirm {
-		h.keepFor(owner.RepeatSettle + rememberSettled) // the caller may retry for as long as the cost is sent
+		h.keepFor(owner.RepeatSettle + RememberSettled) // the caller may retry for as long as the cost is sent
 	} else {
 		h.hold = nil
-		h.keepFor(rememberSettled)
+		h.keepFor(RememberSettled)
 	}
 	k.settling.Add(1)
 	defer k.settling.Done()
@@ -190,7 +190,7 @@ func (k *kept) confirmed(id string) {
 	defer k.mu.Unlock()
 	if h := k.holds[id]; h != nil && k.state < frozen {
 		h.hold = nil
-		h.keepFor(rememberSettled)
+		h.keepFor(RememberSettled)
 	}
 }
 

@@ -1,4 +1,4 @@
-package node
+package holds
 
 import (
 	"crypto/rand"
@@ -21,12 +21,12 @@ const nothingHeld = ".0"
 
 func newRunTag() string { return rand.Text()[:runTagLength] }
 
-func newHoldID(node, run string) string {
+func newID(node, run string) string {
 	return node + "." + run + rand.Text()[:idTextLength-runTagLength]
 }
 
-// parseHoldID returns the node and the run that made an id. It reports false for a text that is no id.
-func parseHoldID(id string) (node membership.NodeID, run string, ok bool) {
+// parseID returns the node and the run that made an id. It reports false for a text that is no id.
+func parseID(id string) (node membership.NodeID, run string, ok bool) {
 	dot := strings.LastIndexByte(id, '.')
 	text := id[dot+1:]
 	if dot < 0 || len(text) != idTextLength || !utf8.ValidString(id) {

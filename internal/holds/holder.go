@@ -1,0 +1,128 @@
+package holds
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"sync"
+
+	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/transport/batch"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// A Holder gives one hold.Registry a clock and a network. A node has a holder for its own requests, and another
+// for each run of a node whose holds it has adopted.
+type Holder struct {
+	cfg      *Config
+	id       uint64 // by which owners know the holds
+	registry *hold.Registry
+	kept     *kept
+	reporter *reporter
+	answers  *batch.Inbox // to the first attempts of Settles
+	offers   int          // the calls of AdoptHolds for these holds that were not canceled; guarded by Keeper.mu
+
+	ctx     context.Context // of the goroutines in sending
+	cancel  context.CancelFunc
+	sending sync.WaitGroup
+}
+
+// newOwnHolder returns the holder of the requests that this node admits.
+func newOwnHolder(cfg *Config, local *Owner) *Holder {
+	return newHolder(cfg, local, rand.Uint64(), newRunTag(), hold.NewRegistry)
+}
+
+// newAdoptedHolder returns a holder that continues the holds of another node.
+func newAdoptedHolder(cfg *Config, local *Owner, handoff *hold.Handoff) *Holder {
+	h := newHolder(cfg, local, handoff.Holder, handoff.Run, hold.NewAdopter)
+	for i := range handoff.Holds {
+		k := &handoff.Holds[i]
+		adopted := &keptHold{settled: k.Settled}
+		if len(k.Parts) > 0 {
+			adopted.hold = &h.registry.Adopt(k.Parts).Hold
+		}
+		if k.ID != "" {
+			h.kept.add(k.ID, adopted, k.TTL)
+		}
+	}
+	return h
+}
+
+func newHolder(cfg *Config, local *Owner, id uint64, run string, newRegistry func(hold.Config) *hold.Registry) *Holder {
+	h := &Holder{cfg: cfg, id: id, answers: batch.NewInbox()}
+	h.ctx, h.cancel = context.WithCancel(context.Background())
+	h.registry = newRegistry(hold.Config{
+		Holder:     id,
+		Partitions: cfg.Partitions,
+		Locate:     cfg.Locate,
+		Now:        cfg.Now,
+		Send:       h.send,
+		Ended:      cfg.Ended,
+		Memory:     cfg.Table,
+	})
+	h.kept = newKept(run, h.registry)
+	h.reporter = newReporter(cfg, h.registry, local)
+	return h
+}
+
+// Registry returns the registry in which an engine enters the holds of its requests.
+func (h *Holder) Registry() *hold.Registry { return h.registry }
+
+func (h *Holder) isEmpty() bool { return h.registry.Len() == 0 && h.kept.isEmpty() }
+
+func (h *Holder) start() { h.sending.Go(h.receive) }
+
+// stop forgets the ids of the holds, and waits for the holder's goroutines.
+func (h *Holder) stop() {
+	h.kept.end()
+	h.reporter.stop()
+	h.cancel()
+	h.sending.Wait()
+}
+
+// send makes the first attempt to deliver a Settle.
+func (h *Holder) send(c owner.Call, fallback bool) {
+	if h.cfg.Host.HasStopped() || h.cfg.Router.Settle(c, fallback, h.answers) {
+		h.registry.Acknowledge(c.Hold.Serial)
+	}
+}
+
+// acknowledge takes the answer to a Settle. A rejected Settle is not repeated, because it would be rejected again.
+func (h *Holder) acknowledge(serial uint64, err error) {
+	if err == nil || errors.Is(err, forward.ErrRejected) {
+		h.registry.Acknowledge(serial)
+	}
+}
+
+// receive takes the answers to first attempts until the holder stops.
+func (h *Holder) receive() {
+	var arrived []batch.Arrival
+	for {
+		select {
+		case <-h.answers.Rung():
+		case <-h.ctx.Done():
+			return
+		}
+		arrived = h.answers.Take(arrived[:0])
+		for i := range arrived {
+			h.acknowledge(uint64(arrived[i].Index), arrived[i].Err)
+		}
+	}
+}
+
+// Repeat sends the unanswered Settles again, and gives up those that are too old.
+func (h *Holder) Repeat(now int64) {
+	again, lost := h.registry.Due(now)
+	if lost > 0 {
+		h.cfg.Lost(lost)
+		h.cfg.Logger.Warn("could not settle some holds because no owner answered for a minute; their cost is not counted", "holds", lost)
+	}
+	if len(again) == 0 {
+		return
+	}
+	h.sending.Go(func() {
+		h.cfg.Router.DecideEach(h.ctx, again, func(i int, _ *limit.Verdict, err error) { h.acknowledge(again[i].Hold.Serial, err) })
+	})
+}

@@ -1,0 +1,59 @@
+package holds
+
+import (
+	"slices"
+	"sync/atomic"
+
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// A List has the holders of a node: its own, and one for each run of another node whose holds it has adopted.
+// It implements transfer.Registry. It is separate from the Service because the driver needs the List, and the
+// Service needs the driver.
+//
+// The zero value is an empty list. Readers take no lock, and Keeper.mu serializes changes.
+type List struct {
+	holders atomic.Pointer[[]*Holder] // the slice is replaced, never changed
+}
+
+// Has reports whether any holder has holds in a partition.
+func (l *List) Has(partition int) bool {
+	return slices.ContainsFunc(l.all(), func(h *Holder) bool { return h.registry.Has(partition) })
+}
+
+// In returns the holds that all holders have in a partition.
+func (l *List) In(partition int, now int64) (held []owner.Hold) {
+	for _, h := range l.all() {
+		held = append(held, h.registry.In(partition, now)...)
+	}
+	return held
+}
+
+// all returns the holders. The caller must not change the slice.
+func (l *List) all() []*Holder {
+	holders := l.holders.Load()
+	if holders == nil {
+		return nil
+	}
+	return *holders
+}
+
+// ofRun returns the holder that has the holds of a run, or nil.
+func (l *List) ofRun(run string) *Holder {
+	for _, h := range l.all() {
+		if h.kept.run == run {
+			return h
+		}
+	}
+	return nil
+}
+
+func (l *List) add(h *Holder) {
+	holders := append(slices.Clone(l.all()), h)
+	l.holders.Store(&holders)
+}
+
+func (l *List) remove(h *Holder) {
+	holders := slices.DeleteFunc(slices.Clone(l.all()), func(other *Holder) bool { return other == h })
+	l.holders.Store(&holders)
+}

@@ -1,0 +1,54 @@
+package holds
+
+import (
+	"context"
+	"time"
+
+	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/membership"
+)
+
+// An Owner keeps the holds on this node's counters in step with what their holders report. It implements
+// peerrpc.Holds.
+type Owner struct {
+	cfg     *Config
+	holders *hold.Holders
+}
+
+func newOwner(cfg *Config) *Owner {
+	return &Owner{cfg: cfg, holders: hold.NewHolders(cfg.Table)}
+}
+
+// Tend lets old holds lapse, and ends the holds of nodes that are gone.
+func (o *Owner) Tend(now int64) { o.holders.Tend(now, o.cfg.Driver.Life) }
+
+// tendFallback does for the counters of on_failure what reports do for the others. Their only holder is this node.
+func (o *Owner) tendFallback(now int64, holder uint64) {
+	o.cfg.Fallback.TendHolds(now, func(uint64) (int64, time.Duration) { return now, time.Hour })
+	o.cfg.Fallback.CompareHolds(now, holder, nil)
+}
+
+// Reported takes a holder's report, and returns the partitions whose full lists the holder has to send.
+func (o *Owner) Reported(from membership.NodeID, boot membership.BootID, r *hold.Report) (differing []int) {
+	return o.holders.Receive(o.cfg.Now(), from, boot, r)
+}
+
+// Holding returns the nodes that hold some of a counter that this node owns.
+func (o *Owner) Holding(counter []byte) []hold.Share {
+	id, partition := o.cfg.Locate(counter)
+	return o.holders.Shares(o.cfg.Now(), partition, id)
+}
+
+// HoldingAt is Holding at any node. It returns nil if that node does not answer.
+func (o *Owner) HoldingAt(ctx context.Context, node membership.NodeID, counter []byte) []hold.Share {
+	if node == o.cfg.self() {
+		return o.Holding(counter)
+	}
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+	shares, _ := o.cfg.Peers.Holding(ctx, node, counter)
+	return shares
+}
+
+// Kept reports all ids as unknown. peerrpc.Holds requires the method, but nodes call Keeper.UpdateHolds instead.
+func (*Owner) Kept(ids []string, _ int64, _ time.Duration) (unknown []string) { return ids }

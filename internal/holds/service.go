@@ -1,0 +1,119 @@
+// Package holds connects the holds of one node to its cluster. Package hold has the bookkeeping, without a clock
+// or a network, and hold/DESIGN.md explains the protocol. A node has three roles:
+//
+//   - A [Holder] tells the owners of counters which requests are running, and what they have cost.
+//   - The [Owner] counts the holds that all holders have on this node's counters.
+//   - The [Keeper] keeps holds by id for callers in other processes. When the node leaves, it hands off those
+//     holds to the Keeper of another node.
+//
+// A [Service] runs all three.
+package holds
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/ringlimit/ringlimit/forward/peerrpc"
+	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// A Service manages the holds of one node. It is safe for concurrent use.
+type Service struct {
+	Holder *Holder // of the requests that this node admits
+	Owner  *Owner
+	Keeper *Keeper
+	Envoy  *Envoy
+
+	cfg   *Config
+	relay *relay
+}
+
+// New returns a Service. The caller must call Run.
+func New(cfg Config) *Service {
+	s := &Service{cfg: &cfg}
+	s.Owner = newOwner(s.cfg)
+	s.Holder = newOwnHolder(s.cfg, s.Owner)
+	s.Keeper = newKeeper(s.cfg, s.Owner, s.Holder)
+	s.relay = newRelay(s.cfg, s.Keeper)
+	s.Envoy = newEnvoy(s.Keeper, s.relay, cfg.Logger)
+	return s
+}
+
+// Run repeats costs, sends reports and expires the holds of dead nodes, until ctx ends.
+func (s *Service) Run(ctx context.Context) {
+	s.Holder.start()
+	defer s.Keeper.stop()
+	timer := time.NewTimer(wait.UntilMultiple(time.Now(), hold.TendEvery))
+	defer timer.Stop()
+	for {
+		select {
+		case <-timer.C:
+			s.tend(s.cfg.Now())
+			timer.Reset(wait.UntilMultiple(time.Now(), hold.TendEvery))
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (s *Service) tend(now int64) {
+	s.Keeper.retireHolders()
+	for _, h := range s.cfg.Holders.all() {
+		h.Repeat(now)
+		h.reporter.report(now)
+	}
+	s.Owner.Tend(now)
+	s.Owner.tendFallback(now, s.Holder.id)
+}
+
+// Settle settles the hold with that id, at whichever node keeps it, and waits until the owners of its counters
+// have the cost. A negative cost is limit.AsHeld.
+func (s *Service) Settle(ctx context.Context, id string, cost int64) error {
+	return s.relay.settle(ctx, peerrpc.HoldUpdate{IDs: []string{id}, Cost: cost, Confirm: true})
+}
+
+// Renew keeps the holds with these ids for ttl from now, and returns the ids of those that have ended.
+func (s *Service) Renew(ctx context.Context, ids []string, ttl time.Duration) (unknown []string, err error) {
+	if ttl <= 0 || ttl > limit.MaxHoldTTL {
+		return nil, &limit.InputError{Field: "ttl_s", Problem: fmt.Sprintf("is %v; it must be more than 0, and at most %v", ttl, limit.MaxHoldTTL)}
+	}
+	return s.relay.update(ctx, peerrpc.HoldUpdate{IDs: ids, TTL: ttl})
+}
+
+// Len returns the number of holds of counters that this node has as a holder.
+func (s *Service) Len() int {
+	n := 0
+	for _, h := range s.cfg.Holders.all() {
+		n += h.registry.Len()
+	}
+	return n
+}
+
+// Relocate moves all holds to the partitions that their counters have after a change of the seed.
+func (s *Service) Relocate() {
+	for _, h := range s.cfg.Holders.all() {
+		h.registry.Relocate()
+	}
+}
+
+// Leave ends this node's part as a holder. The holds of its own process end with it, and cost what they hold.
+// The holds of callers in other processes go to another node. If no node adopts them, they end too. Each step
+// has its own time limit.
+func (s *Service) Leave(ctx context.Context) {
+	s.Envoy.flush(ctx)
+	s.Keeper.leave(ctx)
+}
+
+// awaitAll waits until all channels are closed or ctx ends.
+func awaitAll(ctx context.Context, all []chan struct{}) {
+	for _, done := range all {
+		select {
+		case <-done:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
