@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/rules/route"
 )
 
 // label returns the entity's name for messages, which stay on one line.
@@ -262,8 +264,8 @@ func (v *value) samePattern(pattern string) bool {
 	if p == nil || p.kind != textValue {
 		return false
 	}
-	f := translatePattern(p.text)
-	return p.text == pattern || f != nil && f.exact && f.pattern == pattern
+	f := route.Translate(p.text)
+	return p.text == pattern || f != nil && f.Exact && f.Pattern == pattern
 }
 
 // sameText reports whether both values have the same text in a field.

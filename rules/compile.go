@@ -5,6 +5,7 @@ import (
 	"slices"
 	"unique"
 
+	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
@@ -87,7 +88,7 @@ type level struct {
 
 // patterned holds the rules of a level that have a pattern.
 type patterned struct {
-	paths    *node              // nil: no pattern is a path
+	paths    *route.Tree[*rule] // nil: no pattern is a path
 	byName   map[string][]*rule // by the name of the route
 	anyRoute []*rule            // the pattern is "*"
 }
@@ -188,11 +189,11 @@ func (ed *entityDraft) plan() *plan {
 	texts := map[string]int32{}
 	for i, d := range ed.rules {
 		if ed.ignoreCase {
-			ed.patterns[i] = ed.patterns[i].inSmallLetters()
+			ed.patterns[i] = ed.patterns[i].ToLower()
 		}
 		c := p.newRule()
 		*c = d.compile()
-		c.index, c.patternID = int32(i), numberOf(texts, ed.patterns[i].text)
+		c.index, c.patternID = int32(i), numberOf(texts, ed.patterns[i].Text)
 		c.dim, c.level = p.dimensionIndex(d.dimension()), levelOf(ed.name, d.pattern)
 		p.levels[c.level].add(c, ed.patterns[i])
 		p.rules = append(p.rules, c)
@@ -240,7 +241,7 @@ func (p *plan) dimensionIndex(dim dimension) uint8 {
 	return uint8(i)
 }
 
-func (l *level) add(r *rule, p pattern) {
+func (l *level) add(r *rule, p route.Pattern) {
 	bit := dimensionMask(1) << r.dim
 	l.dims[trackAll] |= bit
 	if !r.shadow {
@@ -249,7 +250,7 @@ func (l *level) add(r *rule, p pattern) {
 	l.addByPattern(r, p)
 }
 
-func (l *level) addByPattern(r *rule, p pattern) {
+func (l *level) addByPattern(r *rule, p route.Pattern) {
 	if r.pattern == "" {
 		l.plain = append(l.plain, r)
 		return
@@ -257,20 +258,20 @@ func (l *level) addByPattern(r *rule, p pattern) {
 	if l.patterned == nil {
 		l.patterned = &patterned{}
 	}
-	switch p.kind {
-	case neverMatches:
-	case anyRoute:
+	switch p.Kind {
+	case route.NeverMatches:
+	case route.AnyRoute:
 		l.anyRoute = append(l.anyRoute, r)
-	case routeName:
+	case route.RouteName:
 		if l.byName == nil {
 			l.byName = map[string][]*rule{}
 		}
 		l.byName[r.pattern] = append(l.byName[r.pattern], r)
 	default:
 		if l.paths == nil {
-			l.paths = &node{}
+			l.paths = new(route.Tree[*rule])
 		}
-		l.paths.insert(p, r)
+		l.paths.Insert(p, r)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/netip"
 
+	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -147,7 +148,7 @@ func (q *search) appendValue(dst []byte, r *rule, d *property) []byte {
 		if q.m.sampling {
 			return appendPart(dst, sampledRoute)
 		}
-		return q.parsedRoute().appendPart(dst)
+		return appendRoute(dst, q.parsedRoute())
 	case byEveryone:
 		return appendPart(dst, d.label)
 	}
@@ -264,14 +265,14 @@ func addrText(value string) (string, bool) {
 	return addr.String(), ok && !addr.Is4In6()
 }
 
-// appendPart appends the route as one part, in its canonical spelling. Otherwise a client
+// appendRoute appends the route as one part, in its canonical spelling. Otherwise a client
 // would get a fresh counter for each way to write the same path.
-func (rt *route) appendPart(dst []byte) []byte {
-	if rt.method == "" {
-		return appendPart(dst, rt.counterPath)
+func appendRoute(dst []byte, rt *route.Route) []byte {
+	if rt.Method == "" {
+		return appendPart(dst, rt.CounterPath)
 	}
-	dst = binary.AppendUvarint(dst, uint64(len(rt.method)+1+len(rt.counterPath)))
-	dst = append(dst, rt.method...)
+	dst = binary.AppendUvarint(dst, uint64(len(rt.Method)+1+len(rt.CounterPath)))
+	dst = append(dst, rt.Method...)
 	dst = append(dst, ' ')
-	return append(dst, rt.counterPath...)
+	return append(dst, rt.CounterPath...)
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
@@ -17,7 +18,7 @@ type entityDraft struct {
 	at              position
 	path            string
 	rules           []*ruleDraft
-	patterns        []pattern // by rule; the zero pattern for a rule without one
+	patterns        []route.Pattern // by rule; the zero pattern for a rule without one
 	foreignPatterns []foreignPattern
 	ignoreCase      bool // see Set.IgnoringPathCase
 

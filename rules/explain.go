@@ -45,11 +45,11 @@ func (s *Set) Explain(req *limit.Request) (Explanation, error) {
 	}
 	q, entities := search{req: req, name: hashed, m: new(Matches), ignoreCase: s.ignoreCase}, []*entity{client, tier, defaultTier}
 	x := s.explain(&q, entities)
-	if q.routeParsed && q.m.route.ambiguous {
+	if q.routeParsed && q.m.route.Ambiguous {
 		return Explanation{}, errAmbiguousPath()
 	}
-	for _, path := range q.m.otherPaths {
-		q.m.route.setPath(path)
+	for _, path := range q.m.route.OtherPaths {
+		q.m.route.SetPath(path)
 		for i, c := range s.explain(&q, entities).Rules {
 			if c.Applies && !x.Rules[i].Applies {
 				x.Rules[i] = c

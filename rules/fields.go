@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -124,7 +125,7 @@ func nameProblem(name string) string {
 func (d *ruleDraft) setPattern(field string, n *value) {
 	text, ok := d.text(n, join(d.path, field), `"GET /v1/users/{id}"`)
 	if d.pattern = text; ok && text == "" {
-		d.refuse(field, "is empty; remove it, or %s", patternSyntax)
+		d.refuse(field, "is empty; remove it, or %s", route.Syntax)
 	}
 }
 

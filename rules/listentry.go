@@ -117,7 +117,7 @@ func (ed *entityDraft) compileListEntry() entity {
 	if e.Route != "" {
 		p := ed.patterns[0]
 		if ed.ignoreCase {
-			p = p.inSmallLetters()
+			p = p.ToLower()
 		}
 		e.route = new(level)
 		e.route.addByPattern(&rule{pattern: e.Route}, p)

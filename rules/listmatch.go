@@ -2,7 +2,6 @@ package rules
 
 import (
 	"net/netip"
-	"strings"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
@@ -163,26 +162,22 @@ func (q *listSearch) matchesRoute(pattern *level) bool {
 		return true
 	}
 	route := q.parsedRoute()
-	if route.ambiguous {
+	if route.Ambiguous {
 		return q.blocked
 	}
 	matches := q.matchesPath(pattern)
-	if route.written == "" || matches == q.blocked {
+	if route.Written == "" || matches == q.blocked {
 		return matches
 	}
 	parsed := *route
 	defer func() { *route = parsed }()
-	for _, path := range q.m.otherPaths {
-		route.setPath(path)
+	for _, path := range q.m.route.OtherPaths {
+		route.SetPath(path)
 		if q.matchesPath(pattern) == q.blocked {
 			return q.blocked
 		}
 	}
-	route.path = route.written
-	route.escaped = false
-	if q.ignoreCase {
-		route.path = strings.ToLower(route.path)
-	}
+	route.UseWrittenPath(q.ignoreCase)
 	return q.matchesPath(pattern)
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/rules/route"
 )
 
 const listEntryExample = "{ip: 192.0.2.0/24}"
@@ -87,16 +88,16 @@ func (r *reader) readListRoute(ed *entityDraft, v *value, path string) {
 	if !ok {
 		return
 	}
-	if foreign := translatePattern(text); foreign != nil {
-		r.report(v.at, path, "%.200q %s; write %s", text, foreign.problem, foreign.pattern)
+	if foreign := route.Translate(text); foreign != nil {
+		r.report(v.at, path, "%.200q %s; write %s", text, foreign.Problem, foreign.Pattern)
 		return
 	}
-	p, problem := newPatternSet().add(text, "")
+	p, problem := route.NewPatternSet().Add(text, "")
 	if problem != "" {
 		r.report(v.at, path, "%s", problem)
 	}
 	ed.listed.Route = text
-	ed.patterns = []pattern{p}
+	ed.patterns = []route.Pattern{p}
 }
 
 func (r *reader) readTime(v *value, path string) time.Time {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"unique"
 
+	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -36,14 +37,13 @@ type Matches struct {
 	// cache the results, and refuse limits.
 	CompileLimit func(limit.CallerLimit) (*CallerRule, error)
 
-	counterNames []byte    // buffer for the winners' counter names
-	hashed       []byte    // the hashed name of a client whose key is a secret
-	renamed      *Matches  // the same limits under that name, if the client is counted by both; else nil
-	former       *Matches  // room for the same limits under a former name
-	entities     [2]entity // copies of the client and the tier
-	route        route     // the parsed route, if a rule needed it
-	otherPaths   []string  // the paths that other servers may read in the route's place
-	candidates   []*rule   // the rules that lead, or led, while a level is searched
+	counterNames []byte      // buffer for the winners' counter names
+	hashed       []byte      // the hashed name of a client whose key is a secret
+	renamed      *Matches    // the same limits under that name, if the client is counted by both; else nil
+	former       *Matches    // room for the same limits under a former name
+	entities     [2]entity   // copies of the client and the tier
+	route        route.Route // the parsed route, if a rule needed it
+	candidates   []*rule     // the rules that lead, or led, while a level is searched
 	decided      []decision
 	leaders      [tracks][MaxEntityDimensions]leader
 	sampling     bool // the route is a sample of MatchAll, not the request's own
@@ -168,7 +168,7 @@ func (s *Set) match(req *limit.Request, m *Matches, hashed, name []byte) error {
 		q.searchEntity(tier)
 	}
 	q.searchEntity(defaultTier)
-	if q.routeParsed && len(m.otherPaths) > 0 {
+	if q.routeParsed && len(m.route.OtherPaths) > 0 {
 		if err := q.addOtherReadings(client, tier, defaultTier); err != nil {
 			return err
 		}
@@ -201,10 +201,10 @@ type search struct {
 	trace     *[]*rule              // if not nil, collect the matching rules and choose none (for Explain)
 }
 
-func (q *search) parsedRoute() *route {
+func (q *search) parsedRoute() *route.Route {
 	if !q.routeParsed {
 		q.routeParsed = true
-		q.m.parseRoute(q.req.Route, q.ignoreCase)
+		q.m.route.Parse(q.req.Route, q.ignoreCase)
 	}
 	return &q.m.route
 }
@@ -304,10 +304,10 @@ func (q *search) tryPatterns(l *patterned) bool {
 	switch {
 	case l.paths == nil && l.byName == nil:
 		return false
-	case !q.parsedRoute().http:
-		return q.tryRules(l.byName[q.m.route.path])
+	case !q.parsedRoute().HTTP:
+		return q.tryRules(l.byName[q.m.route.Path])
 	}
-	return l.paths != nil && q.tryPaths(l.paths)
+	return l.paths != nil && l.paths.Match(&q.m.route, q.tryRules)
 }
 
 // tryRules considers all rules of one pattern.
@@ -449,12 +449,7 @@ func (m *Matches) Forget() {
 			m.entities[i] = entity{}
 		}
 	}
-	if m.route.path != "" {
-		m.route = route{}
-	}
-	if others := m.otherPaths[:cap(m.otherPaths)]; len(others) > 0 {
-		clear(others)
-	}
+	m.route.Forget()
 	m.Winners, m.candidates = m.Winners[:0], m.candidates[:0]
 	if m.former != nil {
 		m.former.Forget()

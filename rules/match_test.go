@@ -333,7 +333,7 @@ func TestForgetLetsGoOfAllRules(t *testing.T) {
 			t.Errorf("entity %d is kept", i)
 		}
 	}
-	if m.route != (route{}) {
+	if m.route.Path+m.route.CounterPath+m.route.Written+m.route.Method != "" {
 		t.Errorf("the route is kept: %+v", m.route)
 	}
 }

@@ -2,9 +2,8 @@ package rules
 
 import (
 	"bytes"
-	"net/url"
-	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -30,8 +29,7 @@ func (s *Set) MatchAll(req *limit.Request, m *Matches) error {
 		return err
 	}
 	sample := *req
-	for _, route := range routes {
-		sample.Route = route
+	for _, sample.Route = range routes {
 		found := &Matches{sampling: true, renamed: &Matches{sampling: true}, former: &Matches{sampling: true}}
 		if s.Match(&sample, found) != nil {
 			continue // a request for this route would be refused, so it has no counters
@@ -59,64 +57,21 @@ func (m *Matches) addDistinct(winners []Winner, seen map[[2]string]bool) {
 	}
 }
 
-// The method and the path segment that sample routes have where a pattern accepts any.
-const (
-	sampleMethod  = "ANYOTHER"
-	sampleSegment = "~any-other~"
-)
-
 // sampleRoutes returns routes such that each of the client's rules that applies on any route also
-// applies on one of them. A sample matches its pattern and as few other patterns as possible.
+// applies on one of them.
 func (s *Set) sampleRoutes(req *limit.Request) ([]string, error) {
 	client, tier, defaultTier, err := s.lookup(req, s.hashed(req), new([2]entity))
 	if err != nil {
 		return nil, err
 	}
-	routes := []string{""}
-	var paths []pattern
-	depth := 0
+	var patterns []string
 	for _, e := range []*entity{client, tier, defaultTier} {
 		if e == nil {
 			continue
 		}
 		for _, r := range e.rules {
-			p := splitPattern(r.pattern)
-			switch {
-			case len(p.segments) > 0:
-				paths = append(paths, p)
-				depth = max(depth, len(p.segments))
-			case r.pattern != "":
-				routes = append(routes, r.pattern)
-			}
+			patterns = append(patterns, r.pattern)
 		}
 	}
-	for _, p := range paths {
-		routes = p.appendSamples(routes, depth)
-	}
-	return routes, nil
-}
-
-// appendSamples appends routes that match a path pattern. A subtree gets one for each length until it
-// is longer than depth, the length of the longest pattern, because others may hide it at some lengths.
-func (p pattern) appendSamples(routes []string, depth int) []string {
-	route := p.method + " "
-	if p.method == "" {
-		route = sampleMethod + " "
-	}
-	for i, s := range p.segments {
-		switch {
-		case s.kind == subtreeSegment:
-			for extra := 1; i+extra <= depth+1; extra++ {
-				routes = append(routes, route+strings.Repeat("/"+sampleSegment, extra))
-			}
-			route += "/"
-		case s.kind == wildSegment:
-			route += "/" + sampleSegment
-		case s.literal == pathEnd:
-			route += "/"
-		default:
-			route += "/" + url.PathEscape(s.literal)
-		}
-	}
-	return append(routes, route)
+	return route.Samples(patterns), nil
 }

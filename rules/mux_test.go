@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"path"
 	"slices"
 	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -44,6 +46,21 @@ func newMux(patterns []string) *http.ServeMux {
 	return mux
 }
 
+// accepts adds a pattern to a ServeMux, which refuses it by a panic.
+func accepts(mux *http.ServeMux, pattern string) (ok bool) {
+	defer func() { ok = recover() == nil }()
+	mux.Handle(pattern, http.NotFoundHandler())
+	return true
+}
+
+// cleanPath cleans a path as a ServeMux does.
+func cleanPath(p string) string {
+	if clean := path.Clean(p); clean == "/" || !strings.HasSuffix(p, "/") {
+		return clean
+	}
+	return path.Clean(p) + "/"
+}
+
 func TestMatchFollowsServeMux(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		// The patterns that ServeMux accepts one after the other without a conflict.
@@ -51,7 +68,7 @@ func TestMatchFollowsServeMux(t *testing.T) {
 		var patterns []string
 		for range rapid.IntRange(1, 12).Draw(t, "patterns") {
 			p := drawPattern(t)
-			if handle(checked, p) == "" {
+			if accepts(checked, p) {
 				patterns = append(patterns, p)
 			}
 		}
@@ -87,9 +104,9 @@ func checkRequest(t *rapid.T, s *Set, mux *http.ServeMux, patterns []string) {
 		fmt.Sscanf(w.Rule.Name, "r%d", &i)
 		got = append(got, patterns[i])
 	}
-	var read Matches
-	read.parseRoute(method+" "+path, false)
-	alike := !slices.ContainsFunc(read.otherPaths, func(p string) bool { return p != read.route.path })
+	var read route.Route
+	read.Parse(method+" "+path, false)
+	alike := !slices.ContainsFunc(read.OtherPaths, func(p string) bool { return p != read.Path })
 	if want != "" && (len(got) == 0 || got[0] != want) || alike && len(got) > min(len(want), 1) {
 		t.Fatalf("%s %s matches %q, in a ServeMux of %q it is %q", method, path, got, patterns, want)
 	}
@@ -100,7 +117,7 @@ func TestConflictsFollowServeMux(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		patterns := []string{drawPattern(t), drawPattern(t)}
 		mux := http.NewServeMux()
-		refused := slices.ContainsFunc(slices.Compact(slices.Clone(patterns)), func(p string) bool { return handle(mux, p) != "" })
+		refused := slices.ContainsFunc(slices.Compact(slices.Clone(patterns)), func(p string) bool { return !accepts(mux, p) })
 		_, err := Parse("rules.yaml", []byte(tierOf(fmt.Sprintf("route_pattern: %q", patterns[0]), fmt.Sprintf("route_pattern: %q", patterns[1]))))
 		if (err != nil) != refused {
 			t.Fatalf("ServeMux refuses %q: %t; Parse: %v", patterns, refused, err)
@@ -132,11 +149,11 @@ func TestOneSpellingOneCounter(t *testing.T) {
 		}
 		ca := match(t, s, limit.Request{Route: "GET " + a}).Counter
 		cb := match(t, s, limit.Request{Route: "GET " + b}).Counter
-		var ra, rb Matches
-		ra.parseRoute(a, false)
-		rb.parseRoute(b, false)
-		climbs := ra.route.counterPath == ambiguousPath || rb.route.counterPath == ambiguousPath
-		if ma == mb && !climbs && string(ca) != string(cb) || ma != mb && len(ra.otherPaths)+len(rb.otherPaths) == 0 && string(ca) == string(cb) {
+		var ra, rb route.Route
+		ra.Parse(a, false)
+		rb.Parse(b, false)
+		climbs := ra.CounterPath == route.AmbiguousPath || rb.CounterPath == route.AmbiguousPath
+		if ma == mb && !climbs && string(ca) != string(cb) || ma != mb && len(ra.OtherPaths)+len(rb.OtherPaths) == 0 && string(ca) == string(cb) {
 			t.Fatalf("%s and %s mean %s and %s; their counters are %q and %q", a, b, ma, mb, ca, cb)
 		}
 	})

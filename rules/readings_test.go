@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"net/url"
 	"path"
+	"regexp"
 	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -56,6 +58,13 @@ var usualServers = map[string]func(string) string{
 		}
 		return u.Path
 	},
+}
+
+func unescape(s string) string {
+	if u, err := url.PathUnescape(s); err == nil {
+		return u
+	}
+	return s
 }
 
 func withoutParameters(p string) string {
@@ -121,12 +130,12 @@ func TestLawNoSpellingHasItsOwnCounter(t *testing.T) {
 	s := parse(t, tierOf("by: [route]"))
 	rapid.Check(t, func(t *rapid.T) {
 		written := drawSpelling(t)
-		if _, host := afterHost(written); host {
+		if strings.HasPrefix(written, "//") || strings.HasPrefix(written, `/\`) {
 			t.Skip("//v1/charges is a slip far more often than an attempt, and counted as /v1/charges")
 		}
 		got := limitsOf(t, s, written)["r0"]
 		for server, served := range servedAs(written) {
-			if want := limitsOf(t, s, served)["r0"]; got != want && got != "GET "+ambiguousPath {
+			if want := limitsOf(t, s, served)["r0"]; got != want && got != "GET "+route.AmbiguousPath {
 				t.Fatalf("%s serves %s as %s, but it is counted as %s", server, written, served, got)
 			}
 		}
@@ -194,11 +203,14 @@ func TestTooManyLimitsOfAllReadings(t *testing.T) {
 	checkRefused(t, s.Match(&req, new(Matches)), "route: has a path that servers can interpret in several ways, which together match 384 limits; at most 192")
 }
 
+// plainPath matches paths whose characters all servers take as they are.
+var plainPath = regexp.MustCompile(`^[/\w.~!$&'()*+,=:@\[\]-]*$`)
+
 // servedAs returns what each server reads, if it can have a limit.
 func servedAs(written string) map[string]string {
 	all := map[string]string{}
 	for server, read := range usualServers {
-		if served := path.Clean("/" + read(written)); isCanonical(served) {
+		if served := path.Clean("/" + read(written)); plainPath.MatchString(served) && !strings.Contains(served, "/.") {
 			all[server] = served
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -174,9 +175,9 @@ func TestLawOlderNodesReadWhatSpreads(t *testing.T) {
 		if err != nil {
 			return
 		}
-		older := newPatternSet()
+		older := route.NewPatternSet()
 		for _, r := range s.tiers["default"].rules {
-			if _, problem := older.add(r.pattern, ""); problem != "" {
+			if _, problem := older.Add(r.pattern, ""); problem != "" {
 				t.Fatalf("of %q there spreads %q, which %s", fields, r.pattern, problem)
 			}
 		}

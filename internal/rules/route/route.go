@@ -1,4 +1,11 @@
-package rules
+// Package route parses the routes of requests and the patterns of rules, and finds the patterns
+// that match a route.
+//
+// A [Route] is a request's method and path, with every way in which common servers may read that
+// path. A [PatternSet] parses the patterns of one tier or client, and refuses those that conflict.
+// A [Tree] finds the path patterns that match a Route, the most specific first. [Translate]
+// recognizes patterns in the syntax of other gateways and frameworks.
+package route
 
 import (
 	"net/url"
@@ -7,25 +14,26 @@ import (
 	"strings"
 )
 
-// route is the route of a request, parsed once.
+// Route is the parsed route of a request. Reuse a Route to avoid allocations.
 //
 // "METHOD /path" and "/path" are HTTP routes: the query is cut off, and the path brought
 // into its canonical spelling. Any other text is a name, which is matched as it is.
-type route struct {
-	method      string // in capitals; empty if the route has none
-	path        string // the canonical path, or the name
-	counterPath string // the path as it stands in counter names: one for all readings
-	written     string // the path as the client wrote it; empty if that is the only reading
-	http        bool
+type Route struct {
+	Method      string   // in capitals; empty if the route has none
+	Path        string   // the canonical path, or the name; change it with SetPath
+	CounterPath string   // the path as it stands in counter names: one for all readings
+	Written     string   // the path as the client wrote it; empty if that is the only reading
+	OtherPaths  []string // the paths that other servers may read in place of Path
+	HTTP        bool
+	Ambiguous   bool // the path has too many readings to search them all
 	escaped     bool // the path has percent-encodings: only %25 and %2F, see canonicalPath
-	ambiguous   bool // the path has too many readings to search them all
 }
 
-// parseRoute parses the route in place, because nearly every request needs it. With
-// ignoreCase, paths are lower-cased.
-func (m *Matches) parseRoute(s string, ignoreCase bool) {
-	rt := &m.route
-	*rt, m.otherPaths = route{path: s, counterPath: s}, m.otherPaths[:0]
+// Parse replaces the Route with the parsed form of s. With ignoreCase, paths are lower-cased.
+func (rt *Route) Parse(s string, ignoreCase bool) {
+	rt.Method, rt.Path, rt.CounterPath, rt.Written = "", s, s, ""
+	rt.HTTP, rt.Ambiguous, rt.escaped = false, false, false
+	rt.OtherPaths = rt.OtherPaths[:0]
 	method, target := "", s
 	if i := strings.IndexByte(s, ' '); i > 0 && s[0] != '/' {
 		method, target = s[:i], originForm(withoutVersion(strings.Trim(s[i+1:], " ")))
@@ -39,40 +47,58 @@ func (m *Matches) parseRoute(s string, ignoreCase bool) {
 	if i := strings.IndexByte(target, '?'); i >= 0 {
 		target = target[:i]
 	}
-	rt.http, rt.method = true, inCapitals(method)
+	rt.HTTP, rt.Method = true, inCapitals(method)
 	if !ignoreCase && isCanonical(target) && target[len(target)-1] != '/' {
-		rt.path, rt.counterPath = target, target
+		rt.Path, rt.CounterPath = target, target
 		return
 	}
-	m.parsePath(target, ignoreCase)
+	rt.parsePath(target, ignoreCase)
 }
 
 // parsePath parses a path that may have several spellings or readings.
-func (m *Matches) parsePath(written string, ignoreCase bool) {
-	rt, path := &m.route, written
-	rt.written = written
+func (rt *Route) parsePath(written string, ignoreCase bool) {
+	path := written
+	rt.Written = written
 	if isCanonical(written) {
-		rt.counterPath = withoutSlash(written)
+		rt.CounterPath = withoutSlash(written)
 	} else {
 		path = canonicalPath(written)
-		rt.counterPath, m.otherPaths, rt.ambiguous = otherReadings(written, m.otherPaths)
+		rt.CounterPath, rt.OtherPaths, rt.Ambiguous = otherReadings(written, rt.OtherPaths)
 	}
 	if p := withoutSlash(path); p != path {
-		m.otherPaths = append(m.otherPaths, p)
+		rt.OtherPaths = append(rt.OtherPaths, p)
 	}
-	m.otherPaths = slices.DeleteFunc(m.otherPaths, func(p string) bool { return p == path })
+	rt.OtherPaths = slices.DeleteFunc(rt.OtherPaths, func(p string) bool { return p == path })
 	if ignoreCase {
-		path, rt.counterPath = strings.ToLower(path), strings.ToLower(rt.counterPath)
-		for i, p := range m.otherPaths {
-			m.otherPaths[i] = strings.ToLower(p)
+		path, rt.CounterPath = strings.ToLower(path), strings.ToLower(rt.CounterPath)
+		for i, p := range rt.OtherPaths {
+			rt.OtherPaths[i] = strings.ToLower(p)
 		}
 	}
-	rt.setPath(path)
+	rt.SetPath(path)
 }
 
-// setPath sets the path that patterns are compared with.
-func (rt *route) setPath(path string) {
-	rt.path, rt.escaped = path, strings.IndexByte(path, '%') >= 0
+// SetPath sets the path that patterns are compared with.
+func (rt *Route) SetPath(path string) {
+	rt.Path, rt.escaped = path, strings.IndexByte(path, '%') >= 0
+}
+
+// UseWrittenPath has patterns compared with the path as the client wrote it, without decoding.
+func (rt *Route) UseWrittenPath(ignoreCase bool) {
+	rt.Path, rt.escaped = rt.Written, false
+	if ignoreCase {
+		rt.Path = strings.ToLower(rt.Path)
+	}
+}
+
+// Forget drops all references to the request, and keeps the buffer.
+func (rt *Route) Forget() {
+	if rt.Path != "" {
+		*rt = Route{OtherPaths: rt.OtherPaths[:0]}
+	}
+	if others := rt.OtherPaths[:cap(rt.OtherPaths)]; len(others) > 0 {
+		clear(others)
+	}
 }
 
 // inCapitals returns the method in capitals: many frameworks take post for POST.

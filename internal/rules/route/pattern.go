@@ -1,4 +1,4 @@
-package rules
+package route
 
 import (
 	"fmt"
@@ -11,24 +11,25 @@ import (
 
 const maxPatternBytes = 1 << 10
 
-// pattern is a parsed route_pattern: "*" for every request, even one without a route;
+// Pattern is a parsed route_pattern: "*" for every request, even one without a route;
 // "[METHOD ]/path" as in http.ServeMux, but without a host; or the name of a route that
 // is not HTTP, like charge.create.
-type pattern struct {
-	kind     patternKind
-	text     string // equal for equal patterns
+type Pattern struct {
+	Kind     Kind
+	Text     string // equal for equal patterns
 	method   string // in capitals; empty: any method
 	segments []segment
 }
 
-type patternKind uint8
+// Kind says which routes a [Pattern] matches.
+type Kind uint8
 
 const (
-	anyRoute patternKind = iota
-	pathPattern
-	routeName
-	neverMatches // matches nothing: a foreign pattern in a file that conflicts with another one
-	dropped      // its rule is left out
+	AnyRoute     Kind = iota // every request
+	PathPattern              // HTTP routes
+	RouteName                // the route whose name is the Text
+	NeverMatches             // matches nothing: a foreign pattern in a file that conflicts with another one
+	Dropped                  // its rule is left out
 )
 
 // segment is one piece of a path pattern.
@@ -48,35 +49,37 @@ const (
 // pathEnd is the segment after a slash that ends a path.
 const pathEnd = "/"
 
-const patternSyntax = "write METHOD /path, /path, *, or a plain name for routes that are not HTTP"
+// Syntax tells in an error message how to write a pattern.
+const Syntax = "write METHOD /path, /path, *, or a plain name for routes that are not HTTP"
 
-// patternSet checks the patterns of one tier against each other. An http.ServeMux finds the
+// PatternSet checks the patterns of one tier against each other. An http.ServeMux finds the
 // conflicts, so that its rules of precedence hold.
-type patternSet struct {
+type PatternSet struct {
 	mux   *http.ServeMux
 	where map[string]string // for each pattern, its first place in the file
 }
 
-func newPatternSet() *patternSet {
-	return &patternSet{mux: http.NewServeMux(), where: map[string]string{}}
+// NewPatternSet returns a set without patterns.
+func NewPatternSet() *PatternSet {
+	return &PatternSet{mux: http.NewServeMux(), where: map[string]string{}}
 }
 
-// add parses a pattern and returns what is wrong with it, or "". Several rules may have
-// the same pattern.
-func (ps *patternSet) add(text, where string) (p pattern, problem string) {
+// Add parses a pattern and returns what is wrong with it, or "". Several rules may have
+// the same pattern. The argument where names the pattern's place, for the problems of later patterns.
+func (ps *PatternSet) Add(text, where string) (p Pattern, problem string) {
 	switch {
 	case text == "*":
-		return pattern{kind: anyRoute, text: text}, ""
+		return Pattern{Kind: AnyRoute, Text: text}, ""
 	case len(text) > maxPatternBytes:
 		return p, fmt.Sprintf("is %d bytes long; at most %d are allowed", len(text), maxPatternBytes)
 	case strings.ContainsFunc(text, unicode.IsControl):
-		return p, "has a control character; " + patternSyntax
+		return p, "has a control character; " + Syntax
 	case !strings.ContainsAny(text, "/{} "):
-		return pattern{kind: routeName, text: text}, ""
+		return Pattern{Kind: RouteName, Text: text}, ""
 	}
 	p = splitPattern(text)
 	if len(p.segments) == 0 {
-		return p, fmt.Sprintf("%q has no path that starts with a slash; %s", text, patternSyntax)
+		return p, fmt.Sprintf("%q has no path that starts with a slash; %s", text, Syntax)
 	}
 	if _, again := ps.where[text]; !again {
 		problem = ps.register(text, where)
@@ -86,12 +89,12 @@ func (ps *patternSet) add(text, where string) (p pattern, problem string) {
 
 // splitPattern splits the pattern into method and segments. There are no segments if the
 // path is missing or has a host. The ServeMux checks the rest of the syntax.
-func splitPattern(text string) pattern {
+func splitPattern(text string) Pattern {
 	method, rest := "", text
 	if i := strings.IndexByte(text, ' '); i >= 0 {
 		method, rest = text[:i], strings.TrimLeft(text[i:], " ")
 	}
-	p := pattern{kind: pathPattern, text: text, method: strings.ToUpper(method)}
+	p := Pattern{Kind: PathPattern, Text: text, method: strings.ToUpper(method)}
 	if !strings.HasPrefix(rest, "/") {
 		return p
 	}
@@ -101,10 +104,10 @@ func splitPattern(text string) pattern {
 	return p
 }
 
-// inSmallLetters returns the pattern for paths that are lower-cased too.
-func (p pattern) inSmallLetters() pattern {
-	if p.kind == pathPattern {
-		p.text, p.segments = strings.ToLower(p.text), slices.Clone(p.segments)
+// ToLower returns the pattern for paths that are lower-cased too.
+func (p Pattern) ToLower() Pattern {
+	if p.Kind == PathPattern {
+		p.Text, p.segments = strings.ToLower(p.Text), slices.Clone(p.segments)
 		for i := range p.segments {
 			p.segments[i].literal = strings.ToLower(p.segments[i].literal)
 		}
@@ -127,7 +130,7 @@ func parseSegment(s string) segment {
 }
 
 // register has the ServeMux check the pattern, by itself and against the others.
-func (ps *patternSet) register(text, where string) (problem string) {
+func (ps *PatternSet) register(text, where string) (problem string) {
 	path := text[strings.IndexByte(text, '/'):]
 	if clean := cleanPath(path); clean != path {
 		return fmt.Sprintf("%q matches no request, because paths are normalized first; write %s", text, clean)
@@ -141,7 +144,7 @@ func (ps *patternSet) register(text, where string) (problem string) {
 		return fmt.Sprintf("conflicts with the pattern %s: %s", ps.where[other], why)
 	}
 	_, why, _ := strings.Cut(message, ": ") // parsing "…": why
-	return fmt.Sprintf("%q is not a valid pattern: %s; %s", text, why, patternSyntax)
+	return fmt.Sprintf("%q is not a valid pattern: %s; %s", text, why, Syntax)
 }
 
 // handle registers the pattern. ServeMux refuses one by a panic, whose message it

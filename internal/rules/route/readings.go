@@ -1,12 +1,9 @@
-package rules
+package route
 
 import (
-	"fmt"
 	"math/bits"
 	"slices"
 	"strings"
-
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // quirks is a set of the ways in which common servers differ when they parse a path. Requests may
@@ -34,9 +31,9 @@ const (
 // applications use, and keeps a strange one from taking more than a millisecond.
 const maxReadingBytes = 32 << 10
 
-// ambiguousPath is the path in the counter names of all paths that lead to different places on
+// AmbiguousPath is the path in the counter names of all paths that lead to different places on
 // different servers. If one of the readings were counted, clients could choose the counter.
-const ambiguousPath = "/.."
+const AmbiguousPath = "/.."
 
 // otherReadings appends to paths what common servers other than net/http may read in the written
 // path, each in its canonical spelling. So a request has the limits of whatever is served
@@ -45,7 +42,7 @@ const ambiguousPath = "/.."
 func otherReadings(written string, paths []string) (counterPath string, all []string, ambiguous bool) {
 	path, _, fragment := strings.Cut(written, "#") // net/http takes the fragment for a part of the path
 	if differing := bits.OnesCount8(uint8(quirksOf(path))); differing > 1 && len(path)<<(2*differing) > maxReadingBytes {
-		return ambiguousPath, append(paths, ambiguousPath), true
+		return AmbiguousPath, append(paths, AmbiguousPath), true
 	}
 	from := len(paths)
 	paths = readTwice(paths, path)
@@ -54,12 +51,12 @@ func otherReadings(written string, paths []string) (counterPath string, all []st
 			p = (allQuirks &^ keepEmptySegments).normalize(next)
 		}
 		if p = trimPathEnd(p); i > 0 && p != counterPath {
-			p = ambiguousPath
+			p = AmbiguousPath
 		}
 		counterPath = p
 	}
 	if fragment {
-		counterPath, paths = ambiguousPath, readTwice(paths, written)
+		counterPath, paths = AmbiguousPath, readTwice(paths, written)
 	}
 	if rest, ok := afterHost(path); ok {
 		paths = readTwice(paths, rest)
@@ -174,43 +171,6 @@ func afterHost(path string) (rest string, ok bool) {
 		return host[i:], true
 	}
 	return "/", true
-}
-
-func errAmbiguousPath() error {
-	return &limit.InputError{Field: "route", Problem: `has a path that servers can interpret in too many ways; use fewer of \, ;, %2F and dots`}
-}
-
-// addOtherReadings adds the limits that other readings of the path have.
-func (q *search) addOtherReadings(entities ...*entity) error {
-	m := q.m
-	if m.route.ambiguous {
-		return errAmbiguousPath()
-	}
-	for _, path := range m.otherPaths {
-		q.addReading(path, entities)
-	}
-	if n := len(m.Winners); n > limit.MaxLimits {
-		return &limit.InputError{Field: "route", Problem: fmt.Sprintf(`has a path that servers can interpret in several ways, which together match %d limits; at most %d are allowed: write it without \, ;, %%2F, // and dots`, n, limit.MaxLimits)}
-	}
-	return nil
-}
-
-// addReading searches the entities for one more reading of the path, and adds its new limits.
-func (q *search) addReading(path string, entities []*entity) {
-	m, before := q.m, len(q.m.Winners)
-	m.route.setPath(path)
-	m.candidates, m.decided = m.candidates[:0], m.decided[:0]
-	next := search{req: q.req, name: q.name, routeParsed: true, m: m}
-	for _, e := range entities {
-		next.searchEntity(e)
-	}
-	all := m.Winners[:before]
-	for _, w := range m.Winners[before:] {
-		if !slices.ContainsFunc(all, func(had Winner) bool { return had.Rule == w.Rule }) {
-			all = append(all, w)
-		}
-	}
-	m.Winners = all
 }
 
 // normalize returns the path as a server with these quirks reads it, in its canonical spelling.

@@ -1,4 +1,4 @@
-package rules
+package route
 
 import (
 	"cmp"
@@ -7,12 +7,12 @@ import (
 	"strings"
 )
 
-// translation says what a route_pattern means that was written for a framework or another
+// Translation says what a route_pattern means that was written for a framework or another
 // gateway. Untranslated it would match no request, or not those that its author means.
-type translation struct {
-	problem string // what is wrong, to follow the pattern in a message
-	pattern string // the pattern in our syntax
-	exact   bool   // pattern matches exactly what the author means
+type Translation struct {
+	Problem string // what is wrong, to follow the pattern in a message
+	Pattern string // the pattern in our syntax
+	Exact   bool   // Pattern matches exactly what the author means
 }
 
 const foreignSyntax = "is not valid pattern syntax in ringlimit"
@@ -26,15 +26,15 @@ func isAnyMethod(s string) bool {
 	return s == "*" || strings.EqualFold(s, "ANY") || strings.EqualFold(s, "ALL")
 }
 
-// translatePattern translates a pattern from the syntax of a framework or another gateway. It
+// Translate translates a pattern from the syntax of a framework or another gateway. It
 // returns nil for a pattern in our syntax, and for one that no known syntax explains.
-func translatePattern(text string) *translation {
+func Translate(text string) *Translation {
 	trimmed := withoutVersion(strings.TrimSpace(text))
 	if !strings.Contains(trimmed, "/") {
 		return translateName(text, trimmed)
 	}
 	before, path := splitForeign(trimmed)
-	f, apart := &translation{problem: foreignSyntax, exact: true}, strings.HasSuffix(before, " ")
+	f, apart := &Translation{Problem: foreignSyntax, Exact: true}, strings.HasSuffix(before, " ")
 	before, path, open := unanchor(before, path)
 	method, ok := f.method(before, apart)
 	if !ok {
@@ -43,8 +43,8 @@ func translatePattern(text string) *translation {
 	if path = f.path(path); open && !strings.HasSuffix(path, "/") {
 		path += "/"
 	}
-	f.pattern = strings.TrimSpace(method + " " + path)
-	if text == strings.TrimRight(text, " ") && strings.Join(strings.Fields(text), " ") == f.pattern {
+	f.Pattern = strings.TrimSpace(method + " " + path)
+	if text == strings.TrimRight(text, " ") && strings.Join(strings.Fields(text), " ") == f.Pattern {
 		return nil
 	}
 	return f
@@ -52,22 +52,22 @@ func translatePattern(text string) *translation {
 
 // translateName checks a pattern without a path. It may be the name of a route that is not HTTP,
 // but some names are probably mistakes.
-func translateName(text, name string) *translation {
+func translateName(text, name string) *Translation {
 	words := strings.FieldsFunc(name, func(c rune) bool { return strings.ContainsRune(" ,|", c) })
 	switch {
 	case len(words) > 0 && !slices.ContainsFunc(words, func(w string) bool { return !isMethod(w) }):
-		return &translation{problem: "is a method without a path", pattern: strings.ToUpper(words[0]) + " /"}
+		return &Translation{Problem: "is a method without a path", Pattern: strings.ToUpper(words[0]) + " /"}
 	case everything.MatchString(name):
-		return &translation{problem: foreignSyntax, pattern: "*", exact: true}
+		return &Translation{Problem: foreignSyntax, Pattern: "*", Exact: true}
 	case name != "*" && (strings.Contains(name, "*") || isAnyMethod(name)):
-		return &translation{problem: "is the name of one route, and names have no wildcards", pattern: "the whole name, or * for every request"}
+		return &Translation{Problem: "is the name of one route, and names have no wildcards", Pattern: "the whole name, or * for every request"}
 	}
 	return spaceBehind(text)
 }
 
-func spaceBehind(text string) *translation {
+func spaceBehind(text string) *Translation {
 	if right := strings.TrimRight(text, " "); right != text && right != "" {
-		return &translation{problem: "has a space at its end", pattern: right, exact: true}
+		return &Translation{Problem: "has a space at its end", Pattern: right, Exact: true}
 	}
 	return nil
 }
@@ -125,7 +125,7 @@ func unanchor(before, path string) (_, _ string, open bool) {
 
 // method parses what stands before the path. apart means that there is a space in between. ok is
 // false if it cannot be a method.
-func (f *translation) method(before string, apart bool) (method string, ok bool) {
+func (f *Translation) method(before string, apart bool) (method string, ok bool) {
 	words := strings.FieldsFunc(before, func(c rune) bool { return strings.ContainsRune(" ,|[]:", c) })
 	switch {
 	case len(words) == 0:
@@ -137,16 +137,16 @@ func (f *translation) method(before string, apart bool) (method string, ok bool)
 	case slices.ContainsFunc(words, func(w string) bool { return !isMethod(w) }):
 		return "", false
 	case len(words) > 1:
-		f.problem, f.exact = "has several methods; a rule can have one method, or none to match all methods", false
+		f.Problem, f.Exact = "has several methods; a rule can have one method, or none to match all methods", false
 	}
 	return strings.ToUpper(words[0]), true
 }
 
 // path translates a path segment by segment.
-func (f *translation) path(path string) string {
+func (f *Translation) path(path string) string {
 	if i := indexOutside(path, "?#"); i >= 0 {
 		if query := path[i+1:]; query != "" && !strings.Contains(query, "=") { // colou?r
-			f.problem, f.exact = "has a query or an optional character, which patterns do not support", false
+			f.Problem, f.Exact = "has a query or an optional character, which patterns do not support", false
 		}
 		path = path[:i]
 	}
@@ -189,7 +189,7 @@ var (
 )
 
 // segment translates one segment. names has the names of the wildcards so far.
-func (f *translation) segment(s string, last bool, names *[]string) string {
+func (f *Translation) segment(s string, last bool, names *[]string) string {
 	s = strings.ReplaceAll(s, `\.`, ".")
 	switch {
 	case ownSegment.MatchString(s):
@@ -200,13 +200,13 @@ func (f *translation) segment(s string, last bool, names *[]string) string {
 	case anySegment.MatchString(s):
 		return wildcard(anySegment.FindStringSubmatch(s), names)
 	case someSegment.MatchString(s):
-		f.problem, f.exact = "matches specific characters, which patterns do not support", false
+		f.Problem, f.Exact = "matches specific characters, which patterns do not support", false
 		return wildcard(someSegment.FindStringSubmatch(s), names)
 	case last && strings.Trim(s, "*") != "" && !unclear.MatchString(strings.TrimRight(s, "*")) && strings.HasSuffix(s, "*"):
-		f.problem, f.exact = "has a wildcard inside a segment, which patterns do not support", false
+		f.Problem, f.Exact = "has a wildcard inside a segment, which patterns do not support", false
 		return strings.TrimRight(s, "*") + "/"
 	case unclear.MatchString(s):
-		f.problem, f.exact = "has a kind of wildcard that patterns do not support", false
+		f.Problem, f.Exact = "has a kind of wildcard that patterns do not support", false
 		return wildcard(nil, names)
 	}
 	return s

@@ -1,0 +1,45 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+func errAmbiguousPath() error {
+	return &limit.InputError{Field: "route", Problem: `has a path that servers can interpret in too many ways; use fewer of \, ;, %2F and dots`}
+}
+
+// addOtherReadings adds the limits that other readings of the path have.
+func (q *search) addOtherReadings(entities ...*entity) error {
+	m := q.m
+	if m.route.Ambiguous {
+		return errAmbiguousPath()
+	}
+	for _, path := range m.route.OtherPaths {
+		q.addReading(path, entities)
+	}
+	if n := len(m.Winners); n > limit.MaxLimits {
+		return &limit.InputError{Field: "route", Problem: fmt.Sprintf(`has a path that servers can interpret in several ways, which together match %d limits; at most %d are allowed: write it without \, ;, %%2F, // and dots`, n, limit.MaxLimits)}
+	}
+	return nil
+}
+
+// addReading searches the entities for one more reading of the path, and adds its new limits.
+func (q *search) addReading(path string, entities []*entity) {
+	m, before := q.m, len(q.m.Winners)
+	m.route.SetPath(path)
+	m.candidates, m.decided = m.candidates[:0], m.decided[:0]
+	next := search{req: q.req, name: q.name, routeParsed: true, m: m}
+	for _, e := range entities {
+		next.searchEntity(e)
+	}
+	all := m.Winners[:before]
+	for _, w := range m.Winners[before:] {
+		if !slices.ContainsFunc(all, func(had Winner) bool { return had.Rule == w.Rule }) {
+			all = append(all, w)
+		}
+	}
+	m.Winners = all
+}
