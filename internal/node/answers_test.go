@@ -52,6 +52,7 @@ func worstChecks(n int) *ringlimitv1.CheckBatchRequest {
 // A batch is charged only if its answer reaches a client that takes 4 MiB, as those of
 // gRPC do: the largest that is not refused does, and a larger one costs nothing.
 func TestLongAnswersAreNotCharged(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 1, parseRules(t, worstRules()))
 		ask := throughGRPC(t, nodes[0])

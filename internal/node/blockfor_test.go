@@ -32,6 +32,7 @@ func blockKeys(t *testing.T, n *Node) []limit.Request {
 }
 
 func TestBlockedClientCostsNoHop(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 3, parseRules(t, fmt.Sprintf(blockingTier, "1h")))
 		defer stop(t, nodes...)
@@ -47,6 +48,7 @@ func TestBlockedClientCostsNoHop(t *testing.T) {
 }
 
 func TestUsageWhileABlockIsCached(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 3, parseRules(t, fmt.Sprintf(blockingTier, "1h")))
 		defer stop(t, nodes...)
@@ -74,6 +76,7 @@ func TestUsageWhileABlockIsCached(t *testing.T) {
 
 // A node remembers a denial for some seconds. It must not start a block once the client has quota again.
 func TestOutdatedDenialStartsNoBlock(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 3, parseRules(t, fmt.Sprintf(blockingTier, "1s")))
 		defer stop(t, nodes...)
@@ -97,6 +100,7 @@ func TestOutdatedDenialStartsNoBlock(t *testing.T) {
 }
 
 func TestBlockUnderAChangedDuration(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		n := start(t, newMemory().config(t, 0, parseRules(t, fmt.Sprintf(blockingTier, "1m"))))
 		defer stop(t, n)
@@ -115,6 +119,7 @@ func TestBlockUnderAChangedDuration(t *testing.T) {
 
 // With on_failure: local, an owner that does not answer neither blocks a client nor lifts a known block.
 func TestBlocksWhileAnOwnerIsUnreachable(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		nodes := cluster(t, m, 3, parseRules(t, `
@@ -150,6 +155,7 @@ tiers:
 
 // The standby may have a copy of the window before the reset.
 func TestFirstRequestWindowAfterAResetAndAMove(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 3, parseRules(t, `
 tiers:
@@ -174,6 +180,7 @@ tiers:
 }
 
 func TestAResetLiftsABlock(t *testing.T) {
+	t.Parallel()
 	for _, rule := range []string{"", "attempts"} {
 		bubble.Test(t, func(t *testing.T) {
 			nodes := cluster(t, newMemory(), 3, parseRules(t, fmt.Sprintf(blockingTier, "1h")))

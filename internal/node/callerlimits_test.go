@@ -35,6 +35,7 @@ func callerCluster(t *testing.T) ([]*Node, *prometheus.Registry) {
 
 // Libraries such as express-rate-limit keep the limit to themselves, and need a store that only counts.
 func TestCallerLimitAsAStore(t *testing.T) {
+	t.Parallel()
 	for _, size := range []int64{5, 1e9, limit.MaxLimit} {
 		bubble.Test(t, func(t *testing.T) {
 			nodes, _ := callerCluster(t)
@@ -75,6 +76,7 @@ func TestCallerLimitAsAStore(t *testing.T) {
 
 // An owner learns a rule with its first counter, and reads only 256 unknown rules a second from a node.
 func TestManyPeeksAtAnUnusedCallerLimit(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes, _ := callerCluster(t)
 		own := &limit.CallerLimit{Name: "a", Algorithm: limit.TokenBucket, Limit: 5, Window: time.Minute}
@@ -88,6 +90,7 @@ func TestManyPeeksAtAnUnusedCallerLimit(t *testing.T) {
 }
 
 func TestCallerLimitsInMetricsAndStatus(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes, registry := callerCluster(t)
 		for i := range 20 {
@@ -111,6 +114,7 @@ func TestCallerLimitsInMetricsAndStatus(t *testing.T) {
 }
 
 func TestGatewaysTakeNoLimitFromARequest(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes, _ := callerCluster(t)
 		const own = `{"name":"a","algorithm":"token_bucket","limit":5,"window_s":1}`

@@ -89,6 +89,7 @@ func drawRequest(r *rand.Rand) limit.Request {
 // Requests that are asked for together are answered as one by one, those of one key in
 // their order, whichever owners and limits they have. The clock stands still.
 func TestLawCheckAllIsManyChecks(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 3, parseRules(t, manyRules))
 		defer stop(t, nodes...)
@@ -135,6 +136,7 @@ func describeAll(v *limit.Verdict, err error) string {
 
 // Batches at all nodes at once charge each counter to the last unit and not beyond.
 func TestCheckAllTotals(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 3, parseRules(t, handoverRules))
 		var mu sync.Mutex
@@ -196,10 +198,12 @@ func (l *load) batchClient(t *testing.T, c int) {
 }
 
 func TestCheckAllWhileNodesRestart(t *testing.T) {
+	t.Parallel()
 	rollingRestart(t, (*load).startBatches)
 }
 
 func TestCheckAllWhenTheOwnerCrashes(t *testing.T) {
+	t.Parallel()
 	crash(t, (*load).startBatches)
 }
 
@@ -228,6 +232,7 @@ func besideASilentOwner(t *testing.T, test func(t *testing.T, nodes []*Node, key
 // An owner that does not answer holds up nobody else's answers. on_failure answers for
 // it within the deadline, and each such check is counted as one.
 func TestCheckAllWithASilentOwner(t *testing.T) {
+	t.Parallel()
 	besideASilentOwner(t, func(t *testing.T, nodes []*Node, keys [3]string) {
 		var reqs []limit.Request
 		for i := range 30 {
@@ -251,6 +256,7 @@ func TestCheckAllWithASilentOwner(t *testing.T) {
 // A caller who gives up is told so at once of all that has no answer yet, and only of
 // that.
 func TestCheckAllCancelled(t *testing.T) {
+	t.Parallel()
 	besideASilentOwner(t, func(t *testing.T, nodes []*Node, keys [3]string) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
@@ -272,6 +278,7 @@ func TestCheckAllCancelled(t *testing.T) {
 // A check that waits for its copy holds up no other. When the copy does not come in
 // time, on_failure answers; while it comes, the wait is timed.
 func TestCheckAllWithACopyThatIsLate(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, handoverRules)
 		cfg := m.config(t, 0, set)
@@ -310,6 +317,7 @@ tiers:
 
 // Requests with several limits, which are judged one by one, hold up no others.
 func TestCheckAllWithSeveralLimits(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		nodes := cluster(t, m, 3, parseRules(t, uncopiedRules))
@@ -329,6 +337,7 @@ func TestCheckAllWithSeveralLimits(t *testing.T) {
 }
 
 func TestCheckAllOfANodeThatHasLeft(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		n := start(t, newMemory().config(t, 0, parseRules(t, manyRules)))
 		stop(t, n)

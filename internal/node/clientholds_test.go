@@ -116,6 +116,7 @@ func (s *served) wantFull(d time.Duration) {
 }
 
 func TestClientReservesAndSettles(t *testing.T) {
+	t.Parallel()
 	withClient(t, func(t *testing.T, s *served) {
 		req := llm(0)
 		req.Cost = 7000
@@ -145,6 +146,7 @@ func TestClientReservesAndSettles(t *testing.T) {
 }
 
 func TestClientsHoldsOutliveTheirNode(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	for name, end := range map[string]func(*served){
 		"it dies":       func(s *served) { s.m.kill(2) },
@@ -156,6 +158,7 @@ func TestClientsHoldsOutliveTheirNode(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			withClient(t, func(t *testing.T, s *served) {
 				holds := s.fill()
 				time.Sleep(1500 * time.Millisecond)
@@ -180,6 +183,7 @@ func TestClientsHoldsOutliveTheirNode(t *testing.T) {
 
 // The nodes live on, and must neither keep nor charge what has moved.
 func TestClientsHoldsOutliveTheirStreams(t *testing.T) {
+	t.Parallel()
 	withClient(t, func(t *testing.T, s *served) {
 		holds := s.fill()
 		s.m.sever(func(end string) bool { return end == host(clientHost) })
@@ -194,6 +198,7 @@ func TestClientsHoldsOutliveTheirStreams(t *testing.T) {
 }
 
 func TestHoldsEndWithTheirClient(t *testing.T) {
+	t.Parallel()
 	withClient(t, func(t *testing.T, s *served) {
 		s.fill()
 		time.Sleep(2100 * time.Millisecond) // its last sign of life was just now

@@ -16,6 +16,7 @@ import (
 // The entry of a client that is an address applies to the requests that come from it,
 // by the bits that this node's keys have, whether a file or a PUT has brought it.
 func TestRulesForAddressesAtTheDoor(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		cfg := newMemory().config(t, 0, parseRules(t, `
 tiers:
@@ -51,6 +52,7 @@ const threeAnHour = "tiers: {default: [{name: all, algorithm: fixed_window, limi
 // An address that makes up a key for each request has the budget of ten clients, and no
 // answer speaks of that until it is used up.
 func TestAddressIsBoundUnderAllItsNames(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 2, parseRules(t, threeAnHour))
 		defer stop(t, nodes...)
@@ -86,6 +88,7 @@ func TestAddressIsBoundUnderAllItsNames(t *testing.T) {
 // What the address is refused takes nothing from the client whose name it used, and what
 // the client is refused takes nothing from the address.
 func TestAddressAndClientAreChargedTogether(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		n := start(t, newMemory().config(t, 0, parseRules(t, threeAnHour)))
 		defer stop(t, n)
@@ -113,6 +116,7 @@ func TestAddressAndClientAreChargedTogether(t *testing.T) {
 
 // What is given back to a client is given back to its address, too.
 func TestAddressIsRefunded(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		n := start(t, newMemory().config(t, 0, parseRules(t, threeAnHour)))
 		defer stop(t, n)

@@ -34,8 +34,10 @@ tiers:
 
 // Whichever node is asked, one counter is charged.
 func TestOneCounterWhicheverNodeIsAsked(t *testing.T) {
+	t.Parallel()
 	for _, tier := range []string{"", "counter", "window", "bucket", "queue"} {
 		t.Run(tier, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				nodes := cluster(t, newMemory(), 3, parseRules(t, eachAlgorithm))
 				defer stop(t, nodes...)
@@ -60,6 +62,7 @@ func TestOneCounterWhicheverNodeIsAsked(t *testing.T) {
 
 // A key used up is denied with the same numbers at every node.
 func TestSameNumbersAtEveryNode(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 3, parseRules(t, eachAlgorithm))
 		defer stop(t, nodes...)
@@ -81,6 +84,7 @@ func TestSameNumbersAtEveryNode(t *testing.T) {
 }
 
 func TestNodesAgreeOnOwners(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 3, parseRules(t, eachAlgorithm))
 		defer stop(t, nodes...)
@@ -110,6 +114,7 @@ func TestNodesAgreeOnOwners(t *testing.T) {
 // A node that restarts fast after a crash, under its name and address, is the
 // owner to the others under its new boot, with the counters it had.
 func TestFastRestart(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		set := parseRules(t, eachAlgorithm)
@@ -133,6 +138,7 @@ func TestFastRestart(t *testing.T) {
 
 // When the owner does not answer, on_failure does, within the deadline.
 func TestOwnerUnreachable(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		nodes := cluster(t, m, 3, parseRules(t, `
@@ -188,6 +194,7 @@ func ownedBy(t *testing.T, n *Node, tier string, id membership.NodeID) string {
 // A join address that stays silent holds Start up for JoinTimeout. After a minute the node gives
 // its share of each limit, and it serves when the others appear.
 func TestJoinAddressThatNobodyAnswers(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		set := parseRules(t, eachAlgorithm)
@@ -208,6 +215,7 @@ func TestJoinAddressThatNobodyAnswers(t *testing.T) {
 // A node that leaves decides until the others have heard: at no moment is one of
 // its keys without an owner's verdict.
 func TestLeave(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 3, parseRules(t, eachAlgorithm))
 		key := ownedBy(t, nodes[0], "bucket", "node-2")
@@ -242,11 +250,13 @@ func TestLeave(t *testing.T) {
 // The secret and the cluster's name keep strangers out of the gossip, and the
 // secret keeps them from the peer port and hides where keys fall.
 func TestStrangersStayOut(t *testing.T) {
+	t.Parallel()
 	for name, spoil := range map[string]func(*Config){
 		"another secret": func(c *Config) { c.Secrets = [][]byte{[]byte("the secret of another cluster")} },
 		"another name":   func(c *Config) { c.Cluster = "another" },
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				m := newMemory()
 				ours := start(t, m.config(t, 0, parseRules(t, eachAlgorithm)))
@@ -290,6 +300,7 @@ func samePlaces(t *testing.T, a, b *Node) bool {
 
 // The metrics can be registered again by the next node of the process.
 func TestMetricsComeAndGoWithTheNode(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		registry := prometheus.NewPedanticRegistry()
 		for range 2 {

@@ -36,6 +36,7 @@ var (
 )
 
 func TestCombinations(t *testing.T) {
+	t.Parallel()
 	if *combinationSeeds == 0 {
 		t.Skip("a seed takes over twenty CPU seconds; run it with -combinations.seeds=1")
 	}
@@ -43,9 +44,7 @@ func TestCombinations(t *testing.T) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			for i, event := range clusterEvents {
 				t.Run(event.name, func(t *testing.T) {
-					if !raceDetector { // see bubble.Test
-						t.Parallel()
-					}
+					t.Parallel()
 					bubble.Test(t, func(t *testing.T) {
 						runCombinations(t, event, rand.New(rand.NewPCG(uint64(seed), uint64(i))))
 					})
@@ -57,6 +56,7 @@ func TestCombinations(t *testing.T) {
 
 // TestRefusedCombinations checks the pairs that TestCombinations leaves out.
 func TestRefusedCombinations(t *testing.T) {
+	t.Parallel()
 	refused := 0
 	random := rand.New(rand.NewPCG(1, 1))
 	for first, second := range everyTwo(features) {
@@ -84,6 +84,7 @@ func TestRefusedCombinations(t *testing.T) {
 
 // TestAllFeaturesMeet checks that bundles leave no pair out, whatever the seed.
 func TestAllFeaturesMeet(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(10) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		pairs := featurePairs(random)

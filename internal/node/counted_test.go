@@ -11,6 +11,7 @@ import (
 
 // Checks at the same time, alone or in batches, are all counted.
 func TestChecksAreCountedExactly(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		n := start(t, newMemory().config(t, 0, parseRules(t, benchRules)))
 		defer stop(t, n)

@@ -91,6 +91,7 @@ func tiers(t *testing.T, free, paid, old int) *rules.Set {
 // nodes have them, an old replica that restarts in between changes nothing, and a rollback is a
 // change like any other. What was changed by API stays, unless they change that very tier.
 func TestRulesThatComeWithARollingRestart(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	bubble.Test(t, func(t *testing.T) {
 		before, after := tiers(t, 10, 20, 30), tiers(t, 11, 20, 0)
@@ -135,6 +136,7 @@ func TestRulesThatComeWithARollingRestart(t *testing.T) {
 // The same rules change on running nodes, one after the other: they are in force with the first,
 // and who comes later, or restarts with the old ones, changes nothing.
 func TestRulesThatChangeOnRunningNodes(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		before, after := tiers(t, 10, 20, 30), tiers(t, 11, 20, 0)
 		r := newReplicas(t, before)
@@ -167,6 +169,7 @@ func TestRulesThatChangeOnRunningNodes(t *testing.T) {
 // New rules come with new nodes, as with a Deployment of Kubernetes: each comes before the one that
 // it replaces goes, has another name, and remembers nothing.
 func TestRulesThatComeWithOtherNodes(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		before, after := tiers(t, 10, 20, 30), tiers(t, 11, 20, 0)
 		m := newMemory()
@@ -199,6 +202,7 @@ func TestRulesThatComeWithOtherNodes(t *testing.T) {
 // A node that waits for members enforces the rules that it was started with, and answers by their
 // on_failure; then those of the cluster.
 func TestRulesThatAWaitingNodeEnforces(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		others := cluster(t, m, 2, tiers(t, 99, 20, 30))
@@ -226,6 +230,7 @@ func TestRulesThatAWaitingNodeEnforces(t *testing.T) {
 
 // A node that remembers nobody but itself need not wait for others to have a say.
 func TestRulesThatComeWithTheRestartOfASingleNode(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		cfg := newMemory().config(t, 0, tiers(t, 10, 20, 30))
 		cfg.DataDir = t.TempDir()

@@ -54,6 +54,7 @@ func (used descriptorModel) decide(req *descriptor.Request) (refused bool, fits 
 
 // Whichever node is asked, and while one joins and one leaves, a cluster refuses what one map would.
 func TestLawDescriptors(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, domainRules)
 		nodes := cluster(t, m, 3, set)
@@ -92,6 +93,7 @@ func TestLawDescriptors(t *testing.T) {
 
 // When an owner says nothing, on_failure answers at the caller's deadline, however many steps a request has.
 func TestDescriptorsOnFailure(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 2, parseRules(t, domainRules))
 		time.Sleep(time.Second)
@@ -113,6 +115,7 @@ func TestDescriptorsOnFailure(t *testing.T) {
 
 // A domain that one node is configured with reaches the others, and so does the end of the last one.
 func TestDomainsTravel(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 2, new(rules.Set))
 		defer stop(t, nodes...)
@@ -130,6 +133,7 @@ func TestDomainsTravel(t *testing.T) {
 
 // When the replica has gone that changed a domain, it is again what the others are configured with.
 func TestDomainsFollowThoseWhoStay(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		set := parseRules(t, domainRules)
 		nodes := cluster(t, newMemory(), 2, set)
@@ -150,6 +154,7 @@ func TestDomainsFollowThoseWhoStay(t *testing.T) {
 
 // Costs that come afterwards use up this node's share, too, while no owner answers.
 func TestOverdraftOnFailure(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		n := start(t, newMemory().config(t, 1, parseRules(t, domainRules))) // it waits for another, and has half of each limit
 		defer stop(t, n)

@@ -37,6 +37,7 @@ func (p *planet) applyWith(n *Node, name rules.EntityName, fields string) {
 }
 
 func TestStatusSaysWhenRegionsDisagree(t *testing.T) {
+	t.Parallel()
 	const (
 		log     = `"scope":"global","algorithm":"sliding_window_log",`
 		usual   = "600 per 1h (sliding_window_log)"
@@ -78,6 +79,7 @@ func TestStatusSaysWhenRegionsDisagree(t *testing.T) {
 
 // The regions never have the same rules here, because r1 is always two seconds behind.
 func TestChangesThatSpreadAreNoDisagreement(t *testing.T) {
+	t.Parallel()
 	fields := func(limit int) string {
 		return fmt.Sprintf(`"scope":"global","algorithm":"sliding_window_log","limit":%d,"window":"1h"`, limit)
 	}
@@ -97,6 +99,7 @@ func TestChangesThatSpreadAreNoDisagreement(t *testing.T) {
 }
 
 func TestADisagreementRevealsNoSecretKey(t *testing.T) {
+	t.Parallel()
 	const rule = `"rules":[{"name":"quota","scope":"global","algorithm":"fixed_window","limit":90,"window":"day"}]`
 	bubble.Test(t, func(t *testing.T) {
 		p := newPlanet(t)

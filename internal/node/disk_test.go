@@ -11,6 +11,7 @@ import (
 // An answer under a rule with durability: disk comes when its charge is on disk: whoever takes a
 // copy of the disk at that moment finds it.
 func TestAnAnsweredChargeIsOnDisk(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		cfg := newMemory().config(t, 0, parseRules(t, `
 tiers:

@@ -49,6 +49,7 @@ func (t tapped) Write(b []byte) (int, error) {
 // Who listens between nodes with a secret learns no client's key, no rule and no token: not from
 // checks, nor from their copies, nor when counters move to another node.
 func TestNobodyListens(t *testing.T) {
+	t.Parallel()
 	const key, rule = "sk_live_key_of_a_client", "rule-of-a-customer"
 	set := parseRules(t, "tiers: {default: [{name: "+rule+", algorithm: fixed_window, limit: 10, window: 24h}]}")
 	for _, secrets := range [][][]byte{nil, {[]byte("a secret of the cluster")}} {

@@ -181,6 +181,7 @@ func (g generator) callerLimit() *limit.CallerLimit {
 func forEachSeed(t *testing.T, law func(*testing.T, generator)) {
 	for seed := range uint64(*lawSeeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) { law(t, generator{rand.New(rand.NewPCG(seed, 0))}) })
 		})
 	}
@@ -244,6 +245,7 @@ func lapseHolds(nodes ...*Node) {
 
 // The same requests at the same times get the same verdicts from every API.
 func TestLawEntryPointsAgree(t *testing.T) {
+	t.Parallel()
 	forEachSeed(t, func(t *testing.T, g generator) {
 		set := g.rules()
 		naming := oneOf(g, rules.PlainNames, rules.PlainNames, rules.HashedNames, rules.BothNames)
@@ -288,6 +290,7 @@ func TestLawEntryPointsAgree(t *testing.T) {
 // ringlimit plan refuses the same lines of a log as a node does, by the same rules. The node is asked as by
 // the middleware. A request's cost is known beforehand, unless a rule has an estimate.
 func TestLawPlanAgreesWithANode(t *testing.T) {
+	t.Parallel()
 	forEachSeed(t, func(t *testing.T, g generator) {
 		set := g.rules()
 		estimates := slices.ContainsFunc(slices.Collect(set.Rules()), func(r *limit.Rule) bool { return r.Estimate > 0 })

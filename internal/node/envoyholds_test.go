@@ -122,6 +122,7 @@ var envoyStories = map[string]string{
 }
 
 func TestEnvoyHolds(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 3, parseRules(t, holdingDomain))
 		defer stop(t, nodes...)
@@ -174,6 +175,7 @@ func wantNoSettling(t *testing.T) {
 }
 
 func TestLeaveDeliversTheCostsThatEnvoyHasReported(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		e, nodes := settleWhileCutOff(t, m)
@@ -195,6 +197,7 @@ func TestLeaveDeliversTheCostsThatEnvoyHasReported(t *testing.T) {
 }
 
 func TestSettlingForEnvoyEndsWithTheNode(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		_, nodes := settleWhileCutOff(t, m)

@@ -13,6 +13,7 @@ import (
 
 // A node that only forwards owns nothing and limits all the same.
 func TestForwarderOwnsNothing(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		set := parseRules(t, eachAlgorithm)
@@ -39,6 +40,7 @@ func TestForwarderOwnsNothing(t *testing.T) {
 
 // Members that only forward answer by on_failure as well, so all members share a limit.
 func TestForwardersHaveTheirShareOfOnFailure(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		set := parseRules(t, `tiers: {default: [{name: all, algorithm: fixed_window, limit: 12, window: 24h}]}`)
@@ -73,6 +75,7 @@ func TestForwardersHaveTheirShareOfOnFailure(t *testing.T) {
 // Where nobody owns, on_failure would answer for ever: that is no readiness. When
 // owners that there were are gone, it is what on_failure is for.
 func TestSomebodyHasToOwn(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		var log logged

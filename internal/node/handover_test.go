@@ -69,6 +69,7 @@ func expectUsedUp(t *testing.T, nodes []*Node) {
 }
 
 func TestJoinMovesCounters(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, handoverRules)
 		nodes := cluster(t, m, 2, set)
@@ -88,6 +89,7 @@ func TestJoinMovesCounters(t *testing.T) {
 }
 
 func TestLeaveMovesCounters(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, handoverRules)
 		nodes := cluster(t, m, 3, set)
@@ -104,6 +106,7 @@ func TestLeaveMovesCounters(t *testing.T) {
 // While all nodes are restarted one by one, under load, no key gets more than
 // its limit, and every check has an owner's verdict.
 func TestRollingRestart(t *testing.T) {
+	t.Parallel()
 	rollingRestart(t, (*load).start)
 }
 
@@ -145,7 +148,10 @@ func rollingRestart(t *testing.T, ask func(*load, *testing.T)) {
 
 // When the owner crashes its counters live on in their copies: nothing is lost
 // below a limit of 100, and the others answer in milliseconds.
-func TestCrash(t *testing.T) { crash(t, (*load).start) }
+func TestCrash(t *testing.T) {
+	t.Parallel()
+	crash(t, (*load).start)
+}
 
 func crash(t *testing.T, ask func(*load, *testing.T)) {
 	bubble.Test(t, func(t *testing.T) {
@@ -169,8 +175,10 @@ func crash(t *testing.T, ask func(*load, *testing.T)) {
 
 // What a crash can cost is by the rule's durability.
 func TestCrashByDurability(t *testing.T) {
+	t.Parallel()
 	for tier, most := range map[string]int64{"big": 1010, "sync": 1000, "none": 2000} {
 		t.Run(tier, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				m := newMemory()
 				nodes := cluster(t, m, 3, parseRules(t, handoverRules))
@@ -208,6 +216,7 @@ func TestCrashByDurability(t *testing.T) {
 // A node that restarts at once after a crash gets its counters back from the
 // copies.
 func TestRestartAfterCrash(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, handoverRules)
 		nodes := cluster(t, m, 3, set)
@@ -226,6 +235,7 @@ func TestRestartAfterCrash(t *testing.T) {
 // A node whose clock was set back between two runs gets in again: the others
 // remember a later run than this one, and tell it.
 func TestRestartWithClockSetBack(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, handoverRules)
 		cfg := m.config(t, 1, set)
@@ -257,6 +267,7 @@ func TestRestartWithClockSetBack(t *testing.T) {
 // If such a node finds the others only after Start has returned, it gets in when they have forgotten
 // the later run.
 func TestClockSetBackAndNobodyThere(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, handoverRules)
 		cfg := m.config(t, 1, set)
@@ -279,6 +290,7 @@ func TestClockSetBackAndNobodyThere(t *testing.T) {
 // A node that is cut off stops deciding within about a second, before the others
 // go on without it. When it is back, no counter is younger than it was.
 func TestCutOffNodeIsFenced(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, handoverRules)
 		nodes := cluster(t, m, 3, set)
@@ -313,6 +325,7 @@ func decides(n *Node) bool {
 // Long enough for each side to bury the other. Then they find each other again,
 // and count together.
 func TestPartitionHeals(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, handoverRules)
 		nodes := cluster(t, m, 3, set)
@@ -336,6 +349,7 @@ func TestPartitionHeals(t *testing.T) {
 // Three that start at once, each with the others as Join, become one cluster and
 // wait for nobody.
 func TestColdStart(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, handoverRules)
 		nodes := make([]*Node, 3)
@@ -371,6 +385,7 @@ func TestColdStart(t *testing.T) {
 
 // A node that leaves waits for one that joins, or the counters would go with it.
 func TestLeaveBesideAJoiner(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, handoverRules)
 		a := start(t, m.config(t, 0, set))
@@ -395,6 +410,7 @@ func TestLeaveBesideAJoiner(t *testing.T) {
 
 // Who cannot give its counters away says how many were lost, at its deadline.
 func TestLeaveMissesItsDeadline(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		nodes := cluster(t, m, 2, parseRules(t, handoverRules))
@@ -418,8 +434,10 @@ func TestLeaveMissesItsDeadline(t *testing.T) {
 // A node that is closed in the middle of what it gives and takes leaves nothing
 // running.
 func TestShutdownInMidTransfer(t *testing.T) {
+	t.Parallel()
 	for _, after := range []time.Duration{0, 300 * time.Microsecond, time.Millisecond, 5 * time.Millisecond, 30 * time.Millisecond} {
 		t.Run(after.String(), func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				m, set := newMemory(), parseRules(t, handoverRules)
 				nodes := cluster(t, m, 2, set)

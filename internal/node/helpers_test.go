@@ -3,6 +3,7 @@ package node
 import (
 	"bytes"
 	"context"
+	"flag"
 	"log/slog"
 	"net/netip"
 	"os"
@@ -20,6 +21,10 @@ import (
 
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400) // nodes make much garbage when they start, and the tests start thousands
+	flag.Parse()
+	if raceDetector { // bubble.Test then changes GOMAXPROCS, so only one test may run at a time
+		flag.Set("test.parallel", "1")
+	}
 	os.Exit(leakcheck.Run(m))
 }
 

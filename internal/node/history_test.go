@@ -134,6 +134,7 @@ func describe(what string, op porcupine.Operation) string {
 
 // The judge itself: what one counter could have answered, and what it could not.
 func TestOneCounter(t *testing.T) {
+	t.Parallel()
 	took := func(remaining int64) answer { return answer{true, true, remaining} }
 	refused := func(remaining int64) answer { return answer{true, false, remaining} }
 	type ask struct {

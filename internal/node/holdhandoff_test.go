@@ -46,6 +46,7 @@ const (
 )
 
 func TestKeptHoldsOutliveARollingRestart(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		configs := lasting(t, m, 3, holdRules())
@@ -88,6 +89,7 @@ func TestKeptHoldsOutliveARollingRestart(t *testing.T) {
 
 // Each settle arrives at another moment of the hand-off, and is repeated afterwards.
 func TestSettlesDuringAHandOffAreChargedOnce(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := holding(t, newMemory(), 3)
 		defer stop(t, nodes[:2]...)
@@ -119,6 +121,7 @@ func TestSettlesDuringAHandOffAreChargedOnce(t *testing.T) {
 }
 
 func TestAnAdoptedHoldKeepsItsTTL(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := holding(t, newMemory(), 2)
 		defer stop(t, nodes[0])
@@ -133,6 +136,7 @@ func TestAnAdoptedHoldKeepsItsTTL(t *testing.T) {
 type wrapped struct{ *limit.Hold }
 
 func TestAHoldThatCannotMoveIsChargedWhatItHolds(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := holding(t, newMemory(), 2)
 		defer stop(t, nodes[0])
@@ -147,6 +151,7 @@ func TestAHoldThatCannotMoveIsChargedWhatItHolds(t *testing.T) {
 }
 
 func TestHoldsGoToANodeThatAnswers(t *testing.T) {
+	t.Parallel()
 	for silent := range 2 {
 		bubble.Test(t, func(t *testing.T) {
 			m := newMemory()
@@ -171,6 +176,7 @@ func TestHoldsGoToANodeThatAnswers(t *testing.T) {
 }
 
 func TestAFullStopKeepsSettledCostsAndChargesRunningCalls(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		configs := lasting(t, newMemory(), 3, holdRules())
 		nodes := startAll(t, configs...)
@@ -208,6 +214,7 @@ func TestAFullStopKeepsSettledCostsAndChargesRunningCalls(t *testing.T) {
 }
 
 func TestALoneNodeKeepsItsHoldsWhileItDrains(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		n := holding(t, newMemory(), 1)[0]
 		defer stop(t, n)
@@ -226,6 +233,7 @@ func TestALoneNodeKeepsItsHoldsWhileItDrains(t *testing.T) {
 }
 
 func TestASettleIsConfirmedOnlyByTheOwners(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		nodes := holding(t, m, 3)
@@ -264,6 +272,7 @@ func TestASettleIsConfirmedOnlyByTheOwners(t *testing.T) {
 
 // The rule has durability: sync, so the replica has a cost when its settle is confirmed.
 func TestAConfirmedCostOutlivesItsHolderAndOwner(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		nodes := holding(t, m, 3)
@@ -282,6 +291,7 @@ func TestAConfirmedCostOutlivesItsHolderAndOwner(t *testing.T) {
 
 // Envoy's settles are not confirmed, so their ids no longer lead to their costs.
 func TestCostsOnTheirWayAreHandedOff(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		nodes := holding(t, m, 3)
@@ -303,6 +313,7 @@ func TestCostsOnTheirWayAreHandedOff(t *testing.T) {
 }
 
 func TestAnAdoptionThatCameTooLateIsUndone(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := holding(t, newMemory(), 3)
 		defer stop(t, nodes[:2]...)
@@ -331,6 +342,7 @@ func TestAnAdoptionThatCameTooLateIsUndone(t *testing.T) {
 }
 
 func TestANodeDoesNotTakeItsOwnHoldsBack(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		n := holding(t, newMemory(), 1)[0]
 		defer stop(t, n)

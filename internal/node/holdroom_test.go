@@ -11,6 +11,7 @@ import (
 )
 
 func TestAClientWithTooManyHoldsIsDeniedAndOthersAreNot(t *testing.T) {
+	t.Parallel()
 	slots := rules.AtOnce("slots", 100_000)
 	slots.OnFailure = limit.FailAllow
 	trial := slots
@@ -21,6 +22,7 @@ func TestAClientWithTooManyHoldsIsDeniedAndOthersAreNot(t *testing.T) {
 	// The first node is asked. Memory runs out at that node, or at the other node if it owns the counter.
 	for name, memory := range map[string][2]int64{"holder": {1 << 20, 1 << 30}, "owner": {1 << 30, 1 << 20}} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				m := newMemory()
 				var nodes []*Node

@@ -43,6 +43,7 @@ func holdMetrics(t *testing.T, nodes ...*Node) map[string]float64 {
 }
 
 func TestHoldsAreShown(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := holding(t, newMemory(), 2)
 		defer stop(t, nodes...)
@@ -80,6 +81,7 @@ func TestHoldsAreShown(t *testing.T) {
 }
 
 func TestLostSettlesAreShown(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		nodes := holding(t, m, 2)

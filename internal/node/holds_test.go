@@ -59,6 +59,7 @@ func wantLeft(t *testing.T, n *Node, req limit.Request, want string) {
 }
 
 func TestReserveAndSettle(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := holding(t, newMemory(), 3)
 		defer stop(t, nodes...)
@@ -112,6 +113,7 @@ func TestReserveAndSettle(t *testing.T) {
 }
 
 func TestHoldsOutliveTheirOwners(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(*testing.T, *memory, []*Node) []*Node{
 		"a node joins": func(t *testing.T, m *memory, n []*Node) []*Node {
 			return append(n, start(t, m.config(t, 3, holdRules())))
@@ -126,6 +128,7 @@ func TestHoldsOutliveTheirOwners(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				m := newMemory()
 				nodes := holding(t, m, 3)
@@ -156,6 +159,7 @@ func TestHoldsOutliveTheirOwners(t *testing.T) {
 }
 
 func TestHoldsEndWithTheirHolder(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		end    func(*testing.T, *memory, *Node)
 		within time.Duration
@@ -166,6 +170,7 @@ func TestHoldsEndWithTheirHolder(t *testing.T) {
 		"it leaves":     {leaves, 0, "8000"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				m := newMemory()
 				nodes := holding(t, m, 3)
@@ -186,6 +191,7 @@ func TestHoldsEndWithTheirHolder(t *testing.T) {
 }
 
 func TestAHolderThatWasTakenForDeadIsBelievedAgain(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		nodes := holding(t, m, 3)
@@ -215,6 +221,7 @@ func TestAHolderThatWasTakenForDeadIsBelievedAgain(t *testing.T) {
 }
 
 func TestKeptHolds(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := holding(t, newMemory(), 2)
 		defer stop(t, nodes...)
@@ -243,6 +250,7 @@ func TestKeptHolds(t *testing.T) {
 }
 
 func TestReserveAsRuledAndResumed(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		set := rules.MustNew(rules.Tier("default", rules.AtOnce("parallel", 1), rules.PerHour("plain", 10)), rules.Tier("plain", rules.PerHour("plain", 10)))
 		n := start(t, newMemory().config(t, 0, set))
@@ -262,6 +270,7 @@ func TestReserveAsRuledAndResumed(t *testing.T) {
 }
 
 func TestWithoutAnOwnerEachNodeHasItsShareOfSlots(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		cfg := m.config(t, 1, holdRules())
@@ -279,6 +288,7 @@ func TestWithoutAnOwnerEachNodeHasItsShareOfSlots(t *testing.T) {
 }
 
 func TestALoneNodeChargesWhatItHoldsWhenItLeaves(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		cfg, req := newMemory().config(t, 0, holdRules()), limit.Request{Key: "k", Tier: "llm"}
 		cfg.DataDir = t.TempDir()

@@ -28,6 +28,7 @@ func spend(t *testing.T, n *Node) int {
 
 // Two new nodes find each other, but not the cluster. They are not ready until the cluster is gone.
 func TestKeptOutUntilTheClusterIsGone(t *testing.T) {
+	t.Parallel()
 	for why, change := range map[string]func(*Config){
 		"has a different secret":   func(c *Config) { c.Secrets = [][]byte{[]byte("the secret of another cluster")} },
 		"has another cluster name": func(c *Config) { c.Cluster = "other" },
@@ -80,6 +81,7 @@ func TestAnotherKindOfServiceKeepsNoNodeOut(t *testing.T) {
 }
 
 func TestKeptOutUntilTheClusterHasTheNewKey(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		olds := cluster(t, m, 2, parseRules(t, handoverRules))
@@ -106,6 +108,7 @@ func TestKeptOutUntilTheClusterHasTheNewKey(t *testing.T) {
 }
 
 func TestKeptOutByClosedPorts(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		old := start(t, m.config(t, 0, parseRules(t, handoverRules)))
@@ -135,6 +138,7 @@ func TestKeptOutByClosedPorts(t *testing.T) {
 }
 
 func TestKeptOutUnlessOverridden(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		old := start(t, m.config(t, 0, nil))
@@ -156,6 +160,7 @@ func TestKeptOutUnlessOverridden(t *testing.T) {
 }
 
 func TestOneWrongSecretDoesNotStopACluster(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		configs := lasting(t, newMemory(), 3, nil)
 		configs[0].Secrets = [][]byte{[]byte("the secret of another cluster")}
@@ -168,6 +173,7 @@ func TestOneWrongSecretDoesNotStopACluster(t *testing.T) {
 
 // The pods of a Deployment have one volume, and each has a new name and address.
 func TestPodsOnOneVolume(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, volume := newMemory(), t.TempDir()
 		var pod *Node

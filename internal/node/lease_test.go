@@ -43,6 +43,7 @@ func (c *tally) ask(t *testing.T, nodes []*Node, req limit.Request, times int) {
 }
 
 func TestLeases(t *testing.T) {
+	t.Parallel()
 	const lendable = leasedLimit / 50
 	req := limit.Request{Key: "busy"}
 	// without returns the nodes but for the owner, or one of the others.
@@ -69,6 +70,7 @@ func TestLeases(t *testing.T) {
 		"the owner crashes": {owner: true, end: crashes, missing: lendable, extra: leasedLimit / 100},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				m := newMemory()
 				nodes := []*Node{borrowing(t, m, 0), borrowing(t, m, 1), borrowing(t, m, 2)}
@@ -107,6 +109,7 @@ func crashes(t *testing.T, m *memory, n *Node) {
 }
 
 func TestARefusedRequestLeavesLeasesAsTheyWere(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		nodes := []*Node{borrowing(t, m, 0), borrowing(t, m, 1), borrowing(t, m, 2)}

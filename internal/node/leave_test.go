@@ -21,6 +21,7 @@ import (
 // A door of a node that has left says that another one may be asked: it is no fault
 // of the program, and is not logged as one.
 func TestDoorsOfANodeThatHasLeft(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		var log strings.Builder
 		cfg := newMemory().config(t, 0, parseRules(t, `tiers: {default: [{name: all, algorithm: fixed_window, limit: 5, window: 1h}]}`))
@@ -41,6 +42,7 @@ func TestDoorsOfANodeThatHasLeft(t *testing.T) {
 // Two nodes leave, one after the other, and their disks fail. What the first had, the second has;
 // what that one cannot write is lost.
 func TestLeaveSaysWhatIsNotOnDisk(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		configs := lasting(t, newMemory(), 2, parseRules(t, handoverRules))
 		nodes := startAll(t, configs...)

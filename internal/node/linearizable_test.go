@@ -150,8 +150,10 @@ func ask(n *Node, at counter, c charge) answer {
 // However nodes come and go, the checks of one key are answered as if there were
 // one counter, asked by one client at a time. No move undoes a refund.
 func TestLinearizable(t *testing.T) {
+	t.Parallel()
 	for name, moves := range map[string]bool{"moving": true, "steady": false} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			h := history{asks: map[counter][]porcupine.Operation{}}
 			bubble.Test(t, func(t *testing.T) { h.write(t, moves) })
 			h.judge(t) // outside, where its time limit is real

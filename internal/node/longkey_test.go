@@ -16,6 +16,7 @@ import (
 // A key over the bound is refused, or from a header hashed, and never "not limited"; one at
 // the bound is counted.
 func TestKeyOverTheBound(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		n := start(t, newMemory().config(t, 0, parseRules(t, `tiers: {default: [{name: all, algorithm: fixed_window, limit: 5, window: 1h}]}`)))
 		longest := strings.Repeat("k", limit.MaxKeyBytes)

@@ -75,6 +75,7 @@ func asItIs(*Config) {}
 
 // Used-up keys stay denied at the nodes that move, also before the new owners have their counters.
 func TestNothingIsAllowedWhileClustersMeet(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, parseRules(t, handoverRules), 2, asItIs)
 		useUp(t, s.smaller)
@@ -111,6 +112,7 @@ func TestNothingIsAllowedWhileClustersMeet(t *testing.T) {
 
 // A node that has not moved yet may ask a peer that has, and get a hint at an owner in the other cluster.
 func TestHintIntoAnotherClusterIsNotFollowed(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, parseRules(t, handoverRules), 2, asItIs)
 		late, moved := s.smaller[0], s.smaller[1]
@@ -135,6 +137,7 @@ func TestHintIntoAnotherClusterIsNotFollowed(t *testing.T) {
 
 // A node that is stopped before it has moved gives its counters to the other cluster.
 func TestStopWhileClustersMeet(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, parseRules(t, handoverRules), 1, asItIs)
 		useUp(t, s.smaller)
@@ -150,6 +153,7 @@ func TestStopWhileClustersMeet(t *testing.T) {
 
 // A node that moves again before any owner has taken its counters still has them.
 func TestMovingTwice(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, parseRules(t, handoverRules), 1, asItIs)
 		useUp(t, s.smaller)
@@ -172,6 +176,7 @@ func TestMovingTwice(t *testing.T) {
 
 // Requests that run while the clusters meet keep their slots, and their costs are charged once.
 func TestHoldsOfClustersThatMeet(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, holdRules(), 2, asItIs)
 		req := limit.Request{Key: "cust_1", Tier: "llm"}
@@ -203,6 +208,7 @@ tiers:
 
 // The clusters hash keys differently. A client keeps what it has used in either of them.
 func TestHashedNamesOfClustersThatMeet(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, parseRules(t, hashedRules), 1, func(cfg *Config) { cfg.Names = rules.HashedNames })
 		var requests []limit.Request

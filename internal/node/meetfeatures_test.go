@@ -16,6 +16,7 @@ import (
 // Envoy's users keep exactly what they have used. The names of their counters do not depend on the naming
 // key, so the key of the smaller cluster is not kept, although some of these names contain a "~".
 func TestEnvoyQuotasOfClustersThatMeet(t *testing.T) {
+	t.Parallel()
 	const users = 60
 	bubble.Test(t, func(t *testing.T) {
 		set := parseRules(t, "domains: {edge: {descriptors: [{key: user, rate_limit: {unit: year, requests_per_unit: 10}}]}}")
@@ -50,6 +51,7 @@ func TestEnvoyQuotasOfClustersThatMeet(t *testing.T) {
 // only lent units are charged without being used. Checks that the new owner admits before it has merged
 // the counter may be forgotten, because the more restrictive state wins.
 func TestLeasesOfClustersThatMeet(t *testing.T) {
+	t.Parallel()
 	const lendable = leasedLimit / 50
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, leaseRules(), 2, func(cfg *Config) { cfg.Leases = true })

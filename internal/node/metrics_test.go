@@ -25,6 +25,7 @@ func (s scraper) Register(c prometheus.Collector) error {
 
 // A scrape while the node starts gets figures.
 func TestScrapeDuringStart(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		cfg := newMemory().config(t, 0, parseRules(t, eachAlgorithm))
 		cfg.Registerer = scraper{prometheus.NewPedanticRegistry()}
@@ -34,6 +35,7 @@ func TestScrapeDuringStart(t *testing.T) {
 
 // A registerer that another node uses is an error, and nothing stays behind.
 func TestRegistererOfAnother(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, registry := newMemory(), prometheus.NewPedanticRegistry()
 		configs := []Config{m.config(t, 0, nil), m.config(t, 1, nil)}
@@ -52,6 +54,7 @@ func TestRegistererOfAnother(t *testing.T) {
 // A check of this node's own counter that waits for the copy is timed, one that
 // does not is not.
 func TestChecksThatWaitAreTimed(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, handoverRules)
 		cfg, registry := m.config(t, 0, set), prometheus.NewPedanticRegistry()
@@ -83,6 +86,7 @@ func TestChecksThatWaitAreTimed(t *testing.T) {
 // Rules that clients have of their own, ten thousand perhaps, are told apart by their
 // names alone, and from those of any tier.
 func TestChecksAreCountedByRule(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		var text strings.Builder
 		for _, tier := range []string{"client", "client/own", "client%2Fown", "/"} {
@@ -128,6 +132,7 @@ func TestChecksAreCountedByRule(t *testing.T) {
 // Prometheus takes the first value of a series for no increase. So whatever may be
 // counted is 0 before: of the rules in force from when they are, and of failures.
 func TestSeriesBeginAtZero(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		set := parseRules(t, "tiers: {default: [{name: all, algorithm: token_bucket, limit: 1, window: 1h}, {name: plan, by: [attribute plan], on_missing: deny, algorithm: token_bucket, limit: 1, window: 1h}, {name: trial, by: [route], shadow: true, algorithm: token_bucket, limit: 1, window: 1h}]}")
 		cfg, registry := newMemory().config(t, 0, set), prometheus.NewPedanticRegistry()

@@ -39,6 +39,7 @@ func postCalls(ctx context.Context, t *testing.T, cfg httpfront.Config, keys int
 }
 
 func TestTheHoldsOfAFullBatchOutliveTheirNode(t *testing.T) {
+	t.Parallel()
 	for _, forwarder := range []bool{false, true} {
 		bubble.Test(t, func(t *testing.T) {
 			m := newMemory()
@@ -78,6 +79,7 @@ func (h hangingUp) CheckAll(ctx context.Context, reqs []limit.Request, answer fu
 }
 
 func TestABatchWhoseCallerHangsUpHoldsNothing(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := holding(t, newMemory(), 3)
 		defer stop(t, nodes...)

@@ -24,6 +24,7 @@ tiers:
 // A cluster that goes over from keys to hashes, node by node, gives nobody a budget twice, and
 // nobody less than it.
 func TestGoingOverToHashedNames(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		const window = 20 * time.Second
 		m, set := newMemory(), parseRules(t, strings.ReplaceAll(tenAMinute, "60s", window.String()))
@@ -67,6 +68,7 @@ func TestGoingOverToHashedNames(t *testing.T) {
 
 // A client that is counted by two names is told of each limit once.
 func TestBothNamesAreToldOnce(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, tenAMinute)
 		cfg := m.config(t, 0, set)
@@ -97,6 +99,7 @@ func TestBothNamesAreToldOnce(t *testing.T) {
 
 // No client can take the hashed name of another, by whatever call.
 func TestHashedNamesAreNoKeys(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, tenAMinute)
 		cfg := m.config(t, 0, set)
@@ -137,6 +140,7 @@ clients:
 // A node counts clients by the names that the cluster gives them, whatever secret it was started with,
 // and never by others.
 func TestNamesAreThoseOfTheCluster(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, secretClient)
 		config := func(i int) Config {
@@ -187,6 +191,7 @@ func TestNamesAreThoseOfTheCluster(t *testing.T) {
 
 // A node that joins with an old rule file changes nothing, whether or not its entries have to get other names.
 func TestOldFileWithSecretKeys(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		first := m.config(t, 0, parseRules(t, secretClient))
@@ -207,6 +212,7 @@ func TestOldFileWithSecretKeys(t *testing.T) {
 
 // Who skips a step of going over gives out budgets twice, and is told.
 func TestNamesThatDoNotMeet(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, tenAMinute)
 		for _, tt := range []struct {
@@ -240,6 +246,7 @@ func TestNamesThatDoNotMeet(t *testing.T) {
 // The bucket under the hash begins full. A client's first requests, however many come at once, leave
 // in it what the bucket under the key has.
 func TestHashedBucketBeginsAsThePlainOne(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, "tiers: {default: [{name: all, algorithm: token_bucket, limit: 100, window: 720h}]}")
 		var nodes []*Node

@@ -10,6 +10,7 @@ import (
 // A node that is to ignore the case of paths does so with the rules that it begins
 // with, and with those that come later.
 func TestIgnorePathCase(t *testing.T) {
+	t.Parallel()
 	const file = `tiers: {default: [{name: charges, route_pattern: POST /V1/Charges, algorithm: fixed_window, limit: 1, window: 1h}]}`
 	bubble.Test(t, func(t *testing.T) {
 		cfg := newMemory().config(t, 0, parseRules(t, file))

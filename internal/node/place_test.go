@@ -34,6 +34,7 @@ func expectBirth(t *testing.T, want live.Birth, nodes ...*Node) {
 
 // A cluster keeps its birth record while its secret changes, and nodes without a disk take it over.
 func TestPlaceOutlivesTheSecret(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		configs := lasting(t, m, 3, parseRules(t, handoverRules))
@@ -58,6 +59,7 @@ func TestPlaceOutlivesTheSecret(t *testing.T) {
 // A node that comes back from another cluster places its counters as this one does, those on its disk
 // as well.
 func TestReturnFromAnotherCluster(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, handoverRules)
 		cfg := m.config(t, 2, set)
@@ -81,10 +83,12 @@ func TestReturnFromAnotherCluster(t *testing.T) {
 // Two clusters that do not know each other meet by a node that joins both. The smaller one goes over to
 // the larger, with its counters, and no counter lies at two places.
 func TestClustersThatMeet(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	for _, disks := range []bool{false, true} {
 		for _, counted := range []string{"smaller", "larger"} {
 			t.Run(fmt.Sprintf("the %s has counted, disks %v", counted, disks), func(t *testing.T) {
+				t.Parallel()
 				bubble.Test(t, func(t *testing.T) {
 					s := twoClusters(t, parseRules(t, handoverRules), 2, func(cfg *Config) {
 						if disks && cfg.DataDir == "" {
@@ -103,6 +107,7 @@ func TestClustersThatMeet(t *testing.T) {
 
 // A node that owns nothing stays in its cluster, and ready, while it sees no owner.
 func TestForwarderKeepsItsCluster(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, handoverRules)
 		first := m.config(t, 0, set)

@@ -41,6 +41,7 @@ func refunds(t *testing.T, test func(t *testing.T, m *memory, nodes []*Node, a c
 		"client": func(t *testing.T, n *Node) caller { return through(t, n) },
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				m := newMemory()
 				nodes := cluster(t, m, 2, parseRules(t, refunded))
@@ -91,6 +92,7 @@ func undo(t *testing.T, a caller, req limit.Request) (checked limit.Verdict) {
 
 // All is given back, whether the node that was asked has decided or one a hop away.
 func TestRefundWhereverItWasCharged(t *testing.T) {
+	t.Parallel()
 	refunds(t, func(t *testing.T, _ *memory, nodes []*Node, a caller) {
 		sources := map[membership.NodeID]int{}
 		for i := range 60 {
@@ -109,6 +111,7 @@ func TestRefundWhereverItWasCharged(t *testing.T) {
 
 // A limit in shadow that has refused was not charged. The other one was.
 func TestRefundBesideShadow(t *testing.T) {
+	t.Parallel()
 	refunds(t, func(t *testing.T, _ *memory, nodes []*Node, a caller) {
 		for i := range 10 {
 			req := limit.Request{Key: fmt.Sprintf("cust_%d", i), Tier: "tried"}
@@ -124,6 +127,7 @@ func TestRefundBesideShadow(t *testing.T) {
 
 // What charged nothing gives nothing back: a budget that others have used stays used.
 func TestRefundOfWhatWasNotCharged(t *testing.T) {
+	t.Parallel()
 	refunds(t, func(t *testing.T, _ *memory, nodes []*Node, a caller) {
 		check(t, nodes[0], limit.Request{Key: "k", Cost: 70})
 		for name, req := range map[string]limit.Request{
@@ -139,6 +143,7 @@ func TestRefundOfWhatWasNotCharged(t *testing.T) {
 
 // The owner knows nothing of what a fallback has admitted.
 func TestRefundOfAFallback(t *testing.T) {
+	t.Parallel()
 	refunds(t, func(t *testing.T, m *memory, nodes []*Node, a caller) {
 		req := limit.Request{Key: keyOwned(t, nodes[0], "", "node-1"), Cost: 10}
 		check(t, nodes[0], limit.Request{Key: req.Key, Cost: 50})

@@ -19,8 +19,10 @@ func wantAboutAdmitted(t *testing.T, nodes []*Node, want int) {
 }
 
 func TestALoweredGlobalLimitCountsWhatWasUsed(t *testing.T) {
+	t.Parallel()
 	for _, entity := range []rules.EntityName{tierOf("default"), {Kind: rules.ClientEntity, Name: "key"}} {
 		t.Run(entity.String(), func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				p := newPlanet(t)
 				withLimit := func(units int) *rules.Set {
@@ -66,6 +68,7 @@ func hashRegionKeys(c *Config) {
 
 // The counter is named after a hash, but its rule belongs to the plain key.
 func TestALoweredGlobalLimitOfAHashedClient(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		p := newPlanet(t)
 		withLimit := func(units int) *rules.Set {
@@ -97,6 +100,7 @@ func TestALoweredGlobalLimitOfAHashedClient(t *testing.T) {
 
 // The counter's name has no tier, and the client sends no request to its first region after the change.
 func TestALoweredGlobalLimitOfASharedCounter(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		req limit.Request
 		pro int
@@ -106,6 +110,7 @@ func TestALoweredGlobalLimitOfASharedCounter(t *testing.T) {
 		"equal limits and hashed key": {limit.Request{Key: "key", Secret: true}, 2000},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				p := newPlanet(t)
 				withLimit := func(free int) *rules.Set {
@@ -146,8 +151,10 @@ func TestALoweredGlobalLimitOfASharedCounter(t *testing.T) {
 }
 
 func TestHoldsBorrowFromOtherRegions(t *testing.T) {
+	t.Parallel()
 	for name, weight := range map[string]int64{"half": 1, "no share": 0} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				p := newPlanet(t)
 				body := `{"rules":[{"name":"quota","scope":"global","algorithm":"sliding_window_counter","limit":600,"window":"1h","estimate":50},

@@ -88,6 +88,7 @@ func wantAdmitted(t *testing.T, nodes []*Node, key string, want int) {
 }
 
 func TestRegionsShareALimit(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		p := newPlanet(t)
 		a, b := p.start(0, p.rules(2)), p.start(1, p.rules(2))
@@ -121,6 +122,7 @@ func TestRegionsShareALimit(t *testing.T) {
 }
 
 func TestRegionsComeAndGo(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		p := newPlanet(t)
 		short := func(set *rules.Set) *rules.Set { // so that a window passes soon
@@ -156,6 +158,7 @@ func TestRegionsComeAndGo(t *testing.T) {
 }
 
 func TestRegionsThatDoNotFitKeepTheirParts(t *testing.T) {
+	t.Parallel()
 	other := testca.New()
 	for name, test := range map[string]struct {
 		change  func(*planet, *Config)
@@ -172,6 +175,7 @@ func TestRegionsThatDoNotFitKeepTheirParts(t *testing.T) {
 		}, ":7705"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				p := newPlanet(t)
 				a, b := p.start(0, p.rules(2)), p.start(1, p.rules(2), func(c *Config) { test.change(p, c) })
@@ -187,6 +191,7 @@ func TestRegionsThatDoNotFitKeepTheirParts(t *testing.T) {
 }
 
 func TestANodeWithoutTheSettingHasItsClustersPart(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		p := newPlanet(t)
 		gateway := p.config(1, p.rules(2))
@@ -198,6 +203,7 @@ func TestANodeWithoutTheSettingHasItsClustersPart(t *testing.T) {
 }
 
 func TestASecondRegionComesToARunningCluster(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		p := newPlanet(t)
 		alone, _ := p.rules(2).With(map[rules.EntityName][]byte{regionList(): nil})
@@ -218,6 +224,7 @@ func TestASecondRegionComesToARunningCluster(t *testing.T) {
 }
 
 func TestARegionTouchesOnlyGlobalCounters(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		p := newPlanet(t)
 		set, _ := p.rules(2).With(map[rules.EntityName][]byte{tierOf("login"): []byte(`{"rules":[{"name":"quota","algorithm":"fixed_window","limit":5,"window":"day"}]}`)})
@@ -235,6 +242,7 @@ func TestARegionTouchesOnlyGlobalCounters(t *testing.T) {
 }
 
 func TestRequestsThatAnotherLimitRefusesCostNoGlobalUnits(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		p := newPlanet(t)
 		tier, _ := p.rules(2).TierJSON("default")

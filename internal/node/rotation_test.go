@@ -21,6 +21,7 @@ func used(n *Node) trust.ID { return n.secrets.trust.Used().ID }
 // A cluster changes its secret, one node after the other, while it is asked without a pause. Nobody gets
 // more than the limit, each check is answered by an owner, and nobody loses sight of another.
 func TestRotation(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 3, parseRules(t, "tiers: {default: [{name: day, algorithm: fixed_window, limit: 100, window: 24h}]}"))
 		const keys = 90
@@ -64,6 +65,7 @@ func TestRotation(t *testing.T) {
 // Nodes are restarted with a new secret above the old one, and then without the old one: each finds the
 // others, and places counters as they do. None has a disk.
 func TestRotationByRestarts(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, "tiers: {default: [{name: day, algorithm: fixed_window, limit: 100, window: 24h}]}")
 		nodes := cluster(t, m, 3, set)
@@ -103,6 +105,7 @@ func TestRotationByRestarts(t *testing.T) {
 
 // Who takes the old secret away before all have the new one does not lose those that lack it.
 func TestHastyRotation(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		log, m := new(logged), newMemory()
 		cfg := m.config(t, 0, nil)
@@ -135,6 +138,7 @@ func TestHastyRotation(t *testing.T) {
 // A node that is cut off misses the first step. The others go on to the new secret, and take the old one
 // again when it is back.
 func TestRotationBesideAPartition(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		nodes := cluster(t, m, 3, nil)
@@ -160,6 +164,7 @@ func TestRotationBesideAPartition(t *testing.T) {
 
 // A member that leaves has to understand the last answers: it counts for a moment longer.
 func TestWhoHasLeftStillCounts(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 2, nil)
 		if err := nodes[0].UseSecrets(stages[1]); err != nil {

@@ -79,6 +79,7 @@ func hasLimit(t *testing.T, n *Node, tier string, limit int) {
 }
 
 func TestAChangeIsInForceEverywhereWithinASecond(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 5, parseRules(t, eachAlgorithm))
 		defer stop(t, nodes...)
@@ -107,6 +108,7 @@ func TestAChangeIsInForceEverywhereWithinASecond(t *testing.T) {
 
 // Writes at all nodes at once, of one entity and of others: one answer.
 func TestWritesAtOnceConverge(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 5, parseRules(t, eachAlgorithm))
 		defer stop(t, nodes...)
@@ -128,6 +130,7 @@ func TestWritesAtOnceConverge(t *testing.T) {
 
 // What was used stays used, a raised limit helps at once, on every node.
 func TestRaisedLimitHelpsAtOnceEverywhere(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		set := parseRules(t, "tiers: {default: [{name: all, algorithm: fixed_window, limit: 10000, window: 1h}]}")
 		nodes := cluster(t, newMemory(), 3, set)
@@ -170,6 +173,7 @@ func TestRaisedLimitHelpsAtOnceEverywhere(t *testing.T) {
 // What was used (60 of 100) stays used when the capacity becomes 200; and a
 // lowered limit denies, and does not underflow.
 func TestUsedStaysUsed(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name      string
 		body      func(int) []byte
@@ -183,6 +187,7 @@ func TestUsedStaysUsed(t *testing.T) {
 		{"lowered window", window, 80, 50, false, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				nodes := cluster(t, newMemory(), 3, nil)
 				defer stop(t, nodes...)
@@ -205,6 +210,7 @@ func TestUsedStaysUsed(t *testing.T) {
 // Both sides of a partition are written to. It heals to one answer: of each entity
 // the later write, deletions among them.
 func TestAPartitionWithAWriteOnEachSideHeals(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		nodes := cluster(t, m, 5, parseRules(t, eachAlgorithm))
@@ -234,6 +240,7 @@ func TestAPartitionWithAWriteOnEachSideHeals(t *testing.T) {
 // A node that joins enforces the cluster's rules from the first check on. Those of its own
 // file were changed since they had been applied, which it says.
 func TestAJoinerHasTheRulesBeforeItIsReady(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		nodes := cluster(t, m, 3, parseRules(t, eachAlgorithm))
@@ -271,6 +278,7 @@ func TestAJoinerHasTheRulesBeforeItIsReady(t *testing.T) {
 // must not make those of its file the cluster's: it enforces them alone, after a
 // while, until there is nobody any more whose rules it lacks.
 func TestAJoinerMakesNoInitialRulesWhereOthersMayHaveSome(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		mute := announcing(t, m, 0, membership.RulesSummary{Version: 3, Digest: 99})
@@ -349,6 +357,7 @@ func announcing(t *testing.T, m *memory, i int, s membership.RulesSummary) *goss
 // Nodes with one file that start at once, none of them first, have equal rules
 // and write nothing.
 func TestNodesThatStartAtOnceBeginAlike(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, nodes := newMemory(), make([]*Node, 4)
 		var all sync.WaitGroup
@@ -371,6 +380,7 @@ func TestNodesThatStartAtOnceBeginAlike(t *testing.T) {
 // What was written outlives a restart of all nodes that have data directories,
 // deletions too; the rule file does not undo it.
 func TestARestartOfAllNodesKeepsTheRules(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		var configs []Config
@@ -404,6 +414,7 @@ func TestARestartOfAllNodesKeepsTheRules(t *testing.T) {
 }
 
 func TestADamagedDataDirectoryIsNamed(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		cfg := newMemory().config(t, 0, nil)
 		cfg.DataDir = t.TempDir()
@@ -419,6 +430,7 @@ func TestADamagedDataDirectoryIsNamed(t *testing.T) {
 }
 
 func TestChangesAreRefusedWithTheirReason(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		n := start(t, newMemory().config(t, 0, parseRules(t, eachAlgorithm)))
 		_, tag, _ := n.Limits("default")

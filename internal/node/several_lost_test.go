@@ -92,6 +92,7 @@ func newPairs() *pairs { return &pairs{admitted: map[string]int64{}} }
 // partitions move, some of what was given back is charged again, as always with
 // refunds; none of what was admitted is forgotten.
 func TestPartitionsMoveInTheMiddle(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set, p := newMemory(), parseRules(t, severalLost), newPairs()
 		nodes := cluster(t, m, 3, set)
@@ -119,6 +120,7 @@ func TestPartitionsMoveInTheMiddle(t *testing.T) {
 // When an owner dies in the middle of requests, some of what was to be given back is
 // lost; none of what was admitted is forgotten.
 func TestOwnerDiesInTheMiddle(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, p := newMemory(), newPairs()
 		nodes := cluster(t, m, 3, parseRules(t, severalLost))

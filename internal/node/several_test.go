@@ -75,8 +75,10 @@ func left(v limit.Verdict) string {
 // 5 and 100 an hour on one request, counted by two nodes. After 20 requests 95
 // are left of the 100, in every algorithm, whichever node was asked.
 func TestDeniedRequestConsumesNothing(t *testing.T) {
+	t.Parallel()
 	for _, tier := range []string{"", "counter", "window", "bucket", "queue"} {
 		t.Run(tier, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				nodes := cluster(t, newMemory(), 3, parseRules(t, twoOfEach))
 				defer stop(t, nodes...)
@@ -115,6 +117,7 @@ func wantFiveOfTwenty(t *testing.T, nodes []*Node, req limit.Request) {
 // A request that is refused shows all its limits, and the longest wait of all, also
 // when the node that was asked knows of a shorter one by itself.
 func TestLongestWaitOfAll(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 3, parseRules(t, `
 tiers:
@@ -138,6 +141,7 @@ tiers:
 
 // What is given back is given back to each limit.
 func TestRefundOfSeveral(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 2, parseRules(t, twoOfEach))
 		defer stop(t, nodes...)
@@ -187,6 +191,7 @@ func single(t *testing.T, f func(t *testing.T, n *Node)) {
 
 // A rule in shadow counts and reports; it neither refuses nor binds.
 func TestShadow(t *testing.T) {
+	t.Parallel()
 	single(t, func(t *testing.T, n *Node) {
 		for i, want := range []string{"client 2, trial 0", "client 1, trial 0", "client 0, trial 0", "client 0, trial 0"} {
 			v := check(t, n, limit.Request{Key: "k"})
@@ -206,6 +211,7 @@ func TestShadow(t *testing.T) {
 
 // A request that only a rule in shadow limits is limited by none.
 func TestShadowOnly(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		n := start(t, newMemory().config(t, 0, parseRules(t, `
 tiers:
@@ -226,6 +232,7 @@ tiers:
 }
 
 func TestLimitsOfNothingAndWithoutEnd(t *testing.T) {
+	t.Parallel()
 	single(t, func(t *testing.T, n *Node) {
 		ip := netip.MustParseAddr("192.0.2.1")
 		v := check(t, n, limit.Request{Key: "k", Tier: "none", IP: ip})
@@ -244,6 +251,7 @@ func TestLimitsOfNothingAndWithoutEnd(t *testing.T) {
 // A request that lacks what one of its rules counts by is refused, charged
 // nowhere and shown all limits; if that rule is in shadow, it only says so.
 func TestMissingDimensionOfOne(t *testing.T) {
+	t.Parallel()
 	single(t, func(t *testing.T, n *Node) {
 		v := check(t, n, limit.Request{Key: "k", Tier: "strict"})
 		if v.Allowed || v.Reason != limit.MissingDimension || v.Rule.Name != "plan" || left(v) != "plan 0, client 5, trial 0" {
@@ -259,6 +267,7 @@ func TestMissingDimensionOfOne(t *testing.T) {
 
 // Two rules with other windows on one key count for themselves.
 func TestRulesOfOneKeyAreIndependent(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		n := start(t, newMemory().config(t, 0, parseRules(t, `
 tiers:
@@ -285,6 +294,7 @@ tiers:
 
 // A request that two queues admit waits for the later turn, whichever binds.
 func TestDelayOfSeveral(t *testing.T) {
+	t.Parallel()
 	single(t, func(t *testing.T, n *Node) {
 		for i := range 3 {
 			if v := check(t, n, limit.Request{Key: "k", Tier: "queue"}); !v.Allowed || v.Rule.Name != "fast" || v.Delay.Round(time.Second) != time.Duration(i)*10*time.Second {
@@ -331,6 +341,7 @@ func TestExplainedByTheRulesItWasDecidedBy(t *testing.T) {
 // The middleware lists all limits; an explanation names the rules and what became
 // of them.
 func TestSeveralAtTheDoors(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		n := start(t, newMemory().config(t, 0, parseRules(t, twoOfEach)))
 		defer stop(t, n)

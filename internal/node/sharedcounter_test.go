@@ -11,8 +11,12 @@ import (
 )
 
 func TestAddingACounterResetsNobody(t *testing.T) {
+	t.Parallel()
 	for _, algorithm := range []string{"fixed_window", "sliding_window_log", "token_bucket"} {
-		t.Run(algorithm, func(t *testing.T) { bubble.Test(t, func(t *testing.T) { addCounter(t, algorithm) }) })
+		t.Run(algorithm, func(t *testing.T) {
+			t.Parallel()
+			bubble.Test(t, func(t *testing.T) { addCounter(t, algorithm) })
+		})
 	}
 }
 
@@ -60,6 +64,7 @@ func addCounter(t *testing.T, algorithm string) {
 }
 
 func TestRemovingACounterKeepsUsageFromAnEarlierTier(t *testing.T) {
+	t.Parallel()
 	const rule = `[{"name":"quota","counter":%q,"algorithm":"fixed_window","limit":500,"window":"month"}]`
 	for name, steps := range map[string][][2]string{ // the counters of free and pro
 		"both at once": {{"", ""}},
@@ -67,6 +72,7 @@ func TestRemovingACounterKeepsUsageFromAnEarlierTier(t *testing.T) {
 		"pro first":    {{"plan", ""}, {"", ""}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				file := func(free, pro string) string {
 					return fmt.Sprintf(`{"tiers":{"free":`+rule+`,"pro":`+rule+`}}`, free, pro)
@@ -94,6 +100,7 @@ func TestRemovingACounterKeepsUsageFromAnEarlierTier(t *testing.T) {
 
 // A bucket under a new name takes over the charges of the former bucket, but not its holds.
 func TestAddingACounterDoesNotChargeHolds(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		const rule = `[{"name":"quota","counter":%q,"algorithm":"token_bucket","limit":100,"window":"87600h"}]`
 		nodes := cluster(t, newMemory(), 1, parseRules(t, `{"tiers":{"default":`+fmt.Sprintf(rule, "")+`}}`))

@@ -16,6 +16,7 @@ import (
 // used up. They stay used up from the first moment until after the takeover, through every way of asking,
 // within the deadline, and without denying other keys.
 func TestUsedUpKeysStayDeniedWhileTheOwnerIsSilent(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	ways := map[string]func(*testing.T, *Node, limit.Request) limit.Verdict{
 		"Check": check,
@@ -38,6 +39,7 @@ func TestUsedUpKeysStayDeniedWhileTheOwnerIsSilent(t *testing.T) {
 	}
 	for name, ask := range ways {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) { silenceAnOwner(t, ask) })
 		})
 	}
@@ -84,6 +86,7 @@ tiers:
 // Envoy checks a quota of tokens with a hits_addend of 0, and may bring its own limit, which the
 // standby has never heard of.
 func TestOverdrawnEnvoyQuotasStayDeniedWhileTheOwnerIsSilent(t *testing.T) {
+	t.Parallel()
 	const silent, users = 3, 100
 	override := &descriptor.Rate{Requests: 50, Unit: descriptor.Year}
 	bubble.Test(t, func(t *testing.T) {

@@ -74,6 +74,7 @@ func usedUpCluster(t *testing.T, configs []Config) []*Node {
 // However the signals and delays fall, an owner answers every check until the last port closes,
 // and the cluster starts again at once with all its counters.
 func TestOneNodeDecidesWhileAllStop(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	const ms, s = time.Millisecond, time.Second
 	for name, test := range map[string]struct {
@@ -91,6 +92,7 @@ func TestOneNodeDecidesWhileAllStop(t *testing.T) {
 		"a forwarder is the slowest": {plans: []stopPlan{{0, s}, {0, s}, {0, 3 * s}}, forwarder: true},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				configs := lasting(t, newMemory(), len(test.plans), parseRules(t, handoverRules))
 				configs[len(configs)-1].Forwarder = test.forwarder
@@ -108,9 +110,11 @@ func TestOneNodeDecidesWhileAllStop(t *testing.T) {
 
 // The cluster does not depend on the stand-in to start again.
 func TestAnyNodeMayReturnLateAfterAllStop(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	for late := range 3 {
 		t.Run(fmt.Sprint(late), func(t *testing.T) {
+			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				configs := lasting(t, newMemory(), 3, parseRules(t, handoverRules))
 				leaveAll(t, usedUpCluster(t, configs)...)
@@ -127,6 +131,7 @@ func TestAnyNodeMayReturnLateAfterAllStop(t *testing.T) {
 
 // A node that starts while all others stop gets their counters, although there are no disks.
 func TestStandInHandsOverToANewNode(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		set := parseRules(t, handoverRules)
@@ -145,6 +150,7 @@ func TestStandInHandsOverToANewNode(t *testing.T) {
 
 // A program may drain all its nodes and then leave them in turn, without a deadline.
 func TestDrainedNodesLeaveInTurn(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 3, parseRules(t, handoverRules))
 		useUp(t, nodes)
@@ -165,6 +171,7 @@ func TestDrainedNodesLeaveInTurn(t *testing.T) {
 
 // When the stand-in is killed, another node takes its place, and the disks still have every counter.
 func TestStandInIsKilled(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		configs := lasting(t, m, 3, parseRules(t, handoverRules))
@@ -194,6 +201,7 @@ func TestStandInIsKilled(t *testing.T) {
 // Beside a node that never stands in, such as one of version 0.2.0, the stand-in decides until it
 // leaves. So it can still charge what its own requests hold.
 func TestStandInWithoutASuccessor(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		configs := lasting(t, newMemory(), 2, parseRules(t, handoverRules))
 		nodes := usedUpCluster(t, configs)

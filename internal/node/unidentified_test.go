@@ -13,6 +13,7 @@ import (
 
 // Whom the middleware refuses without asking for a limit is counted, from 0.
 func TestUnidentifiedIsCounted(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		cfg, registry := newMemory().config(t, 0, nil), prometheus.NewPedanticRegistry()
 		cfg.Registerer = registry

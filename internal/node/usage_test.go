@@ -30,6 +30,7 @@ func expectUsed(t *testing.T, n *Node, req limit.Request, used int64) {
 }
 
 func TestUsageComesFromTheOwner(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		nodes := cluster(t, m, 3, parseRules(t, usageRules))
@@ -76,6 +77,7 @@ func expectUnknownUsage(t *testing.T, n *Node, req limit.Request) {
 }
 
 func TestUsageHasOneLimitForBothNames(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		cfg := newMemory().config(t, 0, parseRules(t, usageRules))
 		cfg.Names = rules.BothNames
@@ -89,6 +91,7 @@ func TestUsageHasOneLimitForBothNames(t *testing.T) {
 }
 
 func TestLookupShowsBlocksAndOwnRules(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		n := cluster(t, newMemory(), 1, parseRules(t, usageRules))[0]
 		defer stop(t, n)

@@ -16,6 +16,7 @@ import (
 
 // More callers than the queue or the bucket holds, at all nodes: all pass, and none before its time.
 func TestWaitKeepsTheRate(t *testing.T) {
+	t.Parallel()
 	for _, rule := range []rules.Rule{rules.Paced("calls", 10, time.Second, 5), rules.Per("calls", 1, 100*time.Millisecond)} {
 		bubble.Test(t, func(t *testing.T) {
 			nodes := cluster(t, newMemory(), 3, rules.MustNew(rules.Tier("default", rule)))
@@ -42,6 +43,7 @@ func TestWaitKeepsTheRate(t *testing.T) {
 }
 
 func TestWaitEnds(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		set := rules.MustNew(rules.Tier("default", rules.PerHour("calls", 1)), rules.Tier("queue", rules.Paced("calls", 1, time.Hour, 5)))
 		n := cluster(t, newMemory(), 1, set)[0]
@@ -77,6 +79,7 @@ func TestWaitEnds(t *testing.T) {
 
 // If a caller that gives up gave its turn back, the next one would get the turn of the last in the queue.
 func TestNoTwoCallersShareATurn(t *testing.T) {
+	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		n := cluster(t, newMemory(), 1, rules.MustNew(rules.Tier("default", rules.Paced("calls", 1, time.Second, 10))))[0]
 		defer stop(t, n)
