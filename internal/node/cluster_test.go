@@ -86,7 +86,7 @@ func TestSameNumbersAtEveryNode(t *testing.T) {
 func TestNodesAgreeOnOwners(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		nodes := cluster(t, newMemory(), 3, parseRules(t, eachAlgorithm))
+		nodes := cluster(t, newMemoryWithDefaultRing(), 3, parseRules(t, eachAlgorithm))
 		defer stop(t, nodes...)
 		owned := map[membership.NodeID]int{}
 		for i := range 1000 {
@@ -304,7 +304,7 @@ func TestMetricsComeAndGoWithTheNode(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		registry := prometheus.NewPedanticRegistry()
 		for range 2 {
-			cfg := newMemory().config(t, 0, parseRules(t, eachAlgorithm))
+			cfg := newMemoryWithDefaultRing().config(t, 0, parseRules(t, eachAlgorithm))
 			cfg.Registerer = registry
 			n := start(t, cfg)
 			for range 101 {

@@ -71,7 +71,7 @@ func expectUsedUp(t *testing.T, nodes []*Node) {
 func TestJoinMovesCounters(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		m, set := newMemory(), parseRules(t, handoverRules)
+		m, set := newMemoryWithDefaultRing(), parseRules(t, handoverRules)
 		nodes := cluster(t, m, 2, set)
 		useUp(t, nodes)
 		nodes = append(nodes, start(t, m.config(t, 2, set)))
@@ -91,7 +91,7 @@ func TestJoinMovesCounters(t *testing.T) {
 func TestLeaveMovesCounters(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		m, set := newMemory(), parseRules(t, handoverRules)
+		m, set := newMemoryWithDefaultRing(), parseRules(t, handoverRules)
 		nodes := cluster(t, m, 3, set)
 		useUp(t, nodes)
 		if err := nodes[1].Leave(t.Context()); err != nil {
@@ -112,7 +112,7 @@ func TestRollingRestart(t *testing.T) {
 
 func rollingRestart(t *testing.T, ask func(*load, *testing.T)) {
 	bubble.Test(t, func(t *testing.T) {
-		m, set := newMemory(), parseRules(t, handoverRules)
+		m, set := newMemoryWithDefaultRing(), parseRules(t, handoverRules)
 		nodes := cluster(t, m, 3, set)
 		var mu sync.RWMutex // guards nodes
 		at := func(i int) *Node {
@@ -155,7 +155,7 @@ func TestCrash(t *testing.T) {
 
 func crash(t *testing.T, ask func(*load, *testing.T)) {
 	bubble.Test(t, func(t *testing.T) {
-		m, set := newMemory(), parseRules(t, handoverRules)
+		m, set := newMemoryWithDefaultRing(), parseRules(t, handoverRules)
 		nodes := cluster(t, m, 3, set)
 		time.Sleep(time.Second)
 		l := newLoad(func(i int) *Node { return nodes[i] }, 2)

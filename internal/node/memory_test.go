@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/membership/gossip"
 	"github.com/ringlimit/ringlimit/membership/gossip/memnet"
+	"github.com/ringlimit/ringlimit/ring"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -20,6 +21,7 @@ import (
 // address 10.0.0.(i+1).
 type memory struct {
 	gossip *memnet.Network
+	ring   ring.Params // of every node
 
 	mu    sync.Mutex
 	peers map[string]*pipeListener
@@ -29,9 +31,19 @@ type memory struct {
 	wires map[*wire]bool  // that are open
 }
 
+// smallRing makes the nodes of a test cheap. Even an idle node looks at every partition several times a second.
+var smallRing = ring.Params{Partitions: 64, VirtualNodes: 20, Load: 1.25}
+
+// newMemoryWithDefaultRing is for tests that depend on the number of partitions, or on their balance.
+func newMemoryWithDefaultRing() *memory {
+	m := newMemory()
+	m.ring = ring.Defaults()
+	return m
+}
+
 func newMemory() *memory {
 	return &memory{
-		gossip: memnet.New(), peers: map[string]*pipeListener{},
+		gossip: memnet.New(), ring: smallRing, peers: map[string]*pipeListener{},
 		down: map[string]bool{}, dead: map[string]bool{}, shut: map[string]bool{}, wires: map[*wire]bool{},
 	}
 }
@@ -44,6 +56,7 @@ func (m *memory) config(t *testing.T, i int, set *rules.Set) Config {
 	cfg := Config{
 		Name:    fmt.Sprintf("node-%d", i),
 		Rules:   set,
+		Ring:    m.ring,
 		Peer:    host(i) + ":7702",
 		Gossip:  host(i) + ":7703",
 		Secrets: [][]byte{[]byte("a secret of the cluster")},

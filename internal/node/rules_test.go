@@ -15,7 +15,6 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/membership/gossip"
-	"github.com/ringlimit/ringlimit/ring"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"
 )
@@ -342,7 +341,7 @@ func announcing(t *testing.T, m *memory, i int, s membership.RulesSummary) *goss
 	cfg := m.config(t, i, nil)
 	cfg.Boot = 1
 	cfg.setDefaults()
-	n := &Node{cfg: cfg, self: cfg.self(cfg.Peer, ring.Defaults().Placement()), secrets: newSecrets(cfg.Secrets)}
+	n := &Node{cfg: cfg, self: cfg.self(cfg.Peer, cfg.Ring.Placement()), secrets: newSecrets(cfg.Secrets)}
 	n.self.Rules = s
 	n.list.Store(new(bootstrap.List))
 	config := n.gossipConfig()
