@@ -18,6 +18,7 @@ import (
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -52,6 +53,7 @@ func worstChecks(n int) *ringlimitv1.CheckBatchRequest {
 // A batch is charged only if its answer reaches a client that takes 4 MiB, as those of
 // gRPC do: the largest that is not refused does, and a larger one costs nothing.
 func TestLongAnswersAreNotCharged(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 1, parseRules(t, worstRules()))

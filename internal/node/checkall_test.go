@@ -12,8 +12,10 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/ring"
 )
 
 // reply is what CheckAll has answered.
@@ -96,7 +98,7 @@ func TestLawCheckAllIsManyChecks(t *testing.T) {
 		time.Sleep(2 * time.Second) // the copies are complete
 		seed := rand.Uint64()
 		r := rand.New(rand.NewPCG(seed, 0))
-		for run := range 150 {
+		for run := range longtest.Size(30, 150) {
 			reqs := make([]limit.Request, r.IntN(60))
 			for i := range reqs {
 				reqs[i] = drawRequest(r)
@@ -198,13 +200,15 @@ func (l *load) batchClient(t *testing.T, c int) {
 }
 
 func TestCheckAllWhileNodesRestart(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
-	rollingRestart(t, (*load).startBatches)
+	rollingRestart(t, longtest.Size(smallRing, ring.Defaults()), (*load).startBatches)
 }
 
 func TestCheckAllWhenTheOwnerCrashes(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
-	crash(t, (*load).startBatches)
+	crash(t, longtest.Size(smallRing, ring.Defaults()), (*load).startBatches)
 }
 
 // spread is a key of each node's in the tier, by node.

@@ -12,10 +12,12 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	answers "github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/ring"
 )
 
 const eachAlgorithm = `
@@ -37,6 +39,9 @@ func TestOneCounterWhicheverNodeIsAsked(t *testing.T) {
 	t.Parallel()
 	for _, tier := range []string{"", "counter", "window", "bucket", "queue"} {
 		t.Run(tier, func(t *testing.T) {
+			if tier != "" {
+				longtest.Skip(t)
+			}
 			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				nodes := cluster(t, newMemory(), 3, parseRules(t, eachAlgorithm))
@@ -86,7 +91,7 @@ func TestSameNumbersAtEveryNode(t *testing.T) {
 func TestNodesAgreeOnOwners(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		nodes := cluster(t, newMemoryWithDefaultRing(), 3, parseRules(t, eachAlgorithm))
+		nodes := cluster(t, newMemoryWithRing(ring.Defaults()), 3, parseRules(t, eachAlgorithm))
 		defer stop(t, nodes...)
 		owned := map[membership.NodeID]int{}
 		for i := range 1000 {
@@ -304,7 +309,7 @@ func TestMetricsComeAndGoWithTheNode(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		registry := prometheus.NewPedanticRegistry()
 		for range 2 {
-			cfg := newMemoryWithDefaultRing().config(t, 0, parseRules(t, eachAlgorithm))
+			cfg := newMemoryWithRing(ring.Defaults()).config(t, 0, parseRules(t, eachAlgorithm))
 			cfg.Registerer = registry
 			n := start(t, cfg)
 			for range 101 {

@@ -169,6 +169,7 @@ func TestRulesThatChangeOnRunningNodes(t *testing.T) {
 // New rules come with new nodes, as with a Deployment of Kubernetes: each comes before the one that
 // it replaces goes, has another name, and remembers nothing.
 func TestRulesThatComeWithOtherNodes(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		before, after := tiers(t, 10, 20, 30), tiers(t, 11, 20, 0)

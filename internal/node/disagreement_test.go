@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -79,6 +80,7 @@ func TestStatusSaysWhenRegionsDisagree(t *testing.T) {
 
 // The regions never have the same rules here, because r1 is always two seconds behind.
 func TestChangesThatSpreadAreNoDisagreement(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	fields := func(limit int) string {
 		return fmt.Sprintf(`"scope":"global","algorithm":"sliding_window_log","limit":%d,"window":"1h"`, limit)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/plan"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/limit"
@@ -23,7 +24,7 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-var lawSeeds = flag.Int("law.seeds", 12, "number of rule sets in the laws about entry points")
+var lawSeeds = flag.Int("law.seeds", 12, "number of rule sets in the laws about entry points, with -long")
 
 // generator makes rules and requests from few values, so that requests share counters and use them up.
 type generator struct{ *rand.Rand }
@@ -178,8 +179,8 @@ func (g generator) callerLimit() *limit.CallerLimit {
 }
 
 // forEachSeed runs a law in a bubble for each seed.
-func forEachSeed(t *testing.T, law func(*testing.T, generator)) {
-	for seed := range uint64(*lawSeeds) {
+func forEachSeed(t *testing.T, seeds int, law func(*testing.T, generator)) {
+	for seed := range uint64(seeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			bubble.Test(t, func(t *testing.T) { law(t, generator{rand.New(rand.NewPCG(seed, 0))}) })
@@ -246,7 +247,7 @@ func lapseHolds(nodes ...*Node) {
 // The same requests at the same times get the same verdicts from every API.
 func TestLawEntryPointsAgree(t *testing.T) {
 	t.Parallel()
-	forEachSeed(t, func(t *testing.T, g generator) {
+	forEachSeed(t, longtest.Size(2, *lawSeeds), func(t *testing.T, g generator) {
 		set := g.rules()
 		naming := oneOf(g, rules.PlainNames, rules.PlainNames, rules.HashedNames, rules.BothNames)
 		entries, nodes := entryPoints(t, set, naming)
@@ -291,7 +292,11 @@ func TestLawEntryPointsAgree(t *testing.T) {
 // the middleware. A request's cost is known beforehand, unless a rule has an estimate.
 func TestLawPlanAgreesWithANode(t *testing.T) {
 	t.Parallel()
-	forEachSeed(t, func(t *testing.T, g generator) {
+	planSeeds := longtest.Size(3, *lawSeeds)
+	if raceDetector { // the long step runs without the detector
+		planSeeds = *lawSeeds
+	}
+	forEachSeed(t, planSeeds, func(t *testing.T, g generator) {
 		set := g.rules()
 		estimates := slices.ContainsFunc(slices.Collect(set.Rules()), func(r *limit.Rule) bool { return r.Estimate > 0 })
 		claimed := g.oneIn(3)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -40,6 +41,7 @@ func TestForwarderOwnsNothing(t *testing.T) {
 
 // Members that only forward answer by on_failure as well, so all members share a limit.
 func TestForwardersHaveTheirShareOfOnFailure(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()

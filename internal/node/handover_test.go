@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/ring"
 )
 
 // Rules whose windows do not end during a test.
@@ -71,7 +73,7 @@ func expectUsedUp(t *testing.T, nodes []*Node) {
 func TestJoinMovesCounters(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		m, set := newMemoryWithDefaultRing(), parseRules(t, handoverRules)
+		m, set := newMemoryWithRing(ring.Defaults()), parseRules(t, handoverRules)
 		nodes := cluster(t, m, 2, set)
 		useUp(t, nodes)
 		nodes = append(nodes, start(t, m.config(t, 2, set)))
@@ -91,7 +93,7 @@ func TestJoinMovesCounters(t *testing.T) {
 func TestLeaveMovesCounters(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		m, set := newMemoryWithDefaultRing(), parseRules(t, handoverRules)
+		m, set := newMemoryWithRing(longtest.Size(smallRing, ring.Defaults())), parseRules(t, handoverRules)
 		nodes := cluster(t, m, 3, set)
 		useUp(t, nodes)
 		if err := nodes[1].Leave(t.Context()); err != nil {
@@ -107,12 +109,12 @@ func TestLeaveMovesCounters(t *testing.T) {
 // its limit, and every check has an owner's verdict.
 func TestRollingRestart(t *testing.T) {
 	t.Parallel()
-	rollingRestart(t, (*load).start)
+	rollingRestart(t, longtest.Size(smallRing, ring.Defaults()), (*load).start)
 }
 
-func rollingRestart(t *testing.T, ask func(*load, *testing.T)) {
+func rollingRestart(t *testing.T, params ring.Params, ask func(*load, *testing.T)) {
 	bubble.Test(t, func(t *testing.T) {
-		m, set := newMemoryWithDefaultRing(), parseRules(t, handoverRules)
+		m, set := newMemoryWithRing(params), parseRules(t, handoverRules)
 		nodes := cluster(t, m, 3, set)
 		var mu sync.RWMutex // guards nodes
 		at := func(i int) *Node {
@@ -150,12 +152,12 @@ func rollingRestart(t *testing.T, ask func(*load, *testing.T)) {
 // below a limit of 100, and the others answer in milliseconds.
 func TestCrash(t *testing.T) {
 	t.Parallel()
-	crash(t, (*load).start)
+	crash(t, longtest.Size(smallRing, ring.Defaults()), (*load).start)
 }
 
-func crash(t *testing.T, ask func(*load, *testing.T)) {
+func crash(t *testing.T, params ring.Params, ask func(*load, *testing.T)) {
 	bubble.Test(t, func(t *testing.T) {
-		m, set := newMemoryWithDefaultRing(), parseRules(t, handoverRules)
+		m, set := newMemoryWithRing(params), parseRules(t, handoverRules)
 		nodes := cluster(t, m, 3, set)
 		time.Sleep(time.Second)
 		l := newLoad(func(i int) *Node { return nodes[i] }, 2)
@@ -267,6 +269,7 @@ func TestRestartWithClockSetBack(t *testing.T) {
 // If such a node finds the others only after Start has returned, it gets in when they have forgotten
 // the later run.
 func TestClockSetBackAndNobodyThere(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, handoverRules)
@@ -437,9 +440,12 @@ func TestShutdownInMidTransfer(t *testing.T) {
 	t.Parallel()
 	for _, after := range []time.Duration{0, 300 * time.Microsecond, time.Millisecond, 5 * time.Millisecond, 30 * time.Millisecond} {
 		t.Run(after.String(), func(t *testing.T) {
+			if after != time.Millisecond {
+				longtest.Skip(t)
+			}
 			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
-				m, set := newMemory(), parseRules(t, handoverRules)
+				m, set := newMemoryWithRing(ring.Defaults()), parseRules(t, handoverRules)
 				nodes := cluster(t, m, 2, set)
 				useUp(t, nodes)
 				ctx, cancel := context.WithCancel(t.Context())

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/holds"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
@@ -46,6 +47,7 @@ const (
 )
 
 func TestKeptHoldsOutliveARollingRestart(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
@@ -151,6 +153,7 @@ func TestAHoldThatCannotMoveIsChargedWhatItHolds(t *testing.T) {
 }
 
 func TestHoldsGoToANodeThatAnswers(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	for silent := range 2 {
 		bubble.Test(t, func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -128,6 +129,9 @@ func TestHoldsOutliveTheirOwners(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "a node leaves" {
+				longtest.Skip(t)
+			}
 			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				m := newMemory()
@@ -170,6 +174,9 @@ func TestHoldsEndWithTheirHolder(t *testing.T) {
 		"it leaves":     {leaves, 0, "8000"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "it dies" {
+				longtest.Skip(t)
+			}
 			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				m := newMemory()

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -70,6 +71,9 @@ func TestLeases(t *testing.T) {
 		"the owner crashes": {owner: true, end: crashes, missing: lendable, extra: leasedLimit / 100},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "the owner leaves" {
+				longtest.Skip(t)
+			}
 			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				m := newMemory()

@@ -12,6 +12,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -153,6 +154,9 @@ func TestLinearizable(t *testing.T) {
 	t.Parallel()
 	for name, moves := range map[string]bool{"moving": true, "steady": false} {
 		t.Run(name, func(t *testing.T) {
+			if !moves {
+				longtest.Skip(t)
+			}
 			t.Parallel()
 			h := history{asks: map[counter][]porcupine.Operation{}}
 			bubble.Test(t, func(t *testing.T) { h.write(t, moves) })

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/ring"
@@ -112,6 +113,7 @@ func TestNothingIsAllowedWhileClustersMeet(t *testing.T) {
 
 // A node that has not moved yet may ask a peer that has, and get a hint at an owner in the other cluster.
 func TestHintIntoAnotherClusterIsNotFollowed(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, parseRules(t, handoverRules), 2, asItIs)
@@ -137,6 +139,7 @@ func TestHintIntoAnotherClusterIsNotFollowed(t *testing.T) {
 
 // A node that is stopped before it has moved gives its counters to the other cluster.
 func TestStopWhileClustersMeet(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, parseRules(t, handoverRules), 1, asItIs)
@@ -153,6 +156,7 @@ func TestStopWhileClustersMeet(t *testing.T) {
 
 // A node that moves again before any owner has taken its counters still has them.
 func TestMovingTwice(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, parseRules(t, handoverRules), 1, asItIs)
@@ -176,6 +180,7 @@ func TestMovingTwice(t *testing.T) {
 
 // Requests that run while the clusters meet keep their slots, and their costs are charged once.
 func TestHoldsOfClustersThatMeet(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, holdRules(), 2, asItIs)
@@ -208,6 +213,7 @@ tiers:
 
 // The clusters hash keys differently. A client keeps what it has used in either of them.
 func TestHashedNamesOfClustersThatMeet(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, parseRules(t, hashedRules), 1, func(cfg *Config) { cfg.Names = rules.HashedNames })

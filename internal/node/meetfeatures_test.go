@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
@@ -16,6 +17,7 @@ import (
 // Envoy's users keep exactly what they have used. The names of their counters do not depend on the naming
 // key, so the key of the smaller cluster is not kept, although some of these names contain a "~".
 func TestEnvoyQuotasOfClustersThatMeet(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	const users = 60
 	bubble.Test(t, func(t *testing.T) {
@@ -51,6 +53,7 @@ func TestEnvoyQuotasOfClustersThatMeet(t *testing.T) {
 // only lent units are charged without being used. Checks that the new owner admits before it has merged
 // the counter may be forgotten, because the more restrictive state wins.
 func TestLeasesOfClustersThatMeet(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	const lendable = leasedLimit / 50
 	bubble.Test(t, func(t *testing.T) {

@@ -34,16 +34,12 @@ type memory struct {
 // smallRing makes the nodes of a test cheap. Even an idle node looks at every partition several times a second.
 var smallRing = ring.Params{Partitions: 64, VirtualNodes: 20, Load: 1.25}
 
-// newMemoryWithDefaultRing is for tests that depend on the number of partitions, or on their balance.
-func newMemoryWithDefaultRing() *memory {
-	m := newMemory()
-	m.ring = ring.Defaults()
-	return m
-}
+func newMemory() *memory { return newMemoryWithRing(smallRing) }
 
-func newMemory() *memory {
+// newMemoryWithRing is for tests that depend on the number of partitions, or on their balance.
+func newMemoryWithRing(params ring.Params) *memory {
 	return &memory{
-		gossip: memnet.New(), ring: smallRing, peers: map[string]*pipeListener{},
+		gossip: memnet.New(), ring: params, peers: map[string]*pipeListener{},
 		down: map[string]bool{}, dead: map[string]bool{}, shut: map[string]bool{}, wires: map[*wire]bool{},
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -39,6 +40,7 @@ func postCalls(ctx context.Context, t *testing.T, cfg httpfront.Config, keys int
 }
 
 func TestTheHoldsOfAFullBatchOutliveTheirNode(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	for _, forwarder := range []bool{false, true} {
 		bubble.Test(t, func(t *testing.T) {

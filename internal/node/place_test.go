@@ -34,6 +34,7 @@ func expectBirth(t *testing.T, want live.Birth, nodes ...*Node) {
 
 // A cluster keeps its birth record while its secret changes, and nodes without a disk take it over.
 func TestPlaceOutlivesTheSecret(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -19,6 +20,7 @@ func wantAboutAdmitted(t *testing.T, nodes []*Node, want int) {
 }
 
 func TestALoweredGlobalLimitCountsWhatWasUsed(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	for _, entity := range []rules.EntityName{tierOf("default"), {Kind: rules.ClientEntity, Name: "key"}} {
 		t.Run(entity.String(), func(t *testing.T) {
@@ -100,6 +102,7 @@ func TestALoweredGlobalLimitOfAHashedClient(t *testing.T) {
 
 // The counter's name has no tier, and the client sends no request to its first region after the change.
 func TestALoweredGlobalLimitOfASharedCounter(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		req limit.Request
@@ -154,6 +157,9 @@ func TestHoldsBorrowFromOtherRegions(t *testing.T) {
 	t.Parallel()
 	for name, weight := range map[string]int64{"half": 1, "no share": 0} {
 		t.Run(name, func(t *testing.T) {
+			if name != "half" {
+				longtest.Skip(t)
+			}
 			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				p := newPlanet(t)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/borrow"
@@ -88,6 +89,7 @@ func wantAdmitted(t *testing.T, nodes []*Node, key string, want int) {
 }
 
 func TestRegionsShareALimit(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		p := newPlanet(t)
@@ -122,6 +124,7 @@ func TestRegionsShareALimit(t *testing.T) {
 }
 
 func TestRegionsComeAndGo(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		p := newPlanet(t)
@@ -158,6 +161,7 @@ func TestRegionsComeAndGo(t *testing.T) {
 }
 
 func TestRegionsThatDoNotFitKeepTheirParts(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	other := testca.New()
 	for name, test := range map[string]struct {
@@ -242,6 +246,7 @@ func TestARegionTouchesOnlyGlobalCounters(t *testing.T) {
 }
 
 func TestRequestsThatAnotherLimitRefusesCostNoGlobalUnits(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		p := newPlanet(t)

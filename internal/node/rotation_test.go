@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -21,6 +22,7 @@ func used(n *Node) trust.ID { return n.secrets.trust.Used().ID }
 // A cluster changes its secret, one node after the other, while it is asked without a pause. Nobody gets
 // more than the limit, each check is answered by an owner, and nobody loses sight of another.
 func TestRotation(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 3, parseRules(t, "tiers: {default: [{name: day, algorithm: fixed_window, limit: 100, window: 24h}]}"))
@@ -65,6 +67,7 @@ func TestRotation(t *testing.T) {
 // Nodes are restarted with a new secret above the old one, and then without the old one: each finds the
 // others, and places counters as they do. None has a disk.
 func TestRotationByRestarts(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, "tiers: {default: [{name: day, algorithm: fixed_window, limit: 100, window: 24h}]}")
@@ -138,6 +141,7 @@ func TestHastyRotation(t *testing.T) {
 // A node that is cut off misses the first step. The others go on to the new secret, and take the old one
 // again when it is back.
 func TestRotationBesideAPartition(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
@@ -78,6 +79,7 @@ func hasLimit(t *testing.T, n *Node, tier string, limit int) {
 }
 
 func TestAChangeIsInForceEverywhereWithinASecond(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 5, parseRules(t, eachAlgorithm))
@@ -186,6 +188,9 @@ func TestUsedStaysUsed(t *testing.T) {
 		{"lowered window", window, 80, 50, false, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if c.name != "lowered bucket" {
+				longtest.Skip(t)
+			}
 			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				nodes := cluster(t, newMemory(), 3, nil)
@@ -209,6 +214,7 @@ func TestUsedStaysUsed(t *testing.T) {
 // Both sides of a partition are written to. It heals to one answer: of each entity
 // the later write, deletions among them.
 func TestAPartitionWithAWriteOnEachSideHeals(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
@@ -78,6 +79,9 @@ func TestDeniedRequestConsumesNothing(t *testing.T) {
 	t.Parallel()
 	for _, tier := range []string{"", "counter", "window", "bucket", "queue"} {
 		t.Run(tier, func(t *testing.T) {
+			if tier != "" {
+				longtest.Skip(t)
+			}
 			t.Parallel()
 			bubble.Test(t, func(t *testing.T) {
 				nodes := cluster(t, newMemory(), 3, parseRules(t, twoOfEach))

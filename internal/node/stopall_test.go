@@ -171,6 +171,7 @@ func TestDrainedNodesLeaveInTurn(t *testing.T) {
 
 // When the stand-in is killed, another node takes its place, and the disks still have every counter.
 func TestStandInIsKilled(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
