@@ -1,6 +1,10 @@
 package rules
 
-import "unique"
+import (
+	"unique"
+
+	"github.com/ringlimit/ringlimit/internal/rules/document"
+)
 
 // dimension returns the dimension in which the rule competes. A rule with always: true has a
 // dimension of its own, so a search needs no special case for it. The dimension includes the rule's
@@ -14,8 +18,8 @@ func (d *ruleDraft) dimension() dimension {
 	return unique.Make(string(appendPart(key, d.name)))
 }
 
-func (d *ruleDraft) setAlways(field string, n *value) {
-	d.always, _ = d.boolean(n, join(d.path, field))
+func (d *ruleDraft) setAlways(field string, n *document.Value) {
+	d.always, _ = d.boolean(n, document.Join(d.path, field))
 }
 
 // checkAlways refuses a priority that would have no effect.

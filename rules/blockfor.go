@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -17,11 +18,11 @@ func (w *Winner) Block() (Winner, bool) {
 	return Winner{Rule: w.Rule.Block(), Counter: appendPart(slices.Clip(w.Counter), "block")}, true
 }
 
-func (d *ruleDraft) setBlockFor(field string, n *value) {
-	text := n.text
-	if n.kind != intValue {
+func (d *ruleDraft) setBlockFor(field string, n *document.Value) {
+	text := n.Text
+	if n.Kind != document.Int {
 		var ok bool
-		if text, ok = d.text(n, join(d.path, field), "1h"); !ok {
+		if text, ok = d.text(n, document.Join(d.path, field), "1h"); !ok {
 			return
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 )
 
@@ -37,7 +38,7 @@ func ParseTierBody(tier string, body, current []byte) (canonical []byte, err err
 	if len(r.problems) > 0 {
 		return nil, newError(r.problems)
 	}
-	ed, one := &entityDraft{name: name}, v.kind == mappingValue && v.member("rules") == nil && len(v.members) > 0
+	ed, one := &entityDraft{name: name}, v.Kind == document.Mapping && v.Member("rules") == nil && len(v.Members) > 0
 	if one {
 		r.readSingleRule(ed, v, current)
 	} else {
@@ -82,13 +83,13 @@ func compileBody(name EntityName, body []byte, ignoreCase bool) (entity, []Probl
 }
 
 // parseBody parses a body, after checking its size and the entity's name.
-func (r *reader) parseBody(name EntityName, body []byte) *value {
+func (r *reader) parseBody(name EntityName, body []byte) *document.Value {
 	switch problem := name.problem(); {
 	case problem != "":
-		r.report(position{}, "", "the name of the %s %s", name.Kind, problem)
+		r.report(document.Position{}, "", "the name of the %s %s", name.Kind, problem)
 		return nil
 	case len(body) > name.maxBytes():
-		r.report(position{}, "", "is %d bytes long; at most %d are allowed", len(body), name.maxBytes())
+		r.report(document.Position{}, "", "is %d bytes long; at most %d are allowed", len(body), name.maxBytes())
 		return nil
 	}
 	return r.parseJSON(body, maxValuesOf(name.Kind))
@@ -110,12 +111,12 @@ func (r *reader) checkBodySize(ed *entityDraft, e entity) {
 		r.report(ed.at, ed.path, "is %d bytes long as JSON; at most %d are allowed", len(e.body), ed.name.maxBytes())
 		return
 	}
-	if err := countJSON(e.body, maxValuesOf(ed.name.Kind)); err != nil { // other nodes could not read it
-		r.report(ed.at, ed.path, "is too large once its defaults are filled in: it %s", scanProblem(err).Text)
+	if err := document.CheckJSONSize(e.body, maxValuesOf(ed.name.Kind)); err != nil { // other nodes could not read it
+		r.report(ed.at, ed.path, "is too large once its defaults are filled in: it %s", document.AsError(err).Text)
 	}
 }
 
-func (r *reader) readEntity(ed *entityDraft, v *value) {
+func (r *reader) readEntity(ed *entityDraft, v *document.Value) {
 	switch ed.name.Kind {
 	case ClientEntity:
 		r.readClient(ed, v)
@@ -130,38 +131,38 @@ func (r *reader) readEntity(ed *entityDraft, v *value) {
 	}
 }
 
-func (r *reader) readTier(ed *entityDraft, v *value) {
+func (r *reader) readTier(ed *entityDraft, v *document.Value) {
 	const example = `{"rules":[…]}`
 	fields, ok := r.entries(v, "", example)
 	if ok && len(fields) == 0 {
-		r.report(v.at, "rules", "is missing; a tier is %s", example)
+		r.report(v.At, "rules", "is missing; a tier is %s", example)
 	}
 	for _, f := range fields {
-		if f.key != "rules" {
+		if f.Key != "rules" {
 			r.reportUnknown(f, "", "a tier has only the field rules")
 			continue
 		}
-		items, _ := r.items(f.value, f.key, `[{"name":"global","algorithm":"token_bucket","limit":100,"window":"60s"}]`)
-		r.readRules(ed, items, indexed(f.key))
+		items, _ := r.items(f.Value, f.Key, `[{"name":"global","algorithm":"token_bucket","limit":100,"window":"60s"}]`)
+		r.readRules(ed, items, indexed(f.Key))
 	}
 }
 
 // readSingleRule reads a single rule, to be set among the rules of current.
-func (r *reader) readSingleRule(ed *entityDraft, one *value, current []byte) {
+func (r *reader) readSingleRule(ed *entityDraft, one *document.Value, current []byte) {
 	items, ok := r.rulesOf(ed.name, current)
 	if !ok {
-		r.report(one.at, "", "is a single rule, but this version cannot read the tier's existing rules, which a newer version may have written; "+
+		r.report(one.At, "", "is a single rule, but this version cannot read the tier's existing rules, which a newer version may have written; "+
 			"replace the whole tier with {\"rules\":[…]}, or use a node of the newer version")
 		return
 	}
-	one.members = slices.DeleteFunc(one.members, func(m member) bool {
-		f, known := r.fieldOf(m.key)
-		return known && f.isLeftOut(m.value)
+	one.Members = slices.DeleteFunc(one.Members, func(m document.Member) bool {
+		f, known := r.fieldOf(m.Key)
+		return known && f.isLeftOut(m.Value)
 	})
-	if one.member("name") == nil && !r.nameByPattern(one, items) {
+	if one.Member("name") == nil && !r.nameByPattern(one, items) {
 		return
 	}
-	at := slices.IndexFunc(items, func(item *value) bool { return item.sameText("name", one) })
+	at := slices.IndexFunc(items, func(item *document.Value) bool { return sameText(item, one, "name") })
 	if at < 0 {
 		at, items = len(items), append(items, nil)
 	}
@@ -177,41 +178,41 @@ func (r *reader) readSingleRule(ed *entityDraft, one *value, current []byte) {
 // nameByPattern names a rule that came without a name. It gets the name of the rule that has its
 // route_pattern already, and so replaces it: as a new rule it would apply beside the old
 // one, whose limit could then not be raised. With its name the rule also keeps its counters.
-func (r *reader) nameByPattern(one *value, items []*value) (ok bool) {
-	pattern := one.member("route_pattern")
-	if pattern == nil || pattern.kind != textValue {
+func (r *reader) nameByPattern(one *document.Value, items []*document.Value) (ok bool) {
+	pattern := one.Member("route_pattern")
+	if pattern == nil || pattern.Kind != document.Text {
 		return true // readRules reports the missing name
 	}
-	var same []*value
+	var same []*document.Value
 	for _, item := range items {
-		if item.samePattern(pattern.text) {
+		if samePattern(item, pattern.Text) {
 			same = append(same, item)
 		}
 	}
-	own := slices.IndexFunc(same, func(item *value) bool { return item.member("name").text == pattern.text })
-	problem := nameProblem(pattern.text)
+	own := slices.IndexFunc(same, func(item *document.Value) bool { return item.Member("name").Text == pattern.Text })
+	problem := nameProblem(pattern.Text)
 	switch {
 	case own >= 0:
-		one.inherit(same[own])
+		inherit(one, same[own])
 	case len(same) == 1:
-		one.inherit(same[0])
+		inherit(one, same[0])
 	case len(same) > 1:
-		r.report(one.at, "name", "is missing, and several rules have this route_pattern: %s; give the name of the rule to change, or a new name to add a rule", namesOf(same))
+		r.report(one.At, "name", "is missing, and several rules have this route_pattern: %s; give the name of the rule to change, or a new name to add a rule", namesOf(same))
 		return false
 	case problem != "":
-		r.report(one.at, "name", "is missing, and the route_pattern cannot be used as the name because it %s", problem)
+		r.report(one.At, "name", "is missing, and the route_pattern cannot be used as the name because it %s", problem)
 		return false
 	default:
-		one.members = append(one.members, member{"name", pattern.at, pattern})
+		one.Members = append(one.Members, document.Member{Key: "name", At: pattern.At, Value: pattern})
 	}
 	return true
 }
 
 // namesOf lists the names of rules for an error.
-func namesOf(rules []*value) string {
+func namesOf(rules []*document.Value) string {
 	var names []string
 	for _, v := range rules[:min(len(rules), MaxTies)] {
-		names = append(names, strconv.Quote(v.member("name").text))
+		names = append(names, strconv.Quote(v.Member("name").Text))
 	}
 	return strings.Join(names, ", ")
 }
@@ -224,52 +225,52 @@ var (
 )
 
 // inherit adds the inherited fields that v does not have.
-func (v *value) inherit(old *value) {
+func inherit(v, old *document.Value) {
 	fields := inheritedFields
-	if !v.isUnlimited() {
+	if !isUnlimited(v) {
 		fields = slices.Concat(fields, inheritedLimitFields)
 	}
 	for _, f := range fields {
-		if was := old.member(f); was != nil && v.member(f) == nil {
+		if was := old.Member(f); was != nil && v.Member(f) == nil {
 			kept := *was
-			kept.at = v.at
-			v.members = append(v.members, member{f, v.at, &kept})
+			kept.At = v.At
+			v.Members = append(v.Members, document.Member{Key: f, At: v.At, Value: &kept})
 		}
 	}
 }
 
-func (v *value) isUnlimited() bool {
-	u := v.member("unlimited")
+func isUnlimited(v *document.Value) bool {
+	u := v.Member("unlimited")
 	if u == nil {
 		return false
 	}
-	is, _ := u.asBool()
+	is, _ := u.AsBool()
 	return is
 }
 
 // rulesOf returns the rules in a tier's body. ok is false if this version cannot read it.
-func (r *reader) rulesOf(name EntityName, body []byte) (items []*value, ok bool) {
+func (r *reader) rulesOf(name EntityName, body []byte) (items []*document.Value, ok bool) {
 	if body == nil {
 		return nil, true
 	}
 	if _, problems := compileBody(name, body, false); len(problems) > 0 {
 		return nil, false
 	}
-	return r.parseJSON(body, maxEntityValues).member("rules").items, true
+	return r.parseJSON(body, document.MaxEntityValues).Member("rules").Items, true
 }
 
 // samePattern reports whether the rule has the pattern, perhaps in the syntax of another gateway.
-func (v *value) samePattern(pattern string) bool {
-	p := v.member("route_pattern")
-	if p == nil || p.kind != textValue {
+func samePattern(v *document.Value, pattern string) bool {
+	p := v.Member("route_pattern")
+	if p == nil || p.Kind != document.Text {
 		return false
 	}
-	f := route.Translate(p.text)
-	return p.text == pattern || f != nil && f.Exact && f.Pattern == pattern
+	f := route.Translate(p.Text)
+	return p.Text == pattern || f != nil && f.Exact && f.Pattern == pattern
 }
 
 // sameText reports whether both values have the same text in a field.
-func (v *value) sameText(field string, other *value) bool {
-	a, b := v.member(field), other.member(field)
-	return a != nil && b != nil && a.kind == textValue && b.kind == textValue && a.text == b.text
+func sameText(v, other *document.Value, field string) bool {
+	a, b := v.Member(field), other.Member(field)
+	return a != nil && b != nil && a.Kind == document.Text && b.Kind == document.Text && a.Text == b.Text
 }

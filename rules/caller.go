@@ -3,6 +3,7 @@ package rules
 import (
 	"encoding/json"
 
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -28,7 +29,7 @@ func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 	body, _ := json.Marshal(written.fields()) // cannot fail: it has only numbers and strings
 	r := &reader{json: true}
 	ed := &entityDraft{name: EntityName{TierEntity, callerCounters}, patterns: make([]route.Pattern, 1)}
-	if v := r.parseJSON(body, maxEntityValues); v != nil {
+	if v := r.parseJSON(body, document.MaxEntityValues); v != nil {
 		ed.rules = append(ed.rules, r.readRule(v, "limit"))
 	}
 	if len(r.problems) > 0 {

@@ -2,11 +2,10 @@ package rules
 
 import (
 	"maps"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
@@ -68,31 +67,31 @@ const (
 
 // fieldsOf returns those members of a mapping that have a value. A field of the service's that stands in
 // the wrong place is only a warning, since the service takes such files.
-func (r *reader) fieldsOf(v *value, path, example string, known []string) (fields []member, ok bool) {
+func (r *reader) fieldsOf(v *document.Value, path, example string, known []string) (fields []document.Member, ok bool) {
 	fields, ok = r.entries(v, path, example)
-	return slices.DeleteFunc(fields, func(m member) bool {
+	return slices.DeleteFunc(fields, func(m document.Member) bool {
 		switch {
-		case slices.Contains(known, m.key):
-			return m.value.kind == nullValue
-		case slices.Contains(slices.Concat(domainFields, entryFields, rateFields), m.key):
-			r.warn(m.at, join(path, m.key), "has no effect here; expected one of: %s", strings.Join(known, ", "))
-		case m.key == "scope":
-			r.report(m.at, join(path, m.key), "is set, but regions cannot share the limits of an Envoy domain; remove it")
+		case slices.Contains(known, m.Key):
+			return m.Value.Kind == document.Null
+		case slices.Contains(slices.Concat(domainFields, entryFields, rateFields), m.Key):
+			r.warn(m.At, document.Join(path, m.Key), "has no effect here; expected one of: %s", strings.Join(known, ", "))
+		case m.Key == "scope":
+			r.report(m.At, document.Join(path, m.Key), "is set, but regions cannot share the limits of an Envoy domain; remove it")
 		default:
-			r.report(m.at, join(path, m.key), "unknown field; expected one of: %s", strings.Join(known, ", "))
+			r.report(m.At, document.Join(path, m.Key), "unknown field; expected one of: %s", strings.Join(known, ", "))
 		}
 		return true
 	}), ok
 }
 
 // readDomain adds entries to those that the domain has.
-func (r *reader) readDomain(ed *entityDraft, v *value) {
+func (r *reader) readDomain(ed *entityDraft, v *document.Value) {
 	fields, _ := r.fieldsOf(v, ed.path, domainExample, domainFields)
 	for _, f := range fields {
-		if path := join(ed.path, f.key); f.key == "descriptors" {
-			ed.entries = r.readEntries(ed.entries, f.value, path)
-		} else if name := r.scalar(f.value, path); name != ed.name.Name {
-			r.report(f.value.at, path, "is %.64q, but these limits are for the domain %.64q; remove it", name, ed.name.Name)
+		if path := document.Join(ed.path, f.Key); f.Key == "descriptors" {
+			ed.entries = r.readEntries(ed.entries, f.Value, path)
+		} else if name := r.scalar(f.Value, path); name != ed.name.Name {
+			r.report(f.Value.At, path, "is %.64q, but these limits are for the domain %.64q; remove it", name, ed.name.Name)
 		}
 	}
 	for _, w := range r.warnings {
@@ -102,7 +101,7 @@ func (r *reader) readDomain(ed *entityDraft, v *value) {
 }
 
 // readEntries appends the entries of one level.
-func (r *reader) readEntries(entries []*descriptor.Entry, v *value, path string) []*descriptor.Entry {
+func (r *reader) readEntries(entries []*descriptor.Entry, v *document.Value, path string) []*descriptor.Entry {
 	items, _ := r.items(v, path, "["+entryExample+"]")
 	seen := map[descriptor.Pair]bool{}
 	for _, e := range entries {
@@ -111,14 +110,14 @@ func (r *reader) readEntries(entries []*descriptor.Entry, v *value, path string)
 	for i, item := range items {
 		e := r.readEntry(item, indexed(path)(i))
 		if seen[e.Pair] && e.Key != "" {
-			r.report(item.at, indexed(path)(i), "%.64q appears twice at this level of the domain; remove one of them", e.Pair)
+			r.report(item.At, indexed(path)(i), "%.64q appears twice at this level of the domain; remove one of them", e.Pair)
 		}
 		seen[e.Pair], entries = true, append(entries, e)
 	}
 	return entries
 }
 
-func (r *reader) readEntry(v *value, path string) *descriptor.Entry {
+func (r *reader) readEntry(v *document.Value, path string) *descriptor.Entry {
 	e := new(descriptor.Entry)
 	modes := map[string]*bool{
 		"shadow_mode": &e.ShadowMode, "quota_mode": &e.QuotaMode, "share_threshold": &e.ShareThreshold,
@@ -126,66 +125,38 @@ func (r *reader) readEntry(v *value, path string) *descriptor.Entry {
 	}
 	fields, ok := r.fieldsOf(v, path, entryExample, entryFields)
 	for _, f := range fields {
-		switch path := join(path, f.key); f.key {
+		switch path := document.Join(path, f.Key); f.Key {
 		case "key":
-			e.Key = r.scalar(f.value, path)
+			e.Key = r.scalar(f.Value, path)
 		case "value":
-			e.Value = r.scalar(f.value, path)
+			e.Value = r.scalar(f.Value, path)
 		case "rate_limit":
-			e.Limit = r.readRateLimit(f.value, path)
+			e.Limit = r.readRateLimit(f.Value, path)
 		case "descriptors":
-			e.Entries = r.readEntries(nil, f.value, path)
+			e.Entries = r.readEntries(nil, f.Value, path)
 		case "metadata":
-			if _, ok := r.entries(f.value, path, "{tier: gold}"); ok {
-				e.Metadata = f.value.plain().(map[string]any)
+			if _, ok := r.entries(f.Value, path, "{tier: gold}"); ok {
+				e.Metadata = f.Value.Plain().(map[string]any)
 			}
 		default:
-			*modes[f.key], _ = r.boolean(f.value, path)
+			*modes[f.Key], _ = r.boolean(f.Value, path)
 		}
 	}
 	if ok && e.Key == "" {
-		r.report(v.at, join(path, "key"), "is missing; an entry looks like %s", entryExample)
+		r.report(v.At, document.Join(path, "key"), "is missing; an entry looks like %s", entryExample)
 	}
 	if e.ShareThreshold && !e.IsPattern() {
-		r.report(v.at, join(path, "share_threshold"), "needs a value that contains a *; all matches of that value then share a counter")
+		r.report(v.At, document.Join(path, "share_threshold"), "needs a value that contains a *; all matches of that value then share a counter")
 	}
 	return e
 }
 
 // scalar reads text. What looks like a number or a date is taken as it is written.
-func (r *reader) scalar(v *value, path string) string {
-	if v.kind == listValue || v.kind == mappingValue {
-		r.report(v.at, path, "is %s; it must be text", v.describe())
+func (r *reader) scalar(v *document.Value, path string) string {
+	if v.Kind == document.List || v.Kind == document.Mapping {
+		r.report(v.At, path, "is %s; it must be text", v.Describe())
 	}
-	return v.text
-}
-
-// plain returns the value as encoding/json would have read it.
-func (v *value) plain() any {
-	switch v.kind {
-	case nullValue:
-		return nil
-	case boolValue:
-		is, _ := v.asBool()
-		return is
-	case intValue, fractionValue:
-		if n, err := strconv.ParseFloat(v.text, 64); err == nil && !math.IsInf(n, 0) && !math.IsNaN(n) {
-			return n
-		}
-	case listValue:
-		list := []any{}
-		for _, item := range v.items {
-			list = append(list, item.plain())
-		}
-		return list
-	case mappingValue:
-		mapping := map[string]any{}
-		for _, m := range v.members {
-			mapping[m.key] = m.value.plain()
-		}
-		return mapping
-	}
-	return v.text
+	return v.Text
 }
 
 // compileDomain makes an entity whose plan has no rules: no check of a client ever meets it.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
@@ -18,8 +19,8 @@ type rateDraft struct {
 	limit descriptor.Limit
 }
 
-func (r *reader) readRateLimit(v *value, path string) *descriptor.Limit {
-	d := &rateDraft{ruleDraft: ruleDraft{reader: r, path: path, start: v.at, at: map[string]position{}, empty: map[string]position{}}}
+func (r *reader) readRateLimit(v *document.Value, path string) *descriptor.Limit {
+	d := &rateDraft{ruleDraft: ruleDraft{reader: r, path: path, start: v.At, at: map[string]document.Position{}, empty: map[string]document.Position{}}}
 	d.spec.Algorithm = limit.FixedWindow
 	before := r.found
 	fields, _ := r.fieldsOf(v, path, rateExample, slices.Concat(rateFields, ownRateFields))
@@ -39,71 +40,71 @@ func (r *reader) readRateLimit(v *value, path string) *descriptor.Limit {
 	return new(d.limit) // without the draft, which has the whole file
 }
 
-func (d *rateDraft) set(f member) {
-	l, path := &d.limit, join(d.path, f.key)
-	switch f.key {
+func (d *rateDraft) set(f document.Member) {
+	l, path := &d.limit, document.Join(d.path, f.Key)
+	switch f.Key {
 	case "name":
-		l.Name = d.scalar(f.value, path)
+		l.Name = d.scalar(f.Value, path)
 	case "unit":
-		l.Unit = descriptor.Unit(normalizeChoice(d.scalar(f.value, path)))
+		l.Unit = descriptor.Unit(normalizeChoice(d.scalar(f.Value, path)))
 	case "requests_per_unit":
-		l.Requests = d.count(f.value, path, 0)
+		l.Requests = d.count(f.Value, path, 0)
 	case "unit_multiplier":
-		l.Multiplier = d.count(f.value, path, 1)
+		l.Multiplier = d.count(f.Value, path, 1)
 	case "unlimited":
-		l.Unlimited, _ = d.boolean(f.value, path)
+		l.Unlimited, _ = d.boolean(f.Value, path)
 	case "replaces":
-		d.setReplaces(f.value, path)
+		d.setReplaces(f.Value, path)
 	case "overdraft":
-		d.setOverdraft(f.value, path)
+		d.setOverdraft(f.Value, path)
 	case "longest":
-		d.setLongest(f.value, path)
+		d.setLongest(f.Value, path)
 	default:
 		d.setField(f)
 		return
 	}
-	d.at[f.key] = f.value.at
+	d.at[f.Key] = f.Value.At
 }
 
 // count reads an integer as YAML 1.1 spells it, in the range that the protocol has.
-func (d *rateDraft) count(v *value, path string, least int64) uint32 {
-	n, err := strconv.ParseInt(v.text, 0, 64)
-	if v.kind != intValue || err != nil || n < least || n > math.MaxUint32 {
-		d.report(v.at, path, "is %s; it must be a whole number from %d to %d, without quotes", v.describe(), least, uint32(math.MaxUint32))
+func (d *rateDraft) count(v *document.Value, path string, least int64) uint32 {
+	n, err := strconv.ParseInt(v.Text, 0, 64)
+	if v.Kind != document.Int || err != nil || n < least || n > math.MaxUint32 {
+		d.report(v.At, path, "is %s; it must be a whole number from %d to %d, without quotes", v.Describe(), least, uint32(math.MaxUint32))
 	}
 	return uint32(n)
 }
 
-func (d *rateDraft) setReplaces(v *value, path string) {
+func (d *rateDraft) setReplaces(v *document.Value, path string) {
 	const example = "{name: reads}"
 	items, _ := d.items(v, path, "["+example+"]")
 	for i, item := range items {
 		path := indexed(path)(i)
-		if fields, ok := d.fieldsOf(item, path, example, []string{"name"}); len(fields) == 1 && d.scalar(fields[0].value, path) != "" {
-			d.limit.Replaces = append(d.limit.Replaces, descriptor.Replaced{Name: fields[0].value.text})
+		if fields, ok := d.fieldsOf(item, path, example, []string{"name"}); len(fields) == 1 && d.scalar(fields[0].Value, path) != "" {
+			d.limit.Replaces = append(d.limit.Replaces, descriptor.Replaced{Name: fields[0].Value.Text})
 		} else if ok {
-			d.report(item.at, join(path, "name"), "is missing; give the name of the limit to replace")
+			d.report(item.At, document.Join(path, "name"), "is missing; give the name of the limit to replace")
 		}
 	}
 }
 
-func (d *rateDraft) setOverdraft(v *value, path string) {
+func (d *rateDraft) setOverdraft(v *document.Value, path string) {
 	text, _ := d.choice(v, path, "never")
 	switch is := descriptor.Overdraft(text); is {
 	case "auto", "":
 	case descriptor.OverdraftAlways, descriptor.OverdraftNever:
 		d.limit.Overdraft = is
 	default:
-		d.report(v.at, path, "is %s; it must be auto, always or never", v.describe())
+		d.report(v.At, path, "is %s; it must be auto, always or never", v.Describe())
 	}
 }
 
-func (d *rateDraft) setLongest(v *value, path string) {
-	longest, err := time.ParseDuration(v.text)
+func (d *rateDraft) setLongest(v *document.Value, path string) {
+	longest, err := time.ParseDuration(v.Text)
 	if err != nil || longest < time.Second || longest > limit.MaxHoldTTL {
-		d.report(v.at, path, "is %s; it must be the longest time that a request can run, from 1s to 24h, like 10m", v.describe())
+		d.report(v.At, path, "is %s; it must be the longest time that a request can run, from 1s to 24h, like 10m", v.Describe())
 	}
-	d.limit.Longest, d.limit.KeepFor = v.text, longest
+	d.limit.Longest, d.limit.KeepFor = v.Text, longest
 }
 
 // checkConcurrency refuses what belongs to limits that count over time, by the names that fields have here.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
@@ -13,9 +14,9 @@ import (
 type entityDraft struct {
 	name            EntityName
 	tier            string // the tier that a client names
-	tierAt          position
+	tierAt          document.Position
 	secret          bool // the client's key is a secret
-	at              position
+	at              document.Position
 	path            string
 	rules           []*ruleDraft
 	patterns        []route.Pattern // by rule; the zero pattern for a rule without one
@@ -36,10 +37,10 @@ type entityDraft struct {
 type ruleDraft struct {
 	*reader
 	path  string
-	start position
-	at    map[string]position // the place of each field's value, if it is given
-	empty map[string]position // the place of each field without a value
-	bad   bool                // a problem was reported
+	start document.Position
+	at    map[string]document.Position // the place of each field's value, if it is given
+	empty map[string]document.Position // the place of each field without a value
+	bad   bool                         // a problem was reported
 
 	name      string
 	pattern   string
@@ -66,13 +67,13 @@ const ruleExample = "{name: global, algorithm: token_bucket, limit: 100, window:
 
 // readRule reads one rule. It reports all of its problems, except those that only follow from
 // others.
-func (r *reader) readRule(n *value, path string) *ruleDraft {
-	d := &ruleDraft{reader: r, path: path, start: n.at, at: map[string]position{}, empty: map[string]position{},
+func (r *reader) readRule(n *document.Value, path string) *ruleDraft {
+	d := &ruleDraft{reader: r, path: path, start: n.At, at: map[string]document.Position{}, empty: map[string]document.Position{},
 		by: byClientOnly, jitter: true}
 	before := r.found
 	entries, ok := r.entries(n, path, ruleExample)
 	if len(entries) > 0 {
-		d.start = entries[0].at
+		d.start = entries[0].At
 	}
 	for _, e := range entries {
 		d.setField(e)
@@ -91,7 +92,7 @@ func (r *reader) readRule(n *value, path string) *ruleDraft {
 	return d
 }
 
-func (d *ruleDraft) given(field string) bool { return d.at[field].isKnown() }
+func (d *ruleDraft) given(field string) bool { return d.at[field].Line > 0 }
 
 // require reports which of the fields are missing.
 func (d *ruleDraft) require(fields ...string) {
@@ -99,9 +100,9 @@ func (d *ruleDraft) require(fields ...string) {
 		switch at, empty := d.empty[f]; {
 		case d.given(f), f == "window" && d.given(windowSeconds):
 		case empty:
-			d.report(at, join(d.path, f), "is empty; a minimal rule is %s", ruleExample)
+			d.report(at, document.Join(d.path, f), "is empty; a minimal rule is %s", ruleExample)
 		default:
-			d.report(d.start, join(d.path, f), "is missing; a minimal rule is %s", ruleExample)
+			d.report(d.start, document.Join(d.path, f), "is missing; a minimal rule is %s", ruleExample)
 		}
 	}
 }
@@ -132,11 +133,11 @@ func (d *ruleDraft) checkUnlimited() {
 // refuse reports a problem at the value of a field, or at the rule if the field is not given.
 func (d *ruleDraft) refuse(field, format string, args ...any) {
 	at := d.at[field]
-	if !at.isKnown() {
+	if at.Line == 0 {
 		at = d.start
 	}
 	d.bad = true
-	d.report(at, join(d.path, field), format, args...)
+	d.report(at, document.Join(d.path, field), format, args...)
 }
 
 // checkFields checks the fields against each other, and compiles the limit.
@@ -196,7 +197,7 @@ const smallCounter = 20
 
 func (d *ruleDraft) warnOfSmallCounter() {
 	if l := d.spec.Limit; d.spec.Algorithm == limit.SlidingWindowCounter && 0 < l && l < smallCounter {
-		d.warn(d.at["limit"], join(d.path, "limit"),
+		d.warn(d.at["limit"], document.Join(d.path, "limit"),
 			"%d is small for sliding_window_counter, whose estimate is typically off by 1/(2√limit); sliding_window_log is exact and costs little at such a limit", l)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -26,8 +27,8 @@ var (
 // ruleField describes a field of a rule.
 type ruleField struct {
 	name           string
-	set            func(*ruleDraft, string, *value) // reads the value
-	blankIsDefault bool                             // "" stands for the default, because templates write it for what is not set
+	set            func(*ruleDraft, string, *document.Value) // reads the value
+	blankIsDefault bool                                      // "" stands for the default, because templates write it for what is not set
 }
 
 // ruleFields is in the order in which errors list the fields.
@@ -74,20 +75,20 @@ func (r *reader) fieldOf(key string) (f ruleField, known bool) {
 }
 
 // isLeftOut reports whether the value counts as left out.
-func (f ruleField) isLeftOut(v *value) bool {
-	return v.kind == nullValue || f.blankIsDefault && v.isBlank()
+func (f ruleField) isLeftOut(v *document.Value) bool {
+	return v.Kind == document.Null || f.blankIsDefault && v.IsBlank()
 }
 
-func (d *ruleDraft) setField(e member) {
-	f, known := d.fieldOf(e.key)
+func (d *ruleDraft) setField(e document.Member) {
+	f, known := d.fieldOf(e.Key)
 	switch {
 	case !known:
 		d.reportUnknown(e, d.path, "expected one of: "+strings.Join(fieldNames(), ", "))
-	case f.isLeftOut(e.value):
-		d.empty[e.key] = e.value.at
+	case f.isLeftOut(e.Value):
+		d.empty[e.Key] = e.Value.At
 	default:
-		d.at[e.key] = e.value.at
-		f.set(d, e.key, e.value)
+		d.at[e.Key] = e.Value.At
+		f.set(d, e.Key, e.Value)
 	}
 }
 
@@ -98,8 +99,8 @@ func fieldNames() (names []string) {
 	return names
 }
 
-func (d *ruleDraft) setName(field string, n *value) {
-	name, ok := d.reader.name(n, join(d.path, field), "charges")
+func (d *ruleDraft) setName(field string, n *document.Value) {
+	name, ok := d.reader.name(n, document.Join(d.path, field), "charges")
 	if problem := nameProblem(name); ok && problem != "" {
 		d.refuse(field, "%s", problem)
 	}
@@ -122,32 +123,32 @@ func nameProblem(name string) string {
 }
 
 // setPattern only keeps the text. readPatterns parses the patterns of all rules together.
-func (d *ruleDraft) setPattern(field string, n *value) {
-	text, ok := d.text(n, join(d.path, field), `"GET /v1/users/{id}"`)
+func (d *ruleDraft) setPattern(field string, n *document.Value) {
+	text, ok := d.text(n, document.Join(d.path, field), `"GET /v1/users/{id}"`)
 	if d.pattern = text; ok && text == "" {
 		d.refuse(field, "is empty; remove it, or %s", route.Syntax)
 	}
 }
 
-func (d *ruleDraft) setBy(field string, n *value) {
-	if n.kind == textValue {
-		n = &value{kind: listValue, at: n.at, items: []*value{n}} // a single entry needs no brackets
+func (d *ruleDraft) setBy(field string, n *document.Value) {
+	if n.Kind == document.Text {
+		n = &document.Value{Kind: document.List, At: n.At, Items: []*document.Value{n}} // a single entry needs no brackets
 	}
-	items, ok := d.items(n, join(d.path, field), "[client] or [ip, attribute region]")
+	items, ok := d.items(n, document.Join(d.path, field), "[client] or [ip, attribute region]")
 	if ok && (len(items) == 0 || len(items) > MaxDimensions) {
 		d.refuse(field, "has %d entries; give 1 to %d, or omit it to use [client]", len(items), MaxDimensions)
 		return
 	}
 	d.by = nil
 	for i, item := range items {
-		d.addProperty(item, fmt.Sprintf("%s[%d]", join(d.path, field), i))
+		d.addProperty(item, fmt.Sprintf("%s[%d]", document.Join(d.path, field), i))
 	}
 	if slices.Equal(d.by, byClientOnly) {
 		d.by = byClientOnly
 	}
 }
 
-func (d *ruleDraft) addProperty(n *value, path string) {
+func (d *ruleDraft) addProperty(n *document.Value, path string) {
 	text, ok := d.text(n, path, "client")
 	if !ok {
 		return
@@ -157,37 +158,37 @@ func (d *ruleDraft) addProperty(n *value, path string) {
 		problem = "appears twice; remove one of them"
 	}
 	if problem != "" {
-		d.report(n.at, path, "%.64q %s", text, problem)
+		d.report(n.At, path, "%.64q %s", text, problem)
 	}
 	d.by = append(d.by, dim)
 }
 
-func (d *ruleDraft) setAlgorithm(field string, n *value) {
-	if text, ok := d.choice(n, join(d.path, field), "token_bucket"); ok {
+func (d *ruleDraft) setAlgorithm(field string, n *document.Value) {
+	if text, ok := d.choice(n, document.Join(d.path, field), "token_bucket"); ok {
 		a, err := limit.ParseAlgorithm(text)
 		d.spec.Algorithm = a
 		d.refuseSpec(err)
 	}
 }
 
-func (d *ruleDraft) setLimit(field string, n *value) {
-	d.spec.Limit, _ = d.integer(n, join(d.path, field))
+func (d *ruleDraft) setLimit(field string, n *document.Value) {
+	d.spec.Limit, _ = d.integer(n, document.Join(d.path, field))
 }
 
-func (d *ruleDraft) setWindow(field string, n *value) {
-	d.window = n.text
-	if n.kind != intValue {
+func (d *ruleDraft) setWindow(field string, n *document.Value) {
+	d.window = n.Text
+	if n.Kind != document.Int {
 		var ok bool
-		if d.window, ok = d.text(n, join(d.path, field), "60s"); !ok {
+		if d.window, ok = d.text(n, document.Join(d.path, field), "60s"); !ok {
 			return
 		}
 	}
 	d.readWindow(field)
 }
 
-func (d *ruleDraft) setWindowSeconds(field string, n *value) {
+func (d *ruleDraft) setWindowSeconds(field string, n *document.Value) {
 	const most = int64(limit.MaxWindow / time.Second)
-	seconds, ok := d.integer(n, join(d.path, field))
+	seconds, ok := d.integer(n, document.Join(d.path, field))
 	switch {
 	case !ok:
 	case seconds < 1 || seconds > most:
@@ -207,87 +208,91 @@ func (d *ruleDraft) readWindow(field string) {
 	}
 }
 
-func (d *ruleDraft) setTimezone(field string, n *value) {
-	text, _ := d.text(n, join(d.path, field), "Europe/Berlin")
+func (d *ruleDraft) setTimezone(field string, n *document.Value) {
+	text, _ := d.text(n, document.Join(d.path, field), "Europe/Berlin")
 	if d.spec.Timezone = strings.TrimSpace(text); strings.EqualFold(d.spec.Timezone, "UTC") {
 		d.spec.Timezone = "UTC"
 	}
 }
 
-func (d *ruleDraft) setStarts(field string, n *value) {
-	if text, ok := d.choice(n, join(d.path, field), "first_request"); ok {
+func (d *ruleDraft) setStarts(field string, n *document.Value) {
+	if text, ok := d.choice(n, document.Join(d.path, field), "first_request"); ok {
 		starts, err := limit.ParseStarts(text)
 		d.spec.Starts = starts
 		d.refuseSpec(err)
 	}
 }
 
-func (d *ruleDraft) setBurst(field string, n *value) {
-	d.spec.Burst, _ = d.integer(n, join(d.path, field))
+func (d *ruleDraft) setBurst(field string, n *document.Value) {
+	d.spec.Burst, _ = d.integer(n, document.Join(d.path, field))
 }
 
-func (d *ruleDraft) setDelay(field string, n *value) {
-	delay, _ := d.boolean(n, join(d.path, field))
+func (d *ruleDraft) setDelay(field string, n *document.Value) {
+	delay, _ := d.boolean(n, document.Join(d.path, field))
 	d.spec.Police = !delay
 }
 
-func (d *ruleDraft) setCount(field string, n *value) { d.perRequest = d.choose(field, n, count) }
+func (d *ruleDraft) setCount(field string, n *document.Value) {
+	d.perRequest = d.choose(field, n, count)
+}
 
-func (d *ruleDraft) setEstimate(field string, n *value) {
+func (d *ruleDraft) setEstimate(field string, n *document.Value) {
 	var ok bool
-	if d.estimate, ok = d.integer(n, join(d.path, field)); ok && (d.estimate < 1 || d.estimate > limit.MaxCost) {
+	if d.estimate, ok = d.integer(n, document.Join(d.path, field)); ok && (d.estimate < 1 || d.estimate > limit.MaxCost) {
 		d.refuse(field, "is %d; it must be an integer from 1 to %d: the most that a typical request costs", d.estimate, int64(limit.MaxCost))
 	}
 }
 
-func (d *ruleDraft) setOnFailure(field string, n *value) {
-	if text, ok := d.choice(n, join(d.path, field), "local"); ok {
+func (d *ruleDraft) setOnFailure(field string, n *document.Value) {
+	if text, ok := d.choice(n, document.Join(d.path, field), "local"); ok {
 		f, err := limit.ParseOnFailure(text)
 		d.onFailure = f
 		d.refuseSpec(err)
 	}
 }
 
-func (d *ruleDraft) setDurability(field string, n *value) {
-	if text, ok := d.choice(n, join(d.path, field), "auto"); ok {
+func (d *ruleDraft) setDurability(field string, n *document.Value) {
+	if text, ok := d.choice(n, document.Join(d.path, field), "auto"); ok {
 		durability, err := limit.ParseDurability(text)
 		d.spec.Durability = durability
 		d.refuseSpec(err)
 	}
 }
 
-func (d *ruleDraft) setScope(field string, n *value) {
-	if text, ok := d.choice(n, join(d.path, field), "global"); ok {
+func (d *ruleDraft) setScope(field string, n *document.Value) {
+	if text, ok := d.choice(n, document.Join(d.path, field), "global"); ok {
 		scope, err := limit.ParseScope(text)
 		d.spec.Scope = scope
 		d.refuseSpec(err)
 	}
 }
 
-func (d *ruleDraft) setPriority(field string, n *value) {
-	priority, _ := d.integer(n, join(d.path, field))
+func (d *ruleDraft) setPriority(field string, n *document.Value) {
+	priority, _ := d.integer(n, document.Join(d.path, field))
 	if priority < -MaxPriority || priority > MaxPriority {
 		d.refuse(field, "is %d; it must be an integer from -%d to %d", priority, MaxPriority, MaxPriority)
 	}
 	d.priority = int32(priority)
 }
 
-func (d *ruleDraft) setUnlimited(field string, n *value) {
-	d.unlimited, _ = d.boolean(n, join(d.path, field))
+func (d *ruleDraft) setUnlimited(field string, n *document.Value) {
+	d.unlimited, _ = d.boolean(n, document.Join(d.path, field))
 }
 
-func (d *ruleDraft) setShadow(field string, n *value) {
-	d.shadow, _ = d.boolean(n, join(d.path, field))
+func (d *ruleDraft) setShadow(field string, n *document.Value) {
+	d.shadow, _ = d.boolean(n, document.Join(d.path, field))
 }
 
-func (d *ruleDraft) setOnMissing(field string, n *value) { d.deny = d.choose(field, n, onMissing) }
+func (d *ruleDraft) setOnMissing(field string, n *document.Value) {
+	d.deny = d.choose(field, n, onMissing)
+}
 
-func (d *ruleDraft) setRetryJitter(field string, n *value) {
+func (d *ruleDraft) setRetryJitter(field string, n *document.Value) {
 	d.jitter = d.choose(field, n, retryJitter)
 }
 
-func (d *ruleDraft) choose(field string, n *value, spellings map[bool]string) bool {
-	text, ok := d.choice(n, join(d.path, field), spellings[true])
+func (d *ruleDraft) choose(field string, n *document.Value, spellings map[bool]string) bool {
+	text, ok := d.choice(n, document.Join(d.path, field), spellings[true])
 	if ok && text != spellings[true] && text != spellings[false] {
 		d.refuse(field, "is %.64q; it must be %s or %s", text, spellings[false], spellings[true])
 	}

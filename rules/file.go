@@ -1,13 +1,17 @@
 package rules
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/ringlimit/ringlimit/internal/rules/document"
+)
 
 // fileReader compiles the tiers, clients and domains of a file one at a time, so that the tree
 // of a large file is never in memory as a whole.
 type fileReader struct {
 	*reader
 	set     *Set
-	keys    map[EntityName]position // where each entity is defined
+	keys    map[EntityName]document.Position // where each entity is defined
 	tiers   []string
 	clients []*entityDraft // without their rules
 	bytes   int            // of the packed bodies
@@ -18,7 +22,7 @@ type fileReader struct {
 }
 
 func newFileReader(r *reader) *fileReader {
-	return &fileReader{reader: r, set: new(Set).clone(), keys: map[EntityName]position{}, listItems: map[EntityKind]int{}}
+	return &fileReader{reader: r, set: new(Set).clone(), keys: map[EntityName]document.Position{}, listItems: map[EntityKind]int{}}
 }
 
 const fileExample = "tiers: {default: [" + ruleExample + "]}"
@@ -27,36 +31,36 @@ const fileExample = "tiers: {default: [" + ruleExample + "]}"
 var errGaveUp = errors.New("gave up")
 
 // readFile returns the rules of a document that has passed its survey, or reports its problems.
-func (r *reader) readFile(doc document) *Set {
+func (r *reader) readFile(doc *document.File) *Set {
 	f := newFileReader(r)
-	f.allowEmpty = doc.wrapped
-	b := treeBuilder{json: doc.json, take: f.take, takeItem: f.takeItem}
-	if doc.scan(b.visit) != nil {
+	f.allowEmpty = doc.Wrapped
+	root, err := doc.Read(f)
+	if err != nil {
 		return nil
 	}
-	if b.root == nil { // more likely a mistake than the wish to limit nothing
-		r.report(position{}, "", "is empty; a rule file looks like %s", fileExample)
+	if root == nil { // more likely a mistake than the wish to limit nothing
+		r.report(document.Position{}, "", "is empty; a rule file looks like %s", fileExample)
 		return nil
 	}
-	set, _ := f.finishFile(b.root)
+	set, _ := f.finishFile(root)
 	return set
 }
 
-// take reads an entry of tiers, clients or domains.
-func (f *fileReader) take(sectionKey string, m member) (taken bool, err error) {
+// TakeMember reads an entry of tiers, clients or domains.
+func (f *fileReader) TakeMember(sectionKey string, m document.Member) (taken bool, err error) {
 	s, ok := sections[sectionKey]
 	if !ok {
 		return false, nil
 	}
-	ed := &entityDraft{name: EntityName{s.kind, m.key}, at: m.at, path: join(sectionKey, m.key)}
-	if s.kind == ClientEntity && m.value.saysSecret() {
+	ed := &entityDraft{name: EntityName{s.kind, m.Key}, at: m.At, path: document.Join(sectionKey, m.Key)}
+	if s.kind == ClientEntity && saysSecret(m.Value) {
 		ed.path = secretPath
 	}
 	if first, twice := f.keys[ed.name]; twice {
-		f.reportDuplicate(m.at, ed.path, first)
+		f.reportDuplicate(m.At, ed.path, first)
 	} else {
-		f.keys[ed.name] = m.at
-		f.define(ed, m.value)
+		f.keys[ed.name] = m.At
+		f.define(ed, m.Value)
 	}
 	if f.gaveUp() || f.bytes > MaxSourceBytes {
 		return true, errGaveUp
@@ -68,7 +72,7 @@ func (f *fileReader) take(sectionKey string, m member) (taken bool, err error) {
 var nameLabels = map[EntityKind]string{TierEntity: "the tier's name", ClientEntity: "the client's id", DomainEntity: "the domain's name"}
 
 // define reads and compiles one tier, client or domain.
-func (f *fileReader) define(ed *entityDraft, v *value) {
+func (f *fileReader) define(ed *entityDraft, v *document.Value) {
 	if problem := ed.name.problem(); problem != "" {
 		f.report(ed.at, ed.path, "%s %s", nameLabels[ed.name.Kind], problem)
 	}
@@ -86,9 +90,9 @@ func (f *fileReader) define(ed *entityDraft, v *value) {
 }
 
 // rulesOfTier returns the items of a tier: a list, or {"rules":[…]} as the admin API has it.
-func (f *fileReader) rulesOfTier(v *value, path string) []*value {
-	if len(v.members) == 1 && v.members[0].key == "rules" {
-		v = v.members[0].value
+func (f *fileReader) rulesOfTier(v *document.Value, path string) []*document.Value {
+	if len(v.Members) == 1 && v.Members[0].Key == "rules" {
+		v = v.Members[0].Value
 	}
 	items, _ := f.items(v, path, "["+ruleExample+"]")
 	return items
@@ -114,7 +118,7 @@ func (f *fileReader) add(ed *entityDraft) {
 }
 
 // finishFile reads what is left of the file's tree, and checks the entities against each other.
-func (f *fileReader) finishFile(root *value) (*Set, error) {
+func (f *fileReader) finishFile(root *document.Value) (*Set, error) {
 	members, ok := f.entries(root, "", fileExample)
 	for _, m := range members {
 		f.readSection(m)
@@ -126,40 +130,40 @@ func (f *fileReader) finishFile(root *value) (*Set, error) {
 	return f.link()
 }
 
-func (f *fileReader) readSection(m member) {
-	s, isSection := sections[m.key]
+func (f *fileReader) readSection(m document.Member) {
+	s, isSection := sections[m.Key]
 	switch {
-	case !isSection && m.key != "regions":
+	case !isSection && m.Key != "regions":
 		f.reportUnknown(m, "", "expected one of: tiers, clients, domains, regions, blocked, exempt")
-	case m.value.kind == nullValue && m.key != "tiers":
+	case m.Value.Kind == document.Null && m.Key != "tiers":
 	case s.kind.IsList():
 		f.readList(m)
 	case isSection:
-		entries, _ := f.entries(m.value, m.key, s.example)
+		entries, _ := f.entries(m.Value, m.Key, s.example)
 		for _, e := range entries {
-			if _, err := f.take(m.key, e); err != nil {
+			if _, err := f.TakeMember(m.Key, e); err != nil {
 				return
 			}
 		}
 	default:
-		ed := &entityDraft{name: EntityName{RegionsEntity, RegionList}, at: m.at, path: m.key}
-		f.readRegions(ed, m.value)
+		ed := &entityDraft{name: EntityName{RegionsEntity, RegionList}, at: m.At, path: m.Key}
+		f.readRegions(ed, m.Value)
 		f.add(ed)
 	}
 }
 
 // checkWithoutTiers refuses a file without tiers, unless that is clearly meant. A cluster may
 // have no tiers, and "ringlimit rules get" then writes JSON with both tiers and clients.
-func (f *fileReader) checkWithoutTiers(root *value) {
-	tiers, clients := root.member("tiers"), root.member("clients")
+func (f *fileReader) checkWithoutTiers(root *document.Value) {
+	tiers, clients := root.Member("tiers"), root.Member("clients")
 	hasOthers := len(f.keys) > len(f.clients)
 	switch {
 	case tiers == nil && !hasOthers:
-		f.report(position{}, "tiers", "is missing; a rule file looks like %s", fileExample)
-	case tiers == nil || tiers.kind != mappingValue:
-	case f.allowEmpty, len(f.keys) > 0, f.json && clients != nil && clients.kind == mappingValue:
+		f.report(document.Position{}, "tiers", "is missing; a rule file looks like %s", fileExample)
+	case tiers == nil || tiers.Kind != document.Mapping:
+	case f.allowEmpty, len(f.keys) > 0, f.json && clients != nil && clients.Kind == document.Mapping:
 	default:
-		f.report(tiers.at, "tiers", "is empty; give at least one tier, like default: [%s]", ruleExample)
+		f.report(tiers.At, "tiers", "is empty; give at least one tier, like default: [%s]", ruleExample)
 	}
 }
 
@@ -168,7 +172,7 @@ func (f *fileReader) checkTiersOfClients() {
 	known := knownTiers(f.tiers)
 	for _, c := range f.clients {
 		if _, exists := f.keys[EntityName{TierEntity, c.tier}]; c.tier != "" && !exists {
-			f.report(c.tierAt, join(c.path, "tier"), "%q is unknown; %s", clip(c.tier, maxNameBytes), known)
+			f.report(c.tierAt, document.Join(c.path, "tier"), "%q is unknown; %s", clip(c.tier, maxNameBytes), known)
 		}
 	}
 }

@@ -232,7 +232,7 @@ func manyNetworks(tb testing.TB, n int) *Set {
 }
 
 func TestMatchListsDoesNotAllocate(t *testing.T) {
-	set := manyNetworks(t, 2*maxLenientKeys)
+	set := manyNetworks(t, 2_000)
 	var m Matches
 	for addr, want := range map[string]EntityKind{"1.0.0.1": BlockedEntity, "222.0.0.1": ExemptEntity} {
 		req := limit.Request{Key: "a", IP: netip.MustParseAddr(addr), Route: "GET /healthz"}

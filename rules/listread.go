@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 )
 
@@ -15,7 +16,7 @@ const listEntryExample = "{ip: 192.0.2.0/24}"
 var listSelectors = []string{"ip", "client", "route"}
 
 // readListEntry reads an entry of blocked or exempt, and names the draft after it.
-func (r *reader) readListEntry(ed *entityDraft, v *value) {
+func (r *reader) readListEntry(ed *entityDraft, v *document.Value) {
 	before := r.found
 	fields, _ := r.entries(v, ed.path, listEntryExample)
 	for _, f := range fields {
@@ -24,102 +25,102 @@ func (r *reader) readListEntry(ed *entityDraft, v *value) {
 	switch {
 	case r.found > before:
 	case ed.listed.Name() == "":
-		r.report(v.at, ed.path, "says nothing about requests; give ip, client or route, like %s", listEntryExample)
+		r.report(v.At, ed.path, "says nothing about requests; give ip, client or route, like %s", listEntryExample)
 	case ed.listed.Secret && ed.listed.Client == "":
-		r.report(v.at, join(ed.path, "secret"), "is true, but the entry has no client; remove it")
+		r.report(v.At, document.Join(ed.path, "secret"), "is true, but the entry has no client; remove it")
 	}
 	ed.name = ed.listed.entityName(ed.name.Kind)
 }
 
 // readStoredListEntry reads the body of an entry that already has a name.
-func (r *reader) readStoredListEntry(ed *entityDraft, v *value) {
+func (r *reader) readStoredListEntry(ed *entityDraft, v *document.Value) {
 	name := ed.name
 	r.readListEntry(ed, v)
 	if r.found == 0 && ed.name != name {
-		r.report(v.at, "", "does not match its name; name it %q", ed.name.Name)
+		r.report(v.At, "", "does not match its name; name it %q", ed.name.Name)
 	}
 }
 
-func (r *reader) readListField(ed *entityDraft, f member) {
-	path := join(ed.path, f.key)
-	isEmpty := f.value.kind == nullValue || f.value.isBlank()
+func (r *reader) readListField(ed *entityDraft, f document.Member) {
+	path := document.Join(ed.path, f.Key)
+	isEmpty := f.Value.Kind == document.Null || f.Value.IsBlank()
 	switch {
-	case isEmpty && slices.Contains(listSelectors, f.key): // without the field, the entry would match more
-		r.report(f.at, path, "is empty; give a value, or remove the field")
-	case f.key == "ip":
-		ed.listed.IP = r.readNetwork(f.value, path)
-	case f.key == "client":
-		ed.listed.Client = r.readClientKey(f.value, path)
-	case f.key == "route":
-		r.readListRoute(ed, f.value, path)
-	case f.key != "until" && f.key != "secret":
-		r.report(f.at, path, "unknown field; expected one of: ip, client, route, until, secret")
+	case isEmpty && slices.Contains(listSelectors, f.Key): // without the field, the entry would match more
+		r.report(f.At, path, "is empty; give a value, or remove the field")
+	case f.Key == "ip":
+		ed.listed.IP = r.readNetwork(f.Value, path)
+	case f.Key == "client":
+		ed.listed.Client = r.readClientKey(f.Value, path)
+	case f.Key == "route":
+		r.readListRoute(ed, f.Value, path)
+	case f.Key != "until" && f.Key != "secret":
+		r.report(f.At, path, "unknown field; expected one of: ip, client, route, until, secret")
 	case isEmpty:
-	case f.key == "until":
-		ed.listed.Until = r.readTime(f.value, path)
+	case f.Key == "until":
+		ed.listed.Until = r.readTime(f.Value, path)
 	default:
-		ed.listed.Secret, _ = r.boolean(f.value, path)
+		ed.listed.Secret, _ = r.boolean(f.Value, path)
 	}
 }
 
-func (r *reader) readNetwork(v *value, path string) string {
+func (r *reader) readNetwork(v *document.Value, path string) string {
 	text, ok := r.text(v, path, "192.0.2.0/24")
 	if !ok {
 		return ""
 	}
 	network, ok := address.ParsePrefix(address.CutKeyPrefix(text))
 	if !ok {
-		r.report(v.at, path, "%.64q %s", text, notANetwork)
+		r.report(v.At, path, "%.64q %s", text, notANetwork)
 		return ""
 	}
 	return networkText(network)
 }
 
-func (r *reader) readClientKey(v *value, path string) string {
+func (r *reader) readClientKey(v *document.Value, path string) string {
 	key, ok := r.name(v, path, "cust_42")
 	if problem := clientProblem(key); ok && problem != "" {
-		r.report(v.at, path, "%s", problem)
+		r.report(v.At, path, "%s", problem)
 	}
 	return key
 }
 
-func (r *reader) readListRoute(ed *entityDraft, v *value, path string) {
+func (r *reader) readListRoute(ed *entityDraft, v *document.Value, path string) {
 	text, ok := r.text(v, path, `"GET /healthz"`)
 	if !ok {
 		return
 	}
 	if foreign := route.Translate(text); foreign != nil {
-		r.report(v.at, path, "%.200q %s; write %s", text, foreign.Problem, foreign.Pattern)
+		r.report(v.At, path, "%.200q %s; write %s", text, foreign.Problem, foreign.Pattern)
 		return
 	}
 	p, problem := route.NewPatternSet().Add(text, "")
 	if problem != "" {
-		r.report(v.at, path, "%s", problem)
+		r.report(v.At, path, "%s", problem)
 	}
 	ed.listed.Route = text
 	ed.patterns = []route.Pattern{p}
 }
 
-func (r *reader) readTime(v *value, path string) time.Time {
+func (r *reader) readTime(v *document.Value, path string) time.Time {
 	const example = "2027-01-01T00:00:00Z"
-	at, err := time.Parse(time.RFC3339, strings.TrimSpace(v.text))
+	at, err := time.Parse(time.RFC3339, strings.TrimSpace(v.Text))
 	at = at.UTC()
 	if err != nil || at.Year() < 1970 || at.Year() > 9999 {
-		r.report(v.at, path, "is %s; it must be a date and time with a time zone, like %s", v.describe(), example)
+		r.report(v.At, path, "is %s; it must be a date and time with a time zone, like %s", v.Describe(), example)
 	}
 	return at
 }
 
-// takeItem reads an entry of blocked or exempt. Of two entries that match the same requests, it keeps the
+// TakeItem reads an entry of blocked or exempt. Of two entries that match the same requests, it keeps the
 // one that ends later, because lists that are put together from several sources often overlap.
-func (f *fileReader) takeItem(sectionKey string, v *value) (taken bool, err error) {
+func (f *fileReader) TakeItem(sectionKey string, v *document.Value) (taken bool, err error) {
 	kind := sections[sectionKey].kind
 	if !kind.IsList() {
 		return false, nil
 	}
-	ed := &entityDraft{name: EntityName{Kind: kind}, at: v.at, path: indexed(sectionKey)(f.listItems[kind])}
+	ed := &entityDraft{name: EntityName{Kind: kind}, at: v.At, path: indexed(sectionKey)(f.listItems[kind])}
 	f.listItems[kind]++
-	if v.saysSecret() {
+	if saysSecret(v) {
 		ed.path += "." + hiddenKey
 	}
 	f.readListEntry(ed, v)
@@ -129,10 +130,10 @@ func (f *fileReader) takeItem(sectionKey string, v *value) (taken bool, err erro
 			ed.listed.Until = earlier.Until
 		}
 	}
-	f.keys[ed.name] = v.at
+	f.keys[ed.name] = v.At
 	f.add(ed)
 	if f.set.list(kind).routes > MaxListRoutes {
-		f.report(v.at, ed.path, "is one route too many; at most %d entries can have a route", MaxListRoutes)
+		f.report(v.At, ed.path, "is one route too many; at most %d entries can have a route", MaxListRoutes)
 		return true, errGaveUp
 	}
 	if f.gaveUp() || f.bytes > MaxSourceBytes {
@@ -142,10 +143,10 @@ func (f *fileReader) takeItem(sectionKey string, v *value) (taken bool, err erro
 }
 
 // readList reads the entries of blocked or exempt that are still in the file's tree.
-func (f *fileReader) readList(m member) {
-	items, _ := f.items(m.value, m.key, sections[m.key].example)
+func (f *fileReader) readList(m document.Member) {
+	items, _ := f.items(m.Value, m.Key, sections[m.Key].example)
 	for _, item := range items {
-		if _, err := f.takeItem(m.key, item); err != nil {
+		if _, err := f.TakeItem(m.Key, item); err != nil {
 			return
 		}
 	}
@@ -166,19 +167,19 @@ func parseListRequest(name EntityName, body []byte) (ListEntry, error) {
 	if r.found == 0 {
 		r.readListEntry(named, selectors)
 	}
-	v := r.parseJSON(body, maxEntityValues)
+	v := r.parseJSON(body, document.MaxEntityValues)
 	if r.found > 0 {
 		return ListEntry{}, r.err()
 	}
-	for _, m := range selectors.members {
-		if v.member(m.key) == nil {
-			v.members = append(v.members, m)
+	for _, m := range selectors.Members {
+		if v.Member(m.Key) == nil {
+			v.Members = append(v.Members, m)
 		}
 	}
 	whole := &entityDraft{name: name}
 	r.readListEntry(whole, v)
 	if r.found == 0 && whole.name != named.name {
-		r.report(v.at, "", "has another ip, client or route than the entry's name; remove them from the body")
+		r.report(v.At, "", "has another ip, client or route than the entry's name; remove them from the body")
 	}
 	if r.found > 0 {
 		return ListEntry{}, r.err()
@@ -187,15 +188,15 @@ func parseListRequest(name EntityName, body []byte) (ListEntry, error) {
 }
 
 // selectorsOf parses what [ListEntry.Name] returns.
-func (r *reader) selectorsOf(name string) *value {
-	v := &value{kind: mappingValue}
+func (r *reader) selectorsOf(name string) *document.Value {
+	v := &document.Value{Kind: document.Mapping}
 	for part := range strings.SplitSeq(name, "&") {
 		key, text, ok := strings.Cut(part, "=")
 		if !ok || !slices.Contains(listSelectors, key) {
-			r.report(position{}, "name", "is not valid; write ip=ADDRESS, client=KEY or route=PATTERN, or several of them joined by &")
+			r.report(document.Position{}, "name", "is not valid; write ip=ADDRESS, client=KEY or route=PATTERN, or several of them joined by &")
 			break
 		}
-		v.members = append(v.members, member{key: key, value: &value{kind: textValue, text: nameUnescaper.Replace(text)}})
+		v.Members = append(v.Members, document.Member{Key: key, Value: &document.Value{Kind: document.Text, Text: nameUnescaper.Replace(text)}})
 	}
 	return v
 }

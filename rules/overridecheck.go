@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -20,11 +21,11 @@ type misfit struct {
 }
 
 func (m *misfit) path(client string, o *override) string {
-	path := join(join(client, "overrides"), o.name)
+	path := document.Join(document.Join(client, "overrides"), o.name)
 	if m.field == "" {
 		return path
 	}
-	return join(path, m.field)
+	return document.Join(path, m.field)
 }
 
 // misfitOf returns nil if the override fits a rule that applies to a client of the tier.

@@ -6,13 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // override changes some fields of a tier's rule for one client.
 type override struct {
 	name string // of the rule
-	at   position
+	at   document.Position
 	overrideJSON
 
 	// The values of the fields that overrideJSON has as text.
@@ -36,49 +37,49 @@ var overridable = []string{"limit", "window", "timezone", "burst", "estimate", "
 
 const overrideExample = "{limit: 5000}"
 
-func (r *reader) readBillingDay(ed *entityDraft, v *value, path string) {
-	day, ok := v.asInt()
+func (r *reader) readBillingDay(ed *entityDraft, v *document.Value, path string) {
+	day, ok := v.AsInt()
 	switch {
 	case !ok:
-		r.report(v.at, path, "is %s; it must be a day of the month in plain digits, like 17", v.describe())
+		r.report(v.At, path, "is %s; it must be a day of the month in plain digits, like 17", v.Describe())
 	case day < 1 || day > limit.MaxBillingDay:
-		r.report(v.at, path, "is %d; it must be a day of the month, from 1 to %d", day, limit.MaxBillingDay)
+		r.report(v.At, path, "is %d; it must be a day of the month, from 1 to %d", day, limit.MaxBillingDay)
 	}
 	ed.billingDay = uint8(day)
 }
 
-func (r *reader) readOverrides(ed *entityDraft, v *value, path string) {
+func (r *reader) readOverrides(ed *entityDraft, v *document.Value, path string) {
 	entries, _ := r.entries(v, path, "{monthly: "+overrideExample+"}")
 	if i := slices.IndexFunc(entries, r.isRuleField); i >= 0 {
-		r.report(entries[i].at, path, "the rule's name is missing; put the fields under the name of the tier's rule, like {monthly: %s}", overrideExample)
+		r.report(entries[i].At, path, "the rule's name is missing; put the fields under the name of the tier's rule, like {monthly: %s}", overrideExample)
 		return
 	}
 	for _, e := range r.atMost(entries, MaxRules, "overrides") {
-		ed.overrides = append(ed.overrides, r.readOverride(e, join(path, e.key)))
+		ed.overrides = append(ed.overrides, r.readOverride(e, document.Join(path, e.Key)))
 	}
 	slices.SortFunc(ed.overrides, func(a, b override) int { return cmp.Compare(a.name, b.name) })
 }
 
 // isRuleField reports whether a member of overrides is a field of a rule, rather than a rule that is named like a field.
-func (r *reader) isRuleField(e member) bool {
-	_, known := r.fieldOf(e.key)
-	return known && e.value.kind != mappingValue
+func (r *reader) isRuleField(e document.Member) bool {
+	_, known := r.fieldOf(e.Key)
+	return known && e.Value.Kind != document.Mapping
 }
 
-func (r *reader) readOverride(e member, path string) override {
-	if problem := nameProblem(e.key); problem != "" {
-		r.report(e.at, path, "the rule's name %s", problem)
+func (r *reader) readOverride(e document.Member, path string) override {
+	if problem := nameProblem(e.Key); problem != "" {
+		r.report(e.At, path, "the rule's name %s", problem)
 	}
-	d := &ruleDraft{reader: r, path: path, start: e.at, at: map[string]position{}, empty: map[string]position{}}
+	d := &ruleDraft{reader: r, path: path, start: e.At, at: map[string]document.Position{}, empty: map[string]document.Position{}}
 	before := r.found
-	fields, _ := r.entries(e.value, path, overrideExample)
+	fields, _ := r.entries(e.Value, path, overrideExample)
 	for _, f := range fields {
-		_, known := r.fieldOf(f.key)
+		_, known := r.fieldOf(f.Key)
 		switch {
-		case slices.Contains(overridable, f.key), known && f.key == windowSeconds:
+		case slices.Contains(overridable, f.Key), known && f.Key == windowSeconds:
 			d.setField(f)
 		case known:
-			r.report(f.at, join(path, f.key), "cannot be overridden; override only %s, or give the client another tier", strings.Join(overridable, ", "))
+			r.report(f.At, document.Join(path, f.Key), "cannot be overridden; override only %s, or give the client another tier", strings.Join(overridable, ", "))
 		default:
 			r.reportUnknown(f, path, "expected one of: "+strings.Join(overridable, ", "))
 		}
@@ -86,7 +87,7 @@ func (r *reader) readOverride(e member, path string) override {
 	switch {
 	case r.found > before:
 	case len(d.at) == 0:
-		d.report(e.at, path, "is empty; give the fields to change, like %s", overrideExample)
+		d.report(e.At, path, "is empty; give the fields to change, like %s", overrideExample)
 	case d.given("window") && d.given(windowSeconds):
 		d.refuse(windowSeconds, "is an alternative to window; remove one of them")
 	}
@@ -94,8 +95,8 @@ func (r *reader) readOverride(e member, path string) override {
 }
 
 // override returns the fields of the draft that are given.
-func (d *ruleDraft) override(e member) override {
-	o := override{name: e.key, at: e.at, spec: d.spec, onFailure: d.onFailure}
+func (d *ruleDraft) override(e document.Member) override {
+	o := override{name: e.Key, at: e.At, spec: d.spec, onFailure: d.onFailure}
 	o.overrideJSON = overrideJSON{Window: d.window, Timezone: d.spec.Timezone, Estimate: d.estimate}
 	if d.given("limit") {
 		o.Limit = new(d.spec.Limit)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -27,38 +28,41 @@ func Parse(file string, data []byte) (*Set, error) {
 	if !r.load(data, MaxSourceBytes) {
 		return nil, r.err()
 	}
-	doc, found, err := surveyFile(r.source.text)
-	if errors.Is(err, errDomainFile) {
+	doc, err := document.Survey(r.source.Text, sectionShapes())
+	if errors.Is(err, document.ErrDomainFile) {
 		return ParseDomains([]File{{file, data}}, false)
 	}
-	if !doc.json && !isOverLimit(err) {
-		set := parseWithLibrary(file, r.source.text, found)
+	if !doc.JSON && !document.IsOverLimit(err) {
+		set := parseWithLibrary(file, r.source.Text, doc)
 		if set != nil {
 			return set, nil
 		}
 	}
-	r.json = doc.json
+	r.json = doc.JSON
 	if err != nil {
-		r.reportScan(err)
+		r.reportDocument(err)
 		return nil, r.err()
 	}
 	set := r.readFile(doc)
 	if set != nil {
 		return set, nil
 	}
-	if !doc.json && !r.gaveUp() {
-		r.reportNearJSON()
+	if err := doc.NearJSON(); err != nil && !r.gaveUp() {
+		r.reportDocument(err)
 	}
 	return nil, r.err()
 }
 
 // parseWithLibrary returns the rules of a small YAML file as version 0.2.0 read them, or nil.
-func parseWithLibrary(file string, text []byte, found *survey) *Set {
-	if max(found.entries[ClientEntity], found.entries[BlockedEntity], found.entries[ExemptEntity]) > maxLenientKeys {
+func parseWithLibrary(file string, text []byte, doc *document.File) *Set {
+	if !doc.IsSmall() {
 		return nil
 	}
-	set := parseLenient(file, text)
-	if set == nil && !found.hasSection {
+	var set *Set
+	if root := doc.ReadLenient(); root != nil {
+		set, _ = newFileReader(&reader{file: file, source: document.Source{Text: text}}).finishFile(root)
+	}
+	if set == nil && !doc.HasSection() {
 		set, _ = ParseDomains([]File{{file, text}}, false)
 	}
 	return set
@@ -66,67 +70,67 @@ func parseWithLibrary(file string, text []byte, found *survey) *Set {
 
 // load makes the content of a file the reader's source, or reports why it is not text.
 func (r *reader) load(data []byte, maxBytes int) (ok bool) {
-	r.source = source{}
+	r.source = document.Source{}
 	if len(data) > maxBytes {
-		r.report(position{}, "", "is %d bytes long; at most %d are allowed", len(data), maxBytes)
+		r.report(document.Position{}, "", "is %d bytes long; at most %d are allowed", len(data), maxBytes)
 		return false
 	}
 	text, err := textfile.Decode(data)
 	if err != nil {
-		r.report(position{}, "", "%v", err)
+		r.report(document.Position{}, "", "%v", err)
 		return false
 	}
 	if line, column := textfile.InvalidUTF8(text); line > 0 {
-		r.report(position{line, column}, "", "is not valid UTF-8 at this position; save the file as UTF-8")
+		r.report(document.Position{Line: line, Column: column}, "", "is not valid UTF-8 at this position; save the file as UTF-8")
 		return false
 	}
-	r.source = source{text: text}
+	r.source = document.Source{Text: text}
 	return true
 }
 
 const clientExample = "{tier: free, rules: [" + ruleExample + "]}"
 
 // readClient reads a client, which looks the same in a file and in a request body.
-func (r *reader) readClient(ed *entityDraft, v *value) {
+func (r *reader) readClient(ed *entityDraft, v *document.Value) {
 	fields, ok := r.entries(v, ed.path, clientExample)
-	fields = slices.DeleteFunc(fields, func(f member) bool {
-		switch f.key { // empty fields count as left out
+	fields = slices.DeleteFunc(fields, func(f document.Member) bool {
+		switch f.Key { // empty fields count as left out
 		case "tier", "billing_day":
-			return f.value.kind == nullValue || f.value.isBlank()
+			return f.Value.Kind == document.Null || f.Value.IsBlank()
 		case "rules", "secret", "overrides":
-			return f.value.kind == nullValue
+			return f.Value.Kind == document.Null
 		}
 		return false
 	})
-	if ok && !slices.ContainsFunc(fields, func(f member) bool { return f.key != "secret" }) {
-		r.report(v.at, ed.path, "is empty; give the client a tier or rules, like %s", clientExample)
+	if ok && !slices.ContainsFunc(fields, func(f document.Member) bool { return f.Key != "secret" }) {
+		r.report(v.At, ed.path, "is empty; give the client a tier or rules, like %s", clientExample)
 	}
 	for _, f := range fields {
-		path := join(ed.path, f.key)
-		switch f.key {
+		path := document.Join(ed.path, f.Key)
+		switch f.Key {
 		case "tier":
-			ed.tierAt = f.value.at
+			ed.tierAt = f.Value.At
 			var ok bool
-			ed.tier, ok = r.name(f.value, path, "free")
+			ed.tier, ok = r.name(f.Value, path, "free")
 			if problem := nameProblem(ed.tier); ok && problem != "" {
-				r.report(f.value.at, path, "%s", problem)
+				r.report(f.Value.At, path, "%s", problem)
 			}
 		case "rules":
-			items, _ := r.items(f.value, path, "["+ruleExample+"]")
+			items, _ := r.items(f.Value, path, "["+ruleExample+"]")
 			r.readRules(ed, items, indexed(path))
 		case "billing_day":
-			r.readBillingDay(ed, f.value, path)
+			r.readBillingDay(ed, f.Value, path)
 		case "overrides":
-			r.readOverrides(ed, f.value, path)
+			r.readOverrides(ed, f.Value, path)
 		case "secret":
-			ed.secret, _ = r.boolean(f.value, path)
+			ed.secret, _ = r.boolean(f.Value, path)
 			if _, ok := new(networks).parse(ed.name.Name); ok && ed.secret {
-				r.report(f.value.at, path, "is true, but the client is an IP address or network, which cannot be secret; remove it")
+				r.report(f.Value.At, path, "is true, but the client is an IP address or network, which cannot be secret; remove it")
 			}
 		case "limit":
-			r.report(f.at, path, "belongs to a rule; to change the limit of a tier's rule for this client, write %s", clientFieldExamples["overrides"])
+			r.report(f.At, path, "belongs to a rule; to change the limit of a tier's rule for this client, write %s", clientFieldExamples["overrides"])
 		default:
-			r.report(f.at, path, "unknown field; expected one of: tier, rules, secret, overrides, billing_day")
+			r.report(f.At, path, "unknown field; expected one of: tier, rules, secret, overrides, billing_day")
 		}
 	}
 }
@@ -139,12 +143,12 @@ var clientFieldExamples = map[string]string{
 
 // reportUnknown reports an unknown field of the mapping at path. For a field of a client entry, it says where the
 // field belongs. For any other field, it says what is expected.
-func (r *reader) reportUnknown(f member, path, expected string) {
-	if example, ok := clientFieldExamples[f.key]; ok {
-		r.report(f.at, join(path, f.key), "belongs to an entry under clients; move it there, like clients: {cust_42: {%s}}", example)
+func (r *reader) reportUnknown(f document.Member, path, expected string) {
+	if example, ok := clientFieldExamples[f.Key]; ok {
+		r.report(f.At, document.Join(path, f.Key), "belongs to an entry under clients; move it there, like clients: {cust_42: {%s}}", example)
 		return
 	}
-	r.report(f.at, join(path, f.key), "unknown field; %s", expected)
+	r.report(f.At, document.Join(path, f.Key), "unknown field; %s", expected)
 }
 
 // indexed returns the path of each item of a list.
@@ -153,9 +157,9 @@ func indexed(path string) func(int) string {
 }
 
 // readRules reads all rules of a tier or client, and checks them against each other.
-func (r *reader) readRules(ed *entityDraft, items []*value, path func(int) string) {
+func (r *reader) readRules(ed *entityDraft, items []*document.Value, path func(int) string) {
 	if len(items) > MaxRules {
-		r.report(items[MaxRules].at, path(MaxRules), "is one rule too many; a tier or client can have at most %d", MaxRules)
+		r.report(items[MaxRules].At, path(MaxRules), "is one rule too many; a tier or client can have at most %d", MaxRules)
 		items = items[:MaxRules]
 	}
 	names, before := map[string]string{}, r.found

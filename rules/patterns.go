@@ -3,6 +3,7 @@ package rules
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 )
 
@@ -49,7 +50,7 @@ func (ed *entityDraft) readPatterns() {
 func (ed *entityDraft) readForeign(d *ruleDraft, patterns *route.Group) route.Pattern {
 	at := d.at["route_pattern"]
 	f := patterns.AddForeign(d.pattern, d.where(at, d.path))
-	problem := d.problem(at, join(d.path, "route_pattern"), "%.200q %s; write %s", d.pattern, f.Translation.Problem, f.Translation.Pattern)
+	problem := d.problem(at, document.Join(d.path, "route_pattern"), "%.200q %s; write %s", d.pattern, f.Translation.Problem, f.Translation.Pattern)
 	ed.foreignPatterns = append(ed.foreignPatterns, foreignPattern{problem, f.Effect})
 	d.pattern = f.Stored
 	return f.Pattern

@@ -1,19 +1,22 @@
 package rules
 
 import (
+	"bytes"
 	"fmt"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 )
 
 // reader reads rules from parsed values, and collects all problems. A decoder into structs
 // would stop at the first one and lose its place.
 type reader struct {
-	file     string // in messages: the file's name, or the entity that a body is for
-	source   source // of a file, to show in problems
-	json     bool   // the source is JSON, often in one line, so messages name fields instead of lines
-	found    int    // the number of problems, including those that were not kept
+	file     string          // in messages: the file's name, or the entity that a body is for
+	source   document.Source // of a file, to show in problems
+	json     bool            // the source is JSON, often in one line, so messages name fields instead of lines
+	found    int             // the number of problems, including those that were not kept
 	problems []Problem
 	warnings []Problem
 }
@@ -28,14 +31,14 @@ func (r *reader) gaveUp() bool { return r.found >= maxKeptProblems }
 func (r *reader) err() error { return newError(r.problems) }
 
 // report adds a problem.
-func (r *reader) report(at position, field, format string, args ...any) {
+func (r *reader) report(at document.Position, field, format string, args ...any) {
 	if !r.gaveUp() {
 		r.problems = append(r.problems, r.problem(at, field, format, args...))
 	}
 	r.found++
 }
 
-func (r *reader) warn(at position, field, format string, args ...any) {
+func (r *reader) warn(at document.Position, field, format string, args ...any) {
 	if len(r.warnings) >= maxKeptProblems {
 		return
 	}
@@ -44,12 +47,12 @@ func (r *reader) warn(at position, field, format string, args ...any) {
 	r.warnings = append(r.warnings, w)
 }
 
-func (r *reader) problem(at position, field, format string, args ...any) Problem {
-	p := Problem{File: r.file, Line: max(at.line, 1), Column: max(at.column, 1), Field: field, Text: fmt.Sprintf(format, args...)}
+func (r *reader) problem(at document.Position, field, format string, args ...any) Problem {
+	p := Problem{File: r.file, Line: max(at.Line, 1), Column: max(at.Column, 1), Field: field, Text: fmt.Sprintf(format, args...)}
 	if strings.Contains(field, "."+hiddenKey) {
 		return p // the line may have the key
 	}
-	line, ok := r.source.shortLine(p.Line)
+	line, ok := r.source.Line(p.Line, utf8.UTFMax*maxSourceColumns)
 	if !ok {
 		return p
 	}
@@ -70,104 +73,116 @@ func excerpt(line string) string {
 
 // where says for an error where another field is: by line, or by field for JSON, which is
 // often one line.
-func (r *reader) where(at position, field string) string {
+func (r *reader) where(at document.Position, field string) string {
 	if r.json {
 		return "at " + field
 	}
-	return fmt.Sprintf("in line %d", at.line)
+	return fmt.Sprintf("in line %d", at.Line)
 }
 
 // entries returns the members of a mapping, in the file's order. It reports keys that come
 // twice, and leaves the second one out.
-func (r *reader) entries(v *value, field, example string) ([]member, bool) {
+func (r *reader) entries(v *document.Value, field, example string) ([]document.Member, bool) {
 	if r.gaveUp() {
 		return nil, false
 	}
-	if v.kind != mappingValue {
-		r.report(v.at, field, "is %s; it must be a mapping, like %s", v.describe(), example)
+	if v.Kind != document.Mapping {
+		r.report(v.At, field, "is %s; it must be a mapping, like %s", v.Describe(), example)
 		return nil, false
 	}
-	list := make([]member, 0, len(v.members))
-	first := make(map[string]position, len(v.members))
-	for _, m := range v.members {
-		if at, twice := first[m.key]; twice {
-			r.reportDuplicate(m.at, join(field, m.key), at)
+	list := make([]document.Member, 0, len(v.Members))
+	first := make(map[string]document.Position, len(v.Members))
+	for _, m := range v.Members {
+		if at, twice := first[m.Key]; twice {
+			r.reportDuplicate(m.At, document.Join(field, m.Key), at)
 			continue
 		}
-		first[m.key] = m.at
+		first[m.Key] = m.At
 		list = append(list, m)
 	}
 	return list, true
 }
 
-func (r *reader) reportDuplicate(at position, field string, first position) {
-	r.report(at, field, "appears twice, first in line %d; remove one of them", first.line)
+func (r *reader) reportDuplicate(at document.Position, field string, first document.Position) {
+	r.report(at, field, "appears twice, first in line %d; remove one of them", first.Line)
 }
 
 // items returns the items of a list.
-func (r *reader) items(v *value, field, example string) ([]*value, bool) {
-	if v.kind != listValue {
-		r.report(v.at, field, "is %s; it must be a list, like %s", v.describe(), example)
+func (r *reader) items(v *document.Value, field, example string) ([]*document.Value, bool) {
+	if v.Kind != document.List {
+		r.report(v.At, field, "is %s; it must be a list, like %s", v.Describe(), example)
 		return nil, false
 	}
-	return v.items, true
+	return v.Items, true
 }
 
-func (r *reader) text(v *value, field, example string) (string, bool) {
-	if v.kind != textValue {
-		r.report(v.at, field, "is %s; it must be text, like %s", v.describe(), example)
+func (r *reader) text(v *document.Value, field, example string) (string, bool) {
+	if v.Kind != document.Text {
+		r.report(v.At, field, "is %s; it must be text, like %s", v.Describe(), example)
 		return "", false
 	}
-	return v.text, true
+	return v.Text, true
 }
 
 // name reads a name. In YAML, a name of digits may lack its quotes.
-func (r *reader) name(v *value, field, example string) (string, bool) {
-	if !r.json && (v.kind == intValue || v.kind == fractionValue) {
-		return v.text, true
+func (r *reader) name(v *document.Value, field, example string) (string, bool) {
+	if !r.json && (v.Kind == document.Int || v.Kind == document.Fraction) {
+		return v.Text, true
 	}
 	return r.text(v, field, example)
 }
 
-func (r *reader) integer(v *value, field string) (int64, bool) {
-	n, ok := v.asInt()
+func (r *reader) integer(v *document.Value, field string) (int64, bool) {
+	n, ok := v.AsInt()
 	if !ok {
-		r.report(v.at, field, "is %s; it must be a whole number in plain digits, like 100", v.describe())
+		r.report(v.At, field, "is %s; it must be a whole number in plain digits, like 100", v.Describe())
 	}
 	return n, ok
 }
 
-func (r *reader) boolean(v *value, field string) (is, ok bool) {
-	if is, ok = v.asBool(); !ok {
-		r.report(v.at, field, "is %s; it must be true or false", v.describe())
+func (r *reader) boolean(v *document.Value, field string) (is, ok bool) {
+	if is, ok = v.AsBool(); !ok {
+		r.report(v.At, field, "is %s; it must be true or false", v.Describe())
 	}
 	return is, ok
 }
 
 // choice reads one of a field's fixed choices.
-func (r *reader) choice(v *value, field, example string) (string, bool) {
+func (r *reader) choice(v *document.Value, field, example string) (string, bool) {
 	text, ok := r.text(v, field, example)
 	return normalizeChoice(text), ok
 }
 
-// join appends a key to the path of a field. It quotes unusual keys, so that an error stays
-// on one line.
-func join(field, key string) string {
-	plain := func(c rune) bool { return c > ' ' && c < 0x7f && c != '.' && c != '"' }
-	if key == "" || len(key) > 128 || strings.ContainsFunc(key, func(c rune) bool { return !plain(c) }) {
-		key = fmt.Sprintf("%.64q", key)
-	}
-	if field == "" {
-		return key
-	}
-	return field + "." + key
-}
-
 // atMost cuts the entries off after the most that are allowed, and reports the next one.
-func (r *reader) atMost(entries []member, most int, section string) []member {
+func (r *reader) atMost(entries []document.Member, most int, section string) []document.Member {
 	if len(entries) <= most {
 		return entries
 	}
-	r.report(entries[most].at, join(section, entries[most].key), "is one too many; at most %d %s are allowed", most, section)
+	r.report(entries[most].At, document.Join(section, entries[most].Key), "is one too many; at most %d %s are allowed", most, section)
 	return entries[:most]
+}
+
+// normalizeChoice returns a choice as rule files spell it: token_bucket for Token-Bucket.
+func normalizeChoice(text string) string {
+	return toUnderscores.Replace(strings.ToLower(strings.TrimSpace(text)))
+}
+
+var toUnderscores = strings.NewReplacer("-", "_", " ", "_")
+
+// reportDocument reports an error of package document about the reader's file.
+func (r *reader) reportDocument(err error) {
+	problem := document.AsError(err)
+	if problem.At.Line > 0 && bytes.Contains(r.source.Text, []byte("secret")) {
+		r.source = document.Source{} // the line may have a secret key
+	}
+	r.report(problem.At, problem.Field, "%s", problem.Text)
+}
+
+// parseJSON returns the text's only value, or reports what is wrong.
+func (r *reader) parseJSON(data []byte, maxValues int) *document.Value {
+	v, err := document.ParseJSON(data, maxValues)
+	if err != nil {
+		r.reportDocument(err)
+	}
+	return v
 }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -64,62 +65,62 @@ func CheckRegionName(name string) error {
 
 const regionExample = "{weight: 1, connect: [eu.limits.example.com:7705]}"
 
-func (r *reader) readRegions(ed *entityDraft, v *value) {
+func (r *reader) readRegions(ed *entityDraft, v *document.Value) {
 	before := r.found
 	entries, _ := r.entries(v, ed.path, "{eu: "+regionExample+"}")
 	for _, e := range r.atMost(entries, MaxRegions, "regions") {
-		path := join(ed.path, e.key)
-		if err := CheckRegionName(e.key); err != nil {
-			r.report(e.at, path, "%v", err)
+		path := document.Join(ed.path, e.Key)
+		if err := CheckRegionName(e.Key); err != nil {
+			r.report(e.At, path, "%v", err)
 		}
 		ed.regions = append(ed.regions, r.readRegion(e, path))
 	}
 	slices.SortFunc(ed.regions, func(a, b Region) int { return cmp.Compare(a.Name, b.Name) })
 	if r.found == before && len(Weights(ed.regions)) == 0 {
-		r.report(v.at, ed.path, "has no region with a weight; add at least one, like eu: %s", regionExample)
+		r.report(v.At, ed.path, "has no region with a weight; add at least one, like eu: %s", regionExample)
 	}
 }
 
-func (r *reader) readRegion(e member, path string) Region {
-	region, before := Region{Name: e.key, Weight: 1}, r.found
-	fields, _ := r.entries(e.value, path, regionExample)
+func (r *reader) readRegion(e document.Member, path string) Region {
+	region, before := Region{Name: e.Key, Weight: 1}, r.found
+	fields, _ := r.entries(e.Value, path, regionExample)
 	for _, f := range fields {
-		switch path := join(path, f.key); {
-		case f.key != "weight" && f.key != "connect" && f.key != "gone":
-			r.report(f.at, path, "unknown field; expected one of: weight, connect, gone")
-		case f.value.kind == nullValue || f.value.isBlank():
-		case f.key == "connect":
-			region.Connect = r.readAddresses(f.value, path)
-		case f.key == "gone":
-			region.Gone, _ = r.boolean(f.value, path)
+		switch path := document.Join(path, f.Key); {
+		case f.Key != "weight" && f.Key != "connect" && f.Key != "gone":
+			r.report(f.At, path, "unknown field; expected one of: weight, connect, gone")
+		case f.Value.Kind == document.Null || f.Value.IsBlank():
+		case f.Key == "connect":
+			region.Connect = r.readAddresses(f.Value, path)
+		case f.Key == "gone":
+			region.Gone, _ = r.boolean(f.Value, path)
 		default:
-			if region.Weight, _ = r.integer(f.value, path); region.Weight < 0 || region.Weight > MaxWeight {
-				r.report(f.value.at, path, "is %d; it must be an integer from 0 to %d", region.Weight, MaxWeight)
+			if region.Weight, _ = r.integer(f.Value, path); region.Weight < 0 || region.Weight > MaxWeight {
+				r.report(f.Value.At, path, "is %d; it must be an integer from 0 to %d", region.Weight, MaxWeight)
 			}
 		}
 	}
 	if r.found == before && len(region.Connect) == 0 && !region.Gone {
-		r.report(e.at, join(path, "connect"), "is missing; a region looks like %s", regionExample)
+		r.report(e.At, document.Join(path, "connect"), "is missing; a region looks like %s", regionExample)
 	}
 	return region
 }
 
-func (r *reader) readAddresses(v *value, path string) (addresses []string) {
-	items := []*value{v} // a single address needs no brackets
-	if v.kind == listValue {
-		items = v.items
+func (r *reader) readAddresses(v *document.Value, path string) (addresses []string) {
+	items := []*document.Value{v} // a single address needs no brackets
+	if v.Kind == document.List {
+		items = v.Items
 	}
 	if len(items) > maxAddresses {
-		r.report(v.at, path, "has %d addresses; at most %d are allowed, but one DNS name can resolve to many nodes", len(items), maxAddresses)
+		r.report(v.At, path, "has %d addresses; at most %d are allowed, but one DNS name can resolve to many nodes", len(items), maxAddresses)
 	}
 	for _, item := range items {
-		if item.kind == mappingValue && len(item.members) == 1 { // within braces our YAML parser takes host:port for one
-			item = &value{kind: textValue, at: item.at, text: item.members[0].key + ":" + item.members[0].value.text}
+		if item.Kind == document.Mapping && len(item.Members) == 1 { // within braces our YAML parser takes host:port for one
+			item = &document.Value{Kind: document.Text, At: item.At, Text: item.Members[0].Key + ":" + item.Members[0].Value.Text}
 		}
 		text, ok := r.text(item, path, "eu.limits.example.com:7705")
 		host, port, _ := net.SplitHostPort(strings.TrimSpace(text))
 		if n, err := strconv.ParseUint(port, 10, 16); ok && (err != nil || n == 0 || host == "" || strings.ContainsAny(host, "/ ")) {
-			r.report(item.at, path, "is %.64q; it must be host:port, like eu.limits.example.com:7705", text)
+			r.report(item.At, path, "is %.64q; it must be host:port, like eu.limits.example.com:7705", text)
 		}
 		addresses = append(addresses, net.JoinHostPort(host, port))
 	}

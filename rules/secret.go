@@ -3,6 +3,8 @@ package rules
 import (
 	"encoding/json"
 	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 )
 
 // HashingNames returns a copy of the Set that counts clients with secret keys under hashes of their
@@ -87,12 +89,12 @@ const (
 )
 
 // saysSecret reports whether the value is a client with secret: true.
-func (v *value) saysSecret() bool {
-	is := v.member("secret")
+func saysSecret(v *document.Value) bool {
+	is := v.Member("secret")
 	if is == nil {
 		return false
 	}
-	secret, ok := is.asBool()
+	secret, ok := is.AsBool()
 	return secret && ok
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -17,8 +18,8 @@ type sharedCounter struct {
 	prefix string // start of the counters' names, up to the values
 }
 
-func (d *ruleDraft) setCounter(field string, n *value) {
-	name, ok := d.reader.name(n, join(d.path, field), "monthly")
+func (d *ruleDraft) setCounter(field string, n *document.Value) {
+	name, ok := d.reader.name(n, document.Join(d.path, field), "monthly")
 	if problem := nameProblem(name); ok && problem != "" {
 		d.refuse(field, "%s", problem)
 	}

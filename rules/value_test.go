@@ -2,7 +2,6 @@ package rules
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -80,25 +79,6 @@ func TestAmbiguousValues(t *testing.T) {
 			t.Errorf("%s: %s gives %v, want %q", tt.field, tt.value, err, tt.problem)
 		}
 	}
-}
-
-// A number is read exactly, or refused.
-func FuzzNumber(f *testing.F) {
-	for _, text := range []string{"100", "1_000", "1e3", "1.5e1", "-7", "9223372036854775808", "1e99", "010", "1.000", "0.0"} {
-		f.Add(text)
-	}
-	f.Fuzz(func(t *testing.T, written string) {
-		n, ok := (&value{kind: textValue, text: written}).asInt()
-		if !ok {
-			return
-		}
-		if again, ok := (&value{kind: intValue, text: strconv.FormatInt(n, 10)}).asInt(); !ok || again != n {
-			t.Errorf("%q is %d, and that is %d", written, n, again)
-		}
-		if f, err := strconv.ParseFloat(strings.ReplaceAll(strings.TrimSpace(written), "_", ""), 64); err != nil || f != float64(n) {
-			t.Errorf("%q is %d, as a float %v, %v", written, n, f, err)
-		}
-	})
 }
 
 // A file means the same however an editor saves it, in YAML and in JSON.

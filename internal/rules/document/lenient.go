@@ -1,4 +1,4 @@
-package rules
+package document
 
 import (
 	"strconv"
@@ -24,22 +24,22 @@ const (
 	maxLenientKeys   = 1_000   // of one mapping
 )
 
-// parseLenient returns the rules of a YAML file as version 0.2.0 read them, or nil.
-func parseLenient(file string, data []byte) *Set {
-	if len(data) > maxLenientBytes || syntax.MaxValues(data) > maxLenientValues {
+// IsSmall reports whether the file has few enough clients and list entries for ReadLenient.
+func (f *File) IsSmall() bool {
+	entries := f.found.entries
+	return max(entries["clients"], entries["blocked"], entries["exempt"]) <= maxLenientKeys
+}
+
+// ReadLenient returns the tree of a YAML file as version 0.2.0 read it, or nil.
+func (f *File) ReadLenient() *Value {
+	if len(f.text) > maxLenientBytes || syntax.MaxValues(f.text) > maxLenientValues {
 		return nil
 	}
-	root := lenientTree(textfile.UnixLines(string(data)))
-	if root == nil {
-		return nil
-	}
-	f := newFileReader(&reader{file: file, source: source{text: data}})
-	set, _ := f.finishFile(root)
-	return set
+	return lenientTree(textfile.UnixLines(string(f.text)))
 }
 
 // lenientTree returns the root of the only document, or nil.
-func lenientTree(text string) *value {
+func lenientTree(text string) *Value {
 	if hasSlowLines(text) {
 		return nil
 	}
@@ -51,7 +51,7 @@ func lenientTree(text string) *value {
 	if err != nil {
 		return nil
 	}
-	var root *value
+	var root *Value
 	for _, doc := range tree.Docs {
 		switch {
 		case doc.Body == nil:
@@ -64,40 +64,40 @@ func lenientTree(text string) *value {
 	return root
 }
 
-func positionOf(t *token.Token) position {
+func positionOf(t *token.Token) Position {
 	if t == nil || t.Position == nil {
-		return position{}
+		return Position{}
 	}
-	return position{t.Position.Line, t.Position.Column}
+	return Position{Line: t.Position.Line, Column: t.Position.Column}
 }
 
 // valueOf converts a node of the syntax tree, whose depth has been checked.
-func valueOf(n ast.Node) *value {
+func valueOf(n ast.Node) *Value {
 	t := n.GetToken()
-	v := &value{at: positionOf(t), text: t.Value}
+	v := &Value{At: positionOf(t), Text: t.Value}
 	switch n := n.(type) {
 	case *ast.NullNode:
-		v.kind = nullValue
+		v.Kind = Null
 	case *ast.BoolNode:
-		v.kind, v.text = boolValue, strconv.FormatBool(n.Value)
+		v.Kind, v.Text = Bool, strconv.FormatBool(n.Value)
 	case *ast.IntegerNode:
-		v.kind = intValue
+		v.Kind = Int
 	case *ast.FloatNode:
-		v.kind = fractionValue
+		v.Kind = Fraction
 	case *ast.StringNode:
-		v.kind, v.text = textValue, n.Value
+		v.Kind, v.Text = Text, n.Value
 	case *ast.SequenceNode:
-		v.kind = listValue
+		v.Kind = List
 		for _, item := range n.Values {
-			v.items = append(v.items, valueOf(item))
+			v.Items = append(v.Items, valueOf(item))
 		}
 	case ast.MapNode:
-		v.kind = mappingValue
+		v.Kind = Mapping
 		for it := n.MapRange(); it.Next(); {
-			v.members = append(v.members, member{keyText(it.Key()), positionOf(it.Key().GetToken()), valueOf(it.Value())})
+			v.Members = append(v.Members, Member{keyText(it.Key()), positionOf(it.Key().GetToken()), valueOf(it.Value())})
 		}
 	default:
-		v.kind = otherValue
+		v.Kind = Other
 	}
 	return v
 }

@@ -1,14 +1,13 @@
-package rules
+package document
 
 import (
 	"bytes"
 	"sort"
-	"unicode/utf8"
 )
 
-// source is the text of a file. It finds lines by number, for messages.
-type source struct {
-	text  []byte
+// Source is the text of a file. It finds lines by number, for messages.
+type Source struct {
+	Text  []byte
 	marks []lineMark // made on first use
 }
 
@@ -17,26 +16,25 @@ type lineMark struct{ number, offset int }
 
 const markDistance = 1024
 
-// shortLine returns a line, unless it does not exist or is far too long to show.
-func (s *source) shortLine(number int) (line string, ok bool) {
-	if s.text == nil {
+// Line returns a line, unless it does not exist or has more than maxBytes.
+func (s *Source) Line(number, maxBytes int) (line string, ok bool) {
+	if s.Text == nil {
 		return "", false
 	}
 	if s.marks == nil {
-		s.marks = markLines(s.text)
+		s.marks = markLines(s.Text)
 	}
 	after := sort.Search(len(s.marks), func(i int) bool { return s.marks[i].number > number })
 	mark := s.marks[after-1]
-	rest := s.text[mark.offset:]
+	rest := s.Text[mark.offset:]
 	for range number - mark.number {
 		_, rest, ok = bytes.Cut(rest, []byte("\n"))
 		if !ok {
 			return "", false
 		}
 	}
-	const longest = utf8.UTFMax * maxSourceColumns
-	text, _, _ := bytes.Cut(rest[:min(len(rest), longest+1)], []byte("\n"))
-	return string(bytes.TrimRight(text, "\r")), len(text) <= longest
+	text, _, _ := bytes.Cut(rest[:min(len(rest), maxBytes+1)], []byte("\n"))
+	return string(bytes.TrimRight(text, "\r")), len(text) <= maxBytes
 }
 
 func markLines(text []byte) []lineMark {

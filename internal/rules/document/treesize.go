@@ -1,4 +1,4 @@
-package rules
+package document
 
 import "go.yaml.in/yaml/v3"
 
@@ -6,22 +6,11 @@ import "go.yaml.in/yaml/v3"
 // short file can stand for a tree of any size.
 type treeSize struct{ values, bytes, depth int }
 
-// roomFor returns how large the trees of the files may be together.
-func roomFor(files []File) treeSize {
-	room := treeSize{values: 2 * maxDomainValues, bytes: 2 * MaxDomainFileBytes}
-	for _, f := range files {
-		room.values += len(f.Data)
-		room.bytes += len(f.Data)
-	}
-	return room
-}
-
-func (s treeSize) isUsedUp() bool { return s.values < 0 || s.bytes < 0 }
-
 // treeSizes remembers the sizes of the nodes that have anchors, so that each is measured once.
 type treeSizes map[*yaml.Node]treeSize
 
-func (known treeSizes) of(n *yaml.Node) treeSize {
+// of measures a node. It stops counting just above the limits, so that the sums cannot overflow.
+func (known treeSizes) of(n *yaml.Node, maxBytes int) treeSize {
 	if n.Kind == yaml.AliasNode {
 		return known[n.Alias] // an anchor comes before its aliases
 	}
@@ -30,9 +19,9 @@ func (known treeSizes) of(n *yaml.Node) treeSize {
 	}
 	size := treeSize{values: 1, bytes: len(n.Value)}
 	for _, child := range n.Content {
-		inner := known.of(child)
-		size.values = min(size.values+inner.values, maxDomainValues+1)
-		size.bytes = min(size.bytes+inner.bytes, MaxDomainFileBytes+1)
+		inner := known.of(child, maxBytes)
+		size.values = min(size.values+inner.values, MaxDomainValues+1)
+		size.bytes = min(size.bytes+inner.bytes, maxBytes+1)
 		size.depth = max(size.depth, inner.depth+1)
 	}
 	if n.Anchor != "" {
