@@ -37,7 +37,7 @@ type holdHost struct{ node *Node }
 func (h holdHost) Self() membership.Member      { return h.node.me() }
 func (h holdHost) Members() []membership.Member { return h.node.Members() }
 func (h holdHost) HasJoined() bool              { return h.node.joiner.progress.Load().state == serving }
-func (h holdHost) HasStopped() bool             { return h.node.gone.Load() }
+func (h holdHost) HasStopped() bool             { return h.node.life.State().Stopped() }
 
 // Keep returns an id for a hold, and settles the hold with limit.AsHeld if nobody renews or settles it within ttl.
 func (n *Node) Keep(h *limit.Hold, ttl time.Duration) (id string) { return n.holds.Keeper.Keep(h, ttl) }

@@ -13,8 +13,7 @@ import (
 // the others have all of them, when there is no other node, or when ctx ends. Until it leaves,
 // the node stands in whenever no other owner serves.
 func (n *Node) Drain(ctx context.Context) error {
-	n.leaving.Store(true)
-	if n.gone.Load() {
+	if !n.life.Drain() {
 		return forward.ErrLeft
 	}
 	n.joiner.stop() // a node that still looks for members would begin to serve while it drains
@@ -71,33 +70,38 @@ const leaveTime = 3 * time.Second
 // of the node has ended. The error says what was lost. Later calls return what the first one
 // returned.
 func (n *Node) Leave(ctx context.Context) error {
-	n.leave.Do(func() {
-		n.left = n.drainForGood(ctx)
-		handedOver := n.left == nil && n.joiner.progress.Load().state == serving && n.table.Stats().Holding == 0
-		if handedOver && !n.seesStandIn() {
-			if _, err := n.updateList(true); err != nil {
-				n.cfg.Logger.Warn("cannot write the member list; after a restart, this node may wait for members that have left", "error", err)
-			}
-		}
-		n.holds.Leave(context.WithoutCancel(ctx)) // the drain may have used up ctx
-		writing, cancel := atLeast(ctx, leaveTime)
-		defer cancel()
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTime)
-		defer cancel()
-		n.driver.Depart()
-		if err := n.gossip.Load().Leave(ctx); err != nil { // when a whole cluster stops, nobody may be left to hear it
-			n.cfg.Logger.Info("no member acknowledged that this node is leaving; any remaining members will detect it by probing", "error", err)
-		}
-		n.stopDeciding(ctx)
-		switch err := n.finishDisk(writing); {
-		case err != nil && handedOver:
-			n.cfg.Logger.Warn("the latest counters were not written to disk, but other nodes have them", "error", err)
-		default:
-			n.left = errors.Join(n.left, err)
-		}
-		n.close(ctx)
-	})
+	n.leave.Do(func() { n.left = n.shutDown(ctx) })
 	return n.left
+}
+
+// shutDown does the work of Leave.
+func (n *Node) shutDown(ctx context.Context) error {
+	drainErr := n.drainForGood(ctx)
+	handedOver := drainErr == nil && n.joiner.progress.Load().state == serving && n.table.Stats().Holding == 0
+	if handedOver && !n.seesStandIn() {
+		if _, err := n.updateList(true); err != nil {
+			n.cfg.Logger.Warn("cannot write the member list; after a restart, this node may wait for members that have left", "error", err)
+		}
+	}
+	n.holds.Leave(context.WithoutCancel(ctx)) // the drain may have used up ctx
+
+	writing, cancel := atLeast(ctx, leaveTime)
+	defer cancel()
+	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTime)
+	defer cancel()
+	n.driver.Depart()
+	if err := n.gossip.Load().Leave(ending); err != nil { // when a whole cluster stops, nobody may be left to hear it
+		n.cfg.Logger.Info("no member acknowledged that this node is leaving; any remaining members will detect it by probing", "error", err)
+	}
+	n.life.Stop(ending)
+
+	diskErr := n.finishDisk(writing)
+	if diskErr != nil && handedOver {
+		n.cfg.Logger.Warn("the latest counters were not written to disk, but other nodes have them", "error", diskErr)
+		diskErr = nil
+	}
+	closeErr := n.close(ending)
+	return errors.Join(drainErr, diskErr, closeErr)
 }
 
 // atLeast is ctx with at least that time left.
@@ -108,47 +112,25 @@ func atLeast(ctx context.Context, left time.Duration) (context.Context, context.
 	return context.WithTimeout(context.WithoutCancel(ctx), left)
 }
 
-// stopDeciding returns when the checks that were under way are decided, and no more will be.
-func (n *Node) stopDeciding(ctx context.Context) {
-	n.gone.Store(true)
-	if n.router != nil {
-		n.holds.Envoy.Close()
-		n.Fail(forward.ErrLeft)
-		n.router.End(ctx)
-	}
-	if n.stop != nil {
-		n.server.Stop(ctx)
-	}
-	if n.peer != nil {
-		n.peer.Close() // the server has closed it, unless it never served
-	}
-	for p := range n.params.Partitions { // one that nobody waits for may be about to decide
+// endRequests refuses new requests, and waits for those under way.
+func (n *Node) endRequests(ctx context.Context) {
+	n.holds.Envoy.Close()
+	n.Fail(forward.ErrLeft)
+	n.router.End(ctx)
+}
+
+// releasePartitions keeps the table from deciding. A check that nobody waits for any more may still be
+// on its way to the table.
+func (n *Node) releasePartitions() {
+	for p := range n.params.Partitions {
 		if n.table.Phase(p) == owner.Holding {
 			n.table.SetPhase(p, owner.Released)
 		}
 	}
 }
 
-// close ends what was started, in the reverse order, as far as Start came.
-func (n *Node) close(ctx context.Context) {
-	n.stopDeciding(ctx)
-	n.closeGossip()
-	if n.stop != nil {
-		n.stop()
-	}
-	n.background.Wait()
-	if n.regionPort != nil {
-		n.regionPort.Close() // its server has closed it, unless it never served
-	}
-	n.closeGossip() // it may have been another one by then
-	if n.pool != nil {
-		n.left = errors.Join(n.left, n.pool.Close())
-	}
-	n.metrics.Unregister()
-}
+// close ends all parts that Start has opened. It hands off nothing, and does not tell the cluster.
+func (n *Node) close(ctx context.Context) error { return n.life.Close(ctx) }
 
-func (n *Node) closeGossip() {
-	if g := n.gossip.Load(); g != nil {
-		n.left = errors.Join(n.left, g.Close())
-	}
-}
+// closeGossip closes the current gossip, which gossipAnew may have replaced since the start.
+func (n *Node) closeGossip() error { return n.gossip.Load().Close() }

@@ -4,7 +4,6 @@
 package node
 
 import (
-	"context"
 	"net"
 	"net/http"
 	"slices"
@@ -17,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/holds"
+	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -79,17 +79,20 @@ type Node struct {
 	toldOfNames string     // see logNames
 
 	joiner     *joiner
-	beginRules sync.Once   // see fetchRules
-	sharing    sync.Mutex  // held to tell the router of sharers
-	leaving    atomic.Bool // Drain or Leave has begun
-	gone       atomic.Bool // nothing is answered any more
+	beginRules sync.Once  // see fetchRules
+	sharing    sync.Mutex // held to tell the router of sharers
 
-	background sync.WaitGroup
-	stop       context.CancelFunc
-	stopped    <-chan struct{} // closed by stop
+	life       *lifecycle.Lifecycle
+	leaving    leavingView
+	background sync.WaitGroup // the goroutines that close waits for
 	leave      sync.Once
 	left       error
 }
+
+// leavingView reads from a life cycle whether Drain or Leave has begun.
+type leavingView struct{ life *lifecycle.Lifecycle }
+
+func (v leavingView) Load() bool { return v.life.State().Leaving() }
 
 // Name is the node's id: that of its Config, and something longer when a later process
 // has taken that.

@@ -34,7 +34,7 @@ func (n *Node) Begin(ctx context.Context) error {
 	for n.joiner.progress.Load().state != serving {
 		select {
 		case <-again.C:
-			if n.leaving.Load() {
+			if n.life.State().Leaving() {
 				return forward.ErrLeft
 			}
 		case <-ctx.Done():
@@ -48,7 +48,7 @@ func (n *Node) Begin(ctx context.Context) error {
 // the others. Otherwise the error says what the node waits for.
 func (n *Node) Serving() error {
 	switch is := n.joiner.progress.Load(); {
-	case n.leaving.Load():
+	case n.life.State().Leaving():
 		return errors.New("draining")
 	case is.state == serving:
 		return nil
@@ -70,7 +70,7 @@ func (n *Node) Ready() error {
 
 // shares reports whether the node is ready although it does not serve.
 func (n *Node) shares() bool {
-	return n.joiner.progress.Load().state == sharing && !n.leaving.Load()
+	return n.joiner.progress.Load().state == sharing && !n.life.State().Leaving()
 }
 
 // sharers returns the number of nodes that divide a limit when no owner answers. While this node waits

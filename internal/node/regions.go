@@ -52,6 +52,10 @@ func (n *Node) openRegionPort() error {
 		return &StartError{"region-listen", err}
 	}
 	n.regionPort = listen.LogErrors(l, n.cfg.Logger)
+	n.life.OnClose(func() error {
+		n.regionPort.Close() // its server has closed it, unless it never served
+		return nil
+	})
 	return nil
 }
 

@@ -58,7 +58,7 @@ func (n *Node) updateList(gone bool) (changed bool, err error) {
 	defer n.listing.Unlock()
 	self, was := n.me(), n.list.Load()
 	self.State = n.driver.Self().State
-	if n.leaving.Load() {
+	if n.life.State().Leaving() {
 		self.State = membership.Draining // also while it stands in
 	}
 	list := was.Next(self, *n.view.Load(), gone)

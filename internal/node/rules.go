@@ -86,7 +86,7 @@ func (n *Node) DeleteClient(id string, p live.Precondition) (Written, error) {
 // ApplyRules puts each tier and client of set that differs from what is in force, all of
 // them or none, and returns what has changed.
 func (n *Node) ApplyRules(set *rules.Set) (made []rules.Change, err error) {
-	if n.gone.Load() {
+	if n.life.State().Stopped() {
 		err = forward.ErrLeft
 	} else if err = cmp.Or(set.CheckNames(n.cfg.Names), n.checkListed(set)); err == nil {
 		made, err = n.rules.Apply(n.forRequests(set))
@@ -100,7 +100,7 @@ func (n *Node) ApplyRules(set *rules.Set) (made []rules.Change, err error) {
 // ConfigureRules takes set in the place of Config.Rules, and puts what differs between the two,
 // unless that was applied already. With nil the configured rules cannot be read.
 func (n *Node) ConfigureRules(set *rules.Set) (made []rules.Change, err error) {
-	if n.gone.Load() {
+	if n.life.State().Stopped() {
 		return nil, forward.ErrLeft
 	}
 	if set != nil {
@@ -121,7 +121,7 @@ func (n *Node) ConfigureRules(set *rules.Set) (made []rules.Change, err error) {
 
 func (n *Node) put(name rules.EntityName, body []byte, p live.Precondition) (w Written, err error) {
 	defer func() { n.metrics.RuleChange(err) }()
-	if n.gone.Load() {
+	if n.life.State().Stopped() {
 		return Written{}, forward.ErrLeft
 	}
 	was, is, err := n.rules.Put(name, body, p)
@@ -133,7 +133,7 @@ func (n *Node) put(name rules.EntityName, body []byte, p live.Precondition) (w W
 
 func (n *Node) delete(name rules.EntityName, p live.Precondition) (w Written, err error) {
 	defer func() { n.metrics.RuleChange(err) }()
-	if n.gone.Load() {
+	if n.life.State().Stopped() {
 		return Written{}, forward.ErrLeft
 	}
 	was, _, err := n.rules.Delete(name, p)

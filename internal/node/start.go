@@ -12,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/internal/holds"
+	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/transport/listen"
 	"github.com/ringlimit/ringlimit/limit"
@@ -47,7 +48,7 @@ func begin(ctx context.Context, cfg Config) (*Node, error) {
 		return nil, err
 	}
 	if err := n.open(); err != nil {
-		n.close(ctx)
+		_ = n.close(ctx) // the caller needs to know why the node cannot start
 		return nil, err
 	}
 	n.run()
@@ -68,6 +69,7 @@ func newNode(cfg Config) (*Node, error) {
 	}
 	n := &Node{
 		cfg:           cfg,
+		life:          lifecycle.New(),
 		clock:         limit.NewClock(),
 		params:        cfg.Ring,
 		nobody:        nobody,
@@ -75,6 +77,7 @@ func newNode(cfg Config) (*Node, error) {
 		announcements: make(chan announcement, 1),
 		listOutdated:  make(chan struct{}, 1),
 	}
+	n.leaving = leavingView{n.life}
 	n.list.Store(new(bootstrap.List))
 	n.birth.Store(new(live.Birth))
 	if cfg.DataDir != "" {
@@ -86,6 +89,7 @@ func newNode(cfg Config) (*Node, error) {
 	n.configured = cfg.Rules
 	n.rules = n.newRules()
 	n.table = owner.NewTable(owner.Config{Partitions: n.params.Partitions, Memory: cfg.Memory, Now: n.clock.Now, Place: n.place})
+	n.life.OnStop(func(context.Context) { n.releasePartitions() })
 	n.regions = n.newRegions()
 	n.fallback = newFallbackTable(cfg.Memory, n.clock.Now)
 	n.metrics = metrics.New(metrics.Node{
@@ -101,6 +105,10 @@ func newNode(cfg Config) (*Node, error) {
 		Leases:     func() int { return n.router.Leases() },
 		Holds:      func() int { return n.holds.Len() },
 		Region:     n.regions.Status,
+	})
+	n.life.OnClose(func() error {
+		n.metrics.Unregister()
+		return nil
 	})
 	n.hashRuleLabels(n.Rules())
 	n.recorder = n.newRecorder()
@@ -123,11 +131,13 @@ func newFallbackTable(memory int64, now func() int64) *owner.Table {
 }
 
 // open opens the ports and connects the parts. Only the gossip's own listeners run yet.
+// Each part is registered with n.life as soon as it exists, so the parts end in the reverse order.
 func (n *Node) open() (err error) {
 	if n.peer, err = n.cfg.Listen("tcp", n.cfg.Peer); err != nil {
 		return &StartError{"peer", err}
 	}
 	n.peer = listen.LogErrors(n.peer, n.cfg.Logger)
+	n.life.OnStop(func(context.Context) { n.peer.Close() }) // the server has closed it, unless it never served
 	if err := n.openRegionPort(); err != nil {
 		return err
 	}
@@ -143,6 +153,7 @@ func (n *Node) open() (err error) {
 		return &StartError{"gossip", errors.New(strings.TrimPrefix(err.Error(), "gossip: "))}
 	}
 	n.gossip.Store(g)
+	n.life.OnClose(n.closeGossip)
 	host, _, _ := net.SplitHostPort(n.cfg.Gossip)
 	_, port, _ := net.SplitHostPort(g.Addr())
 	n.cfg.Gossip = net.JoinHostPort(host, port) // the same, should it have to start again
@@ -152,6 +163,7 @@ func (n *Node) open() (err error) {
 // assemble makes the parts that need to know each other.
 func (n *Node) assemble() {
 	n.pool = n.newPool()
+	n.life.OnClose(n.pool.Close)
 	holders := new(holds.List)
 	n.driver = driver.New(driver.Config{
 		Self:     n.self,
@@ -171,6 +183,8 @@ func (n *Node) assemble() {
 	n.holds = n.newHolds(holders)
 	n.Engine = n.newEngine()
 	n.server = n.newServer()
+	n.life.OnStop(n.server.Stop)
+	n.life.OnStop(n.endRequests)
 	n.joiner = n.newJoiner()
 	n.openDisk()
 }
@@ -261,8 +275,16 @@ func (n *Node) gossipConfig() gossip.Config {
 
 // run starts the node's goroutines, for which close waits.
 func (n *Node) run() {
-	ctx, stop := context.WithCancel(context.Background())
-	n.stop, n.stopped = stop, ctx.Done()
+	ctx, cancel := context.WithCancel(context.Background())
+	n.life.OnClose(func() error {
+		n.releasePartitions() // the driver may have acquired more since the node stopped
+		// Gossip is closed first, because goroutines may be waiting for it. One of them may
+		// still start a new gossip, which the function that open has registered then closes.
+		err := n.closeGossip()
+		cancel()
+		n.background.Wait()
+		return err
+	})
 	n.adopt(<-n.gossip.Load().Views()) // there is one at once
 	n.background.Go(func() { n.table.Run(ctx) })
 	n.background.Go(func() { n.fallback.Run(ctx) })

@@ -16,6 +16,6 @@ func (n *Node) Wait(ctx context.Context, req limit.Request) error {
 	peek.Peek = true
 	return wait.Caller{
 		Check: func() (limit.Verdict, error) { return n.Check(ctx, req) },
-		Sleep: func(d time.Duration) error { return wait.SleepUnless(ctx, d, n.stopped, forward.ErrLeft) },
+		Sleep: func(d time.Duration) error { return wait.SleepUnless(ctx, d, n.life.Closing(), forward.ErrLeft) },
 	}.Admitted(ctx, func() (limit.Verdict, error) { return n.Check(ctx, peek) })
 }

@@ -1,0 +1,53 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/membership/gossip"
+)
+
+// After a failed start, a second start needs the same ports and the same registerer. The bubble fails
+// the test if a goroutine remains.
+func TestFailedStartClosesWhatItOpened(t *testing.T) {
+	for field, spoil := range map[string]func(*Config){
+		"region-listen": func(cfg *Config) { cfg.Region.Listen = cfg.Peer },
+		"gossip": func(cfg *Config) {
+			cfg.TuneGossip = func(g *gossip.Config) { g.Join = []string{"not:an:address"} }
+		},
+	} {
+		t.Run(field, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
+				cfg := newPlanet(t).config(0, nil)
+				cfg.Registerer = prometheus.NewPedanticRegistry()
+				spoiled := cfg
+				spoil(&spoiled)
+				_, err := Start(t.Context(), spoiled)
+				if failure, ok := errors.AsType[*StartError](err); !ok || failure.Field != field {
+					t.Fatalf("Start() = %v, want an error about %s", err, field)
+				}
+				stop(t, start(t, cfg))
+			})
+		})
+	}
+}
+
+func TestCanceledStartClosesWhatItOpened(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		cfg := newPlanet(t).config(0, nil)
+		cfg.Registerer = prometheus.NewPedanticRegistry()
+		waiting := cfg
+		waiting.Expect = 3
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := Start(ctx, waiting); !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatalf("Start() = %v, want the error of its context", err)
+		}
+		stop(t, start(t, cfg))
+	})
+}
