@@ -69,7 +69,7 @@ func (f *fleet) startAll(size int) {
 
 // start starts one node.
 func (f *fleet) start(node int) {
-	args := []string{"serve", "--name", fmt.Sprint("node-", node), "--deadline", "10s", "--shutdown-delay", "1s"}
+	args := []string{"serve", "--name", fmt.Sprint("node-", node), "--deadline", checkDeadline, "--shutdown-delay", "1s"}
 	for at, port := range []string{"--http", "--grpc", "--peer", "--gossip", "--admin"} {
 		args = append(args, port, f.address(node, at))
 	}
@@ -85,6 +85,12 @@ func (f *fleet) start(node int) {
 		f.t.Fatal(err)
 	}
 	f.nodes[node] = cmd
+}
+
+func (f *fleet) signal(node int, signal syscall.Signal) {
+	if err := f.nodes[node].Process.Signal(signal); err != nil {
+		f.t.Fatal(err)
+	}
 }
 
 // end ends a node by a signal, if it is running.
@@ -120,15 +126,16 @@ func (f *fleet) ask(method string, node, port int, path, body string) (status in
 	return resp.StatusCode, string(b)
 }
 
-// await asks until ok returns true, or patience is over.
+// await asks until ok returns true, or patience is over. The longer it waits, the less often it asks,
+// so that it leaves the CPU to the nodes.
 func (f *fleet) await(what string, ok func() bool) {
-	again := time.NewTicker(time.Millisecond)
-	defer again.Stop()
-	for deadline := time.Now().Add(patience); !ok(); <-again.C {
-		if time.Now().After(deadline) {
+	for began := time.Now(); !ok(); {
+		waited := time.Since(began)
+		if waited > patience {
 			f.t.Errorf("waited in vain: %s", what)
 			return
 		}
+		time.Sleep(time.Millisecond + waited/20)
 	}
 }
 
@@ -284,25 +291,26 @@ func (f *fleet) enforces(limit int, version uint64) {
 // A node that joins is only ready when it has the cluster's rules: it decides its first check
 // by them, whatever its own file says.
 func TestAProcessThatJoinsHasTheRulesBeforeItIsReady(t *testing.T) {
+	t.Parallel()
 	limits := []int{10, 10, 20}
 	f := newFleet(t, 3, func(i int) []string { return []string{"--rules", fileOf(t, limits[i])} })
 	f.startAll(2)
 	f.put(1, "fixed_window", 77)
 	f.enforces(77, 1)
-	f.start(2)
-	unready := 0
-	f.await("the third is ready", func() bool {
-		status, _ := f.ask("GET", 2, 0, "/readyz", "")
-		if status == http.StatusServiceUnavailable {
-			unready++
+	readiness := func(want int) func() bool {
+		return func() bool {
+			status, _ := f.ask("GET", 2, 0, "/readyz", "")
+			return status == want
 		}
-		return status == http.StatusOK
-	})
+	}
+	// The node that it joins stands still, so that the test is sure to watch it become ready.
+	f.signal(0, syscall.SIGSTOP)
+	f.start(2)
+	f.await("the third is not ready", readiness(http.StatusServiceUnavailable))
+	f.signal(0, syscall.SIGCONT)
+	f.await("the third is ready", readiness(http.StatusOK))
 	if v := f.check(2, `"key":"k"`); v.Limit != 77 {
 		t.Errorf("ready, and judges by %+v", v)
-	}
-	if unready == 0 {
-		t.Error("it was never seen to be unready: this test shows less than it should")
 	}
 	f.size = 3
 	f.enforces(77, 1)

@@ -45,7 +45,7 @@ func replica(t *testing.T, vars ...string) server.Addresses {
 // serveAlone runs the command serve on free ports until the test ends.
 func serveAlone(t *testing.T, vars ...string) server.Addresses {
 	t.Helper()
-	vars = append(vars, "RINGLIMIT_NAME=alone", "RINGLIMIT_SHUTDOWN_DELAY=0s")
+	vars = append(vars, "RINGLIMIT_NAME=alone", "RINGLIMIT_SHUTDOWN_DELAY=0s", "RINGLIMIT_DEADLINE="+checkDeadline)
 	for _, port := range []string{"HTTP", "GRPC", "PEER", "GOSSIP", "ADMIN"} {
 		vars = append(vars, "RINGLIMIT_"+port+"=127.0.0.1:0")
 	}

@@ -19,6 +19,10 @@ import (
 // patience is how long a script waits for other processes.
 const patience = 30 * time.Second
 
+// checkDeadline is the --deadline of the nodes in these tests. A busy machine can keep a process waiting for
+// longer than the default of 50 ms, and a fallback would then decide the check.
+const checkDeadline = "10s"
+
 // portRange allocates ports below those that the kernel gives to clients, so that a free port
 // stays free.
 type portRange struct {
