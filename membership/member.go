@@ -3,6 +3,8 @@
 package membership
 
 import (
+	"github.com/ringlimit/ringlimit/internal/level"
+
 	"fmt"
 	"strconv"
 	"strings"
@@ -68,13 +70,14 @@ type Member struct {
 	// Seed is the seed of the hash with which the node places counters. It is 0 if the node has no
 	// seed yet or does not report it.
 	Seed uint64
-	// Level says which features the node understands. It is 0 for nodes of version 0.2.0 and earlier.
+	// Level says which features the node understands. Each release has the level of the one before, or a higher
+	// level. Version 0.3.0 has level 1, and earlier versions have level 0.
 	Level uint8
 }
 
-// CurrentLevel is the Level of this version. Level 1 adds resets, refunds that last, limits that the caller
-// names, and the fields of rules that version 0.2.0 lacks.
-const CurrentLevel = 1
+// CurrentLevel is the Level of this version. Later versions raise it, so a member with a lower Level may lack
+// only the newest features.
+const CurrentLevel = level.Current
 
 // SecretIDs returns the nonzero elements of Secrets as text.
 func (m Member) SecretIDs() (ids []string) {

@@ -11,6 +11,8 @@ import (
 // CounterCopies says which counters must be copied to other names, because `counter` was removed from a
 // rule. Version 0.2.0 ignores [FormerCounter], so after a rollback it finds only the usage that the
 // rule's own counters have.
+//
+// Deprecated: Nodes no longer make these copies, because they cannot be rolled back to version 0.2.0.
 type CounterCopies struct {
 	set     *Set
 	tiers   []FormerCounter

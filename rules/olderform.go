@@ -8,10 +8,11 @@ import (
 	"strconv"
 )
 
-// The fields that version 0.2.0 does not know. It drops a whole tier or client that has one of them.
+// The fields that are packed into white space; see blanks. These lists are frozen, because packed bodies are
+// stored and hashed. A new field is written as ordinary JSON, and records the level that it needs in package level.
 var (
-	newRuleFields   = []string{"counter", "always", "block_for", "starts"}
-	newClientFields = []string{"overrides", "billing_day"}
+	packedRuleFields   = []string{"counter", "always", "block_for", "starts"}
+	packedClientFields = []string{"overrides", "billing_day"}
 )
 
 const (
@@ -19,10 +20,10 @@ const (
 	byRouteJSON    = `["route"]`
 )
 
-// newFieldMarks has a text for each new field, which a canonical body that uses the field contains.
-var newFieldMarks = func() [][]byte {
+// packedFieldMarks has a text for each packed field, which a canonical body that uses the field contains.
+var packedFieldMarks = func() [][]byte {
 	marks := [][]byte{[]byte(byEveryoneJSON)}
-	for _, field := range slices.Concat(newRuleFields, newClientFields) {
+	for _, field := range slices.Concat(packedRuleFields, packedClientFields) {
 		marks = append(marks, []byte(`"`+field+`":`))
 	}
 	return marks
@@ -100,7 +101,7 @@ func splitBody(name EntityName, body []byte) (fields jsonObject, rules []jsonObj
 	if name.Kind != TierEntity && name.Kind != ClientEntity {
 		return nil, nil, false
 	}
-	if !slices.ContainsFunc(newFieldMarks, func(mark []byte) bool { return bytes.Contains(body, mark) }) {
+	if !slices.ContainsFunc(packedFieldMarks, func(mark []byte) bool { return bytes.Contains(body, mark) }) {
 		return nil, nil, false
 	}
 	ok = json.Unmarshal(body, &fields) == nil && json.Unmarshal([]byte(fields.get("rules")), &rules) == nil
@@ -112,13 +113,13 @@ func splitBody(name EntityName, body []byte) (fields jsonObject, rules []jsonObj
 func NewField(name EntityName, body []byte) string {
 	fields, rules, _ := splitBody(name, body)
 	for _, f := range fields {
-		if slices.Contains(newClientFields, f.key) {
+		if slices.Contains(packedClientFields, f.key) {
 			return f.key
 		}
 	}
 	for i, rule := range rules {
 		for _, f := range rule {
-			if slices.Contains(newRuleFields, f.key) {
+			if slices.Contains(packedRuleFields, f.key) {
 				return fmt.Sprintf("rules[%d].%s", i, f.key)
 			}
 			if f.key == "by" && string(f.value) == byEveryoneJSON {
@@ -131,11 +132,11 @@ func NewField(name EntityName, body []byte) string {
 
 // olderRules returns an entity's rules as version 0.2.0 is to read them, with nil for a rule that
 // it must not have. The new fields are left out. But a rule with always: true or by: [everyone] should
-// not replace a rule that it would leave alone here. Where it still can, olderFormTraps warns.
+// not replace a rule that it would leave alone here.
 func olderRules(name EntityName, rules []jsonObject) []jsonObject {
 	older := make([]jsonObject, len(rules))
 	for i, rule := range rules {
-		plain := rule.without(newRuleFields)
+		plain := rule.without(packedRuleFields)
 		switch {
 		case rule.get("by") == byEveryoneJSON && rule.get("unlimited") != "" && name != (EntityName{TierEntity, DefaultTier}):
 			older[i] = nil // it would lift the limits by route of the tiers that come later

@@ -3,6 +3,7 @@ package rules
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -12,13 +13,28 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// A field that is added without a place in newRuleFields would make version 0.2.0 drop its tier.
-func TestEveryRuleFieldIsOldOrNew(t *testing.T) {
-	old := strings.Fields(`name route_pattern by algorithm limit window timezone burst delay count estimate on_failure
-		durability scope on_missing retry_jitter priority unlimited shadow`)
-	for _, field := range fieldNames() {
-		if slices.Contains(old, field) == slices.Contains(newRuleFields, field) {
-			t.Errorf("%s must be either a field of version 0.2.0 or in newRuleFields", field)
+// The golden file has a canonical body and the packed form that version 0.3.0 made of it on each line. Stored
+// rules have these bytes, so never regenerate the file.
+func TestPackedFormIsFrozen(t *testing.T) {
+	const frozen = "[counter always block_for starts] [overrides billing_day]"
+	if got := fmt.Sprint(packedRuleFields, packedClientFields); got != frozen {
+		t.Errorf("the packed fields are %s; give a new field an ordinary encoding and a level instead", got)
+	}
+	golden, err := os.ReadFile("testdata/packed-0.3.0.golden")
+	if err != nil || len(golden) == 0 {
+		t.Fatalf("%d bytes, %v", len(golden), err)
+	}
+	for line := range strings.Lines(string(golden)) {
+		var name EntityName
+		var body, packed string
+		if _, err := fmt.Sscanf(line, "%s %s %q %q", &name.Kind, &name.Name, &body, &packed); err != nil {
+			t.Fatal(err)
+		}
+		if got := PackEntity(name, []byte(body)); string(got) != packed {
+			t.Errorf("%s is packed as\n%q, want\n%q", name, got, packed)
+		}
+		if got := UnpackEntity(name, []byte(packed)); string(got) != body {
+			t.Errorf("%s is unpacked as\n%s, want\n%s", name, got, body)
 		}
 	}
 }

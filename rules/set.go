@@ -190,11 +190,14 @@ func (s *Set) unknownTier(name string) error {
 	return &limit.InputError{Field: "tier", Problem: fmt.Sprintf("%q is unknown; %s", clip(name, maxNameBytes), cmp.Or(s.tierList, knownTiers(nil)))}
 }
 
+// entityKinds has all kinds of entities that a Set stores.
+var entityKinds = []EntityKind{TierEntity, ClientEntity, DomainEntity, RegionsEntity, BlockedEntity, ExemptEntity}
+
 // entities yields the entities of some kinds, each kind sorted by name. Without kinds it yields the
 // tiers, the clients, the domains, the regions, and the entries of blocked and exempt.
 func (s *Set) entities(kinds ...EntityKind) iter.Seq2[EntityName, entity] {
 	if len(kinds) == 0 {
-		kinds = []EntityKind{TierEntity, ClientEntity, DomainEntity, RegionsEntity, BlockedEntity, ExemptEntity}
+		kinds = entityKinds
 	}
 	return func(yield func(EntityName, entity) bool) {
 		for _, kind := range kinds {

@@ -18,8 +18,7 @@ const (
 
 // WarningsAbout returns the [Set.Warnings] about a tier or client that switches off other rules, or that has
 // overrides, counters or bans that do not work as intended. The warnings about a tier include the warnings
-// about its clients. For a client, the Set needs only that client, its tier and the default tier. The warnings
-// about version 0.2.0 are an exception: they compare every client in the Set with every tier in the Set.
+// about its clients. For a client, the Set needs only that client, its tier and the default tier.
 func (s *Set) WarningsAbout(name EntityName) []string {
 	e := s.get(name)
 	switch {
@@ -31,14 +30,13 @@ func (s *Set) WarningsAbout(name EntityName) []string {
 		if e.tierName() == "" { // its overrides may be for any tier
 			describe = s.hiddenRules
 		}
-		return slices.Concat(groupWarnings(only, describe), banWarnings(name, e), groupWarnings(only, s.olderClientTraps()))
+		return slices.Concat(groupWarnings(only, describe), banWarnings(name, e))
 	case name.Kind != TierEntity:
 		return nil
 	case name.Name == DefaultTier: // its rules concern all tiers and clients
 		return s.trapWarnings()
 	}
-	warnings := slices.Concat(s.tierTraps(name, e), s.counterTraps(name.Name), s.olderTierTraps(name, e))
-	warnings = append(warnings, groupWarnings(s.clients.All(), s.olderClientTraps())...)
+	warnings := slices.Concat(s.tierTraps(name, e), s.counterTraps(name.Name))
 	return append(warnings, groupWarnings(s.clients.All(), func(client entity) []string {
 		switch client.tierName() {
 		case name.Name:
@@ -54,9 +52,7 @@ func (s *Set) WarningsAbout(name EntityName) []string {
 func (s *Set) trapWarnings() (warnings []string) {
 	for name, e := range s.entities(TierEntity) {
 		warnings = append(warnings, s.tierTraps(name, e)...)
-		warnings = append(warnings, s.olderTierTraps(name, e)...)
 	}
-	warnings = append(warnings, groupWarnings(s.clients.All(), s.olderClientTraps())...)
 	warnings = append(warnings, s.counterTraps("")...)
 	return append(warnings, groupWarnings(s.clients.All(), s.clientTraps)...)
 }

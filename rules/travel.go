@@ -31,11 +31,10 @@ func replace(body, from, to []byte) []byte {
 	return bytes.ReplaceAll(body, from, to)
 }
 
-// Version 0.2.0 also drops a tier or client with a field that it does not know. So such an entity
-// travels in its [OlderForm], followed by what that form lacks, written in white space: two bits for each
-// space, tab, carriage return or line feed. JSON ignores the white space, and 0.2.0 passes on and stores
-// every byte of a body. If 0.2.0 changes the entity, it writes a canonical body, and the new fields are
-// gone. Nodes compare the sums of packed bodies, so this form must never change.
+// A tier or client with a packed field is sent and stored in its [OlderForm], which version 0.2.0 could read,
+// followed by what that form lacks. That remainder is written in white space, which JSON ignores: two bits for
+// each space, tab, carriage return or line feed. Data directories have this form and nodes compare its hashes,
+// so it must never change or be extended.
 const blanks = " \t\r\n"
 
 // remainder is what the older form of an entity lacks.
@@ -132,7 +131,7 @@ func splitOlder(name EntityName, body []byte) ([]byte, *remainder) {
 	if !ok {
 		return body, nil
 	}
-	olderFields := fields.without(newClientFields)
+	olderFields := fields.without(packedClientFields)
 	rest := &remainder{Fields: lostFields(fields, olderFields)}
 	kept := []jsonObject{}
 	for i, older := range olderRules(name, rules) {

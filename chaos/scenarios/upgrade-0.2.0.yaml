@@ -1,6 +1,6 @@
 about: >-
-  Nodes of version 0.2.0 are replaced by this version, one after the other, under load, and back.
-  Then all are stopped, and each version starts from the counters that the other has written.
+  A node of this version tries to join a cluster of version 0.2.0. It waits and says what to do, and no client notices.
+  Then all nodes are stopped, and this version starts from the counters that 0.2.0 has written.
 from: 050f206
 serve: [--deadline=500ms]
 nodes: 3
@@ -15,27 +15,17 @@ counters:
 steps:
   - fill: 60s
   - load: {steady: 300, bursty: 100}
-  - wait: 2s
-  - restart: {nodes: 0, settle: 20s}
-  - limit: {node: 0, counter: log, to: 90} # each version accepts the other's rule changes
-  - limit: {node: 1, counter: log, to: 100}
-  - wait: 2s
-  - restart: {nodes: all, settle: 20s}
-  - wait: 2s
-  - restart: {nodes: all, settle: 20s, back: true}
-  - wait: 2s
+  - join: {count: 1, ready: false}
+  - await: {nodes: 3, in: readyz, text: "upgrade through 0.3.0, or stop all nodes", within: 20s}
+  - await: {nodes: 3, in: log, text: "upgrade through 0.3.0, or stop all nodes", within: 5s}
+  - wait: 5s
+  - await: {nodes: 3, in: readyz, text: "503 ", within: 1s}
   - load: {}
   - fill: 60s
-  - terminate: {nodes: all, wait: 30s}
-  - setup: {nodes: down, back: false}
-  - start: down
-  - settle: 20s
-  - fill: 60s
-  - fresh_keys: true # only this version has written their counters
-  - fill: 60s
-  - terminate: {nodes: all, wait: 30s}
-  - setup: {nodes: down, back: true}
-  - start: down
+  - kill: 3
+  - terminate: {nodes: 0 1 2, wait: 30s}
+  - setup: {nodes: 0 1 2, back: false}
+  - start: 0 1 2
   - settle: 20s
   - fill: 60s
 bounds: {extra: 0, unanswered: 0, exit: 30s, ready: 15s}

@@ -1,7 +1,7 @@
 about: >-
-  Under load a cluster of version 0.1.0, which speaks plain text, is upgraded, requires TLS, and goes
+  Under load a cluster of version 0.3.0 is upgraded, requires TLS, and goes
   over to certificates of its own.
-from: e4743e8
+from: 00021a8b
 serve: [--deadline=500ms]
 nodes: 3
 needs: 2

@@ -1,7 +1,7 @@
 about: >-
-  Nodes of version 0.1.0 are replaced by this one, one after the other, under load, and
-  back. Then all are stopped, and start as the other version on the same data directories.
-from: e4743e8
+  Nodes of version 0.3.0 are replaced by this version, one after the other, under load, and back.
+  Then all are stopped, and each version starts from the counters that the other has written.
+from: 00021a8b
 serve: [--deadline=500ms]
 nodes: 3
 needs: 2
@@ -17,7 +17,7 @@ steps:
   - load: {steady: 300, bursty: 100}
   - wait: 2s
   - restart: {nodes: 0, settle: 20s}
-  - limit: {node: 0, counter: log, to: 90} # both versions take each other's changes of rules
+  - limit: {node: 0, counter: log, to: 90} # each version accepts the other's rule changes
   - limit: {node: 1, counter: log, to: 100}
   - wait: 2s
   - restart: {nodes: all, settle: 20s}
@@ -26,20 +26,16 @@ steps:
   - wait: 2s
   - load: {}
   - fill: 60s
-  - terminate: {nodes: all, wait: 30s} # version 0.1.0 forgets
+  - terminate: {nodes: all, wait: 30s}
   - setup: {nodes: down, back: false}
   - start: down
   - settle: 20s
-  - fresh_keys: true
   - fill: 60s
-  - terminate: {nodes: all, wait: 30s} # this one does not
-  - start: down
-  - settle: 20s
+  - fresh_keys: true # only this version has written their counters
   - fill: 60s
   - terminate: {nodes: all, wait: 30s}
   - setup: {nodes: down, back: true}
   - start: down
   - settle: 20s
-  - fresh_keys: true
   - fill: 60s
 bounds: {extra: 0, unanswered: 0, exit: 30s, ready: 15s}

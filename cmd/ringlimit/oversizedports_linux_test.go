@@ -175,7 +175,7 @@ func (c grpcCall) connect(n *cappedNode) (context.Context, *grpc.ClientConn) {
 	switch c.port {
 	case "peer":
 		address = n.Peer
-		md = metadata.Pairs("ringlimit-token", trust.Derive([]byte(testSecret)).Token, "ringlimit-peer-version", "5",
+		md = metadata.Pairs("ringlimit-token", trust.Derive([]byte(testSecret)).Token, "ringlimit-peer-version", "5", "ringlimit-last-reason", "5",
 			"ringlimit-node", strconv.Quote(n.Name), "ringlimit-from", `"other"`, "ringlimit-boot", "1")
 	case "region":
 		address = n.Region
@@ -212,7 +212,7 @@ func sendGossip(size int) func(*cappedNode) string {
 		defer conn.Close()
 		conn.Write(append(head, make([]byte, size)...))
 		io.Copy(io.Discard, conn)
-		for began := time.Now(); !strings.Contains(n.log.String(), "refuse") && time.Since(began) < 5*time.Second; {
+		for began := time.Now(); !strings.Contains(n.log.String(), "refuse") && time.Since(began) < patience; {
 			time.Sleep(10 * time.Millisecond)
 		}
 		return n.log.String()

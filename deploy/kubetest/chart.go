@@ -30,8 +30,8 @@ func chartStories(released string) []story {
 			{"scale-through-zero", "6 → 0 pods; Helm refuses 3 and says to go through 6; 6 → 3", scaleThroughZero},
 		}},
 		{"chart-released", true, connectHTTP, []event{
-			{"install-released", "chart and image of version 0.2.0, with traffic once it serves", installReleased(released)},
-			{"upgrade", "`helm upgrade --reuse-values` from version 0.2.0", upgrade},
+			{"install-released", "chart and image of the previous release, with traffic once it serves", installReleased(released)},
+			{"upgrade", "`helm upgrade --reuse-values` from the previous release", upgrade},
 		}},
 	}
 }

@@ -87,8 +87,6 @@ func (a *answerer) goaway() { _ = a.send(&peerpb.Frame{Id: goawayID}) } // fails
 type frameDecider struct {
 	cfg        *ServerConfig
 	opened     uint64 // the epoch when the stream began
-	older      bool   // the caller knows no holds
-	inUseOnly  bool   // see owner.Call
 	late       *lateAnswers
 	calls      []owner.Call // what the Decider is asked
 	results    []owner.Result
@@ -198,8 +196,7 @@ func (d *frameDecider) add(r *record) error {
 	c := &d.calls[len(d.calls)-1]
 	c.ID, c.Partition, c.Joined, c.Shadow = id, d.cfg.Partition(id.Hi), r.joined, r.shadow
 	c.Counter, c.Rule, c.Cost, c.Mode, c.Age = r.name, rule, r.cost, r.mode, r.age
-	c.Hold, c.Older = r.hold, d.older
-	c.InUseOnly = d.inUseOnly
+	c.Hold = r.hold
 	c.Look = r.isLook()
 	return nil
 }

@@ -48,19 +48,9 @@ func (c *conn) Ask(calls []owner.Call, rules bool, deadline int64, to *batch.Inb
 // add puts calls into one frame that are decided together, or a single one.
 func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inbox, first int) error {
 	var r record // used for one after the other: it is large
-	r.compatible = c.isOld()
-	size, version := 0, c.version.Load()
+	size := 0
 	for i := range calls {
-		if rule := calls[i].Rule; version == 0 && rule != rule.ForOlderNodes() {
-			return forward.ErrAbsent // asked again in a moment, it can be sent as the owner knows it
-		}
-		if calls[i].Hold.Kind != limit.NoHold && version < holds {
-			if version == 0 {
-				return forward.ErrAbsent
-			}
-			return forward.ErrRejected
-		}
-		r.describe(calls, i, rules, version)
+		r.describe(calls, i, rules)
 		if !r.valid() || len(r.name) > maxName || len(r.body) > maxBody {
 			return forward.ErrRejected
 		}
@@ -82,23 +72,17 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 		return nil
 	}
 	for i := range calls {
-		r.describe(calls, i, rules, version)
+		r.describe(calls, i, rules)
 		e.Add(to, first+i, appendRecord(e.Bytes(), &r))
 	}
 	return nil
 }
 
-// describe makes r the i-th of calls that are decided together, for an owner of that version. What
-// a shadow is matters only to the others.
-func (r *record) describe(calls []owner.Call, i int, rules bool, version int64) {
+// describe makes r the i-th of calls that are decided together. Whether a call is a shadow matters only to
+// the other calls.
+func (r *record) describe(calls []owner.Call, i int, rules bool) {
 	c := &calls[i]
 	rule := c.Rule
-	if r.compatible {
-		rule = rule.Compatible()
-	}
-	if version < disks {
-		rule = rule.ForOlderNodes()
-	}
 	r.mode, r.rule, r.cost, r.name, r.age = c.Mode, rule.ID(), c.Cost, c.Counter, c.Age
 	r.joined, r.shadow, r.hold = i > 0, c.Look || c.Shadow && len(calls) > 1, c.Hold
 	if rules {

@@ -26,7 +26,7 @@ type conn struct {
 	calls  *batch.Batcher
 	keeper *dataconn.Keeper
 
-	version atomic.Int64                    // of the node's protocol; 0: it has not said yet
+	greeted atomic.Bool                     // the node has accepted a stream, and speaks a version that this node works with
 	client  atomic.Pointer[grpc.ClientConn] // of the latest attempt, for calls beside the streams
 
 	transfer *transferrpc.Sender
@@ -63,17 +63,11 @@ func connect(peer membership.Member, cfg *PoolConfig, turn *turn) *conn {
 		close(c.tried)
 	})
 	c.keeper.Spread = true
-	if c.isOld() {
-		c.transfer.UseCompatibleRules()
-	}
 	ctx, cancel := context.WithCancel(context.Background())
 	c.cancel = cancel
 	c.wg.Go(func() { defer close(c.ran); c.run(ctx) })
 	return c
 }
-
-// isOld reports whether the node runs version 0.2.0 or earlier.
-func (c *conn) isOld() bool { return c.peer.Level < membership.CurrentLevel }
 
 // send queues a transfer message. While the connection waits for its turn, heartbeats would only
 // pile up. Any message that checks may depend on ends that wait, and the wait before a retry.
@@ -202,12 +196,11 @@ func (c *conn) open(ctx context.Context, cc *grpc.ClientConn) (*dataconn.Stream,
 	if err != nil {
 		return nil, err
 	}
-	v, err := checkVersion(s.Header)
-	if err != nil {
+	if err := checkVersion(s.Header); err != nil {
 		s.End()
 		return nil, err
 	}
-	c.version.Store(int64(v))
+	c.greeted.Store(true)
 	if s.Without != nil {
 		c.keeper.Log.Info("sending checks to a peer over gRPC, which uses more CPU", "error", s.Without)
 	}

@@ -40,7 +40,7 @@ func (p *Pool) Forget(ctx context.Context, m membership.Member, ids []owner.ID) 
 		in.High = append(in.High, id.Hi)
 		in.Low = append(in.Low, id.Lo)
 	}
-	if ctx, peer, err := p.client(ctx, m.ID, holds); err == nil {
+	if ctx, peer, err := p.client(ctx, m.ID); err == nil {
 		if _, err := peer.Forget(ctx, in); err == nil {
 			return nil
 		}

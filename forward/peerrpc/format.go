@@ -51,8 +51,6 @@ type record struct {
 	hold limit.HoldRef
 
 	joined, shadow bool // see owner.Call
-
-	compatible bool // describe uses limit.Rule.Compatible; it is not sent
 }
 
 // valid says whether the record states a call that can be decided. A record

@@ -13,12 +13,12 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 )
 
-// Versions of the protocol; see peer.proto, also for the handshake.
+// The versions of the protocol; see peer.proto, also for the handshake. The version changes only if a message
+// changes its meaning. A new message or field needs a capability in package level instead.
 const (
-	version = 5
-	leases  = 5 // the first that lends
-	holds   = 5 // the first that knows holds
-	disks   = 5 // the first that knows limit.DurabilityDisk
+	version       = 5
+	oldestVersion = 5 // the version of the previous release
+	newestVersion = version + 1
 )
 
 // The metadata of a stream.
@@ -42,11 +42,8 @@ func printable(id membership.NodeID) string { return strconv.QuoteToASCII(string
 
 // caller is the node that has opened a stream.
 type caller struct {
-	id      membership.NodeID
-	boot    membership.BootID
-	version int
-
-	lastReason int // the highest limit.Reason that it knows; 0 if it does not say
+	id   membership.NodeID
+	boot membership.BootID
 }
 
 // identify returns the node that has opened a stream, or an error if it is not allowed to. The
@@ -56,9 +53,13 @@ func identify(ctx context.Context, self membership.NodeID, admits func(token str
 	if !admits(single(md, tokenKey)) {
 		return caller{}, status.Error(codes.Unauthenticated, tokenKey+": does not match this cluster's token; all nodes of a cluster need the same secret")
 	}
-	v, err := checkVersion(md)
-	if err != nil {
+	if err := checkVersion(md); err != nil {
 		return caller{}, status.Error(codes.FailedPrecondition, err.Error())
+	}
+	// Gossip turns away outdated nodes. But such a node may hear of this node from a member of the previous
+	// release, and version 0.2.0 has the same protocol version. Its counters would undo refunds and resets.
+	if single(md, reasonKey) == "" {
+		return caller{}, status.Error(codes.FailedPrecondition, "the caller's version is too old for this node; upgrade it to 0.3.0 first")
 	}
 	if to := single(md, nodeKey); to != printable(self) {
 		return caller{}, status.Errorf(codes.FailedPrecondition, "%s: the call is for %s, but this address now belongs to %s", nodeKey, to, printable(self))
@@ -67,8 +68,6 @@ func identify(ctx context.Context, self membership.NodeID, admits func(token str
 	if err != nil {
 		return caller{}, status.Error(codes.FailedPrecondition, err.Error())
 	}
-	c.version = v
-	c.lastReason, _ = strconv.Atoi(single(md, reasonKey))
 	return c, nil
 }
 
@@ -87,13 +86,13 @@ func callerOf(md metadata.MD) (caller, error) {
 // welcome is the header that the other node answers with.
 func welcome() metadata.MD { return metadata.Pairs(versionKey, strconv.Itoa(version)) }
 
-// checkVersion returns the other node's version, or an error if this node does not work with it.
-func checkVersion(md metadata.MD) (int, error) {
+// checkVersion returns an error if this node does not work with the other node's version.
+func checkVersion(md metadata.MD) error {
 	v, err := strconv.Atoi(single(md, versionKey))
-	if err != nil || v < version-1 || v > version+1 {
-		return 0, fmt.Errorf("%s: is %q; this node supports versions %d to %d", versionKey, single(md, versionKey), version-1, version+1)
+	if err != nil || v < oldestVersion || v > newestVersion {
+		return fmt.Errorf("%s: is %q; this node supports versions %d to %d", versionKey, single(md, versionKey), oldestVersion, newestVersion)
 	}
-	return v, nil
+	return nil
 }
 
 // single is the value of a key that occurs once, else "".

@@ -20,6 +20,8 @@ type Holds interface {
 	// Reported takes a holder's report, and returns the partitions whose lists it is to send.
 	Reported(from membership.NodeID, boot membership.BootID, r *hold.Report) (differing []int)
 	// Kept settles holds that the node keeps for clients, or with a ttl renews them.
+	//
+	// Deprecated: Nodes call [Keeper.UpdateHolds] instead.
 	Kept(ids []string, cost int64, ttl time.Duration) (unknown []string)
 	// Holding says which nodes hold some of a counter that this node decides for.
 	Holding(counter []byte) []hold.Share
@@ -59,7 +61,7 @@ func (s *Server) Reconcile(ctx context.Context, in *peerpb.HoldReport) (*peerpb.
 
 // Reconcile sends a report, and returns the partitions that differ. Its lists have to fit into one message.
 func (p *Pool) Reconcile(ctx context.Context, to membership.NodeID, r *hold.Report) (differing []int, err error) {
-	ctx, peer, err := p.client(ctx, to, holds)
+	ctx, peer, err := p.client(ctx, to)
 	if err != nil {
 		return nil, err
 	}
@@ -68,9 +70,6 @@ func (p *Pool) Reconcile(ctx context.Context, to membership.NodeID, r *hold.Repo
 		in.Sums = append(in.Sums, &peerpb.HoldReport_Sum{Partition: uint32(s.Partition), UpTo: s.UpTo, Sum: s.Sum, Behind: s.Behind})
 	}
 	for _, l := range r.Lists {
-		if p.isOld(to) {
-			l.Holds = holdrpc.Compatible(l.Holds)
-		}
 		encoded, whole := holdrpc.Encode(l.Holds)
 		if !whole {
 			l.Last = 0
@@ -93,8 +92,10 @@ func (s *Server) Kept(ctx context.Context, in *peerpb.KeptRequest) (*peerpb.Kept
 }
 
 // Kept is Holds.Kept at another node.
+//
+// Deprecated: Use [Pool.UpdateHolds].
 func (p *Pool) Kept(ctx context.Context, at membership.NodeID, ids []string, cost int64, ttl time.Duration) (unknown []string, err error) {
-	ctx, peer, err := p.client(ctx, at, holds)
+	ctx, peer, err := p.client(ctx, at)
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +117,7 @@ func (s *Server) Holders(ctx context.Context, in *peerpb.HoldersRequest) (*peerp
 
 // Holding is Holds.Holding at another node.
 func (p *Pool) Holding(ctx context.Context, at membership.NodeID, counter []byte) (shares []hold.Share, err error) {
-	ctx, peer, err := p.client(ctx, at, holds)
+	ctx, peer, err := p.client(ctx, at)
 	if err != nil {
 		return nil, err
 	}
@@ -127,12 +128,12 @@ func (p *Pool) Holding(ctx context.Context, at membership.NodeID, counter []byte
 	return shares, err
 }
 
-// client returns the way to make a call on the connection that has the checks, to a node of that version at least.
-func (p *Pool) client(ctx context.Context, to membership.NodeID, since int64) (context.Context, peerpb.PeerClient, error) {
+// client returns the way to make a call on the connection that has the checks.
+func (p *Pool) client(ctx context.Context, to membership.NodeID) (context.Context, peerpb.PeerClient, error) {
 	p.mu.Lock()
 	c := p.conns[to]
 	p.mu.Unlock()
-	if c == nil || c.version.Load() < since {
+	if c == nil || !c.greeted.Load() {
 		return nil, nil, forward.ErrAbsent
 	}
 	cc := c.client.Load()
@@ -140,12 +141,4 @@ func (p *Pool) client(ctx context.Context, to membership.NodeID, since int64) (c
 		return nil, nil, forward.ErrAbsent
 	}
 	return hello(ctx, c.cfg, to), peerpb.NewPeerClient(cc), nil
-}
-
-// isOld reports whether a member runs version 0.2.0 or earlier.
-func (p *Pool) isOld(id membership.NodeID) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	c := p.conns[id]
-	return c != nil && c.isOld()
 }

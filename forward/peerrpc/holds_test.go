@@ -22,12 +22,12 @@ func (h reportedHolds) Reported(_ membership.NodeID, _ membership.BootID, r *hol
 	return nil
 }
 
-func TestOnlyAReportToAnOldNodeHasCompatibleRules(t *testing.T) {
+func TestAReportKeepsItsRulesAtEveryLevel(t *testing.T) {
 	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 5, Window: time.Hour, Starts: limit.StartsFirstRequest})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for level, want := range map[uint8]limit.Starts{0: limit.StartsClock, membership.CurrentLevel: limit.StartsFirstRequest} {
+	for _, level := range []uint8{1, 2} {
 		bubble.Test(t, func(t *testing.T) {
 			reports := make(chan *hold.Report, 1)
 			cfg := serverConfig("owner", holding(testPartitions))
@@ -46,11 +46,8 @@ func TestOnlyAReportToAnOldNodeHasCompatibleRules(t *testing.T) {
 			if _, err := pool.Reconcile(t.Context(), "owner", &hold.Report{Lists: []owner.HoldList{list}}); err != nil {
 				t.Fatal(err)
 			}
-			if got := (<-reports).Lists[0].Holds[0].Rule.Starts; got != want {
-				t.Errorf("level %d: the window starts by %v, want %v", level, got, want)
-			}
-			if list.Holds[0].Rule != rule {
-				t.Errorf("level %d: the caller's hold was changed", level)
+			if got := (<-reports).Lists[0].Holds[0].Rule.Starts; got != limit.StartsFirstRequest {
+				t.Errorf("level %d: the window starts by %v", level, got)
 			}
 		})
 	}

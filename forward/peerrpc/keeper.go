@@ -43,7 +43,7 @@ type HoldOutcome struct {
 	Unconfirmed bool     // the wait for an owner timed out; the node keeps sending the cost
 }
 
-// ErrNotKeeping means that a node cannot adopt holds, because it is leaving or its version is too old.
+// ErrNotKeeping means that a node cannot adopt holds, because it is leaving or has no Keeper.
 var ErrNotKeeping = errors.New("the node does not adopt holds")
 
 func (s *Server) admitToKeeper(ctx context.Context) error {
@@ -56,18 +56,6 @@ func (s *Server) admitToKeeper(ctx context.Context) error {
 	return nil
 }
 
-// predatesHolds reports whether a node is known to speak a version of the protocol without holds.
-func (p *Pool) predatesHolds(id membership.NodeID) bool {
-	p.mu.Lock()
-	c := p.conns[id]
-	p.mu.Unlock()
-	if c == nil {
-		return false
-	}
-	version := c.version.Load()
-	return version != 0 && version < holds
-}
-
 // UpdateHolds implements the peer protocol.
 func (s *Server) UpdateHolds(ctx context.Context, in *peerpb.UpdateHoldsRequest) (*peerpb.UpdateHoldsResponse, error) {
 	if err := s.admitToKeeper(ctx); err != nil {
@@ -78,20 +66,13 @@ func (s *Server) UpdateHolds(ctx context.Context, in *peerpb.UpdateHoldsRequest)
 	return &peerpb.UpdateHoldsResponse{Ended: out.Ended, Elsewhere: out.Elsewhere, Unconfirmed: out.Unconfirmed}, nil
 }
 
-// UpdateHolds calls Keeper.UpdateHolds at another node. A node of version 0.2.0 does not wait for the owners.
+// UpdateHolds calls Keeper.UpdateHolds at another node.
 func (p *Pool) UpdateHolds(ctx context.Context, at membership.NodeID, u HoldUpdate) (HoldOutcome, error) {
-	if p.predatesHolds(at) {
-		return HoldOutcome{Elsewhere: u.IDs}, nil
-	}
-	callCtx, peer, err := p.client(ctx, at, holds)
+	ctx, peer, err := p.client(ctx, at)
 	if err != nil {
 		return HoldOutcome{}, err
 	}
-	out, err := peer.UpdateHolds(callCtx, &peerpb.UpdateHoldsRequest{Ids: u.IDs, Cost: u.Cost, Ttl: int64(u.TTL), Confirm: u.Confirm})
-	if status.Code(err) == codes.Unimplemented {
-		unknown, err := p.Kept(ctx, at, u.IDs, u.Cost, u.TTL)
-		return HoldOutcome{Elsewhere: unknown}, err
-	}
+	out, err := peer.UpdateHolds(ctx, &peerpb.UpdateHoldsRequest{Ids: u.IDs, Cost: u.Cost, Ttl: int64(u.TTL), Confirm: u.Confirm})
 	return HoldOutcome{Ended: out.GetEnded(), Elsewhere: out.GetElsewhere(), Unconfirmed: out.GetUnconfirmed()}, err
 }
 
@@ -107,12 +88,9 @@ func (s *Server) FindHolds(ctx context.Context, _ *peerpb.FindHoldsRequest) (*pe
 	return out, nil
 }
 
-// FindHolds calls Keeper.FindHolds at another node. The error is ErrNotKeeping if its version is too old.
+// FindHolds calls Keeper.FindHolds at another node. The error is ErrNotKeeping if that node has no Keeper.
 func (p *Pool) FindHolds(ctx context.Context, at membership.NodeID) (map[string]membership.NodeID, error) {
-	if p.predatesHolds(at) {
-		return nil, ErrNotKeeping
-	}
-	ctx, peer, err := p.client(ctx, at, holds)
+	ctx, peer, err := p.client(ctx, at)
 	if err != nil {
 		return nil, err
 	}
@@ -158,12 +136,9 @@ const holdsPerMessage = 64
 // AdoptHolds asks another node to adopt holds. After ErrNotKeeping, the node has not adopted them. After any
 // other error it may have, and it is safe to ask the same node again.
 func (p *Pool) AdoptHolds(ctx context.Context, at membership.NodeID, h *hold.Handoff) error {
-	if p.predatesHolds(at) {
-		return ErrNotKeeping
-	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	ctx, peer, err := p.client(ctx, at, holds)
+	ctx, peer, err := p.client(ctx, at)
 	if err != nil {
 		return err
 	}

@@ -86,7 +86,7 @@ func (s *Server) lend(r *borrow.Request) (_ *borrow.Reply, replicated <-chan str
 
 // Borrow is a forward.Borrow.
 func (p *Pool) Borrow(ctx context.Context, from membership.NodeID, requests []borrow.Request) ([]*borrow.Reply, error) {
-	ctx, peer, err := p.client(ctx, from, leases)
+	ctx, peer, err := p.client(ctx, from)
 	if err != nil {
 		return nil, err
 	}

@@ -5,8 +5,6 @@ import (
 	"fmt"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/membership"
@@ -36,13 +34,10 @@ func (s *Server) List(ctx context.Context, _ *peerpb.ListRequest) (*peerpb.ListR
 	return r, nil
 }
 
-// List asks a member which members it remembers. A member of protocol 4 remembers none.
+// List asks a member which members it remembers.
 func (p *Pool) List(ctx context.Context, m membership.Member) (l bootstrap.List, err error) {
 	err = p.shared(ctx, m, func(ctx context.Context, cc *grpc.ClientConn) error {
 		r, err := peerpb.NewPeerClient(cc).List(ctx, &peerpb.ListRequest{}, grpc.MaxCallRecvMsgSize(maxList))
-		if status.Code(err) == codes.Unimplemented {
-			return nil
-		}
 		if err != nil {
 			return err
 		}

@@ -52,16 +52,12 @@ func (s *Server) Reach(ctx context.Context, _ *peerpb.ReachRequest) (*peerpb.Rea
 }
 
 // Reach asks a member to connect to this node's peer port. The error is ErrUnreached if it cannot.
-// A member of protocol 4 is not able to say so.
 func (p *Pool) Reach(ctx context.Context, m membership.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, reachTime)
 	defer cancel()
 	return p.shared(ctx, m, func(ctx context.Context, cc *grpc.ClientConn) error {
 		r, err := peerpb.NewPeerClient(cc).Reach(ctx, &peerpb.ReachRequest{})
-		switch {
-		case status.Code(err) == codes.Unimplemented:
-			return nil
-		case err == nil && r.Error != "":
+		if err == nil && r.Error != "" {
 			return fmt.Errorf("%s %w: %.200s", m.ID, ErrUnreached, r.Error)
 		}
 		return err

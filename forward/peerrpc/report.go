@@ -30,8 +30,8 @@ func (s *Server) Report(ctx context.Context, _ *peerpb.ReportRequest) (*peerpb.R
 	return &peerpb.ReportResponse{Json: report}, err
 }
 
-// Report asks a member for its report, on a connection of its own. The error of one of protocol 4 is
-// errors.ErrUnsupported.
+// Report asks a member for its report, on a connection of its own. The error is errors.ErrUnsupported if the
+// member serves no reports.
 func (p *Pool) Report(ctx context.Context, m membership.Member) ([]byte, error) {
 	var r *peerpb.ReportResponse
 	err := p.once(ctx, m, func(ctx context.Context, cc *grpc.ClientConn) (err error) {

@@ -167,13 +167,10 @@ func (s *Server) atStop(goaway func()) (end func()) {
 // Checks implements the peer protocol: one frame after the other, on a data connection if the
 // caller wants one.
 func (s *Server) Checks(stream grpc.BidiStreamingServer[peerpb.Frame, peerpb.Frame]) error {
-	from, err := s.admit(stream.Context())
-	if err != nil {
+	if _, err := s.admit(stream.Context()); err != nil {
 		return err
 	}
 	a := newAnswerer(&s.cfg)
-	a.older = from.version < holds
-	a.inUseOnly = from.lastReason < int(limit.TooManyHolds)
 	return s.ended(stream, s.data.Serve(stream, welcome(), func(m dataconn.Messages) error { return s.answer(a, m) }))
 }
 

@@ -39,7 +39,7 @@ func rawStream(t *testing.T, addr string, md metadata.MD, opts ...grpc.DialOptio
 
 func greeting(changes ...string) metadata.MD {
 	md := metadata.Pairs(versionKey, strconv.Itoa(version), nodeKey, `"owner"`, tokenKey, "secret",
-		fromKey, `"caller"`, bootKey, "7")
+		fromKey, `"caller"`, bootKey, "7", reasonKey, "5")
 	for i := 0; i < len(changes); i += 2 {
 		md.Set(changes[i], changes[i+1])
 	}
@@ -57,8 +57,8 @@ func TestHandshake(t *testing.T) {
 	}{
 		{"the same version", greeting(), codes.OK, ""},
 		{"the next version", greeting(versionKey, strconv.Itoa(version+1)), codes.OK, ""},
-		{"the version before", greeting(versionKey, strconv.Itoa(version-1)), codes.OK, ""},
-		{"one before it", greeting(versionKey, strconv.Itoa(version-2)), codes.FailedPrecondition, versionKey},
+		{"version 0.1.0", greeting(versionKey, "4"), codes.FailedPrecondition, versionKey},
+		{"version 0.2.0", greeting(reasonKey, ""), codes.FailedPrecondition, "upgrade it to 0.3.0 first"},
 		{"a far version", greeting(versionKey, strconv.Itoa(version+2)), codes.FailedPrecondition, versionKey},
 		{"no version", greeting(versionKey, ""), codes.FailedPrecondition, versionKey},
 		{"another node", greeting(nodeKey, `"x"`), codes.FailedPrecondition, `the call is for "x", but this address now belongs to "owner"`},

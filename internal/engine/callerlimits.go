@@ -67,12 +67,6 @@ func (c *callerLimits) checkAvailable() error {
 	if c.cfg.NoCallerLimits {
 		return refuseLimit("is not accepted, because this node has caller_limits: false; remove it to use the node's rules")
 	}
-	if c.cfg.OlderNode == nil {
-		return nil
-	}
-	if name := c.cfg.OlderNode(); name != "" {
-		return refuseLimit("is not accepted while the node %q runs version 0.2.0 or earlier; upgrade that node", name)
-	}
 	return nil
 }
 

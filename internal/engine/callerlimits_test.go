@@ -85,29 +85,25 @@ func TestInvalidCallerLimits(t *testing.T) {
 }
 
 func TestCallerLimitsCanBeUnavailable(t *testing.T) {
-	for words, change := range map[string]func(*Config){
-		"caller_limits: false": func(c *Config) { c.NoCallerLimits = true },
-		`"old" runs version`:   func(c *Config) { c.OlderNode = func() string { return "old" } },
-	} {
-		e := newEngine()
-		req := limit.Request{Key: "k", Limit: loginLimit()}
-		if _, err := e.Check(t.Context(), req); err != nil {
-			t.Fatal(err)
-		}
-		change(&e.cfg)
-		for _, check := range checkers(t, e) {
-			_, err := check(req)
-			expectRefusal(t, err, "limit", words)
-		}
-		_, err := e.Refund(t.Context(), req)
-		expectRefusal(t, err, "limit", words)
-		_, _, err = e.Reserve(t.Context(), req)
-		expectRefusal(t, err, "limit", words)
-		_, err = e.Reset(t.Context(), req, "")
-		expectRefusal(t, err, "limit", words)
-		_, _, err = e.Inspect(t.Context(), req)
+	const words = "caller_limits: false"
+	e := newEngine()
+	req := limit.Request{Key: "k", Limit: loginLimit()}
+	if _, err := e.Check(t.Context(), req); err != nil {
+		t.Fatal(err)
+	}
+	e.cfg.NoCallerLimits = true
+	for _, check := range checkers(t, e) {
+		_, err := check(req)
 		expectRefusal(t, err, "limit", words)
 	}
+	_, err := e.Refund(t.Context(), req)
+	expectRefusal(t, err, "limit", words)
+	_, _, err = e.Reserve(t.Context(), req)
+	expectRefusal(t, err, "limit", words)
+	_, err = e.Reset(t.Context(), req, "")
+	expectRefusal(t, err, "limit", words)
+	_, _, err = e.Inspect(t.Context(), req)
+	expectRefusal(t, err, "limit", words)
 }
 
 func TestCallerLimitsAreBoundedAndFreed(t *testing.T) {

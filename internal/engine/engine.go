@@ -71,10 +71,6 @@ type Config struct {
 	// RegionShare returns this region's share of a global limit. If it is nil, the whole limit applies.
 	RegionShare func(*limit.Rule) *limit.Rule
 
-	// OlderNode returns the name of a member that runs version 0.2.0 or earlier, or "". Requests that such a
-	// node would misread are refused. If it is nil, there is no such member.
-	OlderNode func() string
-
 	// NoCallerLimits refuses requests that have their own limit.
 	NoCallerLimits bool
 

@@ -378,7 +378,7 @@ func (c *customer) enterSettled(e *ledgerEntry, at *fleetMember, confirmed bool)
 	e.mayLose = e.mayLose || c.split()
 	if !confirmed {
 		// The node may be about to stop or fail, before the settle has arrived.
-		stopping := at.leaving.Load() || e.holder.leaving.Load()
+		stopping := at.life.State().Leaving() || e.holder.life.State().Leaving()
 		if c.mayHaveEnded(e) || stopping && c.fleet.restarting() {
 			e.counts = amount{min(held.least, e.cost), held.most}
 		}

@@ -163,7 +163,7 @@ func (f *fleet) changeQuota(quota int64) {
 }
 
 // upgrade restarts the nodes of one region in turn. All nodes run this version, because one program cannot contain
-// two. The chaos scenario upgrade-0.2.0 covers the messages and files of an older version.
+// two. The chaos scenario upgrade covers the messages and files of an older version.
 func (f *fleet) upgrade() {
 	for _, i := range []int{0, 1, 2, forwarderHost} {
 		f.leave(i)

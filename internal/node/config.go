@@ -12,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/buildinfo"
+	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/transport/dial"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/membership"
@@ -65,6 +66,8 @@ type Config struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// TuneGossip may change how the node gossips. Default: it does not.
 	TuneGossip func(*gossip.Config)
+	// Level is the level that the node announces. Tests set it to play a later release. Default: level.Current.
+	Level uint8
 	// Ring places the partitions, and must be the same on all nodes. Default: ring.Defaults.
 	Ring ring.Params
 }
@@ -83,6 +86,7 @@ func (c *Config) setDefaults() {
 	setDefault(&c.Logger, slog.New(slog.DiscardHandler))
 	setDefault(&c.Boot, newBootID())
 	setDefault(&c.Ring, ring.Defaults())
+	setDefault(&c.Level, level.Current)
 	if c.Listen == nil {
 		c.Listen = net.Listen
 	}
@@ -125,7 +129,7 @@ func (c *Config) self(peer string, placement uint64) membership.Member {
 		HTTP:  c.HTTP,
 		Names: uint8(c.Names),
 		Ring:  placement,
-		Level: membership.CurrentLevel,
+		Level: c.Level,
 
 		Version: buildinfo.Version(),
 	}

@@ -21,7 +21,6 @@ func (n *Node) newEngine() *engine.Engine {
 		Namer:       n.namer,
 		NamerReady:  n.hasNamingKey,
 		RegionShare: n.regions.Part,
-		OlderNode:   n.olderNode,
 		Reset:       n.resetEverywhere,
 		Metrics:     n.metrics,
 		Tracer:      n.cfg.Tracer,

@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/membership/gossip"
@@ -20,6 +21,9 @@ const howToOverride = "; this node waits until it can join or those nodes are go
 func (j *joiner) keptOut(ctx context.Context, search *gossip.Search, s *bootstrap.Situation) string {
 	if s.Begin || !s.Self.Owner || slices.ContainsFunc(s.Others, bootstrap.Node.Owns) {
 		return ""
+	}
+	if owners := outdatedOwners(search.Outdated, time.Now()); len(owners) > 0 {
+		return "a cluster is serving, but " + describeOutdated(owners) + howToOverride
 	}
 	serving, refusing := j.probeListed(ctx, search)
 	if len(serving) > 0 {

@@ -37,7 +37,6 @@ func (n *Node) adopt(v membership.View) {
 	n.poolView.Store(&v)
 	n.pool.SetMembers(v.Members)
 	n.view.Store(&v)
-	n.table.SetOlderMember(n.clock.Now(), n.olderNode() != "")
 	n.updateSharers()
 	n.showMembers()
 	n.pool.Prune()
@@ -46,16 +45,6 @@ func (n *Node) adopt(v membership.View) {
 	n.recorder.Members(n.id(), v)
 	signal(n.listOutdated)
 	signal(n.joiner.changed)
-}
-
-// olderNode returns the name of a member that runs version 0.2.0 or earlier, or "" if there is none.
-func (n *Node) olderNode() string {
-	for _, m := range n.Members() {
-		if m.Level < membership.CurrentLevel {
-			return string(m.Name())
-		}
-	}
-	return ""
 }
 
 // signal wakes the reader of c, unless it is to wake up anyway.

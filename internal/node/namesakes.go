@@ -19,6 +19,9 @@ func (n *Node) Warnings() []string {
 		warnings = append(warnings, fmt.Sprintf("another process is using the node name %s (member %s: gossip %s, peer %s, http %s); rename one of the two",
 			n.cfg.Name, m.ID, m.Gossip, m.Peer, m.HTTP))
 	}
+	if outdated := n.gossip.Load().Outdated(); len(outdated) > 0 {
+		warnings = append(warnings, describeOutdated(outdated))
+	}
 	if warning := n.warningOfNames(); warning != "" {
 		warnings = append(warnings, warning)
 	}

@@ -83,16 +83,10 @@ type Node struct {
 	sharing    sync.Mutex // held to tell the router of sharers
 
 	life       *lifecycle.Lifecycle
-	leaving    leavingView
 	background sync.WaitGroup // the goroutines that close waits for
 	leave      sync.Once
 	left       error
 }
-
-// leavingView reads from a life cycle whether Drain or Leave has begun.
-type leavingView struct{ life *lifecycle.Lifecycle }
-
-func (v leavingView) Load() bool { return v.life.State().Leaving() }
 
 // Name is the node's id: that of its Config, and something longer when a later process
 // has taken that.

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -41,10 +40,6 @@ func (n *Node) resetForRegion(ctx context.Context, from string, counters []limit
 // The fields go into the log.
 func (n *Node) resetInCluster(ctx context.Context, counters []limit.Charge, fields ...any) (unreached []string, err error) {
 	defer func() { n.metrics.Reset(err) }()
-	if older := n.olderNode(); older != "" {
-		return nil, &limit.InputError{Field: "reset", Problem: fmt.Sprintf(
-			"is not possible while the node %s runs version 0.2.0 or earlier; upgrade that node first", older)}
-	}
 	if len(counters) == 0 {
 		return nil, nil
 	}

@@ -179,25 +179,6 @@ func TestAResetCoversAllRegions(t *testing.T) {
 	})
 }
 
-func TestAResetIsRefusedBesideAnOlderNode(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		nodes := cluster(t, newMemory(), 2, parseRules(t, resetRules))
-		defer stop(t, nodes...)
-		req := limit.Request{Key: "alice"}
-		denyEverywhere(t, nodes, req)
-		view := *nodes[0].view.Load()
-		view.Members = slices.Clone(view.Members)
-		view.Members[1].Level = 0
-		defer nodes[0].view.Store(nodes[0].view.Swap(&view))
-		if _, err := nodes[0].Reset(t.Context(), req, ""); err == nil || !strings.Contains(err.Error(), "node-1") {
-			t.Errorf("got %v, want an error that names node-1", err)
-		}
-		if check(t, nodes[0], req).Allowed {
-			t.Error("a refused reset has emptied the counter")
-		}
-	})
-}
-
 // The rule gets its `counter` while it is in use, so the client has usage under two names.
 func TestAResetEmptiesASharedCounter(t *testing.T) {
 	const tier = `[{"name":"quota","counter":%q,"algorithm":"sliding_window_log","limit":%d,"window":"1h","block_for":"1h"}]`

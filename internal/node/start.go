@@ -12,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/internal/holds"
+	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/transport/listen"
@@ -77,7 +78,6 @@ func newNode(cfg Config) (*Node, error) {
 		announcements: make(chan announcement, 1),
 		listOutdated:  make(chan struct{}, 1),
 	}
-	n.leaving = leavingView{n.life}
 	n.list.Store(new(bootstrap.List))
 	n.birth.Store(new(live.Birth))
 	if cfg.DataDir != "" {
@@ -262,6 +262,7 @@ func (n *Node) gossipConfig() gossip.Config {
 		Accept:     accepted,
 		Patience:   n.driver.Patience,
 		Cluster:    n.cfg.Cluster,
+		MinLevel:   level.Minimum,
 		Logger:     n.cfg.Logger,
 	}
 	cfg.RememberedNames = n.list.Load().NamesByAddress()
@@ -293,7 +294,6 @@ func (n *Node) run() {
 	n.background.Go(func() { n.renewConnections(ctx) })
 	n.background.Go(func() { n.gossipAnnouncements(ctx) })
 	n.background.Go(func() { n.rules.Run(ctx) })
-	n.background.Go(func() { n.copyCounters(ctx) })
 	n.background.Go(func() { n.holds.Run(ctx) })
 	n.background.Go(func() { n.regions.Run(ctx) })
 	n.background.Go(func() { n.serveRegions(ctx) })

@@ -81,7 +81,7 @@ func (n *Node) report() *watch.Report {
 		Region:      n.regions.Status(),
 	}
 	r.Health.RulesFile, _ = n.RulesFile()
-	if err := n.Serving(); err != nil && !n.leaving.Load() {
+	if err := n.Serving(); err != nil && !n.life.State().Leaving() {
 		r.Health.Waiting = err.Error()
 	}
 	return r

@@ -47,6 +47,9 @@ type Config struct {
 	Accept [][]byte
 	// Cluster is a label of at most 255 bytes. Clusters with different labels never mix.
 	Cluster string
+	// MinLevel is the lowest Level of a member. This node turns away nodes with a lower level, and does not
+	// join a cluster that has such a node. See [Gossip.Outdated].
+	MinLevel uint8
 	// Transport replaces real sockets; nil: real sockets.
 	Transport memberlist.Transport
 	// Lookup resolves DNS names; nil: the system's resolver does.

@@ -9,22 +9,22 @@ import (
 )
 
 // create starts memberlist behind a gate. It opens the sockets, unless there is a transport.
-func create(mc *memberlist.Config, r *refusals, patience func() time.Duration, members func() int) (*memberlist.Memberlist, error) {
-	mc.Logger = newLogger(r, patience)
+func create(mc *memberlist.Config, d *delegate, patience func() time.Duration) (*memberlist.Memberlist, *gate, error) {
+	mc.Logger = newLogger(d.refusals, patience)
 	if mc.Transport == nil {
 		sockets, err := listen(mc)
 		if err != nil {
-			return nil, startError(err)
+			return nil, nil, startError(err)
 		}
 		mc.Transport = sockets
 	}
-	g := newGate(mc.Transport, mc, r, patience, members)
+	g := newGate(mc.Transport, mc, d, patience)
 	mc.Transport = g
 	list, err := memberlist.Create(mc)
 	if err != nil {
-		return nil, errors.Join(startError(err), g.Shutdown())
+		return nil, nil, errors.Join(startError(err), g.Shutdown())
 	}
-	return list, nil
+	return list, g, nil
 }
 
 // listen opens the sockets. If any port will do, it takes one that is free for both TCP and UDP.

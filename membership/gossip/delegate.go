@@ -23,6 +23,7 @@ var ErrPlacement = errors.New("all nodes of a cluster need the same ring paramet
 type delegate struct {
 	roster   *roster
 	refusals *refusals
+	outdated *outdatedNodes
 	log      *slog.Logger
 
 	mu      sync.Mutex
@@ -80,7 +81,7 @@ func (d *delegate) put(n *memberlist.Node) {
 	d.roster.put(n.Name, m, addr, time.Now())
 }
 
-// NotifyAlive refuses nodes with another placement, however memberlist heard of them.
+// NotifyAlive refuses outdated nodes and nodes with another placement, however memberlist heard of them.
 // NotifyMerge alone would only see joins.
 func (d *delegate) NotifyAlive(n *memberlist.Node) error {
 	if n.Name == d.roster.name {
@@ -89,6 +90,9 @@ func (d *delegate) NotifyAlive(n *memberlist.Node) error {
 	m, _, err := parseNode(n)
 	if err != nil {
 		return err
+	}
+	if d.outdated.turnAway(time.Now(), m) {
+		return errOutdated
 	}
 	return d.checkPlacement(m, n.Address())
 }

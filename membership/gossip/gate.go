@@ -2,42 +2,45 @@ package gossip
 
 import (
 	"bufio"
-	"crypto/aes"
-	"crypto/cipher"
-	"encoding/binary"
+	"bytes"
 	"io"
 	"net"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/membership"
 )
 
-// gate is a transport that tells nodes of other clusters why they may not join. memberlist closes
+// gate is a transport that tells outdated nodes and nodes of other clusters why they may not join. memberlist closes
 // their streams without a word, as proxies do when nobody is behind them.
 type gate struct {
 	memberlist.Transport
-	cluster  string
-	keys     *memberlist.Keyring // nil: gossip is in plain text
+	format   streamFormat
 	timeout  time.Duration
 	patience func() time.Duration
 	// probePatience is for streams that may be probes. Joins get less, because Close waits for them.
 	probePatience func() time.Duration
 	refusals      *refusals
+	outdated      *outdatedNodes
 	streams       chan net.Conn // of this cluster
 	packets       chan *memberlist.Packet
 	close         sync.Once
 	done          chan struct{}
 }
 
-func newGate(t memberlist.Transport, mc *memberlist.Config, r *refusals, patience func() time.Duration, members func() int) *gate {
+func newGate(t memberlist.Transport, mc *memberlist.Config, d *delegate, patience func() time.Duration) *gate {
 	g := &gate{
-		Transport: t, cluster: mc.Label, keys: mc.Keyring, timeout: mc.TCPTimeout, refusals: r, patience: patience,
-		probePatience: scalePatience(patience, members),
+		Transport: t, format: streamFormat{cluster: mc.Label, keys: mc.Keyring}, timeout: mc.TCPTimeout,
+		refusals: d.refusals, outdated: d.outdated, patience: patience,
+		probePatience: scalePatience(patience, d.roster.size),
 		streams:       make(chan net.Conn), packets: make(chan *memberlist.Packet), done: make(chan struct{}),
 	}
 	go g.accept()
-	if g.keys == nil {
+	if g.format.keys == nil {
 		go g.filterPackets()
 	}
 	return g
@@ -65,7 +68,8 @@ func (g *gate) accept() {
 	}
 }
 
-// admit passes a stream on to memberlist, unless it comes from a node of another cluster or is too large.
+// admit passes a stream on to memberlist, unless it comes from another cluster or an outdated node, or is too
+// large.
 func (g *gate) admit(c net.Conn) {
 	_ = c.SetDeadline(time.Now().Add(g.timeout)) // if this fails, so does reading
 	r := bufio.NewReaderSize(io.LimitReader(c, maxStreamBytes), labelHead+memberlist.LabelMaxSize+peekedBytes)
@@ -73,8 +77,12 @@ func (g *gate) admit(c net.Conn) {
 		_ = c.Close()
 		return
 	}
-	if cluster, ok := peekCluster(r); ok && cluster != g.cluster {
-		g.refuse(c, cluster)
+	cluster, isGossip := peekCluster(r)
+	if isGossip && cluster != g.format.cluster {
+		g.refusals.tellOfCaller(c.RemoteAddr().String(), errOtherCluster)
+		// The answer is encrypted for a node that has our secret. A node with another secret learns that first.
+		theirs := streamFormat{cluster: cluster, keys: g.format.keys}
+		refuse(c, theirs.errorAnswer(errOtherCluster.text))
 		return
 	}
 	if oversizedStream(r) {
@@ -82,18 +90,46 @@ func (g *gate) admit(c net.Conn) {
 		_ = c.Close()
 		return
 	}
+	var consumed bytes.Buffer
+	if isGossip && g.outdated.minLevel > 0 {
+		members, err := g.readCallersList(io.TeeReader(r, &consumed))
+		if isTimeout(err) { // memberlist would wait again, and answer a list that we have not seen
+			_ = c.Close()
+			return
+		}
+		if g.outdated.refuseCaller(time.Now(), members) {
+			refuse(c, g.format.errorAnswer(answerToOutdated))
+			return
+		}
+	}
 	select {
-	case g.streams <- peeked{c, r}:
+	case g.streams <- peeked{c, io.MultiReader(&consumed, r)}:
 	case <-g.done:
 		_ = c.Close()
 	}
 }
 
-// refuse answers a node of another cluster. It reads on until that node has hung up: to close the
-// stream earlier could destroy the answer.
-func (g *gate) refuse(c net.Conn, cluster string) {
-	g.refusals.tellOfCaller(c.RemoteAddr().String(), errOtherCluster)
-	go func() { _, _ = c.Write(g.errorAnswer(errOtherCluster.text, cluster)) }()
+// answerToOutdated is what an outdated node writes into its log when it is turned away.
+var answerToOutdated = "upgrade to " + level.Release(level.Minimum) + " first, because the node at this address " + errTooNew.text
+
+// readCallersList reads the label and the first message of a stream of this cluster. If the message is a member
+// list, it returns the living members.
+func (g *gate) readCallersList(stream io.Reader) ([]membership.Member, error) {
+	if g.format.cluster != "" {
+		if _, err := io.CopyN(io.Discard, stream, int64(labelHead+len(g.format.cluster))); err != nil {
+			return nil, err
+		}
+	}
+	return g.format.readMembers(stream)
+}
+
+// isTimeout looks at the text of an error, because the msgpack decoder does not wrap errors.
+func isTimeout(err error) bool { return err != nil && strings.HasSuffix(err.Error(), "i/o timeout") }
+
+// refuse sends an error to a caller. It reads on until the caller has hung up, because closing the stream
+// earlier could destroy the answer.
+func refuse(c net.Conn, answer []byte) {
+	go func() { _, _ = c.Write(answer) }()
 	_, _ = io.Copy(io.Discard, c)
 	_ = c.Close()
 }
@@ -101,7 +137,7 @@ func (g *gate) refuse(c net.Conn, cluster string) {
 // peeked is a stream whose first bytes are in a buffer.
 type peeked struct {
 	net.Conn
-	r *bufio.Reader
+	r io.Reader
 }
 
 func (p peeked) Read(b []byte) (int, error) { return p.r.Read(b) }
@@ -138,28 +174,4 @@ func peekCluster(r *bufio.Reader) (string, bool) {
 		return "", false
 	}
 	return string(head[labelHead:]), true
-}
-
-// errorAnswer returns the message with which memberlist answers that something is wrong: {Error: text}
-// as msgpack. It is encrypted for a node with our secret in the other cluster; one with another secret
-// learns that first. text has less than 32 bytes.
-func (g *gate) errorAnswer(text, cluster string) []byte {
-	const mapOfOne, shortString = 0x81, 0xa0
-	answer := append([]byte{errorMessage, mapOfOne, shortString | byte(len("Error"))}, "Error"...)
-	answer = append(append(answer, shortString|byte(len(text))), text...)
-	if g.keys == nil {
-		return answer
-	}
-	block, err := aes.NewCipher(g.keys.GetPrimaryKey())
-	if err != nil {
-		return nil // the ring takes no such key
-	}
-	aead, err := cipher.NewGCMWithRandomNonce(block)
-	if err != nil {
-		return nil // only for other ciphers
-	}
-	const version = 1
-	head := binary.BigEndian.AppendUint32([]byte{encryptedMessage}, uint32(1+len(answer)+aead.Overhead()))
-	authenticated := append(head[:len(head):len(head)], cluster...)
-	return aead.Seal(append(head, version), nil, answer, authenticated)
 }

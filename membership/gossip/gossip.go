@@ -35,6 +35,8 @@ type Gossip struct {
 	addr          netip.AddrPort
 	bindAddr      netip.Addr // the address to listen on; unspecified: all
 	list          *memberlist.Memberlist
+	gate          *gate
+	outdated      *outdatedNodes
 	roster        *roster
 	search        *search
 	delegate      *delegate
@@ -79,9 +81,9 @@ func Start(cfg Config) (*Gossip, error) {
 	mc.Keyring = keys.ring
 	r, refused := newRoster(cfg.Self), &refusals{log: cfg.Logger}
 	r.remembered = newRemembered(&cfg)
-	d := &delegate{roster: r, refusals: refused, log: cfg.Logger}
+	d := &delegate{roster: r, refusals: refused, outdated: newOutdatedNodes(&cfg, r), log: cfg.Logger}
 	mc.Delegate, mc.Events, mc.Alive, mc.Merge = d, d, d, d
-	list, err := create(mc, refused, cfg.Patience, r.size)
+	list, gate, err := create(mc, d, cfg.Patience)
 	if err != nil {
 		return nil, err
 	}
@@ -91,6 +93,7 @@ func Start(cfg Config) (*Gossip, error) {
 		cfg: cfg, keys: keys, joinAddresses: joinAddresses, addr: netip.AddrPortFrom(ip.Unmap(), self.Port),
 		list: list, roster: r, search: newSearch(refused), delegate: d, mailbox: membership.NewMailbox(), ops: make(channelMutex, 1),
 		announced: make(chan struct{}, 1), joined: make(chan struct{}, 1), listed: listed, lookups: newLookups(),
+		gate: gate, outdated: d.outdated,
 	}
 	g.bindAddr, _ = netip.ParseAddr(mc.BindAddr)
 	r.setAddr(g.addr)

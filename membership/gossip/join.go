@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -178,17 +179,45 @@ func (g *Gossip) dial(ctx context.Context, addrs []netip.AddrPort, last bool) (a
 	return again
 }
 
-// joinAt exchanges member lists with one address. memberlist takes up to TCPTimeout for it, and
-// accepts no context.
+// joinAt exchanges member lists with one address. A silent address takes TCPTimeout, and memberlist accepts
+// no context.
 func (g *Gossip) joinAt(addr netip.AddrPort) error {
 	if addr == g.addr {
 		return ErrSelf
+	}
+	if err := g.checkLevels(addr); err != nil {
+		return err
 	}
 	_, err := g.list.Join([]string{addr.String()})
 	if err == nil && g.roster.alone() {
 		return ErrSelf // it was our own, by an address that we did not know
 	}
 	return explainDial(err)
+}
+
+// checkLevels returns an error if the cluster at an address has an outdated node, or if the address does not
+// answer. The cluster does not learn of this node.
+func (g *Gossip) checkLevels(addr netip.AddrPort) error {
+	if g.cfg.MinLevel == 0 {
+		return nil
+	}
+	members, err := g.gate.format.askForMembers(g.gate, addr, g.gate.timeout)
+	switch {
+	case errors.Is(err, errNoList):
+		return nil // memberlist cannot join there either, and will say why
+	case IsRefusal(err):
+		return err
+	case err != nil:
+		return explainDial(err)
+	case !g.outdated.turnAway(time.Now(), members...):
+		return nil
+	}
+	for _, m := range members {
+		if m.Gossip == addr.String() && level.Has(m.Level, g.cfg.MinLevel) {
+			return errBesideOutdated
+		}
+	}
+	return errOutdated
 }
 
 // defaultPort is the default port of gossip.

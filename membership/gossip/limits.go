@@ -53,11 +53,7 @@ func oversizedStream(r *bufio.Reader) bool {
 
 // oversizedState reads the header of a push/pull message.
 func oversizedState(encoded []byte) bool {
-	var header struct {
-		Nodes        int
-		UserStateLen int
-		Join         bool
-	}
+	var header listHeader
 	err := codec.NewDecoderBytes(encoded, new(codec.MsgpackHandle)).Decode(&header)
 	return err != nil || header.Nodes > maxMembers || header.UserStateLen > maxStreamBytes
 }
@@ -65,7 +61,7 @@ func oversizedState(encoded []byte) bool {
 // PacketCh implements memberlist.Transport. With a secret, memberlist authenticates a packet before it
 // reads it, so no filter is needed.
 func (g *gate) PacketCh() <-chan *memberlist.Packet {
-	if g.keys != nil {
+	if g.format.keys != nil {
 		return g.Transport.PacketCh()
 	}
 	return g.packets

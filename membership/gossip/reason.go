@@ -5,6 +5,8 @@ import (
 	"net"
 	"strings"
 	"syscall"
+
+	"github.com/ringlimit/ringlimit/internal/level"
 )
 
 // reason is why an address did not lead to a member, in plain words.
@@ -35,6 +37,12 @@ var (
 
 	// Nodes send this text to each other and recognize it, so it must not change.
 	errOtherCluster = &reason{text: "has another cluster name", refused: true}
+
+	// Later versions send this text to nodes of this version, so it must not change either.
+	errTooNew = &reason{text: "runs a version that is more than one release newer", refused: true}
+
+	errOutdated       = &reason{text: "runs a version before " + level.Release(level.Minimum) + "; " + level.UpgradeAdvice(), refused: true}
+	errBesideOutdated = &reason{text: "is in a cluster with a node that " + errOutdated.text, refused: true}
 
 	errOtherSecret = &reason{text: "has a different secret", refused: true}
 	errHasSecret   = &reason{text: "has a secret, and this node has none", refused: true}
@@ -86,6 +94,8 @@ var memberlistErrors = []struct {
 	{"remote state is encrypted and encryption is not configured", errHasSecret},
 	{"encryption is configured but remote state is not encrypted", errNoSecret},
 	{errOtherCluster.text, errOtherCluster},
+	{errTooNew.text, errTooNew},
+	{errOutdated.text, errOutdated},
 	{ErrPlacement.Error(), errOtherRing},
 }
 

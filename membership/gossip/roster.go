@@ -154,6 +154,15 @@ func (r *roster) update(change func(*membership.Member)) bool {
 	return true
 }
 
+// has reports whether a boot of a node is a member. This node is one too.
+func (r *roster) has(m membership.Member) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	name := nodeName(m)
+	_, found := r.live[name]
+	return found || name == r.name
+}
+
 func (r *roster) announcement() membership.Member {
 	r.mu.Lock()
 	defer r.mu.Unlock()

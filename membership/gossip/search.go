@@ -27,6 +27,8 @@ type Search struct {
 	// Listed has the ip:port addresses in Errors that Config.Join leads to, sorted. The other addresses
 	// belonged to members once, and may belong to anybody today.
 	Listed []string
+	// Outdated is the result of [Gossip.Outdated].
+	Outdated []Outdated
 }
 
 // Search returns how the search for members goes.
@@ -37,6 +39,7 @@ func (g *Gossip) Search() Search {
 		s = g.search.state(members, time.Now())
 	}
 	s.Found = len(members) > 0
+	s.Outdated = g.Outdated()
 	return s
 }
 
@@ -143,7 +146,7 @@ func (s *search) record(addr string, err error, now time.Time) {
 	}
 	s.tried[addr] = a
 	s.judge(now)
-	if why, ok := errors.AsType[*reason](err); ok && why.refused {
+	if why, ok := errors.AsType[*reason](err); ok && why.refused && why != errOutdated && why != errBesideOutdated { // outdatedNodes logs these
 		s.refusals.tell(addr, why)
 	}
 }

@@ -177,7 +177,7 @@ func (f *follower) look(now time.Time, self membership.Member) []rules.Change {
 		f.setState(FileApplied)
 		return nil
 	}
-	objections := f.store.oldObjections(f.rules)
+	objections := f.store.levelObjections(f.rules)
 	if len(objections) == 0 {
 		objections = f.votes.against(now, self)
 	}

@@ -67,12 +67,11 @@ func (s *Store) noteTombstone(e Entry) {
 // from another node is dropped again by the next call.
 //
 // One entry with the store's highest count stays, so that a restart does not lower the count of the next write.
-// All tombstones stay while a node of version 0.2.0 is a member, because that node would keep sending them.
 func (s *Store) forgetTombstones(now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	oldestKept := dateOf(now.Add(-keepTombstonesFor))
-	if s.oldestTombstone == "" || s.oldestTombstone >= oldestKept || len(s.oldMembers()) > 0 {
+	if s.oldestTombstone == "" || s.oldestTombstone >= oldestKept {
 		return
 	}
 	was := s.Summary()

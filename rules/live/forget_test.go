@@ -32,12 +32,6 @@ func TestExpiredBlocksMakeRoom(t *testing.T) {
 	if _, _, err := s.Put(name, body, Precondition{}); !errors.Is(err, ErrFull) {
 		t.Fatalf("with recent tombstones, the error is %v", err)
 	}
-	s.peers = leveledPeers{level: 0}
-	s.forgetTombstones(blockEnd.Add(longAfter))
-	if len(s.entries) != 10 {
-		t.Errorf("beside an old node, %d of 10 entries are left", len(s.entries))
-	}
-	s.peers = nil
 	s.forgetTombstones(blockEnd.Add(longAfter))
 	putBlock(t, s, rules.ListEntry{Client: "new"})
 	wantBlocks(t, s, `{"client":"forever"},{"client":"new"}`)

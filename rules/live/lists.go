@@ -3,30 +3,10 @@ package live
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/ringlimit/ringlimit/rules"
 )
-
-// listLevel is the first [membership.Member.Level] that enforces blocked and exempt. Older nodes store and
-// relay such entries, but ignore them.
-const listLevel = 1
-
-// checkListsEnforced refuses an entry of blocked or exempt that a member would ignore. Deleting an entry is
-// always allowed.
-func checkListsEnforced(peers Peers, e Entry) error {
-	if !e.Name.Kind.IsList() || e.Body == nil || peers == nil {
-		return nil
-	}
-	for _, other := range peers.Others() {
-		if other.Level < listLevel {
-			text := fmt.Sprintf("would be ignored by node %s, which runs version 0.2.0 or earlier; upgrade that node first", other.Name())
-			return &rules.Error{Problems: []rules.Problem{{File: e.Name.String(), Line: 1, Column: 1, Field: string(e.Name.Kind), Text: text}}}
-		}
-	}
-	return nil
-}
 
 // keepLongerBlocks removes the changes that would end an active block sooner. s.mu is held.
 func (s *Store) keepLongerBlocks(changes map[rules.EntityName][]byte, set *rules.Set) {

@@ -58,7 +58,7 @@ func TestListsWaitForTheUpgrade(t *testing.T) {
 		name, body := rules.ListEntry{IP: "192.0.2.1"}.Entity(kind)
 		store.peers = leveledPeers{level: 0}
 		_, _, err := store.Put(name, body, Precondition{})
-		if err == nil || !strings.Contains(err.Error(), "node b, which runs version 0.2.0") || store.Rules().HasLists() {
+		if err == nil || !strings.Contains(err.Error(), "node b, which runs a version before 0.3.0") || store.Rules().HasLists() {
 			t.Errorf("beside an old node, the error is %v", err)
 		}
 		store.peers = leveledPeers{level: membership.CurrentLevel}

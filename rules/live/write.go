@@ -115,20 +115,16 @@ func (s *Store) write(changes map[rules.EntityName][]byte) ([]Entry, error) {
 	now := time.Now()
 	all := s.counterRecords(changes, set, now)
 	maps.Copy(all, changes)
-	old := s.oldMembers()
+	if err := s.checkSupported(changes); err != nil {
+		return nil, err
+	}
 	written := make([]Entry, 0, len(all))
 	for name, body := range all {
 		e := withDeletionDate(Entry{name, version, body}, now)
 		if err := e.Check(); err != nil {
 			return nil, err
 		}
-		if err := s.checkReadable(old, e); err != nil {
-			return nil, err
-		}
 		if err := rules.CheckPacked(name, body); err != nil {
-			return nil, err
-		}
-		if err := checkListsEnforced(s.peers, e); err != nil {
 			return nil, err
 		}
 		written = append(written, e)
@@ -155,7 +151,7 @@ func (s *Store) Initialize(set *rules.Set, b Birth) (bool, error) {
 	}
 	began, inForce := s.held == 0, s.Rules()
 	if began {
-		set = s.forOldMembers(set)
+		set = s.supportedByAll(set)
 		inForce = set
 		if _, tracked := s.entries[trackedRecord]; !tracked {
 			initial = append(initial, initialEntry(trackedRecord, asJSON(true)))

@@ -49,6 +49,8 @@ func Encode(holds []owner.Hold) (_ *peerpb.Holds, whole bool) {
 
 // Compatible returns a copy of the holds with rules that version 0.2.0 can read. That version rejects a
 // whole message for one unknown rule.
+//
+// Deprecated: Nodes no longer run beside version 0.2.0.
 func Compatible(holds []owner.Hold) []owner.Hold {
 	holds = slices.Clone(holds)
 	for i := range holds {

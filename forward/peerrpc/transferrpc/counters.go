@@ -3,7 +3,6 @@ package transferrpc
 import (
 	"errors"
 	"math"
-	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/holdrpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
@@ -16,9 +15,6 @@ import (
 
 // chunks joins the counters of all items of a message.
 func (e *encoder) chunks(chunks []*transfer.Chunk) *peerpb.Chunks {
-	if e.compatible {
-		chunks = compatibleChunks(chunks, time.Now().UnixNano())
-	}
 	b, place := e.counters[:0], uint32(0)
 	var held map[uint32]int64
 	for _, k := range chunks {

@@ -21,7 +21,6 @@ type encoder struct {
 	counters []byte // of the message at hand
 	err      error  // found in it
 
-	compatible bool // see Sender.UseCompatibleRules
 }
 
 func newEncoder() *encoder { return &encoder{rules: map[limit.RuleID]struct{}{}} }

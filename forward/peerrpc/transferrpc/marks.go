@@ -7,8 +7,8 @@ import (
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
-// marksOf collects the marks of a message's counters. The result is never nil, because the receiver takes a
-// message without it for one of version 0.2.0.
+// marksOf collects the marks of a message's counters. The result is never nil, because a receiver voids the
+// refunds of a message that has no marks.
 func marksOf(chunks []*transfer.Chunk) *peerpb.Marks {
 	all := &peerpb.Marks{SinceOlder: column(chunks, func(k **transfer.Chunk) int64 { return (*k).SinceOlder })}
 	place := uint32(0)

@@ -22,9 +22,12 @@ type Sender struct {
 	// A hand-over has a stream of its own: it takes long, and must hold up neither
 	// replication, for which replies wait, nor signs of life.
 	handover, other *queue
-
-	compatible bool // see UseCompatibleRules
 }
+
+// UseCompatibleRules does nothing.
+//
+// Deprecated: It converted rules for version 0.2.0, and nodes no longer run beside that version.
+func (s *Sender) UseCompatibleRules() {}
 
 // NewSender makes a Sender that keeps a few messages until its first connection.
 func NewSender(log *slog.Logger) *Sender {
@@ -106,7 +109,6 @@ func (s *Sender) stream(ctx context.Context, cc grpc.ClientConnInterface, q *que
 // Its error says that no more messages can be encoded for the stream.
 func (s *Sender) send(stream client, q *queue, r *receiver) error {
 	e := newEncoder()
-	e.compatible = s.compatible
 	for {
 		select {
 		case m := <-q.messages:

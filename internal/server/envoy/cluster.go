@@ -42,8 +42,6 @@ func (v *variables) configureCluster(s *settings.Settings, hostname string, envi
 		s.Join = []string{serviceAlias}
 		if s.Cluster == settings.Default().Cluster { // a pod may get the address that one of another service had
 			s.Cluster = workload
-			// Up to 0.2.0, a pod with a shortened name was a cluster of its own, which nobody can join.
-			finder.IgnoreOld = replicas.Shortened(hostname) && v.text("RINGLIMIT_SERVICE", "") == ""
 		}
 	}
 	peer, gossip := anyLocalPort, anyLocalPort

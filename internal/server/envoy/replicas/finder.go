@@ -19,8 +19,6 @@ type Finder struct {
 	Port string
 	// TLS says that the gRPC port speaks TLS.
 	TLS bool
-	// IgnoreOld has Serves say no for replicas up to version 0.2.0.
-	IgnoreOld bool
 	// Dial connects to a gRPC port. Default: TCP.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 
@@ -101,7 +99,7 @@ func (f *Finder) note(ctx context.Context, address string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	serves := reply.state == stateServing || reply.state == "" && !f.IgnoreOld
+	serves := reply.state == stateServing || reply.state == ""
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.seen == nil {

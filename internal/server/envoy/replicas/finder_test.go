@@ -49,18 +49,16 @@ func released(s *grpc.Server) {
 
 func TestFinderTellsWhoServes(t *testing.T) {
 	for name, c := range map[string]struct {
-		register                 func(*grpc.Server)
-		ignoreOld, found, serves bool
+		register      func(*grpc.Server)
+		found, serves bool
 	}{
-		"serving":         {register: current(true), ignoreOld: true, found: true, serves: true},
+		"serving":         {register: current(true), found: true, serves: true},
 		"waiting":         {register: current(false), found: true},
 		"0.2.0":           {register: released, found: true, serves: true},
-		"0.2.0, ignored":  {register: released, ignoreOld: true, found: true},
 		"Envoy's service": {register: func(*grpc.Server) {}},
 	} {
 		bubble.Test(t, func(t *testing.T) {
 			finder, _ := behindService(t, c.register)
-			finder.IgnoreOld = c.ignoreOld
 			hosts, err := finder.Find(t.Context())
 			if slices.Equal(hosts, []string{podHost}) != c.found || (err == nil) != c.found {
 				t.Errorf("%s: found %v, %v", name, hosts, err)

@@ -22,15 +22,15 @@ var (
 	cutHash = regexp.MustCompile(`-[b-df-hj-np-tv-xz24-9]{0,10}$`)
 )
 
-// Shortened reports whether Kubernetes has cut a part out of a pod's name.
-func Shortened(pod string) bool {
+// isShortened reports whether Kubernetes has cut a part out of a pod's name.
+func isShortened(pod string) bool {
 	return len(pod) == maxPrefix+randomLength && !podName.MatchString(pod)
 }
 
 // Workload returns the name of what has made a pod, or as much of that name as the pod's name has. It is
 // the same for all pods of a Deployment.
 func Workload(pod string) string {
-	if Shortened(pod) {
+	if isShortened(pod) {
 		return cutHash.ReplaceAllString(pod[:maxPrefix], "")
 	}
 	if parts := podName.FindStringSubmatch(pod); parts != nil {

@@ -10,44 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// pairOfLevel is a cluster of two nodes, of which the other has the given level.
-type pairOfLevel struct {
-	Peers
-	level uint8
-}
-
-func (p pairOfLevel) Others() []membership.Member {
-	return []membership.Member{{ID: "b", Level: p.level}}
-}
-
-func TestLargeDomainWaitsForTheUpgrade(t *testing.T) {
-	entries := make([]string, 20_000)
-	for i := range entries {
-		entries[i] = fmt.Sprintf(`{"key":"k","value":"%0200d"}`, i)
-	}
-	large := []byte(`{"descriptors":[` + strings.Join(entries, ",") + "]}")
-	name := rules.EntityName{Kind: rules.DomainEntity, Name: "edge"}
-	store := NewStore("a")
-	store.peers = pairOfLevel{}
-	_, small, err := store.Put(name, []byte(`{"descriptors":[{"key":"k"}]}`), Precondition{})
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	_, _, err = store.Put(name, large, Precondition{})
-	if err == nil || !strings.Contains(err.Error(), "node b runs a version") {
-		t.Errorf("beside an old node, the error is %v", err)
-	}
-	if kept, _ := store.Get(name); kept.Version != small.Version {
-		t.Error("the refused domain has replaced the previous one")
-	}
-
-	store.peers = pairOfLevel{level: membership.CurrentLevel}
-	if _, _, err := store.Put(name, large, Precondition{}); err != nil {
-		t.Errorf("after the upgrade, the error is %v", err)
-	}
-}
-
+// In these tests a member of level 0 stands for the previous release, and counter for a field that it lacks.
 const withCounter = `{"rules":[{"name":"all","counter":"c","algorithm":"fixed_window","limit":7,"window":"60s"}]}`
 
 func setWithCounter(t *testing.T) *rules.Set {
@@ -61,7 +24,7 @@ func setWithCounter(t *testing.T) *rules.Set {
 
 func TestNewFieldIsRefusedBesideAnOldNode(t *testing.T) {
 	store := NewStore("a")
-	store.peers = pairOfLevel{}
+	store.peers = leveledPeers{}
 	put(t, store, tier("free"), limits(5))
 	before := store.Summary()
 	_, _, putErr := store.Put(tier("free"), []byte(withCounter), Precondition{})
@@ -101,7 +64,7 @@ func TestConfiguredNewFieldWaitsForTheUpgrade(t *testing.T) {
 
 func TestClusterWithAnOldNodeBeginsWithoutNewFields(t *testing.T) {
 	store := NewStore("a")
-	store.peers = pairOfLevel{}
+	store.peers = leveledPeers{}
 	set := setWithCounter(t)
 	if _, err := store.Initialize(set, Birth{}); err != nil {
 		t.Fatal(err)
@@ -109,13 +72,13 @@ func TestClusterWithAnOldNodeBeginsWithoutNewFields(t *testing.T) {
 	if is := shown(store.Rules()); strings.Contains(is, "counter") || !strings.Contains(is, `"limit":7,`) {
 		t.Errorf("it began with %s", is)
 	}
-	store.peers = pairOfLevel{level: membership.CurrentLevel}
+	store.peers = leveledPeers{level: membership.CurrentLevel}
 	if _, err := store.applyConfigured(newConfigured(set), nil); err != nil || shown(store.Rules()) != shown(set) {
 		t.Errorf("after the upgrade it has %s, %v", shown(store.Rules()), err)
 	}
 }
 
-func TestNewFieldTravelsInItsOlderForm(t *testing.T) {
+func TestPackedFieldTravelsInWhiteSpace(t *testing.T) {
 	from, to := NewStore("a"), NewStore("b")
 	written := put(t, from, tier("free"), []byte(withCounter))
 	sent, _ := from.Newer(nil)

@@ -1,0 +1,78 @@
+package level
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestTableIsComplete(t *testing.T) {
+	if Minimum > Current || Current > Highest || len(releases) != Current+1 {
+		t.Errorf("Minimum is %d and Current is %d, with %d releases", Minimum, Current, len(releases))
+	}
+	for capability, want := range map[uint8]string{Original: "0.1.0", Refunds: "0.3.0", Current + 1: "a later release"} {
+		if got := Release(capability); got != want {
+			t.Errorf("Release(%d) = %q, want %q", capability, got, want)
+		}
+	}
+}
+
+// A comparison such as m.Level < CurrentLevel would take the previous release for an outdated one as soon as the
+// level is raised.
+func TestNoCodeComparesWithTheCurrentLevel(t *testing.T) {
+	const current = `(\w+\.CurrentLevel|level\.Current)\b`
+	comparison := regexp.MustCompile(`(<|>|<=|>=|==|!=) ` + current + `|` + current + ` (<|>|==|!=)|level\.Has\(.*` + current)
+	repository := os.DirFS(filepath.Join("..", ".."))
+	err := fs.WalkDir(repository, ".", func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.Name() == "node_modules" || entry.Name() == ".git" && entry.IsDir():
+			return fs.SkipDir
+		case !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go"):
+			return nil
+		}
+		source, err := fs.ReadFile(repository, path)
+		if found := comparison.Find(source); found != nil {
+			t.Errorf("%s has %q; ask for a capability by name instead", path, found)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestDowngrade(t *testing.T) {
+	for _, c := range []struct{ kind, body, known, missing string }{
+		{"tier", `{"rules":[{"name":"<a>","limit":5}]}`, `{"rules":[{"name":"<a>","limit":5}]}`, "[]"},
+		{"domain", `{"descriptors":[{"key":"counter"}]}`, `{"descriptors":[{"key":"counter"}]}`, "[]"},
+		{"regions", `["eu"]`, `["eu"]`, "[]"},
+		{"blocked", `{"ip":"192.0.2.1"}`, "", "[{blocked 1}]"},
+		{"client", `{"tier":"pro","billing_day":3}`, `{"tier":"pro"}`, "[{billing_day 1}]"},
+		{"tier", `{"rules":[{"name":"a"},{"name":"<b>","counter":"c"}]}`, `{"rules":[{"name":"a"},{"name":"<b>"}]}`, "[{rules[1].counter 1}]"},
+		{"tier", `{"rules":[{"name":"a","by":["everyone"]}]}`, `{"rules":[]}`, `[{rules[0].by: ["everyone"] 1}]`},
+	} {
+		known, missing := Downgrade(c.kind, []byte(c.body), Original)
+		if string(known) != c.known || fmt.Sprint(missing) != c.missing {
+			t.Errorf("%s %s became %s without %v, want %s without %s", c.kind, c.body, known, missing, c.known, c.missing)
+		}
+		for _, announced := range []uint8{Refunds, Highest} {
+			if known, missing := Downgrade(c.kind, []byte(c.body), announced); string(known) != c.body || missing != nil {
+				t.Errorf("at level %d, %s became %s without %v", announced, c.body, known, missing)
+			}
+		}
+	}
+}
+
+func TestAnyEntityMayBeDeleted(t *testing.T) {
+	for _, kind := range Kinds() {
+		if known, missing := Downgrade(kind, nil, Original); known != nil || missing != nil {
+			t.Errorf("deleting a %s gives %s without %v", kind, known, missing)
+		}
+	}
+}

@@ -1,0 +1,38 @@
+package node
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/membership/gossip"
+)
+
+// outdatedClusterLasts is how long a waiting node assumes that an outdated cluster is still running. The node
+// looks at that cluster every two seconds, and one lost attempt does not mean that the cluster is gone.
+const outdatedClusterLasts = 6 * time.Second
+
+// outdatedOwners returns the outdated nodes that had counters a moment ago.
+func outdatedOwners(nodes []gossip.Outdated, now time.Time) []gossip.Outdated {
+	return slices.DeleteFunc(slices.Clone(nodes), func(node gossip.Outdated) bool {
+		hasCounters := node.Owner && node.State != membership.Joining
+		return !hasCounters || now.Sub(node.Seen) >= outdatedClusterLasts
+	})
+}
+
+// describeOutdated names some outdated nodes, and says what to do about them. There must be at least one.
+func describeOutdated(nodes []gossip.Outdated) string {
+	const maxNamed = 3
+	var names []string
+	for _, node := range nodes[:min(len(nodes), maxNamed)] {
+		names = append(names, fmt.Sprintf("%q at %s", node.Name(), node.Gossip))
+	}
+	if len(nodes) > maxNamed {
+		names = append(names, fmt.Sprintf("and %d more", len(nodes)-maxNamed))
+	}
+	return fmt.Sprintf("this node does not run beside versions before %s, and has turned away %s; %s",
+		level.Release(level.Minimum), strings.Join(names, ", "), level.UpgradeAdvice())
+}
