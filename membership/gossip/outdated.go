@@ -62,7 +62,7 @@ func (o *outdatedNodes) turnAway(now time.Time, nodes ...membership.Member) (fou
 		found = true
 		o.remember(Outdated{m, now})
 		if o.logged.IsNew(m.Gossip, now) {
-			o.log.Error("turned away a node that "+errOutdated.text, "node", string(m.Name()), "address", m.Gossip)
+			o.log.Error("turned away a node that "+errOutdated.text, "peer", string(m.Name()), "address", m.Gossip)
 		}
 	}
 	return found
