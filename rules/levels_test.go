@@ -26,7 +26,8 @@ func TestEveryEntityFieldHasALevel(t *testing.T) {
 		fields = append(fields, strings.Split(expected, ", ")...)
 	}
 	slices.Sort(fields)
-	if fields = slices.Compact(fields); !slices.Equal(fields, nodelevel.EntityFields()) {
+	fields = slices.Compact(fields)
+	if !slices.Equal(fields, nodelevel.EntityFields()) {
 		t.Errorf("clients and list entries have the fields\n%q\nbut package level has\n%q", fields, nodelevel.EntityFields())
 	}
 }
@@ -36,7 +37,8 @@ func TestEveryKindOfEntityHasALevel(t *testing.T) {
 	for _, kind := range entityKinds {
 		kinds = append(kinds, string(kind))
 	}
-	if slices.Sort(kinds); !slices.Equal(kinds, nodelevel.Kinds()) {
+	slices.Sort(kinds)
+	if !slices.Equal(kinds, nodelevel.Kinds()) {
 		t.Errorf("the kinds are %q, but package level has %q", kinds, nodelevel.Kinds())
 	}
 }

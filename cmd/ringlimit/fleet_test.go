@@ -303,7 +303,7 @@ func TestAProcessThatJoinsHasTheRulesBeforeItIsReady(t *testing.T) {
 			return status == want
 		}
 	}
-	// The node that it joins stands still, so that the test is sure to watch it become ready.
+	// The node that it joins is paused, so that the test is sure to watch it become ready.
 	f.signal(0, syscall.SIGSTOP)
 	f.start(2)
 	f.await("the third is not ready", readiness(http.StatusServiceUnavailable))
