@@ -2338,6 +2338,14 @@ components:
         - type: object
           properties:
             source: {$ref: '#/components/schemas/Source'}
+            owner:
+              description: >-
+                The number of the node that allowed the request, if that was another node. To save a hop, send the
+                key's next check to the address at which `/v1/checks` returns this number as `node`.
+              type: integer
+              format: int64
+              minimum: 1
+              maximum: 4294967295
             delay_ms:
               description: How long the caller must delay the request. Only `leaky_bucket` rules set it.
               type: integer
@@ -2450,6 +2458,12 @@ components:
             oneOf:
               - $ref: '#/components/schemas/CheckResponse'
               - $ref: '#/components/schemas/BatchError'
+        node:
+          description: The number of the node that answered, as in a decision's `owner`. An empty batch returns it too.
+          type: integer
+          format: int64
+          minimum: 1
+          maximum: 4294967295
 
     BatchError:
       description: The result of a check that could not be decided.

@@ -132,5 +132,6 @@ func (s *server) appendResults(b []byte, buf *buffers) []byte {
 			b = s.keepHold(b, c)
 		}
 	}
-	return append(b, "]}"...)
+	b = append(b, "]}"...)
+	return appendNodeNumber(b, `,"node":`, s.Number)
 }

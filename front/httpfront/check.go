@@ -97,6 +97,7 @@ func (s *server) answer(ctx context.Context, req *checkRequest, decide decideFun
 
 func appendVerdict(b []byte, v *limit.Verdict, explanation []byte, now time.Time) []byte {
 	b = front.AppendVerdict(b, v, now)
+	b = appendNodeNumber(b, `,"owner":`, v.Owner)
 	if explanation == nil {
 		return b
 	}

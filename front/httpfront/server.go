@@ -57,6 +57,9 @@ type Config struct {
 	Serving func() error
 	// Warnings returns the problems that /readyz lists although the node is serving. It may be nil.
 	Warnings func() []string
+	// Number is the node's own number, as in [limit.Verdict].Owner. If it is not 0, the response to a batch
+	// contains it, so that a caller can tell which of its addresses leads to an owner.
+	Number uint32
 	// Identity identifies the client of a request. If it is nil, the default IdentityConfig is used.
 	Identity *Identity
 	// Now returns the current time. If it is nil, time.Now is used.

@@ -134,6 +134,7 @@ func (nativeMode) Setup(p *Parts) error {
 		Ready:     p.Node.ready,
 		Serving:   p.Node.Serving,
 		Warnings:  p.Node.warnings,
+		Number:    ring.Number(membership.NodeID(s.Name())),
 		Identity:  s.identity,
 		Logger:    s.log,
 
