@@ -150,7 +150,7 @@ func (c *Client) call(ctx context.Context, req *limit.Request, k kind) (v limit.
 	deadline := c.deadlineFrom(ctx, began)
 	// A node that goes gives back what it has not sent; others may do so too.
 	for range len(c.nodes) + 1 {
-		n := c.homes.of(req.Key)
+		n := c.homes.ownerOf(req)
 		if n == nil {
 			n = c.pick()
 		}
@@ -163,7 +163,7 @@ func (c *Client) call(ctx context.Context, req *limit.Request, k kind) (v limit.
 		if err == nil && !v.Allowed {
 			c.denied.add(req.Key)
 		}
-		c.homes.learn(req.Key, &v) // after an error the key has no home
+		c.homes.learn(req, n, &v) // after an error the key has no home
 		if err == nil {
 			return v, nil
 		}

@@ -3,80 +3,92 @@ package client
 import (
 	"hash/maphash"
 	"slices"
-	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// homes remembers which node decides for a key, as answers have said. A call that goes
-// there at once costs a hop less. It is advice: any node answers for any key, and one
-// that had to ask another says so. A key whose limits are counted by several rules may
-// have several homes, and then it is the last one heard of.
-//
-// Each key has one place, which another may take from it: so what is kept is bounded,
-// and read without a lock.
+// homes remembers a node for each key, such as the owner of the key's counter. A call that goes straight to
+// the owner saves a hop. An entry is only a hint: any node answers for any key, and names the owner if it had
+// to forward the call. If several rules count a key, the entry names the owner that answered last.
 type homes struct {
-	nodes  []*node
-	seed   maphash.Seed
-	places []atomic.Uint32 // the rest of the key's hash, and which of the nodes, from 1 up; 0: nobody's
+	nodes []*node
+	seed  maphash.Seed
+	table *hashTable // the values are indexes of nodes, plus 1
 }
 
-// At most so many keys have a home, of so many nodes.
-const (
-	maxHomes = 256 << 10
-	maxNodes = 1<<8 - 1
-)
+// maxNodes is the number of nodes that the table's values can tell apart.
+const maxNodes = 1<<8 - 1
 
 func newHomes(nodes []*node) *homes {
-	return &homes{nodes: nodes[:min(len(nodes), maxNodes)], seed: maphash.MakeSeed(), places: make([]atomic.Uint32, maxHomes)}
+	return &homes{nodes: nodes[:min(len(nodes), maxNodes)], seed: maphash.MakeSeed(), table: new(hashTable)}
 }
 
-// find returns the key's place, and what would stand there without the node.
-func (h *homes) find(key string) (place *atomic.Uint32, mark uint32) {
-	hash := maphash.String(h.seed, key)
-	return &h.places[hash%maxHomes], uint32(hash>>32) &^ maxNodes
-}
+// of returns the key's node if that node answers, and otherwise nil.
+func (h *homes) of(key string) *node { return h.load(maphash.String(h.seed, key)) }
 
-// of is the node to ask, if one is known and answers; else nil.
-func (h *homes) of(key string) *node {
-	place, mark := h.find(key)
-	i := place.Load() ^ mark
-	if i == 0 || i > uint32(len(h.nodes)) {
+// set makes n the key's node.
+func (h *homes) set(key string, n *node) { h.store(maphash.String(h.seed, key), n) }
+
+// ownerOf returns the owner of the request's counter if it is known and answers, and otherwise nil.
+func (h *homes) ownerOf(req *limit.Request) *node {
+	if len(h.nodes) == 1 {
 		return nil
 	}
-	if n := h.nodes[i-1]; n.answers() {
+	return h.load(h.hash(req))
+}
+
+// learn remembers the owner that has allowed a request which was sent to asked. It forgets the owner after a
+// denial, because every node can repeat a denial, and a flood should not fall on one node. It also forgets the
+// owner after a failure, for which v is zero, because the owner may hang.
+func (h *homes) learn(req *limit.Request, asked *node, v *limit.Verdict) {
+	switch {
+	case len(h.nodes) == 1:
+	case !v.Allowed:
+		h.table.delete(h.hash(req))
+	case v.Owner != 0:
+		h.store(h.hash(req), h.withNumber(v.Owner))
+	case v.Source.ByOwner() && asked.number.Load() != 0: // a node without a number never names an owner
+		h.store(h.hash(req), asked)
+	}
+}
+
+// hash includes the name of the caller's limit, because each name has its own counter.
+func (h *homes) hash(req *limit.Request) uint64 {
+	hash := maphash.String(h.seed, req.Key)
+	if req.Limit != nil {
+		hash = 31*hash + maphash.String(h.seed, req.Limit.Name)
+	}
+	return hash
+}
+
+// withNumber returns the connected node that has the given number, or nil.
+func (h *homes) withNumber(number uint32) *node {
+	for _, n := range h.nodes {
+		if n.number.Load() == number && n.is(batch.Up) {
+			return n
+		}
+	}
+	return nil
+}
+
+func (h *homes) load(hash uint64) *node {
+	value := h.table.get(hash)
+	if value == 0 {
+		return nil
+	}
+	if n := h.nodes[value-1]; n.answers() {
 		return n
 	}
 	return nil
 }
 
-// learn takes note of the node that has decided. A key that is refused has no home any more: any
-// node remembers a denial that it has heard, and a flood of them is not for one to answer.
-// Nor has one whose call failed, when v is zero: its home may hang.
-func (h *homes) learn(key string, v *limit.Verdict) {
-	if v.Allowed && v.Owner == 0 {
-		return // it was the right one, or there is none
-	}
-	place, mark := h.find(key)
-	if !v.Allowed {
-		if place.Load()&^maxNodes == mark {
-			place.Store(0)
-		}
+// store removes the entry if n is not one of the nodes.
+func (h *homes) store(hash uint64, n *node) {
+	i := slices.Index(h.nodes, n)
+	if i < 0 {
+		h.table.delete(hash)
 		return
 	}
-	for i, n := range h.nodes {
-		if n.is(batch.Up) && n.number.Load() == v.Owner {
-			place.Store(mark | uint32(i+1))
-			return
-		}
-	}
-}
-
-// set makes n the key's home.
-func (h *homes) set(key string, n *node) {
-	if i := slices.Index(h.nodes, n); i >= 0 {
-		place, mark := h.find(key)
-		place.Store(mark | uint32(i+1))
-	}
+	h.table.set(hash, uint8(i+1))
 }

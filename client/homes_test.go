@@ -124,3 +124,29 @@ func TestHomeThatHasMoved(t *testing.T) {
 		}
 	})
 }
+
+// Each key's first check shows its owner, also if that check happens to reach the owner.
+func TestOneCheckTeachesTheOwner(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		n, at := cluster(t, func() bool { return true })
+		c := n.client("a", "b", "owner")
+		synctest.Wait()
+		for i := range 50 {
+			req := key(i)
+			req.Peek = true
+			checkOnce(t, c, req)
+			before := at["owner"].times(req.Key)
+			checkOnce(t, c, key(i))
+			if at["owner"].times(req.Key) == before {
+				t.Fatalf("the second check of %s did not go to the owner", req.Key)
+			}
+		}
+	})
+}
+
+func checkOnce(t *testing.T, c *client.Client, req limit.Request) {
+	t.Helper()
+	if _, err := c.Check(t.Context(), req); err != nil {
+		t.Fatal(err)
+	}
+}

@@ -53,7 +53,7 @@ func (c *Client) Reserve(ctx context.Context, req limit.Request) (_ *limit.Hold,
 		if err == nil && !v.Allowed {
 			c.denied.add(req.Key)
 		}
-		c.homes.learn(req.Key, &v)
+		c.homes.learn(&req, n, &v)
 		return nil, v, reserveError(c.checkError(n, req.Key, began, deadline, err))
 	}
 	return nil, v, c.nobody()
@@ -80,7 +80,7 @@ func (c *Client) holderOf(req *limit.Request) *node {
 	if n := c.holds.holders.of(req.Key); n != nil && n.takesHolds() {
 		return n
 	}
-	home := c.homes.of(req.Key)
+	home := c.homes.ownerOf(req)
 	if !req.AsRuled {
 		home = cmp.Or(c.holderBesides(func(n *node) bool { return n == home }), home)
 	}
