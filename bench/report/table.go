@@ -114,6 +114,9 @@ func (r *Results) against(first, p Place) string {
 	return f.String()
 }
 
+// Number formats a figure with three digits, or two if it is below 0.1.
+func Number(v float64) string { return small(v) }
+
 // number is a large one, with k or M.
 func number(v float64) string {
 	switch {

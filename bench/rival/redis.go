@@ -12,25 +12,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/ringlimit/ringlimit/bench/internal/luabucket"
 	"github.com/ringlimit/ringlimit/bench/load"
 )
-
-// tokenBucket is a token bucket in Lua: the moment at which the bucket will be full
-// again, in microseconds, in one string with an expiry. It does the least that such a
-// script can: one GET, one SET.
-const tokenBucket = `
-local t = redis.call('TIME')
-local now = t[1] * 1000000 + t[2]
-local full = tonumber(redis.call('GET', KEYS[1]) or now)
-if full < now then full = now end
-local window, each = tonumber(ARGV[1]), tonumber(ARGV[2])
-local after = full + each
-if after - now > window then
-  return {0, math.floor((window - (full - now)) / each), math.ceil(after - now - window)}
-end
-redis.call('SET', KEYS[1], string.format('%.3f', after), 'PX', math.ceil((after - now) / 1000) + 1)
-return {1, math.floor((window - (after - now)) / each), 0}
-`
 
 // redisServer is one redis-server without persistence, on loopback TCP as everyone
 // else is, and a client.
@@ -60,9 +44,9 @@ func (r *redisServer) Start(ctx context.Context, env *Env) error {
 		Addr: at[0], PoolSize: r.pool, MinIdleConns: r.pool, PoolTimeout: timeout,
 		ReadTimeout: timeout, WriteTimeout: timeout, DisableIdentity: true,
 	})
-	r.script = redis.NewScript(tokenBucket)
-	window := float64(r.limit.Window.Microseconds())
-	r.args = []any{strconv.FormatFloat(window, 'f', -1, 64), strconv.FormatFloat(window/float64(r.limit.Count), 'f', -1, 64)}
+	r.script = redis.NewScript(luabucket.Script)
+	window, refill := luabucket.Args(r.limit.Count, r.limit.Window)
+	r.args = []any{window, refill}
 	return r.load(ctx, c)
 }
 

@@ -1,0 +1,30 @@
+// Package luabucket has the token bucket that Redis runs in the benchmarks.
+package luabucket
+
+import (
+	"strconv"
+	"time"
+)
+
+// Script takes one token from the bucket KEYS[1]. It returns whether it did (1 or 0), the tokens that
+// remain, and the microseconds to wait. It does the least that such a script can, one GET and one SET:
+// a bucket is a single string that says when it will be full again, and that expires then.
+const Script = `
+local t = redis.call('TIME')
+local now = t[1] * 1000000 + t[2]
+local full = tonumber(redis.call('GET', KEYS[1]) or now)
+if full < now then full = now end
+local window, each = tonumber(ARGV[1]), tonumber(ARGV[2])
+local after = full + each
+if after - now > window then
+  return {0, math.floor((window - (full - now)) / each), math.ceil(after - now - window)}
+end
+redis.call('SET', KEYS[1], string.format('%.3f', after), 'PX', math.ceil((after - now) / 1000) + 1)
+return {1, math.floor((window - (after - now)) / each), 0}
+`
+
+// Args returns the two arguments of Script: the window and the time to refill one token, in microseconds.
+func Args(limit int64, window time.Duration) (windowArg, refillArg string) {
+	micros := float64(window.Microseconds())
+	return strconv.FormatFloat(micros, 'f', -1, 64), strconv.FormatFloat(micros/float64(limit), 'f', -1, 64)
+}

@@ -1,0 +1,96 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+
+	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+func startIdle(ctx context.Context, s *side, w *workload) error { return s.startNodes(ctx, w) }
+
+// startHTTP sends each check to a random node, as a load balancer would.
+func startHTTP(ctx context.Context, s *side, w *workload) (err error) {
+	if err := s.startNodes(ctx, w); err != nil {
+		return err
+	}
+	s.addCallers(w, func() checker {
+		conns := s.connectToNodes()
+		return func(key string) (outcome, error) {
+			r, err := conns[rand.N(len(conns))].roundTrip(checkRequest(key))
+			if err != nil {
+				return 0, err
+			}
+			return readVerdict(r)
+		}
+	})
+	if w.kind == manyKeys {
+		s.filler, err = s.newGoClient()
+	}
+	return err
+}
+
+func (s *side) connectToNodes() (conns []*conn) {
+	for _, n := range s.nodes {
+		conns = append(conns, s.newConn(n.HTTP))
+	}
+	return conns
+}
+
+func checkRequest(key string) []byte { return postRequest("/v1/check", `{"key":"`+key+`"}`) }
+
+func postRequest(path, body string) []byte {
+	const format = "POST %s HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s"
+	return fmt.Appendf(nil, format, path, len(body), body)
+}
+
+// readVerdict searches the body, which is much cheaper than decoding it.
+func readVerdict(r response) (outcome, error) {
+	switch {
+	case r.has(`"source":"fallback"`):
+		return fellBack, nil
+	case r.has(`"allowed":false`):
+		return denied, nil
+	case r.has(`"allowed":true`) && r.has(`"source":"owner"`):
+		return allowed, nil
+	}
+	return 0, fmt.Errorf("unexpected answer with status %d: %.200s", r.status, r.body)
+}
+
+// startGoClient has all callers share one client, as its documentation recommends.
+func startGoClient(ctx context.Context, s *side, w *workload) error {
+	if err := s.startNodes(ctx, w); err != nil {
+		return err
+	}
+	check, err := s.newGoClient()
+	s.addCallers(w, func() checker { return check })
+	return err
+}
+
+func (s *side) newGoClient() (checker, error) {
+	var config client.Config
+	for _, n := range s.nodes {
+		config.Addresses = append(config.Addresses, n.GRPC)
+	}
+	c, err := client.New(config)
+	if err != nil {
+		return nil, err
+	}
+	s.cleanups = append(s.cleanups, c.Close)
+	return func(key string) (outcome, error) {
+		v, err := c.Check(context.Background(), limit.Request{Key: key})
+		switch {
+		case err != nil:
+			return 0, err
+		case v.Source == limit.SourceFallback:
+			return fellBack, nil
+		case !v.Allowed:
+			return denied, nil
+		case !v.Source.ByOwner():
+			return 0, fmt.Errorf("no rule applies to the key %s", key)
+		}
+		return allowed, nil
+	}, nil
+}

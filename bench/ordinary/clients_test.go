@@ -1,0 +1,74 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+)
+
+func TestReadVerdict(t *testing.T) {
+	for body, want := range map[string]outcome{
+		`{"allowed":true,"source":"owner"}`:       allowed,
+		`{"allowed":false,"source":"owner"}`:      denied,
+		`{"allowed":false,"source":"deny_cache"}`: denied,
+		`{"allowed":true,"source":"fallback"}`:    fellBack,
+		`{"allowed":false,"source":"fallback"}`:   fellBack,
+	} {
+		if got, err := readVerdict(response{body: []byte(body)}); got != want || err != nil {
+			t.Errorf("%s: %v, %v; want %v", body, got, err, want)
+		}
+	}
+	for _, body := range []string{`{"allowed":true}`, `{"error":"overloaded"}`} {
+		if _, err := readVerdict(response{body: []byte(body)}); err == nil {
+			t.Errorf("%s is taken for a verdict of the owner", body)
+		}
+	}
+}
+
+func TestAllowedByOwners(t *testing.T) {
+	const metrics = `ringlimit_checks_total{rule="default/api",source="owner",verdict="allowed"} 1e+06
+ringlimit_checks_total{rule="default/api",source="forwarded",verdict="allowed"} 20
+ringlimit_checks_total{rule="default/api",source="fallback",verdict="allowed"} 300
+ringlimit_checks_total{rule="default/api",source="owner",verdict="denied"} 4000
+`
+	if got := allowedByOwners(metrics); got != 1_000_020 {
+		t.Errorf("got %d; want 1000020", got)
+	}
+}
+
+// Only a key's first check may be forwarded. The fake nodes also close each connection after one response.
+func TestOwnerMemory(t *testing.T) {
+	const owner = 2
+	var forwarded atomic.Int64
+	var s side
+	defer s.stop()
+	for number := 1; number <= nodeCount; number++ {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Connection", "close")
+			switch {
+			case r.URL.Path == "/v1/checks":
+				fmt.Fprintf(w, `{"verdicts":[],"node":%d}`, number)
+			case number == owner:
+				fmt.Fprint(w, `{"allowed":true,"source":"owner"}`)
+			default:
+				forwarded.Add(1)
+				fmt.Fprintf(w, `{"allowed":true,"source":"owner","owner":%d}`, owner)
+			}
+		}))
+		defer server.Close()
+		s.nodes = append(s.nodes, node{HTTP: server.Listener.Addr().String()})
+	}
+	memory, err := newOwnerMemory(s.connectToNodes())
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkers := []checker{memory.checker(s.connectToNodes()), memory.checker(s.connectToNodes())}
+	keys := keyRange{count: 50}
+	checkEach(t.Context(), keys, checkers)
+	forwarded.Store(0)
+	if got := checkEach(t.Context(), keys, checkers); got != (tally{allowed: 50}) || forwarded.Load() > 0 {
+		t.Errorf("%d were forwarded; %v", forwarded.Load(), got)
+	}
+}

@@ -1,0 +1,160 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/ringlimit/ringlimit/bench/cpu"
+	"github.com/ringlimit/ringlimit/bench/profile"
+)
+
+const (
+	fillers  = 128              // the callers that create a million counters
+	calmDown = 15 * time.Second // for new nodes to drop the replicas that they no longer need
+)
+
+// measure starts the sides, lets them take turns, and stops them. The results are left in the sides.
+func measure(ctx context.Context, opts *options, dir string, w *workload, sides []*side) (err error) {
+	for _, s := range sides {
+		defer s.stop()
+		s.tls = opts.tls
+		if s.dir, err = os.MkdirTemp(dir, s.name); err != nil {
+			return err
+		}
+	}
+	if err := together(sides, func(s *side) error { return s.start(ctx, s, w) }); err != nil {
+		return err
+	}
+	if w.kind == idle {
+		pause(ctx, calmDown)
+		return together(sides, func(s *side) error { return s.measureIdle(ctx, opts) })
+	}
+
+	for round := range opts.rounds {
+		t := w.turn(round, opts.slice)
+		if round == 0 && !w.saturated() {
+			for _, s := range sides {
+				s.warm(ctx, w, t.keys)
+			}
+		}
+		for _, s := range sides {
+			if w.saturated() {
+				s.warm(ctx, w, t.keys)
+			}
+			if err := s.takeTurn(ctx, opts, t); err != nil {
+				return fmt.Errorf("%s: %w", s.title, err)
+			}
+		}
+	}
+	return together(sides, func(s *side) (err error) {
+		s.memory, err = cpu.Memory(s.servers...)
+		return err
+	})
+}
+
+// together calls f for all sides at once.
+func together(sides []*side, f func(*side) error) error {
+	var group errgroup.Group
+	for _, s := range sides {
+		group.Go(func() error {
+			if err := f(s); err != nil {
+				return fmt.Errorf("%s: %w", s.title, err)
+			}
+			return nil
+		})
+	}
+	return group.Wait()
+}
+
+// warm checks every key once. That opens the connections, creates the counters, and lets a client learn
+// the owners.
+func (s *side) warm(ctx context.Context, w *workload, keys keyRange) {
+	checkers := s.checkers
+	if w.kind == manyKeys {
+		checkers = slices.Repeat([]checker{s.filler}, fillers)
+	}
+	s.warmUp.add(checkEach(ctx, keys, checkers))
+}
+
+func (s *side) takeTurn(ctx context.Context, opts *options, t turn) error {
+	before, err := s.allowedBehindGateway(ctx)
+	if err != nil {
+		return err
+	}
+	awaitProfiles := s.startProfiles(ctx, opts.profiles, leadIn+t.slice)
+	sample, tally, err := t.run(ctx, s.checkers, s.usage)
+	profileErr := awaitProfiles()
+	if err != nil {
+		return err
+	}
+	after, err := s.allowedBehindGateway(ctx)
+	if err != nil {
+		return err
+	}
+	if s.hidesFallbacks() {
+		tally.confirm(after - before)
+	}
+	s.samples = append(s.samples, sample)
+	s.tally.add(tally)
+	return profileErr
+}
+
+// hidesFallbacks reports whether callers cannot tell who allowed a request. A gateway also answers 200
+// if on_failure decided, or if no node answered.
+func (s *side) hidesFallbacks() bool { return len(s.gateways) > 0 && len(s.nodes) > 0 }
+
+// allowedBehindGateway returns how many requests the owners have allowed, if the side hides fallbacks.
+func (s *side) allowedBehindGateway(ctx context.Context) (sum int64, err error) {
+	if !s.hidesFallbacks() {
+		return 0, nil
+	}
+	for _, n := range s.nodes {
+		metrics, err := n.metrics(ctx)
+		if err != nil {
+			return 0, err
+		}
+		sum += allowedByOwners(metrics)
+	}
+	return sum, nil
+}
+
+// measureIdle takes one long sample. A median of short ones would leave out work that is done rarely.
+func (s *side) measureIdle(ctx context.Context, opts *options) error {
+	length := 2 * time.Duration(opts.rounds) * opts.slice
+	awaitProfiles := s.startProfiles(ctx, opts.profiles, length)
+	sample, err := observe(s.usage, func() { pause(ctx, length) })
+	profileErr := awaitProfiles()
+	if err != nil {
+		return err
+	}
+	s.samples = append(s.samples, sample)
+	return profileErr
+}
+
+// startProfiles profiles the nodes unless dir is empty. The returned function waits for the files.
+func (s *side) startProfiles(ctx context.Context, dir string, length time.Duration) (wait func() error) {
+	var group errgroup.Group
+	if dir == "" || len(s.nodes) == 0 {
+		return group.Wait
+	}
+	var sources []profile.Source
+	for _, n := range s.nodes {
+		sources = append(sources, profile.Source{Name: n.name, Addr: n.Admin, Kinds: []string{profile.CPU}})
+	}
+	round := len(s.samples) + 1
+	group.Go(func() error { return profile.Take(ctx, filepath.Join(dir, s.name), round, length, sources) })
+	return group.Wait
+}
+
+func pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}

@@ -1,0 +1,173 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/ringlimit/ringlimit/bench/internal/luabucket"
+)
+
+// startRedisAlone gives each caller its own connection, and sends one EVALSHA for each check.
+func startRedisAlone(ctx context.Context, s *side, w *workload) error {
+	primary, err := s.startPrimary(ctx, w)
+	if err != nil {
+		return err
+	}
+	s.addCallers(w, func() checker { return primary.checker(s.newConn(primary.address), false) })
+	return nil
+}
+
+// startRedisPipelined has all callers share one client, which sends concurrent checks in one pipeline.
+func startRedisPipelined(ctx context.Context, s *side, w *workload) error {
+	if _, err := s.startPrimary(ctx, w); err != nil {
+		return err
+	}
+	s.addCallers(w, func() checker { return s.filler })
+	return nil
+}
+
+// startRedisWaiting adds a replica, and each check waits until the replica has its write.
+func startRedisWaiting(ctx context.Context, s *side, w *workload) error {
+	primary, err := s.startPrimary(ctx, w)
+	if err != nil {
+		return err
+	}
+	replica, _, err := s.spawnRedis("replica", "--replicaof", "127.0.0.1", portOf(primary.address))
+	if err != nil {
+		return err
+	}
+	probe := primary.checker(s.newConn(primary.address), true)
+	err = replica.await(ctx, func() error {
+		_, err := probe("probe")
+		return err
+	})
+	s.addCallers(w, func() checker { return primary.checker(s.newConn(primary.address), true) })
+	return err
+}
+
+// spawnRedis starts a server that writes nothing to disk.
+func (s *side) spawnRedis(name string, args ...string) (c *child, address string, err error) {
+	free, err := freeAddresses(1)
+	if err != nil {
+		return nil, "", err
+	}
+	command := []string{s.needs.name, "--bind", "127.0.0.1", "--port", portOf(free[0]), "--save", "",
+		"--dir", s.dir, "--dbfilename", name + ".rdb", "--repl-diskless-sync-delay", "0"}
+	if c, err = s.spawn(name, nil, append(command, args...)...); err != nil {
+		return nil, "", err
+	}
+	s.servers = append(s.servers, c.PID())
+	return c, free[0], nil
+}
+
+// A redisPrimary is a server that has loaded the token bucket script.
+type redisPrimary struct {
+	address        string
+	hash           string // of the script
+	window, refill string // the script's arguments
+}
+
+// startPrimary also sets the side's filler to a pipelining client.
+func (s *side) startPrimary(ctx context.Context, w *workload) (*redisPrimary, error) {
+	server, address, err := s.spawnRedis("primary")
+	if err != nil {
+		return nil, err
+	}
+	p := &redisPrimary{address: address}
+	p.window, p.refill = luabucket.Args(w.limit, w.window)
+	c := s.newConn(address)
+	err = server.await(ctx, func() error {
+		return c.exchange(appendCommand(nil, "SCRIPT", "LOAD", luabucket.Script), func() (err error) {
+			p.hash, err = readReply(c.in)
+			return err
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	library := redis.NewClient(&redis.Options{Addr: address, ReadTimeout: callTimeout, MaxRetries: -1})
+	s.cleanups = append(s.cleanups, func() { _ = library.Close() })
+	s.filler, err = p.pipelinedChecker(library)
+	return p, err
+}
+
+// checker runs the script on c. With wait, it sends WAIT in the same write, which saves a round trip.
+func (p *redisPrimary) checker(c *conn, wait bool) checker {
+	var request []byte
+	return func(key string) (result outcome, err error) {
+		request = appendCommand(request[:0], "EVALSHA", p.hash, "1", key, p.window, p.refill)
+		if wait {
+			request = appendCommand(request, "WAIT", "1", "0")
+		}
+		err = c.exchange(request, func() error {
+			taken, err := readReply(c.in)
+			if taken != "1" {
+				result = denied
+			}
+			if err == nil && wait {
+				_, err = readReply(c.in) // without a timeout, WAIT returns only once the replica has the write
+			}
+			return err
+		})
+		return result, err
+	}
+}
+
+// pipelinedChecker uses the automatic pipelining of go-redis. It is safe for concurrent use.
+func (p *redisPrimary) pipelinedChecker(library *redis.Client) (checker, error) {
+	pipeline, err := library.AutoPipeline()
+	if err != nil {
+		return nil, err
+	}
+	return func(key string) (outcome, error) {
+		reply, err := pipeline.EvalSha(context.Background(), p.hash, []string{key}, p.window, p.refill).Int64Slice()
+		if err != nil {
+			return 0, err
+		}
+		if reply[0] != 1 {
+			return denied, nil
+		}
+		return allowed, nil
+	}, nil
+}
+
+func appendCommand(out []byte, args ...string) []byte {
+	out = fmt.Appendf(out, "*%d\r\n", len(args))
+	for _, arg := range args {
+		out = fmt.Appendf(out, "$%d\r\n%s\r\n", len(arg), arg)
+	}
+	return out
+}
+
+// readReply returns a number, a string of one line, or the first element of an array.
+func readReply(in *bufio.Reader) (string, error) {
+	line, err := in.ReadString('\n')
+	if err != nil {
+		return "", err
+	}
+	value := strings.TrimSpace(line[1:])
+	switch line[0] {
+	case '-':
+		return "", errors.New(value)
+	case '$':
+		line, err = in.ReadString('\n')
+		return strings.TrimSpace(line), err
+	case '*':
+		length, err := strconv.Atoi(value)
+		if err != nil {
+			return "", err
+		}
+		first, err := readReply(in)
+		for i := 1; i < length && err == nil; i++ {
+			_, err = readReply(in)
+		}
+		return first, err
+	}
+	return value, nil
+}
