@@ -48,6 +48,6 @@ func (o *options) describe() string {
 	if o.tls {
 		transport = "with TLS between them"
 	}
-	return fmt.Sprintf("Three nodes with %s, %s. Medians of %d rounds of %v; ratios also show the lowest and highest round.",
+	return fmt.Sprintf("Three nodes with %s, %s. Figures are medians (--rounds %d --slice %v); ratios also show the lowest and highest round.",
 		settings, transport, o.rounds, o.slice)
 }
