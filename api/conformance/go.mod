@@ -5,7 +5,13 @@ go 1.26.0
 
 require github.com/ringlimit/ringlimit v0.0.0
 
-require github.com/gaissmai/bart v0.30.0 // indirect
+require (
+	github.com/gaissmai/bart v0.30.0 // indirect
+	github.com/klauspost/compress v1.21.0 // indirect
+	github.com/molecule-man/go-brrr v1.3.1 // indirect
+	github.com/valyala/bytebufferpool v1.0.0 // indirect
+	github.com/valyala/fasthttp v1.81.0 // indirect
+)
 
 require (
 	github.com/apache/datasketches-go v0.0.0-20240723070244-57d8af6c2e71 // indirect

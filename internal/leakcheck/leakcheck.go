@@ -19,13 +19,16 @@ import (
 // longestProbe is longer than any probe of memberlist takes.
 const longestProbe = 10 * time.Second
 
+// dateUpdater is the goroutine that keeps fasthttp's Date header current. A process has one, and it never ends.
+const dateUpdater = "github.com/valyala/fasthttp.updateServerDate.func1"
+
 // Run runs the tests and returns their exit code. It fails if a goroutine remains after the last probe has ended.
 func Run(m *testing.M) int {
 	if code := m.Run(); code != 0 {
 		return code
 	}
 	awaitProbes()
-	if err := goleak.Find(); err != nil {
+	if err := goleak.Find(goleak.IgnoreAnyFunction(dateUpdater)); err != nil {
 		fmt.Fprintln(os.Stderr, "goroutines are left:", err)
 		return 1
 	}

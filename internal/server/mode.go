@@ -49,17 +49,15 @@ type HTTPPort struct {
 	Handler  http.Handler
 	// Profiles allows responses to take as long as a CPU profile does.
 	Profiles bool
+	// FastPath serves ordinary requests without net/http. Package fastpath lists what Handler must then do without.
+	FastPath bool
 	// AfterStart leaves callers in the listener's queue until the node has started.
 	AfterStart bool
 }
 
 // AddHTTP adds an HTTP service.
 func (p *Parts) AddHTTP(port HTTPPort) {
-	timeout := writeTimeout
-	if port.Profiles {
-		timeout = profileTimeout
-	}
-	p.add(newHTTPService(port.Listener, port.Handler, timeout, p.server.log), port.AfterStart)
+	p.add(newHTTPService(port, p.server.log), port.AfterStart)
 }
 
 // GRPCPort describes the gRPC service. The server fills in the fields of API and Envoy that are the same in all modes.
@@ -140,7 +138,7 @@ func (nativeMode) Setup(p *Parts) error {
 
 		MaxRetryWait: s.settings.MaxRetryWait,
 	})
-	p.AddHTTP(HTTPPort{Listener: store.SecureHTTP(p.Listeners.HTTP), Handler: s.Tracer.Handler(p.Node.CloseWhenDraining(api))})
+	p.AddHTTP(HTTPPort{Listener: store.SecureHTTP(p.Listeners.HTTP), Handler: s.Tracer.Handler(p.Node.CloseWhenDraining(api)), FastPath: true})
 	p.AddHTTP(HTTPPort{Listener: store.SecureHTTP(p.Listeners.Admin), Handler: p.Node.CloseWhenDraining(p.AdminHandler()), Profiles: true})
 	return nil
 }

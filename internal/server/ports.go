@@ -12,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/grpcfront"
 	"github.com/ringlimit/ringlimit/front/spoefront"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/internal/transport/fastpath"
 	"github.com/ringlimit/ringlimit/internal/transport/listen"
 )
 
@@ -66,24 +67,39 @@ type service interface {
 	stop(ctx context.Context) // waits for requests until ctx ends
 }
 
+// httpServer is an *http.Server or a *fastpath.Server.
+type httpServer interface {
+	Serve(net.Listener) error
+	Shutdown(context.Context) error
+	Close() error
+}
+
 type httpService struct {
-	*http.Server
+	httpServer
 	l           net.Listener
 	connections *openConnections
 }
 
-func newHTTPService(l net.Listener, h http.Handler, write time.Duration, log *slog.Logger) httpService {
+func newHTTPService(port HTTPPort, log *slog.Logger) httpService {
 	open := new(openConnections)
-	return httpService{l: listen.LogErrors(l, log), connections: open, Server: &http.Server{
+	std := &http.Server{
 		ConnState:         open.track,
-		Handler:           h,
+		Handler:           port.Handler,
 		ReadHeaderTimeout: headerTimeout,
 		ReadTimeout:       readTimeout,
-		WriteTimeout:      write,
+		WriteTimeout:      writeTimeout,
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeaderBytes,
 		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
-	}}
+	}
+	if port.Profiles {
+		std.WriteTimeout = profileTimeout
+	}
+	s := httpService{httpServer: std, l: listen.LogErrors(port.Listener, log), connections: open}
+	if port.FastPath {
+		s.httpServer = fastpath.New(std)
+	}
+	return s
 }
 
 func (s httpService) serve() error {

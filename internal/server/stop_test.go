@@ -233,12 +233,21 @@ func TestDrainingEndsConnections(t *testing.T) {
 }
 
 // A request that was on its way when the server stopped is answered.
-func TestClosingPortAnswersWhatIsOnItsWay(t *testing.T) {
+func TestClosingPortAnswersWhatIsOnItsWay(t *testing.T) { onBothPaths(t, answersWhatIsOnItsWay) }
+
+// onBothPaths runs a test without the fast path, and with it.
+func onBothPaths(t *testing.T, test func(t *testing.T, fast bool)) {
+	t.Run("standard", func(t *testing.T) { test(t, false) })
+	t.Run("fast", func(t *testing.T) { test(t, true) })
+}
+
+func answersWhatIsOnItsWay(t *testing.T, fast bool) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := newHTTPService(l, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Connection", "close") }), time.Minute, slog.New(slog.DiscardHandler))
+	closing := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Connection", "close") })
+	s := newHTTPService(HTTPPort{Listener: l, Handler: closing, FastPath: fast}, slog.New(slog.DiscardHandler))
 	served := make(chan error, 1)
 	go func() { served <- s.serve() }()
 	conn, err := net.Dial("tcp", l.Addr().String())
@@ -265,11 +274,16 @@ func TestClosingPortAnswersWhatIsOnItsWay(t *testing.T) {
 // A connection without any request does not delay a stop.
 func TestClosingPortEndsSilentConnections(t *testing.T) {
 	t.Parallel()
+	onBothPaths(t, endsSilentConnections)
+}
+
+func endsSilentConnections(t *testing.T, fast bool) {
+	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := newHTTPService(l, http.NotFoundHandler(), time.Minute, slog.New(slog.DiscardHandler))
+	s := newHTTPService(HTTPPort{Listener: l, Handler: http.NotFoundHandler(), FastPath: fast}, slog.New(slog.DiscardHandler))
 	served := make(chan error, 1)
 	go func() { served <- s.serve() }()
 	conn, err := net.Dial("tcp", l.Addr().String())
