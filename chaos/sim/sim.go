@@ -60,6 +60,7 @@ const (
 	faultsFor = 7 * s
 	quietFor  = 7 * s
 	settleFor = 100 * ms // nobody asks any more, and what is on its way arrives
+	flushFor  = 200 * ms // the charges that nobody waits for are sent to the replicas
 )
 
 // Run runs a seed.
@@ -92,6 +93,7 @@ func (w *world) run() Result {
 	}
 	w.quiet()
 	w.living()
+	w.runUntil(w.now + flushFor)
 	w.replicas()
 	w.verdict()
 	w.holding.verdict()

@@ -68,7 +68,8 @@ type Core struct {
 type replication struct {
 	ledgers        []ledger // by partition: what deciding goroutines reach
 	pending        pendingList
-	taken          []int // the buffer of Replicate
+	flushAt        int64 // when Tick sends the pending charges
+	taken          []int // the buffer of sendPending
 	unacked        []int // partitions whose standby has not acknowledged everything
 	retransmitting []int // the buffer of retransmit
 
@@ -168,6 +169,9 @@ func (c *Core) Tick(now int64) {
 	c.settle()
 	c.advance()
 	c.retransmit()
+	if now >= c.flushAt {
+		c.sendPending()
+	}
 	c.settle()
 	if now >= c.offerAt {
 		c.offerAt = c.nextOffer()

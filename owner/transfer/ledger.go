@@ -8,15 +8,23 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// ReplicateEvery is how long a charge that nobody waits for may lie before it goes to
-// the standby, in nanoseconds: so many of them share a message.
+// ReplicateEvery is how soon Replicate must be called after Charge has returned Later, in nanoseconds.
 const ReplicateEvery = 20 * ms
+
+const (
+	// flushEvery is how often Tick sends the charges that nobody waits for. It is a multiple of
+	// heartbeatEvery, so the process does not wake up just for these charges.
+	flushEvery = 200 * ms
+	// crowdedAt is how many changed counters in one partition make the flush come sooner. Otherwise a busy
+	// node would send so many counters in one event that it would hold up the other events.
+	crowdedAt = 16
+)
 
 // Due says when the charges that were entered have to be sent to the standbys.
 type Due uint8
 
 const (
-	NotDue Due = iota // another call of Charge was told
+	NotDue Due = iota // Tick will send them, or another call of Charge was told
 	Later             // call Replicate within ReplicateEvery
 	Now               // call Replicate at once
 )
@@ -51,6 +59,7 @@ type ledger struct {
 	backlog
 	complete bool // the standby has everything: replies wait for it
 	pending  bool // the partition is in Core.pending
+	crowded  bool // it has had crowdedAt changed counters since it was put there
 	urgent   bool // somebody was told Now, or an acknowledgement has to come first
 
 	_ [64]byte // keeps the next ledger's lock off the same cache line
@@ -58,16 +67,26 @@ type ledger struct {
 
 // pendingList is the partitions with charges that were entered since the last Replicate.
 type pendingList struct {
-	mu   sync.Mutex
-	list []int
+	mu      sync.Mutex
+	list    []int
+	hurried bool // somebody was told Later
 }
 
-// add reports whether the partition is the first.
-func (o *pendingList) add(p int) (first bool) {
+func (o *pendingList) add(p int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.list = append(o.list, p)
-	return len(o.list) == 1
+}
+
+// hurry returns Later to its first caller since take.
+func (o *pendingList) hurry() Due {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.hurried {
+		return NotDue
+	}
+	o.hurried = true
+	return Later
 }
 
 // take empties the list into a buffer of the caller.
@@ -75,6 +94,7 @@ func (o *pendingList) take(into []int) []int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	into, o.list = append(into[:0], o.list...), o.list[:0]
+	o.hurried = false
 	return into
 }
 
@@ -100,16 +120,33 @@ func (c *Core) Charge(p int, id owner.ID, cost, slack int64, r Reply) (waits boo
 		slack = math.MaxInt64 // it must get there, but nobody waits for it
 	}
 	missing := l.charge(id, cost, slack, r)
-	if missing > slack/2 && !l.urgent {
-		l.urgent, due = true, Now
-	}
 	if !l.pending {
 		l.pending = true
-		if c.pending.add(p) && due == NotDue {
-			due = Later
-		}
+		c.pending.add(p)
+	}
+	switch {
+	case l.urgent:
+	case isUrgent(missing, cost, slack):
+		l.urgent = true
+		due = Now
+	case len(l.dirty) >= crowdedAt && !l.crowded:
+		l.crowded = true
+		due = c.pending.hurry()
 	}
 	return missing > slack, due
+}
+
+// isUrgent reports whether a charge must be sent at once. Missing is how much of the counter the
+// replica lacks, including this charge.
+//
+// A counter that is charged repeatedly is sent when half of its slack is used, so that the next replies
+// need not wait. A single charge is no sign that another will follow soon. For example, at a limit
+// of 100 the slack is 1, and most clients send their next request long after the next flush.
+func isUrgent(missing, cost, slack int64) bool {
+	if missing == cost {
+		return missing > slack
+	}
+	return missing > slack/2
 }
 
 // Guarded says whether Charge has anything to do for a partition. It is safe for
@@ -119,17 +156,22 @@ func (c *Core) Guarded(p int) bool { return c.ledgers[p].guarded.Load() }
 // Replicate is the event that it is time to send charges to the standbys.
 func (c *Core) Replicate(now int64) {
 	c.at(now)
+	c.sendPending()
+	c.settle()
+}
+
+func (c *Core) sendPending() {
+	c.flushAt = nextMultiple(c.now, flushEvery)
 	c.taken = c.pending.take(c.taken)
 	for _, p := range c.taken {
 		c.ledgers[p].unlist()
 		c.pump(p)
 	}
-	c.settle()
 }
 
 func (l *ledger) unlist() {
 	l.mu.Lock()
-	l.pending = false
+	l.pending, l.crowded = false, false
 	l.mu.Unlock()
 }
 

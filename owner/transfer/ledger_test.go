@@ -66,9 +66,9 @@ func TestChargesGoWhenTheyAreDue(t *testing.T) {
 		slack         int64
 		want, meaning string
 	}{
-		{mine[0], 1, 100, "waits false, later", "the first of the list"},
-		{mine[0], 1, 100, "waits false, not due", "somebody was told"},
-		{mine[1], 2, 100, "waits false, not due", "the list is not empty"},
+		{mine[0], 1, 100, "waits false, not due", "a tick will send it"},
+		{mine[0], 1, 100, "waits false, not due", "2 of 100 are used"},
+		{mine[1], 2, 1, "waits false, not due", "it uses all the slack, but it is the counter's first"},
 		{mine[1], 2, 3, "waits false, now", "2 of 3 are used"},
 		{mine[1], 2, 3, "waits false, not due", "it was hurried"},
 		{mine[1], 2, 3, "waits true, not due", "it was hurried"},
@@ -83,11 +83,55 @@ func TestChargesGoWhenTheyAreDue(t *testing.T) {
 	if sent := said[*Replicate](p, "b"); len(sent) != 1 || len(sent[0].Batches) != 2 {
 		t.Errorf("not one message of two partitions: %+v", sent)
 	}
-	if got := charge(p, mine[0], 1, 1, 100, 99); got != "waits false, later" {
+	if got := charge(p, mine[0], 1, 1, 100, 99); got != "waits false, not due" {
 		t.Errorf("after Owe: %s", got)
 	}
 	if got := charge(p, mine[1], 2, 1, 0, 100); got != "waits true, now" {
 		t.Errorf("after Owe, hurried anew: %s", got)
+	}
+}
+
+// At a limit of 100, a key's second charge must not wait for the timer.
+func TestASecondChargeSendsTheFirst(t *testing.T) {
+	p, mine := settled(t)
+	charge(p, mine[0], 1, 1, 1, 1)
+	if got := charge(p, mine[0], 1, 1, 1, 2); got != "waits true, now" {
+		t.Errorf("the second charge: %s", got)
+	}
+}
+
+func TestTicksSendWhatNobodyWaitsFor(t *testing.T) {
+	p, mine := settled(t)
+	for range 3 {
+		charge(p, mine[0], 1, 1, 1, 1)
+		charge(p, mine[1], 2, 1, 1, 2)
+		var sent []Batch
+		for range flushEvery / ms {
+			p.pass(time.Millisecond)
+			p.hear("b", &HeartbeatReply{At: p.now})
+			sent = append(sent, p.confirm("b")...)
+		}
+		if len(sent) != 2 {
+			t.Fatalf("%d batches were sent within flushEvery, want 2", len(sent))
+		}
+	}
+}
+
+func TestManyChangedCountersGoSooner(t *testing.T) {
+	p, mine := settled(t)
+	for range 2 {
+		var later []int
+		for i := range 4 * crowdedAt {
+			if got := charge(p, mine[i%2], uint64(i), 1, 100, i); got != "waits false, not due" {
+				later = append(later, i)
+			}
+		}
+		if want := []int{2*crowdedAt - 2}; !slices.Equal(later, want) {
+			t.Errorf("the charges %v were due, want %v", later, want)
+		}
+		p.Replicate(p.now)
+		p.drain()
+		p.confirm("b")
 	}
 }
 
@@ -99,7 +143,7 @@ func TestAnAcknowledgementSendsWhatCouldNotLeave(t *testing.T) {
 		p.Replicate(p.now)
 	}
 	p.drain()
-	if got := charge(p, mine[0], 99, 1, 0, 99); got != "waits true, later" {
+	if got := charge(p, mine[0], 99, 1, 0, 99); got != "waits true, not due" {
 		t.Errorf("%s", got)
 	}
 	p.Replicate(p.now)
@@ -144,7 +188,7 @@ func TestWithoutAStandbyNoReplyWaits(t *testing.T) {
 	p := newPeer(t, record("b", membership.Serving))
 	p.deny("b")
 	i := owned(t, "a", "b")[0]
-	if got := charge(p, i, 1, 1, 0, 1); got != "waits false, later" {
+	if got := charge(p, i, 1, 1, 0, 1); got != "waits false, not due" {
 		t.Errorf("unseeded: %s", got)
 	}
 	snapshot := p.confirm("b")
@@ -156,8 +200,8 @@ func TestWithoutAStandbyNoReplyWaits(t *testing.T) {
 	}
 }
 
-// What was charged is on its way, or somebody was told to send it, or an
-// acknowledgement will; and every reply that waits goes once, and no other.
+// What was charged is on its way, or the next flush or acknowledgement will send it. If a reply waits
+// for it, somebody was told to flush at once. Every reply that waits goes once, and no other.
 func TestLawOwe(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p, mine := settled(t)
@@ -171,8 +215,15 @@ func TestLawOwe(t *testing.T) {
 				delete(waiting, r)
 			}
 			for _, i := range mine {
-				if k := &p.ledgers[i]; len(k.dirty) > 0 && len(k.sent) < batchesAhead && !told {
-					t.Fatalf("partition %d owes %d counters, and nobody was told", i, len(k.dirty))
+				k := &p.ledgers[i]
+				if len(k.dirty) == 0 || len(k.sent) == batchesAhead {
+					continue
+				}
+				if !slices.Contains(p.pending.list, i) {
+					t.Fatalf("partition %d owes %d counters, and no flush will send them", i, len(k.dirty))
+				}
+				if !told && slices.ContainsFunc(k.waits, func(w wait) bool { return !onItsWay(k, w) }) {
+					t.Fatalf("a reply waits for partition %d, and nobody was told", i)
 				}
 			}
 		}
@@ -181,7 +232,7 @@ func TestLawOwe(t *testing.T) {
 			case 0, 1, 2:
 				i := mine[rapid.IntRange(0, 1).Draw(t, "partition")]
 				waits, due := p.Charge(i, owner.ID{Lo: rapid.Uint64Range(1, 3).Draw(t, "counter")}, 1, rapid.Int64Range(0, 3).Draw(t, "slack"), n)
-				told = told || due != NotDue
+				told = told || due == Now
 				if waits {
 					waiting[n] = true
 				}
@@ -206,6 +257,13 @@ func TestLawOwe(t *testing.T) {
 		if len(waiting) > 0 {
 			t.Fatalf("all has arrived, and %v wait", waiting)
 		}
+	})
+}
+
+// onItsWay reports whether the batches that were sent are enough to end a wait.
+func onItsWay(k *ledger, w wait) bool {
+	return slices.ContainsFunc(k.sent, func(b batch) bool {
+		return slices.ContainsFunc(b.totals, func(t total) bool { return t.counter == w.counter && t.charged >= w.acked })
 	})
 }
 
