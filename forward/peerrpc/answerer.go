@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -17,8 +18,15 @@ type answerer struct {
 	frameDecider
 	in, reply peerpb.Frame // kept from frame to frame
 
+	// receiveTransfer takes the content of a transfer frame.
+	receiveTransfer func(message []byte) error
+
 	sending sync.Mutex // held to send on frames
 	frames  frames
+
+	poster    dataconn.Poster // for the same messages as frames; nil if gRPC carries them
+	lateFrame peerpb.Frame    // postLate's buffers
+	lateBytes []byte
 }
 
 // newAnswerer is called before the caller can send anything.
@@ -29,13 +37,21 @@ func newAnswerer(cfg *ServerConfig) *answerer {
 // run answers until the stream ends. The answers that are late then are given up: a caller
 // that ends a stream in order waits for nothing any more.
 func (a *answerer) run() error {
+	if a.poster != nil {
+		a.late.post = a.postLate
+	}
 	var late sync.WaitGroup
 	late.Go(a.sendLate)
 	defer late.Wait()
 	defer a.late.end()
 	return a.frames.receive(&a.in, func() error {
+		if a.in.Id == transferID {
+			return a.receiveTransfer(a.in.Records)
+		}
 		err := a.answer()
-		runtime.Gosched() // to the callers that were woken, as conn.serve does
+		if len(a.errs) > 1 {
+			runtime.Gosched() // to the callers that were woken, as conn.serve does
+		}
 		return err
 	})
 }
@@ -47,11 +63,39 @@ func (a *answerer) answer() (err error) {
 	if a.reply.Records, late, err = a.decide(&a.in, a.reply.Records[:0]); err != nil {
 		return err
 	}
-	if err := a.send(&a.reply); err != nil {
-		return err
+	if !a.delayReply(late) {
+		err = a.send(&a.reply)
 	}
-	a.late.owe(late)
-	return nil
+	if err == nil {
+		a.late.owe(late)
+	}
+	return err
+}
+
+// delayReply keeps a reply that only says "later", if the late answer is sure to follow. The two then share
+// a write, and the caller's node wakes up once. At most one reply is delayed, so the caller can always
+// send another frame, whose reply takes the delayed reply along.
+func (a *answerer) delayReply(late int) bool {
+	if a.poster == nil || late != 1 || len(a.errs) != 1 || !a.results[0].Taken {
+		return false
+	}
+	a.sending.Lock()
+	defer a.sending.Unlock()
+	a.frames.out = appendFrame(a.frames.out[:0], &a.reply)
+	return a.poster.Delay(a.frames.out)
+}
+
+// postLate sends a late answer without waking sendLate, and reports whether it could. It is called under
+// the lock of a.late, and under the Decider's locks.
+func (a *answerer) postLate(answer *lateResult) bool {
+	if !a.poster.Ready() {
+		return false
+	}
+	a.lateFrame.Id = lateID
+	a.lateFrame.Records = appendLateAnswer(a.lateFrame.Records[:0], answer)
+	a.lateBytes = appendFrame(a.lateBytes[:0], &a.lateFrame)
+	a.poster.Post(a.lateBytes)
+	return true
 }
 
 func (a *answerer) send(f *peerpb.Frame) error {
@@ -65,7 +109,9 @@ func (a *answerer) sendLate() {
 	var ready []lateResult
 	frame := peerpb.Frame{Id: lateID}
 	for range a.late.wake {
-		runtime.Gosched() // more of them come meanwhile
+		if len(ready) > 1 {
+			runtime.Gosched() // more of them come meanwhile
+		}
 		ready = a.late.take(ready[:0])
 		for rest := ready; len(rest) > 0; {
 			frame.Records, rest = appendLateAnswers(frame.Records[:0], rest)

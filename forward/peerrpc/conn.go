@@ -222,16 +222,21 @@ func (c *conn) failChecksIfSlow() (stop func()) {
 	}
 }
 
-// serve sends checks on a stream until it ends. After each answer it yields to the callers that
-// it has woken: they ask again before the reader goes to sleep. With the owner in the same
+// serve sends checks on a stream until it ends. After a frame of several answers it yields to the callers
+// that it has woken: they ask again before the reader goes to sleep. With the owner in the same
 // process, the one thread then does what would else take two that wake each other.
 func (c *conn) serve(opened *dataconn.Stream) error {
 	s := newStream(opened)
+	c.useShortcut(opened)
+	defer c.transfer.UseShortcut(nil)
+	s.onGoaway = func() { c.transfer.UseShortcut(nil) }
 	c.calls.Start(s)
 	c.endTurn()
 	c.stood.Do(func() { close(c.stands) })
 	return s.serve(c.calls, func() {
 		c.keeper.Heard()
-		runtime.Gosched()
+		if len(s.replies) > 1 {
+			runtime.Gosched()
+		}
 	})
 }

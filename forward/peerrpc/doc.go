@@ -29,7 +29,8 @@
 // later is for nobody.
 //
 // The frames of checks go on a data connection (internal/transport/dataconn), unless the owner does not
-// know of those or none can be opened: then gRPC carries them.
+// know of those or none can be opened: then gRPC carries them. Replication and heartbeats share
+// the data connection (shortcut.go).
 //
 // When a connection breaks, what was in flight fails, for it may have been counted; what was
 // not sent can be asked of another node. A process that refuses connections is gone, and the

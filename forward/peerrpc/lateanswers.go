@@ -19,6 +19,9 @@ const maxOwed = 2 * batch.MaxPending
 // after the stream has ended.
 type lateAnswers struct {
 	wake chan struct{} // capacity 1: there is something to take
+	// post, unless it is nil, tries to send an answer at once. It gets only answers that could not
+	// share a frame with others. It must not wait.
+	post func(*lateResult) bool
 
 	mu      sync.Mutex
 	current owedFrame             // the frame that is being decided
@@ -114,7 +117,19 @@ func (l *lateAnswers) Answer(frame uint64, index int, r owner.Result) {
 	if f.left--; f.left == 0 {
 		delete(l.frames, frame)
 	}
-	l.signal()
+	if f != &l.current && !l.postLone() {
+		l.signal()
+	}
+}
+
+// postLone sends the answer that is ready, if no other is ready or owed, and reports whether it did.
+func (l *lateAnswers) postLone() bool {
+	if l.post == nil || len(l.ready) != 1 || len(l.frames) > 0 || !l.post(&l.ready[0]) {
+		return false
+	}
+	clear(l.ready)
+	l.ready = l.ready[:0]
+	return true
 }
 
 func (l *lateAnswers) signal() {
@@ -146,9 +161,13 @@ func (l *lateAnswers) end() {
 func appendLateAnswers(b []byte, ready []lateResult) (_ []byte, rest []lateResult) {
 	n := 0
 	for ; n < len(ready) && n < maxRecords && len(b) < frameBytes; n++ {
-		b = binary.AppendUvarint(b, ready[n].frame)
-		b = binary.AppendUvarint(b, uint64(ready[n].index))
-		b = appendResult(b, &ready[n].result)
+		b = appendLateAnswer(b, &ready[n])
 	}
 	return b, ready[n:]
+}
+
+func appendLateAnswer(b []byte, answer *lateResult) []byte {
+	b = binary.AppendUvarint(b, answer.frame)
+	b = binary.AppendUvarint(b, uint64(answer.index))
+	return appendResult(b, &answer.result)
 }

@@ -57,7 +57,7 @@ type ServerConfig struct {
 	// Keeper answers for the holds that this node keeps for callers in other processes. Nil: it adopts none.
 	Keeper Keeper
 	// Receive takes a peer's message about counters that change hands. It is
-	// called from two goroutines a peer, and what the peer sends next on the same
+	// called from three goroutines for each peer, and what the peer sends next on the same
 	// stream waits until it returns. It may call Pool.Send.
 	Receive func(from membership.NodeID, boot membership.BootID, m transfer.Message)
 	// Rules gives rules to peers that lack them. Nil: there are none to give.
@@ -167,15 +167,18 @@ func (s *Server) atStop(goaway func()) (end func()) {
 // Checks implements the peer protocol: one frame after the other, on a data connection if the
 // caller wants one.
 func (s *Server) Checks(stream grpc.BidiStreamingServer[peerpb.Frame, peerpb.Frame]) error {
-	if _, err := s.admit(stream.Context()); err != nil {
+	from, err := s.admit(stream.Context())
+	if err != nil {
 		return err
 	}
 	a := newAnswerer(&s.cfg)
+	a.receiveTransfer = s.transferReceiver(from)
 	return s.ended(stream, s.data.Serve(stream, welcome(), func(m dataconn.Messages) error { return s.answer(a, m) }))
 }
 
 func (s *Server) answer(a *answerer, m dataconn.Messages) error {
 	a.frames.Messages = m
+	a.poster = dataconn.PosterOf(m)
 	defer s.atStop(a.goaway)()
 	return a.run()
 }
@@ -190,7 +193,7 @@ func (s *Server) Transfer(stream grpc.BidiStreamingServer[peerpb.TransferMessage
 		return err
 	}
 	defer s.atStop(func() { _ = stream.Send(&peerpb.Goaway{}) })() // fails only with the stream
-	return s.ended(stream, transferrpc.Receive(stream, s.counters(), func(m transfer.Message) { s.cfg.Receive(from.id, from.boot, m) }))
+	return s.ended(stream, transferrpc.Receive(stream, s.counters(), func(m transfer.Message) { s.receive(from, m) }))
 }
 
 func (s *Server) counters() *transferrpc.Counters {

@@ -17,6 +17,7 @@ type stream struct {
 	messages              // only for CloseSend: the owner ends the stream then
 	frames   frames       // the same messages
 	out      peerpb.Frame // is sent, again and again
+	onGoaway func()       // is called when the owner says that it stops
 
 	epoch    atomic.Uint64                 // the owner's, as last heard on this stream; 0: not yet
 	calls    [batch.MaxUnread]atomic.Int32 // of the frames that have no reply, by id
@@ -31,7 +32,7 @@ type messages interface {
 }
 
 func newStream(m messages) *stream {
-	return &stream{messages: m, frames: frames{Messages: m}}
+	return &stream{messages: m, frames: frames{Messages: m}, onGoaway: func() {}}
 }
 
 // Send implements batch.Stream.
@@ -50,6 +51,7 @@ func (s *stream) serve(to *batch.Batcher, heard func()) error {
 	err := s.frames.receive(&frame, func() error {
 		if frame.Id == goawayID {
 			leaving = true
+			s.onGoaway()
 			to.GoAway()
 			return nil
 		}

@@ -17,21 +17,23 @@ package level
 
 // The table of levels. A line never changes once it has been released.
 const (
-	Original   = 0 // checks, holds, leases and regions
-	Refunds    = 1 // refund marks, resets, callers' limits, the lists blocked and exempt, and the packed rule fields
-	ListTables = 2 // long lists as one record, fingerprints of old tombstones, and list entries for one IPv6 address
+	Original       = 0 // checks, holds, leases and regions
+	Refunds        = 1 // refund marks, resets, callers' limits, the lists blocked and exempt, and the packed rule fields
+	ListTables     = 2 // long lists as one record, fingerprints of old tombstones, and list entries for one IPv6 address
+	TransferFrames = 3 // replication and heartbeats on the data connection of checks
 )
 
 // releases has the first release that announces each level.
 var releases = [...]string{
-	Original:   "0.1.0",
-	Refunds:    "0.3.0",
-	ListTables: "0.4.0",
+	Original:       "0.1.0",
+	Refunds:        "0.3.0",
+	ListTables:     "0.4.0",
+	TransferFrames: "0.4.0",
 }
 
 const (
 	// Current is the level that this version announces.
-	Current = ListTables
+	Current = TransferFrames
 	// Minimum is the lowest level that this version accepts in its cluster: the level of the previous release.
 	Minimum = Refunds
 	// Highest is the highest level that fits into the four bits which gossip has for it.

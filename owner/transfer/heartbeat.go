@@ -46,9 +46,9 @@ func (c *Core) sendHeartbeats() {
 		if m.missed == 0 {
 			m.awaited = max(m.told, c.heartbeats.last, c.now-heartbeatEvery)
 		}
+		c.send(m.ID, &Heartbeat{At: c.now, Sum: sum, Routine: m.missed == 0 && !c.fence.closed})
 		m.missed++
 		m.asked = c.now
-		c.send(m.ID, &Heartbeat{c.now, sum})
 	}
 	c.heartbeats.last = c.now
 	c.heartbeats.next = nextMultiple(c.now, heartbeatEvery)
@@ -170,7 +170,7 @@ func (c *Core) sumToTell() uint64 {
 
 // handleHeartbeat leaves out the records that the sender has: they would change nothing.
 func (c *Core) handleHeartbeat(from membership.NodeID, m *Heartbeat) {
-	back := &HeartbeatReply{At: m.At}
+	back := &HeartbeatReply{At: m.At, Routine: m.Routine}
 	if m.Sum == 0 || m.Sum != c.view.sumOf(c.now) {
 		back.Records = c.view.list(c.now)
 	}

@@ -142,3 +142,21 @@ func TestTheSumIsOfWhatMatters(t *testing.T) {
 		t.Error("the age is in it")
 	}
 }
+
+func TestOnlyAHeartbeatAfterAnAnswerIsRoutine(t *testing.T) {
+	p, _ := settled(t)
+	p.pass(time.Duration(heartbeatEvery))
+	said[*Heartbeat](p, "b")
+	p.hear("b", &HeartbeatReply{At: p.now})
+	p.pass(time.Duration(2 * heartbeatEvery))
+	beats := said[*Heartbeat](p, "b")
+	if len(beats) != 2 || !beats[0].Routine || beats[1].Routine {
+		t.Fatalf("want a routine heartbeat and another one, got %+v", beats)
+	}
+	for _, beat := range beats {
+		p.hear("b", beat)
+		if replies := said[*HeartbeatReply](p, "b"); len(replies) != 1 || replies[0].Routine != beat.Routine {
+			t.Errorf("the replies to %+v are %+v", beat, replies)
+		}
+	}
+}

@@ -1262,7 +1262,7 @@ func (x *LeaseReplies) GetReplies() []*LeaseReplies_Reply {
 	return nil
 }
 
-// Frame is calls, or answers to calls. Its id tells which of four kinds it is.
+// Frame is calls, or answers to calls. Its id tells which of five kinds it is.
 //
 // Calls, from the caller: up to 512 in a frame, and up to two frames before the first is
 // answered. The owner decides all calls of a frame at one reading of its clock.
@@ -1276,6 +1276,10 @@ func (x *LeaseReplies) GetReplies() []*LeaseReplies_Reply {
 // the caller ignores them, and the owner need not send them.
 //
 // Goaway, from the owner, with the id 0 and nothing else: see "End" above.
+//
+// Transfer, from the caller, with the id 2^63: the records are one TransferMessage. The frame has no
+// answer. A caller sends replication and heartbeats this way if the stream has a data connection and the
+// other node has level 3. These frames define their own rules, like a stream of Transfer.
 //
 // No frame is sent twice. When the stream breaks, calls that have no answer fail, for they may
 // have been counted. A frame that makes no sense ends the stream.

@@ -22,6 +22,7 @@ type Sender struct {
 	// A hand-over has a stream of its own: it takes long, and must hold up neither
 	// replication, for which replies wait, nor signs of life.
 	handover, other *queue
+	shortcut        shortcutWriter
 }
 
 // UseCompatibleRules does nothing.
@@ -36,6 +37,9 @@ func NewSender(log *slog.Logger) *Sender {
 
 // Send never blocks. The message may be lost; see queue.
 func (s *Sender) Send(m transfer.Message) {
+	if takesShortcut(m) && s.shortcut.post(m) {
+		return
+	}
 	switch m.(type) {
 	case *transfer.Acquire, *transfer.AcquireReply:
 		s.handover.add(m)

@@ -87,6 +87,8 @@ type Batcher struct {
 	silent atomic.Bool
 	// silentSince is when silent was last set.
 	silentSince atomic.Int64
+	// crowded says that the latest frame had more than one call.
+	crowded atomic.Bool
 
 	sending sync.Mutex // held to use the stream: frames leave in the order of their calls. It comes before mu.
 
@@ -153,9 +155,12 @@ func (b *Batcher) isWorthIt() bool {
 
 // lead sends frames for as long as one may leave. The yield lets callers that are about to
 // add a call do it: without it the frames stay small, and the throughput falls to a third.
+// A lone call does not yield, because yielding wakes an idle thread.
 func (b *Batcher) lead() {
 	for more := true; more; {
-		runtime.Gosched()
+		if b.Load() > 1 || b.crowded.Load() {
+			runtime.Gosched()
+		}
 		more = b.send()
 	}
 }
@@ -188,6 +193,7 @@ func (b *Batcher) take() (f *Frame, s Stream, more bool) {
 	b.sent++
 	b.sizes[b.sent%MaxUnread] = len(c.slots)
 	b.sentAt[b.sent%MaxUnread] = now
+	b.crowded.Store(len(c.slots) > 1)
 	f, c.frame = c.frame, nil
 	f.ID, f.Patience = b.sent, time.Duration(max(0, c.latest-now))
 	b.queued -= len(f.Bytes)

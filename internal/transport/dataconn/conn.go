@@ -22,6 +22,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/transport/socket"
@@ -51,10 +52,14 @@ const head = 4 // bytes of a length
 // Conn is a data connection.
 type Conn struct {
 	socket  socket.Conn
+	backlog *socket.Backlog // nil if writes to the socket may wait
 	longest int
-	out     []byte // kept from message to message
-	in      []byte
-	kept    int // bytes at the beginning of in: those of a message whose end has not come
+
+	writing sync.Mutex
+	out     []byte // has the message that Delay has kept, if any
+
+	in   []byte
+	kept int // bytes at the beginning of in: those of a message whose end has not come
 }
 
 // buffer holds several messages of the usual size.
@@ -62,7 +67,8 @@ const buffer = 32 << 10
 
 // newConn is for a connection on which the greetings have been said.
 func newConn(c net.Conn, b Bounds) *Conn {
-	return &Conn{socket: socket.New(c), longest: b.Longest, in: make([]byte, buffer)}
+	s := socket.New(c)
+	return &Conn{socket: s, backlog: socket.NeverWait(s), longest: b.Longest, in: make([]byte, buffer)}
 }
 
 // Close ends the connection, also for the goroutines that read or write, and waits for them.
@@ -70,9 +76,23 @@ func (c *Conn) Close() error { return c.socket.Close() }
 
 // Send implements Messages.
 func (c *Conn) Send(message []byte) error {
-	c.out = binary.LittleEndian.AppendUint32(c.out[:0], uint32(len(message)))
-	c.out = append(c.out, message...)
+	if err := c.write(message); err != nil || c.backlog == nil {
+		return err
+	}
+	return closed(c.backlog.Wait())
+}
+
+func appendMessage(b, message []byte) []byte {
+	b = binary.LittleEndian.AppendUint32(b, uint32(len(message)))
+	return append(b, message...)
+}
+
+func (c *Conn) write(message []byte) error {
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	c.out = appendMessage(c.out, message)
 	_, err := c.socket.Write(c.out)
+	c.out = c.out[:0]
 	if cap(c.out) > buffer { // a long message, once, is not to stay
 		c.out = nil
 	}

@@ -18,6 +18,9 @@ type quick struct {
 	raw     syscall.RawConn
 	in, out half
 
+	backlog   *Backlog                     // nil: Write waits for room
+	writeOnce func(fd uintptr) (done bool) // for writeSome
+
 	received bool // the latest call of drain has read bytes; see await
 }
 
@@ -86,6 +89,14 @@ func (q *quick) readError() error {
 
 // Write implements net.Conn.
 func (q *quick) Write(p []byte) (written int, err error) {
+	if q.backlog != nil {
+		return q.backlog.write(p)
+	}
+	return q.writeAll(p)
+}
+
+// writeAll waits until the kernel has taken all of p.
+func (q *quick) writeAll(p []byte) (written int, err error) {
 	q.out.Lock()
 	defer q.out.Unlock()
 	defer func() { q.out.bytes = nil }()
@@ -100,6 +111,31 @@ func (q *quick) Write(p []byte) (written int, err error) {
 		written += q.out.n
 	}
 	return written, nil
+}
+
+// writeSome writes as much of p as the kernel takes without waiting.
+func (q *quick) writeSome(p []byte) (written int, err error) {
+	q.out.Lock()
+	defer q.out.Unlock()
+	q.out.bytes = p
+	err = q.raw.Write(q.writeOnce)
+	q.out.bytes = nil
+	switch {
+	case err != nil:
+		return 0, err
+	case q.out.errno != 0 && q.out.errno != syscall.EAGAIN:
+		return 0, q.failure("write", q.out.errno)
+	}
+	return q.out.n, nil
+}
+
+func (q *quick) neverWait() *Backlog {
+	q.writeOnce = func(fd uintptr) bool {
+		q.out.try(write, fd)
+		return true
+	}
+	q.backlog = newBacklog(q)
+	return q.backlog
 }
 
 // lookAgain is when Receive looks for an end it was not told of.

@@ -43,6 +43,8 @@ func (s *quickSecured) Receive(space func() []byte, took func(n int) error) erro
 	})
 }
 
+func (s *quickSecured) neverWait() *Backlog { return s.records.neverWait() }
+
 // drain reads what is there. It is done when the connection is, or took has enough.
 func (s *quickSecured) drain(space func() []byte, took func(n int) error) (done bool, end error) {
 	for {

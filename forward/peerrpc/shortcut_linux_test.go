@@ -1,0 +1,202 @@
+package peerrpc
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/transfer"
+)
+
+const testPatience = 30 * time.Second
+
+// tcpPair is a caller and a node that are connected over loopback, so that they can use the shortcut.
+type tcpPair struct {
+	pool   *Pool
+	member membership.Member
+	peer   forward.Peer
+}
+
+func newTCPPair(t *testing.T, server ServerConfig, announced uint8) *tcpPair {
+	l := loopback(t)
+	serve(t, server, l)
+	cfg := poolConfig(func(ctx context.Context, addr string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "tcp", addr)
+	})
+	cfg.TLS = server.TLS
+	p := &tcpPair{pool: NewPool(cfg), member: ownerMember}
+	t.Cleanup(func() { _ = p.pool.Close() })
+	p.member.Peer, p.member.Level, p.member.TLS = l.Addr().String(), announced, server.TLS != nil
+	p.peer = p.pool.peer(p.member)
+	select {
+	case <-p.peer.(*conn).stands:
+	case <-time.After(testPatience):
+		t.Fatal("the caller did not connect")
+	}
+	return p
+}
+
+func receiveInto(messages chan<- transfer.Message) func(membership.NodeID, membership.BootID, transfer.Message) {
+	return func(_ membership.NodeID, _ membership.BootID, m transfer.Message) { messages <- m }
+}
+
+func nextOf[T any](t *testing.T, c <-chan T) T {
+	t.Helper()
+	select {
+	case v := <-c:
+		return v
+	case <-time.After(testPatience):
+		t.Fatal("nothing arrived")
+		panic("unreachable")
+	}
+}
+
+// replicasOf returns a message with so many copies of one counter.
+func replicasOf(rule *limit.Rule, number uint64, copies int) *transfer.Replicate {
+	answer := answersWith(rule, "client").Answers[0]
+	chunk := transfer.Chunk{Entries: slices.Repeat(answer.Chunk.Entries, copies)}
+	return &transfer.Replicate{Batches: []transfer.Batch{{Partition: answer.Partition, Stream: 1, Number: number, Chunk: chunk}}}
+}
+
+// A heartbeat arrives as Routine only if it has taken the shortcut.
+func TestWhichHeartbeatsTakeTheShortcut(t *testing.T) {
+	for _, c := range []struct {
+		announced      uint8
+		routine, wants bool
+	}{
+		{level.TransferFrames, true, true},
+		{level.TransferFrames, false, false},
+		{level.Refunds, true, false},
+	} {
+		arrived := make(chan transfer.Message, 1)
+		cfg := serverConfig("owner", holding(testPartitions))
+		cfg.Receive = receiveInto(arrived)
+		p := newTCPPair(t, cfg, c.announced)
+		p.pool.send(p.member, &transfer.Heartbeat{At: 5, Routine: c.routine})
+		if got := nextOf(t, arrived).(*transfer.Heartbeat); *got != (transfer.Heartbeat{At: 5, Routine: c.wants}) {
+			t.Errorf("%+v: %+v arrived", c, got)
+		}
+	}
+}
+
+// Each of the two ways has to carry a rule before the first counter that uses it.
+func TestReplicasOfAnySizeArrive(t *testing.T) {
+	arrived := make(chan transfer.Message, 1)
+	cfg := serverConfig("owner", holding(testPartitions))
+	cfg.Receive = receiveInto(arrived)
+	p := newTCPPair(t, cfg, level.TransferFrames)
+	rule := tokens(t, 5)
+	manyBatches := replicasOf(rule, 1, 1)
+	manyBatches.Batches = append(manyBatches.Batches, make([]transfer.Batch, 5000)...)
+	for _, sent := range []*transfer.Replicate{manyBatches, replicasOf(rule, 2, 1), replicasOf(rule, 3, 2000), replicasOf(rule, 4, 100)} {
+		p.pool.send(p.member, sent)
+		want, got := sent.Batches[0], nextOf(t, arrived).(*transfer.Replicate).Batches[0]
+		entries := got.Chunk.Entries
+		if got.Number != want.Number || len(entries) != len(want.Chunk.Entries) || entries[0].Rule.ID() != rule.ID() {
+			t.Errorf("batch %d arrived as batch %d with %d counters", want.Number, got.Number, len(entries))
+		}
+	}
+}
+
+// The owner sends replicas while it holds the driver's lock, so Send must return whatever the replica does.
+func TestAReplicaThatStopsReadingDoesNotBlockTheOwner(t *testing.T) {
+	for _, secure := range []bool{false, true} {
+		t.Run(fmt.Sprint("TLS=", secure), func(t *testing.T) {
+			rule := tokens(t, 5)
+			resumed := make(chan struct{})
+			resume := sync.OnceFunc(func() { close(resumed) })
+			defer resume()
+			cfg := serverConfig("owner", knowing(rule))
+			cfg.Receive = func(membership.NodeID, membership.BootID, transfer.Message) { <-resumed }
+			if secure {
+				cfg.TLS = anybody()
+			}
+			p := newTCPPair(t, cfg, level.TransferFrames)
+
+			sent := make(chan struct{})
+			go func() {
+				defer close(sent)
+				message := replicasOf(rule, 1, 400)
+				for range 2500 { // 20 MB, far more than the sockets can hold
+					p.pool.send(p.member, message)
+				}
+			}()
+			nextOf(t, sent)
+
+			resume()
+			if v, err := check(t.Context(), p.peer, callOf(rule, "k", 1), within(testPatience)); err != nil || !v.Allowed {
+				t.Errorf("a check after the replica has resumed: %+v, %v", v, err)
+			}
+		})
+	}
+}
+
+// waitingForReplica counts each call, and gives the test a function that releases its answer.
+type waitingForReplica struct {
+	table
+	steady
+	releases chan func()
+}
+
+func (d *waitingForReplica) DecideFrame(now, _ int64, calls []owner.Call, results []owner.Result, late owner.Late, frame uint64) {
+	d.table.DecideFrame(now, calls, results)
+	for i := range calls {
+		result := results[i]
+		results[i] = owner.Result{Err: owner.ErrLater, Taken: true}
+		d.releases <- func() { late.Answer(frame, i, result) }
+	}
+}
+
+// The owner delays a reply that only says "later". That must not keep the caller from sending more checks.
+func TestChecksThatWaitForTheReplicaDoNotHoldUpOthers(t *testing.T) {
+	rule := tokens(t, 50)
+	decider := &waitingForReplica{table: knowing(rule), releases: make(chan func(), 1)}
+	cfg := serverConfig("owner", decider.table)
+	cfg.Decider = decider
+	p := newTCPPair(t, cfg, level.TransferFrames)
+	for waiting := 1; waiting <= 5; waiting++ {
+		var releases []func()
+		verdicts := make(chan limit.Verdict, 1)
+		for i := range int64(waiting) {
+			go func() {
+				v, err := check(t.Context(), p.peer, callOf(rule, "k", i+1), within(testPatience))
+				if err != nil {
+					t.Error(err)
+				}
+				verdicts <- v
+			}()
+			releases = append(releases, nextOf(t, decider.releases))
+		}
+		for i, release := range slices.Backward(releases) {
+			release()
+			if cost := nextOf(t, verdicts).Remaining; cost != int64(i+1) { // the table echoes the cost
+				t.Errorf("check %d of %d was released, but check %d returned", i+1, waiting, cost)
+			}
+		}
+	}
+}
+
+func TestABadTransferFrameEndsTheStream(t *testing.T) {
+	l := loopback(t)
+	serve(t, serverConfig("owner", holding(testPartitions)), l)
+	stream := rawStream(t, l.Addr().String(), greeting())
+	if err := stream.Send(&peerpb.Frame{Id: transferID, Records: []byte{0xff}}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := stream.Recv(); status.Code(err) != codes.InvalidArgument {
+		t.Errorf("the stream ended with %v", err)
+	}
+}
