@@ -194,7 +194,7 @@ type Silence func(holder uint64) (heard int64, patience time.Duration)
 
 // TendHolds lets long holds fade, and ends those of holders that are gone. Until it is called they count on.
 func (t *Table) TendHolds(now int64, silence Silence) {
-	if t.withHolds.Load() == 0 {
+	if !t.HasHolds() {
 		return
 	}
 	for i := range t.partitions {
@@ -206,6 +206,9 @@ func (t *Table) TendHolds(now int64, silence Silence) {
 		p.mu.Unlock()
 	}
 }
+
+// HasHolds reports whether TendHolds has anything to do.
+func (t *Table) HasHolds() bool { return t.withHolds.Load() > 0 }
 
 func (t *Table) tend(p *partition, now int64, silence Silence) {
 	for id, by := range p.holds.holders {

@@ -21,6 +21,15 @@ func (l *List) Has(partition int) bool {
 	return slices.ContainsFunc(l.all(), func(h *Holder) bool { return h.registry.Has(partition) })
 }
 
+// Len returns the number of holds of all holders. It lets an idle node skip a look at every partition.
+func (l *List) Len() int {
+	n := 0
+	for _, h := range l.all() {
+		n += h.registry.Len()
+	}
+	return n
+}
+
 // In returns the holds that all holders have in a partition.
 func (l *List) In(partition int, now int64) (held []owner.Hold) {
 	for _, h := range l.all() {

@@ -52,11 +52,19 @@ func (s *Service) Run(ctx context.Context) {
 		select {
 		case <-timer.C:
 			s.tend(s.cfg.Now())
-			timer.Reset(wait.UntilMultiple(time.Now(), hold.TendEvery))
+			timer.Reset(wait.UntilMultiple(time.Now(), s.tendInterval()))
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+// tendInterval is longer while the node has no holds, so that an idle node wakes up only for its heartbeats.
+func (s *Service) tendInterval() time.Duration {
+	if s.Len() == 0 && !s.cfg.Table.HasHolds() && !s.cfg.Fallback.HasHolds() {
+		return 2 * hold.TendEvery
+	}
+	return hold.TendEvery
 }
 
 func (s *Service) tend(now int64) {
@@ -84,13 +92,7 @@ func (s *Service) Renew(ctx context.Context, ids []string, ttl time.Duration) (u
 }
 
 // Len returns the number of holds of counters that this node has as a holder.
-func (s *Service) Len() int {
-	n := 0
-	for _, h := range s.cfg.Holders.all() {
-		n += h.registry.Len()
-	}
-	return n
-}
+func (s *Service) Len() int { return s.cfg.Holders.Len() }
 
 // Relocate moves all holds to the partitions that their counters have after a change of the seed.
 func (s *Service) Relocate() {

@@ -224,8 +224,12 @@ func (s *Server) watchNode(ctx context.Context, node interface{ Serving() error 
 	serving := node.Serving() == nil
 	up()
 	for {
+		interval := healthInterval
+		if serving {
+			interval *= 2 // an idle node wakes up at these times anyway
+		}
 		select {
-		case <-time.After(wait.UntilMultiple(time.Now(), healthInterval)):
+		case <-wait.NextMultiple(interval):
 			s.updateHealth()
 			if !serving && node.Serving() == nil {
 				serving = true

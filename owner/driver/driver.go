@@ -2,7 +2,6 @@ package driver
 
 import (
 	"log/slog"
-	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -53,7 +52,7 @@ type Observer interface {
 type Driver struct {
 	cfg     Config
 	core    *transfer.Core // guarded by mu, but for Charge
-	sooner  chan struct{}  // the core wants its tick sooner
+	timer   *time.Timer    // for the core's next tick; set under mu
 	charged chan struct{}  // there are charges to send, in a while
 	late    lateAnswers
 	disk    Disk          // nil: this node keeps no counters on disk
@@ -79,11 +78,10 @@ type Driver struct {
 func New(cfg Config) *Driver {
 	d := &Driver{
 		cfg:     cfg,
-		sooner:  make(chan struct{}, 1),
+		timer:   time.NewTimer(0),
 		charged: make(chan struct{}, 1),
 		rings:   rings{builder: ring.NewBuilder(cfg.Ring), most: cfg.Ring.Partitions, log: cfg.Logger},
 		parked:  parking{queues: map[int]*queue{}},
-		alarm:   math.MaxInt64,
 	}
 	now := cfg.Now()
 	d.core = transfer.New(transfer.Config{
@@ -155,7 +153,7 @@ func (d *Driver) perform() {
 	}
 	if next := d.core.Next(); next < d.alarm {
 		d.alarm = next
-		signal(d.sooner)
+		d.timer.Reset(time.Duration(next - d.cfg.Now()))
 	}
 	if d.changed != nil {
 		close(d.changed)

@@ -10,18 +10,14 @@ import (
 
 // Run drives the core's clock until ctx ends. One goroutine runs it.
 func (d *Driver) Run(ctx context.Context) {
-	tick, replicate := time.NewTimer(0), time.NewTimer(time.Hour)
-	defer tick.Stop()
+	replicate := time.NewTimer(time.Hour)
 	defer replicate.Stop()
 	defer d.pauses.stop()
 	slept := suspended()
 	for {
 		select {
-		case <-tick.C:
+		case <-d.timer.C:
 			d.tick(slept())
-			tick.Reset(d.untilAlarm())
-		case <-d.sooner:
-			tick.Reset(d.untilAlarm())
 		case <-d.charged:
 			replicate.Reset(time.Duration(transfer.ReplicateEvery))
 		case <-replicate.C:
@@ -52,12 +48,6 @@ func (d *Driver) tick(slept time.Duration) {
 		d.parked.sweep(now)
 		d.stuck.note(d, now)
 	})
-}
-
-func (d *Driver) untilAlarm() time.Duration {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return time.Duration(d.alarm - d.cfg.Now())
 }
 
 // waitsPerCall is roughly how often the two processes wait for a CPU during a call on a new connection.

@@ -57,6 +57,9 @@ type Core struct {
 	attempt uint64
 	number  uint64 // of the latest release
 	offerAt int64
+	// inPlace is the latest result of allInPlace. Whatever may change that result clears it: a change
+	// of the records or of a phase, counters from the disk, and a node that pulls them.
+	inPlace bool
 
 	ringAt     int64      // when the ring last changed
 	formerRing *ring.Ring // the ring before the latest series of changes, or nil
@@ -209,6 +212,7 @@ func (c *Core) Receive(now int64, from membership.NodeID, boot membership.BootID
 	case *Acquire:
 		c.learn(m.Records)
 		c.settle()
+		c.inPlace = false
 		c.handleAcquire(from, boot, m)
 	case *AcquireReply:
 		c.learn(m.Records)
@@ -244,7 +248,7 @@ func (c *Core) settle() {
 		if c.joined {
 			c.renewRounds()
 		}
-		c.changed, c.joined = false, false
+		c.changed, c.joined, c.inPlace = false, false, false
 		for p := range c.parts {
 			c.review(p)
 		}

@@ -48,6 +48,7 @@ func (c *Core) Carry(now int64, p int, at int64, entries []owner.Entry) {
 }
 
 func (c *Core) keepDisk(p int, w written) {
+	c.inPlace = false
 	pt := &c.parts[p]
 	switch pt.phase {
 	case owner.None:

@@ -9,6 +9,10 @@ import (
 
 const (
 	heartbeatEvery = 100 * ms
+	// restingEvery replaces heartbeatEvery while a node rests.
+	restingEvery = 2 * heartbeatEvery
+	// restAfter is how long the ring must have stayed the same before a node rests.
+	restAfter = 2_000 * ms
 	// allEvery is how often records are asked for whatever the sums say.
 	allEvery = 10_000 * ms
 	// fanOut is how many peers get a heartbeat at once when one peer is not enough.
@@ -41,6 +45,10 @@ func nextMultiple(now, interval int64) int64 { return now - now%interval + inter
 
 // sendHeartbeats sends the heartbeats of one beat.
 func (c *Core) sendHeartbeats() {
+	interval := heartbeatEvery
+	if c.rests() {
+		interval = restingEvery
+	}
 	sum := c.sumToTell()
 	for _, m := range c.choosePeers() {
 		if m.missed == 0 {
@@ -51,7 +59,21 @@ func (c *Core) sendHeartbeats() {
 		m.asked = c.now
 	}
 	c.heartbeats.last = c.now
-	c.heartbeats.next = nextMultiple(c.now, heartbeatEvery)
+	c.heartbeats.next = nextMultiple(c.now, interval)
+}
+
+// rests reports whether this node can skip every second beat, because nothing is going on. Waking up is most
+// of what an idle node costs. A node of a large cluster never rests, since its peers' turns are far apart already.
+func (c *Core) rests() bool {
+	if c.large() || c.fence.closed || c.Starvation() > 0 || !c.inPlace || len(c.rounds) > 0 || c.now-c.ringAt < restAfter {
+		return false
+	}
+	for _, m := range c.peersInTurn() {
+		if m.missed > 0 || c.mustAsk(m) || c.watches(m) {
+			return false
+		}
+	}
+	return len(c.ownersOfHolds()) == 0
 }
 
 // choosePeers returns the peers that get a heartbeat at this beat, and advances the turn.

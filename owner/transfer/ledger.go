@@ -13,7 +13,7 @@ const ReplicateEvery = 20 * ms
 
 const (
 	// flushEvery is how often Tick sends the charges that nobody waits for. It is a multiple of
-	// heartbeatEvery, so the process does not wake up just for these charges.
+	// the heartbeats' interval, so the process does not wake up just for these charges.
 	flushEvery = 200 * ms
 	// crowdedAt is how many changed counters in one partition make the flush come sooner. Otherwise a busy
 	// node would send so many counters in one event that it would hold up the other events.

@@ -11,12 +11,37 @@ const offerEvery = 100 * ms
 // decides, and those that it has released and nobody has acknowledged. A lost Ack is
 // repeated so.
 func (c *Core) offer() {
-	var out outgoing[Release]
-	c.keepLater()
-	if c.Self().State != membership.Joining { // then it is about to need some of its replicas
+	joining := c.Self().State == membership.Joining // then it is about to need some of its replicas
+	if !c.inPlace {
+		c.keepLater()
+	}
+	if !joining {
 		c.offerReplicas()
+	}
+	if c.inPlace {
+		return
+	}
+	if !joining {
 		c.offerDisks()
 	}
+	c.offerHeld()
+	c.inPlace = c.allInPlace()
+}
+
+// allInPlace reports whether this node has no counters that an owner lacks. The next offers can then skip
+// their look at every partition.
+func (c *Core) allInPlace() bool {
+	for p := range c.parts {
+		pt := &c.parts[p]
+		if pt.phase == owner.Released || len(pt.disk.later) > 0 || c.unread(p) || c.offerTo(p) != "" {
+			return false
+		}
+	}
+	return true
+}
+
+func (c *Core) offerHeld() {
+	var out outgoing[Release]
 	for p := range c.parts {
 		if to := c.offerTo(p); to != "" {
 			out.add(to, Release{p, c.cfg.Self.Boot, c.parts[p].release.number})

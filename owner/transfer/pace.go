@@ -35,7 +35,11 @@ func (c *Core) nextOffer() int64 {
 	if c.congested() {
 		return c.now + longestAskPause
 	}
-	return nextMultiple(c.now, offerEvery)
+	next := nextMultiple(c.now, offerEvery)
+	if c.inPlace {
+		return max(next, c.heartbeats.next) // it is not worth waking up for
+	}
+	return next
 }
 
 // offerSoon makes the offers at once, unless this node is congested. A new owner asks for its

@@ -82,16 +82,34 @@ func (p *peer) starve() {
 	p.tickLate()
 }
 
-func TestAnIdleNodeSendsTenHeartbeatsPerSecond(t *testing.T) {
-	for _, size := range []int{3, 20, 200} {
+func TestAnIdleNodeSendsAtMostTenHeartbeatsPerSecond(t *testing.T) {
+	for size, want := range map[int]int{3: 100, 20: 200, 200: 200} {
 		p, others := settledFleet(t, size)
 		sent := p.converse(20*time.Second, others...).heartbeats
 		total := 0
 		for _, n := range sent {
 			total += n
 		}
-		if total != 200 || len(sent) != len(others) {
+		if total != want || len(sent) != len(others) {
 			t.Errorf("%d members: %d heartbeats to %d peers in 20 s", size, total, len(sent))
+		}
+	}
+}
+
+func TestANodeStopsRestingWhenSomethingHappens(t *testing.T) {
+	for name, second := range map[string]func(p *peer, others []membership.NodeID) traffic{
+		"a peer is silent": func(p *peer, others []membership.NodeID) traffic {
+			return p.converse(time.Second, others[0])
+		},
+		"it replicates": func(p *peer, others []membership.NodeID) traffic {
+			p.view.find(others[0]).replicated = p.now
+			return p.converse(time.Second, others...)
+		},
+	} {
+		p, others := settledFleet(t, 3)
+		p.converse(10*time.Second, others...)
+		if sent := second(p, others).heartbeats[others[0]]; sent < 4 {
+			t.Errorf("%s: %d heartbeats to one peer in a second", name, sent)
 		}
 	}
 }

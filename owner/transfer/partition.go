@@ -58,6 +58,7 @@ func (c *Core) review(p int) {
 
 func (c *Core) setPhase(p int, ph owner.Phase) {
 	c.parts[p].phase = ph
+	c.inPlace = false
 	c.cfg.Store.SetPhase(p, ph)
 	if ph == owner.None || ph == owner.Holding {
 		c.parts[p].disk = disk{later: c.parts[p].disk.later}

@@ -10,6 +10,9 @@ func TestTimesFitTogether(t *testing.T) {
 		why         string
 	}{
 		{5 * heartbeatEvery, FenceAfter, "some lost heartbeats close no fence"},
+		{restingEvery + 4*heartbeatEvery, FenceAfter, "nor do they at a node that was resting"},
+		{restingEvery, searchAfter, "a node that rests does not search"},
+		{restingEvery, flushEvery, "a node that rests flushes in time"},
 		{searchAfter + (searchBeats+1)*heartbeatEvery, FenceAfter, "a node has asked every peer before its fence closes"},
 		{longestTrip, FenceAfter, "nor does a distant node"},
 		{silentAfter, slowAfter, "a standby that talks is given more time than one that says nothing"},

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -85,8 +86,6 @@ func newPuller(store *Store, others Peers, came func(), log *slog.Logger) *pulle
 // run pulls until ctx ends, and returns when nobody is being asked any more.
 func (p *puller) run(ctx context.Context) {
 	defer p.work.Wait()
-	again := time.NewTicker(pullRetry)
-	defer again.Stop()
 	for {
 		select {
 		case <-p.news:
@@ -95,7 +94,7 @@ func (p *puller) run(ctx context.Context) {
 		case w := <-p.waiting:
 			w <- p.look(ctx) // there is room
 			continue
-		case <-again.C:
+		case <-wait.NextMultiple(pullRetry):
 		case <-ctx.Done():
 			return
 		}

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -289,12 +290,10 @@ func (r *Rules) endProvisional() {
 
 // follow applies the configured rules when it is time to, until ctx ends.
 func (r *Rules) follow(ctx context.Context) {
-	again := time.NewTicker(followInterval)
-	defer again.Stop()
 	splitFailed := false
 	for {
 		select {
-		case <-again.C:
+		case <-wait.NextMultiple(followInterval):
 			r.store.expireFormerCounters(time.Now())
 			self := r.cfg.Peers.Self()
 			self.Rules = r.Summary()

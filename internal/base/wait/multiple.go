@@ -7,3 +7,8 @@ import "time"
 func UntilMultiple(now time.Time, interval time.Duration) time.Duration {
 	return interval - time.Duration(now.UnixNano())%interval
 }
+
+// NextMultiple returns a channel that receives at the next multiple of interval.
+func NextMultiple(interval time.Duration) <-chan time.Time {
+	return time.After(UntilMultiple(time.Now(), interval))
+}
