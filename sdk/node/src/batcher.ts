@@ -1,7 +1,8 @@
 import { errorOfProblem, type Problem, RinglimitError } from "./errors.js";
 import type { Call, Cluster } from "./transport/cluster.js";
 import { crowdSize } from "./transport/liveness.js";
-import type { WireDecision } from "./wire.js";
+import type { CheckRequest } from "./types.js";
+import type { WireBatch, WireDecision } from "./wire.js";
 
 const maxBatchChecks = 1000;
 const maxBatchLength = 1024 * 1024; // a node accepts 4 MiB, and a UTF-16 code unit takes at most 3 bytes
@@ -11,6 +12,8 @@ const tooOld = "the node is too old for this call; upgrade it to a version after
 
 interface Check {
   json: string;
+  /** Identifies the counter in the table of owners. */
+  hash: number;
   deadline: number;
   resolve: (decision: WireDecision) => void;
   reject: (error: unknown) => void;
@@ -29,9 +32,11 @@ export class Batcher {
     this.#cluster = cluster;
   }
 
-  check(json: string, deadline: number): Promise<WireDecision> {
+  /** `json` is the encoded request. */
+  check(request: Partial<CheckRequest>, json: string, deadline: number): Promise<WireDecision> {
+    const hash = this.#cluster.owners?.hashOf(request) ?? 0;
     return new Promise((resolve, reject) => {
-      this.#queue.push({ json, deadline, resolve, reject });
+      this.#queue.push({ json, hash, deadline, resolve, reject });
       this.#schedule();
     });
   }
@@ -84,6 +89,7 @@ export class Batcher {
   async #run(batch: Check[]): Promise<void> {
     const deadline = batch[0]?.deadline ?? 0; // the oldest check comes first
     const call: Call = { path: "/v1/checks", body: "", deadline, idempotent: false, tried: [], failures: [] };
+    call.preferred = this.#cluster.owners?.choose(batch);
     let undecided = batch;
     this.#running++;
     this.#checksInFlight += batch.length;
@@ -91,7 +97,9 @@ export class Batcher {
     try {
       while (undecided.length > 0) {
         call.body = encodeBatch(undecided);
-        const { verdicts } = await this.#cluster.post<{ verdicts?: WireDecision[] }>(call);
+        const response = await this.#cluster.post<WireBatch>(call);
+        this.#learnOwners(undecided, response, call);
+        const { verdicts } = response;
         undecided = deliver(undecided, verdicts ?? [], call);
         if (undecided.length > 0 && verdicts?.some(isShed)) {
           this.#cluster.noteOverload(call);
@@ -99,12 +107,23 @@ export class Batcher {
       }
     } catch (error) {
       for (const check of undecided) {
+        this.#cluster.owners?.forget(check.hash);
         check.reject(error);
       }
     }
     this.#running--;
     this.#checksInFlight -= batch.length;
     this.#schedule();
+  }
+
+  #learnOwners(checks: Check[], { verdicts, node }: WireBatch, call: Call): void {
+    const { owners } = this.#cluster;
+    const asked = call.tried.at(-1);
+    if (!owners || !asked) {
+      return;
+    }
+    asked.number = node;
+    checks.forEach((check, i) => owners.learn(check.hash, verdicts?.[i], asked));
   }
 }
 

@@ -127,7 +127,7 @@ export class Client {
     try {
       // An old node names the first field that it does not know, and the batcher looks for the name "response".
       const json = encodeRequest(request, { response: true, ttl_s: ttlSeconds, estimate: request.estimate });
-      const wire = await this.#batcher.check(json, this.#deadline());
+      const wire = await this.#batcher.check(request, json, this.#deadline());
       const hold = this.#holdOf(wire, ttlSeconds);
       return { allowed: wire.allowed, delayMs: wire.delay_ms, response: wire.response, hold };
     } catch (error) {
@@ -153,7 +153,7 @@ export class Client {
       // A node limits the explanations in a batch, and may refuse the whole batch because of an explanation.
       const call = explain
         ? this.#post<WireDecision>("/v1/check", json, false)
-        : this.#batcher.check(json, this.#deadline());
+        : this.#batcher.check(request, json, this.#deadline());
       return decodeDecision(await call);
     } catch (error) {
       return this.#decideAfter(error);

@@ -11,10 +11,18 @@ export interface WireDecision extends Pick<
   delay_ms?: number;
   in_use?: number;
   limits?: WireDecision[];
+  /** The number of the node that allowed the check, if that was another node. */
+  owner?: number;
   hold?: string;
   explain?: WireExplanation[];
   response?: WireResponse;
   error?: Problem;
+}
+
+export interface WireBatch {
+  verdicts?: WireDecision[];
+  /** The number of the node that answered. */
+  node?: number;
 }
 
 /** What middleware sends to its client. Only a denial has `status` and `body`. */

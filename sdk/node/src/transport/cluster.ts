@@ -3,6 +3,7 @@ import { LoopClock } from "./clock.js";
 import { Timeout } from "./connection.js";
 import { type Credentials, Endpoint, overdueShare } from "./endpoint.js";
 import { Liveness } from "./liveness.js";
+import { Owners } from "./owners.js";
 import type { Response } from "./response.js";
 
 export interface Call {
@@ -12,6 +13,8 @@ export interface Call {
   deadline: number;
   /** Whether the call is safe to repeat after it may have taken effect. */
   idempotent: boolean;
+  /** The node to try first, provided that it answers promptly. */
+  preferred?: Endpoint;
   /** The nodes that have already failed this call. Cluster.post adds each node that it tries. */
   tried: Endpoint[];
   /** Why those nodes have failed the call. */
@@ -25,6 +28,8 @@ export interface Call {
 /** Sends each call to one of the nodes, and fails over to the other nodes when that is safe. */
 export class Cluster {
   readonly clock: LoopClock;
+  /** Undefined if there is only one address to choose from. */
+  readonly owners: Owners | undefined;
 
   readonly #liveness: Liveness;
   readonly #timeoutMs: number;
@@ -40,6 +45,7 @@ export class Cluster {
     this.#timeoutMs = timeoutMs;
     const timing = { timeoutMs, clock: this.clock, liveness: this.#liveness };
     this.#endpoints = addresses.map((address) => new Endpoint(address, credentials, timing));
+    this.owners = addresses.length > 1 ? new Owners(this.#endpoints) : undefined;
   }
 
   /** Returns the parsed body of the response. */
@@ -53,7 +59,7 @@ export class Cluster {
         call.timedOut = true;
         throw this.#errorOf(call, "timeout", ["the deadline passed", ...failures], mayHaveCounted);
       }
-      const endpoint = this.#choose(call.tried);
+      const endpoint = this.#choose(call);
       if (!endpoint && call.timedOut && !this.isOutage()) {
         await this.#waitForProbes(leftMs);
       }
@@ -149,7 +155,7 @@ export class Cluster {
   }
 
   /** Returns the best node that has not been tried. Nodes that are equally good take turns. */
-  #choose(tried: Endpoint[]): Endpoint | undefined {
+  #choose({ tried, preferred }: Call): Endpoint | undefined {
     const count = this.#endpoints.length;
     this.#turn = (this.#turn + 1) % count;
     let best: Endpoint | undefined;
@@ -165,7 +171,7 @@ export class Cluster {
         best = endpoint;
       }
     }
-    return best;
+    return tried.length === 0 && preferred?.isPrompt() ? preferred : best;
   }
 }
 

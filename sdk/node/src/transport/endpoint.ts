@@ -19,6 +19,11 @@ const livenessProbeShare = 0.6;
 // A failed probe waits this much longer, because a late answer shows that the node was only overloaded.
 const lateAnswerMs = 5000;
 
+// A node that keeps a request waiting for this long may hang, so it gets no checks just for owning their counters.
+const promptMs = 10;
+// Nor does a node for this long after it has shed a call.
+const shedMemoryMs = 2000;
+
 /** What the endpoints of a cluster have in common. */
 export interface Timing {
   timeoutMs: number;
@@ -35,7 +40,8 @@ export interface Credentials {
 export class Endpoint {
   /** False from a failure or a sign of shutdown until the node reports that it is ready. */
   healthy = true;
-  running = 0;
+  /** The number by which other nodes name this node as an owner, from its last response to a batch. */
+  number: number | undefined;
   /** The running probe that `suspect` has started. */
   livenessProbe: Promise<void> | undefined;
 
@@ -43,6 +49,8 @@ export class Endpoint {
   readonly #headers: string;
   readonly #idle: { connection: Connection; since: number }[] = [];
   readonly #timing: Timing;
+  readonly #requests: number[] = []; // when each running request began, oldest first
+  #shedAt = -Infinity;
   #nextProbe = 0;
   #awaitsLateAnswer = false;
   #closed = false;
@@ -67,6 +75,17 @@ export class Endpoint {
       }
       this.#headers += `Ringlimit-Token: ${token}\r\n`;
     }
+  }
+
+  get running(): number {
+    return this.#requests.length;
+  }
+
+  /** Reports whether the node is healthy and keeps up with its calls. */
+  isPrompt(): boolean {
+    const now = performance.now();
+    const oldest = this.#requests[0] ?? now;
+    return this.healthy && now - oldest < promptMs && now - this.#shedAt > shedMemoryMs;
   }
 
   post(path: string, body: string, timeoutMs: number, connectTimeoutMs: number): Promise<Response> {
@@ -161,12 +180,16 @@ export class Endpoint {
   }
 
   async #send(connection: Connection, message: string, timeoutMs: number): Promise<Response> {
-    this.running++;
+    const startedAt = performance.now();
+    this.#requests.push(startedAt);
     try {
       const response = await connection.send(message, timeoutMs);
       const now = performance.now();
       if (response.status === 200 || response.overloaded) {
         this.#timing.liveness.noteAnswer(this.address, now);
+      }
+      if (response.overloaded) {
+        this.#shedAt = now;
       }
       if (response.closes) {
         this.avoid(); // a node closes connections when it is stopping
@@ -178,7 +201,7 @@ export class Endpoint {
       }
       return response;
     } finally {
-      this.running--;
+      this.#requests.splice(this.#requests.indexOf(startedAt), 1);
     }
   }
 
