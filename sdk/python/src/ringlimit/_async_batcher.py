@@ -7,15 +7,16 @@ from typing import Any, TypeVar
 
 from ._async_transport import AsyncTransport
 from ._errors import DeadlineError, Error
-from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, expired_in_queue, take_batch
-from ._types import Decision
+from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, encode, expired_in_queue, take_batch
+from ._owners import hash_of
+from ._types import Decision, Json
 
 T = TypeVar("T")
 
 
 class _TaskCheck(Check):
-    def __init__(self, body: bytes, deadline: float, wakeup: asyncio.Future[None]) -> None:
-        super().__init__(body, deadline)
+    def __init__(self, body: bytes, deadline: float, hashed: int, wakeup: asyncio.Future[None]) -> None:
+        super().__init__(body, deadline, hashed)
         self.wakeup = wakeup
         self.sent = False
         self.abandoned = False
@@ -36,8 +37,8 @@ class AsyncBatcher:
         self._senders: set[asyncio.Task[None]] = set()
         self._tasks: set[asyncio.Task[Any]] = set()
 
-    async def check(self, body: bytes) -> Decision:
-        check = _TaskCheck(body, self.transport.deadline(), self._loop.create_future())
+    async def check(self, request: Json) -> Decision:
+        check = _TaskCheck(encode(request), self.transport.deadline(), hash_of(request), self._loop.create_future())
         self._queue.append(check)
         self._waiting += 1
         self.transport.monitor.note_waiting_checks(self._waiting)
@@ -95,10 +96,16 @@ class AsyncBatcher:
         for check in checks:
             check.sent = True
         batch = Batch(checks)
+        owners = self.transport.monitor.owners
         try:
+            if owners:
+                owners.direct(batch)
             await self.transport.send(batch, checks[-1].deadline)  # the newest check has the latest deadline
         except Error as error:
             batch.fail(error)
+        finally:
+            if owners:
+                owners.learn(batch)
         for check in checks:
             if check.abandoned:
                 self._abandon(check)

@@ -9,7 +9,7 @@ from ._async_batcher import AsyncBatcher
 from ._async_transport import AsyncTransport
 from ._base_client import BaseClient
 from ._errors import DeniedError, Error, InputError
-from ._exchange import Call, encode
+from ._exchange import Call
 from ._holds import DEFAULT_TTL, BaseHold
 from ._types import Decision, Fields, Json, Reset, Usage, parse_decision, parse_reset, parse_usage
 
@@ -90,7 +90,7 @@ class AsyncClient(BaseClient):
 
     async def _check(self, request: Json) -> Decision:
         try:
-            return await self._batcher().check(encode(request))
+            return await self._batcher().check(request)
         except Error as error:
             return self._undecided(error)
 

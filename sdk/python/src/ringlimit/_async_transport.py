@@ -102,7 +102,7 @@ class AsyncTransport:
         return self.clock.now() + self.monitor.timeout
 
     async def send(self, exchange: Exchange[T], deadline: float) -> T:
-        failover = Failover(self.monitor, exchange.repeatable)
+        failover = Failover(self.monitor, exchange.repeatable, exchange.preferred)
         while True:
             now = self.clock.now()
             node, connect_timeout = failover.next_attempt(deadline - now)

@@ -6,14 +6,15 @@ from collections import deque
 from collections.abc import Callable
 
 from ._errors import DeadlineError, Error, LostError
-from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, expired_in_queue, take_batch
+from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, encode, expired_in_queue, take_batch
+from ._owners import hash_of
 from ._transport import Transport
-from ._types import Decision
+from ._types import Decision, Json
 
 
 class _ThreadCheck(Check):
-    def __init__(self, body: bytes, deadline: float) -> None:
-        super().__init__(body, deadline)
+    def __init__(self, body: bytes, deadline: float, hashed: int) -> None:
+        super().__init__(body, deadline, hashed)
         self.batch_to_send: list[_ThreadCheck] = []
         self.wakeup = threading.Lock()  # released when the check has an outcome or a batch to send
         self.wakeup.acquire()
@@ -32,8 +33,8 @@ class Batcher:
         self._senders = 0
         self._releasers: list[threading.Thread] = []
 
-    def check(self, body: bytes, deadline: float) -> Decision:
-        check = _ThreadCheck(body, deadline)
+    def check(self, request: Json, deadline: float) -> Decision:
+        check = _ThreadCheck(encode(request), deadline, hash_of(request))
         self._waiting.add(check)
         self._monitor.note_waiting_checks(len(self._waiting))
         try:
@@ -83,7 +84,10 @@ class Batcher:
         checks = sender.batch_to_send
         sender.batch_to_send = []
         batch = Batch(checks)
+        owners = self._monitor.owners
         try:
+            if owners:
+                owners.direct(batch)
             self._transport.send(batch, sender.deadline)
         except Error as error:
             batch.fail(error)
@@ -95,6 +99,8 @@ class Batcher:
             for check in checks:
                 if check is not sender:
                     check.wakeup.release()
+            if owners:
+                owners.learn(batch)
         self._release_abandoned(checks)
 
     def _release_abandoned(self, checks: list[_ThreadCheck]) -> None:

@@ -8,7 +8,7 @@ from typing import Self, Unpack
 from ._base_client import BaseClient
 from ._batcher import Batcher
 from ._errors import DeniedError, Error, InputError
-from ._exchange import Call, encode
+from ._exchange import Call
 from ._holds import DEFAULT_TTL, BaseHold
 from ._types import Decision, Fields, Json, Reset, Usage, parse_decision, parse_reset, parse_usage
 
@@ -75,7 +75,7 @@ class Client(BaseClient):
 
     def _check(self, request: Json) -> Decision:
         try:
-            return self._batcher.check(encode(request), self._deadline())
+            return self._batcher.check(request, self._deadline())
         except Error as error:
             return self._undecided(error)
 

@@ -7,6 +7,7 @@ from typing import Generic, Protocol, TypeVar
 
 from ._errors import DeadlineError, Error, InputError, LostError, UnavailableError, problem_error
 from ._http import Response
+from ._nodes import Node
 from ._types import Decision, Json, parse_decision
 
 T = TypeVar("T")
@@ -38,12 +39,16 @@ class Exchange(Protocol[T_co]):
     body: bytes
     repeatable: bool
     """Whether it is harmless if two nodes carry out the request."""
+    preferred: Node | None
+    """The node to try first."""
 
     def parse(self, body: Json, /) -> T_co: ...
 
 
 class Call(Generic[T]):
     """A request that is not batched."""
+
+    preferred: Node | None = None
 
     def __init__(
         self, path: bytes, request: Mapping[str, object], parse: Callable[[Json], T], *, repeatable: bool = False
@@ -58,9 +63,11 @@ class Call(Generic[T]):
 class Check:
     """A check that waits for the response to its batch."""
 
-    def __init__(self, body: bytes, deadline: float) -> None:
+    def __init__(self, body: bytes, deadline: float, hashed: int = 0) -> None:
         self.body = body
         self.deadline = deadline
+        self.hash = hashed  # identifies the counter in the table of owners
+        self.owner: int | None = None  # the number of the node that has decided
         self.outcome: Decision | Error | None = None
 
     def result(self) -> Decision:
@@ -92,18 +99,25 @@ class Batch:
     repeatable = False
 
     def __init__(self, checks: Sequence[Check]) -> None:
+        self.checks = checks
+        self.preferred: Node | None = None
+        self.started_at = 0.0  # set with preferred
+        self.answered_by: int | None = None  # the number of the node that answered last
         self._set_undecided(checks)
 
     def parse(self, body: Json) -> None:
-        outcomes = [_outcome(verdict) for verdict in body["verdicts"]]
+        verdicts = body["verdicts"]
+        outcomes = [_outcome(verdict) for verdict in verdicts]
+        self.answered_by = body.get("node")
         refused = []
         refusal = None
-        for check, outcome in zip(self._undecided, outcomes, strict=True):
+        for check, outcome, verdict in zip(self._undecided, outcomes, verdicts, strict=True):
             if isinstance(outcome, UnavailableError):
                 refused.append(check)
                 if refusal is None or outcome.overloaded:
                     refusal = outcome
             else:
+                check.owner = verdict.get("owner", self.answered_by)
                 check.outcome = outcome
         if refusal:
             self._set_undecided(refused)

@@ -22,9 +22,12 @@ def is_node_failure(error: Error) -> bool:
 class Failover:
     """The attempts of one call, at most one for each node."""
 
-    def __init__(self, monitor: Monitor, repeatable: bool) -> None:
+    def __init__(self, monitor: Monitor, repeatable: bool, preferred: Node | None) -> None:
         self._monitor = monitor
         self._untried = monitor.nodes.order[::-1]
+        if preferred:
+            self._untried.remove(preferred)
+            self._untried.append(preferred)
         self._repeatable = repeatable
         self._failures: list[str] = []
         self._error_type: type[Error] = UnavailableError

@@ -10,6 +10,7 @@ from ._errors import DeadlineError, Error
 from ._http import Response
 from ._liveness import CROWD_SIZE, Liveness
 from ._nodes import Node, Nodes
+from ._owners import Owners
 
 # These shares of the client's deadline add up to less than 1, so that a hung node is found before the call ends.
 _OVERDUE_SHARE = 0.1
@@ -24,6 +25,7 @@ class Monitor:
         self.timeout = timeout
         self.overdue_after = timeout * _OVERDUE_SHARE
         self.nodes = nodes
+        self.owners = Owners(nodes.order, timeout) if len(nodes.order) > 1 else None
         self._liveness = Liveness([node.address for node in nodes.order], timeout)
         self._probing = {node: threading.Lock() for node in nodes.order}
         self._awaiting_late_answer = {node: threading.Lock() for node in nodes.order}
@@ -50,6 +52,8 @@ class Monitor:
     def demote(self, node: Node) -> None:
         """Prefer the other nodes, except those that are down. A flood must not drive calls to a hung node."""
         self.nodes.demote(node)
+        if self.owners:
+            self.owners.avoid(node)
         if self._liveness.is_down(node.address):
             return
         for other in self.nodes.order:

@@ -38,7 +38,7 @@ class Node:
 
 
 class Nodes:
-    """A client stays with one node until that node fails or begins to shut down."""
+    """A client stays with one node until that node fails or begins to shut down, unless it knows a check's owner."""
 
     def __init__(self, addresses: str | Sequence[str], token: str | None, tls: ssl.SSLContext | None) -> None:
         if isinstance(addresses, str):

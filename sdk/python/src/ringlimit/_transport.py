@@ -50,7 +50,7 @@ class Transport:
         self._idle: dict[Node, deque[Connection]] = {node: deque() for node in monitor.nodes.order}
 
     def send(self, exchange: Exchange[T], deadline: float) -> T:
-        failover = Failover(self.monitor, exchange.repeatable)
+        failover = Failover(self.monitor, exchange.repeatable, exchange.preferred)
         while True:
             attempt = _Attempt(failover, self.monitor.overdue_after, deadline)
             node = attempt.node

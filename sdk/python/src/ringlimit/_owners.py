@@ -1,0 +1,98 @@
+"""Remembers which node owns each key's counter. A check that goes straight to the owner saves a hop."""
+
+import time
+from collections.abc import Mapping
+
+from ._exchange import Batch, Check
+from ._hash_table import MAX_VALUE, HashTable
+from ._node_numbers import NodeNumbers
+from ._nodes import Node
+from ._types import Decision
+
+# A larger batch needs every node anyway, and splitting it by owner would cost more than the hops that it saves.
+_MAX_DIRECTED_CHECKS = 8
+
+# A node that keeps a batch waiting for this long may hang, so it gets no checks just for owning their counters.
+_PROMPT_SECONDS = 0.01
+
+# A process opens no further connections and starts no threads for its first batches, because it may soon exit or fork.
+_WARM_UP_BATCHES = 100
+
+
+def hash_of(request: Mapping[str, object]) -> int:
+    """Return the hash under which a request's owner is remembered. Each limit that a caller names has its own counter."""
+    limit = request.get("limit")
+    name = limit.get("name") if isinstance(limit, dict) else ""
+    return hash(f"{name} {request.get('key')}")
+
+
+class Owners:
+    """An entry is only a hint: any node answers for any key, and names the owner if it had to forward the check.
+
+    Threads share it without a lock, because a race costs at most a hop.
+    """
+
+    def __init__(self, nodes: list[Node], timeout: float) -> None:
+        self._nodes = nodes[: MAX_VALUE + 1]
+        self._numbers = NodeNumbers(nodes, timeout)
+        self._table = HashTable()  # the values are indexes of nodes
+        self._running: dict[Node, list[Batch]] = {node: [] for node in nodes}  # oldest first
+        self._warm_up = _WARM_UP_BATCHES
+
+    def direct(self, batch: Batch) -> None:
+        """Make the batch prefer the node that owns most of its counters. Call learn when the batch has ended."""
+        if len(batch.checks) > _MAX_DIRECTED_CHECKS:
+            return
+        known = [index for check in batch.checks if (index := self._table.get(check.hash)) is not None]
+        if not known:
+            return
+        node = self._nodes[max(known, key=known.count)]
+        batch.started_at = time.monotonic()
+        if self._is_prompt(node, batch.started_at):
+            self._running[node].append(batch)
+            batch.preferred = node
+
+    def learn(self, batch: Batch) -> None:
+        """Remember the owners that the batch's decisions name."""
+        if node := batch.preferred:
+            self._running[node].remove(batch)
+            if batch.answered_by != self._numbers.of(node):  # it has failed, or another node now has its address
+                self.avoid(node)
+        if self._warm_up > 0:
+            self._warm_up -= 1
+        elif len(batch.checks) <= _MAX_DIRECTED_CHECKS:
+            for check in batch.checks:
+                self._learn_owner(check)
+
+    def avoid(self, node: Node) -> None:
+        """Direct no checks to the node until it has told its number again."""
+        self._numbers.forget(node)
+
+    def _is_prompt(self, node: Node, now: float) -> bool:
+        if self._numbers.of(node) is None:
+            return False
+        return all(now - oldest.started_at < _PROMPT_SECONDS for oldest in self._running[node][:1])
+
+    def _learn_owner(self, check: Check) -> None:
+        index = self._index_of(check.owner) if check.owner and _should_go_to_owner(check) else None
+        if index is None:
+            self._table.delete(check.hash)
+        else:
+            self._table.set(check.hash, index)
+
+    def _index_of(self, number: int) -> int | None:
+        for index, node in enumerate(self._nodes):
+            if self._numbers.of(node) == number:
+                return index
+        self._numbers.refresh()
+        return None
+
+
+def _should_go_to_owner(check: Check) -> bool:
+    """Report whether the next check of the same counter should go to the owner.
+
+    Every node can repeat a denial, and a flood should not fall on one node. A hold is safer on a node that does not own
+    its counter, because two nodes then know of it.
+    """
+    decision = check.outcome
+    return isinstance(decision, Decision) and decision.allowed and decision.source == "owner" and not decision.hold_id
