@@ -21,7 +21,7 @@ export class Owners {
     this.#endpoints = endpoints.slice(0, maxValue);
   }
 
-  /** Returns the hash under which a request's owner is remembered. Each limit that a caller names has its own counter. */
+  /** Returns the hash under which a request's owner is remembered. Each named limit has its own counter. */
   hashOf({ key, limit }: Partial<CheckRequest>): number {
     return mix(mix(this.#seed, key), limit?.name);
   }

@@ -20,7 +20,7 @@ _WARM_UP_BATCHES = 100
 
 
 def hash_of(request: Mapping[str, object]) -> int:
-    """Return the hash under which a request's owner is remembered. Each limit that a caller names has its own counter."""
+    """Return the hash under which a request's owner is remembered. Each named limit has its own counter."""
     limit = request.get("limit")
     name = limit.get("name") if isinstance(limit, dict) else ""
     return hash(f"{name} {request.get('key')}")
