@@ -284,7 +284,7 @@ for (const [cause, status, body] of [
     const refusing = await startProxy(t, "", (response) => void response.writeHead(status).end(body));
     const client = cluster.client({ addresses: [refusing.address, cluster.addresses[0] ?? ""] });
     for (let i = 0; i < 2; i++) {
-      const { error } = await client.peek({ key: "alice", ip: "192.0.2.1", claimed: true });
+      const { error } = await client.peek({ key: `new-${i}`, ip: "192.0.2.1", claimed: true });
       assert.equal(error, undefined);
     }
     assert.ok(refusing.posts.length > 0);

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import type { ServerResponse } from "node:http";
 import { after, before, test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Options } from "express-rate-limit";
 import { Client } from "../src/index.js";
 import { RinglimitStore } from "../src/stores/express-rate-limit.js";
 import { HashTable } from "../src/transport/hash-table.js";
@@ -38,7 +37,7 @@ async function checkAll(check: (key: string) => Promise<unknown>): Promise<numbe
 test("repeated keys go to their owners, from checks, middleware and stores", async () => {
   const client = cluster.client();
   const store = new RinglimitStore({ client });
-  store.init({ windowMs: 3_600_000 } as Options);
+  store.init({ windowMs: 3_600_000 });
   const check = async (key: string) => {
     await client.check({ key });
     await client.decideForMiddleware({ key: `middleware-${key}` });
