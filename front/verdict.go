@@ -65,8 +65,15 @@ func appendFigures(b []byte, v *limit.Verdict, now time.Time) []byte {
 		b = appendInt(b, `,"retry_after_ms":`, wait)
 	}
 	b = append(b, `,"reset_at":"`...)
-	b = resetAt(v, now).UTC().AppendFormat(b, "2006-01-02T15:04:05.000Z07:00")
+	b = appendTime(b, resetAt(v, now))
 	return append(b, '"')
+}
+
+// appendTime appends t in UTC, with milliseconds. Package time formats RFC 3339 several times as fast as other layouts.
+func appendTime(b []byte, t time.Time) []byte {
+	b = t.UTC().AppendFormat(b, time.RFC3339)
+	ms := t.Nanosecond() / int(time.Millisecond)
+	return append(b[:len(b)-len("Z")], '.', byte('0'+ms/100), byte('0'+ms/10%10), byte('0'+ms%10), 'Z')
 }
 
 func appendDecision(b []byte, v *limit.Verdict) []byte {
