@@ -54,7 +54,8 @@ type conn struct {
 
 func newConn(s *Server, accepted net.Conn, hungUp func() bool) *conn {
 	c := &conn{server: s, socket: timedConn{Conn: accepted, writeTimeout: s.std.WriteTimeout}}
-	c.in = bufio.NewReaderSize(&c.socket, maxHeadBytes)
+	c.in = s.readers.Get().(*bufio.Reader)
+	c.in.Reset(&c.socket)
 	c.body.in = c.in
 	c.ctx.init(context.WithValue(context.Background(), http.LocalAddrContextKey, accepted.LocalAddr()), &s.hangups, hungUp)
 	c.idle.Store(true)
@@ -73,6 +74,8 @@ func (c *conn) serve() {
 		c.linger()
 	}
 	c.close()
+	c.in.Reset(nil)
+	c.server.readers.Put(c.in)
 }
 
 func (c *conn) serveFast() {

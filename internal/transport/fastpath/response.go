@@ -2,6 +2,7 @@ package fastpath
 
 import (
 	"net/http"
+	"slices"
 
 	"github.com/valyala/fasthttp"
 )
@@ -13,6 +14,7 @@ const maxKeptBytes = 16 << 10
 type response struct {
 	out         *fasthttp.Response
 	header      http.Header
+	names       []string // the keys of header, sorted
 	wroteHeader bool
 	hasType     bool // the handler has set Content-Type
 	body        []byte
@@ -23,7 +25,7 @@ func (w *response) reset(out *fasthttp.Response) {
 		w.header = make(http.Header)
 	}
 	clear(w.header)
-	*w = response{out: out, header: w.header, body: w.body[:0]}
+	*w = response{out: out, header: w.header, names: w.names[:0], body: w.body[:0]}
 }
 
 func (w *response) Header() http.Header { return w.header }
@@ -34,9 +36,13 @@ func (w *response) WriteHeader(status int) {
 	}
 	w.wroteHeader = true
 	w.out.SetStatusCode(status)
-	for name, values := range w.header {
-		w.hasType = w.hasType || name == "Content-Type"
-		for _, value := range values {
+	_, w.hasType = w.header["Content-Type"]
+	for name := range w.header {
+		w.names = append(w.names, name)
+	}
+	slices.Sort(w.names) // as net/http does, so that equal responses look equal
+	for _, name := range w.names {
+		for _, value := range w.header[name] {
 			w.out.Header.Add(name, value)
 		}
 	}

@@ -9,6 +9,7 @@
 package fastpath
 
 import (
+	"bufio"
 	"context"
 	"io"
 	"log"
@@ -29,6 +30,7 @@ type Server struct {
 	std     *http.Server
 	fast    *fasthttp.Server
 	hangups hangupWatcher
+	readers sync.Pool   // of *bufio.Reader; some gateways open a connection for each request
 	closing atomic.Bool // written with mu held
 
 	mu      sync.Mutex
@@ -41,6 +43,7 @@ type Server struct {
 // StateClosed. For that function, a connection that has been handed over is a new one.
 func New(std *http.Server) *Server {
 	s := &Server{std: std, conns: make(map[*conn]struct{}), drained: make(chan struct{})}
+	s.readers.New = func() any { return bufio.NewReaderSize(nil, maxHeadBytes) }
 	s.fast = &fasthttp.Server{
 		Handler:                       func(ctx *fasthttp.RequestCtx) { ctx.Conn().(headStream).serveRequest(ctx) },
 		HeaderReceived:                ignoreBody,

@@ -274,3 +274,18 @@ func TestShortRequestsAreNotProbed(t *testing.T) {
 		}
 	})
 }
+
+func TestResponseHeadersAreSorted(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		c := connect(t, New(standardServer(func(w http.ResponseWriter, _ *http.Request) {
+			for _, name := range strings.Fields("F B D A C E") {
+				w.Header().Set(name, "1")
+			}
+		})))
+		c.send("GET / HTTP/1.0\r\n\r\n")
+		response, _ := c.awaitEnd()
+		if want := "A: 1\r\nB: 1\r\nC: 1\r\nD: 1\r\nE: 1\r\nF: 1\r\n"; !strings.Contains(response, want) {
+			t.Errorf("got %q, want it to contain %q", response, want)
+		}
+	})
+}
