@@ -163,7 +163,7 @@ func (c *conn) linger() {
 	_ = closeWrite(c.socket.Conn)
 	c.socket.readBy(time.Now().Add(lingerTime), 0)
 	if _, err := io.CopyN(io.Discard, c.in, maxDiscardBytes); err == nil {
-		time.Sleep(time.Until(c.socket.readDeadline))
+		time.Sleep(time.Until(c.socket.readDeadline)) //nolint:forbidigo // nothing shows when the client has read the response
 	}
 }
 

@@ -132,7 +132,7 @@ func (s *Server) report(c net.Conn, state http.ConnState) {
 }
 
 func (s *Server) logPanic(c net.Conn, value any) {
-	if value != http.ErrAbortHandler { //nolint:errorlint // net/http compares it in the same way
+	if value != http.ErrAbortHandler {
 		s.std.ErrorLog.Printf("http: panic serving %v: %v\n%s", c.RemoteAddr(), value, debug.Stack())
 	}
 }
