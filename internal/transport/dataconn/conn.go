@@ -54,6 +54,7 @@ type Conn struct {
 	socket  socket.Conn
 	backlog *socket.Backlog // nil if writes to the socket may wait
 	longest int
+	ahead   int
 
 	writing sync.Mutex
 	out     []byte // has the message that Delay has kept, if any
@@ -68,7 +69,7 @@ const buffer = 32 << 10
 // newConn is for a connection on which the greetings have been said.
 func newConn(c net.Conn, b Bounds) *Conn {
 	s := socket.New(c)
-	return &Conn{socket: s, backlog: socket.NeverWait(s), longest: b.Longest, in: make([]byte, buffer)}
+	return &Conn{socket: s, backlog: socket.NeverWait(s), longest: b.Longest, ahead: b.Ahead, in: make([]byte, buffer)}
 }
 
 // Close ends the connection, also for the goroutines that read or write, and waits for them.
@@ -78,6 +79,18 @@ func (c *Conn) Close() error { return c.socket.Close() }
 func (c *Conn) Send(message []byte) error {
 	if err := c.write(message); err != nil || c.backlog == nil {
 		return err
+	}
+	return closed(c.backlog.Wait())
+}
+
+// sendAhead is Send for a writer that relies on Bounds.Ahead. A Poster may have filled the socket's buffer, so
+// the backlog offers the same room again.
+func (c *Conn) sendAhead(message []byte) error {
+	if err := c.write(message); err != nil || c.backlog == nil {
+		return err
+	}
+	if c.backlog.Len() <= MaxPost+2*c.ahead {
+		return nil
 	}
 	return closed(c.backlog.Wait())
 }

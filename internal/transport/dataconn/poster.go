@@ -1,5 +1,8 @@
 package dataconn
 
+// MaxPost is the size up to which a posted message never makes a Stream's Send wait.
+const MaxPost = 64 << 10
+
 // A Poster sends messages on a data connection without ever waiting for the other side. So a goroutine
 // may use it while it holds a lock, and need not wake another goroutine to do the writing. Its methods
 // are safe for concurrent use, also with the connection's Send.

@@ -206,7 +206,7 @@ var ErrAlone = errors.New("a data connection broke while its stream was still op
 // Send implements Messages.
 func (s *Stream) Send(message []byte) error {
 	if s.data != nil {
-		return s.data.Send(message)
+		return s.data.sendAhead(message)
 	}
 	return s.grpc.Send(message)
 }

@@ -6,13 +6,14 @@ import "sync"
 // goroutine sends them as room becomes available. The backlog lies below TLS, which cannot resume a
 // write that has failed halfway.
 //
-// A Backlog has no bound. Each writer must either check Empty before it writes, or Wait afterwards.
+// A Backlog has no bound. Each writer must either check Empty before it writes, or Wait once Len is too large.
 type Backlog struct {
 	to writer
 
 	mu       sync.Mutex
 	emptied  sync.Cond
 	bytes    []byte
+	size     int   // of bytes, and of what the goroutine is writing
 	flushing bool  // the goroutine is running
 	err      error // why the goroutine failed
 }
@@ -45,6 +46,13 @@ func (b *Backlog) Empty() bool {
 	return !b.flushing && b.err == nil
 }
 
+// Len returns at most how many bytes the kernel has yet to take.
+func (b *Backlog) Len() int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.size
+}
+
 // Wait returns when the kernel has taken everything that was written, or the connection has failed.
 func (b *Backlog) Wait() error {
 	b.mu.Lock()
@@ -63,6 +71,7 @@ func (b *Backlog) write(p []byte) (int, error) {
 	}
 	if b.flushing {
 		b.bytes = append(b.bytes, p...)
+		b.size += len(p)
 		return len(p), nil
 	}
 	written, err := b.to.writeSome(p)
@@ -70,6 +79,7 @@ func (b *Backlog) write(p []byte) (int, error) {
 		return written, err
 	}
 	b.bytes = append(b.bytes, p[written:]...)
+	b.size = len(b.bytes)
 	b.flushing = true
 	go b.flush()
 	return len(p), nil
@@ -84,9 +94,11 @@ func (b *Backlog) flush() {
 		b.mu.Unlock()
 		_, err := b.to.writeAll(bytes)
 		b.mu.Lock()
+		b.size -= len(bytes)
 		b.err = err
 	}
 	b.bytes = nil
+	b.size = 0
 	b.flushing = false
 	b.emptied.Broadcast()
 }

@@ -54,11 +54,14 @@ func TestBacklogKeepsWhatTheKernelDoesNotTake(t *testing.T) {
 			backlog := NeverWait(near)
 			for range 2 {
 				sent := fill(t, near, backlog)
+				if n := backlog.Len(); n == 0 && !backlog.Empty() || n > len(sent) {
+					t.Errorf("Len is %d after %d bytes", n, len(sent))
+				}
 				got := make([]byte, len(sent))
 				if _, err := io.ReadFull(far, got); err != nil || !bytes.Equal(got, sent) {
 					t.Fatalf("the %d bytes did not arrive as they were sent: %v", len(sent), err)
 				}
-				if err := backlog.Wait(); err != nil || !backlog.Empty() {
+				if err := backlog.Wait(); err != nil || !backlog.Empty() || backlog.Len() != 0 {
 					t.Fatalf("everything has arrived, but Wait returns %v and Empty %v", err, backlog.Empty())
 				}
 			}
