@@ -111,7 +111,25 @@ func TestReplicasOfAnySizeArrive(t *testing.T) {
 	}
 }
 
+// The old owner of a partition refuses replicas until it has the Ack.
+func TestReplicasDoNotOvertakeAnAck(t *testing.T) {
+	arrived := make(chan transfer.Message, 2)
+	cfg := serverConfig("owner", holding(testPartitions))
+	cfg.Receive = receiveInto(arrived)
+	p := newTCPPair(t, cfg, level.TransferFrames)
+	rule := tokens(t, 5)
+	for number := range uint64(200) {
+		p.pool.send(p.member, &transfer.Ack{Releases: []transfer.Release{{Partition: 1, Boot: 1, Number: number}}})
+		p.pool.send(p.member, replicasOf(rule, number, 1))
+		if _, overtook := nextOf(t, arrived).(*transfer.Replicate); overtook {
+			t.Fatalf("batch %d arrived before its Ack", number)
+		}
+		nextOf(t, arrived)
+	}
+}
+
 // The owner sends replicas while it holds the driver's lock, so Send must return whatever the replica does.
+// So must the checks that the owner forwards on the same connection.
 func TestAReplicaThatStopsReadingDoesNotBlockTheOwner(t *testing.T) {
 	for _, secure := range []bool{false, true} {
 		t.Run(fmt.Sprint("TLS=", secure), func(t *testing.T) {
@@ -135,6 +153,15 @@ func TestAReplicaThatStopsReadingDoesNotBlockTheOwner(t *testing.T) {
 				}
 			}()
 			nextOf(t, sent)
+
+			ended := make(chan error, 1)
+			go func() {
+				_, err := check(t.Context(), p.peer, callOf(rule, "k", 1), within(20*time.Millisecond))
+				ended <- err
+			}()
+			if nextOf(t, ended) == nil {
+				t.Error("a node that does not read has answered a check")
+			}
 
 			resume()
 			if v, err := check(t.Context(), p.peer, callOf(rule, "k", 1), within(testPatience)); err != nil || !v.Allowed {

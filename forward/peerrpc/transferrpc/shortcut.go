@@ -45,7 +45,10 @@ func (s *Sender) UseShortcut(to Shortcut) {
 	w.encoder = newEncoder()
 }
 
-// takesShortcut reports whether m is one of the frequent, small messages.
+// takesShortcut reports whether m is one of the frequent, small messages, or has to stay ahead of them.
+//
+// After a handoff, the new owner sends an Ack to the old owner, and often the first replicas right behind it.
+// The old owner would refuse replicas that arrived first, and the counters would be without a replica for a while.
 //
 // A heartbeat that follows an unanswered heartbeat goes through gRPC. If the network is cut, the gRPC
 // connection then has unacknowledged data, so it is closed within seconds, and the Shortcut with it.
@@ -53,7 +56,7 @@ func takesShortcut(m transfer.Message) bool {
 	switch m := m.(type) {
 	case *transfer.Replicate:
 		return countersIn(m) <= maxShortcutCounters
-	case *transfer.ReplicateReply:
+	case *transfer.ReplicateReply, *transfer.Ack:
 		return true
 	case *transfer.Heartbeat:
 		return m.Routine
