@@ -111,7 +111,7 @@ func TestReplicasOfAnySizeArrive(t *testing.T) {
 	}
 }
 
-// The old owner of a partition takes no replicas until it has the Ack.
+// The old owner of a partition refuses replicas until it has the Ack.
 func TestReplicasDoNotOvertakeAnAck(t *testing.T) {
 	arrived := make(chan transfer.Message, 2)
 	cfg := serverConfig("owner", holding(testPartitions))

@@ -28,26 +28,6 @@ func TestAHolderIsNoStandby(t *testing.T) {
 	}
 }
 
-// A refusal would leave the new owner without a replica until its next heartbeat. Without a receipt, it
-// repeats the batch much sooner.
-func TestABatchThatOvertakesTheAckIsNotRefused(t *testing.T) {
-	p, i := holder(t)
-	release := p.ask("c", i, true).Release
-	receipts := func() []Receipt {
-		p.hear("c", &Replicate{[]Batch{{Partition: i, Stream: 3, Number: 4}}})
-		return said[*ReplicateReply](p, "c")[0].Receipts
-	}
-	if got := receipts(); len(got) > 0 {
-		t.Errorf("before the Ack: %+v", got)
-	}
-	p.want(owner.Released, i)
-	p.hear("c", &Ack{[]Release{{i, 1, release}}})
-	if got := receipts(); len(got) != 1 || got[0].Refused {
-		t.Errorf("after the Ack: %+v", got)
-	}
-	p.want(owner.Replica, i)
-}
-
 // A standby that refuses is none, until somebody may be one again.
 func TestARefusedBatchEndsTheStream(t *testing.T) {
 	p, mine := settled(t)

@@ -17,9 +17,6 @@ func (c *Core) handleReplicate(from membership.NodeID, m *Replicate) {
 		if b.Partition < 0 || b.Partition >= len(c.parts) {
 			continue
 		}
-		if pt := &c.parts[b.Partition]; pt.phase == owner.Released && pt.release.to == from {
-			continue // the batch has overtaken the sender's Ack, and will be sent again
-		}
 		e := Receipt{Partition: b.Partition, Stream: b.Stream, Number: b.Number}
 		if e.Refused = c.parts[b.Partition].decided(); !e.Refused {
 			c.keep(from, b)

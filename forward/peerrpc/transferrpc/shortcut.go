@@ -24,7 +24,7 @@ type Shortcut interface {
 // Larger messages go through gRPC, so that they do not hold up the checks that share the Shortcut.
 const (
 	maxShortcutCounters = 48 << 10 // bytes in memory
-	maxShortcutMessage  = 32 << 10 // encoded bytes
+	maxShortcutMessage  = 32 << 10 // encoded bytes; must stay below dataconn.MaxPost
 )
 
 // shortcutWriter encodes messages for one Shortcut at a time.
@@ -48,7 +48,7 @@ func (s *Sender) UseShortcut(to Shortcut) {
 // takesShortcut reports whether m is one of the frequent, small messages, or has to stay ahead of them.
 //
 // After a handoff, the new owner sends an Ack to the old owner, and often the first replicas right behind it.
-// The old owner would ignore replicas that arrived first, and the counters would lack a replica until they were sent again.
+// The old owner would refuse replicas that arrived first, and the counters would be without a replica for a while.
 //
 // A heartbeat that follows an unanswered heartbeat goes through gRPC. If the network is cut, the gRPC
 // connection then has unacknowledged data, so it is closed within seconds, and the Shortcut with it.
