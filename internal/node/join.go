@@ -44,7 +44,8 @@ type joinHost interface {
 	adoptSeed(ctx context.Context)
 	announceSeed()
 	// fetchRules gets the rules and the identity of the cluster, and meets the other regions.
-	fetchRules(ctx context.Context)
+	// It fails if the stored rules are damaged and no member has the rules.
+	fetchRules(ctx context.Context) error
 	learnBirth()
 	progressChanged()
 }
@@ -230,9 +231,12 @@ func (j *joiner) serve(ctx context.Context, others []bootstrap.Node) error {
 			return err
 		}
 	}
-	j.host.fetchRules(ctx)
+	err := j.host.fetchRules(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err() // the node must not serve for a moment before it drains
+	}
+	if err != nil {
+		return err
 	}
 	if err := j.driver.Serve(ctx); err != nil {
 		return err

@@ -18,10 +18,14 @@ func (n *Node) CountedAttributes() map[string]string { return n.Rules().CountedA
 
 // fetchRules gets the rules and the identity of the cluster that this node is about to serve in, and
 // meets the other regions.
-func (n *Node) fetchRules(ctx context.Context) {
+func (n *Node) fetchRules(ctx context.Context) error {
+	if err := n.rules.Recover(ctx); err != nil {
+		return &StartError{"data-dir", err}
+	}
 	n.beginRules.Do(func() { n.rules.Begin(ctx) })
 	n.learnBirth() // the record comes with the rules
 	n.regions.Meet(ctx)
+	return nil
 }
 
 // RulesSummary tells which rules this node has.

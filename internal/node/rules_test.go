@@ -418,6 +418,7 @@ func TestARestartOfAllNodesKeepsTheRules(t *testing.T) {
 	})
 }
 
+// A node without peers refuses to start, and does so again on the next attempt.
 func TestADamagedDataDirectoryIsNamed(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
@@ -427,10 +428,50 @@ func TestADamagedDataDirectoryIsNamed(t *testing.T) {
 		if err := os.WriteFile(path, []byte("what is this"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		_, err := Start(t.Context(), cfg)
-		if bad, ok := errors.AsType[*StartError](err); !ok || bad.Field != "data-dir" || !strings.Contains(err.Error(), path+" is damaged") {
-			t.Errorf("error %v", err)
+		for range 2 {
+			_, err := Start(t.Context(), cfg)
+			if bad, ok := errors.AsType[*StartError](err); !ok || bad.Field != "data-dir" || !strings.Contains(err.Error(), path+" is damaged") {
+				t.Fatalf("error %v", err)
+			}
 		}
+	})
+}
+
+func TestANodeWithDamagedRulesFetchesThem(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		m := newMemory()
+		first := start(t, m.config(t, 0, parseRules(t, eachAlgorithm)))
+		cfg := m.config(t, 1, parseRules(t, eachAlgorithm))
+		cfg.DataDir = t.TempDir()
+		second := start(t, cfg)
+		settle(t, first, second)
+		putLimits(t, first, "default", window(77))
+		converge(t, time.Second, first, second)
+		stop(t, second)
+
+		path := live.FileIn(cfg.DataDir).Path()
+		files := []string{path, path + ".before"}
+		for _, file := range files {
+			if err := os.Truncate(file, 100); err != nil {
+				t.Fatal(err)
+			}
+		}
+		cfg.Boot = 0
+		second = start(t, cfg)
+		hasLimit(t, second, "default", 77)
+		for _, file := range files {
+			if info, err := os.Stat(file + ".damaged"); err != nil || info.Size() != 100 {
+				t.Errorf("%s was not set aside: %v", file, err)
+			}
+		}
+		settle(t, first, second)
+		stop(t, first)
+		stop(t, second)
+
+		second = start(t, cfg)
+		hasLimit(t, second, "default", 77) // from its own disk
+		stop(t, second)
 	})
 }
 

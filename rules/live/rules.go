@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/files/keptfile"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -58,6 +59,7 @@ type Rules struct {
 	beginning   sync.Mutex                // held while provisional rules end or change
 	behind      chan struct{}             // Begin has left provisional rules in force
 	changed     chan struct{}             // other rules are in force, and were not prepared yet
+	lost        error                     // why Load could not read the rules, until Recover has fetched them
 }
 
 // New makes Rules that have none yet; see Load, Begin and Run.
@@ -189,9 +191,15 @@ func (r *Rules) FileState() (state string, waitsFor []string) {
 }
 
 // Load reads the rules that dir has, and keeps them there from now on. If there are any, they
-// are in force.
+// are in force. If they are damaged, Load succeeds, and leaves the decision to [Rules.Recover].
 func (r *Rules) Load(dir string) error {
 	warnings, err := r.store.keepIn(dir)
+	if _, lost := errors.AsType[*keptfile.LostError](err); lost {
+		r.cfg.Logger.Warn("the stored rules are damaged; this node serves only if another node has the rules", "error", err)
+		r.lost = err
+		r.store.replaceDamaged(dir)
+		return nil
+	}
 	warn(r.cfg.Logger, warnings)
 	if !r.store.Empty() {
 		r.endProvisional()

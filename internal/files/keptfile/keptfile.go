@@ -128,9 +128,32 @@ func syncDir(dir string) error {
 // errDamaged means that a file is not what was written.
 var errDamaged = errors.New("is damaged")
 
+// A LostError says that neither a file nor its previous version has usable content. Trying again does not help.
+type LostError struct{ current, previous error }
+
+func (e *LostError) Error() string {
+	return fmt.Sprintf("%v; the previous version cannot be used either (%v): restore one of them, or delete both to start without them",
+		e.current, e.previous)
+}
+
+func (e *LostError) Unwrap() error { return e.current }
+
+// SetAside renames the file and its previous version, so that the next Save overwrites neither. Their names then
+// end in ".damaged".
+func (f File) SetAside() error {
+	for _, path := range []string{f.Path() + beforeSuffix, f.Path()} {
+		err := f.disk.rename(path, path+badSuffix)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
 // Load gives the content to parse, whose error says that the content is wrong. A file that was
 // never written is not parsed. In the place of a damaged one Load reads the one before, and warns.
-// When both are of no use, or a file cannot be read now but perhaps later, the error names the file.
+// When both are of no use, the error is a *LostError. Any other error means that a file cannot be read now, but
+// perhaps later. Errors name the file.
 func (f File) Load(parse func(content []byte) error) (warnings []string, err error) {
 	err = f.read(f.Path(), parse)
 	absent := errors.Is(err, fs.ErrNotExist)
@@ -141,8 +164,10 @@ func (f File) Load(parse func(content []byte) error) (warnings []string, err err
 	switch {
 	case absent && errors.Is(errBefore, fs.ErrNotExist):
 		return nil, nil
+	case errors.Is(errBefore, fs.ErrNotExist), errors.Is(errBefore, errDamaged):
+		return nil, &LostError{err, errBefore}
 	case errBefore != nil:
-		return nil, fmt.Errorf("%w; the previous version cannot be used either (%s): restore one of them, or delete both to start without them", err, errBefore.Error())
+		return nil, fmt.Errorf("%w; the previous version cannot be read: %w", err, errBefore)
 	case absent: // the machine stopped between two renames
 		return nil, nil
 	}
