@@ -42,7 +42,7 @@ type Decider interface {
 	NotMine() error
 }
 
-// ServerConfig is what a Server needs. All fields but Lender, Part, Forget, Holds, Rules, List, Reach, Report and those of TLS are required.
+// ServerConfig is what a Server needs. All fields but Lender, Part, Forget, Flush, Holds, Rules, List, Reach, Report and those of TLS are required.
 type ServerConfig struct {
 	Self    membership.NodeID
 	Admits  func(token string) bool // whether who shows it belongs to the cluster
@@ -52,6 +52,8 @@ type ServerConfig struct {
 	Part func(counter []byte, whole limit.RuleID) *limit.Rule
 	// Forget drops what this node remembers of counters that were reset.
 	Forget func([]owner.ID)
+	// Flush returns when this node's changed counters are on disk.
+	Flush func(context.Context) error
 	// Holds answers what peers say of holds. Nil: this node knows none.
 	Holds Holds
 	// Keeper answers for the holds that this node keeps for callers in other processes. Nil: it adopts none.

@@ -21,6 +21,7 @@ const (
 	Refunds        = 1 // refund marks, resets, callers' limits, the lists blocked and exempt, and the packed rule fields
 	ListTables     = 2 // long lists as one record, fingerprints of old tombstones, and list entries for one IPv6 address
 	TransferFrames = 3 // replication and heartbeats on the data connection of checks
+	DiskFlush      = 4 // writes its counters to disk when a leaving node asks
 )
 
 // releases has the first release that announces each level.
@@ -29,11 +30,12 @@ var releases = [...]string{
 	Refunds:        "0.3.0",
 	ListTables:     "0.4.0",
 	TransferFrames: "0.4.0",
+	DiskFlush:      "0.4.0",
 }
 
 const (
 	// Current is the level that this version announces.
-	Current = TransferFrames
+	Current = DiskFlush
 	// Minimum is the lowest level that this version accepts in its cluster: the level of the previous release.
 	Minimum = Refunds
 	// Highest is the highest level that fits into the four bits which gossip has for it.

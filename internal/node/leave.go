@@ -78,6 +78,9 @@ func (n *Node) Leave(ctx context.Context) error {
 func (n *Node) shutDown(ctx context.Context) error {
 	drainErr := n.drainForGood(ctx)
 	handedOver := drainErr == nil && n.joiner.progress.Load().state == serving && n.table.Stats().Holding == 0
+	if handedOver && n.me().Owner {
+		n.awaitOthersDisks(ctx)
+	}
 	if handedOver && !n.seesStandIn() {
 		if _, err := n.updateList(true); err != nil {
 			n.cfg.Logger.Warn("cannot write the member list; after a restart, this node may wait for members that have left", "error", err)

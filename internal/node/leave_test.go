@@ -49,11 +49,13 @@ func TestLeaveSaysWhatIsNotOnDisk(t *testing.T) {
 		settle(t, nodes...)
 		useUp(t, nodes)
 		time.Sleep(2 * time.Second) // they remember each other
-		for i, cfg := range configs {
+		for _, cfg := range configs {
 			counters := filepath.Join(cfg.DataDir, "counters")
 			if err := errors.Join(os.RemoveAll(counters), os.WriteFile(counters, nil, 0o600)); err != nil {
 				t.Fatal(err)
 			}
+		}
+		for i := range nodes {
 			missing, isMissing := errors.AsType[*disk.MissingError](nodes[i].Leave(t.Context()))
 			if last := i == 1; isMissing != last || last && missing.Counters != manyKeys {
 				t.Errorf("%s leaves: %v, want %d counters to be missing at the last one only", nodes[i].Name(), nodes[i].left, manyKeys)

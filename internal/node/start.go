@@ -237,6 +237,7 @@ func (n *Node) newServer() *peerrpc.Server {
 		Holds:      n.holds.Owner,
 		Keeper:     n.holds.Keeper,
 		Forget:     func(ids []owner.ID) { n.router.Forget(ids) },
+		Flush:      n.flushDisk,
 		Part:       n.regions.PartFor,
 		Receive:    n.receive,
 		Rules:      n.rules.Store(),

@@ -65,6 +65,22 @@ type written struct {
 // writes those under rules for which may is true; nil means all.
 func (d *Disk) write(ctx context.Context, upTo int, may func(*limit.Rule) bool) error {
 	began := time.Now()
+	if err := d.persist(ctx, upTo, may); err != nil {
+		return err
+	}
+	r := &d.round
+	synced := int(d.syncer.wrote.counters.Swap(0))
+	r.changed += synced
+	r.counters += synced
+	r.total += d.syncer.wrote.bytes.Swap(0)
+	took := time.Since(began)
+	d.advance(upTo)
+	d.cfg.Observer.DiskWritten(r.counters, r.total, size(d.dir), took)
+	return nil
+}
+
+// persist writes and syncs the counters of a round, without advancing the pass.
+func (d *Disk) persist(ctx context.Context, upTo int, may func(*limit.Rule) bool) error {
 	r := &d.round
 	r.counters, r.changed, r.total = 0, 0, 0
 	err := d.writeAll(ctx, upTo, may)
@@ -79,16 +95,8 @@ func (d *Disk) write(ctx context.Context, upTo int, may func(*limit.Rule) bool) 
 		if ctx.Err() == nil {
 			d.health.fail(err, cannotWrite)
 		}
-		return err
 	}
-	synced := int(d.syncer.wrote.counters.Swap(0))
-	r.changed += synced
-	r.counters += synced
-	r.total += d.syncer.wrote.bytes.Swap(0)
-	took := time.Since(began)
-	d.advance(upTo)
-	d.cfg.Observer.DiskWritten(r.counters, r.total, size(d.dir), took)
-	return nil
+	return err
 }
 
 // writeAll writes what has changed, and of the partitions up to that one all.

@@ -154,6 +154,78 @@ func (*ForgetResponse) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{1}
 }
 
+type FlushRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FlushRequest) Reset() {
+	*x = FlushRequest{}
+	mi := &file_peer_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FlushRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FlushRequest) ProtoMessage() {}
+
+func (x *FlushRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FlushRequest.ProtoReflect.Descriptor instead.
+func (*FlushRequest) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{2}
+}
+
+type FlushResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FlushResponse) Reset() {
+	*x = FlushResponse{}
+	mi := &file_peer_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FlushResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FlushResponse) ProtoMessage() {}
+
+func (x *FlushResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FlushResponse.ProtoReflect.Descriptor instead.
+func (*FlushResponse) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{3}
+}
+
 // Holds is holds of counters in one partition, as columns; see owner.Hold.
 type Holds struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -173,7 +245,7 @@ type Holds struct {
 
 func (x *Holds) Reset() {
 	*x = Holds{}
-	mi := &file_peer_proto_msgTypes[2]
+	mi := &file_peer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -185,7 +257,7 @@ func (x *Holds) String() string {
 func (*Holds) ProtoMessage() {}
 
 func (x *Holds) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[2]
+	mi := &file_peer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -198,7 +270,7 @@ func (x *Holds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Holds.ProtoReflect.Descriptor instead.
 func (*Holds) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{2}
+	return file_peer_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Holds) GetRules() [][]byte {
@@ -276,7 +348,7 @@ type HoldReport struct {
 
 func (x *HoldReport) Reset() {
 	*x = HoldReport{}
-	mi := &file_peer_proto_msgTypes[3]
+	mi := &file_peer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -288,7 +360,7 @@ func (x *HoldReport) String() string {
 func (*HoldReport) ProtoMessage() {}
 
 func (x *HoldReport) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[3]
+	mi := &file_peer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -301,7 +373,7 @@ func (x *HoldReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport.ProtoReflect.Descriptor instead.
 func (*HoldReport) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{3}
+	return file_peer_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *HoldReport) GetHolder() uint64 {
@@ -334,7 +406,7 @@ type HoldDifferences struct {
 
 func (x *HoldDifferences) Reset() {
 	*x = HoldDifferences{}
-	mi := &file_peer_proto_msgTypes[4]
+	mi := &file_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -346,7 +418,7 @@ func (x *HoldDifferences) String() string {
 func (*HoldDifferences) ProtoMessage() {}
 
 func (x *HoldDifferences) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[4]
+	mi := &file_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -359,7 +431,7 @@ func (x *HoldDifferences) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldDifferences.ProtoReflect.Descriptor instead.
 func (*HoldDifferences) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{4}
+	return file_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *HoldDifferences) GetPartitions() []uint32 {
@@ -381,7 +453,7 @@ type KeptRequest struct {
 
 func (x *KeptRequest) Reset() {
 	*x = KeptRequest{}
-	mi := &file_peer_proto_msgTypes[5]
+	mi := &file_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -393,7 +465,7 @@ func (x *KeptRequest) String() string {
 func (*KeptRequest) ProtoMessage() {}
 
 func (x *KeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[5]
+	mi := &file_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -406,7 +478,7 @@ func (x *KeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptRequest.ProtoReflect.Descriptor instead.
 func (*KeptRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{5}
+	return file_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *KeptRequest) GetIds() []string {
@@ -439,7 +511,7 @@ type KeptResponse struct {
 
 func (x *KeptResponse) Reset() {
 	*x = KeptResponse{}
-	mi := &file_peer_proto_msgTypes[6]
+	mi := &file_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -451,7 +523,7 @@ func (x *KeptResponse) String() string {
 func (*KeptResponse) ProtoMessage() {}
 
 func (x *KeptResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[6]
+	mi := &file_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -464,7 +536,7 @@ func (x *KeptResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptResponse.ProtoReflect.Descriptor instead.
 func (*KeptResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{6}
+	return file_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *KeptResponse) GetUnknown() []string {
@@ -487,7 +559,7 @@ type UpdateHoldsRequest struct {
 
 func (x *UpdateHoldsRequest) Reset() {
 	*x = UpdateHoldsRequest{}
-	mi := &file_peer_proto_msgTypes[7]
+	mi := &file_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -499,7 +571,7 @@ func (x *UpdateHoldsRequest) String() string {
 func (*UpdateHoldsRequest) ProtoMessage() {}
 
 func (x *UpdateHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[7]
+	mi := &file_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -512,7 +584,7 @@ func (x *UpdateHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateHoldsRequest.ProtoReflect.Descriptor instead.
 func (*UpdateHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{7}
+	return file_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UpdateHoldsRequest) GetIds() []string {
@@ -554,7 +626,7 @@ type UpdateHoldsResponse struct {
 
 func (x *UpdateHoldsResponse) Reset() {
 	*x = UpdateHoldsResponse{}
-	mi := &file_peer_proto_msgTypes[8]
+	mi := &file_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -566,7 +638,7 @@ func (x *UpdateHoldsResponse) String() string {
 func (*UpdateHoldsResponse) ProtoMessage() {}
 
 func (x *UpdateHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[8]
+	mi := &file_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -579,7 +651,7 @@ func (x *UpdateHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateHoldsResponse.ProtoReflect.Descriptor instead.
 func (*UpdateHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{8}
+	return file_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *UpdateHoldsResponse) GetEnded() []string {
@@ -616,7 +688,7 @@ type HoldHandoff struct {
 
 func (x *HoldHandoff) Reset() {
 	*x = HoldHandoff{}
-	mi := &file_peer_proto_msgTypes[9]
+	mi := &file_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -628,7 +700,7 @@ func (x *HoldHandoff) String() string {
 func (*HoldHandoff) ProtoMessage() {}
 
 func (x *HoldHandoff) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[9]
+	mi := &file_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -641,7 +713,7 @@ func (x *HoldHandoff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff.ProtoReflect.Descriptor instead.
 func (*HoldHandoff) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{9}
+	return file_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *HoldHandoff) GetHolder() uint64 {
@@ -681,7 +753,7 @@ type AdoptHoldsResponse struct {
 
 func (x *AdoptHoldsResponse) Reset() {
 	*x = AdoptHoldsResponse{}
-	mi := &file_peer_proto_msgTypes[10]
+	mi := &file_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -693,7 +765,7 @@ func (x *AdoptHoldsResponse) String() string {
 func (*AdoptHoldsResponse) ProtoMessage() {}
 
 func (x *AdoptHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[10]
+	mi := &file_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -706,7 +778,7 @@ func (x *AdoptHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptHoldsResponse.ProtoReflect.Descriptor instead.
 func (*AdoptHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{10}
+	return file_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AdoptHoldsResponse) GetAdopted() bool {
@@ -724,7 +796,7 @@ type FindHoldsRequest struct {
 
 func (x *FindHoldsRequest) Reset() {
 	*x = FindHoldsRequest{}
-	mi := &file_peer_proto_msgTypes[11]
+	mi := &file_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -736,7 +808,7 @@ func (x *FindHoldsRequest) String() string {
 func (*FindHoldsRequest) ProtoMessage() {}
 
 func (x *FindHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[11]
+	mi := &file_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -749,7 +821,7 @@ func (x *FindHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsRequest.ProtoReflect.Descriptor instead.
 func (*FindHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{11}
+	return file_peer_proto_rawDescGZIP(), []int{13}
 }
 
 type FindHoldsResponse struct {
@@ -761,7 +833,7 @@ type FindHoldsResponse struct {
 
 func (x *FindHoldsResponse) Reset() {
 	*x = FindHoldsResponse{}
-	mi := &file_peer_proto_msgTypes[12]
+	mi := &file_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -773,7 +845,7 @@ func (x *FindHoldsResponse) String() string {
 func (*FindHoldsResponse) ProtoMessage() {}
 
 func (x *FindHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[12]
+	mi := &file_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -786,7 +858,7 @@ func (x *FindHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsResponse.ProtoReflect.Descriptor instead.
 func (*FindHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{12}
+	return file_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *FindHoldsResponse) GetRuns() []*FindHoldsResponse_Run {
@@ -805,7 +877,7 @@ type HoldersRequest struct {
 
 func (x *HoldersRequest) Reset() {
 	*x = HoldersRequest{}
-	mi := &file_peer_proto_msgTypes[13]
+	mi := &file_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -817,7 +889,7 @@ func (x *HoldersRequest) String() string {
 func (*HoldersRequest) ProtoMessage() {}
 
 func (x *HoldersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[13]
+	mi := &file_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -830,7 +902,7 @@ func (x *HoldersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersRequest.ProtoReflect.Descriptor instead.
 func (*HoldersRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{13}
+	return file_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *HoldersRequest) GetCounter() []byte {
@@ -849,7 +921,7 @@ type HoldersResponse struct {
 
 func (x *HoldersResponse) Reset() {
 	*x = HoldersResponse{}
-	mi := &file_peer_proto_msgTypes[14]
+	mi := &file_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -861,7 +933,7 @@ func (x *HoldersResponse) String() string {
 func (*HoldersResponse) ProtoMessage() {}
 
 func (x *HoldersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[14]
+	mi := &file_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -874,7 +946,7 @@ func (x *HoldersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersResponse.ProtoReflect.Descriptor instead.
 func (*HoldersResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{14}
+	return file_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *HoldersResponse) GetHolders() []*HoldersResponse_Holder {
@@ -893,7 +965,7 @@ type ResetCountersRequest struct {
 
 func (x *ResetCountersRequest) Reset() {
 	*x = ResetCountersRequest{}
-	mi := &file_peer_proto_msgTypes[15]
+	mi := &file_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -905,7 +977,7 @@ func (x *ResetCountersRequest) String() string {
 func (*ResetCountersRequest) ProtoMessage() {}
 
 func (x *ResetCountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[15]
+	mi := &file_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -918,7 +990,7 @@ func (x *ResetCountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersRequest.ProtoReflect.Descriptor instead.
 func (*ResetCountersRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{15}
+	return file_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ResetCountersRequest) GetCounters() []*ResetCountersRequest_Counter {
@@ -936,7 +1008,7 @@ type ResetCountersResponse struct {
 
 func (x *ResetCountersResponse) Reset() {
 	*x = ResetCountersResponse{}
-	mi := &file_peer_proto_msgTypes[16]
+	mi := &file_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -948,7 +1020,7 @@ func (x *ResetCountersResponse) String() string {
 func (*ResetCountersResponse) ProtoMessage() {}
 
 func (x *ResetCountersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[16]
+	mi := &file_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -961,7 +1033,7 @@ func (x *ResetCountersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersResponse.ProtoReflect.Descriptor instead.
 func (*ResetCountersResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{16}
+	return file_peer_proto_rawDescGZIP(), []int{18}
 }
 
 type HelloRequest struct {
@@ -975,7 +1047,7 @@ type HelloRequest struct {
 
 func (x *HelloRequest) Reset() {
 	*x = HelloRequest{}
-	mi := &file_peer_proto_msgTypes[17]
+	mi := &file_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -987,7 +1059,7 @@ func (x *HelloRequest) String() string {
 func (*HelloRequest) ProtoMessage() {}
 
 func (x *HelloRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[17]
+	mi := &file_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1000,7 +1072,7 @@ func (x *HelloRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloRequest.ProtoReflect.Descriptor instead.
 func (*HelloRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{17}
+	return file_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *HelloRequest) GetBucketDigests() []byte {
@@ -1025,7 +1097,7 @@ type HelloResponse struct {
 
 func (x *HelloResponse) Reset() {
 	*x = HelloResponse{}
-	mi := &file_peer_proto_msgTypes[18]
+	mi := &file_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1037,7 +1109,7 @@ func (x *HelloResponse) String() string {
 func (*HelloResponse) ProtoMessage() {}
 
 func (x *HelloResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[18]
+	mi := &file_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1050,7 +1122,7 @@ func (x *HelloResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloResponse.ProtoReflect.Descriptor instead.
 func (*HelloResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{18}
+	return file_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *HelloResponse) GetHistory() []byte {
@@ -1109,7 +1181,7 @@ type GlobalLimit struct {
 
 func (x *GlobalLimit) Reset() {
 	*x = GlobalLimit{}
-	mi := &file_peer_proto_msgTypes[19]
+	mi := &file_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1121,7 +1193,7 @@ func (x *GlobalLimit) String() string {
 func (*GlobalLimit) ProtoMessage() {}
 
 func (x *GlobalLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[19]
+	mi := &file_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1134,7 +1206,7 @@ func (x *GlobalLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GlobalLimit.ProtoReflect.Descriptor instead.
 func (*GlobalLimit) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{19}
+	return file_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GlobalLimit) GetKey() uint64 {
@@ -1182,7 +1254,7 @@ type LeaseRequests struct {
 
 func (x *LeaseRequests) Reset() {
 	*x = LeaseRequests{}
-	mi := &file_peer_proto_msgTypes[20]
+	mi := &file_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1194,7 +1266,7 @@ func (x *LeaseRequests) String() string {
 func (*LeaseRequests) ProtoMessage() {}
 
 func (x *LeaseRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[20]
+	mi := &file_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1207,7 +1279,7 @@ func (x *LeaseRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequests.ProtoReflect.Descriptor instead.
 func (*LeaseRequests) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{20}
+	return file_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *LeaseRequests) GetRequests() []*LeaseRequests_Request {
@@ -1227,7 +1299,7 @@ type LeaseReplies struct {
 
 func (x *LeaseReplies) Reset() {
 	*x = LeaseReplies{}
-	mi := &file_peer_proto_msgTypes[21]
+	mi := &file_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1239,7 +1311,7 @@ func (x *LeaseReplies) String() string {
 func (*LeaseReplies) ProtoMessage() {}
 
 func (x *LeaseReplies) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[21]
+	mi := &file_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1252,7 +1324,7 @@ func (x *LeaseReplies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseReplies.ProtoReflect.Descriptor instead.
 func (*LeaseReplies) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{21}
+	return file_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *LeaseReplies) GetReplies() []*LeaseReplies_Reply {
@@ -1340,7 +1412,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_peer_proto_msgTypes[22]
+	mi := &file_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1352,7 +1424,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[22]
+	mi := &file_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1365,7 +1437,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{22}
+	return file_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Frame) GetId() uint64 {
@@ -1405,7 +1477,7 @@ type Goaway struct {
 
 func (x *Goaway) Reset() {
 	*x = Goaway{}
-	mi := &file_peer_proto_msgTypes[23]
+	mi := &file_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1489,7 @@ func (x *Goaway) String() string {
 func (*Goaway) ProtoMessage() {}
 
 func (x *Goaway) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[23]
+	mi := &file_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1502,7 @@ func (x *Goaway) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Goaway.ProtoReflect.Descriptor instead.
 func (*Goaway) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{23}
+	return file_peer_proto_rawDescGZIP(), []int{25}
 }
 
 // TransferMessage is one message of package owner/transfer. What a node makes of each of them, in
@@ -1469,7 +1541,7 @@ type TransferMessage struct {
 
 func (x *TransferMessage) Reset() {
 	*x = TransferMessage{}
-	mi := &file_peer_proto_msgTypes[24]
+	mi := &file_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1481,7 +1553,7 @@ func (x *TransferMessage) String() string {
 func (*TransferMessage) ProtoMessage() {}
 
 func (x *TransferMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[24]
+	mi := &file_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1494,7 +1566,7 @@ func (x *TransferMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMessage.ProtoReflect.Descriptor instead.
 func (*TransferMessage) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{24}
+	return file_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *TransferMessage) GetMessage() isTransferMessage_Message {
@@ -1705,7 +1777,7 @@ type Records struct {
 
 func (x *Records) Reset() {
 	*x = Records{}
-	mi := &file_peer_proto_msgTypes[25]
+	mi := &file_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1717,7 +1789,7 @@ func (x *Records) String() string {
 func (*Records) ProtoMessage() {}
 
 func (x *Records) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[25]
+	mi := &file_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1730,7 +1802,7 @@ func (x *Records) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Records.ProtoReflect.Descriptor instead.
 func (*Records) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{25}
+	return file_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Records) GetNodes() [][]byte {
@@ -1805,7 +1877,7 @@ type Chunks struct {
 
 func (x *Chunks) Reset() {
 	*x = Chunks{}
-	mi := &file_peer_proto_msgTypes[26]
+	mi := &file_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1817,7 +1889,7 @@ func (x *Chunks) String() string {
 func (*Chunks) ProtoMessage() {}
 
 func (x *Chunks) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[26]
+	mi := &file_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1830,7 +1902,7 @@ func (x *Chunks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chunks.ProtoReflect.Descriptor instead.
 func (*Chunks) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{26}
+	return file_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Chunks) GetCounters() []byte {
@@ -1910,7 +1982,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_peer_proto_msgTypes[27]
+	mi := &file_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1922,7 +1994,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[27]
+	mi := &file_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1935,7 +2007,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{27}
+	return file_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Marks) GetMarks() []*Mark {
@@ -1974,7 +2046,7 @@ type Mark struct {
 
 func (x *Mark) Reset() {
 	*x = Mark{}
-	mi := &file_peer_proto_msgTypes[28]
+	mi := &file_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1986,7 +2058,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[28]
+	mi := &file_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1999,7 +2071,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{28}
+	return file_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Mark) GetPlace() uint32 {
@@ -2060,7 +2132,7 @@ type Members struct {
 
 func (x *Members) Reset() {
 	*x = Members{}
-	mi := &file_peer_proto_msgTypes[29]
+	mi := &file_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2072,7 +2144,7 @@ func (x *Members) String() string {
 func (*Members) ProtoMessage() {}
 
 func (x *Members) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[29]
+	mi := &file_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2085,7 +2157,7 @@ func (x *Members) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Members.ProtoReflect.Descriptor instead.
 func (*Members) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{29}
+	return file_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Members) GetRecords() *Records {
@@ -2126,7 +2198,7 @@ type Acquire struct {
 
 func (x *Acquire) Reset() {
 	*x = Acquire{}
-	mi := &file_peer_proto_msgTypes[30]
+	mi := &file_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2138,7 +2210,7 @@ func (x *Acquire) String() string {
 func (*Acquire) ProtoMessage() {}
 
 func (x *Acquire) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[30]
+	mi := &file_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2151,7 +2223,7 @@ func (x *Acquire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquire.ProtoReflect.Descriptor instead.
 func (*Acquire) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{30}
+	return file_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Acquire) GetRecords() *Records {
@@ -2227,7 +2299,7 @@ type AcquireReply struct {
 
 func (x *AcquireReply) Reset() {
 	*x = AcquireReply{}
-	mi := &file_peer_proto_msgTypes[31]
+	mi := &file_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2239,7 +2311,7 @@ func (x *AcquireReply) String() string {
 func (*AcquireReply) ProtoMessage() {}
 
 func (x *AcquireReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[31]
+	mi := &file_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2252,7 +2324,7 @@ func (x *AcquireReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcquireReply.ProtoReflect.Descriptor instead.
 func (*AcquireReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{31}
+	return file_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AcquireReply) GetRecords() *Records {
@@ -2332,7 +2404,7 @@ type Releases struct {
 
 func (x *Releases) Reset() {
 	*x = Releases{}
-	mi := &file_peer_proto_msgTypes[32]
+	mi := &file_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2344,7 +2416,7 @@ func (x *Releases) String() string {
 func (*Releases) ProtoMessage() {}
 
 func (x *Releases) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[32]
+	mi := &file_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2357,7 +2429,7 @@ func (x *Releases) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Releases.ProtoReflect.Descriptor instead.
 func (*Releases) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{32}
+	return file_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Releases) GetPartitions() []uint32 {
@@ -2401,7 +2473,7 @@ type Offer struct {
 
 func (x *Offer) Reset() {
 	*x = Offer{}
-	mi := &file_peer_proto_msgTypes[33]
+	mi := &file_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2413,7 +2485,7 @@ func (x *Offer) String() string {
 func (*Offer) ProtoMessage() {}
 
 func (x *Offer) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[33]
+	mi := &file_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2426,7 +2498,7 @@ func (x *Offer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offer.ProtoReflect.Descriptor instead.
 func (*Offer) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{33}
+	return file_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Offer) GetRecords() *Records {
@@ -2476,7 +2548,7 @@ type Replicate struct {
 
 func (x *Replicate) Reset() {
 	*x = Replicate{}
-	mi := &file_peer_proto_msgTypes[34]
+	mi := &file_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2488,7 +2560,7 @@ func (x *Replicate) String() string {
 func (*Replicate) ProtoMessage() {}
 
 func (x *Replicate) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[34]
+	mi := &file_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2501,7 +2573,7 @@ func (x *Replicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicate.ProtoReflect.Descriptor instead.
 func (*Replicate) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{34}
+	return file_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Replicate) GetPartitions() []uint32 {
@@ -2546,7 +2618,7 @@ type ReplicateReply struct {
 
 func (x *ReplicateReply) Reset() {
 	*x = ReplicateReply{}
-	mi := &file_peer_proto_msgTypes[35]
+	mi := &file_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2558,7 +2630,7 @@ func (x *ReplicateReply) String() string {
 func (*ReplicateReply) ProtoMessage() {}
 
 func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[35]
+	mi := &file_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2571,7 +2643,7 @@ func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicateReply.ProtoReflect.Descriptor instead.
 func (*ReplicateReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{35}
+	return file_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReplicateReply) GetPartitions() []uint32 {
@@ -2613,7 +2685,7 @@ type Drop struct {
 
 func (x *Drop) Reset() {
 	*x = Drop{}
-	mi := &file_peer_proto_msgTypes[36]
+	mi := &file_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2625,7 +2697,7 @@ func (x *Drop) String() string {
 func (*Drop) ProtoMessage() {}
 
 func (x *Drop) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[36]
+	mi := &file_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2638,7 +2710,7 @@ func (x *Drop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drop.ProtoReflect.Descriptor instead.
 func (*Drop) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{36}
+	return file_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Drop) GetPartitions() []uint32 {
@@ -2661,7 +2733,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_peer_proto_msgTypes[37]
+	mi := &file_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2673,7 +2745,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[37]
+	mi := &file_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2686,7 +2758,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{37}
+	return file_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Heartbeat) GetAt() int64 {
@@ -2715,7 +2787,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_peer_proto_msgTypes[38]
+	mi := &file_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2727,7 +2799,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[38]
+	mi := &file_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2740,7 +2812,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{38}
+	return file_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *HeartbeatReply) GetAt() int64 {
@@ -2776,7 +2848,7 @@ type RulesRequest struct {
 
 func (x *RulesRequest) Reset() {
 	*x = RulesRequest{}
-	mi := &file_peer_proto_msgTypes[39]
+	mi := &file_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2788,7 +2860,7 @@ func (x *RulesRequest) String() string {
 func (*RulesRequest) ProtoMessage() {}
 
 func (x *RulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[39]
+	mi := &file_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2801,7 +2873,7 @@ func (x *RulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesRequest.ProtoReflect.Descriptor instead.
 func (*RulesRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{39}
+	return file_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RulesRequest) GetDigest() uint64 {
@@ -2861,7 +2933,7 @@ type RulesResponse struct {
 
 func (x *RulesResponse) Reset() {
 	*x = RulesResponse{}
-	mi := &file_peer_proto_msgTypes[40]
+	mi := &file_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2873,7 +2945,7 @@ func (x *RulesResponse) String() string {
 func (*RulesResponse) ProtoMessage() {}
 
 func (x *RulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[40]
+	mi := &file_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2886,7 +2958,7 @@ func (x *RulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesResponse.ProtoReflect.Descriptor instead.
 func (*RulesResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{40}
+	return file_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RulesResponse) GetUnknown() bool {
@@ -2924,7 +2996,7 @@ type RulesEntry struct {
 
 func (x *RulesEntry) Reset() {
 	*x = RulesEntry{}
-	mi := &file_peer_proto_msgTypes[41]
+	mi := &file_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2936,7 +3008,7 @@ func (x *RulesEntry) String() string {
 func (*RulesEntry) ProtoMessage() {}
 
 func (x *RulesEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[41]
+	mi := &file_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2949,7 +3021,7 @@ func (x *RulesEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesEntry.ProtoReflect.Descriptor instead.
 func (*RulesEntry) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{41}
+	return file_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RulesEntry) GetKind() []byte {
@@ -2996,7 +3068,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_peer_proto_msgTypes[42]
+	mi := &file_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3008,7 +3080,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[42]
+	mi := &file_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3021,7 +3093,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{42}
+	return file_peer_proto_rawDescGZIP(), []int{44}
 }
 
 // ListResponse is the members that owned counters when the node last knew. It is empty when it
@@ -3037,7 +3109,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_peer_proto_msgTypes[43]
+	mi := &file_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3049,7 +3121,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[43]
+	mi := &file_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3062,7 +3134,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{43}
+	return file_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ListResponse) GetCount() uint64 {
@@ -3095,7 +3167,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_peer_proto_msgTypes[44]
+	mi := &file_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3107,7 +3179,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[44]
+	mi := &file_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3120,7 +3192,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{44}
+	return file_peer_proto_rawDescGZIP(), []int{46}
 }
 
 // ReachResponse says what came of it.
@@ -3133,7 +3205,7 @@ type ReachResponse struct {
 
 func (x *ReachResponse) Reset() {
 	*x = ReachResponse{}
-	mi := &file_peer_proto_msgTypes[45]
+	mi := &file_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3145,7 +3217,7 @@ func (x *ReachResponse) String() string {
 func (*ReachResponse) ProtoMessage() {}
 
 func (x *ReachResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[45]
+	mi := &file_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3158,7 +3230,7 @@ func (x *ReachResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachResponse.ProtoReflect.Descriptor instead.
 func (*ReachResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{45}
+	return file_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReachResponse) GetError() string {
@@ -3176,7 +3248,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_peer_proto_msgTypes[46]
+	mi := &file_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3188,7 +3260,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[46]
+	mi := &file_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3201,7 +3273,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{46}
+	return file_peer_proto_rawDescGZIP(), []int{48}
 }
 
 type ReportResponse struct {
@@ -3214,7 +3286,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_peer_proto_msgTypes[47]
+	mi := &file_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3226,7 +3298,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[47]
+	mi := &file_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3239,7 +3311,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{47}
+	return file_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReportResponse) GetJson() []byte {
@@ -3261,7 +3333,7 @@ type HoldReport_Sum struct {
 
 func (x *HoldReport_Sum) Reset() {
 	*x = HoldReport_Sum{}
-	mi := &file_peer_proto_msgTypes[48]
+	mi := &file_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3273,7 +3345,7 @@ func (x *HoldReport_Sum) String() string {
 func (*HoldReport_Sum) ProtoMessage() {}
 
 func (x *HoldReport_Sum) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[48]
+	mi := &file_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3286,7 +3358,7 @@ func (x *HoldReport_Sum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport_Sum.ProtoReflect.Descriptor instead.
 func (*HoldReport_Sum) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{3, 0}
+	return file_peer_proto_rawDescGZIP(), []int{5, 0}
 }
 
 func (x *HoldReport_Sum) GetPartition() uint32 {
@@ -3328,7 +3400,7 @@ type HoldReport_List struct {
 
 func (x *HoldReport_List) Reset() {
 	*x = HoldReport_List{}
-	mi := &file_peer_proto_msgTypes[49]
+	mi := &file_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3340,7 +3412,7 @@ func (x *HoldReport_List) String() string {
 func (*HoldReport_List) ProtoMessage() {}
 
 func (x *HoldReport_List) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[49]
+	mi := &file_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3353,7 +3425,7 @@ func (x *HoldReport_List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport_List.ProtoReflect.Descriptor instead.
 func (*HoldReport_List) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{3, 1}
+	return file_peer_proto_rawDescGZIP(), []int{5, 1}
 }
 
 func (x *HoldReport_List) GetPartition() uint32 {
@@ -3388,7 +3460,7 @@ type HoldHandoff_Rule struct {
 
 func (x *HoldHandoff_Rule) Reset() {
 	*x = HoldHandoff_Rule{}
-	mi := &file_peer_proto_msgTypes[50]
+	mi := &file_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3400,7 +3472,7 @@ func (x *HoldHandoff_Rule) String() string {
 func (*HoldHandoff_Rule) ProtoMessage() {}
 
 func (x *HoldHandoff_Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[50]
+	mi := &file_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3413,7 +3485,7 @@ func (x *HoldHandoff_Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Rule.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Rule) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{9, 0}
+	return file_peer_proto_rawDescGZIP(), []int{11, 0}
 }
 
 func (x *HoldHandoff_Rule) GetSpec() []byte {
@@ -3452,7 +3524,7 @@ type HoldHandoff_Part struct {
 
 func (x *HoldHandoff_Part) Reset() {
 	*x = HoldHandoff_Part{}
-	mi := &file_peer_proto_msgTypes[51]
+	mi := &file_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3464,7 +3536,7 @@ func (x *HoldHandoff_Part) String() string {
 func (*HoldHandoff_Part) ProtoMessage() {}
 
 func (x *HoldHandoff_Part) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[51]
+	mi := &file_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3477,7 +3549,7 @@ func (x *HoldHandoff_Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Part.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Part) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{9, 1}
+	return file_peer_proto_rawDescGZIP(), []int{11, 1}
 }
 
 func (x *HoldHandoff_Part) GetSerial() uint64 {
@@ -3541,7 +3613,7 @@ type HoldHandoff_Hold struct {
 
 func (x *HoldHandoff_Hold) Reset() {
 	*x = HoldHandoff_Hold{}
-	mi := &file_peer_proto_msgTypes[52]
+	mi := &file_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3553,7 +3625,7 @@ func (x *HoldHandoff_Hold) String() string {
 func (*HoldHandoff_Hold) ProtoMessage() {}
 
 func (x *HoldHandoff_Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[52]
+	mi := &file_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3566,7 +3638,7 @@ func (x *HoldHandoff_Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Hold.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Hold) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{9, 2}
+	return file_peer_proto_rawDescGZIP(), []int{11, 2}
 }
 
 func (x *HoldHandoff_Hold) GetId() []byte {
@@ -3607,7 +3679,7 @@ type FindHoldsResponse_Run struct {
 
 func (x *FindHoldsResponse_Run) Reset() {
 	*x = FindHoldsResponse_Run{}
-	mi := &file_peer_proto_msgTypes[53]
+	mi := &file_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3619,7 +3691,7 @@ func (x *FindHoldsResponse_Run) String() string {
 func (*FindHoldsResponse_Run) ProtoMessage() {}
 
 func (x *FindHoldsResponse_Run) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[53]
+	mi := &file_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3632,7 +3704,7 @@ func (x *FindHoldsResponse_Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsResponse_Run.ProtoReflect.Descriptor instead.
 func (*FindHoldsResponse_Run) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{12, 0}
+	return file_peer_proto_rawDescGZIP(), []int{14, 0}
 }
 
 func (x *FindHoldsResponse_Run) GetTag() string {
@@ -3661,7 +3733,7 @@ type HoldersResponse_Holder struct {
 
 func (x *HoldersResponse_Holder) Reset() {
 	*x = HoldersResponse_Holder{}
-	mi := &file_peer_proto_msgTypes[54]
+	mi := &file_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3673,7 +3745,7 @@ func (x *HoldersResponse_Holder) String() string {
 func (*HoldersResponse_Holder) ProtoMessage() {}
 
 func (x *HoldersResponse_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[54]
+	mi := &file_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3686,7 +3758,7 @@ func (x *HoldersResponse_Holder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersResponse_Holder.ProtoReflect.Descriptor instead.
 func (*HoldersResponse_Holder) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{14, 0}
+	return file_peer_proto_rawDescGZIP(), []int{16, 0}
 }
 
 func (x *HoldersResponse_Holder) GetNode() []byte {
@@ -3727,7 +3799,7 @@ type ResetCountersRequest_Counter struct {
 
 func (x *ResetCountersRequest_Counter) Reset() {
 	*x = ResetCountersRequest_Counter{}
-	mi := &file_peer_proto_msgTypes[55]
+	mi := &file_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3739,7 +3811,7 @@ func (x *ResetCountersRequest_Counter) String() string {
 func (*ResetCountersRequest_Counter) ProtoMessage() {}
 
 func (x *ResetCountersRequest_Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[55]
+	mi := &file_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3752,7 +3824,7 @@ func (x *ResetCountersRequest_Counter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersRequest_Counter.ProtoReflect.Descriptor instead.
 func (*ResetCountersRequest_Counter) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{15, 0}
+	return file_peer_proto_rawDescGZIP(), []int{17, 0}
 }
 
 func (x *ResetCountersRequest_Counter) GetName() []byte {
@@ -3787,7 +3859,7 @@ type LeaseRequests_Request struct {
 
 func (x *LeaseRequests_Request) Reset() {
 	*x = LeaseRequests_Request{}
-	mi := &file_peer_proto_msgTypes[56]
+	mi := &file_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3799,7 +3871,7 @@ func (x *LeaseRequests_Request) String() string {
 func (*LeaseRequests_Request) ProtoMessage() {}
 
 func (x *LeaseRequests_Request) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[56]
+	mi := &file_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3812,7 +3884,7 @@ func (x *LeaseRequests_Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequests_Request.ProtoReflect.Descriptor instead.
 func (*LeaseRequests_Request) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{20, 0}
+	return file_peer_proto_rawDescGZIP(), []int{22, 0}
 }
 
 func (x *LeaseRequests_Request) GetCounter() []byte {
@@ -3899,7 +3971,7 @@ type LeaseReplies_Reply struct {
 
 func (x *LeaseReplies_Reply) Reset() {
 	*x = LeaseReplies_Reply{}
-	mi := &file_peer_proto_msgTypes[57]
+	mi := &file_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3911,7 +3983,7 @@ func (x *LeaseReplies_Reply) String() string {
 func (*LeaseReplies_Reply) ProtoMessage() {}
 
 func (x *LeaseReplies_Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[57]
+	mi := &file_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3924,7 +3996,7 @@ func (x *LeaseReplies_Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseReplies_Reply.ProtoReflect.Descriptor instead.
 func (*LeaseReplies_Reply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{21, 0}
+	return file_peer_proto_rawDescGZIP(), []int{23, 0}
 }
 
 func (x *LeaseReplies_Reply) GetDecided() bool {
@@ -3978,7 +4050,9 @@ const file_peer_proto_rawDesc = "" +
 	"\rForgetRequest\x12\x12\n" +
 	"\x04high\x18\x01 \x03(\x06R\x04high\x12\x10\n" +
 	"\x03low\x18\x02 \x03(\x06R\x03low\"\x10\n" +
-	"\x0eForgetResponse\"\xf9\x01\n" +
+	"\x0eForgetResponse\"\x0e\n" +
+	"\fFlushRequest\"\x0f\n" +
+	"\rFlushResponse\"\xf9\x01\n" +
 	"\x05Holds\x12\x14\n" +
 	"\x05rules\x18\x01 \x03(\fR\x05rules\x12\x1a\n" +
 	"\bcounters\x18\x02 \x03(\fR\bcounters\x12#\n" +
@@ -4255,7 +4329,7 @@ const file_peer_proto_rawDesc = "" +
 	"\x05error\x18\x01 \x01(\tR\x05error\"\x0f\n" +
 	"\rReportRequest\"$\n" +
 	"\x0eReportResponse\x12\x12\n" +
-	"\x04json\x18\x01 \x01(\fR\x04json2\xde\b\n" +
+	"\x04json\x18\x01 \x01(\fR\x04json2\xaa\t\n" +
 	"\x04Peer\x12@\n" +
 	"\x06Checks\x12\x18.ringlimit.peer.v1.Frame\x1a\x18.ringlimit.peer.v1.Frame(\x010\x01\x12M\n" +
 	"\bTransfer\x12\".ringlimit.peer.v1.TransferMessage\x1a\x19.ringlimit.peer.v1.Goaway(\x010\x01\x12N\n" +
@@ -4271,7 +4345,8 @@ const file_peer_proto_rawDesc = "" +
 	"AdoptHolds\x12\x1e.ringlimit.peer.v1.HoldHandoff\x1a%.ringlimit.peer.v1.AdoptHoldsResponse(\x01\x12V\n" +
 	"\tFindHolds\x12#.ringlimit.peer.v1.FindHoldsRequest\x1a$.ringlimit.peer.v1.FindHoldsResponse\x12P\n" +
 	"\aHolders\x12!.ringlimit.peer.v1.HoldersRequest\x1a\".ringlimit.peer.v1.HoldersResponse\x12M\n" +
-	"\x06Forget\x12 .ringlimit.peer.v1.ForgetRequest\x1a!.ringlimit.peer.v1.ForgetResponse2\x84\x02\n" +
+	"\x06Forget\x12 .ringlimit.peer.v1.ForgetRequest\x1a!.ringlimit.peer.v1.ForgetResponse\x12J\n" +
+	"\x05Flush\x12\x1f.ringlimit.peer.v1.FlushRequest\x1a .ringlimit.peer.v1.FlushResponse2\x84\x02\n" +
 	"\x06Region\x12J\n" +
 	"\x05Hello\x12\x1f.ringlimit.peer.v1.HelloRequest\x1a .ringlimit.peer.v1.HelloResponse\x12J\n" +
 	"\x05Lease\x12 .ringlimit.peer.v1.LeaseRequests\x1a\x1f.ringlimit.peer.v1.LeaseReplies\x12b\n" +
@@ -4289,143 +4364,147 @@ func file_peer_proto_rawDescGZIP() []byte {
 	return file_peer_proto_rawDescData
 }
 
-var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_peer_proto_goTypes = []any{
 	(*ForgetRequest)(nil),                // 0: ringlimit.peer.v1.ForgetRequest
 	(*ForgetResponse)(nil),               // 1: ringlimit.peer.v1.ForgetResponse
-	(*Holds)(nil),                        // 2: ringlimit.peer.v1.Holds
-	(*HoldReport)(nil),                   // 3: ringlimit.peer.v1.HoldReport
-	(*HoldDifferences)(nil),              // 4: ringlimit.peer.v1.HoldDifferences
-	(*KeptRequest)(nil),                  // 5: ringlimit.peer.v1.KeptRequest
-	(*KeptResponse)(nil),                 // 6: ringlimit.peer.v1.KeptResponse
-	(*UpdateHoldsRequest)(nil),           // 7: ringlimit.peer.v1.UpdateHoldsRequest
-	(*UpdateHoldsResponse)(nil),          // 8: ringlimit.peer.v1.UpdateHoldsResponse
-	(*HoldHandoff)(nil),                  // 9: ringlimit.peer.v1.HoldHandoff
-	(*AdoptHoldsResponse)(nil),           // 10: ringlimit.peer.v1.AdoptHoldsResponse
-	(*FindHoldsRequest)(nil),             // 11: ringlimit.peer.v1.FindHoldsRequest
-	(*FindHoldsResponse)(nil),            // 12: ringlimit.peer.v1.FindHoldsResponse
-	(*HoldersRequest)(nil),               // 13: ringlimit.peer.v1.HoldersRequest
-	(*HoldersResponse)(nil),              // 14: ringlimit.peer.v1.HoldersResponse
-	(*ResetCountersRequest)(nil),         // 15: ringlimit.peer.v1.ResetCountersRequest
-	(*ResetCountersResponse)(nil),        // 16: ringlimit.peer.v1.ResetCountersResponse
-	(*HelloRequest)(nil),                 // 17: ringlimit.peer.v1.HelloRequest
-	(*HelloResponse)(nil),                // 18: ringlimit.peer.v1.HelloResponse
-	(*GlobalLimit)(nil),                  // 19: ringlimit.peer.v1.GlobalLimit
-	(*LeaseRequests)(nil),                // 20: ringlimit.peer.v1.LeaseRequests
-	(*LeaseReplies)(nil),                 // 21: ringlimit.peer.v1.LeaseReplies
-	(*Frame)(nil),                        // 22: ringlimit.peer.v1.Frame
-	(*Goaway)(nil),                       // 23: ringlimit.peer.v1.Goaway
-	(*TransferMessage)(nil),              // 24: ringlimit.peer.v1.TransferMessage
-	(*Records)(nil),                      // 25: ringlimit.peer.v1.Records
-	(*Chunks)(nil),                       // 26: ringlimit.peer.v1.Chunks
-	(*Marks)(nil),                        // 27: ringlimit.peer.v1.Marks
-	(*Mark)(nil),                         // 28: ringlimit.peer.v1.Mark
-	(*Members)(nil),                      // 29: ringlimit.peer.v1.Members
-	(*Acquire)(nil),                      // 30: ringlimit.peer.v1.Acquire
-	(*AcquireReply)(nil),                 // 31: ringlimit.peer.v1.AcquireReply
-	(*Releases)(nil),                     // 32: ringlimit.peer.v1.Releases
-	(*Offer)(nil),                        // 33: ringlimit.peer.v1.Offer
-	(*Replicate)(nil),                    // 34: ringlimit.peer.v1.Replicate
-	(*ReplicateReply)(nil),               // 35: ringlimit.peer.v1.ReplicateReply
-	(*Drop)(nil),                         // 36: ringlimit.peer.v1.Drop
-	(*Heartbeat)(nil),                    // 37: ringlimit.peer.v1.Heartbeat
-	(*HeartbeatReply)(nil),               // 38: ringlimit.peer.v1.HeartbeatReply
-	(*RulesRequest)(nil),                 // 39: ringlimit.peer.v1.RulesRequest
-	(*RulesResponse)(nil),                // 40: ringlimit.peer.v1.RulesResponse
-	(*RulesEntry)(nil),                   // 41: ringlimit.peer.v1.RulesEntry
-	(*ListRequest)(nil),                  // 42: ringlimit.peer.v1.ListRequest
-	(*ListResponse)(nil),                 // 43: ringlimit.peer.v1.ListResponse
-	(*ReachRequest)(nil),                 // 44: ringlimit.peer.v1.ReachRequest
-	(*ReachResponse)(nil),                // 45: ringlimit.peer.v1.ReachResponse
-	(*ReportRequest)(nil),                // 46: ringlimit.peer.v1.ReportRequest
-	(*ReportResponse)(nil),               // 47: ringlimit.peer.v1.ReportResponse
-	(*HoldReport_Sum)(nil),               // 48: ringlimit.peer.v1.HoldReport.Sum
-	(*HoldReport_List)(nil),              // 49: ringlimit.peer.v1.HoldReport.List
-	(*HoldHandoff_Rule)(nil),             // 50: ringlimit.peer.v1.HoldHandoff.Rule
-	(*HoldHandoff_Part)(nil),             // 51: ringlimit.peer.v1.HoldHandoff.Part
-	(*HoldHandoff_Hold)(nil),             // 52: ringlimit.peer.v1.HoldHandoff.Hold
-	(*FindHoldsResponse_Run)(nil),        // 53: ringlimit.peer.v1.FindHoldsResponse.Run
-	(*HoldersResponse_Holder)(nil),       // 54: ringlimit.peer.v1.HoldersResponse.Holder
-	(*ResetCountersRequest_Counter)(nil), // 55: ringlimit.peer.v1.ResetCountersRequest.Counter
-	(*LeaseRequests_Request)(nil),        // 56: ringlimit.peer.v1.LeaseRequests.Request
-	(*LeaseReplies_Reply)(nil),           // 57: ringlimit.peer.v1.LeaseReplies.Reply
-	nil,                                  // 58: ringlimit.peer.v1.Chunks.HeldEntry
-	nil,                                  // 59: ringlimit.peer.v1.Chunks.HoldsEntry
+	(*FlushRequest)(nil),                 // 2: ringlimit.peer.v1.FlushRequest
+	(*FlushResponse)(nil),                // 3: ringlimit.peer.v1.FlushResponse
+	(*Holds)(nil),                        // 4: ringlimit.peer.v1.Holds
+	(*HoldReport)(nil),                   // 5: ringlimit.peer.v1.HoldReport
+	(*HoldDifferences)(nil),              // 6: ringlimit.peer.v1.HoldDifferences
+	(*KeptRequest)(nil),                  // 7: ringlimit.peer.v1.KeptRequest
+	(*KeptResponse)(nil),                 // 8: ringlimit.peer.v1.KeptResponse
+	(*UpdateHoldsRequest)(nil),           // 9: ringlimit.peer.v1.UpdateHoldsRequest
+	(*UpdateHoldsResponse)(nil),          // 10: ringlimit.peer.v1.UpdateHoldsResponse
+	(*HoldHandoff)(nil),                  // 11: ringlimit.peer.v1.HoldHandoff
+	(*AdoptHoldsResponse)(nil),           // 12: ringlimit.peer.v1.AdoptHoldsResponse
+	(*FindHoldsRequest)(nil),             // 13: ringlimit.peer.v1.FindHoldsRequest
+	(*FindHoldsResponse)(nil),            // 14: ringlimit.peer.v1.FindHoldsResponse
+	(*HoldersRequest)(nil),               // 15: ringlimit.peer.v1.HoldersRequest
+	(*HoldersResponse)(nil),              // 16: ringlimit.peer.v1.HoldersResponse
+	(*ResetCountersRequest)(nil),         // 17: ringlimit.peer.v1.ResetCountersRequest
+	(*ResetCountersResponse)(nil),        // 18: ringlimit.peer.v1.ResetCountersResponse
+	(*HelloRequest)(nil),                 // 19: ringlimit.peer.v1.HelloRequest
+	(*HelloResponse)(nil),                // 20: ringlimit.peer.v1.HelloResponse
+	(*GlobalLimit)(nil),                  // 21: ringlimit.peer.v1.GlobalLimit
+	(*LeaseRequests)(nil),                // 22: ringlimit.peer.v1.LeaseRequests
+	(*LeaseReplies)(nil),                 // 23: ringlimit.peer.v1.LeaseReplies
+	(*Frame)(nil),                        // 24: ringlimit.peer.v1.Frame
+	(*Goaway)(nil),                       // 25: ringlimit.peer.v1.Goaway
+	(*TransferMessage)(nil),              // 26: ringlimit.peer.v1.TransferMessage
+	(*Records)(nil),                      // 27: ringlimit.peer.v1.Records
+	(*Chunks)(nil),                       // 28: ringlimit.peer.v1.Chunks
+	(*Marks)(nil),                        // 29: ringlimit.peer.v1.Marks
+	(*Mark)(nil),                         // 30: ringlimit.peer.v1.Mark
+	(*Members)(nil),                      // 31: ringlimit.peer.v1.Members
+	(*Acquire)(nil),                      // 32: ringlimit.peer.v1.Acquire
+	(*AcquireReply)(nil),                 // 33: ringlimit.peer.v1.AcquireReply
+	(*Releases)(nil),                     // 34: ringlimit.peer.v1.Releases
+	(*Offer)(nil),                        // 35: ringlimit.peer.v1.Offer
+	(*Replicate)(nil),                    // 36: ringlimit.peer.v1.Replicate
+	(*ReplicateReply)(nil),               // 37: ringlimit.peer.v1.ReplicateReply
+	(*Drop)(nil),                         // 38: ringlimit.peer.v1.Drop
+	(*Heartbeat)(nil),                    // 39: ringlimit.peer.v1.Heartbeat
+	(*HeartbeatReply)(nil),               // 40: ringlimit.peer.v1.HeartbeatReply
+	(*RulesRequest)(nil),                 // 41: ringlimit.peer.v1.RulesRequest
+	(*RulesResponse)(nil),                // 42: ringlimit.peer.v1.RulesResponse
+	(*RulesEntry)(nil),                   // 43: ringlimit.peer.v1.RulesEntry
+	(*ListRequest)(nil),                  // 44: ringlimit.peer.v1.ListRequest
+	(*ListResponse)(nil),                 // 45: ringlimit.peer.v1.ListResponse
+	(*ReachRequest)(nil),                 // 46: ringlimit.peer.v1.ReachRequest
+	(*ReachResponse)(nil),                // 47: ringlimit.peer.v1.ReachResponse
+	(*ReportRequest)(nil),                // 48: ringlimit.peer.v1.ReportRequest
+	(*ReportResponse)(nil),               // 49: ringlimit.peer.v1.ReportResponse
+	(*HoldReport_Sum)(nil),               // 50: ringlimit.peer.v1.HoldReport.Sum
+	(*HoldReport_List)(nil),              // 51: ringlimit.peer.v1.HoldReport.List
+	(*HoldHandoff_Rule)(nil),             // 52: ringlimit.peer.v1.HoldHandoff.Rule
+	(*HoldHandoff_Part)(nil),             // 53: ringlimit.peer.v1.HoldHandoff.Part
+	(*HoldHandoff_Hold)(nil),             // 54: ringlimit.peer.v1.HoldHandoff.Hold
+	(*FindHoldsResponse_Run)(nil),        // 55: ringlimit.peer.v1.FindHoldsResponse.Run
+	(*HoldersResponse_Holder)(nil),       // 56: ringlimit.peer.v1.HoldersResponse.Holder
+	(*ResetCountersRequest_Counter)(nil), // 57: ringlimit.peer.v1.ResetCountersRequest.Counter
+	(*LeaseRequests_Request)(nil),        // 58: ringlimit.peer.v1.LeaseRequests.Request
+	(*LeaseReplies_Reply)(nil),           // 59: ringlimit.peer.v1.LeaseReplies.Reply
+	nil,                                  // 60: ringlimit.peer.v1.Chunks.HeldEntry
+	nil,                                  // 61: ringlimit.peer.v1.Chunks.HoldsEntry
 }
 var file_peer_proto_depIdxs = []int32{
-	48, // 0: ringlimit.peer.v1.HoldReport.sums:type_name -> ringlimit.peer.v1.HoldReport.Sum
-	49, // 1: ringlimit.peer.v1.HoldReport.lists:type_name -> ringlimit.peer.v1.HoldReport.List
-	50, // 2: ringlimit.peer.v1.HoldHandoff.rules:type_name -> ringlimit.peer.v1.HoldHandoff.Rule
-	52, // 3: ringlimit.peer.v1.HoldHandoff.holds:type_name -> ringlimit.peer.v1.HoldHandoff.Hold
-	53, // 4: ringlimit.peer.v1.FindHoldsResponse.runs:type_name -> ringlimit.peer.v1.FindHoldsResponse.Run
-	54, // 5: ringlimit.peer.v1.HoldersResponse.holders:type_name -> ringlimit.peer.v1.HoldersResponse.Holder
-	55, // 6: ringlimit.peer.v1.ResetCountersRequest.counters:type_name -> ringlimit.peer.v1.ResetCountersRequest.Counter
-	19, // 7: ringlimit.peer.v1.HelloResponse.limits:type_name -> ringlimit.peer.v1.GlobalLimit
-	56, // 8: ringlimit.peer.v1.LeaseRequests.requests:type_name -> ringlimit.peer.v1.LeaseRequests.Request
-	57, // 9: ringlimit.peer.v1.LeaseReplies.replies:type_name -> ringlimit.peer.v1.LeaseReplies.Reply
-	29, // 10: ringlimit.peer.v1.TransferMessage.members:type_name -> ringlimit.peer.v1.Members
-	30, // 11: ringlimit.peer.v1.TransferMessage.acquire:type_name -> ringlimit.peer.v1.Acquire
-	31, // 12: ringlimit.peer.v1.TransferMessage.acquire_reply:type_name -> ringlimit.peer.v1.AcquireReply
-	32, // 13: ringlimit.peer.v1.TransferMessage.ack:type_name -> ringlimit.peer.v1.Releases
-	32, // 14: ringlimit.peer.v1.TransferMessage.nack:type_name -> ringlimit.peer.v1.Releases
-	33, // 15: ringlimit.peer.v1.TransferMessage.offer:type_name -> ringlimit.peer.v1.Offer
-	34, // 16: ringlimit.peer.v1.TransferMessage.replicate:type_name -> ringlimit.peer.v1.Replicate
-	35, // 17: ringlimit.peer.v1.TransferMessage.replicate_reply:type_name -> ringlimit.peer.v1.ReplicateReply
-	36, // 18: ringlimit.peer.v1.TransferMessage.drop:type_name -> ringlimit.peer.v1.Drop
-	37, // 19: ringlimit.peer.v1.TransferMessage.heartbeat:type_name -> ringlimit.peer.v1.Heartbeat
-	38, // 20: ringlimit.peer.v1.TransferMessage.heartbeat_reply:type_name -> ringlimit.peer.v1.HeartbeatReply
-	58, // 21: ringlimit.peer.v1.Chunks.held:type_name -> ringlimit.peer.v1.Chunks.HeldEntry
-	59, // 22: ringlimit.peer.v1.Chunks.holds:type_name -> ringlimit.peer.v1.Chunks.HoldsEntry
-	27, // 23: ringlimit.peer.v1.Chunks.marks:type_name -> ringlimit.peer.v1.Marks
-	28, // 24: ringlimit.peer.v1.Marks.marks:type_name -> ringlimit.peer.v1.Mark
-	25, // 25: ringlimit.peer.v1.Members.records:type_name -> ringlimit.peer.v1.Records
-	25, // 26: ringlimit.peer.v1.Acquire.records:type_name -> ringlimit.peer.v1.Records
-	25, // 27: ringlimit.peer.v1.AcquireReply.records:type_name -> ringlimit.peer.v1.Records
-	26, // 28: ringlimit.peer.v1.AcquireReply.chunks:type_name -> ringlimit.peer.v1.Chunks
-	25, // 29: ringlimit.peer.v1.Offer.records:type_name -> ringlimit.peer.v1.Records
-	32, // 30: ringlimit.peer.v1.Offer.releases:type_name -> ringlimit.peer.v1.Releases
-	26, // 31: ringlimit.peer.v1.Replicate.chunks:type_name -> ringlimit.peer.v1.Chunks
-	25, // 32: ringlimit.peer.v1.HeartbeatReply.records:type_name -> ringlimit.peer.v1.Records
-	41, // 33: ringlimit.peer.v1.RulesResponse.entries:type_name -> ringlimit.peer.v1.RulesEntry
-	2,  // 34: ringlimit.peer.v1.HoldReport.List.holds:type_name -> ringlimit.peer.v1.Holds
-	51, // 35: ringlimit.peer.v1.HoldHandoff.Hold.parts:type_name -> ringlimit.peer.v1.HoldHandoff.Part
-	2,  // 36: ringlimit.peer.v1.Chunks.HoldsEntry.value:type_name -> ringlimit.peer.v1.Holds
-	22, // 37: ringlimit.peer.v1.Peer.Checks:input_type -> ringlimit.peer.v1.Frame
-	24, // 38: ringlimit.peer.v1.Peer.Transfer:input_type -> ringlimit.peer.v1.TransferMessage
-	39, // 39: ringlimit.peer.v1.Peer.Rules:input_type -> ringlimit.peer.v1.RulesRequest
-	42, // 40: ringlimit.peer.v1.Peer.List:input_type -> ringlimit.peer.v1.ListRequest
-	44, // 41: ringlimit.peer.v1.Peer.Reach:input_type -> ringlimit.peer.v1.ReachRequest
-	46, // 42: ringlimit.peer.v1.Peer.Report:input_type -> ringlimit.peer.v1.ReportRequest
-	20, // 43: ringlimit.peer.v1.Peer.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
-	3,  // 44: ringlimit.peer.v1.Peer.Reconcile:input_type -> ringlimit.peer.v1.HoldReport
-	5,  // 45: ringlimit.peer.v1.Peer.Kept:input_type -> ringlimit.peer.v1.KeptRequest
-	7,  // 46: ringlimit.peer.v1.Peer.UpdateHolds:input_type -> ringlimit.peer.v1.UpdateHoldsRequest
-	9,  // 47: ringlimit.peer.v1.Peer.AdoptHolds:input_type -> ringlimit.peer.v1.HoldHandoff
-	11, // 48: ringlimit.peer.v1.Peer.FindHolds:input_type -> ringlimit.peer.v1.FindHoldsRequest
-	13, // 49: ringlimit.peer.v1.Peer.Holders:input_type -> ringlimit.peer.v1.HoldersRequest
+	50, // 0: ringlimit.peer.v1.HoldReport.sums:type_name -> ringlimit.peer.v1.HoldReport.Sum
+	51, // 1: ringlimit.peer.v1.HoldReport.lists:type_name -> ringlimit.peer.v1.HoldReport.List
+	52, // 2: ringlimit.peer.v1.HoldHandoff.rules:type_name -> ringlimit.peer.v1.HoldHandoff.Rule
+	54, // 3: ringlimit.peer.v1.HoldHandoff.holds:type_name -> ringlimit.peer.v1.HoldHandoff.Hold
+	55, // 4: ringlimit.peer.v1.FindHoldsResponse.runs:type_name -> ringlimit.peer.v1.FindHoldsResponse.Run
+	56, // 5: ringlimit.peer.v1.HoldersResponse.holders:type_name -> ringlimit.peer.v1.HoldersResponse.Holder
+	57, // 6: ringlimit.peer.v1.ResetCountersRequest.counters:type_name -> ringlimit.peer.v1.ResetCountersRequest.Counter
+	21, // 7: ringlimit.peer.v1.HelloResponse.limits:type_name -> ringlimit.peer.v1.GlobalLimit
+	58, // 8: ringlimit.peer.v1.LeaseRequests.requests:type_name -> ringlimit.peer.v1.LeaseRequests.Request
+	59, // 9: ringlimit.peer.v1.LeaseReplies.replies:type_name -> ringlimit.peer.v1.LeaseReplies.Reply
+	31, // 10: ringlimit.peer.v1.TransferMessage.members:type_name -> ringlimit.peer.v1.Members
+	32, // 11: ringlimit.peer.v1.TransferMessage.acquire:type_name -> ringlimit.peer.v1.Acquire
+	33, // 12: ringlimit.peer.v1.TransferMessage.acquire_reply:type_name -> ringlimit.peer.v1.AcquireReply
+	34, // 13: ringlimit.peer.v1.TransferMessage.ack:type_name -> ringlimit.peer.v1.Releases
+	34, // 14: ringlimit.peer.v1.TransferMessage.nack:type_name -> ringlimit.peer.v1.Releases
+	35, // 15: ringlimit.peer.v1.TransferMessage.offer:type_name -> ringlimit.peer.v1.Offer
+	36, // 16: ringlimit.peer.v1.TransferMessage.replicate:type_name -> ringlimit.peer.v1.Replicate
+	37, // 17: ringlimit.peer.v1.TransferMessage.replicate_reply:type_name -> ringlimit.peer.v1.ReplicateReply
+	38, // 18: ringlimit.peer.v1.TransferMessage.drop:type_name -> ringlimit.peer.v1.Drop
+	39, // 19: ringlimit.peer.v1.TransferMessage.heartbeat:type_name -> ringlimit.peer.v1.Heartbeat
+	40, // 20: ringlimit.peer.v1.TransferMessage.heartbeat_reply:type_name -> ringlimit.peer.v1.HeartbeatReply
+	60, // 21: ringlimit.peer.v1.Chunks.held:type_name -> ringlimit.peer.v1.Chunks.HeldEntry
+	61, // 22: ringlimit.peer.v1.Chunks.holds:type_name -> ringlimit.peer.v1.Chunks.HoldsEntry
+	29, // 23: ringlimit.peer.v1.Chunks.marks:type_name -> ringlimit.peer.v1.Marks
+	30, // 24: ringlimit.peer.v1.Marks.marks:type_name -> ringlimit.peer.v1.Mark
+	27, // 25: ringlimit.peer.v1.Members.records:type_name -> ringlimit.peer.v1.Records
+	27, // 26: ringlimit.peer.v1.Acquire.records:type_name -> ringlimit.peer.v1.Records
+	27, // 27: ringlimit.peer.v1.AcquireReply.records:type_name -> ringlimit.peer.v1.Records
+	28, // 28: ringlimit.peer.v1.AcquireReply.chunks:type_name -> ringlimit.peer.v1.Chunks
+	27, // 29: ringlimit.peer.v1.Offer.records:type_name -> ringlimit.peer.v1.Records
+	34, // 30: ringlimit.peer.v1.Offer.releases:type_name -> ringlimit.peer.v1.Releases
+	28, // 31: ringlimit.peer.v1.Replicate.chunks:type_name -> ringlimit.peer.v1.Chunks
+	27, // 32: ringlimit.peer.v1.HeartbeatReply.records:type_name -> ringlimit.peer.v1.Records
+	43, // 33: ringlimit.peer.v1.RulesResponse.entries:type_name -> ringlimit.peer.v1.RulesEntry
+	4,  // 34: ringlimit.peer.v1.HoldReport.List.holds:type_name -> ringlimit.peer.v1.Holds
+	53, // 35: ringlimit.peer.v1.HoldHandoff.Hold.parts:type_name -> ringlimit.peer.v1.HoldHandoff.Part
+	4,  // 36: ringlimit.peer.v1.Chunks.HoldsEntry.value:type_name -> ringlimit.peer.v1.Holds
+	24, // 37: ringlimit.peer.v1.Peer.Checks:input_type -> ringlimit.peer.v1.Frame
+	26, // 38: ringlimit.peer.v1.Peer.Transfer:input_type -> ringlimit.peer.v1.TransferMessage
+	41, // 39: ringlimit.peer.v1.Peer.Rules:input_type -> ringlimit.peer.v1.RulesRequest
+	44, // 40: ringlimit.peer.v1.Peer.List:input_type -> ringlimit.peer.v1.ListRequest
+	46, // 41: ringlimit.peer.v1.Peer.Reach:input_type -> ringlimit.peer.v1.ReachRequest
+	48, // 42: ringlimit.peer.v1.Peer.Report:input_type -> ringlimit.peer.v1.ReportRequest
+	22, // 43: ringlimit.peer.v1.Peer.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
+	5,  // 44: ringlimit.peer.v1.Peer.Reconcile:input_type -> ringlimit.peer.v1.HoldReport
+	7,  // 45: ringlimit.peer.v1.Peer.Kept:input_type -> ringlimit.peer.v1.KeptRequest
+	9,  // 46: ringlimit.peer.v1.Peer.UpdateHolds:input_type -> ringlimit.peer.v1.UpdateHoldsRequest
+	11, // 47: ringlimit.peer.v1.Peer.AdoptHolds:input_type -> ringlimit.peer.v1.HoldHandoff
+	13, // 48: ringlimit.peer.v1.Peer.FindHolds:input_type -> ringlimit.peer.v1.FindHoldsRequest
+	15, // 49: ringlimit.peer.v1.Peer.Holders:input_type -> ringlimit.peer.v1.HoldersRequest
 	0,  // 50: ringlimit.peer.v1.Peer.Forget:input_type -> ringlimit.peer.v1.ForgetRequest
-	17, // 51: ringlimit.peer.v1.Region.Hello:input_type -> ringlimit.peer.v1.HelloRequest
-	20, // 52: ringlimit.peer.v1.Region.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
-	15, // 53: ringlimit.peer.v1.Region.ResetCounters:input_type -> ringlimit.peer.v1.ResetCountersRequest
-	22, // 54: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
-	23, // 55: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
-	40, // 56: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
-	43, // 57: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
-	45, // 58: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
-	47, // 59: ringlimit.peer.v1.Peer.Report:output_type -> ringlimit.peer.v1.ReportResponse
-	21, // 60: ringlimit.peer.v1.Peer.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
-	4,  // 61: ringlimit.peer.v1.Peer.Reconcile:output_type -> ringlimit.peer.v1.HoldDifferences
-	6,  // 62: ringlimit.peer.v1.Peer.Kept:output_type -> ringlimit.peer.v1.KeptResponse
-	8,  // 63: ringlimit.peer.v1.Peer.UpdateHolds:output_type -> ringlimit.peer.v1.UpdateHoldsResponse
-	10, // 64: ringlimit.peer.v1.Peer.AdoptHolds:output_type -> ringlimit.peer.v1.AdoptHoldsResponse
-	12, // 65: ringlimit.peer.v1.Peer.FindHolds:output_type -> ringlimit.peer.v1.FindHoldsResponse
-	14, // 66: ringlimit.peer.v1.Peer.Holders:output_type -> ringlimit.peer.v1.HoldersResponse
-	1,  // 67: ringlimit.peer.v1.Peer.Forget:output_type -> ringlimit.peer.v1.ForgetResponse
-	18, // 68: ringlimit.peer.v1.Region.Hello:output_type -> ringlimit.peer.v1.HelloResponse
-	21, // 69: ringlimit.peer.v1.Region.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
-	16, // 70: ringlimit.peer.v1.Region.ResetCounters:output_type -> ringlimit.peer.v1.ResetCountersResponse
-	54, // [54:71] is the sub-list for method output_type
-	37, // [37:54] is the sub-list for method input_type
+	2,  // 51: ringlimit.peer.v1.Peer.Flush:input_type -> ringlimit.peer.v1.FlushRequest
+	19, // 52: ringlimit.peer.v1.Region.Hello:input_type -> ringlimit.peer.v1.HelloRequest
+	22, // 53: ringlimit.peer.v1.Region.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
+	17, // 54: ringlimit.peer.v1.Region.ResetCounters:input_type -> ringlimit.peer.v1.ResetCountersRequest
+	24, // 55: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
+	25, // 56: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
+	42, // 57: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
+	45, // 58: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
+	47, // 59: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
+	49, // 60: ringlimit.peer.v1.Peer.Report:output_type -> ringlimit.peer.v1.ReportResponse
+	23, // 61: ringlimit.peer.v1.Peer.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
+	6,  // 62: ringlimit.peer.v1.Peer.Reconcile:output_type -> ringlimit.peer.v1.HoldDifferences
+	8,  // 63: ringlimit.peer.v1.Peer.Kept:output_type -> ringlimit.peer.v1.KeptResponse
+	10, // 64: ringlimit.peer.v1.Peer.UpdateHolds:output_type -> ringlimit.peer.v1.UpdateHoldsResponse
+	12, // 65: ringlimit.peer.v1.Peer.AdoptHolds:output_type -> ringlimit.peer.v1.AdoptHoldsResponse
+	14, // 66: ringlimit.peer.v1.Peer.FindHolds:output_type -> ringlimit.peer.v1.FindHoldsResponse
+	16, // 67: ringlimit.peer.v1.Peer.Holders:output_type -> ringlimit.peer.v1.HoldersResponse
+	1,  // 68: ringlimit.peer.v1.Peer.Forget:output_type -> ringlimit.peer.v1.ForgetResponse
+	3,  // 69: ringlimit.peer.v1.Peer.Flush:output_type -> ringlimit.peer.v1.FlushResponse
+	20, // 70: ringlimit.peer.v1.Region.Hello:output_type -> ringlimit.peer.v1.HelloResponse
+	23, // 71: ringlimit.peer.v1.Region.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
+	18, // 72: ringlimit.peer.v1.Region.ResetCounters:output_type -> ringlimit.peer.v1.ResetCountersResponse
+	55, // [55:73] is the sub-list for method output_type
+	37, // [37:55] is the sub-list for method input_type
 	37, // [37:37] is the sub-list for extension type_name
 	37, // [37:37] is the sub-list for extension extendee
 	0,  // [0:37] is the sub-list for field type_name
@@ -4436,8 +4515,8 @@ func file_peer_proto_init() {
 	if File_peer_proto != nil {
 		return
 	}
-	file_peer_proto_msgTypes[18].OneofWrappers = []any{}
-	file_peer_proto_msgTypes[24].OneofWrappers = []any{
+	file_peer_proto_msgTypes[20].OneofWrappers = []any{}
+	file_peer_proto_msgTypes[26].OneofWrappers = []any{
 		(*TransferMessage_Members)(nil),
 		(*TransferMessage_Acquire)(nil),
 		(*TransferMessage_AcquireReply)(nil),
@@ -4456,7 +4535,7 @@ func file_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peer_proto_rawDesc), len(file_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   60,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -77,6 +77,7 @@ const (
 	Peer_FindHolds_FullMethodName   = "/ringlimit.peer.v1.Peer/FindHolds"
 	Peer_Holders_FullMethodName     = "/ringlimit.peer.v1.Peer/Holders"
 	Peer_Forget_FullMethodName      = "/ringlimit.peer.v1.Peer/Forget"
+	Peer_Flush_FullMethodName       = "/ringlimit.peer.v1.Peer/Flush"
 )
 
 // PeerClient is the client API for Peer service.
@@ -126,6 +127,9 @@ type PeerClient interface {
 	Holders(ctx context.Context, in *HoldersRequest, opts ...grpc.CallOption) (*HoldersResponse, error)
 	// Forget tells a member that counters were reset, so that it drops its cached denials of them.
 	Forget(ctx context.Context, in *ForgetRequest, opts ...grpc.CallOption) (*ForgetResponse, error)
+	// Flush returns when the member has written its changed counters to disk, or at once if it has no
+	// data directory. A leaving node calls it after it has handed off its counters.
+	Flush(ctx context.Context, in *FlushRequest, opts ...grpc.CallOption) (*FlushResponse, error)
 }
 
 type peerClient struct {
@@ -288,6 +292,16 @@ func (c *peerClient) Forget(ctx context.Context, in *ForgetRequest, opts ...grpc
 	return out, nil
 }
 
+func (c *peerClient) Flush(ctx context.Context, in *FlushRequest, opts ...grpc.CallOption) (*FlushResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(FlushResponse)
+	err := c.cc.Invoke(ctx, Peer_Flush_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // PeerServer is the server API for Peer service.
 // All implementations must embed UnimplementedPeerServer
 // for forward compatibility.
@@ -335,6 +349,9 @@ type PeerServer interface {
 	Holders(context.Context, *HoldersRequest) (*HoldersResponse, error)
 	// Forget tells a member that counters were reset, so that it drops its cached denials of them.
 	Forget(context.Context, *ForgetRequest) (*ForgetResponse, error)
+	// Flush returns when the member has written its changed counters to disk, or at once if it has no
+	// data directory. A leaving node calls it after it has handed off its counters.
+	Flush(context.Context, *FlushRequest) (*FlushResponse, error)
 	mustEmbedUnimplementedPeerServer()
 }
 
@@ -386,6 +403,9 @@ func (UnimplementedPeerServer) Holders(context.Context, *HoldersRequest) (*Holde
 }
 func (UnimplementedPeerServer) Forget(context.Context, *ForgetRequest) (*ForgetResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Forget not implemented")
+}
+func (UnimplementedPeerServer) Flush(context.Context, *FlushRequest) (*FlushResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Flush not implemented")
 }
 func (UnimplementedPeerServer) mustEmbedUnimplementedPeerServer() {}
 func (UnimplementedPeerServer) testEmbeddedByValue()              {}
@@ -616,6 +636,24 @@ func _Peer_Forget_Handler(srv interface{}, ctx context.Context, dec func(interfa
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Peer_Flush_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FlushRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).Flush(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_Flush_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).Flush(ctx, req.(*FlushRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Peer_ServiceDesc is the grpc.ServiceDesc for Peer service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -662,6 +700,10 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Forget",
 			Handler:    _Peer_Forget_Handler,
+		},
+		{
+			MethodName: "Flush",
+			Handler:    _Peer_Flush_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{
