@@ -68,9 +68,10 @@ func (n *Node) Ready() error {
 	return n.Serving()
 }
 
-// shares reports whether the node is ready although it does not serve.
+// shares reports whether the node is ready although it does not serve. A node whose rules are damaged is not,
+// because it does not know the bans.
 func (n *Node) shares() bool {
-	return n.joiner.progress.Load().state == sharing && !n.life.State().Leaving()
+	return n.joiner.progress.Load().state == sharing && !n.life.State().Leaving() && !n.rules.Damaged()
 }
 
 // sharers returns the number of nodes that divide a limit when no owner answers. While this node waits

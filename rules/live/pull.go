@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/wait"
@@ -45,6 +46,8 @@ type puller struct {
 	peers   map[membership.NodeID]*source
 	busy    int
 	work    sync.WaitGroup
+
+	pulledAll atomic.Bool // some member had rules, and has given all of them
 }
 
 // progress is how far this node's rules are behind those of the others.
@@ -196,6 +199,9 @@ func (p *puller) take(r pulled) {
 	if r.err == nil {
 		s.included, s.told = [2]uint64{r.asked, r.digest}, ""
 		p.store.notePulled(r.from, r.digest)
+		if r.digest != 0 {
+			p.pulledAll.Store(true)
+		}
 		return
 	}
 	s.retry = time.Now().Add(pullRetry)

@@ -5,34 +5,50 @@ import (
 	"fmt"
 )
 
-// Recover fetches the rules from the other members if Load found them damaged. It fails if no member supplies
-// them. Begin must not be called then, because it would put the configured rules in the place of the lost
-// ones, and so undo every ban and override. Run has to be running. Recover may be called again, but not concurrently.
+// damage is a data directory whose rules cannot be read.
+type damage struct {
+	dir string
+	err error
+}
+
+// Damaged reports whether Load found the rules damaged, and Recover has not replaced them yet.
+func (r *Rules) Damaged() bool { return r.damage.Load() != nil }
+
+// Recover fetches the rules from the other members if Load found them damaged. It fails unless some member
+// supplies all of its rules. Begin must not be called then, because it would put the configured rules in the
+// place of the lost ones, and so undo every ban and override. Run has to be running. Recover may be called
+// again, but not concurrently.
 func (r *Rules) Recover(ctx context.Context) error {
-	if r.lost == nil {
+	damage := r.damage.Load()
+	if damage == nil {
 		return nil
 	}
 	r.puller.catchUp(ctx)
-	if r.store.Summary().Digest == 0 {
-		return fmt.Errorf("no other node has supplied the rules, and %w", r.lost)
+	if !r.puller.pulledAll.Load() {
+		return fmt.Errorf("no other node has supplied the rules, and %w", damage.err)
 	}
-	r.lost = nil
-	r.cfg.Logger.Warn("replaced the damaged rules with those of the other nodes; the names of the old files end in .damaged")
+	r.damage.Store(nil)
+	if err := r.store.replaceDamaged(damage.dir); err != nil {
+		r.cfg.Logger.Error("fetched the rules from another node, but cannot replace the damaged files", "error", err)
+		return nil
+	}
+	r.cfg.Logger.Warn("replaced the damaged rules with those of another node; copies of the old files end in .damaged")
 	return nil
 }
 
-// replaceDamaged is keepIn for a directory whose rules cannot be read. The damaged files stay in place until
-// the store has something to save, so that a restart in the meantime does not take the directory for a new one.
-func (s *Store) replaceDamaged(dir string) {
+// replaceDamaged writes the store's entries in the place of the damaged ones in dir, and keeps them there from
+// now on. If that fails, the damaged files stay, so that a restart does not take the directory for a new one.
+func (s *Store) replaceDamaged(dir string) error {
 	damaged := FileIn(dir)
 	fresh := &storeFile{store: s, file: damaged.Growing(arrayEnd), incomplete: true}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.keep = func(changed []Entry) error {
-		if err := damaged.SetAside(); err != nil {
+		if err := damaged.CopyAside(); err != nil {
 			return err
 		}
 		s.keep = fresh.save
 		return fresh.save(changed)
 	}
+	return s.save(nil)
 }

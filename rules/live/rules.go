@@ -59,7 +59,7 @@ type Rules struct {
 	beginning   sync.Mutex                // held while provisional rules end or change
 	behind      chan struct{}             // Begin has left provisional rules in force
 	changed     chan struct{}             // other rules are in force, and were not prepared yet
-	lost        error                     // why Load could not read the rules, until Recover has fetched them
+	damage      atomic.Pointer[damage]    // see Damaged
 }
 
 // New makes Rules that have none yet; see Load, Begin and Run.
@@ -194,10 +194,9 @@ func (r *Rules) FileState() (state string, waitsFor []string) {
 // are in force. If they are damaged, Load succeeds, and leaves the decision to [Rules.Recover].
 func (r *Rules) Load(dir string) error {
 	warnings, err := r.store.keepIn(dir)
-	if _, lost := errors.AsType[*keptfile.LostError](err); lost {
-		r.cfg.Logger.Warn("the stored rules are damaged; this node serves only if another node has the rules", "error", err)
-		r.lost = err
-		r.store.replaceDamaged(dir)
+	if lost, ok := errors.AsType[*keptfile.LostError](err); ok {
+		r.cfg.Logger.Warn("the stored rules are damaged; this node serves only if another node has the rules", "error", lost.Unwrap())
+		r.damage.Store(&damage{dir, err})
 		return nil
 	}
 	warn(r.cfg.Logger, warnings)

@@ -138,16 +138,30 @@ func (e *LostError) Error() string {
 
 func (e *LostError) Unwrap() error { return e.current }
 
-// SetAside renames the file and its previous version, so that the next Save overwrites neither. Their names then
-// end in ".damaged".
-func (f File) SetAside() error {
-	for _, path := range []string{f.Path() + beforeSuffix, f.Path()} {
-		err := f.disk.rename(path, path+badSuffix)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+// CopyAside copies the file and its previous version to names that end in ".damaged", so that they outlast
+// the next Save. It replaces earlier copies.
+func (f File) CopyAside() error {
+	for _, path := range []string{f.Path(), f.Path() + beforeSuffix} {
+		if err := copyFile(path, path+badSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
 	return nil
+}
+
+func copyFile(from, to string) error {
+	source, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	target, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(target, source)
+	_, err = finish(target, err)
+	return err
 }
 
 // Load gives the content to parse, whose error says that the content is wrong. A file that was
