@@ -77,9 +77,10 @@ func (n *Node) Leave(ctx context.Context) error {
 // shutDown does the work of Leave.
 func (n *Node) shutDown(ctx context.Context) error {
 	drainErr := n.drainForGood(ctx)
-	handedOver := drainErr == nil && n.joiner.progress.Load().state == serving && n.table.Stats().Holding == 0
-	if handedOver && n.me().Owner {
-		n.awaitOthersDisks(ctx)
+	served := n.joiner.progress.Load().state == serving
+	handedOver := drainErr == nil && served && n.table.Stats().Holding == 0
+	if served && n.me().Owner {
+		n.awaitOthersDisks(ctx) // after a failed drain too, since some partitions may have gone
 	}
 	if handedOver && !n.seesStandIn() {
 		if _, err := n.updateList(true); err != nil {
