@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/borrow"
 )
@@ -134,7 +135,7 @@ const histories = 1000
 // Law: copies of one history, in any order and some twice, merge to the latest of them.
 func TestLawCopiesMergeToTheLatest(t *testing.T) {
 	law := func(t *testing.T, rule *limit.Rule) {
-		for seed := range uint64(histories) {
+		for seed := range uint64(longtest.Size(histories/10, histories)) {
 			r := rand.New(rand.NewPCG(seed, 1))
 			holder := newSingle(t, rule, Holding)
 			copies, now := holder.live(r, minuteStart, 1+r.IntN(30))
@@ -158,7 +159,7 @@ func TestLawReturnedLeasesUndoNoRefund(t *testing.T) {
 		if a == limit.SlidingWindowCounter {
 			mayWaste = 2 * mostLent // one lease in each window
 		}
-		for seed := range uint64(histories) {
+		for seed := range uint64(longtest.Size(histories/10, histories)) {
 			r, now := rand.New(rand.NewPCG(seed, 4)), minuteStart
 			holder := newSingle(t, rule, Holding)
 			var copies, more []dated
@@ -261,7 +262,7 @@ func fromFirstRequest(t *testing.T) *limit.Rule {
 // Law: while the limit changes, copies of one history merge to nothing laxer than the latest.
 func TestLawCopiesUnderChangingLimits(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, a limit.Algorithm) {
-		for seed := range uint64(histories) {
+		for seed := range uint64(longtest.Size(histories/10, histories)) {
 			r, now := rand.New(rand.NewPCG(seed, 3)), minuteStart
 			holder := newSingle(t, nil, Holding)
 			var copies, more []dated
@@ -282,7 +283,7 @@ func TestLawCopiesUnderChangingLimits(t *testing.T) {
 func TestLawPartedHistories(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, a limit.Algorithm) {
 		rule := perMinute(t, a, 1000)
-		for seed := range uint64(histories) {
+		for seed := range uint64(longtest.Size(histories/10, histories)) {
 			r := rand.New(rand.NewPCG(seed, 2))
 			before, parted := newSingle(t, rule, Holding).live(r, minuteStart, 1+r.IntN(8))
 			now := parted

@@ -91,6 +91,7 @@ func drawRequest(r *rand.Rand) limit.Request {
 // Requests that are asked for together are answered as one by one, those of one key in
 // their order, whichever owners and limits they have. The clock stands still.
 func TestLawCheckAllIsManyChecks(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 3, parseRules(t, manyRules))

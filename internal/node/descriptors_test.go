@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
@@ -54,6 +55,7 @@ func (used descriptorModel) decide(req *descriptor.Request) (refused bool, fits 
 
 // Whichever node is asked, and while one joins and one leaves, a cluster refuses what one map would.
 func TestLawDescriptors(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, domainRules)

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/rules/listtable"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -48,6 +49,7 @@ func settle(t *testing.T, a, b *Store) {
 
 // An entry lasts as long as the longer of its sources, whatever the order of changes and the form of the list.
 func TestLawListSourcesAreIndependent(t *testing.T) {
+	longtest.Checks(t, 20)
 	rapid.Check(t, func(rt *rapid.T) {
 		must := func(_ any, err error) {
 			if err != nil {
