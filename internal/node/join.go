@@ -26,6 +26,9 @@ const (
 	// unreachedTries is how many times in a row the others must fail to connect to a serving node before it
 	// withdraws. With heavy packet loss, single attempts fail at all nodes, and no node would be left.
 	unreachedTries = 4
+	// unreachedPause is the time between those tries. The fence of an idle node can close 800 ms after the trouble
+	// has begun, so the node withdraws after more than four seconds.
+	unreachedPause = 1100 * time.Millisecond
 )
 
 // joinHost is what a joiner needs of its node, besides the parts in its fields.
@@ -273,7 +276,7 @@ func (j *joiner) exchangeMembers(ctx context.Context, others []bootstrap.Node) e
 // has stopped deciding, and its counters have no owner.
 func (j *joiner) watch(ctx context.Context) {
 	failures := 0
-	for j.awaitNextCheck(ctx) {
+	for j.awaitNextCheck(ctx, failures) {
 		j.host.learnBirth()
 		j.warnIfAlone(time.Now())
 		if j.host.outnumbered() {
@@ -300,10 +303,14 @@ func (j *joiner) watch(ctx context.Context) {
 	}
 }
 
-// awaitNextCheck waits for decideEvery, or until this node is outnumbered. The nodes of a cluster should
-// move together, since each has only some of the counters. It reports false if ctx ends.
-func (j *joiner) awaitNextCheck(ctx context.Context) bool {
-	due := time.After(decideEvery)
+// awaitNextCheck waits until the next check is due, or until this node is outnumbered. The nodes of a cluster
+// should move together, since each has only some of the counters. It reports false if ctx ends.
+func (j *joiner) awaitNextCheck(ctx context.Context, failures int) bool {
+	pause := decideEvery
+	if failures > 0 {
+		pause = unreachedPause
+	}
+	due := time.After(pause)
 	for {
 		select {
 		case <-j.changed:
