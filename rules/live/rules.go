@@ -298,9 +298,12 @@ func (r *Rules) endProvisional() {
 // follow applies the configured rules when it is time to, until ctx ends.
 func (r *Rules) follow(ctx context.Context) {
 	splitFailed := false
+	// The first look waits a whole interval, so that nodes that start together have found each other.
+	due := time.After(followInterval)
 	for {
 		select {
-		case <-wait.NextMultiple(followInterval):
+		case <-due:
+			due = wait.NextMultiple(followInterval)
 			r.store.expireFormerCounters(time.Now())
 			self := r.cfg.Peers.Self()
 			self.Rules = r.Summary()
