@@ -191,7 +191,7 @@ func (r *Rules) FileState() (state string, waitsFor []string) {
 }
 
 // Load reads the rules that dir has, and keeps them there from now on. If there are any, they
-// are in force. If they are damaged, Load succeeds, and leaves the decision to [Rules.Recover].
+// take effect. If they are damaged, Load succeeds, and leaves the decision to [Rules.Recover].
 func (r *Rules) Load(dir string) error {
 	warnings, err := r.store.keepIn(dir)
 	if lost, ok := errors.AsType[*keptfile.LostError](err); ok {
