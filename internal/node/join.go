@@ -26,8 +26,8 @@ const (
 	// unreachedTries is how many times in a row the others must fail to connect to a serving node before it
 	// withdraws. With heavy packet loss, single attempts fail at all nodes, and no node would be left.
 	unreachedTries = 4
-	// unreachedPause is the time between those tries. The fence of an idle node can close 800 ms after the trouble
-	// has begun, so the node withdraws after more than four seconds.
+	// unreachedPause is the time between those tries. An idle node's fence can close 800 ms after its port
+	// becomes unreachable. With three such pauses, the node never withdraws within four seconds.
 	unreachedPause = 1100 * time.Millisecond
 )
 

@@ -7,9 +7,9 @@ import (
 
 var errNotOpen = errors.New("the data directory is not open")
 
-// Flush writes the counters that the next round would write because they have changed, and returns when they
-// are on disk. These include the counters that this node has just taken over. Flush does not count as a round,
-// so it never makes older files go sooner.
+// Flush writes the changed counters without waiting for the next round, and returns when they are on disk.
+// They include the counters that this node has just taken over. Flush does not count as a round, so it never
+// causes older files to be deleted sooner.
 func (d *Disk) Flush(ctx context.Context) error {
 	select {
 	case d.turn <- struct{}{}:

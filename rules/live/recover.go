@@ -15,9 +15,9 @@ type damage struct {
 func (r *Rules) Damaged() bool { return r.damage.Load() != nil }
 
 // Recover fetches the rules from the other members if Load found them damaged. It fails unless some member
-// supplies all of its rules. Begin must not be called then, because it would put the configured rules in the
-// place of the lost ones, and so undo every ban and override. Run has to be running. Recover may be called
-// again, but not concurrently.
+// supplies all of its rules. After a failure, do not call Begin: it would replace the lost rules with the
+// configured rules, and so undo every ban and override. Run must be running. Recover may be called again, but
+// not concurrently.
 func (r *Rules) Recover(ctx context.Context) error {
 	damage := r.damage.Load()
 	if damage == nil {

@@ -298,7 +298,7 @@ func (r *Rules) endProvisional() {
 // follow applies the configured rules when it is time to, until ctx ends.
 func (r *Rules) follow(ctx context.Context) {
 	splitFailed := false
-	// The first look waits a whole interval, so that nodes that start together have found each other.
+	// Wait a whole interval at first, to give nodes that start together time to find each other.
 	due := time.After(followInterval)
 	for {
 		select {

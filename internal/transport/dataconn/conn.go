@@ -84,7 +84,7 @@ func (c *Conn) Send(message []byte) error {
 }
 
 // sendAhead is Send for a writer that relies on Bounds.Ahead. A Poster may have filled the socket's buffer, so
-// the backlog offers the same room again.
+// sendAhead waits only if the backlog holds more than one posted message and another such buffer.
 func (c *Conn) sendAhead(message []byte) error {
 	if err := c.write(message); err != nil || c.backlog == nil {
 		return err

@@ -1,6 +1,6 @@
 package dataconn
 
-// MaxPost is the size up to which a posted message never makes a Stream's Send wait.
+// MaxPost is the largest message that can be posted without making a Stream's Send wait.
 const MaxPost = 64 << 10
 
 // A Poster sends messages on a data connection without ever waiting for the other side. So a goroutine

@@ -13,7 +13,7 @@ type Backlog struct {
 	mu       sync.Mutex
 	emptied  sync.Cond
 	bytes    []byte
-	size     int   // of bytes, and of what the goroutine is writing
+	size     int   // len(bytes), plus the bytes that the goroutine is writing
 	flushing bool  // the goroutine is running
 	err      error // why the goroutine failed
 }
@@ -46,7 +46,7 @@ func (b *Backlog) Empty() bool {
 	return !b.flushing && b.err == nil
 }
 
-// Len returns at most how many bytes the kernel has yet to take.
+// Len returns an upper bound on the number of bytes that the kernel has not taken yet.
 func (b *Backlog) Len() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
