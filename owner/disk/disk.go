@@ -73,18 +73,21 @@ type Disk struct {
 	syncer syncer
 	read   atomic.Bool // see Loaded
 
+	handedOff   atomic.Bool   // a partition was handed off since the last round
+	stopping    chan struct{} // see Stopping
+	prepareStop sync.Once
+
 	// turn has a place for whoever works with what follows, for a whole round. It is no mutex, as
 	// tests in virtual time could not wait for one.
-	turn     chan struct{}
-	lock     *os.File      // nil: this node may not write
-	loaded   bool          // all that there was has been read
-	filled   []atomic.Bool // by partition: counters of it were read
-	closed   bool
-	ending   atomic.Bool // Finish has been called: nothing is begun any more
-	stopping atomic.Bool // PrepareStop has been called
-	log      log
-	round    round
-	pass     pass
+	turn   chan struct{}
+	lock   *os.File      // nil: this node may not write
+	loaded bool          // all that there was has been read
+	filled []atomic.Bool // by partition: counters of it were read
+	closed bool
+	ending atomic.Bool // Finish has been called: nothing is begun any more
+	log    log
+	round  round
+	pass   pass
 
 	voidUntil int64 // what the file voidName says, by the node's clock
 }
@@ -98,6 +101,8 @@ func New(cfg Config) *Disk {
 		health: health{observer: cfg.Observer, log: cfg.Logger},
 		turn:   make(chan struct{}, 1),
 		filled: make([]atomic.Bool, cfg.Partitions),
+
+		stopping: make(chan struct{}),
 	}
 	d.log = log{dir: d.dir, create: create, head: d.head, latest: &d.latest}
 	d.syncer = syncer{disk: d, log: d.log, wake: make(chan struct{}, 1), started: make(chan struct{})}
@@ -264,7 +269,7 @@ func (d *Disk) step(ctx context.Context) (next time.Duration) {
 	}
 	slow := time.AfterFunc(slowRound, func() { d.health.fail(errSlow, cannotWrite) })
 	defer slow.Stop()
-	if d.write(ctx, d.pass.upTo(d.cfg.Partitions), lasting) == nil { // else the next round tries again
+	if d.write(ctx, d.pass.upTo(d.cfg.Partitions), d.worthWriting()) == nil { // else the next round tries again
 		d.health.recovered()
 		d.syncer.open()
 	}
@@ -338,9 +343,17 @@ func (d *Disk) close() {
 	}
 }
 
+// worthWriting selects the rules whose counters are written. It returns nil, for all rules, once the node is stopping.
+func (d *Disk) worthWriting() func(*limit.Rule) bool {
+	if d.isStopping() {
+		return nil
+	}
+	return lasting
+}
+
 // lasting says whether counters under the rule are worth a write in each round: one that is as
 // good as new after a minute has hardly anything left when its node is back. Those for which
 // answers wait are, or the file that has them would go.
 func lasting(r *limit.Rule) bool {
-	return r.Durability == limit.DurabilityDisk || r.Cycle() > time.Minute
+	return waitsForDisk(r) || r.Cycle() > time.Minute
 }

@@ -7,6 +7,7 @@
 //	disk     when to write and what, from the start of a node to its end
 //	round    what one round writes, and when old files go
 //	flush    writes at once, for a node that leaves
+//	handoff  writes the counters that the node has given away
 //	file     the files of a folder, one after the other, and what becomes of them after an error
 //	format   what a file looks like
 //	load     reads all files, on all processors

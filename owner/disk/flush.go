@@ -5,11 +5,15 @@ import (
 	"errors"
 )
 
-var errNotOpen = errors.New("the data directory is not open")
+var (
+	errNotOpen = errors.New("the data directory is not open")
+	errFailing = errors.New("the disk has failed, and has not recovered yet")
+)
 
 // Flush writes the changed counters without waiting for the next round, and returns when they are on disk.
 // They include the counters that this node has just taken over. Flush does not count as a round, so it never
-// causes older files to be deleted sooner.
+// causes older files to be deleted sooner. It returns an error while the disk is failing, even if there was
+// nothing to write.
 func (d *Disk) Flush(ctx context.Context) error {
 	select {
 	case d.turn <- struct{}{}:
@@ -19,11 +23,7 @@ func (d *Disk) Flush(ctx context.Context) error {
 	written := make(chan error, 1)
 	go func() {
 		defer d.free()
-		if !d.loaded || d.closed {
-			written <- errNotOpen
-			return
-		}
-		written <- d.persist(ctx, d.pass.next, lasting)
+		written <- d.writeChanges(ctx)
 	}()
 	select {
 	case err := <-written:
@@ -31,4 +31,17 @@ func (d *Disk) Flush(ctx context.Context) error {
 	case <-ctx.Done(): // the disk may never answer
 		return ctx.Err()
 	}
+}
+
+func (d *Disk) writeChanges(ctx context.Context) error {
+	if !d.loaded || d.closed {
+		return errNotOpen
+	}
+	if err := d.persist(ctx, d.pass.next, d.worthWriting()); err != nil {
+		return err
+	}
+	if d.Failing() {
+		return errFailing
+	}
+	return nil
 }

@@ -29,6 +29,13 @@ type health struct {
 	at      time.Time
 }
 
+// Failing reports whether a write has failed or was too slow, and no round has succeeded since.
+func (d *Disk) Failing() bool {
+	d.health.mu.Lock()
+	defer d.health.mu.Unlock()
+	return d.health.failing
+}
+
 func (h *health) fail(err error, what string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -30,6 +30,7 @@ type pass struct {
 	changed float64 // the part of all counters that the last round wrote because they had changed
 	rounds  int     // that it has had
 	later   bool    // it is not the first since the start
+	linger  int     // for how many more rounds the older files may have the only copy of a partition that was handed off
 }
 
 // upTo is up to which partition the next round writes all counters. The more has changed, the
@@ -54,6 +55,9 @@ type round struct {
 	counters int          // in all
 	changed  int          // of them, those that the pass would not have written now
 	total    int64        // bytes in all
+
+	busy   atomic.Bool // a round is in progress
+	copies blockQueue  // of counters that were handed off
 }
 
 type written struct {
@@ -83,9 +87,14 @@ func (d *Disk) write(ctx context.Context, upTo int, may func(*limit.Rule) bool) 
 func (d *Disk) persist(ctx context.Context, upTo int, may func(*limit.Rule) bool) error {
 	r := &d.round
 	r.counters, r.changed, r.total = 0, 0, 0
+	r.busy.Store(true)
+	defer r.busy.Store(false)
 	err := d.writeAll(ctx, upTo, may)
 	if err == nil {
 		err = d.sync()
+	}
+	if err == nil {
+		err = d.writeCopies() // last, because a partition may be handed off before writeAll reaches it
 	}
 	if err == nil {
 		err = d.writeVoid() // before the files of an older version are deleted
@@ -96,6 +105,13 @@ func (d *Disk) persist(ctx context.Context, upTo int, may func(*limit.Rule) bool
 			d.health.fail(err, cannotWrite)
 		}
 	}
+	return err
+}
+
+// writeCopies writes the counters that HandedOff has copied.
+func (d *Disk) writeCopies() error {
+	bytes, err := d.round.copies.writeTo(&d.log)
+	d.round.total += bytes
 	return err
 }
 
@@ -195,6 +211,11 @@ func (d *Disk) takeBack() {
 // needless.
 func (d *Disk) advance(upTo int) {
 	p := &d.pass
+	p.linger = max(0, p.linger-1)
+	handedOff := d.handedOff.Swap(false)
+	if handedOff && p.next < d.cfg.Partitions { // otherwise this pass had already written the whole partition
+		p.linger = handOver
+	}
 	p.next = upTo
 	p.rounds++
 	p.done = max(p.done+float64(every)/float64(passTime), float64(upTo)/float64(d.cfg.Partitions))
@@ -202,7 +223,7 @@ func (d *Disk) advance(upTo int) {
 	if counters := d.cfg.Table.Stats().Counters; counters > 0 {
 		p.changed = float64(d.round.changed) / float64(counters)
 	}
-	if upTo < d.cfg.Partitions || d.keepsOldFiles() || !p.later && p.rounds < handOver && d.gaveAway() {
+	if upTo < d.cfg.Partitions || p.linger > 0 || d.keepsOldFiles() || !p.later && p.rounds < handOver && d.gaveAway() {
 		return
 	}
 	if err := removeBefore(d.dir, p.first); err != nil {

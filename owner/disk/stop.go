@@ -16,9 +16,25 @@ const prepareTime = time.Second
 //
 // PrepareStop returns after a second at most. Only the first call has an effect.
 func (d *Disk) PrepareStop(ctx context.Context) {
-	if d.stopping.Swap(true) {
-		return
+	d.prepareStop.Do(func() {
+		close(d.stopping)
+		d.writeBeforeStop(ctx)
+	})
+}
+
+// Stopping returns a channel that is closed when PrepareStop is called.
+func (d *Disk) Stopping() <-chan struct{} { return d.stopping }
+
+func (d *Disk) isStopping() bool {
+	select {
+	case <-d.stopping:
+		return true
+	default:
+		return false
 	}
+}
+
+func (d *Disk) writeBeforeStop(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, prepareTime)
 	defer cancel()
 	select {
@@ -43,7 +59,7 @@ func (d *Disk) PrepareStop(ctx context.Context) {
 // keepsOldFiles reports whether a stopping node may still need the files of earlier passes. Only
 // a node that ends with all partitions does not.
 func (d *Disk) keepsOldFiles() bool {
-	if !d.stopping.Load() {
+	if !d.isStopping() {
 		return false
 	}
 	for p := range d.cfg.Partitions {

@@ -23,6 +23,7 @@ type syncer struct {
 	disk    *Disk
 	log     log
 	block   block
+	copies  blockQueue  // of counters that were handed off, and for which an answer may wait
 	renew   atomic.Bool // a pass has begun, and what is written from now on outlives the files before
 	wake    chan struct{}
 	started chan struct{}                          // closed once run accepts waiters
@@ -61,11 +62,16 @@ func (s *syncer) add(w waiter) bool {
 		return false
 	}
 	s.waiting = append(s.waiting, w)
+	s.signal()
+	return true
+}
+
+// signal makes run take another step.
+func (s *syncer) signal() {
 	select {
 	case s.wake <- struct{}{}:
 	default:
 	}
-	return true
 }
 
 // open has answers wait again, unless the write for which they were given up still hangs.
@@ -108,11 +114,14 @@ func (s *syncer) setRunning(running bool) {
 	s.running = running
 }
 
-// step writes the counters for which somebody waits.
+// step writes the counters for which somebody waits, or may be about to wait.
 func (s *syncer) step() {
 	s.mu.Lock()
 	s.writing, s.waiting = s.waiting, nil
-	if len(s.writing) == 0 {
+	if !s.opened {
+		s.copies.remove(len(s.copies.peek())) // nobody waits, and the next round has its own copies
+	}
+	if len(s.writing) == 0 && len(s.copies.peek()) == 0 {
 		s.mu.Unlock()
 		return
 	}
@@ -120,7 +129,10 @@ func (s *syncer) step() {
 	for i, w := range s.writing {
 		these[i] = w.written
 	}
-	left := mostWait - time.Since(s.writing[0].since)
+	left := mostWait
+	if len(s.writing) > 0 {
+		left -= time.Since(s.writing[0].since)
+	}
 	s.busy = true
 	s.mu.Unlock()
 
@@ -175,7 +187,9 @@ func (s *syncer) write(these []written) error {
 	if err := s.flush(); err != nil {
 		return err
 	}
-	return s.log.sync()
+	bytes, err := s.copies.writeTo(&s.log) // last, so that it has what the table lacked above
+	s.wrote.bytes.Add(bytes)
+	return err
 }
 
 func (s *syncer) flush() error {

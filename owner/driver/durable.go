@@ -9,10 +9,13 @@ import (
 // Disk is where this node's counters outlive a stop of all nodes.
 type Disk interface {
 	// Synced calls done, once, when the counter as it is now is on disk. Done is called as well
-	// when that cannot be waited for: the disk fails or is slow, or the counter has left this
-	// node. That may be before Synced returns. Synced waits for nothing, and is called by many
+	// when that cannot be waited for: the disk fails or is slow.
+	// That may be before Synced returns. Synced waits for nothing, and is called by many
 	// goroutines, also under the driver's lock.
 	Synced(partition int, id owner.ID, done func())
+	// HandedOff is called under the driver's lock, just before the table drops a partition that
+	// another node has taken over. It must not wait for the disk.
+	HandedOff(partition int)
 }
 
 // UseDisk has answers wait for a disk where rules want that. It is called once, before Run: the

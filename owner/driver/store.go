@@ -24,12 +24,16 @@ func newStore(d *Driver, now int64) *store {
 // SetPhase is transfer.Store's.
 func (s *store) SetPhase(p int, to owner.Phase) {
 	from := s.Table.Phase(p)
+	handedOff := from == owner.Released && to == owner.None
+	if handedOff && s.d.disk != nil {
+		s.d.disk.HandedOff(p)
+	}
 	s.Table.SetPhase(p, to)
 	now := s.d.cfg.Now()
 	switch {
 	case to == owner.Holding && from == owner.Acquiring:
 		s.d.cfg.Observer.Acquired(time.Duration(now - s.since[p]))
-	case from == owner.Released && to == owner.None:
+	case handedOff:
 		s.d.cfg.Observer.GaveAway()
 	}
 	s.since[p] = now
