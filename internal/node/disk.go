@@ -2,10 +2,7 @@ package node
 
 import (
 	"context"
-	"sync"
-	"time"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/owner/disk"
 )
 
@@ -60,31 +57,12 @@ func (n *Node) flushDisk(ctx context.Context) error {
 	if n.disk == nil {
 		return nil
 	}
-	return n.disk.Flush(ctx)
-}
-
-// othersFlushTime is how long a leaving node waits for the disks of the other owners.
-const othersFlushTime = 5 * time.Second
-
-// awaitOthersDisks returns when the other owners have written the counters that this node has handed off. Until
-// then, some counters may be on no disk but this node's, which may be deleted as soon as the node has left.
-func (n *Node) awaitOthersDisks(ctx context.Context) {
-	ctx, cancel := atLeast(ctx, lastMoment)
-	defer cancel()
-	ctx, cancel = context.WithTimeout(ctx, othersFlushTime)
-	defer cancel()
-	var calls sync.WaitGroup
-	for _, m := range n.others() {
-		if !m.Owns() || !level.Has(m.Level, level.DiskFlush) {
-			continue
-		}
-		calls.Go(func() {
-			if err := n.pool.Flush(ctx, m); err != nil {
-				n.cfg.Logger.Warn("a member has not confirmed that the counters handed off to it are on disk", "peer", string(m.ID), "error", err)
-			}
-		})
+	if n.life.State().Leaving() { // a stand-in learns whether its disk works only when it has something to write
+		acquiring, cancel := context.WithTimeout(ctx, diskTestTime/2)
+		defer cancel()
+		n.driver.AwaitPartitions(acquiring)
 	}
-	calls.Wait()
+	return n.disk.Flush(ctx)
 }
 
 // finishDisk writes all counters that this node still has. Nothing may be decided any more. The

@@ -45,6 +45,7 @@ func (n *Node) drainForGood(ctx context.Context) error {
 	acquiring, cancel := context.WithTimeout(ctx, takeOverTime)
 	defer cancel()
 	n.driver.AwaitPartitions(acquiring) // the others cannot leave before, so this is not part of outlastTime
+	n.relieveFailingDisks(acquiring)
 	waiting, cancel := atLeast(ctx, lastMoment)
 	defer cancel()
 	waiting, cancel = context.WithTimeout(waiting, outlastTime)

@@ -300,6 +300,7 @@ func (n *Node) run() {
 	n.background.Go(func() { n.regions.Run(ctx) })
 	n.background.Go(func() { n.serveRegions(ctx) })
 	n.background.Go(func() { n.runDisk(ctx) })
+	n.background.Go(func() { n.stepDownIfDiskFails(ctx) })
 	n.background.Go(func() { n.remember(ctx) })
 	n.background.Go(func() { n.runRecorder(ctx) })
 	n.background.Go(func() {

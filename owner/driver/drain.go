@@ -79,6 +79,30 @@ func (d *Driver) Resign(ctx context.Context) bool {
 	return false
 }
 
+// StepDown asks the other nodes that stop to stand in for this node; see transfer.Core.StepDown.
+func (d *Driver) StepDown() { d.event(d.core.StepDown) }
+
+// StandsInFor lists the other members that are stopping, if this node decides for them.
+func (d *Driver) StandsInFor() []transfer.Record {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.core.StandsInFor()
+}
+
+// Receivers lists the other members that may have counters from this node.
+func (d *Driver) Receivers() []transfer.Record {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.core.Receivers()
+}
+
+// AwaitStepDown waits until none of these members owns partitions, or until ctx ends. It reports
+// whether the former happened.
+func (d *Driver) AwaitStepDown(ctx context.Context, members []membership.NodeID) bool {
+	owns := func(id membership.NodeID) bool { return d.core.Ring().Index(id) >= 0 }
+	return d.until(ctx, func() bool { return !slices.ContainsFunc(members, owns) }) == nil
+}
+
 // AwaitPartitions waits until this node holds all partitions that it owns, or until ctx ends.
 func (d *Driver) AwaitPartitions(ctx context.Context) {
 	_ = d.until(ctx, func() bool { return d.core.Acquiring() == 0 })

@@ -6,12 +6,16 @@ import "github.com/ringlimit/ringlimit/membership"
 // again. If that owner were a stand-in as well, it would have yielded by then.
 const yieldAfter = 500 * ms
 
+// successorWait is how long a stand-in that steps down waits for another node to stand in.
+const successorWait = 500 * ms
+
 // standIn is the state of a node that is stopping. Such a node serves again whenever no other
 // owner does, so that a cluster whose nodes all stop at once still has a node that decides.
 type standIn struct {
 	stopping bool  // Drain was called
 	willing  bool  // the node serves when no other owner does
 	yieldAt  int64 // when it drains to an owner with a higher name; 0: no such owner serves
+	resumeAt int64 // when it serves again unless a successor does; 0: it is not stepping down
 }
 
 // Drain is the event that this node begins to stop. It gives its partitions away. If it was
@@ -27,7 +31,19 @@ func (c *Core) Drain(now int64) {
 
 // StayAsIs is the event that this node is about to leave, so that it is too late to take
 // partitions over or to give them away. A stand-in decides until the end.
-func (c *Core) StayAsIs() { c.standIn.willing = false }
+func (c *Core) StayAsIs() { c.standIn.willing, c.standIn.resumeAt = false, 0 }
+
+// StepDown is the event that a stand-in should not be the last node, because its disk fails. It
+// drains, so that another node that is stopping stands in. If one does, this node never stands in
+// again. Otherwise it serves again after a moment.
+func (c *Core) StepDown(now int64) {
+	c.at(now)
+	if c.standIn.willing && c.StandsIn() {
+		c.standIn.resumeAt = c.now + successorWait
+		c.switchTo(membership.Draining)
+	}
+	c.settle()
+}
 
 // Resign is the event that a stand-in cannot wait any longer for the other nodes that stop. It
 // drains, so that one of them stands in.
@@ -68,7 +84,11 @@ func (c *Core) reviewStandIn() {
 		s.yieldAt = 0
 	}
 	switch {
+	case s.resumeAt != 0 && other != "":
+		c.StayAsIs()
+	case s.resumeAt != 0 && c.now < s.resumeAt:
 	case other == "" && !serves:
+		s.resumeAt = 0
 		c.switchTo(membership.Serving)
 	case other == "" || !serves:
 	case other < c.cfg.Self.ID || s.yieldAt != 0 && c.now >= s.yieldAt:
