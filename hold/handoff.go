@@ -31,6 +31,7 @@ type Part struct {
 	Cost    int64 // the settled cost, or else the cost of settling with limit.AsHeld
 	Age     time.Duration
 	Settled bool // the cost is final, but no owner has acknowledged it yet
+	Charge  bool // the part is a fallback report; see Registry.Charge
 }
 
 // Export returns the parts of a hold that are not over. It reports false for a hold of another registry.
@@ -67,6 +68,7 @@ func (p *part) exported(now int64) Part {
 		Cost:    p.cost,
 		Age:     time.Duration(max(0, now-p.began)),
 		Settled: p.state == settling,
+		Charge:  p.charge,
 	}
 }
 
@@ -125,6 +127,7 @@ func (r *Registry) Adopt(parts []Part) *Hold {
 			cost:    from.Cost,
 			began:   now - int64(from.Age),
 			state:   running,
+			charge:  from.Charge && from.Settled,
 		}
 		r.adopt(&h.parts[i], from.Settled, now)
 	}

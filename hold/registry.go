@@ -104,6 +104,7 @@ type part struct {
 	state    state
 	fallback bool
 	lost     bool // the registry has given up sending the Settle
+	charge   bool // see Charge
 	listed   bool // List has reported the part, so an owner may count it even if it is denied
 
 	successor *part  // replaces this part; see Relocate
@@ -354,7 +355,11 @@ func (s *shard) startSettling(p *part, now int64) {
 
 func (r *Registry) settleOf(p *part) owner.Call {
 	ref := limit.HoldRef{Holder: r.cfg.Holder, Serial: p.serial, Kind: limit.Exact}
-	return owner.Call{Charge: limit.Charge{Counter: p.counter, Rule: p.rule, Cost: p.cost, Mode: limit.Settle, Hold: ref}}
+	c := owner.Call{Charge: limit.Charge{Counter: p.counter, Rule: p.rule, Cost: p.cost, Mode: limit.Settle, Hold: ref}}
+	if p.charge {
+		c.Age = time.Duration(max(1, r.cfg.Now()-p.began))
+	}
+	return c
 }
 
 // Acknowledge says that the Settle with this serial need not be sent again.
@@ -373,9 +378,10 @@ func (r *Registry) Due(now int64) (again []owner.Call, lost int) {
 		if s.settling == 0 {
 			return
 		}
+		again = r.dueCharges(again, s, now)
 		for _, p := range s.parts {
 			switch {
-			case p.state != settling || now < p.due:
+			case p.charge || p.state != settling || now < p.due:
 			case p.isFree() && !p.of.kept.Load():
 				r.remove(s, p) // once more is enough: a report ends it, too
 				again = append(again, r.settleOf(p))

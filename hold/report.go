@@ -24,8 +24,12 @@ type Report struct {
 	Lists  []owner.HoldList // nil in the first
 }
 
-// told returns the state in which a list has a part. It leaves out a slot that is being settled, which is then struck.
+// told returns the state in which a list has a part. It leaves out a slot that is being settled, which is then
+// struck, and a charge, which holds nothing.
 func (p *part) told() (state owner.HoldState, ok bool) {
+	if p.charge {
+		return owner.Doubtful, false
+	}
 	if p.state == running {
 		return owner.Running, true
 	}

@@ -33,6 +33,8 @@ type Charge struct {
 	// counter has forgotten since then are not refunded. If Age is too long, less is refunded. If it
 	// is too short, the refund may return quota that was not used. Zero means unknown; see
 	// [Rule.Refund].
+	//
+	// A Settle with an Age ends no hold. It reports the cost of requests that on_failure allowed so long ago.
 	Age time.Duration
 	// Hold identifies the hold for a Take that holds its cost instead of charging it, for the Peek
 	// that precedes such a Take, and for a Settle.

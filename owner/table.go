@@ -48,6 +48,7 @@ type Table struct {
 
 	borrowing borrowing
 	marking   marking
+	resets    recentResets
 }
 
 // NewTable makes a table in which every partition is in phase None.

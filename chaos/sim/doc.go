@@ -25,6 +25,11 @@
 //	holdfault  crashes and cuts that are made for holds
 //	holding    what must be true of holds
 //
+// With Config.Metered the real reports.Queue runs as well:
+//
+//	reporter   how a process reports what on_failure has allowed
+//	usage      what must be true of the counters afterwards
+//
 // This package is part of the test harness: programs should use the packages ringlimit (to embed a node),
 // client (to call a cluster) and ringlimittest (in tests) instead.
 package sim

@@ -142,6 +142,13 @@ func (o *oracle) of(p int) (keys []*key) {
 			}
 		}
 	}
+	if o.w.metering != nil {
+		for _, m := range o.w.metering.meters {
+			if m.partition == p {
+				keys = append(keys, &m.key)
+			}
+		}
+	}
 	return keys
 }
 

@@ -25,6 +25,10 @@ func (c *check) timeOut() {
 		if n.boots != c.run || c.key.isBlock() { // only an owner begins a block
 			return
 		}
+		if c.key.meter != nil {
+			c.allowAndReport()
+			return
+		}
 		allowed := n.decideAlone(c.key)
 		n.w.note("%d %s: on_failure for %s: %v\n", n.w.now, n.id, c.key.name, allowed)
 		if allowed {
@@ -38,7 +42,7 @@ func (c *check) hear() {
 	if c.over {
 		return
 	}
-	c.over = true
+	c.over, c.heard = true, true
 	v := &c.verdict
 	denials := c.from.fallback.denials
 	sent := c.deadline - patience

@@ -27,6 +27,11 @@ const (
 	trustedAsks // what was being asked for counts as admitted
 	noTrace     // of a settle
 	gossipAlone // declares holders dead
+
+	unreportedFallbacks
+	noDoubts       // a call that its owner has counted is reported too
+	agelessReports // they count as of their arrival
+	keptReports    // a leaving node does not hand them on
 )
 
 // holder gives package hold a clock and a network, for one process. It does what internal/node does.
@@ -35,6 +40,7 @@ type holder struct {
 	id       uint64
 	registry *hold.Registry
 	holders  *hold.Holders
+	reporter
 
 	requests   []*request      // that have no verdict, run, or wait for the answer to their settle
 	busy       map[*node]int64 // until when an owner's answer to a report is waited for
@@ -49,16 +55,21 @@ func (n *node) startHolder() transfer.Registry {
 		return nil
 	}
 	h := &holder{n: n, id: uint64(n.w.boots), holders: hold.NewHolders(n.table), busy: map[*node]int64{}}
-	h.registry = hold.NewRegistry(hold.Config{
-		Holder: h.id, Partitions: n.w.cfg.Partitions, Locate: n.w.locate, Now: n.clock,
-		Send: func(c owner.Call, _ bool) { h.settle(c, true) },
-	})
+	h.registry = hold.NewRegistry(h.registryConfig())
+	h.reporter = newReporter(n.w.cfg.Partitions)
 	n.holder = h
 	n.later(n.w.between(1, int64(hold.TendEvery)), h.tend)
 	if n.w.cfg.flaw == silentHolders {
 		return nil
 	}
 	return h.registry
+}
+
+func (h *holder) registryConfig() hold.Config {
+	return hold.Config{
+		Holder: h.id, Partitions: h.n.w.cfg.Partitions, Locate: h.n.w.locate, Now: h.n.clock,
+		Send: func(c owner.Call, _ bool) { h.settle(c, true) },
+	}
 }
 
 func (w *world) locate(counter []byte) (owner.ID, int) {
@@ -76,6 +87,7 @@ func (h *holder) tend() {
 	for _, c := range again {
 		h.settle(c, false)
 	}
+	h.queue.Send(now, h.registry)
 	if r := h.registry.Report(now); r != nil && h.n.w.cfg.flaw != noReports {
 		h.report(r)
 	}
@@ -165,5 +177,9 @@ func (h *holder) ended() bool {
 	for _, r := range slices.Clone(h.requests) {
 		r.end(limit.AsHeld)
 	}
-	return h.registry.Len() == 0 || h.n.w.now-h.leaving >= settleTime
+	if !h.hasReported() && h.n.w.now-h.leaving < settleTime {
+		return false
+	}
+	h.handOn()
+	return true
 }

@@ -56,6 +56,9 @@ const (
 func (w *world) startHolds() {
 	o := &holding{w: w, requests: map[holdID]*request{}, paused: map[*node]int64{}}
 	w.holding = o
+	if w.cfg.Requests == 0 { // the holders only deliver fallback reports
+		return
+	}
 	for i := range 32 {
 		o.add(limit.Spec{Algorithm: limit.Concurrency, Limit: []int64{1, 3, 1, 1, 5, 1, 1, 10}[i%8]})
 	}

@@ -29,6 +29,8 @@ type key struct {
 	// The times of the requests that clients were allowed. Each request is in one of these lists at most.
 	byOwners, byFallback []int64
 
+	meter *meter // nil unless the key is that of a meter
+
 	steps       []step // all decisions, in a run with refunds
 	lastDecided int64
 	block       *key  // that a denial of this key starts, or nil

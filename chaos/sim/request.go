@@ -42,6 +42,9 @@ type errand struct {
 	call    owner.Call
 	direct  bool // it follows no hints
 	answer  func(limit.Verdict)
+
+	reporter *holder // of a fallback report, which has no request
+	sentAt   int64
 }
 
 // someRequest begins a request at some node.
@@ -124,6 +127,10 @@ func (r *request) forget() {
 
 // settle makes one attempt to tell the owner.
 func (h *holder) settle(c owner.Call, first bool) {
+	if c.Age > 0 {
+		h.sendReport(c, first)
+		return
+	}
 	r := h.n.w.holding.requests[holdID{h.id, c.Hold.Serial}]
 	r.send(&errand{call: c, direct: first, answer: func(limit.Verdict) {
 		h.registry.Acknowledge(r.serial)
@@ -149,20 +156,28 @@ func (n *node) serve(c *check) {
 	if w.trace != nil {
 		w.trace("%d %s: %s %d.%d, mode %d, cost %d: %v, %d in use\n", w.now, n.id, c.key.name, call.Hold.Holder, call.Hold.Serial, call.Mode, call.Cost, v.Allowed, v.InUse)
 	}
-	reply := lateReply(func() {
-		n.reply(c, func() {
-			if !c.over {
-				c.over = true
-				e.answer(v)
-			}
-		})
-	})
+	reply := n.errandReply(c, v)
 	if call.Mode != limit.Settle || call.Cost == 0 || e.request.counter.slots() {
 		reply()
 		return
 	}
-	n.later(w.hesitation(), func() {
-		waits, due := n.core.Charge(c.key.partition, c.key.id, call.Cost, c.key.slack, reply)
+	n.replyWhenReplicated(c, call.Cost, reply)
+}
+
+func (n *node) errandReply(c *check, v limit.Verdict) lateReply {
+	return func() {
+		n.reply(c, func() {
+			if !c.over {
+				c.over = true
+				c.errand.answer(v)
+			}
+		})
+	}
+}
+
+func (n *node) replyWhenReplicated(c *check, cost int64, reply lateReply) {
+	n.later(n.w.hesitation(), func() {
+		waits, due := n.core.Charge(c.key.partition, c.key.id, cost, c.key.slack, reply)
 		if !waits {
 			reply()
 		}

@@ -21,6 +21,7 @@ type Config struct {
 	Keys       int
 	Rate       int                              // checks a second
 	Requests   int                              // a second, that hold something while they run
+	Metered    int                              // checks a second whose fallbacks are reported, for counters that must match them
 	Limits     []int64                          // that keys take turns at; nil for small ones
 	Sync       bool                             // every second key's replies wait for all of it
 	Faults     []Fault                          // one after the other or together, as they draw their times
@@ -49,6 +50,7 @@ type Result struct {
 	Lost       int     // partitions of which faults hit everything there was
 	Holds      HoldResult
 	Refunds    RefundResult
+	Usage      UsageResult
 	Faults     []string
 	Broken     []string // what must be true and was not
 }
@@ -70,8 +72,11 @@ func (w *world) run() Result {
 	cfg := w.cfg
 	w.trace = cfg.Trace
 	w.makeKeys()
-	if cfg.Requests > 0 {
+	if cfg.Requests > 0 || cfg.Metered > 0 {
 		w.startHolds()
+	}
+	if cfg.Metered > 0 {
+		w.startMeters()
 	}
 	w.found()
 	w.every(s/int64(cfg.Rate), w.someone)
@@ -97,6 +102,7 @@ func (w *world) run() Result {
 	w.replicas()
 	w.verdict()
 	w.holding.verdict()
+	w.metering.verdict()
 	return w.result()
 }
 
@@ -108,6 +114,9 @@ func (w *world) result() Result {
 	}
 	if w.holding != nil {
 		r.Holds = w.holding.HoldResult
+	}
+	if w.metering != nil {
+		r.Usage = w.metering.UsageResult
 	}
 	return r
 }

@@ -44,10 +44,11 @@ type world struct {
 	boots    membership.BootID
 
 	*oracle
-	holding *holding                                 // nil in a run without holds
-	trace   func(format string, args ...any)         // nil, or told what is noted
-	spy     func(from, to *node, m transfer.Message) // nil, or told what nodes say to each other
-	hash    interface {
+	holding  *holding                                 // nil in a run without holds
+	metering *metering                                // nil in a run without Config.Metered
+	trace    func(format string, args ...any)         // nil, or told what is noted
+	spy      func(from, to *node, m transfer.Message) // nil, or told what nodes say to each other
+	hash     interface {
 		io.Writer
 		Sum64() uint64
 	}

@@ -34,6 +34,7 @@ func EncodeHandoff(h *hold.Handoff) *peerpb.HoldHandoff {
 				Cost:    p.Cost,
 				Age:     int64(p.Age),
 				Settled: p.Settled,
+				Charge:  p.Charge,
 			})
 		}
 		m.Holds = append(m.Holds, kept)
@@ -121,5 +122,6 @@ func decodePart(m *peerpb.HoldHandoff_Part, rules []*limit.Rule) (hold.Part, err
 		Cost:    m.GetCost(),
 		Age:     min(time.Duration(m.GetAge()), maxAge),
 		Settled: m.GetSettled(),
+		Charge:  m.GetCharge(),
 	}, nil
 }

@@ -1366,7 +1366,8 @@ type Frame struct {
 	//	         does not refuse the group; bit 5: an age follows; bit 6: a hold follows
 	//	8 bytes  the rule's id, little-endian
 	//	uvarint  the cost
-	//	uvarint  only with bit 5: how many nanoseconds ago that was taken which is given back
+	//	uvarint  only with bit 5: how many nanoseconds ago that was taken which is given back. A call of
+	//	         mode 3 with an age is a fallback report, whose cost counts as of that time.
 	//	17 bytes only with bit 6: 1 the cost is held, 2 it is a guess, 3 the request runs already;
 	//	         the holder and the serial, little-endian
 	//	uvarint  the length of the counter's name, and the name
@@ -1387,9 +1388,10 @@ type Frame struct {
 	//	4 unknown rule        nothing; the caller sends the call again, with the rule
 	//	5 full                nothing; there is no memory for a new counter
 	//	6 rejected            nothing; no such call can be decided
-	//	7 later               nothing; the answer follows as a late one
+	//	7 later               nothing; the call is counted, and the answer follows as a late one
 	//	8 overloaded          nothing; the stream is owed too many late answers
 	//	9 admitted, 10 denied as 1 and 2, and uvarints: what this request holds, and all requests
+	//	11 parked             as 7, but the call is not counted yet. A caller below level 4 gets 7.
 	//
 	// With 3 to 6 and 8 the call was not counted.
 	//
@@ -1397,7 +1399,7 @@ type Frame struct {
 	//
 	//	uvarint  the id of the frame of calls
 	//	uvarint  the index of the call in it
-	//	         the answer, as above, but never "later"
+	//	         the answer, as above, but never "later" or "parked"
 	Records []byte `protobuf:"bytes,2,opt,name=records,proto3" json:"records,omitempty"`
 	// With calls: after how many microseconds nobody waits for their answers any more.
 	TimeoutUs uint64 `protobuf:"varint,3,opt,name=timeout_us,json=timeoutUs,proto3" json:"timeout_us,omitempty"`
@@ -3518,6 +3520,7 @@ type HoldHandoff_Part struct {
 	Cost          int64                  `protobuf:"varint,5,opt,name=cost,proto3" json:"cost,omitempty"`
 	Age           int64                  `protobuf:"varint,6,opt,name=age,proto3" json:"age,omitempty"` // nanoseconds
 	Settled       bool                   `protobuf:"varint,7,opt,name=settled,proto3" json:"settled,omitempty"`
+	Charge        bool                   `protobuf:"varint,8,opt,name=charge,proto3" json:"charge,omitempty"` // a fallback report, whose cost counts as of its age
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3597,6 +3600,13 @@ func (x *HoldHandoff_Part) GetAge() int64 {
 func (x *HoldHandoff_Part) GetSettled() bool {
 	if x != nil {
 		return x.Settled
+	}
+	return false
+}
+
+func (x *HoldHandoff_Part) GetCharge() bool {
+	if x != nil {
+		return x.Charge
 	}
 	return false
 }
@@ -4095,7 +4105,7 @@ const file_peer_proto_rawDesc = "" +
 	"\x13UpdateHoldsResponse\x12\x14\n" +
 	"\x05ended\x18\x01 \x03(\tR\x05ended\x12\x1c\n" +
 	"\telsewhere\x18\x02 \x03(\tR\telsewhere\x12 \n" +
-	"\vunconfirmed\x18\x03 \x01(\bR\vunconfirmed\"\x95\x04\n" +
+	"\vunconfirmed\x18\x03 \x01(\bR\vunconfirmed\"\xad\x04\n" +
 	"\vHoldHandoff\x12\x16\n" +
 	"\x06holder\x18\x01 \x01(\x06R\x06holder\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\tR\x03run\x129\n" +
@@ -4104,7 +4114,7 @@ const file_peer_proto_rawDesc = "" +
 	"\x04Rule\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x12\n" +
 	"\x04tier\x18\x02 \x01(\fR\x04tier\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\fR\x04name\x1a\xa2\x01\n" +
+	"\x04name\x18\x03 \x01(\fR\x04name\x1a\xba\x01\n" +
 	"\x04Part\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x18\n" +
 	"\acounter\x18\x02 \x01(\fR\acounter\x12\x12\n" +
@@ -4112,7 +4122,8 @@ const file_peer_proto_rawDesc = "" +
 	"\x05units\x18\x04 \x01(\x03R\x05units\x12\x12\n" +
 	"\x04cost\x18\x05 \x01(\x03R\x04cost\x12\x10\n" +
 	"\x03age\x18\x06 \x01(\x03R\x03age\x12\x18\n" +
-	"\asettled\x18\a \x01(\bR\asettled\x1a}\n" +
+	"\asettled\x18\a \x01(\bR\asettled\x12\x16\n" +
+	"\x06charge\x18\b \x01(\bR\x06charge\x1a}\n" +
 	"\x04Hold\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x10\n" +
 	"\x03ttl\x18\x02 \x01(\x03R\x03ttl\x12\x18\n" +

@@ -1,0 +1,188 @@
+package sim
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// UsageResult says how well the counters of a run with Config.Metered matched the requests that were allowed.
+type UsageResult struct {
+	ByOwners, ByFallback int // allowed requests
+	Resets               int
+	HandedOn             int   // reports that a leaving node passed to another node
+	Missing, Twice       int64 // requests, summed over the counters that were not reset
+}
+
+// A meter is a counter with on_failure: allow, which never runs out and forgets nothing during a run. At the end,
+// its usage must equal the requests that were allowed. The fields are the only exceptions that the promise has.
+type meter struct {
+	key
+	checks []*check // all that were made
+
+	diedWith int64 // requests that a process had not reported yet when it crashed
+	repeated int64 // requests in reports that were in flight when their owner failed
+
+	resetAt  int64            // when an owner reset the counter; 0: never
+	resetFor map[*holder]bool // the processes that know of the reset
+}
+
+// metering is the model of fallback reports.
+type metering struct {
+	UsageResult
+	w       *world
+	meters  []*meter
+	decided map[holdID]int64 // when an owner first decided each report
+}
+
+func (w *world) startMeters() {
+	o := &metering{w: w, decided: map[holdID]int64{}}
+	w.metering = o
+	algorithms := []limit.Algorithm{limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter, limit.TokenBucket}
+	for i := range 12 {
+		spec := limit.Spec{Algorithm: algorithms[i%len(algorithms)], Limit: 4000, Window: time.Minute, Durability: limit.DurabilitySync}
+		if spec.Algorithm == limit.TokenBucket {
+			spec.Window = 70 * 24 * time.Hour
+		}
+		m := &meter{key: key{name: fmt.Sprintf("m%d", i), old: mustRule(spec)}, resetFor: map[*holder]bool{}}
+		m.new = m.old
+		m.meter = m
+		m.charged = newHistory(m.old)
+		m.id, m.partition = w.locate([]byte(m.name))
+		o.meters = append(o.meters, m)
+		if i%3 == 2 {
+			w.after(w.between(calmFor, calmFor+faultsFor), func() { o.reset(m) })
+		}
+	}
+	w.every(s/int64(w.cfg.Metered), o.someCheck)
+}
+
+func (o *metering) someCheck() {
+	w := o.w
+	n, m := w.nodes[w.rand.IntN(len(w.nodes))], o.meters[w.rand.IntN(len(o.meters))]
+	if w.now < lastRequest && n.running() && n.core.Self().State == membership.Serving {
+		m.checks = append(m.checks, w.ask(n, &m.key))
+	}
+}
+
+// reset empties a counter as soon as a node decides for it, and tells the nodes that this node can reach.
+func (o *metering) reset(m *meter) {
+	w := o.w
+	n := w.holder(m.partition)
+	if n == nil || !n.decides(m.partition) {
+		w.after(breath, func() { o.reset(m) })
+		return
+	}
+	call := m.call(n)
+	call.Mode, call.Cost = limit.Refund, limit.MaxCost
+	if err := n.table.Decide(n.clock(), &call, new(limit.Verdict)); err != nil {
+		w.wrong("%s does not reset %s: %v", n.id, m.name, err)
+	}
+	w.note("%d %s: resets %s\n", w.now, n.id, m.name)
+	n.charge(&check{key: &m.key, from: n, back: limit.MaxCost})
+	o.Resets++
+	m.resetAt = w.now
+	for _, other := range w.nodes {
+		if other == n || w.touch(n, other) {
+			m.resetFor[other.holder] = true
+			other.holder.forget(m)
+		}
+	}
+}
+
+// judgeReport is called when an owner has decided a report that changed the counter's usage by so much.
+func (o *metering) judgeReport(m *meter, at *node, from *holder, call *owner.Call, sentAt, added int64) {
+	w := o.w
+	id := holdID{call.Hold.Holder, call.Hold.Serial}
+	first, again := o.decided[id]
+	switch {
+	case !again:
+		o.decided[id] = w.now
+	case first <= w.holding.lastLoss || w.apart():
+		m.repeated += added
+	}
+	beforeReset := m.resetAt != 0 && sentAt-from.trueAge(call) < m.resetAt-transit
+	if added > 0 && beforeReset && (m.resetFor[at.holder] || m.resetFor[from] && sentAt > m.resetAt) {
+		w.wrong("%s: a report brings back %d requests from before the reset", m.name, added)
+	}
+}
+
+// died excuses the requests that a crashed process had not reported. A process that leaves has to hand them on.
+func (o *metering) died(n *node) {
+	if o == nil || n.holder.leaving != 0 && n.holder.handedOn {
+		return
+	}
+	for _, h := range n.holder.withAdopted() {
+		for m, owed := range h.owed {
+			m.diedWith += owed
+		}
+	}
+}
+
+func (o *metering) verdict() {
+	if o == nil {
+		return
+	}
+	for _, n := range o.w.nodes {
+		if n.up && !n.holder.queue.IsEmpty() {
+			o.w.wrong("after all is over, %s still has reports", n.id)
+		}
+	}
+	for _, m := range o.meters {
+		if n := o.w.holder(m.partition); n != nil {
+			o.judge(m, m.usedAt(n))
+		}
+	}
+}
+
+func (m *meter) usedAt(n *node) int64 { return m.old.Limit - min(m.old.Limit, n.remaining(&m.key)) }
+
+// judge compares the usage of a counter with the requests that were made.
+func (o *metering) judge(m *meter, used int64) {
+	var allowed, unheard, inFlight, mustCount int64
+	for _, c := range m.checks {
+		switch {
+		case c.byFallback:
+			o.ByFallback++
+		case c.heard:
+			o.ByOwners++
+		case c.decided != 0: // the gateway died while it waited
+			unheard++
+			continue
+		default:
+			continue
+		}
+		allowed++
+		if c.byFallback && c.decided != 0 && !c.knownCounted { // the owner counted it, and its answers were lost
+			inFlight++
+		}
+		if m.mustCount(c) {
+			mustCount++
+		}
+	}
+	least := mustCount - m.excused - m.diedWith
+	most := allowed + unheard + inFlight + m.repeated
+	if used < least || used > most {
+		o.w.wrong("%s: the usage is %d after %d allowed requests; the faults excuse %d to %d", m.name, used, allowed, least, most)
+	}
+	if m.resetAt == 0 {
+		o.Missing += max(0, allowed-used)
+		o.Twice += max(0, used-allowed)
+	}
+}
+
+// mustCount reports whether an allowed request has to be in the counter at the end.
+func (m *meter) mustCount(c *check) bool {
+	if c.byFallback && c.knownCounted && !c.durable { // in flight to the replica when its owner failed
+		return false
+	}
+	if m.resetAt == 0 {
+		return true
+	}
+	began := c.deadline - patience
+	// A gateway that missed the reset may have merged the request with requests from before the reset.
+	return began > m.resetAt+transit && (!c.byFallback || m.resetFor[c.gateway])
+}

@@ -1,0 +1,94 @@
+package hold
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// A charge is a part that holds nothing, and starts out as settling: its requests have run already. It carries a
+// fallback report to the counter's owner. Its Settle has the age of the requests, and is repeated until the counter
+// would have forgotten them.
+
+const (
+	// hurryChargeFor is how long a charge is repeated at the shortest interval. Most outages are over by then.
+	hurryChargeFor = 10 * time.Second
+	// chargesPerShard is how many charges of one partition are repeated at a time.
+	chargesPerShard = 32
+)
+
+// Charge enters the cost of requests that were allowed at the given time without being counted. The caller either
+// passes the result to Send, or hands it off. The result is nil if the partition has no room.
+func (r *Registry) Charge(counter []byte, rule *limit.Rule, cost, allowedAt int64) *Hold {
+	h := &Hold{registry: r}
+	h.Hold = limit.NewHold(h)
+	h.settled.Store(true)
+	h.one[0] = part{of: h, counter: slices.Clone(counter), rule: rule, cost: cost, began: allowedAt, charge: true}
+	h.parts = h.one[:]
+	p := &h.parts[0]
+	if !r.enter(p) {
+		return nil
+	}
+	s, now := r.shard(p.serial), r.cfg.Now()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p.state == asking { // otherwise DropCharges has removed it
+		s.startSettling(p, now)
+	}
+	return h
+}
+
+// Send makes the first attempt to deliver the result of Charge.
+func (r *Registry) Send(charge *Hold) { r.cfg.Send(r.settleOf(&charge.parts[0]), false) }
+
+// IsOver reports whether the result of Charge has left the registry.
+func (r *Registry) IsOver(charge *Hold) bool {
+	p := &charge.parts[0]
+	s := r.shard(p.serial)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return p.state == over
+}
+
+// DropCharges removes the charges of a counter that was reset.
+func (r *Registry) DropCharges(id owner.ID, partition int) {
+	s := &r.shards[partition]
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.counts[id] == 0 {
+		return
+	}
+	for _, p := range s.parts {
+		if p.charge && p.id == id {
+			r.remove(s, p)
+		}
+	}
+}
+
+// dueCharges appends the Settles of the shard's charges that are due, and removes the charges that have expired.
+// The caller holds the shard's lock.
+func (r *Registry) dueCharges(again []owner.Call, s *shard, now int64) []owner.Call {
+	repeated := 0
+	for _, p := range s.parts {
+		switch {
+		case !p.charge || p.state != settling || now < p.due:
+		case now >= p.rule.ExpiresAt(p.began):
+			r.remove(s, p)
+		case repeated < chargesPerShard:
+			repeated++
+			p.due = now + int64(p.chargePause(now))
+			again = append(again, r.settleOf(p))
+		}
+	}
+	return again
+}
+
+// chargePause returns the time until a charge is sent again.
+func (p *part) chargePause(now int64) time.Duration {
+	if now-p.ended < int64(hurryChargeFor) {
+		return firstRepeat
+	}
+	return repeatEvery
+}

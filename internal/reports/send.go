@@ -1,0 +1,136 @@
+package reports
+
+import (
+	"math"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/hold"
+)
+
+const (
+	// perLane is how many reports of one partition are sent at a time, once its owner answers.
+	perLane = 32
+	// perSend bounds the reports of one call of Send, so that they do not crowd out checks.
+	perSend = 2048
+)
+
+// A lane has the counters of one partition that have reports. A report cannot change once it has been sent. So
+// while the owner is silent, the lane sends only one report, and the others go on merging.
+type lane struct {
+	waiting []*counter
+	sent    []*hold.Hold // the latest batch
+}
+
+// Send passes reports to the registry, for the partitions whose previous reports have been answered. Call it
+// every [hold.TendEvery], from one goroutine.
+func (q *Queue) Send(now int64, registry Registry) {
+	if q.IsEmpty() {
+		return
+	}
+	for _, charge := range q.takeDue(now, registry) {
+		registry.Send(charge) // outside the lock, because this node may be the owner
+	}
+}
+
+func (q *Queue) takeDue(now int64, registry Registry) (charges []*hold.Hold) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.resolveDoubts(now - int64(MaxDoubt))
+	for range q.lanes {
+		if len(charges) >= perSend {
+			break
+		}
+		lane := &q.lanes[q.nextLane]
+		q.nextLane = (q.nextLane + 1) % len(q.lanes)
+		charges = append(charges, q.advance(lane, now, registry)...)
+	}
+	return charges
+}
+
+// advance returns the lane's next batch, or nil while the previous batch has no answer.
+func (q *Queue) advance(l *lane, now int64, registry Registry) []*hold.Hold {
+	unanswered := slices.ContainsFunc(l.sent, func(charge *hold.Hold) bool { return !registry.IsOver(charge) })
+	if unanswered {
+		q.dropExpired(l, now)
+		return nil
+	}
+	most := perLane
+	if len(l.sent) == 0 {
+		most = 1
+	}
+	l.sent = q.take(l, now, most, registry)
+	return l.sent
+}
+
+// take enters up to so many of a lane's reports into the registry.
+func (q *Queue) take(l *lane, now int64, most int, registry Registry) (charges []*hold.Hold) {
+	for len(l.waiting) > 0 && len(charges) < most {
+		k := l.waiting[0]
+		q.trim(k, now)
+		if len(k.reports) == 0 {
+			q.removeFirst(l)
+			continue
+		}
+		oldest := k.reports[0]
+		charge := registry.Charge(k.name, k.rule, oldest.cost, oldest.allowedAt)
+		if charge == nil {
+			break
+		}
+		charges = append(charges, charge)
+		q.dropOldest(k)
+		if len(k.reports) == 0 {
+			q.removeFirst(l)
+		}
+	}
+	return charges
+}
+
+// dropExpired visits some of a lane's counters in turn, and frees the reports whose window has passed.
+func (q *Queue) dropExpired(l *lane, now int64) {
+	for range min(len(l.waiting), perLane) {
+		k := l.waiting[0]
+		q.trim(k, now)
+		if len(k.reports) == 0 {
+			q.removeFirst(l)
+		} else {
+			l.waiting = append(l.waiting[1:], k)
+		}
+	}
+}
+
+// trim drops the reports of a counter whose window has passed.
+func (q *Queue) trim(k *counter, now int64) {
+	for len(k.reports) > 0 && now >= k.rule.ExpiresAt(k.reports[0].allowedAt) {
+		q.dropOldest(k)
+	}
+}
+
+func (q *Queue) dropOldest(k *counter) {
+	k.reports = k.reports[1:]
+	q.release(reportBytes)
+}
+
+// removeFirst removes the first counter of a lane, which has no reports.
+func (q *Queue) removeFirst(l *lane) {
+	k := l.waiting[0]
+	l.waiting[0] = nil
+	l.waiting = l.waiting[1:]
+	if len(l.waiting) == 0 {
+		l.waiting = nil
+	}
+	delete(q.counters, k.id)
+	if len(q.counters) == 0 {
+		q.counters = nil // a map does not shrink
+	}
+	q.release(counterBytes + len(k.name))
+}
+
+// Flush enters all reports into the registry without sending them, for a node that is about to hand off its holds.
+func (q *Queue) Flush(now int64, registry Registry) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.resolveDoubts(math.MaxInt64)
+	for i := range q.lanes {
+		q.take(&q.lanes[i], now, math.MaxInt, registry)
+	}
+}

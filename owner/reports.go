@@ -1,0 +1,48 @@
+package owner
+
+import (
+	"errors"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// A Settle with an Age is a fallback report: it has the cost of requests that on_failure allowed so long ago.
+
+func (c *Call) isReport() bool { return c.Mode == limit.Settle && c.Age > 0 }
+
+// chargeReport answers a fallback report. Like any Settle, a report that arrives twice is charged once. Unlike
+// the cost of a hold, a report is dropped if the memory has no room for its counter, because a flood can cause any
+// number of reports.
+func (t *Table) chargeReport(p *partition, now int64, c *Call, v *limit.Verdict) error {
+	by := t.holder(p, now, c.Hold.Holder)
+	allowedAt := now - int64(min(c.Age, 2*limit.MaxWindow))
+	if !by.hasSettled(c.Hold.Serial) && !t.resets.since(c.ID, allowedAt) {
+		s, err := t.slotFor(p, now, c, withinBound)
+		switch {
+		case err == nil:
+			t.spendAt(p, s, now, allowedAt, c)
+		case !errors.Is(err, ErrFull):
+			return err
+		}
+	}
+	by.noteSettled(c.Hold.Serial)
+	*v = limit.Verdict{Allowed: true}
+	return nil
+}
+
+// spendAt charges the cost of a report as of the given time, under the counter's own rule.
+func (t *Table) spendAt(p *partition, s *slot, now, at int64, c *Call) {
+	if c.Rule.IsPart() {
+		// If the region's share is too small, the excess becomes a debt, which the other regions pay.
+		t.trimReceipt(p, now, c)
+		t.allowOverdraft(p, s, now, c.Cost)
+		defer t.watchDebt(p, now, c)
+	}
+	rule := t.rules.at(s.rule.number())
+	state := rule.SpendAt(p.state(s, rule), now, at, c.Cost)
+	t.keep(p, s, logOf(s, rule), rule, &state)
+}
+
+// NoteReset records that a counter was reset, so that reports of earlier usage are ignored. Every node is told
+// of every reset, because the counter may move to any node before such a report arrives.
+func (t *Table) NoteReset(now int64, id ID) { t.resets.add(id, now) }
