@@ -116,6 +116,9 @@ func (r *round) take(k int, a *batch.Answer) {
 // giveUp ends the round. What was put off here, and is not counted yet, never will be.
 // Answers may still come, and so the next round needs another inbox.
 func (r *round) giveUp(why error) {
+	if why == context.DeadlineExceeded {
+		r.awaitOtherNodes()
+	}
 	for k := range r.states {
 		if s := &r.states[k]; s.awaited && s.here {
 			r.router.cfg.Local.Cancel(r.calls[k].Partition, owner.Inbox{Inbox: r.inbox})
@@ -133,6 +136,14 @@ func (r *round) giveUp(why error) {
 	}
 	r.due = r.due[:0]
 	r.inbox = batch.NewInbox()
+}
+
+// awaitOtherNodes takes the answers of other nodes, which come at once when the deadline has passed. Their errors
+// say whether a call may still be counted.
+func (r *round) awaitOtherNodes() {
+	for r.receive(); r.awaited > r.late; r.receive() {
+		<-r.inbox.Rung()
+	}
 }
 
 // settleAll goes on with calls that were handed over together.
@@ -222,9 +233,13 @@ func (r *round) verdict(k int) (*limit.Verdict, error) {
 	rule := c.Rule // on_failure counts by another
 	if result.Err != nil {
 		r.awaitLooks()
+		failed, reportable := r.toReport(k)
 		v, err := r.router.fail(r.began, c, r.states[k].node, result.Err)
 		if err != nil {
 			return nil, err
+		}
+		if reportable && v.Allowed {
+			r.router.reportAllowed(failed)
 		}
 		result.Verdict = v
 	}

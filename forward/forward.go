@@ -22,6 +22,7 @@
 //	search              what nobody has counted is asked anew
 //	usedup, look        what on_failure knows about a counter: earlier denials, and the standby's replica
 //	fallback, refunds   on_failure, and what a refused request had taken
+//	reports             what on_failure allows is passed on, to be counted later
 //	overlimit           on_failure: allow does not free a client whose flood makes answers late
 //	recall              denials that an overloaded node can give without asking
 //	settle              the end of a hold

@@ -94,6 +94,7 @@ func (r *round) goOn(c *owner.Call, to int, v *limit.Verdict, err error) error {
 		r.send(0, 1)
 	} else {
 		r.results[0].Err = err
+		r.results[0].Taken = err == owner.ErrLater // see Local.Decide
 		r.decidedHere(0, 1)
 	}
 	r.run()

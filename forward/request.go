@@ -145,11 +145,31 @@ func (q *request) settle() error {
 			return err
 		}
 	}
+	failed := q.failedCalls()
 	q.fallBack()
 	if owner.Refused(q.calls, q.results) {
 		q.giveBack()
+		return nil
+	}
+	for _, f := range failed {
+		if !q.refused && q.results[f.k].Verdict.Allowed { // a shadow may have denied
+			q.router.reportAllowed(f)
+		}
 	}
 	return nil
+}
+
+// failedCalls returns the calls that have to be reported if the request is allowed.
+func (q *request) failedCalls() (failed []failedCall) {
+	for k := range q.calls {
+		if q.results[k].Err == nil {
+			continue
+		}
+		if f, ok := q.toReport(k); ok {
+			failed = append(failed, f)
+		}
+	}
+	return failed
 }
 
 func (q *request) settleRefunds() error {

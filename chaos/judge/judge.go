@@ -88,6 +88,9 @@ func Judge(c *Case) []Line {
 	if c.Bounds.Thawed {
 		lines = append(lines, c.thawed(t, events))
 	}
+	if c.Bounds.Counted {
+		lines = append(lines, c.counted(t, events)...)
+	}
 	lines = append(lines, c.dark(events, t.away)...)
 	lines = append(lines, c.lives(events)...)
 	if c.Bounds.Resets > 0 {

@@ -333,3 +333,28 @@ func TestRecentCharges(t *testing.T) {
 		})
 	}
 }
+
+func TestCounted(t *testing.T) {
+	for _, tt := range []struct {
+		name      string
+		byOwners  int
+		calledAt  int64 // ms, of the request that on_failure allowed; the pause begins at 1000
+		unexcused float64
+	}{
+		{"counted once", 9, 1500, 0},
+		{"not counted", 10, 1500, 1},
+		{"counted twice", 8, 1500, 1},
+		{"in flight, and counted twice", 8, 999, 0},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			c := newCase(class("fixed_window", 10))
+			c.Bounds.Counted = true
+			c.admit(0, tt.byOwners)
+			c.History.Mark(history.Event{At: 1000 * ms, Kind: history.Paused, Node: 1})
+			c.History.Add(
+				history.Record{Cost: 1, Call: tt.calledAt * ms, Return: (tt.calledAt + 50) * ms, Source: history.Fallback, Allowed: true},
+				verdict(0, 9000*ms, false, history.Owner))
+			expect(t, find(t, Judge(c), "beyond the calls in flight"), tt.unexcused, tt.unexcused > 0)
+		})
+	}
+}

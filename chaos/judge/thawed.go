@@ -29,7 +29,7 @@ func (c *Case) thawed(t *tally, events []history.Event) Line {
 }
 
 // untold is, for each key that was used up, what was charged beyond what owners
-// were seen to admit.
+// and on_failure were seen to admit.
 func (c *Case) untold(t *tally) map[uint32]int64 {
 	missing := map[uint32]int64{}
 	for key, a := range t.accounts {
@@ -37,7 +37,7 @@ func (c *Case) untold(t *tally) map[uint32]int64 {
 		if class.Algorithm == "token_bucket" || class.Algorithm == "leaky_bucket" {
 			continue // what comes back meanwhile blurs it
 		}
-		if m := Capacity(class) - a.owner; a.refused && m > 0 {
+		if m := Capacity(class) - a.owner - a.fallback; a.refused && m > 0 {
 			missing[key] = m
 		}
 	}

@@ -203,6 +203,7 @@ func (c *compiler) bounds(b *bounds) Bounds {
 		Resets:     c.optional("$.bounds.resets", b.Resets),
 		Ready:      c.optional("$.bounds.ready", b.Ready),
 		Thawed:     b.Thawed,
+		Counted:    b.Counted,
 		Growth:     c.share("$.bounds.growth", b.Growth),
 
 		StaysUsedUp: b.StaysUsedUp,

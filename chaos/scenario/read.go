@@ -209,6 +209,7 @@ type (
 		Resets     string `yaml:"resets"`
 		Ready      string `yaml:"ready"`
 		Thawed     bool   `yaml:"thawed"`
+		Counted    bool   `yaml:"counted"`
 		Growth     string `yaml:"growth"`
 
 		StaysUsedUp bool   `yaml:"stays_used_up"`

@@ -409,6 +409,7 @@ type Bounds struct {
 	Resets     time.Duration // by which a reset may move
 	Ready      time.Duration // from a node's start to its readiness
 	Thawed     bool          // what a paused process found on waking is not charged
+	Counted    bool          // the usage of each key equals the requests that were allowed, but for calls in flight
 	Growth     Share         // of memory, goroutines and files from the second to the last quarter of the run; a percentage, or 0: not judged
 
 	StaysUsedUp bool          // a node that has seen an owner refuse a key admits it from no source

@@ -10,9 +10,13 @@ import (
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
+// followFor is for how long after a call's deadline its answer is still of use, because it says whether the call
+// has to be reported. A node that has stood still for so long discards the calls that waited for it.
+const followFor = 2 * time.Second
+
 func batchConfig(now func() int64) batch.Config {
 	return batch.Config{
-		Now: now, Prompt: true, StalledAfter: time.Duration(transfer.FenceAfter),
+		Now: now, Prompt: true, StalledAfter: time.Duration(transfer.FenceAfter), FollowFor: followFor,
 		NotSent: forward.ErrAbsent, Overloaded: forward.ErrOverloaded,
 		Overdue: forward.ErrTimeout, Timeout: forward.ErrTimeout, Lost: forward.ErrUnreachable,
 	}

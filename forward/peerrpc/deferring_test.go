@@ -350,7 +350,7 @@ func TestStopGivesLateAnswers(t *testing.T) {
 				s.Stop(context.Background())
 				close(stopped)
 			}()
-			if err := <-done; err != c.err || time.Since(start) != c.ends {
+			if err := <-done; !errors.Is(err, c.err) || time.Since(start) != c.ends {
 				t.Errorf("%+v: the check: %v after %v", c, err, time.Since(start))
 			}
 			if <-stopped; time.Since(start) != c.ends {

@@ -186,12 +186,16 @@ const (
 	overloaded   // too many answers are put off on this stream
 	admittedHeld // as admitted and denied, of a counter of which something is held
 	deniedHeld
+	parked // as later, but the call is not counted yet
 )
+
+// errParked stands for the outcome parked. It never leaves this package.
+var errParked = errors.New("the call waits for its partition")
 
 const maxHint = 256 // bytes in a node's name
 
 // kinds is the error table: which outcome stands for which error.
-func kinds() [5]struct {
+func kinds() [6]struct {
 	outcome outcome
 	err     error
 } {
@@ -204,6 +208,7 @@ func kinds() [5]struct {
 		{full, owner.ErrFull},
 		{rejected, forward.ErrRejected},
 		{overloaded, forward.ErrOverloaded},
+		{parked, errParked},
 	}
 }
 

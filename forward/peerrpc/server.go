@@ -18,6 +18,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/rulesrpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
+	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/internal/transport/grpcguard"
 	"github.com/ringlimit/ringlimit/limit"
@@ -174,6 +175,7 @@ func (s *Server) Checks(stream grpc.BidiStreamingServer[peerpb.Frame, peerpb.Fra
 		return err
 	}
 	a := newAnswerer(&s.cfg)
+	a.saysParked = level.Has(callerLevel(stream.Context()), level.ParkedCalls)
 	a.receiveTransfer = s.transferReceiver(from)
 	return s.ended(stream, s.data.Serve(stream, welcome(), func(m dataconn.Messages) error { return s.answer(a, m) }))
 }

@@ -97,7 +97,10 @@ func (s *stream) readReply(f *peerpb.Frame, replies []batch.Reply) ([]batch.Repl
 		if rest, err = cutAnswer(rest, a); err != nil {
 			return replies, err
 		}
-		if a.Err == owner.ErrLater {
+		switch a.Err {
+		case owner.ErrLater:
+			replies[len(replies)-1].Charged = true
+		case errParked:
 			replies = replies[:len(replies)-1]
 		}
 	}
@@ -126,7 +129,7 @@ func readLate(records []byte, answered uint64, replies []batch.Reply) ([]batch.R
 		if records, err = cutAnswer(rest, a); err != nil {
 			return replies, err
 		}
-		if a.Err == owner.ErrLater {
+		if a.Err == owner.ErrLater || a.Err == errParked {
 			return replies, errBadFrame // it was put off already
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/reports"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
@@ -60,7 +61,7 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 		s.dropCharged()
 	}
 	if e.nameUnknown(req) {
-		ctx = expired(ctx)
+		ctx = expired(reports.Suppress(ctx))
 	}
 	if err := e.ask(ctx, s); err != nil {
 		return err

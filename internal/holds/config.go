@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/reports"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -20,11 +21,13 @@ type Config struct {
 	Router Router
 	Peers  Peers
 
-	Holders    *List        // an empty list, which the Service fills
-	Table      *owner.Table // the counters that this node owns
-	Fallback   *owner.Table // the counters of on_failure
+	Holders    *List          // an empty list, which the Service fills
+	Reports    *reports.Queue // what on_failure has allowed
+	Table      *owner.Table   // the counters that this node owns
+	Fallback   *owner.Table   // the counters of on_failure
 	Partitions int
 	Locate     func(counter []byte) (id owner.ID, partition int)
+	Partition  func(hash uint64) int
 	Now        func() int64 // Unix nanoseconds
 
 	Ended  func(hold.End)  // called for each hold that is settled; it must not block

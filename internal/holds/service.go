@@ -29,6 +29,9 @@ type Service struct {
 
 	cfg   *Config
 	relay *relay
+
+	dropped         int64 // see warnOfDroppedReports
+	nextDropWarning int64
 }
 
 // New returns a Service. The caller must call Run.
@@ -61,7 +64,7 @@ func (s *Service) Run(ctx context.Context) {
 
 // tendInterval is longer while the node has no holds, so that an idle node wakes up only for its heartbeats.
 func (s *Service) tendInterval() time.Duration {
-	if s.Len() == 0 && !s.cfg.Table.HasHolds() && !s.cfg.Fallback.HasHolds() {
+	if s.Len() == 0 && s.cfg.Reports.IsEmpty() && !s.cfg.Table.HasHolds() && !s.cfg.Fallback.HasHolds() {
 		return 2 * hold.TendEvery
 	}
 	return hold.TendEvery
@@ -69,6 +72,8 @@ func (s *Service) tendInterval() time.Duration {
 
 func (s *Service) tend(now int64) {
 	s.Keeper.retireHolders()
+	s.cfg.Reports.Send(now, s.Holder.registry)
+	s.warnOfDroppedReports(now)
 	for _, h := range s.cfg.Holders.all() {
 		h.Repeat(now)
 		h.reporter.report(now)
@@ -106,6 +111,7 @@ func (s *Service) Relocate() {
 // has its own time limit.
 func (s *Service) Leave(ctx context.Context) {
 	s.Envoy.flush(ctx)
+	s.flushReports(ctx)
 	s.Keeper.leave(ctx)
 }
 

@@ -22,6 +22,7 @@ const (
 	ListTables     = 2 // long lists as one record, fingerprints of old tombstones, and list entries for one IPv6 address
 	TransferFrames = 3 // replication and heartbeats on the data connection of checks
 	DiskFlush      = 4 // writes its counters to disk when a leaving node asks
+	ParkedCalls    = 4 // tells a call that waits for a hand-over from a call that is counted and waits for the replica
 )
 
 // releases has the first release that announces each level.

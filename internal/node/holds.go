@@ -17,10 +17,12 @@ func (n *Node) newHolds(holders *holds.List) *holds.Service {
 		Router:     n.router,
 		Peers:      n.pool,
 		Holders:    holders,
+		Reports:    n.reports,
 		Table:      n.table,
 		Fallback:   n.fallback,
 		Partitions: n.params.Partitions,
 		Locate:     n.locate,
+		Partition:  n.nobody.Partition,
 		Now:        n.clock.Now,
 		Ended:      n.metrics.HoldEnded,
 		Lost: func(count int) {

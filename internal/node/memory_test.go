@@ -29,6 +29,7 @@ type memory struct {
 	dead  map[string]bool // hosts that refuse connections
 	shut  map[string]bool // peer ports that refuse them, while the host's gossip is heard
 	wires map[*wire]bool  // that are open
+	link  [2]string       // two hosts that do not reach each other
 }
 
 // smallRing makes the nodes of a test cheap. Even an idle node looks at every partition several times a second.
@@ -136,7 +137,15 @@ func (m *memory) cut(from, to string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	f, t := hostOf(from), hostOf(to)
-	return m.down[f] || m.down[t] || m.dead[f] || m.dead[t]
+	return m.down[f] || m.down[t] || m.dead[f] || m.dead[t] || m.link == [2]string{f, t} || m.link == [2]string{t, f}
+}
+
+// cutLink cuts two hosts off from each other.
+func (m *memory) cutLink(a, b int) {
+	m.mu.Lock()
+	m.link = [2]string{host(a), host(b)}
+	m.mu.Unlock()
+	m.gossip.Cut(func(from, to string) bool { return m.cut(from, to) })
 }
 
 func hostOf(address string) string {

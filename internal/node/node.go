@@ -19,6 +19,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
+	"github.com/ringlimit/ringlimit/internal/reports"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
@@ -50,6 +51,7 @@ type Node struct {
 	disk       *disk.Disk // nil without a data directory
 	router     *forward.Router
 	holds      *holds.Service
+	reports    *reports.Queue
 	pool       *peerrpc.Pool
 	server     *peerrpc.Server
 	peer       net.Listener

@@ -78,7 +78,7 @@ func (n *Node) forgetEverywhere(ctx context.Context, counters []limit.Charge) (u
 	for i, c := range counters {
 		ids[i] = n.place.ID(c.Counter)
 	}
-	n.router.Forget(ids)
+	n.forget(ids)
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(forgetTime, n.cfg.Deadline))
 	defer cancel()
@@ -95,6 +95,12 @@ func (n *Node) forgetEverywhere(ctx context.Context, counters []limit.Charge) (u
 		}
 	}
 	return unreached
+}
+
+// forget drops what this node remembers of counters that were reset.
+func (n *Node) forget(ids []owner.ID) {
+	n.router.Forget(ids)
+	n.holds.ForgetReports(ids)
 }
 
 // clientForLog returns the log fields that name the client of a reset. Any key may be an API key, so it is

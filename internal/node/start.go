@@ -15,6 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
+	"github.com/ringlimit/ringlimit/internal/reports"
 	"github.com/ringlimit/ringlimit/internal/transport/listen"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -92,6 +93,7 @@ func newNode(cfg Config) (*Node, error) {
 	n.life.OnStop(func(context.Context) { n.releasePartitions() })
 	n.regions = n.newRegions()
 	n.fallback = newFallbackTable(cfg.Memory, n.clock.Now)
+	n.reports = reports.NewQueue(reports.Config{Partitions: n.params.Partitions})
 	n.metrics = metrics.New(metrics.Node{
 		Members:    n.Members,
 		Namesakes:  n.namesakes,
@@ -104,6 +106,7 @@ func newNode(cfg Config) (*Node, error) {
 		Borrows:    cfg.Leases,
 		Leases:     func() int { return n.router.Leases() },
 		Holds:      func() int { return n.holds.Len() },
+		Reports:    n.reports,
 		Region:     n.regions.Status,
 	})
 	n.life.OnClose(func() error {
@@ -196,6 +199,7 @@ func (n *Node) newRouter() *forward.Router {
 	}
 	return forward.NewRouter(forward.Config{
 		Borrow:           borrow,
+		Reports:          n.reports,
 		Self:             n.id(),
 		Local:            n.driver,
 		Known:            n.table,
@@ -236,7 +240,7 @@ func (n *Node) newServer() *peerrpc.Server {
 		Lender:     n.driver,
 		Holds:      n.holds.Owner,
 		Keeper:     n.holds.Keeper,
-		Forget:     func(ids []owner.ID) { n.router.Forget(ids) },
+		Forget:     n.forget,
 		Flush:      n.flushDisk,
 		Part:       n.regions.PartFor,
 		Receive:    n.receive,

@@ -22,7 +22,7 @@ type lane struct {
 }
 
 // Send passes reports to the registry, for the partitions whose previous reports have been answered. Call it
-// every [hold.TendEvery], from one goroutine.
+// every [hold.TendEvery].
 func (q *Queue) Send(now int64, registry Registry) {
 	if q.IsEmpty() {
 		return

@@ -15,7 +15,8 @@ import (
 type Node struct {
 	Borrows   bool // it admits by leases
 	Leases    func() int
-	Holds     func() int            // of its own requests
+	Holds     func() int // of its own requests
+	Reports   Reports
 	Region    func() *status.Region // gives nil if the cluster is no region
 	Members   func() []membership.Member
 	Namesakes func() []membership.Member // other processes that run under this node's name
@@ -27,6 +28,12 @@ type Node struct {
 	Partitions func() driver.Stats
 	Memory     int64 // the bound on that of new counters
 	Expect     int
+}
+
+// Reports is the queue of fallback reports.
+type Reports interface {
+	Bytes() int64
+	Dropped() int64
 }
 
 func (n *Node) collectors() []prometheus.Collector {
@@ -66,6 +73,12 @@ func (n *Node) collectors() []prometheus.Collector {
 			func() float64 { return time.Duration(n.Partitions().Lag).Seconds() }),
 		gauge("ringlimit_fenced", "1 while this node has stopped deciding checks because another node may have taken over its counters.",
 			func() float64 { return oneIf(n.Partitions().Fenced) }),
+		gauge("ringlimit_fallback_report_bytes", "Memory used by reports of requests that on_failure allowed and that their owners have not counted yet, in bytes.",
+			func() float64 { return float64(n.Reports.Bytes()) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "ringlimit_fallback_unreported_total",
+			Help: "Total cost of requests that on_failure allowed and that will never be counted, because the memory for reports was full.",
+		}, func() float64 { return float64(n.Reports.Dropped()) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "ringlimit_counters_refused_total",
 			Help: "Counters that could not be created because the counter memory was full. Checks on these counters were decided by on_failure.",

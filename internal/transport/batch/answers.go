@@ -15,6 +15,8 @@ type Reply struct {
 	Frame uint64
 	Index int
 	Answer
+	// Charged says that this is not the answer yet: the other side has counted the call, and the answer follows.
+	Charged bool
 
 	to slot
 }
@@ -96,10 +98,15 @@ func (b *Batcher) claimFrom(replies []Reply) (n int, err error) {
 	}
 	for ; n < len(replies) && replies[n].Frame == id; n++ {
 		r := &replies[n]
+		if len(b.followed.calls) > 0 {
+			b.followed.answer(r)
+		}
 		switch {
 		case c == nil:
 		case uint(r.Index) >= uint(len(c.slots)):
 			return n, ErrUnasked
+		case r.Charged:
+			c.slots[r.Index].charged = true
 		default:
 			r.to = c.take(r.Index)
 		}
@@ -137,8 +144,9 @@ func (b *Batcher) scan() {
 	defer b.unlock()
 	now := b.cfg.Now()
 	next := int64(math.MaxInt64)
+	b.followed.expire(now)
 	for id, c := range b.flying {
-		n := c.expire(now, b.cfg.Timeout)
+		n := c.expire(now, func(i int) error { return b.timeout(now, callID{id, i}, c.slots[i].charged) })
 		if n > 0 && !b.silent.Load() {
 			b.silentSince.Store(now)
 			b.silent.Store(true)
@@ -147,7 +155,7 @@ func (b *Batcher) scan() {
 		b.settle(id, c, n)
 	}
 	b.queue = slices.DeleteFunc(b.queue, func(c *callers) bool {
-		if n := c.expire(now, b.cfg.Overdue); n > 0 {
+		if n := c.expire(now, func(int) error { return b.cfg.Overdue }); n > 0 {
 			b.count(-n)
 			b.queued -= c.cut()
 		}
@@ -160,6 +168,20 @@ func (b *Batcher) scan() {
 	})
 	b.scanAt = math.MaxInt64
 	b.due(next)
+}
+
+// timeout returns the error of a call that was sent and has missed its deadline. b.mu is held.
+func (b *Batcher) timeout(now int64, id callID, charged bool) error {
+	if b.cfg.FollowFor == 0 {
+		return b.cfg.Timeout
+	}
+	u := &Unanswered{timeout: b.cfg.Timeout}
+	if charged {
+		u.fate.Store(int32(Counted))
+	} else {
+		b.followed.add(id, u, now+int64(b.cfg.FollowFor))
+	}
+	return u
 }
 
 // Answer is what one call comes to: a verdict or an error.

@@ -50,8 +50,8 @@ type Stream interface {
 	CloseSend() error
 }
 
-// Config says what a Batcher is to know of the other side. All fields but Prompt and
-// StalledAfter are required.
+// Config says what a Batcher is to know of the other side. All fields but Prompt,
+// StalledAfter and FollowFor are required.
 type Config struct {
 	Now func() int64 // the clock of the deadlines, in nanoseconds
 	// Prompt says that the other side tells of each frame at once that it has read it. A
@@ -62,6 +62,9 @@ type Config struct {
 	// as stalled. When a stalled side answers again, the calls that have queued up fail as Overdue.
 	// Many are about to expire, and would be counted after their callers have given up.
 	StalledAfter time.Duration
+	// FollowFor, unless it is 0, is for how long after its deadline the answer to a call that was sent
+	// is still noted; see Unanswered.
+	FollowFor time.Duration
 	// What calls come to that have no answer.
 	NotSent    error // there is no stream to send it on
 	Overloaded error // too many wait already
@@ -107,6 +110,8 @@ type Batcher struct {
 	queued  int                 // bytes that are not sent
 	scanAt  int64               // when scan is due; math.MaxInt64: never
 	pool    pool
+
+	followed followed
 }
 
 // New makes a Batcher without a stream.
@@ -230,6 +235,7 @@ func (b *Batcher) Break(next State) {
 	for id, c := range b.flying {
 		b.settle(id, c, c.fail(b.cfg.Lost))
 	}
+	b.followed.expire(math.MaxInt64)
 	if next == Down {
 		b.failQueued(b.cfg.NotSent)
 	}

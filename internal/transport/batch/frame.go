@@ -45,6 +45,7 @@ type slot struct {
 	index    int
 	deadline int64
 	remindAt int64 // 0: no reminder, or it has been given
+	charged  bool  // see Reply.Charged
 }
 
 // due is when the slot has to be looked at next.
@@ -91,7 +92,7 @@ func (c *callers) take(i int) slot {
 
 // expire answers the calls whose deadline has passed, and returns how many. It also gives the
 // reminders that are due.
-func (c *callers) expire(now int64, why error) (n int) {
+func (c *callers) expire(now int64, why func(i int) error) (n int) {
 	if now < c.earliest {
 		return 0
 	}
@@ -100,7 +101,8 @@ func (c *callers) expire(now int64, why error) (n int) {
 		switch s := &c.slots[i]; {
 		case s.inbox == nil:
 		case s.deadline <= now:
-			c.take(i).fail(why)
+			err := why(i)
+			c.take(i).fail(err)
 			n++
 		default:
 			s.remindIfDue(now)

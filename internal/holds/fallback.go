@@ -1,0 +1,46 @@
+package holds
+
+import (
+	"context"
+	"time"
+
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// ForgetReports drops the fallback reports of counters that were reset, and has this node ignore such reports
+// from other nodes.
+func (s *Service) ForgetReports(ids []owner.ID) {
+	now := s.cfg.Now()
+	for _, id := range ids {
+		s.cfg.Table.NoteReset(now, id)
+		s.cfg.Reports.Forget(id)
+		for _, h := range s.cfg.Holders.all() {
+			h.registry.DropCharges(id, s.cfg.Partition(id.Hi))
+		}
+	}
+}
+
+// flushReports gives the owners a moment to take the waiting reports. It enters the rest into the registry, which
+// hands them off together with the holds.
+func (s *Service) flushReports(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, settleTime)
+	defer cancel()
+	ticker := time.NewTicker(10 * time.Millisecond)
+	defer ticker.Stop()
+	for !s.cfg.Reports.IsEmpty() && s.cfg.Driver.HasOwner() && ctx.Err() == nil {
+		s.cfg.Reports.Send(s.cfg.Now(), s.Holder.registry)
+		<-ticker.C
+	}
+	s.cfg.Reports.Flush(s.cfg.Now(), s.Holder.registry)
+}
+
+// warnOfDroppedReports logs at most once a minute that the queue of reports is full.
+func (s *Service) warnOfDroppedReports(now int64) {
+	dropped := s.cfg.Reports.Dropped()
+	if dropped == s.dropped || now < s.nextDropWarning {
+		return
+	}
+	s.cfg.Logger.Warn("too many fallback reports wait for their owners; some requests that on_failure allowed will not be counted", "cost", dropped-s.dropped)
+	s.dropped = dropped
+	s.nextDropWarning = now + int64(time.Minute)
+}

@@ -1,0 +1,144 @@
+package node
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+const reportRules = `
+tiers:
+  default:
+    - {name: daily, algorithm: sliding_window_log, limit: 90, window: 24h}
+  two:
+    - {name: first, algorithm: fixed_window, limit: 90, window: 240h, on_failure: allow}
+    - {name: second, algorithm: token_bucket, limit: 90, window: 2400h}
+  strict:
+    - {name: open, algorithm: fixed_window, limit: 90, window: 240h, on_failure: allow}
+    - {name: closed, algorithm: fixed_window, limit: 90, window: 480h, on_failure: deny}
+`
+
+// usageOf returns what each limit of a request has used, without charging it.
+func usageOf(t *testing.T, n *Node, req limit.Request) (used []int64) {
+	t.Helper()
+	req.Peek = true
+	v := check(t, n, req)
+	limits := v.Limits()
+	if limits == nil {
+		limits = []limit.Verdict{v}
+	}
+	for _, l := range limits {
+		if l.Source == limit.SourceFallback {
+			t.Fatalf("no owner answers for %s", req.Key)
+		}
+		used = append(used, l.Limit-l.Remaining)
+	}
+	return used
+}
+
+// While a node is cut off, its counters get no answers, and other counters wait for their replicas on that node.
+func TestUsageEqualsWhatWasAllowedDuringAnOutage(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		m := newMemory()
+		nodes := cluster(t, m, 3, parseRules(t, reportRules))
+		defer stop(t, nodes[:2]...)
+		time.Sleep(time.Second)
+		var requests []limit.Request
+		for i := range 24 {
+			requests = append(requests, limit.Request{Key: fmt.Sprint("k", i), Tier: []string{"default", "two"}[i%2]})
+		}
+		allowed, fallbacks := make([]int64, len(requests)), 0
+		count := func(i int, v *limit.Verdict) {
+			if v.Allowed {
+				allowed[i]++
+			}
+			if v.Allowed && v.Source == limit.SourceFallback {
+				fallbacks++
+			}
+		}
+		m.isolate(2)
+		for round := range 6 {
+			for i, req := range requests {
+				v := check(t, nodes[round%2], req)
+				count(i, &v)
+			}
+			nodes[round%2].CheckAll(t.Context(), requests, func(i int, v *limit.Verdict, _ error) { count(i, v) })
+		}
+		m.kill(2)
+		_ = nodes[2].close(t.Context())
+		time.Sleep(10 * time.Second)
+		if fallbacks < 10 {
+			t.Fatalf("on_failure allowed only %d requests", fallbacks)
+		}
+		for i, req := range requests {
+			for _, used := range usageOf(t, nodes[0], req) {
+				if used != allowed[i] {
+					t.Errorf("%s: the usage is %d after %d allowed requests", req.Key, used, allowed[i])
+				}
+			}
+		}
+	})
+}
+
+// A gateway that owns nothing can fall back for any time.
+func startCutOffGateway(t *testing.T, m *memory) (owners []*Node, gateway *Node) {
+	set := parseRules(t, reportRules)
+	owners = cluster(t, m, 2, set)
+	cfg := m.config(t, 2, set)
+	cfg.Forwarder = true
+	gateway = start(t, cfg)
+	time.Sleep(time.Second)
+	m.isolate(2)
+	return owners, gateway
+}
+
+func TestReportsOfAGatewayThatWasCutOff(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		m := newMemory()
+		owners, gateway := startCutOffGateway(t, m)
+		defer stop(t, append(owners, gateway)...)
+		alice, bob, carol := limit.Request{Key: "alice"}, limit.Request{Key: "bob"}, limit.Request{Key: "carol", Tier: "strict"}
+		for range 5 {
+			check(t, gateway, alice)
+			check(t, gateway, bob)
+			if check(t, gateway, carol).Allowed {
+				t.Fatal("on_failure: deny allowed a request")
+			}
+		}
+		mustReset(t, owners[0], bob, "")
+		time.Sleep(90 * time.Second)
+		m.heal(2)
+		time.Sleep(time.Minute)
+		got := fmt.Sprint(usageOf(t, owners[0], alice), usageOf(t, owners[0], bob), usageOf(t, owners[0], carol))
+		if want := "[5] [0] [0 0]"; got != want {
+			t.Errorf("alice, bob and carol have used %s, want %s", got, want)
+		}
+	})
+}
+
+func TestALeavingNodeHandsOnItsReports(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		m := newMemory()
+		set := parseRules(t, reportRules)
+		nodes := cluster(t, m, 2, set)
+		defer stop(t, nodes...)
+		cfg := m.config(t, 2, set)
+		cfg.Forwarder = true
+		gateway := start(t, cfg)
+		time.Sleep(time.Second)
+		req := limit.Request{Key: ownedBy(t, gateway, "default", "node-1")}
+		m.cutLink(2, 1)
+		for range 5 {
+			if v := check(t, gateway, req); !v.Allowed || v.Source != limit.SourceFallback {
+				t.Fatalf("got %+v", v)
+			}
+		}
+		stop(t, gateway)
+		if used := usageOf(t, nodes[0], req); used[0] != 5 {
+			t.Errorf("the usage is %v after 5 allowed requests", used)
+		}
+	})
+}
