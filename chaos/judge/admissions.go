@@ -78,7 +78,7 @@ func (c *Case) forgets(class *scenario.Class) bool {
 func (c *Case) wall(at int64) time.Time { return c.History.Began().Add(time.Duration(at)) }
 
 // short is by how much a key was refused below its limit. What has no owner's
-// verdict may have been charged. A bucket's deficit is rounded up to a whole
+// verdict may have been charged, and twice if it was reported while in flight. A bucket's deficit is rounded up to a whole
 // token, and a counter that another window weighs upon is not judged.
 func (c *Case) short(class *scenario.Class, a *account) int64 {
 	if !a.refused {
@@ -93,7 +93,7 @@ func (c *Case) short(class *scenario.Class, a *account) int64 {
 			return 0
 		}
 	}
-	return Capacity(class) - a.owner - a.unknown - tolerated
+	return Capacity(class) - a.owner - a.unknown - a.reportedInFlight - tolerated
 }
 
 // endings says which charges are excused.

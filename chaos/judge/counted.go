@@ -38,18 +38,22 @@ func (c *Case) counted(t *tally, events []history.Event) []Line {
 	}
 }
 
-// inFlight returns, by key, the cost of the calls that were under way when a process was killed or paused, and
-// that got no verdict from an owner.
+// inFlight returns the cost of the calls that were in flight at a failure, by key.
 func (c *Case) inFlight(events []history.Event) map[uint32]int64 {
 	costs := map[uint32]int64{}
 	for r := range c.History.Records() {
-		hit := func(e history.Event) bool {
-			failure := e.Kind == history.Killed || e.Kind == history.Paused
-			return failure && r.Call <= e.At+signalTime && r.Return >= e.At-signalTime
-		}
-		if !r.ByOwner() && slices.ContainsFunc(events, hit) {
+		if wasInFlight(r, events) {
 			costs[r.Key] += int64(r.Cost)
 		}
 	}
 	return costs
+}
+
+// wasInFlight reports whether a call got no verdict from an owner, and was under way when a process was killed or
+// paused, or a link was cut.
+func wasInFlight(r *history.Record, events []history.Event) bool {
+	return !r.ByOwner() && slices.ContainsFunc(events, func(e history.Event) bool {
+		failure := e.Kind == history.Killed || e.Kind == history.Paused || e.Kind == history.Cut
+		return failure && r.Call <= e.At+signalTime && r.Return >= e.At-signalTime
+	})
 }

@@ -17,6 +17,8 @@ type account struct {
 	recent      int64 // of what owners admitted: what no disk may have had; see recency
 	refused     bool  // an owner refused it at the end
 
+	reportedInFlight int64 // admitted by on_failure, of the calls that were in flight at a failure
+
 	denied       int64 // checks that any source denied
 	afterRefusal int64 // admitted by any source, at a node that had seen an owner refuse the key
 }
@@ -37,9 +39,13 @@ const longest = int64(2 * time.Minute)
 
 func tallies(c *Case, away absence) *tally {
 	t := &tally{away: away, recent: recency(c.History.Events(), &c.Bounds), accounts: map[uint32]*account{}, took: hdrhistogram.New(1_000, longest, 3)}
+	events := c.History.Events()
 	for r := range c.History.Records() {
 		a := t.account(r.Key, r)
 		a.add(r)
+		if r.Allowed && wasInFlight(r, events) {
+			a.reportedInFlight += int64(r.Cost)
+		}
 		if r.ByOwner() && r.Allowed && t.recent.during(r) {
 			a.recent += int64(r.Cost)
 		}
