@@ -1,6 +1,10 @@
 package sim
 
-import "github.com/ringlimit/ringlimit/limit"
+import (
+	"slices"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
 
 // blackout is the end of all processes, and their new start.
 type blackout struct {
@@ -28,12 +32,7 @@ func (b blackout) promise(k *key, unwritten int64) int64 {
 func (b blackout) happen(w *world) {
 	w.happened("all stop")
 	stop := w.now + start
-	var all []*node
-	for _, n := range w.nodes {
-		if n.up {
-			all = append(all, n)
-		}
-	}
+	all := w.upNodes()
 	for _, n := range all {
 		if b.killed {
 			n.stop()
@@ -43,6 +42,56 @@ func (b blackout) happen(w *world) {
 	}
 	w.rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	w.after(w.between(1500*ms, 3*s), func() { b.end(w, all, stop) })
+}
+
+func (w *world) upNodes() (up []*node) {
+	for _, n := range w.nodes {
+		if n.up {
+			up = append(up, n)
+		}
+	}
+	return up
+}
+
+// when does something as soon as a condition holds.
+func (w *world) when(reached func() bool, do func()) {
+	if reached() {
+		do()
+		return
+	}
+	w.after(1*ms, func() { w.when(reached, do) })
+}
+
+func allDown(nodes []*node) bool {
+	return !slices.ContainsFunc(nodes, func(n *node) bool { return n.up })
+}
+
+// killAfterLeaves lets several nodes leave for good, with their disks. As soon as they have, it kills the others.
+func killAfterLeaves(w *world) {
+	all := w.upNodes()
+	w.rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	leaving := all[:1+w.rand.IntN(len(all)-1)]
+	for _, n := range leaving {
+		w.happened("%s leaves for good", n.id)
+		w.after(w.between(0, 100*ms), n.leave)
+	}
+	w.when(func() bool { return allDown(leaving) }, func() { blackout{killed: true}.happen(w) })
+}
+
+// killAfterJoins starts several nodes, and kills all nodes within a round after one of them has taken over its first partition.
+func killAfterJoins(w *world) {
+	for range 1 + w.rand.IntN(5) {
+		Join(w)
+	}
+	joiner := w.nodes[len(w.nodes)-1]
+	longestDelay := w.cfg.Disk
+	if w.chance(30) {
+		longestDelay = 10 * ms
+	}
+	holds := func() bool { return joiner.table.Stats().Holding > 0 }
+	w.when(holds, func() {
+		w.after(w.between(0, longestDelay), func() { blackout{killed: true}.happen(w) })
+	})
 }
 
 // end starts the nodes again.

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
 // page is a partition as a node's disk has it.
@@ -15,20 +16,30 @@ type page struct {
 	unmarked       bool // a version without marks wrote it
 }
 
+// diskWriter is what a process knows about its disk.
+type diskWriter struct {
+	copies  map[int][]page // by partition: handed off, and not written yet
+	failing bool           // the latest write failed
+
+	flushAsked   int64 // when the process asked other nodes to write; 0: not yet
+	flushPending int   // how many of them have not answered
+}
+
 // mostPages is how many pages of a partition a disk keeps. A real one has earlier ones for a
 // while, too.
 const mostPages = 3
 
-func (w *world) startDisks() {
-	if w.cfg.Disk > 0 {
-		w.every(w.cfg.Disk, func() {
-			for _, n := range w.nodes {
-				if n.running() {
-					n.write()
-				}
-			}
-		})
+// startDisk begins the rounds of a process. Those of different nodes are not in step.
+func (n *node) startDisk() {
+	n.writer = diskWriter{}
+	if every := n.w.cfg.Disk; every > 0 {
+		n.later(n.w.between(1, every), n.round)
 	}
+}
+
+func (n *node) round() {
+	n.write()
+	n.later(n.w.cfg.Disk, n.round)
 }
 
 // write puts all counters that a node has on its disk.
@@ -39,10 +50,29 @@ func (n *node) write() {
 }
 
 func (n *node) writePartition(p int) {
-	part := n.core.Partition(p)
-	if n.older || part.Phase == owner.None && !part.Copied {
+	if n.older {
 		return
 	}
+	pages := n.writer.copies[p]
+	if part := n.core.Partition(p); part.Phase != owner.None || part.Copied {
+		pages = append(pages, n.page(p, part))
+	}
+	if len(pages) == 0 {
+		return
+	}
+	if n.writer.failing = n.diskFull; n.diskFull {
+		return
+	}
+	delete(n.writer.copies, p)
+	pages = append(n.disk[p], pages...)
+	n.disk[p] = pages[max(0, len(pages)-mostPages-n.w.cfg.OldPages):]
+	if !n.unmarked {
+		n.voidUntil = max(n.voidUntil, n.table.MarksVoidUntil(n.clock()))
+	}
+}
+
+// page copies a partition from the table.
+func (n *node) page(p int, part transfer.Partition) page {
 	pg := page{at: n.clock(), wrote: n.w.now, unmarked: n.unmarked}
 	pg.replica = part.Phase == owner.None && n.w.standby(p) == n
 	pg.whole = part.Phase == owner.Holding || pg.replica || part.Phase == owner.Released && n.w.holder(p) == nil
@@ -51,11 +81,56 @@ func (n *node) writePartition(p int) {
 		some, from, done = n.table.Export(p, pg.at, from, 100)
 		pg.entries = append(pg.entries, some...)
 	}
-	pages := append(n.disk[p], pg)
-	n.disk[p] = pages[max(0, len(pages)-mostPages-n.w.cfg.OldPages):]
-	if !n.unmarked {
-		n.voidUntil = max(n.voidUntil, n.table.MarksVoidUntil(pg.at))
+	return pg
+}
+
+// handedOff copies a partition that is about to be dropped, for the next write. Version 0.2.0 does not.
+func (n *node) handedOff(p int) {
+	if n.w.cfg.Disk == 0 || n.unmarked || n.w.cfg.flaw == noCopies {
+		return
 	}
+	if n.writer.copies == nil {
+		n.writer.copies = map[int][]page{}
+	}
+	n.writer.copies[p] = append(n.writer.copies[p], n.page(p, transfer.Partition{Phase: owner.Released}))
+}
+
+// flushTime is how long a leaving node waits for the disks of other nodes.
+const flushTime = 5 * s
+
+// receiversHaveWritten reports whether a drained node may leave, as far as disks are concerned. The first call asks
+// the nodes that have its counters to write them.
+func (n *node) receiversHaveWritten() bool {
+	w, writer := n.w, &n.writer
+	if w.cfg.Disk == 0 || w.cfg.flaw == noFlush {
+		return true
+	}
+	if writer.flushAsked == 0 {
+		writer.flushAsked = w.now
+		for _, r := range n.core.Receivers() {
+			n.askToFlush(w.node(r.ID))
+		}
+	}
+	return writer.flushPending == 0 || w.now >= writer.flushAsked+flushTime
+}
+
+func (n *node) askToFlush(other *node) {
+	w, run := n.w, n.boots
+	n.writer.flushPending++
+	answer := func() {
+		if n.boots == run {
+			n.writer.flushPending--
+		}
+	}
+	w.after(w.between(1*ms, 30*ms), func() {
+		switch {
+		case other == nil || !other.up: // the connection is refused
+			answer()
+		case w.touch(n, other):
+			other.write()
+			answer()
+		}
+	})
 }
 
 // standby is the node that has everything of a partition beside its holder.

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/longtest"
@@ -42,6 +43,51 @@ func TestBlackoutTwoLate(t *testing.T) {
 }
 
 func TestBlackoutKilled(t *testing.T) { withDisks(t, blackout{killed: true}.happen) }
+
+// withRareWrites has a fault, and rounds so far apart that it can fall between a handoff and the next write.
+func withRareWrites(f Fault) func(seed uint64) Config {
+	return func(seed uint64) Config {
+		c := having(f)(seed)
+		c.Disk = 2 * s
+		return c
+	}
+}
+
+// A kill just after a handoff loses no more than a kill at any other time.
+func TestKilledAfterLeaves(t *testing.T) { each(t, max(1, *seeds/10), withRareWrites(killAfterLeaves)) }
+func TestKilledAfterJoins(t *testing.T)  { each(t, max(1, *seeds/10), withRareWrites(killAfterJoins)) }
+
+func TestBlackoutFullDisks(t *testing.T) {
+	nothingExtra(t, each(t, max(1, *seeds/10), withRareWrites(stopWithFullDisks)))
+}
+
+// Each planted fault breaks a promise that the same seed keeps without it.
+func TestDiskFlawsAreCaught(t *testing.T) {
+	longtest.Skip(t)
+	t.Parallel()
+	for name, c := range map[string]struct {
+		flaw flaw
+		in   Fault
+	}{
+		"leaving without a flush":      {noFlush, killAfterLeaves},
+		"dropping unwritten counters":  {noCopies, killAfterJoins},
+		"standing in with a full disk": {noStepDown, stopWithFullDisks},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			for i := range uint64(100) {
+				cfg := withRareWrites(c.in)(i + 1)
+				flawed := cfg
+				flawed.flaw = c.flaw
+				if r := Run(flawed); strings.Contains(report(r), "the documentation says") && len(Run(cfg).Broken) == 0 {
+					t.Logf("seed %d: %s", cfg.Seed, r.Broken[0])
+					return
+				}
+			}
+			t.Error("no seed notices it")
+		})
+	}
+}
 
 // While all nodes are down, somebody sets the clocks of some.
 func TestBlackoutClock(t *testing.T) {

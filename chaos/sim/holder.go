@@ -32,6 +32,10 @@ const (
 	noDoubts       // a call that its owner has counted is reported too
 	agelessReports // they count as of their arrival
 	keptReports    // a leaving node does not hand them on
+
+	noFlush    // a leaving node does not wait for the disks of its receivers
+	noCopies   // a node does not write the counters that it has handed off
+	noStepDown // a stand-in stays although its disk fails
 )
 
 // holder gives package hold a clock and a network, for one process. It does what internal/node does.

@@ -179,7 +179,6 @@ func (w *world) found() {
 	}
 	w.begin(w.nodes)
 	w.startGossip()
-	w.startDisks()
 	w.runUntil(foundFor)
 }
 

@@ -18,6 +18,9 @@ type store struct {
 
 func (s *store) SetPhase(p int, ph owner.Phase) {
 	from := s.Phase(p)
+	if from == owner.Released && ph == owner.None {
+		s.n.handedOff(p)
+	}
 	s.Table.SetPhase(p, ph)
 	if from == ph {
 		return
