@@ -66,11 +66,17 @@ type Written struct {
 	// Name is the name under which the entry is stored. For a client whose key is a secret, it is a
 	// hash of the key.
 	Name string
+	// Confirmation says whether the other nodes have stored the write.
+	Confirmation
 }
 
-// PutLimits replaces a tier, or sets one of its rules; see [rules.ParseTierBody]. The change takes
-// effect immediately on this node. Gossip carries it to the other nodes, usually within a second. The
-// change survives a restart of all nodes if they have data directories.
+// Confirmation says how far a rule change has spread; see [live.Confirmation].
+type Confirmation = live.Confirmation
+
+// PutLimits replaces a tier, or sets one of its rules; see [rules.ParseTierBody]. It returns when
+// all members enforce the change and have stored it, but waits for them for at most 3 seconds. The
+// result's Confirmation says which members are missing. The change survives a restart of all nodes if
+// they have data directories.
 func (n *Node) PutLimits(tier string, body []byte, p Precondition) (Written, error) {
 	w, err := n.node.PutLimits(tier, body, p)
 	return Written(w), err
@@ -129,17 +135,22 @@ func (n *Node) DeleteRegions(p Precondition) (Written, error) {
 
 // ApplyRules atomically writes every tier and client of set that differs from the active rules, and
 // returns the changes. Tiers and clients that are not in set stay unchanged. See also [Node.PutLimits]
-// and [Node.ConfigureRules].
+// and [Node.ConfirmRules].
 func (n *Node) ApplyRules(set *rules.Set) (made []rules.Change, err error) {
 	return n.node.ApplyRules(set)
 }
 
 // ConfigureRules replaces Config.Rules on a running node, for example after the rule file has changed,
 // and returns the changes that it made. The difference between the old and the new set, including
-// deletions, takes effect immediately on all nodes, unless another node has already applied it.
+// deletions, takes effect on all nodes as with [Node.PutLimits], unless another node has already applied it.
 //
 // Pass nil if the rules cannot be read at the moment. The node then keeps the active rules, and lets
 // the other nodes decide which configured rules to apply.
 func (n *Node) ConfigureRules(set *rules.Set) (made []rules.Change, err error) {
 	return n.node.ConfigureRules(set)
 }
+
+// ConfirmRules waits up to 2 seconds until the other members have stored this node's rules. Call it after
+// [Node.ApplyRules] or [Node.ConfigureRules] to learn whether the change is safe; those methods wait too, but only log
+// a warning. It can also be called again after a write that was not confirmed.
+func (n *Node) ConfirmRules() Confirmation { return n.node.ConfirmRules() }

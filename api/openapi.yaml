@@ -496,6 +496,8 @@ paths:
           description: Replaced. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
             Content-Location: {$ref: '#/components/headers/Content-Location'}
           content:
@@ -505,6 +507,8 @@ paths:
           description: Created. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
             Content-Location: {$ref: '#/components/headers/Content-Location'}
           content:
@@ -606,6 +610,8 @@ paths:
           description: Replaced. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
             Content-Location: {$ref: '#/components/headers/Content-Location'}
           content:
@@ -615,6 +621,8 @@ paths:
           description: Created. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
             Content-Location: {$ref: '#/components/headers/Content-Location'}
           content:
@@ -703,6 +711,8 @@ paths:
           description: Replaced. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
             Content-Location: {$ref: '#/components/headers/Content-Location'}
           content:
@@ -712,6 +722,8 @@ paths:
           description: Created. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
             Content-Location: {$ref: '#/components/headers/Content-Location'}
           content:
@@ -831,6 +843,8 @@ paths:
           description: Replaced. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
             Content-Location: {$ref: '#/components/headers/Content-Location'}
           content:
@@ -840,6 +854,8 @@ paths:
           description: Created. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
             Content-Location: {$ref: '#/components/headers/Content-Location'}
           content:
@@ -959,6 +975,8 @@ paths:
           description: Replaced. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
             Content-Location: {$ref: '#/components/headers/Content-Location'}
           content:
@@ -968,6 +986,8 @@ paths:
           description: Created. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
             Content-Location: {$ref: '#/components/headers/Content-Location'}
           content:
@@ -1048,6 +1068,8 @@ paths:
           description: Replaced. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
             Content-Location: {$ref: '#/components/headers/Content-Location'}
           content:
@@ -1057,6 +1079,8 @@ paths:
           description: Created. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
             Content-Location: {$ref: '#/components/headers/Content-Location'}
           content:
@@ -1607,6 +1631,12 @@ components:
     Ringlimit-ETag:
       description: The ETag of the version that the `PUT` stored.
       schema: {type: string}
+    Ringlimit-Unconfirmed:
+      description: Present if the cluster has other nodes, but none has stored the change. It may be lost if this node fails.
+      schema: {type: boolean, enum: [true]}
+    Ringlimit-Unreached-Nodes:
+      description: The members that did not store the change in time, percent-encoded and separated by commas.
+      schema: {type: string, example: 'node-2, node-3'}
     Content-Location:
       description: The path of the resource in the body.
       schema: {type: string}
@@ -1704,11 +1734,16 @@ components:
           schema: {$ref: '#/components/schemas/Problem'}
     Deleted:
       description: Deleted.
+      headers:
+        Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+        Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
     ListEntryDeleted:
       description: >-
         The API's entry is deleted. If there was none, the rule file's entry is lifted until the next SIGHUP.
         Right after the API's entry was deleted, that takes the ETag in `If-Match`, so a retry gets 404.
       headers:
+        Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+        Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
         Ringlimit-Rule-File-Until:
           description: Present if the same entry remains active from the rule file. Its end time, or `forever`.
           schema: {type: string}

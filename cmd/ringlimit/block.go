@@ -103,8 +103,10 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 		fmt.Fprintln(c.stderr, "warning: the cluster has only Envoy domains, and blocks do not apply to their descriptors; "+
 			"give the domain a descriptor with that value and requests_per_unit: 0 instead")
 	}
+	c.warnUnlessStored(node.Confirmation())
 	created := a.Status == http.StatusCreated
-	return c.out.print(state{Entity: blockName(stored).String(), ETag: a.ETag, Created: &created, Body: a.Body}, func(w io.Writer) {
+	result := state{Entity: blockName(stored).String(), ETag: a.ETag, Created: &created, Body: a.Body, Confirmation: node.Confirmation()}
+	return c.out.print(result, func(w io.Writer) {
 		fmt.Fprintf(w, "blocked %s until %s\n", subjectOf(stored), endOf(entry, "it is unblocked"))
 		if stored.Outlasts(entry) {
 			fmt.Fprintln(w, "it is also blocked by", ruleFileUntil(endOf(stored, adminfront.Forever)))
@@ -183,6 +185,7 @@ type unblocking struct {
 
 func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry, liftFile bool) error {
 	entry, a, err := node.Unblock(cmd.Context(), entry, liftFile)
+	c.warnUnlessStored(node.Confirmation())
 	if errors.Is(err, apiclient.ErrOnlyInRuleFile) {
 		return fmt.Errorf("%s: %w; to lift it, remove it from the file or add --rule-file", subjectOf(entry), err)
 	}
@@ -192,7 +195,7 @@ func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry 
 	if err != nil {
 		return err
 	}
-	result := unblocking{deletion: deletion{blockName(entry).String(), true, a.RuleFileUntil}}
+	result := unblocking{deletion: deletion{blockName(entry).String(), true, a.RuleFileUntil, node.Confirmation()}}
 	var causes []string
 	if a.RuleFileUntil != "" {
 		causes = append(causes, ruleFileUntil(a.RuleFileUntil))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 )
 
@@ -18,6 +19,8 @@ type deletion struct {
 	Deleted bool   `json:"deleted"`
 
 	RuleFileUntil string `json:"rule_file_until,omitempty"` // see adminfront.RuleFileUntilHeader
+
+	adminfront.Confirmation
 }
 
 func (c *command) deleteRules() *cobra.Command {
@@ -50,7 +53,8 @@ deleted item from the rule file, or the next SIGHUP will restore the item.`,
 			if err != nil {
 				return err
 			}
-			return c.out.print(deletion{name.String(), true, a.RuleFileUntil}, func(w io.Writer) {
+			c.warnUnlessStored(node.Confirmation())
+			return c.out.print(deletion{name.String(), true, a.RuleFileUntil, node.Confirmation()}, func(w io.Writer) {
 				fmt.Fprintln(w, "deleted", name)
 				if a.RuleFileUntil != "" {
 					fmt.Fprintln(w, "the same entry remains active from", ruleFileUntil(a.RuleFileUntil))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -76,6 +77,8 @@ type state struct {
 	ETag    string          `json:"etag"`
 	Created *bool           `json:"created,omitempty"`
 	Body    json.RawMessage `json:"body"`
+
+	adminfront.Confirmation
 }
 
 func (c *command) getRules() *cobra.Command {

@@ -107,8 +107,9 @@ func (c *command) put(cmd *cobra.Command, node *apiclient.Client, n rules.Entity
 	for _, warning := range putWarnings(cmd.Context(), node, n, before, a.Body) {
 		fmt.Fprintln(c.stderr, "warning:", warning)
 	}
+	c.warnUnlessStored(node.Confirmation())
 	created := a.Status == 201
-	return c.out.print(state{Entity: n.String(), ETag: a.ETag, Created: &created, Body: a.Body}, func(w io.Writer) {
+	return c.out.print(state{Entity: n.String(), ETag: a.ETag, Created: &created, Body: a.Body, Confirmation: node.Confirmation()}, func(w io.Writer) {
 		verb := "changed"
 		if created {
 			verb = "created"

@@ -32,6 +32,7 @@ func (c *command) restoreRules(cmd *cobra.Command, admin *adminFlags, file strin
 		return err
 	}
 	result, err := node.Restore(cmd.Context(), set, time.Now())
+	c.warnUnlessStored(node.Confirmation())
 	if err != nil {
 		return err
 	}

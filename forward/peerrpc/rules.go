@@ -56,3 +56,28 @@ func (p *Pool) Rules(ctx context.Context, m membership.Member, have rulesrpc.Cal
 	})
 	return entries, digest, err
 }
+
+// StoreRules implements the peer protocol.
+func (s *Server) StoreRules(ctx context.Context, _ *peerpb.StoreRulesRequest) (*peerpb.StoreRulesResponse, error) {
+	from, err := s.admit(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if s.cfg.StoreRules == nil {
+		return nil, status.Error(codes.Unimplemented, "this node does not store rules")
+	}
+	ctx, cancel := context.WithTimeout(ctx, rulesTime)
+	defer cancel()
+	if err := s.cfg.StoreRules(ctx, from.id); err != nil {
+		return nil, status.Errorf(codes.Unavailable, "cannot store the rules: %v", err)
+	}
+	return new(peerpb.StoreRulesResponse), nil
+}
+
+// StoreRules returns when a member has fetched and stored this node's rules.
+func (p *Pool) StoreRules(ctx context.Context, m membership.Member) error {
+	return p.shared(ctx, m, func(ctx context.Context, cc *grpc.ClientConn) error {
+		_, err := peerpb.NewPeerClient(cc).StoreRules(ctx, new(peerpb.StoreRulesRequest))
+		return err
+	})
+}

@@ -43,7 +43,7 @@ type Decider interface {
 	NotMine() error
 }
 
-// ServerConfig is what a Server needs. All fields but Lender, Part, Forget, Flush, Holds, Rules, List, Reach, Report and those of TLS are required.
+// ServerConfig is what a Server needs. All fields but Lender, Part, Forget, Flush, Holds, Rules, StoreRules, List, Reach, Report and those of TLS are required.
 type ServerConfig struct {
 	Self    membership.NodeID
 	Admits  func(token string) bool // whether who shows it belongs to the cluster
@@ -65,6 +65,8 @@ type ServerConfig struct {
 	Receive func(from membership.NodeID, boot membership.BootID, m transfer.Message)
 	// Rules gives rules to peers that lack them. Nil: there are none to give.
 	Rules rulesrpc.Giver
+	// StoreRules fetches a peer's rules, and returns when they are stored.
+	StoreRules func(ctx context.Context, from membership.NodeID) error
 	// List is the members that this node remembers. Nil: it remembers none.
 	List func() bootstrap.List
 	// Reach connects to a peer's own port, as Pool.Connect does. Nil: peers are told that they are

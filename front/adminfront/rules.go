@@ -50,6 +50,8 @@ type Document struct {
 	Body []byte
 	ETag string
 	Name string // of the tier or client, if it is kept under another name than was asked for
+
+	Confirmation Confirmation // of the PUT that has written it
 }
 
 // Write is a change of rules by somebody who may make it.
@@ -176,6 +178,7 @@ func (s *server) put(w http.ResponseWriter, r *http.Request, e Entity) {
 		h.Set("ETag", now.ETag)
 	}
 	h.Set(WrittenETag, now.ETag)
+	now.Confirmation.setHeaders(h)
 	// The body is what is now in force at this path (RFC 9110, section 8.7).
 	h.Set("Content-Location", r.URL.EscapedPath())
 	h.Set("Content-Type", "application/json")
@@ -187,8 +190,9 @@ func (s *server) put(w http.ResponseWriter, r *http.Request, e Entity) {
 
 func (s *server) delete(w http.ResponseWriter, r *http.Request, e Entity) {
 	write, err := s.readWrite(r, e)
+	var confirmation Confirmation
 	if err == nil {
-		err = s.Rules.Delete(write)
+		confirmation, err = s.deleteConfirmed(write)
 	}
 	if err != nil {
 		s.refuseWrite(w, r, e, err)
@@ -197,6 +201,7 @@ func (s *server) delete(w http.ResponseWriter, r *http.Request, e Entity) {
 	if e.Kind.IsList() {
 		s.reportRemaining(w, e)
 	}
+	confirmation.setHeaders(w.Header())
 	w.WriteHeader(http.StatusNoContent)
 }
 

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
-	"sync"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -24,14 +23,17 @@ type Editor struct {
 	log   *slog.Logger
 	audit *slog.Logger // for changes
 
-	// mu is held until a change has been logged, so that the log has the changes in the right
-	// order.
-	mu sync.Mutex
+	// turn holds a value until a change has been logged, so that the log has the changes in the right
+	// order. It is a channel because a change waits for the network, and virtual time stops for a mutex.
+	turn chan struct{}
 }
+
+func (e *Editor) lock()   { e.turn <- struct{}{} }
+func (e *Editor) unlock() { <-e.turn }
 
 // NewEditor makes an Editor. audit gets the changes, and log all else.
 func NewEditor(node Node, log, audit *slog.Logger) *Editor {
-	return &Editor{get: node, log: log, audit: audit}
+	return &Editor{get: node, log: log, audit: audit, turn: make(chan struct{}, 1)}
 }
 
 // All implements adminfront.Rules. It reads the tag first: if the rules change in between,
@@ -76,33 +78,40 @@ func (e *Editor) Put(w adminfront.Write, body []byte) (now adminfront.Document, 
 	if err != nil {
 		return now, false, err
 	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
+	e.lock()
+	defer e.unlock()
 	written, err := put(n, w, body)
 	if err != nil {
 		return now, false, e.problemOf(n, adminfront.Entity{Kind: w.Entity.Kind, Name: cmp.Or(written.Name, w.Entity.Name)}, err)
 	}
 	e.logWrite(n.Rules(), w, written)
-	return adminfront.Document{Body: written.Is, ETag: written.ETag}, written.Was == nil, nil
+	now = adminfront.Document{Body: written.Is, ETag: written.ETag, Confirmation: adminfront.Confirmation(written.Confirmation)}
+	return now, written.Was == nil, nil
 }
 
 // Delete implements adminfront.Rules.
 func (e *Editor) Delete(w adminfront.Write) error {
+	_, err := e.DeleteConfirmed(w)
+	return err
+}
+
+// DeleteConfirmed implements adminfront.ConfirmedDeleter.
+func (e *Editor) DeleteConfirmed(w adminfront.Write) (c adminfront.Confirmation, err error) {
 	n, err := e.get()
 	if err != nil {
-		return err
+		return c, err
 	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
+	e.lock()
+	defer e.unlock()
 	written, err := remove(n, w)
 	if errors.Is(err, ringlimit.ErrNotFound) && isListed(n, w.Entity) {
-		return front.NewProblem(http.StatusNotFound, string(w.Entity.Kind), onlyInRuleFile)
+		return c, front.NewProblem(http.StatusNotFound, string(w.Entity.Kind), onlyInRuleFile)
 	}
 	if err != nil {
-		return e.problemOf(n, adminfront.Entity{Kind: w.Entity.Kind, Name: cmp.Or(written.Name, w.Entity.Name)}, err)
+		return c, e.problemOf(n, adminfront.Entity{Kind: w.Entity.Kind, Name: cmp.Or(written.Name, w.Entity.Name)}, err)
 	}
 	e.logWrite(n.Rules(), w, written)
-	return nil
+	return adminfront.Confirmation(written.Confirmation), nil
 }
 
 // onlyInRuleFile explains why a repeated deletion does nothing.
@@ -125,8 +134,8 @@ func (e *Editor) Apply(set *rules.Set, by string, everything bool) error {
 	if err != nil {
 		return err
 	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
+	e.lock()
+	defer e.unlock()
 	changes, err := n.ConfigureRules(set)
 	if err == nil && everything {
 		var more []rules.Change

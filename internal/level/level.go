@@ -23,6 +23,7 @@ const (
 	TransferFrames = 3 // replication and heartbeats on the data connection of checks
 	DiskFlush      = 4 // writes its counters to disk when a leaving node asks
 	ParkedCalls    = 4 // tells a call that waits for a hand-over from a call that is counted and waits for the replica
+	StoreRules     = 5 // fetches and stores a change of rules when the node that has made it asks
 )
 
 // releases has the first release that announces each level.
@@ -32,11 +33,12 @@ var releases = [...]string{
 	ListTables:     "0.4.0",
 	TransferFrames: "0.4.0",
 	DiskFlush:      "0.4.0",
+	StoreRules:     "0.4.0",
 }
 
 const (
 	// Current is the level that this version announces.
-	Current = DiskFlush
+	Current = StoreRules
 	// Minimum is the lowest level that this version accepts in its cluster: the level of the previous release.
 	Minimum = Refunds
 	// Highest is the highest level that fits into the four bits which gossip has for it.

@@ -37,12 +37,17 @@ func (n *Node) DeleteListEntry(name rules.EntityName, p live.Precondition) (Writ
 	if err != nil {
 		return Written{}, err
 	}
+	return n.write(func() (Written, error) { return n.deleteHere(n.entryToDelete(name, stored, p), p) })
+}
+
+// entryToDelete returns the stored name of a list entry, or its name in plain text.
+func (n *Node) entryToDelete(name, stored rules.EntityName, p live.Precondition) rules.EntityName {
 	// A command may have listed a key in plain text, and the rule file its hash.
 	plain, _ := new(rules.Set).FindListEntry(name) // the name is valid
 	store := n.rules.Store()
 	isRetry := !p.NamesVersion() && store.IsCommandDeleted(plain)
 	if (isRetry || store.HasCommand(plain)) && !store.HasCommand(stored) {
-		stored = plain
+		return plain
 	}
-	return n.delete(stored, p)
+	return stored
 }

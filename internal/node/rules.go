@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/membership"
@@ -61,6 +62,8 @@ type Written struct {
 	Was, Is []byte // the bodies before and after it, in canonical JSON; nil: not there
 	ETag    string // of Is; empty after a deletion
 	Name    string // under which it is kept: for a client whose key is a secret, a hash of that
+
+	live.Confirmation
 }
 
 // PutLimits replaces a tier, or sets one rule of it.
@@ -75,26 +78,30 @@ func (n *Node) DeleteLimits(tier string, p live.Precondition) (Written, error) {
 
 // PutClient replaces a client's tier and rules.
 func (n *Node) PutClient(id string, body []byte, p live.Precondition) (Written, error) {
-	name, body, err := n.Rules().PlaceClient(id, body)
-	if err != nil {
-		return Written{}, err
-	}
-	return n.put(name, body, p)
+	return n.write(func() (Written, error) {
+		name, body, err := n.Rules().PlaceClient(id, body)
+		if err != nil {
+			return Written{}, err
+		}
+		return n.putHere(name, body, p)
+	})
 }
 
 // DeleteClient deletes a client's entry.
 func (n *Node) DeleteClient(id string, p live.Precondition) (Written, error) {
-	return n.delete(n.Rules().EntryOf(id), p)
+	return n.write(func() (Written, error) { return n.deleteHere(n.Rules().EntryOf(id), p) })
 }
 
 // ApplyRules puts each tier and client of set that differs from what is in force, all of
 // them or none, and returns what has changed.
 func (n *Node) ApplyRules(set *rules.Set) (made []rules.Change, err error) {
-	if n.life.State().Stopped() {
-		err = forward.ErrLeft
-	} else if err = cmp.Or(set.CheckNames(n.cfg.Names), n.checkListed(set)); err == nil {
+	_, err = n.commit(func() (err error) {
+		if err := cmp.Or(set.CheckNames(n.cfg.Names), n.checkListed(set)); err != nil {
+			return err
+		}
 		made, err = n.rules.Apply(n.forRequests(set))
-	}
+		return err
+	})
 	if err != nil || len(made) > 0 {
 		n.metrics.RuleChange(err)
 	}
@@ -104,9 +111,14 @@ func (n *Node) ApplyRules(set *rules.Set) (made []rules.Change, err error) {
 // ConfigureRules takes set in the place of Config.Rules, and puts what differs between the two,
 // unless that was applied already. With nil the configured rules cannot be read.
 func (n *Node) ConfigureRules(set *rules.Set) (made []rules.Change, err error) {
-	if n.life.State().Stopped() {
-		return nil, forward.ErrLeft
-	}
+	_, err = n.commit(func() (err error) {
+		made, err = n.configureHere(set)
+		return err
+	})
+	return made, err
+}
+
+func (n *Node) configureHere(set *rules.Set) (made []rules.Change, err error) {
 	if set != nil {
 		n.configuring.Lock()
 		defer n.configuring.Unlock()
@@ -124,11 +136,46 @@ func (n *Node) ConfigureRules(set *rules.Set) (made []rules.Change, err error) {
 	return made, err
 }
 
-func (n *Node) put(name rules.EntityName, body []byte, p live.Precondition) (w Written, err error) {
-	defer func() { n.metrics.RuleChange(err) }()
-	if n.life.State().Stopped() {
-		return Written{}, forward.ErrLeft
+// ConfirmRules waits until the other members have stored the rules of this node.
+func (n *Node) ConfirmRules() live.Confirmation { return n.rules.Confirm() }
+
+// commit makes a change on this node, and waits for the other members. Every change of rules goes through it.
+func (n *Node) commit(change func() error) (live.Confirmation, error) {
+	c, err := n.rules.Commit(func() error {
+		if n.life.State().Stopped() {
+			return forward.ErrLeft
+		}
+		return change()
+	})
+	switch {
+	case c.Unconfirmed:
+		n.cfg.Logger.Warn("no other node has stored a rule change; it may be lost if this node fails", "unreached_nodes", c.UnreachedNodes)
+	case len(c.UnreachedNodes) > 0:
+		n.cfg.Logger.Warn("some members have not stored a rule change yet", "unreached_nodes", c.UnreachedNodes)
 	}
+	return c, err
+}
+
+// write commits the change of one entity.
+func (n *Node) write(change func() (Written, error)) (w Written, err error) {
+	c, err := n.commit(func() (err error) {
+		w, err = change()
+		return err
+	})
+	w.Confirmation = c
+	n.metrics.RuleChange(err)
+	return w, err
+}
+
+func (n *Node) put(name rules.EntityName, body []byte, p live.Precondition) (Written, error) {
+	return n.write(func() (Written, error) { return n.putHere(name, body, p) })
+}
+
+func (n *Node) delete(name rules.EntityName, p live.Precondition) (Written, error) {
+	return n.write(func() (Written, error) { return n.deleteHere(name, p) })
+}
+
+func (n *Node) putHere(name rules.EntityName, body []byte, p live.Precondition) (Written, error) {
 	was, is, err := n.rules.Put(name, body, p)
 	if err != nil {
 		return Written{Name: name.Name}, err
@@ -136,11 +183,7 @@ func (n *Node) put(name rules.EntityName, body []byte, p live.Precondition) (w W
 	return Written{Was: was.Body, Is: is.Body, ETag: is.ETag(), Name: name.Name}, nil
 }
 
-func (n *Node) delete(name rules.EntityName, p live.Precondition) (w Written, err error) {
-	defer func() { n.metrics.RuleChange(err) }()
-	if n.life.State().Stopped() {
-		return Written{}, forward.ErrLeft
-	}
+func (n *Node) deleteHere(name rules.EntityName, p live.Precondition) (Written, error) {
 	was, is, err := n.rules.Delete(name, p)
 	return Written{Was: was.Body, Is: is.Body, Name: name.Name}, err
 }
@@ -157,6 +200,9 @@ func (n *Node) newRules() *live.Rules {
 		Remembered: n.remembered(),
 		Birth:      n.newborn,
 		Peers:      rulePeers{n},
+		Push:       func(ctx context.Context, to membership.Member) error { return n.pool.StoreRules(ctx, to) },
+		Expect:     n.cfg.Expect,
+		Now:        time.Now,
 		Announce:   n.announceRules,
 		Prepare:    (&preparer{node: n, set: new(rules.Set)}).prepare,
 		Logger:     n.cfg.Logger,

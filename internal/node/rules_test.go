@@ -217,6 +217,7 @@ func TestAPartitionWithAWriteOnEachSideHeals(t *testing.T) {
 	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
+		setClock()
 		m := newMemory()
 		nodes := cluster(t, m, 5, parseRules(t, eachAlgorithm))
 		defer stop(t, nodes...)
@@ -233,7 +234,7 @@ func TestAPartitionWithAWriteOnEachSideHeals(t *testing.T) {
 		converge(t, time.Second, nodes[:4]...) // also when gossip loses an announcement: it is repeated
 		m.heal(4)
 		t.Logf("healed after %v", converge(t, time.Minute, nodes...))
-		hasLimit(t, nodes[0], "default", 2) // the second write of its side
+		hasLimit(t, nodes[0], "default", 3) // the latest, although the other side has more writes
 		hasLimit(t, nodes[4], "here", 4)
 		hasLimit(t, nodes[2], "there", 5)
 		if _, _, ok := nodes[1].Limits("bucket"); ok {

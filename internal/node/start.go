@@ -245,6 +245,7 @@ func (n *Node) newServer() *peerrpc.Server {
 		Part:       n.regions.PartFor,
 		Receive:    n.receive,
 		Rules:      n.rules.Store(),
+		StoreRules: n.rules.StoreFrom,
 		List:       func() bootstrap.List { return *n.list.Load() },
 		Reach:      n.pool.Connect,
 		Report:     func() ([]byte, error) { return json.Marshal(n.report()) },

@@ -16,7 +16,7 @@ const (
 	maxKind    = 32
 	maxNode    = 128
 	maxCount   = 1 << 62 // far above what writes reach
-	// maxLead is how far the count of an entry may be above the store's highest:
+	// maxLead is how far the count of an entry may be above the store's highest, and above maxTicks:
 	// more than any partition can have written. Else one made-up entry could use up
 	// all counts, and nobody could ever write again.
 	maxLead = 1 << 32

@@ -6,19 +6,22 @@
 //
 // The life of one change:
 //
-//	1  Rules.Put        refuses while this node lacks the cluster's rules
+//	1  Rules.Commit     fetches the rules of all members, so that the change is later than theirs
 //	2  Store.Put        parses the body, compiles the whole, refuses what is wrong
 //	3  storeFile.save   written, if there is a data directory, before it takes effect
 //	4  Store.Rules      one atomic store: the next check sees it
-//	5  Config.Announce  the node tells the others the digest of what it has now
-//	6  puller           there: asks for what it lacks, by Config.Peers
+//	5  Config.Push      asks each member to fetch the change, and waits
+//	6  Rules.StoreFrom  there: asks for what it lacks, by Config.Peers
 //	7  Store.Since      here: what the other lacks if it had these rules a moment ago;
 //	   Store.Newer      else what it lacks of all
-//	8  Store.Merge      there: the same as 3 to 5
+//	8  Store.Merge      there: the same as 3 and 4
+//
+// Each node also announces the digest of its rules (Config.Announce). So a member that has missed
+// a change notices that, and fetches it (pull.go).
 //
 // A deleted entity stays as a tombstone, for a node that was away may still have
-// the entity. Clocks play no role, except that entries of blocked and exempt expire,
-// and that the tombstones of expired entries and of deleted blocks are dropped a week later.
+// the entity. Clocks order writes only while a node cannot be reached (order.go). Entries of blocked and exempt expire,
+// and the tombstones of expired entries and of deleted blocks are dropped a week later.
 // Those lists have two sources (listsources.go), and a compact form (listtables.go).
 //
 // Each node also has configured rules, from a rule file or a program. A cluster without rules

@@ -14,8 +14,8 @@ import (
 // Version orders the writes of an entity: by Count, then by Node.
 type Version struct {
 	// Count is a Lamport count: each write takes one more than the highest that
-	// its node has seen in any entity. 0: the entity is one of the initial rules, so
-	// that any write is later.
+	// its node has seen in any entity, or more if a node cannot be reached (see order.go).
+	// 0: the entity is one of the initial rules, so that any write is later.
 	Count uint64
 	// Node wrote it. For Count 0 it is a hash of the content instead: nodes that begin
 	// with equal files have equal entries.

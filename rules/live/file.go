@@ -59,7 +59,7 @@ func (f *storeFile) load() (entries []Entry, warnings []string, err error) {
 func (f *storeFile) save(changed []Entry) error {
 	more := volumeOf(changed)
 	grown := volume{f.written.entries + more.entries, f.written.bytes + more.bytes}
-	if !f.incomplete && f.worthAppending(more, grown) && f.supersede(changed) {
+	if !f.incomplete && !f.store.unsaved && f.worthAppending(more, grown) && f.supersede(changed) {
 		if len(changed) == 0 {
 			return nil
 		}

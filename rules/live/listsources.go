@@ -241,7 +241,7 @@ func (s *Store) deletionOf(name rules.EntityName, now time.Time) map[rules.Entit
 	}
 	src := s.sourcesOf(name)
 	if src.command == nil || listEntryOf(src.command).Expired(now) {
-		src.lifted = s.Summary().Version + 1
+		src.lifted = s.nextCount()
 		if row := s.rowBody(name); row != nil {
 			changes[fileRecord(name)] = textSum(row) // which hides the row
 			src.file = row

@@ -57,7 +57,7 @@ func (s *Store) follows(entries []Entry) error {
 	}
 	highest := s.Summary().Version
 	for _, e := range entries {
-		if e.Version.Count > highest+maxLead {
+		if e.Version.Count > max(highest, maxTicks)+maxLead {
 			return fmt.Errorf("%s: count %d is more than %d above the highest count that this node knows, %d", e.Name, e.Version.Count, uint64(maxLead), highest)
 		}
 	}

@@ -175,19 +175,31 @@ func (p *puller) gained() bool {
 	return false
 }
 
-// pull asks one member and merges what it gives: of an attempt that fails, too, or
-// one that takes too long would never get further.
+// pull fetches a member's rules, and reports the result to run.
 func (p *puller) pull(ctx context.Context, m membership.Member) {
 	asking, cancel := context.WithTimeout(ctx, pullTimeout)
 	defer cancel()
-	entries, digest, err := p.others.Rules(asking, m, p.store)
-	_, warnings, bad := p.store.Merge(entries)
-	warn(p.log, warnings)
-	err = cmp.Or(err, bad)
+	digest, err := p.fetch(asking, m)
 	select {
 	case p.results <- pulled{m.ID, m.Rules.Digest, digest, err}:
 	case <-ctx.Done():
 	}
+}
+
+// fetch merges a member's rules into the store, and returns their digest. It also merges what a failed attempt has
+// received, or a transfer that takes too long would never finish. Any goroutine may call it.
+func (p *puller) fetch(ctx context.Context, m membership.Member) (digest uint64, err error) {
+	entries, digest, err := p.others.Rules(ctx, m, p.store)
+	_, warnings, bad := p.store.Merge(entries)
+	warn(p.log, warnings)
+	if err := cmp.Or(err, bad); err != nil {
+		return 0, err
+	}
+	p.store.notePulled(m.ID, digest)
+	if digest != 0 {
+		p.pulledAll.Store(true)
+	}
+	return digest, nil
 }
 
 // take notes what came of asking. What the member had when it announced its rules
@@ -198,10 +210,6 @@ func (p *puller) take(r pulled) {
 	s.busy = false
 	if r.err == nil {
 		s.included, s.told = [2]uint64{r.asked, r.digest}, ""
-		p.store.notePulled(r.from, r.digest)
-		if r.digest != 0 {
-			p.pulledAll.Store(true)
-		}
 		return
 	}
 	s.retry = time.Now().Add(pullRetry)

@@ -28,7 +28,7 @@ type Peers interface {
 	Rules(ctx context.Context, from membership.Member, have *Store) (entries []Entry, digest uint64, err error)
 }
 
-// Config is what Rules need. All fields are required.
+// Config is what Rules need. All fields are required, but only [Rules.Commit] and [Rules.Confirm] use Push and Now.
 type Config struct {
 	Node    string     // its name
 	Initial *rules.Set // what this node was configured with, and a cluster without rules begins with
@@ -39,6 +39,12 @@ type Config struct {
 	// Birth is what the cluster is born with if this node begins it.
 	Birth func() Birth
 	Peers Peers
+	// Push has a member call [Rules.StoreFrom] for this node, and returns the result.
+	Push func(ctx context.Context, to membership.Member) error
+	// Expect is the least number of nodes that the cluster should have, or 0.
+	Expect int
+	// Now is the clock that orders writes while a node cannot be reached.
+	Now func() time.Time
 	// Announce tells the other nodes which rules this one has. It is called once at a time.
 	Announce func(membership.RulesSummary)
 	// Prepare is called after other rules have come in force, once at a time and with the
@@ -54,6 +60,8 @@ type Rules struct {
 	store       *Store
 	puller      *puller
 	follower    *follower
+	roster      *roster
+	commits     committer
 	provisional atomic.Pointer[rules.Set] // the initial rules, until the store has the cluster's; else nil
 	begun       atomic.Bool               // Begin has found the cluster's rules, or made them
 	beginning   sync.Mutex                // held while provisional rules end or change
@@ -72,6 +80,8 @@ func New(cfg Config) *Rules {
 		follower: newFollower(store, cfg.Initial, newVotes(time.Now(), cfg.Remembered), cfg.Logger),
 		behind:   make(chan struct{}, 1), changed: make(chan struct{}, 1),
 	}
+	r.roster = newRoster(membership.NodeID(cfg.Node), cfg.Remembered)
+	r.commits = committer{turn: make(chan struct{}, 1), timedOut: map[membership.NodeID]time.Time{}}
 	r.puller = newPuller(store, cfg.Peers, r.rulesCame, cfg.Logger)
 	r.provisional.Store(cfg.Initial)
 	signal(r.changed)
@@ -221,11 +231,15 @@ func (r *Rules) Run(ctx context.Context) {
 	running.Go(func() { r.prepare(ctx) })
 	running.Go(func() { r.follow(ctx) })
 	running.Go(func() { r.expire(ctx) })
+	running.Go(func() { r.recordMembers(ctx) })
 	running.Wait()
 }
 
 // MembersChanged says that Others gives other members now. It never blocks.
-func (r *Rules) MembersChanged() { signal(r.puller.news) }
+func (r *Rules) MembersChanged() {
+	r.roster.see(r.cfg.Peers.Others())
+	signal(r.puller.news)
+}
 
 // signal wakes the reader of c, unless it is to wake up anyway.
 func signal(c chan<- struct{}) {
@@ -277,6 +291,7 @@ func (r *Rules) initialize() {
 	r.follower.begin()
 	r.begun.Store(true)
 	r.store.keepHistory(time.Now)
+	signal(r.roster.changed)
 	signal(r.changed)
 }
 

@@ -25,6 +25,7 @@ type Store struct {
 	summary atomic.Pointer[Summary]
 	changed chan struct{}
 	room    room
+	writes  atomic.Uint64 // how many this node has made
 
 	mu      sync.Mutex
 	entries entryMap
@@ -32,6 +33,9 @@ type Store struct {
 	held    int // tiers and clients among the entries, deleted ones included
 	journal journal
 	history history
+
+	leastCount uint64 // of the next write; see orderByClock
+	unsaved    bool   // the last save failed, so the file may lack entries
 
 	records    uint64          // digest of the file records
 	clusterIDs map[string]bool // names of the cluster records, deleted ones included
@@ -136,7 +140,19 @@ func (s *Store) save(changed []Entry) error {
 	if s.keep == nil {
 		return nil
 	}
-	return s.keep(changed)
+	err := s.keep(changed)
+	s.unsaved = err != nil
+	return err
+}
+
+// ensureSaved returns an error unless the file, if there is one, has all entries.
+func (s *Store) ensureSaved() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.unsaved {
+		return nil
+	}
+	return s.save(nil)
 }
 
 // fits says whether there is room for changed too. What makes the store no larger

@@ -128,7 +128,7 @@ func (s *Store) write(changes map[rules.EntityName][]byte) error {
 	if err != nil {
 		return err
 	}
-	version := Version{s.Summary().Version + 1, s.node}
+	version := Version{s.nextCount(), s.node}
 	now := time.Now()
 	all := s.counterRecords(changes, set, now)
 	maps.Copy(all, changes)
@@ -156,6 +156,7 @@ func (s *Store) write(changes map[rules.EntityName][]byte) error {
 		return err
 	}
 	s.install(written, set)
+	s.writes.Add(1)
 	return nil
 }
 

@@ -66,6 +66,7 @@ const (
 	Peer_Checks_FullMethodName      = "/ringlimit.peer.v1.Peer/Checks"
 	Peer_Transfer_FullMethodName    = "/ringlimit.peer.v1.Peer/Transfer"
 	Peer_Rules_FullMethodName       = "/ringlimit.peer.v1.Peer/Rules"
+	Peer_StoreRules_FullMethodName  = "/ringlimit.peer.v1.Peer/StoreRules"
 	Peer_List_FullMethodName        = "/ringlimit.peer.v1.Peer/List"
 	Peer_Reach_FullMethodName       = "/ringlimit.peer.v1.Peer/Reach"
 	Peer_Report_FullMethodName      = "/ringlimit.peer.v1.Peer/Report"
@@ -100,6 +101,9 @@ type PeerClient interface {
 	//
 	// If the stream breaks, the caller keeps what has come, and asks again later.
 	Rules(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[RulesRequest, RulesResponse], error)
+	// StoreRules has the member call Rules at the caller. It returns when the member enforces the caller's
+	// rules, and has saved them if it has a data directory. A node calls it after it has changed the rules.
+	StoreRules(ctx context.Context, in *StoreRulesRequest, opts ...grpc.CallOption) (*StoreRulesResponse, error)
 	// List asks a node that waits to serve for the members that it remembers. Nodes that wait ask
 	// each other, once a second, to find out who of them may begin.
 	List(ctx context.Context, in *ListRequest, opts ...grpc.CallOption) (*ListResponse, error)
@@ -178,6 +182,16 @@ func (c *peerClient) Rules(ctx context.Context, opts ...grpc.CallOption) (grpc.B
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Peer_RulesClient = grpc.BidiStreamingClient[RulesRequest, RulesResponse]
+
+func (c *peerClient) StoreRules(ctx context.Context, in *StoreRulesRequest, opts ...grpc.CallOption) (*StoreRulesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(StoreRulesResponse)
+	err := c.cc.Invoke(ctx, Peer_StoreRules_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
 
 func (c *peerClient) List(ctx context.Context, in *ListRequest, opts ...grpc.CallOption) (*ListResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
@@ -322,6 +336,9 @@ type PeerServer interface {
 	//
 	// If the stream breaks, the caller keeps what has come, and asks again later.
 	Rules(grpc.BidiStreamingServer[RulesRequest, RulesResponse]) error
+	// StoreRules has the member call Rules at the caller. It returns when the member enforces the caller's
+	// rules, and has saved them if it has a data directory. A node calls it after it has changed the rules.
+	StoreRules(context.Context, *StoreRulesRequest) (*StoreRulesResponse, error)
 	// List asks a node that waits to serve for the members that it remembers. Nodes that wait ask
 	// each other, once a second, to find out who of them may begin.
 	List(context.Context, *ListRequest) (*ListResponse, error)
@@ -370,6 +387,9 @@ func (UnimplementedPeerServer) Transfer(grpc.BidiStreamingServer[TransferMessage
 }
 func (UnimplementedPeerServer) Rules(grpc.BidiStreamingServer[RulesRequest, RulesResponse]) error {
 	return status.Error(codes.Unimplemented, "method Rules not implemented")
+}
+func (UnimplementedPeerServer) StoreRules(context.Context, *StoreRulesRequest) (*StoreRulesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method StoreRules not implemented")
 }
 func (UnimplementedPeerServer) List(context.Context, *ListRequest) (*ListResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method List not implemented")
@@ -448,6 +468,24 @@ func _Peer_Rules_Handler(srv interface{}, stream grpc.ServerStream) error {
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Peer_RulesServer = grpc.BidiStreamingServer[RulesRequest, RulesResponse]
+
+func _Peer_StoreRules_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(StoreRulesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).StoreRules(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_StoreRules_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).StoreRules(ctx, req.(*StoreRulesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
 
 func _Peer_List_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ListRequest)
@@ -661,6 +699,10 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 	ServiceName: "ringlimit.peer.v1.Peer",
 	HandlerType: (*PeerServer)(nil),
 	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "StoreRules",
+			Handler:    _Peer_StoreRules_Handler,
+		},
 		{
 			MethodName: "List",
 			Handler:    _Peer_List_Handler,

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -38,6 +39,8 @@ type Client struct {
 	// These are learned from the headers of responses.
 	ignorePathCase bool // the node ignores the letter case of paths
 	ipv6Prefix     int  // the node's IPv6 prefix length; 0: unknown
+
+	confirmation adminfront.Confirmation
 }
 
 // New returns a client for a base URL, such as http://127.0.0.1:7704. cfg may be nil.
@@ -112,8 +115,22 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	case resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusCreated && !deleted(ask, resp):
 		return Response{}, c.refusal(resp, body)
 	}
+	c.noteConfirmation(adminfront.ConfirmationIn(resp.Header))
 	tag := cmp.Or(resp.Header.Get(adminfront.WrittenETag), resp.Header.Get("ETag")) // earlier versions only have ETag
 	return Response{resp.StatusCode, body, strings.Trim(tag, `"`), resp.Header.Get("Content-Location"), resp.Header.Get(adminfront.RuleFileUntilHeader)}, nil
+}
+
+// Confirmation sums up the responses to all changes that the client has made.
+func (c *Client) Confirmation() adminfront.Confirmation { return c.confirmation }
+
+func (c *Client) noteConfirmation(next adminfront.Confirmation) {
+	all := &c.confirmation
+	all.Unconfirmed = all.Unconfirmed || next.Unconfirmed
+	for _, name := range next.UnreachedNodes {
+		if !slices.Contains(all.UnreachedNodes, name) {
+			all.UnreachedNodes = append(all.UnreachedNodes, name)
+		}
+	}
 }
 
 func deleted(ask Request, resp *http.Response) bool {

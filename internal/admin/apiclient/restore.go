@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -20,6 +21,8 @@ type Restored struct {
 	Skipped int `json:"skipped"`
 	// Kept counts the active entities that the file lacks.
 	Kept int `json:"kept"`
+
+	adminfront.Confirmation
 }
 
 // Restore writes every entity of a rule file that differs from the active rules. It deletes nothing. Each entity is
@@ -40,6 +43,7 @@ func (c *Client) Restore(ctx context.Context, file *rules.Set, now time.Time) (R
 	if err != nil {
 		return Restored{}, fmt.Errorf("made %d of %d changes: %w", written, len(names), err)
 	}
+	plan.Confirmation = c.confirmation
 	return plan, nil
 }
 

@@ -1,0 +1,61 @@
+package adminfront
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+)
+
+// These headers in the response to a PUT or DELETE carry a [Confirmation]. They are absent if all members have
+// stored the change.
+const (
+	UnconfirmedHeader    = "Ringlimit-Unconfirmed"     // "true"
+	UnreachedNodesHeader = "Ringlimit-Unreached-Nodes" // percent-encoded names, separated by commas
+)
+
+// Confirmation says how far a change has spread.
+type Confirmation struct {
+	// Unconfirmed means that the cluster has other nodes, but none of them has stored the change.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
+	// UnreachedNodes names the members that did not report in time that they have stored the change.
+	UnreachedNodes []string `json:"unreached_nodes,omitempty"`
+}
+
+// ConfirmedDeleter is implemented by [Rules] that report how far a deletion has spread. The server then calls
+// DeleteConfirmed instead of Delete.
+type ConfirmedDeleter interface {
+	DeleteConfirmed(Write) (Confirmation, error)
+}
+
+func (s *server) deleteConfirmed(w Write) (Confirmation, error) {
+	if deleter, ok := s.Rules.(ConfirmedDeleter); ok {
+		return deleter.DeleteConfirmed(w)
+	}
+	return Confirmation{}, s.Rules.Delete(w)
+}
+
+func (c Confirmation) setHeaders(h http.Header) {
+	if c.Unconfirmed {
+		h.Set(UnconfirmedHeader, "true")
+	}
+	if len(c.UnreachedNodes) == 0 {
+		return
+	}
+	names := make([]string, len(c.UnreachedNodes))
+	for i, name := range c.UnreachedNodes {
+		names[i] = url.PathEscape(name)
+	}
+	h.Set(UnreachedNodesHeader, strings.Join(names, ", "))
+}
+
+// ConfirmationIn reads the headers of a response.
+func ConfirmationIn(h http.Header) Confirmation {
+	c := Confirmation{Unconfirmed: h.Get(UnconfirmedHeader) == "true"}
+	for _, name := range strings.Fields(strings.ReplaceAll(h.Get(UnreachedNodesHeader), ",", " ")) {
+		if decoded, err := url.PathUnescape(name); err == nil {
+			name = decoded
+		}
+		c.UnreachedNodes = append(c.UnreachedNodes, name)
+	}
+	return c
+}

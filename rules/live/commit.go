@@ -1,0 +1,186 @@
+package live
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/membership"
+)
+
+const (
+	// readTimeout is how long a write waits for the members' rules before it is made.
+	readTimeout = time.Second
+	// storeTimeout is how long a write waits for the members to store it.
+	storeTimeout = 2 * time.Second
+	// A member that has let a wait time out gets only silentTimeout, for the next silentFor. Writes are made one at
+	// a time, so a frozen member would otherwise delay each queued write by the whole timeout.
+	silentTimeout = 100 * time.Millisecond
+	silentFor     = 5 * time.Second
+)
+
+// Confirmation says how far a change has spread.
+type Confirmation struct {
+	// Unconfirmed means that the cluster has other nodes, but none of them has stored the change. The change is
+	// active on this node, and may be lost if this node fails.
+	Unconfirmed bool
+	// UnreachedNodes names the members that did not report in time that they have stored the change. They fetch it
+	// when they can. Nodes that have been declared dead are not members.
+	UnreachedNodes []string
+}
+
+// committer has the state of [Rules.Commit].
+type committer struct {
+	turn     chan struct{}                   // holds a value during a commit, and guards timedOut
+	timedOut map[membership.NodeID]time.Time // when a member last let a whole wait time out
+}
+
+func (c *committer) lock()   { c.turn <- struct{}{} }
+func (c *committer) unlock() { <-c.turn }
+
+// Commit calls write, which changes the rules with methods such as [Rules.Put], and waits until the other members have
+// stored the change. It first fetches the members' rules, so that the change is ordered after all of their writes.
+// If a node cannot be asked, the clock orders the change instead; see order.go. The error is that of write.
+func (r *Rules) Commit(write func() error) (Confirmation, error) {
+	r.commits.lock()
+	defer r.commits.unlock()
+	if !r.fetchAll() {
+		r.store.orderByClock(r.cfg.Now())
+		defer r.store.orderByCount()
+	}
+	before := r.store.writes.Load()
+	if err := write(); err != nil || r.store.writes.Load() == before {
+		return Confirmation{}, err
+	}
+	c := r.spread()
+	if c.Unconfirmed {
+		time.Sleep(waitForClock(r.store.Summary().Version, r.cfg.Now()))
+	}
+	return c, nil
+}
+
+// fetchAll fetches the members' rules, and reports whether the store now has the writes of every node. The caller has
+// the turn.
+func (r *Rules) fetchAll() bool {
+	if r.provisional.Load() != nil { // the write will not reach the store, so do not delay it
+		return false
+	}
+	answered, silent := r.askAll(readTimeout, func(ctx context.Context, m membership.Member) error {
+		_, err := r.puller.fetch(ctx, m)
+		return err
+	})
+	return len(silent) == 0 && r.areAllNodes(answered)
+}
+
+// Confirm waits until the other members have stored all rules that this node has.
+func (r *Rules) Confirm() Confirmation {
+	r.commits.lock()
+	defer r.commits.unlock()
+	return r.spread()
+}
+
+// spread has all members store this node's rules. The caller has the turn.
+func (r *Rules) spread() (c Confirmation) {
+	digest := r.store.Summary().Digest
+	stored, unreached := r.askAll(storeTimeout, func(ctx context.Context, m membership.Member) error {
+		if !level.Has(m.Level, level.StoreRules) {
+			return r.awaitGossip(ctx, m, digest)
+		}
+		return r.cfg.Push(ctx, m)
+	})
+	for _, m := range unreached {
+		c.UnreachedNodes = append(c.UnreachedNodes, string(m.Name()))
+	}
+	hasOthers := len(unreached) > 0 || r.cfg.Expect > 1 || r.roster.hasLost()
+	c.Unconfirmed = len(stored) == 0 && hasOthers
+	return c
+}
+
+// awaitGossip waits until a member has the rules with this digest, or later ones. It is for members that cannot be
+// asked to fetch the rules, and do so only when gossip tells them of a change.
+func (r *Rules) awaitGossip(ctx context.Context, m membership.Member, digest uint64) error {
+	for {
+		theirs, err := r.puller.fetch(ctx, m)
+		if err != nil {
+			return err
+		}
+		if latest, known := r.store.Latest([]uint64{digest, theirs}); known && latest == theirs {
+			return nil
+		}
+		if err := pause(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// StoreFrom fetches the rules of a member, and returns once they are active and saved. It answers [Config.Push].
+func (r *Rules) StoreFrom(ctx context.Context, id membership.NodeID) error {
+	for {
+		members := r.cfg.Peers.Others()
+		if i := slices.IndexFunc(members, func(m membership.Member) bool { return m.ID == id }); i >= 0 {
+			return r.storeFrom(ctx, members[i])
+		}
+		if err := pause(ctx); err != nil { // the member may have joined a moment ago
+			return err
+		}
+	}
+}
+
+func (r *Rules) storeFrom(ctx context.Context, m membership.Member) error {
+	if _, err := r.puller.fetch(ctx, m); err != nil {
+		return err
+	}
+	if damage := r.damage.Load(); damage != nil {
+		return damage.err
+	}
+	return r.store.ensureSaved()
+}
+
+// pause waits for lookInterval, unless ctx ends first.
+func pause(ctx context.Context) error {
+	select {
+	case <-time.After(lookInterval):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// askAll calls ask for all other members at once. The caller has the turn.
+func (r *Rules) askAll(timeout time.Duration, ask func(context.Context, membership.Member) error) (succeeded, failed []membership.Member) {
+	members := r.cfg.Peers.Others()
+	timedOut := r.commits.timedOut
+	maps.DeleteFunc(timedOut, func(_ membership.NodeID, at time.Time) bool { return time.Since(at) >= silentFor })
+	errs := make([]error, len(members))
+	took := make([]time.Duration, len(members))
+	var asking sync.WaitGroup
+	for i, m := range members {
+		limit := timeout
+		if _, silent := timedOut[m.ID]; silent {
+			limit = silentTimeout
+		}
+		asking.Go(func() {
+			began := time.Now()
+			ctx, cancel := context.WithTimeout(context.Background(), limit)
+			defer cancel()
+			errs[i] = ask(ctx, m)
+			took[i] = time.Since(began)
+		})
+	}
+	asking.Wait()
+	for i, m := range members {
+		if errs[i] == nil {
+			succeeded = append(succeeded, m)
+			delete(timedOut, m.ID)
+			continue
+		}
+		failed = append(failed, m)
+		if took[i] > timeout/2 { // the connection may give up first
+			timedOut[m.ID] = time.Now()
+		}
+	}
+	return succeeded, failed
+}
