@@ -106,6 +106,8 @@ var layers = map[string]layer{
 		"what the public messages look like on the wire; it opens no stream"},
 	"chaos/sim": {[]string{"hold", "internal/reports", "limit", "membership", "membership/bootstrap", "owner", "owner/transfer", "ring"},
 		"the real core in virtual time: whatever needs a socket cannot be simulated"},
+	"chaos/sim/adminsim": {[]string{"internal/level", "membership", "rules", "rules/live"},
+		"the real rule stores in virtual time, with a simulated network"},
 	"chaos": {[]string{"chaos/fault", "chaos/judge", "chaos/play", "chaos/process", "chaos/report", "chaos/scenario"},
 		"the top of the harness: arguments in, verdict out"},
 	"chaos/play": {[]string{"chaos/attack", "chaos/cgroup", "chaos/cluster", "chaos/fault", "chaos/goclient", "chaos/history", "chaos/holder", "chaos/judge", "chaos/keyspace", "chaos/load", "chaos/mounts", "chaos/names", "chaos/netns", "chaos/overload", "chaos/process", "chaos/relay", "chaos/scenario"},
