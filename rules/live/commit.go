@@ -57,7 +57,7 @@ func (r *Rules) Commit(write func() error) (Confirmation, error) {
 	}
 	c := r.spread()
 	if c.Unconfirmed {
-		time.Sleep(waitForClock(r.store.Summary().Version, r.cfg.Now()))
+		time.Sleep(waitForClock(r.store.Summary().Version, r.cfg.Now())) //nolint:forbidigo // it waits for the clock itself
 	}
 	return c, nil
 }
