@@ -130,7 +130,7 @@ paths:
       summary: Refund the cost of an allowed request
       description: |
         Returns `cost` to every limit of the request. A refund never raises the remaining quota above the limit. Send
-        a refund only after a decision with `allowed: true` and `source: owner`. The token needs the `refund`
+        a refund only after a decision with `allowed: true`. The token needs the `refund`
         permission.
       requestBody:
         required: true

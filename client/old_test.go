@@ -66,11 +66,11 @@ func TestPartialRefundOfAnOldNode(t *testing.T) {
 	}
 	defer c.Close()
 	charged := limit.Verdict{Allowed: true, Source: limit.SourceForwarded, Rule: &limit.Rule{Name: "charged"}}
-	fallback := limit.Verdict{Allowed: true, Source: limit.SourceFallback, Rule: &limit.Rule{Name: "fallback"}}
+	uncharged := limit.Verdict{Source: limit.SourceForwarded, Rule: &limit.Rule{Name: "dry run", Shadow: true}}
 	if _, err := c.RefundCharged(t.Context(), limit.Request{Key: "k"}, limit.Combine([]limit.Verdict{charged, charged})); err != nil {
 		t.Errorf("a refund for all: %v", err)
 	}
-	_, err = c.RefundCharged(t.Context(), limit.Request{Key: "k"}, limit.Combine([]limit.Verdict{charged, fallback}))
+	_, err = c.RefundCharged(t.Context(), limit.Request{Key: "k"}, limit.Combine([]limit.Verdict{charged, uncharged}))
 	if node, ok := errors.AsType[*client.NodeError](err); !ok || node.Code != codes.Unimplemented {
 		t.Errorf("a refund for some: %v", err)
 	}

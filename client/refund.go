@@ -13,9 +13,8 @@ import (
 // The argument checked is the verdict of that call. Call RefundCharged when a request was allowed but
 // its work was not done.
 //
-// You do not need to inspect the verdict first. Nothing is refunded or sent for a denial, a peek, or a
-// check that no owner charged, such as a check that on_failure allowed. For a partial refund, set
-// req.Cost to less than the cost of the check.
+// You do not need to inspect the verdict first. Nothing is refunded or sent for a denial or a peek. For
+// a partial refund, set req.Cost to less than the cost of the check.
 //
 // Like [Client.Refund], it is never retried, and it returns the same errors.
 func (c *Client) RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error) {

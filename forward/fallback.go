@@ -109,6 +109,18 @@ func (f *fallback) refund(now, taken int64, c *owner.Call) {
 	f.level, _ = f.bucket.Refund(f.level, now, 1)
 }
 
+// refundShare answers a Refund of a cost that on_failure has allowed.
+func (f *fallback) refundShare(now int64, c owner.Call, n int) limit.Verdict {
+	full := c.Rule.Capacity()
+	v := limit.Verdict{Allowed: true, Limit: full, Remaining: full}
+	if c.Rule.OnFailure == limit.FailLocal {
+		c.Partition, c.Rule = 0, f.share(now, c.Rule, n)
+		_ = f.table.Decide(now, &c, &v) // a refund needs no room, so there is no error
+	}
+	v.Source = limit.SourceFallback
+	return v
+}
+
 // settle ends a hold that decide has admitted for on_failure: local. It changes c.
 func (f *fallback) settle(now int64, c *owner.Call, n int) {
 	c.Partition, c.Rule = 0, f.share(now, c.Rule, n)

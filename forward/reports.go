@@ -3,7 +3,8 @@ package forward
 import (
 	"errors"
 
-	"github.com/ringlimit/ringlimit/internal/reports"
+	"github.com/ringlimit/ringlimit/internal/base/admission"
+	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -16,6 +17,8 @@ type Reports interface {
 	Add(now int64, c *owner.Call)
 	// AddUnlessCounted takes a call that an owner may still count. The function says what is known so far.
 	AddUnlessCounted(now int64, c *owner.Call, outcome func() (counted, known bool))
+	// Cancel takes a cost out of a counter's reports. It returns false if less than that is waiting to be sent.
+	Cancel(id owner.ID, cost int64) bool
 }
 
 // A failedCall is a call that has no owner's verdict, and that is to be reported if on_failure allows it.
@@ -33,8 +36,8 @@ func (r *round) toReport(k int) (_ failedCall, ok bool) {
 	case result.Taken: // this node has counted the call, and only waited for the replica or the disk
 	case c.Hold.Kind != limit.NoHold, c.Rule.Algorithm == limit.Concurrency: // the hold's own Settle has the cost
 	case c.Rule.IsBlock(): // only an owner starts a block
-	case errors.Is(result.Err, owner.ErrFull), errors.Is(result.Err, ErrRejected): // a report would fail too
-	case reports.IsSuppressed(r.ctx):
+	case errors.Is(result.Err, owner.ErrFull): // a report would find no room either
+	case localonly.Is(r.ctx), admission.CallerHasLeft(r.ctx):
 	default:
 		return failedCall{k: k, call: *c, outcome: r.lateOutcome(k)}, true
 	}
@@ -81,4 +84,16 @@ func (r *Router) reportAllowed(f failedCall) {
 	if counted, _ := f.outcome(); !counted {
 		r.cfg.Reports.AddUnlessCounted(r.cfg.Now(), &f.call, f.outcome)
 	}
+}
+
+// refundUnreported answers a Refund into v if this node can take its cost out of the reports that it has not sent.
+// The owner then hears of neither the charge nor the refund, and need not be reachable.
+func (r *Router) refundUnreported(now int64, c *owner.Call, v *limit.Verdict) bool {
+	isReset := c.Cost == limit.MaxCost
+	if r.cfg.Reports == nil || isReset || !r.cfg.Reports.Cancel(c.ID, c.Cost) {
+		return false
+	}
+	*v = r.fallback.refundShare(now, *c, r.sharers())
+	v.Rule = c.Rule
+	return true
 }

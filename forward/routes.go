@@ -57,11 +57,14 @@ func (t *routes) peerOf(id membership.NodeID) Peer {
 const answered = none - 1
 
 // locate finds a call's owner, and answers the call into v if a lease admits it, or the deny cache knows the
-// answer. A lease comes first: its units are this node's, whatever the owner has left. While this node
+// answer, or it is the refund of a cost that has not been reported yet. A lease comes first: its units are this node's, whatever the owner has left. While this node
 // moves to another cluster, a Take has no other node as its owner; see SetMoving.
 func (r *Router) locate(now int64, t *routes, c *owner.Call, v *limit.Verdict) (to int) {
 	c.ID = r.cfg.Place.ID(c.Counter)
 	c.Partition, to = t.locate(c.ID.Hi)
+	if c.Mode == limit.Refund && r.refundUnreported(now, c, v) {
+		return answered
+	}
 	if to == none || to == t.self || !usesDenyCache(c) {
 		return to
 	}

@@ -52,6 +52,19 @@ func (r *Registry) IsOver(charge *Hold) bool {
 	return p.state == over
 }
 
+// Reject takes an owner's refusal to decide a Settle. The Settle is not repeated, unless it is a recent charge: an
+// owner learns only so many new rules each second.
+func (r *Registry) Reject(serial uint64) {
+	s, now := r.shard(serial), r.cfg.Now()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := s.parts[serial]
+	if p == nil || p.state != settling || p.charge && now-p.ended < int64(hurryChargeFor) {
+		return
+	}
+	r.remove(s, p)
+}
+
 // DropCharges removes the charges of a counter that was reset.
 func (r *Registry) DropCharges(id owner.ID, partition int) {
 	s := &r.shards[partition]

@@ -221,8 +221,8 @@ func (v *Verdict) leavesLess(w *Verdict) bool {
 }
 
 // Charged returns the rules whose counters the check charged, which are the rules that a refund may go
-// to. It returns none if the request was denied, if no rule limits it, or if a fallback allowed it,
-// because the owner may then not know of the request. If there are several limits, it omits shadow
+// to. It returns none if the request was denied, or if no rule limits it. A request that on_failure
+// allowed counts as charged, because its node reports it to the owner. If there are several limits, it omits shadow
 // limits that denied the request and limits that only hold quota. A verdict does not record whether
 // the request was a peek.
 func (v *Verdict) Charged() []*Rule {
@@ -246,7 +246,7 @@ func (v *Verdict) Charged() []*Rule {
 
 // wasCharged reports whether this one limit was charged by a request that was admitted.
 func (v *Verdict) wasCharged() bool {
-	return v.Allowed && v.Rule != nil && v.Source.ByOwner()
+	return v.Allowed && v.Rule != nil && (v.Source.ByOwner() || v.Source == SourceFallback)
 }
 
 func (v *Verdict) refundable() bool {

@@ -18,11 +18,11 @@ func TestCharged(t *testing.T) {
 	}{
 		"the owner":              {admitted(enforced, SourceOwner), []*Rule{enforced}},
 		"the owner, a hop away":  {admitted(enforced, SourceForwarded), []*Rule{enforced}},
-		"a fallback":             {admitted(enforced, SourceFallback), nil},
+		"a fallback":             {admitted(enforced, SourceFallback), []*Rule{enforced}},
 		"a refusal":              {Verdict{Rule: enforced, Source: SourceOwner}, nil},
 		"no limit":               {Verdict{Allowed: true}, nil},
 		"several":                {Combine([]Verdict{admitted(enforced, SourceOwner), admitted(other, SourceForwarded)}), []*Rule{enforced, other}},
-		"one of them a fallback": {Combine([]Verdict{admitted(enforced, SourceFallback), admitted(other, SourceForwarded)}), []*Rule{other}},
+		"one of them a fallback": {Combine([]Verdict{admitted(enforced, SourceFallback), admitted(other, SourceForwarded)}), []*Rule{enforced, other}},
 		"one refuses":            {Combine([]Verdict{admitted(enforced, SourceOwner), {Rule: other, Source: SourceOwner}}), nil},
 		"shadow refuses":         {Combine([]Verdict{admitted(enforced, SourceOwner), {Rule: shadow, Source: SourceOwner}}), []*Rule{enforced}},
 		"shadow alone":           {Combine([]Verdict{admitted(shadow, SourceOwner)}), []*Rule{shadow}},

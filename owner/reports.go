@@ -30,8 +30,11 @@ func (t *Table) chargeReport(p *partition, now int64, c *Call, v *limit.Verdict)
 	return nil
 }
 
-// spendAt charges the cost of a report as of the given time, under the counter's own rule.
+// spendAt charges the cost of a report as of the given time, under the counter's rule.
 func (t *Table) spendAt(p *partition, s *slot, now, at int64, c *Call) {
+	if own := t.rules.at(s.rule.number()); remembersMore(c.Rule, own) || own.FreshAt(p.state(s, own)) <= now {
+		t.carry(p, s, now, c.Rule)
+	}
 	if c.Rule.IsPart() {
 		// If the region's share is too small, the excess becomes a debt, which the other regions pay.
 		t.trimReceipt(p, now, c)
@@ -41,6 +44,16 @@ func (t *Table) spendAt(p *partition, s *slot, now, at int64, c *Call) {
 	rule := t.rules.at(s.rule.number())
 	state := rule.SpendAt(p.state(s, rule), now, at, c.Cost)
 	t.keep(p, s, logOf(s, rule), rule, &state)
+}
+
+// remembersMore reports whether a counter keeps its usage for longer under one rule than under another, or keeps
+// more of it. The rule may have changed before or after a report was made. With the rule that remembers more, the
+// counter loses nothing in either case, and the next allowed check brings it under the current rule.
+func remembersMore(rule, other *limit.Rule) bool {
+	if rule.Cycle() != other.Cycle() {
+		return rule.Cycle() > other.Cycle()
+	}
+	return rule.Capacity() > other.Capacity()
 }
 
 // NoteReset records that a counter was reset, so that reports of earlier usage are ignored. Every node is told

@@ -154,6 +154,9 @@ func (o *holding) stands(n *node) {
 	}
 }
 
+// wasPausedSince reports whether the node has been paused since the given time.
+func (o *holding) wasPausedSince(n *node, at int64) bool { return o != nil && o.paused[n] >= at }
+
 // parts takes note that some nodes cannot hear each other: each side may give out all of a limit.
 func (o *holding) parts() {
 	if o == nil {

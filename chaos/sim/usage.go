@@ -35,11 +35,17 @@ type metering struct {
 	UsageResult
 	w       *world
 	meters  []*meter
-	decided map[holdID]int64 // when an owner first decided each report
+	decided map[holdID]decision // the first of each report
+}
+
+// decision says which process decided a report, and when.
+type decision struct {
+	by *holder
+	at int64
 }
 
 func (w *world) startMeters() {
-	o := &metering{w: w, decided: map[holdID]int64{}}
+	o := &metering{w: w, decided: map[holdID]decision{}}
 	w.metering = o
 	algorithms := []limit.Algorithm{limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter, limit.TokenBucket}
 	for i := range 12 {
@@ -100,8 +106,8 @@ func (o *metering) judgeReport(m *meter, at *node, from *holder, call *owner.Cal
 	first, again := o.decided[id]
 	switch {
 	case !again:
-		o.decided[id] = w.now
-	case first <= w.holding.lastLoss || w.apart():
+		o.decided[id] = decision{at.holder, w.now}
+	case first.by.died != 0 && first.by.leaving == 0, w.holding.wasPausedSince(first.by.n, first.at), w.apart():
 		m.repeated += added
 	}
 	beforeReset := m.resetAt != 0 && sentAt-from.trueAge(call) < m.resetAt-transit

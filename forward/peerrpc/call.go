@@ -11,7 +11,7 @@ import (
 )
 
 // followFor is for how long after a call's deadline its answer is still of use, because it says whether the call
-// has to be reported. A node that has stood still for so long discards the calls that waited for it.
+// has to be reported. A node that was paused for so long discards the calls that waited for it.
 const followFor = 2 * time.Second
 
 func batchConfig(now func() int64) batch.Config {

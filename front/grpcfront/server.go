@@ -34,6 +34,7 @@ import (
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/access"
+	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/internal/transport/grpcguard"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
@@ -273,6 +274,9 @@ type unaryMethod func(ctx context.Context, ask string) (wire.Final, error)
 
 func (s *Server) unary(service, name string, needed access.Right, m unaryMethod) grpc.MethodDesc {
 	answer := func(ctx context.Context, ask any) (any, error) {
+		if deadline, ok := ctx.Deadline(); ok {
+			ctx = admission.AnswerBy(ctx, deadline)
+		}
 		s.calls.begin()
 		defer s.calls.end()
 		if ctx.Err() != nil { // while the message was received: the client has given up

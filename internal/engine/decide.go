@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/hold"
-	"github.com/ringlimit/ringlimit/internal/reports"
+	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
@@ -61,7 +61,7 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 		s.dropCharged()
 	}
 	if e.nameUnknown(req) {
-		ctx = expired(reports.Suppress(ctx))
+		ctx = localonly.Context(ctx)
 	}
 	if err := e.ask(ctx, s); err != nil {
 		return err

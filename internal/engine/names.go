@@ -3,7 +3,6 @@ package engine
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -13,13 +12,6 @@ import (
 // nameUnknown reports whether the client is counted under a hash that cannot be computed yet.
 func (e *Engine) nameUnknown(req *limit.Request) bool {
 	return e.cfg.Namer != nil && req.Secret && !e.cfg.NamerReady()
-}
-
-// expired returns a context whose deadline has passed, so that no owner is asked and on_failure answers.
-func expired(ctx context.Context) context.Context {
-	ctx, cancel := context.WithDeadline(ctx, time.Unix(0, 0))
-	cancel()
-	return ctx
 }
 
 // levelBuckets drains a client's bucket under its new name down to the level of the bucket under its old

@@ -20,10 +20,13 @@ func (s *Service) ForgetReports(ids []owner.ID) {
 	}
 }
 
+// flushTime is how long a leaving node goes on sending reports in small batches.
+const flushTime = 300 * time.Millisecond
+
 // flushReports gives the owners a moment to take the waiting reports. It enters the rest into the registry, which
 // hands them off together with the holds.
 func (s *Service) flushReports(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, settleTime)
+	ctx, cancel := context.WithTimeout(ctx, flushTime)
 	defer cancel()
 	ticker := time.NewTicker(10 * time.Millisecond)
 	defer ticker.Stop()

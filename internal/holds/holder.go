@@ -89,10 +89,13 @@ func (h *Holder) send(c owner.Call, fallback bool) {
 	}
 }
 
-// acknowledge takes the answer to a Settle. A rejected Settle is not repeated, because it would be rejected again.
+// acknowledge takes the answer to a Settle.
 func (h *Holder) acknowledge(serial uint64, err error) {
-	if err == nil || errors.Is(err, forward.ErrRejected) {
+	switch {
+	case err == nil:
 		h.registry.Acknowledge(serial)
+	case errors.Is(err, forward.ErrRejected):
+		h.registry.Reject(serial)
 	}
 }
 

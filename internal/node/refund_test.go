@@ -141,7 +141,7 @@ func TestRefundOfWhatWasNotCharged(t *testing.T) {
 	})
 }
 
-// The owner knows nothing of what a fallback has admitted.
+// The refund of what a fallback has admitted does not lower the usage that the owner had before.
 func TestRefundOfAFallback(t *testing.T) {
 	t.Parallel()
 	refunds(t, func(t *testing.T, m *memory, nodes []*Node, a caller) {

@@ -1,10 +1,14 @@
 package node
 
 import (
+	"context"
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/admission"
+	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -136,9 +140,68 @@ func TestALeavingNodeHandsOnItsReports(t *testing.T) {
 				t.Fatalf("got %+v", v)
 			}
 		}
+		allowed := int64(5)
+		var checking sync.WaitGroup
+		checking.Go(func() { // a program may go on checking while its node leaves
+			for {
+				v, err := gateway.Check(t.Context(), req)
+				if err != nil {
+					return
+				}
+				if v.Allowed {
+					allowed++
+				}
+				time.Sleep(50 * time.Millisecond)
+			}
+		})
 		stop(t, gateway)
-		if used := usageOf(t, nodes[0], req); used[0] != 5 {
-			t.Errorf("the usage is %v after 5 allowed requests", used)
+		checking.Wait()
+		if used := usageOf(t, nodes[0], req); used[0] != allowed {
+			t.Errorf("the usage is %v after %d allowed requests", used, allowed)
 		}
+	})
+}
+
+func TestARefundCancelsWhatOnFailureAllowed(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		m := newMemory()
+		owners, gateway := startCutOffGateway(t, m)
+		defer stop(t, append(owners, gateway)...)
+		time.Sleep(10 * time.Second) // until it has no connections, on which a call could be in flight
+		for _, req := range []limit.Request{{Key: "alice"}, {Key: "bob", Tier: "two"}} {
+			check(t, gateway, req)
+			for range 200 { // more than the limit
+				v := check(t, gateway, req)
+				if _, err := gateway.RefundCharged(t.Context(), req, v); err != nil || !v.Allowed {
+					t.Fatalf("%s: %+v, %v", req.Key, v, err)
+				}
+			}
+		}
+		m.heal(2)
+		time.Sleep(time.Minute)
+		alice, bob := usageOf(t, owners[0], limit.Request{Key: "alice"}), usageOf(t, owners[0], limit.Request{Key: "bob", Tier: "two"})
+		if got := fmt.Sprint(alice, bob); got != "[1] [1 1]" {
+			t.Errorf("alice and bob have used %s", got)
+		}
+	})
+}
+
+func TestCallsThatAreNotReported(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		m := newMemory()
+		owners, gateway := startCutOffGateway(t, m)
+		defer stop(t, append(owners, gateway)...)
+		req := limit.Request{Key: "alice"}
+		impatient := admission.AnswerBy(t.Context(), time.Now().Add(10*time.Millisecond))
+		for _, ctx := range []context.Context{impatient, localonly.Context(t.Context())} {
+			if v, err := gateway.Check(ctx, req); err != nil || !v.Allowed {
+				t.Fatalf("got %+v, %v", v, err)
+			}
+		}
+		if waiting := gateway.reports.Bytes(); waiting > 0 {
+			t.Errorf("%d bytes of reports are waiting", waiting)
+		}
+		m.heal(2)
+		time.Sleep(time.Minute)
 	})
 }

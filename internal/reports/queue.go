@@ -191,6 +191,53 @@ func (q *Queue) Forget(id owner.ID) {
 	q.removeDoubts(func(d *doubt) bool { return d.call.ID == id })
 }
 
+// Cancel takes a refunded cost out of a counter's latest reports. It changes nothing and returns false if the
+// reports that are waiting have less than that.
+func (q *Queue) Cancel(id owner.ID, cost int64) bool {
+	if q.IsEmpty() {
+		return false
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	k := q.counters[id]
+	if k == nil || k.total() < cost {
+		return q.cancelDoubt(id, cost)
+	}
+	for cost > 0 {
+		last := len(k.reports) - 1
+		taken := min(cost, k.reports[last].cost)
+		cost -= taken
+		k.reports[last].cost -= taken
+		if k.reports[last].cost == 0 {
+			k.reports = k.reports[:last]
+			q.release(reportBytes)
+		}
+	}
+	return true
+}
+
+// cancelDoubt takes a refunded cost out of a call that is in doubt. If the owner counts that call after all,
+// the refund is lost.
+func (q *Queue) cancelDoubt(id owner.ID, cost int64) bool {
+	i := slices.IndexFunc(q.doubts, func(d doubt) bool { return d.call.ID == id && d.call.Cost >= cost })
+	if i < 0 {
+		return false
+	}
+	if counted, _ := q.doubts[i].outcome(); counted {
+		return false // the owner has to refund it
+	}
+	q.doubts[i].call.Cost -= cost
+	return true
+}
+
+// total returns the cost of all reports, or limit.MaxCost if it is higher.
+func (k *counter) total() (cost int64) {
+	for _, r := range k.reports {
+		cost = min(cost+r.cost, limit.MaxCost)
+	}
+	return cost
+}
+
 // resolveDoubts queues the calls that their owners have not counted, or that were allowed before giveUpAt.
 func (q *Queue) resolveDoubts(giveUpAt int64) {
 	var uncounted []doubt
@@ -199,7 +246,7 @@ func (q *Queue) resolveDoubts(giveUpAt int64) {
 		if !known && d.allowedAt >= giveUpAt {
 			return false
 		}
-		if !counted {
+		if !counted && d.call.Cost > 0 {
 			uncounted = append(uncounted, *d)
 		}
 		return true

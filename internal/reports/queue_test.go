@@ -209,6 +209,11 @@ func TestACallInDoubtIsReportedUnlessItWasCounted(t *testing.T) {
 	r.queue.AddUnlessCounted(r.now, call(rule, "counted", limit.Take, 1), func() (bool, bool) { return answered, answered })
 	r.queue.AddUnlessCounted(r.now, call(rule, "refused", limit.Take, 1), func() (bool, bool) { return false, answered })
 	r.queue.AddUnlessCounted(r.now, call(rule, "silent", limit.Take, 1), func() (bool, bool) { return false, false })
+	r.queue.AddUnlessCounted(r.now, call(rule, "refunded", limit.Take, 3), func() (bool, bool) { return false, answered })
+	id, _ := locate([]byte("refunded"))
+	if !r.queue.Cancel(id, 2) || r.queue.Cancel(id, 2) {
+		t.Error("exactly one refund of 2 fits into a cost of 3")
+	}
 	r.run(time.Second)
 	answered = true
 	r.run(MaxDoubt - time.Second)
@@ -217,6 +222,7 @@ func TestACallInDoubtIsReportedUnlessItWasCounted(t *testing.T) {
 	r.run(time.Second)
 	r.wantUsed(rule, "silent", 1)
 	r.wantUsed(rule, "counted", 0)
+	r.wantUsed(rule, "refunded", 1)
 	r.wantEmpty()
 }
 
@@ -269,6 +275,47 @@ func TestAFullOwnerDropsReportsOfNewCounters(t *testing.T) {
 	r.run(10 * time.Second)
 	if stats := r.table.Stats(); stats.Refused == 0 || stats.Bytes > 64<<10 {
 		t.Errorf("the owner has %+v", stats)
+	}
+	r.wantEmpty()
+}
+
+func TestAReportSurvivesAChangeOfItsRule(t *testing.T) {
+	small := newRule(t, limit.TokenBucket, 10, 1000*time.Hour)
+	large := newRule(t, limit.TokenBucket, 1000, 1000*time.Hour)
+	short := newRule(t, limit.SlidingWindowLog, 1000, 3*time.Second)
+	long := newRule(t, limit.SlidingWindowLog, 1000, time.Hour)
+	for name, c := range map[string]struct{ counted, reported, current *limit.Rule }{
+		"raised before the outage":     {small, large, large},
+		"raised during the outage":     {large, small, large},
+		"lengthened before the outage": {short, long, long},
+		"lengthened during the outage": {long, short, long},
+	} {
+		r := newRig(t, 0)
+		r.decide(r.table, call(c.counted, "k", limit.Take, 1))
+		for range 300 {
+			r.allow(c.reported, "k")
+		}
+		r.run(10 * time.Second)
+		if used := r.used(r.table, c.current, "k"); used != 301 {
+			t.Errorf("%s: the usage is %d after 301 requests", name, used)
+		}
+	}
+}
+
+func TestARejectedReportIsRepeatedForAWhile(t *testing.T) {
+	r := newRig(t, 0)
+	r.registry.Charge([]byte("k"), newRule(t, limit.SlidingWindowLog, 10, time.Hour), 1, r.now)
+	attempts := 0
+	for range 200 {
+		r.now += int64(hold.TendEvery)
+		again, _ := r.registry.Due(r.now)
+		for _, c := range again {
+			attempts++
+			r.registry.Reject(c.Hold.Serial)
+		}
+	}
+	if attempts != 100 {
+		t.Errorf("%d attempts", attempts)
 	}
 	r.wantEmpty()
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -41,10 +42,8 @@ func (d *Domain) Decide(ctx context.Context, counters Counters, req *Request) (R
 	q.giveBack()
 	q.overdraw(false)
 	if slices.ContainsFunc(statuses, func(s Status) bool { return s.Source == limit.SourceFallback }) {
-		// Their owners may have charged the hits, and must not get them again. Past its deadline a charge stays here.
-		late, cancel := context.WithDeadline(ctx, time.Unix(0, 0))
-		defer cancel()
-		q.ctx = late
+		// Their owners may have charged the hits, and must not get them again.
+		q.ctx = localonly.Context(ctx)
 		q.overdraw(true)
 	}
 	for i := range statuses {
@@ -222,7 +221,7 @@ func (q *decision) triedBefore(k int) (hits int64) {
 	return hits
 }
 
-// giveBack undoes what owners have taken for a request that turns out to be refused: none of them knows
+// giveBack undoes what was taken for a request that turns out to be refused: none of them knows
 // whether all its quotas are used up.
 func (q *decision) giveBack() {
 	if !q.stopped() {
@@ -233,7 +232,7 @@ func (q *decision) giveBack() {
 		if s.Held > 0 { // nothing was charged
 			s.Charged, s.InUse, s.Held = false, s.InUse-s.Held, 0
 		}
-		if !s.Charged || s.Source == limit.SourceFallback || q.overdraft(s) == OverdraftAlways {
+		if !s.Charged || q.overdraft(s) == OverdraftAlways {
 			return none
 		}
 		s.Charged = false

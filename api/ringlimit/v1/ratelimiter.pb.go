@@ -1182,8 +1182,7 @@ type Verdict struct {
 	ResetAfter *durationpb.Duration `protobuf:"bytes,6,opt,name=reset_after,json=resetAfter,proto3" json:"reset_after,omitempty"`
 	// The name of the rule that decided.
 	Rule string `protobuf:"bytes,7,opt,name=rule,proto3" json:"rule,omitempty"`
-	// Who decided. Refund only what an owner charged. With several limits, refund each entry
-	// in limits that is allowed and has SOURCE_OWNER.
+	// Who decided. A request that on_failure allowed is charged once its owner answers again.
 	Source Source `protobuf:"varint,8,opt,name=source,proto3,enum=ringlimit.v1.Source" json:"source,omitempty"`
 	// Why the request was denied, if no wait is known to help.
 	Reason Reason `protobuf:"varint,9,opt,name=reason,proto3,enum=ringlimit.v1.Reason" json:"reason,omitempty"`

@@ -24,6 +24,12 @@ func AnswerBy(ctx context.Context, deadline time.Time) context.Context {
 	return context.WithValue(ctx, answerByKey{}, deadline)
 }
 
+// CallerHasLeft reports whether the time given to [AnswerBy] has passed, so that no answer reaches the caller.
+func CallerHasLeft(ctx context.Context) bool {
+	deadline, ok := ctx.Value(answerByKey{}).(time.Time)
+	return ok && !time.Now().Before(deadline)
+}
+
 // FromGateway returns a context for the requests of a gateway, or of middleware in another process.
 func FromGateway(ctx context.Context) context.Context {
 	return context.WithValue(ctx, gatewayKey{}, true)

@@ -73,7 +73,7 @@ func (n *Node) collectors() []prometheus.Collector {
 			func() float64 { return time.Duration(n.Partitions().Lag).Seconds() }),
 		gauge("ringlimit_fenced", "1 while this node has stopped deciding checks because another node may have taken over its counters.",
 			func() float64 { return oneIf(n.Partitions().Fenced) }),
-		gauge("ringlimit_fallback_report_bytes", "Memory used by reports of requests that on_failure allowed and that their owners have not counted yet, in bytes.",
+		gauge("ringlimit_fallback_report_bytes", "Memory used by reports of requests that on_failure allowed, while the reports wait to be sent to their owners, in bytes.",
 			func() float64 { return float64(n.Reports.Bytes()) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "ringlimit_fallback_unreported_total",
