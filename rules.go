@@ -17,6 +17,7 @@ var (
 	ErrNotFound     = live.ErrNotFound     // there is nothing to delete
 	ErrInUse        = live.ErrInUse        // the tier still has clients
 	ErrFull         = live.ErrFull         // there are too many tiers, clients and list entries
+	ErrAbandoned    = live.ErrAbandoned    // the caller has stopped waiting; see [Precondition]
 )
 
 // ErrNoRules is returned for a rule change on a node that has not received its cluster's rules. The
@@ -74,7 +75,8 @@ type Written struct {
 type Confirmation = live.Confirmation
 
 // PutLimits replaces a tier, or sets one of its rules; see [rules.ParseTierBody]. It returns when
-// all members enforce the change and have stored it, but waits for them for at most 3 seconds. The
+// all members enforce the change and have stored it, but waits for them for at most 3 seconds. A node
+// makes one change at a time, so the call may first wait for earlier changes. The
 // result's Confirmation says which members are missing. The change survives a restart of all nodes if
 // they have data directories.
 func (n *Node) PutLimits(tier string, body []byte, p Precondition) (Written, error) {

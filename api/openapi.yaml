@@ -1291,6 +1291,25 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/confirm:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    post:
+      operationId: confirmRules
+      tags: [Rules]
+      summary: Wait until the members have stored the rules
+      description: |
+        Changes nothing. Call it after a change that was not confirmed.
+      security: [{}, {adminToken: []}]
+      responses:
+        '204':
+          description: All members have stored this node's rules, unless the headers say otherwise.
+          headers:
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/begin:
     servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
     post:
@@ -1797,6 +1816,8 @@ components:
     NotFound:
       description: The resource does not exist.
       headers:
+        Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+        Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
         Cache-Control: {$ref: '#/components/headers/Cache-Control'}
       content:
         application/problem+json:

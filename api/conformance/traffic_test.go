@@ -236,6 +236,7 @@ func (c *checker) cluster(n *node) {
 	c.expect(n, 200, admin("GET", "/v1/members", ""))
 	c.expect(n, 200, admin("GET", "/v1/ring", ""))
 	c.expect(n, 409, admin("POST", "/v1/begin", ""))
+	c.expect(n, 204, admin("POST", "/v1/confirm", ""))
 }
 
 func (c *checker) diagnostics(n *node) {
@@ -394,7 +395,7 @@ func notProvoked(o outcome) bool {
 	case 500, 501, 507: // these need a failing disk, another checker, or a full rule set
 		return true
 	case 503: // these need a node that is starting, a second node that is silent, or a caller that has hung up
-		return strings.HasPrefix(o.operationID, "get") || slices.Contains([]string{"begin", "settle", "renew", "checkBatch"}, o.operationID)
+		return strings.HasPrefix(o.operationID, "get") || slices.Contains([]string{"begin", "confirmRules", "settle", "renew", "checkBatch"}, o.operationID)
 	}
 	return false
 }

@@ -50,10 +50,10 @@ deleted item from the rule file, or the next SIGHUP will restore the item.`,
 			}
 			name := of.name()
 			a, err := node.Send(cmd.Context(), apiclient.Request{Method: http.MethodDelete, Path: apiclient.EntityPath(name), IfMatch: tagOf(ifMatch)})
+			c.warnUnlessStored(node.Confirmation())
 			if err != nil {
 				return err
 			}
-			c.warnUnlessStored(node.Confirmation())
 			return c.out.print(deletion{name.String(), true, a.RuleFileUntil, node.Confirmation()}, func(w io.Writer) {
 				fmt.Fprintln(w, "deleted", name)
 				if a.RuleFileUntil != "" {

@@ -142,6 +142,9 @@ func New(cfg Config) http.Handler {
 	if locator, ok := cfg.Cluster.(DescriptorLocator); ok {
 		s.mux.HandleFunc("/v1/descriptors", get(locateDescriptor(locator)))
 	}
+	if confirmer, ok := cfg.Rules.(Confirmer); ok {
+		s.mux.HandleFunc(ConfirmPath, s.confirm(confirmer))
+	}
 	if cfg.Begin != nil {
 		s.mux.HandleFunc("/v1/begin", s.begin)
 	}

@@ -27,6 +27,35 @@ type ConfirmedDeleter interface {
 	DeleteConfirmed(Write) (Confirmation, error)
 }
 
+// ConfirmPath is where a POST waits until the members have stored the node's rules. The response has the headers of
+// a [Confirmation].
+const ConfirmPath = "/v1/confirm"
+
+// Confirmer is implemented by [Rules] that can serve [ConfirmPath].
+type Confirmer interface {
+	Confirm() (Confirmation, error)
+}
+
+func (s *server) confirm(confirmer Confirmer) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodPost {
+			refuseMethod(w, http.MethodPost)
+			return
+		}
+		_, err := s.guard.checkWrite(r) // it delays other changes
+		var confirmation Confirmation
+		if err == nil {
+			confirmation, err = confirmer.Confirm()
+		}
+		if err != nil {
+			refuse(w, err)
+			return
+		}
+		confirmation.setHeaders(w.Header())
+		w.WriteHeader(http.StatusNoContent)
+	}
+}
+
 func (s *server) deleteConfirmed(w Write) (Confirmation, error) {
 	if deleter, ok := s.Rules.(ConfirmedDeleter); ok {
 		return deleter.DeleteConfirmed(w)

@@ -60,6 +60,9 @@ type Write struct {
 	IfMatch     string // header values, see RFC 9110, section 13.1; empty: absent
 	IfNoneMatch string
 	Author      Author
+
+	// Abandoned is closed when the author stops waiting. The change must not be made after that. It may be nil.
+	Abandoned <-chan struct{}
 }
 
 // Author is the client that changes something, as far as it is known.
@@ -194,6 +197,7 @@ func (s *server) delete(w http.ResponseWriter, r *http.Request, e Entity) {
 	if err == nil {
 		confirmation, err = s.deleteConfirmed(write)
 	}
+	confirmation.setHeaders(w.Header()) // also for 404, which answers a repeated deletion
 	if err != nil {
 		s.refuseWrite(w, r, e, err)
 		return
@@ -201,7 +205,6 @@ func (s *server) delete(w http.ResponseWriter, r *http.Request, e Entity) {
 	if e.Kind.IsList() {
 		s.reportRemaining(w, e)
 	}
-	confirmation.setHeaders(w.Header())
 	w.WriteHeader(http.StatusNoContent)
 }
 
@@ -216,7 +219,7 @@ func (s *server) readWrite(r *http.Request, e Entity) (Write, error) {
 		return Write{}, err
 	}
 	noneMatch, err := condition(r.Header, "If-None-Match")
-	return Write{Entity: e, IfMatch: match, IfNoneMatch: noneMatch, Author: author}, err
+	return Write{Entity: e, IfMatch: match, IfNoneMatch: noneMatch, Author: author, Abandoned: r.Context().Done()}, err
 }
 
 // refuseWrite also logs attempts without permission. It cuts texts that the client chose.

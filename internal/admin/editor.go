@@ -28,7 +28,16 @@ type Editor struct {
 	turn chan struct{}
 }
 
-func (e *Editor) lock()   { e.turn <- struct{}{} }
+// lock waits for the turn, and reports false if abandoned is closed first.
+func (e *Editor) lock(abandoned <-chan struct{}) bool {
+	select {
+	case e.turn <- struct{}{}:
+		return true
+	case <-abandoned:
+		return false
+	}
+}
+
 func (e *Editor) unlock() { <-e.turn }
 
 // NewEditor makes an Editor. audit gets the changes, and log all else.
@@ -78,7 +87,9 @@ func (e *Editor) Put(w adminfront.Write, body []byte) (now adminfront.Document, 
 	if err != nil {
 		return now, false, err
 	}
-	e.lock()
+	if !e.lock(w.Abandoned) {
+		return now, false, e.problemOf(n, w.Entity, ringlimit.ErrAbandoned)
+	}
 	defer e.unlock()
 	written, err := put(n, w, body)
 	if err != nil {
@@ -101,9 +112,12 @@ func (e *Editor) DeleteConfirmed(w adminfront.Write) (c adminfront.Confirmation,
 	if err != nil {
 		return c, err
 	}
-	e.lock()
+	if !e.lock(w.Abandoned) {
+		return c, e.problemOf(n, w.Entity, ringlimit.ErrAbandoned)
+	}
 	defer e.unlock()
 	written, err := remove(n, w)
+	c = adminfront.Confirmation(written.Confirmation)
 	if errors.Is(err, ringlimit.ErrNotFound) && isListed(n, w.Entity) {
 		return c, front.NewProblem(http.StatusNotFound, string(w.Entity.Kind), onlyInRuleFile)
 	}
@@ -111,7 +125,16 @@ func (e *Editor) DeleteConfirmed(w adminfront.Write) (c adminfront.Confirmation,
 		return c, e.problemOf(n, adminfront.Entity{Kind: w.Entity.Kind, Name: cmp.Or(written.Name, w.Entity.Name)}, err)
 	}
 	e.logWrite(n.Rules(), w, written)
-	return adminfront.Confirmation(written.Confirmation), nil
+	return c, nil
+}
+
+// Confirm implements adminfront.Confirmer.
+func (e *Editor) Confirm() (adminfront.Confirmation, error) {
+	n, err := e.get()
+	if err != nil {
+		return adminfront.Confirmation{}, err
+	}
+	return adminfront.Confirmation(n.ConfirmRules()), nil
 }
 
 // onlyInRuleFile explains why a repeated deletion does nothing.
@@ -134,7 +157,7 @@ func (e *Editor) Apply(set *rules.Set, by string, everything bool) error {
 	if err != nil {
 		return err
 	}
-	e.lock()
+	e.lock(nil)
 	defer e.unlock()
 	changes, err := n.ConfigureRules(set)
 	if err == nil && everything {
@@ -175,7 +198,7 @@ func document(n *ringlimit.Node, of adminfront.Entity) (adminfront.Document, boo
 }
 
 func put(n *ringlimit.Node, w adminfront.Write, body []byte) (ringlimit.Written, error) {
-	p := ringlimit.Precondition{IfMatch: w.IfMatch, IfNoneMatch: w.IfNoneMatch}
+	p := ringlimit.Precondition{IfMatch: w.IfMatch, IfNoneMatch: w.IfNoneMatch, Abandoned: w.Abandoned}
 	switch w.Entity.Kind {
 	case adminfront.Blocked, adminfront.Exempt:
 		return n.PutListEntry(nameOf(w.Entity), body, p)
@@ -190,7 +213,7 @@ func put(n *ringlimit.Node, w adminfront.Write, body []byte) (ringlimit.Written,
 }
 
 func remove(n *ringlimit.Node, w adminfront.Write) (ringlimit.Written, error) {
-	p := ringlimit.Precondition{IfMatch: w.IfMatch, IfNoneMatch: w.IfNoneMatch}
+	p := ringlimit.Precondition{IfMatch: w.IfMatch, IfNoneMatch: w.IfNoneMatch, Abandoned: w.Abandoned}
 	switch w.Entity.Kind {
 	case adminfront.Blocked, adminfront.Exempt:
 		return n.DeleteListEntry(nameOf(w.Entity), p)
@@ -218,6 +241,9 @@ func (e *Editor) problemOf(n *ringlimit.Node, of adminfront.Entity, err error) e
 		return notFound(of)
 	case errors.Is(err, ringlimit.ErrFull):
 		return front.NewProblem(http.StatusInsufficientStorage, "", err.Error())
+	case errors.Is(err, ringlimit.ErrAbandoned):
+		e.log.Warn("a rule change was not made, because its caller had closed the connection", "kind", string(of.Kind))
+		return front.NewProblem(http.StatusRequestTimeout, "", "the change was not made, because the connection was closed")
 	case errors.Is(err, ringlimit.ErrNoRules):
 		return front.NewProblem(http.StatusServiceUnavailable, "", "this node has not received the cluster's rules yet; try another node")
 	case errors.Is(err, ringlimit.ErrLeft):

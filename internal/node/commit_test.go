@@ -85,7 +85,9 @@ func TestTheLastNodeConfirmsChangesAfterAScaleDown(t *testing.T) {
 		defer stop(t, nodes[0])
 		stop(t, nodes[1])
 		time.Sleep(time.Second)
-		putConfirmed(t, nodes[0], 1, live.Confirmation{})
+		putConfirmed(t, nodes[0], 1, live.Confirmation{Unconfirmed: true}) // the other node may be restarting
+		time.Sleep(5 * time.Minute)
+		putConfirmed(t, nodes[0], 2, live.Confirmation{})
 	})
 }
 

@@ -37,7 +37,7 @@ func (n *Node) DeleteListEntry(name rules.EntityName, p live.Precondition) (Writ
 	if err != nil {
 		return Written{}, err
 	}
-	return n.write(func() (Written, error) { return n.deleteHere(n.entryToDelete(name, stored, p), p) })
+	return n.write(p, func() (Written, error) { return n.deleteHere(n.entryToDelete(name, stored, p), p) })
 }
 
 // entryToDelete returns the stored name of a list entry, or its name in plain text.

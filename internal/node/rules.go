@@ -78,7 +78,7 @@ func (n *Node) DeleteLimits(tier string, p live.Precondition) (Written, error) {
 
 // PutClient replaces a client's tier and rules.
 func (n *Node) PutClient(id string, body []byte, p live.Precondition) (Written, error) {
-	return n.write(func() (Written, error) {
+	return n.write(p, func() (Written, error) {
 		name, body, err := n.Rules().PlaceClient(id, body)
 		if err != nil {
 			return Written{}, err
@@ -89,13 +89,13 @@ func (n *Node) PutClient(id string, body []byte, p live.Precondition) (Written, 
 
 // DeleteClient deletes a client's entry.
 func (n *Node) DeleteClient(id string, p live.Precondition) (Written, error) {
-	return n.write(func() (Written, error) { return n.deleteHere(n.Rules().EntryOf(id), p) })
+	return n.write(p, func() (Written, error) { return n.deleteHere(n.Rules().EntryOf(id), p) })
 }
 
 // ApplyRules puts each tier and client of set that differs from what is in force, all of
 // them or none, and returns what has changed.
 func (n *Node) ApplyRules(set *rules.Set) (made []rules.Change, err error) {
-	_, err = n.commit(func() (err error) {
+	_, err = n.commit(nil, func() (err error) {
 		if err := cmp.Or(set.CheckNames(n.cfg.Names), n.checkListed(set)); err != nil {
 			return err
 		}
@@ -111,10 +111,11 @@ func (n *Node) ApplyRules(set *rules.Set) (made []rules.Change, err error) {
 // ConfigureRules takes set in the place of Config.Rules, and puts what differs between the two,
 // unless that was applied already. With nil the configured rules cannot be read.
 func (n *Node) ConfigureRules(set *rules.Set) (made []rules.Change, err error) {
-	_, err = n.commit(func() (err error) {
+	c, err := n.rules.CommitIfChanged(n.unlessStopped(func() (err error) {
 		made, err = n.configureHere(set)
 		return err
-	})
+	}))
+	n.warnUnlessStored(c)
 	return made, err
 }
 
@@ -139,26 +140,35 @@ func (n *Node) configureHere(set *rules.Set) (made []rules.Change, err error) {
 // ConfirmRules waits until the other members have stored the rules of this node.
 func (n *Node) ConfirmRules() live.Confirmation { return n.rules.Confirm() }
 
-// commit makes a change on this node, and waits for the other members. Every change of rules goes through it.
-func (n *Node) commit(change func() error) (live.Confirmation, error) {
-	c, err := n.rules.Commit(func() error {
+// commit makes a change on this node, and waits for the other members.
+func (n *Node) commit(abandoned <-chan struct{}, change func() error) (live.Confirmation, error) {
+	c, err := n.rules.Commit(abandoned, n.unlessStopped(change))
+	n.warnUnlessStored(c)
+	return c, err
+}
+
+// unlessStopped returns a change that fails if the node has stopped.
+func (n *Node) unlessStopped(change func() error) func() error {
+	return func() error {
 		if n.life.State().Stopped() {
 			return forward.ErrLeft
 		}
 		return change()
-	})
+	}
+}
+
+func (n *Node) warnUnlessStored(c live.Confirmation) {
 	switch {
 	case c.Unconfirmed:
 		n.cfg.Logger.Warn("no other node has stored a rule change; it may be lost if this node fails", "unreached_nodes", c.UnreachedNodes)
 	case len(c.UnreachedNodes) > 0:
 		n.cfg.Logger.Warn("some members have not stored a rule change yet", "unreached_nodes", c.UnreachedNodes)
 	}
-	return c, err
 }
 
 // write commits the change of one entity.
-func (n *Node) write(change func() (Written, error)) (w Written, err error) {
-	c, err := n.commit(func() (err error) {
+func (n *Node) write(p live.Precondition, change func() (Written, error)) (w Written, err error) {
+	c, err := n.commit(p.Abandoned, func() (err error) {
 		w, err = change()
 		return err
 	})
@@ -168,11 +178,11 @@ func (n *Node) write(change func() (Written, error)) (w Written, err error) {
 }
 
 func (n *Node) put(name rules.EntityName, body []byte, p live.Precondition) (Written, error) {
-	return n.write(func() (Written, error) { return n.putHere(name, body, p) })
+	return n.write(p, func() (Written, error) { return n.putHere(name, body, p) })
 }
 
 func (n *Node) delete(name rules.EntityName, p live.Precondition) (Written, error) {
-	return n.write(func() (Written, error) { return n.deleteHere(name, p) })
+	return n.write(p, func() (Written, error) { return n.deleteHere(name, p) })
 }
 
 func (n *Node) putHere(name rules.EntityName, body []byte, p live.Precondition) (Written, error) {

@@ -2,6 +2,7 @@ package live
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -13,14 +14,19 @@ import (
 
 const (
 	// readTimeout is how long a write waits for the members' rules before it is made.
-	readTimeout = time.Second
+	readTimeout = 900 * time.Millisecond
 	// storeTimeout is how long a write waits for the members to store it.
 	storeTimeout = 2 * time.Second
-	// A member that has let a wait time out gets only silentTimeout, for the next silentFor. Writes are made one at
-	// a time, so a frozen member would otherwise delay each queued write by the whole timeout.
+	// A member that has let a wait time out gets only silentTimeout in later writes, for the next silentFor. Writes are
+	// made one at a time, so a frozen member would otherwise delay each queued write by the whole timeout.
 	silentTimeout = 100 * time.Millisecond
 	silentFor     = 5 * time.Second
+	// noticeDelay is the time that a server gets to notice that a caller has closed its connection.
+	noticeDelay = 20 * time.Millisecond
 )
+
+// ErrAbandoned means that a change was not made, because its caller had stopped waiting.
+var ErrAbandoned = errors.New("the change was not made, because its caller had stopped waiting")
 
 // Confirmation says how far a change has spread.
 type Confirmation struct {
@@ -34,32 +40,92 @@ type Confirmation struct {
 
 // committer has the state of [Rules.Commit].
 type committer struct {
-	turn     chan struct{}                   // holds a value during a commit, and guards timedOut
+	turn     chan struct{}                   // holds a value during a commit, and guards the other fields
+	began    time.Time                       // when the current commit got the turn
 	timedOut map[membership.NodeID]time.Time // when a member last let a whole wait time out
 }
 
-func (c *committer) lock()   { c.turn <- struct{}{} }
+// lock waits for the turn, and reports false if abandoned is closed first.
+func (c *committer) lock(abandoned <-chan struct{}) bool {
+	select {
+	case c.turn <- struct{}{}:
+		c.began = time.Now()
+		return true
+	case <-abandoned:
+		return false
+	}
+}
+
 func (c *committer) unlock() { <-c.turn }
 
 // Commit calls write, which changes the rules with methods such as [Rules.Put], and waits until the other members have
 // stored the change. It first fetches the members' rules, so that the change is ordered after all of their writes.
-// If a node cannot be asked, the clock orders the change instead; see order.go. The error is that of write.
-func (r *Rules) Commit(write func() error) (Confirmation, error) {
-	r.commits.lock()
+// If a node cannot be asked, the clock orders the change instead; see order.go.
+//
+// Commit also waits if write changes nothing or returns ErrNotFound, because the caller may be repeating a change
+// that was not confirmed. The error is that of write, or ErrAbandoned if abandoned is closed before write is called.
+// The channel may be nil.
+func (r *Rules) Commit(abandoned <-chan struct{}, write func() error) (Confirmation, error) {
+	if !r.commits.lock(abandoned) {
+		return Confirmation{}, ErrAbandoned
+	}
 	defer r.commits.unlock()
+	changed, err := r.writeInOrder(abandoned, write)
+	switch {
+	case err != nil && !errors.Is(err, ErrNotFound):
+		return Confirmation{}, err
+	case changed:
+		return r.spreadChange(), err
+	case r.provisional.Load() != nil: // the store does not have the active rules yet
+		return Confirmation{}, err
+	}
+	return r.spread(), err
+}
+
+// CommitIfChanged is like [Rules.Commit], but does not wait for the members if write changes nothing.
+func (r *Rules) CommitIfChanged(write func() error) (Confirmation, error) {
+	r.commits.lock(nil)
+	defer r.commits.unlock()
+	changed, err := r.writeInOrder(nil, write)
+	if err != nil || !changed {
+		return Confirmation{}, err
+	}
+	return r.spreadChange(), nil
+}
+
+// writeInOrder calls write so that its change wins over all earlier ones. The caller has the turn.
+func (r *Rules) writeInOrder(abandoned <-chan struct{}, write func() error) (changed bool, err error) {
+	digest := r.store.Summary().Digest
 	if !r.fetchAll() {
 		r.store.orderByClock(r.cfg.Now())
 		defer r.store.orderByCount()
 	}
-	before := r.store.writes.Load()
-	if err := write(); err != nil || r.store.writes.Load() == before {
-		return Confirmation{}, err
+	// A node that was behind or slow may just have woken from a pause, and not have seen yet that its caller is gone.
+	wasBehind := r.store.Summary().Digest != digest
+	wasSlow := time.Since(r.commits.began) > noticeDelay
+	if abandoned != nil && (wasBehind || wasSlow) {
+		select {
+		case <-abandoned:
+		case <-time.After(noticeDelay):
+		}
 	}
+	select {
+	case <-abandoned: // the write could undo one that the caller has made since
+		return false, ErrAbandoned
+	default:
+	}
+	before := r.store.writes.Load()
+	err = write()
+	return r.store.writes.Load() != before, err
+}
+
+// spreadChange spreads a new write. If no member stores it, it also waits for the clock. The caller has the turn.
+func (r *Rules) spreadChange() Confirmation {
 	c := r.spread()
 	if c.Unconfirmed {
 		time.Sleep(waitForClock(r.store.Summary().Version, r.cfg.Now())) //nolint:forbidigo // it waits for the clock itself
 	}
-	return c, nil
+	return c
 }
 
 // fetchAll fetches the members' rules, and reports whether the store now has the writes of every node. The caller has
@@ -77,7 +143,7 @@ func (r *Rules) fetchAll() bool {
 
 // Confirm waits until the other members have stored all rules that this node has.
 func (r *Rules) Confirm() Confirmation {
-	r.commits.lock()
+	r.commits.lock(nil)
 	defer r.commits.unlock()
 	return r.spread()
 }
@@ -94,7 +160,7 @@ func (r *Rules) spread() (c Confirmation) {
 	for _, m := range unreached {
 		c.UnreachedNodes = append(c.UnreachedNodes, string(m.Name()))
 	}
-	hasOthers := len(unreached) > 0 || r.cfg.Expect > 1 || r.roster.hasLost()
+	hasOthers := len(unreached) > 0 || r.cfg.Expect > 1 || r.roster.missesNode(time.Now())
 	c.Unconfirmed = len(stored) == 0 && hasOthers
 	return c
 }
@@ -159,7 +225,7 @@ func (r *Rules) askAll(timeout time.Duration, ask func(context.Context, membersh
 	var asking sync.WaitGroup
 	for i, m := range members {
 		limit := timeout
-		if _, silent := timedOut[m.ID]; silent {
+		if at, silent := timedOut[m.ID]; silent && !at.After(r.commits.began) {
 			limit = silentTimeout
 		}
 		asking.Go(func() {

@@ -29,20 +29,25 @@ func (p onePeer) Rules(_ context.Context, _ membership.Member, have *Store) ([]E
 }
 
 func besideOnePeer(t *testing.T, peer onePeer, now time.Time) *Rules {
+	r := besidePeers(t, peer, now)
+	copyAll(t, peer.store, r.store)
+	return r
+}
+
+func besidePeers(t *testing.T, peers Peers, now time.Time) *Rules {
 	r := New(Config{
-		Node: "a", Initial: file(t, map[string]int{"x": 1}), Empty: new(rules.Set), Peers: peer,
+		Node: "a", Initial: file(t, map[string]int{"x": 1}), Empty: new(rules.Set), Peers: peers,
 		Birth:  func() Birth { return Birth{} },
 		Push:   func(context.Context, membership.Member) error { return nil },
 		Now:    func() time.Time { return now },
 		Logger: slog.New(slog.DiscardHandler),
 	})
 	r.initialize()
-	copyAll(t, peer.store, r.store)
 	return r
 }
 
 func commitPut(t *testing.T, r *Rules) (written Entry, c Confirmation) {
-	c, err := r.Commit(func() (err error) {
+	c, err := r.Commit(nil, func() (err error) {
 		_, written, err = r.Put(tier("x"), limits(2), Precondition{})
 		return err
 	})

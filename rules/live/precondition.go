@@ -9,6 +9,10 @@ import "strings"
 type Precondition struct {
 	IfMatch     string // holds when the entity is one of these
 	IfNoneMatch string // holds when it is none of these; *: it is not there
+
+	// Abandoned is closed when the caller stops waiting, like the Done channel of a context. A change that has not
+	// been made by then fails with ErrAbandoned, so that it cannot undo a later one. The channel may be nil.
+	Abandoned <-chan struct{}
 }
 
 // check is ErrPrecondition unless p holds. A deleted entity is not there.

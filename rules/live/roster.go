@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
@@ -18,6 +19,10 @@ const (
 	// maxNodeRecords bounds the records in a cluster whose nodes always get new names. From this number on, some node
 	// is assumed to be missing.
 	maxNodeRecords = 256
+
+	// A node that is alone expects another node back for this long, and reports its writes as unconfirmed.
+	missDrainedFor = 5 * time.Minute // the other node may be restarting
+	missLostFor    = time.Hour
 )
 
 // roster follows which nodes come and go while this node runs.
@@ -26,26 +31,30 @@ type roster struct {
 
 	mu      sync.Mutex
 	present map[membership.NodeID]membership.State // by name
-	away    map[membership.NodeID]bool             // true if the node went without draining
+	away    map[membership.NodeID]time.Time        // until when the node is expected back
 }
 
 // newRoster returns a roster in which the remembered nodes are away.
-func newRoster(self membership.NodeID, remembered []membership.NodeID) *roster {
-	ro := &roster{changed: make(chan struct{}, 1), away: map[membership.NodeID]bool{}}
+func newRoster(self membership.NodeID, remembered []membership.NodeID, now time.Time) *roster {
+	ro := &roster{changed: make(chan struct{}, 1), away: map[membership.NodeID]time.Time{}}
 	for _, name := range remembered {
 		if name != self {
-			ro.away[name] = true
+			ro.away[name] = now.Add(missLostFor)
 		}
 	}
 	return ro
 }
 
 // see takes the other members that there are now.
-func (ro *roster) see(members []membership.Member) {
+func (ro *roster) see(members []membership.Member, now time.Time) {
 	ro.mu.Lock()
 	defer ro.mu.Unlock()
 	for name, state := range ro.present {
-		ro.away[name] = state != membership.Draining
+		missFor := missLostFor
+		if state == membership.Draining {
+			missFor = missDrainedFor
+		}
+		ro.away[name] = now.Add(missFor)
 	}
 	ro.present = make(map[membership.NodeID]membership.State, len(members))
 	for _, m := range members {
@@ -68,11 +77,11 @@ func (ro *roster) names() []membership.NodeID {
 	return slices.AppendSeq(slices.Collect(maps.Keys(ro.away)), maps.Keys(ro.present))
 }
 
-// hasLost reports whether a node is away that has not left the cluster.
-func (ro *roster) hasLost() bool {
+// missesNode reports whether a node is away and still expected back.
+func (ro *roster) missesNode(now time.Time) bool {
 	ro.mu.Lock()
 	defer ro.mu.Unlock()
-	return slices.Contains(slices.Collect(maps.Values(ro.away)), true)
+	return slices.ContainsFunc(slices.Collect(maps.Values(ro.away)), now.Before)
 }
 
 // recordMembers adds a record for each node that this one meets, until ctx ends.

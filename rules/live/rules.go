@@ -80,7 +80,7 @@ func New(cfg Config) *Rules {
 		follower: newFollower(store, cfg.Initial, newVotes(time.Now(), cfg.Remembered), cfg.Logger),
 		behind:   make(chan struct{}, 1), changed: make(chan struct{}, 1),
 	}
-	r.roster = newRoster(membership.NodeID(cfg.Node), cfg.Remembered)
+	r.roster = newRoster(membership.NodeID(cfg.Node), cfg.Remembered, time.Now())
 	r.commits = committer{turn: make(chan struct{}, 1), timedOut: map[membership.NodeID]time.Time{}}
 	r.puller = newPuller(store, cfg.Peers, r.rulesCame, cfg.Logger)
 	r.provisional.Store(cfg.Initial)
@@ -237,7 +237,7 @@ func (r *Rules) Run(ctx context.Context) {
 
 // MembersChanged says that Others gives other members now. It never blocks.
 func (r *Rules) MembersChanged() {
-	r.roster.see(r.cfg.Peers.Others())
+	r.roster.see(r.cfg.Peers.Others(), time.Now())
 	signal(r.puller.news)
 }
 

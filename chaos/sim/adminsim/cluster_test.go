@@ -33,6 +33,7 @@ const (
 	stoppedClock plantedFault = "writes ignore the clock"
 	falseReceipt plantedFault = "members confirm a write without fetching it"
 	skippedRead  plantedFault = "writers do not fetch the members' rules first"
+	lateWrite    plantedFault = "writers do not notice that their caller has given up"
 )
 
 // cluster is a set of machines and the network between them.

@@ -1,5 +1,5 @@
 // Package adminsim simulates admin writes. Its tests run the code of rules/live in virtual time, with real data
-// directories, through crashes, restarts, network partitions and wrong clocks. A model then checks the promises that
+// directories, through crashes, restarts, pauses, network partitions and wrong clocks. A model then checks the promises that
 // docs/guarantees.md makes about admin writes.
 //
 // A seed fixes the faults and writes of a run, but not the order of goroutines. To run more seeds:

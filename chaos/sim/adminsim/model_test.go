@@ -20,6 +20,7 @@ type write struct {
 	version    live.Version
 	start, end time.Time
 	confirmed  bool
+	abandoned  bool // it took effect after its caller had given up, and end is when the caller did
 
 	healthy  bool            // at its start, all nodes were connected and had the same rules
 	visible  map[*write]bool // the earlier writes that its node could fetch
@@ -54,6 +55,8 @@ func (m *model) mustWin(later, earlier *write) bool {
 	switch {
 	case later.name != earlier.name || later.start.Before(earlier.end):
 		return false
+	case earlier.abandoned:
+		return later.confirmed
 	case !later.confirmed && (!earlier.confirmed || later.machine.destroyed):
 		return false
 	case earlier.healthy || later.visible[earlier]:
@@ -65,8 +68,8 @@ func (m *model) mustWin(later, earlier *write) bool {
 // checkVersions returns an error if a write has a lower version than one that it must win over. Unlike check, it also
 // notices that when a third write has replaced both.
 func (m *model) checkVersions() error {
-	for i, later := range m.writes {
-		for _, earlier := range m.writes[:i] {
+	for _, later := range m.writes {
+		for _, earlier := range m.writes {
 			if m.mustWin(later, earlier) && later.version.Compare(earlier.version) <= 0 {
 				return fmt.Errorf("%s: the write %v does not win over the earlier write %v", later.name, later, earlier)
 			}

@@ -42,7 +42,7 @@ func TestAdminWritesKeepTheirPromises(t *testing.T) {
 
 func TestTheModelCatchesPlantedFaults(t *testing.T) {
 	longtest.Skip(t)
-	for _, fault := range []plantedFault{stoppedClock, falseReceipt, skippedRead} {
+	for _, fault := range []plantedFault{stoppedClock, falseReceipt, skippedRead, lateWrite} {
 		t.Run(string(fault), func(t *testing.T) {
 			t.Parallel()
 			for seed := range uint64(50) {
@@ -129,7 +129,7 @@ func (r *run) step() {
 		r.start(m)
 	default:
 		action := pick(r, r.writeOnce, r.writeOnce, r.writeOnce, r.writeOnce, r.writeBurst, r.writeTwiceAtOnce,
-			r.crashWhileWriting, r.destroyAfterWriting, (*process).crash, r.crashAll, r.repartition, r.repartition)
+			r.abandonDuringPause, r.crashWhileWriting, r.destroyAfterWriting, (*process).crash, r.crashAll, r.repartition, r.repartition)
 		action(m.process)
 	}
 	time.Sleep(pick(r, 0, 0, 10*time.Millisecond, 300*time.Millisecond, 3*time.Second))
@@ -168,6 +168,47 @@ func (r *run) writeTwiceAtOnce(p *process) {
 	}
 }
 
+// abandonDuringPause sends a write to a paused node. Its caller gives up at a deadline, and writes to another node.
+// The paused node then wakes up and reads the request, perhaps before it notices that the caller is gone.
+func (r *run) abandonDuringPause(p *process) {
+	other := pick(r, r.processes()...)
+	if other == p {
+		return
+	}
+	a := r.plan(p)
+	sent := time.Now()
+	side := p.machine.side
+	r.moveTo(p.machine, pausedSide)
+	time.Sleep(pick(r, 200*time.Millisecond, time.Second, 10*time.Second))
+	deadline := time.Now()
+	r.writeOnce(other)
+	r.moveTo(p.machine, side)
+	p.hearGossip()
+
+	a.gaveUp = make(chan struct{})
+	switch {
+	case r.fault == lateWrite:
+	case len(p.Others()) > 0 && r.random.IntN(2) == 0:
+		time.AfterFunc(latency/2, func() { close(a.gaveUp) })
+	default:
+		close(a.gaveUp)
+	}
+	if a.commit().err == nil {
+		a.abandoned = true
+		r.model.add(&a.write, true)
+		a.start, a.end = sent, deadline
+	}
+}
+
+// pausedSide is the side of the network for a paused node, which neither sends nor answers.
+const pausedSide = -1
+
+func (r *run) moveTo(m *machine, side int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	m.side = side
+}
+
 // crashWhileWriting crashes a node after it has saved a write, and before it answers.
 func (r *run) crashWhileWriting(p *process) {
 	p.crashAfter = r.random.IntN(2)
@@ -192,7 +233,8 @@ func (r *run) destroyAfterWriting(p *process) {
 type attempt struct {
 	write
 	process      *process
-	request      []byte // nil for a deletion
+	request      []byte        // nil for a deletion
+	gaveUp       chan struct{} // closed when the node notices that the caller has given up
 	confirmation live.Confirmation
 	err          error
 }
@@ -221,7 +263,7 @@ func (a *attempt) commit() *attempt {
 	var is live.Entry
 	a.start = time.Now()
 	p.setReading(true)
-	a.confirmation, a.err = p.rules.Commit(func() (err error) {
+	a.confirmation, a.err = p.rules.Commit(a.gaveUp, func() (err error) {
 		p.setReading(false)
 		if a.request == nil {
 			_, is, err = p.rules.Delete(a.name, live.Precondition{})

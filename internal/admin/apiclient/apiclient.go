@@ -10,10 +10,12 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/adminfront"
@@ -101,27 +103,46 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	for name, value := range ask.headers(c.Token) {
 		req.Header.Set(name, value)
 	}
-	resp, err := c.http.Do(req)
+	var connected atomic.Bool
+	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
+	resp, err := c.http.Do(req.WithContext(httptrace.WithClientTrace(ctx, trace)))
+	isChange := ask.Method == http.MethodPut || ask.Method == http.MethodDelete
+	if err != nil && isChange && connected.Load() {
+		return Response{}, fmt.Errorf("%s did not answer, so the change may have been made, or may still be made: %w", c.Base, withoutURL(err))
+	}
 	if err != nil {
-		return Response{}, c.unreachable(err)
+		return Response{}, fmt.Errorf("cannot connect to %s: %w", c.Base, withoutURL(err))
 	}
 	defer resp.Body.Close()
+	c.noteConfirmation(adminfront.ConfirmationIn(resp.Header))
 	c.ignorePathCase = c.ignorePathCase || resp.Header.Get(adminfront.IgnorePathCaseHeader) != ""
 	c.ipv6Prefix, _ = strconv.Atoi(resp.Header.Get(adminfront.IPv6PrefixHeader))
 	body, err := textfile.ReadAll(resp.Body, c.Base+ask.Path, maxResponseBytes)
 	switch {
 	case err != nil:
 		return Response{}, err
-	case resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusCreated && !deleted(ask, resp):
+	case resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusCreated && !isEmptySuccess(ask, resp):
 		return Response{}, c.refusal(resp, body)
 	}
-	c.noteConfirmation(adminfront.ConfirmationIn(resp.Header))
 	tag := cmp.Or(resp.Header.Get(adminfront.WrittenETag), resp.Header.Get("ETag")) // earlier versions only have ETag
 	return Response{resp.StatusCode, body, strings.Trim(tag, `"`), resp.Header.Get("Content-Location"), resp.Header.Get(adminfront.RuleFileUntilHeader)}, nil
 }
 
 // Confirmation sums up the responses to all changes that the client has made.
 func (c *Client) Confirmation() adminfront.Confirmation { return c.confirmation }
+
+// Confirm asks the node to wait until the members have stored its rules, and adds the answer to [Client.Confirmation].
+// It is for commands that find nothing to change, because they may be repeating an unconfirmed change. A refusal is
+// not an error: older nodes lack the endpoint, and such a command needs no permission to write.
+func (c *Client) Confirm(ctx context.Context) error {
+	_, err := c.Post(ctx, adminfront.ConfirmPath, struct{}{})
+	if _, refused := errors.AsType[*Error](err); refused || errors.Is(err, errNeedsToken) {
+		return nil
+	}
+	return err
+}
+
+var errNeedsToken = errors.New("needs a valid token")
 
 func (c *Client) noteConfirmation(next adminfront.Confirmation) {
 	all := &c.confirmation
@@ -133,8 +154,9 @@ func (c *Client) noteConfirmation(next adminfront.Confirmation) {
 	}
 }
 
-func deleted(ask Request, resp *http.Response) bool {
-	return ask.Method == http.MethodDelete && resp.StatusCode == http.StatusNoContent
+func isEmptySuccess(ask Request, resp *http.Response) bool {
+	mayBeEmpty := ask.Method == http.MethodDelete || ask.Path == adminfront.ConfirmPath
+	return mayBeEmpty && resp.StatusCode == http.StatusNoContent
 }
 
 func (ask *Request) headers(token string) map[string]string {
@@ -154,12 +176,12 @@ func (ask *Request) headers(token string) map[string]string {
 	return h
 }
 
-func (c *Client) unreachable(err error) error {
-	var wrapped *url.Error
-	if errors.As(err, &wrapped) {
-		err = wrapped.Err
+// withoutURL removes the URL, which may contain a secret key, from an error of net/http.
+func withoutURL(err error) error {
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
+		return wrapped.Err
 	}
-	return fmt.Errorf("cannot connect to %s: %w", c.Base, err)
+	return err
 }
 
 // Error is an error response of a node.
@@ -203,7 +225,7 @@ func (c *Client) refusal(resp *http.Response, body []byte) error {
 	case json.Unmarshal(body, problem) != nil || problem.Detail == "":
 		return fmt.Errorf("%s responded with %s; is it a ringlimit node?", c.Base, resp.Status)
 	case resp.StatusCode == http.StatusUnauthorized:
-		return fmt.Errorf("%s needs a valid token; pass the token file with %s", c.Base, c.TokenFlag)
+		return fmt.Errorf("%s %w; pass the token file with %s", c.Base, errNeedsToken, c.TokenFlag)
 	}
 	problem.Status = resp.StatusCode
 	c.adviseUpgrade(problem)

@@ -43,6 +43,11 @@ func (c *Client) Restore(ctx context.Context, file *rules.Set, now time.Time) (R
 	if err != nil {
 		return Restored{}, fmt.Errorf("made %d of %d changes: %w", written, len(names), err)
 	}
+	if written == 0 {
+		if err := c.Confirm(ctx); err != nil {
+			return Restored{}, err
+		}
+	}
 	plan.Confirmation = c.confirmation
 	return plan, nil
 }

@@ -1,0 +1,81 @@
+package live
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/membership"
+)
+
+// slowPeer is a member whose rules never arrive.
+type slowPeer struct{ onePeer }
+
+func (slowPeer) Rules(ctx context.Context, _ membership.Member, _ *Store) ([]Entry, uint64, error) {
+	<-ctx.Done()
+	return nil, 0, ctx.Err()
+}
+
+func besideSlowPeer(t *testing.T) *Rules {
+	return besidePeers(t, slowPeer{onePeer{level: level.Current}}, time.Now())
+}
+
+func TestAnAbandonedWriteIsNotMade(t *testing.T) {
+	for _, queued := range []bool{false, true} {
+		for _, after := range []time.Duration{0, readTimeout / 2, readTimeout + noticeDelay/2} {
+			bubble.Test(t, func(t *testing.T) {
+				r := besideSlowPeer(t)
+				if queued {
+					r.commits.lock(nil)
+				}
+				ctx, cancel := context.WithTimeout(t.Context(), after)
+				defer cancel()
+				if _, err := r.Commit(ctx.Done(), func() error { return nil }); !errors.Is(err, ErrAbandoned) {
+					t.Errorf("abandoned after %v, queued: %t: %v", after, queued, err)
+				}
+			})
+		}
+	}
+}
+
+func TestASlowFetchDoesNotShortenTheWaitForStoring(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := besideSlowPeer(t)
+		r.cfg.Push = func(ctx context.Context, _ membership.Member) error {
+			time.Sleep(storeTimeout / 2)
+			return ctx.Err()
+		}
+		if _, c := commitPut(t, r); c.Unconfirmed {
+			t.Errorf("%+v", c)
+		}
+	})
+}
+
+func TestAWriteThatChangesNothingIsConfirmedToo(t *testing.T) {
+	r := besideOnePeer(t, onePeer{level.Current, NewStore("b")}, time.Now())
+	r.cfg.Push = func(context.Context, membership.Member) error { return errors.New("down") }
+	for _, result := range []error{nil, ErrNotFound} {
+		if c, err := r.Commit(nil, func() error { return result }); !c.Unconfirmed || !errors.Is(err, result) {
+			t.Errorf("after %v: %+v, %v", result, c, err)
+		}
+	}
+	if c, _ := r.CommitIfChanged(func() error { return nil }); c.Unconfirmed {
+		t.Error("CommitIfChanged has asked the members")
+	}
+}
+
+func TestANodeIsMissedForALimitedTime(t *testing.T) {
+	for state, limit := range map[membership.State]time.Duration{membership.Draining: missDrainedFor, membership.Serving: missLostFor} {
+		now := time.Now()
+		ro := newRoster("a", nil, now)
+		ro.see([]membership.Member{{ID: "b", State: state}}, now)
+		ro.see(nil, now)
+		ro.see(nil, now.Add(time.Minute))
+		if !ro.missesNode(now.Add(limit-1)) || ro.missesNode(now.Add(limit)) {
+			t.Errorf("a node that was %v is not missed for exactly %v", state, limit)
+		}
+	}
+}
