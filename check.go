@@ -62,9 +62,8 @@ func (n *Node) CheckDescriptors(ctx context.Context, req *descriptor.Request) (d
 // The argument checked is the verdict of that Check. Call RefundCharged when a request was allowed but
 // its work was not done.
 //
-// You do not need to inspect the verdict first. Nothing is refunded for a denial or a
-// peek. For a partial refund, set req.Cost
-// to less than the cost of the check.
+// You do not need to inspect the verdict first. Nothing is refunded for a denial or a peek. For a
+// partial refund, set req.Cost to less than the cost of the check.
 //
 // Call RefundCharged once, soon after the check. It returns the same verdict and errors as
 // [Node.Refund].
