@@ -218,7 +218,7 @@ def test_large_batch_survives_invalid_and_cancelled_checks(addresses: list[str],
         {"addresses": "ftp://127.0.0.1"},
         {"addresses": "127.0.0.1:port"},
         {"addresses": "http://127.0.0.1", "tls": ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)},
-        {"addresses": "127.0.0.1", "token": "token\n"},
+        {"addresses": "127.0.0.1", "token": "to\nken"},
         {"addresses": "127.0.0.1", "deadline": 0},
     ],
 )

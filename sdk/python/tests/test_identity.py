@@ -95,8 +95,8 @@ def test_preflight_needs_no_key() -> None:
     [
         {"key": ["cookie:a"]},
         {"key": ["header:Host"]},
-        {"address_limit": "off"},
-        {"key": "ip"},
+        {"address_limit": "sometimes"},
+        {"key": "X-API-Key"},
         {"missing": "x"},
         {"ipv6_prefix": 0},
         {"trusted_proxies": ["10.0.0.1/8"]},

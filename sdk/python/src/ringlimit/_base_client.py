@@ -7,6 +7,7 @@ import ssl
 import time
 import weakref
 from collections.abc import Callable, Sequence
+from datetime import timedelta
 from typing import TypeVar
 
 from ._errors import OVERLOAD_RETRY_SECONDS, Error, InputError
@@ -14,6 +15,7 @@ from ._exchange import Call
 from ._holds import Renewer
 from ._monitor import Monitor
 from ._nodes import Nodes
+from ._options import check_function, to_flag, to_list, to_seconds, to_tls, to_token
 from ._transport import Transport
 from ._types import Decision
 
@@ -30,27 +32,28 @@ class BaseClient:
         self,
         addresses: str | Sequence[str],
         *,
-        deadline: float = 1.0,
-        fail_open: bool = False,
+        deadline: float | str | timedelta = 1.0,
+        fail_open: bool | str = False,
         token: str | None = None,
-        tls: ssl.SSLContext | None = None,
+        tls: ssl.SSLContext | bool | str | None = None,
         on_error: Callable[[Error], object] | None = None,
     ) -> None:
         """Create a client, which connects when it is first used.
+
+        An option may be a string, such as "false" or "250ms". A value that is not valid raises ValueError.
 
         Args:
             addresses: The HTTP addresses of the nodes, as a list or separated by commas.
             deadline: The seconds that a call may take, including failover.
             fail_open: Whether to allow a request if the cluster is down. Overload never fails open.
             token: The authentication token, if the nodes require one.
-            tls: Turns on TLS. An https:// address without this argument uses the system's CAs.
+            tls: Turns on TLS. True, or an https:// address without this argument, uses the system's CAs.
             on_error: Receives each error that is not raised. By default such errors are logged.
         """
-        if not 0 < deadline < math.inf:
-            raise ValueError(f"deadline is {deadline}; it must be a positive number of seconds")
-        self._nodes = Nodes(addresses, token, tls)
-        self._timeout = deadline
-        self._fail_open = fail_open
+        check_function("on_error", on_error)
+        self._nodes = Nodes(to_list("addresses", addresses), to_token("token", token), to_tls("tls", tls))
+        self._timeout = to_seconds("deadline", deadline)
+        self._fail_open = to_flag("fail_open", fail_open)
         self._failed_open = 0
         self._on_error = on_error
         self._next_log_time = -math.inf

@@ -6,6 +6,7 @@ from uuid import UUID
 
 from ._errors import OVERLOAD_RETRY_SECONDS, InputError
 from ._identity import HttpRequest, Identity
+from ._options import to_whole_seconds
 from ._types import Decision, Fields, Json
 
 Headers = list[tuple[str, str]]
@@ -26,12 +27,12 @@ class Refusal(Exception):
 
 
 class Gate:
-    def __init__(self, identity: Identity | None, has_own_keys: bool, hold_ttl: int) -> None:
-        if type(hold_ttl) is not int or not 1 <= hold_ttl <= _MAX_TTL:
-            raise ValueError(f"hold_ttl is {hold_ttl!r}; it must be a whole number of seconds from 1 to {_MAX_TTL}")
+    def __init__(self, identity: Identity | None, has_own_keys: bool, hold_ttl: int | str) -> None:
+        if identity is not None and not isinstance(identity, Identity):
+            raise TypeError(f"identity is {identity!r}; it must be an Identity")
         self._identity = identity or Identity()
         self._has_own_keys = has_own_keys
-        self.hold_ttl = hold_ttl
+        self.hold_ttl = to_whole_seconds("hold_ttl", hold_ttl, _MAX_TTL)
 
     def read(self, request: HttpRequest, own_key: OwnKey, own_fields: Fields | None) -> Json:
         """Return the check for a request. Without a key, the check only applies the blocked and exempt lists."""

@@ -8,6 +8,7 @@ from typing import Literal, NamedTuple
 
 from ._addresses import Address, parse_address, parse_bare_address, parse_network
 from ._errors import InputError
+from ._options import to_bool, to_int, to_list
 from ._types import Fields
 
 _MAX_KEY_BYTES = 512
@@ -56,25 +57,21 @@ class Identity:
         key: Sequence[str] | None = None,
         missing: Literal["deny", "allow"] = "deny",
         trusted_proxies: Sequence[str] = (),
-        address_limit: bool = True,
-        ipv6_prefix: int = _DEFAULT_IPV6_PREFIX,
+        address_limit: bool | str = True,
+        ipv6_prefix: int | str = _DEFAULT_IPV6_PREFIX,
     ) -> None:
-        if isinstance(key, str) or isinstance(trusted_proxies, str):
-            raise ValueError("key and trusted_proxies must be lists")
+        key = to_list("key", key or ())
+        trusted_proxies = to_list("trusted_proxies", trusted_proxies)
         if missing not in ("deny", "allow"):
             raise ValueError(f"missing is {missing!r}; it must be deny or allow")
-        if not isinstance(address_limit, bool):
-            raise ValueError(f"address_limit is {address_limit!r}; it must be True or False")
-        if not 1 <= ipv6_prefix <= 128:
-            raise ValueError(f"ipv6_prefix is {ipv6_prefix}; it must be from 1 to 128")
         self._sources = [_parse_source(text) for text in key or ["header:X-API-Key", "ip"]]
         # An application that names its users does not expect that strangers can name a user in X-API-Key.
         self._fallback_sources = self._sources if key else [_parse_source("ip")]
         self._allow_missing = missing == "allow"
         self._trusts_unix = "unix" in trusted_proxies
         self._trusted = [parse_network(text) for text in trusted_proxies if text != "unix"]
-        self._address_limit = address_limit
-        self._ipv6_prefix = ipv6_prefix
+        self._address_limit = to_bool("address_limit", address_limit)
+        self._ipv6_prefix = to_int("ipv6_prefix", ipv6_prefix, 1, 128)
 
     def read(
         self, request: HttpRequest, own_key: str | None = None, own_fields: Fields | None = None

@@ -40,15 +40,11 @@ class Node:
 class Nodes:
     """A client stays with one node until that node fails or begins to shut down, unless it knows a check's owner."""
 
-    def __init__(self, addresses: str | Sequence[str], token: str | None, tls: ssl.SSLContext | None) -> None:
-        if isinstance(addresses, str):
-            addresses = addresses.split(",")
+    def __init__(self, addresses: Sequence[str], token: str | None, tls: ssl.SSLContext | None) -> None:
         if not addresses:
             raise ValueError("addresses is empty; list at least one node")
-        if token and not token.isprintable():
-            raise ValueError("the token contains a line break or another control character")
         # The list is replaced rather than changed, so threads can read it without a lock.
-        self.order = [Node(address.strip(), token, tls) for address in addresses]
+        self.order = [Node(address, token, tls) for address in addresses]
         self.shuffle()
 
     def shuffle(self) -> None:

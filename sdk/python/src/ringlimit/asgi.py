@@ -12,6 +12,7 @@ from ._errors import InputError
 from ._gate import HOLD_KEY, Gate, Headers, OwnKey, Refusal, problem
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
+from ._options import check_function
 from ._types import Fields
 
 __all__ = ["RateLimitMiddleware"]
@@ -36,7 +37,7 @@ class RateLimitMiddleware:
         identity: Identity | None = None,
         key: Callable[[Scope], OwnKey | Awaitable[OwnKey]] | None = None,
         fields: Callable[[Scope], Fields | Awaitable[Fields]] | None = None,
-        hold_ttl: int = DEFAULT_TTL,
+        hold_ttl: int | str = DEFAULT_TTL,
     ) -> None:
         """Check each HTTP request and WebSocket handshake against the cluster's rules.
 
@@ -50,6 +51,8 @@ class RateLimitMiddleware:
         """
         if not isinstance(client, AsyncClient):
             raise TypeError("the ASGI middleware needs an AsyncClient")
+        check_function("key", key)
+        check_function("fields", fields)
         self._app = app
         self._own_prefix = _own_prefix(app)
         self._client = client

@@ -11,6 +11,7 @@ from ._errors import InputError
 from ._gate import HOLD_KEY, Gate, Headers, OwnKey, Refusal
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
+from ._options import check_function
 from ._types import Fields
 
 __all__ = ["RateLimitMiddleware"]
@@ -25,7 +26,7 @@ class RateLimitMiddleware:
         identity: Identity | None = None,
         key: Callable[[WSGIEnvironment], OwnKey] | None = None,
         fields: Callable[[WSGIEnvironment], Fields] | None = None,
-        hold_ttl: int = DEFAULT_TTL,
+        hold_ttl: int | str = DEFAULT_TTL,
     ) -> None:
         """Check each request against the cluster's rules.
 
@@ -39,6 +40,8 @@ class RateLimitMiddleware:
             raise TypeError("the WSGI middleware needs a Client")
         if inspect.iscoroutinefunction(key) or inspect.iscoroutinefunction(fields):
             raise TypeError("in the WSGI middleware, key and fields must not be async")
+        check_function("key", key)
+        check_function("fields", fields)
         self._app = app
         self._client = client
         self._key = key
