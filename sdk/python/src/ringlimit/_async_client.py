@@ -1,8 +1,10 @@
 """The asyncio client."""
 
 import asyncio
+import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from dataclasses import replace
 from typing import Self, TypeVar, Unpack
 
 from ._async_batcher import AsyncBatcher
@@ -12,6 +14,7 @@ from ._errors import DeniedError, Error, InputError
 from ._exchange import Call
 from ._holds import DEFAULT_TTL, BaseHold
 from ._types import Decision, Fields, Json, Reset, Usage, parse_decision, parse_reset, parse_usage
+from ._wait import Wait
 
 T = TypeVar("T")
 
@@ -26,6 +29,18 @@ class AsyncClient(BaseClient):
     async def peek(self, key: str, **fields: Unpack[Fields]) -> Decision:
         """Return the decision that check would return, without counting anything."""
         return await self._check({"key": key, "peek": True, **fields})
+
+    async def wait(self, key: str, *, timeout: float | None = None, **fields: Unpack[Fields]) -> Decision:
+        """Check until the request is allowed and its turn has come. Use it to pace outgoing calls.
+
+        It raises DeniedError as soon as waiting cannot help, or would take longer than timeout seconds.
+        """
+        wait = Wait(self._retry_budget, timeout, time.monotonic())
+        while not (decision := await self.check(key, **fields)):
+            await asyncio.sleep(wait.pause_after(decision, time.monotonic()))
+        if delay := wait.time_until_turn(decision, time.monotonic()):
+            await asyncio.sleep(delay)
+        return replace(decision, delay=0)
 
     async def refund(self, key: str, **fields: Unpack[Fields]) -> Decision:
         """Give the cost of a request back."""

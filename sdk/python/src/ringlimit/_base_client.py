@@ -18,6 +18,7 @@ from ._nodes import Nodes
 from ._options import check_function, to_flag, to_list, to_seconds, to_tls, to_token
 from ._transport import Transport
 from ._types import Decision
+from ._wait import RetryBudget
 
 T = TypeVar("T")
 
@@ -55,6 +56,7 @@ class BaseClient:
         self._timeout = to_seconds("deadline", deadline)
         self._fail_open = to_flag("fail_open", fail_open)
         self._failed_open = 0
+        self._retry_budget = RetryBudget()
         self._on_error = on_error
         self._next_log_time = -math.inf
         self._unlogged_errors = 0

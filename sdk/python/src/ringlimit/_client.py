@@ -3,6 +3,7 @@
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from typing import Self, Unpack
 
 from ._base_client import BaseClient
@@ -11,6 +12,7 @@ from ._errors import DeniedError, Error, InputError
 from ._exchange import Call
 from ._holds import DEFAULT_TTL, BaseHold
 from ._types import Decision, Fields, Json, Reset, Usage, parse_decision, parse_reset, parse_usage
+from ._wait import Wait
 
 
 class Client(BaseClient):
@@ -23,6 +25,18 @@ class Client(BaseClient):
     def peek(self, key: str, **fields: Unpack[Fields]) -> Decision:
         """Return the decision that check would return, without counting anything."""
         return self._check({"key": key, "peek": True, **fields})
+
+    def wait(self, key: str, *, timeout: float | None = None, **fields: Unpack[Fields]) -> Decision:
+        """Check until the request is allowed and its turn has come. Use it to pace outgoing calls.
+
+        It raises DeniedError as soon as waiting cannot help, or would take longer than timeout seconds.
+        """
+        wait = Wait(self._retry_budget, timeout, time.monotonic())
+        while not (decision := self.check(key, **fields)):
+            time.sleep(wait.pause_after(decision, time.monotonic()))
+        if delay := wait.time_until_turn(decision, time.monotonic()):
+            time.sleep(delay)
+        return replace(decision, delay=0)
 
     def refund(self, key: str, **fields: Unpack[Fields]) -> Decision:
         """Give the cost of a request back."""

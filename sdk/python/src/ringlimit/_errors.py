@@ -58,7 +58,7 @@ class NodeError(Error):
 
 
 class DeniedError(Exception):
-    """The request of reserve was denied. It is not an Error, so that code that tolerates failures still stops."""
+    """Raised by reserve and wait. It is not an Error, so that code that tolerates failures still stops."""
 
     def __init__(self, decision: "Decision") -> None:
         super().__init__(decision)

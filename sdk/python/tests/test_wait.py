@@ -1,0 +1,68 @@
+import time
+
+import pytest
+from blocking import Connect
+from cluster import free_address
+
+from ringlimit import Decision, DeniedError, Limit, UnavailableError
+from ringlimit._wait import RetryBudget, Wait
+
+
+def test_waits_until_allowed(connect: Connect, addresses: list[str], key: str) -> None:
+    client = connect(addresses)
+    limit = Limit(name="wait", algorithm="sliding_window_log", limit=1, window="100ms")
+    start = time.monotonic()
+    assert all(client.wait(key, limit=limit) for _ in range(3))
+    assert time.monotonic() - start >= 0.2
+
+
+def test_waits_for_its_turn(connect: Connect, addresses: list[str], key: str) -> None:
+    client = connect(addresses)
+    start = time.monotonic()
+    assert [client.wait(key, route="GET /paced").delay for _ in range(3)] == [0, 0, 0]
+    assert time.monotonic() - start >= 0.2
+
+
+def test_gives_up_if_waiting_cannot_help(connect: Connect, addresses: list[str], key: str) -> None:
+    client = connect(addresses)
+    with pytest.raises(DeniedError, match="cost_exceeds_limit"):
+        client.wait(key, cost=4)
+    with pytest.raises(DeniedError, match="blocked"):
+        client.wait("banned")
+    client.wait(key, cost=3, timeout=0)
+    with pytest.raises(DeniedError, match="used up"):
+        client.wait(key, timeout=600)
+
+
+def test_failure_ends_the_wait(connect: Connect) -> None:
+    with pytest.raises(DeniedError) as denial:
+        connect([free_address()]).wait("k")
+    assert isinstance(denial.value.__cause__, UnavailableError)
+    assert connect([free_address()], fail_open=True).wait("k").error
+
+
+def test_jitter_doubles_and_leaves_time_for_the_check() -> None:
+    denial = Decision(allowed=False, retry_after=1)
+    wait = Wait(RetryBudget(), None, now=0)
+    for jitter in (1, 2, 4, 8, 10, 10):
+        assert 1 <= wait.pause_after(denial, now=0) <= 1 + jitter
+    assert 1 <= Wait(RetryBudget(), 1.2, now=0).pause_after(denial, now=0) <= 1.1
+
+
+def test_polls_while_the_quota_is_held() -> None:
+    wait = Wait(RetryBudget(), None, now=0)
+    for pause in (0.1, 0.2, 0.4, 0.8, 1, 1):
+        assert pause <= wait.pause_after(Decision(allowed=False, reason="in_use"), now=0) <= 2 * pause
+
+
+def test_turn_after_the_timeout_is_a_denial() -> None:
+    with pytest.raises(DeniedError):
+        Wait(RetryBudget(), 1, now=0).time_until_turn(Decision(allowed=True, delay=2), now=0)
+
+
+def test_failed_retries_use_up_the_budget() -> None:
+    budget = RetryBudget()
+    assert 255 <= sum(budget.spend(now=0) for _ in range(1000)) <= 256
+    with pytest.raises(DeniedError):
+        Wait(budget, None, now=-1).pause_after(Decision(allowed=False, retry_after=1), now=-1)
+    assert 10 <= sum(budget.spend(now=1) for _ in range(1000)) <= 11
