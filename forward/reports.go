@@ -2,6 +2,7 @@ package forward
 
 import (
 	"errors"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/base/localonly"
@@ -17,8 +18,8 @@ type Reports interface {
 	Add(now int64, c *owner.Call)
 	// AddUnlessCounted takes a call that an owner may still count. The function says what is known so far.
 	AddUnlessCounted(now int64, c *owner.Call, outcome func() (counted, known bool))
-	// Cancel takes a cost out of a counter's reports. It returns false if less than that is waiting to be sent.
-	Cancel(id owner.ID, cost int64) bool
+	// Cancel takes the cost of a refund out of the reports that no owner has acknowledged, if it can.
+	Cancel(refund *owner.Call) bool
 }
 
 // A failedCall is a call that has no owner's verdict, and that is to be reported if on_failure allows it.
@@ -86,14 +87,25 @@ func (r *Router) reportAllowed(f failedCall) {
 	}
 }
 
-// refundUnreported answers a Refund into v if this node can take its cost out of the reports that it has not sent.
+// refundUnreported answers a Refund into v if this node can take its cost out of its undelivered reports.
 // The owner then hears of neither the charge nor the refund, and need not be reachable.
 func (r *Router) refundUnreported(now int64, c *owner.Call, v *limit.Verdict) bool {
 	isReset := c.Cost == limit.MaxCost
-	if r.cfg.Reports == nil || isReset || !r.cfg.Reports.Cancel(c.ID, c.Cost) {
+	if r.cfg.Reports == nil || isReset || !r.cfg.Reports.Cancel(c) {
 		return false
 	}
 	*v = r.fallback.refundShare(now, *c, r.sharers())
 	v.Rule = c.Rule
 	return true
+}
+
+// AwaitAnswers waits until the calls that are under way have their answers, so that Reports has all that
+// on_failure allows. It waits no longer than the deadline of a check. The caller must have stopped new checks.
+func (r *Router) AwaitAnswers() {
+	const step = time.Millisecond
+	ticker := time.NewTicker(step)
+	defer ticker.Stop()
+	for waited := time.Duration(0); r.openRounds.Load() > 0 && waited < r.cfg.Deadline+10*step; waited += step {
+		<-ticker.C
+	}
 }

@@ -185,7 +185,7 @@ func (q *request) settleRefunds() error {
 	if lost == nil {
 		return nil
 	}
-	return &limit.RefundError{Returned: len(q.calls) - len(lost), Of: len(q.calls), Err: errors.Join(lost...)}
+	return &limit.RefundError{Returned: len(q.all) - len(lost), Of: len(q.all), Err: errors.Join(lost...)}
 }
 
 // fallBack takes nothing any more once the request is refused.

@@ -74,6 +74,7 @@ const never = math.MaxInt64
 
 // newRound makes a round, or takes one that was used.
 func (r *Router) newRound() *round {
+	r.openRounds.Add(1)
 	if q, ok := r.rounds.Get().(*round); ok {
 		return q
 	}
@@ -96,6 +97,7 @@ func (r *round) release() {
 	r.slow = false
 	r.looks = nil
 	r.ctx, r.answer, r.joined, r.refused, r.taken = nil, nil, false, false, 0
+	r.router.openRounds.Add(-1)
 	r.router.rounds.Put(r)
 }
 

@@ -41,7 +41,36 @@ func (r *Registry) Charge(counter []byte, rule *limit.Rule, cost, allowedAt int6
 }
 
 // Send makes the first attempt to deliver the result of Charge.
-func (r *Registry) Send(charge *Hold) { r.cfg.Send(r.settleOf(&charge.parts[0]), false) }
+func (r *Registry) Send(charge *Hold) {
+	p := &charge.parts[0]
+	s := r.shard(p.serial)
+	s.mu.Lock()
+	settle := r.settleOf(p) // Reduce may change the cost
+	s.mu.Unlock()
+	r.cfg.Send(settle, false)
+}
+
+// Reduce takes a refunded cost out of a charge of the counter, and reports whether there was such a charge.
+// The charge keeps its serial. If an owner has an earlier attempt already, the refund is therefore lost, but
+// nothing is counted twice.
+func (r *Registry) Reduce(id owner.ID, partition int, cost int64) bool {
+	s := &r.shards[partition]
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.settling == 0 || s.counts[id] == 0 {
+		return false
+	}
+	for _, p := range s.parts {
+		if p.charge && p.id == id && p.cost >= cost {
+			p.cost -= cost
+			if p.cost == 0 {
+				r.remove(s, p)
+			}
+			return true
+		}
+	}
+	return false
+}
 
 // IsOver reports whether the result of Charge has left the registry.
 func (r *Registry) IsOver(charge *Hold) bool {

@@ -345,7 +345,8 @@ func (r *Registry) settle(p *part, cost int64) {
 	}
 }
 
-// startSettling marks a part as settled. Its cost and fallback never change again, so they can be read without the lock.
+// startSettling marks a part as settled. Unless it is a charge, its cost and fallback never change again, so they
+// can be read without the lock.
 func (s *shard) startSettling(p *part, now int64) {
 	p.state = settling
 	p.ended = now

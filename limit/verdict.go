@@ -171,7 +171,7 @@ func combine(limits []Verdict) Verdict {
 // false for a limit of 1, where it would always be true, and for a global limit, whose remaining quota
 // a single region does not know.
 func (v *Verdict) Near() bool {
-	return v.Remaining*5 < v.Limit && v.Limit > 1 && v.wasCharged() && v.Rule.Scope != ScopeGlobal
+	return v.Remaining*5 < v.Limit && v.Limit > 1 && v.wasCharged() && v.Source.ByOwner() && v.Rule.Scope != ScopeGlobal
 }
 
 // Limits returns the verdict of each limit, most specific first, including shadow limits. It returns

@@ -1,6 +1,7 @@
 package owner
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -50,10 +51,12 @@ func (t *Table) spendAt(p *partition, s *slot, now, at int64, c *Call) {
 // more of it. The rule may have changed before or after a report was made. With the rule that remembers more, the
 // counter loses nothing in either case, and the next allowed check brings it under the current rule.
 func remembersMore(rule, other *limit.Rule) bool {
-	if rule.Cycle() != other.Cycle() {
-		return rule.Cycle() > other.Cycle()
+	longer := cmp.Compare(rule.Cycle(), other.Cycle())
+	larger := cmp.Compare(rule.Capacity(), other.Capacity())
+	if rule.Algorithm == limit.TokenBucket || rule.Algorithm == limit.LeakyBucket { // a bucket cannot record more than its capacity
+		return cmp.Or(larger, longer) > 0
 	}
-	return rule.Capacity() > other.Capacity()
+	return cmp.Or(longer, larger) > 0
 }
 
 // NoteReset records that a counter was reset, so that reports of earlier usage are ignored. Every node is told

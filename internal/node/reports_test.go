@@ -135,12 +135,7 @@ func TestALeavingNodeHandsOnItsReports(t *testing.T) {
 		time.Sleep(time.Second)
 		req := limit.Request{Key: ownedBy(t, gateway, "default", "node-1")}
 		m.cutLink(2, 1)
-		for range 5 {
-			if v := check(t, gateway, req); !v.Allowed || v.Source != limit.SourceFallback {
-				t.Fatalf("got %+v", v)
-			}
-		}
-		allowed := int64(5)
+		var allowed int64
 		var checking sync.WaitGroup
 		checking.Go(func() { // a program may go on checking while its node leaves
 			for {
@@ -154,9 +149,10 @@ func TestALeavingNodeHandsOnItsReports(t *testing.T) {
 				time.Sleep(50 * time.Millisecond)
 			}
 		})
+		time.Sleep(10 * time.Millisecond) // the first check is in flight
 		stop(t, gateway)
 		checking.Wait()
-		if used := usageOf(t, nodes[0], req); used[0] != allowed {
+		if used := usageOf(t, nodes[0], req); used[0] != allowed || allowed == 0 {
 			t.Errorf("the usage is %v after %d allowed requests", used, allowed)
 		}
 	})
@@ -169,9 +165,12 @@ func TestARefundCancelsWhatOnFailureAllowed(t *testing.T) {
 		defer stop(t, append(owners, gateway)...)
 		time.Sleep(10 * time.Second) // until it has no connections, on which a call could be in flight
 		for _, req := range []limit.Request{{Key: "alice"}, {Key: "bob", Tier: "two"}} {
-			check(t, gateway, req)
-			for range 200 { // more than the limit
+			for i := range 200 { // more than the limit
+				if i == 100 {
+					check(t, gateway, req)
+				}
 				v := check(t, gateway, req)
+				time.Sleep(time.Duration(i%2) * 200 * time.Millisecond) // long enough to send a report
 				if _, err := gateway.RefundCharged(t.Context(), req, v); err != nil || !v.Allowed {
 					t.Fatalf("%s: %+v, %v", req.Key, v, err)
 				}

@@ -44,7 +44,8 @@ type Queue struct {
 	counters map[owner.ID]*counter
 	lanes    []lane // by partition
 	doubts   []doubt
-	nextLane int // where Send begins, so that all partitions get their turn
+	registry Registry // to which Send has passed reports; nil before that
+	nextLane int      // where Send begins, so that all partitions get their turn
 }
 
 // A counter has the reports of one counter, oldest first.
@@ -191,17 +192,22 @@ func (q *Queue) Forget(id owner.ID) {
 	q.removeDoubts(func(d *doubt) bool { return d.call.ID == id })
 }
 
-// Cancel takes a refunded cost out of a counter's latest reports. It changes nothing and returns false if the
-// reports that are waiting have less than that.
-func (q *Queue) Cancel(id owner.ID, cost int64) bool {
-	if q.IsEmpty() {
-		return false
-	}
+// Cancel takes a refunded cost out of a counter's reports that no owner has acknowledged. It changes nothing and
+// returns false if there are no such reports, or if they are too small.
+func (q *Queue) Cancel(refund *owner.Call) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	if q.cancelWaiting(refund.ID, refund.Cost) || q.cancelDoubt(refund.ID, refund.Cost) {
+		return true
+	}
+	return q.registry != nil && q.registry.Reduce(refund.ID, refund.Partition, refund.Cost)
+}
+
+// cancelWaiting takes a refunded cost out of the latest reports that have not been sent.
+func (q *Queue) cancelWaiting(id owner.ID, cost int64) bool {
 	k := q.counters[id]
 	if k == nil || k.total() < cost {
-		return q.cancelDoubt(id, cost)
+		return false
 	}
 	for cost > 0 {
 		last := len(k.reports) - 1
@@ -274,4 +280,5 @@ type Registry interface {
 	Charge(counter []byte, rule *limit.Rule, cost, allowedAt int64) *hold.Hold
 	Send(charge *hold.Hold)
 	IsOver(charge *hold.Hold) bool
+	Reduce(id owner.ID, partition int, cost int64) bool
 }

@@ -210,8 +210,8 @@ func TestACallInDoubtIsReportedUnlessItWasCounted(t *testing.T) {
 	r.queue.AddUnlessCounted(r.now, call(rule, "refused", limit.Take, 1), func() (bool, bool) { return false, answered })
 	r.queue.AddUnlessCounted(r.now, call(rule, "silent", limit.Take, 1), func() (bool, bool) { return false, false })
 	r.queue.AddUnlessCounted(r.now, call(rule, "refunded", limit.Take, 3), func() (bool, bool) { return false, answered })
-	id, _ := locate([]byte("refunded"))
-	if !r.queue.Cancel(id, 2) || r.queue.Cancel(id, 2) {
+	refund := call(rule, "refunded", limit.Refund, 2)
+	if !r.queue.Cancel(refund) || r.queue.Cancel(refund) {
 		t.Error("exactly one refund of 2 fits into a cost of 3")
 	}
 	r.run(time.Second)
@@ -282,13 +282,16 @@ func TestAFullOwnerDropsReportsOfNewCounters(t *testing.T) {
 func TestAReportSurvivesAChangeOfItsRule(t *testing.T) {
 	small := newRule(t, limit.TokenBucket, 10, 1000*time.Hour)
 	large := newRule(t, limit.TokenBucket, 1000, 1000*time.Hour)
+	slow := newRule(t, limit.TokenBucket, 10, 2000*time.Hour)
 	short := newRule(t, limit.SlidingWindowLog, 1000, 3*time.Second)
 	long := newRule(t, limit.SlidingWindowLog, 1000, time.Hour)
 	for name, c := range map[string]struct{ counted, reported, current *limit.Rule }{
-		"raised before the outage":     {small, large, large},
-		"raised during the outage":     {large, small, large},
-		"lengthened before the outage": {short, long, long},
-		"lengthened during the outage": {long, short, long},
+		"raised before the outage":      {small, large, large},
+		"raised during the outage":      {large, small, large},
+		"raised and made faster before": {slow, large, large},
+		"raised and made faster during": {large, slow, large},
+		"lengthened before the outage":  {short, long, long},
+		"lengthened during the outage":  {long, short, long},
 	} {
 		r := newRig(t, 0)
 		r.decide(r.table, call(c.counted, "k", limit.Take, 1))

@@ -35,6 +35,7 @@ func (q *Queue) Send(now int64, registry Registry) {
 func (q *Queue) takeDue(now int64, registry Registry) (charges []*hold.Hold) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	q.registry = registry
 	q.resolveDoubts(now - int64(MaxDoubt))
 	for range q.lanes {
 		if len(charges) >= perSend {
