@@ -1,7 +1,6 @@
 """The behavior that both clients share. Each test runs once for each client."""
 
 import asyncio
-import math
 import os
 import ssl
 import threading
@@ -165,7 +164,7 @@ def test_reconnects_although_the_event_loop_missed_the_restart(tmp_path: Path) -
 
 def test_batch_larger_than_the_socket_buffers(addresses: list[str], key: str) -> None:
     request = encode({"key": key, "tier": "pro", "route": "GET /" + "x" * 4000})
-    checks = [Check(request, math.inf) for _ in range(1000)]
+    checks = [Check(request) for _ in range(1000)]
     with Client(addresses, deadline=60) as client:
         client._transport.send(Batch(checks), client._deadline())
     assert {check.result().remaining for check in checks} == set(range(1000))

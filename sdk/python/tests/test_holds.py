@@ -24,6 +24,7 @@ from ringlimit import (
     Limit,
     UnavailableError,
 )
+from ringlimit._deadline import Deadline
 
 SINGLE = "GET /single"
 HELD = {"allowed": True, "hold": "h"}
@@ -74,6 +75,28 @@ def test_settles_the_cost_or_else_the_estimate(connect: Connect, addresses: list
         raise ZeroDivisionError
     usage = client.usage(key, limit=limit).limits[0]
     assert (usage.used, usage.in_use) == (42, 0)
+
+
+@pytest.mark.parametrize(
+    ("size", "arguments", "warnings"), [(100, {}, 1), (5000, {}, 1), (100, {"cost": 1}, 0), (100, {"estimate": 100}, 0)]
+)
+def test_warns_once_of_a_missing_estimate(
+    connect: Connect,
+    addresses: list[str],
+    key: str,
+    caplog: pytest.LogCaptureFixture,
+    size: int,
+    arguments: Any,
+    warnings: int,
+) -> None:
+    client = connect(addresses)
+    with client.reserve(key, route=SINGLE), client.reserve(key, route="GET /tokens"):
+        assert not caplog.text  # these rules need no estimate
+    limit = Limit(name=f"words{size}", algorithm="sliding_window_log", limit=size, window="1h")
+    for _ in range(2):
+        with client.reserve(key, limit=limit, **arguments) as hold:
+            hold.settle(0)
+    assert caplog.text.count("without an estimate") == warnings
 
 
 def test_denied_block_does_not_run(connect: Connect, addresses: list[str], key: str) -> None:
@@ -248,7 +271,7 @@ def test_thread_that_stops_waiting_loses_no_hold(monkeypatch: pytest.MonkeyPatch
     def wait_or_give_up(check: Any) -> None:
         if b"impatient" in check.body:
             time_is_up.wait(60)
-            check.deadline = 0
+            check.deadline = Deadline(0)
         wait(check)
 
     with fake_node(answer) as (address, requests), Client(address, deadline=60) as client, ThreadPoolExecutor() as pool:

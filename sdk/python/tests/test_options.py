@@ -34,7 +34,7 @@ def test_addresses_token_and_tls() -> None:
 @pytest.mark.parametrize(
     ("name", "value"),
     [
-        *[("fail_open", value) for value in ("maybe", "None", 2, [], b"false")],
+        *[("fail_open", value) for value in ("maybe", "None", 2, ["true"], b"false")],
         *[("deadline", value) for value in ("", "soon", "0", "-1", "1,5", "nan", "inf", True, None)],
         *[("addresses", value) for value in (None, "", [("node", 7700)])],
         ("tls", "/etc/ca.pem"),

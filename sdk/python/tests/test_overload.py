@@ -8,7 +8,6 @@ import socket
 import subprocess
 import sys
 import threading
-import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -19,7 +18,7 @@ from blocking import Connect
 from cluster import free_address, run_cluster, wait_until
 from fake_node import OVERLOADED, UNAVAILABLE, Reply, Request, allow_all, fake_node
 
-from ringlimit import AsyncClient, Decision, DeniedError
+from ringlimit import AsyncClient, Decision, DeniedError, _clock
 from ringlimit._monitor import _OVERDUE_SHARE, _PROBE_SHARE
 from ringlimit._shortage import connect_error
 
@@ -173,9 +172,9 @@ def test_busy_node_stays_ahead_of_a_node_that_is_down(connect: Connect) -> None:
 
 
 def test_blocked_event_loop_fails_no_check(addresses: list[str], key: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    real_time = time.monotonic
+    real_time = _clock.now
     blocked_seconds = 0
-    monkeypatch.setattr(time, "monotonic", lambda: real_time() + blocked_seconds)
+    monkeypatch.setattr(_clock, "now", lambda: real_time() + blocked_seconds)
 
     async def run() -> None:
         nonlocal blocked_seconds

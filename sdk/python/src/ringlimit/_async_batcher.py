@@ -16,7 +16,8 @@ T = TypeVar("T")
 
 class _TaskCheck(Check):
     def __init__(self, body: bytes, deadline: float, hashed: int, wakeup: asyncio.Future[None]) -> None:
-        super().__init__(body, deadline, hashed)
+        super().__init__(body, hashed)
+        self.deadline = deadline
         self.wakeup = wakeup
         self.sent = False
         self.abandoned = False

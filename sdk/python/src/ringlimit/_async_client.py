@@ -1,12 +1,12 @@
 """The asyncio client."""
 
 import asyncio
-import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from typing import Self, TypeVar, Unpack
 
+from . import _clock
 from ._async_batcher import AsyncBatcher
 from ._async_transport import AsyncTransport
 from ._base_client import BaseClient
@@ -35,10 +35,10 @@ class AsyncClient(BaseClient):
 
         It raises DeniedError as soon as waiting cannot help, or would take longer than timeout seconds.
         """
-        wait = Wait(self._retry_budget, timeout, time.monotonic())
+        wait = Wait(self._retry_budget, timeout, _clock.now())
         while not (decision := await self.check(key, **fields)):
-            await asyncio.sleep(wait.pause_after(decision, time.monotonic()))
-        if delay := wait.time_until_turn(decision, time.monotonic()):
+            await asyncio.sleep(wait.pause_after(decision, _clock.now()))
+        if delay := wait.time_until_turn(decision, _clock.now()):
             await asyncio.sleep(delay)
         return replace(decision, delay=0)
 
@@ -61,6 +61,9 @@ class AsyncClient(BaseClient):
     ) -> AsyncIterator["AsyncHold"]:
         """Reserve quota while the block runs, after waiting for any delay. A denial raises DeniedError.
 
+        Pass cost=1 to count one request, or an estimate if the cost is not known yet. Without either, the rule's
+        estimate applies, or else 1,000.
+
         The hold is renewed in the background. If the process dies, the hold expires after ttl seconds.
         """
         request = {"key": key, "estimate": estimate, "ttl_s": ttl, **fields}
@@ -70,6 +73,7 @@ class AsyncClient(BaseClient):
             decision = self._undecided(error)
         if not decision.allowed:
             raise DeniedError(decision) from decision.error
+        self._warn_if_unestimated(decision, estimate, fields)
         hold = await self._begin(decision, ttl)
         try:
             yield hold
@@ -92,6 +96,7 @@ class AsyncClient(BaseClient):
         self._batchers: dict[asyncio.AbstractEventLoop, AsyncBatcher] = {}
 
     def _batcher(self) -> AsyncBatcher:
+        self._notice_fork()
         loop = asyncio.get_running_loop()
         if loop not in self._batchers:
             self._forget_closed_loops()

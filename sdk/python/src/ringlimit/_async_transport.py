@@ -2,16 +2,17 @@
 
 import asyncio
 import selectors
-import time
 from functools import partial
 from typing import TypeVar, cast
 
-from ._connection import Selector
+from . import _clock
+from ._connection import new_selector
 from ._errors import DeadlineError, Error, LostError, UnavailableError
 from ._exchange import Exchange, read_response
 from ._failover import PROBE_POLL_SECONDS, Failover, is_node_failure
 from ._http import Response, ResponseParser
 from ._loop_clock import LoopClock
+from ._loop_end import at_loop_end
 from ._monitor import Monitor
 from ._nodes import MAX_IDLE_SECONDS, Node
 from ._shortage import connect_error
@@ -24,11 +25,11 @@ class _Connection(asyncio.Protocol):
         self._loop = asyncio.get_running_loop()
         self._parser = ResponseParser()
         self._response: asyncio.Future[Response] | None = None
-        self._last_used = time.monotonic()
+        self._last_used = _clock.now()
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)
-        self._selector = Selector()
+        self._selector = new_selector()
         self._selector.register(transport.get_extra_info("socket"), selectors.EVENT_READ)
 
     def data_received(self, data: bytes) -> None:
@@ -47,7 +48,7 @@ class _Connection(asyncio.Protocol):
         self._fail(LostError(f"the response was lost: {error or 'the node closed the connection'}"))
 
     def is_usable(self) -> bool:
-        if self._transport.is_closing() or time.monotonic() - self._last_used >= MAX_IDLE_SECONDS:
+        if self._transport.is_closing() or _clock.now() - self._last_used >= MAX_IDLE_SECONDS:
             return False
         return not self._selector.select(0)  # a busy event loop may not have noticed that the node has closed it
 
@@ -56,7 +57,7 @@ class _Connection(asyncio.Protocol):
             raise UnavailableError("the node closed the connection")
         self._parser = ResponseParser()
         self._response = self._loop.create_future()
-        self._last_used = time.monotonic()
+        self._last_used = _clock.now()
         alarm = clock.at(deadline, self._expire)
         try:
             self._transport.write(request)
@@ -96,6 +97,7 @@ class AsyncTransport:
         self.monitor = monitor
         self.clock = LoopClock(monitor.timeout)
         self._idle: dict[Node, list[_Connection]] = {node: [] for node in monitor.nodes.order}
+        self._closer = at_loop_end(self.close)
 
     def deadline(self) -> float:
         """Return the deadline for a new call, on the transport's clock."""

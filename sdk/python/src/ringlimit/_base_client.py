@@ -4,20 +4,23 @@ import logging
 import math
 import os
 import ssl
-import time
+import threading
 import weakref
 from collections.abc import Callable, Sequence
 from datetime import timedelta
 from typing import TypeVar
 
+from . import _clock
+from ._deadline import Deadline
 from ._errors import OVERLOAD_RETRY_SECONDS, Error, InputError
+from ._estimate import MISSING_ESTIMATE, held_by_default, names_amount
 from ._exchange import Call
 from ._holds import Renewer
 from ._monitor import Monitor
 from ._nodes import Nodes
 from ._options import check_function, to_flag, to_list, to_seconds, to_tls, to_token
 from ._transport import Transport
-from ._types import Decision
+from ._types import Decision, Fields
 from ._wait import RetryBudget
 
 T = TypeVar("T")
@@ -60,6 +63,9 @@ class BaseClient:
         self._on_error = on_error
         self._next_log_time = -math.inf
         self._unlogged_errors = 0
+        self._warned_of_estimate = False
+        self._pid = os.getpid()
+        self._fork_locks: dict[int, threading.Lock] = {}
         self._init_connections()
         _clients.add(self)
 
@@ -74,16 +80,36 @@ class BaseClient:
         self._transport = Transport(self._monitor)
         self._renewer = Renewer(self._send_blocking, self._report)
 
-    def _after_fork(self) -> None:
-        self._transport.close()  # closes only the child's copies of the sockets
-        self._nodes.shuffle()
-        self._init_connections()
+    def _notice_fork(self) -> None:
+        """Start afresh in a new process, which would otherwise read responses that are meant for its relatives.
+
+        Every call does this first, because servers such as uWSGI fork without running Python's hooks.
+        """
+        pid = os.getpid()
+        if pid == self._pid:
+            return
+        # Each process has its own lock, because an inherited lock may be held by a thread that no longer exists.
+        with self._fork_locks.setdefault(pid, threading.Lock()):
+            if pid == self._pid:
+                return
+            self._transport.close()  # closes only the child's copies of the sockets
+            self._nodes.shuffle()
+            self._init_connections()
+            self._pid = pid
 
     def _send_blocking(self, call: Call[T]) -> T:
+        self._notice_fork()
         return self._transport.send(call, self._deadline())
 
-    def _deadline(self) -> float:
-        return time.monotonic() + self._timeout
+    def _deadline(self) -> Deadline:
+        return Deadline(self._timeout)
+
+    def _warn_if_unestimated(self, decision: Decision, estimate: int | None, fields: Fields) -> None:
+        if self._warned_of_estimate or names_amount(estimate, fields):
+            return
+        if held := held_by_default(decision):
+            self._warned_of_estimate = True
+            _logger.warning(MISSING_ESTIMATE, held)
 
     def _undecided(self, error: Error) -> Decision:
         """Fail open or closed. Invalid input and overload never fail open, because end users could provoke them."""
@@ -101,7 +127,7 @@ class BaseClient:
             self._on_error(error)
             return
         self._unlogged_errors += 1
-        now = time.monotonic()
+        now = _clock.now()
         if now >= self._next_log_time:
             self._next_log_time = now + _LOG_INTERVAL_SECONDS
             _logger.warning("a call to ringlimit failed (%d since the last warning): %s", self._unlogged_errors, error)
@@ -109,8 +135,9 @@ class BaseClient:
 
 
 def _after_fork() -> None:
+    """Close the inherited sockets at once, because a daemon may close all descriptors and reuse their numbers."""
     for client in _clients:
-        client._after_fork()
+        client._notice_fork()
 
 
 if hasattr(os, "register_at_fork"):

@@ -1,10 +1,10 @@
 """Batches the checks of concurrent threads. The callers take turns to send, so no background thread sends checks."""
 
 import threading
-import time
 from collections import deque
 from collections.abc import Callable
 
+from ._deadline import Deadline
 from ._errors import DeadlineError, Error, LostError
 from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, encode, expired_in_queue, take_batch
 from ._owners import hash_of
@@ -13,8 +13,9 @@ from ._types import Decision, Json
 
 
 class _ThreadCheck(Check):
-    def __init__(self, body: bytes, deadline: float, hashed: int) -> None:
-        super().__init__(body, deadline, hashed)
+    def __init__(self, body: bytes, deadline: Deadline, hashed: int) -> None:
+        super().__init__(body, hashed)
+        self.deadline = deadline
         self.batch_to_send: list[_ThreadCheck] = []
         self.wakeup = threading.Lock()  # released when the check has an outcome or a batch to send
         self.wakeup.acquire()
@@ -33,7 +34,7 @@ class Batcher:
         self._senders = 0
         self._releasers: list[threading.Thread] = []
 
-    def check(self, request: Json, deadline: float) -> Decision:
+    def check(self, request: Json, deadline: Deadline) -> Decision:
         check = _ThreadCheck(encode(request), deadline, hash_of(request))
         self._waiting.add(check)
         self._monitor.note_waiting_checks(len(self._waiting))
@@ -67,7 +68,7 @@ class Batcher:
     def _wait(self, check: _ThreadCheck) -> None:
         woken = False
         try:
-            woken = check.wakeup.acquire(timeout=max(0, check.deadline - time.monotonic()))
+            woken = check.deadline.wait(lambda seconds: check.wakeup.acquire(timeout=seconds))
         finally:
             if not woken:
                 self._withdraw(check)

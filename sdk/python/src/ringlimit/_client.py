@@ -6,6 +6,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Self, Unpack
 
+from . import _clock
 from ._base_client import BaseClient
 from ._batcher import Batcher
 from ._errors import DeniedError, Error, InputError
@@ -31,10 +32,10 @@ class Client(BaseClient):
 
         It raises DeniedError as soon as waiting cannot help, or would take longer than timeout seconds.
         """
-        wait = Wait(self._retry_budget, timeout, time.monotonic())
+        wait = Wait(self._retry_budget, timeout, _clock.now())
         while not (decision := self.check(key, **fields)):
-            time.sleep(wait.pause_after(decision, time.monotonic()))
-        if delay := wait.time_until_turn(decision, time.monotonic()):
+            time.sleep(wait.pause_after(decision, _clock.now()))
+        if delay := wait.time_until_turn(decision, _clock.now()):
             time.sleep(delay)
         return replace(decision, delay=0)
 
@@ -57,6 +58,9 @@ class Client(BaseClient):
     ) -> Iterator["Hold"]:
         """Reserve quota while the block runs, after waiting for any delay. A denial raises DeniedError.
 
+        Pass cost=1 to count one request, or an estimate if the cost is not known yet. Without either, the rule's
+        estimate applies, or else 1,000.
+
         The hold is renewed in the background. If the process dies, the hold expires after ttl seconds.
         """
         request = {"key": key, "estimate": estimate, "ttl_s": ttl, **fields}
@@ -66,6 +70,7 @@ class Client(BaseClient):
             decision = self._undecided(error)
         if not decision.allowed:
             raise DeniedError(decision) from decision.error
+        self._warn_if_unestimated(decision, estimate, fields)
         hold = self._begin(decision, ttl)
         try:
             yield hold
@@ -74,6 +79,7 @@ class Client(BaseClient):
 
     def close(self) -> None:
         """Wait for settlements in the background, and close the idle connections. A later call connects again."""
+        self._notice_fork()
         self._batcher.close()
         self._transport.close()
 
@@ -88,6 +94,7 @@ class Client(BaseClient):
         self._batcher = Batcher(self._transport, self._release)
 
     def _check(self, request: Json) -> Decision:
+        self._notice_fork()
         try:
             return self._batcher.check(request, self._deadline())
         except Error as error:

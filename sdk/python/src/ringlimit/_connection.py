@@ -4,25 +4,28 @@ import errno
 import os
 import selectors
 import socket
-import ssl
-import time
 from collections.abc import Callable
 from contextlib import suppress
+from ssl import SSLContext
 from typing import Any
 
+from . import _clock
 from ._errors import DeadlineError, LostError
 from ._http import Response, ResponseParser
 from ._nodes import MAX_IDLE_SECONDS, Node
 from ._shortage import connect_error
-
-# select cannot watch high file descriptors, but Windows has no poll.
-Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
+from ._tls import TlsSession
 
 # Returns when the selector's socket is ready, or raises TimeoutError.
 Wait = Callable[[selectors.BaseSelector], None]
 
-# The size of the largest TLS record. A smaller read could leave data in the TLS layer, where a selector cannot see it.
 _READ_BYTES = 16384
+
+
+def new_selector() -> selectors.BaseSelector:
+    """Look the class up each time, because eventlet may replace it after this module is imported."""
+    # select cannot watch high file descriptors, but Windows and eventlet have no poll.
+    return getattr(selectors, "PollSelector", selectors.SelectSelector)()
 
 
 def wait_for(selector: selectors.BaseSelector, seconds: float) -> None:
@@ -35,52 +38,73 @@ class Connection:
     def __init__(self, node: Node, wait: Wait) -> None:
         try:
             self._socket = _connect(node, wait)
+            self._selector = new_selector()
+            self._selector.register(self._socket, selectors.EVENT_READ)
+            self._tls = self._start_tls(node, node.tls, wait) if node.tls else None
         except OSError as error:
             raise connect_error(node.host, error) from error
-        self._selector = Selector()
-        self._selector.register(self._socket, selectors.EVENT_READ)
-        self._last_used = time.monotonic()
+        self._socket_class = socket.socket
+        self._last_used = _clock.now()
 
     def is_usable(self) -> bool:
         """An idle connection is readable only if the node has closed it."""
-        return time.monotonic() - self._last_used < MAX_IDLE_SECONDS and not self._selector.select(0)
+        if self._socket_class is not socket.socket:
+            return False  # it is older than a patch by gevent or eventlet, and would block all green threads
+        return _clock.now() - self._last_used < MAX_IDLE_SECONDS and not self._selector.select(0)
 
     def round_trip(self, request: bytes, wait: Wait) -> Response:
         try:
-            self._write(request, wait)
+            self._write(self._tls.encrypt(request) if self._tls else request, wait)
             response = self._read(wait)
         except TimeoutError as error:
             raise DeadlineError from error
         except (OSError, ValueError) as error:
             raise LostError(f"the response was lost: {error}") from error
-        self._last_used = time.monotonic()
+        self._last_used = _clock.now()
         return response
 
     def close(self) -> None:
         self._socket.close()
+
+    def _start_tls(self, node: Node, context: SSLContext, wait: Wait) -> TlsSession:
+        try:
+            session = TlsSession(context, node.host)
+            received = b""
+            while True:
+                reply, complete = session.continue_handshake(received)
+                self._write(reply, wait)
+                if complete:
+                    return session
+                received = self._receive(wait)
+        except BaseException:
+            self.close()
+            raise
 
     def _write(self, data: bytes, wait: Wait) -> None:
         while data:
             try:
                 sent = self._socket.send(data)
                 data = data[sent:]
-            except (BlockingIOError, ssl.SSLWantWriteError):
+            except BlockingIOError:
                 _wait_for_event(self._socket, selectors.EVENT_WRITE, wait)
-            except ssl.SSLWantReadError:
-                wait(self._selector)
 
     def _read(self, wait: Wait) -> Response:
         parser = ResponseParser()
         while True:
+            data = self._receive(wait)
+            if response := parser.feed(self._tls.decrypt(data) if self._tls else data):
+                return response
+
+    def _receive(self, wait: Wait) -> bytes:
+        while True:
             wait(self._selector)
             try:
                 data = self._socket.recv(_READ_BYTES)
-            except (BlockingIOError, ssl.SSLWantReadError):
+            except BlockingIOError:
                 continue
             if not data:
                 raise ConnectionError("the node closed the connection")
-            if response := parser.feed(data):
-                return response
+            return data
 
 
 def _connect(node: Node, wait: Wait) -> socket.socket:
@@ -88,13 +112,11 @@ def _connect(node: Node, wait: Wait) -> socket.socket:
     failure: OSError | None = None
     for family, _, _, _, address in socket.getaddrinfo(node.host, node.port, 0, socket.SOCK_STREAM):
         try:
-            plain = _open(family, address, wait)
+            return _open(family, address, wait)
         except OSError as error:
             # If IPv6 is turned off, its error must not hide that of the IPv4 address.
             if failure is None or error.errno != errno.EADDRNOTAVAIL:
                 failure = error
-        else:
-            return _start_tls(plain, node.tls, node.host, wait) if node.tls else plain
     raise failure or OSError("the host has no address")
 
 
@@ -114,30 +136,7 @@ def _open(family: int, address: Any, wait: Wait) -> socket.socket:
     return plain
 
 
-def _start_tls(plain: socket.socket, context: ssl.SSLContext, host: str, wait: Wait) -> ssl.SSLSocket:
-    secure = context.wrap_socket(plain, server_hostname=host, do_handshake_on_connect=False)
-    try:
-        secure.setblocking(False)
-        while event := _continue_handshake(secure):
-            _wait_for_event(secure, event, wait)
-    except BaseException:
-        secure.close()
-        raise
-    return secure
-
-
-def _continue_handshake(secure: ssl.SSLSocket) -> int | None:
-    """Return the event that the handshake waits for, or None if it is complete."""
-    try:
-        secure.do_handshake()
-    except ssl.SSLWantReadError:
-        return selectors.EVENT_READ
-    except ssl.SSLWantWriteError:
-        return selectors.EVENT_WRITE
-    return None
-
-
 def _wait_for_event(connection: socket.socket, event: int, wait: Wait) -> None:
-    with Selector() as selector:
+    with new_selector() as selector:
         selector.register(connection, event)
         wait(selector)

@@ -60,11 +60,16 @@ class NodeError(Error):
 class DeniedError(Exception):
     """Raised by reserve and wait. It is not an Error, so that code that tolerates failures still stops."""
 
-    def __init__(self, decision: "Decision") -> None:
+    def __init__(self, decision: "Decision | str") -> None:
+        """Task queues such as Celery rebuild an exception from the text of its arguments."""
+        from ._types import Decision  # that module imports this one
+
         super().__init__(decision)
-        self.decision = decision
+        self.decision = decision if isinstance(decision, Decision) else Decision(allowed=False)
 
     def __str__(self) -> str:
+        if self.args and self.args[0] is not self.decision:
+            return f"the request was denied: {self.args[0]}"
         return f"the request was denied: {self.decision.error or self.decision.reason or 'the quota is used up'}"
 
 

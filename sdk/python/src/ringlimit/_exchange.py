@@ -63,9 +63,8 @@ class Call(Generic[T]):
 class Check:
     """A check that waits for the response to its batch."""
 
-    def __init__(self, body: bytes, deadline: float, hashed: int = 0) -> None:
+    def __init__(self, body: bytes, hashed: int = 0) -> None:
         self.body = body
-        self.deadline = deadline
         self.hash = hashed  # identifies the counter in the table of owners
         self.owner: int | None = None  # the number of the node that has decided
         self.outcome: Decision | Error | None = None

@@ -1,7 +1,6 @@
 """When a call may go to another node, and which error it ends with."""
 
-import time
-
+from . import _clock
 from ._errors import DeadlineError, Error, InputError, NodeError, UnavailableError
 from ._monitor import Monitor
 from ._nodes import Node
@@ -42,7 +41,7 @@ class Failover:
             self._failures.append("the deadline passed")
         if time_left <= 0 or not self._untried:
             raise self._classify(self._error_type("no node answered: " + "; ".join(self._failures)))
-        self._attempt_started_at = time.monotonic()
+        self._attempt_started_at = _clock.now()
         connect_timeout = time_left / len(self._untried)
         return self._untried.pop(), connect_timeout
 
@@ -78,7 +77,7 @@ class Failover:
         if isinstance(error, DeadlineError) or isinstance(error.__cause__, TimeoutError):
             return True
         # A node closes a connection on which a stalled process has sent nothing, so a late error is a timeout too.
-        return time.monotonic() - self._attempt_started_at > self._monitor.timeout
+        return _clock.now() - self._attempt_started_at > self._monitor.timeout
 
     def _classify(self, error: Error) -> Error:
         error.overloaded = self._overloaded or (self._timed_out and not self._monitor.is_outage())

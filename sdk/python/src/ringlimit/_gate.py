@@ -1,6 +1,7 @@
 """Turns an HTTP request into a check, and the decision into a response, for both kinds of middleware."""
 
 import json
+import logging
 from http import HTTPStatus
 from uuid import UUID
 
@@ -15,6 +16,13 @@ OwnKey = str | int | UUID | None
 HOLD_KEY = "ringlimit.hold"
 
 _MAX_TTL = 86400
+
+_UNTRUSTED_SOCKET = (
+    "a request came through a Unix socket, so its client's address is unknown. If your proxy sets X-Forwarded-For, "
+    'pass identity=Identity(trusted_proxies=["unix"]) to the middleware.'
+)
+
+_logger = logging.getLogger("ringlimit")
 
 
 class Refusal(Exception):
@@ -32,6 +40,7 @@ class Gate:
             raise TypeError(f"identity is {identity!r}; it must be an Identity")
         self._identity = identity or Identity()
         self._has_own_keys = has_own_keys
+        self._warned_of_socket = False
         self.hold_ttl = to_whole_seconds("hold_ttl", hold_ttl, _MAX_TTL)
 
     def read(self, request: HttpRequest, own_key: OwnKey, own_fields: Fields | None) -> Json:
@@ -41,6 +50,9 @@ class Gate:
             key, fields = self._identity.read(request, key_text, own_fields)
         except InputError as error:
             raise _invalid(error) from None
+        if "ip" not in fields and not self._warned_of_socket and self._identity.distrusts_socket(request):
+            self._warned_of_socket = True
+            _logger.warning(_UNTRUSTED_SOCKET)
         # The field response comes first, so that a node that is too old names that field in its error.
         check = {"response": True, "ttl_s": self.hold_ttl, **fields}
         if key:
@@ -49,6 +61,9 @@ class Gate:
 
     def decide_rejected(self, request: HttpRequest, check: Json, error: InputError) -> Decision:
         """Decide a request whose check the node has rejected. Only a request that needs no key can pass."""
+        if error.field.partition(".")[0] == "limit":  # the application's own limit, which no visitor can correct
+            _logger.error("ringlimit refused the limit that the fields function returned: %s", error)
+            raise problem(HTTPStatus.INTERNAL_SERVER_ERROR, {"detail": "the rate limit is not set up correctly"})
         if "key" in check or error.field != "key":
             raise _invalid(error)
         self._refuse_if_key_is_needed(request)

@@ -3,10 +3,10 @@
 import logging
 import math
 import threading
-import time
 from collections.abc import Callable
 from weakref import WeakKeyDictionary
 
+from . import _clock
 from ._errors import Error, NodeError
 from ._exchange import Call
 from ._types import Decision, parse_settled, parse_unknown_holds
@@ -56,7 +56,7 @@ class Renewer:
         self._running = False
 
     def add(self, hold: BaseHold) -> None:
-        due = time.monotonic() + _interval(hold)
+        due = _clock.now() + _interval(hold)
         with self._changed:
             self._due[hold] = due
             if due < self._wake_time:
@@ -90,12 +90,12 @@ class Renewer:
             if self._wake_time == math.inf:
                 self._running = False
                 return False
-            self._changed.wait(self._wake_time - time.monotonic())
+            self._changed.wait(self._wake_time - _clock.now())
             return True
 
     def _take_due(self) -> dict[int, list[str]]:
         """Return the IDs to renew, by lifetime. They include holds that are due soon, so that holds share calls."""
-        now = time.monotonic()
+        now = _clock.now()
         ids: dict[int, list[str]] = {}
         with self._changed:
             for hold, due in list(self._due.items()):

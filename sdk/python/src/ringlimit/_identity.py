@@ -91,6 +91,10 @@ class Identity:
         """Report whether to deny the request if it has no key."""
         return not self._allow_missing and not _is_preflight(request)
 
+    def distrusts_socket(self, request: HttpRequest) -> bool:
+        """Report whether the request has no address only because its Unix socket is not a trusted proxy."""
+        return request.peer in _UNIX_PEERS and not self._trusts_unix and "x-forwarded-for" in request.headers
+
     def describe_sources(self, has_own_keys: bool) -> str:
         """Name what a request without a key lacks."""
         sources = self._fallback_sources if has_own_keys else self._sources

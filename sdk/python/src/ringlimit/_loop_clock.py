@@ -1,9 +1,10 @@
 """The clock for the deadlines of the asyncio client."""
 
 import asyncio
-import time
 from collections.abc import Callable
 from dataclasses import dataclass
+
+from . import _clock
 
 _MIN_TURNS_PER_TIMEOUT = 20
 _MIN_TICK_SECONDS = 0.002
@@ -36,9 +37,12 @@ class LoopClock:
         """Return the time in seconds. The clock stops while nobody uses it."""
         if not self._ticking:
             self._schedule_tick(self._tick_interval)
-        return self._time_at_tick + min(time.monotonic() - self._real_time_at_tick, self._max_turn)
+        return self._time_at_tick + min(_clock.now() - self._real_time_at_tick, self._max_turn)
 
     def at(self, when: float, callback: Callable[[], object]) -> Alarm:
+        if self._ticking and self._tick_due > self._loop.time() + 1:
+            self._timer.cancel()  # a test has set the loop's clock back, so the tick would never come
+            self._ticking = False
         if not self._ticking:
             self._schedule_tick(self._tick_interval)
         alarm = Alarm(when, callback)
@@ -50,8 +54,9 @@ class LoopClock:
 
     def _schedule_tick(self, delay: float) -> None:
         self._ticking = True
-        self._real_time_at_tick = time.monotonic()
-        self._loop.call_later(delay, self._tick)
+        self._real_time_at_tick = _clock.now()
+        self._tick_due = self._loop.time() + delay
+        self._timer = self._loop.call_later(delay, self._tick)
 
     def _tick(self) -> None:
         now = self.now()

@@ -1,10 +1,10 @@
 """Probes the nodes that keep calls waiting. Both clients probe in a thread, which a busy event loop cannot delay."""
 
 import threading
-import time
 from contextlib import ExitStack, closing
 from functools import partial
 
+from . import _clock
 from ._connection import Connection, wait_for
 from ._errors import DeadlineError, Error
 from ._http import Response
@@ -32,21 +32,21 @@ class Monitor:
 
     def note_response(self, node: Node, response: Response) -> None:
         if response.status == 200 or response.overloaded:
-            self._liveness.note_answer(node.address, time.monotonic())
+            self._liveness.note_answer(node.address, _clock.now())
 
     def note_overload(self) -> None:
-        self._liveness.note_overload(time.monotonic())
+        self._liveness.note_overload(_clock.now())
 
     def note_waiting_checks(self, count: int) -> None:
         if count >= CROWD_SIZE:
-            self._liveness.note_crowd(time.monotonic())
+            self._liveness.note_crowd(_clock.now())
 
     def is_probing(self) -> bool:
         return any(lock.locked() for lock in self._probing.values())
 
     def suspect(self, node: Node) -> None:
         """Find out in the background whether a node that keeps a call waiting is down or only busy."""
-        self._liveness.note_overdue_call(node.address, time.monotonic())
+        self._liveness.note_overdue_call(node.address, _clock.now())
         self._start_probe(node)
 
     def demote(self, node: Node) -> None:
@@ -63,7 +63,7 @@ class Monitor:
 
     def is_outage(self) -> bool:
         """Report whether calls that time out now do so because a node is down. Otherwise the cause is overload."""
-        return self._liveness.is_outage(time.monotonic())
+        return self._liveness.is_outage(_clock.now())
 
     def classify(self, timeout: Error) -> Error:
         """Mark the error of a call that has run out of time as overload, unless a node is down."""
@@ -79,7 +79,7 @@ class Monitor:
             self._probing[node].release()
 
     def _probe(self, node: Node) -> None:
-        started_at = time.monotonic()
+        started_at = _clock.now()
         with ExitStack() as afterwards:
             try:
                 if self._fails_probe(node, started_at, afterwards):
@@ -113,6 +113,6 @@ class Monitor:
         finally:
             self._awaiting_late_answer[node].release()
         if response.status == 200:
-            now = time.monotonic()
+            now = _clock.now()
             self._liveness.note_late_answer(now, now - started_at)
             self.note_response(node, response)

@@ -3,10 +3,10 @@
 import json
 import math
 import threading
-import time
 from contextlib import closing
 from functools import partial
 
+from . import _clock
 from ._connection import Connection, wait_for
 from ._errors import Error
 from ._nodes import Node
@@ -30,11 +30,11 @@ class NodeNumbers:
 
     def forget(self, node: Node) -> None:
         self._numbers[node] = None
-        self._next_question[node] = time.monotonic() + _RETRY_SECONDS
+        self._next_question[node] = _clock.now() + _RETRY_SECONDS
 
     def refresh(self) -> None:
         """Ask the nodes that have not been asked recently."""
-        now = time.monotonic()
+        now = _clock.now()
         for node, due in self._next_question.items():
             if now < due:
                 continue
@@ -50,7 +50,7 @@ class NodeNumbers:
             self.forget(node)
             return
         self._numbers[node] = number
-        self._next_question[node] = time.monotonic() + _REFRESH_SECONDS
+        self._next_question[node] = _clock.now() + _REFRESH_SECONDS
 
     def _ask(self, node: Node) -> int | None:
         """Send an empty batch. Return None if the node fails, is shutting down, or is too old to have a number."""

@@ -1,8 +1,8 @@
 """Remembers which node owns each key's counter. A check that goes straight to the owner saves a hop."""
 
-import time
 from collections.abc import Mapping
 
+from . import _clock
 from ._exchange import Batch, Check
 from ._hash_table import MAX_VALUE, HashTable
 from ._node_numbers import NodeNumbers
@@ -47,7 +47,7 @@ class Owners:
         if not known:
             return
         node = self._nodes[max(known, key=known.count)]
-        batch.started_at = time.monotonic()
+        batch.started_at = _clock.now()
         if self._is_prompt(node, batch.started_at):
             self._running[node].append(batch)
             batch.preferred = node

@@ -6,7 +6,8 @@ import time
 from collections import deque
 from typing import TypeVar
 
-from ._connection import Connection, wait_for
+from ._connection import Connection
+from ._deadline import Deadline
 from ._errors import Error
 from ._exchange import Exchange, read_response
 from ._failover import PROBE_POLL_SECONDS, Failover, is_node_failure
@@ -20,26 +21,27 @@ T = TypeVar("T")
 class _Attempt:
     """Waits for the next node of a call, and reports when that node is overdue."""
 
-    def __init__(self, failover: Failover, overdue_after: float, deadline: float) -> None:
-        now = time.monotonic()
-        self.node, self._connect_timeout = failover.next_attempt(deadline - now)
+    def __init__(self, failover: Failover, overdue_after: float, deadline: Deadline) -> None:
+        time_left = deadline.left()
+        self.node, self._connect_timeout = failover.next_attempt(time_left)
         self._failover = failover
-        self._overdue_at = now + overdue_after
+        self._left_when_overdue = time_left - overdue_after
         self._deadline = deadline
 
     def wait_to_connect(self, selector: selectors.BaseSelector) -> None:
-        self._wait_until(selector, min(time.monotonic() + self._connect_timeout, self._deadline))
+        self._wait_until_left(selector, max(self._deadline.left() - self._connect_timeout, 0))
 
     def wait(self, selector: selectors.BaseSelector) -> None:
-        self._wait_until(selector, self._deadline)
+        self._wait_until_left(selector, 0)
 
-    def _wait_until(self, selector: selectors.BaseSelector, end: float) -> None:
-        if self._overdue_at < end:
-            if selector.select(max(self._overdue_at - time.monotonic(), 0)):
+    def _wait_until_left(self, selector: selectors.BaseSelector, seconds: float) -> None:
+        if self._left_when_overdue > seconds:
+            if self._deadline.wait(selector.select, self._left_when_overdue):
                 return
-            self._overdue_at = math.inf
+            self._left_when_overdue = -math.inf
             self._failover.suspect(self.node)
-        wait_for(selector, end - time.monotonic())
+        if not self._deadline.wait(selector.select, seconds):
+            raise TimeoutError
 
 
 class Transport:
@@ -49,7 +51,7 @@ class Transport:
         self.monitor = monitor
         self._idle: dict[Node, deque[Connection]] = {node: deque() for node in monitor.nodes.order}
 
-    def send(self, exchange: Exchange[T], deadline: float) -> T:
+    def send(self, exchange: Exchange[T], deadline: Deadline) -> T:
         failover = Failover(self.monitor, exchange.repeatable, exchange.preferred)
         while True:
             attempt = _Attempt(failover, self.monitor.overdue_after, deadline)
@@ -63,7 +65,7 @@ class Transport:
                 if not error.overloaded:
                     self._close_idle(node)
                 failover.failed(node, error)
-            while failover.awaits_probe() and time.monotonic() < deadline:
+            while failover.awaits_probe() and deadline.left() > 0:
                 time.sleep(PROBE_POLL_SECONDS)
 
     def close(self) -> None:

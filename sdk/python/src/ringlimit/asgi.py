@@ -25,6 +25,9 @@ Receive = Callable[[], Awaitable[Message]]
 Send = Callable[[Message], Awaitable[None]]
 Application = Callable[[Scope, Receive, Send], Awaitable[None]]
 
+# What Starlette's TestClient reports instead of an IP address.
+_STARLETTE_TEST_CLIENT = "testclient"
+
 _MESSAGES_WITH_HEADERS = ("http.response.start", "websocket.accept", "websocket.http.response.start")
 
 
@@ -123,7 +126,7 @@ def _routed_path(scope: Scope, own_prefix: str) -> str:
 
 def _peer(scope: Scope) -> str:
     if client := scope.get("client"):
-        return str(client[0])
+        return "127.0.0.1" if client[0] == _STARLETTE_TEST_CLIENT else str(client[0])
     _, server_port = scope.get("server") or (None, None)
     if server_port is None:
         return ""  # a Unix socket
@@ -153,4 +156,5 @@ async def _refuse(scope: Scope, send: Send, refusal: Refusal) -> None:
         await send({"type": "websocket.close"})  # the server answers with 403
         return
     await send({"type": f"{response}.start", "status": refusal.status.value, "headers": _encode(refusal.headers)})
-    await send({"type": f"{response}.body", "body": refusal.body})
+    is_head = scope.get("method", "").upper() == "HEAD"
+    await send({"type": f"{response}.body", "body": b"" if is_head else refusal.body})

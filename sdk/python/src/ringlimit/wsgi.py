@@ -1,14 +1,17 @@
 """Rate limiting middleware for WSGI applications, such as Flask and Django."""
 
 import inspect
-from collections.abc import Callable, Iterable, Iterator
+import socket
+from collections.abc import Callable, Iterable
 from typing import Any
 from urllib.parse import quote
 from wsgiref.types import StartResponse, WSGIApplication, WSGIEnvironment
 
+from ._addresses import parse_address
 from ._client import Client, Hold
 from ._errors import InputError
 from ._gate import HOLD_KEY, Gate, Headers, OwnKey, Refusal
+from ._held_body import HeldBody, SelfClosingBody
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
 from ._options import check_function
@@ -53,14 +56,19 @@ class RateLimitMiddleware:
             hold, headers = self._admit(environ)
         except Refusal as refusal:
             start_response(f"{refusal.status.value} {refusal.status.phrase}", refusal.headers)
-            return [refusal.body]
+            return [] if environ["REQUEST_METHOD"].upper() == "HEAD" else [refusal.body]
         environ[HOLD_KEY] = hold
+        starter = _Starter(start_response, headers)
         try:
-            body = self._app(environ, _with_headers(start_response, headers))
+            body = self._app(environ, starter)
         except BaseException:
             hold.settle()
             raise
-        return _HeldBody(body, hold) if hold.decision.hold_id else body
+        if not hold.decision.hold_id:
+            return body
+        if _is_from_server(environ):
+            return HeldBody(body, hold)
+        return SelfClosingBody(body, hold, starter.length)
 
     def _admit(self, environ: WSGIEnvironment) -> tuple[Hold, Headers]:
         request = _http_request(environ)
@@ -75,22 +83,9 @@ class RateLimitMiddleware:
         return self._client._begin(decision, self._gate.hold_ttl), headers
 
 
-class _HeldBody:
-    """A response body that settles the request's hold when the server closes the body."""
-
-    def __init__(self, body: Iterable[bytes], hold: Hold) -> None:
-        self._body = body
-        self._hold = hold
-
-    def __iter__(self) -> Iterator[bytes]:
-        return iter(self._body)
-
-    def close(self) -> None:
-        try:
-            if hasattr(self._body, "close"):
-                self._body.close()
-        finally:
-            self._hold.settle()
+def _is_from_server(environ: WSGIEnvironment) -> bool:
+    """Servers close each body after they have sent it. Test clients and serverless adapters may not."""
+    return "SERVER_SOFTWARE" in environ or "uwsgi.version" in environ
 
 
 def _http_request(environ: WSGIEnvironment) -> HttpRequest:
@@ -104,14 +99,30 @@ def _http_request(environ: WSGIEnvironment) -> HttpRequest:
     # SCRIPT_NAME is left out, because some servers take it from a request header.
     path = quote(path_info, encoding="latin-1", errors="replace")
     method = environ["REQUEST_METHOD"].upper()  # Flask and Django accept a method in any case
-    return HttpRequest(method, path, environ.get("REMOTE_ADDR", "unknown"), headers)
+    return HttpRequest(method, path, _peer(environ), headers)
 
 
-def _with_headers(start_response: StartResponse, added: Headers) -> StartResponse:
-    added_names = {name.lower() for name, _ in added}
+def _peer(environ: WSGIEnvironment) -> str:
+    """On a Unix socket, Gunicorn's workers report an empty address, a path, or no address at all."""
+    peer: str = environ.get("REMOTE_ADDR", "unknown")
+    connection = environ.get("gunicorn.socket") or environ.get("gunicorn.sock")
+    if connection and getattr(connection, "family", None) == socket.AF_UNIX and not parse_address(peer):
+        return ""
+    return peer
 
-    def start_with_headers(status: str, headers: Headers, exc_info: Any = None, /) -> Callable[[bytes], object]:
+
+class _Starter:
+    """A start_response function that adds the rate limit headers, and notes the length of the body."""
+
+    def __init__(self, start_response: StartResponse, added: Headers) -> None:
+        self._start_response = start_response
+        self._added = added
+        self.length: int | None = None
+
+    def __call__(self, status: str, headers: Headers, exc_info: Any = None) -> Callable[[bytes], object]:
+        added_names = {name.lower() for name, _ in self._added}
         kept = [(name, value) for name, value in headers if name.lower() not in added_names]
-        return start_response(status, kept + added, exc_info)
-
-    return start_with_headers
+        for name, value in kept:
+            if name.lower() == "content-length" and str(value).isdecimal():
+                self.length = int(value)
+        return self._start_response(status, kept + self._added, exc_info)

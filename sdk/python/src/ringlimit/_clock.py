@@ -1,0 +1,11 @@
+"""The clock for deadlines and renewals, which keeps running while an application's tests freeze the time."""
+
+import sys
+import time
+from functools import partial
+
+# Libraries such as freezegun replace time.monotonic in every module, but do not look into a partial.
+if sys.platform == "win32":
+    now = partial(time.monotonic)
+else:
+    now = partial(time.clock_gettime, time.CLOCK_MONOTONIC)
