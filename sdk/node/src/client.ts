@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { ConnectionOptions } from "node:tls";
 import { Batcher } from "./batcher.js";
 import { asError, invalid, overloadRetryMs, RinglimitError } from "./errors.js";
+import { missingEstimateWarning } from "./estimate.js";
 import { DeniedError, Hold, type Reservation } from "./hold.js";
 import { Cluster } from "./transport/cluster.js";
 import type { CheckRequest, Decision, ExplainableRequest, ReserveRequest } from "./types.js";
@@ -34,6 +35,7 @@ const defaultTtlSeconds = 60;
 
 /** A client for a ringlimit cluster. It batches concurrent checks, so share one client across your program. */
 export class Client {
+  readonly #warnOfMissingEstimate = missingEstimateWarning();
   readonly #cluster: Cluster;
   readonly #batcher: Batcher;
   readonly #timeoutMs: number;
@@ -92,7 +94,9 @@ export class Client {
     try {
       const body = encodeRequest(request, { estimate: request.estimate, ttl_s: ttlSeconds });
       const wire = await this.#post<WireDecision>("/v1/reserve", body, false);
-      return { ...decodeDecision(wire), hold: this.#holdOf(wire, ttlSeconds) };
+      const decision = decodeDecision(wire);
+      this.#warnOfMissingEstimate(request, decision);
+      return { ...decision, hold: this.#holdOf(wire, ttlSeconds) };
     } catch (error) {
       return this.#decideAfter(error);
     }
