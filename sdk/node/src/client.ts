@@ -7,6 +7,7 @@ import { DeniedError, Hold, type Reservation } from "./hold.js";
 import { Cluster } from "./transport/cluster.js";
 import type { CheckRequest, Decision, ExplainableRequest, ReserveRequest } from "./types.js";
 import type { ResetRequest, ResetResult, Usage } from "./types.js";
+import { Waiter, type WaitOptions } from "./wait.js";
 import { throttledWarning } from "./warning.js";
 import { decodeDecision, decodeReset, decodeUsage, encodeRequest } from "./wire.js";
 import type { WireDecision, WireReset, WireResponse, WireUsage } from "./wire.js";
@@ -41,6 +42,7 @@ export class Client {
   readonly #timeoutMs: number;
   readonly #failOpen: boolean;
   readonly #onError: (error: Error) => void;
+  readonly #waiter = new Waiter();
   #closed = false;
   #failedOpen = 0;
 
@@ -71,6 +73,14 @@ export class Client {
   /** Like `check`, but counts nothing. */
   peek(request: ExplainableRequest): Promise<Decision> {
     return this.#check(request, true);
+  }
+
+  /**
+   * Like `check`, but waits until the request is allowed and any delay has passed. It throws a DeniedError as soon as
+   * waiting cannot help, so the request may always go ahead if it returns.
+   */
+  wait(request: CheckRequest, options: WaitOptions = {}): Promise<Decision> {
+    return this.#waiter.wait(() => this.check(request), options);
   }
 
   /** Gives `cost` units back. Do not repeat a refund whose error has `mayHaveCounted`. */
@@ -147,6 +157,7 @@ export class Client {
   /** Lets running calls finish, and closes the connections. Idle connections never keep the process alive. */
   close(): void {
     this.#closed = true;
+    this.#waiter.close();
     this.#cluster.close();
   }
 

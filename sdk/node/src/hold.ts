@@ -75,7 +75,7 @@ export interface Reservation extends Decision {
   hold?: Hold;
 }
 
-/** Thrown by `withHold` if the request is denied. */
+/** Thrown by `wait` and `withHold` if the request is denied. */
 export class DeniedError extends Error {
   override readonly name = "DeniedError";
 

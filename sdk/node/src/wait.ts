@@ -1,0 +1,137 @@
+import { invalid, RinglimitError } from "./errors.js";
+import { DeniedError } from "./hold.js";
+import { RetryBudget } from "./retry-budget.js";
+import type { Decision } from "./types.js";
+
+export interface WaitOptions {
+  /** The longest time to wait. By default, there is no limit. */
+  maxWaitMs?: number;
+  /** Ends the wait, which then throws the signal's reason. */
+  signal?: AbortSignal;
+}
+
+const maxJitterMs = 10_000;
+const maxTimerMs = 2 ** 31 - 1;
+
+// Nobody knows when running requests will end. Most end soon, and the pause doubles for the others.
+const firstHoldPauseMs = 100;
+const lastHoldPauseMs = 1000;
+
+/** Repeats checks until they are allowed, with the same pauses as the Go client. */
+export class Waiter {
+  readonly #budget = new RetryBudget();
+  readonly #sleepers = new Set<() => void>();
+  readonly #now: () => number;
+  #closed = false;
+
+  constructor(now = () => performance.now()) {
+    this.#now = now;
+  }
+
+  async wait(check: () => Promise<Decision>, { maxWaitMs = Infinity, signal }: WaitOptions): Promise<Decision> {
+    const deadline = this.#now() + millisecondsOf(maxWaitMs);
+    signal?.throwIfAborted();
+    this.#budget.earn(this.#now());
+    let decision = await check();
+    for (let denials = 0; !decision.allowed; denials++) {
+      const pauseMs = pauseAfter(decision, denials, deadline - this.#now());
+      if (pauseMs === undefined || !this.#budget.spend(this.#now())) {
+        throw new DeniedError(decision);
+      }
+      try {
+        await this.#sleep(pauseMs, signal);
+      } catch (error) {
+        this.#budget.giveBack();
+        throw error;
+      }
+      decision = await check();
+      if (decision.allowed) {
+        this.#budget.giveBack();
+      }
+    }
+    return this.#awaitTurn(decision, deadline, signal);
+  }
+
+  /** Ends every wait. */
+  close(): void {
+    this.#closed = true;
+    for (const wake of this.#sleepers) {
+      wake();
+    }
+  }
+
+  async #awaitTurn(decision: Decision, deadline: number, signal?: AbortSignal): Promise<Decision> {
+    if (!decision.delayMs) {
+      return decision;
+    }
+    if (decision.delayMs > deadline - this.#now()) {
+      const message = `the request's turn comes in ${decision.delayMs} ms, which is after maxWaitMs`;
+      throw new RinglimitError("timeout", message, { mayHaveCounted: true });
+    }
+    await this.#sleep(decision.delayMs, signal);
+    return withoutDelay(decision);
+  }
+
+  async #sleep(ms: number, signal?: AbortSignal): Promise<void> {
+    this.#throwIfEnded(signal);
+    for (let leftMs = ms; leftMs > 0; leftMs -= maxTimerMs) {
+      await this.#sleepUnlessWoken(Math.min(leftMs, maxTimerMs), signal);
+      this.#throwIfEnded(signal);
+    }
+  }
+
+  #sleepUnlessWoken(ms: number, signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = () => {
+        clearTimeout(timer);
+        signal?.removeEventListener("abort", wake);
+        this.#sleepers.delete(wake);
+        resolve();
+      };
+      const timer = setTimeout(wake, ms);
+      signal?.addEventListener("abort", wake);
+      this.#sleepers.add(wake);
+    });
+  }
+
+  #throwIfEnded(signal?: AbortSignal): void {
+    signal?.throwIfAborted();
+    if (this.#closed) {
+      throw new RinglimitError("closed", "the client is closed");
+    }
+  }
+}
+
+function millisecondsOf(maxWaitMs: unknown): number {
+  const ms = typeof maxWaitMs === "string" && maxWaitMs.trim() !== "" ? Number(maxWaitMs) : maxWaitMs;
+  if (typeof ms !== "number" || !(ms >= 0)) {
+    throw invalid("maxWaitMs", `is ${String(maxWaitMs)}; it must be a number of at least 0`);
+  }
+  return ms;
+}
+
+/** Returns how long to sleep after a denial, or undefined if waiting cannot help within `leftMs`. */
+function pauseAfter({ reason, retryAfterMs = 0 }: Decision, denials: number, leftMs: number): number | undefined {
+  if (reason === "in_use" || reason === "too_many_holds") {
+    const pauseMs = Math.min(firstHoldPauseMs * 2 ** denials, lastHoldPauseMs);
+    return withJitter(pauseMs, pauseMs, leftMs);
+  }
+  if (reason === undefined || (reason === "blocked" && retryAfterMs > 0)) {
+    const pauseMs = Math.max(retryAfterMs, 1);
+    // Repeated denials mean that more callers are waiting than the limit allows, so they must spread out.
+    return withJitter(pauseMs, Math.min(pauseMs * 2 ** denials, maxJitterMs), leftMs);
+  }
+  return undefined;
+}
+
+function withJitter(pauseMs: number, jitterMs: number, leftMs: number): number | undefined {
+  const spareMs = leftMs - pauseMs;
+  if (spareMs <= 0) {
+    return undefined;
+  }
+  return pauseMs + Math.floor(Math.random() * Math.min(jitterMs, spareMs / 2)); // the other half is for the check
+}
+
+function withoutDelay(decision: Decision): Decision {
+  return { ...decision, delayMs: undefined, limits: decision.limits?.map(withoutDelay) };
+}

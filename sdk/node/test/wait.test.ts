@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import { type Decision, DeniedError, RinglimitError, type WaitOptions } from "../src/index.js";
+import { TestLimiter } from "../src/testing.js";
+import { Waiter } from "../src/wait.js";
+
+const allowed = { allowed: true };
+const denied = (retryAfterMs: number): Decision => ({ allowed: false, retryAfterMs });
+
+/** Waits in virtual time, with half of the possible jitter. It returns the pauses and the outcome. */
+async function play(t: TestContext, decisions: Decision[], options: WaitOptions = {}) {
+  const pauses: number[] = [];
+  t.mock.method(Math, "random", () => 0.5);
+  t.mock.method(globalThis, "setTimeout", (wake: () => void, ms: number) => {
+    pauses.push(ms);
+    queueMicrotask(wake);
+  });
+  const waiter = new Waiter(() => pauses.reduce((sum, ms) => sum + ms, 0));
+  const check = () => Promise.resolve(decisions.shift() ?? assert.fail("too many checks"));
+  const outcome = await waiter.wait(check, options).catch((error: unknown) => error);
+  t.mock.restoreAll();
+  return { pauses, outcome };
+}
+
+test("the jitter doubles with each denial, up to 10 seconds", async (t) => {
+  const result = await play(t, [denied(4000), denied(4000), denied(4000), allowed]);
+  assert.deepEqual(result, { pauses: [6000, 8000, 9000], outcome: allowed });
+});
+
+test("a request polls for a slot, and waits for a block to end", async (t) => {
+  const inUse = Array<Decision>(5).fill({ allowed: false, reason: "in_use" });
+  assert.deepEqual((await play(t, [...inUse, allowed])).pauses, [150, 300, 600, 1200, 1500]);
+  assert.deepEqual((await play(t, [{ ...denied(100), reason: "blocked" }, allowed])).pauses, [150]);
+});
+
+test("a pause can be longer than the longest timer", async (t) => {
+  assert.deepEqual((await play(t, [denied(2 ** 31), allowed])).pauses, [2 ** 31 - 1, 5001]);
+});
+
+test("a denial is thrown at once if waiting cannot help", async (t) => {
+  const reasons = ["cost_exceeds_limit", "missing_dimension", "unavailable", "blocked"] as const;
+  for (const decision of [...reasons.map((reason) => ({ allowed: false, reason })), denied(1000)]) {
+    const result = await play(t, [decision], { maxWaitMs: 1000 });
+    assert.deepEqual(result, { pauses: [], outcome: new DeniedError(decision) });
+  }
+});
+
+test("maxWaitMs shortens the jitter, and refuses a late turn", async (t) => {
+  assert.deepEqual((await play(t, [denied(800), allowed], { maxWaitMs: 1000 })).pauses, [850]);
+  assert.deepEqual((await play(t, [{ allowed: true, delayMs: 700 }], { maxWaitMs: 1000 })).pauses, [700]);
+  const { outcome } = await play(t, [{ allowed: true, delayMs: 1001 }], { maxWaitMs: 1000 });
+  assert.ok(outcome instanceof RinglimitError && outcome.code === "timeout" && outcome.mayHaveCounted);
+  assert.match(String((await play(t, [], { maxWaitMs: NaN })).outcome), /maxWaitMs/);
+});
+
+test("at most 256 retries wait at once, and a wait that ends gives its retry back", async () => {
+  const waiter = new Waiter(() => 0);
+  for (let round = 0; round < 2; round++) {
+    const controllers = Array.from({ length: 300 }, () => new AbortController());
+    const waits = controllers.map(({ signal }) =>
+      waiter.wait(() => Promise.resolve(denied(60_000)), { signal }).catch((error: unknown) => error),
+    );
+    await new Promise(setImmediate);
+    controllers.forEach((controller) => controller.abort("aborted"));
+    assert.equal((await Promise.all(waits)).filter((outcome) => outcome === "aborted").length, 256);
+  }
+});
+
+test("callers get through a real limit, and closing the client ends a wait", async (t) => {
+  const limiter = await TestLimiter.start();
+  t.after(() => limiter.stop());
+  const client = limiter.client();
+  for (const algorithm of ["sliding_window_log", "leaky_bucket"] as const) {
+    const request = { key: "alice", limit: { name: "fast", algorithm, limit: 2, window: "50ms" } };
+    const decisions = await Promise.all(Array.from({ length: 6 }, () => client.wait(request)));
+    assert.ok(decisions.every((decision) => decision.allowed && !decision.delayMs));
+  }
+  const request = { key: "alice", limit: { name: "slow", algorithm: "token_bucket", limit: 1, window: "1h" } } as const;
+  await client.wait(request);
+  await assert.rejects(client.wait(request, { maxWaitMs: 60_000 }), DeniedError);
+  const closed = assert.rejects(client.wait(request), { code: "closed" });
+  await client.peek(request);
+  client.close();
+  await closed;
+});
