@@ -1,6 +1,6 @@
 import typescript from "typescript-eslint";
 
-export default typescript.config({ ignores: ["build", "dist", "*.mjs"] }, typescript.configs.strictTypeChecked, {
+export default typescript.config({ ignores: ["build", "dist", "**/*.mjs"] }, typescript.configs.strictTypeChecked, {
   languageOptions: { parserOptions: { projectService: true } },
   rules: {
     "@typescript-eslint/no-confusing-void-expression": ["error", { ignoreArrowShorthand: true }],

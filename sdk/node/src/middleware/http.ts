@@ -1,0 +1,24 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Client } from "../client.js";
+import { type Admission, Gate, type MiddlewareOptions } from "./gate.js";
+
+export type { Admission, MiddlewareOptions, RequestFields } from "./gate.js";
+
+/** Decides a request and waits for any delay. The `request` option receives `context`. */
+export type Admit<Context> = (
+  context: Context,
+  request: IncomingMessage,
+  response: ServerResponse,
+) => Promise<Admission>;
+
+/**
+ * Returns the core of the middleware, for any framework that runs on Node's HTTP server. The caller must send the
+ * admission's `headers`. If the admission has a `status`, the caller must answer with that status and the `body`.
+ */
+export function ringlimit<Context>(client: Client, options: MiddlewareOptions<Context> = {}): Admit<Context> {
+  const gate = new Gate(client, options);
+  const routing = { lowercasePath: options.lowercasePath ?? true, semicolonEndsPath: false };
+  return (context, request, response) => {
+    return gate.admit(context, { request, response, target: request.url ?? "/", routing });
+  };
+}

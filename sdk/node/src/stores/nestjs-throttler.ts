@@ -1,0 +1,79 @@
+import * as throttler from "@nestjs/throttler";
+import type { Client } from "../client.js";
+import { capacity, type Count, Counters } from "./counters.js";
+import { denyIfOverloaded } from "./failure.js";
+
+export interface RinglimitThrottlerStorageOptions {
+  /** Keeps the counters of different applications apart. The default is `throttler:`. */
+  prefix?: string;
+}
+
+/** The library's ThrottlerStorageRecord. The times are in seconds. */
+interface Hits {
+  totalHits: number;
+  timeToExpire: number;
+  isBlocked: boolean;
+  timeToBlockExpire: number;
+}
+
+/** A store for @nestjs/throttler. It counts and blocks like the Redis store. */
+export class RinglimitThrottlerStorage {
+  readonly #client: Client;
+  readonly #prefix: string;
+
+  constructor(client: Client, { prefix = "throttler:" }: RinglimitThrottlerStorageOptions = {}) {
+    // Version 5 added this helper when it changed ttl to milliseconds. A store cannot tell the units apart.
+    if (!("seconds" in throttler)) {
+      throw new Error("the ringlimit store needs @nestjs/throttler 5 or later; older versions give ttl in seconds");
+    }
+    this.#client = client;
+    this.#prefix = prefix;
+  }
+
+  /** Version 5 passes only `key` and `ttl`, and compares `totalHits` with the limit itself. */
+  async increment(key: string, ttl: number, limit = Infinity, blockDuration = 0, name = "default"): Promise<Hits> {
+    const id = `${this.#prefix}${key}:${name}`;
+    try {
+      return await this.#count(id, ttl, limit, blockDuration);
+    } catch (error) {
+      const denial = denyIfOverloaded(error, capacity);
+      return hitsOf(denial, denial);
+    }
+  }
+
+  async #count(key: string, ttl: number, limit: number, blockDuration: number): Promise<Hits> {
+    const counters = new Counters(this.#client, "nestjs-throttler", ttl);
+    if (blockDuration <= 0) {
+      const count = await counters.add(key, 1);
+      return hitsOf(count, count.total > limit ? count : undefined);
+    }
+    // A block is a second counter. Its first use fixes its end, so concurrent requests cannot lengthen it.
+    const blocks = new Counters(this.#client, "nestjs-throttler-block", blockDuration);
+    const [count, block] = await Promise.all([counters.add(key, 1), blocks.read(key)]);
+    if (block.total > 0) {
+      return hitsOf(count, block);
+    }
+    if (count.total <= limit) {
+      return hitsOf(count);
+    }
+    try {
+      return hitsOf(count, await blocks.add(key, 1));
+    } catch (error) {
+      this.#client.report(error); // the request is over the limit even without a block
+      return hitsOf(count, count);
+    }
+  }
+}
+
+function hitsOf(count: Count, block?: Count): Hits {
+  return {
+    totalHits: count.total,
+    timeToExpire: secondsLeft(count),
+    isBlocked: block !== undefined,
+    timeToBlockExpire: block ? secondsLeft(block) : 0,
+  };
+}
+
+function secondsLeft({ leftMs }: Count): number {
+  return Math.max(Math.ceil(leftMs / 1000), 1);
+}
