@@ -16,20 +16,24 @@ from fake_node import OVERLOADED, UNAVAILABLE, Reply, fake_node
 from fastapi import FastAPI, Request, Response
 from flask import Flask
 from limits import parse
-from limits.errors import ConfigurationError, StorageError
+from limits.errors import StorageError
 from limits.storage import storage_from_string
 from limits.strategies import STRATEGIES, RateLimiter
 from starlette.testclient import TestClient
 
 import ringlimit.limits
+from ringlimit import _limits_version
+from ringlimit._storage_limits import counter
 from ringlimit._used_up import UsedUpKeys
 
 OPTIONS: dict[str, Any] = {"deadline": 60}
 
+YEARLY = parse("5/year")
+
 Create = Callable[..., RateLimiter]
 
 
-@pytest.fixture(params=["fixed-window", "moving-window"])
+@pytest.fixture(params=["fixed-window", "moving-window", "sliding-window-counter"])
 def strategy(request: pytest.FixtureRequest) -> str:
     return str(request.param)
 
@@ -60,7 +64,8 @@ def limiter(request: pytest.FixtureRequest, loop: asyncio.AbstractEventLoop) -> 
 def play(rate_limiter: RateLimiter, key: str) -> list[object]:
     """Return the results of a seeded sequence of calls."""
     choices = random.Random(36)
-    items = [parse(text) for text in ("0/hour", "1/hour", "5/hour", "5 per 2 hours", "20/day")]
+    # The windows are long, because those of sliding-window-counter are aligned with the clock.
+    items = [parse(text) for text in ("0/year", "1/year", "5/year", "5 per 2 years", "20/month")]
     results: list[object] = []
     for _ in range(1000):
         item = choices.choice(items)
@@ -90,6 +95,7 @@ def test_decides_like_redis(limiter: Create, strategy: str, uri: str, redis_uri:
     assert play(limiter(strategy, uri, **OPTIONS), key) == expected
 
 
+@pytest.mark.parametrize("strategy", ["fixed-window", "moving-window"])
 def test_reset_time_follows_the_first_hit(limiter: Create, strategy: str, uri: str, key: str) -> None:
     rate_limiter = limiter(strategy, uri, **OPTIONS)
     item = parse("3/hour")
@@ -113,7 +119,7 @@ def test_window_expires(limiter: Create, strategy: str, uri: str, key: str) -> N
 
 def test_free_hit(limiter: Create, strategy: str, uri: str, key: str) -> None:
     rate_limiter = limiter(strategy, uri, **OPTIONS)
-    assert [rate_limiter.hit(parse("1/hour"), key, cost=cost) for cost in (0, 1, 0, 1)] == [True, True, True, False]
+    assert [rate_limiter.hit(parse("1/year"), key, cost=cost) for cost in (0, 1, 0, 1)] == [True, True, True, False]
 
 
 def test_flask_limiter(strategy: str, uri: str, key: str) -> None:
@@ -123,7 +129,7 @@ def test_flask_limiter(strategy: str, uri: str, key: str) -> None:
     )
 
     @app.get("/")
-    @extension.limit("2/hour")
+    @extension.limit("2/year")
     def hello() -> str:
         return "hello"
 
@@ -139,7 +145,7 @@ def test_slowapi(strategy: str, uri: str, key: str) -> None:
     )
 
     @app.get("/")
-    @extension.limit("2/hour")
+    @extension.limit("2/year")
     def hello(request: Request) -> Response:
         return Response("hello")
 
@@ -148,21 +154,78 @@ def test_slowapi(strategy: str, uri: str, key: str) -> None:
     assert [response.headers["X-RateLimit-Remaining"] for response in responses[:2]] == ["1", "0"]
 
 
-def test_unsupported_strategy_fails_at_startup(uri: str) -> None:
-    with pytest.raises(NotImplementedError, match=r"SlidingWindowCounter.* not implemented .*RinglimitStorage"):
-        flask_limiter.Limiter(lambda: "k", app=Flask(__name__), storage_uri=uri, strategy="sliding-window-counter")
+@pytest.mark.parametrize("costs", [(3, -2), (2.0, 1.0), (10**13,)])
+def test_kinds_of_cost(limiter: Create, strategy: str, uri: str, redis_uri: str, key: str, costs: list[Any]) -> None:
+    def remaining(rate_limiter: RateLimiter, costs: list[Any]) -> int:
+        for cost in costs:
+            rate_limiter.hit(YEARLY, key, cost=cost)
+        return rate_limiter.get_window_stats(YEARLY, key).remaining
+
+    redis = STRATEGIES[strategy](storage_from_string(redis_uri))
+    assert remaining(limiter(strategy, uri, **OPTIONS), costs) == remaining(redis, costs)
 
 
-def test_unsupported_async_strategy_fails_at_startup(uri: str) -> None:
-    with pytest.raises(NotImplementedError, match=r"SlidingWindowCounter.* not implemented .*AsyncRinglimitStorage"):
-        limits.aio.strategies.SlidingWindowCounterRateLimiter(storage_from_string(f"async+{uri}"))
+def test_fractional_cost_is_refused(limiter: Create, strategy: str, uri: str) -> None:
+    cost: Any = 1.5
+    with pytest.raises(ringlimit.InputError, match="whole number"):
+        limiter(strategy, uri, **OPTIONS).hit(YEARLY, cost=cost)
 
 
-def test_invalid_configuration(uri: str) -> None:
-    with pytest.raises(ConfigurationError):
-        storage_from_string("ringlimit://")
-    with pytest.raises(ConfigurationError, match="socket_timeout"):
-        storage_from_string(uri, socket_timeout=1)
+def test_expiry_that_changes_shares_one_counter(uri: str, key: str) -> None:
+    storage = ringlimit.limits.RinglimitStorage(uri, **OPTIONS)
+    assert [storage.incr(key, 4000 - number) for number in range(5)] == [1, 2, 3, 4, 5]
+    assert storage.get(key) == 5
+    storage.clear(key)
+    assert storage.get(key) == 0
+
+
+def test_windows_that_change_use_few_names() -> None:
+    names = {counter(f"k/3/{seconds}/second")["name"] for seconds in range(1, 86401)}
+    assert len(names) < 100
+    assert counter("k/3/1/minute")["name"] == "limits-60s"
+
+
+def test_reset_time_ignores_the_clocks_of_the_nodes(
+    limiter: Create, strategy: str, uri: str, key: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    rate_limiter = limiter(strategy, uri, **OPTIONS)
+    rate_limiter.hit(YEARLY, key, cost=5)
+    true_time = time.time
+    time_left = rate_limiter.get_window_stats(YEARLY, key).reset_time - time.time()
+    monkeypatch.setattr(time, "time", lambda: true_time() + 9000)
+    assert time_left > 0
+    assert rate_limiter.get_window_stats(YEARLY, key).reset_time - time.time() == pytest.approx(time_left, abs=60)
+
+
+def test_sliding_window_rounds_the_previous_window_down(uri: str, key: str) -> None:
+    rate_limiter = STRATEGIES["sliding-window-counter"](storage_from_string(uri, **OPTIONS))
+    item = parse("1/second")
+    assert rate_limiter.hit(item, key)
+    time.sleep(1.01)
+    assert rate_limiter.hit(item, key)
+
+
+def test_key_prefix_separates_applications(limiter: Create, strategy: str, uri: str, key: str) -> None:
+    shop = limiter(strategy, uri, key_prefix="shop", **OPTIONS)
+    blog = limiter(strategy, f"{uri}?key_prefix=blog", **OPTIONS)
+    assert [each.hit(YEARLY, key, cost=5) for each in (shop, blog, shop)] == [True, True, False]
+
+
+def test_flask_limiter_can_show_the_storage(uri: str) -> None:
+    assert isinstance(ringlimit.limits.RinglimitStorage(uri).storage, ringlimit.Client)
+
+
+def test_incr_of_limits_4(uri: str, key: str) -> None:
+    storage = ringlimit.limits.RinglimitStorage(uri, **OPTIONS)
+    assert storage.incr(key, 3600, elastic_expiry=False, amount=2) == 2
+    with pytest.warns(match="elastic"):
+        assert storage.incr(key, 3600, elastic_expiry=True, amount=2) == 4
+
+
+@pytest.mark.parametrize("version", ["3.14.1", "4.0.1", "6.0.0b1"])
+def test_other_versions_are_refused(version: str) -> None:
+    with pytest.raises(ImportError, match=f"limits {version} is installed"):
+        _limits_version._check(version)
 
 
 def test_health(uri: str) -> None:
@@ -200,7 +263,7 @@ def test_overload_is_a_denial(limiter: Create, strategy: str, fail_open: bool) -
 def test_key_stays_denied_while_its_owner_is_late(
     limiter: Create, strategy: str, addresses: list[str], key: str
 ) -> None:
-    item = parse("1/hour")
+    item = parse("1/year")
     failure: Reply = None
 
     def answer(request: dict[str, Any]) -> Reply:

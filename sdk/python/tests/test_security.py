@@ -92,3 +92,12 @@ def test_storage_options_of_flask_limiter(files: Path, address: str, key: str) -
 def test_options_of_the_async_storage(files: Path, address: str, loop: asyncio.AbstractEventLoop) -> None:
     options: dict[str, Any] = {"tls": context(files), "token": TOKEN, "deadline": 60}
     assert Blocking(storage_from_string(f"async+ringlimit://{address}", **options), loop).check()
+
+
+def test_settings_in_the_uri(files: Path, address: str) -> None:
+    query = f"deadline=60&ssl_ca_certs={files}/node.pem"
+    certificate = f"ssl_certfile={files}/caller.pem&ssl_keyfile={files}/caller.key"
+    assert storage_from_string(f"ringlimits://:{TOKEN}@{address}?{query}").check()
+    assert storage_from_string(f"ringlimits://{address}?{query}&{certificate}").check()
+    with pytest.raises(ringlimit.NodeError, match="401"):
+        ringlimit.limits.RinglimitStorage(f"ringlimits://:stale@{address}?{query}").incr("k", 1)

@@ -1,156 +1,183 @@
-"""How the storages for limits map its keys and counters to checks. This module does no I/O."""
+"""The operations of the storages for limits. This module does no I/O.
 
-import hashlib
+Each operation is a generator that yields calls and receives their decisions, so that both storages can run it.
+All times come from durations, because this host's clock may differ from the nodes' clocks.
+"""
+
 import time
-from functools import lru_cache
-from typing import Any, TypeVar
-
-from limits.errors import ConfigurationError
-from limits.limits import GRANULARITIES
+from collections.abc import Generator
+from contextlib import suppress
+from typing import Any, Literal, NamedTuple, TypeVar
 
 from ._base_client import BaseClient
-from ._errors import UnavailableError
-from ._types import Decision, Limit
+from ._errors import Error, InputError, UnavailableError
+from ._keys import short_key
+from ._storage_limits import MAX_COUNT, PARTS_PER_HIT, counter, limits_of, log, parse_key, sliding_counter
+from ._types import Decision, Fields, Limit
 from ._used_up import UsedUpKeys
 
-ClientT = TypeVar("ClientT", bound=BaseClient)
+T = TypeVar("T")
 
-NO_RESET = "ringlimit cannot reset all keys at once; clear each limit instead"
-
-_MAX_KEY_BYTES = 512
-_MAX_COUNT = 2**53 - 1
-_MAX_MOVING_WINDOW_LIMIT = 1_000_000
+Method = Literal["check", "peek", "refund", "reset"]
 
 
-def create_client(kind: type[ClientT], uri: str, options: dict[str, Any]) -> ClientT:
-    try:
-        return kind(uri.partition("://")[2], **options)
-    except (TypeError, ValueError) as error:
-        raise ConfigurationError(f"ringlimit storage: {error}") from error
+class Step(NamedTuple):
+    """A call of the client."""
+
+    method: Method
+    key: str
+    fields: Fields
 
 
-class FailurePolicy:
-    """Raises an error if nothing was decided, as the Redis storage does, unless the client fails open.
+Operation = Generator[Step, Any, T]
 
-    The library may allow a request after an error, so a failure that a flood can cause becomes a denial instead.
-    """
 
-    def __init__(self, client: BaseClient) -> None:
+class Operations:
+    def __init__(self, client: BaseClient, key_prefix: str) -> None:
         self._client = client
+        self._prefix = f"{key_prefix}:" if key_prefix else ""
         self._used_up = UsedUpKeys()
 
-    def apply(self, key: str, decision: Decision, now: float) -> Decision:
+    def incr(self, key: str, expiry: int, amount: int) -> Operation[int]:
+        cost = _whole_cost(amount)
+        if cost == 0:
+            return (yield from self.get(key))
+        if cost < 0:
+            return _count((yield from self._refund(key, counter(key), -cost)))
+        decision = yield from self._decide("check", key, counter(key, expiry), cost)
+        if decision.remaining is not None:
+            yield from self._remember_count(key, _count(decision))
+        return _count(decision)
+
+    def get(self, key: str) -> Operation[int]:
+        return _count((yield from self._decide("peek", key, counter(key), 1)))
+
+    def get_expiry(self, key: str) -> Operation[float]:
+        time_left = yield from self._time_left(key)
+        return time.time() + time_left
+
+    def acquire_entry(self, key: str, limit: int, expiry: int, amount: int) -> Operation[bool]:
+        cost = _whole_cost(amount)
+        if cost <= 0:  # Redis removes no entries either
+            return True
+        decision = yield from self._decide("check", key, log(limit, expiry), cost)
+        self._remember_denial(key, decision, 1)
+        return decision.allowed
+
+    def get_moving_window(self, key: str, limit: int, expiry: int) -> Operation[tuple[float, int]]:
+        entries, time_left = yield from self._usage(key, log(limit, expiry), 1)
+        return time.time() + (time_left or expiry) - expiry, entries
+
+    def acquire_sliding_window_entry(self, key: str, limit: int, expiry: int, amount: int) -> Operation[bool]:
+        cost = _whole_cost(amount) * PARTS_PER_HIT
+        if cost == 0:
+            return True
+        if cost < 0:
+            decision = yield from self._refund(key, sliding_counter(limit, expiry), -cost)
+            return decision.allowed
+        decision = yield from self._decide("check", key, sliding_counter(limit, expiry), cost)
+        self._remember_denial(key, decision, PARTS_PER_HIT)
+        return decision.allowed
+
+    def get_sliding_window(self, key: str, expiry: int) -> Operation[tuple[int, float, int, float]]:
+        """Nodes report only the weighted count, so present it as the count of the current window."""
+        parsed = parse_key(key)
+        if not parsed:
+            raise InputError("the sliding window counter needs a key from RateLimitItem.key_for", "key")
+        hits, time_left = yield from self._usage(key, sliding_counter(parsed[0], expiry), PARTS_PER_HIT)
+        if hits == 0:
+            return 0, 0.0, 0, 0.0
+        # The strategy takes the last result modulo the expiry, so a whole window would become no wait at all.
+        return 0, 0.0, hits, expiry + min(time_left, expiry - 0.001)
+
+    def clear(self, key: str) -> Operation[None]:
+        self._used_up.discard(self._key(key))
+        for limit in limits_of(key):
+            yield Step("reset", self._key(key), Fields(limit=limit, secret=True))
+
+    def check(self) -> Operation[bool]:
+        decision: Decision = yield Step("peek", "health", Fields(limit=counter("health")))
+        return decision.error is None and decision.reason != "unavailable"
+
+    def _time_left(self, key: str) -> Operation[float]:
+        """Return how long a fixed window lasts. A request for the whole limit would have to wait that long."""
+        decision = yield from self._decide("peek", key, counter(key), MAX_COUNT)
+        return decision.retry_after or 0
+
+    def _usage(self, key: str, limit: Limit, parts_per_hit: int) -> Operation[tuple[int, float]]:
+        """Return the number of hits, and the time until that number falls."""
+        most = limit["limit"] // parts_per_hit
+        decision = yield from self._decide("peek", key, limit, parts_per_hit)
+        self._remember_denial(key, decision, parts_per_hit)
+        if decision.remaining is None:  # the key is exempt or blocked, or the cluster has not decided
+            return 0 if decision.allowed else most, decision.retry_after or 0
+        left = decision.remaining // parts_per_hit
+        if 0 < left < most:
+            decision = yield from self._decide("peek", key, limit, (left + 1) * parts_per_hit)
+        return most - left, decision.retry_after or 0
+
+    def _refund(self, key: str, limit: Limit, cost: int) -> Operation[Decision]:
+        self._used_up.discard(self._key(key))
+        return (yield from self._decide("refund", key, limit, min(cost, limit["limit"])))
+
+    def _decide(self, method: Method, key: str, limit: Limit, cost: int) -> Operation[Decision]:
+        """Raise an error if nothing was decided, as the Redis storage does, unless the client fails open.
+
+        The library may allow a request after an error, so a failure that a flood can cause becomes a denial instead.
+        """
+        decision: Decision
+        try:
+            decision = yield Step(method, self._key(key), Fields(cost=min(cost, MAX_COUNT), limit=limit, secret=True))
+        except Error as error:
+            decision = self._client._undecided(error)
         if decision.reason == "unavailable":
-            decision = self._decide_without_owner(key, now)
-        elif not decision.error:
-            self._remember(key, decision, now)
+            decision = self._decide_without_owner(key)
         if decision.error and not decision.allowed and not decision.error.overloaded:
             raise decision.error
         return decision
 
-    def forget(self, key: str) -> None:
-        self._used_up.discard(short_key(key))
-
-    def _decide_without_owner(self, key: str, now: float) -> Decision:
+    def _decide_without_owner(self, key: str) -> Decision:
         """A flood can make the owner answer too late, so a key that has used up its limit stays denied."""
         error = UnavailableError("the node that owns the counter did not answer")
-        if time_left := self._used_up.time_left(short_key(key), now):
+        if time_left := self._used_up.time_left(self._key(key), time.monotonic()):
             self._client._report(error)
             return Decision(allowed=False, retry_after=time_left)
         return self._client._undecided(error)
 
-    def _remember(self, key: str, decision: Decision, now: float) -> None:
-        if decision.remaining == 0 and decision.retry_after:  # a log is full
-            self._used_up.add(short_key(key), now + decision.retry_after)
-        elif decision.limit == _MAX_COUNT and _has_reached_limit(key, count(decision)):
-            self._used_up.add(short_key(key), window_end(decision))
+    def _remember_count(self, key: str, count: int) -> Operation[None]:
+        limit, _ = parse_key(key) or (MAX_COUNT, 0)
+        if count < limit:
+            self._used_up.discard(self._key(key))
+        elif not self._used_up.time_left(self._key(key), time.monotonic()):
+            with suppress(Error):  # the hit itself has been decided
+                time_left = yield from self._time_left(key)
+                self._used_up.add(self._key(key), time.monotonic() + time_left)
+
+    def _remember_denial(self, key: str, decision: Decision, parts_per_hit: int) -> None:
+        if decision.remaining is None:
+            return
+        if decision.remaining < parts_per_hit and decision.retry_after:
+            self._used_up.add(self._key(key), time.monotonic() + decision.retry_after)
         else:
-            self.forget(key)
+            self._used_up.discard(self._key(key))
+
+    def _key(self, key: str) -> str:
+        return short_key(self._prefix + key)
 
 
-def _has_reached_limit(key: str, total: int) -> bool:
-    try:
-        limit, _ = _parse_key(key)
-    except ValueError:  # incr accepts any key
-        return False
-    return total >= limit
-
-
-def is_healthy(decision: Decision) -> bool:
-    return decision.error is None and decision.reason != "unavailable"
-
-
-def counter_of(key: str) -> Limit:
-    _, expiry = _parse_key(key)
-    return counter(expiry)
-
-
-def limits_of(key: str) -> list[Limit]:
-    """Return the key's limits for both strategies, because a storage is not told which strategy is in use."""
-    limit, expiry = _parse_key(key)
-    if limit > _MAX_MOVING_WINDOW_LIMIT:
-        return [counter(expiry)]
-    return [counter(expiry), log(limit, expiry)]
-
-
-def window_end(decision: Decision) -> float:
-    return decision.reset_at.timestamp() if decision.reset_at else time.time() + (decision.retry_after or 0)
-
-
-def entries(decision: Decision, limit: int) -> int:
-    """Return the number of entries in a log."""
-    if decision.remaining is None:  # the key is exempt or blocked, or the failure policy has decided
-        return 0 if decision.allowed else limit
-    return limit - decision.remaining
-
-
-def oldest_entry(denial: Decision, expiry: int) -> float:
-    """Return the time of a log's oldest entry. A request for one unit too many waits until that entry expires."""
-    return time.time() + (denial.retry_after or expiry) - expiry
-
-
-@lru_cache(maxsize=1024)
-def counter(expiry: int) -> Limit:
-    """Return a limit that only counts, because the fixed-window strategy compares the count itself.
-
-    The default durability may lose a share of the limit in a crash, which here would be the whole count.
-    """
-    return Limit(
-        name=f"limits-{expiry}s",
-        algorithm="fixed_window",
-        limit=_MAX_COUNT,
-        window_s=expiry,
-        starts="first_request",
-        durability="sync",
-        on_failure="deny",
-    )
-
-
-def log(limit: int, expiry: int) -> Limit:
-    name = f"limits-{limit}-per-{expiry}s"
-    return Limit(name=name, algorithm="sliding_window_log", limit=limit, window_s=expiry, on_failure="deny")
-
-
-def count(decision: Decision) -> int:
-    if not decision.allowed:  # the key is blocked, or the failure policy has denied the request
-        return _MAX_COUNT
+def _count(decision: Decision) -> int:
+    if not decision.allowed:  # the key is blocked, or the cluster is overloaded
+        return MAX_COUNT
     if decision.remaining is None:  # the key is exempt, or the storage has failed open
         return 0
-    return _MAX_COUNT - decision.remaining
+    return MAX_COUNT - decision.remaining
 
 
-def _parse_key(key: str) -> tuple[int, int]:
-    """Return the limit and the window in seconds, which limits writes at the end of each key: .../5/1/minute."""
-    try:
-        _, limit, multiples, unit = key.rsplit("/", 3)
-        return int(limit), int(multiples) * GRANULARITIES[unit].GRANULARITY.seconds
-    except (KeyError, ValueError):
-        raise ValueError("the ringlimit storage needs a key from RateLimitItem.key_for") from None
-
-
-def short_key(key: str) -> str:
-    """Hash a key that the nodes would refuse."""
-    encoded = key.encode(errors="surrogatepass")
-    if len(encoded) <= _MAX_KEY_BYTES and key.isprintable():
-        return key
-    return "sha256:" + hashlib.sha256(encoded).hexdigest()
+def _whole_cost(amount: Any) -> int:
+    """Accept a whole number of any type, such as 2.0 or "2", as Redis does."""
+    if isinstance(amount, int):
+        return int(amount)
+    with suppress(OverflowError, TypeError, ValueError):
+        if float(amount).is_integer():
+            return int(float(amount))
+    raise InputError(f"the cost is {amount!r}; it must be a whole number", "cost")

@@ -1,137 +1,159 @@
-"""Storages for the limits library. Importing this module registers the schemes ringlimit:// and async+ringlimit://."""
+"""Storages for the limits library.
 
-import time
-from typing import Any
+Importing this module registers the schemes ringlimit:// and async+ringlimit://, and ringlimits:// and
+async+ringlimits:// for TLS.
+"""
 
+import warnings
+from typing import Any, TypeVar, cast
+
+from . import _limits_version  # noqa: F401 - comes first, because older versions lack some of the names below
+
+# isort: split
 from limits import aio
-from limits.storage import MovingWindowSupport, Storage
+from limits.storage import MovingWindowSupport, SlidingWindowCounterSupport, Storage
 
-from . import _storage
 from ._async_client import AsyncClient
 from ._client import Client
 from ._errors import Error
-from ._types import Decision, Limit
+from ._storage import Operation, Operations
+from ._storage_settings import read_settings
 
 __all__ = ["AsyncRinglimitStorage", "RinglimitStorage"]
 
+T = TypeVar("T")
 
-class RinglimitStorage(Storage, MovingWindowSupport):
-    """Supports the strategies fixed-window and moving-window."""
+_NO_RESET = "ringlimit cannot reset all keys at once; clear each limit instead"
+_NO_ELASTIC_EXPIRY = "ringlimit does not support fixed-window-elastic-expiry, and counts as fixed-window instead"
 
-    STORAGE_SCHEME = ["ringlimit"]  # noqa: RUF012 - the base class does not declare a ClassVar
 
-    def __init__(self, uri: str, wrap_exceptions: bool = False, **options: Any) -> None:
-        """The URI lists the nodes, as in ringlimit://a:7700,b:7700. The options are those of Client."""
-        super().__init__(uri, wrap_exceptions=wrap_exceptions)
-        self._client = _storage.create_client(Client, uri, options)
-        self._failure_policy = _storage.FailurePolicy(self._client)
+class RinglimitStorage(Storage, MovingWindowSupport, SlidingWindowCounterSupport):
+    """Supports the strategies fixed-window, moving-window and sliding-window-counter."""
+
+    STORAGE_SCHEME = ["ringlimit", "ringlimits"]  # noqa: RUF012 - the base class does not declare a ClassVar
+
+    def __init__(self, uri: str, wrap_exceptions: bool | str | None = None, **options: Any) -> None:
+        """The URI lists the nodes, as in ringlimit://a:7700,b:7700. The options include those of Client."""
+        settings = read_settings(Client, uri, {"wrap_exceptions": wrap_exceptions, **options})
+        super().__init__(uri, wrap_exceptions=settings.wrap_exceptions)
+        self.storage = settings.client  # the library's storages use this name, and Flask-Limiter's commands read it
+        self._operations = Operations(settings.client, settings.key_prefix)
 
     @property
     def base_exceptions(self) -> type[Exception]:
         return Error
 
-    def incr(self, key: str, expiry: int, amount: int = 1) -> int:
-        if amount == 0:
-            return self.get(key)
-        return _storage.count(self._decide(key, _storage.counter(expiry), amount))
+    def incr(self, key: str, expiry: int, amount: int = 1, *, elastic_expiry: bool = False) -> int:
+        if elastic_expiry:  # only limits 4 has this strategy
+            warnings.warn(_NO_ELASTIC_EXPIRY, stacklevel=2)
+        return self._run(self._operations.incr(key, expiry, amount))
 
     def get(self, key: str) -> int:
-        return _storage.count(self._peek(key, _storage.counter_of(key)))
+        return self._run(self._operations.get(key))
 
     def get_expiry(self, key: str) -> float:
-        return _storage.window_end(self._peek(key, _storage.counter_of(key)))
+        return self._run(self._operations.get_expiry(key))
 
     def acquire_entry(self, key: str, limit: int, expiry: int, amount: int = 1) -> bool:
-        if amount == 0:
-            return True
-        decision = self._decide(key, _storage.log(limit, expiry), amount)
-        return decision.allowed
+        return self._run(self._operations.acquire_entry(key, limit, expiry, amount))
 
     def get_moving_window(self, key: str, limit: int, expiry: int) -> tuple[float, int]:
-        """Return the time of the oldest entry, and the number of entries."""
-        log = _storage.log(limit, expiry)
-        decision = self._peek(key, log)
-        entries = _storage.entries(decision, limit)
-        if 0 < entries < limit:
-            decision = self._peek(key, log, cost=limit - entries + 1)
-        return _storage.oldest_entry(decision, expiry), entries
+        return self._run(self._operations.get_moving_window(key, limit, expiry))
+
+    def acquire_sliding_window_entry(self, key: str, limit: int, expiry: int, amount: int = 1) -> bool:
+        return self._run(self._operations.acquire_sliding_window_entry(key, limit, expiry, amount))
+
+    def get_sliding_window(self, key: str, expiry: int) -> tuple[int, float, int, float]:
+        return self._run(self._operations.get_sliding_window(key, expiry))
+
+    def clear_sliding_window(self, key: str, expiry: int) -> None:
+        self._run(self._operations.clear(key))
 
     def clear(self, key: str) -> None:
-        self._failure_policy.forget(key)
-        for limit in _storage.limits_of(key):
-            self._client.reset(_storage.short_key(key), limit=limit, secret=True)
+        self._run(self._operations.clear(key))
 
     def check(self) -> bool:
-        return _storage.is_healthy(self._client.peek("health", limit=_storage.counter(1)))
+        return self._run(self._operations.check())
 
     def reset(self) -> int | None:
-        raise NotImplementedError(_storage.NO_RESET)
+        raise NotImplementedError(_NO_RESET)
 
-    def _decide(self, key: str, limit: Limit, cost: int) -> Decision:
-        decision = self._client.check(_storage.short_key(key), cost=cost, limit=limit, secret=True)
-        return self._failure_policy.apply(key, decision, time.time())
+    def _run(self, operation: Operation[T]) -> T:
+        try:
+            step = next(operation)
+            while True:
+                try:
+                    result = getattr(self.storage, step.method)(step.key, **step.fields)
+                except Error as error:
+                    step = operation.throw(error)
+                else:
+                    step = operation.send(result)
+        except StopIteration as end:
+            return cast(T, end.value)
 
-    def _peek(self, key: str, limit: Limit, cost: int = 1) -> Decision:
-        decision = self._client.peek(_storage.short_key(key), cost=cost, limit=limit, secret=True)
-        return self._failure_policy.apply(key, decision, time.time())
 
-
-class AsyncRinglimitStorage(aio.storage.Storage, aio.storage.MovingWindowSupport):
+class AsyncRinglimitStorage(
+    aio.storage.Storage, aio.storage.MovingWindowSupport, aio.storage.SlidingWindowCounterSupport
+):
     """The storage for limits.aio. It shares its counters with RinglimitStorage."""
 
-    STORAGE_SCHEME = ["async+ringlimit"]  # noqa: RUF012 - the base class does not declare a ClassVar
+    STORAGE_SCHEME = ["async+ringlimit", "async+ringlimits"]  # noqa: RUF012 - the base class does not declare a ClassVar
 
-    def __init__(self, uri: str, wrap_exceptions: bool = False, **options: Any) -> None:
-        """The URI lists the nodes, as in async+ringlimit://a:7700,b:7700. The options are those of AsyncClient."""
-        super().__init__(uri, wrap_exceptions=wrap_exceptions)
-        self._client = _storage.create_client(AsyncClient, uri, options)
-        self._failure_policy = _storage.FailurePolicy(self._client)
+    def __init__(self, uri: str, wrap_exceptions: bool | str | None = None, **options: Any) -> None:
+        """The URI lists the nodes, as in async+ringlimit://a:7700,b:7700. The options include those of AsyncClient."""
+        settings = read_settings(AsyncClient, uri, {"wrap_exceptions": wrap_exceptions, **options})
+        super().__init__(uri, wrap_exceptions=settings.wrap_exceptions)
+        self.storage = settings.client  # the library's storages use this name, and Flask-Limiter's commands read it
+        self._operations = Operations(settings.client, settings.key_prefix)
 
     @property
     def base_exceptions(self) -> type[Exception]:
         return Error
 
-    async def incr(self, key: str, expiry: int, amount: int = 1) -> int:
-        if amount == 0:
-            return await self.get(key)
-        return _storage.count(await self._decide(key, _storage.counter(expiry), amount))
+    async def incr(self, key: str, expiry: int, amount: int = 1, *, elastic_expiry: bool = False) -> int:
+        if elastic_expiry:  # only limits 4 has this strategy
+            warnings.warn(_NO_ELASTIC_EXPIRY, stacklevel=2)
+        return await self._run(self._operations.incr(key, expiry, amount))
 
     async def get(self, key: str) -> int:
-        return _storage.count(await self._peek(key, _storage.counter_of(key)))
+        return await self._run(self._operations.get(key))
 
     async def get_expiry(self, key: str) -> float:
-        return _storage.window_end(await self._peek(key, _storage.counter_of(key)))
+        return await self._run(self._operations.get_expiry(key))
 
     async def acquire_entry(self, key: str, limit: int, expiry: int, amount: int = 1) -> bool:
-        if amount == 0:
-            return True
-        decision = await self._decide(key, _storage.log(limit, expiry), amount)
-        return decision.allowed
+        return await self._run(self._operations.acquire_entry(key, limit, expiry, amount))
 
     async def get_moving_window(self, key: str, limit: int, expiry: int) -> tuple[float, int]:
-        """Return the time of the oldest entry, and the number of entries."""
-        log = _storage.log(limit, expiry)
-        decision = await self._peek(key, log)
-        entries = _storage.entries(decision, limit)
-        if 0 < entries < limit:
-            decision = await self._peek(key, log, cost=limit - entries + 1)
-        return _storage.oldest_entry(decision, expiry), entries
+        return await self._run(self._operations.get_moving_window(key, limit, expiry))
+
+    async def acquire_sliding_window_entry(self, key: str, limit: int, expiry: int, amount: int = 1) -> bool:
+        return await self._run(self._operations.acquire_sliding_window_entry(key, limit, expiry, amount))
+
+    async def get_sliding_window(self, key: str, expiry: int) -> tuple[int, float, int, float]:
+        return await self._run(self._operations.get_sliding_window(key, expiry))
+
+    async def clear_sliding_window(self, key: str, expiry: int) -> None:
+        await self._run(self._operations.clear(key))
 
     async def clear(self, key: str) -> None:
-        self._failure_policy.forget(key)
-        for limit in _storage.limits_of(key):
-            await self._client.reset(_storage.short_key(key), limit=limit, secret=True)
+        await self._run(self._operations.clear(key))
 
     async def check(self) -> bool:
-        return _storage.is_healthy(await self._client.peek("health", limit=_storage.counter(1)))
+        return await self._run(self._operations.check())
 
     async def reset(self) -> int | None:
-        raise NotImplementedError(_storage.NO_RESET)
+        raise NotImplementedError(_NO_RESET)
 
-    async def _decide(self, key: str, limit: Limit, cost: int) -> Decision:
-        decision = await self._client.check(_storage.short_key(key), cost=cost, limit=limit, secret=True)
-        return self._failure_policy.apply(key, decision, time.time())
-
-    async def _peek(self, key: str, limit: Limit, cost: int = 1) -> Decision:
-        decision = await self._client.peek(_storage.short_key(key), cost=cost, limit=limit, secret=True)
-        return self._failure_policy.apply(key, decision, time.time())
+    async def _run(self, operation: Operation[T]) -> T:
+        try:
+            step = next(operation)
+            while True:
+                try:
+                    result = await getattr(self.storage, step.method)(step.key, **step.fields)
+                except Error as error:
+                    step = operation.throw(error)
+                else:
+                    step = operation.send(result)
+        except StopIteration as end:
+            return cast(T, end.value)

@@ -1,0 +1,81 @@
+"""The limits that the storages for the limits library send to the nodes."""
+
+from functools import lru_cache
+
+from limits.limits import GRANULARITIES
+
+from ._types import Limit
+
+MAX_COUNT = 2**53 - 1
+
+# A sliding window counter rounds the weight of the previous window up, whereas the library rounds it down. With a limit
+# of 1 per minute, that would allow only one request in two minutes. Counting in thousandths, with a limit that is just
+# short of one more request, gives the library's result.
+PARTS_PER_HIT = 1000
+
+_MAX_LOG_LIMIT = 1_000_000
+_DAY = 86400
+
+
+def parse_key(key: str) -> tuple[int, int] | None:
+    """Return the limit and the window in seconds, which the library writes at the end of each key: .../5/1/minute."""
+    try:
+        _, limit, multiples, unit = key.rsplit("/", 3)
+        return int(limit), int(multiples) * GRANULARITIES[unit].GRANULARITY.seconds
+    except (KeyError, ValueError):
+        return None
+
+
+def counter(key: str, expiry: int | None = None) -> Limit:
+    """Return a limit that only counts, because the fixed-window strategy compares the count itself.
+
+    Only the request that opens a window needs an expiry. The default durability may lose a share of the limit in a
+    crash, which here would be the whole count.
+    """
+    _, window = parse_key(key) or (0, 0)
+    return Limit(
+        name=_counter_name(window),
+        algorithm="fixed_window",
+        limit=MAX_COUNT,
+        window_s=(window or _DAY) if expiry is None else expiry,
+        starts="first_request",
+        durability="sync",
+        on_failure="deny",
+    )
+
+
+@lru_cache(maxsize=256)
+def _counter_name(window: int) -> str:
+    """Windows that vary share a name, because nodes restrict the number of names.
+
+    The few usual windows have the names that earlier versions use, so that an upgrade keeps their counts.
+    """
+    days, rest = divmod(window, _DAY)
+    is_usual = window > 0 and (_DAY % window == 0 or (rest == 0 and (days <= 31 or days == 360)))
+    return f"limits-{window}s" if is_usual else "limits"
+
+
+def log(limit: int, expiry: int) -> Limit:
+    name = f"limits-{limit}-per-{expiry}s"
+    return Limit(name=name, algorithm="sliding_window_log", limit=limit, window_s=expiry, on_failure="deny")
+
+
+def sliding_counter(limit: int, expiry: int) -> Limit:
+    return Limit(
+        name=f"limits-{limit}-per-{expiry}s",
+        algorithm="sliding_window_counter",
+        limit=min((limit + 1) * PARTS_PER_HIT - 1, MAX_COUNT),
+        window_s=expiry,
+        on_failure="deny",
+    )
+
+
+def limits_of(key: str) -> list[Limit]:
+    """Return the key's limits for all strategies, because a storage is not told which strategy is in use."""
+    found = [counter(key)]
+    if parsed := parse_key(key):
+        limit, expiry = parsed
+        found.append(sliding_counter(limit, expiry))
+        if limit <= _MAX_LOG_LIMIT:
+            found.append(log(limit, expiry))
+    return found
