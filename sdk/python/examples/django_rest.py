@@ -1,0 +1,46 @@
+"""Django REST framework with a limit for each user. A 429 has CORS headers, because the view raises it.
+
+    RINGLIMIT_ADDRESSES=127.0.0.1:7700 gunicorn --workers 3 --bind unix:app.sock django_rest:application
+
+In a project, the arguments of settings.configure go into settings.py.
+"""
+
+import os
+from typing import Any
+
+from django.conf import settings
+from django.core.wsgi import get_wsgi_application
+from django.urls import path
+
+settings.configure(
+    RINGLIMIT={
+        "addresses": os.environ["RINGLIMIT_ADDRESSES"],
+        "deadline": os.environ.get("RINGLIMIT_TIMEOUT", "1"),
+    },
+    REST_FRAMEWORK={
+        "DEFAULT_THROTTLE_CLASSES": ["ringlimit.rest_framework.UserRateThrottle"],
+        "DEFAULT_THROTTLE_RATES": {"user": "20/hour"},
+        # A Unix socket has no client address, so the proxy must send X-Forwarded-For. Without this setting, the
+        # framework trusts the whole header, and an anonymous client can choose its own key.
+        "NUM_PROXIES": 1,
+    },
+    MIDDLEWARE=["corsheaders.middleware.CorsMiddleware"],
+    CORS_ALLOWED_ORIGINS=["https://app.example.com"],
+    CORS_EXPOSE_HEADERS=["Retry-After"],
+    INSTALLED_APPS=["django.contrib.auth", "django.contrib.contenttypes"],
+    ALLOWED_HOSTS=["localhost"],
+    ROOT_URLCONF=__name__,
+)
+application = get_wsgi_application()
+
+# The framework reads the settings when it is imported.
+from rest_framework.response import Response  # noqa: E402
+from rest_framework.views import APIView  # noqa: E402
+
+
+class Hello(APIView):
+    def get(self, request: Any) -> Any:
+        return Response({"worker": os.getpid()})
+
+
+urlpatterns = [path("", Hello.as_view())]
