@@ -32,6 +32,7 @@ def request(peer: str, headers: dict[str, str], method: str = "GET") -> HttpRequ
         (PROXY, "10.0.0.1", {XFF: "192.0.2.9, unknown"}, "ip:10.0.0.1", False),
         ({"trusted_proxies": ["unix"]}, "", {XFF: "192.0.2.9"}, "ip:192.0.2.9", False),
         ({"trusted_proxies": ["unix"]}, "localhost", {XFF: "192.0.2.9"}, "ip:192.0.2.9", False),
+        ({"trusted_proxies": ["unix"]}, "0.0.0.0", {XFF: "192.0.2.9"}, "ip:192.0.2.9", False),
         ({"trusted_proxies": ["unix"]}, "unknown", {XFF: "192.0.2.9"}, "", False),
         ({}, "192.0.2.1", {"x-api-key": "k"}, "k", True),
         ({}, "192.0.2.1", {"x-api-key": " "}, "ip:192.0.2.1", False),

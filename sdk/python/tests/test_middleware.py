@@ -342,7 +342,9 @@ def call_asgi(addresses: list[str], key: str, **scope: Any) -> asgi.Message:
     return messages[0]
 
 
-@pytest.mark.parametrize(("server", "status"), [(("127.0.0.1", 80), 400), (("/run/app", None), 200), (None, 200)])
+@pytest.mark.parametrize(
+    ("server", "status"), [(("127.0.0.1", 80), 400), (("/run/app", None), 200), (("/", "r"), 200), (None, 200)]
+)
 def test_only_a_unix_socket_may_have_no_address(addresses: list[str], key: str, server: object, status: int) -> None:
     assert call_asgi(addresses, key, client=None, server=server)["status"] == status
 

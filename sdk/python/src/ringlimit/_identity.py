@@ -17,8 +17,8 @@ _ADDRESS_HEADER = re.compile(r"(.*-)?(ip|ipv6|clientip|realip|remoteip|socketip|
 _PROXY_HEADER = re.compile(r"forwarded|via|x-real-ip|x-(forwarded|original|envoy)-.*")
 _CONNECTION_HEADERS = ("host", "content-length", "transfer-encoding", "trailer")
 
-# What servers report as the peer of a Unix socket. Waitress says localhost, and Werkzeug says <local>.
-_UNIX_PEERS = ("", "localhost", "<local>")
+# What servers report as the peer of a Unix socket. Waitress says localhost, Werkzeug <local>, and uWSGI 0.0.0.0.
+_UNIX_PEERS = ("", "localhost", "<local>", "0.0.0.0")
 
 _DEFAULT_IPV6_PREFIX = 64
 
@@ -141,8 +141,9 @@ class Identity:
         return str(self._network(address))
 
     def _origin(self, request: HttpRequest) -> _Origin:
-        address = parse_address(request.peer)
-        trusted = self._trusts(address) if address else self._trusts_unix and request.peer in _UNIX_PEERS
+        via_trusted_socket = self._trusts_unix and request.peer in _UNIX_PEERS
+        address = None if via_trusted_socket else parse_address(request.peer)
+        trusted = self._trusts(address) if address else via_trusted_socket
         if trusted:
             address, certain = self._follow_forwarded_for(address, request.headers.get("x-forwarded-for", ()))
         else:

@@ -128,8 +128,8 @@ def _peer(scope: Scope) -> str:
     if client := scope.get("client"):
         return "127.0.0.1" if client[0] == _STARLETTE_TEST_CLIENT else str(client[0])
     _, server_port = scope.get("server") or (None, None)
-    if server_port is None:
-        return ""  # a Unix socket
+    if not isinstance(server_port, int):
+        return ""  # a Unix socket, whose port is None, or a character of its path under Gunicorn
     # Uvicorn reports no address if the client resets the connection at once, but still runs the request.
     raise problem(HTTPStatus.BAD_REQUEST, {"detail": "the connection has no client address"})
 
