@@ -1961,7 +1961,8 @@ components:
       description: >-
         A limit that applies in place of the rules. Its fields mean the same as those of a rule, and it needs `window`
         or `window_s` unless the algorithm is `concurrency`. Requests share a counter if they have the same key, `name`
-        and `algorithm`. A node accepts 1,024 different limits at a time.
+        and `algorithm`. A node accepts 1,024 different limits at a time. With `starts: first_request`, the request that
+        opens a window fixes its end, and the window may differ in each request.
       type: object
       nullable: true
       additionalProperties: false

@@ -88,7 +88,7 @@ func (r *round) sendLook(c *owner.Call, t *routes, to int) {
 		return
 	}
 	look := owner.Call{ID: c.ID, Partition: c.Partition, Look: true}
-	look.Charge = limit.Charge{Counter: c.Counter, Rule: c.Rule, Cost: c.Least(), Mode: limit.Peek}
+	look.Charge = limit.Charge{Counter: c.Counter, Rule: c.Rule, Cost: c.Least(), Mode: limit.Peek, Window: c.Window}
 	l := r.looks
 	index := len(l.sent)
 	l.sent = append(l.sent, look)

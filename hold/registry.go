@@ -357,6 +357,7 @@ func (s *shard) startSettling(p *part, now int64) {
 func (r *Registry) settleOf(p *part) owner.Call {
 	ref := limit.HoldRef{Holder: r.cfg.Holder, Serial: p.serial, Kind: limit.Exact}
 	c := owner.Call{Charge: limit.Charge{Counter: p.counter, Rule: p.rule, Cost: p.cost, Mode: limit.Settle, Hold: ref}}
+	c.Window = p.rule.Length
 	if p.charge {
 		c.Age = time.Duration(max(1, r.cfg.Now()-p.began))
 	}

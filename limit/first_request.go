@@ -59,14 +59,14 @@ func (s Spec) checkStarts() *SpecError {
 	return nil
 }
 
-// A window that starts at the first request ends at State.B, and began one window before that.
+// A window that starts at the first request ends at State.B, and began at most one window before that.
 //
 // State.A lies before the beginning. It is the time since which all charges are in this window. A refund
 // knows only an upper bound of its charge's age, so the first charge always seems older than the window.
 
 // openedAt returns an empty window that begins at start and follows the window of s.
-func (f *fixedWindow) openedAt(s State, start int64) State {
-	return State{A: clamp(s.B, start-f.window/2, start), B: start + f.window}
+func openedAt(s State, start, length int64) State {
+	return State{A: clamp(s.B, start-length/2, start), B: start + length}
 }
 
 // startOf returns when the window of s began.

@@ -77,7 +77,7 @@ func (f *fixedWindow) advance(s *State, now int64) int64 {
 // open replaces the window of s, which is over, by an empty one.
 func (f *fixedWindow) open(s *State, now int64) {
 	if f.unaligned {
-		*s = f.openedAt(*s, now)
+		*s = openedAt(*s, now, f.window)
 		return
 	}
 	s.A, s.B = f.windowAt(now)

@@ -138,7 +138,7 @@ func (f *fixedWindow) addHeld(s State, now, cost int64, h Held) State {
 		return s
 	}
 	if f.unaligned && now >= s.B { // the request that held was the first one
-		s = f.openedAt(s, min(now, h.Until-f.window))
+		s = openedAt(s, min(now, h.Until-f.window), f.window)
 	}
 	return f.add(s, now, cost)
 }

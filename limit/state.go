@@ -36,6 +36,9 @@ type Charge struct {
 	//
 	// A Settle with an Age ends no hold. It reports the cost of requests that on_failure allowed so long ago.
 	Age time.Duration
+	// Window, if not zero, is the length of the window that the charge opens if there is none; see [Rule].Length.
+	// A window that is already open then keeps its end, even if it was opened under another rule.
+	Window time.Duration
 	// Hold identifies the hold for a Take that holds its cost instead of charging it, for the Peek
 	// that precedes such a Take, and for a Settle.
 	Hold HoldRef

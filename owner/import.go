@@ -154,6 +154,15 @@ func (t *Table) receive(p *partition, now int64, e *Entry) error {
 func (t *Table) mergeState(p *partition, now int64, s *slot, theirs *limit.Rule, state limit.State) {
 	ours := t.rules.at(s.rule.number())
 	own, log, rule := p.state(s, ours), logOf(s, ours), ours
+	if limit.BothStartAtFirstRequest(ours, theirs) && ours.Window != theirs.Window {
+		merged, underTheirs := limit.MergeWindows(ours, own, theirs, state, now)
+		if underTheirs {
+			rule = theirs
+			t.relabel(p, s, now, rule)
+		}
+		t.keep(p, s, log, rule, &merged)
+		return
+	}
 	if outlasts(theirs, state, ours, own) {
 		rule, own = theirs, theirs.Carry(ours, own, now)
 		t.relabel(p, s, now, rule)

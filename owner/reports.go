@@ -33,7 +33,12 @@ func (t *Table) chargeReport(p *partition, now int64, c *Call, v *limit.Verdict)
 
 // spendAt charges the cost of a report as of the given time, under the counter's rule.
 func (t *Table) spendAt(p *partition, s *slot, now, at int64, c *Call) {
-	if own := t.rules.at(s.rule.number()); remembersMore(c.Rule, own) || own.FreshAt(p.state(s, own)) <= now {
+	own := t.rules.at(s.rule.number())
+	isFresh := own.FreshAt(p.state(s, own)) <= now
+	if isFresh && c.Window > 0 && now >= at+int64(c.Window) {
+		return // the window that the report would open is over
+	}
+	if isFresh || remembersMore(c.Rule, own) && !t.keepsWindow(p, s, now, c) {
 		t.carry(p, s, now, c.Rule)
 	}
 	if c.Rule.IsPart() {
@@ -43,7 +48,8 @@ func (t *Table) spendAt(p *partition, s *slot, now, at int64, c *Call) {
 		defer t.watchDebt(p, now, c)
 	}
 	rule := t.rules.at(s.rule.number())
-	state := rule.SpendAt(p.state(s, rule), now, at, c.Cost)
+	state := rule.Open(p.state(s, rule), at, c.Window)
+	state = rule.SpendAt(state, now, at, c.Cost)
 	t.keep(p, s, logOf(s, rule), rule, &state)
 }
 

@@ -6,7 +6,7 @@ import "github.com/ringlimit/ringlimit/limit"
 func (t *Table) reserve(p *partition, now int64, c *Call, v *limit.Verdict) error {
 	by := t.holder(p, now, c.Hold.Holder)
 	had, known := by.running[c.Hold.Serial]
-	look := Call{ID: c.ID, Charge: limit.Charge{Rule: c.Rule, Cost: c.Least(), Mode: limit.Peek}}
+	look := Call{ID: c.ID, Charge: limit.Charge{Rule: c.Rule, Cost: c.Least(), Mode: limit.Peek, Window: c.Window}}
 	at, found := p.find(c.ID)
 	if found {
 		t.decideHeld(p, now, at.slot(), p.inUse(c.ID)-had.counts(), &look, v) // as if this one were not there
@@ -46,7 +46,7 @@ func (t *Table) reserve(p *partition, now int64, c *Call, v *limit.Verdict) erro
 			*v = limit.Verdict{}
 			return err
 		}
-		if fits {
+		if fits && !t.keepsWindow(p, s, now, c) {
 			t.carry(p, s, now, c.Rule)
 		}
 		t.allowOverdraft(p, s, now, units)
@@ -70,6 +70,12 @@ func fitEstimate(estimate int64, v *limit.Verdict) int64 {
 		v.Allowed, v.Reason, v.Delay = false, limit.InUse, 0
 	}
 	return min(estimate, v.Remaining)
+}
+
+// keepsWindow reports whether a call has to leave its counter under the rule that opened the current window.
+func (t *Table) keepsWindow(p *partition, s *slot, now int64, c *Call) bool {
+	rule := t.rules.at(s.rule.number())
+	return c.Window > 0 && rule.IsOpen(p.state(s, rule), now)
 }
 
 func (t *Table) reserved(p *partition, s *slot, at, units int64) limit.Held {

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"encoding/json"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
@@ -36,11 +37,18 @@ func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 		return nil, &limit.InputError{Field: r.problems[0].Field, Problem: r.problems[0].Text}
 	}
 	c := &CallerRule{tier: r.compile(ed)}
-	c.Rule().Tier = limit.CallerTier
+	markAsCallers(c.Rule())
 	for _, backstop := range c.tier.byAddress {
-		backstop.rule.Tier = limit.CallerTier
+		markAsCallers(&backstop.rule)
 	}
 	return c, nil
+}
+
+func markAsCallers(r *limit.Rule) {
+	r.Tier = limit.CallerTier
+	if r.Starts == limit.StartsFirstRequest {
+		r.Length = r.Window
+	}
 }
 
 // Rule returns the limit as verdicts have it.
@@ -67,7 +75,29 @@ func (s *Set) matchCaller(req *limit.Request, m *Matches) error {
 	}
 	only := Set{defaultTier: c.tier, namer: s.namer}
 	plain := withoutLimit(req)
-	return only.matchRules(&plain, m)
+	if err := only.matchRules(&plain, m); err != nil {
+		return err
+	}
+	if window := req.Limit.Window; window < c.Rule().Length { // CompileLimit has rounded it up
+		setLength(m.Winners, window)
+	}
+	return nil
+}
+
+// setLength replaces the winners' rules by copies with the given Length. Winners that share a rule share its copy.
+func setLength(winners []Winner, length time.Duration) {
+	for i := range winners {
+		rounded := winners[i].Rule
+		if rounded.Length <= length {
+			continue
+		}
+		exact := rounded.WithLength(length)
+		for k := i; k < len(winners); k++ {
+			if winners[k].Rule == rounded {
+				winners[k].Rule = exact
+			}
+		}
+	}
 }
 
 // explainCaller is Explain for a request that has its own limit.

@@ -34,7 +34,7 @@ type Matches struct {
 	// apply only under another interpretation of the path come last.
 	Winners []Winner
 	// CompileLimit, if not nil, replaces [CompileCallerLimit] for requests that have their own limit. It can
-	// cache the results, and refuse limits.
+	// cache the results, refuse limits, and round up a window that starts at the first request.
 	CompileLimit func(limit.CallerLimit) (*CallerRule, error)
 
 	counterNames []byte      // buffer for the winners' counter names

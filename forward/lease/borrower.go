@@ -47,7 +47,7 @@ func (b *Borrower) Len() int { return len(*b.leases.Load()) }
 
 // Take admits a Take of another node's counter into v, if a lease has the units.
 func (b *Borrower) Take(now int64, c *owner.Call, v *limit.Verdict) bool {
-	if c.Rule.LeaseTick() == 0 {
+	if c.Rule.LeaseTick() == 0 || c.Window != 0 && c.Window != c.Rule.Window { // a lease knows only the rule's window
 		return false
 	}
 	l := (*b.leases.Load())[c.ID]

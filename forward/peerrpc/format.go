@@ -29,13 +29,13 @@ const (
 
 // The bits of a record's first byte.
 const (
-	modeMask = 0b011
-	withBody = 0b100
-	joined   = 0b1000
-	shadow   = 0b10000
-	withAge  = 0b100000
-	withHold = 0b1000000
-	allBits  = modeMask | withBody | joined | shadow | withAge | withHold
+	modeMask   = 0b011
+	withBody   = 0b100
+	joined     = 0b1000
+	shadow     = 0b10000
+	withAge    = 0b100000
+	withHold   = 0b1000000
+	withWindow = 0b10000000
 )
 
 var errBadFrame = errors.New("a frame is truncated, too long or malformed")
@@ -49,6 +49,8 @@ type record struct {
 	body []byte
 	age  time.Duration // of what a Refund gives back; 0: not known
 	hold limit.HoldRef
+
+	window time.Duration // see limit.Charge
 
 	joined, shadow bool // see owner.Call
 }
@@ -71,7 +73,7 @@ func (r *record) isLook() bool { return r.shadow && r.mode == limit.Peek }
 
 // maxSize bounds what appendRecord adds, for a frame to have room.
 func (r *record) maxSize() int {
-	size := 1 + 8 + 4*binary.MaxVarintLen64 + len(r.name) + len(r.body)
+	size := 1 + 8 + 5*binary.MaxVarintLen64 + len(r.name) + len(r.body)
 	if r.hold.Kind != limit.NoHold {
 		size += holdBytes
 	}
@@ -98,11 +100,17 @@ func appendRecord(b []byte, r *record) []byte {
 	if r.hold.Kind != limit.NoHold {
 		head |= withHold
 	}
+	if r.window > 0 {
+		head |= withWindow
+	}
 	b = append(b, head)
 	b = binary.LittleEndian.AppendUint64(b, uint64(r.rule))
 	b = binary.AppendUvarint(b, uint64(r.cost))
 	if r.age > 0 {
 		b = binary.AppendUvarint(b, uint64(r.age))
+	}
+	if r.window > 0 {
+		b = binary.AppendUvarint(b, uint64(r.window))
 	}
 	if r.hold.Kind != limit.NoHold {
 		b = binary.LittleEndian.AppendUint64(append(b, byte(r.hold.Kind)), r.hold.Holder)
@@ -120,7 +128,7 @@ func appendRecord(b []byte, r *record) []byte {
 // cutRecord reads the first record of b and returns the rest. It allocates
 // nothing, whatever the lengths in b say.
 func cutRecord(b []byte, r *record) (rest []byte, err error) {
-	if len(b) < 9 || b[0]&^allBits != 0 {
+	if len(b) < 9 {
 		return nil, errBadFrame
 	}
 	head := b[0]
@@ -139,6 +147,13 @@ func cutRecord(b []byte, r *record) (rest []byte, err error) {
 			return nil, err
 		}
 		r.age = time.Duration(min(age, uint64(maxDuration)))
+	}
+	if head&withWindow != 0 {
+		var window uint64
+		if window, b, err = cutUvarint(b); err != nil {
+			return nil, err
+		}
+		r.window = time.Duration(min(window, uint64(limit.MaxWindow)))
 	}
 	if head&withHold != 0 {
 		if len(b) < holdBytes || b[0] == 0 {

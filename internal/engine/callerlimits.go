@@ -13,13 +13,16 @@ import (
 )
 
 const (
-	// maxCallerLimits is how many different limits callers may use at one node.
+	// maxCallerLimits is how many different limits any caller may use at one node.
 	maxCallerLimits = 1024
 	// callerLimitIdle is how long a limit counts as in use after its last request.
 	callerLimitIdle = time.Minute
 	// maxLingering is how many limits may be out of use while their counters have not expired. Owners keep a
 	// rule for each of them, and cannot hand off more than 65,536 rules.
 	maxLingering = 2048
+	// maxWithShares bounds the limits that are in use or linger. Beyond the two bounds above, a node accepts only the
+	// limits of applications that are within their shares.
+	maxWithShares = maxCallerLimits + maxLingering + 4*callerShare
 )
 
 // callerLimits keeps the compiled limits that callers have named, and bounds their number.
@@ -28,7 +31,8 @@ type callerLimits struct {
 
 	mu        sync.RWMutex
 	inUse     map[limit.CallerLimit]*callerLimit
-	lingering map[limit.RuleID]int64 // when the last counter of a freed limit expires
+	lingering map[limit.RuleID]freedLimit
+	shares    callerShares // of both maps
 	swept     int64
 }
 
@@ -37,8 +41,19 @@ type callerLimit struct {
 	used     atomic.Int64 // the time of the last request, to within a second
 }
 
+// freedLimit is a limit that is no longer in use.
+type freedLimit struct {
+	name  string
+	until int64 // when its last counter expires
+}
+
 func newCallerLimits(cfg *Config) *callerLimits {
-	return &callerLimits{cfg: cfg, inUse: map[limit.CallerLimit]*callerLimit{}, lingering: map[limit.RuleID]int64{}}
+	return &callerLimits{
+		cfg:       cfg,
+		inUse:     map[limit.CallerLimit]*callerLimit{},
+		lingering: map[limit.RuleID]freedLimit{},
+		shares:    newCallerShares(),
+	}
 }
 
 // compile is rules.CompileCallerLimit for the limits that this node accepts. It does not allocate if l is in use.
@@ -49,6 +64,10 @@ func (c *callerLimits) compile(l limit.CallerLimit) (*rules.CallerRule, error) {
 	now := c.cfg.Now()
 	c.mu.RLock()
 	known := c.inUse[l]
+	if known == nil && c.needsRounding(&l) {
+		l.Window = roundWindow(l.Window)
+		known = c.inUse[l]
+	}
 	if known != nil && now-known.used.Load() > int64(time.Second) {
 		known.used.Store(now)
 	}
@@ -61,6 +80,13 @@ func (c *callerLimits) compile(l limit.CallerLimit) (*rules.CallerRule, error) {
 		return nil, err
 	}
 	return c.add(now, l, compiled)
+}
+
+// needsRounding reports whether a new limit should share its rule with limits that have similar windows. Its requests
+// then carry the exact length. The caller holds mu.
+func (c *callerLimits) needsRounding(l *limit.CallerLimit) bool {
+	isValid := l.Window >= limit.MinWindow && l.Window <= limit.MaxWindow
+	return l.Starts == limit.StartsFirstRequest && isValid && c.shares.byName[l.Name] >= exactWindows
 }
 
 func (c *callerLimits) checkAvailable() error {
@@ -77,19 +103,37 @@ func (c *callerLimits) add(now int64, l limit.CallerLimit, compiled *rules.Calle
 		return known.compiled, nil
 	}
 	c.sweep(now)
-	if len(c.inUse) >= maxCallerLimits {
-		return nil, refuseLimit("is one too many; this node accepts %d different limits, and frees a limit after a minute without requests; "+
-			"put what varies by client into the key", maxCallerLimits)
-	}
-	if _, lingers := c.lingering[compiled.Rule().ID()]; !lingers && len(c.lingering) >= maxLingering {
-		return nil, refuseLimit("is one too many; the counters of %d earlier limits have not expired yet; use fewer different values for limit and window", len(c.lingering))
+	if err := c.checkRoom(l.Name, compiled.Rule().ID()); err != nil {
+		return nil, err
 	}
 	l.Name = strings.Clone(l.Name) // it may be part of a large message
 	l.Timezone = strings.Clone(l.Timezone)
 	added := &callerLimit{compiled: compiled}
 	added.used.Store(now)
 	c.inUse[l] = added
+	c.shares.add(l.Name, compiled.Rule().ID())
 	return compiled, nil
+}
+
+// checkRoom returns an error if there is no room for a new limit. The caller holds mu.
+func (c *callerLimits) checkRoom(name string, rule limit.RuleID) error {
+	_, lingers := c.lingering[rule]
+	tooManyInUse := len(c.inUse) >= maxCallerLimits
+	if !tooManyInUse && (lingers || len(c.lingering) < maxLingering) {
+		return nil
+	}
+	cause := c.shares.excess(name, rule)
+	if cause == "" {
+		if len(c.inUse)+len(c.lingering) < maxWithShares {
+			return nil
+		}
+		cause = "several applications have too many limits; put what varies by client into the key"
+	}
+	if tooManyInUse {
+		return refuseLimit("is one too many; this node accepts %d different limits, and frees a limit after a minute without requests; %s",
+			maxCallerLimits, cause)
+	}
+	return refuseLimit("is one too many; the counters of %d earlier limits have not expired yet; %s", len(c.lingering), cause)
 }
 
 // sweep frees the limits that are no longer used, at most once a second. The caller holds mu.
@@ -105,14 +149,26 @@ func (c *callerLimits) sweep(now int64) {
 		}
 		delete(c.inUse, l)
 		rule := known.compiled.Rule()
-		c.lingering[rule.ID()] = max(c.lingering[rule.ID()], used+int64(counterLifetime(rule)))
+		if until := used + int64(counterLifetime(rule)); until > c.lingering[rule.ID()].until {
+			c.lingering[rule.ID()] = freedLimit{name: l.Name, until: until}
+		}
 	}
-	maps.DeleteFunc(c.lingering, func(_ limit.RuleID, until int64) bool { return until <= now })
+	maps.DeleteFunc(c.lingering, func(_ limit.RuleID, freed freedLimit) bool { return freed.until <= now })
+	c.recount()
+}
+
+func (c *callerLimits) recount() {
+	c.shares = newCallerShares()
+	for l, known := range c.inUse {
+		c.shares.add(l.Name, known.compiled.Rule().ID())
+	}
+	for rule, freed := range c.lingering {
+		c.shares.add(freed.name, rule)
+	}
 }
 
 // counterLifetime returns about how long a counter of the rule can outlive its last request.
 func counterLifetime(r *limit.Rule) time.Duration {
-	const day = 24 * time.Hour
 	switch {
 	case r.Limit == 0:
 		return 0

@@ -30,6 +30,7 @@ func (t *Terms) holds(rule *limit.Rule) bool {
 func (t *Terms) fill(c *limit.Charge, w *rules.Winner) {
 	c.Counter = w.Counter
 	c.Rule = w.Rule
+	c.Window = w.Rule.Length
 	c.Mode = t.Mode
 	c.Cost = w.Rule.CostOf(t.Cost)
 	if t.holds(w.Rule) {

@@ -69,7 +69,7 @@ func onePerRule(all []gauge) []gauge {
 // peekCall returns a call that only looks at the counter. No lease answers a peek, and the deny cache
 // answers only for a block.
 func (e *Engine) peekCall(w *rules.Winner) owner.Call {
-	call := owner.Call{Charge: limit.Charge{Counter: w.Counter, Rule: w.Rule, Mode: limit.Peek, Cost: 1}}
+	call := owner.Call{Charge: limit.Charge{Counter: w.Counter, Rule: w.Rule, Mode: limit.Peek, Cost: 1, Window: w.Rule.Length}}
 	e.useRegionShare(&call)
 	if call.Rule.IsPart() {
 		call.Cost = limit.MaxCost // a denied cost that could fit would make the region borrow

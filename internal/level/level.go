@@ -24,6 +24,7 @@ const (
 	DiskFlush      = 4 // writes its counters to disk when a leaving node asks
 	ParkedCalls    = 4 // tells a call that waits for a hand-over from a call that is counted and waits for the replica
 	StoreRules     = 5 // fetches and stores a change of rules when the node that has made it asks
+	CallWindows    = 5 // reads the length of the window that a call opens
 )
 
 // releases has the first release that announces each level.

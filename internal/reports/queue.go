@@ -6,6 +6,7 @@
 package reports
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -22,6 +23,7 @@ const (
 
 	counterBytes = 160 // of a counter and its entries in the maps, without its name
 	reportBytes  = 32
+	ruleBytes    = 320 // of a rule that was copied for one call
 	doubtBytes   = 256 // without the counter's name
 
 	// MaxDoubt is how long a queue waits to learn whether an owner has counted a call after its deadline.
@@ -61,7 +63,29 @@ type report struct {
 	cost      int64
 	allowedAt int64
 	openUntil int64 // requests before this time are merged into the report
+
+	// rule is that of the first request, if the request fixes the length of its window. Otherwise it is nil, and the
+	// report follows the counter's rule.
+	rule *limit.Rule
 }
+
+func newReport(allowedAt int64, c *owner.Call) report {
+	r := report{cost: c.Cost, allowedAt: allowedAt, openUntil: openUntil(c.Rule, allowedAt)}
+	if c.Rule.Length > 0 {
+		r.rule = c.Rule
+	}
+	return r
+}
+
+func (r *report) bytes() int {
+	if r.rule != nil && r.rule.Length != r.rule.Window {
+		return reportBytes + ruleBytes
+	}
+	return reportBytes
+}
+
+// oldestRule returns the rule of the counter's oldest report.
+func (k *counter) oldestRule() *limit.Rule { return cmp.Or(k.reports[0].rule, k.rule) }
 
 // A doubt is an allowed call that was sent to an owner, which may still count it.
 type doubt struct {
@@ -113,7 +137,8 @@ func (q *Queue) add(allowedAt int64, c *owner.Call) {
 		k.rule = c.Rule
 		return
 	}
-	size := reportBytes
+	added := newReport(allowedAt, c)
+	size := added.bytes()
 	if k == nil {
 		size += counterBytes + len(c.Counter)
 	}
@@ -124,7 +149,7 @@ func (q *Queue) add(allowedAt int64, c *owner.Call) {
 		k = q.newCounter(c)
 	}
 	k.rule = c.Rule
-	k.insert(report{cost: c.Cost, allowedAt: allowedAt, openUntil: openUntil(c.Rule, allowedAt)})
+	k.insert(added)
 }
 
 // reserve takes memory. If there is none, it counts the cost as dropped and returns false.
@@ -186,7 +211,9 @@ func (q *Queue) Forget(id owner.ID) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if k := q.counters[id]; k != nil { // it stays in its lane until its turn comes
-		q.release(len(k.reports) * reportBytes)
+		for i := range k.reports {
+			q.release(k.reports[i].bytes())
+		}
 		k.reports = nil
 	}
 	q.removeDoubts(func(d *doubt) bool { return d.call.ID == id })
@@ -215,8 +242,8 @@ func (q *Queue) cancelWaiting(id owner.ID, cost int64) bool {
 		cost -= taken
 		k.reports[last].cost -= taken
 		if k.reports[last].cost == 0 {
+			q.release(k.reports[last].bytes())
 			k.reports = k.reports[:last]
-			q.release(reportBytes)
 		}
 	}
 	return true

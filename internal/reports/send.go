@@ -73,7 +73,7 @@ func (q *Queue) take(l *lane, now int64, most int, registry Registry) (charges [
 			continue
 		}
 		oldest := k.reports[0]
-		charge := registry.Charge(k.name, k.rule, oldest.cost, oldest.allowedAt)
+		charge := registry.Charge(k.name, k.oldestRule(), oldest.cost, oldest.allowedAt)
 		if charge == nil {
 			break
 		}
@@ -101,14 +101,14 @@ func (q *Queue) dropExpired(l *lane, now int64) {
 
 // trim drops the reports of a counter whose window has passed.
 func (q *Queue) trim(k *counter, now int64) {
-	for len(k.reports) > 0 && now >= k.rule.ExpiresAt(k.reports[0].allowedAt) {
+	for len(k.reports) > 0 && now >= k.oldestRule().ExpiresAt(k.reports[0].allowedAt) {
 		q.dropOldest(k)
 	}
 }
 
 func (q *Queue) dropOldest(k *counter) {
+	q.release(k.reports[0].bytes())
 	k.reports = k.reports[1:]
-	q.release(reportBytes)
 }
 
 // removeFirst removes the first counter of a lane, which has no reports.

@@ -553,7 +553,8 @@ type CallerLimit struct {
 	// "day" or "month", in place of window.
 	Calendar string `protobuf:"bytes,5,opt,name=calendar,proto3" json:"calendar,omitempty"`
 	Timezone string `protobuf:"bytes,6,opt,name=timezone,proto3" json:"timezone,omitempty"`
-	// "clock" (the default) or "first_request".
+	// "clock" (the default) or "first_request". With "first_request", the request that opens a
+	// window fixes its end, and window may differ in each request.
 	Starts   string `protobuf:"bytes,7,opt,name=starts,proto3" json:"starts,omitempty"`
 	Burst    int64  `protobuf:"varint,8,opt,name=burst,proto3" json:"burst,omitempty"`
 	Estimate int64  `protobuf:"varint,9,opt,name=estimate,proto3" json:"estimate,omitempty"`

@@ -1363,11 +1363,13 @@ type Frame struct {
 	//
 	//	byte     bits 0 and 1: 0 takes, 1 looks, 2 gives back, 3 settles; bit 2: the rule follows;
 	//	         bit 3: the call is of one group with the one before it; bit 4: its refusal
-	//	         does not refuse the group; bit 5: an age follows; bit 6: a hold follows
+	//	         does not refuse the group; bit 5: an age follows; bit 6: a hold follows;
+	//	         bit 7: a window follows
 	//	8 bytes  the rule's id, little-endian
 	//	uvarint  the cost
 	//	uvarint  only with bit 5: how many nanoseconds ago that was taken which is given back. A call of
 	//	         mode 3 with an age is a fallback report, whose cost counts as of that time.
+	//	uvarint  only with bit 7, to a node of level 5: the nanoseconds of the window that the call opens
 	//	17 bytes only with bit 6: 1 the cost is held, 2 it is a guess, 3 the request runs already;
 	//	         the holder and the serial, little-endian
 	//	uvarint  the length of the counter's name, and the name
