@@ -205,6 +205,12 @@ def test_sliding_window_rounds_the_previous_window_down(uri: str, key: str) -> N
     assert rate_limiter.hit(item, key)
 
 
+def test_sliding_window_with_a_huge_limit(uri: str, key: str) -> None:
+    rate_limiter = STRATEGIES["sliding-window-counter"](storage_from_string(uri, **OPTIONS))
+    item = parse(f"{10**14}/year")
+    assert [rate_limiter.hit(item, key, cost=cost) for cost in (10**14 - 1, 1, 1)] == [True, True, False]
+
+
 def test_key_prefix_separates_applications(limiter: Create, strategy: str, uri: str, key: str) -> None:
     shop = limiter(strategy, uri, key_prefix="shop", **OPTIONS)
     blog = limiter(strategy, f"{uri}?key_prefix=blog", **OPTIONS)

@@ -12,7 +12,7 @@ from typing import Any, Literal, NamedTuple, TypeVar
 from ._base_client import BaseClient
 from ._errors import Error, InputError, UnavailableError
 from ._keys import short_key
-from ._storage_limits import MAX_COUNT, PARTS_PER_HIT, counter, limits_of, log, parse_key, sliding_counter
+from ._storage_limits import MAX_COUNT, counter, limits_of, log, parse_key, parts_per_hit, sliding_counter
 from ._types import Decision, Fields, Limit
 from ._used_up import UsedUpKeys
 
@@ -69,14 +69,14 @@ class Operations:
         return time.time() + (time_left or expiry) - expiry, entries
 
     def acquire_sliding_window_entry(self, key: str, limit: int, expiry: int, amount: int) -> Operation[bool]:
-        cost = _whole_cost(amount) * PARTS_PER_HIT
+        cost = _whole_cost(amount) * parts_per_hit(limit)
         if cost == 0:
             return True
         if cost < 0:
             decision = yield from self._refund(key, sliding_counter(limit, expiry), -cost)
             return decision.allowed
         decision = yield from self._decide("check", key, sliding_counter(limit, expiry), cost)
-        self._remember_denial(key, decision, PARTS_PER_HIT)
+        self._remember_denial(key, decision, parts_per_hit(limit))
         return decision.allowed
 
     def get_sliding_window(self, key: str, expiry: int) -> Operation[tuple[int, float, int, float]]:
@@ -84,7 +84,8 @@ class Operations:
         parsed = parse_key(key)
         if not parsed:
             raise InputError("the sliding window counter needs a key from RateLimitItem.key_for", "key")
-        hits, time_left = yield from self._usage(key, sliding_counter(parsed[0], expiry), PARTS_PER_HIT)
+        limit, _ = parsed
+        hits, time_left = yield from self._usage(key, sliding_counter(limit, expiry), parts_per_hit(limit))
         if hits == 0:
             return 0, 0.0, 0, 0.0
         # The strategy takes the last result modulo the expiry, so a whole window would become no wait at all.
@@ -104,16 +105,16 @@ class Operations:
         decision = yield from self._decide("peek", key, counter(key), MAX_COUNT)
         return decision.retry_after or 0
 
-    def _usage(self, key: str, limit: Limit, parts_per_hit: int) -> Operation[tuple[int, float]]:
+    def _usage(self, key: str, limit: Limit, hit_cost: int) -> Operation[tuple[int, float]]:
         """Return the number of hits, and the time until that number falls."""
-        most = limit["limit"] // parts_per_hit
-        decision = yield from self._decide("peek", key, limit, parts_per_hit)
-        self._remember_denial(key, decision, parts_per_hit)
+        most = limit["limit"] // hit_cost
+        decision = yield from self._decide("peek", key, limit, hit_cost)
+        self._remember_denial(key, decision, hit_cost)
         if decision.remaining is None:  # the key is exempt or blocked, or the cluster has not decided
             return 0 if decision.allowed else most, decision.retry_after or 0
-        left = decision.remaining // parts_per_hit
+        left = decision.remaining // hit_cost
         if 0 < left < most:
-            decision = yield from self._decide("peek", key, limit, (left + 1) * parts_per_hit)
+            decision = yield from self._decide("peek", key, limit, (left + 1) * hit_cost)
         return most - left, decision.retry_after or 0
 
     def _refund(self, key: str, limit: Limit, cost: int) -> Operation[Decision]:
@@ -153,10 +154,10 @@ class Operations:
                 time_left = yield from self._time_left(key)
                 self._used_up.add(self._key(key), time.monotonic() + time_left)
 
-    def _remember_denial(self, key: str, decision: Decision, parts_per_hit: int) -> None:
+    def _remember_denial(self, key: str, decision: Decision, hit_cost: int) -> None:
         if decision.remaining is None:
             return
-        if decision.remaining < parts_per_hit and decision.retry_after:
+        if decision.remaining < hit_cost and decision.retry_after:
             self._used_up.add(self._key(key), time.monotonic() + decision.retry_after)
         else:
             self._used_up.discard(self._key(key))

@@ -8,11 +8,7 @@ from ._types import Limit
 
 MAX_COUNT = 2**53 - 1
 
-# A sliding window counter rounds the weight of the previous window up, whereas the library rounds it down. With a limit
-# of 1 per minute, that would allow only one request in two minutes. Counting in thousandths, with a limit that is just
-# short of one more request, gives the library's result.
-PARTS_PER_HIT = 1000
-
+_MAX_PARTS_PER_HIT = 1_000_000
 _MAX_LOG_LIMIT = 1_000_000
 _DAY = 86400
 
@@ -60,11 +56,21 @@ def log(limit: int, expiry: int) -> Limit:
     return Limit(name=name, algorithm="sliding_window_log", limit=limit, window_s=expiry, on_failure="deny")
 
 
+def parts_per_hit(limit: int) -> int:
+    """Return the cost of one hit in a sliding window counter.
+
+    Nodes round the weight of the previous window up, whereas the library rounds it down. With a limit of 1 per minute,
+    that would allow only one request in two minutes. Counting in small parts, with a limit that is one part short of
+    another hit, gives the library's result.
+    """
+    return max(1, min(_MAX_PARTS_PER_HIT, MAX_COUNT // (limit + 1)))
+
+
 def sliding_counter(limit: int, expiry: int) -> Limit:
     return Limit(
         name=f"limits-{limit}-per-{expiry}s",
         algorithm="sliding_window_counter",
-        limit=min((limit + 1) * PARTS_PER_HIT - 1, MAX_COUNT),
+        limit=min((limit + 1) * parts_per_hit(limit) - 1, MAX_COUNT),
         window_s=expiry,
         on_failure="deny",
     )
