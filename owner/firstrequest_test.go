@@ -27,7 +27,7 @@ func TestReportsOpenAndKeepWindowsOfTheirOwnLength(t *testing.T) {
 	rule := func(window time.Duration) *limit.Rule {
 		return mustRule(t, limit.Spec{Algorithm: limit.FixedWindow, Limit: 10, Window: window, Starts: limit.StartsFirstRequest})
 	}
-	table, now := newSingle(t, rule(time.Minute), Holding), int64(minuteStart)
+	table, now := newSingle(t, rule(time.Minute), Holding), minuteStart
 	decide := func(c limit.Charge) (v limit.Verdict) {
 		t.Helper()
 		c.Counter, c.Cost = []byte("k"), 1
