@@ -1,4 +1,5 @@
 import { errorOfProblem, type Problem, RinglimitError } from "./errors.js";
+import { afterIo, beforeIo } from "./real-time.js";
 import type { Call, Cluster } from "./transport/cluster.js";
 import { crowdSize } from "./transport/liveness.js";
 import type { CheckRequest } from "./types.js";
@@ -47,9 +48,9 @@ export class Batcher {
     }
     this.#scheduled = true;
     if (this.#running === 0 && this.#lastBatchSize === 1) {
-      process.nextTick(() => this.#flush()); // at low load, waiting for other sockets' checks would only cost CPU
+      beforeIo(() => this.#flush()); // at low load, waiting for other sockets' checks would only cost CPU
     } else {
-      setImmediate(() => this.#flush());
+      afterIo(() => this.#flush());
     }
   }
 
@@ -100,7 +101,7 @@ export class Batcher {
         const response = await this.#cluster.post<WireBatch>(call);
         this.#learnOwners(undecided, response, call);
         const { verdicts } = response;
-        undecided = deliver(undecided, verdicts ?? [], call);
+        undecided = deliver(undecided, response, call);
         if (undecided.length > 0 && verdicts?.some(isShed)) {
           this.#cluster.noteOverload(call);
         }
@@ -136,14 +137,15 @@ function encodeBatch(checks: Check[]): string {
 }
 
 /** Gives each check its result. It returns the checks that the node declined, which another node may decide. */
-function deliver(checks: Check[], verdicts: WireDecision[], call: Call): Check[] {
+function deliver(checks: Check[], { verdicts, nodeTime }: WireBatch, call: Call): Check[] {
   const declined: Check[] = [];
   let failure: string | undefined;
   checks.forEach((check, i) => {
-    const verdict = verdicts[i];
+    const verdict = verdicts?.[i];
     if (!verdict) {
       check.reject(new RinglimitError("lost", "the response has no decision for the check", { mayHaveCounted: true }));
     } else if (!verdict.error) {
+      verdict.nodeTime = nodeTime;
       check.resolve(verdict);
     } else if (verdict.error.status === 503 || isFromOldNode(verdict.error)) {
       declined.push(check);

@@ -1,9 +1,10 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import type { ConnectionOptions } from "node:tls";
 import { Batcher } from "./batcher.js";
 import { asError, invalid, overloadRetryMs, RinglimitError } from "./errors.js";
 import { missingEstimateWarning } from "./estimate.js";
 import { DeniedError, Hold, type Reservation } from "./hold.js";
+import { booleanOption, functionOption, listOption, numberOption, parseBoolean } from "./options.js";
+import { sleep } from "./real-time.js";
 import { Cluster } from "./transport/cluster.js";
 import type { CheckRequest, Decision, ExplainableRequest, ReserveRequest } from "./types.js";
 import type { ResetRequest, ResetResult, Usage } from "./types.js";
@@ -12,18 +13,19 @@ import { throttledWarning } from "./warning.js";
 import { decodeDecision, decodeReset, decodeUsage, encodeRequest } from "./wire.js";
 import type { WireDecision, WireReset, WireResponse, WireUsage } from "./wire.js";
 
+/** Numbers, booleans and lists may also be strings, as they are in environment variables. */
 export interface ClientOptions {
   /** The HTTP addresses of the nodes, such as `10.0.0.1:7700` or `https://ringlimit.internal:7700`. */
-  addresses: readonly string[];
+  addresses: readonly string[] | string;
   /** The deadline for each call, including failover. The default is 1,000. */
-  timeoutMs?: number;
+  timeoutMs?: number | string;
   /** Whether to allow a request if the cluster is down. Overload never fails open. The default is false. */
-  failOpen?: boolean;
+  failOpen?: boolean | string;
   /** Receives each failure that is not thrown. By default, failures become process warnings. */
   onError?: (error: Error) => void;
   token?: string;
   /** Turns on TLS. The options are those of `tls.connect`, such as `ca`, `cert` and `key`. */
-  tls?: ConnectionOptions;
+  tls?: ConnectionOptions | boolean | string;
 }
 
 /** A decision for middleware. It has no `response` if the call failed. */
@@ -47,13 +49,14 @@ export class Client {
   #failedOpen = 0;
 
   constructor(options: ClientOptions) {
-    this.#timeoutMs = options.timeoutMs ?? 1000;
+    this.#timeoutMs = numberOption("timeoutMs", options.timeoutMs) ?? 1000;
     if (!(this.#timeoutMs > 0 && this.#timeoutMs <= maxTimeoutMs)) {
       throw invalid("timeoutMs", `is ${this.#timeoutMs}; it must be from 1 to ${maxTimeoutMs}`);
     }
-    this.#failOpen = options.failOpen ?? false;
-    this.#onError = options.onError ?? throttledWarning();
-    this.#cluster = new Cluster(options.addresses, options, this.#timeoutMs);
+    this.#failOpen = booleanOption("failOpen", options.failOpen) ?? false;
+    this.#onError = functionOption("onError", options.onError) ?? throttledWarning();
+    const credentials = { token: options.token ?? undefined, tls: tlsOption(options.tls) };
+    this.#cluster = new Cluster(listOption("addresses", options.addresses), credentials, this.#timeoutMs);
     this.#batcher = new Batcher(this.#cluster);
   }
 
@@ -212,4 +215,20 @@ export class Client {
     this.#failedOpen++;
     return { allowed: true, error };
   }
+}
+
+function tlsOption(value: unknown): ConnectionOptions | undefined {
+  if (value === undefined || value === null) {
+    return undefined;
+  }
+  if (typeof value === "object") {
+    const options: ConnectionOptions = value;
+    const rejectUnauthorized = booleanOption("tls.rejectUnauthorized", options.rejectUnauthorized);
+    return rejectUnauthorized === undefined ? options : { ...options, rejectUnauthorized };
+  }
+  const enabled = parseBoolean(value);
+  if (enabled === undefined) {
+    throw invalid("tls", "must be true, false or the options of tls.connect"); // the value may be a private key
+  }
+  return enabled ? {} : undefined;
 }

@@ -21,6 +21,7 @@ interface Details {
   overloaded?: boolean;
   status?: number;
   field?: string;
+  cause?: unknown;
 }
 
 /** A failed call. A denial is not an error. */
@@ -40,7 +41,7 @@ export class RinglimitError extends Error {
     message: string,
     details: Details = {},
   ) {
-    super(message);
+    super(message, "cause" in details ? { cause: details.cause } : undefined);
     this.mayHaveCounted = details.mayHaveCounted ?? false;
     this.overloaded = details.overloaded ?? false;
     this.status = details.status;
@@ -70,6 +71,18 @@ export function errorOfProblem({ status, detail, field, overloaded }: Problem): 
     return new RinglimitError("unavailable", message, { status, overloaded: shed });
   }
   return new RinglimitError("rejected", message, { status, field, mayHaveCounted: status === 424 || status >= 500 });
+}
+
+/**
+ * Prepares an error for a web framework. Frameworks send an error's `status` to the visitor, who would take a node's
+ * 401 for a fault in their own credentials. The original error becomes the `cause`.
+ */
+export function withoutStatus(error: unknown): unknown {
+  if (!(error instanceof RinglimitError) || error.status === undefined) {
+    return error;
+  }
+  const { code, message, mayHaveCounted, overloaded, field } = error;
+  return new RinglimitError(code, message, { mayHaveCounted, overloaded, field, cause: error });
 }
 
 export function isOverload(error: unknown): boolean {

@@ -63,6 +63,8 @@ export interface Decision {
   retryAfterMs?: number;
   /** When the full quota will be available again. */
   resetAt?: Date;
+  /** How long until `resetAt`. If this process's clock differs from the node's, it may be off by 2 seconds. */
+  resetAfterMs?: number;
   /** How long you must delay the request. Only `leaky_bucket` rules set this field. */
   delayMs?: number;
   held?: number;

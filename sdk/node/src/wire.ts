@@ -2,10 +2,13 @@
 import { invalid, type Problem } from "./errors.js";
 import type { CheckRequest, Decision, Limit, LimitUsage, ResetResult, RuleExplanation, Usage } from "./types.js";
 
-export interface WireDecision extends Pick<
-  Decision,
-  "allowed" | "rule" | "limit" | "remaining" | "held" | "reason" | "source" | "shadow"
-> {
+/** The transport adds the time on the node's clock to each response. */
+export interface Timed {
+  nodeTime?: number;
+}
+
+export interface WireDecision
+  extends Timed, Pick<Decision, "allowed" | "rule" | "limit" | "remaining" | "held" | "reason" | "source" | "shadow"> {
   retry_after_ms?: number;
   reset_at?: string;
   delay_ms?: number;
@@ -19,7 +22,7 @@ export interface WireDecision extends Pick<
   error?: Problem;
 }
 
-export interface WireBatch {
+export interface WireBatch extends Timed {
   verdicts?: WireDecision[];
   /** The number of the node that answered. */
   node?: number;
@@ -133,20 +136,22 @@ function encodeLimit(limit: Limit): string {
   return json;
 }
 
-export function decodeDecision(wire: WireDecision): Decision {
+export function decodeDecision(wire: WireDecision, nodeTime = wire.nodeTime ?? Date.now()): Decision {
+  const resetAt = decodeTime(wire.reset_at);
   return {
     allowed: wire.allowed,
     rule: wire.rule,
     limit: wire.limit,
     remaining: wire.remaining,
     retryAfterMs: wire.retry_after_ms,
-    resetAt: decodeTime(wire.reset_at),
+    resetAt,
+    resetAfterMs: resetAt && Math.max(resetAt.getTime() - nodeTime, 0),
     delayMs: wire.delay_ms,
     held: wire.held,
     inUse: wire.in_use,
     reason: wire.reason,
     source: wire.source,
-    limits: wire.limits?.map(decodeDecision),
+    limits: wire.limits?.map((limit) => decodeDecision(limit, nodeTime)),
     shadow: wire.shadow,
     explain: wire.explain?.map(decodeExplanation),
   };

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { after, before, test, type TestContext } from "node:test";
+import { promisify } from "node:util";
 import fastifyRateLimit, { type RateLimitPluginOptions } from "@fastify/rate-limit";
 import express from "express";
 import { type Options, rateLimit, type Store } from "express-rate-limit";
@@ -14,6 +15,7 @@ import { Timers } from "../src/stores/timers.js";
 import { freeAddress, TestCluster } from "./support/cluster.js";
 import { get } from "./support/http.js";
 import { eventually, freePort } from "./support/processes.js";
+import { startProxy } from "./support/proxy.js";
 import { seededRandom } from "./support/random.js";
 import { expressRedisStore, startRedis, type TestRedis } from "./support/redis.js";
 
@@ -148,7 +150,7 @@ test("@fastify/rate-limit with continueExceeding decides as it does with Redis",
 
 test("with continueExceeding, a penalty outlasts the count and restarts with each request", async () => {
   const client = cluster.client();
-  const store = new (ringlimitStore(client, { prefix: "" }))({ continueExceeding: true });
+  const store = new (ringlimitStore(client, { prefix: "" }))({ continueExceeding: true, timeWindow: dayMs });
   const increment = () => new Promise((resolve) => store.incr("penalty", (_, result) => resolve(result), dayMs, 1));
   const penalties = new Timers(client, "fastify-rate-limit-penalty");
   await increment();
@@ -290,13 +292,118 @@ test("rate-limiter-flexible allows nothing extra while a block begins", async ()
   assert.ok(results.flat().filter(Boolean).length <= 5);
 });
 
-test("rate-limiter-flexible refuses a window for one key, even with an insurance limiter", async () => {
+test("rate-limiter-flexible refuses invalid points, even with an insurance limiter", async () => {
   const options = { points: 2, duration: 60 };
   const insuranceLimiter = new RateLimiterMemory(options);
   const limiter = new RateLimiterRinglimit({ ...options, insuranceLimiter, storeClient: cluster.client() });
-  await assert.rejects(limiter.set("alice", 1, 5), /secDuration: must equal/);
-  await assert.rejects(limiter.consume("alice", 1, { customDuration: 5 }), /customDuration: must equal/);
+  await assert.rejects(limiter.consume("alice", 1.5), /points: is 1.5; it must be an integer/);
+  await assert.rejects(limiter.set("alice", -1, 5), /points: is -1/);
 });
+
+test("rate-limiter-flexible gives a count the duration of its first call, as it does with Redis", async () => {
+  const results = async (limiter: RateLimiterAbstract) => {
+    const list = [
+      await limiter.consume("custom", 1, { customDuration: 3 * 86_400 }),
+      await limiter.consume("custom", "2" as never),
+      await limiter.consume("custom", -1),
+      await limiter.consume("custom", 0),
+      await limiter.set("set", 3, 5 * 86_400).then(() => limiter.consume("set")),
+      await limiter.set("endless", 3, 0).then(() => limiter.get("endless")),
+      await limiter.set("above", 25, 86_400).then(() => limiter.get("above")),
+      await limiter.reward("above", 20),
+      await limiter.consume("above"),
+      await limiter.set("ban", 25, 7 * 86_400).then(() => limiter.get("ban")),
+    ];
+    limiter.duration = 9 * 86_400;
+    list.push(await limiter.consume("changed"), await limiter.consume("custom"));
+    return list.map((result) => [result?.consumedPoints, Math.round((result?.msBeforeNext ?? NaN) / dayMs)]);
+  };
+  const common = { keyPrefix: "durations", points: 10, duration: 86_400 };
+  assert.deepEqual(
+    await results(new RateLimiterRinglimit({ ...common, storeClient: cluster.client() })),
+    await results(new RateLimiterRedis({ ...common, storeClient: redis.client })),
+  );
+});
+
+test("rate-limiter-flexible refuses a new limiter for each second until midnight", (t) => {
+  t.mock.timers.enable({ apis: ["Date"] });
+  const storeClient = cluster.client();
+  const create = (duration: number) => {
+    t.mock.timers.tick(1000);
+    return new RateLimiterRinglimit({ storeClient, points: 3, duration });
+  };
+  [60, 60, 60, 60, 60, 120, 180, 240, 300, 3600, 3599, 3598].forEach(create);
+  assert.throws(() => create(3597), /duration: changes with each new limiter/);
+});
+
+test("@fastify/rate-limit keeps one count for a window that changes with each call", async (t) => {
+  let calls = 0;
+  const options = { max: 3, timeWindow: () => dayMs - 1000 * calls++, store: ringlimitStore(cluster.client()) };
+  const call = await fastifySubject(t, options);
+  const allowed = [];
+  for (let i = 0; i < 6; i++) {
+    allowed.push((await call("midnight", 99)).allowed);
+  }
+  assert.deepEqual(allowed, [true, true, true, false, false, false]);
+  calls = 86_400; // no time is left
+  assert.equal((await call("at midnight", 99)).allowed, true);
+});
+
+for (const [version, max, lastArguments] of [
+  [8, 3, [3]],
+  [9, 3, [3, -1]],
+  [9, dayMs, [dayMs, -1]],
+  [10, 3, [dayMs, 3]],
+] as const) {
+  test(`the store understands @fastify/rate-limit ${version} with a maximum of ${max}`, async () => {
+    const Store = ringlimitStore(cluster.client(), { prefix: `version-${version}-${max}-` });
+    const store = new Store({ timeWindow: dayMs, max, ban: -1, continueExceeding: true });
+    const increment = promisify((done: Parameters<typeof store.incr>[1]) => {
+      store.incr("alice", done, ...(lastArguments as unknown as [number, number]));
+    });
+    assert.deepEqual(await increment(), { current: 1, ttl: dayMs });
+    assert.equal((await increment())?.current, 2);
+  });
+}
+
+test("a store refuses at start-up what would fail or be ignored later", () => {
+  const client = redis.client as never;
+  const options = { points: 1, duration: 1, storeClient: cluster.client(), customIncrTtlLuaScript: "return 1" };
+  assert.throws(() => new RinglimitStore({ client }), /client: must be a Client/);
+  assert.throws(() => ringlimitStore(client), /client: must be a Client/);
+  assert.throws(() => new RateLimiterRinglimit({ ...options, storeClient: client }), /storeClient: must be a Client/);
+  assert.throws(() => new RateLimiterRinglimit(options), /customIncrTtlLuaScript: is not supported/);
+});
+
+for (const status of [400, 401, 403]) {
+  test(`a node's status ${status} reaches the visitor as a server error`, async (t) => {
+    const node = await startProxy(t, "", (response) => void response.writeHead(status).end(JSON.stringify({ status })));
+    const client = cluster.client({ addresses: [node.address], onError: () => undefined });
+    const express = await startExpress(t, { store: new RinglimitStore({ client }) });
+    assert.equal((await get(express, "/", { key: "alice" })).status, 500);
+
+    const app = fastify();
+    await app.register(fastifyRateLimit, { store: ringlimitStore(client) });
+    const limiter = new RateLimiterRinglimit({ storeClient: client, points: 1, duration: 1 });
+    app.get("/", () => "ok");
+    app.get("/reward", { config: { rateLimit: false } }, () => limiter.reward("alice"));
+    app.get("/block", { config: { rateLimit: false } }, () => limiter.block("alice", 1));
+    for (const url of ["/", "/reward", "/block"]) {
+      assert.equal((await app.inject(url)).statusCode, 500);
+    }
+  });
+}
+
+for (const skewMs of [-90_000, 90_000]) {
+  test(`the time left is right if the application's clock is off by ${skewMs} ms`, async (t) => {
+    t.mock.timers.enable({ apis: ["Date"], now: Date.now() + skewMs });
+    const counters = new Counters(cluster.client(), `skew${skewMs}`, dayMs);
+    await counters.add("alice", 1);
+    for (const { leftMs } of [await counters.add("alice", 1), await counters.subtract("alice", 1)]) {
+      assert.ok(Math.abs(leftMs - dayMs) < 45_000, `${leftMs} ms are left`);
+    }
+  });
+}
 
 test("rate-limiter-flexible uses its insurance limiter after a failure", async () => {
   const options = { points: 2, duration: 60 };

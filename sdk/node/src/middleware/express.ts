@@ -1,5 +1,6 @@
 import type { Request, RequestHandler } from "express";
 import type { Client } from "../client.js";
+import { booleanOption } from "../options.js";
 import { Gate, type MiddlewareOptions } from "./gate.js";
 
 export type { MiddlewareOptions, RequestFields } from "./gate.js";
@@ -7,7 +8,8 @@ export type { MiddlewareOptions, RequestFields } from "./gate.js";
 /** Returns Express middleware that applies the cluster's rules. A request's hold is in `res.locals.ringlimitHold`. */
 export function ringlimit(client: Client, options: MiddlewareOptions<Request> = {}): RequestHandler {
   const gate = new Gate(client, options);
-  const lowercasePath = options.lowercasePath ?? true; // a Router ignores case even if its application does not
+  // A Router ignores case even if its application does not.
+  const lowercasePath = booleanOption("lowercasePath", options.lowercasePath) ?? true;
   const routing = { lowercasePath, semicolonEndsPath: false };
   return (request, response, next) => {
     gate
@@ -20,7 +22,7 @@ export function ringlimit(client: Client, options: MiddlewareOptions<Request> = 
           response.setHeader(name, value);
         }
         if (status !== undefined) {
-          response.status(status).end(body);
+          response.status(status).end(request.method === "HEAD" ? undefined : body); // an adapter may send any body
           return;
         }
         if (hold) {

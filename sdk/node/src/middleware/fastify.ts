@@ -1,6 +1,7 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Client } from "../client.js";
 import type { Hold } from "../hold.js";
+import { booleanOption } from "../options.js";
 import { Gate, type MiddlewareOptions } from "./gate.js";
 
 export type { MiddlewareOptions, RequestFields } from "./gate.js";
@@ -17,8 +18,9 @@ type Hook = (request: FastifyRequest, reply: FastifyReply, done: (error?: Error)
 /** Returns a Fastify hook, for `onRequest` or `preHandler`, that applies the cluster's rules. */
 export function ringlimit(client: Client, options: MiddlewareOptions<FastifyRequest> = {}): Hook {
   const gate = new Gate(client, options);
+  const configuredLowercase = booleanOption("lowercasePath", options.lowercasePath);
   return (request, reply, done) => {
-    const lowercasePath = options.lowercasePath ?? ignoresCase(request);
+    const lowercasePath = configuredLowercase ?? ignoresCase(request);
     const routing = { lowercasePath, semicolonEndsPath: endsPathAtSemicolon(request) };
     gate
       .admit(request, { request: request.raw, response: reply.raw, target: request.originalUrl, routing })

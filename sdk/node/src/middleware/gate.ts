@@ -1,9 +1,10 @@
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Client, MiddlewareDecision } from "../client.js";
-import { overloadRetryMs, RinglimitError } from "../errors.js";
+import { overloadRetryMs, RinglimitError, withoutStatus } from "../errors.js";
 import type { Hold } from "../hold.js";
 import { fitKey } from "../key.js";
+import { functionOption } from "../options.js";
+import { sleep } from "../real-time.js";
 import type { ReserveRequest } from "../types.js";
 import type { WireResponse } from "../wire.js";
 import { type ClientFields, Identity, type IdentityOptions, isPreflight } from "./identity.js";
@@ -25,7 +26,7 @@ export interface MiddlewareOptions<Request> extends IdentityOptions {
    * Whether to check the path in lowercase, so that `/Login` cannot avoid a rule for `/login`. The default is true in
    * Express. In Fastify, the default is true only if the router's option `caseSensitive` is false.
    */
-  lowercasePath?: boolean;
+  lowercasePath?: boolean | string;
 }
 
 /** A request and its response, without the framework. */
@@ -42,6 +43,9 @@ export interface Admission extends WireResponse {
   hold?: Hold;
 }
 
+// A visitor cannot correct these fields, so an error in them is a server error.
+const applicationField = /^(limit|ttl_s)\b/;
+
 /** The part of the middleware that is the same in every framework. */
 export class Gate<Request> {
   readonly #client: Client;
@@ -50,7 +54,7 @@ export class Gate<Request> {
 
   constructor(client: Client, options: MiddlewareOptions<Request>) {
     this.#client = client;
-    this.#fieldsOf = options.request;
+    this.#fieldsOf = functionOption("request", options.request);
     // An application that names its users does not expect that strangers can name a user in X-API-Key.
     const keyHeader = options.keyHeader ?? (options.request ? false : undefined);
     this.#identity = new Identity({ ...options, keyHeader });
@@ -71,10 +75,10 @@ export class Gate<Request> {
       const decision = await this.#client.decideForMiddleware(checkOf(fields, client, route));
       return await this.#follow(decision, exchange);
     } catch (error) {
-      if (isInvalid(error)) {
+      if (isInvalid(error) && !applicationField.test(error.field ?? "")) {
         return refuse(400, error.message, error.field);
       }
-      throw error;
+      throw withoutStatus(error);
     }
   }
 

@@ -3,17 +3,18 @@ import type { IncomingMessage, Server } from "node:http";
 import { isIP } from "node:net";
 import { invalid } from "../errors.js";
 import { fitKey, maxKeyBytes } from "../key.js";
+import { booleanOption, listOption, numberOption, parseBoolean } from "../options.js";
 import { networkOf, parseAddress, TrustedProxies } from "./address.js";
 
 export interface IdentityOptions {
   /** The header that carries the client's key, or false to use only the IP address. The default is `X-API-Key`. */
   keyHeader?: string | false;
   /** The IP addresses and CIDR ranges of your proxies. Use `unix` for connections over a Unix socket. */
-  trustedProxies?: readonly string[];
+  trustedProxies?: readonly string[] | string;
   /** Whether the per-IP backstop applies. The default is true. */
-  addressLimit?: boolean;
+  addressLimit?: boolean | string;
   /** How many leading bits of an IPv6 address identify a client. The default is 64. */
-  ipv6Prefix?: number;
+  ipv6Prefix?: number | string;
 }
 
 export interface ClientFields {
@@ -53,17 +54,13 @@ export class Identity {
   #warned = false;
 
   constructor(options: IdentityOptions) {
-    const { keyHeader = "X-Api-Key", trustedProxies = [], addressLimit = true } = options;
-    const { ipv6Prefix = defaultIpv6Prefix } = options;
+    const ipv6Prefix = numberOption("ipv6Prefix", options.ipv6Prefix) ?? defaultIpv6Prefix;
     if (!Number.isInteger(ipv6Prefix) || ipv6Prefix < 1 || ipv6Prefix > 128) {
       throw invalid("ipv6Prefix", `is ${ipv6Prefix}; it must be from 1 to 128`);
     }
-    if (keyHeader !== false && !headerName.test(keyHeader)) {
-      throw invalid("keyHeader", `"${keyHeader}" is not a valid header name; use letters, digits and -`);
-    }
-    this.#keyHeader = keyHeader;
-    this.#proxies = new TrustedProxies(trustedProxies);
-    this.#addressLimit = addressLimit;
+    this.#keyHeader = keyHeaderOption(options.keyHeader ?? "X-Api-Key");
+    this.#proxies = new TrustedProxies(listOption("trustedProxies", options.trustedProxies));
+    this.#addressLimit = booleanOption("addressLimit", options.addressLimit) ?? true;
     this.#ipv6Prefix = ipv6Prefix;
   }
 
@@ -161,15 +158,27 @@ export class Identity {
   }
 }
 
+function keyHeaderOption(value: string | false): string | false {
+  const enabled = parseBoolean(value);
+  if (value === false || enabled === false) {
+    return false;
+  }
+  if (enabled || !headerName.test(value)) {
+    throw invalid("keyHeader", `"${value}" is not a valid header name; use letters, digits and -`);
+  }
+  return value;
+}
+
 /** Browsers send a CORS preflight without the application's headers, so a preflight needs no key. */
 export function isPreflight({ method, headers }: IncomingMessage): boolean {
   return method === "OPTIONS" && Boolean(headers.origin) && Boolean(headers["access-control-request-method"]);
 }
 
 /** Node.js silently drops headers beyond a maximum. A client could use that to drop the headers that a proxy adds. */
-function refuseDroppedHeaders({ rawHeaders, socket }: IncomingMessage): void {
+function refuseDroppedHeaders(request: IncomingMessage): void {
+  const { socket } = request;
   const maxHeaders = (socket as { server?: Server }).server?.maxHeadersCount ?? defaultMaxHeaders;
-  if (maxHeaders > 0 && rawHeaders.length >= 2 * maxHeaders) {
+  if (maxHeaders > 0 && rawHeadersOf(request).length >= 2 * maxHeaders) {
     throw invalid("headers", `are too many; send fewer than ${maxHeaders}`);
   }
 }
@@ -179,8 +188,17 @@ function hasProxyHeader(request: IncomingMessage): boolean {
 }
 
 /** Returns each line of a header. `request.headers` would join the lines, or drop all but the first. */
-function headerValues({ rawHeaders }: IncomingMessage, name: string): string[] {
+function headerValues(request: IncomingMessage, name: string): string[] {
+  const rawHeaders = rawHeadersOf(request);
+  if (rawHeaders.length === 0) {
+    return [request.headers[name] ?? []].flat().map(String);
+  }
   return rawHeaders.filter((_, i) => i % 2 === 1 && rawHeaders[i - 1]?.toLowerCase() === name);
+}
+
+/** Serverless adapters and mock requests set only `headers`. */
+function rawHeadersOf({ rawHeaders }: Partial<IncomingMessage>): string[] {
+  return rawHeaders ?? [];
 }
 
 function keyInHeader(request: IncomingMessage, name: string): string {

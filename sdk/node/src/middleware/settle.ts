@@ -1,3 +1,4 @@
+import { EventEmitter } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Hold } from "../hold.js";
 
@@ -13,12 +14,21 @@ export function settleAtEnd(
   onError: (error: unknown) => void,
 ): void {
   const settle = () => void hold.settle().catch(onError);
-  const queued = !response.socket; // a pipelined response that waits for its turn is not told of a closed socket
-  const onClose = () => {
+  // A pipelined response that waits for its turn is not told of a closed socket. An adapter's socket may have no events.
+  const queued = !response.socket && socket instanceof EventEmitter;
+  const stopListening = () => {
+    response.off("finish", onFinish);
     response.off("close", onClose);
     if (queued) {
       socket.off("close", onClose);
     }
+  };
+  const onFinish = () => {
+    stopListening();
+    settle();
+  };
+  const onClose = () => {
+    stopListening();
     if (response.headersSent) {
       settle();
       return;
@@ -29,6 +39,7 @@ export function settleAtEnd(
       settle();
     });
   };
+  response.on("finish", onFinish); // behind a serverless adapter, a response never closes
   response.on("close", onClose);
   if (queued) {
     socket.on("close", onClose);

@@ -2,7 +2,7 @@ import type { Client } from "../client.js";
 import { invalid, isOverload } from "../errors.js";
 import { storeKey } from "../key.js";
 import type { CheckRequest, Decision, Limit } from "../types.js";
-import { OwnerFailure, throwIfFailed } from "./failure.js";
+import { OwnerFailure, throwIfFailed, throwWithoutStatus } from "./failure.js";
 import { RecentCounts } from "./recent.js";
 
 export interface Count {
@@ -20,7 +20,12 @@ export const maxWindowMs = 876_600 * 3_600_000;
 // A library that takes back the count of a denied request does so as soon as it has sent the response.
 const undoMs = 10_000;
 
-/** Counters that expire one window after their first use, like Redis keys with INCR and PEXPIRE. */
+const clockErrorMs = 100;
+
+/**
+ * Counters that expire one window after their first use, like Redis keys with INCR and PEXPIRE. The request that opens a
+ * window fixes its end, so each call may have its own window.
+ */
 export class Counters {
   readonly #client: Client;
   readonly #windowMs: number;
@@ -28,14 +33,15 @@ export class Counters {
   readonly #usedUp = new RecentCounts();
   readonly #uncounted = new RecentCounts();
 
-  constructor(client: Client, name: string, windowMs: number) {
-    if (!(windowMs >= 1 && windowMs <= maxWindowMs)) {
+  /** Limiters with different values of `windowMs` count apart. Omit it if the window is known only for each call. */
+  constructor(client: Client, name: string, windowMs?: number) {
+    if (windowMs !== undefined && !(windowMs >= 1 && windowMs <= maxWindowMs)) {
       throw invalid("window", `is ${windowMs} ms; it must be from 1 ms to 100 years`);
     }
     this.#client = client;
-    this.#windowMs = Math.ceil(windowMs);
+    this.#windowMs = Math.ceil(windowMs ?? maxWindowMs);
     this.#limit = Object.freeze({
-      name: `${name}-${this.#windowMs}ms`,
+      name: windowMs === undefined ? name : `${name}-${this.#windowMs}ms`,
       algorithm: "fixed_window",
       starts: "first_request",
       window: `${this.#windowMs}ms`,
@@ -49,16 +55,19 @@ export class Counters {
    * A flood can make a counter's owner answer too late. A key that is known to have reached `limit` then keeps its
    * count, because the library may allow a request after an error.
    */
-  async add(key: string, amount: number, limit = Infinity): Promise<Count> {
-    const request = this.#request(key, amount);
-    const decision = await this.#client.check(request);
+  async add(key: string, amount: number, limit = Infinity, windowMs = this.#windowMs): Promise<Count> {
+    const request = this.#request(key, windowMs, amount);
+    const decision = await this.#client.check(request).catch((error: unknown) => {
+      this.#client.report(error); // the library may hide the error and allow the request
+      return throwWithoutStatus(error);
+    });
     if (decision.reason === "unavailable" && !decision.error) {
       return this.#addWithoutOwner(request.key, amount);
     }
     if (isOverload(decision.error)) {
       this.#noteUncounted(request.key);
     }
-    const count = this.#countOf(decision, amount);
+    const count = countOf(decision, amount, windowMs);
     if (count.total >= limit) {
       this.#usedUp.set(request.key, count, Date.now());
     } else {
@@ -68,34 +77,36 @@ export class Counters {
   }
 
   /** A count never falls below zero. */
-  async subtract(key: string, amount: number): Promise<Count> {
-    return this.#countOf(await this.#client.refund(this.#request(key, amount)), 0);
+  async subtract(key: string, amount: number, windowMs = this.#windowMs): Promise<Count> {
+    const decision = await this.#client.refund(this.#request(key, windowMs, amount)).catch(throwWithoutStatus);
+    return countOf(decision, 0, windowMs);
   }
 
   /** Takes back one request, unless it was never counted. Otherwise each shed request would earn its client quota. */
-  async undo(key: string): Promise<Count> {
+  async undo(key: string, windowMs = this.#windowMs): Promise<Count> {
     const id = storeKey(key);
     const uncounted = this.#uncounted.get(id, Date.now());
     if (!uncounted?.total) {
-      return this.subtract(key, 1);
+      return this.subtract(key, 1, windowMs);
     }
     this.#uncounted.set(id, { total: uncounted.total - 1, leftMs: undoMs }, Date.now());
-    return this.read(key);
+    return this.read(key, windowMs);
   }
 
-  async read(key: string): Promise<Count> {
-    return this.#countOf(await this.#client.peek(this.#request(key)), 0);
+  async read(key: string, windowMs = this.#windowMs): Promise<Count> {
+    const decision = await this.#client.peek(this.#request(key, windowMs)).catch(throwWithoutStatus);
+    return countOf(decision, 0, windowMs);
   }
 
   async clear(key: string): Promise<void> {
     this.#usedUp.delete(storeKey(key));
-    await this.#client.reset(this.#request(key));
+    await this.#client.reset(this.#request(key, this.#windowMs)).catch(throwWithoutStatus);
   }
 
   /** Replaces a count and starts a new window. Concurrent calls may see the count at zero in between. */
-  async replace(key: string, amount: number): Promise<Count> {
+  async replace(key: string, amount: number, windowMs = this.#windowMs): Promise<Count> {
     await this.clear(key);
-    return amount === 0 ? this.read(key) : this.add(key, amount);
+    return amount === 0 ? this.read(key, windowMs) : this.add(key, amount, Infinity, windowMs);
   }
 
   #addWithoutOwner(key: string, amount: number): Count {
@@ -116,20 +127,35 @@ export class Counters {
     this.#uncounted.set(key, { total: earlier + 1, leftMs: undoMs }, Date.now());
   }
 
-  #request(key: string, cost?: number): CheckRequest {
-    return { key: storeKey(key), cost, secret: true, limit: this.#limit };
+  #request(key: string, windowMs: number, cost?: number): CheckRequest {
+    const limit = windowMs === this.#windowMs ? this.#limit : { ...this.#limit, window: `${fitWindow(windowMs)}ms` };
+    return { key: storeKey(key), cost, secret: true, limit };
   }
+}
 
-  #countOf(decision: Decision, added: number): Count {
-    throwIfFailed(decision);
-    const { allowed, remaining, resetAt } = decision;
-    if (!allowed) {
-      return { total: capacity, leftMs: this.#windowMs }; // the key is blocked
-    }
-    if (remaining === undefined || resetAt === undefined) {
-      return { total: added, leftMs: this.#windowMs }; // the key is exempt
-    }
-    const leftMs = resetAt.getTime() - Date.now(); // the node's clock may differ from ours
-    return { total: capacity - remaining, leftMs: Math.min(Math.max(leftMs, 0), this.#windowMs) };
+/** A window that counts down to a fixed moment can reach zero. Redis then lets the count expire at once. */
+function fitWindow(windowMs: number): number {
+  if (Number.isNaN(windowMs)) {
+    throw invalid("window", "is not a number");
   }
+  return Math.min(Math.max(Math.ceil(windowMs), 1), maxWindowMs);
+}
+
+function countOf(decision: Decision, added: number, windowMs: number): Count {
+  throwIfFailed(decision);
+  const { allowed, remaining, resetAfterMs } = decision;
+  const fullMs = fitWindow(windowMs);
+  if (!allowed) {
+    return { total: capacity, leftMs: fullMs }; // the key is blocked
+  }
+  if (remaining === undefined || resetAfterMs === undefined) {
+    return { total: added, leftMs: fullMs }; // the key is exempt
+  }
+  const total = capacity - remaining;
+  if (added > 0 && total === added) {
+    return { total, leftMs: fullMs }; // this call has opened the window
+  }
+  // An earlier call may have opened a longer window. A small excess is only the inaccuracy of the clocks.
+  const isLonger = resetAfterMs > fullMs + clockErrorMs;
+  return { total, leftMs: isLonger ? resetAfterMs : Math.min(resetAfterMs, fullMs) };
 }

@@ -1,6 +1,7 @@
 import type { Client } from "../client.js";
+import { numberOption } from "../options.js";
 import { capacity, type Count, Counters } from "./counters.js";
-import { denyIfOverloaded } from "./failure.js";
+import { denyIfOverloaded, requireClient } from "./failure.js";
 
 export interface RinglimitStoreOptions {
   client: Client;
@@ -23,17 +24,21 @@ interface Settings {
 /** A store for express-rate-limit. */
 export class RinglimitStore {
   readonly prefix: string;
+  /** The window, once the library has initialized the store. */
+  windowMs: number | undefined;
   readonly #client: Client;
   #initialized: Counters | undefined;
   #lowestLimit = Infinity;
 
   constructor({ client, prefix = "rl:" }: RinglimitStoreOptions) {
+    requireClient("client", client);
     this.#client = client;
     this.prefix = prefix;
   }
 
   init({ windowMs, limit, passOnStoreError }: Settings): void {
-    this.#initialized = new Counters(this.#client, "express-rate-limit", windowMs);
+    this.windowMs = numberOption("windowMs", windowMs) ?? 0;
+    this.#initialized = new Counters(this.#client, "express-rate-limit", this.windowMs);
     if (passOnStoreError) {
       this.#lowestLimit = typeof limit === "number" ? limit : 0; // a function can return any limit
     }

@@ -1,16 +1,19 @@
 import type { Client } from "../client.js";
 import { asError, invalid } from "../errors.js";
+import { booleanOption } from "../options.js";
 import { type Count, Counters } from "./counters.js";
-import { denyIfOverloaded } from "./failure.js";
+import { denyIfOverloaded, requireClient } from "./failure.js";
 import { Timers } from "./timers.js";
 
 type Callback = (error: Error | null, result?: { current: number; ttl: number }) => void;
 
 /** The plugin's options, or those of one route. */
 interface Settings {
-  continueExceeding?: boolean;
-  exponentialBackoff?: boolean;
-  ban?: number;
+  timeWindow?: unknown;
+  max?: unknown;
+  continueExceeding?: unknown;
+  exponentialBackoff?: unknown;
+  ban?: number | null;
   routeInfo?: { method?: string | string[]; url?: string };
 }
 
@@ -25,22 +28,29 @@ class PrefixedStore implements Store {
   readonly #client: Client;
   readonly #prefix: string;
   readonly #penalties: Timers | undefined; // for continueExceeding
-  #latest: { timeWindow: number; counters: Counters } | undefined; // the window may differ between requests
+  readonly #counters: Counters;
+  readonly #settings: Settings;
 
   constructor(client: Client, prefix: string, settings: Settings) {
+    const continueExceeding = booleanOption("continueExceeding", settings.continueExceeding);
+    const exponentialBackoff = booleanOption("exponentialBackoff", settings.exponentialBackoff);
     // Both options need a count that lasts as long as the penalty, but a counter's end cannot be moved.
-    if (settings.exponentialBackoff && !settings.continueExceeding) {
+    if (exponentialBackoff && !continueExceeding) {
       throw invalid("exponentialBackoff", "is not supported by the ringlimit store; use continueExceeding instead");
     }
-    if (settings.continueExceeding && (settings.ban ?? -1) >= 0) {
+    if (continueExceeding && (settings.ban ?? -1) >= 0) {
       throw invalid("ban", "is not supported by the ringlimit store together with continueExceeding");
     }
     this.#client = client;
     this.#prefix = prefix;
-    this.#penalties = settings.continueExceeding ? new Timers(client, "fastify-rate-limit-penalty") : undefined;
+    this.#settings = settings;
+    const fixedWindow = typeof settings.timeWindow === "number" ? settings.timeWindow : undefined;
+    this.#counters = new Counters(client, "fastify-rate-limit", fixedWindow);
+    this.#penalties = continueExceeding ? new Timers(client, "fastify-rate-limit-penalty") : undefined;
   }
 
-  incr(key: string, callback: Callback, timeWindow: number, max: number): void {
+  incr(key: string, callback: Callback, first: number, second?: number): void {
+    const { timeWindow, max } = limitOf(this.#settings, first, second);
     answer(callback, orDenial(this.#increment(this.#prefix + key, timeWindow, max), max));
   }
 
@@ -58,7 +68,7 @@ class PrefixedStore implements Store {
   }
 
   async #increment(key: string, timeWindow: number, max: number): Promise<Count> {
-    const counting = this.#counters(timeWindow).add(key, 1, max);
+    const counting = this.#counters.add(key, 1, max, timeWindow);
     if (!this.#penalties) {
       return counting;
     }
@@ -76,22 +86,29 @@ class PrefixedStore implements Store {
   }
 
   async #read(key: string, timeWindow: number, max: number): Promise<Count> {
-    const [count, penaltyMs] = await Promise.all([this.#counters(timeWindow).read(key), this.#penalties?.read(key)]);
+    const [count, penaltyMs] = await Promise.all([this.#counters.read(key, timeWindow), this.#penalties?.read(key)]);
     return penaltyMs ? penalized(count, penaltyMs, max) : count;
   }
 
   async #decrement(key: string, timeWindow: number, max: number): Promise<Count> {
-    const count = await this.#counters(timeWindow).undo(key);
+    const count = await this.#counters.undo(key, timeWindow);
     const penaltyMs = await this.#penalties?.read(key);
     return penaltyMs ? penalized(count, penaltyMs, max) : count;
   }
+}
 
-  #counters(timeWindow: number): Counters {
-    if (this.#latest?.timeWindow !== timeWindow) {
-      this.#latest = { timeWindow, counters: new Counters(this.#client, "fastify-rate-limit", timeWindow) };
-    }
-    return this.#latest.counters;
+/**
+ * Reads the last arguments of `incr`. Since version 10, the plugin passes the window and the maximum. Version 9 passes
+ * the maximum and `ban`, and version 8 only the maximum. Their windows are always fixed.
+ */
+function limitOf(settings: Settings, first: unknown, second: unknown): { timeWindow: number; max: number } {
+  const { timeWindow, max, ban } = settings;
+  if (typeof timeWindow !== "number") {
+    return { timeWindow: Number(first), max: Number(second) }; // the application's functions may return strings
   }
+  const secondIsBan = second === ban && second !== max;
+  const passesWindow = first === timeWindow && second !== undefined && !secondIsBan;
+  return { timeWindow, max: Number(passesWindow ? second : first) };
 }
 
 /** A penalty can outlast the counter's window, and the client stays over the limit until the penalty ends. */
@@ -116,6 +133,7 @@ export function ringlimitStore(
   client: Client,
   { prefix = "fastify-rate-limit-" } = {},
 ): new (settings: object) => Store {
+  requireClient("client", client);
   return class extends PrefixedStore {
     constructor(settings: Settings) {
       super(client, prefix, settings);

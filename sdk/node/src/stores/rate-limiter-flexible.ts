@@ -2,8 +2,10 @@ import { RateLimiterRedis, RateLimiterRes } from "rate-limiter-flexible";
 import type { IRateLimiterStoreOptions, RateLimiterStoreAbstract } from "rate-limiter-flexible";
 import type { Client } from "../client.js";
 import { invalid, isOverload, overloadRetryMs, RinglimitError } from "../errors.js";
+import { numberOption } from "../options.js";
+import { refuseCountdown } from "./countdown.js";
 import { type Count, Counters, maxWindowMs } from "./counters.js";
-import { isOwnerFailure } from "./failure.js";
+import { isOwnerFailure, requireClient, statusOf } from "./failure.js";
 import { RecentCounts } from "./recent.js";
 import { Timers } from "./timers.js";
 
@@ -12,7 +14,16 @@ type Settle = (value: unknown) => void;
 // eslint-disable-next-line @typescript-eslint/no-unused-vars -- only a class can declare a protected method
 declare class LibraryStore extends RateLimiterStoreAbstract {
   /** Passes a failed call to the insurance limiter. */
-  protected _handleError(error: unknown, method: string, resolve: Settle, reject: Settle, args: unknown[]): void;
+  protected _handleError(error: unknown, method: string, resolve: Settle, reject: Settle, ...args: unknown[]): void;
+  set(key: string | number, points: number, secDuration: number, options?: object): Promise<RateLimiterRes>;
+  protected client: unknown;
+}
+
+// The library calls _upsert in the same way for set() and for a block, so set() marks its options.
+const fromSet = Symbol("fromSet");
+
+interface CallOptions {
+  [fromSet]?: boolean;
 }
 
 // The library declares the base class of its stores, but does not export it.
@@ -32,30 +43,49 @@ export class RateLimiterRinglimit extends BaseStore {
   constructor(options: RateLimiterRinglimitOptions) {
     super(options);
     const client = options.storeClient;
+    requireClient("storeClient", client);
+    if ((options as { customIncrTtlLuaScript?: unknown }).customIncrTtlLuaScript) {
+      throw invalid("customIncrTtlLuaScript", "is not supported, because ringlimit runs no scripts");
+    }
+    // Old versions of the library keep strings as they are.
+    this.points = numberOption("points", this.points) ?? this.points;
+    this.duration = numberOption("duration", this.duration) ?? NaN;
+    refuseCountdown(client, this.keyPrefix, this.duration * 1000, Date.now());
+    this.client = client;
     this.#client = client;
-    this.#counters = new Counters(client, "rate-limiter-flexible", this.duration * 1000 || maxWindowMs);
+    this.#counters = new Counters(client, "rate-limiter-flexible", windowOf(this.duration * 1000));
     this.#blocks = new Timers(client, `rate-limiter-flexible-${this.duration}s-block`);
   }
 
-  protected async _upsert(key: string, points: number | string, durationMs: number, replaces: boolean): Promise<Count> {
-    const amount = Number(points);
-    if (replaces && amount > this.points) {
+  override set(key: string | number, points: number, secDuration: number, options = {}): Promise<RateLimiterRes> {
+    return super.set(key, points, secDuration, { ...options, [fromSet]: true });
+  }
+
+  protected async _upsert(
+    key: string,
+    points: unknown,
+    durationMs: number,
+    replaces: boolean,
+    options?: CallOptions,
+  ): Promise<Count> {
+    if (replaces && !options?.[fromSet]) {
       return this.#remember(key, await this.#block(key, durationMs));
     }
-    if (durationMs !== this.duration * 1000) {
-      const field = replaces ? "secDuration" : "customDuration";
-      throw invalid(field, "must equal the limiter's duration; create a RateLimiterRinglimit for each duration");
+    const amount = numberOption("points", points) ?? NaN;
+    if (!Number.isSafeInteger(amount)) {
+      throw invalid("points", `is ${String(points)}; it must be an integer`);
     }
-    const count = replaces ? await this.#replace(key, amount) : await this.#change(key, amount);
-    return this.#remember(key, count);
+    const counting = replaces ? this.#replace(key, amount, durationMs) : this.#change(key, amount, durationMs);
+    return this.#remember(key, await counting);
   }
 
   protected async _get(key: string): Promise<Count | null> {
-    const [count, blockMs] = await Promise.all([this.#counters.read(key), this.#blocks.read(key)]);
+    const reading = this.#counters.read(key, windowOf(this.duration * 1000));
+    const [count, blockMs] = await Promise.all([reading, this.#blocks.read(key)]);
     if (blockMs > 0) {
-      return this.#blockedCount(blockMs, 0);
+      return this.#blockedCount(blockMs, 0, count.total);
     }
-    return count.total === 0 ? null : this.#markEndless(count);
+    return count.total === 0 ? null : markEndless(count);
   }
 
   protected async _delete(key: string): Promise<boolean> {
@@ -71,9 +101,10 @@ export class RateLimiterRinglimit extends BaseStore {
   }
 
   /** The insurance limiter would hide an invalid call, and would give a client a new quota during overload. */
-  protected override _handleError(error: unknown, method: string, resolve: Settle, reject: Settle, args: unknown[]) {
-    const denial = method === "consume" && isOwnerFailure(error) && this.#knownDenial(args[0] as string);
-    if (error instanceof RinglimitError && error.code === "invalid" && error.status === undefined) {
+  protected override _handleError(error: unknown, method: string, resolve: Settle, reject: Settle, ...args: unknown[]) {
+    const [key] = args.flat(); // old versions of the library pass the call's arguments one by one
+    const denial = method === "consume" && isOwnerFailure(error) && this.#knownDenial(key as string);
+    if (error instanceof RinglimitError && error.code === "invalid" && statusOf(error) === undefined) {
       reject(error);
     } else if (denial) {
       this.#client.report(error);
@@ -81,7 +112,7 @@ export class RateLimiterRinglimit extends BaseStore {
     } else if (isOverload(error)) {
       reject(method === "consume" ? new RateLimiterRes(0, overloadRetryMs, this.points + 1) : error);
     } else {
-      super._handleError(error, method, resolve, reject, args);
+      super._handleError(error, method, resolve, reject, ...args);
     }
   }
 
@@ -108,41 +139,61 @@ export class RateLimiterRinglimit extends BaseStore {
     return this.#blockedCount(blockMs, 0);
   }
 
-  async #replace(key: string, amount: number): Promise<Count> {
-    const count = await this.#counters.replace(key, amount);
-    await this.#blocks.clear(key);
-    return count;
+  async #replace(key: string, amount: number, durationMs: number): Promise<Count> {
+    if (amount < 0) {
+      throw invalid("points", `is ${amount}; a count cannot be below zero`);
+    }
+    // A node of version 0.3.0 would cut the count short at the limiter's duration, so a long ban needs a block too.
+    const isBan = amount > this.points && windowOf(durationMs) > windowOf(this.duration * 1000);
+    if (isBan) {
+      await this.#blocks.set(key, durationMs > 0 ? durationMs : Infinity);
+    }
+    const count = await this.#counters.replace(key, amount, windowOf(durationMs));
+    if (!isBan) {
+      await this.#blocks.clear(key);
+    }
+    return markEndless(count);
   }
 
-  async #change(key: string, amount: number): Promise<Count> {
-    const counting = this.#count(key, amount);
+  async #change(key: string, amount: number, durationMs: number): Promise<Count> {
+    const windowMs = windowOf(durationMs);
+    const counting = this.#count(key, amount, windowMs);
     if (this.blockDuration > 0) {
       // Blocks then begin under load. A request that finds the counter cleared must also find the block.
       await counting;
     }
     const [count, blockMs] = await Promise.all([counting, this.#blocks.read(key)]);
     if (blockMs === 0) {
-      return this.#markEndless(count);
+      return count.total === 0 && durationMs === 0 ? { total: 0, leftMs: Infinity } : markEndless(count);
     }
     if (amount > 0) {
-      await this.#counters.subtract(key, amount);
+      await this.#counters.subtract(key, amount, windowMs);
     }
-    return this.#blockedCount(blockMs, Math.max(amount, 0));
+    return this.#blockedCount(blockMs, Math.max(amount, 0), count.total);
   }
 
-  #count(key: string, amount: number): Promise<Count> {
+  #count(key: string, amount: number, windowMs: number): Promise<Count> {
     if (amount === 0) {
-      return this.#counters.read(key);
+      return this.#counters.read(key, windowMs);
     }
-    return amount < 0 ? this.#counters.subtract(key, -amount) : this.#counters.add(key, amount);
+    if (amount < 0) {
+      return this.#counters.subtract(key, -amount, windowMs);
+    }
+    return this.#counters.add(key, amount, Infinity, windowMs);
   }
 
   /** Returns a count beyond the threshold for a block, so that the library does not start the block again. */
-  #blockedCount(leftMs: number, added: number): Count {
-    return { total: Math.max(this.points + 1, this.blockOnConsumed || 0) + added, leftMs };
+  #blockedCount(leftMs: number, added: number, stored = 0): Count {
+    const threshold = Math.max(this.points + 1, this.blockOnConsumed || 0);
+    return { total: Math.max(threshold + added, stored), leftMs };
   }
+}
 
-  #markEndless(count: Count): Count {
-    return this.duration === 0 ? { total: count.total, leftMs: Infinity } : count;
-  }
+/** A duration of zero means that a count never expires. */
+function windowOf(durationMs: number): number {
+  return durationMs === 0 ? maxWindowMs : durationMs;
+}
+
+function markEndless(count: Count): Count {
+  return count.leftMs > maxWindowMs / 2 ? { total: count.total, leftMs: Infinity } : count;
 }

@@ -1,8 +1,9 @@
 import type { Client } from "../client.js";
 import { storeKey } from "../key.js";
+import { performance } from "../real-time.js";
 import type { CheckRequest, Decision, Limit } from "../types.js";
 import { capacity } from "./counters.js";
-import { throwIfFailed } from "./failure.js";
+import { throwIfFailed, throwWithoutStatus } from "./failure.js";
 
 const tokensPerMs = 6361; // divides the capacity, so that a bucket refills in a whole number of milliseconds
 const refillMs = capacity / tokensPerMs;
@@ -49,7 +50,7 @@ export class Timers {
     let leftMs = await this.#shorten(key, fromMs, fromMs - wantedMs());
     for (let targetMs = wantedMs(); leftMs < targetMs; targetMs = wantedMs()) {
       const addedMs = targetMs - leftMs;
-      const decision = await this.#client.check(this.#request(key, addedMs));
+      const decision = await this.#client.check(this.#request(key, addedMs)).catch(throwWithoutStatus);
       leftMs = leftMsOf(decision);
       if (!decision.allowed || isListed(decision)) {
         return;
@@ -60,16 +61,19 @@ export class Timers {
   }
 
   async clear(key: string): Promise<void> {
-    await this.#client.reset(this.#request(key));
+    await this.#client.reset(this.#request(key)).catch(throwWithoutStatus);
   }
 
   /** Takes away any excess, and returns the time that is then left. */
   async #shorten(key: string, leftMs: number, excessMs: number): Promise<number> {
-    return excessMs > 0 ? leftMsOf(await this.#client.refund(this.#request(key, excessMs))) : leftMs;
+    if (excessMs > 0) {
+      return leftMsOf(await this.#client.refund(this.#request(key, excessMs)).catch(throwWithoutStatus));
+    }
+    return leftMs;
   }
 
   async #peek(key: string): Promise<number> {
-    return leftMsOf(await this.#client.peek(this.#request(key)));
+    return leftMsOf(await this.#client.peek(this.#request(key)).catch(throwWithoutStatus));
   }
 
   #request(key: string, ms?: number): CheckRequest {

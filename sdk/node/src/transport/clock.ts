@@ -1,8 +1,4 @@
-import { performance } from "node:perf_hooks";
-import timers from "node:timers";
-
-// A fake timer that a test installs later might never fire, which would stop the clock for good.
-const { setTimeout } = timers;
+import { performance, setTimeout } from "../real-time.js";
 
 const minTurnsPerTimeout = 20;
 const minTickMs = 2;

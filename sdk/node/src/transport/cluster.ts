@@ -1,8 +1,11 @@
 import { type ErrorCode, errorOfProblem, invalid, type Problem, RinglimitError } from "../errors.js";
+import { performance } from "../real-time.js";
+import type { Timed } from "../wire.js";
 import { LoopClock } from "./clock.js";
 import { Timeout } from "./connection.js";
 import { type Credentials, Endpoint, overdueShare } from "./endpoint.js";
 import { Liveness } from "./liveness.js";
+import { nodeTimeOf } from "./node-time.js";
 import { Owners } from "./owners.js";
 import type { Response } from "./response.js";
 
@@ -48,7 +51,7 @@ export class Cluster {
     this.owners = addresses.length > 1 ? new Owners(this.#endpoints) : undefined;
   }
 
-  /** Returns the parsed body of the response. */
+  /** Returns the parsed body of the response, with the time on the node's clock. */
   async post<Body>(call: Call): Promise<Body> {
     const { failures } = call;
     let mayHaveCounted = false;
@@ -78,7 +81,9 @@ export class Cluster {
         if (response.overloaded) {
           this.noteOverload(call);
         }
-        return bodyOf(response) as Body;
+        const body = bodyOf(response) as Body & Timed;
+        body.nodeTime = nodeTimeOf(response.date, Date.now(), performance.now() - startedAt);
+        return body;
       } catch (error) {
         if (error instanceof RinglimitError && error.status === 401) {
           unauthorized = error; // another node may know the token, for example while tokens are rotated

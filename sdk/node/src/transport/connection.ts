@@ -56,6 +56,7 @@ export class Connection {
       this.#established = true;
       this.#write();
     });
+    socket.on("data", (bytes) => this.#read(bytes)); // for runtimes that ignore onread, such as Bun before 1.4
     socket.on("error", (error: NodeJS.ErrnoException) => this.#break(describe(error), isShortage(error)));
     socket.on("end", () => {
       const advice = this.#hasAnswered ? "" : "; check that this is the node's HTTP port";

@@ -1,5 +1,6 @@
 import type { ConnectionOptions } from "node:tls";
 import { invalid, isOverload } from "../errors.js";
+import { performance } from "../real-time.js";
 import type { LoopClock } from "./clock.js";
 import { Connection, type Target } from "./connection.js";
 import type { Liveness } from "./liveness.js";

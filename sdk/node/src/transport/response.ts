@@ -3,6 +3,8 @@ export interface Response {
   body: string;
   /** The node closes the connection after this response. */
   closes: boolean;
+  /** The Date header. */
+  date?: string;
   /** Set if the node has shed the call, or a part of it. */
   overloaded?: true;
 }
@@ -28,7 +30,11 @@ export function parseResponse(bytes: Buffer): Response | undefined {
   if (body === undefined) {
     return undefined;
   }
-  const response = { status: Number(status), body, closes: /\nconnection: *close\r/i.test(head) };
+  const response: Response = { status: Number(status), body, closes: /\nconnection: *close\r/i.test(head) };
+  const date = /\ndate: *([^\r]+)/i.exec(head)?.[1];
+  if (date !== undefined) {
+    response.date = date;
+  }
   return /\nringlimit-overloaded: *1\r/i.test(head) ? { ...response, overloaded: true } : response;
 }
 

@@ -1,0 +1,26 @@
+// An application's tests may install fake timers. The nodes keep running in real time, so calls must not wait for a
+// timer that only the test can fire.
+import timers from "node:timers";
+import { scheduler } from "node:timers/promises";
+
+export { performance } from "node:perf_hooks";
+
+export const { setTimeout } = timers;
+
+export function sleep(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
+}
+
+/** Like `setImmediate`. No library replaces `scheduler.yield`, even if it is installed before this package loads. */
+export function afterIo(callback: () => void): void {
+  void scheduler.yield().then(callback);
+}
+
+/** Like `process.nextTick`. The fakes of Jest, Vitest and Sinon have the property `clock`. */
+export function beforeIo(callback: () => void): void {
+  if ("clock" in process.nextTick) {
+    afterIo(callback);
+  } else {
+    process.nextTick(callback);
+  }
+}
