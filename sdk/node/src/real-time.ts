@@ -18,7 +18,7 @@ export function afterIo(callback: () => void): void {
 
 /** Like `process.nextTick`. The fakes of Jest, Vitest and Sinon have the property `clock`. */
 export function beforeIo(callback: () => void): void {
-  if ("clock" in process.nextTick) {
+  if (Object.hasOwn(Reflect.get(process, "nextTick"), "clock")) {
     afterIo(callback);
   } else {
     process.nextTick(callback);

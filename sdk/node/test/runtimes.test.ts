@@ -23,10 +23,10 @@ after(() => cluster.stop());
 
 /** Calls an application as a serverless adapter does: no rawHeaders, a socket without events, and no "close". */
 async function invoke(app: Express, url: string, key: string) {
-  const socket = { remoteAddress: "192.0.2.1" } as net.Socket;
+  const socket = { remoteAddress: "192.0.2.1" } as never;
   const request = Object.assign(new IncomingMessage(socket), { method: "GET", url, headers: { "x-api-key": key } });
   const response = new ServerResponse(request);
-  response.assignSocket(new Writable({ write: (_bytes, _encoding, done) => done() }) as net.Socket);
+  response.assignSocket(new Writable({ write: (_bytes, _encoding, done) => done() }) as never);
   const finished = once(response, "finish");
   app(request, response);
   await finished;
@@ -85,9 +85,17 @@ test("checks and delays work under fake timers", { timeout: 60_000 }, async (t) 
   assert.equal(await client.withHold(request, () => "done"), "done");
 });
 
-test("a runtime may ignore the socket option onread, as Bun 1.3 does", async (t) => {
-  const { connect } = net;
-  t.mock.method(net, "connect", ({ host, port }: net.TcpNetConnectOpts) => connect({ host, port }));
-  const { allowed, error } = await cluster.client().check({ key: "bun", route: "GET /one" });
-  assert.deepEqual([allowed, error], [true, undefined]);
-});
+const { connect } = net;
+const connectors = {
+  "ignores onread": ({ host, port }: net.TcpNetConnectOpts) => connect({ host, port }),
+  "passes its own buffer to onread, as Bun 1.3 does": ({ host, port, onread }: net.TcpNetConnectOpts) =>
+    connect({ host, port, onread: onread && { ...onread, buffer: Buffer.alloc(1024) } }),
+};
+
+for (const [behavior, connector] of Object.entries(connectors)) {
+  test(`the client works in a runtime that ${behavior}`, async (t) => {
+    t.mock.method(net, "connect", connector);
+    const { allowed, error } = await cluster.client().check({ key: behavior, route: "GET /one" });
+    assert.deepEqual([allowed, error], [true, undefined]);
+  });
+}

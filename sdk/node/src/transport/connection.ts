@@ -42,7 +42,9 @@ export class Connection {
   constructor(target: Target, clock: LoopClock, connectTimeoutMs: number) {
     const { host, port } = target;
     const servername = net.isIP(host) === 0 ? host : undefined;
-    const onread = { buffer: readBuffer, callback: (length: number) => this.#read(readBuffer.subarray(0, length)) };
+    // Bun 1.3 passes its own buffer instead of filling ours.
+    const callback = (length: number, buffer: Uint8Array) => this.#read((buffer as Buffer).subarray(0, length));
+    const onread = { buffer: readBuffer, callback };
     const options = { host, port, onread }; // onread bypasses the socket's stream
     const socket = target.tls ? tls.connect({ servername, ...target.tls, ...options }) : net.connect(options);
     this.#socket = socket;
@@ -56,7 +58,7 @@ export class Connection {
       this.#established = true;
       this.#write();
     });
-    socket.on("data", (bytes) => this.#read(bytes)); // for runtimes that ignore onread, such as Bun before 1.4
+    socket.on("data", (bytes: Buffer) => this.#read(bytes)); // for runtimes that ignore onread
     socket.on("error", (error: NodeJS.ErrnoException) => this.#break(describe(error), isShortage(error)));
     socket.on("end", () => {
       const advice = this.#hasAnswered ? "" : "; check that this is the node's HTTP port";
