@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Client } from "../client.js";
+import { booleanOption } from "../options.js";
 import { type Admission, Gate, type MiddlewareOptions } from "./gate.js";
 
 export type { Admission, MiddlewareOptions, RequestFields } from "./gate.js";
@@ -17,7 +18,8 @@ export type Admit<Context> = (
  */
 export function ringlimit<Context>(client: Client, options: MiddlewareOptions<Context> = {}): Admit<Context> {
   const gate = new Gate(client, options);
-  const routing = { lowercasePath: options.lowercasePath ?? true, semicolonEndsPath: false };
+  const lowercasePath = booleanOption("lowercasePath", options.lowercasePath) ?? true;
+  const routing = { lowercasePath, semicolonEndsPath: false };
   return (context, request, response) => {
     return gate.admit(context, { request, response, target: request.url ?? "/", routing });
   };

@@ -71,8 +71,8 @@ export class RateLimiterRinglimit extends BaseStore {
     if (replaces && !options?.[fromSet]) {
       return this.#remember(key, await this.#block(key, durationMs));
     }
-    const amount = numberOption("points", points) ?? NaN;
-    if (!Number.isSafeInteger(amount)) {
+    const amount = Number(points);
+    if (!/^-?\d+$/.test(String(points)) || !Number.isSafeInteger(amount)) {
       throw invalid("points", `is ${String(points)}; it must be an integer`);
     }
     const counting = replaces ? this.#replace(key, amount, durationMs) : this.#change(key, amount, durationMs);
