@@ -76,6 +76,20 @@ for (const [file, load] of Object.entries(formats)) {
   });
 }
 
+test("the archive gives bundlers ES modules, which need no require", async () => {
+  const program = `
+    import { createRequire } from "node:module";
+    ${Object.keys(imports).map((from) => `import "${from}";`).join("\n")}
+    import { Client } from "ringlimit";
+    const client = new Client({ addresses: ${JSON.stringify(cluster.addresses)}, timeoutMs: 60000 });
+    const { remaining } = await client.check({ key: "bundle" });
+    const required = Object.keys(createRequire(import.meta.url).cache).filter((file) => file.includes("ringlimit/dist"));
+    console.log(JSON.stringify([remaining, required]));
+  `;
+  writeFileSync(path.join(project, "bundle.mjs"), program);
+  assert.equal(await run(project, process.execPath, "--conditions=module", "bundle.mjs"), "[99,[]]\n");
+});
+
 for (const [moduleResolution, module, files] of [
   ["node16", "node16", ["types.mts", "types.cts"]],
   ["bundler", "esnext", ["types.ts"]],
