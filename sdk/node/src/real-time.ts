@@ -5,7 +5,7 @@ import { scheduler } from "node:timers/promises";
 
 export { performance } from "node:perf_hooks";
 
-export const { setTimeout } = timers;
+export const { clearTimeout, setTimeout } = timers;
 
 export function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));

@@ -1,14 +1,18 @@
 import { invalid, RinglimitError } from "./errors.js";
 import { DeniedError } from "./hold.js";
+import { numberOption } from "./options.js";
+import { clearTimeout, performance, setTimeout } from "./real-time.js";
 import { RetryBudget } from "./retry-budget.js";
 import type { Decision } from "./types.js";
 
 export interface WaitOptions {
   /** The longest time to wait. By default, there is no limit. */
-  maxWaitMs?: number;
+  maxWaitMs?: number | string;
   /** Ends the wait, which then throws the signal's reason. */
   signal?: AbortSignal;
 }
+
+type StartTimer = (wake: () => void, ms: number) => NodeJS.Timeout | undefined;
 
 const maxJitterMs = 10_000;
 const maxTimerMs = 2 ** 31 - 1;
@@ -22,13 +26,15 @@ export class Waiter {
   readonly #budget = new RetryBudget();
   readonly #sleepers = new Set<() => void>();
   readonly #now: () => number;
+  readonly #startTimer: StartTimer;
   #closed = false;
 
-  constructor(now = () => performance.now()) {
+  constructor(now = () => performance.now(), startTimer: StartTimer = setTimeout) {
     this.#now = now;
+    this.#startTimer = startTimer;
   }
 
-  async wait(check: () => Promise<Decision>, { maxWaitMs = Infinity, signal }: WaitOptions): Promise<Decision> {
+  async wait(check: () => Promise<Decision>, { maxWaitMs, signal }: WaitOptions): Promise<Decision> {
     const deadline = this.#now() + millisecondsOf(maxWaitMs);
     signal?.throwIfAborted();
     this.#budget.earn(this.#now());
@@ -88,7 +94,7 @@ export class Waiter {
         this.#sleepers.delete(wake);
         resolve();
       };
-      const timer = setTimeout(wake, ms);
+      const timer = this.#startTimer(wake, ms);
       signal?.addEventListener("abort", wake);
       this.#sleepers.add(wake);
     });
@@ -102,10 +108,10 @@ export class Waiter {
   }
 }
 
-function millisecondsOf(maxWaitMs: unknown): number {
-  const ms = typeof maxWaitMs === "string" && maxWaitMs.trim() !== "" ? Number(maxWaitMs) : maxWaitMs;
-  if (typeof ms !== "number" || !(ms >= 0)) {
-    throw invalid("maxWaitMs", `is ${String(maxWaitMs)}; it must be a number of at least 0`);
+function millisecondsOf(maxWaitMs: WaitOptions["maxWaitMs"]): number {
+  const ms = numberOption("maxWaitMs", maxWaitMs) ?? Infinity;
+  if (!(ms >= 0)) {
+    throw invalid("maxWaitMs", `is ${ms}; it must be at least 0`);
   }
   return ms;
 }

@@ -35,7 +35,7 @@ before(async () => {
   const [archive = ""] = readdirSync(project);
   writeFileSync(path.join(project, "package.json"), "{}");
   await run(project, "npm", "install", "--offline", "--no-audit", "--no-fund", `./${archive}`);
-  for (const library of ["express", "fastify", "rate-limiter-flexible", "@types"]) {
+  for (const library of ["express", "fastify", "rate-limiter-flexible", "@nestjs", "@types"]) {
     symlinkSync(path.join(root, "node_modules", library), path.join(project, "node_modules", library));
   }
 });
@@ -50,6 +50,8 @@ const imports = {
   "ringlimit/express": "ringlimit",
   "ringlimit/express-rate-limit": "RinglimitStore",
   "ringlimit/fastify-rate-limit": "ringlimitStore",
+  "ringlimit/nestjs-throttler": "RinglimitThrottlerStorage",
+  "ringlimit/testing": "TestLimiter",
   "ringlimit/rate-limiter-flexible": "RateLimiterRinglimit",
 };
 

@@ -81,6 +81,12 @@ test("without a block, a denial lasts until the window ends", async () => {
   assertAbout((await send("unblocked", throttlers)).headers["Retry-After"], hour);
 });
 
+test("a ttl that changes with each call keeps one count", async () => {
+  const storage = new RinglimitThrottlerStorage(limiter.client());
+  const calls = Array.from({ length: 1100 }, (_, i) => storage.increment("midnight", hour - i, 3, hour - i));
+  assert.equal((await Promise.all(calls)).filter(({ isBlocked }) => !isBlocked).length, 3);
+});
+
 test("the store accepts the arguments of version 5", async () => {
   const storage = new RinglimitThrottlerStorage(limiter.client());
   await storage.increment("five", hour);

@@ -11,11 +11,11 @@ const denied = (retryAfterMs: number): Decision => ({ allowed: false, retryAfter
 async function play(t: TestContext, decisions: Decision[], options: WaitOptions = {}) {
   const pauses: number[] = [];
   t.mock.method(Math, "random", () => 0.5);
-  t.mock.method(globalThis, "setTimeout", (wake: () => void, ms: number) => {
+  const startTimer = (wake: () => void, ms: number): undefined => {
     pauses.push(ms);
     queueMicrotask(wake);
-  });
-  const waiter = new Waiter(() => pauses.reduce((sum, ms) => sum + ms, 0));
+  };
+  const waiter = new Waiter(() => pauses.reduce((sum, ms) => sum + ms, 0), startTimer);
   const check = () => Promise.resolve(decisions.shift() ?? assert.fail("too many checks"));
   const outcome = await waiter.wait(check, options).catch((error: unknown) => error);
   t.mock.restoreAll();
@@ -70,6 +70,7 @@ test("callers get through a real limit, and closing the client ends a wait", asy
   const limiter = await TestLimiter.start();
   t.after(() => limiter.stop());
   const client = limiter.client();
+  t.mock.timers.enable({ apis: ["setTimeout"] }); // the node runs in real time, so the pauses must too
   for (const algorithm of ["sliding_window_log", "leaky_bucket"] as const) {
     const request = { key: "alice", limit: { name: "fast", algorithm, limit: 2, window: "50ms" } };
     const decisions = await Promise.all(Array.from({ length: 6 }, () => client.wait(request)));

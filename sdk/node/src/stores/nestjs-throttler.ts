@@ -20,6 +20,9 @@ interface Hits {
 export class RinglimitThrottlerStorage {
   readonly #client: Client;
   readonly #prefix: string;
+  readonly #hits: Counters;
+  // A block is a second counter. Its first use fixes its end, so concurrent requests cannot lengthen it.
+  readonly #blocks: Counters;
 
   constructor(client: Client, { prefix = "throttler:" }: RinglimitThrottlerStorageOptions = {}) {
     // Version 5 added this helper when it changed ttl to milliseconds. A store cannot tell the units apart.
@@ -28,6 +31,8 @@ export class RinglimitThrottlerStorage {
     }
     this.#client = client;
     this.#prefix = prefix;
+    this.#hits = new Counters(client, "nestjs-throttler");
+    this.#blocks = new Counters(client, "nestjs-throttler-block");
   }
 
   /** Version 5 passes only `key` and `ttl`, and compares `totalHits` with the limit itself. */
@@ -42,14 +47,12 @@ export class RinglimitThrottlerStorage {
   }
 
   async #count(key: string, ttl: number, limit: number, blockDuration: number): Promise<Hits> {
-    const counters = new Counters(this.#client, "nestjs-throttler", ttl);
+    const counting = this.#hits.add(key, 1, Infinity, ttl);
     if (blockDuration <= 0) {
-      const count = await counters.add(key, 1);
+      const count = await counting;
       return hitsOf(count, count.total > limit ? count : undefined);
     }
-    // A block is a second counter. Its first use fixes its end, so concurrent requests cannot lengthen it.
-    const blocks = new Counters(this.#client, "nestjs-throttler-block", blockDuration);
-    const [count, block] = await Promise.all([counters.add(key, 1), blocks.read(key)]);
+    const [count, block] = await Promise.all([counting, this.#blocks.read(key, blockDuration)]);
     if (block.total > 0) {
       return hitsOf(count, block);
     }
@@ -57,7 +60,7 @@ export class RinglimitThrottlerStorage {
       return hitsOf(count);
     }
     try {
-      return hitsOf(count, await blocks.add(key, 1));
+      return hitsOf(count, await this.#blocks.add(key, 1, Infinity, blockDuration));
     } catch (error) {
       this.#client.report(error); // the request is over the limit even without a block
       return hitsOf(count, count);
