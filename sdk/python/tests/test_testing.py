@@ -1,3 +1,6 @@
+import os
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -21,3 +24,16 @@ def test_errors_name_their_cause() -> None:
         LocalNode(binary="no-such-program")
     with pytest.raises(RuntimeError, match="algorithm"):
         LocalNode({"tiers": {"default": [{"name": "a", "algorithm": "guess", "limit": 1, "window": "1s"}]}})
+
+
+def test_node_without_a_reference_runs_until_the_program_ends(tmp_path: Path) -> None:
+    program = """
+import gc, ringlimit, ringlimit.testing
+address = ringlimit.testing.LocalNode().address
+gc.collect()
+limit = ringlimit.Limit(name="a", algorithm="fixed_window", limit=1, window="1h")
+assert ringlimit.Client(address, deadline=60).check("k", limit=limit)
+"""
+    environment = os.environ | {"PYTHONPATH": str(Path(__file__).parent.parent / "src"), "TMPDIR": str(tmp_path)}
+    subprocess.run([sys.executable, "-c", program], env=environment, check=True)
+    assert not list(tmp_path.iterdir())

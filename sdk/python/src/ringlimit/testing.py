@@ -1,13 +1,14 @@
 """A private node for an application's tests. It needs the ringlimit program, but no cluster."""
 
+import atexit
 import json
 import os
 import shutil
 import subprocess
 import tempfile
 import threading
-import weakref
 from collections.abc import Mapping
+from functools import partial
 from pathlib import Path
 from typing import Self
 
@@ -18,7 +19,7 @@ _START_SECONDS = 60
 
 
 class LocalNode:
-    """A real node on free loopback ports. It runs from its creation until stop, or the end of a with block."""
+    """A real node on free loopback ports. It runs until stop, the end of a with block, or the end of the program."""
 
     def __init__(
         self, rules: str | os.PathLike[str] | Mapping[str, object] | None = None, *, binary: str | None = None
@@ -55,6 +56,7 @@ class LocalNode:
 
     def stop(self) -> None:
         """End the node. Its clients then see a cluster that is down."""
+        atexit.unregister(self._end)
         self._end()
 
     def __enter__(self) -> Self:
@@ -71,7 +73,8 @@ class LocalNode:
         with log.open("w") as log_file:
             command = self._command(directory)
             process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=log_file, env=environment)
-        self._end = weakref.finalize(self, _end, process, directory, os.getpid())
+        self._end = partial(_end, process, directory, os.getpid())
+        atexit.register(self._end)
         report = _first_line(process)
         if b'"http"' not in report:
             cause = report.decode() + log.read_text()
@@ -110,4 +113,4 @@ def _end(process: "subprocess.Popen[bytes]", directory: Path, parent: int) -> No
         return
     with process:
         process.kill()
-    shutil.rmtree(directory)
+    shutil.rmtree(directory, ignore_errors=True)  # stop may be called twice
