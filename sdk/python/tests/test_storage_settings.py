@@ -74,3 +74,25 @@ def test_tls(uri: str) -> None:
 def test_invalid_settings(uri: str, cause: str) -> None:
     with pytest.raises(ConfigurationError, match=cause):
         create(uri)
+
+
+def test_no_option_turns_off_the_tls_of_the_scheme() -> None:
+    with pytest.raises(ConfigurationError, match="ssl is false"):
+        create("ringlimits://127.0.0.1:1", ssl="false")
+
+
+@pytest.mark.parametrize(
+    "uri",
+    [
+        f"{URI}&token=SECRET",
+        f"{URI}/token=SECRET",
+        f"{URI}?deadline=1?token=SECRET",
+        f"{URI}?fail_open=0;password=SECRET",
+        "ringlimit://:SECRET",
+        "ringlimit://:a?SECRET==@127.0.0.1:1",
+    ],
+)
+def test_error_hides_a_misplaced_token(uri: str) -> None:
+    with pytest.raises(ConfigurationError, match="write the URI like") as error:
+        create(uri)
+    assert "SECRET" not in str(error.value)

@@ -1,5 +1,6 @@
 """Reads the URI and the options of a storage for limits."""
 
+import re
 import ssl
 from dataclasses import dataclass
 from pathlib import Path
@@ -34,6 +35,8 @@ _TLS_FILES: tuple[str, ...] = ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile")
 
 _CLIENT_OPTIONS = ("deadline", "fail_open", "on_error", "tls", "token")
 
+_TOKEN_INSIDE_VALUE = re.compile(r"=[^&]*(token|password)=")
+
 
 @dataclass(frozen=True)
 class Settings(Generic[ClientT]):
@@ -47,6 +50,8 @@ def read_settings(kind: type[ClientT], uri: str, options: dict[str, Any]) -> Set
     try:
         addresses, settings = _parse_uri(uri)
         settings |= {name: value for name, value in options.items() if not is_unset(value)}
+        if _scheme_asks_for_tls(uri) and not to_bool("ssl", settings.setdefault("ssl", True)):
+            raise ValueError("ssl is false, but the scheme asks for TLS")
         key_prefix = str(settings.pop("key_prefix", ""))
         wrap_exceptions = to_flag("wrap_exceptions", settings.pop("wrap_exceptions", False))
         return Settings(kind(addresses, **_client_options(settings)), key_prefix, wrap_exceptions)
@@ -56,9 +61,12 @@ def read_settings(kind: type[ClientT], uri: str, options: dict[str, Any]) -> Set
 
 def _parse_uri(uri: str) -> tuple[str, dict[str, Any]]:
     """Return the addresses and the settings. The standard parser expects only one host."""
-    scheme, _, rest = uri.partition("://")
+    _, _, rest = uri.partition("://")
     authority, _, query = rest.partition("?")
     credentials, _, addresses = authority.rpartition("@")
+    # Later errors quote addresses and values, so a token that has slipped into one must be caught here.
+    if addresses.startswith(":") or "=" in addresses or _TOKEN_INSIDE_VALUE.search(query):
+        raise ValueError("write the URI like ringlimit://:TOKEN@HOST:PORT?NAME=VALUE&NAME=VALUE, percent-encoded")
     settings: dict[str, Any] = {}
     for parameter in filter(None, query.split("&")):
         name, equals, value = parameter.partition("=")
@@ -69,9 +77,12 @@ def _parse_uri(uri: str) -> tuple[str, dict[str, Any]]:
     if credentials:
         user, _, password = credentials.partition(":")
         settings["token"] = unquote(password or user)
-    if scheme.lower().endswith("ringlimits"):
-        settings["ssl"] = True
     return addresses, settings
+
+
+def _scheme_asks_for_tls(uri: str) -> bool:
+    scheme, _, _ = uri.partition("://")
+    return scheme.lower().endswith("ringlimits")
 
 
 def _client_options(settings: dict[str, Any]) -> dict[str, Any]:
