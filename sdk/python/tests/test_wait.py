@@ -63,6 +63,19 @@ def test_turn_after_the_timeout_is_a_denial() -> None:
 def test_failed_retries_use_up_the_budget() -> None:
     budget = RetryBudget()
     assert 255 <= sum(budget.spend(now=0) for _ in range(1000)) <= 256
-    with pytest.raises(DeniedError):
-        Wait(budget, None, now=-1).pause_after(Decision(allowed=False, retry_after=1), now=-1)
     assert 10 <= sum(budget.spend(now=1) for _ in range(1000)) <= 11
+
+
+def test_empty_budget_delays_a_retry_until_the_timeout() -> None:
+    def time_of_retry(timeout: float | None) -> float:
+        budget = RetryBudget()
+        while budget.spend(now=5):
+            pass
+        now = [0.0]
+        for pause in Wait(budget, timeout, now=0).pauses_after(Decision(allowed=False, retry_after=1), lambda: now[0]):
+            now[0] += pause
+        return now[0]
+
+    assert 5 <= time_of_retry(None) <= 16
+    with pytest.raises(DeniedError):
+        time_of_retry(4)

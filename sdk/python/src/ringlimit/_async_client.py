@@ -37,7 +37,8 @@ class AsyncClient(BaseClient):
         """
         wait = Wait(self._retry_budget, timeout, _clock.now())
         while not (decision := await self.check(key, **fields)):
-            await asyncio.sleep(wait.pause_after(decision, _clock.now()))
+            for pause in wait.pauses_after(decision, _clock.now):
+                await asyncio.sleep(pause)
         if delay := wait.time_until_turn(decision, _clock.now()):
             await asyncio.sleep(delay)
         return replace(decision, delay=0)

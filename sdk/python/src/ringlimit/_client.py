@@ -34,7 +34,8 @@ class Client(BaseClient):
         """
         wait = Wait(self._retry_budget, timeout, _clock.now())
         while not (decision := self.check(key, **fields)):
-            time.sleep(wait.pause_after(decision, _clock.now()))
+            for pause in wait.pauses_after(decision, _clock.now):
+                time.sleep(pause)
         if delay := wait.time_until_turn(decision, _clock.now()):
             time.sleep(delay)
         return replace(decision, delay=0)

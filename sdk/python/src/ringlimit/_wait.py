@@ -2,6 +2,7 @@
 
 import math
 import random
+from collections.abc import Callable, Iterator
 
 from ._errors import DeniedError, InputError
 from ._types import Decision
@@ -57,8 +58,16 @@ class Wait:
         self._denials = 0
         budget.earn()
 
+    def pauses_after(self, denial: Decision, clock: Callable[[], float]) -> Iterator[float]:
+        """Yield the times to sleep until the next check is due, and the budget permits it."""
+        yield self.pause_after(denial, clock())
+        jitter = _RETRY_COST
+        while not self._budget.spend(clock()):
+            yield self._with_jitter(denial, _RETRY_COST, jitter, clock())
+            jitter = min(2 * jitter, _MAX_JITTER)
+
     def pause_after(self, denial: Decision, now: float) -> float:
-        """Return how long to sleep before the next check. Raise DeniedError if waiting cannot help."""
+        """Return how long to sleep until the next check is due. Raise DeniedError if waiting cannot help."""
         if denial.error:  # the check may have been counted
             raise DeniedError(denial) from denial.error
         if denial.retry_after is not None:
@@ -69,11 +78,8 @@ class Wait:
             jitter = pause
         else:
             raise DeniedError(denial)
-        spare_time = self._end - now - pause
-        if spare_time <= 0 or not self._budget.spend(now):
-            raise DeniedError(denial)
         self._denials += 1
-        return pause + _random.uniform(0, min(jitter, spare_time / 2))  # the other half is for the next check
+        return self._with_jitter(denial, pause, jitter, now)
 
     def time_until_turn(self, decision: Decision, now: float) -> float:
         """Return the delay of an allowed request. Raise DeniedError if its turn comes after the timeout."""
@@ -82,6 +88,12 @@ class Wait:
         if decision.delay and now + decision.delay > self._end:
             raise DeniedError(Decision(allowed=False, retry_after=decision.delay, rule=decision.rule))
         return decision.delay
+
+    def _with_jitter(self, denial: Decision, pause: float, jitter: float, now: float) -> float:
+        spare_time = self._end - now - pause
+        if spare_time <= 0:
+            raise DeniedError(denial)
+        return pause + _random.uniform(0, min(jitter, spare_time / 2))  # the other half is for the next check
 
     def _doubled(self, seconds: float) -> float:
         return math.ldexp(seconds, min(self._denials, 32))
