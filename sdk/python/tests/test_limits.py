@@ -293,3 +293,9 @@ def test_used_up_keys_expire_and_give_way_to_newer_keys() -> None:
     assert keys.time_left("0", now=40) == 0
     assert keys.time_left("5000", now=40) == 60
     assert keys.time_left("5000", now=101) == 0
+
+
+@pytest.mark.parametrize("text", ["5/5 hours", "5/90 days", "5/365 days", "5/3 months", "5/2 years"])
+def test_long_windows_keep_the_names_of_earlier_versions(text: str) -> None:
+    item = parse(text)
+    assert counter(item.key_for("k"))["name"] == f"limits-{item.get_expiry()}s"

@@ -1,7 +1,5 @@
 """The limits that the storages for the limits library send to the nodes."""
 
-from functools import lru_cache
-
 from limits.limits import GRANULARITIES
 
 from ._types import Limit
@@ -10,6 +8,7 @@ MAX_COUNT = 2**53 - 1
 
 _MAX_PARTS_PER_HIT = 1_000_000
 _MAX_LOG_LIMIT = 1_000_000
+_MAX_USUAL_MULTIPLES = 366
 _DAY = 86400
 
 
@@ -30,7 +29,7 @@ def counter(key: str, expiry: int | None = None) -> Limit:
     """
     _, window = parse_key(key) or (0, 0)
     return Limit(
-        name=_counter_name(window),
+        name=_counter_name(key, window),
         algorithm="fixed_window",
         limit=MAX_COUNT,
         window_s=(window or _DAY) if expiry is None else expiry,
@@ -40,14 +39,16 @@ def counter(key: str, expiry: int | None = None) -> Limit:
     )
 
 
-@lru_cache(maxsize=256)
-def _counter_name(window: int) -> str:
+def _counter_name(key: str, window: int) -> str:
     """Windows that vary share a name, because nodes restrict the number of names.
 
     The few usual windows have the names that earlier versions use, so that an upgrade keeps their counts.
     """
     days, rest = divmod(window, _DAY)
     is_usual = window > 0 and (_DAY % window == 0 or (rest == 0 and (days <= 31 or days == 360)))
+    if not is_usual and window > 0:
+        _, multiples, unit = key.rsplit("/", 2)
+        is_usual = unit not in ("second", "minute") and int(multiples) <= _MAX_USUAL_MULTIPLES
     return f"limits-{window}s" if is_usual else "limits"
 
 
