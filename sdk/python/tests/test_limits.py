@@ -25,6 +25,7 @@ import ringlimit.limits
 from ringlimit import _limits_version
 from ringlimit._storage_limits import counter
 from ringlimit._used_up import UsedUpKeys
+from ringlimit.testing import LocalNode
 
 OPTIONS: dict[str, Any] = {"deadline": 60}
 
@@ -299,3 +300,14 @@ def test_used_up_keys_expire_and_give_way_to_newer_keys() -> None:
 def test_long_windows_keep_the_names_of_earlier_versions(text: str) -> None:
     item = parse(text)
     assert counter(item.key_for("k"))["name"] == f"limits-{item.get_expiry()}s"
+
+
+def test_key_prefix_has_its_own_share_of_the_limits() -> None:
+    with LocalNode() as node:
+        shop = STRATEGIES["moving-window"](storage_from_string(node.storage_uri, key_prefix="shop", **OPTIONS))
+        blog = STRATEGIES["moving-window"](storage_from_string(node.storage_uri, key_prefix="blog", **OPTIONS))
+        with pytest.raises(ringlimit.InputError, match="one too many"):
+            all(shop.hit(parse(f"{limit}/year"), "k") for limit in range(10, 1100))
+        assert blog.hit(YEARLY, "k", cost=5)
+        blog.clear(YEARLY, "k")
+        assert [blog.hit(YEARLY, "k", cost=5) for _ in range(2)] == [True, False]

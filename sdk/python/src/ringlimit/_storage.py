@@ -4,6 +4,7 @@ Each operation is a generator that yields calls and receives their decisions, so
 All times come from durations, because this host's clock may differ from the nodes' clocks.
 """
 
+import re
 import time
 from collections.abc import Generator
 from contextlib import suppress
@@ -17,6 +18,8 @@ from ._types import Decision, Fields, Limit
 from ._used_up import UsedUpKeys
 
 T = TypeVar("T")
+
+_MAX_APPLICATION_LETTERS = 16
 
 Method = Literal["check", "peek", "refund", "reset"]
 
@@ -36,6 +39,7 @@ class Operations:
     def __init__(self, client: BaseClient, key_prefix: str) -> None:
         self._client = client
         self._prefix = f"{key_prefix}:" if key_prefix else ""
+        self._application = re.split("[^A-Za-z]", key_prefix[:_MAX_APPLICATION_LETTERS])[0]
         self._used_up = UsedUpKeys()
 
     def incr(self, key: str, expiry: int, amount: int) -> Operation[int]:
@@ -94,10 +98,10 @@ class Operations:
     def clear(self, key: str) -> Operation[None]:
         self._used_up.discard(self._key(key))
         for limit in limits_of(key):
-            yield Step("reset", self._key(key), Fields(limit=limit, secret=True))
+            yield Step("reset", self._key(key), Fields(limit=self._named(limit), secret=True))
 
     def check(self) -> Operation[bool]:
-        decision: Decision = yield Step("peek", "health", Fields(limit=counter("health")))
+        decision: Decision = yield Step("peek", "health", Fields(limit=self._named(counter("health"))))
         return decision.error is None and decision.reason != "unavailable"
 
     def _time_left(self, key: str) -> Operation[float]:
@@ -126,9 +130,10 @@ class Operations:
 
         The library may allow a request after an error, so a failure that a flood can cause becomes a denial instead.
         """
+        fields = Fields(cost=min(cost, MAX_COUNT), limit=self._named(limit), secret=True)
         decision: Decision
         try:
-            decision = yield Step(method, self._key(key), Fields(cost=min(cost, MAX_COUNT), limit=limit, secret=True))
+            decision = yield Step(method, self._key(key), fields)
         except Error as error:
             decision = self._client._undecided(error)
         if decision.reason == "unavailable":
@@ -161,6 +166,12 @@ class Operations:
             self._used_up.add(self._key(key), time.monotonic() + decision.retry_after)
         else:
             self._used_up.discard(self._key(key))
+
+    def _named(self, limit: Limit) -> Limit:
+        """Nodes share out their table of limits by the first word of each name."""
+        if not self._application:
+            return limit
+        return {**limit, "name": f"{self._application}-{limit['name']}"}
 
     def _key(self, key: str) -> str:
         return short_key(self._prefix + key)
