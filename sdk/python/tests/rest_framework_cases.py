@@ -64,5 +64,14 @@ def check_failures() -> None:
         statuses(throttle, "carol")
 
 
+def check_key_prefix_separates_sites() -> None:
+    for prefix in ("shop", "blog"):
+        cache = {"BACKEND": "django.core.cache.backends.locmem.LocMemCache", "KEY_PREFIX": prefix}
+        with override_settings(CACHES={"default": cache}):
+            assert statuses(throttling.UserRateThrottle, "dave") == [200, 200, 429]
+            assert statuses(ringlimit.rest_framework.UserRateThrottle, "dave") == [200, 200, 429]
+
+
 check_throttles_decide_like_those_of_the_framework()
 check_failures()
+check_key_prefix_separates_sites()

@@ -42,7 +42,8 @@ class SimpleRateThrottle(throttling.SimpleRateThrottle):
         if self.key is None:
             return True
         limit = _limit(self.num_requests, self.duration)
-        decision = _client().check(short_key(str(self.key)), limit=limit, secret=True)
+        key = self.cache.make_key(self.key)  # the cache's KEY_PREFIX or KEY_FUNCTION separates sites and tenants
+        decision = _client().check(short_key(str(key)), limit=limit, secret=True)
         if decision.allowed:
             return self.throttle_success()
         if decision.error or decision.reason == "unavailable":
