@@ -336,6 +336,41 @@ test("rate-limiter-flexible refuses a new limiter for each second until midnight
   assert.throws(() => create(3597), /duration: changes with each new limiter/);
 });
 
+for (const [unit, stepMs] of [
+  ["seconds", 1000],
+  ["milliseconds", 7],
+] as const) {
+  test(`rate-limiter-flexible refuses countdowns in ${unit} among other limiters with the same prefix`, (t) => {
+    t.mock.timers.enable({ apis: ["Date"] });
+    const storeClient = cluster.client();
+    const create = (duration: number) => new RateLimiterRinglimit({ storeClient, points: 3, duration });
+    for (let step = 0; step < 300; step++) {
+      [10, 20, 30, 60].forEach(create);
+      for (const midnight of [dayMs, dayMs / 2]) {
+        const countDown = () => create((midnight - Date.now()) / 1000);
+        if (step < 3) {
+          countDown();
+        } else {
+          assert.throws(countDown, { field: "duration" });
+        }
+      }
+      t.mock.timers.tick(stepMs);
+    }
+  });
+}
+
+test("rate-limiter-flexible accepts fixed durations with the same prefix, however close they are", (t) => {
+  t.mock.timers.enable({ apis: ["Date"] });
+  const storeClient = cluster.client();
+  const create = (duration: number) => new RateLimiterRinglimit({ storeClient, points: 3, duration });
+  const durations = [63, 62, 61, 60.75, 60.5, 60.25, 60];
+  assert.doesNotThrow(() => durations.forEach(create));
+  for (const duration of [63, 62, 61, 60]) {
+    t.mock.timers.tick(1000);
+    assert.doesNotThrow(() => create(duration));
+  }
+});
+
 test("@fastify/rate-limit keeps one count for a window that changes with each call", async (t) => {
   let calls = 0;
   const options = { max: 3, timeWindow: () => dayMs - 1000 * calls++, store: ringlimitStore(cluster.client()) };

@@ -1,37 +1,49 @@
 import type { Client } from "../client.js";
 import { invalid } from "../errors.js";
 
-const roundingMs = 1000;
 const minDurationMs = 10_000; // shorter durations can end together by chance
 const maxDurations = 3;
+const maxRemembered = 200;
 
-interface Series {
+// How far apart the ends of one countdown can be, if its durations are rounded to seconds and if they are not.
+const roundedErrorMs = 1000;
+const exactErrorMs = 50;
+
+/** The first limiter that a program created with this prefix and duration. */
+interface Limiter {
   keyPrefix: string;
+  durationMs: number;
   end: number;
-  durations: Set<number>;
 }
 
-const maxSeries = 100;
-const recentSeries = new WeakMap<Client, Series[]>();
+const recentLimiters = new WeakMap<Client, Limiter[]>();
 
 /**
  * Each duration that a limiter is created with has its own counters. A program that creates a limiter for each request,
- * with the time left until midnight, would therefore limit nothing. Its limiters all end at the same moment.
+ * with the time left until midnight, would therefore limit nothing. Its limiters have ever new durations that all end at
+ * the same moment. Other limiters may be created in between, even with the same prefix.
  */
 export function refuseCountdown(client: Client, keyPrefix: string, durationMs: number, now: number): void {
-  if (durationMs < minDurationMs) {
+  if (!(durationMs >= minDurationMs)) {
     return;
   }
-  const end = now + durationMs;
-  const recent = recentSeries.get(client) ?? [];
-  const latest = recent.find((series) => series.keyPrefix === keyPrefix);
-  if (!latest || Math.abs(end - latest.end) > roundingMs) {
-    const others = recent.filter((series) => series !== latest).slice(0, maxSeries);
-    recentSeries.set(client, [{ keyPrefix, end, durations: new Set([durationMs]) }, ...others]);
+  const recent = recentLimiters.get(client) ?? [];
+  const related = recent.filter((earlier) => earlier.keyPrefix === keyPrefix);
+  if (related.some((earlier) => earlier.durationMs === durationMs)) {
     return;
   }
-  if (latest.durations.size === maxDurations && !latest.durations.has(durationMs)) {
+  const limiter = { keyPrefix, durationMs, end: now + durationMs };
+  const steps = related.filter((earlier) => countsDown(earlier, limiter));
+  if (steps.length >= maxDurations) {
+    // The evidence stays at the front, so that other limiters do not push it out.
+    recentLimiters.set(client, [...steps, ...recent.filter((earlier) => !steps.includes(earlier))]);
     throw invalid("duration", "changes with each new limiter; create one limiter, and pass customDuration to each call");
   }
-  latest.durations.add(durationMs);
+  recentLimiters.set(client, [limiter, ...recent].slice(0, maxRemembered));
+}
+
+function countsDown(earlier: Limiter, later: Limiter): boolean {
+  const isRounded = earlier.durationMs % 1000 === 0 && later.durationMs % 1000 === 0;
+  const errorMs = isRounded ? roundedErrorMs : exactErrorMs;
+  return later.durationMs < earlier.durationMs && Math.abs(later.end - earlier.end) <= errorMs;
 }
