@@ -95,6 +95,27 @@ test("the store accepts the arguments of version 5", async () => {
   assertAbout(timeToExpire, hour);
 });
 
+test("options may be strings, and a missing one is an error instead of no limit", async () => {
+  const storage = new RinglimitThrottlerStorage(limiter.client());
+  const increment = (options: object) => {
+    const { ttl, limit, blockDuration } = { ttl: hour, limit: 1, blockDuration: hour, ...options };
+    return storage.increment("options", ttl, limit, blockDuration, "default");
+  };
+  const strings = { ttl: String(hour), limit: "1", blockDuration: "0" };
+  assert.equal((await increment(strings)).isBlocked, false);
+  assert.equal((await increment(strings)).isBlocked, true);
+  for (const field of ["ttl", "limit"]) {
+    for (const value of [undefined, null, "", NaN, "many"]) {
+      await assert.rejects(increment({ [field]: value }), { code: "invalid", field });
+    }
+  }
+  await assert.rejects(increment({ blockDuration: NaN }), { code: "invalid", field: "blockDuration" });
+});
+
+test("the store refuses anything but a client at start-up", () => {
+  assert.throws(() => new RinglimitThrottlerStorage({ client: limiter.client() } as never), { field: "client" });
+});
+
 test("the store refuses a version that gives ttl in seconds", (t) => {
   const file = require.resolve("../src/stores/nestjs-throttler.js");
   const library = require.cache[require.resolve("@nestjs/throttler")] ?? assert.fail();

@@ -1,7 +1,9 @@
 import * as throttler from "@nestjs/throttler";
 import type { Client } from "../client.js";
+import { invalid } from "../errors.js";
+import { numberOption } from "../options.js";
 import { capacity, type Count, Counters } from "./counters.js";
-import { denyIfOverloaded } from "./failure.js";
+import { denyIfOverloaded, requireClient } from "./failure.js";
 
 export interface RinglimitThrottlerStorageOptions {
   /** Keeps the counters of different applications apart. The default is `throttler:`. */
@@ -29,6 +31,7 @@ export class RinglimitThrottlerStorage {
     if (!("seconds" in throttler)) {
       throw new Error("the ringlimit store needs @nestjs/throttler 5 or later; older versions give ttl in seconds");
     }
+    requireClient("client", client);
     this.#client = client;
     this.#prefix = prefix;
     this.#hits = new Counters(client, "nestjs-throttler");
@@ -36,10 +39,14 @@ export class RinglimitThrottlerStorage {
   }
 
   /** Version 5 passes only `key` and `ttl`, and compares `totalHits` with the limit itself. */
-  async increment(key: string, ttl: number, limit = Infinity, blockDuration = 0, name = "default"): Promise<Hits> {
-    const id = `${this.#prefix}${key}:${name}`;
+  async increment(key: string, ttl: number, limit?: number, blockDuration?: number, name?: string): Promise<Hits> {
+    const isVersion5 = limit === undefined && name === undefined;
+    const maxHits = isVersion5 ? Infinity : requireNumber("limit", limit);
+    const windowMs = requireNumber("ttl", ttl);
+    const blockMs = requireNumber("blockDuration", blockDuration ?? 0);
+    const id = `${this.#prefix}${key}:${name ?? "default"}`;
     try {
-      return await this.#count(id, ttl, limit, blockDuration);
+      return await this.#count(id, windowMs, maxHits, blockMs);
     } catch (error) {
       const denial = denyIfOverloaded(error, capacity);
       return hitsOf(denial, denial);
@@ -66,6 +73,15 @@ export class RinglimitThrottlerStorage {
       return hitsOf(count, count);
     }
   }
+}
+
+/** Not every version of the library checks its options, and an unset environment variable must not lift the limit. */
+function requireNumber(name: string, value: unknown): number {
+  const number = numberOption(name, value);
+  if (number === undefined || Number.isNaN(number)) {
+    throw invalid(name, "is missing or not a number; check the throttler's options");
+  }
+  return number;
 }
 
 function hitsOf(count: Count, block?: Count): Hits {
