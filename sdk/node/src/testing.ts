@@ -101,7 +101,22 @@ function spawnNode(binary: string, flags: string[]) {
   const kill = () => child.kill("SIGKILL");
   process.once("exit", kill);
   child.once("close", () => process.off("exit", kill));
+  killIfOrphaned(child);
   return child;
+}
+
+/**
+ * Test runners end their workers with a signal, so that no exit handler runs. A shell then sees its input close, and
+ * ends the node. Windows has no such shell, but ends a process's children itself.
+ */
+function killIfOrphaned(child: ChildProcess): void {
+  if (child.pid === undefined) {
+    return;
+  }
+  const watcher = spawn("/bin/sh", ["-c", `read line; kill -9 ${child.pid}`], { stdio: ["pipe", "ignore", "ignore"] });
+  watcher.on("error", () => undefined); // without a shell, the exit handler must do
+  watcher.unref();
+  child.once("exit", () => watcher.kill("SIGKILL"));
 }
 
 /** Reads the line that a node prints when it is ready. */

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { promisify } from "node:util";
 import { TestLimiter } from "../src/testing.js";
 import { dailyRule } from "./support/cluster.js";
-import { eventually } from "./support/processes.js";
+import { eventually, Program } from "./support/processes.js";
 
 const rules = { tiers: { default: [dailyRule("daily", 1)] } };
 
@@ -43,4 +43,18 @@ test("a node ignores the settings in the environment, and ends with its process"
   assert.match(stdout, /^127\.0\.0\.1:\d+\n$/);
   const isGone = () => fetch(`http://${stdout.trim()}/livez`).then(() => false, Boolean);
   await eventually("the node has ended", isGone);
+});
+
+test("a node ends when a signal kills its process", async () => {
+  const script = `
+    const { TestLimiter } = require(${JSON.stringify(require.resolve("../src/testing.js"))});
+    TestLimiter.start().then(({ address }) => console.log(address, "is ready"));
+    setInterval(() => undefined, 1000);
+  `;
+  const program = new Program(process.execPath, ["--eval", script]);
+  await program.waitFor("is ready");
+  const url = `http://${program.output.split(" ")[0]}/livez`;
+  assert.equal((await fetch(url)).status, 200);
+  await program.stop("SIGKILL");
+  await eventually("the node has ended", () => fetch(url).then(() => false, Boolean));
 });
