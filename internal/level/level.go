@@ -25,6 +25,7 @@ const (
 	ParkedCalls    = 4 // tells a call that waits for a hand-over from a call that is counted and waits for the replica
 	StoreRules     = 5 // fetches and stores a change of rules when the node that has made it asks
 	CallWindows    = 5 // reads the length of the window that a call opens
+	Listing        = 6 // gives its counters to a node that lists them
 )
 
 // releases has the first release that announces each level.
@@ -35,11 +36,12 @@ var releases = [...]string{
 	TransferFrames: "0.4.0",
 	DiskFlush:      "0.4.0",
 	StoreRules:     "0.4.0",
+	Listing:        "0.4.0",
 }
 
 const (
 	// Current is the level that this version announces.
-	Current = StoreRules
+	Current = Listing
 	// Minimum is the lowest level that this version accepts in its cluster: the level of the previous release.
 	Minimum = Refunds
 	// Highest is the highest level that fits into the four bits which gossip has for it.

@@ -242,6 +242,7 @@ func (n *Node) newServer() *peerrpc.Server {
 		Keeper:     n.holds.Keeper,
 		Forget:     n.forget,
 		Flush:      n.flushDisk,
+		Counters:   n.ownPage,
 		Part:       n.regions.PartFor,
 		Receive:    n.receive,
 		Rules:      n.rules.Store(),

@@ -79,6 +79,7 @@ const (
 	Peer_Holders_FullMethodName     = "/ringlimit.peer.v1.Peer/Holders"
 	Peer_Forget_FullMethodName      = "/ringlimit.peer.v1.Peer/Forget"
 	Peer_Flush_FullMethodName       = "/ringlimit.peer.v1.Peer/Flush"
+	Peer_Counters_FullMethodName    = "/ringlimit.peer.v1.Peer/Counters"
 )
 
 // PeerClient is the client API for Peer service.
@@ -134,6 +135,8 @@ type PeerClient interface {
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
 	Flush(ctx context.Context, in *FlushRequest, opts ...grpc.CallOption) (*FlushResponse, error)
+	// Counters returns a page of the counters of a partition, if the member decides for it. It changes nothing.
+	Counters(ctx context.Context, in *CountersRequest, opts ...grpc.CallOption) (*CountersResponse, error)
 }
 
 type peerClient struct {
@@ -316,6 +319,16 @@ func (c *peerClient) Flush(ctx context.Context, in *FlushRequest, opts ...grpc.C
 	return out, nil
 }
 
+func (c *peerClient) Counters(ctx context.Context, in *CountersRequest, opts ...grpc.CallOption) (*CountersResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CountersResponse)
+	err := c.cc.Invoke(ctx, Peer_Counters_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // PeerServer is the server API for Peer service.
 // All implementations must embed UnimplementedPeerServer
 // for forward compatibility.
@@ -369,6 +382,8 @@ type PeerServer interface {
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
 	Flush(context.Context, *FlushRequest) (*FlushResponse, error)
+	// Counters returns a page of the counters of a partition, if the member decides for it. It changes nothing.
+	Counters(context.Context, *CountersRequest) (*CountersResponse, error)
 	mustEmbedUnimplementedPeerServer()
 }
 
@@ -426,6 +441,9 @@ func (UnimplementedPeerServer) Forget(context.Context, *ForgetRequest) (*ForgetR
 }
 func (UnimplementedPeerServer) Flush(context.Context, *FlushRequest) (*FlushResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Flush not implemented")
+}
+func (UnimplementedPeerServer) Counters(context.Context, *CountersRequest) (*CountersResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Counters not implemented")
 }
 func (UnimplementedPeerServer) mustEmbedUnimplementedPeerServer() {}
 func (UnimplementedPeerServer) testEmbeddedByValue()              {}
@@ -692,6 +710,24 @@ func _Peer_Flush_Handler(srv interface{}, ctx context.Context, dec func(interfac
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Peer_Counters_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CountersRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).Counters(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_Counters_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).Counters(ctx, req.(*CountersRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Peer_ServiceDesc is the grpc.ServiceDesc for Peer service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -746,6 +782,10 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Flush",
 			Handler:    _Peer_Flush_Handler,
+		},
+		{
+			MethodName: "Counters",
+			Handler:    _Peer_Counters_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -1,0 +1,85 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
+	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// ListCounters calls visit with every counter of the cluster, each exactly once; see package listing. It
+// stops at the first error of visit, and returns it.
+func (n *Node) ListCounters(ctx context.Context, visit func(*listing.Page) error) error {
+	if err := n.Serving(); err != nil {
+		return fmt.Errorf("this node does not serve: %w", err)
+	}
+	cluster := &listedCluster{node: n, known: transferrpc.Counters{
+		Partitions: n.params.Partitions,
+		Place:      owner.NewPlace(n.place.Seed()),
+		Partition:  n.nobody.Partition,
+		Rule:       n.table.Rule,
+	}}
+	return listing.List(ctx, cluster, visit)
+}
+
+// ownPage returns a page of this node's counters to a listing that places counters by the given seed.
+func (n *Node) ownPage(seed owner.Seed, partition int, from owner.Cursor) (owner.Page, error) {
+	before := n.place.Seed()
+	page, err := n.driver.List(partition, from)
+	if before != seed || n.place.Seed() != seed {
+		return owner.Page{}, n.driver.NotMine()
+	}
+	return page, err
+}
+
+// listedCluster implements listing.Cluster for one listing.
+type listedCluster struct {
+	node  *Node
+	known transferrpc.Counters // has the seed with which the listing began
+}
+
+func (c *listedCluster) Partitions() int { return c.known.Partitions }
+
+func (c *listedCluster) Owner(partition int) membership.NodeID {
+	id, _ := c.node.router.OwnerOf(partition)
+	return id
+}
+
+func (c *listedCluster) Read(ctx context.Context, id membership.NodeID, partition int, from owner.Cursor) (owner.Page, error) {
+	if id == c.node.id() {
+		return c.node.ownPage(c.known.Place.Seed(), partition, from)
+	}
+	member, found := c.node.view.Load().Find(id)
+	if !found {
+		return owner.Page{}, errors.New("is not a member")
+	}
+	return c.node.pool.Counters(ctx, member, &c.known, partition, from)
+}
+
+func (c *listedCluster) Check() error {
+	n := c.node
+	if n.place.Seed() != c.known.Place.Seed() {
+		return errors.New("this node has joined another cluster, which orders counters differently; try again")
+	}
+	owners := 0
+	for _, m := range n.Members() {
+		switch {
+		case !level.Has(m.Level, level.Listing):
+			return fmt.Errorf("node %s cannot list its counters; upgrade all nodes to %s or later", m.Name(), level.Release(level.Listing))
+		case m.Owns() && !n.inCluster(m):
+			return fmt.Errorf("node %s is still in another cluster, which is merging with this one; try again", m.Name())
+		case m.Owns():
+			owners++
+		}
+	}
+	// Replicas make up for one missing node. A minority that lacks more may be cut off from the rest.
+	if missing := n.cfg.Expect - owners; missing > 1 && missing >= owners {
+		return fmt.Errorf("only %d of %d expected nodes can be reached, so counters would be missing", owners, n.cfg.Expect)
+	}
+	return nil
+}
