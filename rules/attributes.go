@@ -1,13 +1,19 @@
 package rules
 
-// CountedAttributes maps each attribute that a rule counts by to the name of one such rule. The map is
-// shared; do not change it.
+import "github.com/ringlimit/ringlimit/limit"
+
+// CountedAttributes maps each attribute that a rule counts by to the name of one such rule. A rule with
+// by: [account] counts by an attribute unless a client's entry names an account. The map is shared; do not change it.
 func (s *Set) CountedAttributes() map[string]string {
 	s.attributesOnce.Do(func() {
 		s.attributes = map[string]string{}
+		accountsInEntries := false
 		for _, shared := range s.interned.plans.All() { // far fewer than clients
+			accountsInEntries = accountsInEntries || shared.value.hasAccount
+		}
+		for _, shared := range s.interned.plans.All() {
 			for _, r := range shared.value.rules {
-				r.addAttributes(s.attributes)
+				r.addAttributes(s.attributes, accountsInEntries)
 			}
 		}
 	})
@@ -15,9 +21,12 @@ func (s *Set) CountedAttributes() map[string]string {
 }
 
 // addAttributes adds the attributes that the rule counts by. Of several rules, the first by name is kept.
-func (r *rule) addAttributes(to map[string]string) {
+func (r *rule) addAttributes(to map[string]string, accountsInEntries bool) {
 	for _, d := range r.by {
-		if d.kind != byAttribute || r.unlimited {
+		if d.kind == byAccount && !accountsInEntries {
+			d.attribute = limit.AccountAttribute
+		}
+		if d.attribute == "" || r.unlimited {
 			continue
 		}
 		if other, ok := to[d.attribute]; !ok || r.name < other {

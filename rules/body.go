@@ -120,6 +120,8 @@ func (r *reader) readEntity(ed *entityDraft, v *document.Value) {
 	switch ed.name.Kind {
 	case ClientEntity:
 		r.readClient(ed, v)
+	case AccountEntity:
+		r.readAccount(ed, v)
 	case DomainEntity:
 		r.readDomain(ed, v)
 	case RegionsEntity:

@@ -17,7 +17,7 @@ import (
 type Rule struct {
 	Name         string
 	RoutePattern string
-	By           []string // "client", "ip", "route", "everyone", "attribute NAME"
+	By           []string // "client", "account", "ip", "route", "everyone", "attribute NAME"
 	Counter      string   // shares the counters with other rules that have this Counter
 	Algorithm    limit.Algorithm
 	Limit        int64
@@ -81,16 +81,17 @@ func (r Rule) CountBy(by ...string) Rule {
 	return r
 }
 
-// Entry is an argument of [New]: a tier, a client, the list of regions, or entries of blocked or exempt.
+// Entry is an argument of [New]: a tier, a client, an account, the list of regions, or entries of blocked or exempt.
 type Entry struct {
 	name    EntityName
-	tier    string // of a client
+	tier    string // of a client or account
+	account string // of a client
 	rules   []Rule
 	regions []Region
 	listed  []ListEntry
 
-	overrides  object // of a client
-	billingDay *int   // of a client
+	overrides  object // of a client or account
+	billingDay *int   // of a client or account
 }
 
 // Tier returns the entry for a tier. The rules of [DefaultTier] apply to requests without a tier, and
@@ -142,7 +143,7 @@ type object = map[string]any
 
 // ruleFileOf returns a rule file, so that rules in Go are checked and compiled by the same code as others.
 func ruleFileOf(entries []Entry) ([]byte, error) {
-	sections := map[EntityKind]object{TierEntity: {}, ClientEntity: {}}
+	sections := map[EntityKind]object{TierEntity: {}, ClientEntity: {}, AccountEntity: {}}
 	var regions object
 	lists := map[EntityKind][]ListEntry{}
 	for _, e := range entries {
@@ -169,26 +170,37 @@ func ruleFileOf(entries []Entry) ([]byte, error) {
 			return nil, errors.New("an entry is empty; create it with Tier or Client")
 		case !utf8.ValidString(e.name.Name):
 			return nil, fmt.Errorf("the %s %q is not valid UTF-8", e.name.Kind, e.name.Name)
-		case e.name.Kind != ClientEntity && (e.overrides != nil || e.billingDay != nil):
+		case e.name.Kind != ClientEntity && e.account != "":
+			return nil, fmt.Errorf("the %s %q is in an account; only a client can be", e.name.Kind, e.name.Name)
+		case !e.name.Kind.IsCustomer() && (e.overrides != nil || e.billingDay != nil):
 			return nil, fmt.Errorf("the tier %q has an override or a billing day; set them on a client", e.name.Name)
 		case section[e.name.Name] != nil:
 			return nil, fmt.Errorf("the %s %q is given twice; give all its rules at once", e.name.Kind, e.name.Name)
 		}
-		rules := make([]object, len(e.rules))
-		for i := range e.rules {
-			rules[i] = e.rules[i].fields()
-		}
-		if section[e.name.Name] = rules; e.name.Kind == ClientEntity {
-			section[e.name.Name] = object{"tier": e.tier, "rules": rules, "overrides": e.overrides, "billing_day": e.billingDay}
-		}
+		section[e.name.Name] = e.inFile()
 	}
 	if len(sections[TierEntity]) == 0 {
 		sections[TierEntity][DefaultTier] = []object{} // a file needs a tier
 	}
 	return json.Marshal(object{
-		"tiers": sections[TierEntity], "clients": sections[ClientEntity], "regions": regions,
+		"tiers": sections[TierEntity], "clients": sections[ClientEntity], "accounts": sections[AccountEntity], "regions": regions,
 		"blocked": lists[BlockedEntity], "exempt": lists[ExemptEntity],
 	})
+}
+
+// inFile returns a tier, client or account as a rule file has it.
+func (e *Entry) inFile() any {
+	rules := make([]object, len(e.rules))
+	for i := range e.rules {
+		rules[i] = e.rules[i].fields()
+	}
+	switch e.name.Kind {
+	case ClientEntity:
+		return object{"tier": e.tier, "account": e.account, "rules": rules, "overrides": e.overrides, "billing_day": e.billingDay}
+	case AccountEntity:
+		return object{"tier": e.tier, "overrides": e.overrides, "billing_day": e.billingDay}
+	}
+	return rules
 }
 
 // fields returns those that do not have their default.

@@ -7,7 +7,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Override lists the fields of a tier's rule that differ for one client. A field with the zero value
+// Override lists the fields of a tier's rule that differ for one client or account. A field with the zero value
 // keeps the tier's value. See [Entry.WithOverride].
 type Override struct {
 	Limit    int64
@@ -19,9 +19,11 @@ type Override struct {
 
 	OnFailure  *limit.OnFailure
 	Durability *limit.Durability
+
+	Until time.Time // when the override ends; the zero Time means never
 }
 
-// WithOverride returns a copy of a client's entry that changes some fields of the tier's rule with the
+// WithOverride returns a copy of a client's or account's entry that changes some fields of the tier's rule with the
 // given name. The client keeps the rule's counter, and the tier's other rules still apply.
 func (e Entry) WithOverride(rule string, o Override) Entry {
 	overrides := object{}
@@ -31,7 +33,7 @@ func (e Entry) WithOverride(rule string, o Override) Entry {
 	return e
 }
 
-// WithBillingDay returns a copy of a client's entry whose monthly windows start on the given day, from
+// WithBillingDay returns a copy of a client's or account's entry whose monthly windows start on the given day, from
 // 1 to 31. In a month that is too short, they start on the last day.
 func (e Entry) WithBillingDay(day int) Entry {
 	e.billingDay = &day
@@ -50,6 +52,9 @@ func (o *Override) fields() object {
 	}
 	if o.Durability != nil {
 		fields["durability"] = o.Durability.String()
+	}
+	if !o.Until.IsZero() {
+		fields["until"] = o.Until
 	}
 	return fields
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 )
@@ -120,26 +121,31 @@ func (s *Set) checkTiers(before *Set, changes map[EntityName][]byte) (problems [
 	for _, name := range sortedNames(changes) {
 		e := s.get(name)
 		switch {
-		case name.Kind == ClientEntity && e.exists() && e.tierName() != "" && !s.tiers[e.tierName()].exists():
+		case name.Kind.IsCustomer() && e.exists() && e.tierName() != "" && !s.tiers[e.tierName()].exists():
 			problems = append(problems, Problem{File: name.label(), Line: 1, Column: 1, Field: "tier",
 				Text: fmt.Sprintf("%q is unknown; %s", e.tierName(), s.tierList)})
 		case name.Kind == TierEntity && !e.exists() && before.get(name).exists():
-			left := slices.DeleteFunc(slices.Collect(s.ClientsOf(name.Name)), func(id string) bool {
-				return changes[EntityName{ClientEntity, id}] != nil
-			})
-			if len(left) > 0 {
-				problems = append(problems, Problem{File: name.label(), Line: 1, Column: 1,
-					Text: fmt.Sprintf("is the tier of %.64q and %d more clients; move them to another tier first", slices.Min(left), len(left)-1)})
-			}
+			problems = append(problems, leftInTier(name, ClientEntity, s.ClientsOf(name.Name), changes)...)
+			problems = append(problems, leftInTier(name, AccountEntity, s.AccountsOf(name.Name), changes)...)
 		}
 	}
 	return problems
 }
 
+// leftInTier returns a problem if a deleted tier has members that the changes leave alone.
+func leftInTier(tier EntityName, kind EntityKind, members iter.Seq[string], changes map[EntityName][]byte) []Problem {
+	left := slices.DeleteFunc(slices.Collect(members), func(name string) bool { return changes[EntityName{kind, name}] != nil })
+	if len(left) == 0 {
+		return nil
+	}
+	text := fmt.Sprintf("is the tier of %.64q and %d more %ss; move them to another tier first", slices.Min(left), len(left)-1, kind)
+	return []Problem{{File: tier.label(), Line: 1, Column: 1, Text: text}}
+}
+
 // checkSize refuses changes that make the Set too large. A Set that is too large already, which
 // merging the two sides of a network partition may cause, can still be changed and made smaller.
 func (s *Set) checkSize(before *Set) (problems []Problem) {
-	for kind, most := range map[EntityKind]int{TierEntity: MaxTiers, ClientEntity: MaxClients, DomainEntity: MaxDomains} {
+	for kind, most := range map[EntityKind]int{TierEntity: MaxTiers, ClientEntity: MaxClients, AccountEntity: MaxAccounts, DomainEntity: MaxDomains} {
 		n := s.count(kind)
 		if n > max(most, before.count(kind)) {
 			problems = append(problems, Problem{File: string(kind) + "s", Line: 1, Column: 1, Text: fmt.Sprintf("would be %d; at most %d are allowed", n, most)})

@@ -27,7 +27,8 @@ type origin struct {
 	secret          bool               // for a client: to be kept under a hash; see HashingNames
 	counterPrefixes []string           // for a tier: start of each rule's counter names, up to the values
 	byAddress       []*addressLimit    // for a tier: the limit beside each rule; nil if there are none
-	terms           *terms             // for a client; nil if it has none
+	terms           *terms             // for a client or account; nil if it has none
+	account         string             // for a client: the account that its key belongs to
 	domain          *descriptor.Domain // nil for a tier or client
 	regions         []Region           // of their list
 	listed          *listEntry         // of an entry of blocked or exempt
@@ -68,7 +69,10 @@ type plan struct {
 	client bool    // of a client, not a tier
 	single bool    // there is one rule, and it has no pattern
 
-	hasTerms bool // origin.terms is set; a search reads the plan anyway, but not the origin
+	hasTerms   bool // origin.terms is set; a search reads the plan anyway, but not the origin
+	hasAccount bool // origin.account is set
+
+	accountDims dimensionMask // of the account rules
 }
 
 // inlineRule holds a plan's first rule and dimension inside the plan. Most clients have only one,
@@ -106,6 +110,7 @@ type rule struct {
 	unlimited    bool
 	onlyByClient bool // it counts by the client and nothing else
 	always       bool
+	ofAccount    bool // see isAccountRule
 
 	by        []property
 	nameParts string // the part of its counter names that appendNameParts makes
@@ -124,7 +129,7 @@ func (p *plan) newRule() *rule {
 
 // key returns the same bytes for equal plans only.
 func (p *plan) key() []byte {
-	key := []byte{flags(p.client, p.hasTerms)}
+	key := []byte{flags(p.client, p.hasTerms, p.hasAccount)}
 	for _, r := range p.rules {
 		key = appendPart(key, r.nameParts)
 		key = appendPart(key, r.pattern)
@@ -161,6 +166,7 @@ func (r *reader) compile(ed *entityDraft) entity {
 	e := entity{plan: ed.plan(), limits: make([]limit.Rule, len(ed.rules)), tier: unique.Make(tier), origin: &origin{body: ed.render(), secret: ed.secret}}
 	e.counterPrefixes, e.byAddress = counterPrefixes(ed.name, e.rules), ed.addressLimits()
 	e.terms = ed.terms()
+	e.account = ed.account
 	for i, d := range ed.rules {
 		if !d.unlimited {
 			if d.counter == "" || slices.ContainsFunc(d.by, isClient) { // otherwise clients share the counter
@@ -183,7 +189,7 @@ func (r *reader) compile(ed *entityDraft) entity {
 
 // plan compiles everything but the limits.
 func (ed *entityDraft) plan() *plan {
-	p := &plan{client: ed.name.Kind == ClientEntity, hasTerms: ed.hasTerms()}
+	p := &plan{client: ed.name.Kind == ClientEntity, hasTerms: ed.hasTerms(), hasAccount: ed.account != ""}
 	p.dims = p.inline.dims[:0]
 	p.levels[levelOf(ed.name, "")].plain = p.inline.plain[:0]
 	texts := map[string]int32{}
@@ -197,6 +203,9 @@ func (ed *entityDraft) plan() *plan {
 		c.dim, c.level = p.dimensionIndex(d.dimension()), levelOf(ed.name, d.pattern)
 		p.levels[c.level].add(c, ed.patterns[i])
 		p.rules = append(p.rules, c)
+		if c.ofAccount {
+			p.accountDims |= 1 << c.dim
+		}
 	}
 	p.markTopPriority()
 	p.single = len(p.rules) == 1 && p.rules[0].pattern == ""
@@ -299,6 +308,7 @@ func (d *ruleDraft) compile() rule {
 		onlyByClient: len(d.by) == 1 && d.by[0].kind == byClient,
 		nameParts:    string(appendNameParts(nil, d.name, d.spec.Algorithm, d.by)),
 		shared:       d.sharedCounter(),
+		ofAccount:    isAccountRule(d.by),
 	}
 }
 

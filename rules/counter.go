@@ -50,6 +50,7 @@ func (q *search) addWinner(e *entity, r *rule) {
 	}
 	if r.denyMissing && !r.onlyByClient { // a valid request has a key
 		if w.Missing = q.firstMissing(r); w.Missing != "" {
+			w.ofAccount = r.ofAccount
 			return
 		}
 	}
@@ -58,6 +59,7 @@ func (q *search) addWinner(e *entity, r *rule) {
 	if r.onlyByClient {
 		name = q.appendClient(name)
 	} else {
+		w.ofAccount = r.ofAccount
 		for i := range r.by {
 			name = q.appendValue(name, r, &r.by[i])
 		}
@@ -129,6 +131,8 @@ func (q *search) has(r *rule, d *property) bool {
 		return r.pattern != "" || q.req.Route != ""
 	case byEveryone:
 		return true
+	case byAccount:
+		return q.account != ""
 	}
 	_, ok := q.req.Attributes[d.attribute]
 	return ok
@@ -151,6 +155,8 @@ func (q *search) appendValue(dst []byte, r *rule, d *property) []byte {
 		return appendRoute(dst, q.parsedRoute())
 	case byEveryone:
 		return appendPart(dst, d.label)
+	case byAccount:
+		return appendPart(dst, q.account)
 	}
 	return appendPart(dst, q.req.Attributes[d.attribute])
 }
@@ -182,6 +188,10 @@ type CounterName struct {
 	// Shared reports whether rules share the counter by their field `counter`. Rule is then the value
 	// of that field, and Of is zero.
 	Shared bool
+
+	// Account is the account whose keys share the counter. It is empty unless the rule counts by account and not
+	// by client.
+	Account string
 }
 
 // DescribeCounter parses the name of a counter.
@@ -208,6 +218,9 @@ func DescribeCounter(name []byte) (CounterName, error) {
 		}
 		if !ok {
 			return CounterName{}, errCounterName
+		}
+		if d == accountProperty && isAccountRule(by) {
+			described.Account = value
 		}
 		described.Values, rest = append(described.Values, value), behind
 	}

@@ -122,14 +122,14 @@ func (s *Set) SharesCounters() bool { return s.index.sharedRules > 0 }
 // AsEarlier returns a partial copy of the Set. Use it only as an earlier Set for [Set.GlobalRuleAfter].
 // The result does not keep the Set's domains, lists, indexes and cached JSON in memory.
 func (s *Set) AsEarlier() *Set {
-	return &Set{tiers: s.tiers, clients: s.clients, networks: s.networks}
+	return &Set{tiers: s.tiers, clients: s.clients, accounts: s.accounts, networks: s.networks}
 }
 
-// entryOfCounter returns the entry of the client that a counter counts, or the zero entity.
+// entryOfCounter returns the entry of the client or account that a counter counts, or the zero entity.
 func (s *Set) entryOfCounter(counter []byte, idsByHash map[string]string) entity {
 	client := clientOfCounter(counter)
 	if client == "" {
-		return entity{}
+		return s.accounts.Get(accountOfCounter(counter))
 	}
 	return s.clientNamed(client, idsByHash)
 }
@@ -184,7 +184,7 @@ func (s *Set) hasRuleWithID(later *limit.Rule, id limit.RuleID, entry entity) bo
 	if r == nil {
 		return false
 	}
-	if later.Tier != "" && entry.exists() && entry.hasTerms && r.perClient() {
+	if later.Tier != "" && entry.exists() && entry.hasTerms && r.takesTerms(entry.terms.ofAccount) {
 		return entry.terms.compile(e, r).ID() == id // versionOf would displace the version that checks use
 	}
 	return e.limits[r.index].ID() == id

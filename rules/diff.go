@@ -77,9 +77,11 @@ func Changed(from, to *Set) iter.Seq[EntityName] {
 			}
 		}
 		same := func(a, b entity) bool { return a.origin == b.origin }
-		for id := range cowmap.Changed(&from.clients, &to.clients, same) {
-			if !yield(EntityName{ClientEntity, id}) {
-				return
+		for _, kind := range customerKinds {
+			for id := range cowmap.Changed(from.customers(kind), to.customers(kind), same) {
+				if !yield(EntityName{kind, id}) {
+					return
+				}
 			}
 		}
 		for _, kind := range listKinds {
@@ -112,6 +114,9 @@ func diffEntity(n EntityName, a, b decodedBody) []Change {
 	if a.Tier != b.Tier {
 		changes = append(changes, Change{n, "", "tier", quoteTier(a.Tier), quoteTier(b.Tier)})
 	}
+	if was, is := string(a.Account), string(b.Account); was != is {
+		changes = append(changes, Change{n, "", "account", was, is})
+	}
 	if a.Secret != b.Secret {
 		changes = append(changes, Change{n, "", "secret", strconv.FormatBool(a.Secret), strconv.FormatBool(b.Secret)})
 	}
@@ -142,7 +147,7 @@ func diffTerms(n EntityName, a, b decodedBody) (changes []Change) {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(a.Overrides)), maps.Keys(b.Overrides))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		for _, field := range overridable {
+		for _, field := range slices.Concat(overridable, []string{"until"}) {
 			if was, is := string(a.Overrides[name][field]), string(b.Overrides[name][field]); was != is {
 				changes = append(changes, Change{n, "", "overrides." + name + "." + field, was, is})
 			}
@@ -166,6 +171,7 @@ type decodedBody struct {
 	names  []string       // of Rules
 	at     map[string]int // index in Rules, by name
 
+	Account    json.RawMessage
 	BillingDay json.RawMessage `json:"billing_day"`
 	Overrides  map[string]map[string]json.RawMessage
 }

@@ -33,6 +33,7 @@ const (
 	byRoute
 	byAttribute
 	byEveryone
+	byAccount
 )
 
 const attributePrefix = "attribute "
@@ -48,11 +49,13 @@ func parseProperty(text string) (dim property, problem string) {
 		return property{kind: byRoute, label: text}, ""
 	case everyoneProperty.label:
 		return everyoneProperty, ""
+	case accountProperty.label:
+		return accountProperty, ""
 	}
 	name, ok := strings.CutPrefix(text, attributePrefix)
 	switch {
 	case !ok:
-		return dim, "is unknown; use client, ip, route or attribute NAME, or everyone for a single counter"
+		return dim, "is unknown; use client, account, ip, route or attribute NAME, or everyone for a single counter"
 	case name == "" || strings.TrimSpace(name) != name:
 		return dim, "must be the word attribute, one space and a name, like attribute region"
 	case len(name) > maxAttributeBytes || !utf8.ValidString(name):

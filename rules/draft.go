@@ -23,8 +23,9 @@ type entityDraft struct {
 	foreignPatterns []foreignPattern
 	ignoreCase      bool // see Set.IgnoringPathCase
 
-	billingDay uint8      // of a client; 0: not set
-	overrides  []override // of a client, sorted by name
+	account    string     // that a client names
+	billingDay uint8      // of a client or account; 0: not set
+	overrides  []override // of a client or account, sorted by name
 
 	entries  []*descriptor.Entry // of a domain
 	warnings []string            // of a domain, which may come from several files

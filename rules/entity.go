@@ -12,12 +12,13 @@ import (
 const (
 	MaxTiers     = 1_000
 	MaxClients   = 100_000
+	MaxAccounts  = 100_000
 	MaxDomains   = 10_000
 	MaxRules     = 1_000 // per tier or client
 	MaxBodyBytes = 1 << 20
 )
 
-// EntityKind distinguishes tiers, clients, domains, the list of regions, and the entries of blocked and exempt.
+// EntityKind distinguishes tiers, clients, accounts, domains, the list of regions, and the entries of blocked and exempt.
 type EntityKind string
 
 const (
@@ -25,11 +26,17 @@ const (
 	ClientEntity EntityKind = "client"
 	DomainEntity EntityKind = "domain" // an Envoy domain; see package descriptor
 
+	AccountEntity EntityKind = "account" // a customer with several keys
+
 	RegionsEntity EntityKind = "regions" // the list of regions, whose name is always RegionList
 
 	BlockedEntity EntityKind = "blocked" // one entry of the list blocked; see ListEntry
 	ExemptEntity  EntityKind = "exempt"  // one entry of the list exempt
 )
+
+// IsCustomer reports whether entities of this kind are clients or accounts. Both can have a tier, overrides and a
+// billing day.
+func (k EntityKind) IsCustomer() bool { return k == ClientEntity || k == AccountEntity }
 
 // EntityName names a tier, a client or a domain. Each is written and replicated as a whole, with all
 // its rules.
@@ -57,6 +64,8 @@ func (n EntityName) problem() string {
 		return nameProblem(n.Name)
 	case ClientEntity, BlockedEntity, ExemptEntity:
 		return clientProblem(n.Name)
+	case AccountEntity:
+		return accountProblem(n.Name)
 	case DomainEntity:
 		if n.Name == "" {
 			return "is empty; give the domain that Envoy sends"

@@ -13,6 +13,9 @@ type Explanation struct {
 	Tier string `json:"tier"`
 	// Client is the key or network of the client's entry, if the client has one.
 	Client string `json:"client,omitempty"`
+	// Account is the request's account, if it has one. AccountTier is the tier of the rules that count by account.
+	Account     string `json:"account,omitempty"`
+	AccountTier string `json:"account_tier,omitempty"`
 	// Rules lists all rules that were considered, by precedence level and then in file order.
 	Rules []Consideration `json:"rules"`
 }
@@ -43,7 +46,8 @@ func (s *Set) Explain(req *limit.Request) (Explanation, error) {
 	if err != nil {
 		return Explanation{}, err
 	}
-	q, entities := search{req: req, name: hashed, m: new(Matches), ignoreCase: s.ignoreCase}, []*entity{client, tier, defaultTier}
+	q := search{req: req, name: hashed, account: accountOf(req, client), m: new(Matches), ignoreCase: s.ignoreCase}
+	entities := new(s.stepsFor(req, q.account, client, tier, defaultTier, q.m))
 	x := s.explain(&q, entities)
 	if q.routeParsed && q.m.route.Ambiguous {
 		return Explanation{}, errAmbiguousPath()
@@ -60,20 +64,22 @@ func (s *Set) Explain(req *limit.Request) (Explanation, error) {
 }
 
 // explain explains the request for one reading of the path.
-func (s *Set) explain(q *search, entities []*entity) Explanation {
+func (s *Set) explain(q *search, entities *steps) Explanation {
 	x := explainer{q: q, Explanation: Explanation{Tier: DefaultTier, Rules: []Consideration{}}}
-	for _, e := range entities {
+	x.addAccount(s)
+	for k, e := range entities {
 		switch {
-		case e == nil:
+		case e.entity == nil:
 			continue
 		case e.client:
 			x.Client = s.clientEntry(q.req, q.name)
 			x.terms = e.terms
-		case e.tierName() != DefaultTier:
+		case k != accountTierStep && e.tierName() != DefaultTier:
 			x.Tier = e.tierName()
 		}
+		x.hidden = e.hidden
 		for i := range e.levels {
-			x.level(e, i)
+			x.level(e.entity, i)
 		}
 	}
 	return x.Explanation
@@ -86,7 +92,26 @@ type explainer struct {
 	q       *search
 	terms   *terms // of the client; nil if it has none
 	decided [tracks]map[dimension]winner
+
+	accountTerms *terms        // nil if there are none
+	hidden       dimensionMask // of the current step
 }
+
+func (x *explainer) addAccount(s *Set) {
+	if x.q.account == "" {
+		return
+	}
+	x.Account = x.q.account
+	x.AccountTier = DefaultTier
+	if tier := s.tierOfAccount(x.q.req, x.Account, new(entity)); tier != nil {
+		x.AccountTier = tier.tierName()
+	}
+	if entry := s.accounts.Find(x.Account); entry != nil {
+		x.accountTerms = entry.terms
+	}
+}
+
+func (x *explainer) isHidden(r *rule) bool { return x.hidden&(1<<r.dim) != 0 }
 
 // winner is the rule that decided a dimension, and its level.
 type winner struct {
@@ -98,14 +123,19 @@ func (x *explainer) level(e *entity, i int) {
 	rank := x.ranks(&e.levels[i])
 	leaders := x.leaders(e, rank, i)
 	for _, r := range e.rules {
-		if int(r.level) == i {
-			c := x.consideration(e, r)
-			c.Applies, c.Outcome = x.outcome(e, r, rank, leaders[r.track()][r.dim])
-			if c.Applies && x.terms != nil {
-				c.Outcome += x.terms.explain(e, r)
-			}
-			x.Rules = append(x.Rules, c)
+		if int(r.level) != i || x.isHidden(r) && !r.ofAccount {
+			continue
 		}
+		c := x.consideration(e, r)
+		c.Applies, c.Outcome = x.outcome(e, r, rank, leaders[r.track()][r.dim])
+		t := x.terms
+		if r.ofAccount {
+			t = x.accountTerms
+		}
+		if c.Applies && t != nil {
+			c.Outcome += t.explain(e, r)
+		}
+		x.Rules = append(x.Rules, c)
 	}
 	for track := range leaders {
 		for dim, leader := range leaders[track] {
@@ -133,7 +163,7 @@ func (x *explainer) leaders(e *entity, rank map[*rule]int, level int) (leaders [
 		leaders[track] = map[uint8]*rule{}
 		for _, r := range e.rules {
 			at, matches := rank[r]
-			if int(r.level) != level || !matches || r.track() > track || !r.denyMissing && x.q.firstMissing(r) != "" {
+			if int(r.level) != level || x.isHidden(r) || !matches || r.track() > track || !r.denyMissing && x.q.firstMissing(r) != "" {
 				continue
 			}
 			if _, decided := x.decided[track][e.dims[r.dim]]; decided {
@@ -162,6 +192,8 @@ func (x *explainer) outcome(e *entity, r *rule, rank map[*rule]int, leader *rule
 	missing := x.q.firstMissing(r)
 	before, decided := x.decided[r.track()][e.dims[r.dim]]
 	switch {
+	case x.isHidden(r):
+		return false, "skipped: the account's limits come from the tier " + x.AccountTier
 	case !matches:
 		return false, "the route does not match"
 	case missing != "" && !r.denyMissing:
@@ -187,14 +219,18 @@ func (x *explainer) outcome(e *entity, r *rule, rank map[*rule]int, leader *rule
 // explain says how the terms change a rule that applies, as the end of its outcome.
 func (t *terms) explain(e *entity, r *rule) (text string) {
 	l := &e.limits[r.index]
+	who := ClientEntity
+	if t.ofAccount {
+		who = AccountEntity
+	}
 	if o := t.overrideOf(r.name); o != nil && !e.client {
 		if m := o.misfitWith(*e, r); m != nil {
-			text = "; the client's override does not fit it, and is ignored"
+			text = "; the " + string(who) + "'s override does not fit it, and is ignored"
 		} else {
-			text = "; the client overrides " + string(encode(o.overrideJSON))
+			text = "; the " + string(who) + " overrides " + string(encode(o.overrideJSON))
 		}
 	}
-	if !e.client && r.perClient() {
+	if !e.client && r.takesTerms(t.ofAccount) {
 		l = t.compile(*e, r)
 	}
 	if l.BillingDay != 0 {

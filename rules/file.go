@@ -14,7 +14,7 @@ type fileReader struct {
 	set     *Set
 	keys    map[EntityName]document.Position // where each entity is defined
 	tiers   []string
-	clients []*entityDraft // without their rules
+	clients []*entityDraft // and accounts, without their rules
 	bytes   int            // of the packed bodies
 
 	listItems map[EntityKind]int             // how many entries of blocked and exempt have been read
@@ -106,7 +106,9 @@ func (f *fileReader) TakeMember(sectionKey string, m document.Member) (taken boo
 }
 
 // nameLabels say in messages what the key of an entry is.
-var nameLabels = map[EntityKind]string{TierEntity: "the tier's name", ClientEntity: "the client's id", DomainEntity: "the domain's name"}
+var nameLabels = map[EntityKind]string{
+	TierEntity: "the tier's name", ClientEntity: "the client's id", AccountEntity: "the account's name", DomainEntity: "the domain's name",
+}
 
 // define reads and compiles one tier, client or domain.
 func (f *fileReader) define(ed *entityDraft, v *document.Value) {
@@ -117,8 +119,8 @@ func (f *fileReader) define(ed *entityDraft, v *document.Value) {
 	case TierEntity:
 		f.readRules(ed, f.rulesOfTier(v, ed.path), indexed(ed.path))
 		f.tiers = append(f.tiers, ed.name.Name)
-	case ClientEntity:
-		f.readClient(ed, v)
+	case ClientEntity, AccountEntity:
+		f.readEntity(ed, v)
 		f.clients = append(f.clients, &entityDraft{name: ed.name, at: ed.at, path: ed.path, tier: ed.tier, tierAt: ed.tierAt, overrides: ed.overrides})
 	default:
 		f.readDomain(ed, v)
@@ -182,7 +184,7 @@ func (f *fileReader) readSection(m document.Member) {
 	s, isSection := sections[m.Key]
 	switch {
 	case !isSection && m.Key != "regions":
-		f.reportUnknown(m, "", "expected one of: tiers, clients, domains, regions, blocked, exempt")
+		f.reportUnknown(m, "", "expected one of: tiers, clients, accounts, domains, regions, blocked, exempt")
 	case m.Value.Kind == document.Null && m.Key != "tiers":
 	case s.kind.IsList():
 		f.readList(m)

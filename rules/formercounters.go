@@ -225,7 +225,7 @@ func (s *Set) longestLifetime(r *limit.Rule) time.Duration {
 	if r.Tier == "" || !s.HasOverrides() {
 		return longest
 	}
-	for _, e := range s.clients.All() {
+	for _, e := range s.allCustomers {
 		if e.hasTerms && e.terms.overrideOf(r.Name) != nil {
 			longest = max(longest, lifetime(s.versionOf(e.terms, r)))
 		}
@@ -285,7 +285,7 @@ func (q *search) addFormer(n int, list []FormerCounter) {
 			m.counterNames = append(q.appendFormerPrefix(m.counterNames, list[i].From), values...)
 			counter := slices.Clip(m.counterNames[start:])
 			if indexOfCounter(m.Winners, counter) < 0 {
-				m.Winners = append(m.Winners, Winner{Rule: m.Winners[k].Rule, Counter: counter, Hashed: true, Former: true})
+				m.Winners = append(m.Winners, Winner{Rule: m.Winners[k].Rule, Counter: counter, Hashed: true, Former: true, ofAccount: m.Winners[k].ofAccount})
 			}
 		}
 	}

@@ -15,6 +15,9 @@ type index struct {
 	global  shared[globalKey, *limit.Rule]
 	terms   cowmap.Map[termKind, termSum]
 
+	accounts          cowmap.Map[string, cowmap.Map[string, struct{}]] // names of accounts, by the name of their tier
+	countingByAccount int                                              // how many tiers and clients have a rule that counts by account
+
 	sharedRules int                                              // how many rules have `counter`
 	withRule    cowmap.Map[string, cowmap.Map[string, struct{}]] // ids of clients, by the names of their own rules
 
@@ -39,6 +42,12 @@ type globalKey struct {
 
 func (x *index) add(edit *cowmap.Edit, name EntityName, e entity) {
 	x.countTerms(edit, name, e, 1)
+	if e.countsByAccount() {
+		x.countingByAccount++
+	}
+	if name.Kind == AccountEntity && e.tierName() != "" {
+		addMember(edit, &x.accounts, e.tierName(), name.Name)
+	}
 	if e.client && e.tierName() != "" {
 		addMember(edit, &x.members, e.tierName(), name.Name)
 	}
@@ -65,6 +74,12 @@ func (x *index) add(edit *cowmap.Edit, name EntityName, e entity) {
 
 func (x *index) remove(edit *cowmap.Edit, name EntityName, e entity) {
 	x.countTerms(edit, name, e, -1)
+	if e.countsByAccount() {
+		x.countingByAccount--
+	}
+	if name.Kind == AccountEntity && e.tierName() != "" {
+		removeMember(edit, &x.accounts, e.tierName(), name.Name)
+	}
 	if e.client && e.tierName() != "" {
 		removeMember(edit, &x.members, e.tierName(), name.Name)
 	}

@@ -14,6 +14,9 @@ func (s *Set) linkWarnings() (warnings []string) {
 	for id := range s.clients.Keys() {
 		warnings = append(warnings, s.clientWarnings(id)...)
 	}
+	for name := range s.accounts.Keys() {
+		warnings = append(warnings, s.accountWarnings(name)...)
+	}
 	slices.Sort(warnings)
 	return warnings
 }
@@ -34,6 +37,9 @@ func (s *Set) newLinkWarnings(before *Set, changes map[EntityName][]byte) (warni
 		if changed || regionsChanged {
 			compare(before.tierWarnings(name), s.tierWarnings(name))
 		}
+	}
+	for _, name := range s.affectedAccounts(changes) {
+		compare(before.accountWarnings(name), s.accountWarnings(name))
 	}
 	affected := s.clients.Keys()
 	if !regionsChanged {
@@ -65,6 +71,19 @@ func (s *Set) affectedClients(before *Set, changes map[EntityName][]byte) (ids [
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)
+}
+
+// affectedAccounts returns the accounts that have changed, or whose tier was deleted.
+func (s *Set) affectedAccounts(changes map[EntityName][]byte) (names []string) {
+	for name := range changes {
+		if name.Kind == AccountEntity {
+			names = append(names, name.Name)
+		} else if name.Kind == TierEntity && !s.get(name).exists() {
+			names = slices.AppendSeq(names, s.AccountsOf(name.Name))
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // tierState says what a tier means for its clients.

@@ -30,6 +30,7 @@ type list struct {
 	// Each other entry is in the first of these for which it has a field.
 	byNetwork networkTable
 	byClient  cowmap.Map[string, []*listEntry]
+	byAccount cowmap.Map[string, []*listEntry]
 	byRoute   []*listEntry
 }
 
@@ -164,14 +165,19 @@ func (s *Set) changeIndex(kind EntityKind, e *listEntry, change func([]*listEntr
 			l.byNetwork.change(s.edit, network, change)
 		}
 	case e.Client != "":
-		entries := change(l.byClient.Get(e.Client))
-		if len(entries) == 0 {
-			cowmap.Delete(&l.byClient, s.edit, e.Client)
-		} else {
-			cowmap.Put(&l.byClient, s.edit, e.Client, entries)
-		}
+		s.setEntries(&l.byClient, e.Client, change(l.byClient.Get(e.Client)))
+	case e.Account != "":
+		s.setEntries(&l.byAccount, e.Account, change(l.byAccount.Get(e.Account)))
 	default:
 		l.byRoute = change(l.byRoute)
+	}
+}
+
+func (s *Set) setEntries(index *cowmap.Map[string, []*listEntry], key string, entries []*listEntry) {
+	if len(entries) == 0 {
+		cowmap.Delete(index, s.edit, key)
+	} else {
+		cowmap.Put(index, s.edit, key, entries)
 	}
 }
 

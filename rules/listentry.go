@@ -14,7 +14,7 @@ const (
 	MaxListRoutes  = 1_000 // entries with a route, which are tried one by one
 )
 
-// ListEntry is an entry of the list blocked or exempt. It needs at least one of IP, Client and Route,
+// ListEntry is an entry of the list blocked or exempt. It needs at least one of IP, Client, Account and Route,
 // and matches a request if all of those that it has match.
 type ListEntry struct {
 	IP     string    `json:"ip,omitempty"`     // an address or a network
@@ -22,6 +22,8 @@ type ListEntry struct {
 	Route  string    `json:"route,omitempty"`  // a pattern, as in route_pattern
 	Until  time.Time `json:"until,omitzero"`   // when the entry ends; the zero Time means never
 	Secret bool      `json:"secret,omitempty"` // nodes store only the hash of Client
+
+	Account string `json:"account,omitempty"` // matches all keys of the account
 }
 
 // Blocked returns the argument of [New] for requests that are always denied. It wins over [Exempt].
@@ -54,7 +56,7 @@ var (
 // "client=monitoring&route=GET /status". In the values, & is written as %26 and % as %25.
 func (e ListEntry) Name() string {
 	var parts []string
-	for _, field := range [][2]string{{"ip", e.IP}, {"client", e.Client}, {"route", e.Route}} {
+	for _, field := range [][2]string{{"ip", e.IP}, {"client", e.Client}, {"account", e.Account}, {"route", e.Route}} {
 		if field[1] != "" {
 			parts = append(parts, field[0]+"="+nameEscaper.Replace(field[1]))
 		}
@@ -95,7 +97,7 @@ type listEntry struct {
 
 // isIPv4Host reports whether the entry has one IPv4 address, and matches nothing else.
 func (e *listEntry) isIPv4Host() bool {
-	return e.IP != "" && e.Client == "" && e.Route == "" && !strings.ContainsAny(e.IP, ":/")
+	return e.IP != "" && e.Client == "" && e.Account == "" && e.Route == "" && !strings.ContainsAny(e.IP, ":/")
 }
 
 func (ed *entityDraft) compileListEntry() entity {

@@ -114,6 +114,9 @@ func (s *Set) searchList(kind EntityKind, req *limit.Request, now time.Time, m *
 	if l.table.rows != nil {
 		q.tryClientRows(l)
 	}
+	if l.byAccount.Len() > 0 {
+		q.try(l, l.byAccount.Get(q.findAccount()))
+	}
 	q.try(l, l.byRoute)
 	return q.found
 }
@@ -209,7 +212,7 @@ func (q *listSearch) tryRow(l *list, row int) {
 // try tries entries whose network, if they have one, contains the request's address.
 func (q *listSearch) try(l *list, entries []*listEntry) {
 	for _, e := range entries {
-		if q.isBetter(l, &e.ListEntry) && q.matchesClient(e.Client) && (e.route == nil || q.matchesRoute(e.route)) {
+		if q.isBetter(l, &e.ListEntry) && q.matchesClient(e.Client) && q.matchesAccount(e.Account) && (e.route == nil || q.matchesRoute(e.route)) {
 			q.found = listMatch{entry: e}
 		}
 	}
@@ -222,6 +225,15 @@ func (q *listSearch) isBetter(l *list, e *ListEntry) bool {
 
 func (q *listSearch) matchesClient(client string) bool {
 	return client == "" || client == q.req.Key || client == string(q.hashedKey())
+}
+
+func (q *listSearch) matchesAccount(account string) bool {
+	return account == "" || account == q.findAccount()
+}
+
+// findAccount returns the request's account, or "".
+func (q *listSearch) findAccount() string {
+	return accountOf(q.req, q.set.findClient(q.req, q.hashedKey()))
 }
 
 // hashedKey returns the hashed name of the request's client, or nil if it has none.
@@ -267,10 +279,10 @@ func (q *listSearch) matchesPath(pattern *level) bool {
 	return len(q.m.candidates) > 0
 }
 
-// ExplainAt is like [Set.Explain], but also considers the entries of blocked and exempt at the given time. If
-// one of them matches, it comes first in Rules, and no rule applies.
+// ExplainAt is like [Set.Explain], but also considers the ends of overrides, and the entries of blocked and
+// exempt, at the given time. If an entry matches, it comes first in Rules, and no rule applies.
 func (s *Set) ExplainAt(req *limit.Request, now time.Time) (Explanation, error) {
-	x, err := s.Explain(req)
+	x, err := s.At(now).Explain(req)
 	if err != nil {
 		return x, err
 	}

@@ -14,7 +14,7 @@ import (
 const listEntryExample = "{ip: 192.0.2.0/24}"
 
 // listSelectors are the fields that say which requests an entry matches.
-var listSelectors = []string{"ip", "client", "route"}
+var listSelectors = []string{"ip", "client", "account", "route"}
 
 // readListEntry reads an entry of blocked or exempt, and names the draft after it.
 func (r *reader) readListEntry(ed *entityDraft, v *document.Value) {
@@ -26,7 +26,7 @@ func (r *reader) readListEntry(ed *entityDraft, v *document.Value) {
 	switch {
 	case r.found > before:
 	case ed.listed.Name() == "":
-		r.report(v.At, ed.path, "says nothing about requests; give ip, client or route, like %s", listEntryExample)
+		r.report(v.At, ed.path, "says nothing about requests; give ip, client, account or route, like %s", listEntryExample)
 	case ed.listed.Secret && ed.listed.Client == "":
 		r.report(v.At, document.Join(ed.path, "secret"), "is true, but the entry has no client; remove it")
 	}
@@ -52,10 +52,12 @@ func (r *reader) readListField(ed *entityDraft, f document.Member) {
 		ed.listed.IP = r.readNetwork(f.Value, path)
 	case f.Key == "client":
 		ed.listed.Client = r.readClientKey(f.Value, path)
+	case f.Key == "account":
+		ed.listed.Account = r.readAccountName(f.Value, path)
 	case f.Key == "route":
 		r.readListRoute(ed, f.Value, path)
 	case f.Key != "until" && f.Key != "secret":
-		r.report(f.At, path, "unknown field; expected one of: ip, client, route, until, secret")
+		r.report(f.At, path, "unknown field; expected one of: ip, client, account, route, until, secret")
 	case isEmpty:
 	case f.Key == "until":
 		ed.listed.Until = r.readTime(f.Value, path)
@@ -181,7 +183,7 @@ func parseListRequest(name EntityName, body []byte) (ListEntry, error) {
 	whole := &entityDraft{name: name}
 	r.readListEntry(whole, v)
 	if r.found == 0 && whole.name != named.name {
-		r.report(v.At, "", "has another ip, client or route than the entry's name; remove them from the body")
+		r.report(v.At, "", "has another ip, client, account or route than the entry's name; remove them from the body")
 	}
 	if r.found > 0 {
 		return ListEntry{}, r.err()
@@ -195,7 +197,7 @@ func (r *reader) selectorsOf(name string) *document.Value {
 	for part := range strings.SplitSeq(name, "&") {
 		key, text, ok := strings.Cut(part, "=")
 		if !ok || !slices.Contains(listSelectors, key) {
-			r.report(document.Position{}, "name", "is not valid; write ip=ADDRESS, client=KEY or route=PATTERN, or several of them joined by &")
+			r.report(document.Position{}, "name", "is not valid; write ip=ADDRESS, client=KEY, account=NAME or route=PATTERN, or several of them joined by &")
 			break
 		}
 		v.Members = append(v.Members, document.Member{Key: key, Value: &document.Value{Kind: document.Text, Text: nameUnescaper.Replace(text)}})

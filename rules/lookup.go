@@ -22,7 +22,7 @@ func (s *Set) BlocksOf(req *limit.Request, now time.Time) []ListEntry {
 	var blocks []ListEntry
 	for e := range s.blocked.all {
 		inNetwork := e.IP == "" || slices.ContainsFunc(s.networks.listedNetworks(BlockedEntity, e.IP), contains)
-		if inNetwork && !e.Expired(now) && q.matchesClient(e.Client) {
+		if inNetwork && !e.Expired(now) && q.matchesClient(e.Client) && q.matchesAccount(e.Account) {
 			blocks = append(blocks, e)
 		}
 	}
@@ -31,14 +31,14 @@ func (s *Set) BlocksOf(req *limit.Request, now time.Time) []ListEntry {
 }
 
 // Lacks returns the first value that the rule counts by and the request does not have, such as "ip". It
-// returns "" if there is none.
+// returns "" if there is none. The request's account must be in its attributes; see [Set.AccountOf].
 func (c *Consideration) Lacks(req *limit.Request) string {
 	counted := &rule{pattern: c.RoutePattern}
 	for _, label := range c.By {
 		p, _ := parseProperty(label) // no problem: the rule was compiled
 		counted.by = append(counted.by, p)
 	}
-	q := search{req: req}
+	q := search{req: req, account: accountOf(req, nil)}
 	return q.firstMissing(counted)
 }
 

@@ -24,6 +24,7 @@ type Winner struct {
 	// rule's `counter` changed; see [Namer.SetFormerKeys] and [FormerCounter].
 	Former bool
 
+	ofAccount bool
 	byAddress *addressLimit // the address's own limit beside the rule; nil: none
 }
 
@@ -42,6 +43,7 @@ type Matches struct {
 	renamed      *Matches    // the same limits under that name, if the client is counted by both; else nil
 	former       *Matches    // room for the same limits under a former name
 	entities     [2]entity   // copies of the client and the tier
+	accountTier  entity      // a copy of the account's tier
 	route        route.Route // the parsed route, if a rule needed it
 	candidates   []*rule     // the rules that lead, or led, while a level is searched
 	decided      []decision
@@ -87,14 +89,17 @@ type leader struct{ priority, pattern int32 }
 // *[limit.InputError] if the tier does not exist, if the path has too many interpretations, or if they
 // match too many limits.
 //
-// If the request has its own Limit, that limit takes the place of the rules.
+// If the request has its own Limit, that limit takes the place of the rules. A request for an account as a whole
+// gets only the limits that count by account; see [limit.ForAccount]. Use [Set.At] to leave out ended overrides.
 func (s *Set) Match(req *limit.Request, m *Matches) error {
 	switch {
 	case req.Limit != nil:
 		return s.matchCaller(req, m)
+	case req.Key == "":
+		return s.match(req, m, nil, nil)
 	case req.Secret:
 		return s.matchRules(req, m)
-	case req.Tier == "" && !req.Claimed && s.hasOneLimitPerKey():
+	case req.Tier == "" && !req.Claimed && s.hasOneLimitPerKey() && (!s.usesAccounts || len(req.Attributes) == 0):
 		s.matchDefault(req.Key, m)
 		return nil
 	}
@@ -163,15 +168,23 @@ func (s *Set) match(req *limit.Request, m *Matches, hashed, name []byte) error {
 	q.name = name
 	q.m = m
 	q.ignoreCase = s.ignoreCase
-	if client != nil || tier != nil {
-		q.searchEntity(client)
-		q.searchEntity(tier)
+	if s.usesAccounts || req.Key == "" {
+		q.account = accountOf(req, client)
 	}
-	q.searchEntity(defaultTier)
-	if q.routeParsed && len(m.route.OtherPaths) > 0 {
-		if err := q.addOtherReadings(client, tier, defaultTier); err != nil {
-			return err
+	if q.account != "" {
+		err = s.searchWithAccount(&q, client, tier, defaultTier)
+	} else {
+		if client != nil || tier != nil {
+			q.searchEntity(client)
+			q.searchEntity(tier)
 		}
+		q.searchEntity(defaultTier)
+		if q.routeParsed && len(m.route.OtherPaths) > 0 {
+			err = q.addOtherReadings(&steps{{entity: client}, {entity: tier}, {entity: defaultTier}})
+		}
+	}
+	if err != nil {
+		return err
 	}
 	if client != nil && client.hasTerms {
 		s.applyTerms(client.terms, m.Winners)
@@ -190,6 +203,7 @@ func (s *Set) match(req *limit.Request, m *Matches, hashed, name []byte) error {
 type search struct {
 	req         *limit.Request
 	name        []byte // by which the client is counted; nil: its key
+	account     string // of the request; empty if it has none
 	routeParsed bool   // m.route has been parsed
 	m           *Matches
 
@@ -388,18 +402,7 @@ func (s *Set) lookup(req *limit.Request, hashed []byte, own *[2]entity) (client,
 	if s.defaultTier.exists() {
 		defaultTier = &s.defaultTier
 	}
-	var found *entity
-	if hashed != nil { // it comes first: the entry is meant for those who say that the key is a secret
-		found = s.clients.Find(string(hashed))
-	}
-	if found == nil {
-		found = s.clients.Find(req.Key)
-	}
-	if found == nil && len(s.networks.lengths) > 0 { // saves a call in most Sets
-		id, _ := s.networks.find(req)
-		found = s.clients.Find(id)
-	}
-	if found != nil {
+	if found := s.findClient(req, hashed); found != nil {
 		own[0] = *found
 		client = &own[0]
 	}
@@ -419,6 +422,21 @@ func (s *Set) lookup(req *limit.Request, hashed []byte, own *[2]entity) (client,
 		tier = &own[1]
 	}
 	return client, tier, defaultTier, nil
+}
+
+// findClient returns the entry of the request's client, or nil.
+func (s *Set) findClient(req *limit.Request, hashed []byte) (found *entity) {
+	if hashed != nil { // it comes first: the entry is meant for those who say that the key is a secret
+		found = s.clients.Find(string(hashed))
+	}
+	if found == nil {
+		found = s.clients.Find(req.Key)
+	}
+	if found == nil && len(s.networks.lengths) > 0 { // saves a call in most Sets
+		id, _ := s.networks.find(req)
+		found = s.clients.Find(id)
+	}
+	return found
 }
 
 // clientEntry returns the id of the client's entry that applies to the request, or "".
@@ -448,6 +466,9 @@ func (m *Matches) Forget() {
 		if m.entities[i].exists() {
 			m.entities[i] = entity{}
 		}
+	}
+	if m.accountTier.exists() {
+		m.accountTier = entity{}
 	}
 	m.route.Forget()
 	m.Winners, m.candidates = m.Winners[:0], m.candidates[:0]

@@ -65,8 +65,8 @@ func (s *Set) sampleRoutes(req *limit.Request) ([]string, error) {
 		return nil, err
 	}
 	var patterns []string
-	for _, e := range []*entity{client, tier, defaultTier} {
-		if e == nil {
+	for _, e := range s.stepsFor(req, accountOf(req, client), client, tier, defaultTier, new(Matches)) {
+		if e.entity == nil {
 			continue
 		}
 		for _, r := range e.rules {

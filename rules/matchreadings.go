@@ -12,7 +12,7 @@ func errAmbiguousPath() error {
 }
 
 // addOtherReadings adds the limits that other readings of the path have.
-func (q *search) addOtherReadings(entities ...*entity) error {
+func (q *search) addOtherReadings(entities *steps) error {
 	m := q.m
 	if m.route.Ambiguous {
 		return errAmbiguousPath()
@@ -27,14 +27,12 @@ func (q *search) addOtherReadings(entities ...*entity) error {
 }
 
 // addReading searches the entities for one more reading of the path, and adds its new limits.
-func (q *search) addReading(path string, entities []*entity) {
+func (q *search) addReading(path string, entities *steps) {
 	m, before := q.m, len(q.m.Winners)
 	m.route.SetPath(path)
 	m.candidates, m.decided = m.candidates[:0], m.decided[:0]
-	next := search{req: q.req, name: q.name, routeParsed: true, m: m}
-	for _, e := range entities {
-		next.searchEntity(e)
-	}
+	next := search{req: q.req, name: q.name, account: q.account, routeParsed: true, m: m}
+	next.searchSteps(entities)
 	all := m.Winners[:before]
 	for _, w := range m.Winners[before:] {
 		if !slices.ContainsFunc(all, func(had Winner) bool { return had.Rule == w.Rule }) {

@@ -44,9 +44,10 @@ func (s *Set) misfitOf(o *override, tier string) *misfit {
 		switch {
 		case m == nil && (own || tier == ""):
 			return nil
+		case m == nil && o.ofAccount: // its requests cannot name another tier
 		case m == nil:
 			return &misfit{harmless: true, text: fmt.Sprintf("the tier %s has no such rule, so the override applies only to requests that name a tier such as %s; %s",
-				tier, e.tierName(), s.overridableRules(tier))}
+				tier, e.tierName(), s.overridableRules(tier, o.ofAccount))}
 		case first == nil:
 			first = m
 			firstIsOwn = own
@@ -56,16 +57,20 @@ func (s *Set) misfitOf(o *override, tier string) *misfit {
 	case first != nil:
 		return first
 	case tier == "":
-		return &misfit{text: "no tier has a rule with this name; " + s.overridableRules(tier)}
+		return &misfit{text: "no tier has a rule with this name; " + s.overridableRules(tier, o.ofAccount)}
 	}
-	return &misfit{text: "the tier " + tier + " has no rule with this name; " + s.overridableRules(tier)}
+	return &misfit{text: "the tier " + tier + " has no rule with this name; " + s.overridableRules(tier, o.ofAccount)}
 }
 
 func (o *override) misfitWith(tier entity, r *rule) *misfit {
 	switch {
 	case r.unlimited:
 		return &misfit{text: fmt.Sprintf("the rule is unlimited in the tier %s; remove the override", tier.tierName())}
-	case !r.perClient():
+	case o.ofAccount && !r.ofAccount:
+		return &misfit{text: fmt.Sprintf("the rule of the tier %s is not one for whole accounts; give it by: [account], or override it under clients", tier.tierName())}
+	case !o.ofAccount && r.ofAccount:
+		return &misfit{text: fmt.Sprintf("the rule of the tier %s counts by account; move the override to the account's entry under accounts", tier.tierName())}
+	case !r.takesTerms(o.ofAccount):
 		return &misfit{text: fmt.Sprintf("the rule of the tier %s does not count by client, so clients share its counters; give the client its own rule or another tier", tier.tierName())}
 	}
 	_, err := o.applyIn(tier, r)
@@ -78,8 +83,8 @@ func (o *override) misfitWith(tier entity, r *rule) *misfit {
 // maxListedRules is how many rules a message names at most.
 const maxListedRules = 10
 
-// overridableRules says for a message which rules a client of the tier can override.
-func (s *Set) overridableRules(tier string) string {
+// overridableRules says for a message which rules a client or account of the tier can override.
+func (s *Set) overridableRules(tier string, ofAccount bool) string {
 	var names []string
 	for _, name := range []string{tier, DefaultTier} {
 		e := s.tiers[name]
@@ -87,7 +92,7 @@ func (s *Set) overridableRules(tier string) string {
 			continue
 		}
 		for _, r := range e.rules {
-			if r.perClient() && len(names) < maxListedRules && !slices.Contains(names, r.name) {
+			if r.takesTerms(ofAccount) && len(names) < maxListedRules && !slices.Contains(names, r.name) {
 				names = append(names, r.name)
 			}
 		}
@@ -154,7 +159,7 @@ func (s *Set) idleOverrides(client entity) (texts []string) {
 func (s *Set) newOverrideWarnings(before *Set, changes map[EntityName][]byte) []string {
 	for name := range changes {
 		if name.Kind == TierEntity && s.reshapesOverriddenRule(before.get(name), s.get(name)) {
-			return groupWarnings(s.clients.All(), func(client entity) []string {
+			return s.customerWarnings(func(client entity) []string {
 				idle := s.idleOverrides(client)
 				if len(idle) > 0 && slices.Equal(idle, before.idleOverrides(client)) {
 					return nil
@@ -172,7 +177,7 @@ func (s *Set) reshapesOverriddenRule(was, is entity) bool {
 		if old == nil {
 			continue
 		}
-		if now == nil || old.perClient() != now.perClient() || was.partnerOf(old) == nil && is.partnerOf(now) != nil {
+		if now == nil || old.takesTerms(kind.ofAccount) != now.takesTerms(kind.ofAccount) || was.partnerOf(old) == nil && is.partnerOf(now) != nil {
 			return true
 		}
 		a, b := &was.limits[old.index], &is.limits[now.index]

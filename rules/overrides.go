@@ -5,15 +5,17 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// override changes some fields of a tier's rule for one client.
+// override changes some fields of a tier's rule for one client or account.
 type override struct {
-	name string // of the rule
-	at   document.Position
+	name      string // of the rule
+	at        document.Position
+	ofAccount bool
 	overrideJSON
 
 	// The values of the fields that overrideJSON has as text.
@@ -30,9 +32,11 @@ type overrideJSON struct {
 	Estimate   int64  `json:"estimate,omitempty"`
 	OnFailure  string `json:"on_failure,omitempty"`
 	Durability string `json:"durability,omitempty"`
+
+	Until time.Time `json:"until,omitzero"` // when the override ends; the zero Time means never
 }
 
-// overridable lists the fields of overrideJSON. Other fields name the counter or decide which rules apply.
+// overridable lists the fields of a rule that overrideJSON has. Other fields name the counter or decide which rules apply.
 var overridable = []string{"limit", "window", "timezone", "burst", "estimate", "on_failure", "durability"}
 
 const overrideExample = "{limit: 5000}"
@@ -50,20 +54,22 @@ func (r *reader) readBillingDay(ed *entityDraft, v *document.Value, path string)
 
 func (r *reader) readOverrides(ed *entityDraft, v *document.Value, path string) {
 	entries, _ := r.entries(v, path, "{monthly: "+overrideExample+"}")
-	if i := slices.IndexFunc(entries, r.isRuleField); i >= 0 {
+	if i := slices.IndexFunc(entries, r.isOverrideField); i >= 0 {
 		r.report(entries[i].At, path, "the rule's name is missing; put the fields under the name of the tier's rule, like {monthly: %s}", overrideExample)
 		return
 	}
 	for _, e := range r.atMost(entries, MaxRules, "overrides") {
-		ed.overrides = append(ed.overrides, r.readOverride(e, document.Join(path, e.Key)))
+		o := r.readOverride(e, document.Join(path, e.Key))
+		o.ofAccount = ed.name.Kind == AccountEntity
+		ed.overrides = append(ed.overrides, o)
 	}
 	slices.SortFunc(ed.overrides, func(a, b override) int { return cmp.Compare(a.name, b.name) })
 }
 
-// isRuleField reports whether a member of overrides is a field of a rule, rather than a rule that is named like a field.
-func (r *reader) isRuleField(e document.Member) bool {
+// isOverrideField reports whether a member of overrides is a field of an override, rather than a rule that is named like a field.
+func (r *reader) isOverrideField(e document.Member) bool {
 	_, known := r.fieldOf(e.Key)
-	return known && e.Value.Kind != document.Mapping
+	return (known || e.Key == "until") && e.Value.Kind != document.Mapping
 }
 
 func (r *reader) readOverride(e document.Member, path string) override {
@@ -73,15 +79,19 @@ func (r *reader) readOverride(e document.Member, path string) override {
 	d := &ruleDraft{reader: r, path: path, start: e.At, at: map[string]document.Position{}, empty: map[string]document.Position{}}
 	before := r.found
 	fields, _ := r.entries(e.Value, path, overrideExample)
+	var until time.Time
 	for _, f := range fields {
 		_, known := r.fieldOf(f.Key)
 		switch {
+		case f.Key == "until" && (f.Value.Kind == document.Null || f.Value.IsBlank()):
+		case f.Key == "until":
+			until = r.readTime(f.Value, document.Join(path, f.Key))
 		case slices.Contains(overridable, f.Key), known && f.Key == windowSeconds:
 			d.setField(f)
 		case known:
 			r.report(f.At, document.Join(path, f.Key), "cannot be overridden; override only %s, or give the client another tier", strings.Join(overridable, ", "))
 		default:
-			r.reportUnknown(f, path, "expected one of: "+strings.Join(overridable, ", "))
+			r.reportUnknown(f, path, "expected one of: "+strings.Join(overridable, ", ")+", until")
 		}
 	}
 	switch {
@@ -91,7 +101,9 @@ func (r *reader) readOverride(e document.Member, path string) override {
 	case d.given("window") && d.given(windowSeconds):
 		d.refuse(windowSeconds, "is an alternative to window; remove one of them")
 	}
-	return d.override(e)
+	o := d.override(e)
+	o.Until = until
+	return o
 }
 
 // override returns the fields of the draft that are given.

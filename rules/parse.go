@@ -94,15 +94,7 @@ const clientExample = "{tier: free, rules: [" + ruleExample + "]}"
 // readClient reads a client, which looks the same in a file and in a request body.
 func (r *reader) readClient(ed *entityDraft, v *document.Value) {
 	fields, ok := r.entries(v, ed.path, clientExample)
-	fields = slices.DeleteFunc(fields, func(f document.Member) bool {
-		switch f.Key { // empty fields count as left out
-		case "tier", "billing_day":
-			return f.Value.Kind == document.Null || f.Value.IsBlank()
-		case "rules", "secret", "overrides":
-			return f.Value.Kind == document.Null
-		}
-		return false
-	})
+	fields = slices.DeleteFunc(fields, isEmptyEntryField)
 	if ok && !slices.ContainsFunc(fields, func(f document.Member) bool { return f.Key != "secret" }) {
 		r.report(v.At, ed.path, "is empty; give the client a tier or rules, like %s", clientExample)
 	}
@@ -110,12 +102,9 @@ func (r *reader) readClient(ed *entityDraft, v *document.Value) {
 		path := document.Join(ed.path, f.Key)
 		switch f.Key {
 		case "tier":
-			ed.tierAt = f.Value.At
-			var ok bool
-			ed.tier, ok = r.name(f.Value, path, "free")
-			if problem := nameProblem(ed.tier); ok && problem != "" {
-				r.report(f.Value.At, path, "%s", problem)
-			}
+			r.readTierName(ed, f.Value, path)
+		case "account":
+			ed.account = r.readAccountName(f.Value, path)
 		case "rules":
 			items, _ := r.items(f.Value, path, "["+ruleExample+"]")
 			r.readRules(ed, items, indexed(path))
@@ -131,8 +120,28 @@ func (r *reader) readClient(ed *entityDraft, v *document.Value) {
 		case "limit":
 			r.report(f.At, path, "belongs to a rule; to change the limit of a tier's rule for this client, write %s", clientFieldExamples["overrides"])
 		default:
-			r.report(f.At, path, "unknown field; expected one of: tier, rules, secret, overrides, billing_day")
+			r.report(f.At, path, "unknown field; expected one of: tier, account, rules, secret, overrides, billing_day")
 		}
+	}
+}
+
+// isEmptyEntryField reports whether a field of a client or account counts as left out.
+func isEmptyEntryField(f document.Member) bool {
+	switch f.Key {
+	case "tier", "account", "billing_day":
+		return f.Value.Kind == document.Null || f.Value.IsBlank()
+	case "rules", "secret", "overrides":
+		return f.Value.Kind == document.Null
+	}
+	return false
+}
+
+func (r *reader) readTierName(ed *entityDraft, v *document.Value, path string) {
+	ed.tierAt = v.At
+	var ok bool
+	ed.tier, ok = r.name(v, path, "free")
+	if problem := nameProblem(ed.tier); ok && problem != "" {
+		r.report(v.At, path, "%s", problem)
 	}
 }
 
@@ -168,6 +177,7 @@ func (r *reader) readRules(ed *entityDraft, items []*document.Value, path func(i
 		d := r.readRule(item, path(i))
 		d.checkName(names)
 		d.checkEveryone(ed.name.Kind)
+		d.checkAccountRule(ed.name.Kind)
 		ed.rules = append(ed.rules, d)
 	}
 	ed.readPatterns()

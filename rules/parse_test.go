@@ -89,7 +89,7 @@ func TestParseProblems(t *testing.T) {
 		{"burst negative", rule("{name: b, algorithm: leaky_bucket, limit: 1, window: 1s, burst: -1}"), []string{"rules.yaml:4:71: tiers.free[1].burst: is -1; it must be an integer from 0"}},
 		{"delay of a token bucket", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, delay: true}"), []string{"rules.yaml:4:71: tiers.free[1].delay: applies only to leaky_bucket"}},
 		{"delay of text", rule("{name: b, algorithm: leaky_bucket, limit: 1, window: 1s, delay: 1s}"), []string{`rules.yaml:4:71: tiers.free[1].delay: is "1s"; it must be true or false`}},
-		{"by unknown", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, by: [cleint]}"), []string{`rules.yaml:4:69: tiers.free[1].by[0]: "cleint" is unknown; use client, ip, route or attribute NAME`}},
+		{"by unknown", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, by: [cleint]}"), []string{`rules.yaml:4:69: tiers.free[1].by[0]: "cleint" is unknown; use client, account, ip, route or attribute NAME`}},
 		{"by of text", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, by: {ip: 1}}"), []string{`rules.yaml:4:68: tiers.free[1].by: is a mapping; it must be a list, like [client]`}},
 		{"by nothing", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, by: []}"), []string{"rules.yaml:4:68: tiers.free[1].by: has 0 entries; give 1 to 8"}},
 		{"by twice", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, by: [ip, ip]}"), []string{`rules.yaml:4:73: tiers.free[1].by[1]: "ip" appears twice`}},

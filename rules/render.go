@@ -44,8 +44,9 @@ type limitJSON struct {
 
 // entityJSON is the canonical body of a tier or a client.
 type entityJSON struct {
-	Tier   string `json:"tier,omitempty"`
-	Secret bool   `json:"secret,omitempty"`
+	Tier    string `json:"tier,omitempty"`
+	Account string `json:"account,omitempty"`
+	Secret  bool   `json:"secret,omitempty"`
 
 	BillingDay uint8                   `json:"billing_day,omitempty"`
 	Overrides  map[string]overrideJSON `json:"overrides,omitempty"`
@@ -55,7 +56,12 @@ type entityJSON struct {
 
 // render returns the canonical body.
 func (ed *entityDraft) render() []byte {
-	body := entityJSON{Tier: ed.tier, Secret: ed.secret, BillingDay: ed.billingDay, Overrides: ed.renderOverrides(), Rules: []ruleJSON{}}
+	if ed.name.Kind == AccountEntity {
+		return encode(accountJSON{Tier: ed.tier, BillingDay: ed.billingDay, Overrides: ed.renderOverrides()})
+	}
+	body := entityJSON{
+		Tier: ed.tier, Account: ed.account, Secret: ed.secret, BillingDay: ed.billingDay, Overrides: ed.renderOverrides(), Rules: []ruleJSON{},
+	}
 	for _, d := range ed.rules {
 		body.Rules = append(body.Rules, d.render())
 	}
@@ -116,18 +122,22 @@ func encode(v any) []byte {
 
 // LimitsJSON returns the body of GET /v1/limits:
 // {"tiers":{"free":{"rules":[…]},…},"clients":{"cust_42":{"tier":"free","rules":[…]},…}}. The fields
-// clients, domains, regions, blocked and exempt are omitted if they are empty. The bytes are computed on
+// accounts, clients, domains, regions, blocked and exempt are omitted if they are empty. The bytes are computed on
 // the first call and shared; do not change them.
 func (s *Set) LimitsJSON() []byte {
 	s.jsonOnce.Do(func() {
 		all := struct {
-			Tiers   map[string]json.RawMessage `json:"tiers"`
-			Clients map[string]json.RawMessage `json:"clients,omitempty"`
-			Domains map[string]json.RawMessage `json:"domains,omitempty"`
-			Regions json.RawMessage            `json:"regions,omitempty"`
-			Blocked []json.RawMessage          `json:"blocked,omitempty"`
-			Exempt  []json.RawMessage          `json:"exempt,omitempty"`
-		}{bodies(s.tiers), bodies(maps.Collect(s.clients.All())), bodies(s.domains), bodies(s.regions)[RegionList], s.listBodies(BlockedEntity), s.listBodies(ExemptEntity)}
+			Tiers    map[string]json.RawMessage `json:"tiers"`
+			Accounts map[string]json.RawMessage `json:"accounts,omitempty"`
+			Clients  map[string]json.RawMessage `json:"clients,omitempty"`
+			Domains  map[string]json.RawMessage `json:"domains,omitempty"`
+			Regions  json.RawMessage            `json:"regions,omitempty"`
+			Blocked  []json.RawMessage          `json:"blocked,omitempty"`
+			Exempt   []json.RawMessage          `json:"exempt,omitempty"`
+		}{
+			bodies(s.tiers), bodies(maps.Collect(s.accounts.All())), bodies(maps.Collect(s.clients.All())), bodies(s.domains),
+			bodies(s.regions)[RegionList], s.listBodies(BlockedEntity), s.listBodies(ExemptEntity),
+		}
 		s.limitsJSON = encode(all)
 	})
 	return s.limitsJSON

@@ -137,6 +137,7 @@ func (s *Set) PlaceClient(key string, body []byte) (EntityName, []byte, error) {
 func cutSecret(canonical []byte) (body []byte, secret bool) {
 	var client struct {
 		Tier       string          `json:"tier,omitempty"`
+		Account    string          `json:"account,omitempty"`
 		Secret     bool            `json:"secret,omitempty"`
 		BillingDay uint8           `json:"billing_day,omitempty"`
 		Overrides  json.RawMessage `json:"overrides,omitempty"`

@@ -19,11 +19,12 @@ type section struct {
 }
 
 var sections = map[string]section{
-	"tiers":   {TierEntity, MaxTiers, "{default: [" + ruleExample + "]}"},
-	"clients": {ClientEntity, MaxClients, "{cust_42: " + clientExample + "}"},
-	"domains": {DomainEntity, MaxDomains, "{edge: {descriptors: [" + entryExample + "]}}"},
-	"blocked": {BlockedEntity, MaxListEntries, "[" + listEntryExample + "]"},
-	"exempt":  {ExemptEntity, MaxListEntries, "[{route: GET /healthz}]"},
+	"tiers":    {TierEntity, MaxTiers, "{default: [" + ruleExample + "]}"},
+	"clients":  {ClientEntity, MaxClients, "{cust_42: " + clientExample + "}"},
+	"accounts": {AccountEntity, MaxAccounts, "{acme: " + accountExample + "}"},
+	"domains":  {DomainEntity, MaxDomains, "{edge: {descriptors: [" + entryExample + "]}}"},
+	"blocked":  {BlockedEntity, MaxListEntries, "[" + listEntryExample + "]"},
+	"exempt":   {ExemptEntity, MaxListEntries, "[{route: GET /healthz}]"},
 }
 
 // sectionShapes returns what package document needs to know about the sections.

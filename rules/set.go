@@ -18,7 +18,7 @@ import (
 // all other requests, its rules have the lowest precedence.
 const DefaultTier = "default"
 
-// Set is a compiled set of rules: all tiers, clients and domains. It is immutable and safe for
+// Set is a compiled set of rules: all tiers, clients, accounts and domains. It is immutable and safe for
 // concurrent use. The zero Set has no rules.
 //
 // A changed Set shares its clients with the original, so the cost of a change does not depend on
@@ -37,6 +37,9 @@ type Set struct {
 	sharing       bool                             // there are rules with `counter`, or former counters
 	namer         *Namer                           // see HashingNames
 	hasLists      bool                             // blocked or exempt has entries
+	usesAccounts  bool                             // there are accounts, or rules that count by account
+	accounts      cowmap.Map[string, entity]
+	endings       endings
 	interned      internTable
 	index         index
 	former        formerCounters
@@ -46,6 +49,8 @@ type Set struct {
 	blocked, exempt list
 
 	syntaxWarnings []string // about the file that the rules were parsed from
+
+	later laterSet
 
 	jsonOnce   sync.Once // guards limitsJSON
 	limitsJSON []byte
@@ -60,7 +65,7 @@ func (s *Set) clone() *Set {
 		tiers: cloneMap(s.tiers), clients: s.clients, domains: cloneMap(s.domains), regions: cloneMap(s.regions),
 		networks: s.networks, ignoreCase: s.ignoreCase, namer: s.namer,
 		interned: s.interned, index: s.index, edit: new(cowmap.Edit),
-		blocked: s.blocked, exempt: s.exempt,
+		blocked: s.blocked, exempt: s.exempt, accounts: s.accounts, endings: s.endings,
 	}
 	next.networks.placed = nil
 	next.former = s.former
@@ -103,14 +108,15 @@ func (s *Set) put(name EntityName, e entity) {
 	if old.exists() {
 		s.release(name, old)
 	}
-	e = s.interned.acquire(s.edit, e)
+	e = s.interned.acquire(s.edit, e.withoutEnded(s.endings.passed))
 	s.index.add(s.edit, name, e)
-	if name.Kind != ClientEntity {
+	s.endings.add(s.edit, name, e)
+	if !name.Kind.IsCustomer() {
 		s.of(name.Kind)[name.Name] = e
 		return
 	}
-	cowmap.Put(&s.clients, s.edit, name.Name, e)
-	if !old.exists() {
+	cowmap.Put(s.customers(name.Kind), s.edit, name.Name, e)
+	if name.Kind == ClientEntity && !old.exists() {
 		s.networks.add(s.edit, name.Name)
 	}
 }
@@ -126,24 +132,27 @@ func (s *Set) remove(name EntityName) {
 		return
 	}
 	s.release(name, old)
-	if name.Kind != ClientEntity {
+	if !name.Kind.IsCustomer() {
 		delete(s.of(name.Kind), name.Name)
 		return
 	}
-	cowmap.Delete(&s.clients, s.edit, name.Name)
-	s.networks.remove(s.edit, name.Name)
+	cowmap.Delete(s.customers(name.Kind), s.edit, name.Name)
+	if name.Kind == ClientEntity {
+		s.networks.remove(s.edit, name.Name)
+	}
 }
 
 func (s *Set) release(name EntityName, e entity) {
 	s.interned.release(s.edit, e)
 	s.index.remove(s.edit, name, e)
+	s.endings.remove(s.edit, name)
 }
 
 // get returns an entity, or the zero entity.
 func (s *Set) get(name EntityName) entity {
 	switch {
-	case name.Kind == ClientEntity:
-		return s.clients.Get(name.Name)
+	case name.Kind.IsCustomer():
+		return s.customers(name.Kind).Get(name.Name)
 	case name.Kind.IsList():
 		if e, ok := s.list(name.Kind).find(name.Name); ok {
 			return e.entity()
@@ -156,8 +165,8 @@ func (s *Set) get(name EntityName) entity {
 // count returns the number of entities of a kind.
 func (s *Set) count(kind EntityKind) int {
 	switch {
-	case kind == ClientEntity:
-		return s.clients.Len()
+	case kind.IsCustomer():
+		return s.customers(kind).Len()
 	case kind.IsList():
 		return s.list(kind).len()
 	}
@@ -167,12 +176,20 @@ func (s *Set) count(kind EntityKind) int {
 // entityNames yields the names of the entities of a kind, in no particular order.
 func (s *Set) entityNames(kind EntityKind) iter.Seq[string] {
 	switch {
-	case kind == ClientEntity:
-		return s.clients.Keys()
+	case kind.IsCustomer():
+		return s.customers(kind).Keys()
 	case kind.IsList():
 		return s.list(kind).names
 	}
 	return maps.Keys(s.of(kind))
+}
+
+// customers returns the clients or the accounts.
+func (s *Set) customers(kind EntityKind) *cowmap.Map[string, entity] {
+	if kind == AccountEntity {
+		return &s.accounts
+	}
+	return &s.clients
 }
 
 // of returns the tiers, the domains or the list of regions.
@@ -189,6 +206,7 @@ func (s *Set) of(kind EntityKind) map[string]entity {
 // link completes the Set once it has all its entities.
 func (s *Set) link() {
 	s.defaultTier, s.tiersByHandle = s.tiers[DefaultTier], make(map[unique.Handle[string]]entity, len(s.tiers))
+	s.usesAccounts = s.accounts.Len()+s.index.countingByAccount > 0
 	for _, e := range s.tiers {
 		s.tiersByHandle[e.tier] = e
 	}
@@ -204,10 +222,12 @@ func (s *Set) unknownTier(name string) error {
 }
 
 // entityKinds has all kinds of entities that a Set stores.
-var entityKinds = []EntityKind{TierEntity, ClientEntity, DomainEntity, RegionsEntity, BlockedEntity, ExemptEntity}
+var entityKinds = []EntityKind{TierEntity, AccountEntity, ClientEntity, DomainEntity, RegionsEntity, BlockedEntity, ExemptEntity}
+
+var customerKinds = []EntityKind{ClientEntity, AccountEntity}
 
 // entities yields the entities of some kinds, each kind sorted by name. Without kinds it yields the
-// tiers, the clients, the domains, the regions, and the entries of blocked and exempt.
+// tiers, the accounts, the clients, the domains, the regions, and the entries of blocked and exempt.
 func (s *Set) entities(kinds ...EntityKind) iter.Seq2[EntityName, entity] {
 	if len(kinds) == 0 {
 		kinds = entityKinds
@@ -224,7 +244,7 @@ func (s *Set) entities(kinds ...EntityKind) iter.Seq2[EntityName, entity] {
 	}
 }
 
-// Entities yields the canonical bodies of all entities: tiers, clients and domains, each sorted by
+// Entities yields the canonical bodies of all entities: tiers, accounts, clients and domains, each sorted by
 // name, followed by the list of regions and the entries of blocked and exempt. The bytes are shared; do
 // not change them.
 func (s *Set) Entities() iter.Seq2[EntityName, []byte] {

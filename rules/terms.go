@@ -10,11 +10,12 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// terms are a client's overrides and billing day: the ways in which the rules of tiers differ for it.
+// terms are the overrides and the billing day of a client or account: the ways in which the rules of tiers differ for it.
 //
 // A client's version of a rule is compiled when a check first needs it. So a change of a tier visits
 // no client, and the terms work with any tier that a request names.
 type terms struct {
+	ofAccount  bool
 	billingDay uint8      // 0: not set
 	overrides  []override // sorted by name
 
@@ -33,7 +34,7 @@ func (ed *entityDraft) terms() *terms {
 	if !ed.hasTerms() {
 		return nil
 	}
-	return &terms{billingDay: ed.billingDay, overrides: ed.overrides}
+	return &terms{ofAccount: ed.name.Kind == AccountEntity, billingDay: ed.billingDay, overrides: ed.overrides}
 }
 
 func (ed *entityDraft) hasTerms() bool { return ed.billingDay > 1 || len(ed.overrides) > 0 }
@@ -52,7 +53,7 @@ func (s *Set) applyTerms(t *terms, winners []Winner) {
 	for i := range winners {
 		w := &winners[i]
 		overridden := t.overrideOf(w.Rule.Name) != nil
-		if w.Rule.Tier == "" || !overridden && w.Rule.Calendar != limit.CalendarMonth {
+		if w.Rule.Tier == "" || w.ofAccount != t.ofAccount || !overridden && w.Rule.Calendar != limit.CalendarMonth {
 			continue
 		}
 		w.Rule = s.versionOf(t, w.Rule)
@@ -69,7 +70,7 @@ func (s *Set) versionOf(t *terms, base *limit.Rule) *limit.Rule {
 	}
 	version := base
 	tier := s.tiers[base.Tier]
-	if r := tier.ruleNamed(base.Name); r != nil && r.perClient() {
+	if r := tier.ruleNamed(base.Name); r != nil && r.takesTerms(t.ofAccount) {
 		version = t.compile(tier, r)
 	}
 	return t.remember(ruleVersion{base, version})
@@ -135,10 +136,15 @@ func (e entity) ruleNamed(name string) *rule {
 	return e.rules[i]
 }
 
-// perClient reports whether each of the rule's counters belongs to one client. Terms apply only to such
-// rules, because a shared counter cannot have a different limit or window for each client.
-func (r *rule) perClient() bool { return !r.unlimited && slices.ContainsFunc(r.by, isClient) }
+// takesTerms reports whether the terms of an account, or else those of a client, apply to the rule. Each of its
+// counters must belong to one account or client, because a counter cannot have several limits or windows.
+func (r *rule) takesTerms(ofAccount bool) bool {
+	if ofAccount {
+		return !r.unlimited && r.ofAccount
+	}
+	return !r.unlimited && slices.ContainsFunc(r.by, isClient)
+}
 
-// HasOverrides reports whether any client has overrides or a billing day. [Set.Match] may then return
+// HasOverrides reports whether any client or account has overrides or a billing day. [Set.Match] may then return
 // rules that [Set.Rules] does not list.
 func (s *Set) HasOverrides() bool { return s.index.terms.Len() > 0 }

@@ -34,16 +34,12 @@ func (s *Set) globalVersionOf(counter []byte, name string, id limit.RuleID, idsB
 	return nil
 }
 
-// termsOfCounter returns the terms of the client that a counter counts, or nil.
+// termsOfCounter returns the terms of the client or account that a counter counts, or nil.
 func (s *Set) termsOfCounter(counter []byte, idsByHash map[string]string) *terms {
 	if !s.HasOverrides() {
 		return nil
 	}
-	name := clientOfCounter(counter)
-	if name == "" {
-		return nil
-	}
-	e := s.clientNamed(name, idsByHash)
+	e := s.entryOfCounter(counter, idsByHash)
 	if !e.exists() {
 		return nil
 	}
@@ -60,7 +56,10 @@ func (s *Set) clientNamed(name string, idsByHash map[string]string) entity {
 }
 
 // clientOfCounter returns the value of `client` in a counter's name, or "".
-func clientOfCounter(counter []byte) string {
+func clientOfCounter(counter []byte) string { return valueInCounter(counter, byClient) }
+
+// valueInCounter returns the value of a property in a counter's name, or "".
+func valueInCounter(counter []byte, kind propertyKind) string {
 	_, rest, _ := cutEntity(counter)
 	_, rest, _ = cutPart(rest) // the rule
 	_, rest, _ = cutPart(rest) // the algorithm
@@ -68,7 +67,7 @@ func clientOfCounter(counter []byte) string {
 	for _, d := range by {
 		var value string
 		value, rest, _ = cutPart(rest)
-		if isClient(d) {
+		if d.kind == kind {
 			return value
 		}
 	}

@@ -9,10 +9,12 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// termKind groups the overrides of one rule, or the billing days, of one tier's clients.
+// termKind groups the overrides of one rule, or the billing days, of one tier's clients or accounts.
 type termKind struct {
 	tier string // of the clients; "" if they have none
 	rule string // "" for billing days
+
+	ofAccount bool
 }
 
 // termSum sums up the terms of one kind.
@@ -28,10 +30,14 @@ func termsOf(client EntityName, e entity) iter.Seq2[termKind, GlobalLimit] {
 		if !e.hasTerms {
 			return
 		}
+		label := "terms"
+		if e.terms.ofAccount {
+			label = "account terms"
+		}
 		term := func(rule string, value []byte) bool {
-			text := appendPart(appendPart(appendPart(nil, "terms"), client.Name), rule)
+			text := appendPart(appendPart(appendPart(nil, label), client.Name), rule)
 			key := shortHash(text)>>1 | 1<<63
-			return yield(termKind{e.tierName(), rule}, GlobalLimit{Of: client, Key: key, Digest: shortHash(append(text, value...))})
+			return yield(termKind{e.tierName(), rule, e.terms.ofAccount}, GlobalLimit{Of: client, Key: key, Digest: shortHash(append(text, value...))})
 		}
 		if e.terms.billingDay > 1 && !term("", []byte{e.terms.billingDay}) {
 			return
@@ -51,7 +57,11 @@ func (o *override) appendSpec(dst []byte) []byte {
 	for _, n := range []int64{o.spec.Limit, o.spec.Burst, int64(o.spec.Window)} {
 		dst = binary.AppendVarint(dst, n)
 	}
-	return append(dst, o.Timezone...)
+	dst = append(dst, o.Timezone...)
+	if !o.Until.IsZero() {
+		dst = binary.AppendVarint(dst, o.Until.Unix())
+	}
+	return dst
 }
 
 // countTerms adds a client's terms to the index if sign is 1, and removes them if it is -1.
@@ -106,7 +116,7 @@ func (s *Set) globalTarget(kind termKind) *limit.Rule {
 		found := false
 		for i, r := range e.rules {
 			l := &e.limits[i]
-			meant := r.perClient() && (r.name == kind.rule || kind.rule == "" && l.Calendar == limit.CalendarMonth)
+			meant := r.takesTerms(kind.ofAccount) && (r.name == kind.rule || kind.rule == "" && l.Calendar == limit.CalendarMonth)
 			if meant && l.Scope == limit.ScopeGlobal {
 				return l
 			}
@@ -133,13 +143,24 @@ func (s *Set) globalTerms(yield func(GlobalLimit) bool) {
 	if len(targets) == 0 {
 		return
 	}
-	for id, e := range s.clients.All() {
-		for kind, term := range termsOf(EntityName{ClientEntity, id}, e) {
+	for name, e := range s.allCustomers {
+		for kind, term := range termsOf(name, e) {
 			if targets[kind] == nil {
 				continue
 			}
 			term.Rule = s.versionOf(e.terms, targets[kind])
 			if !yield(term) {
+				return
+			}
+		}
+	}
+}
+
+// allCustomers yields the clients and the accounts, in no particular order.
+func (s *Set) allCustomers(yield func(EntityName, entity) bool) {
+	for _, kind := range customerKinds {
+		for name, e := range s.customers(kind).All() {
+			if !yield(EntityName{kind, name}, e) {
 				return
 			}
 		}

@@ -30,14 +30,14 @@ func (s *Set) WarningsAbout(name EntityName) []string {
 		if e.tierName() == "" { // its overrides may be for any tier
 			describe = s.hiddenRules
 		}
-		return slices.Concat(groupWarnings(only, describe), banWarnings(name, e))
+		return slices.Concat(groupWarnings(ClientEntity, only, describe), banWarnings(name, e))
 	case name.Kind != TierEntity:
 		return nil
 	case name.Name == DefaultTier: // its rules concern all tiers and clients
 		return s.trapWarnings()
 	}
 	warnings := slices.Concat(s.tierTraps(name, e), s.counterTraps(name.Name))
-	return append(warnings, groupWarnings(s.clients.All(), func(client entity) []string {
+	return append(warnings, s.customerWarnings(func(client entity) []string {
 		switch client.tierName() {
 		case name.Name:
 			return s.clientTraps(client)
@@ -54,7 +54,8 @@ func (s *Set) trapWarnings() (warnings []string) {
 		warnings = append(warnings, s.tierTraps(name, e)...)
 	}
 	warnings = append(warnings, s.counterTraps("")...)
-	return append(warnings, groupWarnings(s.clients.All(), s.clientTraps)...)
+	warnings = append(warnings, groupWarnings(ClientEntity, s.clients.All(), s.skippedAccountRule)...)
+	return append(warnings, s.customerWarnings(s.clientTraps)...)
 }
 
 // tierTraps warns once for each quota that the tier's route rules take a route out of.
@@ -174,8 +175,16 @@ func (e entity) replacesEverywhere(dim dimension) bool {
 	return slices.ContainsFunc(e.rules, func(r *rule) bool { return !r.shadow && r.coversAllRoutes() && e.dims[r.dim] == dim })
 }
 
-// groupWarnings returns one warning for each text that describe returns, however many clients it is about.
-func groupWarnings(clients iter.Seq2[string, entity], describe func(client entity) []string) []string {
+// customerWarnings is groupWarnings for all clients and accounts.
+func (s *Set) customerWarnings(describe func(entity) []string) (warnings []string) {
+	for _, kind := range customerKinds {
+		warnings = append(warnings, groupWarnings(kind, s.customers(kind).All(), describe)...)
+	}
+	return warnings
+}
+
+// groupWarnings returns one warning for each text that describe returns, however many clients or accounts it is about.
+func groupWarnings(kind EntityKind, clients iter.Seq2[string, entity], describe func(client entity) []string) []string {
 	type group struct {
 		first   string
 		clients int
@@ -192,7 +201,7 @@ func groupWarnings(clients iter.Seq2[string, entity], describe func(client entit
 	}
 	var warnings []string
 	for text, g := range groups {
-		who := EntityName{ClientEntity, g.first}.label()
+		who := EntityName{kind, g.first}.label()
 		if g.clients > 1 {
 			who += fmt.Sprintf(" and %d more", g.clients-1)
 		}
@@ -200,7 +209,7 @@ func groupWarnings(clients iter.Seq2[string, entity], describe func(client entit
 	}
 	slices.Sort(warnings)
 	if more := len(warnings) - maxClientWarnings; more > 0 {
-		warnings = append(warnings[:maxClientWarnings], fmt.Sprintf("clients: %d more warnings like these are not shown", more))
+		warnings = append(warnings[:maxClientWarnings], fmt.Sprintf("%ss: %d more warnings like these are not shown", kind, more))
 	}
 	return warnings
 }

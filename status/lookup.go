@@ -11,6 +11,10 @@ type Lookup struct {
 	Entry  string    `json:"entry,omitempty"`  // the name of its entry under clients, if it has one
 	Exempt bool      `json:"exempt,omitempty"` // on all routes; it then has no Limits
 
+	// Account is the client's account, if it has one. Key is empty in a lookup of the account as a whole.
+	Account     string `json:"account,omitempty"`
+	AccountTier string `json:"account_tier,omitempty"`
+
 	Blocks   []Block       `json:"blocks"`
 	Limits   []ClientLimit `json:"limits"`
 	Omitted  []OmittedRule `json:"omitted"`
@@ -25,10 +29,11 @@ type Lookup struct {
 
 // Block is an entry of the list blocked that matches a client, on all routes or on some.
 type Block struct {
-	IP     string    `json:"ip,omitempty"`
-	Client string    `json:"client,omitempty"`
-	Route  string    `json:"route,omitempty"`
-	Until  time.Time `json:"until,omitzero"`
+	IP      string    `json:"ip,omitempty"`
+	Client  string    `json:"client,omitempty"`
+	Account string    `json:"account,omitempty"`
+	Route   string    `json:"route,omitempty"`
+	Until   time.Time `json:"until,omitzero"`
 }
 
 // Values of [ClientLimit].State.
@@ -48,8 +53,9 @@ type ClientLimit struct {
 	RoutePattern string `json:"route_pattern,omitempty"`
 	Shadow       bool   `json:"shadow,omitempty"`
 	Shared       bool   `json:"shared,omitempty"`
-	ListedAs     string `json:"listed_as"`      // the counter's name in the lists of denied clients
-	Tier         string `json:"tier,omitempty"` // set if the limit applies only to requests that name this tier
+	OfAccount    bool   `json:"of_account,omitempty"` // all keys of the account share the counter
+	ListedAs     string `json:"listed_as"`            // the counter's name in the lists of denied clients
+	Tier         string `json:"tier,omitempty"`       // set if the limit applies only to requests that name this tier
 
 	State       string    `json:"state"`
 	Limit       int64     `json:"limit"`

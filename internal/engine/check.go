@@ -11,7 +11,7 @@ import (
 
 // Check charges all limits that apply to req, or none if one of them refuses or req.Peek is set.
 func (e *Engine) Check(ctx context.Context, req limit.Request) (v limit.Verdict, err error) {
-	err = e.CheckWith(ctx, e.cfg.Rules.Set(), &req, &v)
+	err = e.CheckWith(ctx, e.rules(), &req, &v)
 	return v, err
 }
 
@@ -37,7 +37,7 @@ func modeOf(req *limit.Request) limit.Mode {
 // CheckExplained is Check and ExplainJSON by the same rules. A request that cannot be explained is
 // not charged.
 func (e *Engine) CheckExplained(ctx context.Context, req limit.Request) (v limit.Verdict, explanation []byte, err error) {
-	set := e.cfg.Rules.Set()
+	set := e.rules()
 	explanation, err = e.explain(set, &req)
 	if err != nil {
 		return v, nil, err
@@ -48,11 +48,11 @@ func (e *Engine) CheckExplained(ctx context.Context, req limit.Request) (v limit
 
 // ExplainJSON lists the rules that could apply to req, and says for each whether it does, or why not.
 func (e *Engine) ExplainJSON(req limit.Request) ([]byte, error) {
-	return e.explain(e.cfg.Rules.Set(), &req)
+	return e.explain(e.rules(), &req)
 }
 
 func (e *Engine) explain(set *rules.Set, req *limit.Request) ([]byte, error) {
-	if err := req.Validate(); err != nil {
+	if err := req.ValidateQuery(); err != nil {
 		return nil, err
 	}
 	explanation, err := set.ExplainAt(req, e.now())
@@ -63,17 +63,18 @@ func (e *Engine) explain(set *rules.Set, req *limit.Request) ([]byte, error) {
 }
 
 // Inspect is a peek that metrics do not count. It also returns the name of the counter whose limit
-// binds, or nil if there is no such counter. Unlike a check, it accepts a client's hashed name as the key.
+// binds, or nil if there is no such counter. Unlike a check, it accepts a client's hashed name as the key, and
+// an account without a key.
 func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdict, counter []byte, err error) {
-	if err := cmp.Or(e.failed(), req.Validate()); err != nil {
+	if err := cmp.Or(e.failed(), req.ValidateQuery()); err != nil {
 		return v, nil, err
 	}
 	s := e.begin(&req, limit.Peek)
 	defer e.release(s)
-	if err := e.cfg.Rules.Set().Match(&req, &s.matches); err != nil {
+	if err := e.rules().Match(&req, &s.matches); err != nil {
 		return v, nil, err
 	}
-	if e.askLists(e.cfg.Rules.Set(), &req, &s.terms, &s.matches, &s.verdict[0]) {
+	if e.askLists(e.rules(), &req, &s.terms, &s.matches, &s.verdict[0]) {
 		return s.verdict[0], nil, nil
 	}
 	if err := e.ask(ctx, s); err != nil {
@@ -92,7 +93,7 @@ func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdic
 func (e *Engine) EachLimits(reqs []limit.Request, each func(limits []*limit.Rule)) {
 	s := e.scratch.Get().(*scratch)
 	defer e.release(s)
-	set := e.cfg.Rules.Set()
+	set := e.rules()
 	var limits []*limit.Rule
 	for i := range reqs {
 		limits = limits[:0]

@@ -17,7 +17,7 @@ import (
 func (e *Engine) CheckAll(ctx context.Context, reqs []limit.Request, answer func(i int, v *limit.Verdict, err error)) {
 	b := e.batches.Get().(*batch)
 	b.ctx = ctx
-	b.set = e.cfg.Rules.Set()
+	b.set = e.rules()
 	b.reqs = reqs
 	b.answer = answer
 	for i := range reqs {

@@ -118,6 +118,15 @@ func New(cfg Config) *Engine {
 	return e
 }
 
+// rules returns the rules that apply now.
+func (e *Engine) rules() *rules.Set {
+	set := e.cfg.Rules.Set()
+	if set.HasTemporaryOverrides() {
+		return set.At(e.now())
+	}
+	return set
+}
+
 // Fail makes all later requests return err. Fail(nil) ends that.
 func (e *Engine) Fail(err error) { e.failure.Store(&err) }
 

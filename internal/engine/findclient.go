@@ -135,7 +135,7 @@ func (s *clientState) evidence() evidence {
 
 // matchAllRoutes validates req and finds its limits on all routes.
 func (e *Engine) matchAllRoutes(set *rules.Set, req *limit.Request) ([]rules.Winner, error) {
-	if err := cmp.Or(e.failed(), req.Validate()); err != nil {
+	if err := cmp.Or(e.failed(), req.ValidateQuery()); err != nil {
 		return nil, err
 	}
 	if e.nameUnknown(req) {

@@ -67,11 +67,13 @@ func (e *Engine) askLists(set *rules.Set, req *limit.Request, terms *Terms, m *r
 }
 
 // recordBlocked lists a blocked request under its address if the entry has one, because the client can change
-// its key. Otherwise it uses the key.
+// its key. Otherwise it uses the blocked account, or the key.
 func (e *Engine) recordBlocked(req *limit.Request, entry *rules.ListEntry, v *limit.Verdict) {
 	client := req.Key
 	if req.IP.IsValid() && (entry.IP != "" || client == "") {
 		client = req.IP.String()
+	} else if entry.Account != "" && entry.Client == "" {
+		client = entry.Account
 	} else if e.cfg.Namer != nil {
 		client = e.cfg.Namer.Name(req)
 	}

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -12,7 +13,7 @@ import (
 // Lookup is Usage for an operator. It also shows the tier, the blocks and shadow rules, accepts a hashed name
 // as the key, and marks a limit whose owner does not answer instead of failing.
 func (e *Engine) Lookup(ctx context.Context, req limit.Request) (status.Lookup, error) {
-	set := e.cfg.Rules.Set()
+	set := e.rules()
 	names := e.namesOf(set, req)
 	client, err := e.findClient(ctx, set, withBackstops(names), withShadows)
 	if err != nil {
@@ -24,6 +25,8 @@ func (e *Engine) Lookup(ctx context.Context, req limit.Request) (status.Lookup, 
 		return status.Lookup{}, err
 	}
 	found := status.Lookup{Time: reportedTime(e.now()), Key: req.Key, Tier: x.Tier, Entry: x.Client}
+	found.Account = x.Account
+	found.AccountTier = x.AccountTier
 	if req.Secret && e.cfg.Namer != nil {
 		found.Hash = e.cfg.Namer.Name(&req)
 	}
@@ -39,7 +42,7 @@ func (e *Engine) Lookup(ctx context.Context, req limit.Request) (status.Lookup, 
 		return status.Lookup{}, err
 	}
 	for _, c := range x.Rules {
-		omitted := status.OmittedRule{Name: c.Name, Needs: c.Lacks(&req)}
+		omitted := status.OmittedRule{Name: c.Name, Needs: c.Lacks(withAccount(req, x.Account))}
 		if omitted.Needs != "" && !c.Unlimited && !slices.Contains(found.Omitted, omitted) {
 			found.Omitted = append(found.Omitted, omitted)
 		}
@@ -47,12 +50,23 @@ func (e *Engine) Lookup(ctx context.Context, req limit.Request) (status.Lookup, 
 	return found, nil
 }
 
+// withAccount returns a copy of req whose attributes name the account.
+func withAccount(req limit.Request, account string) *limit.Request {
+	if account != "" {
+		attributes := map[string]string{}
+		maps.Copy(attributes, req.Attributes)
+		attributes[limit.AccountAttribute] = account
+		req.Attributes = attributes
+	}
+	return &req
+}
+
 // blocksOf returns the entries of blocked that match the client under any of its names.
 func (e *Engine) blocksOf(set *rules.Set, names []limit.Request) []status.Block {
 	var blocks []status.Block
 	for _, req := range names {
 		for _, b := range set.BlocksOf(&req, e.now()) {
-			blocks = appendNew(blocks, status.Block{IP: b.IP, Client: b.Client, Route: b.Route, Until: b.Until})
+			blocks = appendNew(blocks, status.Block{IP: b.IP, Client: b.Client, Account: b.Account, Route: b.Route, Until: b.Until})
 		}
 	}
 	return blocks
@@ -65,6 +79,10 @@ func (e *Engine) listedNames(names []limit.Request) []string {
 	}
 	var listed []string
 	for _, req := range names {
+		if req.IsForAccount() {
+			account := req.Attributes[limit.AccountAttribute]
+			return appendNew([]string{account}, e.cfg.ShowValue(account))
+		}
 		listed = appendNew(listed, req.Key)
 		listed = appendNew(listed, e.cfg.ShowValue(req.Key))
 		listed = appendNew(listed, e.cfg.Namer.Name(&req))
@@ -95,7 +113,7 @@ func (e *Engine) clientLimit(g *gauge, x *rules.Explanation) status.ClientLimit 
 	rule := g.winner.Rule
 	l := status.ClientLimit{
 		Rule: rule.FullName(), Name: rule.Name, Own: rule.Tier == "", RoutePattern: patternOf(&g.winner, x),
-		Shadow: rule.Shadow, Shared: g.Shared, State: g.state(), Limit: g.Limit, Tier: g.Tier,
+		Shadow: rule.Shadow, Shared: g.Shared, State: g.state(), Limit: g.Limit, Tier: g.Tier, OfAccount: g.winner.OfAccount(),
 	}
 	if e.cfg.Recorder != nil {
 		l.ListedAs = e.clientOf(g.winner.Counter)

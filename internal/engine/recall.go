@@ -20,7 +20,7 @@ func (e *Engine) Recall(req limit.Request, shed bool) (v limit.Verdict, ok bool)
 	if req.Peek || req.Resume || e.nameUnknown(&req) {
 		return v, false
 	}
-	set := e.cfg.Rules.Set()
+	set := e.rules()
 	s := e.begin(&req, limit.Take)
 	defer e.release(s)
 	if e.match(set, &req, &s.matches) != nil {

@@ -19,7 +19,7 @@ func (e *Engine) beginRefund(req *limit.Request) *scratch {
 func (e *Engine) Refund(ctx context.Context, req limit.Request) (v limit.Verdict, err error) {
 	s := e.beginRefund(&req)
 	defer e.release(s)
-	err = e.decide(ctx, e.cfg.Rules.Set(), &req, s, &v)
+	err = e.decide(ctx, e.rules(), &req, s, &v)
 	return v, err
 }
 
@@ -31,7 +31,7 @@ func (e *Engine) RefundCharged(ctx context.Context, req limit.Request, checked l
 	}
 	s := e.beginRefund(&req)
 	defer e.release(s)
-	if err := e.match(e.cfg.Rules.Set(), &req, &s.matches); err != nil {
+	if err := e.match(e.rules(), &req, &s.matches); err != nil {
 		return limit.Verdict{}, err
 	}
 	s.matches.Winners = slices.DeleteFunc(s.matches.Winners, func(w rules.Winner) bool { return !wasCharged(w.Rule, charged) })

@@ -13,7 +13,7 @@ import (
 // Reserve is Check for a request that holds units of its limits until it is settled. The Hold is nil if
 // the request is refused or holds nothing.
 func (e *Engine) Reserve(ctx context.Context, req limit.Request) (h *limit.Hold, v limit.Verdict, err error) {
-	h, err = e.reserve(ctx, e.cfg.Rules.Set(), &req, &v)
+	h, err = e.reserve(ctx, e.rules(), &req, &v)
 	return h, v, err
 }
 

@@ -34,11 +34,13 @@ func (r *Reset) add(gauges []gauge) {
 // Reset empties the counters of the client that req describes, under all its names: those of req.Route, or
 // of all routes if it is empty, and those of req.Tier, or of all tiers. If rule is not empty, it empties only
 // the counters of that rule, and needs no key unless the rule counts by client.
+//
+// The counters of an account are emptied only if req has no key, or if rule names their rule.
 func (e *Engine) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
 	if req.Peek {
 		return limit.ResetResult{}, &limit.InputError{Field: "peek", Problem: "is not supported by a reset; leave it out"}
 	}
-	set := e.cfg.Rules.Set()
+	set := e.rules()
 	find := e.findClientCounters
 	if req.Key == "" && rule != "" {
 		find = e.findKeylessCounters

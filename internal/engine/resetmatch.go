@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -22,6 +23,8 @@ func (e *Engine) findClientCounters(ctx context.Context, set *rules.Set, req lim
 	used := usedTiers(gauges)
 	if rule == "" {
 		gauges = withoutShared(gauges, req.Route != "")
+		// Resetting a key must not give its whole account a new quota.
+		gauges = slices.DeleteFunc(gauges, func(g gauge) bool { return g.winner.OfAccount() && req.Key != "" })
 	} else if gauges, err = onlyRule(gauges, rule); err != nil {
 		return nil, err
 	}
@@ -84,12 +87,15 @@ func (e *Engine) readResettable(ctx context.Context, set *rules.Set, names []lim
 
 // matchCounters returns the limits of req.Route, or of all routes if it is empty, whose counters can be reset.
 func (e *Engine) matchCounters(set *rules.Set, req *limit.Request) ([]rules.Winner, error) {
-	m := e.newMatches()
-	err := e.match(set, req, &m)
-	if err == nil && req.Route == "" && req.Limit == nil {
-		err = set.MatchAll(req, &m)
+	if err := cmp.Or(e.failed(), req.ValidateQuery(), e.cfg.Namer.Check(req)); err != nil {
+		return nil, err
 	}
-	if err != nil {
+	match := set.Match
+	if req.Route == "" {
+		match = set.MatchAll
+	}
+	m := e.newMatches()
+	if err := match(req, &m); err != nil {
 		return nil, err
 	}
 	return slices.DeleteFunc(m.Winners, func(w rules.Winner) bool { return w.Counter == nil || !resettable(w.Rule) }), nil

@@ -16,7 +16,7 @@ func (e *Engine) Usage(ctx context.Context, req limit.Request) (limit.Usage, err
 	if err := e.cfg.Namer.Check(&req); err != nil {
 		return limit.Usage{}, err
 	}
-	set := e.cfg.Rules.Set()
+	set := e.rules()
 	client, err := e.findClient(ctx, set, e.namesOf(set, req), withoutShadows)
 	if err != nil {
 		return limit.Usage{}, err

@@ -26,6 +26,7 @@ const (
 	StoreRules     = 5 // fetches and stores a change of rules when the node that has made it asks
 	CallWindows    = 5 // reads the length of the window that a call opens
 	Listing        = 6 // gives its counters to a node that lists them
+	Accounts       = 6 // accounts, and overrides with until
 )
 
 // releases has the first release that announces each level.

@@ -16,12 +16,14 @@ import (
 var kinds = map[string]uint8{
 	"tier": Original, "client": Original, "domain": Original, "regions": Original,
 	"blocked": Refunds, "exempt": Refunds,
+	"account": Accounts,
 }
 
 // entityFields has the fields of tiers, clients and list entries.
 var entityFields = map[string]uint8{
 	"tier": Original, "rules": Original, "secret": Original,
 	"overrides": Refunds, "billing_day": Refunds, "ip": Refunds, "client": Refunds, "route": Refunds, "until": Refunds,
+	"account": Accounts,
 }
 
 // ruleFields has the fields of a rule.
@@ -76,7 +78,11 @@ func Downgrade(kind string, body []byte, announced uint8) (known []byte, missing
 	if bytes.HasSuffix(entity["ip"], []byte(`/128"`)) && !Has(announced, ListTables) {
 		return nil, []Need{{"ip with /128", ListTables}}
 	}
+	if kind != "client" && entity["account"] != nil && !Has(announced, Accounts) {
+		return nil, []Need{{"account", Accounts}} // without the field, a list entry would match more
+	}
 	missing = entity.removeNewFields("", entityFields, announced)
+	missing = append(missing, entity.removeTemporaryOverrides(announced)...)
 	var rules []object
 	if json.Unmarshal(entity["rules"], &rules) == nil {
 		kept, missingInRules := downgradeRules(rules, announced)
@@ -117,6 +123,22 @@ func (o object) removeNewFields(path string, levels map[string]uint8, announced 
 	return removed
 }
 
+// removeTemporaryOverrides deletes the overrides with until, which a node below the level would apply for ever.
+func (o object) removeTemporaryOverrides(announced uint8) (removed []Need) {
+	var overrides map[string]object
+	if Has(announced, Accounts) || json.Unmarshal(o["overrides"], &overrides) != nil {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(overrides)) {
+		if overrides[name]["until"] != nil {
+			removed = append(removed, Need{"overrides." + name + ".until", Accounts})
+			delete(overrides, name)
+		}
+	}
+	o["overrides"] = encode(overrides)
+	return removed
+}
+
 // newValues returns the values of a rule that need more than the announced level.
 func (o object) newValues(path string, announced uint8) (found []Need) {
 	for _, field := range slices.Sorted(maps.Keys(o)) {
@@ -124,6 +146,10 @@ func (o object) newValues(path string, announced uint8) (found []Need) {
 		if capability := ruleValues[ruleValue{field, value}]; !Has(announced, capability) {
 			found = append(found, Need{path + field + ": " + value, capability})
 		}
+	}
+	var by []string
+	if json.Unmarshal(o["by"], &by) == nil && slices.Contains(by, "account") && !Has(announced, Accounts) {
+		found = append(found, Need{path + "by: account", Accounts})
 	}
 	return found
 }

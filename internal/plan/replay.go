@@ -95,7 +95,7 @@ func newCluster(set *rules.Set) *cluster {
 
 func (c *cluster) decide(r *request) outcome {
 	c.pass(r.Time)
-	if err := match(c.set, &r.check, &c.matches); err != nil {
+	if err := match(c.set.At(time.Unix(0, r.Time)), &r.check, &c.matches); err != nil {
 		return outcome{undecided: true}
 	}
 	if o, listed := c.askLists(r); listed {

@@ -28,7 +28,7 @@ var (
 	ErrPrecondition = errors.New("the precondition failed: the entry has changed or does not exist; read it again and retry")
 	// ErrNotFound means that there is nothing to delete.
 	ErrNotFound = errors.New("no entry has this name")
-	// ErrInUse means that clients are in the tier.
+	// ErrInUse means that clients or accounts are in the tier.
 	ErrInUse = errors.New("the tier still has clients; move them to another tier first")
 	// ErrFull means that there are too many entities, deleted ones included.
 	ErrFull = errors.New("there are too many tiers, clients and entries of blocked and exempt, including deleted ones")

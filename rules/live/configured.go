@@ -76,7 +76,7 @@ func (s *Store) applied(c *configured) (all, inForce bool, records uint64) {
 	names := s.unappliedOf(c)
 	// These are shortcuts, because there may be many clients and list entries.
 	differs := func(name rules.EntityName) bool { return !s.isActive(c, name) }
-	if slices.ContainsFunc(names, func(name rules.EntityName) bool { return name.Kind == rules.ClientEntity && differs(name) }) {
+	if slices.ContainsFunc(names, func(name rules.EntityName) bool { return name.Kind.IsCustomer() && differs(name) }) {
 		return false, false, s.records
 	}
 	if slices.ContainsFunc(names, func(name rules.EntityName) bool { return name.Kind.IsList() }) {
@@ -175,12 +175,12 @@ func (s *Store) changedBy(c, was *configured) map[rules.EntityName][]byte {
 	return changes
 }
 
-// addTiersNeeded adds the tiers of changed clients that somebody has deleted meanwhile.
+// addTiersNeeded adds the tiers of changed clients and accounts that somebody has deleted meanwhile.
 // s.mu is held.
 func (s *Store) addTiersNeeded(c *configured, changes map[rules.EntityName][]byte) {
 	for name, body := range onlyRules(changes) {
 		var client struct{ Tier string }
-		if name.Kind != rules.ClientEntity || body == nil || json.Unmarshal(body, &client) != nil {
+		if !name.Kind.IsCustomer() || body == nil || json.Unmarshal(body, &client) != nil {
 			continue
 		}
 		tier := rules.EntityName{Kind: rules.TierEntity, Name: client.Tier}
@@ -208,7 +208,7 @@ func (s *Store) keepTiersInUse(changes map[rules.EntityName][]byte) {
 	}
 	next, _ := withoutTables(s.Rules()).WithLenient(rest)
 	for tier := range leaving {
-		if name := (rules.EntityName{Kind: rules.TierEntity, Name: tier}); next.Clients(tier) > 0 {
+		if name := (rules.EntityName{Kind: rules.TierEntity, Name: tier}); hasMembers(next, tier) {
 			delete(changes, name)
 			delete(changes, fileRecord(name))
 		}

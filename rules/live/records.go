@@ -31,7 +31,7 @@ const (
 var trackedRecord = rules.EntityName{Kind: "file", Name: "tracked"}
 
 func isRules(n rules.EntityName) bool {
-	return n.Kind == rules.TierEntity || n.Kind == rules.ClientEntity || n.Kind == rules.DomainEntity || n.Kind == rules.RegionsEntity || n.Kind.IsList()
+	return n.Kind == rules.TierEntity || n.Kind.IsCustomer() || n.Kind == rules.DomainEntity || n.Kind == rules.RegionsEntity || n.Kind.IsList()
 }
 
 // fileRecord names the file record of an entity.

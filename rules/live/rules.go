@@ -108,9 +108,9 @@ func (r *Rules) Summary() membership.RulesSummary {
 // Set is what this node enforces.
 func (r *Rules) Set() *rules.Set {
 	if s := r.provisional.Load(); s != nil {
-		return s
+		return withoutEndedOverrides(s)
 	}
-	return r.store.rules.Load()
+	return withoutEndedOverrides(r.store.rules.Load())
 }
 
 // ETag is an entity tag of all that Set has, quotes included.
@@ -320,6 +320,7 @@ func (r *Rules) follow(ctx context.Context) {
 		case <-due:
 			due = wait.NextMultiple(followInterval)
 			r.store.expireFormerCounters(time.Now())
+			r.store.endOverrides(time.Now())
 			self := r.cfg.Peers.Self()
 			self.Rules = r.Summary()
 			r.follower.hear(time.Now(), append(r.cfg.Peers.Others(), self))

@@ -39,6 +39,8 @@ func parse(name rules.EntityName, body, current []byte) ([]byte, error) {
 		return rules.ParseTierBody(name.Name, body, current)
 	case rules.ClientEntity:
 		return rules.ParseClientBody(name.Name, body)
+	case rules.AccountEntity:
+		return rules.ParseAccountBody(name.Name, body)
 	case rules.DomainEntity:
 		return rules.ParseDomainBody(name.Name, body)
 	case rules.RegionsEntity:
@@ -63,7 +65,7 @@ func (s *Store) Delete(name rules.EntityName, p Precondition) (was, is Entry, er
 	if !p.NamesVersion() && s.isCommandDeleted(name) {
 		return Entry{}, Entry{}, ErrNotFound
 	}
-	if name.Kind == rules.TierEntity && s.Rules().Clients(name.Name) > 0 {
+	if name.Kind == rules.TierEntity && hasMembers(s.Rules(), name.Name) {
 		return Entry{}, Entry{}, ErrInUse
 	}
 	if err := p.check(was); err != nil { // last; see RFC 9110, section 13.2.1
@@ -74,6 +76,9 @@ func (s *Store) Delete(name rules.EntityName, p Precondition) (was, is Entry, er
 	}
 	return was, s.current(name), nil
 }
+
+// hasMembers reports whether any client or account is in the tier.
+func hasMembers(set *rules.Set, tier string) bool { return set.Clients(tier)+set.Accounts(tier) > 0 }
 
 // Apply writes each entity of set that differs from the store's, all in one. What
 // set lacks stays. If set is what c has, it counts as applied; c may be nil.

@@ -25,6 +25,9 @@ type Reader struct {
 // named 192.0.2.1 could make a program reset that address. Commands and the admin API set req.IP from the key.
 func (r Reader) Read(req limit.Request) []limit.Request {
 	all := []limit.Request{req}
+	if req.IsForAccount() { // an account has only one name
+		return all
+	}
 	if addr, ok := r.Address(&req); ok && r.confirms(&req, addr) {
 		all = append(all, r.fromAddress(req, addr)...)
 	}

@@ -48,7 +48,7 @@ func (f *File) ReadLenient() (*Value, Warning) {
 
 func (f *File) isSmall() bool {
 	entries := f.found.entries
-	return max(entries["clients"], entries["blocked"], entries["exempt"]) <= maxLenientKeys &&
+	return max(entries["clients"], entries["accounts"], entries["blocked"], entries["exempt"]) <= maxLenientKeys &&
 		len(f.text) <= maxLenientBytes &&
 		syntax.MaxValues(f.text) <= maxLenientValues
 }

@@ -1,0 +1,23 @@
+package live
+
+import (
+	"time"
+
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// withoutEndedOverrides returns the rules that apply now. It reads the clock only if it matters.
+func withoutEndedOverrides(set *rules.Set) *rules.Set {
+	if set.HasTemporaryOverrides() {
+		return set.At(time.Now())
+	}
+	return set
+}
+
+// endOverrides makes later changes start from rules without the overrides that have ended. Otherwise each change
+// would have to end them all again.
+func (s *Store) endOverrides(now time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.rules.Store(s.Rules().At(now))
+}
