@@ -16,6 +16,6 @@ steps:
   - wait: 2s
   - load: {}
   - settle: 20s
-  - wait: 3s # a call in flight is reported after 2 s
+  - wait: 3s # for the last reports
   - fill: 60s
 bounds: {extra: 0, unanswered: 10%, counted: true}

@@ -10,6 +10,9 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
+// connectionEnds is how long it takes a node to close a connection on which an answer is missing.
+const connectionEnds = 2 * s
+
 // reporter is the part of a holder that delivers fallback reports. The queue and the registry are the real ones.
 type reporter struct {
 	queue    *reports.Queue
@@ -53,7 +56,7 @@ func (c *check) allowAndReport() {
 				c.knownCounted = true
 				h.owed[m]--
 			}
-			return c.toldCounted, c.toldCounted || !c.away
+			return c.toldCounted, c.toldCounted || !c.away || n.w.now > c.deadline+connectionEnds
 		})
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
-// followFor is for how long after a call's deadline its answer is still of use, because it says whether the call
-// has to be reported. A node that was paused for so long discards the calls that waited for it.
-const followFor = 2 * time.Second
+// followFor is how long after its deadline a parked call may still be answered. The answer says whether the call has
+// to be reported.
+const followFor = time.Second
 
 func batchConfig(now func() int64) batch.Config {
 	return batch.Config{

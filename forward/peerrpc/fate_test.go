@@ -41,7 +41,8 @@ func TestTheFateOfACallThatTimedOut(t *testing.T) {
 		"full":                       {late, owner.Result{Err: owner.ErrFull}, batch.Pending, batch.Failed},
 		"waits for the replica":      {0, awaitsReplica, batch.Counted, batch.Counted},
 		"late, and then the replica": {late, awaitsReplica, batch.Pending, batch.Counted},
-		"waits for its partition":    {0, owner.Result{Err: owner.ErrLater}, batch.Pending, batch.Pending},
+		"waits for its partition":    {0, owner.Result{Err: owner.ErrLater}, batch.Pending, batch.Failed},
+		"many packets are lost":      {4 * time.Second, allowed, batch.Pending, batch.Counted},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -56,7 +57,7 @@ func TestTheFateOfACallThatTimedOut(t *testing.T) {
 					t.Fatalf("got %v", err)
 				}
 				atOnce := unanswered.Fate()
-				time.Sleep(time.Second)
+				time.Sleep(5 * time.Second)
 				if later := unanswered.Fate(); atOnce != c.atOnce || later != c.later {
 					t.Errorf("the fate is %v and then %v, want %v and %v", atOnce, later, c.atOnce, c.later)
 				}

@@ -26,8 +26,9 @@ const (
 	ruleBytes    = 320 // of a rule that was copied for one call
 	doubtBytes   = 256 // without the counter's name
 
-	// MaxDoubt is how long a queue waits to learn whether an owner has counted a call after its deadline.
-	MaxDoubt = 2 * time.Second
+	// MaxDoubt is how long a queue waits to learn whether an owner has counted a call after its deadline. A
+	// connection to a node that has failed ends much sooner, and that also ends the doubt.
+	MaxDoubt = 30 * time.Second
 )
 
 // Config has the settings of a Queue.

@@ -255,7 +255,7 @@ func TestAReportDoesNotUndoAReset(t *testing.T) {
 			r.run(time.Second)
 			r.allow(rule, "k")
 			r.down = false
-			r.run(3 * time.Second)
+			r.run(MaxDoubt + time.Second)
 			r.wantUsed(rule, "k", 1)
 			r.wantEmpty()
 		})

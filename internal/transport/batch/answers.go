@@ -144,7 +144,6 @@ func (b *Batcher) scan() {
 	defer b.unlock()
 	now := b.cfg.Now()
 	next := int64(math.MaxInt64)
-	b.followed.expire(now)
 	for id, c := range b.flying {
 		n := c.expire(now, func(i int) error { return b.timeout(now, callID{id, i}, c.slots[i].charged) })
 		if n > 0 && !b.silent.Load() {
@@ -167,7 +166,7 @@ func (b *Batcher) scan() {
 		return false
 	})
 	b.scanAt = math.MaxInt64
-	b.due(next)
+	b.due(min(next, b.expireFollowed(now)))
 }
 
 // timeout returns the error of a call that was sent and has missed its deadline. b.mu is held.

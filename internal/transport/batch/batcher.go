@@ -63,7 +63,7 @@ type Config struct {
 	// Many are about to expire, and would be counted after their callers have given up.
 	StalledAfter time.Duration
 	// FollowFor, unless it is 0, is for how long after its deadline the answer to a call that was sent
-	// is still noted; see Unanswered.
+	// is still noted; see Unanswered. A frame that has no reply yet is followed for as long as its stream is up.
 	FollowFor time.Duration
 	// What calls come to that have no answer.
 	NotSent    error // there is no stream to send it on
@@ -235,7 +235,7 @@ func (b *Batcher) Break(next State) {
 	for id, c := range b.flying {
 		b.settle(id, c, c.fail(b.cfg.Lost))
 	}
-	b.followed.expire(math.MaxInt64)
+	b.followed.end()
 	if next == Down {
 		b.failQueued(b.cfg.NotSent)
 	}

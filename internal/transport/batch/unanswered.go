@@ -1,6 +1,9 @@
 package batch
 
-import "sync/atomic"
+import (
+	"math"
+	"sync/atomic"
+)
 
 // Fate is what became of a call after its caller had stopped waiting.
 type Fate int32
@@ -71,13 +74,39 @@ func (f *followed) decide(id callID, fate Fate) {
 	}
 }
 
-// expire stops following the calls whose time is up.
-func (f *followed) expire(now int64) {
+// expire stops following the calls whose time is up, if their frame is no later than lastFrame. It follows the
+// others until renewed. The result is when to call it again.
+func (f *followed) expire(now int64, lastFrame uint64, renewed int64) (next int64) {
 	for len(f.ends) > 0 && f.ends[0].at <= now {
-		f.decide(f.ends[0].id, Failed)
+		id := f.ends[0].id
 		f.ends = f.ends[1:]
+		if id.frame <= lastFrame {
+			f.decide(id, Failed)
+		} else {
+			f.ends = append(f.ends, followEnd{id, renewed})
+		}
 	}
 	if len(f.calls) == 0 {
 		*f = followed{}
+		return math.MaxInt64
 	}
+	return f.ends[0].at
+}
+
+// end stops following all calls.
+func (f *followed) end() {
+	for id := range f.calls {
+		f.decide(id, Failed)
+	}
+	*f = followed{}
+}
+
+// expireFollowed gives up the calls that have been followed for long enough, and returns when to call it again.
+// While the stream is up, a frame without a reply is still on its way, however many packets are lost. b.mu is held.
+func (b *Batcher) expireFollowed(now int64) (next int64) {
+	lastFrame := b.read
+	if b.State() != Up {
+		lastFrame = math.MaxUint64
+	}
+	return b.followed.expire(now, lastFrame, now+int64(b.cfg.FollowFor))
 }
