@@ -59,10 +59,14 @@ type nodeAPI struct {
 	key      string
 	tier     string
 	requests *int // so far
+	hasEntry bool // under accounts, if the pair counts accounts
 }
 
 func newNodeAPI(ctx context.Context, p *featurePair, customer string) nodeAPI {
-	return nodeAPI{ctx: ctx, pair: p, key: p.tier + "-" + customer, tier: p.tierOf(customer), requests: new(int)}
+	return nodeAPI{
+		ctx: ctx, pair: p, key: p.tier + "-" + customer, tier: p.tierOf(customer), requests: new(int),
+		hasEntry: slices.Contains(p.customerNames(), customer),
+	}
 }
 
 // request returns the next request. It varies what must not matter to the pair's counters.
@@ -81,6 +85,27 @@ func (a nodeAPI) request(cost int64) limit.Request {
 	if a.pair.always {
 		req.Route = unlimitedRoute
 	}
+	if a.pair.countsAccounts() {
+		a.joinAccount(&req)
+	}
+	return req
+}
+
+// joinAccount makes a request belong to the customer's account, by its key's entry or by an attribute.
+func (a nodeAPI) joinAccount(req *limit.Request) {
+	req.Attributes[limit.AccountAttribute] = a.key
+	if a.hasEntry && req.Key == a.key {
+		req.Attributes[limit.AccountAttribute] = "somebody else" // the key's entry must win
+	}
+	if a.hasEntry && !a.pair.hasTwinTiers() {
+		req.Tier = "" // the key must get the account's tier
+	}
+}
+
+// wholeAccount returns a request like req, for the customer's account without a key.
+func (a nodeAPI) wholeAccount(req limit.Request) limit.Request {
+	req.Key = ""
+	req.Attributes[limit.AccountAttribute] = a.key
 	return req
 }
 

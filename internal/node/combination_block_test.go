@@ -9,7 +9,11 @@ import (
 // blockingFields returns a rule that applies only to the requests of attempt. Its window ends soon, so that only the
 // block can deny them later.
 func (p *featurePair) blockingFields() string {
-	return "by: [attribute login], algorithm: sliding_window_log, limit: 1, window: 1s, block_for: 1h, on_failure: deny, " +
+	by := "attribute login"
+	if p.countsAccounts() {
+		by += ", account"
+	}
+	return "by: [" + by + "], algorithm: sliding_window_log, limit: 1, window: 1s, block_for: 1h, on_failure: deny, " +
 		"durability: " + p.durability
 }
 
@@ -40,7 +44,11 @@ func (c *customer) getBlocked() {
 	if !c.pair.resets {
 		return
 	}
-	_, err := c.pick(c.hosts).Reset(c.logins.ctx, c.loginRequest(), "")
+	req := c.loginRequest()
+	if c.pair.countsAccounts() {
+		req = c.logins.wholeAccount(req)
+	}
+	_, err := c.pick(c.hosts).Reset(c.logins.ctx, req, "")
 	if err != nil {
 		c.fleet.t.Errorf("%s: lifting the block: %v", c.pair.name, err)
 	}

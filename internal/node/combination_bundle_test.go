@@ -59,9 +59,10 @@ func (p *featurePair) allTakeEffect() bool {
 }
 
 // bundlesFor divides the bundled features that work with a main feature. The seed chooses which of them run together.
-// The rules of a bundle count by one thing, and some features take effect only if that is the client.
+// The rules of a bundle count by one thing, and some features take effect only if that is the client or the
+// account. Those features always meet the main feature for clients, and sometimes for accounts too.
 func bundlesFor(main feature, random *rand.Rand) [][]feature {
-	const byAttribute, byEveryone, byClient = 0, 1, 2
+	const byAttribute, byEveryone, byAccount, byClient = 0, 1, 2, 3
 	bundles := make([][]feature, byClient+1)
 	if random.IntN(3) == 0 { // so that the features for clients sometimes run apart
 		bundles = append(bundles, nil)
@@ -76,7 +77,12 @@ func bundlesFor(main feature, random *rand.Rand) [][]feature {
 			i = byAttribute
 		case "everyone":
 			i = byEveryone
+		case "accounts":
+			i = byAccount
 		case "hashed_names", "overrides", "billing_day":
+			if random.IntN(2) == 0 {
+				bundles[byAccount] = append(bundles[byAccount], f)
+			}
 			i = byClient + random.IntN(len(bundles)-byClient)
 		default:
 			i = random.IntN(len(bundles))

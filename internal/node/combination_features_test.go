@@ -57,6 +57,7 @@ var bundledFeatures = []feature{
 	{"always", func(p *featurePair) { p.always = true }, sawInTier("a charge on the unlimited route")},
 	{"attributes", func(p *featurePair) { p.by = append(p.by, "attribute org") }, sawInTier("a charge of a colleague")},
 	{"everyone", func(p *featurePair) { p.by = append(p.by, "everyone") }, sawInTier("a charge of a colleague")},
+	{"accounts", func(p *featurePair) { p.by = append(p.by, "account") }, sawInTier("a charge of a colleague")},
 }
 
 var features = slices.Concat(mainFeatures, bundledFeatures)
@@ -74,6 +75,7 @@ var refusedPairs = map[string][]string{
 	"overrides+attributes": {"overrides", "does not count by client"},
 	"overrides+everyone":   {"overrides", "does not count by client"},
 	"attributes+everyone":  {"everyone", "other entries"},
+	"everyone+accounts":    {"everyone", "other entries"},
 }
 
 // leakyQueue is a leaky_bucket that delays requests.

@@ -8,6 +8,11 @@ import (
 )
 
 func (a nodeAPI) reset(m *fleetMember) (limit.ResetResult, error) {
+	if a.pair.countsAccounts() {
+		if result, err := m.Reset(a.ctx, a.wholeAccount(a.request(0)), ""); err != nil || !a.pair.several {
+			return result, err
+		}
+	}
 	if !a.pair.countsEveryone() {
 		return m.Reset(a.ctx, a.request(0), "")
 	}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -59,9 +60,9 @@ func (p *featurePair) countsBy(rule string) string {
 func (p *featurePair) hasMonths() bool { return p.billingDay && !p.envoy }
 
 // windowEnds reports whether the rule costRules[i] starts again from zero during a run. A month does so only on a
-// client's billing day.
+// billing day of a client or account.
 func (p *featurePair) windowEnds(i int) bool {
-	return p.algorithms[i] == "fixed_window" && (!p.hasMonths() || p.countsBy(costRules[i]) == "client")
+	return p.algorithms[i] == "fixed_window" && (!p.hasMonths() || slices.Contains([]string{"client", "account"}, p.countsBy(costRules[i])))
 }
 
 // usesBillingDay reports whether the first rule follows the billing day. Otherwise the day must change nothing.
@@ -70,6 +71,8 @@ func (p *featurePair) usesBillingDay() bool { return p.hasMonths() && p.windowEn
 func (p *featurePair) hasTwinTiers() bool { return p.counter && !p.addsCounter }
 
 func (p *featurePair) countsEveryone() bool { return slices.Contains(p.by, "everyone") }
+
+func (p *featurePair) countsAccounts() bool { return slices.Contains(p.by, "account") }
 
 // customerNames returns the names of all customers that may have a ledger.
 func (p *featurePair) customerNames() []string {
@@ -180,34 +183,42 @@ func (p *featurePair) tierRules(tier string, quota int64) string {
 	return list.String()
 }
 
-// writeClients writes the overrides and billing days of the pair's customers.
-func (p *featurePair) writeClients(clients *strings.Builder, quota int64) {
+// writeCustomers writes the accounts, overrides and billing days of the pair's customers.
+func (p *featurePair) writeCustomers(clients, accounts *strings.Builder, quota int64) {
 	var terms string
 	if p.overrides {
 		first := p.rules(quota)[0]
-		terms += fmt.Sprintf(", overrides: {%s: {limit: %d%s}}", first.name, first.limit, first.burstField())
+		terms += fmt.Sprintf(", overrides: {%s: {limit: %d%s, until: 2100-01-01}}", first.name, first.limit, first.burstField())
 	}
 	if p.billingDay {
 		terms += fmt.Sprint(", billing_day: ", pairBillingDay)
 	}
-	if terms == "" {
-		return
-	}
 	for _, customer := range p.customerNames() {
-		fmt.Fprintf(clients, "  %s-%s: {tier: %s%s}\n", p.tier, customer, p.tierOf(customer), terms)
+		name := p.tier + "-" + customer
+		if p.countsAccounts() {
+			fmt.Fprintf(clients, "  %s: {account: %[1]s}\n", name)
+		}
+		switch {
+		case p.countsAccounts() && p.hasTwinTiers(): // without a tier, so that requests can name either twin
+			fmt.Fprintf(accounts, "  %s: {%s}\n", name, cmp.Or(strings.TrimPrefix(terms, ", "), "billing_day: 1"))
+		case p.countsAccounts():
+			fmt.Fprintf(accounts, "  %s: {tier: %s%s}\n", name, p.tier, terms)
+		case terms != "":
+			fmt.Fprintf(clients, "  %s: {tier: %s%s}\n", name, p.tierOf(customer), terms)
+		}
 	}
 }
 
 // pairRules returns the rule file for the pairs.
 func pairRules(pairs []*featurePair, quota int64) string {
-	var tiers, clients, domains strings.Builder
+	var tiers, clients, accounts, domains strings.Builder
 	for _, p := range pairs {
 		if p.envoy {
 			p.writeDomain(&domains, quota)
 			continue
 		}
 		p.writeTiers(&tiers, quota)
-		p.writeClients(&clients, quota)
+		p.writeCustomers(&clients, &accounts, quota)
 	}
 	return listRules + fmt.Sprintf(`
 regions:
@@ -219,7 +230,9 @@ tiers:
 %s
 clients:
 %s
+accounts:
+%s
 domains:
   unused: {descriptors: [{key: unused}]}
-%s`, host(0), host(1), host(2), host(farHost), &tiers, &clients, &domains)
+%s`, host(0), host(1), host(2), host(farHost), &tiers, &clients, &accounts, &domains)
 }
