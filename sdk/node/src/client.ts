@@ -7,7 +7,7 @@ import { booleanOption, functionOption, listOption, numberOption, parseBoolean }
 import { sleep } from "./real-time.js";
 import { Cluster } from "./transport/cluster.js";
 import type { CheckRequest, Decision, ExplainableRequest, ReserveRequest } from "./types.js";
-import type { ResetRequest, ResetResult, Usage } from "./types.js";
+import type { AccountRequest, ResetRequest, ResetResult, Usage } from "./types.js";
 import { Waiter, type WaitOptions } from "./wait.js";
 import { throttledWarning } from "./warning.js";
 import { decodeDecision, decodeReset, decodeUsage, encodeRequest } from "./wire.js";
@@ -91,13 +91,13 @@ export class Client {
     return decodeDecision(await this.#post<WireDecision>("/v1/refund", encodeRequest(request), false));
   }
 
-  /** Gives a client its whole quota back. */
-  async reset(request: ResetRequest): Promise<ResetResult> {
+  /** Gives a client or an account its whole quota back. */
+  async reset(request: ResetRequest | (AccountRequest & { rule?: string })): Promise<ResetResult> {
     return decodeReset(await this.#post<WireReset>("/v1/reset", encodeRequest(request, { rule: request.rule }), true));
   }
 
-  /** Reports how much of each limit a client has used. */
-  async usage(request: CheckRequest): Promise<Usage> {
+  /** Reports how much of each limit a client or an account has used. */
+  async usage(request: CheckRequest | AccountRequest): Promise<Usage> {
     return decodeUsage(await this.#post<WireUsage>("/v1/usage", encodeRequest(request), true));
   }
 

@@ -50,6 +50,12 @@ export interface ResetRequest extends CheckRequest {
   rule?: string;
 }
 
+/** Stands for an account as a whole, in `usage` and `reset`. */
+export interface AccountRequest extends Omit<CheckRequest, "key" | "attributes" | "limit"> {
+  key?: undefined;
+  attributes: { account: string } & Record<string, string>;
+}
+
 export type Reason =
   "cost_exceeds_limit" | "missing_dimension" | "unavailable" | "in_use" | "too_many_holds" | "blocked";
 

@@ -9,7 +9,7 @@ const cluster = new TestCluster();
 let client: Client;
 
 before(async () => {
-  await cluster.start([dailyRule("daily", 100)]);
+  await cluster.start([dailyRule("daily", 100), dailyRule("shared", 100, { by: ["account"] })]);
   client = cluster.client();
 });
 after(() => cluster.stop());
@@ -139,6 +139,17 @@ test("a call that may have been counted is never repeated", async (t) => {
   assert.equal(await used("lost"), 7);
   assert.equal((await losing.reserve({ key: "lost" })).error?.code, "lost");
   assert.deepEqual(posts, ["/v1/checks", "/v1/refund", "/v1/reserve"]);
+});
+
+test("usage and reset take an account without a key", async () => {
+  const attributes = { account: "acme" };
+  const usedByAccount = async () => (await client.usage({ attributes })).limits.map((limit) => limit.used);
+  await client.check({ key: "first of acme", attributes });
+  await client.check({ key: "second of acme", attributes });
+  assert.deepEqual(await usedByAccount(), [2]);
+  await assert.rejects(client.reset({ key: "", attributes }), /is empty/);
+  await client.reset({ attributes });
+  assert.deepEqual(await usedByAccount(), [0]);
 });
 
 test("a proxy's own 503 is not a reason to repeat a check", async (t) => {

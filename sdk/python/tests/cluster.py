@@ -26,6 +26,7 @@ tiers:
     - {name: several, route_pattern: GET /several, algorithm: sliding_window_log, limit: 2, window: 1h}
     - {name: daily, route_pattern: GET /several, algorithm: sliding_window_log, limit: 2, window: 24h}
     - {name: strict, route_pattern: GET /strict, algorithm: sliding_window_log, limit: 1, window: 1h, block_for: 2h}
+    - {name: shared, by: [account], algorithm: sliding_window_log, limit: 2, window: 1h}
   pro:
     - {name: pro, algorithm: sliding_window_log, limit: 1000, window: 1h}
 blocked:

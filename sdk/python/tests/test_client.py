@@ -43,6 +43,17 @@ def test_check_peek_refund_usage_and_reset(connect: Connect, addresses: list[str
     assert client.check(key, cost=3)
 
 
+def test_usage_and_reset_of_an_account(connect: Connect, addresses: list[str], key: str) -> None:
+    client = connect(addresses)
+    account = {"account": key}
+    assert [client.check(key + suffix, attributes=account).allowed for suffix in "abc"] == [True, True, False]
+    assert [(limit.rule, limit.used) for limit in client.usage(attributes=account).limits] == [("shared", 2)]
+    with pytest.raises(InputError, match="is empty"):
+        client.reset("", attributes=account)
+    assert client.reset(attributes=account).rules == ["shared"]
+    assert client.check(key, attributes=account)
+
+
 def test_concurrent_checks_get_their_own_decisions(connect: Connect, addresses: list[str], key: str) -> None:
     client = connect(addresses)
 

@@ -10,7 +10,7 @@ from . import _clock
 from ._base_client import BaseClient
 from ._batcher import Batcher
 from ._errors import DeniedError, Error, InputError
-from ._exchange import Call
+from ._exchange import Call, key_field
 from ._holds import DEFAULT_TTL, BaseHold
 from ._types import Decision, Fields, Json, Reset, Usage, parse_decision, parse_reset, parse_usage
 from ._wait import Wait
@@ -44,14 +44,17 @@ class Client(BaseClient):
         """Give the cost of a request back."""
         return self._send_blocking(Call(b"/v1/refund", {"key": key, **fields}, parse_decision))
 
-    def reset(self, key: str, *, rule: str | None = None, **fields: Unpack[Fields]) -> Reset:
-        """Give a key its whole quota back, for all rules or for the named rule."""
-        request = {"key": key, "rule": rule, **fields}
+    def reset(self, key: str | None = None, *, rule: str | None = None, **fields: Unpack[Fields]) -> Reset:
+        """Give a key its whole quota back, for all rules or for the named rule.
+
+        To reset an account, pass attributes={"account": name} and no key.
+        """
+        request = {**key_field(key), "rule": rule, **fields}
         return self._send_blocking(Call(b"/v1/reset", request, parse_reset, repeatable=True))
 
-    def usage(self, key: str, **fields: Unpack[Fields]) -> Usage:
-        """Report how much of each limit a key has used."""
-        return self._send_blocking(Call(b"/v1/usage", {"key": key, **fields}, parse_usage, repeatable=True))
+    def usage(self, key: str | None = None, **fields: Unpack[Fields]) -> Usage:
+        """Report how much of each limit a key has used. For an account, pass attributes={"account": name} alone."""
+        return self._send_blocking(Call(b"/v1/usage", {**key_field(key), **fields}, parse_usage, repeatable=True))
 
     @contextmanager
     def reserve(

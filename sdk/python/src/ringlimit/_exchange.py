@@ -34,6 +34,11 @@ def encode(request: Mapping[str, object]) -> bytes:
     return body
 
 
+def key_field(key: str | None) -> dict[str, str]:
+    """Return the key as a field of a request. A request for a whole account has none."""
+    return {} if key is None else {"key": key}
+
+
 class Exchange(Protocol[T_co]):
     path: bytes
     body: bytes
