@@ -15,6 +15,9 @@ import (
 // the keys that servers make of that address; see [limit.Request].Literal. The key may be empty if rule names a
 // rule that does not count by client. The result's Cleared tells whether there was anything to reset.
 //
+// Resetting a key leaves its account's counters alone, unless rule names one of them. To reset an account, pass
+// [limit.ForAccount].
+//
 // When Reset returns, all nodes and regions allow the client again, except those that the result lists as
 // unreached. It is safe to retry. The error is a *[limit.InputError] for an invalid request, and for a rule
 // that the client does not have.

@@ -84,7 +84,7 @@ func (n *Node) PutLimits(tier string, body []byte, p Precondition) (Written, err
 	return Written(w), err
 }
 
-// DeleteLimits deletes a tier, which must have no clients. See [Node.PutLimits] for when the change
+// DeleteLimits deletes a tier, which must have no clients or accounts. See [Node.PutLimits] for when the change
 // takes effect.
 func (n *Node) DeleteLimits(tier string, p Precondition) (Written, error) {
 	w, err := n.node.DeleteLimits(tier, p)
@@ -100,6 +100,22 @@ func (n *Node) PutClient(id string, body []byte, p Precondition) (Written, error
 // DeleteClient deletes a client's entry. See [Node.PutLimits] for when the change takes effect.
 func (n *Node) DeleteClient(id string, p Precondition) (Written, error) {
 	w, err := n.node.DeleteClient(id, p)
+	return Written(w), err
+}
+
+// Account returns an account's tier, overrides and billing day, and their entity tag. It returns false if the
+// account has no entry.
+func (n *Node) Account(name string) (body []byte, etag string, ok bool) { return n.node.Account(name) }
+
+// PutAccount replaces an account's entry. See [Node.PutLimits] for when the change takes effect.
+func (n *Node) PutAccount(name string, body []byte, p Precondition) (Written, error) {
+	w, err := n.node.PutAccount(name, body, p)
+	return Written(w), err
+}
+
+// DeleteAccount deletes an account's entry. See [Node.PutLimits] for when the change takes effect.
+func (n *Node) DeleteAccount(name string, p Precondition) (Written, error) {
+	w, err := n.node.DeleteAccount(name, p)
 	return Written(w), err
 }
 

@@ -657,6 +657,105 @@ paths:
         '500': {$ref: '#/components/responses/NotSaved'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/accounts/{account}:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    parameters:
+      - name: account
+        in: path
+        required: true
+        description: The account's name, percent-encoded.
+        schema: {type: string}
+    get:
+      operationId: getAccount
+      tags: [Rules]
+      summary: Get an account's entry
+      security: [{}, {adminToken: []}]
+      parameters:
+        - $ref: '#/components/parameters/If-None-Match'
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/Range'
+      responses:
+        '200':
+          description: The active version.
+          headers:
+            ETag: {$ref: '#/components/headers/ETag'}
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+            Accept-Ranges: {$ref: '#/components/headers/Accept-Ranges'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Account'}
+        '206': {$ref: '#/components/responses/PartialContent'}
+        '304': {$ref: '#/components/responses/NotModified'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/ReadPreconditionFailed'}
+        '416': {$ref: '#/components/responses/RangeNotSatisfiable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    put:
+      operationId: putAccount
+      tags: [Rules]
+      summary: Create or replace an account's entry
+      security: [{}, {adminToken: []}]
+      parameters:
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/If-None-Match'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Account'}
+            example: {tier: free}
+      responses:
+        '200':
+          description: Replaced. The body is the stored version.
+          headers:
+            Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
+            ETag: {$ref: '#/components/headers/ETag'}
+            Content-Location: {$ref: '#/components/headers/Content-Location'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Account'}
+        '201':
+          description: Created. The body is the stored version.
+          headers:
+            Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
+            ETag: {$ref: '#/components/headers/ETag'}
+            Content-Location: {$ref: '#/components/headers/Content-Location'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Account'}
+        '400': {$ref: '#/components/responses/InvalidRules'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '500': {$ref: '#/components/responses/NotSaved'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/TooManyRules'}
+    delete:
+      operationId: deleteAccount
+      tags: [Rules]
+      summary: Delete an account's entry
+      security: [{}, {adminToken: []}]
+      parameters:
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/If-None-Match'
+      responses:
+        '204': {$ref: '#/components/responses/Deleted'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '500': {$ref: '#/components/responses/NotSaved'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/domains/{domain}:
     servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
     parameters:
@@ -1119,7 +1218,7 @@ paths:
       - name: key
         in: path
         required: true
-        description: The client's key, percent-encoded.
+        description: The client's key, percent-encoded. It is empty for a whole account.
         schema: {type: string}
     get:
       operationId: locateKey
@@ -1937,7 +2036,7 @@ components:
       nullable: true
 
     Attributes:
-      description: Values for rules that count by `attribute NAME`. Each value is at most 512 bytes.
+      description: Values for rules that count by `attribute NAME`. The attribute `account` names the client's account. Each value is at most 512 bytes.
       type: object
       nullable: true
       additionalProperties: {type: string, nullable: true}
@@ -2055,10 +2154,9 @@ components:
       nullable: true
 
     UsageRequest:
-      description: The client whose usage to get, described as in a check.
+      description: The client whose usage to get, described as in a check. For an account, send the attribute `account` and no key.
       type: object
       additionalProperties: false
-      required: [key]
       properties:
         key: {$ref: '#/components/schemas/Key'}
         route: {$ref: '#/components/schemas/Route'}
@@ -2168,7 +2266,7 @@ components:
       additionalProperties: false
       properties:
         key:
-          description: Identifies the client, as in a check. Optional if `rule` names a rule that does not count by client.
+          description: Identifies the client, as in a check. Optional if `rule` names a rule that does not count by client. Leave it out to reset the attribute `account`.
           type: string
           nullable: true
           maxLength: 512
@@ -2631,6 +2729,10 @@ components:
               description: Up to 100 clients that are still assigned to the tier.
               type: array
               items: {type: string}
+            accounts:
+              description: Up to 100 such accounts.
+              type: array
+              items: {type: string}
 
     FieldError:
       description: One mistake in a body.
@@ -2661,6 +2763,10 @@ components:
           description: The tiers, by name.
           type: object
           additionalProperties: {$ref: '#/components/schemas/Tier'}
+        accounts:
+          description: The account entries, by name.
+          type: object
+          additionalProperties: {$ref: '#/components/schemas/Account'}
         clients:
           description: The client entries, by key.
           type: object
@@ -2680,7 +2786,7 @@ components:
 
     ListEntry:
       description: >-
-        Matches a request if all of its fields `ip`, `client` and `route` match. A `PUT` takes these fields from the
+        Matches a request if all of its fields `ip`, `client`, `account` and `route` match. A `PUT` takes these fields from the
         path, so its body may be `{}`.
       type: object
       properties:
@@ -2689,6 +2795,9 @@ components:
           type: string
         client:
           description: A client's key, or its hash.
+          type: string
+        account:
+          description: An account's name.
           type: string
         route:
           description: A route pattern.
@@ -2728,6 +2837,9 @@ components:
         tier:
           description: The client's tier.
           type: string
+        account:
+          description: The client's account, whatever its requests name.
+          type: string
         secret:
           description: Stores the entry under a hash of the key. The nodes must hash names.
           type: boolean
@@ -2747,11 +2859,34 @@ components:
           items: {$ref: '#/components/schemas/Rule'}
           maxItems: 1000
 
-    Override:
-      description: Changes some fields of a rule for one client. The client keeps the rule's counter.
+    Account:
+      description: An account's entry.
       type: object
       additionalProperties: false
       properties:
+        tier:
+          description: The account's tier.
+          type: string
+        billing_day:
+          description: As for a client.
+          type: integer
+          format: int64
+          minimum: 1
+          maximum: 31
+        overrides:
+          description: As for a client, for rules that count by `account`.
+          type: object
+          additionalProperties: {$ref: '#/components/schemas/Override'}
+
+    Override:
+      description: Changes some fields of a rule for one client or account, which keeps the rule's counter.
+      type: object
+      additionalProperties: false
+      properties:
+        until:
+          description: When the override ends.
+          type: string
+          format: date-time
         limit:
           description: The client's limit.
           type: integer
@@ -2820,7 +2955,7 @@ components:
           description: The routes that the rule applies to, such as `GET /v1/users/{id}`. The default is all routes.
           type: string
         by:
-          description: What the rule counts by. Each item is `client`, `ip`, `route`, `attribute NAME` or `everyone`.
+          description: What the rule counts by. Each item is `client`, `account`, `ip`, `route`, `attribute NAME` or `everyone`.
           type: array
           items: {type: string}
           minItems: 1
@@ -3230,9 +3365,10 @@ components:
       description: A client, described as in a check.
       type: object
       additionalProperties: false
-      required: [key]
       properties:
-        key: {$ref: '#/components/schemas/Key'}
+        key:
+          description: The client's key. Leave it out to look up the attribute `account`.
+          type: string
         ip: {$ref: '#/components/schemas/IP'}
         tier: {$ref: '#/components/schemas/TierName'}
         route: {$ref: '#/components/schemas/Route'}
@@ -3256,6 +3392,12 @@ components:
           type: string
         tier:
           description: The client's tier.
+          type: string
+        account:
+          description: The client's account.
+          type: string
+        account_tier:
+          description: The account's tier.
           type: string
         entry:
           description: The name of the client's entry, if it has one.
@@ -3297,6 +3439,9 @@ components:
         client:
           description: The blocked key, or its hash.
           type: string
+        account:
+          description: The blocked account.
+          type: string
         route:
           description: The pattern of the blocked routes.
           type: string
@@ -3316,6 +3461,9 @@ components:
         name:
           description: The name of the rule.
           type: string
+        of_account:
+          description: The account's keys share the counter.
+          type: boolean
         own:
           description: The rule is in the client's entry.
           type: boolean

@@ -22,7 +22,7 @@ func (c *Client) Reset(ctx context.Context, req limit.Request, rule string) (lim
 	if req.Key == "" && rule != "" {
 		validated.Key = "-" // only the node knows whether the rule needs a key
 	}
-	if err := validate(&validated); err != nil {
+	if err := validateQuery(validated); err != nil {
 		return limit.ResetResult{}, err
 	}
 	return c.reset(ctx, wire.AppendReset(nil, req, rule))

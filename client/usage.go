@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 
 	"google.golang.org/grpc/codes"
@@ -14,7 +15,7 @@ const usageMethod = "/ringlimit.v1.Usage/GetUsage"
 // Usage reports what a client has used of its limits on all routes, as ringlimit.Node.Usage does. The token
 // needs the permission check. It is safe to retry after any error.
 func (c *Client) Usage(ctx context.Context, req limit.Request) (limit.Usage, error) {
-	if err := validate(&req); err != nil {
+	if err := validateQuery(req); err != nil {
 		return limit.Usage{}, err
 	}
 	answer, err := c.callAnyNode(ctx, usageMethod, wire.AppendUsageRequest(nil, &req))
@@ -26,4 +27,13 @@ func (c *Client) Usage(ctx context.Context, req limit.Request) (limit.Usage, err
 		return limit.Usage{}, &NodeError{codes.Internal, err.Error()}
 	}
 	return usage, nil
+}
+
+// validateQuery is validate for a request that may have an account in place of a key.
+func validateQuery(req limit.Request) error {
+	if err := req.ValidateQuery(); err != nil {
+		return err
+	}
+	req.Key = cmp.Or(req.Key, "-")
+	return validate(&req)
 }

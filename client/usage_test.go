@@ -18,6 +18,9 @@ func (c *counters) Usage(ctx context.Context, req limit.Request) (limit.Usage, e
 	if req.Key == "ownerless" {
 		return limit.Usage{}, front.NewProblem(503, "", "the owner did not answer")
 	}
+	if req.IsForAccount() {
+		req.Key = req.Attributes[limit.AccountAttribute]
+	}
 	req.Peek = true
 	v, err := c.Check(ctx, req)
 	return limit.Usage{Limits: []limit.LimitUsage{{Rule: c.rule.Name, Used: v.Limit - v.Remaining}}}, err
@@ -33,6 +36,9 @@ func TestUsage(t *testing.T) {
 	usage, err := c.Usage(t.Context(), limit.Request{Key: "k"})
 	if err != nil || len(usage.Limits) != 1 || usage.Limits[0] != (limit.LimitUsage{Rule: "global", Used: 2}) {
 		t.Errorf("got %+v, %v", usage, err)
+	}
+	if usage, err = c.Usage(t.Context(), limit.ForAccount("k")); err != nil || usage.Limits[0].Used != 2 {
+		t.Errorf("an account: got %+v, %v", usage, err)
 	}
 	_, err = c.Usage(t.Context(), limit.Request{Key: "k", Tier: "gold"})
 	if input, ok := errors.AsType[*limit.InputError](err); !ok || input.Field != "tier" {

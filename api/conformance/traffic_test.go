@@ -156,9 +156,10 @@ const (
 		{"name":"exports","route_pattern":"POST /exports","algorithm":"fixed_window","limit":2,"window":"1h","starts":"first_request","block_for":"1h"},
 		{"name":"health","route_pattern":"/health","unlimited":true}]}`
 	clientBody    = `{"tier":"queue","rules":[{"name":"own","algorithm":"concurrency","limit":5}]}`
-	overridesBody = `{"billing_day":17,"overrides":{"tokens":{"burst":20,"estimate":9},
+	overridesBody = `{"account":"acme","billing_day":17,"overrides":{"tokens":{"burst":20,"estimate":9,"until":"2099-01-01T00:00:00Z"},
 		"daily":{"limit":900,"window":"month","timezone":"UTC","on_failure":"allow","durability":"auto"}}}`
-	domainBody = `{"domain":"edge","descriptors":[
+	accountBody = `{"tier":"queue","billing_day":17}`
+	domainBody  = `{"domain":"edge","descriptors":[
 		{"key":"user","value":"a*","share_threshold":true,"shadow_mode":true,"quota_mode":true,"detailed_metric":true,
 		 "value_to_metric":true,"metadata":{"plan":"gold"},
 		 "rate_limit":{"name":"users","unit":"minute","unit_multiplier":5,"requests_per_unit":10,"overdraft":"never"},
@@ -172,6 +173,7 @@ func (c *checker) ruleChanges(n *node) {
 	resources := map[string]string{
 		"/v1/limits/pro":    tierBody,
 		"/v1/clients/a%2Fb": clientBody,
+		"/v1/accounts/acme": accountBody,
 		"/v1/domains/edge":  domainBody,
 		"/v1/regions":       regionsBody,
 
@@ -194,6 +196,8 @@ func (c *checker) ruleChanges(n *node) {
 	c.expect(n, 201, admin("PUT", "/v1/clients/acme", overridesBody))
 	c.expectText(n, 200, admin("GET", "/v1/clients/acme", ""), `"overrides"`, `"billing_day"`)
 	c.expect(n, 204, admin("DELETE", "/v1/clients/acme", ""))
+	c.expect(n, 200, api("POST", "/v1/usage", `{"attributes":{"account":"acme"}}`))
+	c.expectText(n, 200, admin("POST", "/v1/lookup", `{"attributes":{"account":"acme"}}`), `"account_tier":"queue"`)
 	c.conditionalReads(n, "/v1/limits")
 	c.expectText(n, 200, api("GET", "/v1/limits", ""), `"clients"`, `"domains"`, `"regions"`)
 	c.expect(n, 200, api("GET", "/v1/limits/pro", ""))
@@ -361,6 +365,7 @@ func (c *checker) otherMethods(n *node) {
 func (c *checker) afterLeaving(n *node) {
 	c.expect(n, 201, admin("PUT", "/v1/limits/pro", tierBody))
 	c.expect(n, 201, admin("PUT", "/v1/clients/a%2Fb", clientBody))
+	c.expect(n, 201, admin("PUT", "/v1/accounts/acme", accountBody))
 	c.expect(n, 201, admin("PUT", "/v1/domains/edge", domainBody))
 	c.expect(n, 201, admin("PUT", "/v1/blocked/ip=203.0.113.0%2F24", `{}`))
 	c.expect(n, 201, admin("PUT", "/v1/exempt/client=probe&route=%2Fhealthz", `{}`))

@@ -23,7 +23,7 @@ func (c *command) block() *cobra.Command {
 	var duration time.Duration
 	var secret, literal bool
 	cmd := &cobra.Command{
-		Use:   "block IP-OR-KEY",
+		Use:   "block {IP-OR-KEY | --account NAME}",
 		Short: "Block an IP address, a network or a client in the whole cluster",
 		Long: `Deny all requests from an IP address, a network or a client's key. Requests from a blocked
 address are denied whatever key they carry. An IPv6 address stands for its whole /64, unless
@@ -36,9 +36,9 @@ The block survives restarts and changes to the rule file. It has no effect when 
 descriptors, because only the limits in their domain apply to those requests.`,
 		Example: `  ringlimit block 192.0.2.0/24
   ringlimit block cust_13 --for 1h`,
-		Args: exactArgs(1),
+		Args: orAccount(exactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			entry, err := blockOf(args[0], literal)
+			entry, err := selectedBlock(cmd, args, literal)
 			if err != nil {
 				return err
 			}
@@ -60,6 +60,7 @@ descriptors, because only the limits in their domain apply to those requests.`,
 	cmd.Flags().DurationVar(&duration, "for", 0, "how long the block lasts, such as 1h or 7d; without this flag, it lasts until you remove it")
 	describeValue(cmd.Flags().Lookup("for"), "a duration; write it like 30m, 12h, 7d or 2w")
 	settings.AcceptSpellings(cmd.Flags())
+	cmd.Flags().String("account", "", "block all keys of this account")
 	cmd.Flags().BoolVar(&secret, "secret", false, "store only the hash of the key; key hashing must be on")
 	cmd.Flags().BoolVar(&literal, "literal", false, literalBlockUsage)
 	return cmd
@@ -119,6 +120,9 @@ func subjectOf(e rules.ListEntry) string {
 	if e.IP != "" {
 		return e.IP
 	}
+	if e.Account != "" {
+		return fmt.Sprintf("the account %q", e.Account)
+	}
 	return fmt.Sprintf("the client %q", e.Client)
 }
 
@@ -141,7 +145,7 @@ func (c *command) unblock() *cobra.Command {
 	var admin adminFlags
 	var literal, liftFile bool
 	cmd := &cobra.Command{
-		Use:   "unblock IP-OR-KEY",
+		Use:   "unblock {IP-OR-KEY | --account NAME}",
 		Short: "End the block of an IP address, a network or a client",
 		Long: `Remove an address, network or key from the "blocked" list. The argument must match the entry
 exactly: unblocking one address does not lift a block on its network. The output names any
@@ -155,11 +159,11 @@ block, so also remove it from the file.
 To delete an entry with several fields, use "ringlimit rules delete --blocked". To lift a
 block that a rule's block_for has started, use "ringlimit reset".`,
 		Example: "  ringlimit unblock 192.0.2.0/24",
-		Args:    exactArgs(1),
+		Args:    orAccount(exactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			entry, err := blockOf(args[0], literal)
+			entry, err := selectedBlock(cmd, args, literal)
 			if err != nil { // such a key may be blocked all the same
-				entry, err = blockOf(args[0], true)
+				entry, err = selectedBlock(cmd, args, true)
 			}
 			if err != nil {
 				return err
@@ -172,6 +176,7 @@ block that a rule's block_for has started, use "ringlimit reset".`,
 		},
 	}
 	admin.bind(cmd.Flags(), c.env)
+	cmd.Flags().String("account", "", "unblock this account")
 	cmd.Flags().BoolVar(&liftFile, "rule-file", false, "also lift the rule file's block, until the next SIGHUP")
 	cmd.Flags().BoolVar(&literal, "literal", false, literalBlockUsage)
 	return cmd
@@ -227,7 +232,11 @@ func errNotListed(entry rules.ListEntry) error {
 	if strings.Contains(entry.IP, "/") { // a reset takes no network
 		return errors.New(text)
 	}
-	return fmt.Errorf(`%s; to lift a block that a rule's block_for has started, run "ringlimit reset %s"`, text, cmp.Or(entry.IP, "KEY"))
+	subject := cmp.Or(entry.IP, "KEY")
+	if entry.Account != "" {
+		subject = "--account NAME"
+	}
+	return fmt.Errorf(`%s; to lift a block that a rule's block_for has started, run "ringlimit reset %s"`, text, subject)
 }
 
 // blockForNote follows the output of blocks.
@@ -275,5 +284,6 @@ func blocksText(w io.Writer, entries []rules.ListEntry) {
 		client := strings.Trim(quoted(e.Client), `"`) // a key may have control characters
 		rows = append(rows, []string{cmp.Or(e.IP, "-"), cmp.Or(client, "-"), cmp.Or(e.Route, "-"), endOf(e, "-")})
 	}
+	addAccountColumn(rows, entries)
 	table(w, rows)
 }

@@ -39,7 +39,7 @@ func (c *command) locate() *cobra.Command {
 	var own json.RawMessage
 	var literal bool
 	cmd := &cobra.Command{
-		Use:   "locate {KEY | --domain NAME --descriptor PAIRS}",
+		Use:   "locate {KEY | --account NAME | --domain NAME --descriptor PAIRS}",
 		Short: "Show which node owns a client's counter and how much is left",
 		Long: `Show which node owns a client's counter, how much of the limit is left, and which nodes have
 reserved quota (holds) on the counter. This command uses no quota.
@@ -53,12 +53,15 @@ give the client a tier, the command also looks at every tier in which the client
 		Example: `  ringlimit locate cust_42 --route 'POST /v1/charges'
   ringlimit locate bob --attribute org=acme
   ringlimit locate --domain edge --descriptor plan=free,user=ann`,
-		Args: envoy.orKey,
+		Args: orAccount(envoy.orKey),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 {
+			if len(args) == 0 && !cmd.Flags().Changed("account") {
 				return c.locateDescriptors(cmd, &admin, &envoy)
 			}
-			key := args[0]
+			key := ""
+			if len(args) > 0 {
+				key = args[0]
+			}
 			if err := validText(map[string]string{"KEY": key, "--route": route, "--tier": tier, "--ip": ip}); err != nil {
 				return err
 			}
@@ -81,9 +84,10 @@ give the client a tier, the command also looks at every tier in which the client
 	f.StringVar(&tier, "tier", "", `tier of the client (default: the client's assigned tier, or else the tier "default")`)
 	f.StringVar(&ip, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
+	bindAccount(f, &attributes, wholeAccountUsage)
 	bindLiteralKey(f, &literal)
 	bindLimit(f, &own)
-	envoy.bindInPlaceOf(cmd, "route", "tier", "ip", "attribute", "limit", "literal")
+	envoy.bindInPlaceOf(cmd, "route", "tier", "ip", "attribute", "account", "limit", "literal")
 	return cmd
 }
 

@@ -57,12 +57,13 @@ func (c *command) reset() *cobra.Command {
 	var rule string
 	var attributes []string
 	cmd := &cobra.Command{
-		Use:   "reset {KEY | --rule NAME | --domain NAME --descriptor PAIRS}",
+		Use:   "reset {KEY | --account NAME | --rule NAME | --domain NAME --descriptor PAIRS}",
 		Short: "Give a client its whole quota back",
 		Long: `Set the usage of the client KEY to zero. If a rule's block_for setting has blocked the
 client, the reset also lifts the block. Identify the client with the same flags as for
 "ringlimit check". Without --route and --tier, the reset covers all routes and all tiers. If
-the client has no key, pass its IP address as KEY.
+the client has no key, pass its IP address as KEY. Resetting a key leaves
+its account's quota alone.
 
 To reset a rule that counts by IP address or by an attribute, pass --ip or --attribute. If
 KEY is an IP address, --ip defaults to that address. To reset a counter that all clients
@@ -83,7 +84,7 @@ with 2, unless you add --literal.`,
 			if len(args) == 0 && rule != "" {
 				return nil
 			}
-			return envoy.orKey(cmd, args)
+			return orAccount(envoy.orKey)(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("rule") {
@@ -103,10 +104,11 @@ with 2, unless you add --literal.`,
 	f.StringVar(&req.Tier, "tier", "", allTiersUsage)
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
+	bindAccount(f, &attributes, wholeAccountUsage)
 	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that the node hashes it if key hashing is on")
 	bindLiteralKey(f, &req.Literal)
 	bindLimit(f, &req.Limit)
-	envoy.bindInPlaceOf(cmd, "rule", "limit", "route", "tier", "ip", "attribute", "secret", "literal")
+	envoy.bindInPlaceOf(cmd, "rule", "limit", "route", "tier", "ip", "attribute", "account", "secret", "literal")
 	server.bind(f)
 	settings.AcceptSpellings(f)
 	return cmd

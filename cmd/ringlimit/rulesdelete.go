@@ -28,7 +28,7 @@ func (c *command) deleteRules() *cobra.Command {
 	var of target
 	var ifMatch string
 	cmd := &cobra.Command{
-		Use:   "delete {TIER | --client ID | --domain NAME | --blocked NAME | --exempt NAME}",
+		Use:   "delete {TIER | --client ID | --account NAME | --domain NAME | --blocked NAME | --exempt NAME}",
 		Short: "Delete a tier, client, domain or list entry in the whole cluster",
 		Long: `Delete a tier, a client's entry, an Envoy domain, or an entry in the "blocked" or
 "exempt" list. You cannot delete a tier while clients are assigned to it. Also remove the

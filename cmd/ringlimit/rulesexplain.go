@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"strconv"
 	"strings"
 	"time"
@@ -19,12 +20,12 @@ import (
 func (c *command) explainRules() *cobra.Command {
 	var admin adminFlags
 	var req limit.Request
-	var ip, file string
+	var ip, file, account string
 	var ignorePathCase bool
 	var bits int
 	var envoy descriptorFlags
 	cmd := &cobra.Command{
-		Use:   "explain {--key KEY | --domain NAME --descriptor PAIRS}",
+		Use:   "explain {--key KEY | --account NAME | --domain NAME --descriptor PAIRS}",
 		Short: "Show which rules apply to a request and why",
 		Long: `Show which rules match a request, and why each rule does or does not apply. This command
 uses no quota.`,
@@ -45,7 +46,13 @@ uses no quota.`,
 			if req.IP, err = front.ParseIP("ip", cmp.Or(ip, addr)); err != nil {
 				return err
 			}
-			if err := req.Validate(); err != nil {
+			if account != "" {
+				given := req.Attributes
+				req.Attributes = map[string]string{}
+				maps.Copy(req.Attributes, given)
+				req.Attributes[limit.AccountAttribute] = account
+			}
+			if err := req.ValidateQuery(); err != nil {
 				return err
 			}
 			if bits < 1 || bits > 128 {
@@ -70,6 +77,7 @@ uses no quota.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&req.Key, "key", "", "key of the client, or its IP address")
+	f.StringVar(&account, "account", "", wholeAccountUsage)
 	bindLiteralKey(f, &req.Literal)
 	f.StringVar(&req.Route, "route", "", `route of the request, such as "POST /v1/charges"`)
 	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the client's assigned tier, or else the tier "default")`)
@@ -79,7 +87,7 @@ uses no quota.`,
 	f.StringVar(&file, "rules", "", "use this rule file instead of a node's active rules")
 	f.BoolVar(&ignorePathCase, "ignore-path-case", false, "match paths case-insensitively; automatic if you query a node that has ignore_path_case turned on")
 	admin.bind(f, c.env)
-	envoy.bindInPlaceOf(cmd, "key")
+	envoy.bindInPlaceOf(cmd, "key", "account")
 	cmd.MarkFlagsMutuallyExclusive("rules", "admin")
 	cmd.MarkFlagsMutuallyExclusive("ipv6-prefix", "admin")
 	return cmd
@@ -101,6 +109,9 @@ func explanationText(w io.Writer, x *rules.Explanation) {
 	fmt.Fprintf(w, "tier %s", x.Tier)
 	if x.Client != "" {
 		fmt.Fprintf(w, ", client %q", x.Client)
+	}
+	if x.Account != "" {
+		fmt.Fprintf(w, ", account %q in tier %s", x.Account, x.AccountTier)
 	}
 	fmt.Fprintln(w)
 	rows := [][]string{{"", "LEVEL", "RULE", "ROUTE", "BY", "PRIORITY", "OUTCOME"}}

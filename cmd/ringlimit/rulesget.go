@@ -17,14 +17,15 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// target is the tier, client, domain or list entry that a command is about.
-type target struct{ tier, client, domain, blocked, exempt string }
+// target is the tier, client, account, domain or list entry that a command is about.
+type target struct{ tier, client, account, domain, blocked, exempt string }
 
 // targetFlags select something other than a tier.
-var targetFlags = []string{"client", "domain", "blocked", "exempt"}
+var targetFlags = []string{"client", "account", "domain", "blocked", "exempt"}
 
 func (t *target) bind(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&t.client, "client", "", "select this client's entry instead of a tier")
+	cmd.Flags().StringVar(&t.account, "account", "", "select this account's entry instead of a tier")
 	cmd.Flags().StringVar(&t.domain, "domain", "", "select this Envoy domain instead of a tier")
 	cmd.Flags().StringVar(&t.blocked, "blocked", "", "select an entry in the \"blocked\" list, such as ip=192.0.2.0/24")
 	cmd.Flags().StringVar(&t.exempt, "exempt", "", "select an entry in the \"exempt\" list, such as 'ip=10.0.0.0/8&route=GET /status'")
@@ -38,6 +39,10 @@ func (t *target) take(cmd *cobra.Command, args []string) (rest []string, err err
 			return nil, errors.New("--client: is empty; give the client's key")
 		}
 		return args, validText(map[string]string{"--client": t.client})
+	}
+	if cmd.Flags().Changed("account") {
+		_, err := rules.ParseEntityName("account/" + t.account)
+		return args, err
 	}
 	if cmd.Flags().Changed("domain") {
 		_, err := rules.ParseEntityName("domain/" + t.domain)
@@ -65,6 +70,8 @@ func (t *target) name() rules.EntityName {
 		return rules.EntityName{Kind: rules.ExemptEntity, Name: t.exempt}
 	case t.domain != "":
 		return rules.EntityName{Kind: rules.DomainEntity, Name: t.domain}
+	case t.account != "":
+		return rules.EntityName{Kind: rules.AccountEntity, Name: t.account}
 	case t.client != "":
 		return rules.EntityName{Kind: rules.ClientEntity, Name: t.client}
 	}
@@ -85,7 +92,7 @@ func (c *command) getRules() *cobra.Command {
 	var admin adminFlags
 	var of target
 	cmd := &cobra.Command{
-		Use:   "get [TIER | --client ID | --domain NAME]",
+		Use:   "get [TIER | --client ID | --account NAME | --domain NAME]",
 		Short: "Print the active rules",
 		Long: `Print the active rules as JSON, with one rule per line.
 
@@ -107,8 +114,8 @@ Envoy domain, the output is valid input for "ringlimit rules put". The version o
 				return errors.Join(err, of.tooMany(rest))
 			}
 			n := of.name()
-			if n.Kind.IsList() {
-				return c.showRules(cmd, node, apiclient.EntityPath(n), n.String(), &listEntry{})
+			if n.Kind.IsList() || n.Kind == rules.AccountEntity {
+				return c.showRules(cmd, node, apiclient.EntityPath(n), n.String(), &oneLineEntry{})
 			}
 			return c.showRules(cmd, node, apiclient.EntityPath(n), n.String(), &entry{})
 		},
@@ -142,18 +149,19 @@ func (c *command) showRules(cmd *cobra.Command, node *apiclient.Client, path, en
 
 // limits is the response to GET /v1/limits.
 type limits struct {
-	Tiers   map[string]entry  `json:"tiers"`
-	Clients map[string]entry  `json:"clients"`
-	Domains map[string]entry  `json:"domains"`
-	Regions json.RawMessage   `json:"regions"`
-	Blocked []json.RawMessage `json:"blocked"`
-	Exempt  []json.RawMessage `json:"exempt"`
+	Tiers    map[string]entry           `json:"tiers"`
+	Accounts map[string]json.RawMessage `json:"accounts"`
+	Clients  map[string]entry           `json:"clients"`
+	Domains  map[string]entry           `json:"domains"`
+	Regions  json.RawMessage            `json:"regions"`
+	Blocked  []json.RawMessage          `json:"blocked"`
+	Exempt   []json.RawMessage          `json:"exempt"`
 }
 
-// listEntry is an entry of blocked or exempt, as the node has sent it.
-type listEntry struct{ json.RawMessage }
+// oneLineEntry is an account, or an entry of blocked or exempt, as the node has sent it.
+type oneLineEntry struct{ json.RawMessage }
 
-func (e listEntry) text(w io.Writer) { fmt.Fprintf(w, "%s\n", e.RawMessage) }
+func (e oneLineEntry) text(w io.Writer) { fmt.Fprintf(w, "%s\n", e.RawMessage) }
 
 // entry is a tier, a client or an Envoy domain.
 type entry struct {
@@ -195,6 +203,12 @@ func (l limits) text(w io.Writer) {
 	}
 	if len(l.Clients) > 0 || len(l.Tiers)+len(l.Domains) == 0 { // an empty tiers alone is refused as a mistake
 		section("clients", l.Clients, func(e entry) { e.write(&b) })
+	}
+	if len(l.Accounts) > 0 {
+		b.WriteString(separator + `"accounts": {`)
+		writeEntries(&b, l.Accounts, func(body json.RawMessage) { b.Write(body) })
+		b.WriteString("}")
+		separator = ",\n"
 	}
 	if len(l.Domains) > 0 {
 		section("domains", l.Domains, func(e entry) { e.write(&b) })
@@ -240,7 +254,7 @@ func (e entry) write(b *bytes.Buffer) {
 	b.WriteString("}")
 }
 
-func writeEntries(b *bytes.Buffer, entries map[string]entry, write func(entry)) {
+func writeEntries[E any](b *bytes.Buffer, entries map[string]E, write func(E)) {
 	separator := "\n  "
 	for _, name := range slices.Sorted(maps.Keys(entries)) {
 		b.WriteString(separator + quoted(name) + ": ")

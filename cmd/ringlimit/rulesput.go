@@ -22,7 +22,7 @@ func (c *command) putRules() *cobra.Command {
 	var ifMatch string
 	var all bool
 	cmd := &cobra.Command{
-		Use:   "put {TIER | --client ID | --domain NAME | --all} FILE",
+		Use:   "put {TIER | --client ID | --account NAME | --domain NAME | --all} FILE",
 		Short: "Change the rules of a tier, client or domain, or restore a backup",
 		Long: `Change the rules of a tier, client or Envoy domain in the whole cluster.
 
@@ -32,6 +32,7 @@ one of the JSON bodies below. Use - for stdin.
   {"rules":[…]}             replaces all rules of a tier
   {"name":…,"limit":…,…}    adds or replaces one rule of a tier
   {"tier":…,"rules":[…]}    replaces a client's entry
+  {"tier":…}                replaces an account's entry
   {"descriptors":[…]}       replaces a domain
   {} or {"until":…}         adds or replaces the entry named by --blocked or --exempt
 
@@ -158,9 +159,9 @@ func (c *command) readBody(file string, n rules.EntityName) (name string, body [
 // has wrapped. ok is false for a rule file.
 func bodyIn(data []byte) (body []byte, ok bool) {
 	var fields struct {
-		Tiers, Clients, Domains present
-		Blocked, Exempt         present
-		Entity, ETag            present
+		Tiers, Clients, Domains   present
+		Accounts, Blocked, Exempt present
+		Entity, ETag              present
 	}
 	if json.Unmarshal(data, &fields) != nil {
 		return nil, false
@@ -169,7 +170,7 @@ func bodyIn(data []byte) (body []byte, ok bool) {
 	if fields.Entity && fields.ETag && json.Unmarshal(data, &wrapped) == nil {
 		return wrapped.Body, true
 	}
-	return data, !bool(fields.Tiers || fields.Clients || fields.Domains || fields.Blocked || fields.Exempt || fields.ETag)
+	return data, !bool(fields.Tiers || fields.Clients || fields.Accounts || fields.Domains || fields.Blocked || fields.Exempt || fields.ETag)
 }
 
 // present records that a JSON field is there, without keeping its value.

@@ -41,7 +41,7 @@ func (c *command) usage() *cobra.Command {
 	var req resetRequest // it describes a client in the same way
 	var attributes []string
 	cmd := &cobra.Command{
-		Use:   "usage KEY",
+		Use:   "usage {KEY | --account NAME}",
 		Short: "Show what a client has used of its limits",
 		Long: `Show how much of each limit the client KEY has used, on all routes. This command uses no
 quota. Identify the client with the same flags as for "ringlimit check". If the client has no
@@ -52,7 +52,7 @@ is an IP address, --ip defaults to that address. To see a rule that counts each 
 separately, pass --route.`,
 		Example: `  ringlimit usage alice
   ringlimit usage cust_42 --tier pro --attribute org=acme`,
-		Args: exactArgs(1),
+		Args: orAccount(exactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := req.complete(args, attributes); err != nil {
 				return err
@@ -65,6 +65,7 @@ separately, pass --route.`,
 	f.StringVar(&req.Tier, "tier", "", allTiersUsage)
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
+	bindAccount(f, &attributes, wholeAccountUsage)
 	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that the node hashes it if key hashing is on")
 	bindLiteralKey(f, &req.Literal)
 	bindLimit(f, &req.Limit)

@@ -17,6 +17,8 @@ type Refusal struct {
 	Errors []FieldError `json:"errors,omitempty"`
 	// Clients lists clients that still have the tier that was to be deleted.
 	Clients []string `json:"clients,omitempty"`
+	// Accounts is like Clients, for accounts.
+	Accounts []string `json:"accounts,omitempty"`
 
 	authenticate string // the header WWW-Authenticate; empty: none
 }

@@ -28,13 +28,15 @@ type Rules interface {
 	Delete(Write) error
 }
 
-// Kind tells tiers, clients, domains and the list of regions apart.
+// Kind tells tiers, clients, accounts, domains and the list of regions apart.
 type Kind string
 
 const (
 	Tier   Kind = "tier"
 	Client Kind = "client"
 	Domain Kind = "domain"
+
+	Account Kind = "account"
 
 	Regions Kind = "regions" // there is one, by the name "all"
 )
@@ -84,10 +86,11 @@ func (a Author) String() string {
 }
 
 const (
-	limitsPath  = "/v1/limits"
-	clientsPath = "/v1/clients/"
-	domainsPath = "/v1/domains/"
-	regionsPath = "/v1/regions"
+	limitsPath   = "/v1/limits"
+	clientsPath  = "/v1/clients/"
+	accountsPath = "/v1/accounts/"
+	domainsPath  = "/v1/domains/"
+	regionsPath  = "/v1/regions"
 )
 
 // WrittenETag is the response header that has the entity tag of what a PUT has written. The
@@ -113,6 +116,9 @@ func entityOf(path string) (Entity, bool) {
 	}
 	if domain, ok := strings.CutPrefix(path, domainsPath); ok {
 		return Entity{Domain, domain}, true
+	}
+	if account, ok := strings.CutPrefix(path, accountsPath); ok {
+		return Entity{Account, account}, true
 	}
 	id, ok := strings.CutPrefix(path, clientsPath)
 	return Entity{Client, id}, ok

@@ -29,10 +29,17 @@ func (s *Server) readRefund(ask string, c *wire.Check) error {
 
 // complete checks the key, and replaces the address by its network.
 func (s *Server) complete(c *wire.Check, err error) error {
-	if err == nil && c.Key == "" {
-		err = &limit.InputError{Field: "key", Problem: "is missing or empty; it must name who is limited"}
+	if err != nil {
+		return err
 	}
-	if err == nil && c.IP != "" {
+	if c.Key == "" {
+		return &limit.InputError{Field: "key", Problem: "is missing or empty; it must name who is limited"}
+	}
+	return s.readAddresses(c)
+}
+
+func (s *Server) readAddresses(c *wire.Check) (err error) {
+	if c.IP != "" {
 		c.Request.IP, err = front.ParseIP("ip", c.IP)
 		c.MaskIP(s.cfg.Network(c.Request.IP))
 	}

@@ -24,7 +24,13 @@ func (s *Server) usageService() *grpc.ServiceDesc {
 
 func (s *Server) usage(ctx context.Context, ask string) (wire.Final, error) {
 	var c wire.Check
-	if err := s.complete(&c, wire.ReadUsageRequest(ask, &c)); err != nil {
+	err := wire.ReadUsageRequest(ask, &c)
+	if err == nil && c.IsForAccount() {
+		err = s.readAddresses(&c)
+	} else {
+		err = s.complete(&c, err)
+	}
+	if err != nil {
 		return nil, err
 	}
 	usage, err := front.Usage(ctx, s.cfg.Checker, c.Request)

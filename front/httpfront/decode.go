@@ -164,8 +164,11 @@ func (d *decoder) check(what string, fields fieldSet) (checkRequest, error) {
 	})
 	switch {
 	case err != nil:
+	case fields == usageFields && req.IsForAccount() && (nullKey || seen&fieldKey == 0):
 	case nullKey && !req.response:
 		err = &limit.InputError{Field: "key", Problem: "is null; it must be a string"}
+	case fields == usageFields && req.IsForAccount():
+		err = errEmptyKeyOfAccount()
 	case seen&fieldKey == 0 && !req.response:
 		err = errMissingKey()
 	case fields&fieldResponse != 0:
@@ -176,6 +179,11 @@ func (d *decoder) check(what string, fields fieldSet) (checkRequest, error) {
 
 func errMissingKey() error {
 	return &limit.InputError{Field: "key", Problem: "is missing; it must name who is limited"}
+}
+
+// errEmptyKeyOfAccount keeps an unset variable in a program from selecting a whole account.
+func errEmptyKeyOfAccount() error {
+	return &limit.InputError{Field: "key", Problem: "is empty; give a key, or leave it out to select the whole account"}
 }
 
 // validateHolding reports an error if a check has ttl_s without response, or estimate without ttl_s.

@@ -61,6 +61,7 @@ func (buf *buffers) readReset(w http.ResponseWriter, r *http.Request) (*front.Re
 	var req front.ResetRequest
 	var check checkRequest
 	d := &buf.decoder
+	hasKey := false
 	_, err := buf.readFields(w, r, maxCheckBytes, resetFields, func(f fieldSet) (err error) {
 		switch f {
 		case fieldRule:
@@ -68,6 +69,9 @@ func (buf *buffers) readReset(w http.ResponseWriter, r *http.Request) (*front.Re
 			if err == nil && req.Rule == "" { // an unset variable in a script must not reset everything
 				err = &limit.InputError{Field: "rule", Problem: "is empty; name a rule, or leave it out to reset all rules"}
 			}
+		case fieldKey:
+			hasKey = true
+			err = d.value(f, &check)
 		case fieldDomain:
 			req.Domain, err = d.string("domain")
 		case fieldDescriptors:
@@ -79,6 +83,9 @@ func (buf *buffers) readReset(w http.ResponseWriter, r *http.Request) (*front.Re
 	})
 	if err == nil && check.explain {
 		err = &limit.InputError{Field: "explain", Problem: "is not supported by a reset; leave it out"}
+	}
+	if err == nil && hasKey && req.Rule == "" && check.IsForAccount() {
+		err = errEmptyKeyOfAccount()
 	}
 	req.Client = check.Request
 	return &req, err

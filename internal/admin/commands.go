@@ -17,7 +17,8 @@ import (
 // resetCommands returns the commands that reset the client, if it has a limit of its own. A reset with a route
 // leaves the other routes alone, and also empties counters that the route's clients share. So it comes second.
 func resetCommands(req *limit.Request, found *status.Lookup) []status.Command {
-	if !slices.ContainsFunc(found.Limits, func(l status.ClientLimit) bool { return !l.Shared }) {
+	isReset := func(l status.ClientLimit) bool { return !l.Shared && l.OfAccount == req.IsForAccount() }
+	if !slices.ContainsFunc(found.Limits, isReset) {
 		return nil
 	}
 	allRoutes := *req
@@ -27,6 +28,14 @@ func resetCommands(req *limit.Request, found *status.Lookup) []status.Command {
 		return commands
 	}
 	return appendCommand(commands, "Reset the limits of this route, including any that all its clients share", resetArguments(req))
+}
+
+// accountCommands returns the command that resets the account of a key, if that account has a limit.
+func accountCommands(req *limit.Request, found *status.Lookup) []status.Command {
+	if req.IsForAccount() || !slices.ContainsFunc(found.Limits, func(l status.ClientLimit) bool { return l.OfAccount }) {
+		return nil
+	}
+	return appendCommand(nil, "Give the whole account its quota back", []string{"reset", "--account", found.Account})
 }
 
 func resetArguments(req *limit.Request) []string {
@@ -41,13 +50,20 @@ func resetArguments(req *limit.Request) []string {
 		flags = append(flags, "--route", req.Route)
 	}
 	for _, name := range slices.Sorted(maps.Keys(req.Attributes)) {
-		flags = append(flags, "--attribute", name+"="+req.Attributes[name])
+		if name == limit.AccountAttribute && req.Attributes[name] != "" {
+			flags = append(flags, "--account", req.Attributes[name])
+		} else {
+			flags = append(flags, "--attribute", name+"="+req.Attributes[name])
+		}
 	}
 	if req.Secret {
 		flags = append(flags, "--secret")
 	}
 	if req.Literal {
 		flags = append(flags, "--literal")
+	}
+	if req.IsForAccount() {
+		return append([]string{"reset"}, flags...)
 	}
 	if strings.HasPrefix(req.Key, "-") {
 		return slices.Concat([]string{"reset"}, flags, []string{"--", req.Key})
@@ -59,10 +75,12 @@ func resetArguments(req *limit.Request) []string {
 func unblockCommands(blocks []status.Block) []status.Command {
 	var commands []status.Command
 	for _, b := range blocks {
-		entry := rules.ListEntry{IP: b.IP, Client: b.Client, Route: b.Route}
+		entry := rules.ListEntry{IP: b.IP, Client: b.Client, Account: b.Account, Route: b.Route}
 		subject := b.IP + b.Client
 		words := []string{"unblock", subject}
-		if plain, err := rules.ListEntryFor(subject); err != nil || plain != entry {
+		if entry == (rules.ListEntry{Account: b.Account}) {
+			words = []string{"unblock", "--account", b.Account}
+		} else if plain, err := rules.ListEntryFor(subject); err != nil || plain != entry {
 			words = []string{"rules", "delete", "--blocked", entry.Name()}
 		} else if strings.HasPrefix(subject, "-") {
 			words = []string{"unblock", "--", subject}

@@ -3,10 +3,11 @@ package admin
 import (
 	"cmp"
 	"errors"
-	"fmt"
+	"iter"
 	"log/slog"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -73,6 +74,8 @@ func notFound(of adminfront.Entity) error {
 	switch of.Kind {
 	case adminfront.Client:
 		problem = "the client has no override; its tier's rules apply"
+	case adminfront.Account:
+		problem = "the account has no entry; /v1/limits lists all entries"
 	case adminfront.Regions:
 		problem = "the rules list no regions"
 	case adminfront.Blocked, adminfront.Exempt:
@@ -189,6 +192,9 @@ func document(n *ringlimit.Node, of adminfront.Entity) (adminfront.Document, boo
 	case adminfront.Domain:
 		body, etag, ok := n.Domain(of.Name)
 		return adminfront.Document{Body: body, ETag: etag}, ok
+	case adminfront.Account:
+		body, etag, ok := n.Account(of.Name)
+		return adminfront.Document{Body: body, ETag: etag}, ok
 	case adminfront.Client:
 		body, etag, ok := n.Client(of.Name)
 		return adminfront.Document{Body: body, ETag: etag, Name: n.Rules().EntryOf(of.Name).Name}, ok
@@ -206,6 +212,8 @@ func put(n *ringlimit.Node, w adminfront.Write, body []byte) (ringlimit.Written,
 		return n.PutRegions(body, p)
 	case adminfront.Domain:
 		return n.PutDomain(w.Entity.Name, body, p)
+	case adminfront.Account:
+		return n.PutAccount(w.Entity.Name, body, p)
 	case adminfront.Client:
 		return n.PutClient(w.Entity.Name, body, p)
 	}
@@ -221,6 +229,8 @@ func remove(n *ringlimit.Node, w adminfront.Write) (ringlimit.Written, error) {
 		return n.DeleteRegions(p)
 	case adminfront.Domain:
 		return n.DeleteDomain(w.Entity.Name, p)
+	case adminfront.Account:
+		return n.DeleteAccount(w.Entity.Name, p)
 	case adminfront.Client:
 		return n.DeleteClient(w.Entity.Name, p)
 	}
@@ -273,18 +283,29 @@ func FieldLine(field, text string) string {
 // maxNamed is how many clients an error lists at most.
 const maxNamed = 100
 
-// inUse returns an error with some of the clients that have the tier.
+// inUse returns an error with some of the clients and accounts that have the tier.
 func inUse(set *rules.Set, tier string) error {
-	r := &adminfront.Refusal{Clients: []string{}}
-	for id := range set.ClientsOf(tier) {
-		if len(r.Clients) == maxNamed {
+	var members []string
+	if n := set.Clients(tier); n > 0 || set.Accounts(tier) == 0 {
+		members = append(members, english.Plural(n, "client", ""))
+	}
+	if n := set.Accounts(tier); n > 0 {
+		members = append(members, english.Plural(n, "account", ""))
+	}
+	problem := front.NewProblem(http.StatusConflict, "tier", strings.Join(members, " and ")+" in this tier; move them to another tier first")
+	return &adminfront.Refusal{Problem: problem, Clients: someOf(set.ClientsOf(tier)), Accounts: someOf(set.AccountsOf(tier))}
+}
+
+// someOf returns up to maxNamed of the names, sorted.
+func someOf(names iter.Seq[string]) (some []string) {
+	for name := range names {
+		if len(some) == maxNamed {
 			break
 		}
-		r.Clients = append(r.Clients, id)
+		some = append(some, name)
 	}
-	slices.Sort(r.Clients)
-	r.Problem = front.NewProblem(http.StatusConflict, "tier", fmt.Sprintf("%s in this tier; move them to another tier first", english.Plural(set.Clients(tier), "client", "")))
-	return r
+	slices.Sort(some)
+	return some
 }
 
 // logWrite logs the changes of a PUT or DELETE.

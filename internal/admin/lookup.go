@@ -33,6 +33,7 @@ func (a cluster) Lookup(ctx context.Context, req limit.Request) (status.Lookup, 
 		req.Secret = found.Hash != ""
 		found.Commands = resetCommands(&req, &found)
 	}
+	found.Commands = append(found.Commands, accountCommands(&req, &found)...)
 	found.Commands = append(found.Commands, unblockCommands(found.Blocks)...)
 	return found, nil
 }

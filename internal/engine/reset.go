@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -14,7 +15,7 @@ import (
 // A Reset is the counters that one reset empties.
 type Reset struct {
 	Counters []limit.Charge // each with its Counter and its Rule as written
-	Client   string         // the key, or the descriptors
+	Client   string         // the key, the account, or the descriptors
 	Secret   bool           // Client is known to be a secret
 }
 
@@ -49,7 +50,7 @@ func (e *Engine) Reset(ctx context.Context, req limit.Request, rule string) (lim
 	if err != nil {
 		return limit.ResetResult{}, err
 	}
-	result, err := e.reset(ctx, &Reset{Client: req.Key, Secret: req.Secret}, gauges)
+	result, err := e.reset(ctx, &Reset{Client: cmp.Or(req.Key, req.Attributes[limit.AccountAttribute]), Secret: req.Secret}, gauges)
 	if err != nil {
 		return limit.ResetResult{}, err
 	}

@@ -88,7 +88,7 @@ func (n *Node) shutDown(ctx context.Context) error {
 			n.cfg.Logger.Warn("cannot write the member list; after a restart, this node may wait for members that have left", "error", err)
 		}
 	}
-	n.Fail(forward.ErrLeft)                   // nobody would report what on_failure allowed from here on
+	n.Fail(forward.ErrLeft) // nobody would report what on_failure allowed from here on
 	n.router.AwaitAnswers()
 	n.holds.Leave(context.WithoutCancel(ctx)) // the drain may have used up ctx
 

@@ -92,6 +92,25 @@ func (n *Node) DeleteClient(id string, p live.Precondition) (Written, error) {
 	return n.write(p, func() (Written, error) { return n.deleteHere(n.Rules().EntryOf(id), p) })
 }
 
+// Account returns an account's entry and its entity tag. It returns false if there is none.
+func (n *Node) Account(name string) (body []byte, etag string, ok bool) {
+	return n.rules.Entity(accountOf(name))
+}
+
+// PutAccount replaces an account's entry.
+func (n *Node) PutAccount(name string, body []byte, p live.Precondition) (Written, error) {
+	return n.put(accountOf(name), body, p)
+}
+
+// DeleteAccount deletes an account's entry.
+func (n *Node) DeleteAccount(name string, p live.Precondition) (Written, error) {
+	return n.delete(accountOf(name), p)
+}
+
+func accountOf(name string) rules.EntityName {
+	return rules.EntityName{Kind: rules.AccountEntity, Name: name}
+}
+
 // ApplyRules puts each tier and client of set that differs from what is in force, all of
 // them or none, and returns what has changed.
 func (n *Node) ApplyRules(set *rules.Set) (made []rules.Change, err error) {

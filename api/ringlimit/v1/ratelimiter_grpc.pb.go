@@ -288,7 +288,8 @@ const (
 type UsageClient interface {
 	// GetUsage lists the limits of the request's client on all routes, and charges nothing. It
 	// ignores cost, peek and explain, needs the permission check, and is safe to retry.
-	// UNAVAILABLE means that the owner of a counter did not answer.
+	// UNAVAILABLE means that the owner of a counter did not answer. For a whole account, send the
+	// attribute "account" and no key.
 	GetUsage(ctx context.Context, in *CheckRequest, opts ...grpc.CallOption) (*UsageResponse, error)
 }
 
@@ -319,7 +320,8 @@ func (c *usageClient) GetUsage(ctx context.Context, in *CheckRequest, opts ...gr
 type UsageServer interface {
 	// GetUsage lists the limits of the request's client on all routes, and charges nothing. It
 	// ignores cost, peek and explain, needs the permission check, and is safe to retry.
-	// UNAVAILABLE means that the owner of a counter did not answer.
+	// UNAVAILABLE means that the owner of a counter did not answer. For a whole account, send the
+	// attribute "account" and no key.
 	GetUsage(context.Context, *CheckRequest) (*UsageResponse, error)
 	mustEmbedUnimplementedUsageServer()
 }

@@ -31,7 +31,12 @@ tiers:
     - {name: hourly, algorithm: sliding_window_log, limit: 1, window: 1h}
   pro:
     - {name: trial, by: [client, route], route_pattern: GET /a, algorithm: sliding_window_log, limit: 7, window: 1h, shadow: true}
+  team:
+    - {name: pooled, by: [account], algorithm: sliding_window_log, limit: 9, window: 1h}
+accounts:
+  globex: {tier: team}
 clients:
+  member: {account: globex}
   acme: {tier: pro, rules: [{name: contract, algorithm: sliding_window_log, limit: 1000, window: 24h}]}
 """
 
@@ -76,11 +81,23 @@ class Node:
         subprocess.run(["bash", "-c", f"{function}\n{line}"], env=os.environ | env, check=True)
 
 
-def look_up(page, key, ip=""):
+def look_up(page, key, ip="", account=""):
+    page.get_by_label("Account", exact=True).fill(account)
     page.get_by_label("Key", exact=True).fill(key)
     page.get_by_label("IP address").fill(ip)
     page.get_by_role("button", name="Look up").click()
     return page.locator("#lookup-result")
+
+
+def test_account(page, node):
+    node.check("member", "--cost=2")
+    result = look_up(page, "member")
+    expect(result).to_contain_text("Its account globex is in the tier team")
+    expect(result.locator(".command code")).to_have_text(["ringlimit reset member", "ringlimit reset --account globex"])
+    result = look_up(page, "", account="globex")
+    expect(result).to_contain_text("The account globex is in the tier team")
+    expect(result.get_by_role("row").filter(has_text="pooled")).to_contain_text("2 of 9")
+    expect(result.locator(".command code")).to_have_text("ringlimit reset --account globex")
 
 
 def test_usage_and_own_rules(page, node):
@@ -177,6 +194,7 @@ def run_tests(browser, node):
     page.get_by_role("button", name="Sign in").click()
     for test in [
         test_usage_and_own_rules,
+        test_account,
         test_denial_and_reset,
         test_blocks,
         test_address_in_another_tier,

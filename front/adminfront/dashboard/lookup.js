@@ -12,14 +12,17 @@ export function lookupRequest(value) {
     if (at < 1) throw new Error("attributes: write them like org=acme, host=example.com");
     return [pair.slice(0, at), pair.slice(at + 1)];
   });
+  if (value("account")) pairs.push(["account", value("account")]);
+  if (!value("key") && !pairs.some(([name]) => name === "account")) throw new Error("Enter a key or an account.");
   return {key: value("key"), ip: value("ip"), tier: value("tier"), route: value("route"), attributes: Object.fromEntries(pairs)};
 }
 
 const reason = (tone, ...text) => html(`li.${tone}`, ...text);
 
 function blockReason(b) {
-  const subject = [b.client && ["the client ", html("code", b.client)], b.ip && ["the address ", html("code", b.ip)]].filter(Boolean);
-  return reason("denied", html("b", "Blocked: "), subject[0] ?? "every client", subject.length > 1 && [" at ", ...subject[1]],
+  const parts = [["", "the client ", b.client], [" of ", "the account ", b.account], [" at ", "the address ", b.ip]].filter(part => part[2]);
+  const subject = parts.flatMap(([joint, kind, name], i) => [(i > 0 ? joint : "") + kind, html("code", name)]);
+  return reason("denied", html("b", "Blocked: "), subject.length > 0 ? subject : "every client",
     " is on the list blocked", Boolean(b.route) && [" for ", html("code", b.route)], b.until ? ` until ${when(b.until)}.` : ".");
 }
 
@@ -68,7 +71,7 @@ export function reasons(client, status) {
 
 function ruleCell(l, client) {
   const notes = [l.own ? `own rule of ${client.entry}` : `tier ${l.rule.slice(0, l.rule.indexOf("/"))}`, l.route_pattern,
-    l.shadow && "shadow mode, not enforced", l.shared && "shared by all clients",
+    l.shadow && "shadow mode, not enforced", l.shared && "shared by all clients", l.of_account && "shared by the account's keys",
     l.region_share !== undefined && `only this region's share of ${exact(l.limit)}`];
   return [html("code", l.name), html("small", notes.filter(Boolean).join(" · "))];
 }
@@ -84,8 +87,10 @@ function usedCell(l) {
 export function lookupResult(client, status) {
   const otherTiers = [...new Set(client.limits.filter(l => l.tier && l.state !== "unavailable").map(l => l.tier))];
   return [
-    html("p", html("code", client.key), Boolean(client.hash) && [", counted as ", html("code", client.hash), ","],
+    html("p", client.key ? html("code", client.key) : ["The account ", html("code", client.account)],
+      Boolean(client.hash) && [", counted as ", html("code", client.hash), ","],
       " is in the tier ", html("b", client.tier), otherTiers.length > 0 && `, and has usage in ${otherTiers.join(", ")}`, ". ",
+      Boolean(client.key && client.account) && ["Its account ", html("code", client.account), ` is in the tier ${client.account_tier}. `],
       html("span.faint", `As of ${when(client.time)}.`)),
     reasons(client, status),
     client.limits.length > 0 && table([

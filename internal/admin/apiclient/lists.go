@@ -80,7 +80,7 @@ func (c *Client) BlocksAround(ctx context.Context, ip string, now time.Time) ([]
 	return slices.DeleteFunc(entries, func(e rules.ListEntry) bool {
 		outer := c.networkOf(e.IP)
 		covers := outer.Bits() <= inner.Bits() && outer.Contains(inner.Addr())
-		return !covers || e.Client != "" || e.Route != "" || e.Expired(now)
+		return !covers || e.Client != "" || e.Account != "" || e.Route != "" || e.Expired(now)
 	}), nil
 }
 
@@ -145,8 +145,8 @@ func (c *Client) withLists(ctx context.Context, set *rules.Set, key string) (*ru
 		for _, e := range entries {
 			name, body := e.Entity(kind)
 			bodies[name] = body
-			if strings.HasPrefix(e.Client, rules.HashedPrefix) {
-				candidates[rules.ListEntry{IP: e.IP, Client: key, Route: e.Route}] = true
+			if key != "" && strings.HasPrefix(e.Client, rules.HashedPrefix) {
+				candidates[rules.ListEntry{IP: e.IP, Client: key, Account: e.Account, Route: e.Route}] = true
 			}
 		}
 		for e := range candidates {

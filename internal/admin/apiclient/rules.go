@@ -2,6 +2,7 @@ package apiclient
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,9 +24,9 @@ func (c *Client) Rules(ctx context.Context) (*rules.Set, error) {
 		return nil, err
 	}
 	var all struct {
-		Tiers, Clients, Domains map[string]json.RawMessage
-		Regions                 json.RawMessage
-		Blocked, Exempt         []json.RawMessage
+		Tiers, Clients, Accounts, Domains map[string]json.RawMessage
+		Regions                           json.RawMessage
+		Blocked, Exempt                   []json.RawMessage
 	}
 	if err := c.Decode(body, &all); err != nil {
 		return nil, err
@@ -36,6 +37,9 @@ func (c *Client) Rules(ctx context.Context) (*rules.Set, error) {
 	}
 	for name, body := range all.Clients {
 		bodies[rules.EntityName{Kind: rules.ClientEntity, Name: name}] = body
+	}
+	for name, body := range all.Accounts {
+		bodies[rules.EntityName{Kind: rules.AccountEntity, Name: name}] = body
 	}
 	for name, body := range all.Domains {
 		bodies[rules.EntityName{Kind: rules.DomainEntity, Name: name}] = body
@@ -121,20 +125,22 @@ func (c *Client) RulesFor(ctx context.Context, req *limit.Request) (*rules.Set, 
 	return set, nil
 }
 
-// entitiesFor fetches at most three entities, however many there are, unless the key is an address.
+// entitiesFor fetches at most six entities, however many there are, unless the key is an address.
 func (c *Client) entitiesFor(ctx context.Context, req *limit.Request) (*rules.Set, error) {
 	bodies := map[rules.EntityName][]byte{}
-	clientTier, err := c.fetch(ctx, rules.EntityName{Kind: rules.ClientEntity, Name: req.Key}, bodies)
+	client, err := c.fetch(ctx, rules.EntityName{Kind: rules.ClientEntity, Name: req.Key}, bodies)
 	if err != nil {
 		return nil, err
 	}
 	if _, err := front.ParseIP("key", strings.TrimPrefix(req.Key, "ip:")); err == nil && len(bodies) == 0 {
 		return c.Rules(ctx) // any client's entry may be for its network
 	}
-	for _, tier := range []string{req.Tier, clientTier, rules.DefaultTier} {
-		if tier == "" {
-			continue
-		}
+	accountName := cmp.Or(client.Account, req.Attributes[limit.AccountAttribute])
+	account, err := c.fetch(ctx, rules.EntityName{Kind: rules.AccountEntity, Name: accountName}, bodies)
+	if err != nil {
+		return nil, err
+	}
+	for _, tier := range []string{req.Tier, client.Tier, account.Tier, rules.DefaultTier} {
 		if _, err := c.fetch(ctx, rules.EntityName{Kind: rules.TierEntity, Name: tier}, bodies); err != nil {
 			return nil, err
 		}
@@ -145,19 +151,24 @@ func (c *Client) entitiesFor(ctx context.Context, req *limit.Request) (*rules.Se
 	return c.compile(bodies)
 }
 
-// fetch adds an entity to bodies if it exists. For a client it also returns the tier.
-func (c *Client) fetch(ctx context.Context, n rules.EntityName, bodies map[rules.EntityName][]byte) (tier string, err error) {
+// references are the other entities that a client or account names.
+type references struct{ Tier, Account string }
+
+// fetch adds an entity to bodies if it exists. No entity has an empty name.
+func (c *Client) fetch(ctx context.Context, n rules.EntityName, bodies map[rules.EntityName][]byte) (named references, err error) {
+	if n.Name == "" {
+		return named, nil
+	}
 	body, err := c.Get(ctx, EntityPath(n))
-	if refused, ok := errors.AsType[*Error](err); ok && refused.Status == http.StatusNotFound {
-		return "", nil
+	if IsNotFound(err) {
+		return named, nil
 	}
 	if err != nil {
-		return "", err
+		return named, err
 	}
 	bodies[n] = body
-	var entity struct{ Tier string }
-	err = c.Decode(body, &entity)
-	return entity.Tier, err
+	err = c.Decode(body, &named)
+	return named, err
 }
 
 // EntityPath returns the path of an entity in the admin API.
@@ -169,6 +180,8 @@ func EntityPath(n rules.EntityName) string {
 		return "/v1/regions"
 	case rules.DomainEntity:
 		return "/v1/domains/" + url.PathEscape(n.Name)
+	case rules.AccountEntity:
+		return "/v1/accounts/" + url.PathEscape(n.Name)
 	case rules.ClientEntity:
 		return "/v1/clients/" + url.PathEscape(n.Name)
 	}

@@ -17,9 +17,6 @@ func (c *Client) RulesAround(ctx context.Context, n rules.EntityName, body []byt
 	}
 	bodies := map[rules.EntityName][]byte{}
 	for _, tier := range slices.Compact([]string{client.Tier, rules.DefaultTier}) {
-		if tier == "" {
-			continue
-		}
 		if _, err := c.fetch(ctx, rules.EntityName{Kind: rules.TierEntity, Name: tier}, bodies); err != nil {
 			return nil, err
 		}

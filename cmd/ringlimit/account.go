@@ -1,0 +1,79 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+const wholeAccountUsage = "account of the client; without a key, the account as a whole"
+
+// accountFlag is --account, which is short for --attribute account=NAME.
+type accountFlag struct{ attributes *[]string }
+
+func bindAccount(f *pflag.FlagSet, attributes *[]string, usage string) {
+	f.Var(accountFlag{attributes}, "account", usage)
+}
+
+// Set implements pflag.Value.
+func (a accountFlag) Set(name string) error {
+	if name == "" {
+		return errors.New("it is empty; give the name of the account")
+	}
+	*a.attributes = append(*a.attributes, limit.AccountAttribute+"="+name)
+	return nil
+}
+
+// String implements pflag.Value.
+func (accountFlag) String() string { return "" }
+
+// Type implements pflag.Value.
+func (accountFlag) Type() string { return "string" }
+
+// orAccount lets --account take the place of the key that a command needs.
+func orAccount(withKey cobra.PositionalArgs) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		switch {
+		case !cmd.Flags().Changed("account"):
+			return withKey(cmd, args)
+		case len(args) == 0:
+			return nil
+		case args[0] == "": // an unset variable in a script must not select the whole account
+			return errors.New("KEY: is empty; give a key, or leave it out to select the whole account")
+		}
+		return withKey(cmd, args)
+	}
+}
+
+// selectedBlock returns the entry for the argument of block or unblock, or for their --account.
+func selectedBlock(cmd *cobra.Command, args []string, literal bool) (rules.ListEntry, error) {
+	flag := cmd.Flag("account")
+	name := flag.Value.String()
+	switch {
+	case !flag.Changed:
+		return blockOf(args[0], literal)
+	case len(args) > 0:
+		return rules.ListEntry{}, errors.New("IP-OR-KEY cannot be combined with --account; pass one or the other")
+	case name == "":
+		return rules.ListEntry{}, errors.New("--account: is empty; give the name of the account")
+	}
+	return rules.ListEntry{Account: name}, validText(map[string]string{"--account": name})
+}
+
+// addAccountColumn adds a column to the table of blocks if any entry has an account. The first row has the titles.
+func addAccountColumn(rows [][]string, entries []rules.ListEntry) {
+	const afterClient = 2
+	if !slices.ContainsFunc(entries, func(e rules.ListEntry) bool { return e.Account != "" }) {
+		return
+	}
+	rows[0] = slices.Insert(rows[0], afterClient, "ACCOUNT")
+	for i, e := range entries {
+		rows[i+1] = slices.Insert(rows[i+1], afterClient, cmp.Or(printable(e.Account), "-"))
+	}
+}
