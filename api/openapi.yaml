@@ -1442,6 +1442,57 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
 
+  /v1/backup:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    get:
+      operationId: getBackup
+      tags: [Cluster]
+      summary: Back up the rules, bans and counters
+      description: A node without an admin token refuses. A late failure leaves a file that cannot be restored.
+      security: [{adminToken: []}]
+      responses:
+        '200':
+          description: The backup.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/restore:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    post:
+      operationId: restoreBackup
+      tags: [Cluster]
+      summary: Merge a backup into the cluster
+      description: After a 503, a part may be restored, and it is safe to retry.
+      security: [{adminToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/octet-stream:
+            schema: {type: string, format: binary}
+      responses:
+        '200':
+          description: The backup is restored.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Restored'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409':
+          description: The backup does not fit the cluster's settings, rules or version.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/lookup:
     servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
     post:
@@ -3347,6 +3398,25 @@ components:
         seeded:
           description: Whether the replica on `standby` is complete.
           type: boolean
+
+    Restored:
+      description: The result of a restore.
+      type: object
+      required: [created, rule_changes, counters, expired]
+      properties:
+        created:
+          description: When the backup was taken.
+          type: string
+          format: date-time
+        rule_changes:
+          description: The number of changes to the rules.
+          type: integer
+        counters:
+          description: The number of merged counters.
+          type: integer
+        expired:
+          description: The number of counters that have ended since.
+          type: integer
 
     Begun:
       description: The cluster that has started.

@@ -41,3 +41,6 @@ func (m *memory) add(n int64) {
 		m.used.Add(n)
 	}
 }
+
+// Overfull reports whether counters from elsewhere have taken the table beyond its memory limit.
+func (t *Table) Overfull() bool { return t.memory.used.Load() > t.memory.max }

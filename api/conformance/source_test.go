@@ -132,6 +132,7 @@ func TestSchemasHaveTheFieldsOfTheirGoTypes(t *testing.T) {
 	for name, value := range map[string]any{
 		"AdminProblem":    adminfront.Refusal{},
 		"Begun":           adminfront.Begun{},
+		"Restored":        adminfront.Restored{},
 		"Change":          status.Change{},
 		"ClientBlock":     status.Block{},
 		"ClientLimit":     status.ClientLimit{},

@@ -31,6 +31,7 @@ func TestRealTrafficMatchesTheDescription(t *testing.T) {
 	c.diagnostics(n)
 	c.withoutRoomForHolds()
 	c.withoutQuorum()
+	c.backups()
 	c.authentication()
 	c.badBodies(n)
 	c.otherMethods(n)
@@ -278,6 +279,24 @@ func (c *checker) withoutQuorum() {
 	c.expect(n, 200, admin("POST", "/v1/begin", ""))
 }
 
+func (c *checker) backups() {
+	const token = "token-for-the-admin"
+	withToken := func(r request) request { return r.with("Authorization", "Bearer "+token) }
+	restore := func(file []byte) request {
+		return withToken(admin("POST", "/v1/restore", string(file))).with("Content-Type", "application/octet-stream")
+	}
+	n := startNode(c.t, func(s *settings.Settings) { s.AdminTokenFile = tempFile(c.t, token) })
+	c.expect(n, 200, api("POST", "/v1/check", `{"key":"alice"}`))
+	file := c.expect(n, 200, withToken(admin("GET", "/v1/backup", ""))).body
+	c.expect(n, 200, restore(file))
+	c.expectText(n, 400, restore(file[:len(file)-1]), "truncated")
+	other := startNode(c.t, func(s *settings.Settings) {
+		s.AdminTokenFile = tempFile(c.t, token)
+		s.IgnorePathCase = true
+	})
+	c.expectText(other, 409, restore(file), "ignore_path_case")
+}
+
 // authentication repeats a request to each endpoint on a node that requires tokens.
 func (c *checker) authentication() {
 	const (
@@ -401,7 +420,7 @@ func notProvoked(o outcome) bool {
 	case 500, 501, 507: // these need a failing disk, another checker, or a full rule set
 		return true
 	case 503: // these need a node that is starting, a second node that is silent, or a caller that has hung up
-		return strings.HasPrefix(o.operationID, "get") || slices.Contains([]string{"begin", "confirmRules", "settle", "renew", "checkBatch"}, o.operationID)
+		return strings.HasPrefix(o.operationID, "get") || slices.Contains([]string{"begin", "restoreBackup", "confirmRules", "settle", "renew", "checkBatch"}, o.operationID)
 	}
 	return false
 }

@@ -43,7 +43,7 @@ type Decider interface {
 	NotMine() error
 }
 
-// ServerConfig is what a Server needs. All fields but Lender, Part, Forget, Flush, Counters, Holds, Rules, StoreRules, List, Reach, Report and those of TLS are required.
+// ServerConfig is what a Server needs. All fields but Lender, Part, Forget, Flush, Restore, Counters, Holds, Rules, StoreRules, List, Reach, Report and those of TLS are required.
 type ServerConfig struct {
 	Self    membership.NodeID
 	Admits  func(token string) bool // whether who shows it belongs to the cluster
@@ -55,6 +55,8 @@ type ServerConfig struct {
 	Forget func([]owner.ID)
 	// Flush returns when this node's changed counters are on disk.
 	Flush func(context.Context) error
+	// Restore merges a block of counters from a backup. Nil: this node restores none.
+	Restore func(ctx context.Context, block []byte, repeated bool) error
 	// Counters returns a page of a partition's counters, or a *transfer.NotMine.
 	Counters func(seed owner.Seed, partition int, from owner.Cursor) (owner.Page, error)
 	// Holds answers what peers say of holds. Nil: this node knows none.

@@ -145,6 +145,10 @@ func New(cfg Config) http.Handler {
 	if confirmer, ok := cfg.Rules.(Confirmer); ok {
 		s.mux.HandleFunc(ConfirmPath, s.confirm(confirmer))
 	}
+	if backuper, ok := cfg.Cluster.(Backuper); ok {
+		s.mux.HandleFunc(BackupPath, s.backup(backuper))
+		s.mux.HandleFunc(RestorePath, s.restore(backuper))
+	}
 	if cfg.Begin != nil {
 		s.mux.HandleFunc("/v1/begin", s.begin)
 	}

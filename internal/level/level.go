@@ -27,6 +27,7 @@ const (
 	CallWindows    = 5 // reads the length of the window that a call opens
 	Listing        = 6 // gives its counters to a node that lists them
 	Accounts       = 6 // accounts, and overrides with until
+	Restore        = 6 // merges counters from a backup, and takes over its naming key
 )
 
 // releases has the first release that announces each level.

@@ -31,19 +31,33 @@ func (n *Node) newborn() live.Birth {
 	return live.Birth{}
 }
 
-// learnBirth looks whether the record of this node's cluster has come, or those of clusters that joined it.
+// learnBirth looks whether the record of this node's cluster has come, or those of clusters that joined it,
+// or the naming key of a restored backup.
 func (n *Node) learnBirth() {
-	seed := uint64(n.place.Seed())
-	if known := n.birth.Load(); known.Seed == seed {
-		n.shareFormerNames(known.NamingKey)
+	n.learning.Lock()
+	defer n.learning.Unlock()
+	b, ok := n.currentBirth()
+	if !ok {
 		return
 	}
-	if b, ok := n.rules.Store().Birth(seed); ok {
-		n.shareFormerNames(b.NamingKey)
+	n.shareFormerNames(b.NamingKey)
+	if b != *n.birth.Load() {
 		n.learnNames(b.NamingKey)
 		n.birth.Store(&b)
 		signal(n.listOutdated)
 	}
+}
+
+// currentBirth returns the seed and the naming key of this node's cluster, or false if the key is not known yet.
+func (n *Node) currentBirth() (live.Birth, bool) {
+	seed := uint64(n.place.Seed())
+	if key, ok := n.rules.Store().AdoptedKey(seed); ok {
+		return live.Birth{Seed: seed, NamingKey: key}, true
+	}
+	if known := n.birth.Load(); known.Seed == seed {
+		return *known, true
+	}
+	return n.rules.Store().Birth(seed)
 }
 
 // keepBirth writes the record of this node's cluster into the data directory, unless kept is it.
@@ -59,8 +73,8 @@ func (n *Node) keepBirth(kept *live.Birth) error {
 	return nil
 }
 
-// namingKey returns the key with which the cluster hashes the keys of clients. It never changes while
-// this node has counters. It is unknown until the record of the cluster has arrived.
+// namingKey returns the key with which the cluster hashes the keys of clients. It changes only when
+// clusters merge or a backup is restored. It is unknown until the record of the cluster has arrived.
 func (n *Node) namingKey() (key [16]byte, ok bool) {
 	b := n.birth.Load()
 	return b.NamingKey, b.Seed == uint64(n.place.Seed())

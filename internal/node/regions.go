@@ -84,14 +84,11 @@ func (n *Node) rulesSpread() bool {
 // naming has all that the name of a counter depends on, beside the rules and the request. A region that lent under
 // another name than its own clients are counted by would spend its part twice.
 func (n *Node) naming() string {
-	hash, prefix := "", rules.DefaultIPv6Prefix
-	if n.cfg.Identity != nil {
-		prefix = n.cfg.Identity.IPv6Prefix()
-	}
+	hash := ""
 	if n.namer != nil {
 		hash = n.namer.Hash("")
 	}
-	return fmt.Sprint(n.cfg.Names, n.cfg.IgnorePathCase, prefix, hash)
+	return fmt.Sprint(n.cfg.Names, n.cfg.IgnorePathCase, n.ipv6Prefix(), hash)
 }
 
 // lendToRegion passes the requests of another region on to the owners of their counters.

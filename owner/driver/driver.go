@@ -167,6 +167,10 @@ func (d *Driver) act(action transfer.Action) {
 		d.cfg.Send(a.To, a.Message)
 	case transfer.SendReplies:
 		for _, r := range a.Replies {
+			if restore, ok := r.(*restoring); ok {
+				restore.waiting--
+				continue
+			}
 			d.late.give(r.(*lateAnswer))
 		}
 	case transfer.Wake:

@@ -82,10 +82,14 @@ func (s *Store) Birth(seed uint64) (Birth, bool) {
 	return Birth{}, false
 }
 
-// births is those of all records of clusters, sorted by their ids. s.mu is held.
+// births is those of all records of clusters, sorted by their ids. A naming key from a backup
+// takes the place of the original one. s.mu is held.
 func (s *Store) births() (all []Birth) {
 	for _, id := range s.clusters() {
 		if b, err := parseBirth(s.entries.get(clusterOf(id)).Body); err == nil {
+			if adopted, ok := s.adopted(b.Seed); ok {
+				b.NamingKey = adopted.Key
+			}
 			all = append(all, b)
 		}
 	}

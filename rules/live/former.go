@@ -3,7 +3,6 @@ package live
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/rules"
@@ -40,12 +39,8 @@ func (r *Rules) KeepNames(seed uint64, until time.Time) error {
 
 // FormerKeys returns the naming keys that are still needed at now, apart from the current one.
 func (s *Store) FormerKeys(current [16]byte, now time.Time) (keys [][16]byte) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, b := range s.births() {
-		if b.NamingKey != current && now.Before(s.namesUntil(b.Seed)) && !slices.Contains(keys, b.NamingKey) {
-			keys = append(keys, b.NamingKey)
-		}
+	for _, former := range s.Naming(current, now).Former {
+		keys = append(keys, former.Key)
 	}
 	return keys
 }

@@ -79,6 +79,7 @@ const (
 	Peer_Holders_FullMethodName     = "/ringlimit.peer.v1.Peer/Holders"
 	Peer_Forget_FullMethodName      = "/ringlimit.peer.v1.Peer/Forget"
 	Peer_Flush_FullMethodName       = "/ringlimit.peer.v1.Peer/Flush"
+	Peer_Restore_FullMethodName     = "/ringlimit.peer.v1.Peer/Restore"
 	Peer_Counters_FullMethodName    = "/ringlimit.peer.v1.Peer/Counters"
 )
 
@@ -135,6 +136,9 @@ type PeerClient interface {
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
 	Flush(ctx context.Context, in *FlushRequest, opts ...grpc.CallOption) (*FlushResponse, error)
+	// Restore has the holder of some counters merge their copies from a backup. It returns when they are
+	// replicated. If it fails, the caller sends them again, perhaps to another node.
+	Restore(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreResponse, error)
 	// Counters returns a page of the counters of a partition, if the member decides for it. It changes nothing.
 	Counters(ctx context.Context, in *CountersRequest, opts ...grpc.CallOption) (*CountersResponse, error)
 }
@@ -319,6 +323,16 @@ func (c *peerClient) Flush(ctx context.Context, in *FlushRequest, opts ...grpc.C
 	return out, nil
 }
 
+func (c *peerClient) Restore(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RestoreResponse)
+	err := c.cc.Invoke(ctx, Peer_Restore_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *peerClient) Counters(ctx context.Context, in *CountersRequest, opts ...grpc.CallOption) (*CountersResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(CountersResponse)
@@ -382,6 +396,9 @@ type PeerServer interface {
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
 	Flush(context.Context, *FlushRequest) (*FlushResponse, error)
+	// Restore has the holder of some counters merge their copies from a backup. It returns when they are
+	// replicated. If it fails, the caller sends them again, perhaps to another node.
+	Restore(context.Context, *RestoreRequest) (*RestoreResponse, error)
 	// Counters returns a page of the counters of a partition, if the member decides for it. It changes nothing.
 	Counters(context.Context, *CountersRequest) (*CountersResponse, error)
 	mustEmbedUnimplementedPeerServer()
@@ -441,6 +458,9 @@ func (UnimplementedPeerServer) Forget(context.Context, *ForgetRequest) (*ForgetR
 }
 func (UnimplementedPeerServer) Flush(context.Context, *FlushRequest) (*FlushResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Flush not implemented")
+}
+func (UnimplementedPeerServer) Restore(context.Context, *RestoreRequest) (*RestoreResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Restore not implemented")
 }
 func (UnimplementedPeerServer) Counters(context.Context, *CountersRequest) (*CountersResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Counters not implemented")
@@ -710,6 +730,24 @@ func _Peer_Flush_Handler(srv interface{}, ctx context.Context, dec func(interfac
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Peer_Restore_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RestoreRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).Restore(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_Restore_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).Restore(ctx, req.(*RestoreRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Peer_Counters_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(CountersRequest)
 	if err := dec(in); err != nil {
@@ -782,6 +820,10 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Flush",
 			Handler:    _Peer_Flush_Handler,
+		},
+		{
+			MethodName: "Restore",
+			Handler:    _Peer_Restore_Handler,
 		},
 		{
 			MethodName: "Counters",

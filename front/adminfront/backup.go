@@ -1,0 +1,120 @@
+package adminfront
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/ringlimit/ringlimit/front"
+)
+
+// A GET of BackupPath returns a backup, and a POST to RestorePath takes one.
+const (
+	BackupPath  = "/v1/backup"
+	RestorePath = "/v1/restore"
+	// BackupType is the media type of a backup.
+	BackupType = "application/octet-stream"
+)
+
+// backupIdleTime is how long the transfer of a backup may stall. It replaces the server's limits on a whole request.
+const backupIdleTime = time.Minute
+
+// Backuper is implemented by a [Cluster] that can serve [BackupPath] and [RestorePath].
+type Backuper interface {
+	// Backup writes a backup. If it fails after it has begun to write, the backup itself must say so.
+	Backup(ctx context.Context, by Author, to io.Writer) error
+	// Restore checks a whole backup, and then merges it into the cluster.
+	Restore(ctx context.Context, by Author, from io.Reader) (Restored, error)
+}
+
+// Restored is the body of the response to a POST to [RestorePath].
+type Restored struct {
+	Created     time.Time `json:"created"`      // when the backup was taken
+	RuleChanges int       `json:"rule_changes"` // how many changes of the rules were made
+	Counters    int       `json:"counters"`     // how many counters were merged
+	Expired     int       `json:"expired"`      // how many counters have ended since the backup
+}
+
+// admitBackup reports whether a request may take or restore a backup, and answers it if not. A backup has secrets
+// that nothing else in this API reveals, so a node without a token refuses everybody.
+func (s *server) admitBackup(w http.ResponseWriter, r *http.Request, method string) (Author, bool) {
+	if r.Method != method {
+		refuseMethod(w, method)
+		return Author{}, false
+	}
+	author, err := s.guard.checkWrite(r)
+	if err == nil && s.guard.open {
+		err = front.NewProblem(http.StatusForbidden, "", "backups need an admin token; start the node with --admin-token-file")
+	}
+	if err != nil {
+		refuse(w, err)
+	}
+	return author, err == nil
+}
+
+func (s *server) backup(b Backuper) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		author, ok := s.admitBackup(w, r, http.MethodGet)
+		if !ok {
+			return
+		}
+		w.Header().Set("Content-Type", BackupType)
+		w.Header().Set("Cache-Control", "no-store")
+		body := &download{w: w}
+		if err := b.Backup(r.Context(), author, body); err != nil && !body.begun {
+			refuse(w, err)
+		}
+	}
+}
+
+func (s *server) restore(b Backuper) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		author, ok := s.admitBackup(w, r, http.MethodPost)
+		if !ok {
+			return
+		}
+		control := http.NewResponseController(w)
+		_ = control.SetWriteDeadline(time.Time{}) // fails only in a server that has no deadlines
+		restored, err := b.Restore(r.Context(), author, upload{r.Body, control})
+		_ = control.SetWriteDeadline(time.Now().Add(backupIdleTime))
+		var body []byte
+		if err == nil {
+			body, err = json.Marshal(restored)
+		}
+		if err != nil {
+			refuse(w, err)
+			return
+		}
+		writeJSON(w, body)
+	}
+}
+
+// download is a response body that may take any time, as long as it does not stall.
+type download struct {
+	w     http.ResponseWriter
+	begun bool
+}
+
+func (d *download) Write(b []byte) (int, error) {
+	d.begun = true
+	_ = http.NewResponseController(d.w).SetWriteDeadline(time.Now().Add(backupIdleTime))
+	return d.w.Write(b)
+}
+
+// upload is a request body that may take any time, as long as it does not stall.
+type upload struct {
+	body    io.Reader
+	control *http.ResponseController
+}
+
+func (u upload) Read(b []byte) (int, error) {
+	_ = u.control.SetReadDeadline(time.Now().Add(backupIdleTime))
+	n, err := u.body.Read(b)
+	if err == io.EOF { // a deadline that passed later would cancel the request
+		_ = u.control.SetReadDeadline(time.Time{})
+	}
+	return n, err
+}

@@ -1,0 +1,162 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/backup"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+const (
+	// restoreBatch is roughly how many bytes of counters a restore sends to the owners at a time.
+	restoreBatch = 1 << 20
+	// restoreCallTime is how long an owner may take to merge and replicate one block.
+	restoreCallTime = 5 * time.Second
+	// restorePatience is how long a batch is tried again while its owners change or do not answer.
+	restorePatience = 30 * time.Second
+	restorePause    = 100 * time.Millisecond
+	// restoreFlushTime is how long the members may take to write the restored counters to disk.
+	restoreFlushTime = 2 * time.Minute
+)
+
+var errNoOwner = errors.New("no node owns the counters")
+
+// restoreCounters merges the counters of a backup at their owners, and returns how many of them have not expired. When
+// it returns, they are replicated and on disk.
+func (n *Node) restoreCounters(ctx context.Context, upload *backup.Upload) (restored int, err error) {
+	repeated := n.rules.WasRestored(upload.ID)
+	var batch backup.Block
+	size := 0
+	err = upload.ReadCounters(func(b backup.Block) error {
+		b.Advance(time.Now())
+		restored += len(b.Entries)
+		size += sizeOf(b.Entries)
+		batch.At = b.At
+		batch.Entries = append(batch.Entries, b.Entries...)
+		if size < restoreBatch {
+			return ctx.Err()
+		}
+		err := n.deliverBatch(ctx, batch, repeated)
+		batch.Entries = batch.Entries[:0]
+		size = 0
+		return err
+	})
+	if err != nil {
+		return restored, err
+	}
+	if err := n.deliverBatch(ctx, batch, repeated); err != nil {
+		return restored, err
+	}
+	return restored, n.flushCluster(ctx)
+}
+
+// sizeOf estimates the bytes that counters take in a block.
+func sizeOf(entries []owner.Entry) (size int) {
+	for i := range entries {
+		size += 32 + len(entries[i].Name) + 16*len(entries[i].State.Log)
+	}
+	return size
+}
+
+// deliverBatch sends counters to their owners, and tries again until all of them are merged.
+func (n *Node) deliverBatch(ctx context.Context, batch backup.Block, repeated bool) error {
+	deadline := time.Now().Add(restorePatience)
+	for {
+		var err error
+		batch.Entries, err = n.sendToOwners(ctx, batch, repeated)
+		if err == nil || errors.Is(err, owner.ErrFull) || time.Now().After(deadline) {
+			return err
+		}
+		select {
+		case <-time.After(restorePause):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// sendToOwners calls all owners at once, and returns the counters of the calls that failed.
+func (n *Node) sendToOwners(ctx context.Context, batch backup.Block, repeated bool) (failed []owner.Entry, err error) {
+	byOwner := map[membership.NodeID][]owner.Entry{}
+	for _, e := range batch.Entries {
+		_, id, _ := n.router.Locate(e.Name)
+		byOwner[id] = append(byOwner[id], e)
+	}
+	var mu sync.Mutex
+	var calls sync.WaitGroup
+	for id, entries := range byOwner {
+		calls.Go(func() {
+			failure := n.sendToOwner(ctx, id, backup.Block{At: batch.At, Entries: entries}, repeated)
+			if failure == nil {
+				return
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			failed = append(failed, entries...)
+			err = errors.Join(err, failure)
+		})
+	}
+	calls.Wait()
+	return failed, err
+}
+
+func (n *Node) sendToOwner(ctx context.Context, id membership.NodeID, block backup.Block, repeated bool) error {
+	member, known := n.view.Load().Find(id)
+	if !known {
+		return errNoOwner
+	}
+	for encoded := range block.Encode() {
+		if err := n.sendBlock(ctx, member, encoded, repeated); err != nil {
+			return fmt.Errorf("node %s: %w", member.Name(), err)
+		}
+	}
+	return nil
+}
+
+func (n *Node) sendBlock(ctx context.Context, to membership.Member, encoded []byte, repeated bool) error {
+	ctx, cancel := context.WithTimeout(ctx, restoreCallTime+n.driver.Patience())
+	defer cancel()
+	if to.ID == n.id() {
+		return n.mergeRestored(ctx, encoded, repeated)
+	}
+	return n.pool.Restore(ctx, to, encoded, repeated)
+}
+
+// mergeRestored merges a block of a backup into the counters that this node holds.
+//
+// The first time, the backup's usage is new to this cluster, so no refund that was made here may be taken out of it.
+// When the same backup is restored again, its counters are merely old copies, which must not undo a later reset.
+func (n *Node) mergeRestored(ctx context.Context, encoded []byte, repeated bool) error {
+	block, err := backup.DecodeBlock(encoded)
+	if err != nil {
+		return err
+	}
+	block.Advance(time.Now())
+	if !repeated {
+		for i := range block.Entries {
+			block.Entries[i].Origin = owner.Firsthand
+		}
+	}
+	return n.driver.Restore(ctx, block.Entries, n.locate)
+}
+
+// flushCluster returns when all owners have written their changed counters to disk.
+func (n *Node) flushCluster(ctx context.Context) error {
+	var errs []error
+	for id, err := range n.flushOthers(ctx, n.driver.Receivers(), restoreFlushTime) {
+		if _, isMember := n.view.Load().Find(id); err != nil && isMember {
+			errs = append(errs, fmt.Errorf("node %s: %w", id, err))
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, restoreFlushTime)
+	defer cancel()
+	if err := n.flushDisk(ctx); err != nil {
+		errs = append(errs, fmt.Errorf("node %s cannot write the counters to disk: %w", n.Name(), err))
+	}
+	return errors.Join(errs...)
+}

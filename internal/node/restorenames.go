@@ -1,0 +1,138 @@
+package node
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/rules/live"
+)
+
+// A hash cannot be converted to another key, so a cluster that restores a backup takes over the backup's naming key.
+// Its own key becomes a former key, under which clients are also counted until the cluster's own counters have expired.
+
+var errNoNamingKey = errors.New("this node has not received the cluster's record yet; try another node")
+
+// namingChange says how a restore changes the hashing of names.
+type namingChange struct {
+	from live.NamingKey
+	to   *live.Naming // nil if the backup has no hashed names
+}
+
+func (c namingChange) replacesKey() bool { return c.to != nil && c.to.Key != c.from }
+
+// planNaming returns the change that leads to a backup's naming, which may be nil.
+func (n *Node) planNaming(ctx context.Context, saved *live.Naming) (namingChange, error) {
+	own, _ := n.namingKey()
+	change := namingChange{from: own, to: saved}
+	if !change.replacesKey() {
+		return change, nil
+	}
+	until, err := n.hashedCountersEnd(ctx)
+	change.to = &live.Naming{Key: saved.Key, Former: append(slices.Clip(saved.Former), live.FormerKey{Key: own, Until: until})}
+	return change, err
+}
+
+// hashedCountersEnd returns when the last of the cluster's counters with a hashed name expires. If there is none, that
+// time is in the past.
+func (n *Node) hashedCountersEnd(ctx context.Context) (time.Time, error) {
+	var end int64
+	err := n.ListCounters(ctx, func(page *listing.Page) error {
+		now := n.clock.Now()
+		for i := range page.Entries {
+			end = max(end, hashedUntil(&page.Entries[i], now))
+		}
+		return nil
+	})
+	return time.Unix(0, end), err
+}
+
+// adoptNaming makes the change on this node, and hashes the secret keys of the rule file anew. It runs within a commit.
+func (n *Node) adoptNaming(change namingChange, saved map[rules.EntityName][]byte) ([]rules.Change, error) {
+	if change.to == nil {
+		return nil, nil
+	}
+	n.learning.Lock()
+	defer n.learning.Unlock()
+	seed := uint64(n.place.Seed())
+	if !change.replacesKey() {
+		err := n.rules.AdoptNaming(seed, *change.to, time.Now())
+		n.shareFormerNames(change.to.Key)
+		return nil, err
+	}
+	if err := n.checkHashedEntries(saved); err != nil {
+		return nil, err
+	}
+	if err := n.rules.AdoptNaming(seed, *change.to, time.Now()); err != nil {
+		return nil, err
+	}
+	n.shareFormerNames(change.to.Key)
+	made, err := n.rehashConfigured(change.to.Key)
+	n.birth.Store(&live.Birth{Seed: seed, NamingKey: change.to.Key})
+	signal(n.listOutdated)
+	return made, err
+}
+
+// rehashConfigured is like learnNames, but writes the renamed entries of the rule file at once. Otherwise they would
+// not apply for a moment, and would then overwrite the restored entries.
+func (n *Node) rehashConfigured(key live.NamingKey) ([]rules.Change, error) {
+	n.configuring.Lock()
+	defer n.configuring.Unlock()
+	n.namer.SetKey(key)
+	if !n.configured.HasSecrets() {
+		return nil, nil
+	}
+	return n.rules.Configure(n.forRequests(n.configured))
+}
+
+// checkHashedEntries refuses to replace the naming key if an entry would stop applying. That is the case for a hashed
+// entry that comes neither from the rule file nor from the backup, because nobody knows its key.
+func (n *Node) checkHashedEntries(saved map[rules.EntityName][]byte) error {
+	n.configuring.Lock()
+	configured := n.forRequests(n.configured)
+	n.configuring.Unlock()
+	for name, body := range n.Rules().Entities() {
+		isHashed := hashedName.MatchString(name.Name) || name.Kind.IsList() && hashedName.Match(body)
+		if !isHashed || saved[name] != nil {
+			continue
+		}
+		if inFile, _ := configured.Entity(name); !bytes.Equal(inFile, body) {
+			return conflict("%s would stop applying, because the backup hashes keys differently; "+
+				"delete the entries that were added with secret: true, and add them again after the restore", name)
+		}
+	}
+	return nil
+}
+
+// prolongReplacedKey keeps the replaced key for the counters that were charged since planNaming. All members must have
+// the new key by now, and no counter may have been restored yet.
+func (n *Node) prolongReplacedKey(ctx context.Context, change namingChange) error {
+	if !change.replacesKey() {
+		return nil
+	}
+	until, err := n.hashedCountersEnd(ctx)
+	if err != nil {
+		return err
+	}
+	change.to = &live.Naming{Key: change.to.Key, Former: []live.FormerKey{{Key: change.from, Until: until}}}
+	change.from = change.to.Key
+	_, err = n.commit(nil, func() error {
+		_, err := n.adoptNaming(change, nil)
+		return err
+	})
+	return err
+}
+
+// storeRulesFrom answers a member that has changed the rules. The change may include a new naming key.
+func (n *Node) storeRulesFrom(ctx context.Context, from membership.NodeID) error {
+	err := n.rules.StoreFrom(ctx, from)
+	if n.hasNamingKey() {
+		n.learnBirth()
+	}
+	return err
+}

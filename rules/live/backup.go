@@ -1,0 +1,174 @@
+package live
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// Backup calls visit with everything that another cluster needs in order to apply the same limits: all entities, and
+// the records of former counters. It returns ErrNoRules, or the first error of visit.
+func (r *Rules) Backup(visit func(name rules.EntityName, body []byte) error) error {
+	if r.provisional.Load() != nil {
+		return ErrNoRules
+	}
+	set, records := r.store.withActiveCounterRecords()
+	for name, body := range set.Entities() {
+		if err := visit(name, body); err != nil {
+			return err
+		}
+	}
+	for name, body := range records {
+		if err := visit(name, body); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// withActiveCounterRecords returns the rules, and the counter records that have not expired.
+func (s *Store) withActiveCounterRecords() (*rules.Set, map[rules.EntityName][]byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	records := map[rules.EntityName][]byte{}
+	for name := range s.counterExpiry {
+		records[name] = s.entries.get(name).Body
+	}
+	return s.Rules(), records
+}
+
+func isCounterRecord(name rules.EntityName) bool {
+	kind, ok := strings.CutPrefix(string(name.Kind), counterPrefix)
+	return ok && hasCounters(rules.EntityKind(kind))
+}
+
+// CheckRestore returns the rules that [Rules.Restore] would lead to, and changes nothing. The error is a
+// *[rules.Error] or ErrNoRules.
+func (r *Rules) CheckRestore(saved map[rules.EntityName][]byte, now time.Time) (*rules.Set, error) {
+	if !r.begun.Load() {
+		return nil, ErrNoRules
+	}
+	s := r.store
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for name := range saved {
+		if !isRules(name) && !isCounterRecord(name) {
+			text := fmt.Sprintf("has an item of the kind %.32q, which this version does not know", name.Kind)
+			return nil, &rules.Error{Problems: []rules.Problem{{File: "backup", Line: 1, Column: 1, Text: text}}}
+		}
+	}
+	changes := s.restoredEntities(saved, now)
+	set, err := withoutTables(s.Rules()).With(onlyRules(changes))
+	if err != nil {
+		return nil, err
+	}
+	if err := s.checkListSizes(set, changes); err != nil {
+		return nil, err
+	}
+	return set, s.checkSupported(changes)
+}
+
+// Restore writes those results of [Rules.Backup] that differ from the active rules, and deletes nothing. It leaves
+// out list entries that have expired, or that would shorten an active block. Call [Rules.CheckRestore] first.
+func (r *Rules) Restore(saved map[rules.EntityName][]byte, now time.Time) ([]rules.Change, error) {
+	s := r.store
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	made, err := s.change(s.restoredEntities(saved, now))
+	if err != nil {
+		return nil, err
+	}
+	// The change of the entities may itself have written counter records, so these come second.
+	_, err = s.change(s.restoredCounterRecords(saved, now))
+	return made, err
+}
+
+// restoredEntities returns the changes that restore the entities. s.mu is held.
+func (s *Store) restoredEntities(saved map[rules.EntityName][]byte, now time.Time) map[rules.EntityName][]byte {
+	changes := map[rules.EntityName][]byte{}
+	for name, body := range saved {
+		current := s.current(name).Body
+		if isRules(name) && !bytes.Equal(current, body) && !isOutdated(name, body, current, now) {
+			s.addPut(changes, name, body)
+		}
+	}
+	return changes
+}
+
+// isOutdated reports whether a saved entity is a list entry that has expired, or that would shorten the current block.
+func isOutdated(name rules.EntityName, saved, current []byte, now time.Time) bool {
+	if !name.Kind.IsList() {
+		return false
+	}
+	entry := listEntryOf(saved)
+	return entry.Expired(now) || name.Kind == rules.BlockedEntity && current != nil && listEntryOf(current).Outlasts(entry)
+}
+
+// restoredCounterRecords returns the changes that add the saved former counters to the store's own. s.mu is held.
+func (s *Store) restoredCounterRecords(saved map[rules.EntityName][]byte, now time.Time) map[rules.EntityName][]byte {
+	changes := map[rules.EntityName][]byte{}
+	for name, body := range saved {
+		if !isCounterRecord(name) {
+			continue
+		}
+		own := unexpired(s.entries.get(name).Body, now)
+		missing := slices.DeleteFunc(unexpired(body, now), func(f rules.FormerCounter) bool { return covers(own, f) })
+		if len(missing) == 0 {
+			continue
+		}
+		own = slices.DeleteFunc(own, func(f rules.FormerCounter) bool { return covers(missing, f) })
+		changes[name] = asJSON(append(own, missing...))
+	}
+	return changes
+}
+
+// covers reports whether the list has the same former counter as f, for at least as long.
+func covers(list []rules.FormerCounter, f rules.FormerCounter) bool {
+	return slices.ContainsFunc(list, func(has rules.FormerCounter) bool {
+		return bytes.Equal(has.From, f.From) && bytes.Equal(has.To, f.To) && !has.Until.Before(f.Until)
+	})
+}
+
+// restoredRecord lists the ids of the latest backups that were restored completely.
+func restoredRecord() rules.EntityName { return rules.EntityName{Kind: "restored", Name: "backups"} }
+
+// maxRestored is how many ids that record has at most.
+const maxRestored = 100
+
+// restoredIDs reads that record. s.mu is held.
+func (s *Store) restoredIDs() (ids []string) {
+	_ = json.Unmarshal(s.entries.get(restoredRecord()).Body, &ids) // a missing record lists nothing
+	return ids
+}
+
+// WasRestored reports whether [Rules.NoteRestored] was called for the backup with this id, on any node.
+func (r *Rules) WasRestored(id string) bool {
+	r.store.mu.Lock()
+	defer r.store.mu.Unlock()
+	return slices.Contains(r.store.restoredIDs(), id)
+}
+
+// NoteRestored records that the cluster has all counters of the backup with this id.
+func (r *Rules) NoteRestored(id string) error {
+	s := r.store
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ids := s.restoredIDs()
+	if !slices.Contains(ids, id) {
+		ids = append(ids, id)
+	}
+	return s.writeRecord(restoredRecord(), asJSON(ids[max(0, len(ids)-maxRestored):]))
+}
+
+// writeRecord writes a record, unless it already has this body. s.mu is held.
+func (s *Store) writeRecord(name rules.EntityName, body []byte) error {
+	if bytes.Equal(s.entries.get(name).Body, body) {
+		return nil
+	}
+	return s.write(map[rules.EntityName][]byte{name: body})
+}
