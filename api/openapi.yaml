@@ -2648,6 +2648,10 @@ components:
         applies:
           description: Whether the rule applies to the request.
           type: boolean
+        cost:
+          description: The route's cost under this rule, if that is more than 1.
+          type: integer
+          format: int64
         outcome:
           description: Why the rule does or does not apply, as text for people.
           type: string
@@ -3044,6 +3048,10 @@ components:
           type: string
           enum: [cost, requests]
           default: cost
+        costs:
+          description: The cost of each route pattern. It multiplies a request's own cost.
+          type: object
+          additionalProperties: {type: integer, minimum: 1, maximum: 1000000}
         estimate:
           description: The units to hold for a request whose cost is known only later.
           type: integer

@@ -135,13 +135,16 @@ func resumption(req *limit.Request, v *limit.Verdict) limit.Request {
 	}
 	var held int64 // a guess may have got less than it asked for
 	for i := range limits {
-		switch l := &limits[i]; {
-		case l.Held == 0 || l.Rule == nil || l.Rule.Algorithm == limit.Concurrency:
-		case held != 0 && held != l.Held:
-			return again // a request has but one estimate
-		default:
-			held = l.Held
+		l := &limits[i]
+		if l.Held == 0 || l.Rule == nil || l.Rule.Algorithm == limit.Concurrency {
+			continue
 		}
+		// A limit holds more than the estimate if the route has a cost, which the next node applies again.
+		units := min(l.Held, cmp.Or(req.Estimate, l.Rule.Estimate, limit.DefaultEstimate))
+		if held != 0 && held != units {
+			return again // a request has but one estimate
+		}
+		held = units
 	}
 	again.Estimate = cmp.Or(held, req.Estimate)
 	return again

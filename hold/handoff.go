@@ -29,6 +29,7 @@ type Part struct {
 	Rule    *limit.Rule
 	Units   int64
 	Cost    int64 // the settled cost, or else the cost of settling with limit.AsHeld
+	Weight  limit.Weight
 	Age     time.Duration
 	Settled bool // the cost is final, but no owner has acknowledged it yet
 	Charge  bool // the part is a fallback report; see Registry.Charge
@@ -66,6 +67,7 @@ func (p *part) exported(now int64) Part {
 		Rule:    p.rule,
 		Units:   max(1, p.units),
 		Cost:    p.cost,
+		Weight:  p.weight,
 		Age:     time.Duration(max(0, now-p.began)),
 		Settled: p.state == settling,
 		Charge:  p.charge,
@@ -125,6 +127,7 @@ func (r *Registry) Adopt(parts []Part) *Hold {
 			serial:  from.Serial,
 			units:   from.Units,
 			cost:    from.Cost,
+			weight:  from.Weight,
 			began:   now - int64(from.Age),
 			state:   running,
 			charge:  from.Charge && from.Settled,

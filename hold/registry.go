@@ -96,8 +96,9 @@ type part struct {
 	rule     *limit.Rule
 	id       owner.ID
 	serial   uint64
-	units    int64 // that are asked for, and then held
-	cost     int64 // until it is settled, what it costs if nobody says
+	units    int64        // that are asked for, and then held
+	cost     int64        // until it is settled, what it costs if nobody says
+	weight   limit.Weight // multiplies the cost with which it is settled
 	began    int64
 	ended    int64 // when it was settled
 	due      int64 // when the Settle is to be sent again
@@ -160,7 +161,7 @@ func (r *Registry) Begin(calls []owner.Call) (*Hold, error) {
 		if !holds(c) {
 			continue
 		}
-		h.parts = append(h.parts, part{of: h, counter: slices.Clone(c.Counter), rule: c.Rule, units: c.Cost, cost: c.Presumed(), began: now})
+		h.parts = append(h.parts, part{of: h, counter: slices.Clone(c.Counter), rule: c.Rule, units: c.Cost, cost: c.Presumed(), weight: c.Weight, began: now})
 		p := &h.parts[len(h.parts)-1]
 		if !r.enter(p) {
 			for k := range h.parts[:len(h.parts)-1] {
@@ -334,7 +335,7 @@ func (r *Registry) settle(p *part, cost int64) {
 		return
 	}
 	if cost >= 0 {
-		p.cost = cost
+		p.cost = p.weight.Times(cost)
 	}
 	ran, end := p.state == running, End{p.rule, r.partitionOf(p.serial), p.units, p.cost, cost == Expired}
 	s.startSettling(p, now)

@@ -119,10 +119,14 @@ func (c *Charge) Least() int64 {
 	return c.Cost
 }
 
-// Reserve turns c into the charge that reserves quota for req; see [Rule.Reservation]. Rule and Mode
-// must be set. A Peek holds nothing. It keeps the kind only for an estimate, which is not decided like a cost.
+// Reserve turns c into the charge that reserves quota for req; see [Rule.Reservation]. Rule, Mode and
+// Weight must be set. A Peek holds nothing. It keeps the kind only for an estimate, which is not decided like a cost.
 func (c *Charge) Reserve(req *Request) {
 	c.Hold.Kind, c.Cost = c.Rule.Reservation(req)
+	c.Cost = c.Weight.Times(c.Cost)
+	if c.Hold.Kind == Resumed {
+		c.Cost = max(1, min(c.Cost, c.Rule.capacity))
+	}
 	if c.Mode == Peek && c.Hold.Kind != Guess {
 		c.Hold = HoldRef{}
 	}

@@ -29,6 +29,8 @@ type Charge struct {
 	Rule    *Rule
 	Cost    int64 // at least 1, except for a Settle
 	Mode    Mode
+	// Weight is already part of Cost. Owners ignore it. A hold keeps it, to multiply its final cost.
+	Weight Weight
 	// Age is, for a Refund, an upper bound on the time since the cost was charged. Charges that the
 	// counter has forgotten since then are not refunded. If Age is too long, less is refunded. If it
 	// is too short, the refund may return quota that was not used. Zero means unknown; see

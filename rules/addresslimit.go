@@ -153,6 +153,6 @@ func (m *Matches) addAddressLimits(addr netip.Addr) {
 		}
 		start := len(m.counterNames)
 		m.counterNames = l.appendCounter(m.counterNames, beside, addr)
-		m.Winners = append(m.Winners, Winner{Rule: &l.rule, Counter: m.counterNames[start:len(m.counterNames):len(m.counterNames)]})
+		m.Winners = append(m.Winners, Winner{Rule: &l.rule, Counter: slices.Clip(m.counterNames[start:]), Weight: m.Winners[i].Weight})
 	}
 }

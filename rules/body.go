@@ -223,7 +223,7 @@ func namesOf(rules []*document.Value) string {
 // itself is not inherited: an old burst with a new limit would be one that nobody wrote.
 var (
 	inheritedFields      = []string{"name", "by", "priority"}
-	inheritedLimitFields = []string{"counter", "always", "block_for", "on_missing", "on_failure", "durability", "scope", "retry_jitter"} // for rules that count
+	inheritedLimitFields = []string{"counter", "always", "costs", "block_for", "on_missing", "on_failure", "durability", "scope", "retry_jitter"} // for rules that count
 )
 
 // inherit adds the inherited fields that v does not have.

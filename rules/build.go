@@ -39,6 +39,8 @@ type Rule struct {
 	Scope        limit.Scope
 	NoJitter     bool // retry_jitter: none
 	Shadow       bool
+
+	Costs map[string]int64 // by route pattern
 }
 
 // Per returns a token bucket rule. A client may use n units at once, and the bucket refills steadily
@@ -222,6 +224,7 @@ func (r *Rule) fields() object {
 		{"burst", r.Burst != 0, r.Burst},
 		{"delay", r.NoDelay, false},
 		{"count", r.PerRequest, count[true]},
+		{"costs", len(r.Costs) > 0, r.Costs},
 		{"estimate", r.Estimate != 0, r.Estimate},
 		{"block_for", r.BlockFor != 0, blockText(r.BlockFor)},
 		{"unlimited", r.Unlimited, true},

@@ -72,6 +72,7 @@ func TestRuleHasEveryField(t *testing.T) {
 		}
 	}
 	r.By = []string{"ip"}
+	r.Costs = map[string]int64{"/x": 2}
 	if lacking := slices.DeleteFunc(fieldNames(), func(name string) bool { return r.fields()[name] != nil }); len(lacking) > 0 {
 		t.Errorf("Rule lacks %v", lacking)
 	}

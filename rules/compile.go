@@ -117,6 +117,7 @@ type rule struct {
 	pattern   string // as written; empty: none
 	name      string
 	shared    *sharedCounter // nil: it has no `counter`
+	costs     *costTable     // nil: it has no `costs`
 }
 
 // newRule returns memory for the plan's next rule.
@@ -134,6 +135,7 @@ func (p *plan) key() []byte {
 		key = appendPart(key, r.nameParts)
 		key = appendPart(key, r.pattern)
 		key = appendPart(key, r.counterName())
+		key = appendPart(key, r.costsKey())
 		key = binary.AppendVarint(key, int64(r.priority))
 		key = append(key, r.level, flags(r.shadow, r.denyMissing, r.always, r.unlimited))
 	}
@@ -199,6 +201,7 @@ func (ed *entityDraft) plan() *plan {
 		}
 		c := p.newRule()
 		*c = d.compile()
+		c.costs = d.compileCosts(ed.ignoreCase)
 		c.index, c.patternID = int32(i), numberOf(texts, ed.patterns[i].Text)
 		c.dim, c.level = p.dimensionIndex(d.dimension()), levelOf(ed.name, d.pattern)
 		p.levels[c.level].add(c, ed.patterns[i])
@@ -334,6 +337,7 @@ func ruleTier(of EntityName) string {
 func (ed *entityDraft) warn(e *entity) {
 	for i, d := range ed.rules {
 		d.warnOfSmallCounter()
+		d.warnOfHighCosts()
 		for k, other := range e.rules {
 			if k != i && e.rules[i].whyWithoutEffect(other) != "" {
 				d.warn(d.start, d.path, "%s", e.rules[i].whyWithoutEffect(other))

@@ -58,6 +58,7 @@ type ruleDraft struct {
 	shadow    bool
 
 	perRequest bool
+	costs      []routeCost
 	estimate   int64
 	blockFor   time.Duration
 
@@ -161,7 +162,7 @@ func (d *ruleDraft) checkFields() {
 
 // checkCosts refuses what says two things of a request's cost.
 func (d *ruleDraft) checkCosts() {
-	for _, field := range []string{"count", "estimate"} {
+	for _, field := range []string{"count", "costs", "estimate"} {
 		if d.given(field) && d.spec.Algorithm == limit.Concurrency {
 			d.refuse(field, "does not apply to concurrency, where each request holds 1; remove it")
 		}

@@ -30,6 +30,7 @@ type Consideration struct {
 	Priority     int32    `json:"priority"`
 	Unlimited    bool     `json:"unlimited,omitempty"`
 	Shadow       bool     `json:"shadow,omitempty"`
+	Cost         int64    `json:"cost,omitempty"` // of the route, if the rule applies and its costs say more than 1
 	Applies      bool     `json:"applies"`
 	Outcome      string   `json:"outcome"` // "applies", or why not
 }
@@ -55,7 +56,7 @@ func (s *Set) Explain(req *limit.Request) (Explanation, error) {
 	for _, path := range q.m.route.OtherPaths {
 		q.m.route.SetPath(path)
 		for i, c := range s.explain(&q, entities).Rules {
-			if c.Applies && !x.Rules[i].Applies {
+			if c.Applies && !x.Rules[i].Applies || c.Cost > x.Rules[i].Cost {
 				x.Rules[i] = c
 			}
 		}
@@ -135,6 +136,7 @@ func (x *explainer) level(e *entity, i int) {
 		if c.Applies && t != nil {
 			c.Outcome += t.explain(e, r)
 		}
+		x.weigh(&c, r)
 		x.Rules = append(x.Rules, c)
 	}
 	for track := range leaders {

@@ -46,6 +46,7 @@ var ruleFields = []ruleField{
 	{"burst", (*ruleDraft).setBurst, true},
 	{"delay", (*ruleDraft).setDelay, true},
 	{"count", (*ruleDraft).setCount, true},
+	{"costs", (*ruleDraft).setCosts, true},
 	{"estimate", (*ruleDraft).setEstimate, true},
 	{"block_for", (*ruleDraft).setBlockFor, true},
 	{"on_failure", (*ruleDraft).setOnFailure, true},

@@ -285,7 +285,7 @@ func (q *search) addFormer(n int, list []FormerCounter) {
 			m.counterNames = append(q.appendFormerPrefix(m.counterNames, list[i].From), values...)
 			counter := slices.Clip(m.counterNames[start:])
 			if indexOfCounter(m.Winners, counter) < 0 {
-				m.Winners = append(m.Winners, Winner{Rule: m.Winners[k].Rule, Counter: counter, Hashed: true, Former: true, ofAccount: m.Winners[k].ofAccount})
+				m.Winners = append(m.Winners, Winner{Rule: m.Winners[k].Rule, Counter: counter, Hashed: true, Former: true, Weight: m.Winners[k].Weight, ofAccount: m.Winners[k].ofAccount})
 			}
 		}
 	}

@@ -23,6 +23,8 @@ type Winner struct {
 	// Former reports whether that other name dates from before two clusters merged, or before the
 	// rule's `counter` changed; see [Namer.SetFormerKeys] and [FormerCounter].
 	Former bool
+	// Weight is the cost of the request's route under the rule's `costs`.
+	Weight limit.Weight
 
 	ofAccount bool
 	byAddress *addressLimit // the address's own limit beside the rule; nil: none
@@ -113,7 +115,7 @@ func (s *Set) hasOneLimitPerKey() bool {
 	if p == nil || !p.single || s.sharing || s.clients.Len() > 0 {
 		return false
 	}
-	return p.rules[0].onlyByClient && !p.rules[0].unlimited
+	return p.rules[0].onlyByClient && !p.rules[0].unlimited && p.rules[0].costs == nil
 }
 
 // matchDefault makes the default tier's only rule the only winner.

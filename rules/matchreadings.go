@@ -35,7 +35,9 @@ func (q *search) addReading(path string, entities *steps) {
 	next.searchSteps(entities)
 	all := m.Winners[:before]
 	for _, w := range m.Winners[before:] {
-		if !slices.ContainsFunc(all, func(had Winner) bool { return had.Rule == w.Rule }) {
+		if i := slices.IndexFunc(all, func(had Winner) bool { return had.Rule == w.Rule }); i >= 0 {
+			all[i].Weight = max(all[i].Weight, w.Weight)
+		} else {
 			all = append(all, w)
 		}
 	}

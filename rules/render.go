@@ -40,6 +40,8 @@ type limitJSON struct {
 	OnMissing   string       `json:"on_missing"`
 	RetryJitter string       `json:"retry_jitter"`
 	Shadow      bool         `json:"shadow,omitempty"`
+
+	Costs map[string]limit.Weight `json:"costs,omitempty"`
 }
 
 // entityJSON is the canonical body of a tier or a client.
@@ -88,6 +90,7 @@ func (d *ruleDraft) renderLimit() *limitJSON {
 	}
 	j.Starts = d.spec.Starts
 	j.Counter = d.counter
+	j.Costs = d.renderCosts()
 	j.BlockFor = blockText(d.blockFor)
 	if d.perRequest {
 		j.Count = count[true]

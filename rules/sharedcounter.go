@@ -111,12 +111,15 @@ func (m *Matches) chargeOnce() {
 	kept := m.Winners[:0]
 	for _, w := range m.Winners {
 		i := indexOfCounter(kept, w.Counter)
-		switch {
-		case i < 0:
+		if i < 0 {
 			kept = append(kept, w)
-		case w.Rule.Capacity() < kept[i].Rule.Capacity():
+			continue
+		}
+		weight := max(kept[i].Weight, w.Weight)
+		if w.Rule.Capacity() < kept[i].Rule.Capacity() {
 			kept[i] = w
 		}
+		kept[i].Weight = weight
 	}
 	m.Winners = kept
 }

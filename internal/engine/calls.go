@@ -32,7 +32,8 @@ func (t *Terms) fill(c *limit.Charge, w *rules.Winner) {
 	c.Rule = w.Rule
 	c.Window = w.Rule.Length
 	c.Mode = t.Mode
-	c.Cost = w.Rule.CostOf(t.Cost)
+	c.Weight = w.Weight
+	c.Cost = w.Weight.Times(w.Rule.CostOf(t.Cost))
 	if t.holds(w.Rule) {
 		c.Reserve(t.Reservation)
 	}

@@ -28,6 +28,7 @@ const (
 	Listing        = 6 // gives its counters to a node that lists them
 	Accounts       = 6 // accounts, and overrides with until
 	Restore        = 6 // merges counters from a backup, and takes over its naming key
+	RouteCosts     = 6 // the field costs of a rule, and holds that are handed off with their route's cost
 )
 
 // releases has the first release that announces each level.

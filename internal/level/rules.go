@@ -33,6 +33,7 @@ var ruleFields = map[string]uint8{
 	"estimate": Original, "on_failure": Original, "durability": Original, "scope": Original, "on_missing": Original,
 	"retry_jitter": Original, "priority": Original, "unlimited": Original, "shadow": Original,
 	"counter": Refunds, "always": Refunds, "block_for": Refunds, "starts": Refunds,
+	"costs": RouteCosts,
 }
 
 // ruleValue is a field of a rule with one value, in canonical JSON.

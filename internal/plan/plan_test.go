@@ -215,3 +215,17 @@ func TestStaticAssetsGetNoRouteRulesByDefault(t *testing.T) {
 		t.Errorf("no rule for /app.js:\n%s", text)
 	}
 }
+
+func TestReplayCountsRouteCosts(t *testing.T) {
+	var lines []line
+	for i := range 5 {
+		lines = append(lines, line{at: time.Duration(i) * time.Second, key: "a", path: "/export"})
+	}
+	set := parse(t, "tiers: {default: [{name: all, algorithm: fixed_window, limit: 30, window: 1h, costs: {/export: 10}}]}")
+	r := must(load(t, lines).Replay(t.Context(), Question{Rules: set, Study: true}))(t)
+	trials := r.Rules[0].Study.Trials
+	own := trials[slices.IndexFunc(trials, func(trial *Trial) bool { return trial.Own })]
+	if r.Refused != 2 || own.Refused != 2 {
+		t.Errorf("the replay denies %d requests, and the study %d; want 2", r.Refused, own.Refused)
+	}
+}

@@ -40,7 +40,7 @@ func (t *Traffic) Replay(ctx context.Context, q Question) (*Result, error) {
 		tally.count(r, is, was)
 		for i := 0; q.Study && i < len(is.limits); i++ {
 			if w := &asked.matches.Winners[i]; w.Missing == "" && studied(w.Rule) {
-				if err := ledger.add(w.Counter, tally.indexOf(w.Rule), r.Time, w.Rule.CostOf(r.check.Cost)); err != nil {
+				if err := ledger.add(w.Counter, tally.indexOf(w.Rule), r.Time, w.Weight.Times(w.Rule.CostOf(r.check.Cost))); err != nil {
 					return err
 				}
 			}
@@ -181,7 +181,7 @@ func (c *cluster) askCounters(r *request, winners []rules.Winner, refused bool) 
 func (c *cluster) run(call owner.Call, r *request) {
 	call.Mode, call.Joined, call.Counter = limit.Settle, false, slices.Clone(call.Counter)
 	if call.Cost = call.Presumed(); r.Cost >= 0 {
-		call.Cost = r.Cost
+		call.Cost = call.Weight.Times(r.Cost)
 	}
 	heap.Push(&c.running, ending{r.Time + int64(r.Duration), call})
 }

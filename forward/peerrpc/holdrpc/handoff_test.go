@@ -30,7 +30,7 @@ func someHandoff(t *testing.T) *hold.Handoff {
 	return &hold.Handoff{Holder: 1 << 63, Run: "ABCDEFGH", Holds: []hold.Kept{
 		{ID: "a.running", TTL: time.Minute, Parts: []hold.Part{
 			{Serial: 1, Counter: []byte("hashed\xff\x00"), Rule: slots, Units: 1, Age: time.Second},
-			{Serial: 65, Counter: []byte("tokens"), Rule: tokens, Units: 2000, Cost: 2000, Age: time.Second},
+			{Serial: 65, Counter: []byte("tokens"), Rule: tokens, Units: 2000, Cost: 2000, Weight: 10, Age: time.Second},
 		}},
 		{ID: "a.confirmed", TTL: time.Second, Settled: true},
 		{Settled: true, Parts: []hold.Part{

@@ -3838,6 +3838,7 @@ type HoldHandoff_Part struct {
 	Age           int64                  `protobuf:"varint,6,opt,name=age,proto3" json:"age,omitempty"` // nanoseconds
 	Settled       bool                   `protobuf:"varint,7,opt,name=settled,proto3" json:"settled,omitempty"`
 	Charge        bool                   `protobuf:"varint,8,opt,name=charge,proto3" json:"charge,omitempty"` // a fallback report, whose cost counts as of its age
+	Weight        uint32                 `protobuf:"varint,9,opt,name=weight,proto3" json:"weight,omitempty"` // the route's cost, which multiplies the final cost; 0 means 1
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3926,6 +3927,13 @@ func (x *HoldHandoff_Part) GetCharge() bool {
 		return x.Charge
 	}
 	return false
+}
+
+func (x *HoldHandoff_Part) GetWeight() uint32 {
+	if x != nil {
+		return x.Weight
+	}
+	return 0
 }
 
 type HoldHandoff_Hold struct {
@@ -4445,7 +4453,7 @@ const file_peer_proto_rawDesc = "" +
 	"\x13UpdateHoldsResponse\x12\x14\n" +
 	"\x05ended\x18\x01 \x03(\tR\x05ended\x12\x1c\n" +
 	"\telsewhere\x18\x02 \x03(\tR\telsewhere\x12 \n" +
-	"\vunconfirmed\x18\x03 \x01(\bR\vunconfirmed\"\xad\x04\n" +
+	"\vunconfirmed\x18\x03 \x01(\bR\vunconfirmed\"\xc5\x04\n" +
 	"\vHoldHandoff\x12\x16\n" +
 	"\x06holder\x18\x01 \x01(\x06R\x06holder\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\tR\x03run\x129\n" +
@@ -4454,7 +4462,7 @@ const file_peer_proto_rawDesc = "" +
 	"\x04Rule\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x12\n" +
 	"\x04tier\x18\x02 \x01(\fR\x04tier\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\fR\x04name\x1a\xba\x01\n" +
+	"\x04name\x18\x03 \x01(\fR\x04name\x1a\xd2\x01\n" +
 	"\x04Part\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x18\n" +
 	"\acounter\x18\x02 \x01(\fR\acounter\x12\x12\n" +
@@ -4463,7 +4471,8 @@ const file_peer_proto_rawDesc = "" +
 	"\x04cost\x18\x05 \x01(\x03R\x04cost\x12\x10\n" +
 	"\x03age\x18\x06 \x01(\x03R\x03age\x12\x18\n" +
 	"\asettled\x18\a \x01(\bR\asettled\x12\x16\n" +
-	"\x06charge\x18\b \x01(\bR\x06charge\x1a}\n" +
+	"\x06charge\x18\b \x01(\bR\x06charge\x12\x16\n" +
+	"\x06weight\x18\t \x01(\rR\x06weight\x1a}\n" +
 	"\x04Hold\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x10\n" +
 	"\x03ttl\x18\x02 \x01(\x03R\x03ttl\x12\x18\n" +
