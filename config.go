@@ -144,6 +144,10 @@ type Config struct {
 	// most-denied clients, and at most one line per rule. LogClients adds the client's name to these
 	// lines. That name may be an API key.
 	LogRefusals, LogClients bool
+	// LogQuotas is a share in percent, from 1 to 100. The node logs when a client passes this share of a
+	// limit whose window is an hour or longer, and when it uses that limit up. Zero logs neither. The lines
+	// have a client's key only with LogClients.
+	LogQuotas int
 	// Tracer records a span for each check that is sent to another node, as a child of the span in the
 	// check's context. If it is nil, nothing is traced.
 	Tracer trace.Tracer
@@ -198,6 +202,7 @@ func (c Config) valid() (Config, error) {
 		wrongIf("deadline", check.Timeout(c.Deadline)),
 		wrongIf("join timeout", check.Timeout(c.JoinTimeout)),
 		wrongIf("expect", check.Expect(c.Expect)),
+		validQuotaShare(c.LogQuotas),
 		wrongIf("fallback-capacity", check.FallbackCapacity(c.FallbackCapacity)),
 		validCluster(c.Cluster),
 		c.validAdvertise(),
@@ -249,6 +254,7 @@ func (c *Config) internal() node.Config {
 		Logger:           c.Logger,
 		LogRefusals:      c.LogRefusals,
 		LogClients:       c.LogClients,
+		LogQuotas:        c.LogQuotas,
 		Tracer:           c.Tracer,
 	}
 }

@@ -39,6 +39,13 @@ func validCluster(name string) error {
 	return nil
 }
 
+func validQuotaShare(percent int) error {
+	if percent < 0 || percent > 100 {
+		return wrong("log-quotas", "is %d; it must be a percentage from 1 to 100, or 0 for off", percent)
+	}
+	return nil
+}
+
 // leastMemory has room for some hundred counters in each of the parts that memory is
 // divided into, and leastTime is less than any other machine takes to answer. Somebody
 // who asks for less has probably left out a unit.

@@ -88,6 +88,7 @@ func (a *App) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 		"fallback_capacity": one(&a.FallbackCapacity, parseInt64),
 		"caller_limits":     one(&a.CallerLimits, parseOptionalBool),
 		"log_refusals":      text(&a.LogRefusals),
+		"log_quotas":        text(&a.LogQuotas),
 
 		"peer_tls":  text(&a.PeerTLS),
 		"peer_ca":   text(&a.PeerCA),

@@ -39,6 +39,7 @@ type Settings struct {
 	FallbackCapacity int64          `json:"fallback_capacity,omitempty"`
 	CallerLimits     *bool          `json:"caller_limits,omitempty"`
 	LogRefusals      string         `json:"log_refusals,omitempty"`
+	LogQuotas        string         `json:"log_quotas,omitempty"`
 
 	PeerTLS  string `json:"peer_tls,omitempty"`
 	PeerCA   string `json:"peer_ca,omitempty"`
@@ -92,6 +93,7 @@ func (a *App) serverSettings() (*settings.Settings, error) {
 		IgnorePathCase:   a.IgnorePathCase,
 		Names:            cmp.Or(a.Names, defaults.Names),
 		LogRefusals:      cmp.Or(a.LogRefusals, defaults.LogRefusals),
+		LogQuotas:        a.LogQuotas,
 	}
 	if a.RequirePeerTLS {
 		if a.PeerTLS != "" {

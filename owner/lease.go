@@ -199,9 +199,11 @@ func (t *Table) lent(p *partition, s *slot, now int64) int64 {
 // settle charges units that were held, under the counter's own rule.
 func (t *Table) settle(p *partition, s *slot, now, units int64) {
 	rule := t.rules.at(s.rule.number())
+	before := t.quotaUsed(p, s, now)
 	state := p.state(s, rule)
 	rule.Settle(&state, now, units)
 	t.keep(p, s, logOf(s, rule), rule, &state)
+	t.noteSpending(p, s, now, before)
 }
 
 // chargeLent is settle for units that were lent. A region's share records them even if a hold has

@@ -48,9 +48,11 @@ func (t *Table) spendAt(p *partition, s *slot, now, at int64, c *Call) {
 		defer t.watchDebt(p, now, c)
 	}
 	rule := t.rules.at(s.rule.number())
+	before := t.quotaUsed(p, s, now)
 	state := rule.Open(p.state(s, rule), at, c.Window)
 	state = rule.SpendAt(state, now, at, c.Cost)
 	t.keep(p, s, logOf(s, rule), rule, &state)
+	t.noteSpending(p, s, now, before)
 }
 
 // remembersMore reports whether a counter keeps its usage for longer under one rule than under another, or keeps

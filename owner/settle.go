@@ -48,8 +48,10 @@ func (t *Table) endHold(p *partition, now int64, c *Call, v *limit.Verdict) erro
 // spend charges the cost of a hold, under the counter's own rule.
 func (t *Table) spend(p *partition, s *slot, now int64, h limit.Held, cost int64) {
 	rule := t.rules.at(s.rule.number())
+	before := t.quotaUsed(p, s, now)
 	state := rule.Spend(p.state(s, rule), now, h, cost)
 	t.keep(p, s, logOf(s, rule), rule, &state)
+	t.noteSpending(p, s, now, before)
 }
 
 // sharedHold is a hold of a bucket that has to wait for its turn to fade.

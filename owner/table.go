@@ -18,6 +18,8 @@ type Config struct {
 	Place *Place
 	// NoCopies says that the counters never leave this table, so that refunds need no marks.
 	NoCopies bool
+	// QuotaShare is the share of a quota, in percent, that causes a [QuotaEvent]. 0 turns all such events off.
+	QuotaShare int
 }
 
 // DefaultMemory is room for about ten million counters with short names.
@@ -25,9 +27,10 @@ const DefaultMemory = 1 << 30
 
 // Table is the counters of this node. It is safe for concurrent use.
 type Table struct {
-	// Every decision reads these two, and they hardly ever change.
+	// Every decision reads these, and they hardly ever change.
 	partitions []partition
 	until      atomic.Int64 // no decision is made as of later
+	quotaShare int64
 
 	_ [64]byte // keeps what changes often off their cache line
 
@@ -44,6 +47,7 @@ type Table struct {
 
 	dropped, refused  atomic.Int64
 	struck, abandoned atomic.Int64
+	lostQuotaEvents   atomic.Int64
 	withHolds         atomic.Int64 // partitions that TendHolds has to visit
 
 	borrowing borrowing
@@ -55,6 +59,7 @@ type Table struct {
 func NewTable(cfg Config) *Table {
 	t := &Table{
 		partitions: make([]partition, max(1, cfg.Partitions)),
+		quotaShare: int64(cfg.QuotaShare),
 		memory:     memory{max: cfg.Memory},
 		now:        cfg.Now,
 		place:      cfg.Place,

@@ -56,6 +56,7 @@ type Config struct {
 	Logger           *slog.Logger
 	LogRefusals      bool
 	LogClients       bool
+	LogQuotas        int
 	Tracer           trace.Tracer
 
 	// Boot tells the runs of a node apart. Default: the time of the start.

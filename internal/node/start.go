@@ -89,7 +89,7 @@ func newNode(cfg Config) (*Node, error) {
 	n.namer = n.newNamer()
 	n.configured = cfg.Rules
 	n.rules = n.newRules()
-	n.table = owner.NewTable(owner.Config{Partitions: n.params.Partitions, Memory: cfg.Memory, Now: n.clock.Now, Place: n.place})
+	n.table = owner.NewTable(owner.Config{Partitions: n.params.Partitions, Memory: cfg.Memory, Now: n.clock.Now, Place: n.place, QuotaShare: cfg.LogQuotas})
 	n.life.OnStop(func(context.Context) { n.releasePartitions() })
 	n.regions = n.newRegions()
 	n.fallback = newFallbackTable(cfg.Memory, n.clock.Now)
@@ -310,6 +310,7 @@ func (n *Node) run() {
 	n.background.Go(func() { n.stepDownIfDiskFails(ctx) })
 	n.background.Go(func() { n.remember(ctx) })
 	n.background.Go(func() { n.runRecorder(ctx) })
+	n.background.Go(func() { n.runQuotaLog(ctx) })
 	n.background.Go(func() {
 		if err := n.server.Serve(n.peer); err != nil {
 			n.cfg.Logger.Error("the peer listener stopped", "error", err)

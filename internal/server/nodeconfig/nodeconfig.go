@@ -100,6 +100,7 @@ func (in *Inputs) Names() rules.Names {
 // Config returns the node's configuration. The caller adds what is not a setting, such as the registry for metrics.
 func (in *Inputs) Config() ringlimit.Config {
 	s := in.Settings
+	quotaShare, _ := s.QuotaShare() // it has been validated
 	return ringlimit.Config{
 		Name:             in.Name,
 		Peer:             s.Peer,
@@ -125,5 +126,6 @@ func (in *Inputs) Config() ringlimit.Config {
 		Logger:           in.Log,
 		LogRefusals:      s.LogRefusals != "off",
 		LogClients:       s.LogRefusals == "clients",
+		LogQuotas:        quotaShare,
 	}
 }

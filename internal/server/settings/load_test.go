@@ -75,7 +75,7 @@ func TestPrecedence(t *testing.T) {
 // Every flag of serve is also a variable and a line of the file, with the same spellings.
 func TestEverySettingFromEverySource(t *testing.T) {
 	values := map[string]string{
-		"identity-attributes": "org=header:X-Org", "caller-limits": "false", "trusted-proxies": "::1",
+		"identity-attributes": "org=header:X-Org", "caller-limits": "false", "trusted-proxies": "::1", "log-quotas": "80%",
 
 		"name": "n", "data-dir": "/d", "http": "localhost:1", "grpc": "localhost:2", "spoe": "localhost:7", "peer": "localhost:3",
 		"gossip": "localhost:4", "admin": "localhost:5", "advertise": "localhost", "join": "localhost:6", "expect": "5", "cluster": "c",
@@ -86,7 +86,7 @@ func TestEverySettingFromEverySource(t *testing.T) {
 			Name: "n", DataDir: "/d", Rules: "/r", Peer: "localhost:3", Gossip: "localhost:4", Advertise: "localhost", Join: []string{"localhost:6"}, Expect: 5, Cluster: "c",
 			SecretFiles: []string{"/s"}, PeerTLS: "require", PeerCA: "/a", PeerName: "n", PeerCert: "/b", PeerKey: "/c",
 			Region: "eu", RegionListen: ":9", RegionCert: "/d", RegionKey: "/e", RegionCA: "/f", Admin: "localhost:5", AdminTokenFile: "/t",
-			Memory: 3 << 20, Deadline: 7 * time.Millisecond, DrainTimeout: 9 * time.Second, FallbackCapacity: 8, Leases: true, IgnorePathCase: true, Names: "hashed", LogRefusals: "clients",
+			Memory: 3 << 20, Deadline: 7 * time.Millisecond, DrainTimeout: 9 * time.Second, FallbackCapacity: 8, Leases: true, IgnorePathCase: true, Names: "hashed", LogRefusals: "clients", LogQuotas: "80%",
 		},
 		HTTP: "localhost:1", GRPC: "localhost:2", SPOE: "localhost:7", TokenFile: "/u", TLSCert: "/v", TLSKey: "/w", ClientCA: "/x", ClientCerts: "require", AdminNames: []string{"o"},
 		MaxRetryWait: 9 * 24 * time.Hour, EnvoyDeadline: 6 * time.Millisecond, ShutdownDelay: 11 * time.Second, TrustedNetwork: true, Origins: map[string]string{},

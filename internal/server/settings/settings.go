@@ -39,6 +39,7 @@ type Node struct {
 	Leases, IgnorePathCase bool
 	CallerLimits           bool
 	Names, LogRefusals     string
+	LogQuotas              string
 }
 
 // Settings are the settings of a server: those of its node, and those of the ports at which clients call it.
@@ -159,5 +160,6 @@ func (s *Settings) Bind(fs *pflag.FlagSet) {
 	fs.StringSliceVar(&s.TrustedProxies, "trusted-proxies", s.TrustedProxies, "IP address or CIDR range of a proxy whose X-Forwarded-For header is trusted; replaces identity.trusted_proxies (repeatable)")
 	fs.StringVar(&s.Names, "names", s.Names, "how to store secret client keys, such as API keys from headers: plain, hashed, or both (while switching between the two)")
 	fs.StringVar(&s.LogRefusals, "log-refusals", s.LogRefusals, "log up to three sampled denials every five seconds: rules (without client keys), clients (with client keys), or off")
+	fs.StringVar(&s.LogQuotas, "log-quotas", s.LogQuotas, "log when a client passes this share of a quota, such as 80%, and when it uses the quota up (default: off)")
 	AcceptSpellings(fs)
 }

@@ -29,6 +29,9 @@ func (s *Settings) Validate() error {
 	if !slices.Contains([]string{"off", "rules", "clients"}, s.LogRefusals) {
 		v.addf("log-refusals", "is %.20q; want off, rules or clients", s.LogRefusals)
 	}
+	if _, ok := s.QuotaShare(); !ok {
+		v.addf("log-quotas", "is %.20q; want off, or a whole percentage from 1%% to 100%%", s.LogQuotas)
+	}
 	v.add("expect", v.check.Expect(s.Expect))
 	v.add("memory", v.check.Memory(int64(s.Memory)))
 	v.add("deadline", v.check.Timeout(s.Deadline))
