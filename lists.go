@@ -16,7 +16,7 @@ func (n *Node) ListEntry(name rules.EntityName) (body []byte, etag string, ok bo
 	return n.node.ListEntry(name)
 }
 
-// PutListEntry adds or replaces an entry of blocked or exempt. The body is {} or has the fields until and
+// PutListEntry adds or replaces an entry of blocked or exempt. The body is {} or has the fields until, reason and
 // secret. See [Node.ListEntry] for the name, and [Node.PutLimits] for when the change takes effect.
 func (n *Node) PutListEntry(name rules.EntityName, body []byte, p Precondition) (Written, error) {
 	w, err := n.node.PutListEntry(name, body, p)
@@ -29,4 +29,20 @@ func (n *Node) PutListEntry(name rules.EntityName, body []byte, p Precondition) 
 func (n *Node) DeleteListEntry(name rules.EntityName, p Precondition) (Written, error) {
 	w, err := n.node.DeleteListEntry(name, p)
 	return Written(w), err
+}
+
+// ChangedBlocks is the result of [Node.ChangeBlocks].
+type ChangedBlocks struct {
+	Counts rules.BlockCounts
+	Reason string // of the change
+
+	Confirmation
+}
+
+// ChangeBlocks blocks or unblocks many addresses and networks, all or none. The body is the JSON form of a
+// [rules.BlockChange]. It never lifts an entry of the configured rules. The channel may be nil; see
+// [Precondition].Abandoned.
+func (n *Node) ChangeBlocks(body []byte, abandoned <-chan struct{}) (ChangedBlocks, error) {
+	changed, err := n.node.ChangeBlocks(body, abandoned)
+	return ChangedBlocks(changed), err
 }

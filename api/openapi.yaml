@@ -887,6 +887,49 @@ paths:
         '412': {$ref: '#/components/responses/ReadPreconditionFailed'}
         '416': {$ref: '#/components/responses/RangeNotSatisfiable'}
         '503': {$ref: '#/components/responses/Unavailable'}
+    patch:
+      operationId: changeBlocked
+      tags: [Rules]
+      summary: Block or unblock many addresses and networks, all or none
+      security: [{}, {adminToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                add: {description: What to block., type: array, items: {type: string}}
+                remove: {description: What to unblock. The rule file's entries remain., type: array, items: {type: string}}
+                until: {description: When the added entries end., type: string, format: date-time}
+                reason: {description: The reason of the added entries., type: string}
+                replace: {description: Also unblock the other addresses with this `reason`., type: boolean}
+            example: {add: [192.0.2.0/24], reason: drop, replace: true}
+      responses:
+        '200':
+          description: How many entries were affected.
+          headers:
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [added, updated, unchanged, removed]
+                properties:
+                  added: {description: New entries., type: integer}
+                  updated: {description: Entries with a new end or reason., type: integer}
+                  unchanged: {description: Entries of `add` that stay as they were., type: integer}
+                  removed: {description: Deleted entries., type: integer}
+        '400': {$ref: '#/components/responses/InvalidRules'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '500': {$ref: '#/components/responses/NotSaved'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/TooManyRules'}
 
   /v1/blocked/{entry}:
     servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
@@ -2865,6 +2908,9 @@ components:
           description: Store only the hash of `client`. Never in a response.
           type: boolean
           writeOnly: true
+        reason:
+          description: A note for operators, of at most 256 bytes. Clients never see it.
+          type: string
 
     Tier:
       description: A named set of rules, such as a pricing plan.

@@ -24,6 +24,7 @@ type ListEntry struct {
 	Secret bool      `json:"secret,omitempty"` // nodes store only the hash of Client
 
 	Account string `json:"account,omitempty"` // matches all keys of the account
+	Reason  string `json:"reason,omitempty"`  // a note for operators, which clients never see
 }
 
 // Blocked returns the argument of [New] for requests that are always denied. It wins over [Exempt].

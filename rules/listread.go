@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -56,11 +57,13 @@ func (r *reader) readListField(ed *entityDraft, f document.Member) {
 		ed.listed.Account = r.readAccountName(f.Value, path)
 	case f.Key == "route":
 		r.readListRoute(ed, f.Value, path)
-	case f.Key != "until" && f.Key != "secret":
-		r.report(f.At, path, "unknown field; expected one of: ip, client, account, route, until, secret")
+	case f.Key != "until" && f.Key != "secret" && f.Key != "reason":
+		r.report(f.At, path, "unknown field; expected one of: ip, client, account, route, until, secret, reason")
 	case isEmpty:
 	case f.Key == "until":
 		ed.listed.Until = r.readTime(f.Value, path)
+	case f.Key == "reason":
+		ed.listed.Reason = r.readReason(f.Value, path)
 	default:
 		ed.listed.Secret, _ = r.boolean(f.Value, path)
 	}
@@ -127,11 +130,12 @@ func (f *fileReader) TakeItem(sectionKey string, v *document.Value) (taken bool,
 	f.readListEntry(ed, v)
 	if earlier, twice := f.set.ListEntry(ed.name); twice {
 		ed.listed.Secret = ed.listed.Secret || earlier.Secret
+		ed.listed.Reason = cmp.Or(ed.listed.Reason, earlier.Reason)
 		if earlier.Outlasts(ed.listed) {
 			ed.listed.Until = earlier.Until
 		}
 	}
-	if listtable.Accepts(ed.name.Name) {
+	if listtable.Accepts(ed.name.Name) && ed.listed.Reason == "" {
 		f.addRow(ed)
 	} else {
 		f.add(ed)

@@ -68,7 +68,7 @@ func newTableIndex(kind EntityKind, rows *listtable.Table, n *networks) *tableIn
 
 // addRows adds the addresses and keys of a rule file to a list.
 func (s *Set) addRows(kind EntityKind, rows []listtable.Row) {
-	table := listtable.New(rows)
+	table := listtable.New(s.mergeRowsWithReasons(kind, rows))
 	if table.Len() > maxShortList {
 		s.setTable(kind, table)
 		return

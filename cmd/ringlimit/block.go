@@ -21,7 +21,8 @@ import (
 func (c *command) block() *cobra.Command {
 	var admin adminFlags
 	var duration time.Duration
-	var secret, literal bool
+	var secret, literal, replace bool
+	var from, reason string
 	cmd := &cobra.Command{
 		Use:   "block {IP-OR-KEY | --account NAME}",
 		Short: "Block an IP address, a network or a client in the whole cluster",
@@ -29,26 +30,33 @@ func (c *command) block() *cobra.Command {
 address are denied whatever key they carry. An IPv6 address stands for its whole /64, unless
 you add /128. The argument may be a line of a published list, with a comment after # or ;.
 
-Blocking the same address, network or key again replaces the end time. A block in the rule
-file is independent: requests are denied as long as either block lasts.
+Blocking the same address, network or key again replaces the end time and the reason. A block
+in the rule file is independent: requests are denied as long as either block lasts.
 
 The block survives restarts and changes to the rule file. It has no effect when Envoy sends
 descriptors, because only the limits in their domain apply to those requests.`,
 		Example: `  ringlimit block 192.0.2.0/24
-  ringlimit block cust_13 --for 1h`,
-		Args: orAccount(exactArgs(1)),
+  ringlimit block cust_13 --for 1h --reason "card testing"
+  ringlimit block --from drop.txt --reason drop --replace`,
+		Args: orAccount(oneArgumentUnless("from")),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			until, err := blockEnd(cmd, duration)
+			if err = cmp.Or(err, validText(map[string]string{"--reason": reason})); err != nil {
+				return err
+			}
+			if cmd.Flags().Changed("from") {
+				return c.blockFile(cmd, &admin, from, rules.BlockChange{Until: until, Reason: reason, Replace: replace})
+			}
+			if replace {
+				return errors.New("--replace: needs --from")
+			}
 			entry, err := selectedBlock(cmd, args, literal)
 			if err != nil {
 				return err
 			}
 			entry.Secret = secret
-			if cmd.Flags().Changed("for") {
-				if duration < time.Second {
-					return fmt.Errorf("--for: is %v; it must be at least 1s", duration)
-				}
-				entry.Until = time.Now().Add(duration).Truncate(time.Millisecond).UTC()
-			}
+			entry.Until = until
+			entry.Reason = reason
 			node, err := admin.client()
 			if err != nil {
 				return err
@@ -63,7 +71,24 @@ descriptors, because only the limits in their domain apply to those requests.`,
 	cmd.Flags().String("account", "", "block all keys of this account")
 	cmd.Flags().BoolVar(&secret, "secret", false, "store only the hash of the key; key hashing must be on")
 	cmd.Flags().BoolVar(&literal, "literal", false, literalBlockUsage)
+	cmd.Flags().StringVar(&reason, "reason", "", "a note for operators, which the client never sees")
+	cmd.Flags().StringVar(&from, "from", "", "block the addresses and networks in this `file`, one per line; - is stdin")
+	cmd.Flags().BoolVar(&replace, "replace", false, "with --from, unblock other addresses that have this --reason")
+	cmd.MarkFlagsMutuallyExclusive("from", "secret")
+	cmd.MarkFlagsMutuallyExclusive("from", "literal")
+	cmd.MarkFlagsMutuallyExclusive("from", "account")
 	return cmd
+}
+
+// blockEnd returns when a block with the flag --for ends, or the zero Time if it has no such flag.
+func blockEnd(cmd *cobra.Command, duration time.Duration) (time.Time, error) {
+	if !cmd.Flags().Changed("for") {
+		return time.Time{}, nil
+	}
+	if duration < time.Second {
+		return time.Time{}, fmt.Errorf("--for: is %v; it must be at least 1s", duration)
+	}
+	return time.Now().Add(duration).Truncate(time.Millisecond).UTC(), nil
 }
 
 const literalBlockUsage = "take the key exactly as written, even if it looks like an IP address"
@@ -100,10 +125,7 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 	if err := node.Decode(a.Body, &stored); err != nil {
 		return err
 	}
-	if onlyDomains, _ := node.HasOnlyDomains(cmd.Context()); onlyDomains { // the write has succeeded anyway
-		fmt.Fprintln(c.stderr, "warning: the cluster has only Envoy domains, and blocks do not apply to their descriptors; "+
-			"give the domain a descriptor with that value and requests_per_unit: 0 instead")
-	}
+	c.warnIfOnlyDomains(cmd, node)
 	c.warnUnlessStored(node.Confirmation())
 	created := a.Status == http.StatusCreated
 	result := state{Entity: blockName(stored).String(), ETag: a.ETag, Created: &created, Body: a.Body, Confirmation: node.Confirmation()}
@@ -113,6 +135,13 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 			fmt.Fprintln(w, "it is also blocked by", ruleFileUntil(endOf(stored, adminfront.Forever)))
 		}
 	})
+}
+
+func (c *command) warnIfOnlyDomains(cmd *cobra.Command, node *apiclient.Client) {
+	if onlyDomains, _ := node.HasOnlyDomains(cmd.Context()); onlyDomains { // the write has succeeded anyway
+		fmt.Fprintln(c.stderr, "warning: the cluster has only Envoy domains, and blocks do not apply to their descriptors; "+
+			"give the domain a descriptor with that value and requests_per_unit: 0 instead")
+	}
 }
 
 // subjectOf names the address or client of an entry, so that a mistyped address is seen to be taken for a key.
@@ -144,6 +173,7 @@ func ruleFileUntil(end string) string {
 func (c *command) unblock() *cobra.Command {
 	var admin adminFlags
 	var literal, liftFile bool
+	var from, reason string
 	cmd := &cobra.Command{
 		Use:   "unblock {IP-OR-KEY | --account NAME}",
 		Short: "End the block of an IP address, a network or a client",
@@ -159,8 +189,14 @@ block, so also remove it from the file.
 To delete an entry with several fields, use "ringlimit rules delete --blocked". To lift a
 block that a rule's block_for has started, use "ringlimit reset".`,
 		Example: "  ringlimit unblock 192.0.2.0/24",
-		Args:    orAccount(exactArgs(1)),
+		Args:    orAccount(oneArgumentUnless("from", "reason")),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("from") {
+				return c.unblockFile(cmd, &admin, from)
+			}
+			if cmd.Flags().Changed("reason") {
+				return c.changeBlocks(cmd, &admin, rules.BlockChange{Reason: reason, Replace: true})
+			}
 			entry, err := selectedBlock(cmd, args, literal)
 			if err != nil { // such a key may be blocked all the same
 				entry, err = selectedBlock(cmd, args, true)
@@ -179,6 +215,10 @@ block that a rule's block_for has started, use "ringlimit reset".`,
 	cmd.Flags().String("account", "", "unblock this account")
 	cmd.Flags().BoolVar(&liftFile, "rule-file", false, "also lift the rule file's block, until the next SIGHUP")
 	cmd.Flags().BoolVar(&literal, "literal", false, literalBlockUsage)
+	cmd.Flags().StringVar(&from, "from", "", "unblock the addresses and networks in this `file`; the rule file's blocks remain")
+	cmd.Flags().StringVar(&reason, "reason", "", "unblock all addresses and networks with this reason; the rule file's blocks remain")
+	cmd.MarkFlagsMutuallyExclusive("from", "reason", "rule-file")
+	cmd.MarkFlagsMutuallyExclusive("from", "reason", "account")
 	return cmd
 }
 
@@ -279,10 +319,18 @@ func blocksText(w io.Writer, entries []rules.ListEntry) {
 		fmt.Fprintln(w, "the blocked list is empty")
 		return
 	}
+	hasReasons := slices.ContainsFunc(entries, func(e rules.ListEntry) bool { return e.Reason != "" })
 	rows := [][]string{{"IP", "CLIENT", "ROUTE", "UNTIL"}}
+	if hasReasons {
+		rows[0] = append(rows[0], "REASON")
+	}
 	for _, e := range entries {
 		client := strings.Trim(quoted(e.Client), `"`) // a key may have control characters
-		rows = append(rows, []string{cmp.Or(e.IP, "-"), cmp.Or(client, "-"), cmp.Or(e.Route, "-"), endOf(e, "-")})
+		row := []string{cmp.Or(e.IP, "-"), cmp.Or(client, "-"), cmp.Or(e.Route, "-"), endOf(e, "-")}
+		if hasReasons {
+			row = append(row, printable(cmp.Or(e.Reason, "-")))
+		}
+		rows = append(rows, row)
 	}
 	addAccountColumn(rows, entries)
 	table(w, rows)

@@ -162,7 +162,7 @@ func New(cfg Config) http.Handler {
 		s.mux.HandleFunc(sessionPath, s.session)
 	}
 	s.mux.HandleFunc(limitsPath, get(s.limits))
-	s.mux.HandleFunc(blockedPath, get(s.list(Blocked)))
+	s.mux.HandleFunc(blockedPath, s.blocked)
 	s.mux.HandleFunc(exemptPath, get(s.list(Exempt)))
 	s.mux.Handle(metricsPath, cfg.Metrics)
 	s.mux.HandleFunc("/debug/pprof/", get(listProfiles))

@@ -29,6 +29,7 @@ const (
 	Accounts       = 6 // accounts, and overrides with until
 	Restore        = 6 // merges counters from a backup, and takes over its naming key
 	RouteCosts     = 6 // the field costs of a rule, and holds that are handed off with their route's cost
+	ListReasons    = 6 // the field reason of an entry of blocked or exempt
 )
 
 // releases has the first release that announces each level.

@@ -24,6 +24,7 @@ var entityFields = map[string]uint8{
 	"tier": Original, "rules": Original, "secret": Original,
 	"overrides": Refunds, "billing_day": Refunds, "ip": Refunds, "client": Refunds, "route": Refunds, "until": Refunds,
 	"account": Accounts,
+	"reason":  ListReasons,
 }
 
 // ruleFields has the fields of a rule.

@@ -51,3 +51,26 @@ func (n *Node) entryToDelete(name, stored rules.EntityName, p live.Precondition)
 	}
 	return stored
 }
+
+// ChangedBlocks is the result of [Node.ChangeBlocks].
+type ChangedBlocks struct {
+	Counts rules.BlockCounts
+	Reason string
+
+	live.Confirmation
+}
+
+// ChangeBlocks makes the change in the JSON form of a [rules.BlockChange].
+func (n *Node) ChangeBlocks(body []byte, abandoned <-chan struct{}) (changed ChangedBlocks, err error) {
+	now := time.Unix(0, n.clock.Now())
+	change, err := rules.ParseBlockChange(body, now)
+	if err == nil {
+		changed.Reason = change.Reason
+		changed.Confirmation, err = n.commit(abandoned, func() (err error) {
+			changed.Counts, err = n.rules.ChangeBlocks(change, now)
+			return err
+		})
+	}
+	n.metrics.RuleChange(err)
+	return changed, err
+}

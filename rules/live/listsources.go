@@ -182,6 +182,7 @@ func (s *Store) fileBody(name rules.EntityName, candidates ...[]byte) []byte {
 	}
 	endless := listEntryOf(s.entries.get(name).Body)
 	endless.Until = time.Time{}
+	endless.Reason = ""
 	if _, body := endless.Entity(name.Kind); s.isFileBody(name, body) {
 		return body
 	}

@@ -190,5 +190,5 @@ func longListChanges(kind rules.EntityKind, from, to *rules.Set) (changes []rule
 func sameListEntry(name rules.EntityName, a, b *rules.Set) bool {
 	ofA, inA := a.ListEntry(name)
 	ofB, inB := b.ListEntry(name)
-	return inA == inB && ofA.Until.Equal(ofB.Until)
+	return inA == inB && ofA.Until.Equal(ofB.Until) && ofA.Reason == ofB.Reason
 }

@@ -106,7 +106,7 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	var connected atomic.Bool
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
 	resp, err := c.http.Do(req.WithContext(httptrace.WithClientTrace(ctx, trace)))
-	isChange := ask.Method == http.MethodPut || ask.Method == http.MethodDelete
+	isChange := ask.Method == http.MethodPut || ask.Method == http.MethodPatch || ask.Method == http.MethodDelete
 	if err != nil && isChange && connected.Load() {
 		return Response{}, fmt.Errorf("%s did not answer, so the change may have been made, or may still be made: %w", c.Base, withoutURL(err))
 	}
