@@ -189,6 +189,8 @@ func (c *checker) ruleChanges(n *node) {
 		c.expect(n, 200, put.with("If-Match", created.header.Get("Ringlimit-ETag")))
 		c.conditionalReads(n, path)
 	}
+	c.expectText(n, 200, admin("PATCH", "/v1/blocked", `{"add":["198.51.100.0/28"],"reason":"drop"}`), `"added":1`)
+	c.expect(n, 400, admin("PATCH", "/v1/blocked", `{"add":["alice"]}`))
 	c.conditionalReads(n, "/v1/blocked")
 	c.conditionalReads(n, "/v1/exempt")
 	c.expectText(n, 200, admin("GET", "/v1/keys/alice?ip=203.0.113.9", ""), `"reason":"blocked"`)
@@ -343,7 +345,7 @@ func (c *checker) badBodies(n *node) {
 // maxBodyBytes returns the size limit that the description states for a request.
 func maxBodyBytes(r request) int {
 	switch {
-	case strings.HasPrefix(r.path, "/v1/domains/"):
+	case strings.HasPrefix(r.path, "/v1/domains/"), r.path == "/v1/blocked":
 		return 12 << 20
 	case r.port == adminPort:
 		return 1 << 20
