@@ -17,6 +17,8 @@ const (
 	readTimeout = 900 * time.Millisecond
 	// storeTimeout is how long a write waits for the members to store it.
 	storeTimeout = 2 * time.Second
+	// timePerThousand is added to storeTimeout for each thousand entries of a write, such as a published block list.
+	timePerThousand = 200 * time.Millisecond
 	// A member that has let a wait time out gets only silentTimeout in later writes, for the next silentFor. Writes are
 	// made one at a time, so a frozen member would otherwise delay each queued write by the whole timeout.
 	silentTimeout = 100 * time.Millisecond
@@ -70,31 +72,32 @@ func (r *Rules) Commit(abandoned <-chan struct{}, write func() error) (Confirmat
 		return Confirmation{}, ErrAbandoned
 	}
 	defer r.commits.unlock()
-	changed, err := r.writeInOrder(abandoned, write)
+	written, err := r.writeInOrder(abandoned, write)
 	switch {
 	case err != nil && !errors.Is(err, ErrNotFound):
 		return Confirmation{}, err
-	case changed:
-		return r.spreadChange(), err
+	case written > 0:
+		return r.spreadChange(written), err
 	case r.provisional.Load() != nil: // the store does not have the active rules yet
 		return Confirmation{}, err
 	}
-	return r.spread(), err
+	return r.spread(storeTimeout), err
 }
 
 // CommitIfChanged is like [Rules.Commit], but does not wait for the members if write changes nothing.
 func (r *Rules) CommitIfChanged(write func() error) (Confirmation, error) {
 	r.commits.lock(nil)
 	defer r.commits.unlock()
-	changed, err := r.writeInOrder(nil, write)
-	if err != nil || !changed {
+	written, err := r.writeInOrder(nil, write)
+	if err != nil || written == 0 {
 		return Confirmation{}, err
 	}
-	return r.spreadChange(), nil
+	return r.spreadChange(written), nil
 }
 
-// writeInOrder calls write so that its change wins over all earlier ones. The caller has the turn.
-func (r *Rules) writeInOrder(abandoned <-chan struct{}, write func() error) (changed bool, err error) {
+// writeInOrder calls write so that its change wins over all earlier ones, and returns how many entries it has
+// written. The caller has the turn.
+func (r *Rules) writeInOrder(abandoned <-chan struct{}, write func() error) (written uint64, err error) {
 	digest := r.store.Summary().Digest
 	if !r.fetchAll() {
 		r.store.orderByClock(r.cfg.Now())
@@ -111,17 +114,17 @@ func (r *Rules) writeInOrder(abandoned <-chan struct{}, write func() error) (cha
 	}
 	select {
 	case <-abandoned: // the write could undo one that the caller has made since
-		return false, ErrAbandoned
+		return 0, ErrAbandoned
 	default:
 	}
 	before := r.store.writes.Load()
 	err = write()
-	return r.store.writes.Load() != before, err
+	return r.store.writes.Load() - before, err
 }
 
 // spreadChange spreads a new write. If no member stores it, it also waits for the clock. The caller has the turn.
-func (r *Rules) spreadChange() Confirmation {
-	c := r.spread()
+func (r *Rules) spreadChange(entries uint64) Confirmation {
+	c := r.spread(storeTimeout + time.Duration(entries/1000)*timePerThousand)
 	if c.Unconfirmed {
 		time.Sleep(waitForClock(r.store.Summary().Version, r.cfg.Now())) //nolint:forbidigo // it waits for the clock itself
 	}
@@ -145,13 +148,13 @@ func (r *Rules) fetchAll() bool {
 func (r *Rules) Confirm() Confirmation {
 	r.commits.lock(nil)
 	defer r.commits.unlock()
-	return r.spread()
+	return r.spread(storeTimeout)
 }
 
 // spread has all members store this node's rules. The caller has the turn.
-func (r *Rules) spread() (c Confirmation) {
+func (r *Rules) spread(timeout time.Duration) (c Confirmation) {
 	digest := r.store.Summary().Digest
-	stored, unreached := r.askAll(storeTimeout, func(ctx context.Context, m membership.Member) error {
+	stored, unreached := r.askAll(timeout, func(ctx context.Context, m membership.Member) error {
 		if !level.Has(m.Level, level.StoreRules) {
 			return r.awaitGossip(ctx, m, digest)
 		}

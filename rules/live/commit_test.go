@@ -3,12 +3,14 @@ package live
 import (
 	"context"
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // slowPeer is a member whose rules never arrive.
@@ -50,6 +52,27 @@ func TestASlowFetchDoesNotShortenTheWaitForStoring(t *testing.T) {
 		}
 		if _, c := commitPut(t, r); c.Unconfirmed {
 			t.Errorf("%+v", c)
+		}
+	})
+}
+
+func TestALargeWriteWaitsLongerForTheMembers(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := besideSlowPeer(t)
+		r.cfg.Push = func(ctx context.Context, _ membership.Member) error {
+			time.Sleep(storeTimeout + timePerThousand/2)
+			return ctx.Err()
+		}
+		var change rules.BlockChange
+		for i := range 1000 {
+			change.Add = append(change.Add, fmt.Sprintf("10.0.%d.%d", i/256, i%256))
+		}
+		c, err := r.Commit(nil, func() error {
+			_, err := r.ChangeBlocks(change, time.Now())
+			return err
+		})
+		if c.Unconfirmed || err != nil {
+			t.Errorf("%+v, %v", c, err)
 		}
 	})
 }

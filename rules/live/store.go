@@ -25,7 +25,7 @@ type Store struct {
 	summary atomic.Pointer[Summary]
 	changed chan struct{}
 	room    room
-	writes  atomic.Uint64 // how many this node has made
+	writes  atomic.Uint64 // how many entries this node has written
 
 	mu      sync.Mutex
 	entries entryMap

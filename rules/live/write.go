@@ -161,7 +161,7 @@ func (s *Store) write(changes map[rules.EntityName][]byte) error {
 		return err
 	}
 	s.install(written, set)
-	s.writes.Add(1)
+	s.writes.Add(uint64(len(written)))
 	return nil
 }
 
