@@ -24,3 +24,12 @@ func (n *Node) Usage(ctx context.Context, req Request) (limit.Usage, error) {
 func (n *Node) Lookup(ctx context.Context, req Request) (status.Lookup, error) {
 	return n.node.Lookup(ctx, req)
 }
+
+// AllUsage calls visit with every counter of the cluster that the filter selects, some at a time and in no
+// particular order. Each counter appears once, even while nodes join or leave. done is the part of the work that
+// is complete, from 0 to 1. visit may get no counters, and must not keep the slice.
+//
+// AllUsage stops at the first error of visit. It also fails if a part of the cluster cannot be read.
+func (n *Node) AllUsage(ctx context.Context, filter status.CounterFilter, visit func(counters []status.Counter, done float64) error) error {
+	return n.node.ListUsage(ctx, n.node.ListCounters, filter, visit)
+}

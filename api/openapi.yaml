@@ -1567,6 +1567,32 @@ paths:
         '415': {$ref: '#/components/responses/UnsupportedMediaType'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/usage/all:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    get:
+      operationId: listUsage
+      tags: [Cluster]
+      summary: Stream every counter of the cluster
+      description: Needs the same permission as a change. The list is complete only if the last line has `done`.
+      security: [{}, {adminToken: []}]
+      parameters:
+        - {name: tier, in: query, description: Only rules of this tier., schema: {type: string}}
+        - {name: rule, in: query, description: Only this rule., schema: {type: string}}
+        - {name: above, in: query, description: The least used share., schema: {type: number, minimum: 0, maximum: 1}}
+        - {name: blocked, in: query, description: Only clients that are denied now., schema: {type: boolean}}
+      responses:
+        '200':
+          description: JSON lines.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/jsonl:
+              schema: {type: array, items: {$ref: '#/components/schemas/UsageLine'}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/session:
     servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
     post:
@@ -2337,6 +2363,35 @@ components:
         tier:
           description: Present if the limit applies only to requests that name this tier.
           type: string
+
+    UsageLine:
+      description: Has one of its fields.
+      type: object
+      properties:
+        counter: {$ref: '#/components/schemas/Counter'}
+        progress: {type: number, minimum: 0, maximum: 1}
+        done: {type: boolean}
+        error: {type: string}
+
+    Counter:
+      description: The figures are those of LimitUsage.
+      type: object
+      required: [tier, rule, used, limit, remaining, reset_at, state]
+      properties:
+        tier: {type: string, description: Empty for a client's own rule.}
+        rule: {type: string}
+        client: {type: string}
+        account: {type: string}
+        by: {type: object, additionalProperties: {type: string}, description: The other values that the rule counts by.}
+        used: {type: integer, format: int64}
+        limit: {type: integer, format: int64}
+        remaining: {type: integer, format: int64}
+        in_use: {type: integer, format: int64}
+        region_share: {type: integer, format: int64}
+        reset_at: {type: string, format: date-time}
+        state: {type: string, enum: [open, used_up, in_use, blocked]}
+        blocked_until: {type: string, format: date-time}
+        shadow: {type: boolean}
 
     RefundRequest:
       description: The fields of the earlier check, with the amount to refund as `cost`.

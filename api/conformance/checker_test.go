@@ -2,6 +2,7 @@ package conformance
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -198,4 +199,17 @@ func validateResponse(input *openapi3filter.RequestValidationInput, on port, res
 		Body:                   io.NopCloser(bytes.NewReader(resp.body)),
 		Options:                input.Options,
 	})
+}
+
+// decodeJSONLines returns the lines of a body as an array.
+func decodeJSONLines(body io.Reader, _ http.Header, _ *openapi3.SchemaRef, _ openapi3filter.EncodingFn) (any, error) {
+	var lines []any
+	for decoder := json.NewDecoder(body); decoder.More(); {
+		var line any
+		if err := decoder.Decode(&line); err != nil {
+			return nil, err
+		}
+		lines = append(lines, line)
+	}
+	return lines, nil
 }

@@ -138,6 +138,8 @@ func TestSchemasHaveTheFieldsOfTheirGoTypes(t *testing.T) {
 		"ClientLimit":     status.ClientLimit{},
 		"Lookup":          status.Lookup{},
 		"ClusterProblem":  status.Problem{},
+		"Counter":         status.Counter{},
+		"UsageLine":       adminfront.UsageLine{},
 		"Counts":          status.Counts{},
 		"Departure":       status.Departure{},
 		"Descriptor":      descriptor.Entry{},

@@ -11,11 +11,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/getkin/kin-openapi/openapi3filter"
+
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
 func TestRealTrafficMatchesTheDescription(t *testing.T) {
 	c := &checker{t: t, doc: loadDescription(t), seen: map[outcome]bool{}, samples: map[endpoint]request{}}
+	openapi3filter.RegisterBodyDecoder("application/jsonl", decodeJSONLines)
 	n := startNode(t, func(s *settings.Settings) {
 		s.MaxRetryWait = time.Minute
 		s.IgnorePathCase = true
@@ -239,6 +242,9 @@ func (c *checker) cluster(n *node) {
 	c.expect(n, 400, admin("GET", "/v1/keys/alice?unknown=1", ""))
 	c.expect(n, 200, admin("GET", "/v1/status", ""))
 	c.expect(n, 200, admin("GET", "/v1/top", ""))
+	c.expectText(n, 200, admin("GET", "/v1/usage/all", ""), `"counter"`, `{"done":true}`)
+	c.expect(n, 200, admin("GET", "/v1/usage/all?tier=default&rule=a&above=0.8&blocked=true", ""))
+	c.expect(n, 400, admin("GET", "/v1/usage/all?above=80", ""))
 	c.expect(n, 200, admin("GET", "/v1/history", ""))
 	c.expect(n, 200, admin("GET", "/v1/members", ""))
 	c.expect(n, 200, admin("GET", "/v1/ring", ""))

@@ -57,8 +57,13 @@ type adminFlags struct {
 }
 
 func (a *adminFlags) bind(f *pflag.FlagSet, env settings.Env) {
-	a.env = env
 	a.tls.bind(f)
+	a.bindAddress(f, env)
+}
+
+// bindAddress is bind for a command that has the TLS flags already.
+func (a *adminFlags) bindAddress(f *pflag.FlagSet, env settings.Env) {
+	a.env = env
 	f.StringVar(&a.address, "admin", defaultAdmin, "admin address of a node")
 	f.StringVar(&a.tokenFile, "admin-token-file", "", "file with an admin token (default: $RINGLIMIT_ADMIN_TOKEN_FILE, but only for the default --admin address)")
 }

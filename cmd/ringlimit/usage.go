@@ -51,7 +51,8 @@ To see a rule that counts by IP address or by an attribute, pass --ip or --attri
 is an IP address, --ip defaults to that address. To see a rule that counts each route
 separately, pass --route.`,
 		Example: `  ringlimit usage alice
-  ringlimit usage cust_42 --tier pro --attribute org=acme`,
+  ringlimit usage cust_42 --tier pro --attribute org=acme
+  ringlimit usage --all --rule monthly --above 80% --output csv`,
 		Args: orAccount(exactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := req.complete(args, attributes); err != nil {
@@ -70,6 +71,7 @@ separately, pass --route.`,
 	bindLiteralKey(f, &req.Literal)
 	bindLimit(f, &req.Limit)
 	server.bind(f)
+	c.addAllUsage(cmd, &req.Tier, &server.tls)
 	settings.AcceptSpellings(f)
 	return cmd
 }

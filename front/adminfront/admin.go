@@ -155,6 +155,9 @@ func New(cfg Config) http.Handler {
 	if finder, ok := cfg.Cluster.(ClientFinder); ok {
 		s.mux.HandleFunc(lookupPath, lookUp(finder))
 	}
+	if lister, ok := cfg.Cluster.(UsageLister); ok {
+		s.mux.HandleFunc(AllUsagePath, get(s.allUsage(lister)))
+	}
 	if cfg.Status != nil {
 		s.mux.HandleFunc(statusPath, get(s.status(func(c *status.Cluster) any { return c })))
 		s.mux.HandleFunc("/v1/top", get(s.status(func(c *status.Cluster) any { return &c.Top })))

@@ -66,6 +66,9 @@ func (c *listedCluster) Check() error {
 	if n.place.Seed() != c.known.Place.Seed() {
 		return errors.New("this node has joined another cluster, which orders counters differently; try again")
 	}
+	if n.life.State().Leaving() {
+		return errors.New("this node is stopping; ask another node")
+	}
 	owners := 0
 	for _, m := range n.Members() {
 		switch {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ring"
 	"github.com/ringlimit/ringlimit/rules"
@@ -94,6 +95,7 @@ func TestListingNeedsAllNodesUpgraded(t *testing.T) {
 }
 
 func TestListingFailsWhenTheSeedChanges(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, parseRules(t, monthlyRules), 1, asItIs)

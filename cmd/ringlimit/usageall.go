@@ -1,0 +1,162 @@
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// The flags of usage that need --all, and those that also work without it.
+var (
+	onlyAllUsageFlags = []string{"rule", "above", "blocked", "admin", "admin-token-file"}
+	sharedUsageFlags  = []string{"all", "tier", "output", "ca", "cert", "key-file"}
+)
+
+// addAllUsage adds --all and its flags to the command usage. tier and secured are the values of its other flags.
+func (c *command) addAllUsage(cmd *cobra.Command, tier *string, secured *tlsFlags) {
+	var all bool
+	var filter status.CounterFilter
+	var admin adminFlags
+	f := cmd.Flags()
+	f.BoolVar(&all, "all", false, "list every counter of the cluster, in place of KEY")
+	f.StringVar(&filter.Rule, "rule", "", "with --all: only this rule")
+	f.Var((*percentage)(&filter.Above), "above", "with --all: only counters that have used at least this share, such as 80%")
+	f.BoolVar(&filter.Blocked, "blocked", false, "with --all: only clients that are blocked or have nothing left")
+	f.Var(tableFormat{&c.out.format}, "output", "output format: text or json; with --all also csv")
+	admin.bindAddress(f, c.env)
+	describeValue(f.Lookup("above"), "a percentage from 0% to 100%; write it like 80%")
+	describeValue(f.Lookup("output"), "text, json or csv")
+
+	checkKey, showOne := cmd.Args, cmd.RunE
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if all {
+			return checkAllUsage(cmd.Flags(), args)
+		}
+		return cmp.Or(c.checkOneUsage(cmd.Flags()), checkKey(cmd, args))
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if !all {
+			return showOne(cmd, args)
+		}
+		filter.Tier = *tier
+		admin.tls = *secured
+		return c.listUsage(cmd.Context(), &admin, filter)
+	}
+}
+
+func checkAllUsage(flags *pflag.FlagSet, args []string) (err error) {
+	if len(args) > 0 {
+		return errors.New("--all lists all clients; remove it, or remove KEY" + hintForBool(flags, args))
+	}
+	flags.Visit(func(f *pflag.Flag) {
+		switch {
+		case f.Name == "server" || f.Name == "token-file":
+			err = fmt.Errorf("--%s: --all asks the admin port; use --admin and --admin-token-file", f.Name)
+		case !slices.Contains(onlyAllUsageFlags, f.Name) && !slices.Contains(sharedUsageFlags, f.Name):
+			err = fmt.Errorf("--%s: cannot be used with --all", f.Name)
+		}
+	})
+	return err
+}
+
+func (c *command) checkOneUsage(flags *pflag.FlagSet) error {
+	if i := slices.IndexFunc(onlyAllUsageFlags, flags.Changed); i >= 0 {
+		return fmt.Errorf("--%s: needs --all", onlyAllUsageFlags[i])
+	}
+	if c.out.format == csvFormat {
+		return errors.New("--output: csv needs --all")
+	}
+	return nil
+}
+
+// listUsage prints the counters as they arrive.
+func (c *command) listUsage(ctx context.Context, admin *adminFlags, filter status.CounterFilter) error {
+	const progressSteps = 1000
+	node, err := admin.client()
+	if err != nil {
+		return err
+	}
+	bar := newProgress(c.stderr)
+	defer bar.clear()
+	out := bufio.NewWriterSize(bar.sharing(c.out.w), 64<<10)
+	rows := newCounterWriter(c.out.format, out)
+	err = node.AllUsage(ctx, filter, func(line *adminfront.UsageLine) error {
+		if line.Counter != nil {
+			return rows.write(line.Counter)
+		}
+		err := out.Flush() // the bar must not appear in the middle of a row
+		if line.Progress != nil {
+			bar.show("listing counters", int64(*line.Progress*progressSteps), progressSteps)
+		}
+		return err
+	})
+	if err == nil {
+		err = rows.end()
+	}
+	return cmp.Or(err, out.Flush())
+}
+
+// sharing returns a writer to w that first removes the bar, if w is a terminal too.
+func (p *progress) sharing(w io.Writer) io.Writer {
+	if newProgress(w).terminal == nil {
+		return w
+	}
+	return barClearer{p, w}
+}
+
+type barClearer struct {
+	bar *progress
+	w   io.Writer
+}
+
+func (b barClearer) Write(text []byte) (int, error) {
+	b.bar.clear()
+	return b.w.Write(text)
+}
+
+// percentage is a flag for a share from 0 to 1. It needs the sign %, because 1 could mean 1% or all.
+type percentage float64
+
+func (p *percentage) Type() string { return "percent" }
+
+func (p *percentage) String() string {
+	if *p == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%g%%", float64(*p)*100)
+}
+
+func (p *percentage) Set(text string) error {
+	number, hasSign := strings.CutSuffix(strings.TrimSpace(text), "%")
+	value, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
+	if valid := hasSign && err == nil && value >= 0 && value <= 100; !valid {
+		return errors.New("must be from 0% to 100%")
+	}
+	*p = percentage(value / 100)
+	return nil
+}
+
+const csvFormat format = "csv"
+
+// tableFormat is the flag --output of a command that can also write CSV.
+type tableFormat struct{ *format }
+
+func (f tableFormat) Set(text string) error {
+	if strings.EqualFold(text, string(csvFormat)) {
+		*f.format = csvFormat
+		return nil
+	}
+	return f.format.Set(text)
+}

@@ -1,0 +1,16 @@
+package admin
+
+import (
+	"context"
+
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// AllUsage implements adminfront.UsageLister.
+func (a cluster) AllUsage(ctx context.Context, filter status.CounterFilter, visit func([]status.Counter, float64) error) error {
+	n, err := a.get()
+	if err != nil {
+		return err
+	}
+	return n.AllUsage(ctx, filter, visit)
+}

@@ -1,0 +1,118 @@
+package apiclient
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/files/textfile"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+const (
+	// streamSilence is how long a stream may be silent. A node gives up on a part of its cluster sooner.
+	streamSilence = time.Minute
+	maxLineBytes  = 1 << 20
+)
+
+var errSilent = fmt.Errorf("it sent nothing for %v", streamSilence)
+
+// AllUsage calls visit with each line of counters or progress. It returns an error unless the node has
+// confirmed that the listing is complete.
+func (c *Client) AllUsage(ctx context.Context, filter status.CounterFilter, visit func(*adminfront.UsageLine) error) error {
+	defer c.http.CloseIdleConnections()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	silence := time.AfterFunc(streamSilence, func() { cancel(errSilent) })
+	defer silence.Stop()
+	resp, err := c.openStream(ctx, adminfront.AllUsagePath+"?"+filterQuery(filter).Encode())
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+
+	lines := bufio.NewScanner(&watchedReader{resp.Body, silence})
+	lines.Buffer(make([]byte, maxLineBytes), maxLineBytes)
+	for lines.Scan() {
+		var line adminfront.UsageLine
+		if err := json.Unmarshal(lines.Bytes(), &line); err != nil {
+			return c.incomplete(cmp.Or(context.Cause(ctx), lines.Err(), err))
+		}
+		if line.Error != "" {
+			return fmt.Errorf("the list is incomplete: %s", line.Error)
+		}
+		if line.Done {
+			return nil
+		}
+		if err := visit(&line); err != nil {
+			return err
+		}
+	}
+	return c.incomplete(cmp.Or(context.Cause(ctx), lines.Err(), io.ErrUnexpectedEOF))
+}
+
+func (c *Client) incomplete(cause error) error {
+	return fmt.Errorf("the list is incomplete: the response of %s broke off: %w", c.Base, cause)
+}
+
+func filterQuery(filter status.CounterFilter) url.Values {
+	query := url.Values{}
+	if filter.Tier != "" {
+		query.Set("tier", filter.Tier)
+	}
+	if filter.Rule != "" {
+		query.Set("rule", filter.Rule)
+	}
+	if filter.Above != 0 {
+		query.Set("above", strconv.FormatFloat(filter.Above, 'f', -1, 64))
+	}
+	if filter.Blocked {
+		query.Set("blocked", "true")
+	}
+	return query
+}
+
+// openStream sends a GET whose response may take any time. The caller closes the body.
+func (c *Client) openStream(ctx context.Context, path string) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.Base+path, nil)
+	if err != nil {
+		return nil, err
+	}
+	for name, value := range new(Request).headers(c.Token) {
+		req.Header.Set(name, value)
+	}
+	resp, err := (&http.Client{Transport: c.http.Transport}).Do(req)
+	if err != nil {
+		return nil, fmt.Errorf("cannot connect to %s: %w", c.Base, withoutURL(err))
+	}
+	if resp.StatusCode == http.StatusOK {
+		return resp, nil
+	}
+	defer resp.Body.Close()
+	body, err := textfile.ReadAll(resp.Body, c.Base+path, maxResponseBytes)
+	if err != nil {
+		return nil, err
+	}
+	return nil, c.refusal(resp, body)
+}
+
+// watchedReader runs a timer only while it waits for data, so that a slow consumer does not set it off.
+type watchedReader struct {
+	io.Reader
+	silence *time.Timer
+}
+
+func (r *watchedReader) Read(p []byte) (int, error) {
+	r.silence.Reset(streamSilence)
+	defer r.silence.Stop()
+	return r.Reader.Read(p)
+}

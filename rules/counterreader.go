@@ -1,0 +1,237 @@
+package rules
+
+import (
+	"bytes"
+	"cmp"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// A CounterReader works back from the names of counters to their clients and their current limits. It is not
+// safe for concurrent use.
+type CounterReader struct {
+	set        *Set
+	keysByHash map[string]string        // of the clients that the rules name
+	sharers    map[string][]*limit.Rule // the tiers' rules with `counter`, by the prefix of their counters
+	matches    Matches
+}
+
+// CounterReader returns a reader for the Set. If names are hashed, it visits every client and every block.
+func (s *Set) CounterReader() *CounterReader {
+	r := &CounterReader{set: s, keysByHash: map[string]string{}, sharers: map[string][]*limit.Rule{}}
+	for _, tier := range s.tierNames {
+		for shared, rule := range s.tiers[tier].sharedRules {
+			r.sharers[shared.prefix] = append(r.sharers[shared.prefix], rule)
+		}
+	}
+	if s.namer == nil {
+		return r
+	}
+	for id := range s.clients.All() {
+		r.learnKey(id)
+	}
+	for entry := range s.blocked.all {
+		r.learnKey(entry.Client)
+	}
+	return r
+}
+
+func (r *CounterReader) learnKey(key string) {
+	if key != "" && !strings.HasPrefix(key, HashedPrefix) {
+		r.keysByHash[r.set.namer.Hash(key)] = key
+	}
+}
+
+// Counted says what a counter counts.
+type Counted struct {
+	// Winner has the counter, and the rule that applies to it now.
+	Winner
+	// IsBlock reports that the name was that of the Winner's block; see [Winner.Block].
+	IsBlock bool
+	// Tier and Name identify the rule.
+	Tier, Name string
+	// Client, Account and Others are the values that the rule counts by. Others has them by their names in `by`.
+	Client, Account string
+	Others          map[string]string
+}
+
+// counterParts is the name of a counter, taken apart.
+type counterParts struct {
+	of        EntityName
+	rule      string
+	prefix    []byte // the name up to the values
+	nameParts []byte // the prefix without the tier or client
+	by        []property
+}
+
+// Read describes a counter that was last charged under the rule stored. It returns false if no rule counts
+// under this name any more, or if the counter is not that of a rule or a caller's limit.
+func (r *CounterReader) Read(name []byte, stored *limit.Rule) (Counted, bool) {
+	parts, ok := cutCounter(name)
+	if !ok {
+		return Counted{}, false
+	}
+	c := Counted{Name: parts.rule}
+	if parts.of.Kind == ClientEntity {
+		c.Client = parts.of.Name
+	}
+	suffix, ok := c.readValues(parts.by, name[len(parts.prefix):])
+	c.Counter = name[:len(name)-len(suffix)]
+	c.IsBlock = len(suffix) > 0
+	if !ok {
+		return Counted{}, false
+	}
+	if parts.of.Kind == CallerEntity {
+		c.Rule, c.Tier = stored, limit.CallerTier
+		return c, !c.IsBlock
+	}
+	if c.Rule = r.currentRule(c.Counter, &parts, stored); c.Rule != nil {
+		c.Tier, c.Name = c.Rule.Tier, c.Rule.Name
+		return c, !c.IsBlock || c.Rule.Block() != nil
+	}
+	// The name does not lead to the entry of a network if only the address of its requests matches that.
+	c.Rule = stored
+	return c, !c.IsBlock && parts.of.Kind == ClientEntity && len(r.set.networks.lengths) > 0
+}
+
+func cutCounter(name []byte) (parts counterParts, ok bool) {
+	of, afterEntity, ok1 := cutEntity(name)
+	rule, rest, ok2 := cutPart(afterEntity)
+	_, rest, ok3 := cutPart(rest) // the algorithm
+	by, values, ok4 := cutLabels(rest)
+	parts = counterParts{of: of, rule: rule, by: by}
+	parts.prefix = name[:len(name)-len(values)]
+	parts.nameParts = afterEntity[:max(0, len(afterEntity)-len(values))]
+	return parts, ok1 && ok2 && ok3 && ok4
+}
+
+// readValues reads the values of the properties, and returns what follows them.
+func (c *Counted) readValues(by []property, values []byte) (rest []byte, ok bool) {
+	for _, p := range by {
+		var value string
+		if value, values, ok = cutPart(values); !ok {
+			return nil, false
+		}
+		if p.kind == byIP {
+			value, _ = addrText(value)
+		}
+		switch {
+		case p.kind == byClient:
+			c.Client = value
+		case p.kind == byAccount:
+			c.Account = value
+		case p.kind == byEveryone:
+		case c.Others == nil:
+			c.Others = map[string]string{p.label: value}
+		default:
+			c.Others[p.label] = value
+		}
+	}
+	return values, true
+}
+
+// IsBackstop reports whether the counter is that of a per-IP backstop.
+func (c *Counted) IsBackstop() bool { return c.Others[addressProperty.label] != "" }
+
+// currentRule returns the rule that charges a counter now, with the overrides and the billing day of its
+// client, or nil.
+func (r *CounterReader) currentRule(counter []byte, parts *counterParts, stored *limit.Rule) *limit.Rule {
+	if rule := r.namedRule(counter, parts, stored); rule != nil {
+		return rule
+	}
+	for renamed := range r.set.former.newNames(counter) {
+		if parts, ok := cutCounter(renamed); ok {
+			if rule := r.namedRule(renamed, &parts, stored); rule != nil {
+				return rule
+			}
+		}
+	}
+	return nil
+}
+
+// namedRule is currentRule for a counter that is named after an existing rule or `counter`.
+func (r *CounterReader) namedRule(counter []byte, parts *counterParts, stored *limit.Rule) *limit.Rule {
+	if parts.of == (EntityName{TierEntity, sharedTier}) {
+		return r.sharingRule(counter, parts.prefix, stored)
+	}
+	e := r.set.get(parts.of)
+	if parts.of.Kind == ClientEntity {
+		e = r.set.clientNamed(parts.of.Name, r.keysByHash)
+	}
+	if !e.exists() {
+		return nil
+	}
+	for i, rule := range e.rules {
+		if rule.nameParts == string(parts.nameParts) && !rule.unlimited {
+			return r.set.versionFor(counter, &e.limits[i], r.keysByHash)
+		}
+	}
+	for _, backstop := range e.byAddress {
+		if backstop != nil && backstop.counterPrefix == string(parts.prefix) {
+			return &backstop.rule
+		}
+	}
+	return nil
+}
+
+// sharingRule chooses among the rules that share a counter by their field `counter`. The name does not
+// tell which of them applies. Unless the client's entry does, it is the one most like the rule of the last charge.
+func (r *CounterReader) sharingRule(counter, prefix []byte, stored *limit.Rule) *limit.Rule {
+	entry := r.set.entryOfCounter(counter, r.keysByHash)
+	var candidates []*limit.Rule
+	if entry.exists() {
+		for shared, own := range entry.sharedRules {
+			if bytes.Equal(prefix, []byte(shared.prefix)) {
+				candidates = append(candidates, own)
+			}
+		}
+	}
+	if candidates == nil {
+		for _, base := range rulesOfEntrysTier(r.sharers[string(prefix)], entry) {
+			candidates = append(candidates, r.set.versionFor(counter, base, r.keysByHash))
+		}
+	}
+	if candidates == nil {
+		return nil
+	}
+	distance := func(rule *limit.Rule) int64 { return max(rule.Limit-stored.Limit, stored.Limit-rule.Limit) }
+	return slices.MinFunc(candidates, func(a, b *limit.Rule) int { return cmp.Compare(distance(a), distance(b)) })
+}
+
+// rulesOfEntrysTier returns those of the rules that are in the entry's tier, or else in the default tier. It
+// returns all if there are none, or if the entry has no tier, because requests can then name any tier.
+func rulesOfEntrysTier(all []*limit.Rule, entry entity) []*limit.Rule {
+	if !entry.exists() || entry.tierName() == "" {
+		return all
+	}
+	for _, tier := range []string{entry.tierName(), DefaultTier} {
+		inTier := slices.DeleteFunc(slices.Clone(all), func(rule *limit.Rule) bool { return rule.Tier != tier })
+		if len(inTier) > 0 {
+			return inTier
+		}
+	}
+	return all
+}
+
+// Blocked returns the entry of blocked that denies a counter's client, account or address on all routes.
+func (r *CounterReader) Blocked(c *Counted, now time.Time) (ListEntry, bool) {
+	if !r.set.HasLists() {
+		return ListEntry{}, false
+	}
+	req := limit.Request{Key: c.Client}
+	if key, known := r.keysByHash[c.Client]; known {
+		req.Key, req.Secret = key, true
+	}
+	if text := cmp.Or(c.Others["ip"], c.Others[addressProperty.label]); text != "" {
+		req.IP, _ = netip.ParseAddr(text) // readValues has formatted it
+	}
+	if c.Account != "" {
+		req.Attributes = map[string]string{limit.AccountAttribute: c.Account}
+	}
+	listing := r.set.MatchLists(&req, now, &r.matches)
+	return listing.Entry, listing.Kind == BlockedEntity
+}
