@@ -232,7 +232,7 @@ func (r *resetResult) print(w io.Writer) {
 	case r.Global:
 		fmt.Fprintln(w, "nothing to reset in this region; the reset of global limits was also sent to the other regions")
 	default:
-		fmt.Fprintln(w, "nothing to reset: found no usage; check the spelling, and whether the limit needs --ip, --attribute, --route or --rule")
+		fmt.Fprintln(w, "nothing to reset: found no usage; check the spelling, and whether the limit needs --ip, --account, --attribute, --route or --rule")
 	}
 	if r.Blocked {
 		fmt.Fprintln(w, `warning: the blocked list still denies the client; see "ringlimit blocks" and "ringlimit unblock"`)
