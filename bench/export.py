@@ -2,12 +2,14 @@
 """Measure `ringlimit usage --all` on three real nodes. Needs Linux.
 
 It gives each client one counter, and exports all of them as CSV while it sends checks to every node. Extra
-memory is a node's highest resident size during the export, less its size before.
+memory is a node's highest resident size during the export, less its size before. The export can reuse memory
+that loading has left behind, so the script also shows the most that a heap grew between two garbage collections.
 """
 
 import argparse
 import http.client
 import json
+import os
 import re
 import subprocess
 import tempfile
@@ -15,10 +17,11 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
-from rules import Node
+from rules import SETTLE_SECONDS, Node
 
 BATCH = 1000
 CHECK_PAUSE_SECONDS = 0.002
@@ -61,7 +64,14 @@ def mebibytes(node: Node, field: str) -> float:
     return int(found[1]) / 1024
 
 
-def measure(program: str, nodes: list[Node], counters: int, output: Path) -> None:
+def collections(log: Path) -> list[tuple[int, int]]:
+    """Return the MiB of the heap before and after each garbage collection in a node's log."""
+    return [(int(before), int(after)) for before, after in re.findall(r"\d+->(\d+)->(\d+) MB", log.read_text())]
+
+
+def measure(program: str, nodes: list[Node], counters: int, directory: Path) -> None:
+    output = directory / "usage.csv"
+    earlier = {log: len(collections(log)) for log in sorted(directory.glob("*.log"))}
     for node in nodes:
         Path(f"/proc/{node.process.pid}/clear_refs").write_text("5")  # resets the highest resident size
     before = [mebibytes(node, "VmRSS") for node in nodes]
@@ -71,7 +81,7 @@ def measure(program: str, nodes: list[Node], counters: int, output: Path) -> Non
         began = time.monotonic()
         try:
             command = [program, "usage", "--all", "--output", "csv", "--admin", nodes[0].addresses["admin"]]
-            subprocess.run(command, stdout=file, check=True)
+            subprocess.run(command, stdout=file, env={}, check=True)
         finally:
             seconds = time.monotonic() - began
             stop.set()
@@ -82,6 +92,8 @@ def measure(program: str, nodes: list[Node], counters: int, output: Path) -> Non
         raise RuntimeError(f"{len(clients)} rows have {len(set(clients))} of {counters} clients")
     print(f"{counters} counters in {seconds:.2f} s")
     print("MiB before:", *(f"{size:.0f}" for size in before), "extra:", *(f"{size:.1f}" for size in extra))
+    growths = [[b[0] - a[1] for a, b in pairwise(collections(log)[n:])] for log, n in earlier.items()]
+    print("MiB of heap growth:", *(max(growth, default="-") for growth in growths))
     fallbacks = sum(source == "fallback" for _, source in checks)
     print(f"{len(checks)} checks, {fallbacks} fallbacks, the slowest took {max(checks)[0] * 1000:.0f} ms")
 
@@ -91,8 +103,8 @@ def main() -> None:
     parser.add_argument("program", help="the ringlimit binary")
     parser.add_argument("--counters", type=int, default=1_000_000, help="a multiple of 1,000")
     parser.add_argument("--block-for", action="store_true", help="give the rule block_for, which takes a second pass")
-    parser.add_argument("--rest", type=float, default=2, help="seconds between loading and exporting")
     args = parser.parse_args()
+    os.environ["GODEBUG"] = "gctrace=1"
     with tempfile.TemporaryDirectory() as name, ExitStack() as running:
         directory = Path(name)
         rules = directory / "rules.yaml"
@@ -104,8 +116,8 @@ def main() -> None:
         with ThreadPoolExecutor(len(nodes)) as pool:
             shares = [range(i, args.counters // BATCH, len(nodes)) for i in range(len(nodes))]
             list(pool.map(load, nodes, shares))
-        time.sleep(args.rest)
-        measure(args.program, nodes, args.counters, directory / "usage.csv")
+        time.sleep(SETTLE_SECONDS)
+        measure(args.program, nodes, args.counters, directory)
 
 
 if __name__ == "__main__":

@@ -29,6 +29,7 @@ func (n *Node) ListCounters(ctx context.Context, visit func(*listing.Page) error
 
 // ownPage returns a page of this node's counters to a listing that places counters by the given seed.
 func (n *Node) ownPage(seed owner.Seed, partition int, from owner.Cursor) (owner.Page, error) {
+	n.garbage.Collect()
 	before := n.place.Seed()
 	page, err := n.driver.List(partition, from)
 	if before != seed || n.place.Seed() != seed {
@@ -58,6 +59,7 @@ func (c *listedCluster) Read(ctx context.Context, id membership.NodeID, partitio
 	if !found {
 		return owner.Page{}, errors.New("is not a member")
 	}
+	c.node.garbage.Collect()
 	return c.node.pool.Counters(ctx, member, &c.known, partition, from)
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/holds"
+	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
@@ -65,6 +66,7 @@ type Node struct {
 	namer      *rules.Namer // nil: clients are counted by their keys
 	metrics    *metrics.Metrics
 	recorder   *watch.Recorder
+	garbage    listing.Collector
 
 	view          atomic.Pointer[membership.View]
 	poolView      atomic.Pointer[membership.View] // like view, but stored before the pool learns the members' addresses
