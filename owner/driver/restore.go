@@ -2,7 +2,8 @@ package driver
 
 import (
 	"context"
-	"errors"
+	"maps"
+	"slices"
 
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -24,19 +25,42 @@ func (d *Driver) Restore(ctx context.Context, entries []owner.Entry, locate func
 		e.ID, p = locate(e.Name)
 		byPartition[p] = append(byPartition[p], e)
 	}
+	// Only a complete replica is waited for. So the counters of a partition that lacks one are sent again later.
+	for len(byPartition) > 0 {
+		var err error
+		byPartition, err = d.restoreOnce(ctx, byPartition)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restoreOnce merges counters and waits for their replicas. It returns the partitions whose replica was incomplete.
+func (d *Driver) restoreOnce(ctx context.Context, byPartition map[int][]owner.Entry) (again map[int][]owner.Entry, err error) {
+	again = map[int][]owner.Entry{}
 	r := new(restoring)
-	var err error
-	for p, some := range byPartition {
-		d.event(func(now int64) { err = d.restorePartition(now, p, some, r) })
+	for p, entries := range byPartition {
+		d.event(func(now int64) {
+			if !d.hasReplica(p) {
+				again[p] = entries
+			}
+			err = d.restorePartition(now, p, entries, r)
+		})
 		if err != nil {
 			break
 		}
 	}
 	d.event(d.core.Replicate)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return d.awaitReplicas(ctx, byPartition, r)
+	return again, d.awaitReplicas(ctx, slices.Collect(maps.Keys(byPartition)), r)
+}
+
+// hasReplica reports whether a partition has a complete replica, or cannot have one. The caller holds mu.
+func (d *Driver) hasReplica(p int) bool {
+	return d.core.Partition(p).Seeded || len(d.core.Ring().Nodes()) == 1
 }
 
 // restorePartition merges counters, and queues them for the replica like charges. The caller holds mu.
@@ -56,26 +80,20 @@ func (d *Driver) restorePartition(now int64, p int, entries []owner.Entry, r *re
 	return err
 }
 
-// awaitReplicas waits for the acknowledgements. A new replica acknowledges nothing that came before it, so this also
-// waits until each partition has a complete replica.
-func (d *Driver) awaitReplicas(ctx context.Context, partitions map[int][]owner.Entry, r *restoring) error {
-	var moved error
+// awaitReplicas waits for the acknowledgements. They also end when a replica is replaced, so it then waits until each
+// partition has had a complete replica.
+func (d *Driver) awaitReplicas(ctx context.Context, partitions []int, r *restoring) error {
+	moved := false
 	err := d.until(ctx, func() bool {
 		if r.waiting > 0 {
 			return false
 		}
-		alone := len(d.core.Ring().Nodes()) == 1
-		for p := range partitions {
-			state := d.core.Partition(p)
-			if state.Phase != owner.Holding {
-				moved = owner.ErrNotHolder
-				return true
-			}
-			if !state.Seeded && !alone {
-				return false
-			}
-		}
-		return true
+		moved = slices.ContainsFunc(partitions, func(p int) bool { return d.core.Partition(p).Phase != owner.Holding })
+		partitions = slices.DeleteFunc(partitions, d.hasReplica)
+		return moved || len(partitions) == 0
 	})
-	return errors.Join(err, moved)
+	if moved {
+		return owner.ErrNotHolder
+	}
+	return err
 }
