@@ -19,11 +19,15 @@ var update = flag.Bool("update", false, "rewrite the generated part of docs/cli.
 // guides links commands to the pages that explain them. For these commands, the manual prints the link in place of
 // all but the first paragraph of the help text.
 var guides = map[string]string{
+	"ringlimit locate": "KEY is the client's [key or IP address](identity.md#naming-a-client-in-a-command). If neither --tier nor the rules\n" +
+		"give the client a tier, the command also looks at every tier in which the client has usage.",
 	"ringlimit members": "[Running a cluster](operations.md) explains the columns. While you [rotate the cluster secret](security.md#rotating-the-cluster-secret),\n" +
 		"the output lists each secret by its ID, a short hash of the secret.",
 	"ringlimit plan": "In the flags below, FIELD names a log field, a header (`X-API-Key`) or a query parameter (`arg_key` for `?key=`).\n" +
 		"See [Choosing limits from access logs](plan.md).",
 	"ringlimit ratelimit": "See [Replacing Envoy's rate limit service](envoy.md).",
+	"ringlimit reset": "See [Resetting a client](refunds.md#resetting-a-client). The command exits with 2 if a region does not confirm the\n" +
+		"reset, or if there is nothing to reset and KEY looks like a broken address.",
 	"ringlimit serve": "[Startup and quorum](operations.md#startup-and-quorum) explains how a waiting node answers checks, and how to end the wait.\n\n" +
 		"Every setting in [Configuration](configuration.md) except `identity` is also a flag. SIGTERM\n" +
 		"[stops the node](operations.md), and SIGHUP [reloads the rule file](rule-file.md).",
