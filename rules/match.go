@@ -174,7 +174,9 @@ func (s *Set) match(req *limit.Request, m *Matches, hashed, name []byte) error {
 		q.account = accountOf(req, client)
 	}
 	if q.account != "" {
-		err = s.searchWithAccount(&q, client, tier, defaultTier)
+		if err := s.searchWithAccount(&q, client, tier, defaultTier); err != nil {
+			return err
+		}
 	} else {
 		if client != nil || tier != nil {
 			q.searchEntity(client)
@@ -182,11 +184,10 @@ func (s *Set) match(req *limit.Request, m *Matches, hashed, name []byte) error {
 		}
 		q.searchEntity(defaultTier)
 		if q.routeParsed && len(m.route.OtherPaths) > 0 {
-			err = q.addOtherReadings(&steps{{entity: client}, {entity: tier}, {entity: defaultTier}})
+			if err := q.addOtherReadings(&steps{{entity: client}, {entity: tier}, {entity: defaultTier}}); err != nil {
+				return err
+			}
 		}
-	}
-	if err != nil {
-		return err
 	}
 	if client != nil && client.hasTerms {
 		s.applyTerms(client.terms, m.Winners)
@@ -404,7 +405,13 @@ func (s *Set) lookup(req *limit.Request, hashed []byte, own *[2]entity) (client,
 	if s.defaultTier.exists() {
 		defaultTier = &s.defaultTier
 	}
-	if found := s.findClient(req, hashed); found != nil {
+	var found *entity
+	if hashed == nil && len(s.networks.lengths) == 0 { // saves a call in most checks
+		found = s.clients.Find(req.Key)
+	} else {
+		found = s.findClient(req, hashed)
+	}
+	if found != nil {
 		own[0] = *found
 		client = &own[0]
 	}
@@ -434,7 +441,7 @@ func (s *Set) findClient(req *limit.Request, hashed []byte) (found *entity) {
 	if found == nil {
 		found = s.clients.Find(req.Key)
 	}
-	if found == nil && len(s.networks.lengths) > 0 { // saves a call in most Sets
+	if found == nil && len(s.networks.lengths) > 0 {
 		id, _ := s.networks.find(req)
 		found = s.clients.Find(id)
 	}
