@@ -8,7 +8,13 @@ import (
 
 // A page that leads through the code must not name files that are gone.
 func TestArchitectureNamesFiles(t *testing.T) {
-	page, err := os.ReadFile("../../docs/architecture.md")
+	for _, path := range []string{"docs/architecture.md", "docs/internals/walkthroughs.md"} {
+		t.Run(path, func(t *testing.T) { checkNamedFiles(t, path) })
+	}
+}
+
+func checkNamedFiles(t *testing.T, path string) {
+	page, err := os.ReadFile("../../" + path)
 	if err != nil {
 		t.Fatal(err)
 	}
