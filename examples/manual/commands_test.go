@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-var runReal = flag.Bool("real", false, "run the commands in the manual; needs bash, curl, git and nginx")
+var runReal = flag.Bool("real", false, "run the commands in the manual; needs bash, curl, git, nginx, openssl and PyJWT")
 
 const (
 	repositoryRoot = "../.."
@@ -36,7 +36,7 @@ func TestCommands(t *testing.T) {
 		t.Fatalf("cannot download the modules: %v\n%s", err, output)
 	}
 
-	for _, page := range []string{"README.md", "docs/tutorial.md", "docs/recipes.md"} {
+	for _, page := range []string{"README.md", "docs/tutorial.md", "docs/production.md", "docs/recipes.md"} {
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			markdown, err := os.ReadFile(filepath.Join(repositoryRoot, page))
 			if err != nil {
