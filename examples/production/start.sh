@@ -7,8 +7,13 @@ for i in 0 1 2; do
 done
 
 for i in 0 1 2; do
-  if ! curl -sf -o /dev/null --retry 30 --retry-delay 1 --retry-all-errors http://127.0.0.1:77${i}0/readyz; then
-    echo "node$i is not ready; see node$i.log" >&2
-    exit 1
-  fi
+  attempts=0
+  until curl -sf -o /dev/null http://127.0.0.1:77${i}0/readyz; do
+    attempts=$((attempts + 1))
+    if [ $attempts -gt 300 ]; then
+      echo "node$i is not ready; see node$i.log" >&2
+      exit 1
+    fi
+    sleep 0.1
+  done
 done
