@@ -136,6 +136,9 @@ func (c *command) readBody(file string, n rules.EntityName) (name string, body [
 		return file, body, nil // the node checks it
 	}
 	set, err := rules.Parse(file, data)
+	if n.Kind.IsCustomer() && lacksTiers(err) { // the other problems would only mislead
+		return file, nil, fmt.Errorf(`%s: is neither a complete rule file nor JSON for one %s; write the entry in JSON, like {"tier": "pro", "billing_day": 17}`, file, n.Kind)
+	}
 	if err == nil {
 		err = set.Check(n)
 	}
@@ -153,6 +156,14 @@ func (c *command) readBody(file string, n rules.EntityName) (name string, body [
 		return file, nil, fmt.Errorf("%s: has no %s %q", file, n.Kind, n.Name)
 	}
 	return file, body, nil
+}
+
+// lacksTiers reports whether an error of rules.Parse says that the file has no tiers.
+func lacksTiers(err error) bool {
+	invalid, ok := errors.AsType[*rules.Error](err)
+	return ok && slices.ContainsFunc(invalid.Problems, func(p rules.Problem) bool {
+		return p.Field == "tiers" && strings.HasPrefix(p.Text, "is missing")
+	})
 }
 
 // bodyIn returns the body that a file holds: all of its JSON, or what "rules get --output json"
