@@ -2383,7 +2383,7 @@ components:
         client: {type: string}
         account: {type: string}
         by: {type: object, additionalProperties: {type: string}, description: The other values that the rule counts by.}
-        used: {type: integer, format: int64}
+        used: {type: integer, format: int64, description: 'Can exceed `limit`, except for a global limit, for Envoy, or during `block_for`.'}
         limit: {type: integer, format: int64}
         remaining: {type: integer, format: int64}
         in_use: {type: integer, format: int64}

@@ -5,7 +5,9 @@ import "time"
 // EnvoyTier is the Tier of a [Counter] of Envoy's descriptors.
 const EnvoyTier = "(envoy)"
 
-// Counter is one counter in a listing of everybody's usage. Its figures mean the same as in limit.LimitUsage.
+// Counter is one counter in a listing of everybody's usage. Its figures mean the same as in limit.LimitUsage, except
+// that Used can exceed Limit, for example after an override has ended. It cannot for a global limit, for Envoy, or
+// during a block of block_for.
 type Counter struct {
 	// Tier is the tier of the rule. It is empty for a client's own rule.
 	Tier string `json:"tier"`
@@ -40,7 +42,7 @@ func (c *Counter) Share() float64 {
 	if capacity == 0 {
 		return 1
 	}
-	return float64(c.Used) / float64(capacity)
+	return min(1, float64(c.Used)/float64(capacity))
 }
 
 // CounterFilter selects counters. The zero value selects all.

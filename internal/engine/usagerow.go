@@ -71,6 +71,7 @@ func (m *rowMaker) gaugeOf(c *rules.Counted, page *listing.Page, i int, now time
 	if entry.Held > 0 { // lent units travel as charges, but they must not delay the time of the reset
 		state, _ = entry.Rule.Refund(state, at, entry.Held)
 	}
+	charged := call.Rule.Used(entry.Rule, state, at)
 	var v limit.Verdict
 	if call.Rule.ID() == entry.Rule.ID() {
 		call.Rule.Apply(&call.Charge, &state, &v, at)
@@ -81,7 +82,12 @@ func (m *rowMaker) gaugeOf(c *rules.Counted, page *listing.Page, i int, now time
 	call.Rule.BesideLent(&v, at, call.Cost, entry.Held)
 	v.Remaining = max(0, v.Remaining+page.Borrowed[i])
 	v.Rule, v.Source = call.Rule, limit.SourceOwner
-	return newGauge(c.Winner, &v, now)
+	g := newGauge(c.Winner, &v, now)
+	// A verdict does not tell how far a counter is above its limit. Envoy's counters also count denied requests.
+	if g.Remaining == 0 && !g.Regional && c.Tier != status.EnvoyTier {
+		g.Used = max(g.Used, charged)
+	}
+	return g
 }
 
 func (m *rowMaker) row(c *rules.Counted, g *gauge, now time.Time) status.Counter {

@@ -60,7 +60,8 @@ func expectAgreement(t *testing.T, n *Node, req limit.Request) {
 	account := n.Rules().AccountOf(&req)
 	for _, c := range allUsage(t, n, status.CounterFilter{}) {
 		if c.Client == n.namer.Name(&req) || account != "" && c.Account == account {
-			got = append(got, fmt.Sprintf(form, c.Rule, c.Used, c.Limit, c.Remaining, c.InUse, c.ResetAt, c.BlockedUntil))
+			used := min(c.Used, c.Limit) // a usage report stops at the limit
+			got = append(got, fmt.Sprintf(form, c.Rule, used, c.Limit, c.Remaining, c.InUse, c.ResetAt, c.BlockedUntil))
 		}
 	}
 	slices.Sort(got)
@@ -141,6 +142,15 @@ func TestAllUsageAgreesWithUsage(t *testing.T) {
 				"pro/monthly "+nodes[0].namer.Name(&limit.Request{Key: "plain", Secret: true})+" 4/1000 open",
 				"pro/monthly "+nodes[0].namer.Name(&limit.Request{Key: "paying", Secret: true})+" 4/1000 open")
 			expectRows(t, nodes[1], status.CounterFilter{Rule: "team"}, "default/team acme 4/700 open")
+			expectRows(t, nodes[1], status.CounterFilter{Rule: "log", Above: 1},
+				"default/log "+nodes[0].namer.Name(&limit.Request{Key: "special", Secret: true})+" 4/2 used_up")
+
+			if _, err := nodes[0].PutClient("heavy", []byte(`{"account":"acme","rules":[{"name":"free","unlimited":true}]}`), live.Precondition{}); err != nil {
+				t.Fatal(err)
+			}
+			check(t, nodes[0], limit.Request{Key: "heavy", Cost: 596})
+			time.Sleep(10 * time.Minute) // the override ends
+			expectRows(t, nodes[1], status.CounterFilter{Rule: "team"}, "default/team acme 600/500 used_up")
 		})
 	}
 }
