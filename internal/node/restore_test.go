@@ -262,7 +262,7 @@ func TestRestoreAndRefunds(t *testing.T) {
 		target.restore(file)
 		refund(target, between)
 		target.restore(file)
-		time.Sleep(5 * time.Second) // for cached denials to expire
+		time.Sleep(5 * time.Second)            // for cached denials to expire
 		target.wantLeft(0, inSource, inTarget) // a refund in one cluster is not taken out of the other's usage
 		target.wantLeft(3, between)            // the second restore does not undo a refund
 	})
