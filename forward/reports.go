@@ -22,7 +22,7 @@ type Reports interface {
 	Cancel(refund *owner.Call) bool
 }
 
-// A failedCall is a call that has no owner's verdict, and that is to be reported if on_failure allows it.
+// A failedCall is a call that has no owner's verdict, and that must be reported if on_failure allows it.
 type failedCall struct {
 	k       int        // its index in the round
 	call    owner.Call // as it was before on_failure changed it

@@ -89,7 +89,8 @@ func (r *CounterReader) Read(name []byte, stored *limit.Rule) (Counted, bool) {
 		c.Rule, c.Tier = stored, limit.CallerTier
 		return c, !c.IsBlock
 	}
-	if c.Rule = r.currentRule(c.Counter, &parts, stored); c.Rule != nil {
+	c.Rule = r.currentRule(c.Counter, &parts, stored)
+	if c.Rule != nil {
 		c.Tier, c.Name = c.Rule.Tier, c.Rule.Name
 		return c, !c.IsBlock || c.Rule.Block() != nil
 	}
@@ -113,7 +114,8 @@ func cutCounter(name []byte) (parts counterParts, ok bool) {
 func (c *Counted) readValues(by []property, values []byte) (rest []byte, ok bool) {
 	for _, p := range by {
 		var value string
-		if value, values, ok = cutPart(values); !ok {
+		value, values, ok = cutPart(values)
+		if !ok {
 			return nil, false
 		}
 		if p.kind == byIP {

@@ -60,7 +60,8 @@ func (n *node) writePartition(p int) {
 	if len(pages) == 0 {
 		return
 	}
-	if n.writer.failing = n.diskFull; n.diskFull {
+	n.writer.failing = n.diskFull
+	if n.diskFull {
 		return
 	}
 	delete(n.writer.copies, p)

@@ -43,7 +43,7 @@ var layers = map[string]layer{
 	"internal/rules/listtable": {nil,
 		"stores names and end times, without knowing what they match"},
 	"internal/base/localonly": {nil,
-		"marks a context, whoever reads the mark"},
+		"marks a context, and knows nothing of calls"},
 	"internal/base/timestamp": {nil,
 		"parses dates, whatever they are for"},
 	"internal/rules/route": {nil,
