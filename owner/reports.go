@@ -38,7 +38,7 @@ func (t *Table) spendAt(p *partition, s *slot, now, at int64, c *Call) {
 	if isFresh && c.Window > 0 && now >= at+int64(c.Window) {
 		return // the window that the report would open is over
 	}
-	if isFresh || remembersMore(c.Rule, own) && !t.keepsWindow(p, s, now, c) {
+	if isFresh || losesLess(c, own, own.Counted(p.state(s, own), now)) && !t.keepsWindow(p, s, now, c) {
 		t.carry(p, s, now, c.Rule)
 	}
 	if c.Rule.IsPart() {
@@ -55,16 +55,20 @@ func (t *Table) spendAt(p *partition, s *slot, now, at int64, c *Call) {
 	t.noteSpending(p, s, now, before)
 }
 
-// remembersMore reports whether a counter keeps its usage for longer under one rule than under another, or keeps
-// more of it. The rule may have changed before or after a report was made. With the rule that remembers more, the
-// counter loses nothing in either case, and the next allowed check brings it under the current rule.
-func remembersMore(rule, other *limit.Rule) bool {
-	longer := cmp.Compare(rule.Cycle(), other.Cycle())
-	larger := cmp.Compare(rule.Capacity(), other.Capacity())
-	if rule.Algorithm == limit.TokenBucket || rule.Algorithm == limit.LeakyBucket { // a bucket cannot record more than its capacity
-		return cmp.Or(larger, longer) > 0
+// losesLess reports whether a counter that has used so much under its own rule should move to the rule of a report.
+// The table cannot tell which of the two rules is current, so it takes the rule under which less usage is forgotten.
+// The next allowed check brings the counter under the current rule.
+func losesLess(report *Call, own *limit.Rule, used int64) bool {
+	longer := cmp.Compare(report.Rule.Cycle(), own.Cycle())
+	larger := cmp.Compare(report.Rule.Capacity(), own.Capacity())
+	isBucket := own.Algorithm == limit.TokenBucket || own.Algorithm == limit.LeakyBucket
+	switch {
+	case !isBucket:
+		return cmp.Or(longer, larger) > 0
+	case larger > 0 && longer < 0: // the report may not fit into the bucket, but its rule refills the usage sooner
+		return report.Cost > used && used+report.Cost > own.Capacity()
 	}
-	return cmp.Or(longer, larger) > 0
+	return cmp.Or(larger, longer) > 0 // a smaller bucket would cut the usage
 }
 
 // NoteReset records that a counter was reset, so that reports of earlier usage are ignored. Every node is told

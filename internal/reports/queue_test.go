@@ -322,3 +322,13 @@ func TestARejectedReportIsRepeatedForAWhile(t *testing.T) {
 	}
 	r.wantEmpty()
 }
+
+func TestAReportUnderAFasterRuleDoesNotRefillTheBucket(t *testing.T) {
+	fast := newRule(t, limit.TokenBucket, 100, time.Second)
+	slow := newRule(t, limit.TokenBucket, 50, time.Hour)
+	r := newRig(t, 0)
+	r.allow(fast, "k")
+	r.decide(r.table, call(slow, "k", limit.Take, 50))
+	r.run(5 * time.Second)
+	r.wantUsed(slow, "k", 50)
+}

@@ -13,6 +13,10 @@ type Disk interface {
 	// That may be before Synced returns. Synced waits for nothing, and is called by many
 	// goroutines, also under the driver's lock.
 	Synced(partition int, id owner.ID, done func())
+}
+
+// handOffWriter is an optional interface of a [Disk], which *disk.Disk implements.
+type handOffWriter interface {
 	// HandedOff is called under the driver's lock, just before the table drops a partition that
 	// another node has taken over. It must not wait for the disk.
 	HandedOff(partition int)

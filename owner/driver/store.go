@@ -25,8 +25,8 @@ func newStore(d *Driver, now int64) *store {
 func (s *store) SetPhase(p int, to owner.Phase) {
 	from := s.Table.Phase(p)
 	handedOff := from == owner.Released && to == owner.None
-	if handedOff && s.d.disk != nil {
-		s.d.disk.HandedOff(p)
+	if disk, ok := s.d.disk.(handOffWriter); ok && handedOff {
+		disk.HandedOff(p)
 	}
 	s.Table.SetPhase(p, to)
 	now := s.d.cfg.Now()

@@ -273,7 +273,7 @@ func (a *attempt) commit() *attempt {
 		return err
 	})
 	a.end = time.Now().Add(1) // a write that needs no network takes no virtual time
-	time.Sleep(1)
+	time.Sleep(time.Nanosecond)
 	a.body, a.version = string(is.Body), is.Version
 	return a
 }

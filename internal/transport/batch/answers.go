@@ -178,7 +178,7 @@ func (b *Batcher) timeout(now int64, id callID, charged bool) error {
 	if charged {
 		u.fate.Store(int32(Counted))
 	} else {
-		b.followed.add(id, u, now+int64(b.cfg.FollowFor))
+		b.followed.add(id, u, now+int64(b.cfg.FollowFor), id.frame > b.read)
 	}
 	return u
 }

@@ -43,16 +43,17 @@ type followed struct {
 
 // followEnd is when a call is no longer followed.
 type followEnd struct {
-	id callID
-	at int64
+	id     callID
+	at     int64
+	unread bool // its frame had no reply when this end was set, so the wait for a late answer had not begun
 }
 
-func (f *followed) add(id callID, u *Unanswered, until int64) {
+func (f *followed) add(id callID, u *Unanswered, until int64, unread bool) {
 	if f.calls == nil {
 		f.calls = map[callID]*Unanswered{}
 	}
 	f.calls[id] = u
-	f.ends = append(f.ends, followEnd{id, until})
+	f.ends = append(f.ends, followEnd{id, until, unread})
 }
 
 // answer takes a reply that nobody may be waiting for.
@@ -74,16 +75,16 @@ func (f *followed) decide(id callID, fate Fate) {
 	}
 }
 
-// expire stops following the calls whose time is up, if their frame is no later than lastFrame. It follows the
-// others until renewed. The result is when to call it again.
-func (f *followed) expire(now int64, lastFrame uint64, renewed int64) (next int64) {
+// expire stops following the calls whose time is up. It goes on until renewed with those whose frame was unread:
+// read is the latest frame that has a reply. The result is when to call it again.
+func (f *followed) expire(now int64, read uint64, renewed int64) (next int64) {
 	for len(f.ends) > 0 && f.ends[0].at <= now {
-		id := f.ends[0].id
+		end := f.ends[0]
 		f.ends = f.ends[1:]
-		if id.frame <= lastFrame {
-			f.decide(id, Failed)
+		if end.unread {
+			f.ends = append(f.ends, followEnd{end.id, renewed, end.id.frame > read})
 		} else {
-			f.ends = append(f.ends, followEnd{id, renewed})
+			f.decide(end.id, Failed)
 		}
 	}
 	if len(f.calls) == 0 {
@@ -104,9 +105,9 @@ func (f *followed) end() {
 // expireFollowed gives up the calls that have been followed for long enough, and returns when to call it again.
 // While the stream is up, a frame without a reply is still on its way, however many packets are lost. b.mu is held.
 func (b *Batcher) expireFollowed(now int64) (next int64) {
-	lastFrame := b.read
+	read := b.read
 	if b.State() != Up {
-		lastFrame = math.MaxUint64
+		read = math.MaxUint64
 	}
-	return b.followed.expire(now, lastFrame, now+int64(b.cfg.FollowFor))
+	return b.followed.expire(now, read, now+int64(b.cfg.FollowFor))
 }
