@@ -24,7 +24,11 @@ type handOffWriter interface {
 
 // UseDisk has answers wait for a disk where rules want that. It is called once, before Run: the
 // disk is made after the driver, to which it hands what it has.
-func (d *Driver) UseDisk(disk Disk) { d.disk = disk }
+func (d *Driver) UseDisk(disk Disk) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.disk = disk
+}
 
 // guarded says whether a charge has to be entered anywhere, now that it is decided.
 func (d *Driver) guarded(c *owner.Call) bool {
