@@ -98,6 +98,7 @@ clients:
 `
 
 func TestAllUsageAgreesWithUsage(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	for _, names := range []rules.Names{rules.PlainNames, rules.HashedNames} {
 		bubble.Test(t, func(t *testing.T) {

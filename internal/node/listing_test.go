@@ -33,6 +33,7 @@ func expectListingError(t *testing.T, err error, want string) {
 // Each partition has several pages, and the members change after every page, so partitions move while they
 // are half read. Some changes are still under way when the next page is read.
 func TestListingHasEachCounterOnceWhileMembersChange(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		const clients = 4500

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -19,6 +20,7 @@ tiers:
 `
 
 func TestClusterLogsEachQuotaEventOnce(t *testing.T) {
+	longtest.Skip(t)
 	bubble.Test(t, func(t *testing.T) {
 		var log logged
 		m, set := newMemory(), parseRules(t, quotaRules)

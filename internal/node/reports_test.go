@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -100,6 +101,7 @@ func startCutOffGateway(t *testing.T, m *memory) (owners []*Node, gateway *Node)
 }
 
 func TestReportsOfAGatewayThatWasCutOff(t *testing.T) {
+	longtest.Skip(t)
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		owners, gateway := startCutOffGateway(t, m)
