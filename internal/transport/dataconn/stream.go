@@ -145,7 +145,8 @@ func (c *Config) connect(ctx context.Context, stream grpc.ClientStream, dial dia
 // also ctx's, the connection is closed.
 func (c *Config) introduce(ctx context.Context, tcp net.Conn, t ticket, server string) (*Conn, error) {
 	patience := context.AfterFunc(ctx, func() { _ = tcp.Close() })
-	conn, err := tcp, prepare(tcp, c.Bounds)
+	conn := tcp
+	err := errors.Join(prepare(tcp, c.Bounds), discardOnClose(tcp))
 	if err == nil && c.TLS != nil {
 		conn, err = socket.Client(ctx, tcp, socket.For(server, c.TLS))
 	}
@@ -160,6 +161,17 @@ func (c *Config) introduce(ctx context.Context, tcp net.Conn, t ticket, server s
 		return nil, err
 	}
 	return newConn(conn, c.Bounds), nil
+}
+
+// discardOnClose makes Close drop the bytes that the server has not received. When a stream ends, its caller treats
+// the unanswered messages as lost, and may report their cost in another way. By default the kernel would keep
+// retransmitting them, and the server would count them again when a broken link comes back.
+func discardOnClose(c net.Conn) error {
+	tcp, ok := c.(*net.TCPConn)
+	if !ok {
+		return nil // in memory
+	}
+	return tcp.SetLinger(0)
 }
 
 // serverName is that which the server of a stream has proved to have. The stream may have led to an

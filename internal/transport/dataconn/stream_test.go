@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -171,5 +172,53 @@ func TestStreamThatIsNotAccepted(t *testing.T) {
 	defer server.Stop()
 	if _, err := opener(refusing.Addr().String(), new(int)).Open(t.Context(), clientTo(t, refusing.Addr().String(), nil)); status.Code(err) != status.Code(errWrong) {
 		t.Errorf("refused: %v", err)
+	}
+}
+
+// A server that does not read stands in for a broken link: in both cases, the bytes wait in the caller's kernel.
+func TestUndeliveredBytesEndWithTheConnection(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	caller := dialled(t, listener.Addr().String())
+	server, err := listener.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	if _, err := io.WriteString(server, greeting); err != nil {
+		t.Fatal(err)
+	}
+	conn, err := (&Config{Bounds: Bounds{Ahead: 1 << 20}}).introduce(t.Context(), caller, newTicket(), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	written := fillBuffers(t, caller)
+	if err := conn.Close(); err != nil {
+		t.Fatal(err)
+	}
+	received, _ := io.Copy(io.Discard, server)
+	if received >= written {
+		t.Errorf("all %d bytes were delivered after the connection was closed", written)
+	}
+}
+
+// fillBuffers writes until the kernel takes no more, and returns the number of bytes that it took.
+func fillBuffers(t *testing.T, c net.Conn) (written int64) {
+	t.Helper()
+	block := make([]byte, 8<<20)
+	for {
+		_ = c.SetWriteDeadline(time.Now().Add(20 * time.Millisecond)) // if this fails, so does the write
+		n, err := c.Write(block)
+		if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Fatal(err)
+		}
+		if n == 0 && written > 0 {
+			return written
+		}
+		written += int64(n)
 	}
 }
