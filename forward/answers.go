@@ -2,6 +2,7 @@ package forward
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -90,9 +91,27 @@ func (r *round) receive() {
 	r.arrived = arrived[:0]
 }
 
+// ownAnswers receives the answers that this node has put off.
+type ownAnswers struct{ owner.Inbox }
+
+func (r *round) ownAnswers() ownAnswers { return ownAnswers{owner.Inbox{Inbox: r.inbox}} }
+
+// errCharged marks an entry of the inbox that is not the answer yet.
+var errCharged = errors.New("the call is counted, and its answer follows")
+
+// Charged notes that a call was counted after it had waited for its partition. If the answer then misses the
+// deadline, the call must not be reported. The round need not wake up, because it reads its inbox before it gives up.
+func (a ownAnswers) Charged(frame uint64, i int) {
+	a.Put(int(frame)+i, &batch.Answer{Err: errCharged})
+}
+
 // take gives a call its answer.
 func (r *round) take(k int, a *batch.Answer) {
 	s, result := &r.states[k], &r.results[k]
+	if errors.Is(a.Err, errCharged) {
+		result.Taken = true
+		return
+	}
 	s.awaited = false
 	r.awaited--
 	if s.here {
@@ -121,7 +140,7 @@ func (r *round) giveUp(why error) {
 	}
 	for k := range r.states {
 		if s := &r.states[k]; s.awaited && s.here {
-			r.router.cfg.Local.Cancel(r.calls[k].Partition, owner.Inbox{Inbox: r.inbox})
+			r.router.cfg.Local.Cancel(r.calls[k].Partition, r.ownAnswers())
 		}
 	}
 	r.receive()

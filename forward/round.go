@@ -208,7 +208,7 @@ func (r *round) fail(from, end int, why error) {
 
 func (r *round) decideHere(from, end int) {
 	calls, results := r.calls[from:end], r.results[from:end]
-	r.router.cfg.Local.DecideFrame(r.router.cfg.Now(), r.deadline, calls, results, owner.Inbox{Inbox: r.inbox}, uint64(from))
+	r.router.cfg.Local.DecideFrame(r.router.cfg.Now(), r.deadline, calls, results, r.ownAnswers(), uint64(from))
 	r.decidedHere(from, end)
 }
 

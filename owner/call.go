@@ -57,7 +57,8 @@ var (
 // partition is changing hands or because its charge has to reach the standby first.
 type Late interface {
 	// Answer is called once, from another goroutine, and must not block. frame and i
-	// are those with which the call came. It is not called after the call's deadline.
+	// are those with which the call came. A call that still waits for its partition at its
+	// deadline gets no answer.
 	Answer(frame uint64, i int, r Result)
 }
 

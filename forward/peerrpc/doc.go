@@ -26,7 +26,7 @@
 //
 // Deadlines cost a check nothing: one timer a peer waits for the earliest of them, and what
 // is overdue then fails. What was not sent by then is not sent; an answer that comes
-// later is for nobody.
+// later only tells the caller whether the check was counted.
 //
 // The frames of checks go on a data connection (internal/transport/dataconn), unless the owner does not
 // know of those or none can be opened: then gRPC carries them. Replication and heartbeats share

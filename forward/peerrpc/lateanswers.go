@@ -36,7 +36,7 @@ type lateAnswers struct {
 type owedFrame struct {
 	id       uint64
 	left     int   // answers; of the current frame, less than 0 if some have come already
-	deadline int64 // when the caller has given up, and no answer comes any more
+	deadline int64 // when the caller stops waiting
 }
 
 // lateResult is the answer to one call.
@@ -52,21 +52,28 @@ func newLateAnswers() *lateAnswers {
 
 // begin is called before the calls of a frame are decided. It says no when the stream may not
 // be owed so many answers more.
+//
+// While there is room, a frame is kept for followFor after its deadline. A parked call may be counted just before the
+// deadline, and then wait for the replica. Without the answer, the caller would report the call, and it would count twice.
 func (l *lateAnswers) begin(id uint64, now, deadline int64, calls int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if now >= l.due {
+	l.expire(now - int64(followFor))
+	if l.owed+calls > maxOwed {
 		l.expire(now)
 	}
 	l.current = owedFrame{id: id, deadline: deadline}
 	return l.owed+calls <= maxOwed
 }
 
-// expire drops the frames whose caller has given up.
-func (l *lateAnswers) expire(now int64) {
+// expire drops the frames whose deadline is no later than cutoff.
+func (l *lateAnswers) expire(cutoff int64) {
+	if cutoff < l.due {
+		return
+	}
 	l.due = math.MaxInt64
 	for id, f := range l.frames {
-		if f.deadline <= now {
+		if f.deadline <= cutoff {
 			l.owed -= f.left
 			delete(l.frames, id)
 		} else {

@@ -148,6 +148,7 @@ func TestLawLateAnswersOfAnOwner(t *testing.T) {
 		frame uint64
 		call  int
 	}
+	const tick = int64(followFor / 10)
 	rapid.Check(t, func(t *rapid.T) {
 		l := newLateAnswers()
 		var (
@@ -166,7 +167,7 @@ func TestLawLateAnswersOfAnOwner(t *testing.T) {
 				}
 				id++
 				n := rapid.IntRange(1, 4).Draw(t, "calls")
-				due[id] = now + int64(rapid.IntRange(1, 30).Draw(t, "timeout"))
+				due[id] = now + tick*int64(rapid.IntRange(1, 30).Draw(t, "timeout"))
 				l.begin(id, now, due[id], n)
 				for i := range n {
 					open = append(open, owed{id, i})
@@ -205,9 +206,9 @@ func TestLawLateAnswersOfAnOwner(t *testing.T) {
 				if current != 0 {
 					return // it takes no time here
 				}
-				now += int64(rapid.IntRange(1, 20).Draw(t, "passes"))
+				now += tick * int64(rapid.IntRange(1, 20).Draw(t, "passes"))
 				l.begin(1, now, now+1, 1)
-				open = slices.DeleteFunc(open, func(o owed) bool { return due[o.frame] <= now })
+				open = slices.DeleteFunc(open, func(o owed) bool { return due[o.frame]+int64(followFor) <= now })
 			},
 			"take": func(t *rapid.T) {
 				if woke := woken(l); !woke && len(ready) > 0 {
@@ -280,4 +281,22 @@ func TestEarlyAnswersWait(t *testing.T) {
 			t.Errorf("the frames %d and %d were sent, and %d more", first, second, len(s.sent))
 		}
 	})
+}
+
+// An answer after the deadline tells the caller that it must not report the call.
+func TestLateAnswersAreSentWhileTheCallerFollowsThem(t *testing.T) {
+	const deadline = 100
+	l := newLateAnswers()
+	l.begin(1, 0, deadline, 2)
+	l.owe(2)
+
+	end := deadline + int64(followFor)
+	l.begin(2, end-1, end+deadline, 1)
+	l.Answer(1, 0, remaining(1))
+	l.begin(3, end, end+deadline, 1)
+	l.Answer(1, 1, remaining(0))
+
+	if got := taken(t, l); len(got) != 1 || got[0].Index != 0 || l.owed != 0 {
+		t.Errorf("sent %+v, and %d answers are owed; want only the first answer", got, l.owed)
+	}
 }

@@ -114,6 +114,9 @@ func (d *Driver) again(k *parked, r *owner.Result) (due transfer.Due) {
 		}
 		return transfer.NotDue
 	}
+	if k.hasWaited() && k.call.Mode == limit.Take && r.Verdict.Allowed {
+		k.announceCharge()
+	}
 	waits, due := d.charge(&k.call, &r.Verdict, k.slot)
 	if waits {
 		r.Err, r.Taken = owner.ErrLater, true

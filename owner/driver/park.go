@@ -25,6 +25,9 @@ type parked struct {
 	since int64 // when it was parked, Unix nanoseconds
 }
 
+// hasWaited reports whether the call has been in a queue, so that its caller expects a late answer.
+func (k *parked) hasWaited() bool { return k.since != 0 }
+
 // age makes what a Refund gives back as old as it has become here: in a window that
 // has begun meanwhile it would mint. An age that its caller did not know stays so.
 func (k *parked) age(now int64) {

@@ -56,3 +56,47 @@ func TestParkedRefundsAge(t *testing.T) {
 		}
 	})
 }
+
+// listening is a chargeListener. It records a charge as a result that is Taken.
+type listening struct{ answers }
+
+func (l listening) Charged(uint64, int) { l.got <- owner.Result{Taken: true} }
+
+func TestTheCallerOfAParkedCallHearsOfTheChargeFirst(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		m := newMesh(t)
+		defer m.stop()
+		m.join("a")
+		rule, err := limit.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 1, Window: time.Hour})
+		if err != nil {
+			t.Fatal(err)
+		}
+		b := m.add("b")
+		m.gossip()
+		m.mute("a", true)
+		b.become(membership.Serving)
+		key := 0
+		for b.core.Phase(call(rule, b.partition, key).Partition) != owner.Acquiring {
+			key++
+		}
+		park := func() <-chan owner.Result {
+			late := listening{answers{make(chan owner.Result, 2)}}
+			now := m.clock.Now()
+			b.DecideFrame(now, now+int64(time.Minute), []owner.Call{*call(rule, b.partition, key)}, make([]owner.Result, 1), late, 1)
+			return late.got
+		}
+		allowed := park()
+		denied := park()
+		m.mute("a", false)
+
+		if got := <-allowed; !got.Taken {
+			t.Fatalf("got %+v, want the notice of the charge", got)
+		}
+		if got := <-allowed; !got.Verdict.Allowed {
+			t.Errorf("got %+v, want an allowed call", got)
+		}
+		if got := <-denied; got.Taken || got.Verdict.Allowed {
+			t.Errorf("got %+v, want a denial without a charge", got)
+		}
+	})
+}

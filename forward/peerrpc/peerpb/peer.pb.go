@@ -1587,8 +1587,8 @@ func (x *LeaseReplies) GetReplies() []*LeaseReplies_Reply {
 // charge has no replica yet.
 //
 // Late answers, from the owner, with the id 2^64-1: the answers that were to come later, in any
-// order. They come after the frame that said "later". When the timeout of the calls has passed,
-// the caller ignores them, and the owner need not send them.
+// order. They come after the frame that said "later". The owner sends them for another second
+// after the timeout of the calls, because the caller must not report a call that was counted.
 //
 // Goaway, from the owner, with the id 0 and nothing else: see "End" above.
 //
