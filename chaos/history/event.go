@@ -33,6 +33,9 @@ type Event struct {
 	Node int
 	Text string // what a person should read
 
+	// Took is how long a Cut needed to take effect, in nanoseconds. The links fail one after another.
+	Took int64
+
 	// Refused says, of Started, that the process should end by itself.
 	Refused bool
 

@@ -54,6 +54,6 @@ func (c *Case) inFlight(events []history.Event) map[uint32]int64 {
 func wasInFlight(r *history.Record, events []history.Event) bool {
 	return !r.ByOwner() && slices.ContainsFunc(events, func(e history.Event) bool {
 		failure := e.Kind == history.Killed || e.Kind == history.Paused || e.Kind == history.Cut
-		return failure && r.Call <= e.At+signalTime && r.Return >= e.At-signalTime
+		return failure && r.Call <= e.At+e.Took+signalTime && r.Return >= e.At-signalTime
 	})
 }

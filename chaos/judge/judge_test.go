@@ -358,3 +358,15 @@ func TestCounted(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyCallsInFlightAtACutMayCountTwice(t *testing.T) {
+	for calledAt, missing := range map[int64]float64{900: 1, 990: 0, 1080: 0, 1150: 1} {
+		c := newCase(class("fixed_window", 10))
+		c.admit(0, 8)
+		c.History.Mark(history.Event{At: 1000 * ms, Took: 100 * ms, Kind: history.Cut, Node: history.NoNode})
+		c.History.Add(
+			history.Record{Cost: 1, Call: calledAt * ms, Return: (calledAt + 50) * ms, Source: history.Fallback, Allowed: true},
+			verdict(0, 9000*ms, false, history.Owner))
+		expect(t, find(t, Judge(c), "refused below the limit"), missing, missing > 0)
+	}
+}

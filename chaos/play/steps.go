@@ -128,8 +128,11 @@ func (st *stage) arrange(ctx context.Context, s *scenario.Step) error {
 }
 
 func (st *stage) cut(c *scenario.Cut) error {
-	st.history.Mark(history.Event{Kind: history.Cut, Node: history.NoNode, Text: describeCut(c)})
-	return st.links.Cut(c)
+	event := history.Event{At: st.history.Now(), Kind: history.Cut, Node: history.NoNode, Text: describeCut(c)}
+	err := st.links.Cut(c)
+	event.Took = st.history.Now() - event.At
+	st.history.Mark(event)
+	return err
 }
 
 func (st *stage) heal() error {
