@@ -18,5 +18,8 @@ type NotMine struct {
 func (e *NotMine) Is(target error) bool { return target == owner.ErrNotHolder }
 
 func (e *NotMine) Error() string {
+	if e.Hint == "" {
+		return fmt.Sprintf("the node does not hold the counter; its ring is %016x", e.Ring)
+	}
 	return fmt.Sprintf("the node does not hold the counter; according to its ring %016x, %q does", e.Ring, e.Hint)
 }
