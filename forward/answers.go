@@ -91,10 +91,10 @@ func (r *round) receive() {
 	r.arrived = arrived[:0]
 }
 
-// ownAnswers receives the answers that this node has put off.
+// ownAnswers receives this node's delayed answers.
 type ownAnswers struct{ owner.Inbox }
 
-func (r *round) ownAnswers() ownAnswers { return ownAnswers{owner.Inbox{Inbox: r.inbox}} }
+func (r *round) ownAnswers() owner.ChargeListener { return ownAnswers{owner.Inbox{Inbox: r.inbox}} }
 
 // errCharged marks an entry of the inbox that is not the answer yet.
 var errCharged = errors.New("the call is counted, and its answer follows")

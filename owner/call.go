@@ -62,6 +62,14 @@ type Late interface {
 	Answer(frame uint64, i int, r Result)
 }
 
+// A ChargeListener is a Late that wants to know when a call that has waited for its partition is counted. The answer
+// may then still wait for the replica or the disk, until after the deadline.
+type ChargeListener interface {
+	Late
+	// Charged is called before Answer, and must not block.
+	Charged(frame uint64, i int)
+}
+
 // Inbox is a Late for callers in this very process: it puts the answer to call i of a
 // frame into the inbox at frame+i.
 type Inbox struct{ *batch.Inbox }

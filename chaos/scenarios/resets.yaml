@@ -17,5 +17,4 @@ steps:
   - wait: 1s
   - load: {}
   - fill: 60s
-# A call that is in flight when its connection is reset may be counted by the owner, and reported as well.
-bounds: {extra: 100%, missing: 3, unanswered: any, homeless: any}
+bounds: {extra: 100%, unanswered: any, homeless: any}

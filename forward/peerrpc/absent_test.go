@@ -2,6 +2,7 @@ package peerrpc
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
 	"strings"
@@ -69,10 +70,11 @@ func TestDeadProcessIsNoticedAtOnce(t *testing.T) {
 		for i := range 10 {
 			wg.Go(func() {
 				time.Sleep(time.Duration(i) * 100 * time.Microsecond) // more frames than may be in flight
-				switch _, err := check(context.Background(), peer, callOf(rule, "k", 1), within(time.Second)); err {
-				case forward.ErrUnreachable:
+				_, err := check(context.Background(), peer, callOf(rule, "k", 1), within(time.Second))
+				switch {
+				case errors.Is(err, forward.ErrUnreachable):
 					unreachable.Add(1)
-				case forward.ErrAbsent:
+				case errors.Is(err, forward.ErrAbsent):
 					absent.Add(1)
 				default:
 					t.Error(err)
@@ -110,7 +112,7 @@ func TestIdleConnectionComesBackAtOnce(t *testing.T) {
 		time.Sleep(dataconn.Spacing)
 		start := time.Now()
 		n.cut()
-		if _, err := check(context.Background(), peer, callOf(rule, "k", 1), within(time.Second)); err != nil && err != forward.ErrUnreachable {
+		if _, err := check(context.Background(), peer, callOf(rule, "k", 1), within(time.Second)); err != nil && !errors.Is(err, forward.ErrUnreachable) {
 			t.Error(err) // unreachable when it was sent before the break was seen
 		}
 		if _, err := check(context.Background(), peer, callOf(rule, "k", 1), within(time.Second)); err != nil || time.Since(start) != 0 {

@@ -135,6 +135,7 @@ type frameDecider struct {
 	opened     uint64 // the epoch when the stream began
 	saysParked bool   // the caller knows the outcome parked
 	late       *lateAnswers
+	receipts   *receiptLog
 	calls      []owner.Call // what the Decider is asked
 	results    []owner.Result
 	errs       []error                      // one a record: why it is not among calls; nil: it is the next of them
@@ -145,7 +146,7 @@ type frameDecider struct {
 
 // newFrameDecider is called before the caller can send anything on the stream.
 func newFrameDecider(cfg *ServerConfig, late *lateAnswers) frameDecider {
-	return frameDecider{cfg: cfg, opened: cfg.Decider.Epoch(), late: late}
+	return frameDecider{cfg: cfg, opened: cfg.Decider.Epoch(), late: late, receipts: new(receiptLog)}
 }
 
 // maxBodies is how many rules a second are taken from one stream. All nodes know
@@ -294,7 +295,7 @@ func ruleOf(r *record) (*limit.Rule, error) {
 
 // ask has the Decider decide, unless the caller had not heard of this node's epoch: then it
 // may have asked while this node stood still, and have given up. Nor is it asked when the
-// stream is owed too many late answers.
+// stream is owed too many late answers, or when the caller has fetched its receipts.
 //
 // The clock is read before the epoch. The other way round, a process that stands still in
 // between would decide by a time of the next epoch what was asked in this one.
@@ -307,7 +308,10 @@ func (d *frameDecider) ask(frame *peerpb.Frame) error {
 	if !d.late.begin(frame.Id, now, deadline, len(d.calls)) {
 		return forward.ErrOverloaded
 	}
-	var late owner.Late = d.late
+	if !d.receipts.beginFrame() {
+		return d.cfg.Decider.NotMine()
+	}
+	var late owner.Late = listener{d}
 	if len(d.calls) < len(d.errs) {
 		late = d.renumbered()
 	}
@@ -316,28 +320,8 @@ func (d *frameDecider) ask(frame *peerpb.Frame) error {
 	}
 	d.results = d.results[:len(d.calls)]
 	d.cfg.Decider.DecideFrame(now, deadline, d.calls, d.results, late, frame.Id)
+	d.receipts.endFrame(frame.Id, deadline, d.errs, d.results)
 	return nil
-}
-
-// renumbered takes the late answers to a frame of which some records are no calls.
-type renumbered struct {
-	owner.Late
-	records []int // of the calls
-}
-
-func (d *frameDecider) renumbered() renumbered {
-	r := renumbered{Late: d.late}
-	for i, err := range d.errs {
-		if err == nil {
-			r.records = append(r.records, i)
-		}
-	}
-	return r
-}
-
-// Answer implements owner.Late.
-func (r renumbered) Answer(frame uint64, call int, result owner.Result) {
-	r.Late.Answer(frame, r.records[call], result)
 }
 
 func (d *frameDecider) write(answers []byte) (_ []byte, late int) {

@@ -2,6 +2,7 @@ package peerrpc
 
 import (
 	"context"
+	"crypto/rand"
 	"net"
 	"runtime"
 	"sync"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
@@ -26,8 +28,11 @@ type conn struct {
 	calls  *batch.Batcher
 	keeper *dataconn.Keeper
 
-	greeted atomic.Bool                     // the node has accepted a stream, and speaks a version that this node works with
-	client  atomic.Pointer[grpc.ClientConn] // of the latest attempt, for calls beside the streams
+	greeted  atomic.Bool                     // the node has accepted a stream, and speaks a version that this node works with
+	client   atomic.Pointer[grpc.ClientConn] // of the latest attempt, for calls beside the streams
+	refusals atomic.Int32                    // how many attempts in a row were refused
+
+	streamID string // of the latest stream of checks; see resolveLost
 
 	transfer *transferrpc.Sender
 
@@ -121,18 +126,19 @@ func (c *conn) leadsTo(m membership.Member) bool {
 // attempt succeeds.
 func (c *conn) run(ctx context.Context) {
 	c.turn.wait(ctx)
-	defer c.fail(batch.Down)
+	defer c.fail(ctx, batch.Down)
 	c.keeper.Run(ctx, c.attempt, func(atOnce bool, err error) (again bool) {
+		c.countRefusals(err)
 		switch {
 		case c.calls.Retired():
 			return false
 		case atOnce:
-			c.fail(batch.Connecting)
+			c.fail(ctx, batch.Connecting)
 			return true
 		case isRefused(err):
 			c.cfg.Refused(c.peer.ID) // first: a caller whose check fails now may look for another node
 		}
-		c.fail(batch.Down)
+		c.fail(ctx, batch.Down)
 		if !isRefused(err) && err != dataconn.ErrGoaway {
 			c.turn.of.waitToRetry(ctx, c.urgent)
 		}
@@ -141,8 +147,9 @@ func (c *conn) run(ctx context.Context) {
 }
 
 // fail ends what is under way.
-func (c *conn) fail(next batch.State) {
-	c.calls.Break(next)
+func (c *conn) fail(ctx context.Context, next batch.State) {
+	lost := c.calls.Break(next)
+	c.resolveLost(ctx, lost)
 	if next == batch.Down {
 		c.transfer.Discard()
 	}
@@ -184,7 +191,9 @@ func (c *conn) attempt(ctx context.Context) (stood bool, err error) {
 
 // open opens the stream of checks, with a data connection if it can be had.
 func (c *conn) open(ctx context.Context, cc *grpc.ClientConn) (*dataconn.Stream, error) {
-	defer c.failChecksIfSlow()()
+	c.streamID = rand.Text()
+	ctx = metadata.AppendToOutgoingContext(ctx, streamKey, c.streamID)
+	defer c.failChecksIfSlow(ctx)()
 	cfg := dataconn.Config{
 		Method: peerpb.Peer_Checks_FullMethodName, Timeout: connectTimeout, HandshakeTimeout: handshakeTimeout, Bounds: dataBounds(maxReply),
 		TLS: c.cfg.tlsFor(c.peer),
@@ -209,11 +218,11 @@ func (c *conn) open(ctx context.Context, cc *grpc.ClientConn) (*dataconn.Stream,
 
 // failChecksIfSlow keeps checks from waiting for a handshake that has taken connectTimeout. The
 // handshake goes on. Call stop when it is over.
-func (c *conn) failChecksIfSlow() (stop func()) {
+func (c *conn) failChecksIfSlow(ctx context.Context) (stop func()) {
 	failed := make(chan struct{})
 	slow := time.AfterFunc(connectTimeout, func() {
 		defer close(failed)
-		c.fail(batch.Down)
+		c.fail(ctx, batch.Down)
 	})
 	return func() {
 		if !slow.Stop() {

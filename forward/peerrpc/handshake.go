@@ -30,6 +30,7 @@ const (
 	nodeKey    = "ringlimit-node"
 	tokenKey   = "ringlimit-token"
 	levelKey   = "ringlimit-level"
+	streamKey  = "ringlimit-stream"
 	reasonKey  = "ringlimit-last-reason"
 )
 

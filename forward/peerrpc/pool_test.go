@@ -39,7 +39,7 @@ func TestRetainLetsChecksFinish(t *testing.T) {
 			if _, err := p.check(rule, "k", 1, time.Minute); err != forward.ErrAbsent || time.Since(start) != 0 {
 				t.Errorf("asked afterwards: %v after %v", err, time.Since(start))
 			}
-			if err := <-done; err != c.err || time.Since(start) != c.ends {
+			if err := <-done; !errors.Is(err, c.err) || time.Since(start) != c.ends {
 				t.Errorf("asked before: %v after %v", err, time.Since(start))
 			}
 			p.pool.wg.Wait() // nothing is left of it
@@ -69,7 +69,7 @@ func TestCloseCutsRetiredConnections(t *testing.T) {
 		}
 		p.pool.Close()
 		for range 2 {
-			if err := <-done; err != forward.ErrUnreachable || time.Since(start) != 0 {
+			if err := <-done; !errors.Is(err, forward.ErrUnreachable) || time.Since(start) != 0 {
 				t.Errorf("%v after %v", err, time.Since(start))
 			}
 		}

@@ -100,6 +100,7 @@ type Server struct {
 	grpc     *grpc.Server
 	data     *dataconn.Acceptor
 	refusals refusals
+	receipts receiptLogs
 	giving   sync.WaitGroup // of rules
 	reaching sync.Map       // the peers to which this node connects just now, by membership.NodeID
 
@@ -181,6 +182,7 @@ func (s *Server) Checks(stream grpc.BidiStreamingServer[peerpb.Frame, peerpb.Fra
 		return err
 	}
 	a := newAnswerer(&s.cfg)
+	defer s.offerReceipts(stream.Context(), a.receipts)()
 	a.saysParked = level.Has(callerLevel(stream.Context()), level.ParkedCalls)
 	a.receiveTransfer = s.transferReceiver(from)
 	return s.ended(stream, s.data.Serve(stream, welcome(), func(m dataconn.Messages) error { return s.answer(a, m) }))

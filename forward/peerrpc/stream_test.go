@@ -218,7 +218,7 @@ func TestAnswersToNothing(t *testing.T) {
 			t.Errorf("%s: %+v", what, arrived)
 		}
 		s.conn.calls.Break(batch.Down)
-		if arrived := to.Take(nil); len(arrived) != 1 || arrived[0].Err != forward.ErrUnreachable {
+		if arrived := to.Take(nil); len(arrived) != 1 || !errors.Is(arrived[0].Err, forward.ErrUnreachable) {
 			t.Errorf("%s: %+v after the stream's end", what, arrived)
 		}
 	}

@@ -26,8 +26,8 @@ const (
 	ruleBytes    = 320 // of a rule that was copied for one call
 	doubtBytes   = 256 // without the counter's name
 
-	// MaxDoubt is how long a queue waits to learn whether an owner has counted a call after its deadline. A
-	// connection to a node that has failed ends much sooner, and that also ends the doubt.
+	// MaxDoubt is how long a queue waits to learn whether an owner has counted a call after its deadline. If
+	// the owner's process has crashed, the doubt ends at once.
 	MaxDoubt = 30 * time.Second
 )
 

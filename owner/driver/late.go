@@ -18,14 +18,8 @@ type slot struct {
 
 func (s *slot) answer(r owner.Result) { s.to.Answer(s.frame, s.i, r) }
 
-// A chargeListener is an [owner.Late] that wants to know when a parked call is counted. The answer may then still
-// wait for the replica or the disk until after the deadline. Charged is called before Answer, under the driver's lock.
-type chargeListener interface {
-	Charged(frame uint64, i int)
-}
-
 func (s *slot) announceCharge() {
-	if listener, ok := s.to.(chargeListener); ok {
+	if listener, ok := s.to.(owner.ChargeListener); ok {
 		listener.Charged(s.frame, s.i)
 	}
 }

@@ -25,7 +25,8 @@ type parked struct {
 	since int64 // when it was parked, Unix nanoseconds
 }
 
-// hasWaited reports whether the call has been in a queue, so that its caller expects a late answer.
+// hasWaited reports whether the call has been in a queue. Otherwise its caller may never read its inbox, and an
+// entry there would reach the inbox's next user.
 func (k *parked) hasWaited() bool { return k.since != 0 }
 
 // age makes what a Refund gives back as old as it has become here: in a window that

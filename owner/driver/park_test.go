@@ -57,7 +57,7 @@ func TestParkedRefundsAge(t *testing.T) {
 	})
 }
 
-// listening is a chargeListener. It records a charge as a result that is Taken.
+// listening is an owner.ChargeListener. It records a charge as a result that is Taken.
 type listening struct{ answers }
 
 func (l listening) Charged(uint64, int) { l.got <- owner.Result{Taken: true} }
@@ -97,6 +97,18 @@ func TestTheCallerOfAParkedCallHearsOfTheChargeFirst(t *testing.T) {
 		}
 		if got := <-denied; got.Taken || got.Verdict.Allowed {
 			t.Errorf("got %+v, want a denial without a charge", got)
+		}
+
+		// The partition can also arrive just after the table has refused a call. The call is then answered at once.
+		late := listening{answers{make(chan owner.Result, 2)}}
+		unreplicated, err := limit.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 9, Window: time.Hour, Durability: limit.DurabilityNone})
+		if err != nil {
+			t.Fatal(err)
+		}
+		results := []owner.Result{{Err: owner.ErrNotHolder}}
+		b.redirect(m.clock.Now()+int64(time.Minute), []owner.Call{*call(unreplicated, b.partition, key)}, results, late, 1)
+		if !results[0].Verdict.Allowed || len(late.got) > 0 {
+			t.Errorf("got %+v and %d notices, want an allowed call and no notice", results[0], len(late.got))
 		}
 	})
 }

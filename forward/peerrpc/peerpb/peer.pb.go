@@ -19,6 +19,7 @@
 //	ringlimit-node          the name of the node that it means to reach
 //	ringlimit-last-reason   the highest reason for a denial that it knows, as a number
 //	ringlimit-level         its level (see package level); version 0.3.0 does not send it
+//	ringlimit-stream        on a stream of Checks, a random id by which it can ask for Receipts
 //
 // The other answers with a header that has its own ringlimit-peer-version. Or it ends the stream:
 // with UNAUTHENTICATED if the token is another, and with FAILED_PRECONDITION if it does not work
@@ -226,6 +227,102 @@ func (*FlushResponse) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{3}
 }
 
+type ReceiptsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stream        string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`                            // the random id in the stream's metadata, under ringlimit-stream
+	FirstFrame    uint64                 `protobuf:"varint,2,opt,name=first_frame,json=firstFrame,proto3" json:"first_frame,omitempty"` // the calls of earlier frames are left out
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReceiptsRequest) Reset() {
+	*x = ReceiptsRequest{}
+	mi := &file_peer_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReceiptsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReceiptsRequest) ProtoMessage() {}
+
+func (x *ReceiptsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReceiptsRequest.ProtoReflect.Descriptor instead.
+func (*ReceiptsRequest) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ReceiptsRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *ReceiptsRequest) GetFirstFrame() uint64 {
+	if x != nil {
+		return x.FirstFrame
+	}
+	return 0
+}
+
+type ReceiptsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Counted       []uint64               `protobuf:"varint,1,rep,packed,name=counted,proto3" json:"counted,omitempty"` // for each call: 512 times the id of its frame, plus its index there
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReceiptsResponse) Reset() {
+	*x = ReceiptsResponse{}
+	mi := &file_peer_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReceiptsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReceiptsResponse) ProtoMessage() {}
+
+func (x *ReceiptsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReceiptsResponse.ProtoReflect.Descriptor instead.
+func (*ReceiptsResponse) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ReceiptsResponse) GetCounted() []uint64 {
+	if x != nil {
+		return x.Counted
+	}
+	return nil
+}
+
 type RestoreRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Block         []byte                 `protobuf:"bytes,1,opt,name=block,proto3" json:"block,omitempty"`        // see backup.Block
@@ -236,7 +333,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_peer_proto_msgTypes[4]
+	mi := &file_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -248,7 +345,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[4]
+	mi := &file_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -261,7 +358,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{4}
+	return file_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RestoreRequest) GetBlock() []byte {
@@ -287,7 +384,7 @@ type RestoreResponse struct {
 
 func (x *RestoreResponse) Reset() {
 	*x = RestoreResponse{}
-	mi := &file_peer_proto_msgTypes[5]
+	mi := &file_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -299,7 +396,7 @@ func (x *RestoreResponse) String() string {
 func (*RestoreResponse) ProtoMessage() {}
 
 func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[5]
+	mi := &file_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -312,7 +409,7 @@ func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
 func (*RestoreResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{5}
+	return file_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RestoreResponse) GetFull() bool {
@@ -333,7 +430,7 @@ type CountersRequest struct {
 
 func (x *CountersRequest) Reset() {
 	*x = CountersRequest{}
-	mi := &file_peer_proto_msgTypes[6]
+	mi := &file_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -345,7 +442,7 @@ func (x *CountersRequest) String() string {
 func (*CountersRequest) ProtoMessage() {}
 
 func (x *CountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[6]
+	mi := &file_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -358,7 +455,7 @@ func (x *CountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRequest.ProtoReflect.Descriptor instead.
 func (*CountersRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{6}
+	return file_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CountersRequest) GetSeed() uint64 {
@@ -399,7 +496,7 @@ type CountersResponse struct {
 
 func (x *CountersResponse) Reset() {
 	*x = CountersResponse{}
-	mi := &file_peer_proto_msgTypes[7]
+	mi := &file_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -411,7 +508,7 @@ func (x *CountersResponse) String() string {
 func (*CountersResponse) ProtoMessage() {}
 
 func (x *CountersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[7]
+	mi := &file_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -424,7 +521,7 @@ func (x *CountersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersResponse.ProtoReflect.Descriptor instead.
 func (*CountersResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{7}
+	return file_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CountersResponse) GetPage() *Chunks {
@@ -488,7 +585,7 @@ type Holds struct {
 
 func (x *Holds) Reset() {
 	*x = Holds{}
-	mi := &file_peer_proto_msgTypes[8]
+	mi := &file_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -500,7 +597,7 @@ func (x *Holds) String() string {
 func (*Holds) ProtoMessage() {}
 
 func (x *Holds) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[8]
+	mi := &file_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -513,7 +610,7 @@ func (x *Holds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Holds.ProtoReflect.Descriptor instead.
 func (*Holds) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{8}
+	return file_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Holds) GetRules() [][]byte {
@@ -591,7 +688,7 @@ type HoldReport struct {
 
 func (x *HoldReport) Reset() {
 	*x = HoldReport{}
-	mi := &file_peer_proto_msgTypes[9]
+	mi := &file_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -603,7 +700,7 @@ func (x *HoldReport) String() string {
 func (*HoldReport) ProtoMessage() {}
 
 func (x *HoldReport) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[9]
+	mi := &file_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -616,7 +713,7 @@ func (x *HoldReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport.ProtoReflect.Descriptor instead.
 func (*HoldReport) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{9}
+	return file_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *HoldReport) GetHolder() uint64 {
@@ -649,7 +746,7 @@ type HoldDifferences struct {
 
 func (x *HoldDifferences) Reset() {
 	*x = HoldDifferences{}
-	mi := &file_peer_proto_msgTypes[10]
+	mi := &file_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -661,7 +758,7 @@ func (x *HoldDifferences) String() string {
 func (*HoldDifferences) ProtoMessage() {}
 
 func (x *HoldDifferences) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[10]
+	mi := &file_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -674,7 +771,7 @@ func (x *HoldDifferences) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldDifferences.ProtoReflect.Descriptor instead.
 func (*HoldDifferences) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{10}
+	return file_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *HoldDifferences) GetPartitions() []uint32 {
@@ -696,7 +793,7 @@ type KeptRequest struct {
 
 func (x *KeptRequest) Reset() {
 	*x = KeptRequest{}
-	mi := &file_peer_proto_msgTypes[11]
+	mi := &file_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -708,7 +805,7 @@ func (x *KeptRequest) String() string {
 func (*KeptRequest) ProtoMessage() {}
 
 func (x *KeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[11]
+	mi := &file_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -721,7 +818,7 @@ func (x *KeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptRequest.ProtoReflect.Descriptor instead.
 func (*KeptRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{11}
+	return file_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *KeptRequest) GetIds() []string {
@@ -754,7 +851,7 @@ type KeptResponse struct {
 
 func (x *KeptResponse) Reset() {
 	*x = KeptResponse{}
-	mi := &file_peer_proto_msgTypes[12]
+	mi := &file_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -766,7 +863,7 @@ func (x *KeptResponse) String() string {
 func (*KeptResponse) ProtoMessage() {}
 
 func (x *KeptResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[12]
+	mi := &file_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -779,7 +876,7 @@ func (x *KeptResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptResponse.ProtoReflect.Descriptor instead.
 func (*KeptResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{12}
+	return file_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *KeptResponse) GetUnknown() []string {
@@ -802,7 +899,7 @@ type UpdateHoldsRequest struct {
 
 func (x *UpdateHoldsRequest) Reset() {
 	*x = UpdateHoldsRequest{}
-	mi := &file_peer_proto_msgTypes[13]
+	mi := &file_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -814,7 +911,7 @@ func (x *UpdateHoldsRequest) String() string {
 func (*UpdateHoldsRequest) ProtoMessage() {}
 
 func (x *UpdateHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[13]
+	mi := &file_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -827,7 +924,7 @@ func (x *UpdateHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateHoldsRequest.ProtoReflect.Descriptor instead.
 func (*UpdateHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{13}
+	return file_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *UpdateHoldsRequest) GetIds() []string {
@@ -869,7 +966,7 @@ type UpdateHoldsResponse struct {
 
 func (x *UpdateHoldsResponse) Reset() {
 	*x = UpdateHoldsResponse{}
-	mi := &file_peer_proto_msgTypes[14]
+	mi := &file_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -881,7 +978,7 @@ func (x *UpdateHoldsResponse) String() string {
 func (*UpdateHoldsResponse) ProtoMessage() {}
 
 func (x *UpdateHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[14]
+	mi := &file_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -894,7 +991,7 @@ func (x *UpdateHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateHoldsResponse.ProtoReflect.Descriptor instead.
 func (*UpdateHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{14}
+	return file_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *UpdateHoldsResponse) GetEnded() []string {
@@ -931,7 +1028,7 @@ type HoldHandoff struct {
 
 func (x *HoldHandoff) Reset() {
 	*x = HoldHandoff{}
-	mi := &file_peer_proto_msgTypes[15]
+	mi := &file_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -943,7 +1040,7 @@ func (x *HoldHandoff) String() string {
 func (*HoldHandoff) ProtoMessage() {}
 
 func (x *HoldHandoff) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[15]
+	mi := &file_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -956,7 +1053,7 @@ func (x *HoldHandoff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff.ProtoReflect.Descriptor instead.
 func (*HoldHandoff) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{15}
+	return file_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *HoldHandoff) GetHolder() uint64 {
@@ -996,7 +1093,7 @@ type AdoptHoldsResponse struct {
 
 func (x *AdoptHoldsResponse) Reset() {
 	*x = AdoptHoldsResponse{}
-	mi := &file_peer_proto_msgTypes[16]
+	mi := &file_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1008,7 +1105,7 @@ func (x *AdoptHoldsResponse) String() string {
 func (*AdoptHoldsResponse) ProtoMessage() {}
 
 func (x *AdoptHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[16]
+	mi := &file_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1021,7 +1118,7 @@ func (x *AdoptHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptHoldsResponse.ProtoReflect.Descriptor instead.
 func (*AdoptHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{16}
+	return file_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *AdoptHoldsResponse) GetAdopted() bool {
@@ -1039,7 +1136,7 @@ type FindHoldsRequest struct {
 
 func (x *FindHoldsRequest) Reset() {
 	*x = FindHoldsRequest{}
-	mi := &file_peer_proto_msgTypes[17]
+	mi := &file_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1051,7 +1148,7 @@ func (x *FindHoldsRequest) String() string {
 func (*FindHoldsRequest) ProtoMessage() {}
 
 func (x *FindHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[17]
+	mi := &file_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1064,7 +1161,7 @@ func (x *FindHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsRequest.ProtoReflect.Descriptor instead.
 func (*FindHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{17}
+	return file_peer_proto_rawDescGZIP(), []int{19}
 }
 
 type FindHoldsResponse struct {
@@ -1076,7 +1173,7 @@ type FindHoldsResponse struct {
 
 func (x *FindHoldsResponse) Reset() {
 	*x = FindHoldsResponse{}
-	mi := &file_peer_proto_msgTypes[18]
+	mi := &file_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1088,7 +1185,7 @@ func (x *FindHoldsResponse) String() string {
 func (*FindHoldsResponse) ProtoMessage() {}
 
 func (x *FindHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[18]
+	mi := &file_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1101,7 +1198,7 @@ func (x *FindHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsResponse.ProtoReflect.Descriptor instead.
 func (*FindHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{18}
+	return file_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FindHoldsResponse) GetRuns() []*FindHoldsResponse_Run {
@@ -1120,7 +1217,7 @@ type HoldersRequest struct {
 
 func (x *HoldersRequest) Reset() {
 	*x = HoldersRequest{}
-	mi := &file_peer_proto_msgTypes[19]
+	mi := &file_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1132,7 +1229,7 @@ func (x *HoldersRequest) String() string {
 func (*HoldersRequest) ProtoMessage() {}
 
 func (x *HoldersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[19]
+	mi := &file_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1145,7 +1242,7 @@ func (x *HoldersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersRequest.ProtoReflect.Descriptor instead.
 func (*HoldersRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{19}
+	return file_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *HoldersRequest) GetCounter() []byte {
@@ -1164,7 +1261,7 @@ type HoldersResponse struct {
 
 func (x *HoldersResponse) Reset() {
 	*x = HoldersResponse{}
-	mi := &file_peer_proto_msgTypes[20]
+	mi := &file_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1176,7 +1273,7 @@ func (x *HoldersResponse) String() string {
 func (*HoldersResponse) ProtoMessage() {}
 
 func (x *HoldersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[20]
+	mi := &file_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1189,7 +1286,7 @@ func (x *HoldersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersResponse.ProtoReflect.Descriptor instead.
 func (*HoldersResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{20}
+	return file_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *HoldersResponse) GetHolders() []*HoldersResponse_Holder {
@@ -1208,7 +1305,7 @@ type ResetCountersRequest struct {
 
 func (x *ResetCountersRequest) Reset() {
 	*x = ResetCountersRequest{}
-	mi := &file_peer_proto_msgTypes[21]
+	mi := &file_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1220,7 +1317,7 @@ func (x *ResetCountersRequest) String() string {
 func (*ResetCountersRequest) ProtoMessage() {}
 
 func (x *ResetCountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[21]
+	mi := &file_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1233,7 +1330,7 @@ func (x *ResetCountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersRequest.ProtoReflect.Descriptor instead.
 func (*ResetCountersRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{21}
+	return file_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ResetCountersRequest) GetCounters() []*ResetCountersRequest_Counter {
@@ -1251,7 +1348,7 @@ type ResetCountersResponse struct {
 
 func (x *ResetCountersResponse) Reset() {
 	*x = ResetCountersResponse{}
-	mi := &file_peer_proto_msgTypes[22]
+	mi := &file_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1263,7 +1360,7 @@ func (x *ResetCountersResponse) String() string {
 func (*ResetCountersResponse) ProtoMessage() {}
 
 func (x *ResetCountersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[22]
+	mi := &file_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1276,7 +1373,7 @@ func (x *ResetCountersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersResponse.ProtoReflect.Descriptor instead.
 func (*ResetCountersResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{22}
+	return file_peer_proto_rawDescGZIP(), []int{24}
 }
 
 type HelloRequest struct {
@@ -1290,7 +1387,7 @@ type HelloRequest struct {
 
 func (x *HelloRequest) Reset() {
 	*x = HelloRequest{}
-	mi := &file_peer_proto_msgTypes[23]
+	mi := &file_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1302,7 +1399,7 @@ func (x *HelloRequest) String() string {
 func (*HelloRequest) ProtoMessage() {}
 
 func (x *HelloRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[23]
+	mi := &file_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1315,7 +1412,7 @@ func (x *HelloRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloRequest.ProtoReflect.Descriptor instead.
 func (*HelloRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{23}
+	return file_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HelloRequest) GetBucketDigests() []byte {
@@ -1340,7 +1437,7 @@ type HelloResponse struct {
 
 func (x *HelloResponse) Reset() {
 	*x = HelloResponse{}
-	mi := &file_peer_proto_msgTypes[24]
+	mi := &file_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1352,7 +1449,7 @@ func (x *HelloResponse) String() string {
 func (*HelloResponse) ProtoMessage() {}
 
 func (x *HelloResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[24]
+	mi := &file_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1365,7 +1462,7 @@ func (x *HelloResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloResponse.ProtoReflect.Descriptor instead.
 func (*HelloResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{24}
+	return file_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HelloResponse) GetHistory() []byte {
@@ -1424,7 +1521,7 @@ type GlobalLimit struct {
 
 func (x *GlobalLimit) Reset() {
 	*x = GlobalLimit{}
-	mi := &file_peer_proto_msgTypes[25]
+	mi := &file_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1436,7 +1533,7 @@ func (x *GlobalLimit) String() string {
 func (*GlobalLimit) ProtoMessage() {}
 
 func (x *GlobalLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[25]
+	mi := &file_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1449,7 +1546,7 @@ func (x *GlobalLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GlobalLimit.ProtoReflect.Descriptor instead.
 func (*GlobalLimit) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{25}
+	return file_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *GlobalLimit) GetKey() uint64 {
@@ -1497,7 +1594,7 @@ type LeaseRequests struct {
 
 func (x *LeaseRequests) Reset() {
 	*x = LeaseRequests{}
-	mi := &file_peer_proto_msgTypes[26]
+	mi := &file_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1509,7 +1606,7 @@ func (x *LeaseRequests) String() string {
 func (*LeaseRequests) ProtoMessage() {}
 
 func (x *LeaseRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[26]
+	mi := &file_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1522,7 +1619,7 @@ func (x *LeaseRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequests.ProtoReflect.Descriptor instead.
 func (*LeaseRequests) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{26}
+	return file_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *LeaseRequests) GetRequests() []*LeaseRequests_Request {
@@ -1542,7 +1639,7 @@ type LeaseReplies struct {
 
 func (x *LeaseReplies) Reset() {
 	*x = LeaseReplies{}
-	mi := &file_peer_proto_msgTypes[27]
+	mi := &file_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1554,7 +1651,7 @@ func (x *LeaseReplies) String() string {
 func (*LeaseReplies) ProtoMessage() {}
 
 func (x *LeaseReplies) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[27]
+	mi := &file_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1567,7 +1664,7 @@ func (x *LeaseReplies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseReplies.ProtoReflect.Descriptor instead.
 func (*LeaseReplies) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{27}
+	return file_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *LeaseReplies) GetReplies() []*LeaseReplies_Reply {
@@ -1587,8 +1684,8 @@ func (x *LeaseReplies) GetReplies() []*LeaseReplies_Reply {
 // charge has no replica yet.
 //
 // Late answers, from the owner, with the id 2^64-1: the answers that were to come later, in any
-// order. They come after the frame that said "later". The owner sends them for another second
-// after the timeout of the calls, because the caller must not report a call that was counted.
+// order. They come after the frame that said "later". The owner should still send them for a second
+// after the timeout of the calls, because the caller would otherwise report a call that was counted.
 //
 // Goaway, from the owner, with the id 0 and nothing else: see "End" above.
 //
@@ -1659,7 +1756,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_peer_proto_msgTypes[28]
+	mi := &file_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1671,7 +1768,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[28]
+	mi := &file_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1684,7 +1781,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{28}
+	return file_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Frame) GetId() uint64 {
@@ -1724,7 +1821,7 @@ type Goaway struct {
 
 func (x *Goaway) Reset() {
 	*x = Goaway{}
-	mi := &file_peer_proto_msgTypes[29]
+	mi := &file_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1736,7 +1833,7 @@ func (x *Goaway) String() string {
 func (*Goaway) ProtoMessage() {}
 
 func (x *Goaway) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[29]
+	mi := &file_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1749,7 +1846,7 @@ func (x *Goaway) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Goaway.ProtoReflect.Descriptor instead.
 func (*Goaway) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{29}
+	return file_peer_proto_rawDescGZIP(), []int{31}
 }
 
 // TransferMessage is one message of package owner/transfer. What a node makes of each of them, in
@@ -1788,7 +1885,7 @@ type TransferMessage struct {
 
 func (x *TransferMessage) Reset() {
 	*x = TransferMessage{}
-	mi := &file_peer_proto_msgTypes[30]
+	mi := &file_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1800,7 +1897,7 @@ func (x *TransferMessage) String() string {
 func (*TransferMessage) ProtoMessage() {}
 
 func (x *TransferMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[30]
+	mi := &file_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1813,7 +1910,7 @@ func (x *TransferMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMessage.ProtoReflect.Descriptor instead.
 func (*TransferMessage) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{30}
+	return file_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *TransferMessage) GetMessage() isTransferMessage_Message {
@@ -2024,7 +2121,7 @@ type Records struct {
 
 func (x *Records) Reset() {
 	*x = Records{}
-	mi := &file_peer_proto_msgTypes[31]
+	mi := &file_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2036,7 +2133,7 @@ func (x *Records) String() string {
 func (*Records) ProtoMessage() {}
 
 func (x *Records) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[31]
+	mi := &file_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2049,7 +2146,7 @@ func (x *Records) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Records.ProtoReflect.Descriptor instead.
 func (*Records) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{31}
+	return file_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Records) GetNodes() [][]byte {
@@ -2124,7 +2221,7 @@ type Chunks struct {
 
 func (x *Chunks) Reset() {
 	*x = Chunks{}
-	mi := &file_peer_proto_msgTypes[32]
+	mi := &file_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2136,7 +2233,7 @@ func (x *Chunks) String() string {
 func (*Chunks) ProtoMessage() {}
 
 func (x *Chunks) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[32]
+	mi := &file_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2149,7 +2246,7 @@ func (x *Chunks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chunks.ProtoReflect.Descriptor instead.
 func (*Chunks) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{32}
+	return file_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Chunks) GetCounters() []byte {
@@ -2229,7 +2326,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_peer_proto_msgTypes[33]
+	mi := &file_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2241,7 +2338,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[33]
+	mi := &file_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2254,7 +2351,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{33}
+	return file_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Marks) GetMarks() []*Mark {
@@ -2293,7 +2390,7 @@ type Mark struct {
 
 func (x *Mark) Reset() {
 	*x = Mark{}
-	mi := &file_peer_proto_msgTypes[34]
+	mi := &file_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2305,7 +2402,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[34]
+	mi := &file_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2318,7 +2415,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{34}
+	return file_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Mark) GetPlace() uint32 {
@@ -2379,7 +2476,7 @@ type Members struct {
 
 func (x *Members) Reset() {
 	*x = Members{}
-	mi := &file_peer_proto_msgTypes[35]
+	mi := &file_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2391,7 +2488,7 @@ func (x *Members) String() string {
 func (*Members) ProtoMessage() {}
 
 func (x *Members) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[35]
+	mi := &file_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2404,7 +2501,7 @@ func (x *Members) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Members.ProtoReflect.Descriptor instead.
 func (*Members) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{35}
+	return file_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Members) GetRecords() *Records {
@@ -2445,7 +2542,7 @@ type Acquire struct {
 
 func (x *Acquire) Reset() {
 	*x = Acquire{}
-	mi := &file_peer_proto_msgTypes[36]
+	mi := &file_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2457,7 +2554,7 @@ func (x *Acquire) String() string {
 func (*Acquire) ProtoMessage() {}
 
 func (x *Acquire) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[36]
+	mi := &file_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2470,7 +2567,7 @@ func (x *Acquire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquire.ProtoReflect.Descriptor instead.
 func (*Acquire) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{36}
+	return file_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Acquire) GetRecords() *Records {
@@ -2546,7 +2643,7 @@ type AcquireReply struct {
 
 func (x *AcquireReply) Reset() {
 	*x = AcquireReply{}
-	mi := &file_peer_proto_msgTypes[37]
+	mi := &file_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2558,7 +2655,7 @@ func (x *AcquireReply) String() string {
 func (*AcquireReply) ProtoMessage() {}
 
 func (x *AcquireReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[37]
+	mi := &file_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2571,7 +2668,7 @@ func (x *AcquireReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcquireReply.ProtoReflect.Descriptor instead.
 func (*AcquireReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{37}
+	return file_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AcquireReply) GetRecords() *Records {
@@ -2651,7 +2748,7 @@ type Releases struct {
 
 func (x *Releases) Reset() {
 	*x = Releases{}
-	mi := &file_peer_proto_msgTypes[38]
+	mi := &file_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2663,7 +2760,7 @@ func (x *Releases) String() string {
 func (*Releases) ProtoMessage() {}
 
 func (x *Releases) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[38]
+	mi := &file_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2676,7 +2773,7 @@ func (x *Releases) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Releases.ProtoReflect.Descriptor instead.
 func (*Releases) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{38}
+	return file_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Releases) GetPartitions() []uint32 {
@@ -2720,7 +2817,7 @@ type Offer struct {
 
 func (x *Offer) Reset() {
 	*x = Offer{}
-	mi := &file_peer_proto_msgTypes[39]
+	mi := &file_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2732,7 +2829,7 @@ func (x *Offer) String() string {
 func (*Offer) ProtoMessage() {}
 
 func (x *Offer) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[39]
+	mi := &file_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2745,7 +2842,7 @@ func (x *Offer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offer.ProtoReflect.Descriptor instead.
 func (*Offer) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{39}
+	return file_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Offer) GetRecords() *Records {
@@ -2795,7 +2892,7 @@ type Replicate struct {
 
 func (x *Replicate) Reset() {
 	*x = Replicate{}
-	mi := &file_peer_proto_msgTypes[40]
+	mi := &file_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2807,7 +2904,7 @@ func (x *Replicate) String() string {
 func (*Replicate) ProtoMessage() {}
 
 func (x *Replicate) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[40]
+	mi := &file_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2820,7 +2917,7 @@ func (x *Replicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicate.ProtoReflect.Descriptor instead.
 func (*Replicate) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{40}
+	return file_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Replicate) GetPartitions() []uint32 {
@@ -2865,7 +2962,7 @@ type ReplicateReply struct {
 
 func (x *ReplicateReply) Reset() {
 	*x = ReplicateReply{}
-	mi := &file_peer_proto_msgTypes[41]
+	mi := &file_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2877,7 +2974,7 @@ func (x *ReplicateReply) String() string {
 func (*ReplicateReply) ProtoMessage() {}
 
 func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[41]
+	mi := &file_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2890,7 +2987,7 @@ func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicateReply.ProtoReflect.Descriptor instead.
 func (*ReplicateReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{41}
+	return file_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReplicateReply) GetPartitions() []uint32 {
@@ -2932,7 +3029,7 @@ type Drop struct {
 
 func (x *Drop) Reset() {
 	*x = Drop{}
-	mi := &file_peer_proto_msgTypes[42]
+	mi := &file_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2944,7 +3041,7 @@ func (x *Drop) String() string {
 func (*Drop) ProtoMessage() {}
 
 func (x *Drop) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[42]
+	mi := &file_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2957,7 +3054,7 @@ func (x *Drop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drop.ProtoReflect.Descriptor instead.
 func (*Drop) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{42}
+	return file_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Drop) GetPartitions() []uint32 {
@@ -2980,7 +3077,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_peer_proto_msgTypes[43]
+	mi := &file_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2992,7 +3089,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[43]
+	mi := &file_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3005,7 +3102,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{43}
+	return file_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Heartbeat) GetAt() int64 {
@@ -3034,7 +3131,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_peer_proto_msgTypes[44]
+	mi := &file_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3046,7 +3143,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[44]
+	mi := &file_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3059,7 +3156,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{44}
+	return file_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *HeartbeatReply) GetAt() int64 {
@@ -3095,7 +3192,7 @@ type RulesRequest struct {
 
 func (x *RulesRequest) Reset() {
 	*x = RulesRequest{}
-	mi := &file_peer_proto_msgTypes[45]
+	mi := &file_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3107,7 +3204,7 @@ func (x *RulesRequest) String() string {
 func (*RulesRequest) ProtoMessage() {}
 
 func (x *RulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[45]
+	mi := &file_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3120,7 +3217,7 @@ func (x *RulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesRequest.ProtoReflect.Descriptor instead.
 func (*RulesRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{45}
+	return file_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RulesRequest) GetDigest() uint64 {
@@ -3180,7 +3277,7 @@ type RulesResponse struct {
 
 func (x *RulesResponse) Reset() {
 	*x = RulesResponse{}
-	mi := &file_peer_proto_msgTypes[46]
+	mi := &file_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3192,7 +3289,7 @@ func (x *RulesResponse) String() string {
 func (*RulesResponse) ProtoMessage() {}
 
 func (x *RulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[46]
+	mi := &file_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3205,7 +3302,7 @@ func (x *RulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesResponse.ProtoReflect.Descriptor instead.
 func (*RulesResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{46}
+	return file_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RulesResponse) GetUnknown() bool {
@@ -3243,7 +3340,7 @@ type RulesEntry struct {
 
 func (x *RulesEntry) Reset() {
 	*x = RulesEntry{}
-	mi := &file_peer_proto_msgTypes[47]
+	mi := &file_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3255,7 +3352,7 @@ func (x *RulesEntry) String() string {
 func (*RulesEntry) ProtoMessage() {}
 
 func (x *RulesEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[47]
+	mi := &file_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3268,7 +3365,7 @@ func (x *RulesEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesEntry.ProtoReflect.Descriptor instead.
 func (*RulesEntry) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{47}
+	return file_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RulesEntry) GetKind() []byte {
@@ -3314,7 +3411,7 @@ type StoreRulesRequest struct {
 
 func (x *StoreRulesRequest) Reset() {
 	*x = StoreRulesRequest{}
-	mi := &file_peer_proto_msgTypes[48]
+	mi := &file_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3326,7 +3423,7 @@ func (x *StoreRulesRequest) String() string {
 func (*StoreRulesRequest) ProtoMessage() {}
 
 func (x *StoreRulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[48]
+	mi := &file_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3339,7 +3436,7 @@ func (x *StoreRulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRulesRequest.ProtoReflect.Descriptor instead.
 func (*StoreRulesRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{48}
+	return file_peer_proto_rawDescGZIP(), []int{50}
 }
 
 type StoreRulesResponse struct {
@@ -3350,7 +3447,7 @@ type StoreRulesResponse struct {
 
 func (x *StoreRulesResponse) Reset() {
 	*x = StoreRulesResponse{}
-	mi := &file_peer_proto_msgTypes[49]
+	mi := &file_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3362,7 +3459,7 @@ func (x *StoreRulesResponse) String() string {
 func (*StoreRulesResponse) ProtoMessage() {}
 
 func (x *StoreRulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[49]
+	mi := &file_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3375,7 +3472,7 @@ func (x *StoreRulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRulesResponse.ProtoReflect.Descriptor instead.
 func (*StoreRulesResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{49}
+	return file_peer_proto_rawDescGZIP(), []int{51}
 }
 
 // ListRequest asks for a list.
@@ -3387,7 +3484,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_peer_proto_msgTypes[50]
+	mi := &file_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3399,7 +3496,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[50]
+	mi := &file_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3412,7 +3509,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{50}
+	return file_peer_proto_rawDescGZIP(), []int{52}
 }
 
 // ListResponse is the members that owned counters when the node last knew. It is empty when it
@@ -3428,7 +3525,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_peer_proto_msgTypes[51]
+	mi := &file_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3440,7 +3537,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[51]
+	mi := &file_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3453,7 +3550,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{51}
+	return file_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ListResponse) GetCount() uint64 {
@@ -3486,7 +3583,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_peer_proto_msgTypes[52]
+	mi := &file_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3498,7 +3595,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[52]
+	mi := &file_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3511,7 +3608,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{52}
+	return file_peer_proto_rawDescGZIP(), []int{54}
 }
 
 // ReachResponse says what came of it.
@@ -3524,7 +3621,7 @@ type ReachResponse struct {
 
 func (x *ReachResponse) Reset() {
 	*x = ReachResponse{}
-	mi := &file_peer_proto_msgTypes[53]
+	mi := &file_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3536,7 +3633,7 @@ func (x *ReachResponse) String() string {
 func (*ReachResponse) ProtoMessage() {}
 
 func (x *ReachResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[53]
+	mi := &file_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3549,7 +3646,7 @@ func (x *ReachResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachResponse.ProtoReflect.Descriptor instead.
 func (*ReachResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{53}
+	return file_peer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ReachResponse) GetError() string {
@@ -3567,7 +3664,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_peer_proto_msgTypes[54]
+	mi := &file_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3579,7 +3676,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[54]
+	mi := &file_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3592,7 +3689,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{54}
+	return file_peer_proto_rawDescGZIP(), []int{56}
 }
 
 type ReportResponse struct {
@@ -3605,7 +3702,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_peer_proto_msgTypes[55]
+	mi := &file_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3617,7 +3714,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[55]
+	mi := &file_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3630,7 +3727,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{55}
+	return file_peer_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ReportResponse) GetJson() []byte {
@@ -3652,7 +3749,7 @@ type HoldReport_Sum struct {
 
 func (x *HoldReport_Sum) Reset() {
 	*x = HoldReport_Sum{}
-	mi := &file_peer_proto_msgTypes[58]
+	mi := &file_peer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3664,7 +3761,7 @@ func (x *HoldReport_Sum) String() string {
 func (*HoldReport_Sum) ProtoMessage() {}
 
 func (x *HoldReport_Sum) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[58]
+	mi := &file_peer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3677,7 +3774,7 @@ func (x *HoldReport_Sum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport_Sum.ProtoReflect.Descriptor instead.
 func (*HoldReport_Sum) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{9, 0}
+	return file_peer_proto_rawDescGZIP(), []int{11, 0}
 }
 
 func (x *HoldReport_Sum) GetPartition() uint32 {
@@ -3719,7 +3816,7 @@ type HoldReport_List struct {
 
 func (x *HoldReport_List) Reset() {
 	*x = HoldReport_List{}
-	mi := &file_peer_proto_msgTypes[59]
+	mi := &file_peer_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3731,7 +3828,7 @@ func (x *HoldReport_List) String() string {
 func (*HoldReport_List) ProtoMessage() {}
 
 func (x *HoldReport_List) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[59]
+	mi := &file_peer_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3744,7 +3841,7 @@ func (x *HoldReport_List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport_List.ProtoReflect.Descriptor instead.
 func (*HoldReport_List) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{9, 1}
+	return file_peer_proto_rawDescGZIP(), []int{11, 1}
 }
 
 func (x *HoldReport_List) GetPartition() uint32 {
@@ -3779,7 +3876,7 @@ type HoldHandoff_Rule struct {
 
 func (x *HoldHandoff_Rule) Reset() {
 	*x = HoldHandoff_Rule{}
-	mi := &file_peer_proto_msgTypes[60]
+	mi := &file_peer_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3791,7 +3888,7 @@ func (x *HoldHandoff_Rule) String() string {
 func (*HoldHandoff_Rule) ProtoMessage() {}
 
 func (x *HoldHandoff_Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[60]
+	mi := &file_peer_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3804,7 +3901,7 @@ func (x *HoldHandoff_Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Rule.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Rule) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{15, 0}
+	return file_peer_proto_rawDescGZIP(), []int{17, 0}
 }
 
 func (x *HoldHandoff_Rule) GetSpec() []byte {
@@ -3845,7 +3942,7 @@ type HoldHandoff_Part struct {
 
 func (x *HoldHandoff_Part) Reset() {
 	*x = HoldHandoff_Part{}
-	mi := &file_peer_proto_msgTypes[61]
+	mi := &file_peer_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3857,7 +3954,7 @@ func (x *HoldHandoff_Part) String() string {
 func (*HoldHandoff_Part) ProtoMessage() {}
 
 func (x *HoldHandoff_Part) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[61]
+	mi := &file_peer_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3870,7 +3967,7 @@ func (x *HoldHandoff_Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Part.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Part) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{15, 1}
+	return file_peer_proto_rawDescGZIP(), []int{17, 1}
 }
 
 func (x *HoldHandoff_Part) GetSerial() uint64 {
@@ -3948,7 +4045,7 @@ type HoldHandoff_Hold struct {
 
 func (x *HoldHandoff_Hold) Reset() {
 	*x = HoldHandoff_Hold{}
-	mi := &file_peer_proto_msgTypes[62]
+	mi := &file_peer_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3960,7 +4057,7 @@ func (x *HoldHandoff_Hold) String() string {
 func (*HoldHandoff_Hold) ProtoMessage() {}
 
 func (x *HoldHandoff_Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[62]
+	mi := &file_peer_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3973,7 +4070,7 @@ func (x *HoldHandoff_Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Hold.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Hold) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{15, 2}
+	return file_peer_proto_rawDescGZIP(), []int{17, 2}
 }
 
 func (x *HoldHandoff_Hold) GetId() []byte {
@@ -4014,7 +4111,7 @@ type FindHoldsResponse_Run struct {
 
 func (x *FindHoldsResponse_Run) Reset() {
 	*x = FindHoldsResponse_Run{}
-	mi := &file_peer_proto_msgTypes[63]
+	mi := &file_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4026,7 +4123,7 @@ func (x *FindHoldsResponse_Run) String() string {
 func (*FindHoldsResponse_Run) ProtoMessage() {}
 
 func (x *FindHoldsResponse_Run) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[63]
+	mi := &file_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4039,7 +4136,7 @@ func (x *FindHoldsResponse_Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsResponse_Run.ProtoReflect.Descriptor instead.
 func (*FindHoldsResponse_Run) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{18, 0}
+	return file_peer_proto_rawDescGZIP(), []int{20, 0}
 }
 
 func (x *FindHoldsResponse_Run) GetTag() string {
@@ -4068,7 +4165,7 @@ type HoldersResponse_Holder struct {
 
 func (x *HoldersResponse_Holder) Reset() {
 	*x = HoldersResponse_Holder{}
-	mi := &file_peer_proto_msgTypes[64]
+	mi := &file_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4080,7 +4177,7 @@ func (x *HoldersResponse_Holder) String() string {
 func (*HoldersResponse_Holder) ProtoMessage() {}
 
 func (x *HoldersResponse_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[64]
+	mi := &file_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4093,7 +4190,7 @@ func (x *HoldersResponse_Holder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersResponse_Holder.ProtoReflect.Descriptor instead.
 func (*HoldersResponse_Holder) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{20, 0}
+	return file_peer_proto_rawDescGZIP(), []int{22, 0}
 }
 
 func (x *HoldersResponse_Holder) GetNode() []byte {
@@ -4134,7 +4231,7 @@ type ResetCountersRequest_Counter struct {
 
 func (x *ResetCountersRequest_Counter) Reset() {
 	*x = ResetCountersRequest_Counter{}
-	mi := &file_peer_proto_msgTypes[65]
+	mi := &file_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4146,7 +4243,7 @@ func (x *ResetCountersRequest_Counter) String() string {
 func (*ResetCountersRequest_Counter) ProtoMessage() {}
 
 func (x *ResetCountersRequest_Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[65]
+	mi := &file_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4159,7 +4256,7 @@ func (x *ResetCountersRequest_Counter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersRequest_Counter.ProtoReflect.Descriptor instead.
 func (*ResetCountersRequest_Counter) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{21, 0}
+	return file_peer_proto_rawDescGZIP(), []int{23, 0}
 }
 
 func (x *ResetCountersRequest_Counter) GetName() []byte {
@@ -4194,7 +4291,7 @@ type LeaseRequests_Request struct {
 
 func (x *LeaseRequests_Request) Reset() {
 	*x = LeaseRequests_Request{}
-	mi := &file_peer_proto_msgTypes[66]
+	mi := &file_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4206,7 +4303,7 @@ func (x *LeaseRequests_Request) String() string {
 func (*LeaseRequests_Request) ProtoMessage() {}
 
 func (x *LeaseRequests_Request) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[66]
+	mi := &file_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4219,7 +4316,7 @@ func (x *LeaseRequests_Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequests_Request.ProtoReflect.Descriptor instead.
 func (*LeaseRequests_Request) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{26, 0}
+	return file_peer_proto_rawDescGZIP(), []int{28, 0}
 }
 
 func (x *LeaseRequests_Request) GetCounter() []byte {
@@ -4306,7 +4403,7 @@ type LeaseReplies_Reply struct {
 
 func (x *LeaseReplies_Reply) Reset() {
 	*x = LeaseReplies_Reply{}
-	mi := &file_peer_proto_msgTypes[67]
+	mi := &file_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4318,7 +4415,7 @@ func (x *LeaseReplies_Reply) String() string {
 func (*LeaseReplies_Reply) ProtoMessage() {}
 
 func (x *LeaseReplies_Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[67]
+	mi := &file_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4331,7 +4428,7 @@ func (x *LeaseReplies_Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseReplies_Reply.ProtoReflect.Descriptor instead.
 func (*LeaseReplies_Reply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{27, 0}
+	return file_peer_proto_rawDescGZIP(), []int{29, 0}
 }
 
 func (x *LeaseReplies_Reply) GetDecided() bool {
@@ -4387,7 +4484,13 @@ const file_peer_proto_rawDesc = "" +
 	"\x03low\x18\x02 \x03(\x06R\x03low\"\x10\n" +
 	"\x0eForgetResponse\"\x0e\n" +
 	"\fFlushRequest\"\x0f\n" +
-	"\rFlushResponse\"B\n" +
+	"\rFlushResponse\"J\n" +
+	"\x0fReceiptsRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x1f\n" +
+	"\vfirst_frame\x18\x02 \x01(\x04R\n" +
+	"firstFrame\",\n" +
+	"\x10ReceiptsResponse\x12\x18\n" +
+	"\acounted\x18\x01 \x03(\x04R\acounted\"B\n" +
 	"\x0eRestoreRequest\x12\x14\n" +
 	"\x05block\x18\x01 \x01(\fR\x05block\x12\x1a\n" +
 	"\brepeated\x18\x02 \x01(\bR\brepeated\"%\n" +
@@ -4691,7 +4794,7 @@ const file_peer_proto_rawDesc = "" +
 	"\x05error\x18\x01 \x01(\tR\x05error\"\x0f\n" +
 	"\rReportRequest\"$\n" +
 	"\x0eReportResponse\x12\x12\n" +
-	"\x04json\x18\x01 \x01(\fR\x04json2\xac\v\n" +
+	"\x04json\x18\x01 \x01(\fR\x04json2\x81\f\n" +
 	"\x04Peer\x12@\n" +
 	"\x06Checks\x12\x18.ringlimit.peer.v1.Frame\x1a\x18.ringlimit.peer.v1.Frame(\x010\x01\x12M\n" +
 	"\bTransfer\x12\".ringlimit.peer.v1.TransferMessage\x1a\x19.ringlimit.peer.v1.Goaway(\x010\x01\x12N\n" +
@@ -4710,7 +4813,8 @@ const file_peer_proto_rawDesc = "" +
 	"\tFindHolds\x12#.ringlimit.peer.v1.FindHoldsRequest\x1a$.ringlimit.peer.v1.FindHoldsResponse\x12P\n" +
 	"\aHolders\x12!.ringlimit.peer.v1.HoldersRequest\x1a\".ringlimit.peer.v1.HoldersResponse\x12M\n" +
 	"\x06Forget\x12 .ringlimit.peer.v1.ForgetRequest\x1a!.ringlimit.peer.v1.ForgetResponse\x12J\n" +
-	"\x05Flush\x12\x1f.ringlimit.peer.v1.FlushRequest\x1a .ringlimit.peer.v1.FlushResponse\x12P\n" +
+	"\x05Flush\x12\x1f.ringlimit.peer.v1.FlushRequest\x1a .ringlimit.peer.v1.FlushResponse\x12S\n" +
+	"\bReceipts\x12\".ringlimit.peer.v1.ReceiptsRequest\x1a#.ringlimit.peer.v1.ReceiptsResponse\x12P\n" +
 	"\aRestore\x12!.ringlimit.peer.v1.RestoreRequest\x1a\".ringlimit.peer.v1.RestoreResponse\x12S\n" +
 	"\bCounters\x12\".ringlimit.peer.v1.CountersRequest\x1a#.ringlimit.peer.v1.CountersResponse2\x84\x02\n" +
 	"\x06Region\x12J\n" +
@@ -4730,164 +4834,168 @@ func file_peer_proto_rawDescGZIP() []byte {
 	return file_peer_proto_rawDescData
 }
 
-var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
+var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
 var file_peer_proto_goTypes = []any{
 	(*ForgetRequest)(nil),                // 0: ringlimit.peer.v1.ForgetRequest
 	(*ForgetResponse)(nil),               // 1: ringlimit.peer.v1.ForgetResponse
 	(*FlushRequest)(nil),                 // 2: ringlimit.peer.v1.FlushRequest
 	(*FlushResponse)(nil),                // 3: ringlimit.peer.v1.FlushResponse
-	(*RestoreRequest)(nil),               // 4: ringlimit.peer.v1.RestoreRequest
-	(*RestoreResponse)(nil),              // 5: ringlimit.peer.v1.RestoreResponse
-	(*CountersRequest)(nil),              // 6: ringlimit.peer.v1.CountersRequest
-	(*CountersResponse)(nil),             // 7: ringlimit.peer.v1.CountersResponse
-	(*Holds)(nil),                        // 8: ringlimit.peer.v1.Holds
-	(*HoldReport)(nil),                   // 9: ringlimit.peer.v1.HoldReport
-	(*HoldDifferences)(nil),              // 10: ringlimit.peer.v1.HoldDifferences
-	(*KeptRequest)(nil),                  // 11: ringlimit.peer.v1.KeptRequest
-	(*KeptResponse)(nil),                 // 12: ringlimit.peer.v1.KeptResponse
-	(*UpdateHoldsRequest)(nil),           // 13: ringlimit.peer.v1.UpdateHoldsRequest
-	(*UpdateHoldsResponse)(nil),          // 14: ringlimit.peer.v1.UpdateHoldsResponse
-	(*HoldHandoff)(nil),                  // 15: ringlimit.peer.v1.HoldHandoff
-	(*AdoptHoldsResponse)(nil),           // 16: ringlimit.peer.v1.AdoptHoldsResponse
-	(*FindHoldsRequest)(nil),             // 17: ringlimit.peer.v1.FindHoldsRequest
-	(*FindHoldsResponse)(nil),            // 18: ringlimit.peer.v1.FindHoldsResponse
-	(*HoldersRequest)(nil),               // 19: ringlimit.peer.v1.HoldersRequest
-	(*HoldersResponse)(nil),              // 20: ringlimit.peer.v1.HoldersResponse
-	(*ResetCountersRequest)(nil),         // 21: ringlimit.peer.v1.ResetCountersRequest
-	(*ResetCountersResponse)(nil),        // 22: ringlimit.peer.v1.ResetCountersResponse
-	(*HelloRequest)(nil),                 // 23: ringlimit.peer.v1.HelloRequest
-	(*HelloResponse)(nil),                // 24: ringlimit.peer.v1.HelloResponse
-	(*GlobalLimit)(nil),                  // 25: ringlimit.peer.v1.GlobalLimit
-	(*LeaseRequests)(nil),                // 26: ringlimit.peer.v1.LeaseRequests
-	(*LeaseReplies)(nil),                 // 27: ringlimit.peer.v1.LeaseReplies
-	(*Frame)(nil),                        // 28: ringlimit.peer.v1.Frame
-	(*Goaway)(nil),                       // 29: ringlimit.peer.v1.Goaway
-	(*TransferMessage)(nil),              // 30: ringlimit.peer.v1.TransferMessage
-	(*Records)(nil),                      // 31: ringlimit.peer.v1.Records
-	(*Chunks)(nil),                       // 32: ringlimit.peer.v1.Chunks
-	(*Marks)(nil),                        // 33: ringlimit.peer.v1.Marks
-	(*Mark)(nil),                         // 34: ringlimit.peer.v1.Mark
-	(*Members)(nil),                      // 35: ringlimit.peer.v1.Members
-	(*Acquire)(nil),                      // 36: ringlimit.peer.v1.Acquire
-	(*AcquireReply)(nil),                 // 37: ringlimit.peer.v1.AcquireReply
-	(*Releases)(nil),                     // 38: ringlimit.peer.v1.Releases
-	(*Offer)(nil),                        // 39: ringlimit.peer.v1.Offer
-	(*Replicate)(nil),                    // 40: ringlimit.peer.v1.Replicate
-	(*ReplicateReply)(nil),               // 41: ringlimit.peer.v1.ReplicateReply
-	(*Drop)(nil),                         // 42: ringlimit.peer.v1.Drop
-	(*Heartbeat)(nil),                    // 43: ringlimit.peer.v1.Heartbeat
-	(*HeartbeatReply)(nil),               // 44: ringlimit.peer.v1.HeartbeatReply
-	(*RulesRequest)(nil),                 // 45: ringlimit.peer.v1.RulesRequest
-	(*RulesResponse)(nil),                // 46: ringlimit.peer.v1.RulesResponse
-	(*RulesEntry)(nil),                   // 47: ringlimit.peer.v1.RulesEntry
-	(*StoreRulesRequest)(nil),            // 48: ringlimit.peer.v1.StoreRulesRequest
-	(*StoreRulesResponse)(nil),           // 49: ringlimit.peer.v1.StoreRulesResponse
-	(*ListRequest)(nil),                  // 50: ringlimit.peer.v1.ListRequest
-	(*ListResponse)(nil),                 // 51: ringlimit.peer.v1.ListResponse
-	(*ReachRequest)(nil),                 // 52: ringlimit.peer.v1.ReachRequest
-	(*ReachResponse)(nil),                // 53: ringlimit.peer.v1.ReachResponse
-	(*ReportRequest)(nil),                // 54: ringlimit.peer.v1.ReportRequest
-	(*ReportResponse)(nil),               // 55: ringlimit.peer.v1.ReportResponse
-	nil,                                  // 56: ringlimit.peer.v1.CountersResponse.InUseEntry
-	nil,                                  // 57: ringlimit.peer.v1.CountersResponse.BorrowedEntry
-	(*HoldReport_Sum)(nil),               // 58: ringlimit.peer.v1.HoldReport.Sum
-	(*HoldReport_List)(nil),              // 59: ringlimit.peer.v1.HoldReport.List
-	(*HoldHandoff_Rule)(nil),             // 60: ringlimit.peer.v1.HoldHandoff.Rule
-	(*HoldHandoff_Part)(nil),             // 61: ringlimit.peer.v1.HoldHandoff.Part
-	(*HoldHandoff_Hold)(nil),             // 62: ringlimit.peer.v1.HoldHandoff.Hold
-	(*FindHoldsResponse_Run)(nil),        // 63: ringlimit.peer.v1.FindHoldsResponse.Run
-	(*HoldersResponse_Holder)(nil),       // 64: ringlimit.peer.v1.HoldersResponse.Holder
-	(*ResetCountersRequest_Counter)(nil), // 65: ringlimit.peer.v1.ResetCountersRequest.Counter
-	(*LeaseRequests_Request)(nil),        // 66: ringlimit.peer.v1.LeaseRequests.Request
-	(*LeaseReplies_Reply)(nil),           // 67: ringlimit.peer.v1.LeaseReplies.Reply
-	nil,                                  // 68: ringlimit.peer.v1.Chunks.HeldEntry
-	nil,                                  // 69: ringlimit.peer.v1.Chunks.HoldsEntry
+	(*ReceiptsRequest)(nil),              // 4: ringlimit.peer.v1.ReceiptsRequest
+	(*ReceiptsResponse)(nil),             // 5: ringlimit.peer.v1.ReceiptsResponse
+	(*RestoreRequest)(nil),               // 6: ringlimit.peer.v1.RestoreRequest
+	(*RestoreResponse)(nil),              // 7: ringlimit.peer.v1.RestoreResponse
+	(*CountersRequest)(nil),              // 8: ringlimit.peer.v1.CountersRequest
+	(*CountersResponse)(nil),             // 9: ringlimit.peer.v1.CountersResponse
+	(*Holds)(nil),                        // 10: ringlimit.peer.v1.Holds
+	(*HoldReport)(nil),                   // 11: ringlimit.peer.v1.HoldReport
+	(*HoldDifferences)(nil),              // 12: ringlimit.peer.v1.HoldDifferences
+	(*KeptRequest)(nil),                  // 13: ringlimit.peer.v1.KeptRequest
+	(*KeptResponse)(nil),                 // 14: ringlimit.peer.v1.KeptResponse
+	(*UpdateHoldsRequest)(nil),           // 15: ringlimit.peer.v1.UpdateHoldsRequest
+	(*UpdateHoldsResponse)(nil),          // 16: ringlimit.peer.v1.UpdateHoldsResponse
+	(*HoldHandoff)(nil),                  // 17: ringlimit.peer.v1.HoldHandoff
+	(*AdoptHoldsResponse)(nil),           // 18: ringlimit.peer.v1.AdoptHoldsResponse
+	(*FindHoldsRequest)(nil),             // 19: ringlimit.peer.v1.FindHoldsRequest
+	(*FindHoldsResponse)(nil),            // 20: ringlimit.peer.v1.FindHoldsResponse
+	(*HoldersRequest)(nil),               // 21: ringlimit.peer.v1.HoldersRequest
+	(*HoldersResponse)(nil),              // 22: ringlimit.peer.v1.HoldersResponse
+	(*ResetCountersRequest)(nil),         // 23: ringlimit.peer.v1.ResetCountersRequest
+	(*ResetCountersResponse)(nil),        // 24: ringlimit.peer.v1.ResetCountersResponse
+	(*HelloRequest)(nil),                 // 25: ringlimit.peer.v1.HelloRequest
+	(*HelloResponse)(nil),                // 26: ringlimit.peer.v1.HelloResponse
+	(*GlobalLimit)(nil),                  // 27: ringlimit.peer.v1.GlobalLimit
+	(*LeaseRequests)(nil),                // 28: ringlimit.peer.v1.LeaseRequests
+	(*LeaseReplies)(nil),                 // 29: ringlimit.peer.v1.LeaseReplies
+	(*Frame)(nil),                        // 30: ringlimit.peer.v1.Frame
+	(*Goaway)(nil),                       // 31: ringlimit.peer.v1.Goaway
+	(*TransferMessage)(nil),              // 32: ringlimit.peer.v1.TransferMessage
+	(*Records)(nil),                      // 33: ringlimit.peer.v1.Records
+	(*Chunks)(nil),                       // 34: ringlimit.peer.v1.Chunks
+	(*Marks)(nil),                        // 35: ringlimit.peer.v1.Marks
+	(*Mark)(nil),                         // 36: ringlimit.peer.v1.Mark
+	(*Members)(nil),                      // 37: ringlimit.peer.v1.Members
+	(*Acquire)(nil),                      // 38: ringlimit.peer.v1.Acquire
+	(*AcquireReply)(nil),                 // 39: ringlimit.peer.v1.AcquireReply
+	(*Releases)(nil),                     // 40: ringlimit.peer.v1.Releases
+	(*Offer)(nil),                        // 41: ringlimit.peer.v1.Offer
+	(*Replicate)(nil),                    // 42: ringlimit.peer.v1.Replicate
+	(*ReplicateReply)(nil),               // 43: ringlimit.peer.v1.ReplicateReply
+	(*Drop)(nil),                         // 44: ringlimit.peer.v1.Drop
+	(*Heartbeat)(nil),                    // 45: ringlimit.peer.v1.Heartbeat
+	(*HeartbeatReply)(nil),               // 46: ringlimit.peer.v1.HeartbeatReply
+	(*RulesRequest)(nil),                 // 47: ringlimit.peer.v1.RulesRequest
+	(*RulesResponse)(nil),                // 48: ringlimit.peer.v1.RulesResponse
+	(*RulesEntry)(nil),                   // 49: ringlimit.peer.v1.RulesEntry
+	(*StoreRulesRequest)(nil),            // 50: ringlimit.peer.v1.StoreRulesRequest
+	(*StoreRulesResponse)(nil),           // 51: ringlimit.peer.v1.StoreRulesResponse
+	(*ListRequest)(nil),                  // 52: ringlimit.peer.v1.ListRequest
+	(*ListResponse)(nil),                 // 53: ringlimit.peer.v1.ListResponse
+	(*ReachRequest)(nil),                 // 54: ringlimit.peer.v1.ReachRequest
+	(*ReachResponse)(nil),                // 55: ringlimit.peer.v1.ReachResponse
+	(*ReportRequest)(nil),                // 56: ringlimit.peer.v1.ReportRequest
+	(*ReportResponse)(nil),               // 57: ringlimit.peer.v1.ReportResponse
+	nil,                                  // 58: ringlimit.peer.v1.CountersResponse.InUseEntry
+	nil,                                  // 59: ringlimit.peer.v1.CountersResponse.BorrowedEntry
+	(*HoldReport_Sum)(nil),               // 60: ringlimit.peer.v1.HoldReport.Sum
+	(*HoldReport_List)(nil),              // 61: ringlimit.peer.v1.HoldReport.List
+	(*HoldHandoff_Rule)(nil),             // 62: ringlimit.peer.v1.HoldHandoff.Rule
+	(*HoldHandoff_Part)(nil),             // 63: ringlimit.peer.v1.HoldHandoff.Part
+	(*HoldHandoff_Hold)(nil),             // 64: ringlimit.peer.v1.HoldHandoff.Hold
+	(*FindHoldsResponse_Run)(nil),        // 65: ringlimit.peer.v1.FindHoldsResponse.Run
+	(*HoldersResponse_Holder)(nil),       // 66: ringlimit.peer.v1.HoldersResponse.Holder
+	(*ResetCountersRequest_Counter)(nil), // 67: ringlimit.peer.v1.ResetCountersRequest.Counter
+	(*LeaseRequests_Request)(nil),        // 68: ringlimit.peer.v1.LeaseRequests.Request
+	(*LeaseReplies_Reply)(nil),           // 69: ringlimit.peer.v1.LeaseReplies.Reply
+	nil,                                  // 70: ringlimit.peer.v1.Chunks.HeldEntry
+	nil,                                  // 71: ringlimit.peer.v1.Chunks.HoldsEntry
 }
 var file_peer_proto_depIdxs = []int32{
-	32, // 0: ringlimit.peer.v1.CountersResponse.page:type_name -> ringlimit.peer.v1.Chunks
-	56, // 1: ringlimit.peer.v1.CountersResponse.in_use:type_name -> ringlimit.peer.v1.CountersResponse.InUseEntry
-	57, // 2: ringlimit.peer.v1.CountersResponse.borrowed:type_name -> ringlimit.peer.v1.CountersResponse.BorrowedEntry
-	58, // 3: ringlimit.peer.v1.HoldReport.sums:type_name -> ringlimit.peer.v1.HoldReport.Sum
-	59, // 4: ringlimit.peer.v1.HoldReport.lists:type_name -> ringlimit.peer.v1.HoldReport.List
-	60, // 5: ringlimit.peer.v1.HoldHandoff.rules:type_name -> ringlimit.peer.v1.HoldHandoff.Rule
-	62, // 6: ringlimit.peer.v1.HoldHandoff.holds:type_name -> ringlimit.peer.v1.HoldHandoff.Hold
-	63, // 7: ringlimit.peer.v1.FindHoldsResponse.runs:type_name -> ringlimit.peer.v1.FindHoldsResponse.Run
-	64, // 8: ringlimit.peer.v1.HoldersResponse.holders:type_name -> ringlimit.peer.v1.HoldersResponse.Holder
-	65, // 9: ringlimit.peer.v1.ResetCountersRequest.counters:type_name -> ringlimit.peer.v1.ResetCountersRequest.Counter
-	25, // 10: ringlimit.peer.v1.HelloResponse.limits:type_name -> ringlimit.peer.v1.GlobalLimit
-	66, // 11: ringlimit.peer.v1.LeaseRequests.requests:type_name -> ringlimit.peer.v1.LeaseRequests.Request
-	67, // 12: ringlimit.peer.v1.LeaseReplies.replies:type_name -> ringlimit.peer.v1.LeaseReplies.Reply
-	35, // 13: ringlimit.peer.v1.TransferMessage.members:type_name -> ringlimit.peer.v1.Members
-	36, // 14: ringlimit.peer.v1.TransferMessage.acquire:type_name -> ringlimit.peer.v1.Acquire
-	37, // 15: ringlimit.peer.v1.TransferMessage.acquire_reply:type_name -> ringlimit.peer.v1.AcquireReply
-	38, // 16: ringlimit.peer.v1.TransferMessage.ack:type_name -> ringlimit.peer.v1.Releases
-	38, // 17: ringlimit.peer.v1.TransferMessage.nack:type_name -> ringlimit.peer.v1.Releases
-	39, // 18: ringlimit.peer.v1.TransferMessage.offer:type_name -> ringlimit.peer.v1.Offer
-	40, // 19: ringlimit.peer.v1.TransferMessage.replicate:type_name -> ringlimit.peer.v1.Replicate
-	41, // 20: ringlimit.peer.v1.TransferMessage.replicate_reply:type_name -> ringlimit.peer.v1.ReplicateReply
-	42, // 21: ringlimit.peer.v1.TransferMessage.drop:type_name -> ringlimit.peer.v1.Drop
-	43, // 22: ringlimit.peer.v1.TransferMessage.heartbeat:type_name -> ringlimit.peer.v1.Heartbeat
-	44, // 23: ringlimit.peer.v1.TransferMessage.heartbeat_reply:type_name -> ringlimit.peer.v1.HeartbeatReply
-	68, // 24: ringlimit.peer.v1.Chunks.held:type_name -> ringlimit.peer.v1.Chunks.HeldEntry
-	69, // 25: ringlimit.peer.v1.Chunks.holds:type_name -> ringlimit.peer.v1.Chunks.HoldsEntry
-	33, // 26: ringlimit.peer.v1.Chunks.marks:type_name -> ringlimit.peer.v1.Marks
-	34, // 27: ringlimit.peer.v1.Marks.marks:type_name -> ringlimit.peer.v1.Mark
-	31, // 28: ringlimit.peer.v1.Members.records:type_name -> ringlimit.peer.v1.Records
-	31, // 29: ringlimit.peer.v1.Acquire.records:type_name -> ringlimit.peer.v1.Records
-	31, // 30: ringlimit.peer.v1.AcquireReply.records:type_name -> ringlimit.peer.v1.Records
-	32, // 31: ringlimit.peer.v1.AcquireReply.chunks:type_name -> ringlimit.peer.v1.Chunks
-	31, // 32: ringlimit.peer.v1.Offer.records:type_name -> ringlimit.peer.v1.Records
-	38, // 33: ringlimit.peer.v1.Offer.releases:type_name -> ringlimit.peer.v1.Releases
-	32, // 34: ringlimit.peer.v1.Replicate.chunks:type_name -> ringlimit.peer.v1.Chunks
-	31, // 35: ringlimit.peer.v1.HeartbeatReply.records:type_name -> ringlimit.peer.v1.Records
-	47, // 36: ringlimit.peer.v1.RulesResponse.entries:type_name -> ringlimit.peer.v1.RulesEntry
-	8,  // 37: ringlimit.peer.v1.HoldReport.List.holds:type_name -> ringlimit.peer.v1.Holds
-	61, // 38: ringlimit.peer.v1.HoldHandoff.Hold.parts:type_name -> ringlimit.peer.v1.HoldHandoff.Part
-	8,  // 39: ringlimit.peer.v1.Chunks.HoldsEntry.value:type_name -> ringlimit.peer.v1.Holds
-	28, // 40: ringlimit.peer.v1.Peer.Checks:input_type -> ringlimit.peer.v1.Frame
-	30, // 41: ringlimit.peer.v1.Peer.Transfer:input_type -> ringlimit.peer.v1.TransferMessage
-	45, // 42: ringlimit.peer.v1.Peer.Rules:input_type -> ringlimit.peer.v1.RulesRequest
-	48, // 43: ringlimit.peer.v1.Peer.StoreRules:input_type -> ringlimit.peer.v1.StoreRulesRequest
-	50, // 44: ringlimit.peer.v1.Peer.List:input_type -> ringlimit.peer.v1.ListRequest
-	52, // 45: ringlimit.peer.v1.Peer.Reach:input_type -> ringlimit.peer.v1.ReachRequest
-	54, // 46: ringlimit.peer.v1.Peer.Report:input_type -> ringlimit.peer.v1.ReportRequest
-	26, // 47: ringlimit.peer.v1.Peer.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
-	9,  // 48: ringlimit.peer.v1.Peer.Reconcile:input_type -> ringlimit.peer.v1.HoldReport
-	11, // 49: ringlimit.peer.v1.Peer.Kept:input_type -> ringlimit.peer.v1.KeptRequest
-	13, // 50: ringlimit.peer.v1.Peer.UpdateHolds:input_type -> ringlimit.peer.v1.UpdateHoldsRequest
-	15, // 51: ringlimit.peer.v1.Peer.AdoptHolds:input_type -> ringlimit.peer.v1.HoldHandoff
-	17, // 52: ringlimit.peer.v1.Peer.FindHolds:input_type -> ringlimit.peer.v1.FindHoldsRequest
-	19, // 53: ringlimit.peer.v1.Peer.Holders:input_type -> ringlimit.peer.v1.HoldersRequest
+	34, // 0: ringlimit.peer.v1.CountersResponse.page:type_name -> ringlimit.peer.v1.Chunks
+	58, // 1: ringlimit.peer.v1.CountersResponse.in_use:type_name -> ringlimit.peer.v1.CountersResponse.InUseEntry
+	59, // 2: ringlimit.peer.v1.CountersResponse.borrowed:type_name -> ringlimit.peer.v1.CountersResponse.BorrowedEntry
+	60, // 3: ringlimit.peer.v1.HoldReport.sums:type_name -> ringlimit.peer.v1.HoldReport.Sum
+	61, // 4: ringlimit.peer.v1.HoldReport.lists:type_name -> ringlimit.peer.v1.HoldReport.List
+	62, // 5: ringlimit.peer.v1.HoldHandoff.rules:type_name -> ringlimit.peer.v1.HoldHandoff.Rule
+	64, // 6: ringlimit.peer.v1.HoldHandoff.holds:type_name -> ringlimit.peer.v1.HoldHandoff.Hold
+	65, // 7: ringlimit.peer.v1.FindHoldsResponse.runs:type_name -> ringlimit.peer.v1.FindHoldsResponse.Run
+	66, // 8: ringlimit.peer.v1.HoldersResponse.holders:type_name -> ringlimit.peer.v1.HoldersResponse.Holder
+	67, // 9: ringlimit.peer.v1.ResetCountersRequest.counters:type_name -> ringlimit.peer.v1.ResetCountersRequest.Counter
+	27, // 10: ringlimit.peer.v1.HelloResponse.limits:type_name -> ringlimit.peer.v1.GlobalLimit
+	68, // 11: ringlimit.peer.v1.LeaseRequests.requests:type_name -> ringlimit.peer.v1.LeaseRequests.Request
+	69, // 12: ringlimit.peer.v1.LeaseReplies.replies:type_name -> ringlimit.peer.v1.LeaseReplies.Reply
+	37, // 13: ringlimit.peer.v1.TransferMessage.members:type_name -> ringlimit.peer.v1.Members
+	38, // 14: ringlimit.peer.v1.TransferMessage.acquire:type_name -> ringlimit.peer.v1.Acquire
+	39, // 15: ringlimit.peer.v1.TransferMessage.acquire_reply:type_name -> ringlimit.peer.v1.AcquireReply
+	40, // 16: ringlimit.peer.v1.TransferMessage.ack:type_name -> ringlimit.peer.v1.Releases
+	40, // 17: ringlimit.peer.v1.TransferMessage.nack:type_name -> ringlimit.peer.v1.Releases
+	41, // 18: ringlimit.peer.v1.TransferMessage.offer:type_name -> ringlimit.peer.v1.Offer
+	42, // 19: ringlimit.peer.v1.TransferMessage.replicate:type_name -> ringlimit.peer.v1.Replicate
+	43, // 20: ringlimit.peer.v1.TransferMessage.replicate_reply:type_name -> ringlimit.peer.v1.ReplicateReply
+	44, // 21: ringlimit.peer.v1.TransferMessage.drop:type_name -> ringlimit.peer.v1.Drop
+	45, // 22: ringlimit.peer.v1.TransferMessage.heartbeat:type_name -> ringlimit.peer.v1.Heartbeat
+	46, // 23: ringlimit.peer.v1.TransferMessage.heartbeat_reply:type_name -> ringlimit.peer.v1.HeartbeatReply
+	70, // 24: ringlimit.peer.v1.Chunks.held:type_name -> ringlimit.peer.v1.Chunks.HeldEntry
+	71, // 25: ringlimit.peer.v1.Chunks.holds:type_name -> ringlimit.peer.v1.Chunks.HoldsEntry
+	35, // 26: ringlimit.peer.v1.Chunks.marks:type_name -> ringlimit.peer.v1.Marks
+	36, // 27: ringlimit.peer.v1.Marks.marks:type_name -> ringlimit.peer.v1.Mark
+	33, // 28: ringlimit.peer.v1.Members.records:type_name -> ringlimit.peer.v1.Records
+	33, // 29: ringlimit.peer.v1.Acquire.records:type_name -> ringlimit.peer.v1.Records
+	33, // 30: ringlimit.peer.v1.AcquireReply.records:type_name -> ringlimit.peer.v1.Records
+	34, // 31: ringlimit.peer.v1.AcquireReply.chunks:type_name -> ringlimit.peer.v1.Chunks
+	33, // 32: ringlimit.peer.v1.Offer.records:type_name -> ringlimit.peer.v1.Records
+	40, // 33: ringlimit.peer.v1.Offer.releases:type_name -> ringlimit.peer.v1.Releases
+	34, // 34: ringlimit.peer.v1.Replicate.chunks:type_name -> ringlimit.peer.v1.Chunks
+	33, // 35: ringlimit.peer.v1.HeartbeatReply.records:type_name -> ringlimit.peer.v1.Records
+	49, // 36: ringlimit.peer.v1.RulesResponse.entries:type_name -> ringlimit.peer.v1.RulesEntry
+	10, // 37: ringlimit.peer.v1.HoldReport.List.holds:type_name -> ringlimit.peer.v1.Holds
+	63, // 38: ringlimit.peer.v1.HoldHandoff.Hold.parts:type_name -> ringlimit.peer.v1.HoldHandoff.Part
+	10, // 39: ringlimit.peer.v1.Chunks.HoldsEntry.value:type_name -> ringlimit.peer.v1.Holds
+	30, // 40: ringlimit.peer.v1.Peer.Checks:input_type -> ringlimit.peer.v1.Frame
+	32, // 41: ringlimit.peer.v1.Peer.Transfer:input_type -> ringlimit.peer.v1.TransferMessage
+	47, // 42: ringlimit.peer.v1.Peer.Rules:input_type -> ringlimit.peer.v1.RulesRequest
+	50, // 43: ringlimit.peer.v1.Peer.StoreRules:input_type -> ringlimit.peer.v1.StoreRulesRequest
+	52, // 44: ringlimit.peer.v1.Peer.List:input_type -> ringlimit.peer.v1.ListRequest
+	54, // 45: ringlimit.peer.v1.Peer.Reach:input_type -> ringlimit.peer.v1.ReachRequest
+	56, // 46: ringlimit.peer.v1.Peer.Report:input_type -> ringlimit.peer.v1.ReportRequest
+	28, // 47: ringlimit.peer.v1.Peer.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
+	11, // 48: ringlimit.peer.v1.Peer.Reconcile:input_type -> ringlimit.peer.v1.HoldReport
+	13, // 49: ringlimit.peer.v1.Peer.Kept:input_type -> ringlimit.peer.v1.KeptRequest
+	15, // 50: ringlimit.peer.v1.Peer.UpdateHolds:input_type -> ringlimit.peer.v1.UpdateHoldsRequest
+	17, // 51: ringlimit.peer.v1.Peer.AdoptHolds:input_type -> ringlimit.peer.v1.HoldHandoff
+	19, // 52: ringlimit.peer.v1.Peer.FindHolds:input_type -> ringlimit.peer.v1.FindHoldsRequest
+	21, // 53: ringlimit.peer.v1.Peer.Holders:input_type -> ringlimit.peer.v1.HoldersRequest
 	0,  // 54: ringlimit.peer.v1.Peer.Forget:input_type -> ringlimit.peer.v1.ForgetRequest
 	2,  // 55: ringlimit.peer.v1.Peer.Flush:input_type -> ringlimit.peer.v1.FlushRequest
-	4,  // 56: ringlimit.peer.v1.Peer.Restore:input_type -> ringlimit.peer.v1.RestoreRequest
-	6,  // 57: ringlimit.peer.v1.Peer.Counters:input_type -> ringlimit.peer.v1.CountersRequest
-	23, // 58: ringlimit.peer.v1.Region.Hello:input_type -> ringlimit.peer.v1.HelloRequest
-	26, // 59: ringlimit.peer.v1.Region.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
-	21, // 60: ringlimit.peer.v1.Region.ResetCounters:input_type -> ringlimit.peer.v1.ResetCountersRequest
-	28, // 61: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
-	29, // 62: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
-	46, // 63: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
-	49, // 64: ringlimit.peer.v1.Peer.StoreRules:output_type -> ringlimit.peer.v1.StoreRulesResponse
-	51, // 65: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
-	53, // 66: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
-	55, // 67: ringlimit.peer.v1.Peer.Report:output_type -> ringlimit.peer.v1.ReportResponse
-	27, // 68: ringlimit.peer.v1.Peer.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
-	10, // 69: ringlimit.peer.v1.Peer.Reconcile:output_type -> ringlimit.peer.v1.HoldDifferences
-	12, // 70: ringlimit.peer.v1.Peer.Kept:output_type -> ringlimit.peer.v1.KeptResponse
-	14, // 71: ringlimit.peer.v1.Peer.UpdateHolds:output_type -> ringlimit.peer.v1.UpdateHoldsResponse
-	16, // 72: ringlimit.peer.v1.Peer.AdoptHolds:output_type -> ringlimit.peer.v1.AdoptHoldsResponse
-	18, // 73: ringlimit.peer.v1.Peer.FindHolds:output_type -> ringlimit.peer.v1.FindHoldsResponse
-	20, // 74: ringlimit.peer.v1.Peer.Holders:output_type -> ringlimit.peer.v1.HoldersResponse
-	1,  // 75: ringlimit.peer.v1.Peer.Forget:output_type -> ringlimit.peer.v1.ForgetResponse
-	3,  // 76: ringlimit.peer.v1.Peer.Flush:output_type -> ringlimit.peer.v1.FlushResponse
-	5,  // 77: ringlimit.peer.v1.Peer.Restore:output_type -> ringlimit.peer.v1.RestoreResponse
-	7,  // 78: ringlimit.peer.v1.Peer.Counters:output_type -> ringlimit.peer.v1.CountersResponse
-	24, // 79: ringlimit.peer.v1.Region.Hello:output_type -> ringlimit.peer.v1.HelloResponse
-	27, // 80: ringlimit.peer.v1.Region.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
-	22, // 81: ringlimit.peer.v1.Region.ResetCounters:output_type -> ringlimit.peer.v1.ResetCountersResponse
-	61, // [61:82] is the sub-list for method output_type
-	40, // [40:61] is the sub-list for method input_type
+	4,  // 56: ringlimit.peer.v1.Peer.Receipts:input_type -> ringlimit.peer.v1.ReceiptsRequest
+	6,  // 57: ringlimit.peer.v1.Peer.Restore:input_type -> ringlimit.peer.v1.RestoreRequest
+	8,  // 58: ringlimit.peer.v1.Peer.Counters:input_type -> ringlimit.peer.v1.CountersRequest
+	25, // 59: ringlimit.peer.v1.Region.Hello:input_type -> ringlimit.peer.v1.HelloRequest
+	28, // 60: ringlimit.peer.v1.Region.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
+	23, // 61: ringlimit.peer.v1.Region.ResetCounters:input_type -> ringlimit.peer.v1.ResetCountersRequest
+	30, // 62: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
+	31, // 63: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
+	48, // 64: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
+	51, // 65: ringlimit.peer.v1.Peer.StoreRules:output_type -> ringlimit.peer.v1.StoreRulesResponse
+	53, // 66: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
+	55, // 67: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
+	57, // 68: ringlimit.peer.v1.Peer.Report:output_type -> ringlimit.peer.v1.ReportResponse
+	29, // 69: ringlimit.peer.v1.Peer.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
+	12, // 70: ringlimit.peer.v1.Peer.Reconcile:output_type -> ringlimit.peer.v1.HoldDifferences
+	14, // 71: ringlimit.peer.v1.Peer.Kept:output_type -> ringlimit.peer.v1.KeptResponse
+	16, // 72: ringlimit.peer.v1.Peer.UpdateHolds:output_type -> ringlimit.peer.v1.UpdateHoldsResponse
+	18, // 73: ringlimit.peer.v1.Peer.AdoptHolds:output_type -> ringlimit.peer.v1.AdoptHoldsResponse
+	20, // 74: ringlimit.peer.v1.Peer.FindHolds:output_type -> ringlimit.peer.v1.FindHoldsResponse
+	22, // 75: ringlimit.peer.v1.Peer.Holders:output_type -> ringlimit.peer.v1.HoldersResponse
+	1,  // 76: ringlimit.peer.v1.Peer.Forget:output_type -> ringlimit.peer.v1.ForgetResponse
+	3,  // 77: ringlimit.peer.v1.Peer.Flush:output_type -> ringlimit.peer.v1.FlushResponse
+	5,  // 78: ringlimit.peer.v1.Peer.Receipts:output_type -> ringlimit.peer.v1.ReceiptsResponse
+	7,  // 79: ringlimit.peer.v1.Peer.Restore:output_type -> ringlimit.peer.v1.RestoreResponse
+	9,  // 80: ringlimit.peer.v1.Peer.Counters:output_type -> ringlimit.peer.v1.CountersResponse
+	26, // 81: ringlimit.peer.v1.Region.Hello:output_type -> ringlimit.peer.v1.HelloResponse
+	29, // 82: ringlimit.peer.v1.Region.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
+	24, // 83: ringlimit.peer.v1.Region.ResetCounters:output_type -> ringlimit.peer.v1.ResetCountersResponse
+	62, // [62:84] is the sub-list for method output_type
+	40, // [40:62] is the sub-list for method input_type
 	40, // [40:40] is the sub-list for extension type_name
 	40, // [40:40] is the sub-list for extension extendee
 	0,  // [0:40] is the sub-list for field type_name
@@ -4898,8 +5006,8 @@ func file_peer_proto_init() {
 	if File_peer_proto != nil {
 		return
 	}
-	file_peer_proto_msgTypes[24].OneofWrappers = []any{}
-	file_peer_proto_msgTypes[30].OneofWrappers = []any{
+	file_peer_proto_msgTypes[26].OneofWrappers = []any{}
+	file_peer_proto_msgTypes[32].OneofWrappers = []any{
 		(*TransferMessage_Members)(nil),
 		(*TransferMessage_Acquire)(nil),
 		(*TransferMessage_AcquireReply)(nil),
@@ -4918,7 +5026,7 @@ func file_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peer_proto_rawDesc), len(file_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   70,
+			NumMessages:   72,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -19,6 +19,7 @@
 //	ringlimit-node          the name of the node that it means to reach
 //	ringlimit-last-reason   the highest reason for a denial that it knows, as a number
 //	ringlimit-level         its level (see package level); version 0.3.0 does not send it
+//	ringlimit-stream        on a stream of Checks, a random id by which it can ask for Receipts
 //
 // The other answers with a header that has its own ringlimit-peer-version. Or it ends the stream:
 // with UNAUTHENTICATED if the token is another, and with FAILED_PRECONDITION if it does not work
@@ -79,6 +80,7 @@ const (
 	Peer_Holders_FullMethodName     = "/ringlimit.peer.v1.Peer/Holders"
 	Peer_Forget_FullMethodName      = "/ringlimit.peer.v1.Peer/Forget"
 	Peer_Flush_FullMethodName       = "/ringlimit.peer.v1.Peer/Flush"
+	Peer_Receipts_FullMethodName    = "/ringlimit.peer.v1.Peer/Receipts"
 	Peer_Restore_FullMethodName     = "/ringlimit.peer.v1.Peer/Restore"
 	Peer_Counters_FullMethodName    = "/ringlimit.peer.v1.Peer/Counters"
 )
@@ -136,6 +138,10 @@ type PeerClient interface {
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
 	Flush(ctx context.Context, in *FlushRequest, opts ...grpc.CallOption) (*FlushResponse, error)
+	// Receipts asks which calls of a broken stream of checks were counted, so that the caller reports
+	// only the others. The member decides nothing more on that stream. It knows the latest 2,048 counted
+	// calls, for 30 seconds after the stream has ended. Version 0.3.0 answers UNIMPLEMENTED.
+	Receipts(ctx context.Context, in *ReceiptsRequest, opts ...grpc.CallOption) (*ReceiptsResponse, error)
 	// Restore has the holder of some counters merge their copies from a backup. It returns when they are
 	// replicated. If it fails, the caller sends them again, perhaps to another node.
 	Restore(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreResponse, error)
@@ -323,6 +329,16 @@ func (c *peerClient) Flush(ctx context.Context, in *FlushRequest, opts ...grpc.C
 	return out, nil
 }
 
+func (c *peerClient) Receipts(ctx context.Context, in *ReceiptsRequest, opts ...grpc.CallOption) (*ReceiptsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReceiptsResponse)
+	err := c.cc.Invoke(ctx, Peer_Receipts_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *peerClient) Restore(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(RestoreResponse)
@@ -396,6 +412,10 @@ type PeerServer interface {
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
 	Flush(context.Context, *FlushRequest) (*FlushResponse, error)
+	// Receipts asks which calls of a broken stream of checks were counted, so that the caller reports
+	// only the others. The member decides nothing more on that stream. It knows the latest 2,048 counted
+	// calls, for 30 seconds after the stream has ended. Version 0.3.0 answers UNIMPLEMENTED.
+	Receipts(context.Context, *ReceiptsRequest) (*ReceiptsResponse, error)
 	// Restore has the holder of some counters merge their copies from a backup. It returns when they are
 	// replicated. If it fails, the caller sends them again, perhaps to another node.
 	Restore(context.Context, *RestoreRequest) (*RestoreResponse, error)
@@ -458,6 +478,9 @@ func (UnimplementedPeerServer) Forget(context.Context, *ForgetRequest) (*ForgetR
 }
 func (UnimplementedPeerServer) Flush(context.Context, *FlushRequest) (*FlushResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Flush not implemented")
+}
+func (UnimplementedPeerServer) Receipts(context.Context, *ReceiptsRequest) (*ReceiptsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Receipts not implemented")
 }
 func (UnimplementedPeerServer) Restore(context.Context, *RestoreRequest) (*RestoreResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Restore not implemented")
@@ -730,6 +753,24 @@ func _Peer_Flush_Handler(srv interface{}, ctx context.Context, dec func(interfac
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Peer_Receipts_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReceiptsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).Receipts(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_Receipts_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).Receipts(ctx, req.(*ReceiptsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Peer_Restore_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(RestoreRequest)
 	if err := dec(in); err != nil {
@@ -820,6 +861,10 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Flush",
 			Handler:    _Peer_Flush_Handler,
+		},
+		{
+			MethodName: "Receipts",
+			Handler:    _Peer_Receipts_Handler,
 		},
 		{
 			MethodName: "Restore",

@@ -174,7 +174,7 @@ func (b *Batcher) timeout(now int64, id callID, charged bool) error {
 	if b.cfg.FollowFor == 0 {
 		return b.cfg.Timeout
 	}
-	u := &Unanswered{timeout: b.cfg.Timeout}
+	u := &Unanswered{cause: b.cfg.Timeout}
 	if charged {
 		u.fate.Store(int32(Counted))
 	} else {
@@ -221,7 +221,7 @@ func NewInbox() *Inbox {
 	return b
 }
 
-// Put answers the call of that index, which nothing else does.
+// Put adds an entry for the call of that index. The caller finds the entries in the order in which they were put.
 func (b *Inbox) Put(index int, a *Answer) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -223,8 +223,8 @@ func (b *Batcher) Start(s Stream) {
 
 // Break ends the stream: what was sent on it and not answered is lost, for nobody knows
 // whether it was counted. What was not sent waits for the next stream, unless there is to be
-// none for a while: then the state is Down.
-func (b *Batcher) Break(next State) {
+// none for a while: then the state is Down. If [Config.FollowFor] is set, the caller must resolve the result.
+func (b *Batcher) Break(next State) LostCalls {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.retired {
@@ -233,12 +233,13 @@ func (b *Batcher) Break(next State) {
 	b.state.Store(int32(next))
 	b.stream, b.ending = nil, nil
 	for id, c := range b.flying {
-		b.settle(id, c, c.fail(b.cfg.Lost))
+		n := c.fail(func(i int) error { return b.lose(callID{id, i}) })
+		b.settle(id, c, n)
 	}
-	b.followed.end()
 	if next == Down {
 		b.failQueued(b.cfg.NotSent)
 	}
+	return b.followed.end()
 }
 
 // GiveBack has others asked for what waits for a stream.
@@ -253,7 +254,7 @@ func (b *Batcher) GiveBack() {
 // failQueued answers what was not sent. b.mu is held.
 func (b *Batcher) failQueued(why error) {
 	for _, c := range b.queue {
-		b.count(-c.fail(why))
+		b.count(-c.fail(func(int) error { return why }))
 		b.pool.put(c)
 	}
 	clear(b.queue)

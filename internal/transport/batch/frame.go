@@ -113,10 +113,10 @@ func (c *callers) expire(now int64, why func(i int) error) (n int) {
 }
 
 // fail answers all calls that have no answer, and returns how many.
-func (c *callers) fail(why error) (n int) {
+func (c *callers) fail(why func(i int) error) (n int) {
 	for i := range c.slots {
 		if s := c.take(i); s.inbox != nil {
-			s.fail(why)
+			s.fail(why(i))
 			n++
 		}
 	}

@@ -16,15 +16,15 @@ const (
 	Failed // the answer was an error, or no answer can come any more
 )
 
-// Unanswered is the error of a call that was sent and has missed its deadline, if [Config.FollowFor] is set.
-// It wraps [Config.Timeout]. The other side may still count the call, and Fate then says so.
+// Unanswered is the error of a call that was sent and got no answer, if [Config.FollowFor] is set. It wraps
+// [Config.Timeout] or [Config.Lost]. The other side may have counted the call, and Fate says so once that is known.
 type Unanswered struct {
-	timeout error
-	fate    atomic.Int32
+	cause error
+	fate  atomic.Int32
 }
 
-func (u *Unanswered) Error() string { return u.timeout.Error() }
-func (u *Unanswered) Unwrap() error { return u.timeout }
+func (u *Unanswered) Error() string { return u.cause.Error() }
+func (u *Unanswered) Unwrap() error { return u.cause }
 
 // Fate returns what is known of the call so far. It changes at most once.
 func (u *Unanswered) Fate() Fate { return Fate(u.fate.Load()) }
@@ -75,13 +75,13 @@ func (f *followed) decide(id callID, fate Fate) {
 	}
 }
 
-// expire stops following the calls whose time is up. It goes on until renewed with those whose frame was unread:
-// read is the latest frame that has a reply. The result is when to call it again.
-func (f *followed) expire(now int64, read uint64, renewed int64) (next int64) {
+// expire stops following the calls whose time is up. It goes on until renewed with those whose frame was unread,
+// or with all if the stream is congested. read is the latest frame that has a reply. The result is when to call it again.
+func (f *followed) expire(now int64, read uint64, congested bool, renewed int64) (next int64) {
 	for len(f.ends) > 0 && f.ends[0].at <= now {
 		end := f.ends[0]
 		f.ends = f.ends[1:]
-		if end.unread {
+		if end.unread || congested {
 			f.ends = append(f.ends, followEnd{end.id, renewed, end.id.frame > read})
 		} else {
 			f.decide(end.id, Failed)
@@ -94,20 +94,20 @@ func (f *followed) expire(now int64, read uint64, renewed int64) (next int64) {
 	return f.ends[0].at
 }
 
-// end stops following all calls.
-func (f *followed) end() {
-	for id := range f.calls {
-		f.decide(id, Failed)
-	}
+// end stops following all calls, and returns them.
+func (f *followed) end() LostCalls {
+	lost := LostCalls{f.calls}
 	*f = followed{}
+	return lost
 }
 
 // expireFollowed gives up the calls that have been followed for long enough, and returns when to call it again.
 // While the stream is up, a frame without a reply is still on its way, however many packets are lost. b.mu is held.
 func (b *Batcher) expireFollowed(now int64) (next int64) {
-	read := b.read
+	renewed := now + int64(b.cfg.FollowFor)
 	if b.State() != Up {
-		read = math.MaxUint64
+		return b.followed.expire(now, math.MaxUint64, false, renewed)
 	}
-	return b.followed.expire(now, read, now+int64(b.cfg.FollowFor))
+	congested := b.read < b.sent && b.Silent() // a late answer may be stuck on the way, like that frame's reply
+	return b.followed.expire(now, b.read, congested, renewed)
 }

@@ -169,7 +169,7 @@ func (c *Config) introduce(ctx context.Context, tcp net.Conn, t ticket, server s
 func discardOnClose(c net.Conn) error {
 	tcp, ok := c.(*net.TCPConn)
 	if !ok {
-		return nil // in memory
+		return nil // in memory, or from a custom dialer
 	}
 	return tcp.SetLinger(0)
 }
