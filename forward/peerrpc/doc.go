@@ -34,8 +34,8 @@
 //
 // When a connection breaks, what was in flight fails, for it may have been counted; what was
 // not sent can be asked of another node. A process that refuses connections is gone, and the
-// pool's Refused hears of it at once (dialer.go). Otherwise the caller asks the owner which of the
-// lost calls it has counted, so that they are not reported as well (lostcalls.go, receipts.go).
+// pool's Refused hears of it at once (dialer.go). If the process still runs, the caller asks it which
+// of the lost calls it has counted, so that they are not reported as well (lostcalls.go, receipts.go).
 //
 // This package is part of a node's machinery: programs should use the packages ringlimit (to embed a node),
 // client (to call a cluster) and ringlimittest (in tests) instead.

@@ -17,8 +17,8 @@ const (
 	askReceiptsFor   = 20 * time.Second
 	askReceiptsEvery = 50 * time.Millisecond
 	// goneAfterRefusals is how many refused connections in a row show that the receipts are gone with their process.
-	// A single refusal can come from the firewall that broke the stream.
-	goneAfterRefusals = 3
+	// They take about a fifth of a second. A few refusals can come from the firewall that broke the stream.
+	goneAfterRefusals = 8
 )
 
 // countRefusals takes the error with which an attempt has ended.

@@ -19,9 +19,9 @@ import (
 // therefore keeps receipts for the latest calls that it has counted. lostcalls.go has the caller's side.
 
 const (
-	// maxReceipts is enough for the frames that can be unanswered, and for as many calls that were parked.
+	// maxReceipts is twice what the frames without a reply can contain. The rest is for calls whose answer is late.
 	maxReceipts = 2 * batch.MaxUnread * batch.MaxCalls
-	// keepReceiptsFor is how long receipts outlive their stream.
+	// keepReceiptsFor is how long receipts outlive their stream, at least.
 	keepReceiptsFor = 30 * time.Second
 )
 

@@ -1,10 +1,17 @@
 package peerrpc
 
 import (
+	"context"
 	"errors"
+	"net"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
@@ -173,4 +180,67 @@ func TestALogExpiresOnlyAfterItsStreamHasEnded(t *testing.T) {
 	if logs.find("a") != nil || logs.find("b") != &open {
 		t.Errorf("got %v, want only the logs of open streams", logs.byStream)
 	}
+}
+
+func TestReceiptsSurviveAFewRefusedConnections(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		rule := tokens(t, 10)
+		decider := &funcDecider{table: knowing(rule)}
+		p := newPairWith(t, deferringConfig("owner", decider))
+		var toRefuse atomic.Int32
+		p.peer = newPool(t, func(ctx context.Context, addr string) (net.Conn, error) {
+			if toRefuse.Add(-1) >= 0 {
+				addr = "nobody:1"
+			}
+			return p.net.dial(ctx, addr)
+		}).peer(ownerMember)
+		decider.decide = func(owner.ChargeListener, uint64) owner.Result {
+			toRefuse.Store(5)
+			p.net.cut()
+			return owner.Result{Verdict: limit.Verdict{Allowed: true}}
+		}
+		for round := range 3 {
+			call := p.unansweredCall(t, rule)
+			time.Sleep(time.Second)
+			if call.Fate() != batch.Counted {
+				t.Errorf("round %d: the fate is %v, want Counted", round, call.Fate())
+			}
+		}
+	})
+}
+
+func TestAReplacedConnectionWaitsForLateAnswers(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		rule := tokens(t, 10)
+		slow := &slowDecider{table: knowing(rule), takes: time.Second, result: owner.Result{Verdict: limit.Verdict{Allowed: true}}}
+		p := newPairWith(t, deferringConfig("owner", slow))
+		call := p.unansweredCall(t, rule)
+		p.pool.Rename("renamed")
+		p.pool.Prune()
+		time.Sleep(time.Second)
+		if call.Fate() != batch.Counted {
+			t.Errorf("the fate is %v, want Counted", call.Fate())
+		}
+	})
+}
+
+func TestAServerKeepsReceiptsOnlyForMembersAndForAWhile(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		s := NewServer(serverConfig("owner", holding(testPartitions)))
+		defer s.Stop(t.Context())
+		serveStream := func(id string) {
+			end := s.offerReceipts(metadata.NewIncomingContext(t.Context(), metadata.Pairs(streamKey, id)), new(receiptLog))
+			end()
+		}
+		serveStream("first")
+		_, err := s.Receipts(t.Context(), &peerpb.ReceiptsRequest{Stream: "first"})
+		if status.Code(err) != codes.Unauthenticated {
+			t.Errorf("a stranger got %v", err)
+		}
+		time.Sleep(keepReceiptsFor + time.Second)
+		serveStream("second")
+		if s.receipts.find("first") != nil || s.receipts.find("second") == nil {
+			t.Errorf("got %v, want only the second log", s.receipts.byStream)
+		}
+	})
 }

@@ -140,7 +140,7 @@ type PeerClient interface {
 	Flush(ctx context.Context, in *FlushRequest, opts ...grpc.CallOption) (*FlushResponse, error)
 	// Receipts asks which calls of a broken stream of checks were counted, so that the caller reports
 	// only the others. The member decides nothing more on that stream. It knows the latest 2,048 counted
-	// calls, for 30 seconds after the stream has ended. Version 0.3.0 answers UNIMPLEMENTED.
+	// calls, for at least 30 seconds after the stream has ended. Version 0.3.0 answers UNIMPLEMENTED.
 	Receipts(ctx context.Context, in *ReceiptsRequest, opts ...grpc.CallOption) (*ReceiptsResponse, error)
 	// Restore has the holder of some counters merge their copies from a backup. It returns when they are
 	// replicated. If it fails, the caller sends them again, perhaps to another node.
@@ -414,7 +414,7 @@ type PeerServer interface {
 	Flush(context.Context, *FlushRequest) (*FlushResponse, error)
 	// Receipts asks which calls of a broken stream of checks were counted, so that the caller reports
 	// only the others. The member decides nothing more on that stream. It knows the latest 2,048 counted
-	// calls, for 30 seconds after the stream has ended. Version 0.3.0 answers UNIMPLEMENTED.
+	// calls, for at least 30 seconds after the stream has ended. Version 0.3.0 answers UNIMPLEMENTED.
 	Receipts(context.Context, *ReceiptsRequest) (*ReceiptsResponse, error)
 	// Restore has the holder of some counters merge their copies from a backup. It returns when they are
 	// replicated. If it fails, the caller sends them again, perhaps to another node.

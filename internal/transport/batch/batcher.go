@@ -276,7 +276,13 @@ func (b *Batcher) Retire() (waits bool) {
 	defer b.unlock()
 	b.retired = true
 	b.goAway()
-	return b.pending > 0
+	return b.expectsAnswers()
+}
+
+// expectsAnswers reports whether a stream that is to be left must stay open. A retired stream also waits for the
+// answers to calls that have timed out, because the other side still runs and may count them. b.mu is held.
+func (b *Batcher) expectsAnswers() bool {
+	return b.pending > 0 || b.retired && len(b.followed.calls) > 0
 }
 
 // Retired says whether Retire was called.
@@ -297,7 +303,7 @@ func (b *Batcher) goAway() {
 // unlock releases b.mu, and closes the stream that is to be left if nobody waits on it.
 func (b *Batcher) unlock() {
 	s := b.ending
-	if s == nil || b.pending > 0 {
+	if s == nil || b.expectsAnswers() {
 		b.mu.Unlock()
 		return
 	}

@@ -13,7 +13,7 @@ const (
 	Pending Fate = iota // no answer has come yet
 	Counted             // the other side allowed the call, or charged it and put off the verdict
 	Denied
-	Failed // the answer was an error, or no answer can come any more
+	Failed // the answer was an error, or neither an answer nor a receipt has come
 )
 
 // Unanswered is the error of a call that was sent and got no answer, if [Config.FollowFor] is set. It wraps
