@@ -325,6 +325,38 @@ test("rate-limiter-flexible gives a count the duration of its first call, as it 
   );
 });
 
+test("with shareCounters, a new limiter for each second until midnight counts and blocks as with Redis", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
+  const results = async (create: (duration: number) => RateLimiterAbstract) => {
+    await create(86_400).block("mallory", 86_400);
+    const list = [];
+    for (let second = 1; second <= 20; second++) {
+      t.mock.timers.tick(1000);
+      const limiter = create(86_400 - second);
+      const [allowed, { consumedPoints }] = await consume(limiter, "alice", 1);
+      const [passedBlock] = await consume(limiter, "mallory", 1);
+      list.push({ allowed, consumedPoints, passedBlock });
+    }
+    return list;
+  };
+  const common = { keyPrefix: "midnight", points: 3 };
+  const options = { ...common, storeClient: cluster.client(), shareCounters: true };
+  assert.deepEqual(
+    await results((duration) => new RateLimiterRinglimit({ ...options, duration })),
+    await results((duration) => new RateLimiterRedis({ ...common, storeClient: redis.client, duration })),
+  );
+});
+
+test("without shareCounters, limiters with different durations count apart", async () => {
+  for (const shareCounters of [undefined, "false"]) {
+    const options = { keyPrefix: `apart-${shareCounters}`, points: 3, storeClient: cluster.client(), shareCounters };
+    for (const duration of [3600, 86_400]) {
+      const limiter = new RateLimiterRinglimit({ ...options, duration });
+      assert.equal((await limiter.consume("alice")).consumedPoints, 1);
+    }
+  }
+});
+
 test("rate-limiter-flexible refuses a new limiter for each second until midnight", (t) => {
   t.mock.timers.enable({ apis: ["Date"] });
   const storeClient = cluster.client();

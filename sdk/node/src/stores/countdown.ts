@@ -37,7 +37,7 @@ export function refuseCountdown(client: Client, keyPrefix: string, durationMs: n
   if (steps.length >= maxDurations) {
     // The evidence stays at the front, so that other limiters do not push it out.
     recentLimiters.set(client, [...steps, ...recent.filter((earlier) => !steps.includes(earlier))]);
-    throw invalid("duration", "changes with each new limiter; create one limiter, and pass customDuration to each call");
+    throw invalid("duration", "changes with each new limiter; set shareCounters: true, so that they count together");
   }
   recentLimiters.set(client, [limiter, ...recent].slice(0, maxRemembered));
 }

@@ -35,8 +35,8 @@ export class Counters {
 
   /** Limiters with different values of `windowMs` count apart. Omit it if the window is known only for each call. */
   constructor(client: Client, name: string, windowMs?: number) {
-    if (windowMs !== undefined && !(windowMs >= 1 && windowMs <= maxWindowMs)) {
-      throw invalid("window", `is ${windowMs} ms; it must be from 1 ms to 100 years`);
+    if (windowMs !== undefined) {
+      requireWindow(windowMs);
     }
     this.#client = client;
     this.#windowMs = Math.ceil(windowMs ?? maxWindowMs);
@@ -130,6 +130,12 @@ export class Counters {
   #request(key: string, windowMs: number, cost?: number): CheckRequest {
     const limit = windowMs === this.#windowMs ? this.#limit : { ...this.#limit, window: `${fitWindow(windowMs)}ms` };
     return { key: storeKey(key), cost, secret: true, limit };
+  }
+}
+
+export function requireWindow(windowMs: number): void {
+  if (!(windowMs >= 1 && windowMs <= maxWindowMs)) {
+    throw invalid("window", `is ${windowMs} ms; it must be from 1 ms to 100 years`);
   }
 }
 

@@ -2,9 +2,9 @@ import { RateLimiterRedis, RateLimiterRes } from "rate-limiter-flexible";
 import type { IRateLimiterStoreOptions, RateLimiterStoreAbstract } from "rate-limiter-flexible";
 import type { Client } from "../client.js";
 import { invalid, isOverload, overloadRetryMs, RinglimitError } from "../errors.js";
-import { numberOption } from "../options.js";
+import { booleanOption, numberOption } from "../options.js";
 import { refuseCountdown } from "./countdown.js";
-import { type Count, Counters, maxWindowMs } from "./counters.js";
+import { type Count, Counters, maxWindowMs, requireWindow } from "./counters.js";
 import { isOwnerFailure, requireClient, statusOf } from "./failure.js";
 import { RecentCounts } from "./recent.js";
 import { Timers } from "./timers.js";
@@ -31,6 +31,8 @@ const BaseStore = Object.getPrototypeOf(RateLimiterRedis) as typeof LibraryStore
 
 export interface RateLimiterRinglimitOptions extends IRateLimiterStoreOptions {
   storeClient: Client;
+  /** Shares counts and blocks among limiters with this option and the same prefix, whatever their durations. */
+  shareCounters?: boolean | string;
 }
 
 /** A limiter for rate-limiter-flexible. A counter's end cannot be moved, so a block is a timer next to the counter. */
@@ -50,11 +52,17 @@ export class RateLimiterRinglimit extends BaseStore {
     // Old versions of the library keep strings as they are.
     this.points = numberOption("points", this.points) ?? this.points;
     this.duration = numberOption("duration", this.duration) ?? NaN;
-    refuseCountdown(client, this.keyPrefix, this.duration * 1000, Date.now());
     this.client = client;
     this.#client = client;
-    this.#counters = new Counters(client, "rate-limiter-flexible", windowOf(this.duration * 1000));
-    this.#blocks = new Timers(client, `rate-limiter-flexible-${this.duration}s-block`);
+    if (booleanOption("shareCounters", options.shareCounters)) {
+      requireWindow(windowOf(this.duration * 1000));
+      this.#counters = new Counters(client, "rate-limiter-flexible");
+      this.#blocks = new Timers(client, "rate-limiter-flexible-block");
+    } else {
+      refuseCountdown(client, this.keyPrefix, this.duration * 1000, Date.now());
+      this.#counters = new Counters(client, "rate-limiter-flexible", windowOf(this.duration * 1000));
+      this.#blocks = new Timers(client, `rate-limiter-flexible-${this.duration}s-block`);
+    }
   }
 
   override set(key: string | number, points: number, secDuration: number, options = {}): Promise<RateLimiterRes> {
