@@ -33,6 +33,8 @@ export class RinglimitError extends Error {
   readonly overloaded: boolean;
   /** The HTTP status, if a node returned the error. */
   readonly status: number | undefined;
+  /** 500 if a node refused the client's credentials. Fastify sends this to the visitor instead of `status`. */
+  declare readonly statusCode?: number;
   /** The name of the invalid field. */
   readonly field: string | undefined;
 
@@ -46,6 +48,9 @@ export class RinglimitError extends Error {
     this.overloaded = details.overloaded ?? false;
     this.status = details.status;
     this.field = details.field;
+    if (details.status === 401 || details.status === 403) {
+      this.statusCode = 500;
+    }
   }
 }
 
