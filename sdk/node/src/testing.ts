@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { Socket } from "node:net";
+import type { Socket } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { createInterface } from "node:readline";
@@ -68,10 +68,8 @@ export class TestLimiter {
       this.#child = child;
       this.#address = await addressOf(child);
       child.unref();
-      for (const pipe of child.stdio) {
-        if (pipe instanceof Socket) {
-          pipe.unref();
-        }
+      for (const pipe of [child.stdout, child.stderr]) {
+        (pipe as Partial<Socket>).unref?.(); // in Bun, a pipe has this method without being a Socket
       }
     } catch (error) {
       await this.stop();

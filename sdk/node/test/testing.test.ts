@@ -58,3 +58,16 @@ test("a node ends when a signal kills its process", async () => {
   await program.stop("SIGKILL");
   await eventually("the node has ended", () => fetch(url).then(() => false, Boolean));
 });
+
+test("a node does not keep its process alive in a runtime whose pipes are not sockets, such as Bun", async () => {
+  const script = `
+    const net = require("node:net");
+    const { Socket } = net;
+    net.Socket = function (options) {
+      return new Socket(options);
+    };
+    const { TestLimiter } = require(${JSON.stringify(require.resolve("../src/testing.js"))});
+    TestLimiter.start();
+  `;
+  await promisify(execFile)(process.execPath, ["--eval", script], { timeout: 60_000 });
+});
