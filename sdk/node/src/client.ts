@@ -23,6 +23,8 @@ export interface ClientOptions {
   failOpen?: boolean | string;
   /** Receives each failure that is not thrown. By default, failures become process warnings. */
   onError?: (error: Error) => void;
+  /** The size of the retry budget of `wait`. Raise it if many calls wait at once. The default is 256. */
+  retryReserve?: number | string;
   token?: string;
   /** Turns on TLS. The options are those of `tls.connect`, such as `ca`, `cert` and `key`. */
   tls?: ConnectionOptions | boolean | string;
@@ -44,7 +46,7 @@ export class Client {
   readonly #timeoutMs: number;
   readonly #failOpen: boolean;
   readonly #onError: (error: Error) => void;
-  readonly #waiter = new Waiter();
+  readonly #waiter: Waiter;
   #closed = false;
   #failedOpen = 0;
 
@@ -55,6 +57,7 @@ export class Client {
     }
     this.#failOpen = booleanOption("failOpen", options.failOpen) ?? false;
     this.#onError = functionOption("onError", options.onError) ?? throttledWarning();
+    this.#waiter = new Waiter(numberOption("retryReserve", options.retryReserve));
     const credentials = { token: options.token ?? undefined, tls: tlsOption(options.tls) };
     this.#cluster = new Cluster(listOption("addresses", options.addresses), credentials, this.#timeoutMs);
     this.#batcher = new Batcher(this.#cluster);

@@ -23,13 +23,14 @@ const lastHoldPauseMs = 1000;
 
 /** Repeats checks until they are allowed, with the same pauses as the Go client. */
 export class Waiter {
-  readonly #budget = new RetryBudget();
+  readonly #budget: RetryBudget;
   readonly #sleepers = new Set<() => void>();
   readonly #now: () => number;
   readonly #startTimer: StartTimer;
   #closed = false;
 
-  constructor(now = () => performance.now(), startTimer: StartTimer = setTimeout) {
+  constructor(retryReserve?: number, now = () => performance.now(), startTimer: StartTimer = setTimeout) {
+    this.#budget = new RetryBudget(retryReserve);
     this.#now = now;
     this.#startTimer = startTimer;
   }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { type Decision, DeniedError, RinglimitError, type WaitOptions } from "../src/index.js";
+import { Client, type Decision, DeniedError, RinglimitError, type WaitOptions } from "../src/index.js";
 import { TestLimiter } from "../src/testing.js";
 import { Waiter } from "../src/wait.js";
 
@@ -15,7 +15,7 @@ async function play(t: TestContext, decisions: Decision[], options: WaitOptions 
     pauses.push(ms);
     queueMicrotask(wake);
   };
-  const waiter = new Waiter(() => pauses.reduce((sum, ms) => sum + ms, 0), startTimer);
+  const waiter = new Waiter(undefined, () => pauses.reduce((sum, ms) => sum + ms, 0), startTimer);
   const check = () => Promise.resolve(decisions.shift() ?? assert.fail("too many checks"));
   const outcome = await waiter.wait(check, options).catch((error: unknown) => error);
   t.mock.restoreAll();
@@ -54,7 +54,7 @@ test("maxWaitMs shortens the jitter, and refuses a late turn", async (t) => {
 });
 
 test("at most 256 retries wait at once, and a wait that ends gives its retry back", async () => {
-  const waiter = new Waiter(() => 0);
+  const waiter = new Waiter(undefined, () => 0);
   for (let round = 0; round < 2; round++) {
     const controllers = Array.from({ length: 300 }, () => new AbortController());
     const waits = controllers.map(({ signal }) =>
@@ -63,6 +63,20 @@ test("at most 256 retries wait at once, and a wait that ends gives its retry bac
     await new Promise(setImmediate);
     controllers.forEach((controller) => controller.abort("aborted"));
     assert.equal((await Promise.all(waits)).filter((outcome) => outcome === "aborted").length, 256);
+  }
+});
+
+test("retryReserve lets more calls wait at once", async (t) => {
+  const addresses = "127.0.0.1:7700";
+  for (const retryReserve of ["1000", Infinity]) {
+    const client = new Client({ addresses, retryReserve });
+    t.mock.method(client, "check", () => Promise.resolve(denied(60_000)));
+    const waits = Array.from({ length: 900 }, () => assert.rejects(client.wait({ key: "alice" }), { code: "closed" }));
+    setImmediate(() => client.close());
+    await Promise.all(waits);
+  }
+  for (const retryReserve of [0, -1, NaN, "many"]) {
+    assert.throws(() => new Client({ addresses, retryReserve }), { code: "invalid", field: "retryReserve" });
   }
 });
 
