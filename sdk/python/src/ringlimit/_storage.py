@@ -12,6 +12,7 @@ from typing import Any, Literal, NamedTuple, TypeVar
 
 from ._base_client import BaseClient
 from ._errors import Error, InputError, UnavailableError
+from ._fake_clock import FakeClockGuard
 from ._keys import short_key
 from ._storage_limits import MAX_COUNT, counter, limits_of, log, parse_key, parts_per_hit, sliding_counter
 from ._types import Decision, Fields, Limit
@@ -41,6 +42,7 @@ class Operations:
         self._prefix = f"{key_prefix}:" if key_prefix else ""
         self._application = re.split("[^A-Za-z]", key_prefix[:_MAX_APPLICATION_LETTERS])[0]
         self._used_up = UsedUpKeys()
+        self._clock_guard = FakeClockGuard()
 
     def incr(self, key: str, expiry: int, amount: int) -> Operation[int]:
         cost = _whole_cost(amount)
@@ -66,6 +68,10 @@ class Operations:
             return True
         decision = yield from self._decide("check", key, log(limit, expiry), cost)
         self._remember_denial(key, decision, 1)
+        if decision.allowed:
+            self._clock_guard.record_hit(key, cost, expiry)
+        elif decision.remaining is not None:  # the key is not blocked, and the cluster has decided
+            self._clock_guard.check_denial(key, cost, limit)
         return decision.allowed
 
     def get_moving_window(self, key: str, limit: int, expiry: int) -> Operation[tuple[float, int]]:
