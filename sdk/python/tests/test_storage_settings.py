@@ -88,7 +88,9 @@ def test_no_option_turns_off_the_tls_of_the_scheme() -> None:
         f"{URI}/token=SECRET",
         f"{URI}?deadline=1?token=SECRET",
         f"{URI}?fail_open=0;password=SECRET",
+        f"{URI}?token:SECRET==",
         "ringlimit://:SECRET",
+        "ringlimit://default:SECRET:127.0.0.1:1",
         "ringlimit://:a?SECRET==@127.0.0.1:1",
     ],
 )
@@ -96,3 +98,8 @@ def test_error_hides_a_misplaced_token(uri: str) -> None:
     with pytest.raises(ConfigurationError, match="write the URI like") as error:
         create(uri)
     assert "SECRET" not in str(error.value)
+
+
+def test_token_before_each_node_is_refused() -> None:
+    with pytest.raises(ConfigurationError, match="only once"):
+        create("ringlimit://:SECRET@127.0.0.1:1,:SECRET@127.0.0.1:2")

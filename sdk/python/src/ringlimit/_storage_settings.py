@@ -35,7 +35,9 @@ _TLS_FILES: tuple[str, ...] = ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile")
 
 _CLIENT_OPTIONS = ("deadline", "fail_open", "on_error", "tls", "token")
 
-_TOKEN_INSIDE_VALUE = re.compile(r"=[^&]*(token|password)=")
+_TOKEN_INSIDE_SETTING = re.compile(r"=[^&]*(token|password)=|(^|&)(token|password):")
+_TOKEN_INSIDE_ADDRESS = re.compile(r"^:|=|^\w+:[0-9]*[A-Za-z+_-]")
+_NODE_INSIDE_TOKEN = re.compile(r"@.*,")
 
 
 @dataclass(frozen=True)
@@ -65,8 +67,10 @@ def _parse_uri(uri: str) -> tuple[str, dict[str, Any]]:
     authority, _, query = rest.partition("?")
     credentials, _, addresses = authority.rpartition("@")
     # Later errors quote addresses and values, so a token that has slipped into one must be caught here.
-    if addresses.startswith(":") or "=" in addresses or _TOKEN_INSIDE_VALUE.search(query):
+    if _TOKEN_INSIDE_ADDRESS.search(addresses) or _TOKEN_INSIDE_SETTING.search(query):
         raise ValueError("write the URI like ringlimit://:TOKEN@HOST:PORT?NAME=VALUE&NAME=VALUE, percent-encoded")
+    if _NODE_INSIDE_TOKEN.search(credentials):
+        raise ValueError("write the token only once, before the first node, and percent-encode it")
     settings: dict[str, Any] = {}
     for parameter in filter(None, query.split("&")):
         name, equals, value = parameter.partition("=")
