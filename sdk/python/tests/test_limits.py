@@ -1,4 +1,5 @@
 import asyncio
+import math
 import random
 import time
 from collections.abc import Callable, Iterator
@@ -18,6 +19,7 @@ from flask import Flask
 from limits import parse
 from limits.errors import StorageError
 from limits.storage import storage_from_string
+from limits.storage.base import TimestampedSlidingWindow
 from limits.strategies import STRATEGIES, RateLimiter
 from starlette.testclient import TestClient
 
@@ -204,6 +206,18 @@ def test_sliding_window_rounds_the_previous_window_down(uri: str, key: str) -> N
     assert rate_limiter.hit(item, key)
     time.sleep(1.01)
     assert rate_limiter.hit(item, key)
+
+
+def test_sliding_window_is_aligned_with_the_clock(limiter: Create, uri: str, key: str) -> None:
+    rate_limiter = limiter("sliding-window-counter", uri, **OPTIONS)
+    assert rate_limiter.hit(YEARLY, key)
+    reset_time = rate_limiter.get_window_stats(YEARLY, key).reset_time
+    assert math.remainder(reset_time, YEARLY.get_expiry()) == pytest.approx(0, abs=60)
+
+
+@pytest.mark.parametrize("prefix", ["", "async+"])
+def test_storage_declares_its_aligned_windows(uri: str, prefix: str) -> None:
+    assert isinstance(storage_from_string(prefix + uri), TimestampedSlidingWindow)
 
 
 def test_sliding_window_with_a_huge_limit(uri: str, key: str) -> None:

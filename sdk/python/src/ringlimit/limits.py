@@ -12,6 +12,7 @@ from . import _limits_version  # noqa: F401 - comes first, because older version
 # isort: split
 from limits import aio
 from limits.storage import MovingWindowSupport, SlidingWindowCounterSupport, Storage
+from limits.storage.base import TimestampedSlidingWindow  # marks storages whose windows are aligned with the clock
 
 from ._async_client import AsyncClient
 from ._client import Client
@@ -27,7 +28,7 @@ _NO_RESET = "ringlimit cannot reset all keys at once; clear each limit instead"
 _NO_ELASTIC_EXPIRY = "ringlimit does not support fixed-window-elastic-expiry, and counts as fixed-window instead"
 
 
-class RinglimitStorage(Storage, MovingWindowSupport, SlidingWindowCounterSupport):
+class RinglimitStorage(Storage, MovingWindowSupport, SlidingWindowCounterSupport, TimestampedSlidingWindow):
     """Supports the strategies fixed-window, moving-window and sliding-window-counter."""
 
     STORAGE_SCHEME = ["ringlimit", "ringlimits"]  # noqa: RUF012 - the base class does not declare a ClassVar
@@ -93,7 +94,10 @@ class RinglimitStorage(Storage, MovingWindowSupport, SlidingWindowCounterSupport
 
 
 class AsyncRinglimitStorage(
-    aio.storage.Storage, aio.storage.MovingWindowSupport, aio.storage.SlidingWindowCounterSupport
+    aio.storage.Storage,
+    aio.storage.MovingWindowSupport,
+    aio.storage.SlidingWindowCounterSupport,
+    TimestampedSlidingWindow,
 ):
     """The storage for limits.aio. It shares its counters with RinglimitStorage."""
 
