@@ -200,12 +200,22 @@ function flexibleLibrary(client: Client): ReturnType<Library> {
   return Promise.resolve(async (key) => (await limiter.consume(key).catch(ignore)) !== undefined);
 }
 
+function flexibleLibraryPerRequest(storeClient: Client): ReturnType<Library> {
+  const options = { points: 1, duration: 86_400 };
+  const insuranceLimiter = new RateLimiterMemory(options);
+  return Promise.resolve(async (key) => {
+    const limiter = new RateLimiterRinglimit({ ...options, storeClient, insuranceLimiter, shareCounters: true });
+    return (await limiter.consume(key).catch(ignore)) !== undefined;
+  });
+}
+
 for (const [name, library] of Object.entries({
   "express-rate-limit": expressLibrary(1),
   "express-rate-limit with a limit function": expressLibrary(() => 1),
   "@fastify/rate-limit": fastifyLibrary(false),
   "@fastify/rate-limit with continueExceeding": fastifyLibrary(true),
   "rate-limiter-flexible with an insurance limiter": flexibleLibrary,
+  "rate-limiter-flexible with a limiter for each request": flexibleLibraryPerRequest,
 })) {
   test(`${name} denies during overload`, async (t) => {
     const allows = await library(await clientOf(t, shed));

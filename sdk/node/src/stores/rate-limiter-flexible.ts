@@ -29,6 +29,9 @@ interface CallOptions {
 // The library declares the base class of its stores, but does not export it.
 const BaseStore = Object.getPrototypeOf(RateLimiterRedis) as typeof LibraryStore;
 
+// With shareCounters, a limiter may serve only one request, so the used-up keys must outlive it.
+const sharedUsedUp = new WeakMap<Client, RecentCounts>();
+
 export interface RateLimiterRinglimitOptions extends IRateLimiterStoreOptions {
   storeClient: Client;
   /** Shares counts and blocks among limiters with this option and the same prefix, whatever their durations. */
@@ -40,7 +43,9 @@ export class RateLimiterRinglimit extends BaseStore {
   readonly #client: Client;
   readonly #counters: Counters;
   readonly #blocks: Timers;
-  readonly #usedUp = new RecentCounts();
+  readonly #usedUp: RecentCounts;
+  /** Separates limiters with different points in `#usedUp`. */
+  readonly #usedUpPrefix: string;
 
   constructor(options: RateLimiterRinglimitOptions) {
     super(options);
@@ -54,14 +59,18 @@ export class RateLimiterRinglimit extends BaseStore {
     this.duration = numberOption("duration", this.duration) ?? NaN;
     this.client = client;
     this.#client = client;
+    this.#usedUpPrefix = `${this.points}:`;
     if (booleanOption("shareCounters", options.shareCounters)) {
       requireWindow(windowOf(this.duration * 1000));
       this.#counters = new Counters(client, "rate-limiter-flexible");
       this.#blocks = new Timers(client, "rate-limiter-flexible-block");
+      this.#usedUp = sharedUsedUp.get(client) ?? new RecentCounts();
+      sharedUsedUp.set(client, this.#usedUp);
     } else {
       refuseCountdown(client, this.keyPrefix, this.duration * 1000, Date.now());
       this.#counters = new Counters(client, "rate-limiter-flexible", windowOf(this.duration * 1000));
       this.#blocks = new Timers(client, `rate-limiter-flexible-${this.duration}s-block`);
+      this.#usedUp = new RecentCounts();
     }
   }
 
@@ -99,7 +108,7 @@ export class RateLimiterRinglimit extends BaseStore {
   protected async _delete(key: string): Promise<boolean> {
     const existed = (await this._get(key)) !== null;
     await Promise.all([this.#counters.clear(key), this.#blocks.clear(key)]);
-    this.#usedUp.delete(key);
+    this.#usedUp.delete(this.#usedUpPrefix + key);
     return existed;
   }
 
@@ -127,15 +136,15 @@ export class RateLimiterRinglimit extends BaseStore {
   /** A flood can make a counter's owner answer too late, so a key that has used up its points stays denied. */
   #knownDenial(unprefixedKey: string): RateLimiterRes | undefined {
     const key = this.getKey(unprefixedKey);
-    const known = this.#usedUp.get(key, Date.now());
+    const known = this.#usedUp.get(this.#usedUpPrefix + key, Date.now());
     return known && this._getRateLimiterRes(key, 0, { total: known.total + 1, leftMs: known.leftMs });
   }
 
   #remember(key: string, count: Count): Count {
     if (count.total >= this.points) {
-      this.#usedUp.set(key, count, Date.now());
+      this.#usedUp.set(this.#usedUpPrefix + key, count, Date.now());
     } else {
-      this.#usedUp.delete(key);
+      this.#usedUp.delete(this.#usedUpPrefix + key);
     }
     return count;
   }
