@@ -96,11 +96,13 @@ export class Client {
 
   /** Gives a client or an account its whole quota back. */
   async reset(request: ResetRequest | (AccountRequest & { rule?: string })): Promise<ResetResult> {
+    refuseNullishKey(request);
     return decodeReset(await this.#post<WireReset>("/v1/reset", encodeRequest(request, { rule: request.rule }), true));
   }
 
   /** Reports how much of each limit a client or an account has used. */
   async usage(request: CheckRequest | AccountRequest): Promise<Usage> {
+    refuseNullishKey(request);
     return decodeUsage(await this.#post<WireUsage>("/v1/usage", encodeRequest(request), true));
   }
 
@@ -217,6 +219,13 @@ export class Client {
     }
     this.#failedOpen++;
     return { allowed: true, error };
+  }
+}
+
+/** A node would treat such a key as omitted, so a failed lookup of one client could reset its whole account. */
+function refuseNullishKey(request: { key?: string | null }): void {
+  if ("key" in request && (request.key === undefined || request.key === null)) {
+    throw invalid("key", `is ${request.key}; pass a string, or omit the key for a whole account`);
   }
 }
 

@@ -52,7 +52,8 @@ export interface ResetRequest extends CheckRequest {
 
 /** Stands for an account as a whole, in `usage` and `reset`. */
 export interface AccountRequest extends Omit<CheckRequest, "key" | "attributes" | "limit"> {
-  key?: undefined;
+  /** Omit the key. A key that is present but undefined is an error. */
+  key?: never;
   attributes: { account: string } & Record<string, string>;
 }
 

@@ -152,6 +152,18 @@ test("usage and reset take an account without a key", async () => {
   assert.deepEqual(await usedByAccount(), [0]);
 });
 
+for (const missing of [undefined, null]) {
+  test(`a key that is ${missing} does not mean the account`, async () => {
+    const attributes = { account: `account of ${missing}` };
+    const request = { key: missing as unknown as string, attributes };
+    const refusal = { code: "invalid", field: "key", message: new RegExp(`key: is ${missing}`) };
+    await client.check({ key: "member", attributes });
+    await assert.rejects(client.reset(request), refusal);
+    await assert.rejects(client.usage(request), refusal);
+    assert.equal((await client.usage({ attributes })).limits[0]?.used, 1);
+  });
+}
+
 test("a proxy's own 503 is not a reason to repeat a check", async (t) => {
   const { address, posts } = await proxy(t, (response) => void response.writeHead(503).end("upstream reset"));
   const { error } = await cluster.client({ addresses: [address, address], onError: ignore }).check({ key: "proxy" });
