@@ -54,6 +54,18 @@ def test_usage_and_reset_of_an_account(connect: Connect, addresses: list[str], k
     assert client.check(key, attributes=account)
 
 
+def test_key_of_none_does_not_mean_the_account(connect: Connect, addresses: list[str], key: str) -> None:
+    client = connect(addresses)
+    account = {"account": key}
+    missing: Any = None
+    assert client.check(key, attributes=account)
+    for method in (client.reset, client.usage):
+        with pytest.raises(InputError, match="key: is None") as error:
+            method(missing, attributes=account)
+        assert error.value.field == "key"
+    assert [limit.used for limit in client.usage(attributes=account).limits] == [1]
+
+
 def test_concurrent_checks_get_their_own_decisions(connect: Connect, addresses: list[str], key: str) -> None:
     client = connect(addresses)
 

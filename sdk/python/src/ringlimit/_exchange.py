@@ -34,9 +34,18 @@ def encode(request: Mapping[str, object]) -> bytes:
     return body
 
 
-def key_field(key: str | None) -> dict[str, str]:
+class Omitted:
+    """The default of an argument for which None is a mistake."""
+
+
+OMITTED = Omitted()
+
+
+def key_field(key: str | Omitted | None) -> dict[str, str]:
     """Return the key as a field of a request. A request for a whole account has none."""
-    return {} if key is None else {"key": key}
+    if key is None:
+        raise InputError("key: is None; pass a string, or omit the key for a whole account", "key")
+    return {} if isinstance(key, Omitted) else {"key": key}
 
 
 class Exchange(Protocol[T_co]):
