@@ -91,6 +91,7 @@ def test_no_option_turns_off_the_tls_of_the_scheme() -> None:
         f"{URI}?token:SECRET==",
         "ringlimit://:SECRET",
         "ringlimit://default:SECRET:127.0.0.1:1",
+        "ringlimit://my-app:SECRET:127.0.0.1:1",
         "ringlimit://:a?SECRET==@127.0.0.1:1",
     ],
 )
@@ -103,3 +104,8 @@ def test_error_hides_a_misplaced_token(uri: str) -> None:
 def test_token_before_each_node_is_refused() -> None:
     with pytest.raises(ConfigurationError, match="only once"):
         create("ringlimit://:SECRET@127.0.0.1:1,:SECRET@127.0.0.1:2")
+
+
+def test_token_before_a_later_node_is_refused() -> None:
+    with pytest.raises(ConfigurationError, match="before the first node"):
+        create(f"{URI},:SECRET@127.0.0.1:2")

@@ -36,8 +36,8 @@ _TLS_FILES: tuple[str, ...] = ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile")
 _CLIENT_OPTIONS = ("deadline", "fail_open", "on_error", "tls", "token")
 
 _TOKEN_INSIDE_SETTING = re.compile(r"=[^&]*(token|password)=|(^|&)(token|password):")
-_TOKEN_INSIDE_ADDRESS = re.compile(r"^:|=|^\w+:[0-9]*[A-Za-z+_-]")
-_NODE_INSIDE_TOKEN = re.compile(r"@.*,")
+_TOKEN_INSIDE_ADDRESS = re.compile(r"^:|=|^[\w-]+:[0-9]*[A-Za-z+_-]")
+_NODE_INSIDE_TOKEN = re.compile(r"@.*,|:[0-9]+,[\w-]*:")
 
 
 @dataclass(frozen=True)
