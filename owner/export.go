@@ -24,7 +24,8 @@ func (t *Table) Size(p int) (counters, names int) {
 
 // Export copies out the next counters of a partition as of now, of which it
 // looks at so many at most, or at fewer when their logs are long. Those that
-// equal fresh ones are left out. It returns where to go on, or that it is done.
+// equal fresh ones are left out, unless their window has only just ended.
+// It returns where to go on, or that it is done.
 //
 // A released partition is copied exactly. From another one come counters as they
 // are while it goes on; one that is there all the while is copied exactly once.
@@ -40,7 +41,7 @@ func (t *Table) exportChunk(pt *partition, now int64, from Cursor, most int) (en
 	entries = make([]Entry, 0, max(0, min(most, pt.used)))
 	looked, stamps := 0, 0
 	lo, done := pt.walk(uint64(from), func(seg *segment, s *slot) bool {
-		if e, used := t.export(pt, now, seg, s); used {
+		if e, used := t.exportForMove(pt, now, seg, s); used {
 			entries = append(entries, e)
 			stamps += len(e.State.Log)
 		}
@@ -59,7 +60,7 @@ func (t *Table) ExportThese(p int, now int64, ids []ID) (entries []Entry) {
 	defer pt.mu.Unlock()
 	for i, id := range ids {
 		if at, found := pt.find(id); found {
-			if e, used := t.export(pt, now, at.seg, at.slot()); used {
+			if e, used := t.exportForMove(pt, now, at.seg, at.slot()); used {
 				entries = slices.Grow(entries, len(ids)-i) // allocates only the first time
 				entries = append(entries, e)
 			}
@@ -80,4 +81,19 @@ func (t *Table) export(p *partition, now int64, seg *segment, s *slot) (e Entry,
 		return Entry{}, false
 	}
 	return Entry{s.id, seg.names.at(s.name), rule, rule.Ship(state, now), held, mark.Shift(-now), p.origin(s)}, true
+}
+
+// exportForMove is like export, but also copies a window that has just ended, because the window may still be open
+// by the receiver's clock.
+func (t *Table) exportForMove(p *partition, now int64, seg *segment, s *slot) (e Entry, used bool) {
+	e, used = t.export(p, now, seg, s)
+	if e.Held > 0 { // the lent units have opened the next window
+		return e, used
+	}
+	rule := t.rules.at(s.rule.number())
+	ended, ok := rule.ShipEnded(p.state(s, rule), now)
+	if !ok {
+		return e, used
+	}
+	return Entry{ID: s.id, Name: seg.names.at(s.name), Rule: rule, State: ended, Mark: e.Mark, Origin: p.origin(s)}, true
 }

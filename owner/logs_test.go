@@ -106,7 +106,7 @@ func TestNamesBeyondThePointer(t *testing.T) {
 	}
 	check(t, tab)
 	// Once they equal fresh ones, their names make room.
-	if _, err := answer(tab, start+1e9, on(tab, "new"+strings.Repeat("x", 100), rule)); err != nil {
+	if _, err := answer(tab, start+2e9, on(tab, "new"+strings.Repeat("x", 100), rule)); err != nil {
 		t.Fatal(err)
 	}
 	check(t, tab)

@@ -160,7 +160,7 @@ func TestSweepShrinks(t *testing.T) {
 		decide(t, tab, start, on(tab, key(i), rule))
 	}
 	before := tab.Stats().Bytes
-	tab.Sweep(start+int64(time.Second), 1)
+	tab.Sweep(start+int64(2*time.Second), 1)
 	s := tab.Stats()
 	if s.Counters != 200 || s.Dropped != 19_800 || s.Bytes*40 > before {
 		t.Fatalf("%+v, of %d bytes before", s, before)

@@ -155,7 +155,7 @@ func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
 		t.dropMark(p, s.id)
 	}
 	t.expirePastLoans(p, s.id, now)
-	if !t.isFresh(p, s, now) {
+	if !t.isFresh(p, s, now) || t.keepsEnded(p, s, now) {
 		return false
 	}
 	t.drop(p, at)
@@ -168,6 +168,14 @@ func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
 func (t *Table) isFresh(p *partition, s *slot, now int64) bool {
 	rule := t.rules.at(s.rule.number())
 	return rule.FreshAt(p.state(s, rule)) <= now && p.marks[s.id].Gone(now)
+}
+
+// keepsEnded reports whether a fresh counter stays for a moment, in case it moves to a node whose clock is behind.
+// When memory is short, new counters need the room more.
+func (t *Table) keepsEnded(p *partition, s *slot, now int64) bool {
+	rule := t.rules.at(s.rule.number())
+	_, justEnded := rule.ShipEnded(p.state(s, rule), now)
+	return justEnded && !t.memory.tight()
 }
 
 // drop removes the counter there.

@@ -78,6 +78,11 @@ func TestForwarderIsFoundBeforeItSees(t *testing.T) {
 	})
 }
 
+// With this seed, a used-up counter moves just after the end of its window, to a node whose clock is behind.
+func TestMoveAtTheEndOfAWindow(t *testing.T) {
+	each(t, 1, func(uint64) Config { return having(Pause)(491) })
+}
+
 // each runs a test's seeds, or with -sim.seed the one, and shows that.
 func each(t *testing.T, seeds int, config func(seed uint64) Config) (worst Result) {
 	t.Parallel()
