@@ -90,6 +90,9 @@ func (f *fixedWindow) receive(w Shipped, now int64) State {
 	if f.unaligned {
 		return f.receiveUnaligned(w, now)
 	}
+	if w.B == 0 {
+		return f.receiveEnded(w, now)
+	}
 	start, end := f.windowAt(now)
 	start, end = f.nearest(now - clamp(w.A, 0, 2*(end-start)))
 	// The nearest window may begin up to half a window from now, and end as much later.

@@ -26,7 +26,7 @@ const (
 
 var errBadShipped = errors.New("a transferred counter is truncated, invalid, or of an unknown version")
 
-// AppendShipped appends the encoding of w, which must come from Ship.
+// AppendShipped appends the encoding of w, which must come from Ship or ShipEnded.
 func AppendShipped(dst []byte, w *Shipped) []byte {
 	head := len(dst)
 	dst = append(dst, 0)

@@ -41,7 +41,7 @@ func (t *Table) exportChunk(pt *partition, now int64, from Cursor, most int) (en
 	entries = make([]Entry, 0, max(0, min(most, pt.used)))
 	looked, stamps := 0, 0
 	lo, done := pt.walk(uint64(from), func(seg *segment, s *slot) bool {
-		if e, used := t.exportForMove(pt, now, seg, s); used {
+		if e, used := t.exportWithEnded(pt, now, seg, s); used {
 			entries = append(entries, e)
 			stamps += len(e.State.Log)
 		}
@@ -52,7 +52,7 @@ func (t *Table) exportChunk(pt *partition, now int64, from Cursor, most int) (en
 }
 
 // ExportThese copies out just the counters with these IDs, as far as they exist
-// and do not equal fresh ones, so that those for which replies wait go first. Export
+// and Export would copy them, so that those for which replies wait go first. Export
 // copies them again, which does no harm.
 func (t *Table) ExportThese(p int, now int64, ids []ID) (entries []Entry) {
 	pt := &t.partitions[p]
@@ -60,7 +60,7 @@ func (t *Table) ExportThese(p int, now int64, ids []ID) (entries []Entry) {
 	defer pt.mu.Unlock()
 	for i, id := range ids {
 		if at, found := pt.find(id); found {
-			if e, used := t.exportForMove(pt, now, at.seg, at.slot()); used {
+			if e, used := t.exportWithEnded(pt, now, at.seg, at.slot()); used {
 				entries = slices.Grow(entries, len(ids)-i) // allocates only the first time
 				entries = append(entries, e)
 			}
@@ -83,9 +83,9 @@ func (t *Table) export(p *partition, now int64, seg *segment, s *slot) (e Entry,
 	return Entry{s.id, seg.names.at(s.name), rule, rule.Ship(state, now), held, mark.Shift(-now), p.origin(s)}, true
 }
 
-// exportForMove is like export, but also copies a window that has just ended, because the window may still be open
+// exportWithEnded is like export, but also copies a window that has just ended, because the window may still be open
 // by the receiver's clock.
-func (t *Table) exportForMove(p *partition, now int64, seg *segment, s *slot) (e Entry, used bool) {
+func (t *Table) exportWithEnded(p *partition, now int64, seg *segment, s *slot) (e Entry, used bool) {
 	e, used = t.export(p, now, seg, s)
 	if e.Held > 0 { // the lent units have opened the next window
 		return e, used

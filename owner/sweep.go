@@ -146,6 +146,7 @@ func (t *Table) dropFresh(p *partition, seg *segment, now int64, from uint64, bu
 }
 
 // dropIfFresh drops the counter there if it equals a fresh one, and nothing of it is lent or held.
+// A window that has only just ended stays until the next round.
 func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
 	s := at.slot()
 	if p.loans != nil && t.current(p, s, now) != nil || p.isHeld(s.id) {
@@ -170,7 +171,7 @@ func (t *Table) isFresh(p *partition, s *slot, now int64) bool {
 	return rule.FreshAt(p.state(s, rule)) <= now && p.marks[s.id].Gone(now)
 }
 
-// keepsEnded reports whether a fresh counter stays for a moment, in case it moves to a node whose clock is behind.
+// keepsEnded reports whether a fresh counter stays, in case it moves to a node whose clock is behind.
 // When memory is short, new counters need the room more.
 func (t *Table) keepsEnded(p *partition, s *slot, now int64) bool {
 	rule := t.rules.at(s.rule.number())
