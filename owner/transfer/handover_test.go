@@ -143,7 +143,8 @@ func TestWhatIsMergedReachesTheStandby(t *testing.T) {
 	p.hear("b", &Offer{Releases: []Release{{Partition: i, Boot: 1}}}) // b holds it, too
 	attempt := said[*Acquire](p, "b")[0].Asks[0].Attempt
 	r := rule(t, 5, limit.DurabilityAuto)
-	entry := owner.Entry{ID: owner.Seed(1).ID([]byte("k")), Name: []byte("k"), Rule: r, State: limit.Shipped{A: ms, C: 3}}
+	used, _ := r.Take(limit.State{}, p.now, 3)
+	entry := owner.Entry{ID: owner.Seed(1).ID([]byte("k")), Name: []byte("k"), Rule: r, State: r.Ship(used, p.now)}
 	p.hear("b", &AcquireReply{Answers: []Answer{{Partition: i, Attempt: attempt, Status: Held}}})
 	p.hear("b", &AcquireReply{Answers: []Answer{{Partition: i, Attempt: attempt, Status: Held, Pulled: true, Release: 7, Chunk: Chunk{Entries: []owner.Entry{entry}}}}})
 	copied := p.confirm("b")
