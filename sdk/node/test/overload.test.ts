@@ -256,3 +256,30 @@ test("rate-limiter-flexible denies during overload, and does not use its insuran
     await assert.rejects(limiter.get("alice"), { overloaded: true });
   }
 });
+
+test("limiters with different points agree on a shared count while its owner is late", async (t) => {
+  let behavior = relay;
+  const storeClient = await clientOf(t, (response, forward) => behavior(response, forward));
+  function limiterWith(points: number): RateLimiterRinglimit {
+    const options = { points, duration: 3600, keyPrefix: "plans" };
+    const insuranceLimiter = new RateLimiterMemory(options);
+    return new RateLimiterRinglimit({ ...options, storeClient, insuranceLimiter, shareCounters: true });
+  }
+  const small = limiterWith(1);
+  const large = limiterWith(10);
+  for (const key of ["deleted", "rewarded", "used twice"]) {
+    await small.consume(key);
+  }
+  await large.delete("deleted");
+  await large.reward("rewarded");
+  await large.consume("used twice");
+  await large.consume("used up", 10);
+
+  const late = { allowed: false, reason: "unavailable" };
+  behavior = answer(200, { verdicts: [late, late] });
+  await assert.doesNotReject(small.consume("deleted"));
+  await assert.doesNotReject(small.consume("rewarded"));
+  await assert.doesNotReject(large.consume("used twice"));
+  await assert.rejects(small.consume("used twice"), { consumedPoints: 3 });
+  await assert.rejects(small.consume("used up"), { consumedPoints: 11 });
+});

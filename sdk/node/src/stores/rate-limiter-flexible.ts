@@ -44,8 +44,6 @@ export class RateLimiterRinglimit extends BaseStore {
   readonly #counters: Counters;
   readonly #blocks: Timers;
   readonly #usedUp: RecentCounts;
-  /** Separates limiters with different points in `#usedUp`. */
-  readonly #usedUpPrefix: string;
 
   constructor(options: RateLimiterRinglimitOptions) {
     super(options);
@@ -59,7 +57,6 @@ export class RateLimiterRinglimit extends BaseStore {
     this.duration = numberOption("duration", this.duration) ?? NaN;
     this.client = client;
     this.#client = client;
-    this.#usedUpPrefix = `${this.points}:`;
     if (booleanOption("shareCounters", options.shareCounters)) {
       requireWindow(windowOf(this.duration * 1000));
       this.#counters = new Counters(client, "rate-limiter-flexible");
@@ -108,7 +105,7 @@ export class RateLimiterRinglimit extends BaseStore {
   protected async _delete(key: string): Promise<boolean> {
     const existed = (await this._get(key)) !== null;
     await Promise.all([this.#counters.clear(key), this.#blocks.clear(key)]);
-    this.#usedUp.delete(this.#usedUpPrefix + key);
+    this.#usedUp.delete(key);
     return existed;
   }
 
@@ -136,15 +133,18 @@ export class RateLimiterRinglimit extends BaseStore {
   /** A flood can make a counter's owner answer too late, so a key that has used up its points stays denied. */
   #knownDenial(unprefixedKey: string): RateLimiterRes | undefined {
     const key = this.getKey(unprefixedKey);
-    const known = this.#usedUp.get(this.#usedUpPrefix + key, Date.now());
-    return known && this._getRateLimiterRes(key, 0, { total: known.total + 1, leftMs: known.leftMs });
+    const known = this.#usedUp.get(key, Date.now());
+    if (!known || known.total < this.points) {
+      return undefined;
+    }
+    return this._getRateLimiterRes(key, 0, { total: known.total + 1, leftMs: known.leftMs });
   }
 
+  /** A known key is kept even below the limit, because a limiter with fewer points may share its counter. */
   #remember(key: string, count: Count): Count {
-    if (count.total >= this.points) {
-      this.#usedUp.set(this.#usedUpPrefix + key, count, Date.now());
-    } else {
-      this.#usedUp.delete(this.#usedUpPrefix + key);
+    const now = Date.now();
+    if (count.total >= this.points || this.#usedUp.get(key, now)) {
+      this.#usedUp.set(key, count, now);
     }
     return count;
   }
