@@ -92,6 +92,10 @@ def test_no_option_turns_off_the_tls_of_the_scheme() -> None:
         "ringlimit://:SECRET",
         "ringlimit://default:SECRET:127.0.0.1:1",
         "ringlimit://my-app:SECRET:127.0.0.1:1",
+        "ringlimit://my.app:SECRET:127.0.0.1:1",
+        "ringlimit://localhost&token=SECRET",
+        f"{URI},:SECRET",
+        f"{URI}/SECRET",
         "ringlimit://:a?SECRET==@127.0.0.1:1",
     ],
 )
@@ -106,6 +110,7 @@ def test_token_before_each_node_is_refused() -> None:
         create("ringlimit://:SECRET@127.0.0.1:1,:SECRET@127.0.0.1:2")
 
 
-def test_token_before_a_later_node_is_refused() -> None:
+@pytest.mark.parametrize("start", [f"{URI},:", f"{URI},", f"{URI}, :", f"{URI}/0,:", "ringlimit://localhost,:"])
+def test_token_before_a_later_node_is_refused(start: str) -> None:
     with pytest.raises(ConfigurationError, match="before the first node"):
-        create(f"{URI},:SECRET@127.0.0.1:2")
+        create(f"{start}SECRET@127.0.0.1:2")

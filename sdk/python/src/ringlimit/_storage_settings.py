@@ -10,6 +10,7 @@ from urllib.parse import unquote
 from limits.errors import ConfigurationError
 
 from ._base_client import BaseClient
+from ._nodes import Node
 from ._options import is_unset, to_bool, to_flag, to_seconds
 
 ClientT = TypeVar("ClientT", bound=BaseClient)
@@ -36,8 +37,8 @@ _TLS_FILES: tuple[str, ...] = ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile")
 _CLIENT_OPTIONS = ("deadline", "fail_open", "on_error", "tls", "token")
 
 _TOKEN_INSIDE_SETTING = re.compile(r"=[^&]*(token|password)=|(^|&)(token|password):")
-_TOKEN_INSIDE_ADDRESS = re.compile(r"^:|=|^[\w-]+:[0-9]*[A-Za-z+_-]")
-_NODE_INSIDE_TOKEN = re.compile(r"@.*,|:[0-9]+,[\w-]*:")
+
+_URI_ADVICE = "write the URI like ringlimit://:TOKEN@HOST:PORT?NAME=VALUE&NAME=VALUE, percent-encoded"
 
 
 @dataclass(frozen=True)
@@ -67,9 +68,12 @@ def _parse_uri(uri: str) -> tuple[str, dict[str, Any]]:
     authority, _, query = rest.partition("?")
     credentials, _, addresses = authority.rpartition("@")
     # Later errors quote addresses and values, so a token that has slipped into one must be caught here.
-    if _TOKEN_INSIDE_ADDRESS.search(addresses) or _TOKEN_INSIDE_SETTING.search(query):
-        raise ValueError("write the URI like ringlimit://:TOKEN@HOST:PORT?NAME=VALUE&NAME=VALUE, percent-encoded")
-    if _NODE_INSIDE_TOKEN.search(credentials):
+    for position, address in enumerate(addresses.split(","), start=1):
+        if address.strip() and not _is_address(address.strip()):
+            raise ValueError(f"the address of node {position} is invalid; {_URI_ADVICE}")
+    if _TOKEN_INSIDE_SETTING.search(query):
+        raise ValueError(_URI_ADVICE)
+    if "," in credentials:
         raise ValueError("write the token only once, before the first node, and percent-encode it")
     settings: dict[str, Any] = {}
     for parameter in filter(None, query.split("&")):
@@ -82,6 +86,14 @@ def _parse_uri(uri: str) -> tuple[str, dict[str, Any]]:
         user, _, password = credentials.partition(":")
         settings["token"] = unquote(password or user)
     return addresses, settings
+
+
+def _is_address(text: str) -> bool:
+    try:
+        node = Node(text, token=None, tls=None)
+    except ValueError:
+        return False
+    return "=" not in node.host
 
 
 def _scheme_asks_for_tls(uri: str) -> bool:
