@@ -274,6 +274,12 @@ test("limiters with different points agree on a shared count while its owner is 
   await large.reward("rewarded");
   await large.consume("used twice");
   await large.consume("used up", 10);
+  await large.block("blocked by large", 600);
+  await assert.rejects(small.consume("blocked by large"));
+  await small.block("blocked by small", 600);
+  await small.set("banned", 2, 7200);
+  await small.block("unblocked", 600);
+  await large.set("unblocked", 0, 600);
 
   const late = { allowed: false, reason: "unavailable" };
   behavior = answer(200, { verdicts: [late, late] });
@@ -282,4 +288,8 @@ test("limiters with different points agree on a shared count while its owner is 
   await assert.doesNotReject(large.consume("used twice"));
   await assert.rejects(small.consume("used twice"), { consumedPoints: 3 });
   await assert.rejects(small.consume("used up"), { consumedPoints: 11 });
+  for (const key of ["blocked by large", "blocked by small", "banned"]) {
+    await assert.rejects(large.consume(key), { remainingPoints: 0 }, key);
+  }
+  await assert.doesNotReject(small.consume("unblocked"));
 });

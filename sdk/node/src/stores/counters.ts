@@ -9,6 +9,8 @@ export interface Count {
   total: number;
   /** The time until the count returns to zero. */
   leftMs: number;
+  /** The key is denied for `leftMs`, whatever the limit is. */
+  blocked?: boolean;
 }
 
 // The libraries compare the count with their own limit, so the node's limit must never be reached. Nodes never lease

@@ -134,6 +134,9 @@ export class RateLimiterRinglimit extends BaseStore {
   #knownDenial(unprefixedKey: string): RateLimiterRes | undefined {
     const key = this.getKey(unprefixedKey);
     const known = this.#usedUp.get(key, Date.now());
+    if (known?.blocked) {
+      return this._getRateLimiterRes(key, 0, this.#blockedCount(known.leftMs, 1, known.total + 1));
+    }
     if (!known || known.total < this.points) {
       return undefined;
     }
@@ -169,7 +172,7 @@ export class RateLimiterRinglimit extends BaseStore {
     if (!isBan) {
       await this.#blocks.clear(key);
     }
-    return markEndless(count);
+    return { ...markEndless(count), blocked: isBan };
   }
 
   async #change(key: string, amount: number, durationMs: number): Promise<Count> {
@@ -202,7 +205,7 @@ export class RateLimiterRinglimit extends BaseStore {
   /** Returns a count beyond the threshold for a block, so that the library does not start the block again. */
   #blockedCount(leftMs: number, added: number, stored = 0): Count {
     const threshold = Math.max(this.points + 1, this.blockOnConsumed || 0);
-    return { total: Math.max(threshold + added, stored), leftMs };
+    return { total: Math.max(threshold + added, stored), leftMs, blocked: true };
   }
 }
 

@@ -3,7 +3,7 @@ import type { Count } from "./counters.js";
 const keysPerGeneration = 5000;
 
 interface Entry {
-  total: number;
+  count: Count;
   end: number;
 }
 
@@ -14,15 +14,15 @@ export class RecentCounts {
 
   get(key: string, now: number): Count | undefined {
     const entry = this.#newer.get(key) ?? this.#older.get(key);
-    return entry && entry.end > now ? { total: entry.total, leftMs: entry.end - now } : undefined;
+    return entry && entry.end > now ? { ...entry.count, leftMs: entry.end - now } : undefined;
   }
 
-  set(key: string, { total, leftMs }: Count, now: number): void {
+  set(key: string, count: Count, now: number): void {
     if (this.#newer.size === keysPerGeneration) {
       this.#older = this.#newer;
       this.#newer = new Map();
     }
-    this.#newer.set(key, { total, end: now + leftMs });
+    this.#newer.set(key, { count, end: now + count.leftMs });
   }
 
   delete(key: string): void {
