@@ -96,6 +96,7 @@ def test_no_option_turns_off_the_tls_of_the_scheme() -> None:
         "ringlimit://localhost&token=SECRET",
         f"{URI},:SECRET",
         f"{URI}/SECRET",
+        f"{URI}?deadline=1,:SECRET@127.0.0.1:2",
         "ringlimit://:a?SECRET==@127.0.0.1:1",
     ],
 )
@@ -105,9 +106,10 @@ def test_error_hides_a_misplaced_token(uri: str) -> None:
     assert "SECRET" not in str(error.value)
 
 
-def test_token_before_each_node_is_refused() -> None:
+@pytest.mark.parametrize("separator", [",", ";", " "])
+def test_token_before_each_node_is_refused(separator: str) -> None:
     with pytest.raises(ConfigurationError, match="only once"):
-        create("ringlimit://:SECRET@127.0.0.1:1,:SECRET@127.0.0.1:2")
+        create(f"ringlimit://:SECRET@127.0.0.1:1{separator}:SECRET@127.0.0.1:2")
 
 
 @pytest.mark.parametrize("start", [f"{URI},:", f"{URI},", f"{URI}, :", f"{URI}/0,:", "ringlimit://localhost,:"])
