@@ -135,7 +135,8 @@ export class RateLimiterRinglimit extends BaseStore {
     const key = this.getKey(unprefixedKey);
     const known = this.#usedUp.get(key, Date.now());
     if (known?.blocked) {
-      return this._getRateLimiterRes(key, 0, this.#blockedCount(known.leftMs, 1, known.total + 1));
+      const count = this.#blockedCount(known.leftMs, 1, known.total + 1);
+      return this._getRateLimiterRes(key, 0, count);
     }
     if (!known || known.total < this.points) {
       return undefined;

@@ -11,7 +11,7 @@ from limits.errors import ConfigurationError
 
 from ._base_client import BaseClient
 from ._nodes import Node
-from ._options import is_unset, to_bool, to_flag, to_seconds
+from ._options import is_unset, to_bool, to_flag, to_list, to_seconds
 
 ClientT = TypeVar("ClientT", bound=BaseClient)
 
@@ -38,7 +38,7 @@ _CLIENT_OPTIONS = ("deadline", "fail_open", "on_error", "tls", "token")
 
 _TOKEN_INSIDE_SETTING = re.compile(r"=[^&]*(token|password)=|(^|&)(token|password):|,[^&]*@")
 
-_URI_ADVICE = "write the URI like ringlimit://:TOKEN@HOST:PORT?NAME=VALUE&NAME=VALUE, percent-encoded"
+_URI_ADVICE = "write the URI like ringlimit://:TOKEN@HOST:PORT?NAME=VALUE&NAME=VALUE, and percent-encode each value"
 
 
 @dataclass(frozen=True)
@@ -68,8 +68,8 @@ def _parse_uri(uri: str) -> tuple[str, dict[str, Any]]:
     authority, _, query = rest.partition("?")
     credentials, _, addresses = authority.rpartition("@")
     # Later errors quote addresses and values, so a token that has slipped into one must be caught here.
-    for position, address in enumerate(addresses.split(","), start=1):
-        if address.strip() and not _is_address(address.strip()):
+    for position, address in enumerate(to_list("addresses", addresses), start=1):
+        if not _is_address(address):
             raise ValueError(f"the address of node {position} is invalid; {_URI_ADVICE}")
     if _TOKEN_INSIDE_SETTING.search(query):
         raise ValueError(_URI_ADVICE)
@@ -93,7 +93,7 @@ def _is_address(text: str) -> bool:
         node = Node(text, token=None, tls=None)
     except ValueError:
         return False
-    return "=" not in node.host
+    return "=" not in node.host  # as in localhost&token=SECRET
 
 
 def _scheme_asks_for_tls(uri: str) -> bool:
