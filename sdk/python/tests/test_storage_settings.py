@@ -96,6 +96,7 @@ def test_no_option_turns_off_the_tls_of_the_scheme() -> None:
         "ringlimit://localhost&token=SECRET",
         f"{URI},:SECRET",
         f"{URI}/SECRET",
+        f"{URI}?deadline=1;:SECRET@127.0.0.1:2",
         f"{URI}?deadline=1,:SECRET@127.0.0.1:2",
         "ringlimit://:a?SECRET==@127.0.0.1:1",
     ],
@@ -112,7 +113,10 @@ def test_token_before_each_node_is_refused(separator: str) -> None:
         create(f"ringlimit://:SECRET@127.0.0.1:1{separator}:SECRET@127.0.0.1:2")
 
 
-@pytest.mark.parametrize("start", [f"{URI},:", f"{URI},", f"{URI}, :", f"{URI}/0,:", "ringlimit://localhost,:"])
+@pytest.mark.parametrize(
+    "start",
+    [f"{URI},:", f"{URI},", f"{URI}, :", f"{URI};:", f"{URI} :", f"{URI}/0,:", "ringlimit://localhost,:"],
+)
 def test_token_before_a_later_node_is_refused(start: str) -> None:
     with pytest.raises(ConfigurationError, match="before the first node"):
         create(f"{start}SECRET@127.0.0.1:2")

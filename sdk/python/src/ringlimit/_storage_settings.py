@@ -36,9 +36,10 @@ _TLS_FILES: tuple[str, ...] = ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile")
 
 _CLIENT_OPTIONS = ("deadline", "fail_open", "on_error", "tls", "token")
 
-_TOKEN_INSIDE_SETTING = re.compile(r"=[^&]*(token|password)=|(^|&)(token|password):|,[^&]*@")
+_TOKEN_INSIDE_SETTING = re.compile(r"=[^&]*(token|password)=|(^|&)(token|password):|[,;\s][^&]*@")
+_SEPARATOR = re.compile(r"[@,;\s]")
 
-_URI_ADVICE = "write the URI like ringlimit://:TOKEN@HOST:PORT?NAME=VALUE&NAME=VALUE, and percent-encode each value"
+_URI_ADVICE = "write the URI like ringlimit://:TOKEN@HOST:PORT?NAME=VALUE&NAME=VALUE, with percent-encoded values"
 
 
 @dataclass(frozen=True)
@@ -73,7 +74,7 @@ def _parse_uri(uri: str) -> tuple[str, dict[str, Any]]:
             raise ValueError(f"the address of node {position} is invalid; {_URI_ADVICE}")
     if _TOKEN_INSIDE_SETTING.search(query):
         raise ValueError(_URI_ADVICE)
-    if "," in credentials or "@" in credentials:
+    if _SEPARATOR.search(credentials):
         raise ValueError("write the token only once, before the first node, and percent-encode it")
     settings: dict[str, Any] = {}
     for parameter in filter(None, query.split("&")):
