@@ -4,7 +4,7 @@ import "github.com/ringlimit/ringlimit/membership"
 
 const (
 	// refusedFor is how long a refused connection keeps a member out of the ring.
-	// By then gossip has noticed, or the next attempt is refused again.
+	// By then gossip has noticed, or the next attempt is refused again. See also endRefusal.
 	refusedFor = 3_000 * ms
 	// unseenFor is how long others may speak of a member that gossip does not show
 	// and that says nothing to this node. Gossip shows who lives long before: it has
@@ -170,8 +170,23 @@ func (c *Core) learn(records []Record) {
 		default:
 			c.joined = c.view.put(r, c.now) || c.joined
 			c.changed = true
+			c.endRefusal(c.view.find(r.ID))
 		}
 	}
+}
+
+// endRefusal puts a member that refused a connection back into the ring if its new record says that
+// it serves, for example after a firewall has opened. Refusals expire at a different time on each
+// node, and until the last has expired, checks would wait for partitions that the member cannot get.
+func (c *Core) endRefusal(m *member) {
+	if m.State != membership.Serving || c.now >= m.refused {
+		return
+	}
+	if c.standIn.stopping {
+		return // this node must not give way to another stand-in that has already exited
+	}
+	m.refused = 0
+	c.do(Dial{m.ID}) // the member may have crashed since it made the record
 }
 
 // returned says that a member's absence is over.

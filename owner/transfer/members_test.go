@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -71,4 +72,54 @@ func contains(records []Record, want Record) bool {
 		}
 	}
 	return false
+}
+
+// After a firewall opens, all nodes must put a member back into their rings together. Otherwise some
+// of them send it checks for partitions that the others will not hand over yet.
+func TestANewServingRecordEndsARefusal(t *testing.T) {
+	for _, tt := range []struct {
+		name          string
+		before, after membership.State
+		seq           uint64
+		returns       bool
+	}{
+		{"it starts to serve", membership.Joining, membership.Serving, 2, true},
+		{"its fence opens", membership.Serving, membership.Serving, 2, true},
+		{"its old record is repeated", membership.Serving, membership.Serving, 1, false},
+		{"it is still joining", membership.Joining, membership.Joining, 2, false},
+		{"it drains", membership.Serving, membership.Draining, 2, false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			p := newPeer(t, record("b", tt.before), record("c", membership.Serving))
+			p.Refused(p.now, "b")
+			news := record("b", tt.after)
+			news.Seq = tt.seq
+			p.hear("c", &Members{Records: []Record{news}})
+
+			inRing := p.view.ring.Index("b") >= 0
+			dialed := slices.Contains(p.wants, Action(Dial{"b"}))
+			if inRing != tt.returns || dialed != tt.returns {
+				t.Errorf("b is in the ring: %v, and was dialed: %v; want both %v", inRing, dialed, tt.returns)
+			}
+
+			p.Refused(p.now, "b")
+			p.hear("c", &Members{Records: []Record{news}})
+			if !p.view.find("b").gone(p.now) {
+				t.Error("the same record ended a later refusal")
+			}
+		})
+	}
+}
+
+// The last record of a stand-in can arrive after the stand-in has exited.
+func TestAStoppingNodeKeepsARefusal(t *testing.T) {
+	p := newPeer(t, record("b", membership.Draining), record("c", membership.Draining))
+	p.standIn.stopping = true
+	p.Refused(p.now, "b")
+	late := record("b", membership.Serving)
+	late.Seq++
+	p.hear("c", &Members{Records: []Record{late}})
+	if !p.view.find("b").gone(p.now) {
+		t.Error("a late record brought b back")
+	}
 }
