@@ -74,7 +74,7 @@ func contains(records []Record, want Record) bool {
 	return false
 }
 
-// After a firewall opens, all nodes must put a member back into their rings together. Otherwise some
+// When a member announces that it serves again, its peers must change their rings together. Otherwise some
 // of them send it checks for partitions that the others will not hand over yet.
 func TestANewServingRecordEndsARefusal(t *testing.T) {
 	for _, tt := range []struct {
