@@ -28,6 +28,7 @@ type connContext struct {
 
 	// nextProbe is the time since created from which Err calls hungUp. It is 0 between requests.
 	nextProbe atomic.Int64
+	awaited   atomic.Bool // Done has been called since the current request began
 	watched   atomic.Bool // the context is in the watcher's list
 }
 
@@ -38,7 +39,11 @@ func (c *connContext) init(parent context.Context, watcher *hangupWatcher, hungU
 	c.created = time.Now()
 }
 
-func (c *connContext) beginRequest()   { c.nextProbe.Store(int64(time.Since(c.created) + probeInterval)) }
+func (c *connContext) beginRequest() {
+	c.awaited.Store(false)
+	c.nextProbe.Store(int64(time.Since(c.created) + probeInterval))
+}
+
 func (c *connContext) endRequest()     { c.nextProbe.Store(0) }
 func (c *connContext) inRequest() bool { return c.nextProbe.Load() != 0 }
 
@@ -61,6 +66,7 @@ func (c *connContext) probeIsDue() bool {
 
 // Done implements context.Context. The caller may wait for the channel without calling Err, so the watcher does that.
 func (c *connContext) Done() <-chan struct{} {
+	c.awaited.Store(true)
 	c.watch()
 	return c.Context.Done()
 }
@@ -73,6 +79,9 @@ func (c *connContext) watch() {
 
 // A hangupWatcher ends the contexts of waiting requests whose clients have hung up. It has one timer for all
 // connections, which runs only while there are requests.
+//
+// It probes only requests that have called Done. Requests in the admission queue have not, and an overloaded node has
+// no CPU time to spare for thousands of probes.
 type hangupWatcher struct {
 	mu       sync.Mutex
 	contexts []*connContext
@@ -94,7 +103,7 @@ func (w *hangupWatcher) probe() {
 	w.mu.Unlock()
 	for _, c := range contexts {
 		c.watched.Store(false)
-		if c.inRequest() && c.Err() == nil {
+		if c.inRequest() && c.awaited.Load() && c.Err() == nil {
 			c.watch()
 		}
 	}

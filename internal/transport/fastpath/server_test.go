@@ -257,6 +257,32 @@ func TestContextEndsWhenClientHangsUp(t *testing.T) {
 	}
 }
 
+func TestOnlyRequestsThatCallDoneAreWatched(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		s := New(standardServer(func(_ http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodGet {
+				r.Context().Done()
+			}
+			time.Sleep(3*watchInterval + probeInterval)
+		}))
+		var probes atomic.Int64
+		near, far := net.Pipe()
+		s.start(far, func() bool {
+			probes.Add(1)
+			return false
+		})
+		c := newClient(t, near)
+		var counts []int64
+		for _, request := range []string{get, ordinary["Go"], get} {
+			c.ask(request)
+			counts = append(counts, probes.Swap(0))
+		}
+		if want := []int64{3, 0, 3}; !slices.Equal(counts, want) {
+			t.Errorf("probes of each request: %v, want %v", counts, want)
+		}
+	})
+}
+
 func TestShortRequestsAreNotProbed(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s := New(standardServer(func(_ http.ResponseWriter, r *http.Request) {
