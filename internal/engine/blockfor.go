@@ -69,8 +69,7 @@ func (b blocks) has(rule *limit.Rule) bool {
 	return found
 }
 
-// apply returns the verdict of a rule whose counter has answered with quota. A blocked client has to wait
-// for both the end of the block and the quota. If it came back sooner, it would start another block.
+// apply returns the verdict of a rule whose counter has answered with quota.
 func (b blocks) apply(rule *limit.Rule, quota limit.Verdict) limit.Verdict {
 	denial, found := b[rule]
 	if !found {
@@ -79,6 +78,12 @@ func (b blocks) apply(rule *limit.Rule, quota limit.Verdict) limit.Verdict {
 	if denial.Reason != limit.Blocked {
 		return denial
 	}
+	return blockedVerdict(denial, quota)
+}
+
+// blockedVerdict combines the denial of a block with the verdict of the rule's counter. A blocked client has to wait
+// for both the end of the block and the quota. If it came back sooner, it would start another block.
+func blockedVerdict(denial, quota limit.Verdict) limit.Verdict {
 	denial.RetryAfter = max(denial.RetryAfter, quota.RetryAfter)
 	denial.ResetAfter = max(denial.RetryAfter, quota.ResetAfter)
 	if quota.Reason == limit.CostExceedsLimit { // waiting does not help

@@ -62,7 +62,7 @@ func (e *Engine) recallDenials(s *scratch, shed bool) (denying []rules.Winner, l
 			b, blocked := e.recallCharge(s, look, shed)
 			if blocked {
 				denial := limit.Verdict{Rule: w.Rule, Reason: limit.Blocked, Source: b.Source, Limit: w.Rule.Capacity(), RetryAfter: b.RetryAfter}
-				v = blocks{w.Rule: denial}.apply(w.Rule, v)
+				v = blockedVerdict(denial, v)
 				denied = true
 			} else if denied && !shed {
 				return nil, nil // only a full check starts the block
