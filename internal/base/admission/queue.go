@@ -83,7 +83,7 @@ func (q *Queue) Enter(ctx context.Context, checks int) (Ticket, error) {
 	if w == nil {
 		return ticket, err
 	}
-	ticket = <-w.turn
+	ticket = w.awaitTurn()
 	now := time.Now()
 	err = w.expired(ctx, now)
 	if err == nil {
