@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"math"
 	"os"
 	"os/signal"
 	"syscall"
 
-	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/internal/server"
@@ -105,8 +103,8 @@ func (c *command) checkSettings(s *settings.Settings, log *slog.Logger) error {
 	return c.out.print(map[string]bool{"valid": true}, func(w io.Writer) { fmt.Fprintln(w, "the settings and their files are valid") })
 }
 
-// runServer runs the only server of this process. It sets up what belongs to the whole process: SIGHUP, the memory limit,
-// tracing and the notifications to systemd.
+// runServer runs the only server of this process. It sets up what belongs to the whole process: SIGHUP, the garbage
+// collector, tracing and the notifications to systemd.
 func (c *command) runServer(ctx context.Context, s *settings.Settings, traces tracing.Options, newServer func(server.Options) (*server.Server, error)) error {
 	// Do this first, because by default SIGHUP ends the process.
 	hangup := make(chan os.Signal, 1)
@@ -118,6 +116,8 @@ func (c *command) runServer(ctx context.Context, s *settings.Settings, traces tr
 		return withCode(exitSettings, err)
 	}
 	limitMemory(s.Memory, srv.Log())
+	stopTuning := c.tuneCollector(srv.Queued)
+	defer stopTuning()
 	srv.Tracer = tracing.New(c.env, traces, srv.Name(), srv.Log())
 	defer srv.Tracer.Stop()
 	stopNotifying := findSupervisor(c.env).follow(func() string { return condition(srv) })
@@ -158,25 +158,4 @@ func printAddresses(w io.Writer, a server.Addresses) {
 		others += ", region " + a.Region
 	}
 	fmt.Fprintf(w, "%s %s: http %s, grpc %s, peer %s, gossip %s, admin %s%s%s\n", a.Name, state, a.HTTP, a.GRPC, a.Peer, a.Gossip, a.Admin, others, waiting)
-}
-
-// overhead is the memory that a node needs in addition to its counters; see docs/configuration.md.
-const overhead = 32 << 20
-
-// limitMemory makes the garbage collector keep the process below the memory limit of its
-// cgroup, unless GOMEMLIMIT is set. Otherwise the heap could grow to twice what is in use, and
-// the kernel would kill a node whose counters are well below --memory.
-func limitMemory(counters settings.Size, log *slog.Logger) {
-	bytes, err := memlimit.Set()
-	limit := settings.Size(bytes)
-	switch {
-	case errors.Is(err, memlimit.ErrNoCgroup), errors.Is(err, memlimit.ErrCgroupsNotSupported), err == nil && limit == math.MaxInt64:
-		return // there is no limit
-	case err != nil:
-		log.Warn("cannot detect the memory limit of this process; if there is a limit, set GOMEMLIMIT below it", "error", err)
-	case limit-overhead < counters:
-		log.Warn("counters may need more memory than this process is allowed; lower --memory or raise the memory limit", "memory", counters.String(), "limit", limit.String())
-	default:
-		log.Info("detected a memory limit for this process", "limit", limit.String())
-	}
 }

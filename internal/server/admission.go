@@ -78,6 +78,9 @@ func (p *NodeProxy) admitEnvoy(ctx context.Context, descriptors int) (done func(
 	return func() { p.queue.Leave(ticket) }, nil
 }
 
+// Queued returns how many requests have had to wait for a CPU since the server was created.
+func (s *Server) Queued() uint64 { return s.node.queue.Stats().Queued }
+
 func queueMetrics(q checkQueue) []prometheus.Collector {
 	return []prometheus.Collector{
 		prometheus.NewCounterFunc(prometheus.CounterOpts{

@@ -7,7 +7,9 @@ import (
 	"runtime/debug"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
@@ -39,5 +41,23 @@ func TestLimitMemory(t *testing.T) {
 	var out bytes.Buffer
 	if limitMemory(1<<40, slog.New(slog.NewTextHandler(&out, nil))); out.Len() > 0 {
 		t.Errorf("without a limit: told %q", out.String())
+	}
+}
+
+func TestCollectorIsTunedUnlessGOGCIsSet(t *testing.T) {
+	for value, want := range map[string]bool{"": true, "100": false, "off": false} {
+		bubble.Test(t, func(t *testing.T) {
+			c := command{env: func(name string) (string, bool) { return value, name == "GOGC" }}
+			watchesQueue := false
+			stop := c.tuneCollector(func() uint64 {
+				watchesQueue = true
+				return 0
+			})
+			time.Sleep(time.Minute)
+			stop()
+			if watchesQueue != want {
+				t.Errorf("with GOGC=%q, the queue is watched: %v, want %v", value, watchesQueue, want)
+			}
+		})
 	}
 }

@@ -1,0 +1,95 @@
+// Package headroom makes the garbage collector run less often while a node is short of CPU time.
+//
+// By default, Go collects whenever the heap has doubled. A node with few counters has a small heap, so
+// under overload it collects several times a second. Each collection scans the stacks of all queued
+// requests, and on a slow CPU it takes long enough for forwarded checks to time out.
+//
+// The memory limit of the process (GOMEMLIMIT) still applies.
+package headroom
+
+import (
+	"context"
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+)
+
+const (
+	// busyHeadroom is how much a busy node may allocate between collections, as far as the range of GOGC
+	// below allows. A large heap has more headroom than this by default.
+	busyHeadroom = 64 << 20
+
+	defaultPercent = 100
+	maxPercent     = 400
+
+	interval = time.Second
+	// busyFor is how long a node counts as busy after a request had to wait.
+	busyFor = 10 * time.Second
+)
+
+// Tune raises GOGC for the whole process while the number of queued requests keeps rising. When ctx ends,
+// it restores the default and returns.
+func Tune(ctx context.Context, queued func() uint64) {
+	t := tuner{queued: queued, liveBytes: liveBytes, setPercent: debug.SetGCPercent}
+	t.run(ctx)
+}
+
+type tuner struct {
+	queued     func() uint64
+	liveBytes  func() uint64
+	setPercent func(int) int
+
+	percent    int
+	lastQueued uint64
+	busyUntil  time.Time
+}
+
+func (t *tuner) run(ctx context.Context) {
+	t.percent = defaultPercent
+	defer t.apply(defaultPercent)
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
+	for {
+		select {
+		case now := <-ticker.C:
+			t.apply(t.choose(now))
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// choose returns the value of GOGC for the next interval.
+func (t *tuner) choose(now time.Time) int {
+	if queued := t.queued(); queued != t.lastQueued {
+		t.lastQueued = queued
+		t.busyUntil = now.Add(busyFor)
+	}
+	if !now.Before(t.busyUntil) {
+		return defaultPercent
+	}
+	percent := 100 * busyHeadroom / max(1, t.liveBytes())
+	return int(min(max(percent, defaultPercent), maxPercent))
+}
+
+// apply skips a value that is already set, because setting it stops all goroutines for a moment.
+func (t *tuner) apply(percent int) {
+	if percent != t.percent {
+		t.percent = percent
+		t.setPercent(percent)
+	}
+}
+
+// liveBytes returns the size of which GOGC is a percentage, as of the last collection.
+func liveBytes() (total uint64) {
+	samples := []metrics.Sample{
+		{Name: "/gc/heap/live:bytes"},
+		{Name: "/gc/scan/stack:bytes"},
+		{Name: "/gc/scan/globals:bytes"},
+	}
+	metrics.Read(samples)
+	for _, sample := range samples {
+		total += sample.Value.Uint64()
+	}
+	return total
+}

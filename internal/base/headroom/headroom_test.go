@@ -1,0 +1,72 @@
+package headroom
+
+import (
+	"context"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/bubble"
+)
+
+func TestPercentFollowsQueueAndHeap(t *testing.T) {
+	type change struct{ second, percent int }
+	bubble.Test(t, func(t *testing.T) {
+		began := time.Now()
+		second := func() int { return int(time.Since(began).Seconds()) }
+		queuedAt := map[int]uint64{5: 1, 8: 100, 30: 1}
+		heapFrom := map[int]uint64{6: 1 << 20, 7: 32 << 20, 31: 1 << 30, 32: 20 << 20}
+		var queued, heap uint64
+		var changes []change
+		tuning := tuner{
+			queued: func() uint64 {
+				queued += queuedAt[second()]
+				return queued
+			},
+			liveBytes: func() uint64 {
+				if size, ok := heapFrom[second()]; ok {
+					heap = size
+				}
+				return heap
+			},
+			setPercent: func(percent int) int {
+				changes = append(changes, change{second(), percent})
+				return 0
+			},
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 35*time.Second)
+		defer cancel()
+		tuning.run(ctx)
+		want := []change{
+			{5, 400},  // the first request has waited
+			{7, 200},  // the heap has grown
+			{18, 100}, // no request has waited for 10 s
+			{30, 200}, // another request has waited
+			{31, 100}, // a large heap keeps the default
+			{32, 320}, // the heap has shrunk
+			{35, 100}, // the node stops
+		}
+		if !slices.Equal(changes, want) {
+			t.Errorf("got %v, want %v", changes, want)
+		}
+	})
+}
+
+func TestRuntimeLeavesIntendedHeadroom(t *testing.T) {
+	live := make([]byte, 24<<20)
+	runtime.GC()
+	tuning := tuner{queued: func() uint64 { return 1 }, liveBytes: liveBytes}
+	previous := debug.SetGCPercent(tuning.choose(time.Now()))
+	defer debug.SetGCPercent(previous)
+
+	samples := []metrics.Sample{{Name: "/gc/heap/goal:bytes"}, {Name: "/gc/heap/live:bytes"}}
+	metrics.Read(samples)
+	got := samples[0].Value.Uint64() - samples[1].Value.Uint64()
+	if got > busyHeadroom || got < busyHeadroom-1<<20 {
+		t.Errorf("the heap may grow by %d bytes, want %d", got, busyHeadroom)
+	}
+	runtime.KeepAlive(live)
+}
