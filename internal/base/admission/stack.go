@@ -1,6 +1,6 @@
 package admission
 
-// stackReserve is about how much more stack a request needs to be decided than to wait.
+// stackReserve is roughly the extra stack that a request needs once it leaves the queue.
 const stackReserve = 2 << 10
 
 // awaitTurn waits for a ticket, and occupies stackReserve bytes of stack meanwhile.

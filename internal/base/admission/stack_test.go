@@ -17,10 +17,13 @@ func TestWaitingRequestsEnlargeNewStacks(t *testing.T) {
 			results = append(results, enter(t.Context(), q))
 		}
 		runtime.GC()
-		samples := []metrics.Sample{{Name: "/gc/stack/starting-size:bytes"}}
+		samples := []metrics.Sample{{Name: "/gc/stack/starting-size:bytes"}, {Name: "/gc/scan/stack:bytes"}}
 		metrics.Read(samples)
-		if size := samples[0].Value.Uint64(); size <= stackReserve {
-			t.Errorf("new stacks have %d bytes, want more than %d", size, stackReserve)
+		if size := samples[0].Value.Uint64(); size < 4<<10 {
+			t.Errorf("new stacks have %d bytes, want at least 4 KiB", size)
+		}
+		if used := int(samples[1].Value.Uint64()) / len(results); used < 2<<10 {
+			t.Errorf("a waiting request uses %d bytes of stack, want at least 2 KiB", used)
 		}
 		for _, result := range results {
 			<-result

@@ -1,7 +1,7 @@
 // Package headroom makes the garbage collector run less often while a node is short of CPU time.
 //
 // By default, Go collects whenever the heap has doubled. A node with few counters has a small heap, so
-// under overload it collects several times a second. Each collection scans the stacks of all queued
+// under overload it collects about twice a second. Each collection scans the stacks of all queued
 // requests, and on a slow CPU it takes long enough for forwarded checks to time out.
 //
 // The memory limit of the process (GOMEMLIMIT) still applies.
@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// busyHeadroom is how much a busy node may allocate between collections, as far as the range of GOGC
-	// below allows. A large heap has more headroom than this by default.
+	// busyHeadroom is how much a busy node may allocate between collections, provided that GOGC stays
+	// between defaultPercent and maxPercent. A large heap has more headroom than this by default.
 	busyHeadroom = 64 << 20
 
 	defaultPercent = 100
@@ -27,8 +27,9 @@ const (
 	busyFor = 10 * time.Second
 )
 
-// Tune raises GOGC for the whole process while the number of queued requests keeps rising. When ctx ends,
-// it restores the default and returns.
+// Tune raises GOGC for the whole process while requests are being queued, and for 10 seconds afterward.
+// The function queued returns how many requests have had to wait so far. When ctx ends, Tune restores the
+// default and returns.
 func Tune(ctx context.Context, queued func() uint64) {
 	t := tuner{queued: queued, liveBytes: liveBytes, setPercent: debug.SetGCPercent}
 	t.run(ctx)
@@ -80,7 +81,8 @@ func (t *tuner) apply(percent int) {
 	}
 }
 
-// liveBytes returns the size of which GOGC is a percentage, as of the last collection.
+// liveBytes returns the size of the live heap, the stacks and the globals at the last collection.
+// GOGC is a percentage of this sum.
 func liveBytes() (total uint64) {
 	samples := []metrics.Sample{
 		{Name: "/gc/heap/live:bytes"},

@@ -70,3 +70,26 @@ func TestRuntimeLeavesIntendedHeadroom(t *testing.T) {
 	}
 	runtime.KeepAlive(live)
 }
+
+func TestTuneChangesAndRestoresGOGC(t *testing.T) {
+	previous := debug.SetGCPercent(defaultPercent)
+	defer debug.SetGCPercent(previous)
+	runtime.GC()
+	gogc := func() uint64 {
+		samples := []metrics.Sample{{Name: "/gc/gogc:percent"}}
+		metrics.Read(samples)
+		return samples[0].Value.Uint64()
+	}
+	bubble.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), busyFor/2)
+		defer cancel()
+		var during uint64
+		Tune(ctx, func() uint64 {
+			during = gogc()
+			return 1
+		})
+		if after := gogc(); during != maxPercent || after != defaultPercent {
+			t.Errorf("GOGC is %d while busy and %d afterward, want %d and %d", during, after, maxPercent, defaultPercent)
+		}
+	})
+}
