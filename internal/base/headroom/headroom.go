@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// busyHeadroom is how much a busy node may allocate between collections, provided that GOGC stays
-	// between defaultPercent and maxPercent. A large heap has more headroom than this by default.
+	// busyHeadroom is how much a busy node may allocate between collections. GOGC is clamped between
+	// defaultPercent and maxPercent, so a large heap gets more headroom, and a very small heap gets less.
 	busyHeadroom = 64 << 20
 
 	defaultPercent = 100
@@ -28,7 +28,7 @@ const (
 )
 
 // Tune raises GOGC for the whole process while requests are being queued, and for 10 seconds afterward.
-// The function queued returns how many requests have had to wait so far. When ctx ends, Tune restores the
+// The queued callback returns how many requests have had to wait so far. When ctx ends, Tune restores the
 // default and returns.
 func Tune(ctx context.Context, queued func() uint64) {
 	t := tuner{queued: queued, liveBytes: liveBytes, setPercent: debug.SetGCPercent}
