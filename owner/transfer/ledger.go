@@ -199,6 +199,13 @@ func (l *ledger) close() []Reply {
 	return l.clear()
 }
 
+// repliesWait reports whether any reply is waiting for the standby.
+func (l *ledger) repliesWait() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.waits) > 0
+}
+
 // next numbers what leaves for the standby.
 func (l *ledger) next() uint64 {
 	l.mu.Lock()

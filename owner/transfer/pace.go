@@ -57,10 +57,7 @@ func (c *Core) canWait(p int) bool {
 	if !c.congested() || c.now-c.parts[p].replica.heard >= replaceFactor*c.Starvation() {
 		return false
 	}
-	l := &c.ledgers[p]
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return len(l.waits) == 0
+	return !c.ledgers[p].repliesWait()
 }
 
 // retransmitSlowly repeats what a standby has not acknowledged for a while.

@@ -19,6 +19,10 @@ const (
 	// A standby that talks has much to do. To replace it would give it, and another, more to
 	// do. But not to acknowledge for so long is silence, too.
 	slowAfter = 10 * silentAfter
+	// unhurriedTrips is how many round trips are added to silentAfter while no reply waits for the
+	// standby. An overloaded node answers slowly, and often stalls for several round trips, for example
+	// to collect garbage. Replacing it would leave its partitions without a complete replica for a while.
+	unhurriedTrips = 8
 	// fitAgain is how soon a standby that was silent, and talks again, is one again. Not at
 	// once: it may come and go, and each time it would be sent everything anew.
 	fitAgain = 200 * ms
@@ -161,7 +165,7 @@ func (c *Core) retransmit() {
 		case !c.busy(p):
 		case c.canWait(p):
 			c.retransmitSlowly(p)
-		case c.silent(r):
+		case c.silent(p):
 			c.replaceStandby(p)
 		default:
 			c.resend(p)
@@ -170,19 +174,29 @@ func (c *Core) retransmit() {
 	}
 }
 
-// silent counts a tick at which the standby has not acknowledged. The time that a message
-// and its answer are on their way is no silence.
-func (c *Core) silent(r *replica) bool {
+// silent counts a tick without an acknowledgement, and reports whether the partition's standby
+// should be replaced. The time that a message and its answer are in transit does not count.
+func (c *Core) silent(p int) bool {
+	r := &c.parts[p].replica
 	if !c.quiet(r.to, r.heard, batchAgain, slowAfter) {
 		r.ticks = 0
 		return false
 	}
 	r.ticks++
-	trip := int64(0)
-	if m := c.view.find(r.to); m != nil {
-		trip = m.trip
+	trip := c.roundTrip(r.to)
+	silence := silentAfter + trip
+	if !c.ledgers[p].repliesWait() {
+		silence = silentAfter + unhurriedTrips*trip
 	}
-	return r.ticks >= silentTicks && c.quiet(r.to, r.heard, silentAfter+trip, slowAfter+trip)
+	return r.ticks >= silentTicks && c.quiet(r.to, r.heard, silence, slowAfter+trip)
+}
+
+// roundTrip returns the longest time that a node has recently taken to answer a heartbeat.
+func (c *Core) roundTrip(id membership.NodeID) int64 {
+	if m := c.view.find(id); m != nil {
+		return m.trip
+	}
+	return 0
 }
 
 // replaceStandby takes another standby for one that is silent, for all partitions that have
@@ -209,13 +223,16 @@ func (c *Core) hears(m *member) {
 	}
 }
 
+// resend repeats the batches and the part of a snapshot whose acknowledgements are overdue. It allows
+// for the round trip, because a busy or distant standby would otherwise get everything several times.
 func (c *Core) resend(p int) {
 	r, k := &c.parts[p].replica, &c.ledgers[p]
-	late := func(at int64) bool { return c.quiet(r.to, at, batchAgain, 3*batchAgain) }
+	trip := c.roundTrip(r.to)
+	late := func(at int64) bool { return c.quiet(r.to, at+trip, batchAgain, 3*batchAgain) }
 	for b := k.overdue(late, c.now); b != nil; b = k.overdue(late, c.now) {
 		c.sendBatch(p, b)
 	}
-	if c.quiet(r.to, r.snapshot.left, batchAgain, bulkAgain) {
+	if c.quiet(r.to, r.snapshot.left+trip, batchAgain, bulkAgain) {
 		r.snapshot.part = 0
 	}
 }

@@ -63,6 +63,61 @@ func TestLostBatchesAreSentAgain(t *testing.T) {
 	}
 }
 
+func TestNothingIsSentAgainWithinARoundTrip(t *testing.T) {
+	for name, send := range map[string]func(p *peer, partition int){
+		"batch":    func(p *peer, partition int) { p.Charge(partition, owner.ID{Lo: 1}, 1, 0, "reply") },
+		"snapshot": (*peer).restartSnapshot,
+	} {
+		for _, trip := range []int64{0, 25 * ms, longestTrip} {
+			p, i, standby := guarded(t)
+			p.hear(standby, &HeartbeatReply{At: p.now - trip})
+			said[*Replicate](p, standby)
+			send(p, i)
+			p.Replicate(p.now)
+			p.pass(time.Duration(trip + batchAgain - ms))
+			if n := len(said[*Replicate](p, standby)); n != 1 {
+				t.Errorf("%s, round trip of %d ms: sent %d times before an answer was due, want 1", name, trip/ms, n)
+			}
+			p.pass(time.Duration(batchAgain))
+			if n := len(said[*Replicate](p, standby)); n != 1 {
+				t.Errorf("%s, round trip of %d ms: repeated %d times after the answer was due, want 1", name, trip/ms, n)
+			}
+		}
+	}
+}
+
+func TestASlowStandbyGetsMoreTimeWhileNoReplyWaits(t *testing.T) {
+	for trip, replacedAfter := range map[int64]int64{0: 40 * ms, 20 * ms: 200 * ms, 100 * ms: 500 * ms} {
+		p, i, first := guarded(t)
+		p.hear(first, &HeartbeatReply{At: p.now - trip})
+		p.Charge(i, owner.ID{Lo: 1}, 1, 100, "does not wait")
+		p.Replicate(p.now)
+		p.pass(time.Duration(replacedAfter - ms))
+		if p.Partition(i).Standby != first {
+			t.Errorf("round trip of %d ms: the standby was replaced in less than %d ms", trip/ms, replacedAfter/ms)
+		}
+		p.pass(time.Duration(batchAgain))
+		if p.Partition(i).Standby == first {
+			t.Errorf("round trip of %d ms: the standby was not replaced after %d ms", trip/ms, replacedAfter/ms)
+		}
+	}
+}
+
+func TestAWaitingReplyEndsASlowStandbysExtraTime(t *testing.T) {
+	p, i, first := guarded(t)
+	p.hear(first, &HeartbeatReply{At: p.now - 20*ms})
+	p.Charge(i, owner.ID{Lo: 1}, 1, 100, "does not wait")
+	p.Replicate(p.now)
+	p.pass(100 * time.Millisecond)
+	if waits, _ := p.Charge(i, owner.ID{Lo: 2}, 1, 0, "waits"); !waits {
+		t.Fatal("the partition no longer has a complete replica")
+	}
+	p.pass(time.Duration(batchAgain))
+	if p.Partition(i).Standby == first || len(p.replied()) != 1 {
+		t.Error("the reply still waits for a silent standby")
+	}
+}
+
 // A node with a replica that it should not have is told to drop it once another has
 // everything, and not before.
 func TestAReplicaIsDroppedWhenAnotherIsComplete(t *testing.T) {
