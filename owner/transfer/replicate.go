@@ -19,8 +19,8 @@ const (
 	// A standby that talks has much to do. To replace it would give it, and another, more to
 	// do. But not to acknowledge for so long is silence, too.
 	slowAfter = 10 * silentAfter
-	// unhurriedTrips is how many round trips are added to silentAfter while no reply waits for the
-	// standby. An overloaded node answers slowly, and often stalls for several round trips, for example
+	// unhurriedTrips is how many round trips are added to silentAfter for a partition that is not
+	// hurried. An overloaded node answers slowly, and often stalls for several round trips, for example
 	// to collect garbage. Replacing it would leave its partitions without a complete replica for a while.
 	unhurriedTrips = 8
 	// fitAgain is how soon a standby that was silent, and talks again, is one again. Not at
@@ -183,20 +183,26 @@ func (c *Core) silent(p int) bool {
 		return false
 	}
 	r.ticks++
-	trip := c.roundTrip(r.to)
+	trip, _ := c.roundTrips(r.to)
 	silence := silentAfter + trip
-	if !c.ledgers[p].repliesWait() {
+	if !c.hurried(p) {
 		silence = silentAfter + unhurriedTrips*trip
 	}
 	return r.ticks >= silentTicks && c.quiet(r.to, r.heard, silence, slowAfter+trip)
 }
 
-// roundTrip returns the longest time that a node has recently taken to answer a heartbeat.
-func (c *Core) roundTrip(id membership.NodeID) int64 {
+// hurried reports whether a delay of the partition's standby does harm, because the replica is
+// incomplete or a reply is waiting for it.
+func (c *Core) hurried(p int) bool {
+	return c.parts[p].replica.snapshot.step != sent || c.ledgers[p].repliesWait()
+}
+
+// roundTrips returns how long a node has recently taken to answer heartbeats.
+func (c *Core) roundTrips(id membership.NodeID) (longest, latest int64) {
 	if m := c.view.find(id); m != nil {
-		return m.trip
+		return m.trip, m.latestTrip
 	}
-	return 0
+	return 0, 0
 }
 
 // replaceStandby takes another standby for one that is silent, for all partitions that have
@@ -227,7 +233,10 @@ func (c *Core) hears(m *member) {
 // for the round trip, because a busy or distant standby would otherwise get everything several times.
 func (c *Core) resend(p int) {
 	r, k := &c.parts[p].replica, &c.ledgers[p]
-	trip := c.roundTrip(r.to)
+	trip, latest := c.roundTrips(r.to)
+	if c.hurried(p) {
+		trip = latest // the longest round trip stays high for seconds after a pause
+	}
 	late := func(at int64) bool { return c.quiet(r.to, at+trip, batchAgain, 3*batchAgain) }
 	for b := k.overdue(late, c.now); b != nil; b = k.overdue(late, c.now) {
 		c.sendBatch(p, b)

@@ -63,15 +63,22 @@ func TestLostBatchesAreSentAgain(t *testing.T) {
 	}
 }
 
+// withSlowStandby is guarded with all replicas complete, after a heartbeat with the given round trip.
+func withSlowStandby(t *testing.T, trip int64) (p *peer, partition int, standby membership.NodeID) {
+	p, partition, standby = guarded(t)
+	for len(p.confirm("b"))+len(p.confirm("c")) > 0 {
+	}
+	p.hear(standby, &HeartbeatReply{At: p.now - trip})
+	return p, partition, standby
+}
+
 func TestNothingIsSentAgainWithinARoundTrip(t *testing.T) {
 	for name, send := range map[string]func(p *peer, partition int){
 		"batch":    func(p *peer, partition int) { p.Charge(partition, owner.ID{Lo: 1}, 1, 0, "reply") },
 		"snapshot": (*peer).restartSnapshot,
 	} {
 		for _, trip := range []int64{0, 25 * ms, longestTrip} {
-			p, i, standby := guarded(t)
-			p.hear(standby, &HeartbeatReply{At: p.now - trip})
-			said[*Replicate](p, standby)
+			p, i, standby := withSlowStandby(t, trip)
 			send(p, i)
 			p.Replicate(p.now)
 			p.pass(time.Duration(trip + batchAgain - ms))
@@ -88,8 +95,7 @@ func TestNothingIsSentAgainWithinARoundTrip(t *testing.T) {
 
 func TestASlowStandbyGetsMoreTimeWhileNoReplyWaits(t *testing.T) {
 	for trip, replacedAfter := range map[int64]int64{0: 40 * ms, 20 * ms: 200 * ms, 100 * ms: 500 * ms} {
-		p, i, first := guarded(t)
-		p.hear(first, &HeartbeatReply{At: p.now - trip})
+		p, i, first := withSlowStandby(t, trip)
 		p.Charge(i, owner.ID{Lo: 1}, 1, 100, "does not wait")
 		p.Replicate(p.now)
 		p.pass(time.Duration(replacedAfter - ms))
@@ -104,8 +110,7 @@ func TestASlowStandbyGetsMoreTimeWhileNoReplyWaits(t *testing.T) {
 }
 
 func TestAWaitingReplyEndsASlowStandbysExtraTime(t *testing.T) {
-	p, i, first := guarded(t)
-	p.hear(first, &HeartbeatReply{At: p.now - 20*ms})
+	p, i, first := withSlowStandby(t, 20*ms)
 	p.Charge(i, owner.ID{Lo: 1}, 1, 100, "does not wait")
 	p.Replicate(p.now)
 	p.pass(100 * time.Millisecond)
@@ -115,6 +120,34 @@ func TestAWaitingReplyEndsASlowStandbysExtraTime(t *testing.T) {
 	p.pass(time.Duration(batchAgain))
 	if p.Partition(i).Standby == first || len(p.replied()) != 1 {
 		t.Error("the reply still waits for a silent standby")
+	}
+}
+
+func TestASlowStandbyGetsNoExtraTimeForASnapshot(t *testing.T) {
+	p, i, first := withSlowStandby(t, 20*ms)
+	p.restartSnapshot(i)
+	p.pass(time.Duration(silentAfter + 20*ms))
+	if p.Partition(i).Standby == first {
+		t.Error("a silent standby with an incomplete replica was not replaced")
+	}
+}
+
+// The standby keeps sending messages. It answered one heartbeat after 80 ms, and the next at once.
+func TestAnEarlierPauseDelaysARepeatOnlyIfNoReplyWaits(t *testing.T) {
+	for slack, want := range map[int64]int64{0: 30 * ms, 100: 100 * ms} {
+		p, i, standby := withSlowStandby(t, 80*ms)
+		p.hear(standby, &HeartbeatReply{At: p.now})
+		p.Charge(i, owner.ID{Lo: 1}, 1, slack, "reply")
+		p.Replicate(p.now)
+		began := p.now
+		for sends := 0; sends < 2 && p.now-began < slowAfter; {
+			p.pass(time.Millisecond)
+			p.hear(standby, &Members{})
+			sends += len(said[*Replicate](p, standby))
+		}
+		if got := p.now - began; got != want {
+			t.Errorf("slack %d: the batch was repeated after %d ms, want %d", slack, got/ms, want/ms)
+		}
 	}
 }
 

@@ -35,6 +35,7 @@ type member struct {
 	unseen  int64 // since when gossip has not shown it, as far as this node looked; 0 while it does
 	trip    int64 // how long a message to it and its answer take; see answered
 
+	latestTrip int64 // the round trip of the latest heartbeat alone
 	measured   int64 // when trip was computed
 	replicated int64 // when this node last sent it counters to keep as a standby
 	gossiped   bool  // gossip has shown it, so this node has learned its address
@@ -49,7 +50,8 @@ const longestTrip = 200 * ms
 func (m *member) answered(left, now int64) {
 	beats := max(1, (now-m.measured)/heartbeatEvery)
 	remembered := int64(float64(m.trip) * math.Pow(7.0/8, float64(beats)))
-	m.trip = min(max(now-left, remembered), longestTrip)
+	m.latestTrip = min(now-left, longestTrip)
+	m.trip = max(m.latestTrip, remembered)
 	m.measured = now
 	m.told = max(m.told, left)
 	m.missed = 0
