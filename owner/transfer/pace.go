@@ -52,7 +52,7 @@ func (c *Core) offerSoon() {
 }
 
 // canWait reports whether a partition's standby gets more time than usual. Replacing a standby takes
-// a new ring and new snapshots, so a congested node hurries only if replies wait for the standby.
+// a new ring and new snapshots, so a congested node does it promptly only if replies wait for the standby.
 func (c *Core) canWait(p int) bool {
 	if !c.congested() || c.now-c.parts[p].replica.heard >= replaceFactor*c.Starvation() {
 		return false

@@ -63,7 +63,7 @@ func TestLostBatchesAreSentAgain(t *testing.T) {
 	}
 }
 
-// withSlowStandby is guarded with all replicas complete, after a heartbeat with the given round trip.
+// withSlowStandby is like guarded, but all replicas are complete, and the standby has the given round trip.
 func withSlowStandby(t *testing.T, trip int64) (p *peer, partition int, standby membership.NodeID) {
 	p, partition, standby = guarded(t)
 	for len(p.confirm("b"))+len(p.confirm("c")) > 0 {
@@ -148,6 +148,17 @@ func TestAnEarlierPauseDelaysARepeatOnlyIfNoReplyWaits(t *testing.T) {
 		if got := p.now - began; got != want {
 			t.Errorf("slack %d: the batch was repeated after %d ms, want %d", slack, got/ms, want/ms)
 		}
+	}
+}
+
+func TestAnEarlierPauseDoesNotDelayTheRepeatOfASnapshot(t *testing.T) {
+	p, i, standby := withSlowStandby(t, 80*ms)
+	p.hear(standby, &HeartbeatReply{At: p.now})
+	p.restartSnapshot(i)
+	p.Replicate(p.now)
+	p.pass(time.Duration(batchAgain))
+	if n := len(said[*Replicate](p, standby)); n != 2 {
+		t.Errorf("the snapshot was sent %d times, want 2", n)
 	}
 }
 
