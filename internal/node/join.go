@@ -70,6 +70,7 @@ type joiner struct {
 	probe     func(ctx context.Context, host string) (serves bool, err error)
 
 	progress   atomic.Pointer[progress]
+	hasServed  atomic.Bool
 	forceBegin atomic.Bool   // begin with the nodes that are here; see Node.Begin
 	changed    chan struct{} // signals that the next decision may differ
 	result     chan error    // Start receives the result of the first attempt
@@ -244,6 +245,7 @@ func (j *joiner) serve(ctx context.Context, others []bootstrap.Node) error {
 	if err := j.driver.Serve(ctx); err != nil {
 		return err
 	}
+	j.hasServed.Store(true)
 	j.forceBegin.Store(false)
 	j.host.learnBirth()
 	j.setProgress(progress{state: serving})

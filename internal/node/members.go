@@ -17,6 +17,8 @@ func (n *Node) followMembers(ctx context.Context) {
 			if v.Superseded(n.gossip.Load().Self()) {
 				n.gossipAnew(ctx, v)
 			}
+		case <-n.ignored:
+			n.giveUpName(ctx)
 		case <-n.secrets.reconsider:
 			n.adopt(*n.view.Load())
 		case <-ctx.Done():
@@ -29,9 +31,8 @@ func (n *Node) followMembers(ctx context.Context) {
 // messages to the members and publishes the ring before it returns. Connections are closed
 // last, when the router does not use them any more.
 func (n *Node) adopt(v membership.View) {
-	if v.Superseded(n.self) && !n.superseded.Swap(true) {
-		n.server.Rename(n.id())
-		n.pool.Rename(n.id())
+	if v.Superseded(n.self) && !n.superseded.Load() {
+		n.rename()
 	}
 	n.chooseSecret(v.Members)
 	n.poolView.Store(&v)

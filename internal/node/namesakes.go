@@ -31,6 +31,28 @@ func (n *Node) Warnings() []string {
 	return append(warnings, n.regions.Warnings()...)
 }
 
+// rename switches this node and its peer connections to the ID of a superseded process.
+func (n *Node) rename() {
+	n.superseded.Store(true)
+	n.server.Rename(n.id())
+	n.pool.Rename(n.id())
+}
+
+// giveUpName renames this node after a later process has used its name and ended, without gossip ever
+// showing that process here. The other members would otherwise ignore this node for ten minutes.
+func (n *Node) giveUpName(ctx context.Context) {
+	if !n.joiner.hasServed.Load() {
+		return // a new process keeps its name, and needs a higher boot ID instead; see Start
+	}
+	if n.superseded.Load() {
+		return
+	}
+	n.rename()
+	n.cfg.Logger.Warn("a later process has used this node's name; continuing under another name", "name", n.id())
+	n.driver.GiveUpName()
+	n.gossipAnew(ctx, *n.view.Load())
+}
+
 // gossipAnew makes this process known under its new id, after a later process has taken its
 // name. Gossip knows a process by its name, so this starts another gossip at the same
 // address, which joins by the known members.

@@ -151,3 +151,50 @@ func TestStartUnderTheNameOfALaterProcess(t *testing.T) {
 		}
 	})
 }
+
+// While a node is cut off, a replacement starts under its name and leaves again. Gossip never shows the
+// replacement to the node, but the other members remember it, and ignore earlier processes of that name.
+func TestANodeReturnsAfterItsReplacementHasLeft(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		m := newMemory()
+		set := parseRules(t, eachAlgorithm)
+		nodes := cluster(t, m, 3, set)
+		defer stop(t, nodes...)
+		allowed := map[string]int{}
+		ask := func() {
+			for i := range 60 * 20 {
+				key := fmt.Sprintf("key-%d", i%20)
+				v := check(t, nodes[i%3], limit.Request{Key: key})
+				if v.Source == limit.SourceFallback {
+					t.Fatalf("no owner's verdict at %s: %+v", nodes[i%3].Name(), v)
+				}
+				if v.Allowed {
+					allowed[key]++
+				}
+			}
+		}
+		ask()
+		time.Sleep(time.Second)
+
+		m.isolate(2)
+		cfg := m.config(t, 5, set)
+		cfg.Name = nodes[2].Name()
+		if err := start(t, cfg).Leave(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(5 * time.Second)
+		m.heal(2)
+		time.Sleep(15 * time.Second)
+
+		if err := nodes[2].Ready(); err != nil {
+			t.Fatalf("the node is not ready: %v", err)
+		}
+		settle(t, nodes...)
+		ask()
+		for key, n := range allowed {
+			if n != 100 {
+				t.Errorf("%s: allowed %d, want 100", key, n)
+			}
+		}
+	})
+}

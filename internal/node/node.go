@@ -41,6 +41,7 @@ type Node struct {
 
 	cfg        Config
 	self       membership.Member // name, boot and addresses; its state is the driver's
+	ignored    chan struct{}     // signals that the other members remember a later process; see giveUpName
 	superseded atomic.Bool       // a later process has taken the name; see id
 	clock      *limit.Clock
 	params     ring.Params

@@ -77,6 +77,7 @@ func newNode(cfg Config) (*Node, error) {
 		nobody:        nobody,
 		secrets:       newSecrets(cfg.Secrets),
 		announcements: make(chan announcement, 1),
+		ignored:       make(chan struct{}, 1),
 		listOutdated:  make(chan struct{}, 1),
 	}
 	n.list.Store(new(bootstrap.List))
@@ -178,6 +179,7 @@ func (n *Node) assemble() {
 		Dial:     n.pool.Probe,
 		Announce: n.announce,
 		Publish:  n.publish,
+		Ignored:  func() { signal(n.ignored) },
 		Slept:    func() { n.router.ExpireLeases() },
 		Observer: n.metrics,
 		Logger:   n.cfg.Logger,

@@ -30,6 +30,9 @@ type Config struct {
 	// Publish takes the ring that checks are to be sent by. It is called again
 	// for the same ring when a member may have another address.
 	Publish func(*ring.Ring)
+	// Ignored, if not nil, is called at each tick while the other members ignore this node because they
+	// remember a later run under its name. See [Driver.GiveUpName].
+	Ignored func()
 	// Slept says that the machine has stood still, clock and all.
 	Slept    func()
 	Observer Observer

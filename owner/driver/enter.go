@@ -56,6 +56,9 @@ func (d *Driver) Serve(ctx context.Context) error {
 // until Serve is called again. They go on without it.
 func (d *Driver) Withdraw() { d.become(membership.Joining) }
 
+// GiveUpName makes this node continue under another ID; see [transfer.Core.GiveUpName].
+func (d *Driver) GiveUpName() { d.event(d.core.GiveUpName) }
+
 func (d *Driver) become(s membership.State) {
 	d.event(func(now int64) { d.core.Become(now, s) })
 }

@@ -44,6 +44,9 @@ func (d *Driver) tick(slept time.Duration) {
 			}
 		}
 		d.core.Tick(now)
+		if d.core.LaterRun() != 0 && d.cfg.Ignored != nil {
+			d.cfg.Ignored()
+		}
 		d.starved.Store(d.core.Starvation())
 		d.parked.sweep(now)
 		d.stuck.note(d, now)

@@ -39,9 +39,9 @@ type Core struct {
 	gossip   membership.View // as it is
 	unseenAt int64           // when to look next who is not in it
 	damping  damping
-	later    membership.BootID // see LaterRun
-	laterAt  int64             // when the others spoke of it last
-	departed bool              // see Depart
+	later    Record // see LaterRun
+	laterAt  int64  // when the others spoke of it last
+	departed bool   // see Depart
 	standIn  standIn
 
 	// What the event wants to be done.

@@ -92,9 +92,9 @@ func (c *Core) refute(r Record) {
 	self := c.Self()
 	if r.Boot != self.Boot {
 		if r.State == Dead {
-			c.later, c.laterAt = max(c.later, r.Boot), c.now
+			c.noteLaterRun(r)
 		}
-		return // a later run under this node's name: gossip will show it, see rename
+		return // a later run under this node's name; see Members and GiveUpName
 	}
 	if r.State == Dead {
 		if c.departed {
@@ -141,7 +141,8 @@ func (c *Core) rename() {
 	r := c.Self()
 	c.view.drop(r.ID)
 	r.ID = membership.Member{ID: r.ID, Boot: r.Boot}.Rename().ID
-	c.cfg.Self.ID, c.later = r.ID, 0
+	c.cfg.Self.ID = r.ID
+	c.later = Record{}
 	r.Seq++
 	c.declare(r)
 }
@@ -150,12 +151,30 @@ func (c *Core) rename() {
 // node reminds them, until they have forgotten that run.
 const remindedFor = 1_000 * ms
 
-// LaterRun is the latest run under this node's name that the others remember as dead
-// although this one's boot id is lower: a clock was set back between the two. To
-// them this run is over, and they ignore what it says. It is 0 when there is none.
+func (c *Core) noteLaterRun(dead Record) {
+	if dead.Boot >= c.later.Boot {
+		c.later = dead
+	}
+	c.laterAt = c.now
+}
+
+// LaterRun returns the boot ID of a later run under this node's name that the other members remember
+// as dead, or 0. They ignore this node for as long as they remember that run. Either the clock was set
+// back before this node started, or the later run came and went while this node was paused or cut off.
 func (c *Core) LaterRun() membership.BootID {
 	if c.now-c.laterAt >= remindedFor {
 		return 0
 	}
-	return c.later
+	return c.later.Boot
+}
+
+// GiveUpName is the event that this node continues under the ID from [membership.Member.Rename], so that
+// the other members listen to it again. It does nothing unless [Core.LaterRun] has reported a run.
+func (c *Core) GiveUpName(now int64) {
+	c.at(now)
+	if later := c.later; later.Boot != 0 {
+		c.rename()
+		c.view.put(later, now) // so that this node does not take its former self for another member
+	}
+	c.settle()
 }
