@@ -176,9 +176,9 @@ func (l *backlog) due() (replies []Reply) {
 // overdue is a batch that left too long ago and was not acknowledged; nil when
 // there is none. It is to be sent again, with the same number: the counters
 // it names can only have been charged more since.
-func (l *backlog) overdue(tooLong func(at int64) bool, now int64) *batch {
+func (l *backlog) overdue(tooLong func(*batch) bool, now int64) *batch {
 	for i := range l.sent {
-		if b := &l.sent[i]; tooLong(b.at) {
+		if b := &l.sent[i]; tooLong(b) {
 			b.at = now
 			return b
 		}

@@ -77,7 +77,7 @@ func TestLawBacklog(t *testing.T) {
 			}
 			check(k.acked(b.number))
 		}
-		late := func(at int64) bool { return at <= 98 }
+		late := func(b *batch) bool { return b.at <= 98 }
 		for b := k.overdue(late, 100); b != nil; b = k.overdue(late, 100) {
 			for id, n := range carried[b.number] {
 				safe[id] = max(safe[id], n)

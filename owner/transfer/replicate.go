@@ -234,10 +234,17 @@ func (c *Core) hears(m *member) {
 func (c *Core) resend(p int) {
 	r, k := &c.parts[p].replica, &c.ledgers[p]
 	trip, latest := c.roundTrips(r.to)
-	if c.hurried(p) {
+	hurried := c.hurried(p)
+	if hurried {
 		trip = latest // the longest round trip stays high for seconds after a pause
 	}
-	late := func(at int64) bool { return c.quiet(r.to, at+trip, batchAgain, 3*batchAgain) }
+	late := func(b *batch) bool {
+		due := b.at + trip
+		if hurried && b.at == b.left {
+			due = b.at // the first repeat: if the batch was lost, a check has no round trip to spare
+		}
+		return c.quiet(r.to, due, batchAgain, 3*batchAgain)
+	}
 	for b := k.overdue(late, c.now); b != nil; b = k.overdue(late, c.now) {
 		c.sendBatch(p, b)
 	}

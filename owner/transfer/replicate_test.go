@@ -72,9 +72,9 @@ func withSlowStandby(t *testing.T, trip int64) (p *peer, partition int, standby 
 	return p, partition, standby
 }
 
-func TestNothingIsSentAgainWithinARoundTrip(t *testing.T) {
+func TestARepeatWaitsForARoundTrip(t *testing.T) {
 	for name, send := range map[string]func(p *peer, partition int){
-		"batch":    func(p *peer, partition int) { p.Charge(partition, owner.ID{Lo: 1}, 1, 0, "reply") },
+		"batch":    func(p *peer, partition int) { p.Charge(partition, owner.ID{Lo: 1}, 1, 100, "does not wait") },
 		"snapshot": (*peer).restartSnapshot,
 	} {
 		for _, trip := range []int64{0, 25 * ms, longestTrip} {
@@ -90,6 +90,23 @@ func TestNothingIsSentAgainWithinARoundTrip(t *testing.T) {
 				t.Errorf("%s, round trip of %d ms: repeated %d times after the answer was due, want 1", name, trip/ms, n)
 			}
 		}
+	}
+}
+
+func TestOnlyTheFirstRepeatForAWaitingReplyIsEarly(t *testing.T) {
+	p, i, standby := withSlowStandby(t, 60*ms)
+	p.Charge(i, owner.ID{Lo: 1}, 1, 0, "waits")
+	p.Replicate(p.now)
+	p.drain()
+	var sentAt []int
+	for elapsed := range 90 {
+		if len(said[*Replicate](p, standby)) > 0 {
+			sentAt = append(sentAt, elapsed)
+		}
+		p.pass(time.Millisecond)
+	}
+	if want := []int{0, 10, 80}; !slices.Equal(sentAt, want) {
+		t.Errorf("the batch was sent after %v ms, want %v", sentAt, want)
 	}
 }
 
