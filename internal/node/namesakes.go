@@ -42,13 +42,13 @@ func (n *Node) rename() {
 // showing that process here. The other members would otherwise ignore this node for ten minutes.
 func (n *Node) giveUpName(ctx context.Context) {
 	if !n.joiner.hasServed.Load() {
-		return // a new process keeps its name, and needs a higher boot ID instead; see Start
+		return // a new process keeps its name: Start raises its boot ID, or it stays unready and says why
 	}
 	if n.superseded.Load() {
 		return
 	}
 	n.rename()
-	n.cfg.Logger.Warn("a later process has used this node's name; continuing under another name", "name", n.id())
+	n.cfg.Logger.Warn("another process has used this node's name, or the clock was set back; continuing under another name", "name", n.id())
 	n.driver.GiveUpName()
 	n.gossipAnew(ctx, *n.view.Load())
 }

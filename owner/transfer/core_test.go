@@ -603,4 +603,9 @@ func TestARunThatIsOutdatedIsTold(t *testing.T) {
 	if b.LaterRun() != 0 {
 		t.Errorf("still knows of run %v, which the others have forgotten", b.LaterRun())
 	}
+	b.Depart(p.now + remindedFor)
+	b.Receive(p.now+remindedFor, "a", 1, told[0])
+	if b.LaterRun() != 0 {
+		t.Error("a node that has departed would rename itself")
+	}
 }

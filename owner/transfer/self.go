@@ -161,8 +161,9 @@ func (c *Core) noteLaterRun(dead Record) {
 // LaterRun returns the boot ID of a later run under this node's name that the other members remember
 // as dead, or 0. They ignore this node for as long as they remember that run. Either the clock was set
 // back before this node started, or the later run came and went while this node was paused or cut off.
+// After Depart, LaterRun returns 0, because the node no longer needs to be heard.
 func (c *Core) LaterRun() membership.BootID {
-	if c.now-c.laterAt >= remindedFor {
+	if c.departed || c.now-c.laterAt >= remindedFor {
 		return 0
 	}
 	return c.later.Boot

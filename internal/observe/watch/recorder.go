@@ -123,6 +123,9 @@ func (r *Recorder) Members(self membership.NodeID, view membership.View) {
 	defer r.mu.Unlock()
 	log := r.cfg.Logger.With("members", len(view.Members))
 	for _, m := range absent(r.view, view) {
+		if m.Rename().ID == self {
+			continue // this process, under its former name
+		}
 		gone := status.Departure{Time: r.cfg.Now(), Node: string(m.ID), Boot: m.Boot.String(), Lost: m.State != membership.Draining}
 		r.departures = push(r.departures, gone, mostListed)
 		if gone.Lost {

@@ -194,6 +194,17 @@ func TestMemberThatReturnsHasNotEnded(t *testing.T) {
 	}
 }
 
+func TestARenamedNodeDoesNotReportItselfLost(t *testing.T) {
+	n := newNode()
+	before := member("x", 1, membership.Serving)
+	for _, self := range []membership.Member{before, before.Rename()} {
+		n.Members(self.ID, membership.NewView([]membership.Member{self}))
+	}
+	if d := survey(t, n).Status().Departures; len(d) != 0 {
+		t.Errorf("departures: %+v", d)
+	}
+}
+
 func TestWhatLeasesAdmitIsAddedUp(t *testing.T) {
 	nodes := []*node{newNode(), newNode()}
 	for _, n := range nodes {
