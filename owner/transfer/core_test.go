@@ -483,6 +483,30 @@ func TestAnAckIsRepeated(t *testing.T) {
 	}
 }
 
+// The Ack of a release is lost, and a delayed offer makes the new holder pull the same release again.
+// If the holder abandons that round, it must not tell the former holder to continue deciding.
+func TestAReleaseThatWasTakenIsNeverGivenBack(t *testing.T) {
+	p := newPeer(t, record("b", membership.Serving))
+	mine := owned(t, "a", "b")
+	i := mine[0]
+	p.deny("b", mine...)
+	sendRelease := func(chunk Chunk) {
+		answer := Answer{Partition: i, Attempt: p.parts[i].round.attempt, Status: Held}
+		p.hear("b", &AcquireReply{Answers: []Answer{answer}})
+		answer.Pulled, answer.Release, answer.Chunk = true, 7, chunk
+		p.hear("b", &AcquireReply{Answers: []Answer{answer}})
+	}
+	sendRelease(Chunk{})
+	p.want(owner.Holding, i)
+	p.hear("b", &Offer{Releases: []Release{{Partition: i, Boot: 1}}})
+	sendRelease(Chunk{More: true, Next: 1})
+	p.Become(p.now, membership.Draining)
+	p.drain()
+	if acks, nacks := len(said[*Ack](p, "b")), len(said[*Nack](p, "b")); acks != 2 || nacks != 0 {
+		t.Errorf("sent %d Acks and %d Nacks, want 2 and 0", acks, nacks)
+	}
+}
+
 // A node that stood still stops before it decides once more, takes no counters
 // that waited with it, and begins again only with news from the others.
 func TestFence(t *testing.T) {
