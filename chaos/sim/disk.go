@@ -146,6 +146,7 @@ func (w *world) standby(p int) *node {
 
 // read gives the core what the disk has.
 func (n *node) read() {
+	n.restoreShares()
 	n.table.VoidMarks(min(n.voidUntil, n.clock()))
 	for p := range n.w.cfg.Partitions {
 		for _, pg := range n.disk[p] {
@@ -165,6 +166,7 @@ func (n *node) read() {
 func (n *node) finish() {
 	if n.w.cfg.Disk > 0 {
 		n.write()
+		n.saveShares()
 	}
 	n.stop()
 }

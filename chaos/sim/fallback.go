@@ -65,16 +65,45 @@ func (n *node) decideAlone(k *key) bool {
 	if n.refuses(&call) || n.remembersDenial(k) || n.standbyRefuses(&call) {
 		return false
 	}
+	call.Partition, call.Rule = 0, call.Rule.Share(n.sharers())
+	var v limit.Verdict
+	if err := n.shares().Decide(n.clock(), &call, &v); err != nil {
+		n.w.wrong("%s cannot count its share of %s: %v", n.id, k.name, err)
+	}
+	return v.Allowed
+}
+
+func (n *node) shares() *owner.Table {
 	if n.fallback.shares == nil {
 		n.fallback.shares = owner.NewTable(owner.Config{Partitions: 1, Now: n.clock, NoCopies: true})
 		n.fallback.shares.SetPhase(0, owner.Holding)
 	}
-	call.Partition, call.Rule = 0, call.Rule.Share(n.sharers())
-	var v limit.Verdict
-	if err := n.fallback.shares.Decide(n.clock(), &call, &v); err != nil {
-		n.w.wrong("%s cannot count its share of %s: %v", n.id, k.name, err)
+	return n.fallback.shares
+}
+
+// saveShares and restoreShares do what disk.FallbackFile does.
+func (n *node) saveShares() {
+	if n.older || n.unmarked || n.diskFull {
+		return
 	}
-	return v.Allowed
+	entries, _, _ := n.shares().Export(0, n.clock(), 0, len(n.w.keys))
+	n.savedShares = page{at: n.clock(), entries: entries}
+}
+
+func (n *node) restoreShares() {
+	if n.older || n.unmarked {
+		return
+	}
+	now := n.clock()
+	for _, e := range n.savedShares.entries {
+		if !e.Age(min(n.savedShares.at, now), now) {
+			continue
+		}
+		if err := n.shares().Import(0, now, []owner.Entry{e}); err != nil {
+			n.w.wrong("%s cannot restore a share: %v", n.id, err)
+		}
+	}
+	n.savedShares = page{}
 }
 
 // refuses reports whether the node has a counter or a replica that refuses the call.

@@ -280,14 +280,7 @@ func (d *Disk) step(ctx context.Context) (next time.Duration) {
 // not written otherwise. Nothing is written after it. The error is a *MissingError.
 func (d *Disk) Finish(ctx context.Context) error {
 	d.ending.Store(true)
-	finished := make(chan error, 1)
-	go func() { finished <- d.finish(ctx) }()
-	var err error
-	select {
-	case err = <-finished:
-	case <-ctx.Done(): // the disk may never answer
-		err = ctx.Err()
-	}
+	err := untilDone(ctx, func() error { return d.finish(ctx) }) // the disk may never answer
 	if err == nil {
 		return nil
 	}

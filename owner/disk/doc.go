@@ -11,6 +11,7 @@
 //	file     the files of a folder, one after the other, and what becomes of them after an error
 //	format   what a file looks like
 //	load     reads all files, on all processors
+//	fallback keeps the counters of on_failure: local across a graceful restart
 //	lock     keeps a second process out of the folder
 //
 // A counter that is not written any more may still be in an old file. So each round also writes

@@ -1,0 +1,80 @@
+package disk
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// fallbackAt returns the fallback file of a process that starts after the given time.
+func fallbackAt(dir string, elapsed time.Duration) *FallbackFile {
+	now := func() int64 { return start + int64(elapsed) }
+	table := owner.NewTable(owner.Config{Partitions: 1, Now: now, NoCopies: true})
+	table.SetPhase(0, owner.Holding)
+	return &FallbackFile{path: filepath.Join(dir, "fallback"), table: table, place: owner.NewPlace(seed), now: now, wall: now}
+}
+
+// takeEach makes one request for each of the keys, at a limit of one per hour, and returns how many are allowed.
+func takeEach(t *testing.T, f *FallbackFile, algorithm limit.Algorithm, keys int) (allowed int) {
+	t.Helper()
+	rule, err := limit.NewRule(limit.Spec{Algorithm: algorithm, Limit: 1, Window: time.Hour})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range keys {
+		name := fmt.Appendf(nil, "key-%d", i)
+		call := owner.Call{ID: seed.ID(name), Charge: limit.Charge{Counter: name, Rule: rule, Cost: 1}}
+		var v limit.Verdict
+		if err := f.table.Decide(f.now(), &call, &v); err != nil {
+			t.Fatal(err)
+		}
+		if v.Allowed {
+			allowed++
+		}
+	}
+	return allowed
+}
+
+func TestFallbackCountersSurviveUntilTheyExpire(t *testing.T) {
+	const keys = 3 * fallbackChunk
+	for _, algorithm := range []limit.Algorithm{limit.TokenBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter} {
+		for downtime, want := range map[time.Duration]int{-time.Minute: 0, time.Minute: 0, 3 * time.Hour: keys} {
+			dir := t.TempDir()
+			before := fallbackAt(dir, 0)
+			takeEach(t, before, algorithm, keys)
+			if err := before.Save(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			after := fallbackAt(dir, downtime)
+			if err := after.Restore(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			if got := takeEach(t, after, algorithm, keys); got != want {
+				t.Errorf("%v after %v: allowed %d, want %d", algorithm, downtime, got, want)
+			}
+		}
+	}
+}
+
+func TestADamagedFallbackFileIsReportedOnce(t *testing.T) {
+	f := fallbackAt(t.TempDir(), 0)
+	takeEach(t, f, limit.TokenBucket, 1)
+	content := append(f.head.encode(), f.encode()...)
+	content[len(content)-1]++
+	for _, damaged := range [][]byte{nil, []byte("text\n"), content, content[:len(content)-1]} {
+		if err := os.WriteFile(f.path, damaged, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := f.Restore(t.Context()); err == nil {
+			t.Errorf("%q: no error", damaged)
+		}
+		if err := f.Restore(t.Context()); err != nil {
+			t.Errorf("%q, second start: %v", damaged, err)
+		}
+	}
+}
