@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"github.com/ringlimit/ringlimit/internal/base/sharers"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -8,6 +9,7 @@ import (
 // fallback is what a process keeps for on_failure: local. Package forward needs goroutines and
 // timers, so the order of its steps is repeated here. The tables and the shares are the real ones.
 type fallback struct {
+	members sharers.Count
 	denials map[*key]denial
 	shares  *owner.Table // nil until it is needed
 }
@@ -135,7 +137,7 @@ func (n *node) sharers() int {
 			members++
 		}
 	}
-	return max(1, members, len(n.core.Ring().Nodes()))
+	return max(1, members, n.fallback.members.At(n.clock()), len(n.core.Ring().Nodes()))
 }
 
 // fallbackAllowance is how much on_failure may add to the excess of a key: no more than it has

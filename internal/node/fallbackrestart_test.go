@@ -1,8 +1,11 @@
 package node
 
 import (
+	"strconv"
 	"testing"
+	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/sharers"
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -30,4 +33,25 @@ func TestARestartGivesNoSecondShare(t *testing.T) {
 			t.Errorf("the three runs allowed %v, want %v", allowed, want)
 		}
 	})
+}
+
+func TestTheShareOfAMissingMemberStaysReserved(t *testing.T) {
+	for absence, want := range map[time.Duration]int64{time.Second: 33, sharers.Reserved + time.Second: 50} {
+		bubble.Test(t, func(t *testing.T) {
+			m := newMemory()
+			nodes := cluster(t, m, 3, parseRules(t, eachAlgorithm))
+			defer stop(t, nodes[:2]...)
+			stop(t, nodes[2])
+			time.Sleep(absence)
+			m.isolate(1)
+			defer m.heal(1)
+			var v limit.Verdict
+			for key := 0; v.Source != limit.SourceFallback && key < 100; key++ {
+				v = check(t, nodes[0], limit.Request{Key: strconv.Itoa(key)})
+			}
+			if v.Limit != want {
+				t.Errorf("after %v, the share is %d, want %d", absence, v.Limit, want)
+			}
+		})
+	}
 }

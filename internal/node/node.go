@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/sharers"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/holds"
 	"github.com/ringlimit/ringlimit/internal/listing"
@@ -84,9 +85,10 @@ type Node struct {
 	configured  *rules.Set // what this node was configured with last
 	toldOfNames string     // see logNames
 
-	joiner     *joiner
-	beginRules sync.Once  // see fetchRules
-	sharing    sync.Mutex // held to tell the router of sharers
+	joiner        *joiner
+	beginRules    sync.Once     // see fetchRules
+	sharing       sync.Mutex    // held to tell the router of sharers
+	recentMembers sharers.Count // guarded by sharing
 
 	life       *lifecycle.Lifecycle
 	background sync.WaitGroup // the goroutines that close waits for

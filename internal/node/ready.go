@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/base/sharers"
 )
 
 // ErrServing is found in the error of Begin if a member serves already.
@@ -76,13 +77,24 @@ func (n *Node) shares() bool {
 
 // sharers returns the number of nodes that divide a limit when no owner answers. While this node waits
 // to serve, that includes the nodes that may exist but that it cannot see.
-func (n *Node) sharers() int { return max(n.joiner.progress.Load().parts, len(n.Members())) }
+func (n *Node) sharers() int {
+	n.sharing.Lock()
+	defer n.sharing.Unlock()
+	return n.sharersLocked()
+}
+
+func (n *Node) sharersLocked() int {
+	return max(n.joiner.progress.Load().parts, n.recentMembers.At(n.clock.Now()))
+}
 
 // updateSharers passes the current number of sharers to the router.
 func (n *Node) updateSharers() {
 	n.sharing.Lock() // so that an earlier number cannot overwrite a later one
 	defer n.sharing.Unlock()
-	n.router.SetMembers(n.sharers())
+	if fell := n.recentMembers.Set(n.clock.Now(), len(n.Members())); fell {
+		time.AfterFunc(sharers.Reserved, n.updateSharers)
+	}
+	n.router.SetMembers(n.sharersLocked())
 }
 
 func (n *Node) progressChanged() { n.updateSharers() }
