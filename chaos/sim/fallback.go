@@ -83,7 +83,7 @@ func (n *node) shares() *owner.Table {
 	return n.fallback.shares
 }
 
-// saveShares and restoreShares do what disk.FallbackFile does.
+// saveShares and restoreShares do what package disk does with its fallback file.
 func (n *node) saveShares() {
 	if n.older || n.unmarked || n.diskFull {
 		return

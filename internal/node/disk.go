@@ -2,8 +2,6 @@ package node
 
 import (
 	"context"
-	"sync"
-	"time"
 
 	"github.com/ringlimit/ringlimit/owner/disk"
 )
@@ -19,6 +17,7 @@ func (n *Node) openDisk() {
 		Boot:       n.cfg.Boot.String(),
 		Clusters:   n.rules.Clusters,
 		Table:      n.table,
+		Fallback:   n.fallback,
 		Partitions: n.params.Partitions,
 		Partition:  n.nobody.Partition, // the same in every ring
 		Place:      n.place,
@@ -37,33 +36,6 @@ func (n *Node) loadDisk(ctx context.Context) {
 	if n.disk != nil {
 		n.disk.Load(ctx)
 		<-n.disk.Started() // Run has its own goroutine; wait until it has started
-		n.restoreFallback(ctx)
-	}
-}
-
-// fallbackFileTime is how long the fallback counters may delay a start or a stop.
-const fallbackFileTime = time.Second
-
-// restoreFallback reads how much of this node's shares clients had used when the node last stopped.
-func (n *Node) restoreFallback(ctx context.Context) {
-	if !n.disk.Loaded() {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), fallbackFileTime)
-	defer cancel()
-	if err := n.disk.FallbackFile(n.fallback).Restore(ctx); err != nil {
-		n.cfg.Logger.Warn("cannot read the fallback counters; on_failure may give clients a new share", "error", err)
-	}
-}
-
-func (n *Node) saveFallback(ctx context.Context) {
-	if !n.disk.Loaded() {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, fallbackFileTime)
-	defer cancel()
-	if err := n.disk.FallbackFile(n.fallback).Save(ctx); err != nil {
-		n.cfg.Logger.Warn("cannot write the fallback counters; after a restart, on_failure may give clients a new share", "error", err)
 	}
 }
 
@@ -100,8 +72,5 @@ func (n *Node) finishDisk(ctx context.Context) error {
 	if n.disk == nil {
 		return nil
 	}
-	var saving sync.WaitGroup
-	defer saving.Wait()
-	saving.Go(func() { n.saveFallback(ctx) })
 	return n.disk.Finish(ctx)
 }

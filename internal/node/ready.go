@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"time"
+	"weak"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/base/sharers"
@@ -92,9 +93,20 @@ func (n *Node) updateSharers() {
 	n.sharing.Lock() // so that an earlier number cannot overwrite a later one
 	defer n.sharing.Unlock()
 	if fell := n.recentMembers.Set(n.clock.Now(), len(n.Members())); fell {
-		time.AfterFunc(sharers.Reserved, n.updateSharers)
+		n.updateSharersLater()
 	}
 	n.router.SetMembers(n.sharersLocked())
+}
+
+// updateSharersLater calls updateSharers when a missing member's share is no longer reserved. Its timer does
+// not keep the tables of a closed node in memory.
+func (n *Node) updateSharersLater() {
+	pointer := weak.Make(n)
+	time.AfterFunc(sharers.Reserved, func() {
+		if node := pointer.Value(); node != nil {
+			node.updateSharers()
+		}
+	})
 }
 
 func (n *Node) progressChanged() { n.updateSharers() }

@@ -15,7 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// Config is what a Disk needs. All fields are required.
+// Config is what a Disk needs. All fields except Fallback are required.
 type Config struct {
 	DataDir string // which exists; the log is in its folder "counters"
 	Node    string // the node's name and its run, for people who look into the files
@@ -28,6 +28,8 @@ type Config struct {
 	Partitions int
 	Partition  func(hash uint64) int
 	Place      *owner.Place
+	// Fallback has the counters of on_failure: local, in a single partition. Only Finish writes them.
+	Fallback *owner.Table
 	// Keep takes counters that were read, as they were at that moment of Now. The names in
 	// entries are good until it returns. It is called from several goroutines, also with counters
 	// that were hashed a moment before Place has changed.
@@ -167,6 +169,7 @@ func (d *Disk) begin(ctx context.Context) bool {
 		return false
 	}
 	if d.loaded = d.readAll(ctx); d.loaded {
+		d.restoreFallback()
 		d.read.Store(true)
 		d.health.recovered()
 		d.syncer.open()
@@ -280,7 +283,14 @@ func (d *Disk) step(ctx context.Context) (next time.Duration) {
 // not written otherwise. Nothing is written after it. The error is a *MissingError.
 func (d *Disk) Finish(ctx context.Context) error {
 	d.ending.Store(true)
-	err := untilDone(ctx, func() error { return d.finish(ctx) }) // the disk may never answer
+	finished := make(chan error, 1)
+	go func() { finished <- d.finish(ctx) }()
+	var err error
+	select {
+	case err = <-finished:
+	case <-ctx.Done(): // the disk may never answer
+		err = ctx.Err()
+	}
 	if err == nil {
 		return nil
 	}
@@ -323,7 +333,9 @@ func (d *Disk) finish(ctx context.Context) error {
 	if d.loaded && !d.pass.later { // all that was read is written again, so that it need not stay
 		upTo = d.cfg.Partitions
 	}
-	return d.write(ctx, upTo, nil)
+	err := d.write(ctx, upTo, nil)
+	d.saveFallback() // after the counters, which matter more
+	return err
 }
 
 func (d *Disk) close() {

@@ -3,13 +3,13 @@ package disk
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"errors"
 	"hash/crc32"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -17,57 +17,69 @@ import (
 // fallbackChunk is the largest number of counters in one block of a fallback file.
 const fallbackChunk = 256
 
-// A FallbackFile keeps the counters of on_failure: local across a graceful restart. Without it, a node that
-// restarts would give each client a second share of its limit. The file has the format of the counter log.
-type FallbackFile struct {
-	path  string
-	head  head
-	table *owner.Table
-	place *owner.Place
-	now   func() int64 // the node's clock
-	wall  func() int64 // the system's clock
+func (d *Disk) saveFallback() {
+	if d.cfg.Fallback == nil || !d.loaded {
+		return
+	}
+	if err := d.fallbackFile().save(d.head()); err != nil {
+		d.cfg.Logger.Warn("cannot write the fallback counters; after a restart, on_failure may give clients a new share", "error", err)
+	}
 }
 
-// FallbackFile returns the file for a table that holds a single partition. Use the file only if
-// [Disk.Loaded] is true, because another process may have the data directory.
-func (d *Disk) FallbackFile(table *owner.Table) *FallbackFile {
-	return &FallbackFile{
+func (d *Disk) restoreFallback() {
+	if d.cfg.Fallback == nil {
+		return
+	}
+	if err := d.fallbackFile().restore(d.cfg.Clusters()); err != nil {
+		d.cfg.Logger.Warn("cannot read the fallback counters; on_failure may give clients a new share", "error", err)
+	}
+}
+
+func (d *Disk) fallbackFile() *fallbackFile {
+	return &fallbackFile{
 		path:  filepath.Join(d.cfg.DataDir, "fallback-counters"),
-		head:  head{Node: d.cfg.Node, Boot: d.cfg.Boot},
-		table: table,
+		table: d.cfg.Fallback,
 		place: d.cfg.Place,
 		now:   d.cfg.Now,
 		wall:  d.wall,
 	}
 }
 
-// Save writes the table's counters, if it has any. It returns when ctx ends, even if the disk does not answer.
-func (f *FallbackFile) Save(ctx context.Context) error {
+// A fallbackFile keeps the counters of on_failure: local across a graceful restart. Without it, a node that
+// restarts would give each client a second share of its limit. The file has the format of the counter log.
+// Only the process that has locked the data directory may use it.
+type fallbackFile struct {
+	path  string
+	table *owner.Table
+	place *owner.Place
+	now   func() int64 // the node's clock
+	wall  func() int64 // the system's clock
+}
+
+// save writes the table's counters, if it has any.
+func (f *fallbackFile) save(h head) error {
 	blocks := f.encode()
 	if len(blocks) == 0 {
 		return nil
 	}
-	return untilDone(ctx, func() error {
-		return os.WriteFile(f.path, append(f.head.encode(), blocks...), 0o600)
-	})
+	return os.WriteFile(f.path, append(h.encode(), blocks...), 0o600)
 }
 
-// Restore merges the saved counters into the table. It removes the file, so that a later start cannot bring
-// back usage that was refunded meanwhile. It returns when ctx ends, even if the disk does not answer.
-func (f *FallbackFile) Restore(ctx context.Context) error {
-	return untilDone(ctx, func() error {
-		content, err := os.ReadFile(f.path)
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		return errors.Join(f.merge(content), os.Remove(f.path))
-	})
+// restore merges the saved counters into the table, unless they belong to another cluster. It removes the
+// file, so that a later start cannot bring back usage that was refunded meanwhile.
+func (f *fallbackFile) restore(clusters []string) error {
+	content, err := os.ReadFile(f.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	err = f.merge(content, clusters)
+	return errors.Join(err, os.Remove(f.path))
 }
 
-func (f *FallbackFile) encode() (blocks []byte) {
+func (f *fallbackFile) encode() (blocks []byte) {
 	now, wall := f.now(), f.wall()
 	var b block
 	for cursor, done := owner.Cursor(0), false; !done; {
@@ -85,10 +97,14 @@ func (f *FallbackFile) encode() (blocks []byte) {
 }
 
 // merge imports the blocks of a file, up to the first damaged block.
-func (f *FallbackFile) merge(content []byte) error {
+func (f *fallbackFile) merge(content []byte, clusters []string) error {
 	r := reader{from: bufio.NewReaderSize(bytes.NewReader(content), maxHead), left: int64(len(content))}
-	if _, err := r.head(); err != nil {
+	h, err := r.head()
+	if err != nil {
 		return err
+	}
+	if h.Cluster != "" && len(clusters) > 0 && !slices.Contains(clusters, h.Cluster) {
+		return nil
 	}
 	p := parser{place: f.place}
 	for {
@@ -112,7 +128,7 @@ func (f *FallbackFile) merge(content []byte) error {
 }
 
 // importAged imports counters that were saved age nanoseconds ago.
-func (f *FallbackFile) importAged(saved []owner.Entry, age int64) error {
+func (f *fallbackFile) importAged(saved []owner.Entry, age int64) error {
 	now := f.now()
 	var current []owner.Entry
 	for _, e := range saved {
@@ -121,16 +137,4 @@ func (f *FallbackFile) importAged(saved []owner.Entry, age int64) error {
 		}
 	}
 	return f.table.Import(0, now, current)
-}
-
-// untilDone runs work, and waits until it returns or ctx ends.
-func untilDone(ctx context.Context, work func() error) error {
-	result := make(chan error, 1)
-	go func() { result <- work() }()
-	select {
-	case err := <-result:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -12,15 +12,15 @@ import (
 )
 
 // fallbackAt returns the fallback file of a process that starts after the given time.
-func fallbackAt(dir string, elapsed time.Duration) *FallbackFile {
+func fallbackAt(dir string, elapsed time.Duration) *fallbackFile {
 	now := func() int64 { return start + int64(elapsed) }
 	table := owner.NewTable(owner.Config{Partitions: 1, Now: now, NoCopies: true})
 	table.SetPhase(0, owner.Holding)
-	return &FallbackFile{path: filepath.Join(dir, "fallback"), table: table, place: owner.NewPlace(seed), now: now, wall: now}
+	return &fallbackFile{path: filepath.Join(dir, "fallback"), table: table, place: owner.NewPlace(seed), now: now, wall: now}
 }
 
 // takeEach makes one request for each of the keys, at a limit of one per hour, and returns how many are allowed.
-func takeEach(t *testing.T, f *FallbackFile, algorithm limit.Algorithm, keys int) (allowed int) {
+func takeEach(t *testing.T, f *fallbackFile, algorithm limit.Algorithm, keys int) (allowed int) {
 	t.Helper()
 	rule, err := limit.NewRule(limit.Spec{Algorithm: algorithm, Limit: 1, Window: time.Hour})
 	if err != nil {
@@ -47,11 +47,11 @@ func TestFallbackCountersSurviveUntilTheyExpire(t *testing.T) {
 			dir := t.TempDir()
 			before := fallbackAt(dir, 0)
 			takeEach(t, before, algorithm, keys)
-			if err := before.Save(t.Context()); err != nil {
+			if err := before.save(head{}); err != nil {
 				t.Fatal(err)
 			}
 			after := fallbackAt(dir, downtime)
-			if err := after.Restore(t.Context()); err != nil {
+			if err := after.restore(nil); err != nil {
 				t.Fatal(err)
 			}
 			if got := takeEach(t, after, algorithm, keys); got != want {
@@ -61,19 +61,43 @@ func TestFallbackCountersSurviveUntilTheyExpire(t *testing.T) {
 	}
 }
 
+func TestASuccessorGetsTheFallbackCountersWithTheLock(t *testing.T) {
+	for cluster, want := range map[string]int{"ours": 0, "theirs": 1} {
+		dir := t.TempDir()
+		startIn := func(cluster string) *node {
+			n := newNode(t, dir, start)
+			n.clusters = []string{cluster}
+			n.disk.cfg.Fallback = fallbackAt(dir, 0).table
+			n.disk.Load(t.Context())
+			return n
+		}
+		first := startIn("ours")
+		successor := startIn(cluster)
+		takeEach(t, first.disk.fallbackFile(), limit.TokenBucket, 1)
+		if err := first.disk.Finish(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		successor.step()
+		if got := takeEach(t, successor.disk.fallbackFile(), limit.TokenBucket, 1); got != want {
+			t.Errorf("a successor in the cluster %q allowed %d, want %d", cluster, got, want)
+		}
+		successor.kill()
+	}
+}
+
 func TestADamagedFallbackFileIsReportedOnce(t *testing.T) {
 	f := fallbackAt(t.TempDir(), 0)
 	takeEach(t, f, limit.TokenBucket, 1)
-	content := append(f.head.encode(), f.encode()...)
+	content := append(head{}.encode(), f.encode()...)
 	content[len(content)-1]++
 	for _, damaged := range [][]byte{nil, []byte("text\n"), content, content[:len(content)-1]} {
 		if err := os.WriteFile(f.path, damaged, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := f.Restore(t.Context()); err == nil {
+		if err := f.restore(nil); err == nil {
 			t.Errorf("%q: no error", damaged)
 		}
-		if err := f.Restore(t.Context()); err != nil {
+		if err := f.restore(nil); err != nil {
 			t.Errorf("%q, second start: %v", damaged, err)
 		}
 	}
