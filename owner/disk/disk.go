@@ -28,7 +28,8 @@ type Config struct {
 	Partitions int
 	Partition  func(hash uint64) int
 	Place      *owner.Place
-	// Fallback has the counters of on_failure: local, in a single partition. Only Finish writes them.
+	// Fallback has the counters of on_failure: local, in a single partition. They are read
+	// with the other counters, but only Finish saves them to disk.
 	Fallback *owner.Table
 	// Keep takes counters that were read, as they were at that moment of Now. The names in
 	// entries are good until it returns. It is called from several goroutines, also with counters
@@ -290,6 +291,7 @@ func (d *Disk) Finish(ctx context.Context) error {
 	case err = <-finished:
 	case <-ctx.Done(): // the disk may never answer
 		err = ctx.Err()
+		d.cfg.Logger.Warn("the last write has timed out; fallback counters, if any, may not be on disk")
 	}
 	if err == nil {
 		return nil

@@ -18,8 +18,11 @@ import (
 const fallbackChunk = 256
 
 func (d *Disk) saveFallback() {
-	if d.cfg.Fallback == nil || !d.loaded {
+	if d.cfg.Fallback == nil {
 		return
+	}
+	if !d.loaded {
+		d.restoreFallback() // so that a predecessor's counters are not overwritten
 	}
 	if err := d.fallbackFile().save(d.head()); err != nil {
 		d.cfg.Logger.Warn("cannot write the fallback counters; after a restart, on_failure may give clients a new share", "error", err)
