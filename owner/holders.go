@@ -23,10 +23,15 @@ type Hold struct {
 }
 
 // ExportHolds returns all holds of a partition that this node decides for, or has released.
-func (t *Table) ExportHolds(partition int, now int64) (all []Hold) {
+func (t *Table) ExportHolds(partition int, now int64) []Hold {
 	p := &t.partitions[partition]
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	return t.exportHolds(p, now)
+}
+
+// exportHolds is ExportHolds for a caller that has locked the partition.
+func (t *Table) exportHolds(p *partition, now int64) (all []Hold) {
 	if p.holds == nil {
 		return nil
 	}

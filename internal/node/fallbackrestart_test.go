@@ -55,3 +55,42 @@ func TestTheShareOfAMissingMemberStaysReserved(t *testing.T) {
 		})
 	}
 }
+
+// The cluster was created with another secret, so the waiting node changes its hash seed when it joins.
+func TestJoiningGivesNoSecondShare(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		m := newMemory()
+		set := parseRules(t, eachAlgorithm)
+		cfg := m.config(t, 1, set)
+		cfg.Expect = 2
+		waiting := start(t, cfg)
+		takeShares := func() (allowed, denied int) {
+			for key := range 20 {
+				v := check(t, waiting, limit.Request{Key: strconv.Itoa(key), Tier: "bucket", Cost: 30})
+				switch {
+				case v.Source != limit.SourceFallback:
+				case v.Allowed:
+					allowed++
+				default:
+					denied++
+				}
+			}
+			return allowed, denied
+		}
+		if allowed, _ := takeShares(); allowed != 20 {
+			t.Errorf("while waiting, the node allowed %d clients, want 20", allowed)
+		}
+
+		cfg = m.config(t, 0, set)
+		cfg.Join = nil
+		bornWith(t, &cfg, anotherBirth)
+		nodes := []*Node{start(t, cfg), waiting}
+		defer stop(t, nodes...)
+		awaitOne(t, nodes)
+		m.isolate(0)
+		defer m.heal(0)
+		if allowed, denied := takeShares(); allowed > 0 || denied == 0 {
+			t.Errorf("after joining, on_failure allowed %d clients and denied %d, want only denials", allowed, denied)
+		}
+	})
+}

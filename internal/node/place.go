@@ -129,6 +129,7 @@ func (n *Node) moveTo(seed owner.Seed) bool {
 	}
 	n.router.SetMoving(true)
 	former := n.driver.Detach(func() { n.place.Set(seed) })
+	n.fallback.Rehash(0, n.clock.Now(), seed)
 	n.holds.Relocate()
 	now, namesUntil := n.clock.Now(), int64(0)
 	counters := n.driver.Carry(former, func(e *owner.Entry) (owner.ID, int) {

@@ -1,0 +1,73 @@
+package owner
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// A table that keeps changing its seed answers like a table that never does.
+func TestRehashChangesNoVerdict(t *testing.T) {
+	for _, algorithm := range []limit.Algorithm{
+		limit.TokenBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter, limit.Concurrency,
+	} {
+		t.Run(algorithm.String(), func(t *testing.T) {
+			spec := limit.Spec{Algorithm: algorithm, Limit: 5, Window: time.Minute}
+			if algorithm == limit.Concurrency {
+				spec = limit.Spec{Algorithm: algorithm, Limit: 1}
+			}
+			rule, err := limit.NewRule(spec)
+			if err != nil {
+				t.Fatal(err)
+			}
+			now := int64(1000 * time.Hour)
+			var tables [2]*Table
+			for i := range tables {
+				tables[i] = NewTable(Config{Partitions: 1, Now: func() int64 { return now }, NoCopies: true})
+				tables[i].SetPhase(0, Holding)
+			}
+			seeds := [2]Seed{1, 1}
+			random := rand.New(rand.NewPCG(1, 2))
+			var open []limit.Charge
+			denials := 0
+			for step := range 10_000 {
+				now += int64(10 * time.Millisecond)
+				if step%500 == 0 {
+					seeds[1] = Seed(random.Uint64())
+					tables[1].Rehash(0, now, seeds[1])
+				}
+				name := fmt.Appendf(nil, "key-%d", random.IntN(3*importEntries))
+				charge := limit.Charge{Counter: name, Rule: rule, Cost: 2}
+				switch {
+				case len(open) > 100:
+					charge, open = open[0], open[1:]
+					charge.Mode = limit.Settle
+				case algorithm == limit.Concurrency || step%2 == 0:
+					charge.Hold = limit.HoldRef{Holder: 1, Serial: uint64(step + 1), Kind: limit.Exact}
+				}
+				var verdicts [2]limit.Verdict
+				for i, table := range tables {
+					call := Call{ID: seeds[i].ID(charge.Counter), Charge: charge}
+					if err := table.Decide(now, &call, &verdicts[i]); err != nil {
+						t.Fatal(err)
+					}
+				}
+				want, got := verdicts[0], verdicts[1]
+				if got.Allowed != want.Allowed || got.Remaining != want.Remaining {
+					t.Fatalf("step %d: got %+v, want %+v", step, got, want)
+				}
+				if !want.Allowed {
+					denials++
+				} else if charge.Mode == limit.Take && charge.Hold.Kind != limit.NoHold {
+					open = append(open, charge)
+				}
+			}
+			if denials == 0 {
+				t.Error("no call reached its limit")
+			}
+		})
+	}
+}
