@@ -74,3 +74,6 @@ func losesLess(report *Call, own *limit.Rule, used int64) bool {
 // NoteReset records that a counter was reset, so that reports of earlier usage are ignored. Every node is told
 // of every reset, because the counter may move to any node before such a report arrives.
 func (t *Table) NoteReset(now int64, id ID) { t.resets.add(id, now) }
+
+// ResetSince reports whether [Table.NoteReset] may have recorded a reset of the counter at or after the given time.
+func (t *Table) ResetSince(id ID, at int64) bool { return t.resets.since(id, at) }

@@ -329,6 +329,7 @@ func (d *Disk) finish(ctx context.Context) error {
 	}
 	defer d.close()
 	if err := d.acquire(); err != nil {
+		d.warnOfUnsavedFallback(err)
 		return err
 	}
 	upTo := d.pass.next

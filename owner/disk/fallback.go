@@ -25,6 +25,15 @@ func (d *Disk) saveFallback() {
 		d.restoreFallback() // so that a predecessor's counters are not overwritten
 	}
 	if err := d.fallbackFile().save(d.head()); err != nil {
+		d.warnOfUnsavedFallback(err)
+	}
+}
+
+func (d *Disk) warnOfUnsavedFallback(err error) {
+	if d.cfg.Fallback == nil {
+		return
+	}
+	if counters, _ := d.cfg.Fallback.Size(0); counters > 0 {
 		d.cfg.Logger.Warn("cannot write the fallback counters; after a restart, on_failure may give clients a new share", "error", err)
 	}
 }
@@ -40,11 +49,12 @@ func (d *Disk) restoreFallback() {
 
 func (d *Disk) fallbackFile() *fallbackFile {
 	return &fallbackFile{
-		path:  filepath.Join(d.cfg.DataDir, "fallback-counters"),
-		table: d.cfg.Fallback,
-		place: d.cfg.Place,
-		now:   d.cfg.Now,
-		wall:  d.wall,
+		path:       filepath.Join(d.cfg.DataDir, "fallback-counters"),
+		table:      d.cfg.Fallback,
+		place:      d.cfg.Place,
+		now:        d.cfg.Now,
+		wall:       d.wall,
+		resetSince: d.cfg.Table.ResetSince,
 	}
 }
 
@@ -57,6 +67,8 @@ type fallbackFile struct {
 	place *owner.Place
 	now   func() int64 // the node's clock
 	wall  func() int64 // the system's clock
+
+	resetSince func(id owner.ID, at int64) bool
 }
 
 // save writes the table's counters, if it has any.
@@ -130,12 +142,13 @@ func (f *fallbackFile) merge(content []byte, clusters []string) error {
 	}
 }
 
-// importAged imports counters that were saved age nanoseconds ago.
+// importAged imports counters that were saved age nanoseconds ago, except for those that have been reset since.
 func (f *fallbackFile) importAged(saved []owner.Entry, age int64) error {
 	now := f.now()
+	savedAt := now - age
 	var current []owner.Entry
 	for _, e := range saved {
-		if e.Age(now-age, now) {
+		if e.Age(savedAt, now) && !f.resetSince(e.ID, savedAt) {
 			current = append(current, e)
 		}
 	}

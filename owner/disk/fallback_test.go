@@ -16,7 +16,10 @@ func fallbackAt(dir string, elapsed time.Duration) *fallbackFile {
 	now := func() int64 { return start + int64(elapsed) }
 	table := owner.NewTable(owner.Config{Partitions: 1, Now: now, NoCopies: true})
 	table.SetPhase(0, owner.Holding)
-	return &fallbackFile{path: filepath.Join(dir, "fallback"), table: table, place: owner.NewPlace(seed), now: now, wall: now}
+	return &fallbackFile{
+		path: filepath.Join(dir, "fallback"), table: table, place: owner.NewPlace(seed),
+		now: now, wall: now, resetSince: table.ResetSince,
+	}
 }
 
 // takeEach makes one request for each of the keys, at a limit of one per hour, and returns how many are allowed.
@@ -61,27 +64,79 @@ func TestFallbackCountersSurviveUntilTheyExpire(t *testing.T) {
 	}
 }
 
+func startWithFallback(t *testing.T, dir, cluster string) *node {
+	n := newNode(t, dir, start)
+	n.clusters = []string{cluster}
+	n.disk.cfg.Fallback = fallbackAt(dir, 0).table
+	n.disk.Load(t.Context())
+	return n
+}
+
+func mustFinish(t *testing.T, n *node) {
+	t.Helper()
+	if err := n.disk.Finish(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestASuccessorGetsTheFallbackCountersWithTheLock(t *testing.T) {
 	for cluster, want := range map[string]int{"ours": 0, "theirs": 1} {
 		dir := t.TempDir()
-		startIn := func(cluster string) *node {
-			n := newNode(t, dir, start)
-			n.clusters = []string{cluster}
-			n.disk.cfg.Fallback = fallbackAt(dir, 0).table
-			n.disk.Load(t.Context())
-			return n
-		}
-		first := startIn("ours")
-		successor := startIn(cluster)
+		first := startWithFallback(t, dir, "ours")
+		successor := startWithFallback(t, dir, cluster)
 		takeEach(t, first.disk.fallbackFile(), limit.TokenBucket, 1)
-		if err := first.disk.Finish(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		mustFinish(t, first)
 		successor.step()
 		if got := takeEach(t, successor.disk.fallbackFile(), limit.TokenBucket, 1); got != want {
 			t.Errorf("a successor in the cluster %q allowed %d, want %d", cluster, got, want)
 		}
 		successor.kill()
+	}
+}
+
+func TestALateReadDoesNotUndoAReset(t *testing.T) {
+	dir := t.TempDir()
+	first := startWithFallback(t, dir, "ours")
+	successor := startWithFallback(t, dir, "ours")
+	defer successor.kill()
+	takeEach(t, first.disk.fallbackFile(), limit.TokenBucket, 3)
+	mustFinish(t, first)
+	successor.table.NoteReset(successor.now, seed.ID([]byte("key-1")))
+	successor.step()
+	if got := takeEach(t, successor.disk.fallbackFile(), limit.TokenBucket, 3); got != 1 {
+		t.Errorf("allowed %d keys, want only the key that was reset", got)
+	}
+}
+
+func TestALockThatComesAtTheStopSavesTheCountersOfBothProcesses(t *testing.T) {
+	for _, keys := range []struct{ first, second int }{{2, 1}, {1, 2}} {
+		dir := t.TempDir()
+		first := startWithFallback(t, dir, "ours")
+		second := startWithFallback(t, dir, "ours")
+		takeEach(t, first.disk.fallbackFile(), limit.TokenBucket, keys.first)
+		takeEach(t, second.disk.fallbackFile(), limit.TokenBucket, keys.second)
+		mustFinish(t, first)
+		mustFinish(t, second)
+		third := startWithFallback(t, dir, "ours")
+		if got := takeEach(t, third.disk.fallbackFile(), limit.TokenBucket, 2); got != 0 {
+			t.Errorf("%+v: allowed %d keys, want 0", keys, got)
+		}
+		third.kill()
+	}
+}
+
+func TestAStopWithoutTheLockWarnsOfLostFallbackCounters(t *testing.T) {
+	dir := t.TempDir()
+	first := startWithFallback(t, dir, "ours")
+	defer first.kill()
+	for keys := range 2 {
+		second := startWithFallback(t, dir, "ours")
+		takeEach(t, second.disk.fallbackFile(), limit.TokenBucket, keys)
+		mustFinish(t, second)
+		warned := second.log.has("cannot write the fallback counters")
+		if warned != (keys > 0) {
+			t.Errorf("with %d counters, the log is:\n%s", keys, second.log.text)
+		}
 	}
 }
 
