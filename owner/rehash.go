@@ -1,32 +1,72 @@
 package owner
 
+import "runtime"
+
+// rehashSlots is how many counters Rehash reads before it unlocks the partition.
+const rehashSlots = 256
+
 // Rehash gives the counters and holds of a partition the IDs that their names have under the seed. They stay in
-// the partition, so Rehash suits only a table with a single partition, such as the table of on_failure: local.
-// Other tables use [Table.Detach]. Calls wait until Rehash is done, so no charge or settle is lost.
-func (t *Table) Rehash(partition int, now int64, seed Seed) {
+// the partition, so Rehash suits only a table with a single partition and no leases, such as the table of
+// on_failure: local. Other tables use [Table.Detach].
+//
+// Rehash works in small steps, so that checks do not have to wait for it. If a check creates a counter under the
+// new ID before the old counter has moved, the larger usage wins. A call that still has an old ID afterwards
+// does not reach the moved counter.
+func (t *Table) Rehash(partition int, seed Seed) {
 	p := &t.partitions[partition]
+	t.rehashHolds(p, seed)
+	for from, done := uint64(0), false; !done; {
+		runtime.Gosched() // checks that wait for the lock go first
+		from, done = t.rehashStep(p, from, seed)
+	}
+}
+
+// rehashHolds moves all holds and their counters in one step, so that no hold can be settled while it moves.
+func (t *Table) rehashHolds(p *partition, seed Seed) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	now = max(now, p.floor)
+	now := max(t.now(), p.floor)
 	holds := t.exportHolds(p, now)
-	var counters []Entry
-	for from, done := Cursor(0), false; !done; {
-		var chunk []Entry
-		chunk, from, done = t.exportChunk(p, now, from, importEntries)
-		counters = append(counters, chunk...)
-	}
-
 	t.dropHolds(p)
-	t.dropMarks(p)
-	t.dropAllPastLoans(p)
-	t.forget(p.clear())
-
-	for _, e := range counters {
-		e.ID = seed.ID(e.Name)
-		_ = t.receive(p, now, &e) // the partition had room for the counter a moment ago
-	}
 	for _, h := range holds {
-		h.ID = seed.ID(h.Name)
+		if id := seed.ID(h.Name); h.State != Settled && id != h.ID {
+			t.rehashCounter(p, now, h.ID, seed)
+			h.ID = id
+		}
 		t.importHold(p, now, &h)
+	}
+}
+
+// rehashStep moves a partition's next counters. It returns the position to continue from.
+func (t *Table) rehashStep(p *partition, from uint64, seed Seed) (next uint64, done bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := max(t.now(), p.floor)
+	outdated := make([]ID, 0, rehashSlots)
+	looked := 0
+	next, done = p.walk(from, func(seg *segment, s *slot) bool {
+		if s.id != seed.ID(seg.names.at(s.name)) && !p.isHeld(s.id) {
+			outdated = append(outdated, s.id)
+		}
+		looked++
+		return looked < rehashSlots
+	})
+	for _, id := range outdated {
+		t.rehashCounter(p, now, id, seed)
+	}
+	return next, done
+}
+
+// rehashCounter moves the counter with the old ID, if there is such a counter.
+func (t *Table) rehashCounter(p *partition, now int64, old ID, seed Seed) {
+	at, found := p.find(old)
+	if !found {
+		return
+	}
+	e, used := t.export(p, now, at.seg, at.slot())
+	t.drop(p, at)
+	if used {
+		e.ID = seed.ID(e.Name)
+		_ = t.receive(p, now, &e) // the entry is valid, and the bound on memory does not apply
 	}
 }

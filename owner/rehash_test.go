@@ -37,9 +37,9 @@ func TestRehashChangesNoVerdict(t *testing.T) {
 				now += int64(10 * time.Millisecond)
 				if step%500 == 0 {
 					seeds[1] = Seed(random.Uint64())
-					tables[1].Rehash(0, now, seeds[1])
+					tables[1].Rehash(0, seeds[1])
 				}
-				name := fmt.Appendf(nil, "key-%d", random.IntN(3*importEntries))
+				name := fmt.Appendf(nil, "key-%d", random.IntN(2*rehashSlots))
 				charge := limit.Charge{Counter: name, Rule: rule, Cost: 2}
 				switch {
 				case len(open) > 100:

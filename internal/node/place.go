@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
@@ -129,7 +130,9 @@ func (n *Node) moveTo(seed owner.Seed) bool {
 	}
 	n.router.SetMoving(true)
 	former := n.driver.Detach(func() { n.place.Set(seed) })
-	n.fallback.Rehash(0, n.clock.Now(), seed)
+	var rehashing sync.WaitGroup // a large fallback table must not delay the other counters
+	defer rehashing.Wait()
+	rehashing.Go(func() { n.fallback.Rehash(0, seed) })
 	n.holds.Relocate()
 	now, namesUntil := n.clock.Now(), int64(0)
 	counters := n.driver.Carry(former, func(e *owner.Entry) (owner.ID, int) {
