@@ -9,9 +9,9 @@ const rehashSlots = 256
 // the partition, so Rehash suits only a table with a single partition and no leases, such as the table of
 // on_failure: local. Other tables use [Table.Detach].
 //
-// Rehash works in small steps, so that checks do not have to wait for it. If a check creates a counter under the
-// new ID before the old counter has moved, the larger usage wins. A call that still has an old ID afterwards
-// does not reach the moved counter.
+// Checks wait while the holds move. The other counters move in small steps, and checks run in between. If a check
+// creates a counter under the new ID before the old counter has moved, the larger usage wins. A call that still
+// has an old ID does not reach a moved counter, and a hold with an old ID keeps its counter from moving.
 func (t *Table) Rehash(partition int, seed Seed) {
 	p := &t.partitions[partition]
 	t.rehashHolds(p, seed)
