@@ -26,13 +26,20 @@ const (
 // hands after some of the entries; or it says which entries are unusable, and
 // all others were merged. The table keeps no part of the entries.
 func (t *Table) Import(p int, now int64, entries []Entry) error {
+	return t.ImportExcept(p, now, entries, nil)
+}
+
+// ImportExcept is like [Table.Import], but leaves out the counters for which skip returns true. The partition
+// stays locked from the call of skip until the counter is merged, so skip must not use the partition.
+// A nil skip leaves out nothing.
+func (t *Table) ImportExcept(p int, now int64, entries []Entry, skip func(ID) bool) error {
 	var unusable []error
 	if len(entries) > importEntries {
 		t.prepare(&t.partitions[p], entries)
 	}
 	for from := 0; from < len(entries); from += importEntries {
 		batch := entries[from:min(from+importEntries, len(entries))]
-		if !t.importBatch(&t.partitions[p], now, batch, func(i int, err error) {
+		if !t.importBatch(&t.partitions[p], now, batch, skip, func(i int, err error) {
 			unusable = append(unusable, fmt.Errorf("entry %d: %w", from+i, err))
 		}) {
 			return ErrNotReceiving
@@ -99,7 +106,7 @@ func (t *Table) prepareSegment(p *partition, entries []Entry) (seen int) {
 }
 
 // importBatch reports false when the partition receives nothing.
-func (t *Table) importBatch(p *partition, now int64, batch []Entry, refuse func(int, error)) bool {
+func (t *Table) importBatch(p *partition, now int64, batch []Entry, skip func(ID) bool, refuse func(int, error)) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.phase.receives() {
@@ -107,6 +114,9 @@ func (t *Table) importBatch(p *partition, now int64, batch []Entry, refuse func(
 	}
 	now = max(now, p.floor)
 	for i := range batch {
+		if skip != nil && skip(batch[i].ID) {
+			continue
+		}
 		if err := t.receive(p, now, &batch[i]); err != nil {
 			refuse(i, err)
 		}

@@ -12,17 +12,20 @@ const rehashSlots = 256
 // Checks wait while the holds move. The other counters move in small steps, and checks run in between. If a check
 // creates a counter under the new ID before the old counter has moved, the larger usage wins. A call that still
 // has an old ID does not reach a moved counter, and a hold with an old ID keeps its counter from moving.
-func (t *Table) Rehash(partition int, seed Seed) {
+//
+// A reset under the new ID cannot find a counter that has yet to move. Rehash therefore calls wasReset with each
+// new ID, while the partition is locked, and drops the counter's usage if the result is true. Open holds stay open.
+func (t *Table) Rehash(partition int, seed Seed, wasReset func(ID) bool) {
 	p := &t.partitions[partition]
-	t.rehashHolds(p, seed)
+	t.rehashHolds(p, seed, wasReset)
 	for from, done := uint64(0), false; !done; {
 		runtime.Gosched() // checks that wait for the lock go first
-		from, done = t.rehashStep(p, from, seed)
+		from, done = t.rehashStep(p, from, seed, wasReset)
 	}
 }
 
 // rehashHolds moves all holds and their counters in one step, so that no hold can be settled while it moves.
-func (t *Table) rehashHolds(p *partition, seed Seed) {
+func (t *Table) rehashHolds(p *partition, seed Seed, wasReset func(ID) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := max(t.now(), p.floor)
@@ -30,7 +33,7 @@ func (t *Table) rehashHolds(p *partition, seed Seed) {
 	t.dropHolds(p)
 	for _, h := range holds {
 		if id := seed.ID(h.Name); h.State != Settled && id != h.ID {
-			t.rehashCounter(p, now, h.ID, seed)
+			t.rehashCounter(p, now, h.ID, seed, wasReset)
 			h.ID = id
 		}
 		t.importHold(p, now, &h)
@@ -38,7 +41,7 @@ func (t *Table) rehashHolds(p *partition, seed Seed) {
 }
 
 // rehashStep moves a partition's next counters. It returns the position to continue from.
-func (t *Table) rehashStep(p *partition, from uint64, seed Seed) (next uint64, done bool) {
+func (t *Table) rehashStep(p *partition, from uint64, seed Seed, wasReset func(ID) bool) (next uint64, done bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := max(t.now(), p.floor)
@@ -52,21 +55,24 @@ func (t *Table) rehashStep(p *partition, from uint64, seed Seed) (next uint64, d
 		return looked < rehashSlots
 	})
 	for _, id := range outdated {
-		t.rehashCounter(p, now, id, seed)
+		t.rehashCounter(p, now, id, seed, wasReset)
 	}
 	return next, done
 }
 
 // rehashCounter moves the counter with the old ID, if there is such a counter.
-func (t *Table) rehashCounter(p *partition, now int64, old ID, seed Seed) {
+func (t *Table) rehashCounter(p *partition, now int64, old ID, seed Seed, wasReset func(ID) bool) {
 	at, found := p.find(old)
 	if !found {
 		return
 	}
 	e, used := t.export(p, now, at.seg, at.slot())
 	t.drop(p, at)
-	if used {
-		e.ID = seed.ID(e.Name)
+	if !used {
+		return
+	}
+	e.ID = seed.ID(e.Name)
+	if !wasReset(e.ID) {
 		_ = t.receive(p, now, &e) // the entry is valid, and the bound on memory does not apply
 	}
 }

@@ -37,7 +37,7 @@ func TestRehashChangesNoVerdict(t *testing.T) {
 				now += int64(10 * time.Millisecond)
 				if step%500 == 0 {
 					seeds[1] = Seed(random.Uint64())
-					tables[1].Rehash(0, seeds[1])
+					tables[1].Rehash(0, seeds[1], func(ID) bool { return false })
 				}
 				name := fmt.Appendf(nil, "key-%d", random.IntN(2*rehashSlots))
 				charge := limit.Charge{Counter: name, Rule: rule, Cost: 2}
@@ -69,5 +69,56 @@ func TestRehashChangesNoVerdict(t *testing.T) {
 				t.Error("no call reached its limit")
 			}
 		})
+	}
+}
+
+// A reset that comes just before a counter moves has the same effect as a reset that comes just after.
+func TestRehashDoesNotUndoAReset(t *testing.T) {
+	const (
+		oldSeed, newSeed Seed = 1, 2
+		now                   = int64(1000 * time.Hour)
+	)
+	hold := limit.HoldRef{Holder: 1, Serial: 1, Kind: limit.Exact}
+	for _, algorithm := range []limit.Algorithm{limit.TokenBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter} {
+		rule, err := limit.NewRule(limit.Spec{Algorithm: algorithm, Limit: 10, Window: time.Hour})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, resetFirst := range []bool{false, true} {
+			table := NewTable(Config{Partitions: 1, Now: func() int64 { return now }, NoCopies: true})
+			table.SetPhase(0, Holding)
+			decide := func(seed Seed, name string, charge limit.Charge) (v limit.Verdict) {
+				charge.Counter = []byte(name)
+				charge.Rule = rule
+				if err := table.Decide(now, &Call{ID: seed.ID(charge.Counter), Charge: charge}, &v); err != nil {
+					t.Fatal(err)
+				}
+				return v
+			}
+			reset := func() {
+				for _, name := range []string{"reset", "held"} {
+					table.NoteReset(now, newSeed.ID([]byte(name)))
+					decide(newSeed, name, limit.Charge{Mode: limit.Refund, Cost: limit.MaxCost})
+				}
+			}
+			remaining := map[string]int64{"untouched": 5, "reset": 9, "held": 7} // after one more check
+			for name := range remaining {
+				decide(oldSeed, name, limit.Charge{Cost: 4})
+			}
+			decide(oldSeed, "held", limit.Charge{Cost: 2, Hold: hold})
+
+			if resetFirst {
+				reset()
+			}
+			table.Rehash(0, newSeed, func(id ID) bool { return table.ResetSince(id, now) })
+			if !resetFirst {
+				reset()
+			}
+			for name, want := range remaining {
+				if got := decide(newSeed, name, limit.Charge{Cost: 1}).Remaining; got != want {
+					t.Errorf("%v, reset first: %t: %q has %d left, want %d", algorithm, resetFirst, name, got, want)
+				}
+			}
+		}
 	}
 }

@@ -129,10 +129,12 @@ func (n *Node) moveTo(seed owner.Seed) bool {
 		return false
 	}
 	n.router.SetMoving(true)
+	began := n.clock.Now()
+	wasReset := func(id owner.ID) bool { return n.table.ResetSince(id, began) }
 	former := n.driver.Detach(func() { n.place.Set(seed) })
 	var rehashing sync.WaitGroup // a large fallback table must not delay the other counters
 	defer rehashing.Wait()
-	rehashing.Go(func() { n.fallback.Rehash(0, seed) })
+	rehashing.Go(func() { n.fallback.Rehash(0, seed, wasReset) })
 	n.holds.Relocate()
 	now, namesUntil := n.clock.Now(), int64(0)
 	counters := n.driver.Carry(former, func(e *owner.Entry) (owner.ID, int) {

@@ -99,8 +99,10 @@ func (n *Node) forgetEverywhere(ctx context.Context, counters []limit.Charge) (u
 
 // forget drops what this node remembers of counters that were reset.
 func (n *Node) forget(ids []owner.ID) {
-	n.router.Forget(ids)
+	// The order matters while fallback counters are being read from disk or rehashed. ForgetReports records the
+	// reset, which keeps out a counter that arrives later. Forget then empties a counter that has already arrived.
 	n.holds.ForgetReports(ids)
+	n.router.Forget(ids)
 }
 
 // clientForLog returns the log fields that name the client of a reset. Any key may be an API key, so it is

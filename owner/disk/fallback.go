@@ -148,9 +148,10 @@ func (f *fallbackFile) importAged(saved []owner.Entry, age int64) error {
 	savedAt := now - age
 	var current []owner.Entry
 	for _, e := range saved {
-		if e.Age(savedAt, now) && !f.resetSince(e.ID, savedAt) {
+		if e.Age(savedAt, now) {
 			current = append(current, e)
 		}
 	}
-	return f.table.Import(0, now, current)
+	wasReset := func(id owner.ID) bool { return f.resetSince(id, savedAt) }
+	return f.table.ImportExcept(0, now, current, wasReset)
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
+	"sync"
 	"testing"
 	"time"
 
@@ -105,6 +107,37 @@ func TestALateReadDoesNotUndoAReset(t *testing.T) {
 	successor.step()
 	if got := takeEach(t, successor.disk.fallbackFile(), limit.TokenBucket, 3); got != 1 {
 		t.Errorf("allowed %d keys, want only the key that was reset", got)
+	}
+}
+
+// Each counter is reset just after the reader has found that it was not reset.
+func TestAReadDoesNotUndoAConcurrentReset(t *testing.T) {
+	const keys = 2 * fallbackChunk
+	dir := t.TempDir()
+	before := fallbackAt(dir, 0)
+	takeEach(t, before, limit.TokenBucket, keys)
+	if err := before.save(head{}); err != nil {
+		t.Fatal(err)
+	}
+
+	after := fallbackAt(dir, 0)
+	var resets sync.WaitGroup
+	after.resetSince = func(id owner.ID, _ int64) bool {
+		resets.Go(func() {
+			refundAll := limit.Charge{Rule: before.table.RuleOf(0, id), Mode: limit.Refund, Cost: limit.MaxCost}
+			if err := after.table.Decide(after.now(), &owner.Call{ID: id, Charge: refundAll}, new(limit.Verdict)); err != nil {
+				t.Error(err)
+			}
+		})
+		runtime.Gosched()
+		return false
+	}
+	if err := after.restore(nil); err != nil {
+		t.Error(err)
+	}
+	resets.Wait()
+	if got := takeEach(t, after, limit.TokenBucket, keys); got != keys {
+		t.Errorf("allowed %d keys after their reset, want %d", got, keys)
 	}
 }
 
