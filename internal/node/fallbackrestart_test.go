@@ -8,31 +8,51 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/sharers"
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // The node waits for two others that never come, so on_failure decides all its checks.
 func TestARestartGivesNoSecondShare(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		m := newMemory()
-		set := parseRules(t, eachAlgorithm)
-		dir := t.TempDir()
-		var allowed [3]int
-		for run := range allowed {
-			cfg := m.config(t, 1, set)
-			cfg.DataDir = dir
-			cfg.Expect = 3
-			n := start(t, cfg)
-			for range 20 {
-				if check(t, n, limit.Request{Key: "alice"}).Allowed {
-					allowed[run]++
+	const regions, nodes = 2, 3
+	for name, test := range map[string]struct {
+		names  rules.Names
+		global bool
+		share  int
+	}{
+		"plain":               {share: 100 / nodes},
+		"hashed names":        {names: rules.HashedNames, share: 100 / nodes},
+		"both names":          {names: rules.BothNames, share: 100 / nodes},
+		"global limit":        {global: true, share: globalLimit / regions / nodes},
+		"global limit hashed": {global: true, names: rules.HashedNames, share: globalLimit / regions / nodes},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
+				p := newPlanet(t)
+				dir := t.TempDir()
+				checksPerRun := test.share * 2 / 3
+				var allowed [3]int
+				for run := range allowed {
+					cfg := p.memory.config(t, 1, parseRules(t, eachAlgorithm))
+					if test.global {
+						cfg = p.config(1, p.rules(regions))
+					}
+					cfg.Names = test.names
+					cfg.DataDir = dir
+					cfg.Expect = nodes
+					n := start(t, cfg)
+					for range checksPerRun {
+						if check(t, n, limit.Request{Key: "alice", Secret: true}).Allowed {
+							allowed[run]++
+						}
+					}
+					stop(t, n)
 				}
-			}
-			stop(t, n)
-		}
-		if want := [3]int{20, 13, 0}; allowed != want {
-			t.Errorf("the three runs allowed %v, want %v", allowed, want)
-		}
-	})
+				if want := [3]int{checksPerRun, test.share - checksPerRun, 0}; allowed != want {
+					t.Errorf("the three runs allowed %v, want %v", allowed, want)
+				}
+			})
+		})
+	}
 }
 
 func TestTheShareOfAMissingMemberStaysReserved(t *testing.T) {
