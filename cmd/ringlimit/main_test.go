@@ -42,6 +42,16 @@ func TestLongScripts(t *testing.T) {
 	runScripts(t, "testdata/script/long")
 }
 
+var released = flag.String("released", "", "the absolute `path` of the previous release's ringlimit program")
+
+// The scripts in testdata/script/upgrade also start the previous release.
+func TestUpgradeScripts(t *testing.T) {
+	if *released == "" {
+		t.Skip("needs -released; .ci/run upgrade builds the previous release and runs this test")
+	}
+	runScripts(t, "testdata/script/upgrade")
+}
+
 func runScripts(t *testing.T, dir string) {
 	t.Parallel()
 	examples, err := filepath.Abs("../../examples")

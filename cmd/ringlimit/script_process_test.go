@@ -28,15 +28,21 @@ type background struct {
 // processes is the key of the processes in a script's values.
 type processes struct{}
 
-// start is `start [-nowait] NAME serve|dev ARGUMENT…`. It starts a ringlimit process with checkDeadline.
+// start is `start [-released] [-nowait] NAME serve|dev ARGUMENT…`. It starts a ringlimit process with checkDeadline.
 // Without -nowait, it waits for the first line on stdout, which means that the process is ready.
+// With -released, it starts the previous release.
 func start(ts *testscript.TestScript, _ bool, args []string) {
+	program := "ringlimit"
+	if args[0] == "-released" {
+		program = *released
+		args = args[1:]
+	}
 	wait := args[0] != "-nowait"
 	if !wait {
 		args = args[1:]
 	}
 	arguments := append([]string{args[1], "--deadline", checkDeadline}, args[2:]...)
-	p := &background{cmd: exec.Command("ringlimit", arguments...), ended: make(chan error, 1)}
+	p := &background{cmd: exec.Command(program, arguments...), ended: make(chan error, 1)}
 	p.cmd.Dir = ts.MkAbs(".")
 	p.cmd.Env = environ(ts)
 	p.cmd.Stderr = &p.stderr
