@@ -62,6 +62,7 @@ func (e *Engine) Reset(ctx context.Context, req limit.Request, rule string) (lim
 
 // reset empties the counters of the gauges, and reports what the gauges showed before.
 func (e *Engine) reset(ctx context.Context, reset *Reset, gauges []gauge) (result limit.ResetResult, err error) {
+	gauges = withoutIdleDuplicates(gauges)
 	// A reset stops at the first failure, so it starts with the owners that have just answered.
 	answered := slices.DeleteFunc(slices.Clone(gauges), func(g gauge) bool { return g.unanswered })
 	unanswered := slices.DeleteFunc(slices.Clone(gauges), func(g gauge) bool { return !g.unanswered })
@@ -79,10 +80,28 @@ func (e *Engine) reset(ctx context.Context, reset *Reset, gauges []gauge) (resul
 	return result, nil
 }
 
+// withoutIdleDuplicates drops the idle gauges whose counters an earlier gauge covers. Hundreds of tiers may
+// share a counter, and each gauge costs a call to the owner.
+func withoutIdleDuplicates(gauges []gauge) []gauge {
+	var kept []gauge
+	covered := map[string]bool{}
+	for _, g := range gauges {
+		counter := string(g.winner.Counter)
+		if !covered[counter] || !g.isIdleInOtherTier() {
+			kept = append(kept, g)
+		}
+		covered[counter] = true
+	}
+	return kept
+}
+
 // describeReset adds the rules of the gauges to result. A counter that several tiers share is cleared only once.
 func describeReset(result *limit.ResetResult, gauges []gauge) {
 	cleared := map[string]bool{}
 	for _, g := range gauges {
+		if g.isIdleInOtherTier() {
+			continue
+		}
 		name := g.winner.WrittenName()
 		result.Rules = appendNew(result.Rules, name)
 		result.Global = result.Global || g.Regional

@@ -28,10 +28,9 @@ func (e *Engine) findClientCounters(ctx context.Context, set *rules.Set, req lim
 	} else if gauges, err = onlyRule(gauges, rule); err != nil {
 		return nil, err
 	}
-	gauges = slices.DeleteFunc(gauges, func(g gauge) bool { return g.isIdleInOtherTier() })
-	candidates := len(gauges)
+	hadCandidates := !allIdleInOtherTiers(gauges)
 	gauges = slices.DeleteFunc(gauges, func(g gauge) bool { return !g.winner.IsPersonal() && !used[g.Tier] })
-	if rule != "" && candidates > 0 && len(gauges) == 0 {
+	if rule != "" && hadCandidates && allIdleInOtherTiers(gauges) {
 		return nil, &limit.InputError{Field: "tier", Problem: fmt.Sprintf("is missing; the client has no usage in a tier with the rule %.64q", rule)}
 	}
 	return gauges, nil
@@ -57,11 +56,16 @@ func (e *Engine) findKeylessCounters(ctx context.Context, set *rules.Set, req li
 	if len(gauges) == 0 {
 		return nil, &limit.InputError{Field: "key", Problem: fmt.Sprintf("is missing; the rule %.64q counts each client separately", rule)}
 	}
-	return slices.DeleteFunc(gauges, func(g gauge) bool { return g.isIdleInOtherTier() }), nil
+	return gauges, nil
 }
 
-// isIdleInOtherTier reports whether a reset can skip the counter. It never skips the request's own tier, where
-// on_failure may have counted requests, or a global limit, which may have usage in other regions.
+func allIdleInOtherTiers(gauges []gauge) bool {
+	return !slices.ContainsFunc(gauges, func(g gauge) bool { return !g.isIdleInOtherTier() })
+}
+
+// isIdleInOtherTier reports whether the counter is outside the request's own tier and its owner has seen no usage.
+// A global limit is never idle, because it may have usage in other regions. A reset leaves an idle counter out of
+// its result, but still empties the counter, because on_failure may have allowed requests that are not yet reported.
 func (g *gauge) isIdleInOtherTier() bool {
 	return g.Tier != "" && !g.unanswered && !g.isUsed() && g.winner.Rule.Scope != limit.ScopeGlobal
 }
