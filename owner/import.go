@@ -30,7 +30,7 @@ func (t *Table) Import(p int, now int64, entries []Entry) error {
 }
 
 // ImportExcept is like [Table.Import], but leaves out the counters for which skip returns true. The partition
-// stays locked from the call of skip until the counter is merged, so skip must not use the partition.
+// stays locked from the call of skip until the counter is merged, so skip must not lock the partition.
 // A nil skip leaves out nothing.
 func (t *Table) ImportExcept(p int, now int64, entries []Entry, skip func(ID) bool) error {
 	var unusable []error

@@ -15,6 +15,7 @@ const rehashSlots = 256
 //
 // A reset under the new ID cannot find a counter that has yet to move. Rehash therefore calls wasReset with each
 // new ID, while the partition is locked, and drops the counter's usage if the result is true. Open holds stay open.
+// wasReset must not be nil.
 func (t *Table) Rehash(partition int, seed Seed, wasReset func(ID) bool) {
 	p := &t.partitions[partition]
 	t.rehashHolds(p, seed, wasReset)

@@ -1,6 +1,9 @@
 package node
 
 import (
+	"bytes"
+	"os"
+	"path/filepath"
 	"strconv"
 	"testing"
 	"time"
@@ -49,6 +52,14 @@ func TestARestartGivesNoSecondShare(t *testing.T) {
 				}
 				if want := [3]int{checksPerRun, test.share - checksPerRun, 0}; allowed != want {
 					t.Errorf("the three runs allowed %v, want %v", allowed, want)
+				}
+				saved, err := os.ReadFile(filepath.Join(dir, "fallback-counters"))
+				if err != nil {
+					t.Fatal(err)
+				}
+				wantKey := test.names != rules.HashedNames
+				if hasKey := bytes.Contains(saved, []byte("alice")); hasKey != wantKey {
+					t.Errorf("the file has the key: %t, want %t", hasKey, wantKey)
 				}
 			})
 		})

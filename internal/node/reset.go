@@ -100,7 +100,7 @@ func (n *Node) forgetEverywhere(ctx context.Context, counters []limit.Charge) (u
 // forget drops what this node remembers of counters that were reset.
 func (n *Node) forget(ids []owner.ID) {
 	// The order matters while fallback counters are being read from disk or rehashed. ForgetReports records the
-	// reset, which keeps out a counter that arrives later. Forget then empties a counter that has already arrived.
+	// reset, which keeps out a counter that arrives later. The router then empties a counter that has arrived.
 	n.holds.ForgetReports(ids)
 	n.router.Forget(ids)
 }
