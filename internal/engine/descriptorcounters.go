@@ -27,7 +27,7 @@ func (e *Engine) ResetDescriptors(ctx context.Context, domain string, descriptor
 	if err != nil {
 		return limit.ResetResult{}, err
 	}
-	return e.reset(ctx, &Reset{Client: strings.Join(descriptors, " ")}, gauges)
+	return e.reset(ctx, &Reset{Client: strings.Join(descriptors, " ")}, resetTargets{active: gauges})
 }
 
 // InspectDescriptor is Inspect for one of Envoy's descriptors. Of the two counters of a monthly limit,

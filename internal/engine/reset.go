@@ -15,21 +15,23 @@ import (
 // A Reset is the counters that one reset empties.
 type Reset struct {
 	Counters []limit.Charge // each with its Counter and its Rule as written
+	Idle     []limit.Charge // counters in other tiers that show no usage; they are emptied last, and not logged
 	Client   string         // the key, the account, or the descriptors
 	Secret   bool           // Client is known to be a secret
 }
 
-// add adds the counters of the gauges, and their blocks.
-func (r *Reset) add(gauges []gauge) {
+// countersOf returns the counters of the gauges, and their blocks.
+func countersOf(gauges []gauge) (counters []limit.Charge) {
 	for _, g := range gauges {
-		r.Counters = append(r.Counters, limit.Charge{Counter: g.winner.Counter, Rule: g.winner.Rule})
+		counters = append(counters, limit.Charge{Counter: g.winner.Counter, Rule: g.winner.Rule})
 	}
 	// Blocks come last. A request that found no block and a full counter would start a new block.
 	for _, g := range gauges {
 		if block, ok := g.winner.Block(); ok {
-			r.Counters = append(r.Counters, limit.Charge{Counter: block.Counter, Rule: block.Rule})
+			counters = append(counters, limit.Charge{Counter: block.Counter, Rule: block.Rule})
 		}
 	}
+	return counters
 }
 
 // Reset empties the counters of the client that req describes, under all its names: those of req.Route, or
@@ -46,11 +48,11 @@ func (e *Engine) Reset(ctx context.Context, req limit.Request, rule string) (lim
 	if req.Key == "" && rule != "" {
 		find = e.findKeylessCounters
 	}
-	gauges, err := find(ctx, set, req, rule)
+	targets, err := find(ctx, set, req, rule)
 	if err != nil {
 		return limit.ResetResult{}, err
 	}
-	result, err := e.reset(ctx, &Reset{Client: cmp.Or(req.Key, req.Attributes[limit.AccountAttribute]), Secret: req.Secret}, gauges)
+	result, err := e.reset(ctx, &Reset{Client: cmp.Or(req.Key, req.Attributes[limit.AccountAttribute]), Secret: req.Secret}, targets)
 	if err != nil {
 		return limit.ResetResult{}, err
 	}
@@ -60,48 +62,29 @@ func (e *Engine) Reset(ctx context.Context, req limit.Request, rule string) (lim
 	return result, nil
 }
 
-// reset empties the counters of the gauges, and reports what the gauges showed before.
-func (e *Engine) reset(ctx context.Context, reset *Reset, gauges []gauge) (result limit.ResetResult, err error) {
-	gauges = withoutIdleDuplicates(gauges)
+// reset empties the counters of the targets, and reports what their gauges showed before.
+func (e *Engine) reset(ctx context.Context, reset *Reset, targets resetTargets) (result limit.ResetResult, err error) {
 	// A reset stops at the first failure, so it starts with the owners that have just answered.
-	answered := slices.DeleteFunc(slices.Clone(gauges), func(g gauge) bool { return g.unanswered })
-	unanswered := slices.DeleteFunc(slices.Clone(gauges), func(g gauge) bool { return !g.unanswered })
-	reset.add(answered)
-	reset.add(unanswered)
+	answered := slices.DeleteFunc(slices.Clone(targets.active), func(g gauge) bool { return g.unanswered })
+	unanswered := slices.DeleteFunc(slices.Clone(targets.active), func(g gauge) bool { return !g.unanswered })
+	reset.Counters = slices.Concat(countersOf(answered), countersOf(unanswered))
+	reset.Idle = countersOf(targets.idle)
 	if e.cfg.Reset != nil {
 		result, err = e.cfg.Reset(ctx, reset)
 	} else {
-		err = e.EmptyCounters(ctx, reset.Counters)
+		err = e.EmptyCounters(ctx, slices.Concat(reset.Counters, reset.Idle))
 	}
 	if err != nil {
 		return limit.ResetResult{}, err
 	}
-	describeReset(&result, gauges)
+	describeReset(&result, targets.active)
 	return result, nil
-}
-
-// withoutIdleDuplicates drops the idle gauges whose counters an earlier gauge covers. Hundreds of tiers may
-// share a counter, and each gauge costs a call to the owner.
-func withoutIdleDuplicates(gauges []gauge) []gauge {
-	var kept []gauge
-	covered := map[string]bool{}
-	for _, g := range gauges {
-		counter := string(g.winner.Counter)
-		if !covered[counter] || !g.isIdleInOtherTier() {
-			kept = append(kept, g)
-		}
-		covered[counter] = true
-	}
-	return kept
 }
 
 // describeReset adds the rules of the gauges to result. A counter that several tiers share is cleared only once.
 func describeReset(result *limit.ResetResult, gauges []gauge) {
 	cleared := map[string]bool{}
 	for _, g := range gauges {
-		if g.isIdleInOtherTier() {
-			continue
-		}
 		name := g.winner.WrittenName()
 		result.Rules = appendNew(result.Rules, name)
 		result.Global = result.Global || g.Regional

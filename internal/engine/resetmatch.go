@@ -15,59 +15,50 @@ import (
 )
 
 // findClientCounters returns the gauges of the counters that a reset of a client empties.
-func (e *Engine) findClientCounters(ctx context.Context, set *rules.Set, req limit.Request, rule string) ([]gauge, error) {
-	gauges, err := e.readResettable(ctx, set, withBackstops(e.namesOf(set, req)))
+func (e *Engine) findClientCounters(ctx context.Context, set *rules.Set, req limit.Request, rule string) (resetTargets, error) {
+	all, err := e.readResettable(ctx, set, withBackstops(e.namesOf(set, req)))
 	if err != nil {
-		return nil, err
+		return resetTargets{}, err
 	}
-	used := usedTiers(gauges)
+	used := usedTiers(all)
+	gauges := slices.Clone(all)
 	if rule == "" {
 		gauges = withoutShared(gauges, req.Route != "")
 		// Resetting a key must not give its whole account a new quota.
 		gauges = slices.DeleteFunc(gauges, func(g gauge) bool { return g.winner.OfAccount() && req.Key != "" })
 	} else if gauges, err = onlyRule(gauges, rule); err != nil {
-		return nil, err
+		return resetTargets{}, err
 	}
-	hadCandidates := !allIdleInOtherTiers(gauges)
+	hadActive := slices.ContainsFunc(gauges, func(g gauge) bool { return !g.isIdleInOtherTier() })
 	gauges = slices.DeleteFunc(gauges, func(g gauge) bool { return !g.winner.IsPersonal() && !used[g.Tier] })
-	if rule != "" && hadCandidates && allIdleInOtherTiers(gauges) {
-		return nil, &limit.InputError{Field: "tier", Problem: fmt.Sprintf("is missing; the client has no usage in a tier with the rule %.64q", rule)}
+	targets := splitIdle(gauges, all)
+	if rule != "" && hadActive && len(targets.active) == 0 {
+		return resetTargets{}, &limit.InputError{Field: "tier", Problem: fmt.Sprintf("is missing; the client has no usage in a tier with the rule %.64q", rule)}
 	}
-	return gauges, nil
+	return targets, nil
 }
 
 // absentKey takes the place of the key in a reset without one, so that the rules can be matched.
 const absentKey = "\x00 a reset without a key \x00"
 
 // findKeylessCounters returns the gauges of a rule that does not count by client.
-func (e *Engine) findKeylessCounters(ctx context.Context, set *rules.Set, req limit.Request, rule string) ([]gauge, error) {
+func (e *Engine) findKeylessCounters(ctx context.Context, set *rules.Set, req limit.Request, rule string) (resetTargets, error) {
 	req.Key = absentKey
 	req.Secret = false
 	req.Claimed = false
-	gauges, err := e.readResettable(ctx, set, []limit.Request{req})
+	all, err := e.readResettable(ctx, set, []limit.Request{req})
 	if err != nil {
-		return nil, err
+		return resetTargets{}, err
 	}
-	gauges, err = onlyRule(gauges, rule)
+	gauges, err := onlyRule(all, rule)
 	if err != nil {
-		return nil, err
+		return resetTargets{}, err
 	}
 	gauges = slices.DeleteFunc(gauges, func(g gauge) bool { return bytes.Contains(g.winner.Counter, []byte(absentKey)) })
 	if len(gauges) == 0 {
-		return nil, &limit.InputError{Field: "key", Problem: fmt.Sprintf("is missing; the rule %.64q counts each client separately", rule)}
+		return resetTargets{}, &limit.InputError{Field: "key", Problem: fmt.Sprintf("is missing; the rule %.64q counts each client separately", rule)}
 	}
-	return gauges, nil
-}
-
-func allIdleInOtherTiers(gauges []gauge) bool {
-	return !slices.ContainsFunc(gauges, func(g gauge) bool { return !g.isIdleInOtherTier() })
-}
-
-// isIdleInOtherTier reports whether the counter is outside the request's own tier and its owner has seen no usage.
-// A global limit is never idle, because it may have usage in other regions. A reset leaves an idle counter out of
-// its result, but still empties the counter, because on_failure may have allowed requests that are not yet reported.
-func (g *gauge) isIdleInOtherTier() bool {
-	return g.Tier != "" && !g.unanswered && !g.isUsed() && g.winner.Rule.Scope != limit.ScopeGlobal
+	return splitIdle(gauges, all), nil
 }
 
 // readResettable returns the gauges of the requests' counters that can be reset, in all tiers.

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -51,6 +53,52 @@ func TestAResetCoversUnreportedUsageInOtherTiers(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAResetKeepsACounterThatOnlyLooksIdle(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		nodes := cluster(t, newMemory(), 1, parseRules(t, `
+tiers:
+  default: []
+  free:
+    - {name: short, counter: c, by: everyone, algorithm: sliding_window_log, limit: 30, window: 1s}
+  pro:
+    - {name: long, counter: c, by: everyone, algorithm: sliding_window_log, limit: 30, window: 1h}
+`))
+		defer stop(t, nodes...)
+		req := limit.Request{Key: "bob", Tier: "pro", Cost: 10}
+		check(t, nodes[0], req)
+		time.Sleep(2 * time.Second)
+		mustReset(t, nodes[0], limit.Request{}, "short")
+		if v := check(t, nodes[0], req); v.Remaining != 10 {
+			t.Errorf("the rule that was not reset has %d left, want 10", v.Remaining)
+		}
+	})
+}
+
+func TestResetsWithManyTiersLeaveOtherClientsReportsAlone(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		var text strings.Builder
+		text.WriteString("tiers:\n  default: []\n")
+		for i := range 900 {
+			fmt.Fprintf(&text, "  t%d: [{name: hourly, algorithm: fixed_window, limit: 30, window: 1h}]\n", i)
+		}
+		var log logged
+		cfg := newMemory().config(t, 0, parseRules(t, text.String()))
+		cfg.Logger = log.logger()
+		n := start(t, cfg)
+		defer stop(t, n)
+		began := n.clock.Now()
+		for i := range 80 {
+			mustReset(t, n, limit.Request{Key: fmt.Sprint("key-", i)}, "")
+		}
+		if n.table.ResetSince(n.place.ID([]byte("another counter")), began) {
+			t.Error("the node would ignore a report for a counter that was never reset")
+		}
+		if log.count("/hourly") > 0 {
+			t.Error("the log names rules that had no usage")
+		}
+	})
 }
 
 // No virtual time passes between the reset and the move, so the reset counts as part of the move.

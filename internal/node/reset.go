@@ -17,7 +17,7 @@ const forgetTime = 300 * time.Millisecond
 // resetEverywhere implements engine.Config.Reset. It resets counters in this cluster, and those of global
 // limits also in the other regions.
 func (n *Node) resetEverywhere(ctx context.Context, reset *engine.Reset) (result limit.ResetResult, err error) {
-	result.UnreachedNodes, err = n.resetInCluster(ctx, reset.Counters, n.clientForLog(reset)...)
+	result.UnreachedNodes, err = n.resetInCluster(ctx, reset, n.clientForLog(reset)...)
 	if err != nil {
 		return result, err
 	}
@@ -32,20 +32,21 @@ func (n *Node) resetEverywhere(ctx context.Context, reset *engine.Reset) (result
 
 // resetForRegion implements region.Config.Reset.
 func (n *Node) resetForRegion(ctx context.Context, from string, counters []limit.Charge) error {
-	_, err := n.resetInCluster(ctx, counters, "from_region", from)
+	_, err := n.resetInCluster(ctx, &engine.Reset{Counters: counters}, "from_region", from)
 	return err
 }
 
 // resetInCluster empties counters at their owners, and returns the members that may still deny them.
 // The fields go into the log.
-func (n *Node) resetInCluster(ctx context.Context, counters []limit.Charge, fields ...any) (unreached []string, err error) {
+func (n *Node) resetInCluster(ctx context.Context, reset *engine.Reset, fields ...any) (unreached []string, err error) {
 	defer func() { n.metrics.Reset(err) }()
+	counters := slices.Concat(reset.Counters, reset.Idle)
 	if len(counters) == 0 {
 		return nil, nil
 	}
-	err = n.EmptyCounters(ctx, slices.Concat(counters, n.receiptsOf(counters)))
+	err = n.EmptyCounters(ctx, slices.Concat(reset.Counters, n.receiptsOf(reset.Counters), reset.Idle))
 	unreached = n.forgetEverywhere(ctx, counters) // after an error too: some counters may be empty
-	fields = append(fields, "rules", n.ruleLabels(counters))
+	fields = append(fields, "rules", n.ruleLabels(reset.Counters))
 	if err != nil {
 		n.cfg.Logger.Warn("a reset failed", append(fields, "error", err)...)
 		return nil, err
