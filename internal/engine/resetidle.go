@@ -2,8 +2,8 @@ package engine
 
 import "github.com/ringlimit/ringlimit/limit"
 
-// maxIdleResets is how many idle counters one reset empties. Each counter costs a call to its owner and a place in
-// every node's record of recent resets, and a rule file may have a thousand tiers.
+// maxIdleResets is the most idle counters that one reset empties. Each counter costs a call to its owner and a
+// place in every node's record of recent resets, and a rule file may have a thousand tiers.
 const maxIdleResets = 64
 
 // isIdleInOtherTier reports whether the counter is outside the request's own tier and its owner has seen no usage.
@@ -20,21 +20,25 @@ type resetTargets struct {
 	idle []gauge
 }
 
-// splitIdle divides the selected gauges into active and idle gauges. Tiers may share a counter under different
-// windows, so it drops an idle gauge if any of all the gauges that were read shows the same counter as active.
-func splitIdle(selected, all []gauge) (targets resetTargets) {
+// splitIdle divides the selected gauges into the active gauges and at most maxIdleResets idle gauges. It drops an
+// idle gauge if another gauge in read shows usage on the same counter, because tiers may share a counter under
+// different windows.
+func splitIdle(selected, read []gauge) (targets resetTargets) {
 	skip := map[string]bool{}
-	for _, g := range all {
+	for _, g := range read {
+		if g.isUsed() || g.unanswered {
+			skip[string(g.winner.Counter)] = true
+		}
+	}
+	for _, g := range selected {
 		if !g.isIdleInOtherTier() {
+			targets.active = append(targets.active, g)
 			skip[string(g.winner.Counter)] = true
 		}
 	}
 	for _, g := range selected {
 		counter := string(g.winner.Counter)
-		switch {
-		case !g.isIdleInOtherTier():
-			targets.active = append(targets.active, g)
-		case !skip[counter] && len(targets.idle) < maxIdleResets:
+		if !skip[counter] && len(targets.idle) < maxIdleResets {
 			targets.idle = append(targets.idle, g)
 			skip[counter] = true
 		}

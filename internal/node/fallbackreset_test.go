@@ -13,7 +13,10 @@ import (
 
 const rulesInAnotherTier = `
 tiers:
-  default: []
+  default:
+    - {name: basic, route_pattern: GET /basic, counter: c, algorithm: sliding_window_log, limit: 30, window: 1h}
+  plus:
+    - {name: joint, counter: c, algorithm: sliding_window_log, limit: 30, window: 1h}
   pro:
     - {name: personal, algorithm: sliding_window_log, limit: 30, window: 1h}
   partner:
@@ -24,6 +27,7 @@ tiers:
 func TestAResetCoversUnreportedUsageInOtherTiers(t *testing.T) {
 	for tier, reset := range map[string]struct{ key, rule string }{
 		"pro":     {key: "alice"},
+		"plus":    {key: "alice", rule: "joint"},
 		"partner": {rule: "shared"},
 	} {
 		t.Run(tier, func(t *testing.T) {
