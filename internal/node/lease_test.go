@@ -128,3 +128,38 @@ func TestARefusedRequestLeavesLeasesAsTheyWere(t *testing.T) {
 		}
 	})
 }
+
+// Alice's counter is lent to two nodes when a reset without a tier arrives.
+func TestAResetWithoutATierWorksWithLeases(t *testing.T) {
+	t.Parallel()
+	const lendable = leasedLimit / 50
+	total := rules.Rule{Name: "total", Algorithm: limit.FixedWindow, Limit: leasedLimit, Window: 100_000 * time.Hour}
+	set := rules.MustNew(rules.Tier("default"), rules.Tier("pro", total), rules.Tier("idle", total))
+	bubble.Test(t, func(t *testing.T) {
+		m := newMemory()
+		var nodes []*Node
+		for i := range 3 {
+			cfg := m.config(t, i, set)
+			cfg.Leases = true
+			nodes = append(nodes, start(t, cfg))
+		}
+		defer stop(t, nodes...)
+		settle(t, nodes...)
+
+		req := limit.Request{Key: "alice", Tier: "pro"}
+		var before, after tally
+		before.ask(t, nodes, req, 500)
+		if leases := nodes[0].router.Leases() + nodes[1].router.Leases() + nodes[2].router.Leases(); leases != 2 {
+			t.Errorf("%d leases before the reset, want 2", leases)
+		}
+		mustReset(t, nodes[0], limit.Request{Key: "alice"}, "")
+		after.ask(t, nodes, req, 2000)
+
+		if before.leased == 0 || after.leased == 0 {
+			t.Errorf("leases allowed %d requests before the reset and %d after it, want some of each", before.leased, after.leased)
+		}
+		if after.admitted < leasedLimit-lendable || after.admitted > leasedLimit {
+			t.Errorf("%d requests allowed after the reset, want %d to %d", after.admitted, leasedLimit-lendable, leasedLimit)
+		}
+	})
+}
