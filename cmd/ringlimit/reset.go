@@ -229,6 +229,8 @@ func (r *resetResult) print(w io.Writer) {
 	switch cleared := r.clearedNames(); {
 	case len(cleared) > 0:
 		fmt.Fprintln(w, "reset", strings.Join(cleared, ", "))
+	case r.Cleared == nil: // a node of version 0.3.0 does not look at usage
+		fmt.Fprintln(w, "nothing to reset: no rule matched; check the spelling, and whether the limit needs --tier, --ip, --attribute, --route or --rule")
 	case r.Global:
 		fmt.Fprintln(w, "nothing to reset in this region; the reset of global limits was also sent to the other regions")
 	default:
