@@ -18,6 +18,9 @@ func (t *Table) chargeReport(p *partition, now int64, c *Call, v *limit.Verdict)
 	by := t.holder(p, now, c.Hold.Holder)
 	allowedAt := now - int64(min(c.Age, 2*limit.MaxWindow))
 	if !by.hasSettled(c.Hold.Serial) && !t.resets.since(c.ID, allowedAt) {
+		if t.resetQueries.require(p.takeover, allowedAt) {
+			return ErrAwaitsResets
+		}
 		s, err := t.slotFor(p, now, c, withinBound)
 		switch {
 		case err == nil:
@@ -70,10 +73,3 @@ func losesLess(report *Call, own *limit.Rule, used int64) bool {
 	}
 	return cmp.Or(larger, longer) > 0 // a smaller bucket would cut the usage
 }
-
-// NoteReset records that a counter was reset, so that reports of earlier usage are ignored. Every node is told
-// of every reset, because the counter may move to any node before such a report arrives.
-func (t *Table) NoteReset(now int64, id ID) { t.resets.add(id, now) }
-
-// ResetSince reports whether [Table.NoteReset] may have recorded a reset of the counter at or after the given time.
-func (t *Table) ResetSince(id ID, at int64) bool { return t.resets.since(id, at) }

@@ -1,38 +1,95 @@
 package owner
 
-import "sync"
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"time"
+)
 
 // keptResets is the least number of counters whose latest reset a table remembers. It remembers at most twice as many.
 const keptResets = 1 << 15
+
+// A Reset says how long ago a counter was reset. Nodes exchange ages, because their clocks differ.
+type Reset struct {
+	ID  ID
+	Age time.Duration
+}
 
 // recentResets remembers when counters were last reset. The zero value is empty. Its lock is taken last.
 type recentResets struct {
 	mu             sync.Mutex
 	newer, older   map[ID]int64
+	newerUntil     int64 // the time of the latest reset in newer
 	olderUntil     int64 // the time of the latest reset in older
 	forgottenUntil int64 // the time of the latest reset that is in neither map
 }
 
-func (r *recentResets) add(id ID, now int64) {
+func (r *recentResets) add(id ID, at int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if at <= r.latest(id) {
+		return
+	}
 	if r.newer == nil {
 		r.newer = map[ID]int64{}
 	}
-	r.newer[id] = max(r.newer[id], now)
+	r.newer[id] = at
+	r.newerUntil = max(r.newerUntil, at)
 	if len(r.newer) < keptResets {
 		return
 	}
-	r.forgottenUntil = r.olderUntil
+	r.forgottenUntil = max(r.forgottenUntil, r.olderUntil)
 	r.older = r.newer
-	r.olderUntil = now
+	r.olderUntil = r.newerUntil
 	r.newer = nil
+	r.newerUntil = 0
 }
+
+// latest returns the latest time at which the counter may have been reset, or 0. The caller holds mu.
+func (r *recentResets) latest(id ID) int64 { return max(r.newer[id], r.older[id], r.forgottenUntil) }
 
 // since reports whether the counter may have been reset since the given time.
 func (r *recentResets) since(id ID, at int64) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	latest := max(r.newer[id], r.older[id], r.forgottenUntil)
+	latest := r.latest(id)
 	return latest != 0 && latest >= at
+}
+
+// within returns the latest reset of each counter that was reset at most maxAge ago, in no particular order.
+func (r *recentResets) within(now int64, maxAge time.Duration) (resets []Reset) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, generation := range []map[ID]int64{r.older, r.newer} {
+		for id, at := range generation {
+			age := time.Duration(max(0, now-at))
+			if age <= maxAge && at >= r.newer[id] {
+				resets = append(resets, Reset{ID: id, Age: age})
+			}
+		}
+	}
+	return resets
+}
+
+// NoteReset records that a counter was reset, so that reports of earlier usage are ignored. Every node is told
+// of every reset, because the counter may move to any node before such a report arrives.
+func (t *Table) NoteReset(now int64, id ID) { t.resets.add(id, now) }
+
+// ResetSince reports whether [Table.NoteReset] may have recorded a reset of the counter at or after the given time.
+func (t *Table) ResetSince(id ID, at int64) bool { return t.resets.since(id, at) }
+
+// RecentResets answers another node's [ResetQuery]. It returns the resets that are at most maxAge old, oldest first.
+func (t *Table) RecentResets(now int64, maxAge time.Duration) []Reset {
+	resets := t.resets.within(now, maxAge)
+	slices.SortFunc(resets, func(a, b Reset) int { return cmp.Compare(b.Age, a.Age) })
+	return resets
+}
+
+// LearnResets records the answer of another node's [Table.RecentResets]. askedAt is when this node sent its
+// question. If the ages counted from the answer's arrival, a reset would seem later each time that it is passed on.
+func (t *Table) LearnResets(askedAt int64, resets []Reset) {
+	for _, reset := range resets {
+		t.resets.add(reset.ID, askedAt-int64(reset.Age))
+	}
 }

@@ -20,6 +20,9 @@ type Config struct {
 	NoCopies bool
 	// QuotaShare is the share of a quota, in percent, that causes a [QuotaEvent]. 0 turns all such events off.
 	QuotaShare int
+	// ResetsWanted is called when the table refuses a fallback report with [ErrAwaitsResets]. It must neither block
+	// nor call the table. Another goroutine should then call [Table.BeginResetQuery]. nil: reports never wait.
+	ResetsWanted func()
 }
 
 // DefaultMemory is room for about ten million counters with short names.
@@ -50,9 +53,10 @@ type Table struct {
 	lostQuotaEvents   atomic.Int64
 	withHolds         atomic.Int64 // partitions that TendHolds has to visit
 
-	borrowing borrowing
-	marking   marking
-	resets    recentResets
+	borrowing    borrowing
+	marking      marking
+	resets       recentResets
+	resetQueries resetQueries
 }
 
 // NewTable makes a table in which every partition is in phase None.
@@ -74,6 +78,7 @@ func NewTable(cfg Config) *Table {
 		t.now = limit.NewClock().Now
 	}
 	t.marking.off = cfg.NoCopies
+	t.resetQueries.notify = cfg.ResetsWanted
 	t.borrowing.sooner = make(chan struct{}, 1)
 	t.SetLenders(nil)
 	t.rules.init()
@@ -109,6 +114,9 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	pt.mu.Lock()
 	if pt.phase == Released && ph == Acquiring {
 		pt.setAllFirsthand()
+	}
+	if pt.phase != Holding && ph == Holding {
+		pt.takeover = t.resetQueries.countTakeover()
 	}
 	pt.phase = ph
 	pt.audited = false
