@@ -43,7 +43,7 @@ type Decider interface {
 	NotMine() error
 }
 
-// ServerConfig is what a Server needs. All fields but Lender, Part, Forget, Flush, Restore, Counters, Holds, Rules, StoreRules, List, Reach, Report and those of TLS are required.
+// ServerConfig is what a Server needs. All fields but Lender, Part, Forget, RecentResets, Flush, Restore, Counters, Holds, Rules, StoreRules, List, Reach, Report and those of TLS are required.
 type ServerConfig struct {
 	Self    membership.NodeID
 	Admits  func(token string) bool // whether who shows it belongs to the cluster
@@ -53,6 +53,8 @@ type ServerConfig struct {
 	Part func(counter []byte, whole limit.RuleID) *limit.Rule
 	// Forget drops what this node remembers of counters that were reset.
 	Forget func([]owner.ID)
+	// RecentResets is [owner.Table.RecentResets].
+	RecentResets func(now int64, maxAge time.Duration) []owner.Reset
 	// Flush returns when this node's changed counters are on disk.
 	Flush func(context.Context) error
 	// Restore merges a block of counters from a backup. Nil: this node restores none.

@@ -79,6 +79,7 @@ func newNode(cfg Config) (*Node, error) {
 		announcements: make(chan announcement, 1),
 		ignored:       make(chan struct{}, 1),
 		listOutdated:  make(chan struct{}, 1),
+		resetsWanted:  make(chan struct{}, 1),
 	}
 	n.list.Store(new(bootstrap.List))
 	n.birth.Store(new(live.Birth))
@@ -90,7 +91,14 @@ func newNode(cfg Config) (*Node, error) {
 	n.namer = n.newNamer()
 	n.configured = cfg.Rules
 	n.rules = n.newRules()
-	n.table = owner.NewTable(owner.Config{Partitions: n.params.Partitions, Memory: cfg.Memory, Now: n.clock.Now, Place: n.place, QuotaShare: cfg.LogQuotas})
+	n.table = owner.NewTable(owner.Config{
+		Partitions:   n.params.Partitions,
+		Memory:       cfg.Memory,
+		Now:          n.clock.Now,
+		Place:        n.place,
+		QuotaShare:   cfg.LogQuotas,
+		ResetsWanted: func() { signal(n.resetsWanted) },
+	})
 	n.life.OnStop(func(context.Context) { n.releasePartitions() })
 	n.regions = n.newRegions()
 	n.fallback = newFallbackTable(cfg.Memory, n.clock.Now)
@@ -234,30 +242,31 @@ func (n *Node) newPool() *peerrpc.Pool {
 
 func (n *Node) newServer() *peerrpc.Server {
 	return peerrpc.NewServer(peerrpc.ServerConfig{
-		Self:       n.self.ID,
-		Admits:     n.secrets.admits,
-		TLS:        n.peerTLS(),
-		RequireTLS: n.cfg.RequirePeerTLS,
-		Decider:    n.driver,
-		Lender:     n.driver,
-		Holds:      n.holds.Owner,
-		Keeper:     n.holds.Keeper,
-		Forget:     n.forget,
-		Flush:      n.flushDisk,
-		Restore:    n.mergeRestored,
-		Counters:   n.ownPage,
-		Part:       n.regions.PartFor,
-		Receive:    n.receive,
-		Rules:      n.rules.Store(),
-		StoreRules: n.storeRulesFrom,
-		List:       func() bootstrap.List { return *n.list.Load() },
-		Reach:      n.pool.Connect,
-		Report:     func() ([]byte, error) { return json.Marshal(n.report()) },
-		Place:      n.place,
-		Partitions: n.params.Partitions,
-		Partition:  n.nobody.Partition, // the same in every ring
-		Now:        n.clock.Now,
-		Logger:     n.cfg.Logger,
+		Self:         n.self.ID,
+		Admits:       n.secrets.admits,
+		TLS:          n.peerTLS(),
+		RequireTLS:   n.cfg.RequirePeerTLS,
+		Decider:      n.driver,
+		Lender:       n.driver,
+		Holds:        n.holds.Owner,
+		Keeper:       n.holds.Keeper,
+		Forget:       n.forget,
+		RecentResets: n.table.RecentResets,
+		Flush:        n.flushDisk,
+		Restore:      n.mergeRestored,
+		Counters:     n.ownPage,
+		Part:         n.regions.PartFor,
+		Receive:      n.receive,
+		Rules:        n.rules.Store(),
+		StoreRules:   n.storeRulesFrom,
+		List:         func() bootstrap.List { return *n.list.Load() },
+		Reach:        n.pool.Connect,
+		Report:       func() ([]byte, error) { return json.Marshal(n.report()) },
+		Place:        n.place,
+		Partitions:   n.params.Partitions,
+		Partition:    n.nobody.Partition, // the same in every ring
+		Now:          n.clock.Now,
+		Logger:       n.cfg.Logger,
 	})
 }
 
@@ -306,6 +315,7 @@ func (n *Node) run() {
 	n.background.Go(func() { n.gossipAnnouncements(ctx) })
 	n.background.Go(func() { n.rules.Run(ctx) })
 	n.background.Go(func() { n.holds.Run(ctx) })
+	n.background.Go(func() { n.newResetFetcher().run(ctx) })
 	n.background.Go(func() { n.regions.Run(ctx) })
 	n.background.Go(func() { n.serveRegions(ctx) })
 	n.background.Go(func() { n.runDisk(ctx) })

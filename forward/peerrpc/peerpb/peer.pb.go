@@ -155,6 +155,111 @@ func (*ForgetResponse) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{1}
 }
 
+type RecentResetsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	MaxAge        int64                  `protobuf:"varint,1,opt,name=max_age,json=maxAge,proto3" json:"max_age,omitempty"` // nanoseconds
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecentResetsRequest) Reset() {
+	*x = RecentResetsRequest{}
+	mi := &file_peer_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecentResetsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecentResetsRequest) ProtoMessage() {}
+
+func (x *RecentResetsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecentResetsRequest.ProtoReflect.Descriptor instead.
+func (*RecentResetsRequest) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *RecentResetsRequest) GetMaxAge() int64 {
+	if x != nil {
+		return x.MaxAge
+	}
+	return 0
+}
+
+// RecentResetsResponse has the latest reset of each counter, oldest first, as three columns; see owner.Reset.
+type RecentResetsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	High          []uint64               `protobuf:"fixed64,1,rep,packed,name=high,proto3" json:"high,omitempty"`
+	Low           []uint64               `protobuf:"fixed64,2,rep,packed,name=low,proto3" json:"low,omitempty"`
+	Age           []int64                `protobuf:"varint,3,rep,packed,name=age,proto3" json:"age,omitempty"` // nanoseconds
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecentResetsResponse) Reset() {
+	*x = RecentResetsResponse{}
+	mi := &file_peer_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecentResetsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecentResetsResponse) ProtoMessage() {}
+
+func (x *RecentResetsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecentResetsResponse.ProtoReflect.Descriptor instead.
+func (*RecentResetsResponse) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *RecentResetsResponse) GetHigh() []uint64 {
+	if x != nil {
+		return x.High
+	}
+	return nil
+}
+
+func (x *RecentResetsResponse) GetLow() []uint64 {
+	if x != nil {
+		return x.Low
+	}
+	return nil
+}
+
+func (x *RecentResetsResponse) GetAge() []int64 {
+	if x != nil {
+		return x.Age
+	}
+	return nil
+}
+
 type FlushRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -163,7 +268,7 @@ type FlushRequest struct {
 
 func (x *FlushRequest) Reset() {
 	*x = FlushRequest{}
-	mi := &file_peer_proto_msgTypes[2]
+	mi := &file_peer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -175,7 +280,7 @@ func (x *FlushRequest) String() string {
 func (*FlushRequest) ProtoMessage() {}
 
 func (x *FlushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[2]
+	mi := &file_peer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -188,7 +293,7 @@ func (x *FlushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlushRequest.ProtoReflect.Descriptor instead.
 func (*FlushRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{2}
+	return file_peer_proto_rawDescGZIP(), []int{4}
 }
 
 type FlushResponse struct {
@@ -199,7 +304,7 @@ type FlushResponse struct {
 
 func (x *FlushResponse) Reset() {
 	*x = FlushResponse{}
-	mi := &file_peer_proto_msgTypes[3]
+	mi := &file_peer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -211,7 +316,7 @@ func (x *FlushResponse) String() string {
 func (*FlushResponse) ProtoMessage() {}
 
 func (x *FlushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[3]
+	mi := &file_peer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -224,7 +329,7 @@ func (x *FlushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlushResponse.ProtoReflect.Descriptor instead.
 func (*FlushResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{3}
+	return file_peer_proto_rawDescGZIP(), []int{5}
 }
 
 type ReceiptsRequest struct {
@@ -237,7 +342,7 @@ type ReceiptsRequest struct {
 
 func (x *ReceiptsRequest) Reset() {
 	*x = ReceiptsRequest{}
-	mi := &file_peer_proto_msgTypes[4]
+	mi := &file_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -249,7 +354,7 @@ func (x *ReceiptsRequest) String() string {
 func (*ReceiptsRequest) ProtoMessage() {}
 
 func (x *ReceiptsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[4]
+	mi := &file_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -262,7 +367,7 @@ func (x *ReceiptsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiptsRequest.ProtoReflect.Descriptor instead.
 func (*ReceiptsRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{4}
+	return file_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReceiptsRequest) GetStream() string {
@@ -288,7 +393,7 @@ type ReceiptsResponse struct {
 
 func (x *ReceiptsResponse) Reset() {
 	*x = ReceiptsResponse{}
-	mi := &file_peer_proto_msgTypes[5]
+	mi := &file_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -300,7 +405,7 @@ func (x *ReceiptsResponse) String() string {
 func (*ReceiptsResponse) ProtoMessage() {}
 
 func (x *ReceiptsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[5]
+	mi := &file_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -313,7 +418,7 @@ func (x *ReceiptsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiptsResponse.ProtoReflect.Descriptor instead.
 func (*ReceiptsResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{5}
+	return file_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReceiptsResponse) GetCounted() []uint64 {
@@ -333,7 +438,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_peer_proto_msgTypes[6]
+	mi := &file_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -345,7 +450,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[6]
+	mi := &file_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -358,7 +463,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{6}
+	return file_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RestoreRequest) GetBlock() []byte {
@@ -384,7 +489,7 @@ type RestoreResponse struct {
 
 func (x *RestoreResponse) Reset() {
 	*x = RestoreResponse{}
-	mi := &file_peer_proto_msgTypes[7]
+	mi := &file_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -396,7 +501,7 @@ func (x *RestoreResponse) String() string {
 func (*RestoreResponse) ProtoMessage() {}
 
 func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[7]
+	mi := &file_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -409,7 +514,7 @@ func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
 func (*RestoreResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{7}
+	return file_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RestoreResponse) GetFull() bool {
@@ -430,7 +535,7 @@ type CountersRequest struct {
 
 func (x *CountersRequest) Reset() {
 	*x = CountersRequest{}
-	mi := &file_peer_proto_msgTypes[8]
+	mi := &file_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -442,7 +547,7 @@ func (x *CountersRequest) String() string {
 func (*CountersRequest) ProtoMessage() {}
 
 func (x *CountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[8]
+	mi := &file_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -455,7 +560,7 @@ func (x *CountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRequest.ProtoReflect.Descriptor instead.
 func (*CountersRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{8}
+	return file_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CountersRequest) GetSeed() uint64 {
@@ -496,7 +601,7 @@ type CountersResponse struct {
 
 func (x *CountersResponse) Reset() {
 	*x = CountersResponse{}
-	mi := &file_peer_proto_msgTypes[9]
+	mi := &file_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -508,7 +613,7 @@ func (x *CountersResponse) String() string {
 func (*CountersResponse) ProtoMessage() {}
 
 func (x *CountersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[9]
+	mi := &file_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -521,7 +626,7 @@ func (x *CountersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersResponse.ProtoReflect.Descriptor instead.
 func (*CountersResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{9}
+	return file_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CountersResponse) GetPage() *Chunks {
@@ -585,7 +690,7 @@ type Holds struct {
 
 func (x *Holds) Reset() {
 	*x = Holds{}
-	mi := &file_peer_proto_msgTypes[10]
+	mi := &file_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -597,7 +702,7 @@ func (x *Holds) String() string {
 func (*Holds) ProtoMessage() {}
 
 func (x *Holds) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[10]
+	mi := &file_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -610,7 +715,7 @@ func (x *Holds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Holds.ProtoReflect.Descriptor instead.
 func (*Holds) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{10}
+	return file_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Holds) GetRules() [][]byte {
@@ -688,7 +793,7 @@ type HoldReport struct {
 
 func (x *HoldReport) Reset() {
 	*x = HoldReport{}
-	mi := &file_peer_proto_msgTypes[11]
+	mi := &file_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -700,7 +805,7 @@ func (x *HoldReport) String() string {
 func (*HoldReport) ProtoMessage() {}
 
 func (x *HoldReport) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[11]
+	mi := &file_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -713,7 +818,7 @@ func (x *HoldReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport.ProtoReflect.Descriptor instead.
 func (*HoldReport) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{11}
+	return file_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *HoldReport) GetHolder() uint64 {
@@ -746,7 +851,7 @@ type HoldDifferences struct {
 
 func (x *HoldDifferences) Reset() {
 	*x = HoldDifferences{}
-	mi := &file_peer_proto_msgTypes[12]
+	mi := &file_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -758,7 +863,7 @@ func (x *HoldDifferences) String() string {
 func (*HoldDifferences) ProtoMessage() {}
 
 func (x *HoldDifferences) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[12]
+	mi := &file_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -771,7 +876,7 @@ func (x *HoldDifferences) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldDifferences.ProtoReflect.Descriptor instead.
 func (*HoldDifferences) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{12}
+	return file_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *HoldDifferences) GetPartitions() []uint32 {
@@ -793,7 +898,7 @@ type KeptRequest struct {
 
 func (x *KeptRequest) Reset() {
 	*x = KeptRequest{}
-	mi := &file_peer_proto_msgTypes[13]
+	mi := &file_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -805,7 +910,7 @@ func (x *KeptRequest) String() string {
 func (*KeptRequest) ProtoMessage() {}
 
 func (x *KeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[13]
+	mi := &file_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -818,7 +923,7 @@ func (x *KeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptRequest.ProtoReflect.Descriptor instead.
 func (*KeptRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{13}
+	return file_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *KeptRequest) GetIds() []string {
@@ -851,7 +956,7 @@ type KeptResponse struct {
 
 func (x *KeptResponse) Reset() {
 	*x = KeptResponse{}
-	mi := &file_peer_proto_msgTypes[14]
+	mi := &file_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -863,7 +968,7 @@ func (x *KeptResponse) String() string {
 func (*KeptResponse) ProtoMessage() {}
 
 func (x *KeptResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[14]
+	mi := &file_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -876,7 +981,7 @@ func (x *KeptResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptResponse.ProtoReflect.Descriptor instead.
 func (*KeptResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{14}
+	return file_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *KeptResponse) GetUnknown() []string {
@@ -899,7 +1004,7 @@ type UpdateHoldsRequest struct {
 
 func (x *UpdateHoldsRequest) Reset() {
 	*x = UpdateHoldsRequest{}
-	mi := &file_peer_proto_msgTypes[15]
+	mi := &file_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -911,7 +1016,7 @@ func (x *UpdateHoldsRequest) String() string {
 func (*UpdateHoldsRequest) ProtoMessage() {}
 
 func (x *UpdateHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[15]
+	mi := &file_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -924,7 +1029,7 @@ func (x *UpdateHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateHoldsRequest.ProtoReflect.Descriptor instead.
 func (*UpdateHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{15}
+	return file_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *UpdateHoldsRequest) GetIds() []string {
@@ -966,7 +1071,7 @@ type UpdateHoldsResponse struct {
 
 func (x *UpdateHoldsResponse) Reset() {
 	*x = UpdateHoldsResponse{}
-	mi := &file_peer_proto_msgTypes[16]
+	mi := &file_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -978,7 +1083,7 @@ func (x *UpdateHoldsResponse) String() string {
 func (*UpdateHoldsResponse) ProtoMessage() {}
 
 func (x *UpdateHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[16]
+	mi := &file_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -991,7 +1096,7 @@ func (x *UpdateHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateHoldsResponse.ProtoReflect.Descriptor instead.
 func (*UpdateHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{16}
+	return file_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *UpdateHoldsResponse) GetEnded() []string {
@@ -1028,7 +1133,7 @@ type HoldHandoff struct {
 
 func (x *HoldHandoff) Reset() {
 	*x = HoldHandoff{}
-	mi := &file_peer_proto_msgTypes[17]
+	mi := &file_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1040,7 +1145,7 @@ func (x *HoldHandoff) String() string {
 func (*HoldHandoff) ProtoMessage() {}
 
 func (x *HoldHandoff) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[17]
+	mi := &file_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1053,7 +1158,7 @@ func (x *HoldHandoff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff.ProtoReflect.Descriptor instead.
 func (*HoldHandoff) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{17}
+	return file_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *HoldHandoff) GetHolder() uint64 {
@@ -1093,7 +1198,7 @@ type AdoptHoldsResponse struct {
 
 func (x *AdoptHoldsResponse) Reset() {
 	*x = AdoptHoldsResponse{}
-	mi := &file_peer_proto_msgTypes[18]
+	mi := &file_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1105,7 +1210,7 @@ func (x *AdoptHoldsResponse) String() string {
 func (*AdoptHoldsResponse) ProtoMessage() {}
 
 func (x *AdoptHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[18]
+	mi := &file_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1118,7 +1223,7 @@ func (x *AdoptHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptHoldsResponse.ProtoReflect.Descriptor instead.
 func (*AdoptHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{18}
+	return file_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AdoptHoldsResponse) GetAdopted() bool {
@@ -1136,7 +1241,7 @@ type FindHoldsRequest struct {
 
 func (x *FindHoldsRequest) Reset() {
 	*x = FindHoldsRequest{}
-	mi := &file_peer_proto_msgTypes[19]
+	mi := &file_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1148,7 +1253,7 @@ func (x *FindHoldsRequest) String() string {
 func (*FindHoldsRequest) ProtoMessage() {}
 
 func (x *FindHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[19]
+	mi := &file_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1161,7 +1266,7 @@ func (x *FindHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsRequest.ProtoReflect.Descriptor instead.
 func (*FindHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{19}
+	return file_peer_proto_rawDescGZIP(), []int{21}
 }
 
 type FindHoldsResponse struct {
@@ -1173,7 +1278,7 @@ type FindHoldsResponse struct {
 
 func (x *FindHoldsResponse) Reset() {
 	*x = FindHoldsResponse{}
-	mi := &file_peer_proto_msgTypes[20]
+	mi := &file_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1185,7 +1290,7 @@ func (x *FindHoldsResponse) String() string {
 func (*FindHoldsResponse) ProtoMessage() {}
 
 func (x *FindHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[20]
+	mi := &file_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1198,7 +1303,7 @@ func (x *FindHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsResponse.ProtoReflect.Descriptor instead.
 func (*FindHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{20}
+	return file_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FindHoldsResponse) GetRuns() []*FindHoldsResponse_Run {
@@ -1217,7 +1322,7 @@ type HoldersRequest struct {
 
 func (x *HoldersRequest) Reset() {
 	*x = HoldersRequest{}
-	mi := &file_peer_proto_msgTypes[21]
+	mi := &file_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1229,7 +1334,7 @@ func (x *HoldersRequest) String() string {
 func (*HoldersRequest) ProtoMessage() {}
 
 func (x *HoldersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[21]
+	mi := &file_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1242,7 +1347,7 @@ func (x *HoldersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersRequest.ProtoReflect.Descriptor instead.
 func (*HoldersRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{21}
+	return file_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HoldersRequest) GetCounter() []byte {
@@ -1261,7 +1366,7 @@ type HoldersResponse struct {
 
 func (x *HoldersResponse) Reset() {
 	*x = HoldersResponse{}
-	mi := &file_peer_proto_msgTypes[22]
+	mi := &file_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1273,7 +1378,7 @@ func (x *HoldersResponse) String() string {
 func (*HoldersResponse) ProtoMessage() {}
 
 func (x *HoldersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[22]
+	mi := &file_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1286,7 +1391,7 @@ func (x *HoldersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersResponse.ProtoReflect.Descriptor instead.
 func (*HoldersResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{22}
+	return file_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HoldersResponse) GetHolders() []*HoldersResponse_Holder {
@@ -1305,7 +1410,7 @@ type ResetCountersRequest struct {
 
 func (x *ResetCountersRequest) Reset() {
 	*x = ResetCountersRequest{}
-	mi := &file_peer_proto_msgTypes[23]
+	mi := &file_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1317,7 +1422,7 @@ func (x *ResetCountersRequest) String() string {
 func (*ResetCountersRequest) ProtoMessage() {}
 
 func (x *ResetCountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[23]
+	mi := &file_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1330,7 +1435,7 @@ func (x *ResetCountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersRequest.ProtoReflect.Descriptor instead.
 func (*ResetCountersRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{23}
+	return file_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ResetCountersRequest) GetCounters() []*ResetCountersRequest_Counter {
@@ -1348,7 +1453,7 @@ type ResetCountersResponse struct {
 
 func (x *ResetCountersResponse) Reset() {
 	*x = ResetCountersResponse{}
-	mi := &file_peer_proto_msgTypes[24]
+	mi := &file_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1360,7 +1465,7 @@ func (x *ResetCountersResponse) String() string {
 func (*ResetCountersResponse) ProtoMessage() {}
 
 func (x *ResetCountersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[24]
+	mi := &file_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1373,7 +1478,7 @@ func (x *ResetCountersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersResponse.ProtoReflect.Descriptor instead.
 func (*ResetCountersResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{24}
+	return file_peer_proto_rawDescGZIP(), []int{26}
 }
 
 type HelloRequest struct {
@@ -1387,7 +1492,7 @@ type HelloRequest struct {
 
 func (x *HelloRequest) Reset() {
 	*x = HelloRequest{}
-	mi := &file_peer_proto_msgTypes[25]
+	mi := &file_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1399,7 +1504,7 @@ func (x *HelloRequest) String() string {
 func (*HelloRequest) ProtoMessage() {}
 
 func (x *HelloRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[25]
+	mi := &file_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1412,7 +1517,7 @@ func (x *HelloRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloRequest.ProtoReflect.Descriptor instead.
 func (*HelloRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{25}
+	return file_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *HelloRequest) GetBucketDigests() []byte {
@@ -1437,7 +1542,7 @@ type HelloResponse struct {
 
 func (x *HelloResponse) Reset() {
 	*x = HelloResponse{}
-	mi := &file_peer_proto_msgTypes[26]
+	mi := &file_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1449,7 +1554,7 @@ func (x *HelloResponse) String() string {
 func (*HelloResponse) ProtoMessage() {}
 
 func (x *HelloResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[26]
+	mi := &file_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1462,7 +1567,7 @@ func (x *HelloResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloResponse.ProtoReflect.Descriptor instead.
 func (*HelloResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{26}
+	return file_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HelloResponse) GetHistory() []byte {
@@ -1521,7 +1626,7 @@ type GlobalLimit struct {
 
 func (x *GlobalLimit) Reset() {
 	*x = GlobalLimit{}
-	mi := &file_peer_proto_msgTypes[27]
+	mi := &file_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1533,7 +1638,7 @@ func (x *GlobalLimit) String() string {
 func (*GlobalLimit) ProtoMessage() {}
 
 func (x *GlobalLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[27]
+	mi := &file_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1546,7 +1651,7 @@ func (x *GlobalLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GlobalLimit.ProtoReflect.Descriptor instead.
 func (*GlobalLimit) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{27}
+	return file_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GlobalLimit) GetKey() uint64 {
@@ -1594,7 +1699,7 @@ type LeaseRequests struct {
 
 func (x *LeaseRequests) Reset() {
 	*x = LeaseRequests{}
-	mi := &file_peer_proto_msgTypes[28]
+	mi := &file_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +1711,7 @@ func (x *LeaseRequests) String() string {
 func (*LeaseRequests) ProtoMessage() {}
 
 func (x *LeaseRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[28]
+	mi := &file_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +1724,7 @@ func (x *LeaseRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequests.ProtoReflect.Descriptor instead.
 func (*LeaseRequests) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{28}
+	return file_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *LeaseRequests) GetRequests() []*LeaseRequests_Request {
@@ -1639,7 +1744,7 @@ type LeaseReplies struct {
 
 func (x *LeaseReplies) Reset() {
 	*x = LeaseReplies{}
-	mi := &file_peer_proto_msgTypes[29]
+	mi := &file_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1651,7 +1756,7 @@ func (x *LeaseReplies) String() string {
 func (*LeaseReplies) ProtoMessage() {}
 
 func (x *LeaseReplies) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[29]
+	mi := &file_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1664,7 +1769,7 @@ func (x *LeaseReplies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseReplies.ProtoReflect.Descriptor instead.
 func (*LeaseReplies) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{29}
+	return file_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LeaseReplies) GetReplies() []*LeaseReplies_Reply {
@@ -1756,7 +1861,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_peer_proto_msgTypes[30]
+	mi := &file_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1768,7 +1873,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[30]
+	mi := &file_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1781,7 +1886,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{30}
+	return file_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Frame) GetId() uint64 {
@@ -1821,7 +1926,7 @@ type Goaway struct {
 
 func (x *Goaway) Reset() {
 	*x = Goaway{}
-	mi := &file_peer_proto_msgTypes[31]
+	mi := &file_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1833,7 +1938,7 @@ func (x *Goaway) String() string {
 func (*Goaway) ProtoMessage() {}
 
 func (x *Goaway) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[31]
+	mi := &file_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1846,7 +1951,7 @@ func (x *Goaway) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Goaway.ProtoReflect.Descriptor instead.
 func (*Goaway) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{31}
+	return file_peer_proto_rawDescGZIP(), []int{33}
 }
 
 // TransferMessage is one message of package owner/transfer. What a node makes of each of them, in
@@ -1885,7 +1990,7 @@ type TransferMessage struct {
 
 func (x *TransferMessage) Reset() {
 	*x = TransferMessage{}
-	mi := &file_peer_proto_msgTypes[32]
+	mi := &file_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1897,7 +2002,7 @@ func (x *TransferMessage) String() string {
 func (*TransferMessage) ProtoMessage() {}
 
 func (x *TransferMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[32]
+	mi := &file_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1910,7 +2015,7 @@ func (x *TransferMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMessage.ProtoReflect.Descriptor instead.
 func (*TransferMessage) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{32}
+	return file_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *TransferMessage) GetMessage() isTransferMessage_Message {
@@ -2121,7 +2226,7 @@ type Records struct {
 
 func (x *Records) Reset() {
 	*x = Records{}
-	mi := &file_peer_proto_msgTypes[33]
+	mi := &file_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2133,7 +2238,7 @@ func (x *Records) String() string {
 func (*Records) ProtoMessage() {}
 
 func (x *Records) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[33]
+	mi := &file_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2146,7 +2251,7 @@ func (x *Records) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Records.ProtoReflect.Descriptor instead.
 func (*Records) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{33}
+	return file_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Records) GetNodes() [][]byte {
@@ -2221,7 +2326,7 @@ type Chunks struct {
 
 func (x *Chunks) Reset() {
 	*x = Chunks{}
-	mi := &file_peer_proto_msgTypes[34]
+	mi := &file_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2233,7 +2338,7 @@ func (x *Chunks) String() string {
 func (*Chunks) ProtoMessage() {}
 
 func (x *Chunks) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[34]
+	mi := &file_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2246,7 +2351,7 @@ func (x *Chunks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chunks.ProtoReflect.Descriptor instead.
 func (*Chunks) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{34}
+	return file_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Chunks) GetCounters() []byte {
@@ -2326,7 +2431,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_peer_proto_msgTypes[35]
+	mi := &file_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2338,7 +2443,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[35]
+	mi := &file_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2351,7 +2456,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{35}
+	return file_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Marks) GetMarks() []*Mark {
@@ -2390,7 +2495,7 @@ type Mark struct {
 
 func (x *Mark) Reset() {
 	*x = Mark{}
-	mi := &file_peer_proto_msgTypes[36]
+	mi := &file_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2402,7 +2507,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[36]
+	mi := &file_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2415,7 +2520,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{36}
+	return file_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Mark) GetPlace() uint32 {
@@ -2476,7 +2581,7 @@ type Members struct {
 
 func (x *Members) Reset() {
 	*x = Members{}
-	mi := &file_peer_proto_msgTypes[37]
+	mi := &file_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2488,7 +2593,7 @@ func (x *Members) String() string {
 func (*Members) ProtoMessage() {}
 
 func (x *Members) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[37]
+	mi := &file_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2501,7 +2606,7 @@ func (x *Members) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Members.ProtoReflect.Descriptor instead.
 func (*Members) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{37}
+	return file_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Members) GetRecords() *Records {
@@ -2542,7 +2647,7 @@ type Acquire struct {
 
 func (x *Acquire) Reset() {
 	*x = Acquire{}
-	mi := &file_peer_proto_msgTypes[38]
+	mi := &file_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2554,7 +2659,7 @@ func (x *Acquire) String() string {
 func (*Acquire) ProtoMessage() {}
 
 func (x *Acquire) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[38]
+	mi := &file_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2567,7 +2672,7 @@ func (x *Acquire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquire.ProtoReflect.Descriptor instead.
 func (*Acquire) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{38}
+	return file_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Acquire) GetRecords() *Records {
@@ -2643,7 +2748,7 @@ type AcquireReply struct {
 
 func (x *AcquireReply) Reset() {
 	*x = AcquireReply{}
-	mi := &file_peer_proto_msgTypes[39]
+	mi := &file_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2655,7 +2760,7 @@ func (x *AcquireReply) String() string {
 func (*AcquireReply) ProtoMessage() {}
 
 func (x *AcquireReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[39]
+	mi := &file_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2668,7 +2773,7 @@ func (x *AcquireReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcquireReply.ProtoReflect.Descriptor instead.
 func (*AcquireReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{39}
+	return file_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *AcquireReply) GetRecords() *Records {
@@ -2748,7 +2853,7 @@ type Releases struct {
 
 func (x *Releases) Reset() {
 	*x = Releases{}
-	mi := &file_peer_proto_msgTypes[40]
+	mi := &file_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2760,7 +2865,7 @@ func (x *Releases) String() string {
 func (*Releases) ProtoMessage() {}
 
 func (x *Releases) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[40]
+	mi := &file_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2773,7 +2878,7 @@ func (x *Releases) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Releases.ProtoReflect.Descriptor instead.
 func (*Releases) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{40}
+	return file_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Releases) GetPartitions() []uint32 {
@@ -2817,7 +2922,7 @@ type Offer struct {
 
 func (x *Offer) Reset() {
 	*x = Offer{}
-	mi := &file_peer_proto_msgTypes[41]
+	mi := &file_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2829,7 +2934,7 @@ func (x *Offer) String() string {
 func (*Offer) ProtoMessage() {}
 
 func (x *Offer) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[41]
+	mi := &file_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2842,7 +2947,7 @@ func (x *Offer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offer.ProtoReflect.Descriptor instead.
 func (*Offer) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{41}
+	return file_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Offer) GetRecords() *Records {
@@ -2892,7 +2997,7 @@ type Replicate struct {
 
 func (x *Replicate) Reset() {
 	*x = Replicate{}
-	mi := &file_peer_proto_msgTypes[42]
+	mi := &file_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2904,7 +3009,7 @@ func (x *Replicate) String() string {
 func (*Replicate) ProtoMessage() {}
 
 func (x *Replicate) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[42]
+	mi := &file_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2917,7 +3022,7 @@ func (x *Replicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicate.ProtoReflect.Descriptor instead.
 func (*Replicate) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{42}
+	return file_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Replicate) GetPartitions() []uint32 {
@@ -2962,7 +3067,7 @@ type ReplicateReply struct {
 
 func (x *ReplicateReply) Reset() {
 	*x = ReplicateReply{}
-	mi := &file_peer_proto_msgTypes[43]
+	mi := &file_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2974,7 +3079,7 @@ func (x *ReplicateReply) String() string {
 func (*ReplicateReply) ProtoMessage() {}
 
 func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[43]
+	mi := &file_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2987,7 +3092,7 @@ func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicateReply.ProtoReflect.Descriptor instead.
 func (*ReplicateReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{43}
+	return file_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReplicateReply) GetPartitions() []uint32 {
@@ -3029,7 +3134,7 @@ type Drop struct {
 
 func (x *Drop) Reset() {
 	*x = Drop{}
-	mi := &file_peer_proto_msgTypes[44]
+	mi := &file_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3041,7 +3146,7 @@ func (x *Drop) String() string {
 func (*Drop) ProtoMessage() {}
 
 func (x *Drop) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[44]
+	mi := &file_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3054,7 +3159,7 @@ func (x *Drop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drop.ProtoReflect.Descriptor instead.
 func (*Drop) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{44}
+	return file_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Drop) GetPartitions() []uint32 {
@@ -3077,7 +3182,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_peer_proto_msgTypes[45]
+	mi := &file_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3089,7 +3194,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[45]
+	mi := &file_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3102,7 +3207,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{45}
+	return file_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Heartbeat) GetAt() int64 {
@@ -3131,7 +3236,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_peer_proto_msgTypes[46]
+	mi := &file_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3143,7 +3248,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[46]
+	mi := &file_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3156,7 +3261,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{46}
+	return file_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *HeartbeatReply) GetAt() int64 {
@@ -3192,7 +3297,7 @@ type RulesRequest struct {
 
 func (x *RulesRequest) Reset() {
 	*x = RulesRequest{}
-	mi := &file_peer_proto_msgTypes[47]
+	mi := &file_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3204,7 +3309,7 @@ func (x *RulesRequest) String() string {
 func (*RulesRequest) ProtoMessage() {}
 
 func (x *RulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[47]
+	mi := &file_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3217,7 +3322,7 @@ func (x *RulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesRequest.ProtoReflect.Descriptor instead.
 func (*RulesRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{47}
+	return file_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RulesRequest) GetDigest() uint64 {
@@ -3277,7 +3382,7 @@ type RulesResponse struct {
 
 func (x *RulesResponse) Reset() {
 	*x = RulesResponse{}
-	mi := &file_peer_proto_msgTypes[48]
+	mi := &file_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3289,7 +3394,7 @@ func (x *RulesResponse) String() string {
 func (*RulesResponse) ProtoMessage() {}
 
 func (x *RulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[48]
+	mi := &file_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3302,7 +3407,7 @@ func (x *RulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesResponse.ProtoReflect.Descriptor instead.
 func (*RulesResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{48}
+	return file_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RulesResponse) GetUnknown() bool {
@@ -3340,7 +3445,7 @@ type RulesEntry struct {
 
 func (x *RulesEntry) Reset() {
 	*x = RulesEntry{}
-	mi := &file_peer_proto_msgTypes[49]
+	mi := &file_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3352,7 +3457,7 @@ func (x *RulesEntry) String() string {
 func (*RulesEntry) ProtoMessage() {}
 
 func (x *RulesEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[49]
+	mi := &file_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3365,7 +3470,7 @@ func (x *RulesEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesEntry.ProtoReflect.Descriptor instead.
 func (*RulesEntry) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{49}
+	return file_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RulesEntry) GetKind() []byte {
@@ -3411,7 +3516,7 @@ type StoreRulesRequest struct {
 
 func (x *StoreRulesRequest) Reset() {
 	*x = StoreRulesRequest{}
-	mi := &file_peer_proto_msgTypes[50]
+	mi := &file_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3423,7 +3528,7 @@ func (x *StoreRulesRequest) String() string {
 func (*StoreRulesRequest) ProtoMessage() {}
 
 func (x *StoreRulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[50]
+	mi := &file_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3436,7 +3541,7 @@ func (x *StoreRulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRulesRequest.ProtoReflect.Descriptor instead.
 func (*StoreRulesRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{50}
+	return file_peer_proto_rawDescGZIP(), []int{52}
 }
 
 type StoreRulesResponse struct {
@@ -3447,7 +3552,7 @@ type StoreRulesResponse struct {
 
 func (x *StoreRulesResponse) Reset() {
 	*x = StoreRulesResponse{}
-	mi := &file_peer_proto_msgTypes[51]
+	mi := &file_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3459,7 +3564,7 @@ func (x *StoreRulesResponse) String() string {
 func (*StoreRulesResponse) ProtoMessage() {}
 
 func (x *StoreRulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[51]
+	mi := &file_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3472,7 +3577,7 @@ func (x *StoreRulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRulesResponse.ProtoReflect.Descriptor instead.
 func (*StoreRulesResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{51}
+	return file_peer_proto_rawDescGZIP(), []int{53}
 }
 
 // ListRequest asks for a list.
@@ -3484,7 +3589,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_peer_proto_msgTypes[52]
+	mi := &file_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3496,7 +3601,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[52]
+	mi := &file_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3509,7 +3614,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{52}
+	return file_peer_proto_rawDescGZIP(), []int{54}
 }
 
 // ListResponse is the members that owned counters when the node last knew. It is empty when it
@@ -3525,7 +3630,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_peer_proto_msgTypes[53]
+	mi := &file_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3537,7 +3642,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[53]
+	mi := &file_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3550,7 +3655,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{53}
+	return file_peer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ListResponse) GetCount() uint64 {
@@ -3583,7 +3688,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_peer_proto_msgTypes[54]
+	mi := &file_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3595,7 +3700,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[54]
+	mi := &file_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3608,7 +3713,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{54}
+	return file_peer_proto_rawDescGZIP(), []int{56}
 }
 
 // ReachResponse says what came of it.
@@ -3621,7 +3726,7 @@ type ReachResponse struct {
 
 func (x *ReachResponse) Reset() {
 	*x = ReachResponse{}
-	mi := &file_peer_proto_msgTypes[55]
+	mi := &file_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3633,7 +3738,7 @@ func (x *ReachResponse) String() string {
 func (*ReachResponse) ProtoMessage() {}
 
 func (x *ReachResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[55]
+	mi := &file_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3646,7 +3751,7 @@ func (x *ReachResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachResponse.ProtoReflect.Descriptor instead.
 func (*ReachResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{55}
+	return file_peer_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ReachResponse) GetError() string {
@@ -3664,7 +3769,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_peer_proto_msgTypes[56]
+	mi := &file_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3676,7 +3781,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[56]
+	mi := &file_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3689,7 +3794,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{56}
+	return file_peer_proto_rawDescGZIP(), []int{58}
 }
 
 type ReportResponse struct {
@@ -3702,7 +3807,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_peer_proto_msgTypes[57]
+	mi := &file_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3714,7 +3819,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[57]
+	mi := &file_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3727,7 +3832,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{57}
+	return file_peer_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ReportResponse) GetJson() []byte {
@@ -3749,7 +3854,7 @@ type HoldReport_Sum struct {
 
 func (x *HoldReport_Sum) Reset() {
 	*x = HoldReport_Sum{}
-	mi := &file_peer_proto_msgTypes[60]
+	mi := &file_peer_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3761,7 +3866,7 @@ func (x *HoldReport_Sum) String() string {
 func (*HoldReport_Sum) ProtoMessage() {}
 
 func (x *HoldReport_Sum) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[60]
+	mi := &file_peer_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3774,7 +3879,7 @@ func (x *HoldReport_Sum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport_Sum.ProtoReflect.Descriptor instead.
 func (*HoldReport_Sum) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{11, 0}
+	return file_peer_proto_rawDescGZIP(), []int{13, 0}
 }
 
 func (x *HoldReport_Sum) GetPartition() uint32 {
@@ -3816,7 +3921,7 @@ type HoldReport_List struct {
 
 func (x *HoldReport_List) Reset() {
 	*x = HoldReport_List{}
-	mi := &file_peer_proto_msgTypes[61]
+	mi := &file_peer_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3828,7 +3933,7 @@ func (x *HoldReport_List) String() string {
 func (*HoldReport_List) ProtoMessage() {}
 
 func (x *HoldReport_List) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[61]
+	mi := &file_peer_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3841,7 +3946,7 @@ func (x *HoldReport_List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport_List.ProtoReflect.Descriptor instead.
 func (*HoldReport_List) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{11, 1}
+	return file_peer_proto_rawDescGZIP(), []int{13, 1}
 }
 
 func (x *HoldReport_List) GetPartition() uint32 {
@@ -3876,7 +3981,7 @@ type HoldHandoff_Rule struct {
 
 func (x *HoldHandoff_Rule) Reset() {
 	*x = HoldHandoff_Rule{}
-	mi := &file_peer_proto_msgTypes[62]
+	mi := &file_peer_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3888,7 +3993,7 @@ func (x *HoldHandoff_Rule) String() string {
 func (*HoldHandoff_Rule) ProtoMessage() {}
 
 func (x *HoldHandoff_Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[62]
+	mi := &file_peer_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3901,7 +4006,7 @@ func (x *HoldHandoff_Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Rule.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Rule) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{17, 0}
+	return file_peer_proto_rawDescGZIP(), []int{19, 0}
 }
 
 func (x *HoldHandoff_Rule) GetSpec() []byte {
@@ -3942,7 +4047,7 @@ type HoldHandoff_Part struct {
 
 func (x *HoldHandoff_Part) Reset() {
 	*x = HoldHandoff_Part{}
-	mi := &file_peer_proto_msgTypes[63]
+	mi := &file_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3954,7 +4059,7 @@ func (x *HoldHandoff_Part) String() string {
 func (*HoldHandoff_Part) ProtoMessage() {}
 
 func (x *HoldHandoff_Part) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[63]
+	mi := &file_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3967,7 +4072,7 @@ func (x *HoldHandoff_Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Part.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Part) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{17, 1}
+	return file_peer_proto_rawDescGZIP(), []int{19, 1}
 }
 
 func (x *HoldHandoff_Part) GetSerial() uint64 {
@@ -4045,7 +4150,7 @@ type HoldHandoff_Hold struct {
 
 func (x *HoldHandoff_Hold) Reset() {
 	*x = HoldHandoff_Hold{}
-	mi := &file_peer_proto_msgTypes[64]
+	mi := &file_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4057,7 +4162,7 @@ func (x *HoldHandoff_Hold) String() string {
 func (*HoldHandoff_Hold) ProtoMessage() {}
 
 func (x *HoldHandoff_Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[64]
+	mi := &file_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4070,7 +4175,7 @@ func (x *HoldHandoff_Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Hold.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Hold) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{17, 2}
+	return file_peer_proto_rawDescGZIP(), []int{19, 2}
 }
 
 func (x *HoldHandoff_Hold) GetId() []byte {
@@ -4111,7 +4216,7 @@ type FindHoldsResponse_Run struct {
 
 func (x *FindHoldsResponse_Run) Reset() {
 	*x = FindHoldsResponse_Run{}
-	mi := &file_peer_proto_msgTypes[65]
+	mi := &file_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4123,7 +4228,7 @@ func (x *FindHoldsResponse_Run) String() string {
 func (*FindHoldsResponse_Run) ProtoMessage() {}
 
 func (x *FindHoldsResponse_Run) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[65]
+	mi := &file_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4136,7 +4241,7 @@ func (x *FindHoldsResponse_Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsResponse_Run.ProtoReflect.Descriptor instead.
 func (*FindHoldsResponse_Run) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{20, 0}
+	return file_peer_proto_rawDescGZIP(), []int{22, 0}
 }
 
 func (x *FindHoldsResponse_Run) GetTag() string {
@@ -4165,7 +4270,7 @@ type HoldersResponse_Holder struct {
 
 func (x *HoldersResponse_Holder) Reset() {
 	*x = HoldersResponse_Holder{}
-	mi := &file_peer_proto_msgTypes[66]
+	mi := &file_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4177,7 +4282,7 @@ func (x *HoldersResponse_Holder) String() string {
 func (*HoldersResponse_Holder) ProtoMessage() {}
 
 func (x *HoldersResponse_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[66]
+	mi := &file_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4190,7 +4295,7 @@ func (x *HoldersResponse_Holder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersResponse_Holder.ProtoReflect.Descriptor instead.
 func (*HoldersResponse_Holder) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{22, 0}
+	return file_peer_proto_rawDescGZIP(), []int{24, 0}
 }
 
 func (x *HoldersResponse_Holder) GetNode() []byte {
@@ -4231,7 +4336,7 @@ type ResetCountersRequest_Counter struct {
 
 func (x *ResetCountersRequest_Counter) Reset() {
 	*x = ResetCountersRequest_Counter{}
-	mi := &file_peer_proto_msgTypes[67]
+	mi := &file_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4243,7 +4348,7 @@ func (x *ResetCountersRequest_Counter) String() string {
 func (*ResetCountersRequest_Counter) ProtoMessage() {}
 
 func (x *ResetCountersRequest_Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[67]
+	mi := &file_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4256,7 +4361,7 @@ func (x *ResetCountersRequest_Counter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersRequest_Counter.ProtoReflect.Descriptor instead.
 func (*ResetCountersRequest_Counter) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{23, 0}
+	return file_peer_proto_rawDescGZIP(), []int{25, 0}
 }
 
 func (x *ResetCountersRequest_Counter) GetName() []byte {
@@ -4291,7 +4396,7 @@ type LeaseRequests_Request struct {
 
 func (x *LeaseRequests_Request) Reset() {
 	*x = LeaseRequests_Request{}
-	mi := &file_peer_proto_msgTypes[68]
+	mi := &file_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4303,7 +4408,7 @@ func (x *LeaseRequests_Request) String() string {
 func (*LeaseRequests_Request) ProtoMessage() {}
 
 func (x *LeaseRequests_Request) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[68]
+	mi := &file_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4316,7 +4421,7 @@ func (x *LeaseRequests_Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequests_Request.ProtoReflect.Descriptor instead.
 func (*LeaseRequests_Request) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{28, 0}
+	return file_peer_proto_rawDescGZIP(), []int{30, 0}
 }
 
 func (x *LeaseRequests_Request) GetCounter() []byte {
@@ -4403,7 +4508,7 @@ type LeaseReplies_Reply struct {
 
 func (x *LeaseReplies_Reply) Reset() {
 	*x = LeaseReplies_Reply{}
-	mi := &file_peer_proto_msgTypes[69]
+	mi := &file_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4415,7 +4520,7 @@ func (x *LeaseReplies_Reply) String() string {
 func (*LeaseReplies_Reply) ProtoMessage() {}
 
 func (x *LeaseReplies_Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[69]
+	mi := &file_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4428,7 +4533,7 @@ func (x *LeaseReplies_Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseReplies_Reply.ProtoReflect.Descriptor instead.
 func (*LeaseReplies_Reply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{29, 0}
+	return file_peer_proto_rawDescGZIP(), []int{31, 0}
 }
 
 func (x *LeaseReplies_Reply) GetDecided() bool {
@@ -4482,7 +4587,13 @@ const file_peer_proto_rawDesc = "" +
 	"\rForgetRequest\x12\x12\n" +
 	"\x04high\x18\x01 \x03(\x06R\x04high\x12\x10\n" +
 	"\x03low\x18\x02 \x03(\x06R\x03low\"\x10\n" +
-	"\x0eForgetResponse\"\x0e\n" +
+	"\x0eForgetResponse\".\n" +
+	"\x13RecentResetsRequest\x12\x17\n" +
+	"\amax_age\x18\x01 \x01(\x03R\x06maxAge\"N\n" +
+	"\x14RecentResetsResponse\x12\x12\n" +
+	"\x04high\x18\x01 \x03(\x06R\x04high\x12\x10\n" +
+	"\x03low\x18\x02 \x03(\x06R\x03low\x12\x10\n" +
+	"\x03age\x18\x03 \x03(\x03R\x03age\"\x0e\n" +
 	"\fFlushRequest\"\x0f\n" +
 	"\rFlushResponse\"J\n" +
 	"\x0fReceiptsRequest\x12\x16\n" +
@@ -4794,7 +4905,7 @@ const file_peer_proto_rawDesc = "" +
 	"\x05error\x18\x01 \x01(\tR\x05error\"\x0f\n" +
 	"\rReportRequest\"$\n" +
 	"\x0eReportResponse\x12\x12\n" +
-	"\x04json\x18\x01 \x01(\fR\x04json2\x81\f\n" +
+	"\x04json\x18\x01 \x01(\fR\x04json2\xe2\f\n" +
 	"\x04Peer\x12@\n" +
 	"\x06Checks\x12\x18.ringlimit.peer.v1.Frame\x1a\x18.ringlimit.peer.v1.Frame(\x010\x01\x12M\n" +
 	"\bTransfer\x12\".ringlimit.peer.v1.TransferMessage\x1a\x19.ringlimit.peer.v1.Goaway(\x010\x01\x12N\n" +
@@ -4812,7 +4923,8 @@ const file_peer_proto_rawDesc = "" +
 	"AdoptHolds\x12\x1e.ringlimit.peer.v1.HoldHandoff\x1a%.ringlimit.peer.v1.AdoptHoldsResponse(\x01\x12V\n" +
 	"\tFindHolds\x12#.ringlimit.peer.v1.FindHoldsRequest\x1a$.ringlimit.peer.v1.FindHoldsResponse\x12P\n" +
 	"\aHolders\x12!.ringlimit.peer.v1.HoldersRequest\x1a\".ringlimit.peer.v1.HoldersResponse\x12M\n" +
-	"\x06Forget\x12 .ringlimit.peer.v1.ForgetRequest\x1a!.ringlimit.peer.v1.ForgetResponse\x12J\n" +
+	"\x06Forget\x12 .ringlimit.peer.v1.ForgetRequest\x1a!.ringlimit.peer.v1.ForgetResponse\x12_\n" +
+	"\fRecentResets\x12&.ringlimit.peer.v1.RecentResetsRequest\x1a'.ringlimit.peer.v1.RecentResetsResponse\x12J\n" +
 	"\x05Flush\x12\x1f.ringlimit.peer.v1.FlushRequest\x1a .ringlimit.peer.v1.FlushResponse\x12S\n" +
 	"\bReceipts\x12\".ringlimit.peer.v1.ReceiptsRequest\x1a#.ringlimit.peer.v1.ReceiptsResponse\x12P\n" +
 	"\aRestore\x12!.ringlimit.peer.v1.RestoreRequest\x1a\".ringlimit.peer.v1.RestoreResponse\x12S\n" +
@@ -4834,168 +4946,172 @@ func file_peer_proto_rawDescGZIP() []byte {
 	return file_peer_proto_rawDescData
 }
 
-var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
+var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
 var file_peer_proto_goTypes = []any{
 	(*ForgetRequest)(nil),                // 0: ringlimit.peer.v1.ForgetRequest
 	(*ForgetResponse)(nil),               // 1: ringlimit.peer.v1.ForgetResponse
-	(*FlushRequest)(nil),                 // 2: ringlimit.peer.v1.FlushRequest
-	(*FlushResponse)(nil),                // 3: ringlimit.peer.v1.FlushResponse
-	(*ReceiptsRequest)(nil),              // 4: ringlimit.peer.v1.ReceiptsRequest
-	(*ReceiptsResponse)(nil),             // 5: ringlimit.peer.v1.ReceiptsResponse
-	(*RestoreRequest)(nil),               // 6: ringlimit.peer.v1.RestoreRequest
-	(*RestoreResponse)(nil),              // 7: ringlimit.peer.v1.RestoreResponse
-	(*CountersRequest)(nil),              // 8: ringlimit.peer.v1.CountersRequest
-	(*CountersResponse)(nil),             // 9: ringlimit.peer.v1.CountersResponse
-	(*Holds)(nil),                        // 10: ringlimit.peer.v1.Holds
-	(*HoldReport)(nil),                   // 11: ringlimit.peer.v1.HoldReport
-	(*HoldDifferences)(nil),              // 12: ringlimit.peer.v1.HoldDifferences
-	(*KeptRequest)(nil),                  // 13: ringlimit.peer.v1.KeptRequest
-	(*KeptResponse)(nil),                 // 14: ringlimit.peer.v1.KeptResponse
-	(*UpdateHoldsRequest)(nil),           // 15: ringlimit.peer.v1.UpdateHoldsRequest
-	(*UpdateHoldsResponse)(nil),          // 16: ringlimit.peer.v1.UpdateHoldsResponse
-	(*HoldHandoff)(nil),                  // 17: ringlimit.peer.v1.HoldHandoff
-	(*AdoptHoldsResponse)(nil),           // 18: ringlimit.peer.v1.AdoptHoldsResponse
-	(*FindHoldsRequest)(nil),             // 19: ringlimit.peer.v1.FindHoldsRequest
-	(*FindHoldsResponse)(nil),            // 20: ringlimit.peer.v1.FindHoldsResponse
-	(*HoldersRequest)(nil),               // 21: ringlimit.peer.v1.HoldersRequest
-	(*HoldersResponse)(nil),              // 22: ringlimit.peer.v1.HoldersResponse
-	(*ResetCountersRequest)(nil),         // 23: ringlimit.peer.v1.ResetCountersRequest
-	(*ResetCountersResponse)(nil),        // 24: ringlimit.peer.v1.ResetCountersResponse
-	(*HelloRequest)(nil),                 // 25: ringlimit.peer.v1.HelloRequest
-	(*HelloResponse)(nil),                // 26: ringlimit.peer.v1.HelloResponse
-	(*GlobalLimit)(nil),                  // 27: ringlimit.peer.v1.GlobalLimit
-	(*LeaseRequests)(nil),                // 28: ringlimit.peer.v1.LeaseRequests
-	(*LeaseReplies)(nil),                 // 29: ringlimit.peer.v1.LeaseReplies
-	(*Frame)(nil),                        // 30: ringlimit.peer.v1.Frame
-	(*Goaway)(nil),                       // 31: ringlimit.peer.v1.Goaway
-	(*TransferMessage)(nil),              // 32: ringlimit.peer.v1.TransferMessage
-	(*Records)(nil),                      // 33: ringlimit.peer.v1.Records
-	(*Chunks)(nil),                       // 34: ringlimit.peer.v1.Chunks
-	(*Marks)(nil),                        // 35: ringlimit.peer.v1.Marks
-	(*Mark)(nil),                         // 36: ringlimit.peer.v1.Mark
-	(*Members)(nil),                      // 37: ringlimit.peer.v1.Members
-	(*Acquire)(nil),                      // 38: ringlimit.peer.v1.Acquire
-	(*AcquireReply)(nil),                 // 39: ringlimit.peer.v1.AcquireReply
-	(*Releases)(nil),                     // 40: ringlimit.peer.v1.Releases
-	(*Offer)(nil),                        // 41: ringlimit.peer.v1.Offer
-	(*Replicate)(nil),                    // 42: ringlimit.peer.v1.Replicate
-	(*ReplicateReply)(nil),               // 43: ringlimit.peer.v1.ReplicateReply
-	(*Drop)(nil),                         // 44: ringlimit.peer.v1.Drop
-	(*Heartbeat)(nil),                    // 45: ringlimit.peer.v1.Heartbeat
-	(*HeartbeatReply)(nil),               // 46: ringlimit.peer.v1.HeartbeatReply
-	(*RulesRequest)(nil),                 // 47: ringlimit.peer.v1.RulesRequest
-	(*RulesResponse)(nil),                // 48: ringlimit.peer.v1.RulesResponse
-	(*RulesEntry)(nil),                   // 49: ringlimit.peer.v1.RulesEntry
-	(*StoreRulesRequest)(nil),            // 50: ringlimit.peer.v1.StoreRulesRequest
-	(*StoreRulesResponse)(nil),           // 51: ringlimit.peer.v1.StoreRulesResponse
-	(*ListRequest)(nil),                  // 52: ringlimit.peer.v1.ListRequest
-	(*ListResponse)(nil),                 // 53: ringlimit.peer.v1.ListResponse
-	(*ReachRequest)(nil),                 // 54: ringlimit.peer.v1.ReachRequest
-	(*ReachResponse)(nil),                // 55: ringlimit.peer.v1.ReachResponse
-	(*ReportRequest)(nil),                // 56: ringlimit.peer.v1.ReportRequest
-	(*ReportResponse)(nil),               // 57: ringlimit.peer.v1.ReportResponse
-	nil,                                  // 58: ringlimit.peer.v1.CountersResponse.InUseEntry
-	nil,                                  // 59: ringlimit.peer.v1.CountersResponse.BorrowedEntry
-	(*HoldReport_Sum)(nil),               // 60: ringlimit.peer.v1.HoldReport.Sum
-	(*HoldReport_List)(nil),              // 61: ringlimit.peer.v1.HoldReport.List
-	(*HoldHandoff_Rule)(nil),             // 62: ringlimit.peer.v1.HoldHandoff.Rule
-	(*HoldHandoff_Part)(nil),             // 63: ringlimit.peer.v1.HoldHandoff.Part
-	(*HoldHandoff_Hold)(nil),             // 64: ringlimit.peer.v1.HoldHandoff.Hold
-	(*FindHoldsResponse_Run)(nil),        // 65: ringlimit.peer.v1.FindHoldsResponse.Run
-	(*HoldersResponse_Holder)(nil),       // 66: ringlimit.peer.v1.HoldersResponse.Holder
-	(*ResetCountersRequest_Counter)(nil), // 67: ringlimit.peer.v1.ResetCountersRequest.Counter
-	(*LeaseRequests_Request)(nil),        // 68: ringlimit.peer.v1.LeaseRequests.Request
-	(*LeaseReplies_Reply)(nil),           // 69: ringlimit.peer.v1.LeaseReplies.Reply
-	nil,                                  // 70: ringlimit.peer.v1.Chunks.HeldEntry
-	nil,                                  // 71: ringlimit.peer.v1.Chunks.HoldsEntry
+	(*RecentResetsRequest)(nil),          // 2: ringlimit.peer.v1.RecentResetsRequest
+	(*RecentResetsResponse)(nil),         // 3: ringlimit.peer.v1.RecentResetsResponse
+	(*FlushRequest)(nil),                 // 4: ringlimit.peer.v1.FlushRequest
+	(*FlushResponse)(nil),                // 5: ringlimit.peer.v1.FlushResponse
+	(*ReceiptsRequest)(nil),              // 6: ringlimit.peer.v1.ReceiptsRequest
+	(*ReceiptsResponse)(nil),             // 7: ringlimit.peer.v1.ReceiptsResponse
+	(*RestoreRequest)(nil),               // 8: ringlimit.peer.v1.RestoreRequest
+	(*RestoreResponse)(nil),              // 9: ringlimit.peer.v1.RestoreResponse
+	(*CountersRequest)(nil),              // 10: ringlimit.peer.v1.CountersRequest
+	(*CountersResponse)(nil),             // 11: ringlimit.peer.v1.CountersResponse
+	(*Holds)(nil),                        // 12: ringlimit.peer.v1.Holds
+	(*HoldReport)(nil),                   // 13: ringlimit.peer.v1.HoldReport
+	(*HoldDifferences)(nil),              // 14: ringlimit.peer.v1.HoldDifferences
+	(*KeptRequest)(nil),                  // 15: ringlimit.peer.v1.KeptRequest
+	(*KeptResponse)(nil),                 // 16: ringlimit.peer.v1.KeptResponse
+	(*UpdateHoldsRequest)(nil),           // 17: ringlimit.peer.v1.UpdateHoldsRequest
+	(*UpdateHoldsResponse)(nil),          // 18: ringlimit.peer.v1.UpdateHoldsResponse
+	(*HoldHandoff)(nil),                  // 19: ringlimit.peer.v1.HoldHandoff
+	(*AdoptHoldsResponse)(nil),           // 20: ringlimit.peer.v1.AdoptHoldsResponse
+	(*FindHoldsRequest)(nil),             // 21: ringlimit.peer.v1.FindHoldsRequest
+	(*FindHoldsResponse)(nil),            // 22: ringlimit.peer.v1.FindHoldsResponse
+	(*HoldersRequest)(nil),               // 23: ringlimit.peer.v1.HoldersRequest
+	(*HoldersResponse)(nil),              // 24: ringlimit.peer.v1.HoldersResponse
+	(*ResetCountersRequest)(nil),         // 25: ringlimit.peer.v1.ResetCountersRequest
+	(*ResetCountersResponse)(nil),        // 26: ringlimit.peer.v1.ResetCountersResponse
+	(*HelloRequest)(nil),                 // 27: ringlimit.peer.v1.HelloRequest
+	(*HelloResponse)(nil),                // 28: ringlimit.peer.v1.HelloResponse
+	(*GlobalLimit)(nil),                  // 29: ringlimit.peer.v1.GlobalLimit
+	(*LeaseRequests)(nil),                // 30: ringlimit.peer.v1.LeaseRequests
+	(*LeaseReplies)(nil),                 // 31: ringlimit.peer.v1.LeaseReplies
+	(*Frame)(nil),                        // 32: ringlimit.peer.v1.Frame
+	(*Goaway)(nil),                       // 33: ringlimit.peer.v1.Goaway
+	(*TransferMessage)(nil),              // 34: ringlimit.peer.v1.TransferMessage
+	(*Records)(nil),                      // 35: ringlimit.peer.v1.Records
+	(*Chunks)(nil),                       // 36: ringlimit.peer.v1.Chunks
+	(*Marks)(nil),                        // 37: ringlimit.peer.v1.Marks
+	(*Mark)(nil),                         // 38: ringlimit.peer.v1.Mark
+	(*Members)(nil),                      // 39: ringlimit.peer.v1.Members
+	(*Acquire)(nil),                      // 40: ringlimit.peer.v1.Acquire
+	(*AcquireReply)(nil),                 // 41: ringlimit.peer.v1.AcquireReply
+	(*Releases)(nil),                     // 42: ringlimit.peer.v1.Releases
+	(*Offer)(nil),                        // 43: ringlimit.peer.v1.Offer
+	(*Replicate)(nil),                    // 44: ringlimit.peer.v1.Replicate
+	(*ReplicateReply)(nil),               // 45: ringlimit.peer.v1.ReplicateReply
+	(*Drop)(nil),                         // 46: ringlimit.peer.v1.Drop
+	(*Heartbeat)(nil),                    // 47: ringlimit.peer.v1.Heartbeat
+	(*HeartbeatReply)(nil),               // 48: ringlimit.peer.v1.HeartbeatReply
+	(*RulesRequest)(nil),                 // 49: ringlimit.peer.v1.RulesRequest
+	(*RulesResponse)(nil),                // 50: ringlimit.peer.v1.RulesResponse
+	(*RulesEntry)(nil),                   // 51: ringlimit.peer.v1.RulesEntry
+	(*StoreRulesRequest)(nil),            // 52: ringlimit.peer.v1.StoreRulesRequest
+	(*StoreRulesResponse)(nil),           // 53: ringlimit.peer.v1.StoreRulesResponse
+	(*ListRequest)(nil),                  // 54: ringlimit.peer.v1.ListRequest
+	(*ListResponse)(nil),                 // 55: ringlimit.peer.v1.ListResponse
+	(*ReachRequest)(nil),                 // 56: ringlimit.peer.v1.ReachRequest
+	(*ReachResponse)(nil),                // 57: ringlimit.peer.v1.ReachResponse
+	(*ReportRequest)(nil),                // 58: ringlimit.peer.v1.ReportRequest
+	(*ReportResponse)(nil),               // 59: ringlimit.peer.v1.ReportResponse
+	nil,                                  // 60: ringlimit.peer.v1.CountersResponse.InUseEntry
+	nil,                                  // 61: ringlimit.peer.v1.CountersResponse.BorrowedEntry
+	(*HoldReport_Sum)(nil),               // 62: ringlimit.peer.v1.HoldReport.Sum
+	(*HoldReport_List)(nil),              // 63: ringlimit.peer.v1.HoldReport.List
+	(*HoldHandoff_Rule)(nil),             // 64: ringlimit.peer.v1.HoldHandoff.Rule
+	(*HoldHandoff_Part)(nil),             // 65: ringlimit.peer.v1.HoldHandoff.Part
+	(*HoldHandoff_Hold)(nil),             // 66: ringlimit.peer.v1.HoldHandoff.Hold
+	(*FindHoldsResponse_Run)(nil),        // 67: ringlimit.peer.v1.FindHoldsResponse.Run
+	(*HoldersResponse_Holder)(nil),       // 68: ringlimit.peer.v1.HoldersResponse.Holder
+	(*ResetCountersRequest_Counter)(nil), // 69: ringlimit.peer.v1.ResetCountersRequest.Counter
+	(*LeaseRequests_Request)(nil),        // 70: ringlimit.peer.v1.LeaseRequests.Request
+	(*LeaseReplies_Reply)(nil),           // 71: ringlimit.peer.v1.LeaseReplies.Reply
+	nil,                                  // 72: ringlimit.peer.v1.Chunks.HeldEntry
+	nil,                                  // 73: ringlimit.peer.v1.Chunks.HoldsEntry
 }
 var file_peer_proto_depIdxs = []int32{
-	34, // 0: ringlimit.peer.v1.CountersResponse.page:type_name -> ringlimit.peer.v1.Chunks
-	58, // 1: ringlimit.peer.v1.CountersResponse.in_use:type_name -> ringlimit.peer.v1.CountersResponse.InUseEntry
-	59, // 2: ringlimit.peer.v1.CountersResponse.borrowed:type_name -> ringlimit.peer.v1.CountersResponse.BorrowedEntry
-	60, // 3: ringlimit.peer.v1.HoldReport.sums:type_name -> ringlimit.peer.v1.HoldReport.Sum
-	61, // 4: ringlimit.peer.v1.HoldReport.lists:type_name -> ringlimit.peer.v1.HoldReport.List
-	62, // 5: ringlimit.peer.v1.HoldHandoff.rules:type_name -> ringlimit.peer.v1.HoldHandoff.Rule
-	64, // 6: ringlimit.peer.v1.HoldHandoff.holds:type_name -> ringlimit.peer.v1.HoldHandoff.Hold
-	65, // 7: ringlimit.peer.v1.FindHoldsResponse.runs:type_name -> ringlimit.peer.v1.FindHoldsResponse.Run
-	66, // 8: ringlimit.peer.v1.HoldersResponse.holders:type_name -> ringlimit.peer.v1.HoldersResponse.Holder
-	67, // 9: ringlimit.peer.v1.ResetCountersRequest.counters:type_name -> ringlimit.peer.v1.ResetCountersRequest.Counter
-	27, // 10: ringlimit.peer.v1.HelloResponse.limits:type_name -> ringlimit.peer.v1.GlobalLimit
-	68, // 11: ringlimit.peer.v1.LeaseRequests.requests:type_name -> ringlimit.peer.v1.LeaseRequests.Request
-	69, // 12: ringlimit.peer.v1.LeaseReplies.replies:type_name -> ringlimit.peer.v1.LeaseReplies.Reply
-	37, // 13: ringlimit.peer.v1.TransferMessage.members:type_name -> ringlimit.peer.v1.Members
-	38, // 14: ringlimit.peer.v1.TransferMessage.acquire:type_name -> ringlimit.peer.v1.Acquire
-	39, // 15: ringlimit.peer.v1.TransferMessage.acquire_reply:type_name -> ringlimit.peer.v1.AcquireReply
-	40, // 16: ringlimit.peer.v1.TransferMessage.ack:type_name -> ringlimit.peer.v1.Releases
-	40, // 17: ringlimit.peer.v1.TransferMessage.nack:type_name -> ringlimit.peer.v1.Releases
-	41, // 18: ringlimit.peer.v1.TransferMessage.offer:type_name -> ringlimit.peer.v1.Offer
-	42, // 19: ringlimit.peer.v1.TransferMessage.replicate:type_name -> ringlimit.peer.v1.Replicate
-	43, // 20: ringlimit.peer.v1.TransferMessage.replicate_reply:type_name -> ringlimit.peer.v1.ReplicateReply
-	44, // 21: ringlimit.peer.v1.TransferMessage.drop:type_name -> ringlimit.peer.v1.Drop
-	45, // 22: ringlimit.peer.v1.TransferMessage.heartbeat:type_name -> ringlimit.peer.v1.Heartbeat
-	46, // 23: ringlimit.peer.v1.TransferMessage.heartbeat_reply:type_name -> ringlimit.peer.v1.HeartbeatReply
-	70, // 24: ringlimit.peer.v1.Chunks.held:type_name -> ringlimit.peer.v1.Chunks.HeldEntry
-	71, // 25: ringlimit.peer.v1.Chunks.holds:type_name -> ringlimit.peer.v1.Chunks.HoldsEntry
-	35, // 26: ringlimit.peer.v1.Chunks.marks:type_name -> ringlimit.peer.v1.Marks
-	36, // 27: ringlimit.peer.v1.Marks.marks:type_name -> ringlimit.peer.v1.Mark
-	33, // 28: ringlimit.peer.v1.Members.records:type_name -> ringlimit.peer.v1.Records
-	33, // 29: ringlimit.peer.v1.Acquire.records:type_name -> ringlimit.peer.v1.Records
-	33, // 30: ringlimit.peer.v1.AcquireReply.records:type_name -> ringlimit.peer.v1.Records
-	34, // 31: ringlimit.peer.v1.AcquireReply.chunks:type_name -> ringlimit.peer.v1.Chunks
-	33, // 32: ringlimit.peer.v1.Offer.records:type_name -> ringlimit.peer.v1.Records
-	40, // 33: ringlimit.peer.v1.Offer.releases:type_name -> ringlimit.peer.v1.Releases
-	34, // 34: ringlimit.peer.v1.Replicate.chunks:type_name -> ringlimit.peer.v1.Chunks
-	33, // 35: ringlimit.peer.v1.HeartbeatReply.records:type_name -> ringlimit.peer.v1.Records
-	49, // 36: ringlimit.peer.v1.RulesResponse.entries:type_name -> ringlimit.peer.v1.RulesEntry
-	10, // 37: ringlimit.peer.v1.HoldReport.List.holds:type_name -> ringlimit.peer.v1.Holds
-	63, // 38: ringlimit.peer.v1.HoldHandoff.Hold.parts:type_name -> ringlimit.peer.v1.HoldHandoff.Part
-	10, // 39: ringlimit.peer.v1.Chunks.HoldsEntry.value:type_name -> ringlimit.peer.v1.Holds
-	30, // 40: ringlimit.peer.v1.Peer.Checks:input_type -> ringlimit.peer.v1.Frame
-	32, // 41: ringlimit.peer.v1.Peer.Transfer:input_type -> ringlimit.peer.v1.TransferMessage
-	47, // 42: ringlimit.peer.v1.Peer.Rules:input_type -> ringlimit.peer.v1.RulesRequest
-	50, // 43: ringlimit.peer.v1.Peer.StoreRules:input_type -> ringlimit.peer.v1.StoreRulesRequest
-	52, // 44: ringlimit.peer.v1.Peer.List:input_type -> ringlimit.peer.v1.ListRequest
-	54, // 45: ringlimit.peer.v1.Peer.Reach:input_type -> ringlimit.peer.v1.ReachRequest
-	56, // 46: ringlimit.peer.v1.Peer.Report:input_type -> ringlimit.peer.v1.ReportRequest
-	28, // 47: ringlimit.peer.v1.Peer.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
-	11, // 48: ringlimit.peer.v1.Peer.Reconcile:input_type -> ringlimit.peer.v1.HoldReport
-	13, // 49: ringlimit.peer.v1.Peer.Kept:input_type -> ringlimit.peer.v1.KeptRequest
-	15, // 50: ringlimit.peer.v1.Peer.UpdateHolds:input_type -> ringlimit.peer.v1.UpdateHoldsRequest
-	17, // 51: ringlimit.peer.v1.Peer.AdoptHolds:input_type -> ringlimit.peer.v1.HoldHandoff
-	19, // 52: ringlimit.peer.v1.Peer.FindHolds:input_type -> ringlimit.peer.v1.FindHoldsRequest
-	21, // 53: ringlimit.peer.v1.Peer.Holders:input_type -> ringlimit.peer.v1.HoldersRequest
+	36, // 0: ringlimit.peer.v1.CountersResponse.page:type_name -> ringlimit.peer.v1.Chunks
+	60, // 1: ringlimit.peer.v1.CountersResponse.in_use:type_name -> ringlimit.peer.v1.CountersResponse.InUseEntry
+	61, // 2: ringlimit.peer.v1.CountersResponse.borrowed:type_name -> ringlimit.peer.v1.CountersResponse.BorrowedEntry
+	62, // 3: ringlimit.peer.v1.HoldReport.sums:type_name -> ringlimit.peer.v1.HoldReport.Sum
+	63, // 4: ringlimit.peer.v1.HoldReport.lists:type_name -> ringlimit.peer.v1.HoldReport.List
+	64, // 5: ringlimit.peer.v1.HoldHandoff.rules:type_name -> ringlimit.peer.v1.HoldHandoff.Rule
+	66, // 6: ringlimit.peer.v1.HoldHandoff.holds:type_name -> ringlimit.peer.v1.HoldHandoff.Hold
+	67, // 7: ringlimit.peer.v1.FindHoldsResponse.runs:type_name -> ringlimit.peer.v1.FindHoldsResponse.Run
+	68, // 8: ringlimit.peer.v1.HoldersResponse.holders:type_name -> ringlimit.peer.v1.HoldersResponse.Holder
+	69, // 9: ringlimit.peer.v1.ResetCountersRequest.counters:type_name -> ringlimit.peer.v1.ResetCountersRequest.Counter
+	29, // 10: ringlimit.peer.v1.HelloResponse.limits:type_name -> ringlimit.peer.v1.GlobalLimit
+	70, // 11: ringlimit.peer.v1.LeaseRequests.requests:type_name -> ringlimit.peer.v1.LeaseRequests.Request
+	71, // 12: ringlimit.peer.v1.LeaseReplies.replies:type_name -> ringlimit.peer.v1.LeaseReplies.Reply
+	39, // 13: ringlimit.peer.v1.TransferMessage.members:type_name -> ringlimit.peer.v1.Members
+	40, // 14: ringlimit.peer.v1.TransferMessage.acquire:type_name -> ringlimit.peer.v1.Acquire
+	41, // 15: ringlimit.peer.v1.TransferMessage.acquire_reply:type_name -> ringlimit.peer.v1.AcquireReply
+	42, // 16: ringlimit.peer.v1.TransferMessage.ack:type_name -> ringlimit.peer.v1.Releases
+	42, // 17: ringlimit.peer.v1.TransferMessage.nack:type_name -> ringlimit.peer.v1.Releases
+	43, // 18: ringlimit.peer.v1.TransferMessage.offer:type_name -> ringlimit.peer.v1.Offer
+	44, // 19: ringlimit.peer.v1.TransferMessage.replicate:type_name -> ringlimit.peer.v1.Replicate
+	45, // 20: ringlimit.peer.v1.TransferMessage.replicate_reply:type_name -> ringlimit.peer.v1.ReplicateReply
+	46, // 21: ringlimit.peer.v1.TransferMessage.drop:type_name -> ringlimit.peer.v1.Drop
+	47, // 22: ringlimit.peer.v1.TransferMessage.heartbeat:type_name -> ringlimit.peer.v1.Heartbeat
+	48, // 23: ringlimit.peer.v1.TransferMessage.heartbeat_reply:type_name -> ringlimit.peer.v1.HeartbeatReply
+	72, // 24: ringlimit.peer.v1.Chunks.held:type_name -> ringlimit.peer.v1.Chunks.HeldEntry
+	73, // 25: ringlimit.peer.v1.Chunks.holds:type_name -> ringlimit.peer.v1.Chunks.HoldsEntry
+	37, // 26: ringlimit.peer.v1.Chunks.marks:type_name -> ringlimit.peer.v1.Marks
+	38, // 27: ringlimit.peer.v1.Marks.marks:type_name -> ringlimit.peer.v1.Mark
+	35, // 28: ringlimit.peer.v1.Members.records:type_name -> ringlimit.peer.v1.Records
+	35, // 29: ringlimit.peer.v1.Acquire.records:type_name -> ringlimit.peer.v1.Records
+	35, // 30: ringlimit.peer.v1.AcquireReply.records:type_name -> ringlimit.peer.v1.Records
+	36, // 31: ringlimit.peer.v1.AcquireReply.chunks:type_name -> ringlimit.peer.v1.Chunks
+	35, // 32: ringlimit.peer.v1.Offer.records:type_name -> ringlimit.peer.v1.Records
+	42, // 33: ringlimit.peer.v1.Offer.releases:type_name -> ringlimit.peer.v1.Releases
+	36, // 34: ringlimit.peer.v1.Replicate.chunks:type_name -> ringlimit.peer.v1.Chunks
+	35, // 35: ringlimit.peer.v1.HeartbeatReply.records:type_name -> ringlimit.peer.v1.Records
+	51, // 36: ringlimit.peer.v1.RulesResponse.entries:type_name -> ringlimit.peer.v1.RulesEntry
+	12, // 37: ringlimit.peer.v1.HoldReport.List.holds:type_name -> ringlimit.peer.v1.Holds
+	65, // 38: ringlimit.peer.v1.HoldHandoff.Hold.parts:type_name -> ringlimit.peer.v1.HoldHandoff.Part
+	12, // 39: ringlimit.peer.v1.Chunks.HoldsEntry.value:type_name -> ringlimit.peer.v1.Holds
+	32, // 40: ringlimit.peer.v1.Peer.Checks:input_type -> ringlimit.peer.v1.Frame
+	34, // 41: ringlimit.peer.v1.Peer.Transfer:input_type -> ringlimit.peer.v1.TransferMessage
+	49, // 42: ringlimit.peer.v1.Peer.Rules:input_type -> ringlimit.peer.v1.RulesRequest
+	52, // 43: ringlimit.peer.v1.Peer.StoreRules:input_type -> ringlimit.peer.v1.StoreRulesRequest
+	54, // 44: ringlimit.peer.v1.Peer.List:input_type -> ringlimit.peer.v1.ListRequest
+	56, // 45: ringlimit.peer.v1.Peer.Reach:input_type -> ringlimit.peer.v1.ReachRequest
+	58, // 46: ringlimit.peer.v1.Peer.Report:input_type -> ringlimit.peer.v1.ReportRequest
+	30, // 47: ringlimit.peer.v1.Peer.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
+	13, // 48: ringlimit.peer.v1.Peer.Reconcile:input_type -> ringlimit.peer.v1.HoldReport
+	15, // 49: ringlimit.peer.v1.Peer.Kept:input_type -> ringlimit.peer.v1.KeptRequest
+	17, // 50: ringlimit.peer.v1.Peer.UpdateHolds:input_type -> ringlimit.peer.v1.UpdateHoldsRequest
+	19, // 51: ringlimit.peer.v1.Peer.AdoptHolds:input_type -> ringlimit.peer.v1.HoldHandoff
+	21, // 52: ringlimit.peer.v1.Peer.FindHolds:input_type -> ringlimit.peer.v1.FindHoldsRequest
+	23, // 53: ringlimit.peer.v1.Peer.Holders:input_type -> ringlimit.peer.v1.HoldersRequest
 	0,  // 54: ringlimit.peer.v1.Peer.Forget:input_type -> ringlimit.peer.v1.ForgetRequest
-	2,  // 55: ringlimit.peer.v1.Peer.Flush:input_type -> ringlimit.peer.v1.FlushRequest
-	4,  // 56: ringlimit.peer.v1.Peer.Receipts:input_type -> ringlimit.peer.v1.ReceiptsRequest
-	6,  // 57: ringlimit.peer.v1.Peer.Restore:input_type -> ringlimit.peer.v1.RestoreRequest
-	8,  // 58: ringlimit.peer.v1.Peer.Counters:input_type -> ringlimit.peer.v1.CountersRequest
-	25, // 59: ringlimit.peer.v1.Region.Hello:input_type -> ringlimit.peer.v1.HelloRequest
-	28, // 60: ringlimit.peer.v1.Region.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
-	23, // 61: ringlimit.peer.v1.Region.ResetCounters:input_type -> ringlimit.peer.v1.ResetCountersRequest
-	30, // 62: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
-	31, // 63: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
-	48, // 64: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
-	51, // 65: ringlimit.peer.v1.Peer.StoreRules:output_type -> ringlimit.peer.v1.StoreRulesResponse
-	53, // 66: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
-	55, // 67: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
-	57, // 68: ringlimit.peer.v1.Peer.Report:output_type -> ringlimit.peer.v1.ReportResponse
-	29, // 69: ringlimit.peer.v1.Peer.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
-	12, // 70: ringlimit.peer.v1.Peer.Reconcile:output_type -> ringlimit.peer.v1.HoldDifferences
-	14, // 71: ringlimit.peer.v1.Peer.Kept:output_type -> ringlimit.peer.v1.KeptResponse
-	16, // 72: ringlimit.peer.v1.Peer.UpdateHolds:output_type -> ringlimit.peer.v1.UpdateHoldsResponse
-	18, // 73: ringlimit.peer.v1.Peer.AdoptHolds:output_type -> ringlimit.peer.v1.AdoptHoldsResponse
-	20, // 74: ringlimit.peer.v1.Peer.FindHolds:output_type -> ringlimit.peer.v1.FindHoldsResponse
-	22, // 75: ringlimit.peer.v1.Peer.Holders:output_type -> ringlimit.peer.v1.HoldersResponse
-	1,  // 76: ringlimit.peer.v1.Peer.Forget:output_type -> ringlimit.peer.v1.ForgetResponse
-	3,  // 77: ringlimit.peer.v1.Peer.Flush:output_type -> ringlimit.peer.v1.FlushResponse
-	5,  // 78: ringlimit.peer.v1.Peer.Receipts:output_type -> ringlimit.peer.v1.ReceiptsResponse
-	7,  // 79: ringlimit.peer.v1.Peer.Restore:output_type -> ringlimit.peer.v1.RestoreResponse
-	9,  // 80: ringlimit.peer.v1.Peer.Counters:output_type -> ringlimit.peer.v1.CountersResponse
-	26, // 81: ringlimit.peer.v1.Region.Hello:output_type -> ringlimit.peer.v1.HelloResponse
-	29, // 82: ringlimit.peer.v1.Region.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
-	24, // 83: ringlimit.peer.v1.Region.ResetCounters:output_type -> ringlimit.peer.v1.ResetCountersResponse
-	62, // [62:84] is the sub-list for method output_type
-	40, // [40:62] is the sub-list for method input_type
+	2,  // 55: ringlimit.peer.v1.Peer.RecentResets:input_type -> ringlimit.peer.v1.RecentResetsRequest
+	4,  // 56: ringlimit.peer.v1.Peer.Flush:input_type -> ringlimit.peer.v1.FlushRequest
+	6,  // 57: ringlimit.peer.v1.Peer.Receipts:input_type -> ringlimit.peer.v1.ReceiptsRequest
+	8,  // 58: ringlimit.peer.v1.Peer.Restore:input_type -> ringlimit.peer.v1.RestoreRequest
+	10, // 59: ringlimit.peer.v1.Peer.Counters:input_type -> ringlimit.peer.v1.CountersRequest
+	27, // 60: ringlimit.peer.v1.Region.Hello:input_type -> ringlimit.peer.v1.HelloRequest
+	30, // 61: ringlimit.peer.v1.Region.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
+	25, // 62: ringlimit.peer.v1.Region.ResetCounters:input_type -> ringlimit.peer.v1.ResetCountersRequest
+	32, // 63: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
+	33, // 64: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
+	50, // 65: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
+	53, // 66: ringlimit.peer.v1.Peer.StoreRules:output_type -> ringlimit.peer.v1.StoreRulesResponse
+	55, // 67: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
+	57, // 68: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
+	59, // 69: ringlimit.peer.v1.Peer.Report:output_type -> ringlimit.peer.v1.ReportResponse
+	31, // 70: ringlimit.peer.v1.Peer.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
+	14, // 71: ringlimit.peer.v1.Peer.Reconcile:output_type -> ringlimit.peer.v1.HoldDifferences
+	16, // 72: ringlimit.peer.v1.Peer.Kept:output_type -> ringlimit.peer.v1.KeptResponse
+	18, // 73: ringlimit.peer.v1.Peer.UpdateHolds:output_type -> ringlimit.peer.v1.UpdateHoldsResponse
+	20, // 74: ringlimit.peer.v1.Peer.AdoptHolds:output_type -> ringlimit.peer.v1.AdoptHoldsResponse
+	22, // 75: ringlimit.peer.v1.Peer.FindHolds:output_type -> ringlimit.peer.v1.FindHoldsResponse
+	24, // 76: ringlimit.peer.v1.Peer.Holders:output_type -> ringlimit.peer.v1.HoldersResponse
+	1,  // 77: ringlimit.peer.v1.Peer.Forget:output_type -> ringlimit.peer.v1.ForgetResponse
+	3,  // 78: ringlimit.peer.v1.Peer.RecentResets:output_type -> ringlimit.peer.v1.RecentResetsResponse
+	5,  // 79: ringlimit.peer.v1.Peer.Flush:output_type -> ringlimit.peer.v1.FlushResponse
+	7,  // 80: ringlimit.peer.v1.Peer.Receipts:output_type -> ringlimit.peer.v1.ReceiptsResponse
+	9,  // 81: ringlimit.peer.v1.Peer.Restore:output_type -> ringlimit.peer.v1.RestoreResponse
+	11, // 82: ringlimit.peer.v1.Peer.Counters:output_type -> ringlimit.peer.v1.CountersResponse
+	28, // 83: ringlimit.peer.v1.Region.Hello:output_type -> ringlimit.peer.v1.HelloResponse
+	31, // 84: ringlimit.peer.v1.Region.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
+	26, // 85: ringlimit.peer.v1.Region.ResetCounters:output_type -> ringlimit.peer.v1.ResetCountersResponse
+	63, // [63:86] is the sub-list for method output_type
+	40, // [40:63] is the sub-list for method input_type
 	40, // [40:40] is the sub-list for extension type_name
 	40, // [40:40] is the sub-list for extension extendee
 	0,  // [0:40] is the sub-list for field type_name
@@ -5006,8 +5122,8 @@ func file_peer_proto_init() {
 	if File_peer_proto != nil {
 		return
 	}
-	file_peer_proto_msgTypes[26].OneofWrappers = []any{}
-	file_peer_proto_msgTypes[32].OneofWrappers = []any{
+	file_peer_proto_msgTypes[28].OneofWrappers = []any{}
+	file_peer_proto_msgTypes[34].OneofWrappers = []any{
 		(*TransferMessage_Members)(nil),
 		(*TransferMessage_Acquire)(nil),
 		(*TransferMessage_AcquireReply)(nil),
@@ -5026,7 +5142,7 @@ func file_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peer_proto_rawDesc), len(file_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   72,
+			NumMessages:   74,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

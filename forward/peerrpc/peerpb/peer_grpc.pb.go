@@ -64,25 +64,26 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Peer_Checks_FullMethodName      = "/ringlimit.peer.v1.Peer/Checks"
-	Peer_Transfer_FullMethodName    = "/ringlimit.peer.v1.Peer/Transfer"
-	Peer_Rules_FullMethodName       = "/ringlimit.peer.v1.Peer/Rules"
-	Peer_StoreRules_FullMethodName  = "/ringlimit.peer.v1.Peer/StoreRules"
-	Peer_List_FullMethodName        = "/ringlimit.peer.v1.Peer/List"
-	Peer_Reach_FullMethodName       = "/ringlimit.peer.v1.Peer/Reach"
-	Peer_Report_FullMethodName      = "/ringlimit.peer.v1.Peer/Report"
-	Peer_Lease_FullMethodName       = "/ringlimit.peer.v1.Peer/Lease"
-	Peer_Reconcile_FullMethodName   = "/ringlimit.peer.v1.Peer/Reconcile"
-	Peer_Kept_FullMethodName        = "/ringlimit.peer.v1.Peer/Kept"
-	Peer_UpdateHolds_FullMethodName = "/ringlimit.peer.v1.Peer/UpdateHolds"
-	Peer_AdoptHolds_FullMethodName  = "/ringlimit.peer.v1.Peer/AdoptHolds"
-	Peer_FindHolds_FullMethodName   = "/ringlimit.peer.v1.Peer/FindHolds"
-	Peer_Holders_FullMethodName     = "/ringlimit.peer.v1.Peer/Holders"
-	Peer_Forget_FullMethodName      = "/ringlimit.peer.v1.Peer/Forget"
-	Peer_Flush_FullMethodName       = "/ringlimit.peer.v1.Peer/Flush"
-	Peer_Receipts_FullMethodName    = "/ringlimit.peer.v1.Peer/Receipts"
-	Peer_Restore_FullMethodName     = "/ringlimit.peer.v1.Peer/Restore"
-	Peer_Counters_FullMethodName    = "/ringlimit.peer.v1.Peer/Counters"
+	Peer_Checks_FullMethodName       = "/ringlimit.peer.v1.Peer/Checks"
+	Peer_Transfer_FullMethodName     = "/ringlimit.peer.v1.Peer/Transfer"
+	Peer_Rules_FullMethodName        = "/ringlimit.peer.v1.Peer/Rules"
+	Peer_StoreRules_FullMethodName   = "/ringlimit.peer.v1.Peer/StoreRules"
+	Peer_List_FullMethodName         = "/ringlimit.peer.v1.Peer/List"
+	Peer_Reach_FullMethodName        = "/ringlimit.peer.v1.Peer/Reach"
+	Peer_Report_FullMethodName       = "/ringlimit.peer.v1.Peer/Report"
+	Peer_Lease_FullMethodName        = "/ringlimit.peer.v1.Peer/Lease"
+	Peer_Reconcile_FullMethodName    = "/ringlimit.peer.v1.Peer/Reconcile"
+	Peer_Kept_FullMethodName         = "/ringlimit.peer.v1.Peer/Kept"
+	Peer_UpdateHolds_FullMethodName  = "/ringlimit.peer.v1.Peer/UpdateHolds"
+	Peer_AdoptHolds_FullMethodName   = "/ringlimit.peer.v1.Peer/AdoptHolds"
+	Peer_FindHolds_FullMethodName    = "/ringlimit.peer.v1.Peer/FindHolds"
+	Peer_Holders_FullMethodName      = "/ringlimit.peer.v1.Peer/Holders"
+	Peer_Forget_FullMethodName       = "/ringlimit.peer.v1.Peer/Forget"
+	Peer_RecentResets_FullMethodName = "/ringlimit.peer.v1.Peer/RecentResets"
+	Peer_Flush_FullMethodName        = "/ringlimit.peer.v1.Peer/Flush"
+	Peer_Receipts_FullMethodName     = "/ringlimit.peer.v1.Peer/Receipts"
+	Peer_Restore_FullMethodName      = "/ringlimit.peer.v1.Peer/Restore"
+	Peer_Counters_FullMethodName     = "/ringlimit.peer.v1.Peer/Counters"
 )
 
 // PeerClient is the client API for Peer service.
@@ -135,6 +136,9 @@ type PeerClient interface {
 	Holders(ctx context.Context, in *HoldersRequest, opts ...grpc.CallOption) (*HoldersResponse, error)
 	// Forget tells a member that counters were reset, so that it drops its cached denials of them.
 	Forget(ctx context.Context, in *ForgetRequest, opts ...grpc.CallOption) (*ForgetResponse, error)
+	// RecentResets asks which counters were reset recently. A node that has taken over a partition calls it
+	// before it charges fallback reports. Version 0.3.0 answers UNIMPLEMENTED.
+	RecentResets(ctx context.Context, in *RecentResetsRequest, opts ...grpc.CallOption) (*RecentResetsResponse, error)
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
 	Flush(ctx context.Context, in *FlushRequest, opts ...grpc.CallOption) (*FlushResponse, error)
@@ -319,6 +323,16 @@ func (c *peerClient) Forget(ctx context.Context, in *ForgetRequest, opts ...grpc
 	return out, nil
 }
 
+func (c *peerClient) RecentResets(ctx context.Context, in *RecentResetsRequest, opts ...grpc.CallOption) (*RecentResetsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RecentResetsResponse)
+	err := c.cc.Invoke(ctx, Peer_RecentResets_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *peerClient) Flush(ctx context.Context, in *FlushRequest, opts ...grpc.CallOption) (*FlushResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(FlushResponse)
@@ -409,6 +423,9 @@ type PeerServer interface {
 	Holders(context.Context, *HoldersRequest) (*HoldersResponse, error)
 	// Forget tells a member that counters were reset, so that it drops its cached denials of them.
 	Forget(context.Context, *ForgetRequest) (*ForgetResponse, error)
+	// RecentResets asks which counters were reset recently. A node that has taken over a partition calls it
+	// before it charges fallback reports. Version 0.3.0 answers UNIMPLEMENTED.
+	RecentResets(context.Context, *RecentResetsRequest) (*RecentResetsResponse, error)
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
 	Flush(context.Context, *FlushRequest) (*FlushResponse, error)
@@ -475,6 +492,9 @@ func (UnimplementedPeerServer) Holders(context.Context, *HoldersRequest) (*Holde
 }
 func (UnimplementedPeerServer) Forget(context.Context, *ForgetRequest) (*ForgetResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Forget not implemented")
+}
+func (UnimplementedPeerServer) RecentResets(context.Context, *RecentResetsRequest) (*RecentResetsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method RecentResets not implemented")
 }
 func (UnimplementedPeerServer) Flush(context.Context, *FlushRequest) (*FlushResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Flush not implemented")
@@ -735,6 +755,24 @@ func _Peer_Forget_Handler(srv interface{}, ctx context.Context, dec func(interfa
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Peer_RecentResets_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RecentResetsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).RecentResets(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_RecentResets_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).RecentResets(ctx, req.(*RecentResetsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Peer_Flush_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(FlushRequest)
 	if err := dec(in); err != nil {
@@ -857,6 +895,10 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Forget",
 			Handler:    _Peer_Forget_Handler,
+		},
+		{
+			MethodName: "RecentResets",
+			Handler:    _Peer_RecentResets_Handler,
 		},
 		{
 			MethodName: "Flush",
