@@ -32,6 +32,7 @@ const (
 	noDoubts       // a call that its owner has counted is reported too
 	agelessReports // they count as of their arrival
 	keptReports    // a leaving node does not hand them on
+	noResetQueries // a new owner does not ask for the resets that it has missed
 
 	noFlush    // a leaving node does not wait for the disks of its receivers
 	noCopies   // a node does not write the counters that it has handed off

@@ -35,7 +35,7 @@ func CrashUnasked(w *world) {
 	w.atMove(false, func(joiner, old *node) {
 		w.cut[link{joiner, old}] = true
 		w.after(w.between(50*ms, 500*ms), func() {
-			delete(w.cut, link{joiner, old})
+			w.heal(link{joiner, old})
 			w.crash(old)
 		})
 	})

@@ -34,7 +34,7 @@ func Strangers(w *world) {
 	w.after(apart, func() {
 		w.note("%d the clusters meet\n", w.now)
 		for _, l := range links {
-			delete(w.cut, l)
+			w.heal(l)
 		}
 		for _, a := range before {
 			for _, b := range strangers {

@@ -98,3 +98,8 @@ func (w *world) reach(a, b *node) bool {
 func (w *world) touch(a, b *node) bool {
 	return a.running() && b.running() && !w.cut[link{a, b}] && !w.cut[link{b, a}]
 }
+
+func (w *world) heal(l link) {
+	delete(w.cut, l)
+	w.reconnected = w.now
+}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/hold"
@@ -90,7 +91,12 @@ func (n *node) serveReport(c *check) {
 		call.Hold.Serial = w.rand.Uint64()
 	}
 	before := m.usedAt(n)
-	if err := n.table.Decide(n.clock(), &call, new(limit.Verdict)); err != nil {
+	err := n.table.Decide(n.clock(), &call, new(limit.Verdict))
+	if errors.Is(err, owner.ErrAwaitsResets) {
+		n.waiting = append(n.waiting, c)
+		return
+	}
+	if err != nil {
 		w.wrong("%s does not decide for %s: %v", n.id, m.name, err)
 	}
 	added := m.usedAt(n) - before

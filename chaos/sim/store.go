@@ -28,6 +28,7 @@ func (s *store) SetPhase(p int, ph owner.Phase) {
 	s.n.own[p] = from == owner.Released && ph == owner.Acquiring
 	s.n.w.note("%d %s: partition %d: %v\n", s.n.w.now, s.n.id, p, ph)
 	if ph == owner.Holding {
+		s.n.tookOver[p] = s.n.w.now
 		s.n.w.holds(p)
 	}
 }

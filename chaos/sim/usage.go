@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -111,9 +112,23 @@ func (o *metering) judgeReport(m *meter, at *node, from *holder, call *owner.Cal
 		m.repeated += added
 	}
 	beforeReset := m.resetAt != 0 && sentAt-from.trueAge(call) < m.resetAt-transit
-	if added > 0 && beforeReset && (m.resetFor[at.holder] || m.resetFor[from] && sentAt > m.resetAt) {
+	if added > 0 && beforeReset && (o.canKnowOfReset(at, m) || m.resetFor[from] && sentAt > m.resetAt) {
 		w.wrong("%s: a report brings back %d requests from before the reset", m.name, added)
 	}
+}
+
+// canKnowOfReset reports whether an owner was told of a counter's reset, or has taken over the counter since then
+// and could ask a node that was told.
+func (o *metering) canKnowOfReset(at *node, m *meter) bool {
+	if m.resetFor[at.holder] {
+		return true
+	}
+	w := o.w
+	tookOver := at.tookOver[m.partition]
+	if tookOver <= m.resetAt || tookOver < w.reconnected { // the nodes in reach may have been out of reach when it asked
+		return false
+	}
+	return slices.ContainsFunc(w.nodes, func(n *node) bool { return m.resetFor[n.holder] && w.touch(at, n) })
 }
 
 // died excuses the requests that a crashed process had not reported. A process that leaves has to hand them on.

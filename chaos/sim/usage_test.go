@@ -22,11 +22,22 @@ func forwarderLeavesCutOff(w *world) {
 	w.after(500*ms, gateway.leave)
 }
 
+// pausedWithReports cuts an owner off until it falls back for its own counters, and then pauses it.
+func pausedWithReports(w *world) {
+	n := w.victim()
+	if n == nil {
+		return
+	}
+	w.splitFor(1500*ms, "an owner is cut off", func(a, b *node) bool { return a == n || b == n })
+	w.after(1400*ms, func() { w.pause(n) })
+}
+
 var usageCases = map[string][]Fault{
 	"moves":             {Join, Leave, Restart},
 	"crash":             {Crash},
 	"power":             {PowerOff},
 	"pause":             {Pause},
+	"paused reporter":   {pausedWithReports},
 	"leave in outage":   {leaveInOutage},
 	"gateway cut off":   {forwarderLeavesCutOff},
 	"owner and replica": {CrashWithStandby},
@@ -91,6 +102,7 @@ func TestReportsConvict(t *testing.T) {
 		"reports have no id":              {noTrace, "power", "the usage is"},
 		"reports have no age":             {agelessReports, "gateway cut off", "before the reset"},
 		"a leaving node keeps its report": {keptReports, "gateway cut off", "the usage is"},
+		"a new owner asks for no resets":  {noResetQueries, "paused reporter", "before the reset"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -37,11 +37,12 @@ type world struct {
 	nodes []*node // by order of first start; a restarted node keeps its place
 	byID  map[membership.NodeID]*node
 	// founders start a cluster together; nil once it runs.
-	founders []*node
-	cut      map[link]bool
-	rings    map[string]*ring.Ring
-	builder  *ring.Builder
-	boots    membership.BootID
+	founders    []*node
+	cut         map[link]bool
+	reconnected int64 // when a link last healed, or a paused node last resumed
+	rings       map[string]*ring.Ring
+	builder     *ring.Builder
+	boots       membership.BootID
 
 	*oracle
 	holding  *holding                                 // nil in a run without holds
