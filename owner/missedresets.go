@@ -11,7 +11,7 @@ import (
 // report for a partition until the node has asked the other members for their recent resets. The node asks only
 // when a report arrives, and only for the time that the report covers.
 
-// ErrAwaitsResets means that a fallback report was not charged, because the node first has to answer a
+// ErrAwaitsResets means that a fallback report was not charged, because the node first has to finish a
 // [ResetQuery]. It wraps [ErrNotHolder].
 var ErrAwaitsResets = fmt.Errorf("%w: the node is asking for resets that it may have missed", ErrNotHolder)
 

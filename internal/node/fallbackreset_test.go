@@ -129,39 +129,65 @@ func TestAChangeOfSeedDoesNotUndoAReset(t *testing.T) {
 	})
 }
 
-// The reporter is cut off during the resets, and the owner starts after them.
-func TestANewOwnerAsksForTheResetsThatItHasMissed(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		m := newMemory()
-		owners, gateway := startCutOffGateway(t, m)
-		defer stop(t, append(owners, gateway)...)
-		time.Sleep(time.Minute) // until the connections are closed, so that the checks themselves never arrive
-		var requests []limit.Request
-		for i := range 24 {
-			req := limit.Request{Key: fmt.Sprint("k", i), Cost: 5}
-			requests = append(requests, req)
-			check(t, gateway, req)
-		}
-		time.Sleep(time.Second)
-		wasReset, others := requests[:12], requests[12:]
-		for _, req := range wasReset {
-			mustReset(t, owners[0], req, "")
-		}
-		newOwner := start(t, m.config(t, 3, parseRules(t, reportRules)))
-		defer stop(t, newOwner)
-		time.Sleep(5 * time.Second)
-		m.heal(2)
-		time.Sleep(time.Minute)
+// The reporter is cut off during the resets, and the nodes that own the counters in the end have missed them too.
+func TestANewOwnerLearnsOfTheResetsThatItHasMissed(t *testing.T) {
+	for name, resetAndMove := range map[string]func(t *testing.T, m *memory, owners []*Node, reset func()) []*Node{
+		"a rolling restart": func(t *testing.T, m *memory, owners []*Node, reset func()) (successors []*Node) {
+			reset()
+			for i, old := range owners {
+				stop(t, old)
+				cfg := m.config(t, i, parseRules(t, reportRules))
+				cfg.Join = []string{host(1-i) + ":7703"}
+				successors = append(successors, start(t, cfg))
+				time.Sleep(2 * time.Second)
+			}
+			return successors
+		},
+		"an owner is cut off": func(t *testing.T, m *memory, owners []*Node, reset func()) []*Node {
+			absent := start(t, m.config(t, 3, parseRules(t, reportRules)))
+			time.Sleep(2 * time.Second)
+			m.isolate(3)
+			time.Sleep(10 * time.Second)
+			reset()
+			m.heal(3)
+			time.Sleep(time.Minute)
+			return append(owners, absent)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
+				m := newMemory()
+				owners, gateway := startCutOffGateway(t, m)
+				defer stop(t, gateway)
+				time.Sleep(time.Minute) // until the connections are closed, so that the checks themselves never arrive
+				var requests []limit.Request
+				for i := range 24 {
+					req := limit.Request{Key: fmt.Sprint("k", i), Cost: 5}
+					requests = append(requests, req)
+					check(t, gateway, req)
+				}
+				time.Sleep(time.Second)
+				wasReset, others := requests[:12], requests[12:]
+				owners = resetAndMove(t, m, owners, func() {
+					for _, req := range wasReset {
+						mustReset(t, owners[0], req, "")
+					}
+				})
+				defer stop(t, owners...)
+				m.heal(2)
+				time.Sleep(time.Minute)
 
-		for _, req := range wasReset {
-			if used := usageOf(t, newOwner, req)[0]; used != 0 {
-				t.Errorf("%s has used %d after its reset", req.Key, used)
-			}
-		}
-		for _, req := range others {
-			if used := usageOf(t, newOwner, req)[0]; used != 5 {
-				t.Errorf("%s has used %d, want 5", req.Key, used)
-			}
-		}
-	})
+				for _, req := range wasReset {
+					if used := usageOf(t, owners[0], req)[0]; used != 0 {
+						t.Errorf("%s has used %d after its reset", req.Key, used)
+					}
+				}
+				for _, req := range others {
+					if used := usageOf(t, owners[0], req)[0]; used != 5 {
+						t.Errorf("%s has used %d, want 5", req.Key, used)
+					}
+				}
+			})
+		})
+	}
 }

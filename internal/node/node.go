@@ -80,6 +80,7 @@ type Node struct {
 	listing       sync.Mutex                      // held to change the list
 	listOutdated  chan struct{}                   // signals that it may have to change
 
+	resetFetcher *resetFetcher
 	resetsWanted chan struct{} // wakes the resetFetcher
 
 	learning    sync.Mutex // held to change the naming key

@@ -114,7 +114,7 @@ func TestTheCallerOfAParkedCallHearsOfTheChargeFirst(t *testing.T) {
 	})
 }
 
-// Otherwise the first reports after every failover would be a second late.
+// Otherwise the first reports after every failover would have to wait until their nodes send them again.
 func TestAReportIsParkedUntilTheResetsAreKnown(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		m := newMesh(t)

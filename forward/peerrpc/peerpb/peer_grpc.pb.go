@@ -136,8 +136,8 @@ type PeerClient interface {
 	Holders(ctx context.Context, in *HoldersRequest, opts ...grpc.CallOption) (*HoldersResponse, error)
 	// Forget tells a member that counters were reset, so that it drops its cached denials of them.
 	Forget(ctx context.Context, in *ForgetRequest, opts ...grpc.CallOption) (*ForgetResponse, error)
-	// RecentResets asks which counters were reset recently. A node that has taken over a partition calls it
-	// before it charges fallback reports. Version 0.3.0 answers UNIMPLEMENTED.
+	// RecentResets asks which counters were reset recently. A node calls it when it starts, and before it
+	// charges fallback reports for a partition that it has taken over. Version 0.3.0 answers UNIMPLEMENTED.
 	RecentResets(ctx context.Context, in *RecentResetsRequest, opts ...grpc.CallOption) (*RecentResetsResponse, error)
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
@@ -423,8 +423,8 @@ type PeerServer interface {
 	Holders(context.Context, *HoldersRequest) (*HoldersResponse, error)
 	// Forget tells a member that counters were reset, so that it drops its cached denials of them.
 	Forget(context.Context, *ForgetRequest) (*ForgetResponse, error)
-	// RecentResets asks which counters were reset recently. A node that has taken over a partition calls it
-	// before it charges fallback reports. Version 0.3.0 answers UNIMPLEMENTED.
+	// RecentResets asks which counters were reset recently. A node calls it when it starts, and before it
+	// charges fallback reports for a partition that it has taken over. Version 0.3.0 answers UNIMPLEMENTED.
 	RecentResets(context.Context, *RecentResetsRequest) (*RecentResetsResponse, error)
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
