@@ -2,6 +2,7 @@ package owner
 
 import (
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -113,9 +114,7 @@ func TestWhichReportsAQueryCovers(t *testing.T) {
 func TestRecentResetsListsEachCounterOnce(t *testing.T) {
 	table, second := NewTable(Config{}), int64(time.Second)
 	table.NoteReset(minuteStart-3*second, ID{Hi: 1})
-	for i := range uint64(keptResets) { // the first reset moves to the older generation
-		table.NoteReset(minuteStart-60*second, ID{Lo: i})
-	}
+	table.NoteReset(minuteStart-60*second, ID{Hi: 3})
 	table.NoteReset(minuteStart-second, ID{Hi: 1})
 	table.NoteReset(minuteStart-2*second, ID{Hi: 2})
 	table.LearnResets(minuteStart, []Reset{{ID{Hi: 2}, 4 * time.Second}})
@@ -125,14 +124,26 @@ func TestRecentResetsListsEachCounterOnce(t *testing.T) {
 	}
 }
 
-// Learned resets arrive out of order. The table must not forget a late reset because an early reset came last.
-func TestAResetStaysEffectiveAfterItIsForgotten(t *testing.T) {
-	table := NewTable(Config{})
-	table.NoteReset(minuteStart, ID{Hi: 1})
-	for i := range uint64(3 * keptResets) {
-		table.LearnResets(minuteStart, []Reset{{ID{Lo: i}, time.Minute}})
-	}
-	if !table.ResetSince(ID{Hi: 1}, minuteStart) {
-		t.Error("a report from just before the reset would be charged")
+// Law: in whatever order a table learns of resets, every reset stays effective, and a report for another counter
+// is ignored only if keptResets resets came after it.
+func TestLawResetsAreForgottenOldestFirst(t *testing.T) {
+	const resets = 5 * keptResets
+	timeOf := func(i int) int64 { return minuteStart + int64(i) }
+	for seed := range uint64(3) {
+		table := NewTable(Config{})
+		for _, i := range rand.New(rand.NewPCG(seed, 1)).Perm(resets) {
+			table.NoteReset(timeOf(i), ID{Lo: uint64(i)})
+		}
+		for i := range resets {
+			if !table.ResetSince(ID{Lo: uint64(i)}, timeOf(i)) {
+				t.Fatalf("seed %d: a report from just before reset %d would be charged", seed, i)
+			}
+		}
+		if table.ResetSince(ID{Hi: 1}, timeOf(resets-keptResets)) {
+			t.Errorf("seed %d: a recent report for a counter without a reset would be ignored", seed)
+		}
+		if kept := len(table.RecentResets(timeOf(resets), time.Hour)); kept > 2*keptResets {
+			t.Errorf("seed %d: the table remembers %d resets", seed, kept)
+		}
 	}
 }

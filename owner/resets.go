@@ -2,6 +2,7 @@ package owner
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -19,10 +20,8 @@ type Reset struct {
 // recentResets remembers when counters were last reset. The zero value is empty. Its lock is taken last.
 type recentResets struct {
 	mu             sync.Mutex
-	newer, older   map[ID]int64
-	newerUntil     int64 // the time of the latest reset in newer
-	olderUntil     int64 // the time of the latest reset in older
-	forgottenUntil int64 // the time of the latest reset that is in neither map
+	times          map[ID]int64 // the latest reset of each counter
+	forgottenUntil int64        // the time of the latest reset that was dropped from times
 }
 
 func (r *recentResets) add(id ID, at int64) {
@@ -31,23 +30,24 @@ func (r *recentResets) add(id ID, at int64) {
 	if at <= r.latest(id) {
 		return
 	}
-	if r.newer == nil {
-		r.newer = map[ID]int64{}
+	if r.times == nil {
+		r.times = map[ID]int64{}
 	}
-	r.newer[id] = at
-	r.newerUntil = max(r.newerUntil, at)
-	if len(r.newer) < keptResets {
-		return
+	r.times[id] = at
+	if len(r.times) >= 2*keptResets {
+		r.forgetOlderHalf()
 	}
-	r.forgottenUntil = max(r.forgottenUntil, r.olderUntil)
-	r.older = r.newer
-	r.olderUntil = r.newerUntil
-	r.newer = nil
-	r.newerUntil = 0
+}
+
+// forgetOlderHalf goes by the times of the resets, because resets that are learned from other nodes arrive out of order.
+func (r *recentResets) forgetOlderHalf() {
+	sorted := slices.Sorted(maps.Values(r.times))
+	r.forgottenUntil = sorted[len(sorted)/2-1]
+	maps.DeleteFunc(r.times, func(_ ID, at int64) bool { return at <= r.forgottenUntil })
 }
 
 // latest returns the latest time at which the counter may have been reset, or 0. The caller holds mu.
-func (r *recentResets) latest(id ID) int64 { return max(r.newer[id], r.older[id], r.forgottenUntil) }
+func (r *recentResets) latest(id ID) int64 { return max(r.times[id], r.forgottenUntil) }
 
 // since reports whether the counter may have been reset since the given time.
 func (r *recentResets) since(id ID, at int64) bool {
@@ -61,12 +61,10 @@ func (r *recentResets) since(id ID, at int64) bool {
 func (r *recentResets) within(now int64, maxAge time.Duration) (resets []Reset) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, generation := range []map[ID]int64{r.older, r.newer} {
-		for id, at := range generation {
-			age := time.Duration(max(0, now-at))
-			if age <= maxAge && at >= r.newer[id] {
-				resets = append(resets, Reset{ID: id, Age: age})
-			}
+	for id, at := range r.times {
+		age := time.Duration(max(0, now-at))
+		if age <= maxAge {
+			resets = append(resets, Reset{ID: id, Age: age})
 		}
 	}
 	return resets

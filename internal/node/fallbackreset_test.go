@@ -133,7 +133,16 @@ func TestAChangeOfSeedDoesNotUndoAReset(t *testing.T) {
 func TestANewOwnerLearnsOfTheResetsThatItHasMissed(t *testing.T) {
 	for name, resetAndMove := range map[string]func(t *testing.T, m *memory, owners []*Node, reset func()) []*Node{
 		"a rolling restart": func(t *testing.T, m *memory, owners []*Node, reset func()) (successors []*Node) {
+			// The member that has run the longest after the restarts has missed the resets.
+			cfg := m.config(t, 3, parseRules(t, reportRules))
+			cfg.Forwarder = true
+			defer stop(t, start(t, cfg))
+			time.Sleep(2 * time.Second)
+			m.isolate(3)
+			time.Sleep(time.Minute)
 			reset()
+			m.heal(3)
+			time.Sleep(time.Minute)
 			for i, old := range owners {
 				stop(t, old)
 				cfg := m.config(t, i, parseRules(t, reportRules))

@@ -1,11 +1,10 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"math"
-	"slices"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,8 +21,10 @@ const (
 	resetQueryTime = 500 * time.Millisecond
 	// resetQueryPause is the time between attempts while no member has answered.
 	resetQueryPause = 50 * time.Millisecond
-	// resetCopyTime is how long a starting node waits for all the resets of one member.
-	resetCopyTime = 2 * time.Second
+	// resetCopyTime is how long a starting node tries to copy the resets of other members.
+	resetCopyTime = 5 * time.Second
+	// resetCopySources is how many members it asks. An answer can take up to 2 MB.
+	resetCopySources = 4
 )
 
 // A resetFetcher asks the other members for the resets that this node may have missed. See [owner.ResetQuery].
@@ -54,19 +55,17 @@ func (n *Node) copyResets(ctx context.Context) {
 	n.background.Go(func() { n.resetFetcher.copyAll(ctx) })
 }
 
-// copyAll learns all the resets that one member remembers. Nodes keep resets only in memory, so a rolling restart
-// would otherwise erase them. The member that has run the longest is asked first.
+// copyAll learns all the resets that a few members remember. Nodes keep resets only in memory, so a rolling restart
+// would otherwise erase them.
 func (f *resetFetcher) copyAll(ctx context.Context) {
+	f.fetch(ctx, resetCopyTime, f.someMembers, math.MaxInt64)
+}
+
+// someMembers chooses the members for copyAll. It chooses at random, so that the gaps of one member do not spread to all nodes.
+func (f *resetFetcher) someMembers() []membership.Member {
 	members := f.members()
-	slices.SortFunc(members, func(a, b membership.Member) int { return cmp.Compare(a.Boot, b.Boot) })
-	for _, m := range members {
-		asking, cancel := context.WithTimeout(ctx, resetCopyTime)
-		answered := f.ask(asking, m, math.MaxInt64)
-		cancel()
-		if answered || ctx.Err() != nil {
-			return
-		}
-	}
+	rand.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
+	return members[:min(len(members), resetCopySources)]
 }
 
 // run carries out the table's queries until ctx ends.
@@ -81,26 +80,28 @@ func (f *resetFetcher) run(ctx context.Context) {
 		if !wanted {
 			continue
 		}
-		f.fetchSince(ctx, query.Since)
+		maxAge := time.Duration(f.now()-query.Since) + resetQueryTime // a member may read the question that much later
+		f.fetch(ctx, resetQueryTime, f.members, maxAge)
 		f.table.FinishResetQuery(query)
 		f.resume()
 	}
 }
 
-// fetchSince asks all members until at least one has answered, or until resetQueryTime is over.
-func (f *resetFetcher) fetchSince(ctx context.Context, since int64) {
-	ctx, cancel := context.WithTimeout(ctx, resetQueryTime)
+// fetch asks the chosen members until at least one has answered, or until the timeout.
+func (f *resetFetcher) fetch(ctx context.Context, timeout time.Duration, choose func() []membership.Member, maxAge time.Duration) {
+	asking, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	maxAge := time.Duration(f.now()-since) + resetQueryTime // a member may read the question that much later
 	for {
-		members := f.members()
-		if len(members) == 0 || f.askEach(ctx, members, maxAge) {
+		members := choose()
+		if len(members) == 0 || f.askEach(asking, members, maxAge) {
 			return
 		}
-		if wait.Sleep(ctx, resetQueryPause) != nil {
-			f.logger.Info("no member has sent its recent resets; fallback reports may bring back usage from before a reset that this node has missed")
-			return
+		if wait.Sleep(asking, resetQueryPause) != nil {
+			break
 		}
+	}
+	if ctx.Err() == nil {
+		f.logger.Warn("no member has sent its recent resets; if this node has missed a reset, a fallback report may bring back earlier usage")
 	}
 }
 
