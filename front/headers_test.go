@@ -190,7 +190,13 @@ func TestStructuredFieldsParse(t *testing.T) {
 func checkWait(t *rapid.T, h http.Header, v *limit.Verdict, window int64) {
 	seconds, _ := strconv.ParseInt(h.Get("RateLimit-Reset"), 10, 64)
 	unix, _ := strconv.ParseInt(h.Get("X-RateLimit-Reset"), 10, 64)
-	if early := noon.Unix() + seconds - unix; early < 0 || early > 1 {
+	if !v.Allowed && v.RetryAfter == v.ResetAfter {
+		// The header names the end of the window, which ResetAt moves to the nearest window boundary.
+		end := time.Unix(0, v.ResetAt(noon.UnixNano())).Round(time.Millisecond)
+		if want := end.Add(time.Second - 1).Unix(); unix != want {
+			t.Errorf("X-RateLimit-Reset is %d, want %d, the end of the window", unix, want)
+		}
+	} else if early := noon.Unix() + seconds - unix; early < 0 || early > 1 {
 		t.Errorf("X-RateLimit-Reset is %d, want %d s from noon, or a second less for half a millisecond", unix, seconds)
 	}
 	if !v.Allowed && window != seconds {
