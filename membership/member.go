@@ -73,6 +73,9 @@ type Member struct {
 	// Level says which features the node understands. Each release has the level of the one before, or a higher
 	// level. Version 0.3.0 has level 1, and earlier versions have level 0.
 	Level uint8
+	// Zone names the nodes that may fail together with this node, such as an availability zone, a rack or a
+	// host. It is empty if the node has no zone or does not report it.
+	Zone string
 }
 
 // CurrentLevel is the Level of version 0.3.0. It keeps that value, because programs may compare a member's Level

@@ -1,5 +1,5 @@
-// Package ring determines which node owns each partition of the key space, and which node would own it
-// if that node were gone. A Ring is an immutable, pure function of its parameters and members. The
+// Package ring determines which node owns each partition of the key space, and which node keeps its
+// replica. A Ring is an immutable, pure function of its parameters and members. The
 // library buraksezer/consistent places the partitions so that few of them move when the members
 // change.
 package ring
@@ -22,6 +22,7 @@ const none = -1
 type Ring struct {
 	nodes       []membership.NodeID // sorted
 	owner       []int32             // by partition, index into nodes
+	zones       []string            // by index into nodes; nil if no node has a zone
 	fingerprint uint64
 	builder     *Builder
 	standby     []atomic.Pointer[[]int32] // by owner; see Standby
@@ -51,34 +52,6 @@ func (r *Ring) Partition(hash uint64) int { return int(hash % uint64(len(r.owner
 // Owner returns the node that owns the partition, as an index into Nodes, or -1 if the ring has no
 // members.
 func (r *Ring) Owner(partition int) int { return int(r.owner[partition]) }
-
-// Standby returns the node that would own the partition if its owner left, as an index into Nodes, or
-// -1 if there are fewer than two members. The first call for each owner builds the ring without that
-// owner, which takes milliseconds.
-func (r *Ring) Standby(partition int) int {
-	if len(r.nodes) < 2 {
-		return none
-	}
-	owner := r.owner[partition]
-	without := r.standby[owner].Load()
-	if without == nil {
-		without = r.ownersWithout(owner)
-	}
-	return int((*without)[partition])
-}
-
-// ownersWithout makes the table of owners for the ring without one node.
-func (r *Ring) ownersWithout(node int32) *[]int32 {
-	r.making.Lock()
-	defer r.making.Unlock()
-	if made := r.standby[node].Load(); made != nil {
-		return made
-	}
-	others := slices.Delete(slices.Clone(r.nodes), int(node), int(node)+1)
-	table := r.builder.owners(others, r.nodes)
-	r.standby[node].Store(&table)
-	return &table
-}
 
 // Partitions returns the number of partitions.
 func (r *Ring) Partitions() int { return len(r.owner) }
