@@ -30,6 +30,7 @@ const (
 	Restore        = 6 // merges counters from a backup, and takes over its naming key
 	RouteCosts     = 6 // the field costs of a rule, and holds that are handed off with their route's cost
 	ListReasons    = 6 // the field reason of an entry of blocked or exempt
+	ResetMarks     = 7 // keeps the time of a reset in the counter's mark
 )
 
 // releases has the first release that announces each level.
@@ -41,11 +42,12 @@ var releases = [...]string{
 	DiskFlush:      "0.4.0",
 	StoreRules:     "0.4.0",
 	Listing:        "0.4.0",
+	ResetMarks:     "0.5.0",
 }
 
 const (
 	// Current is the level that this version announces.
-	Current = Listing
+	Current = ResetMarks
 	// Minimum is the lowest level that this version accepts in its cluster: the level of the previous release.
 	Minimum = Refunds
 	// Highest is the highest level that fits into the four bits which gossip has for it.
