@@ -106,7 +106,7 @@ func (t *Table) Phase(p int) Phase {
 }
 
 // SetPhase changes the partition's phase. None drops its counters and gives
-// their memory back.
+// their memory back. From Released to Replica, it keeps only what a replica would have.
 func (t *Table) SetPhase(p int, ph Phase) {
 	var gone directory
 	var stamps logs
@@ -117,6 +117,9 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	}
 	if pt.phase != Holding && ph == Holding {
 		pt.takeover = t.resetQueries.countTakeover()
+	}
+	if pt.phase == Released && ph == Replica {
+		t.demote(pt)
 	}
 	pt.phase = ph
 	pt.audited = false
