@@ -83,6 +83,13 @@ type Config struct {
 	// Cluster is the cluster's name, at most 255 bytes long. It separates clusters that share a
 	// network. The default is "ringlimit".
 	Cluster string
+	// Zone names the nodes that may fail together with this node, such as an availability zone, a rack
+	// or a host. A counter's replica is kept outside its owner's zone whenever there is another zone.
+	// Set it on every node that owns counters. A node without a zone counts as a zone of its own.
+	//
+	// A zone has at most 253 bytes of letters, digits, spaces and the characters -_.:/. Case and
+	// surrounding whitespace are ignored.
+	Zone string
 	// Secret encrypts gossip, protects the peer port, and makes the hash of the counters
 	// unpredictable. It must be the same on every node and at least 16 bytes long. A node without a
 	// secret trusts everyone who can reach its ports, so omit it only on the loopback interface and in
@@ -194,8 +201,9 @@ func (c Config) valid() (Config, error) {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
 	check := validate.Checker{ZeroIsDefault: true}
-	var joinErr error
+	var joinErr, zoneErr error
 	c.Join, joinErr = check.Join(c.Join)
+	c.Zone, zoneErr = check.Zone(c.Zone)
 	return c, errors.Join(
 		validName(c.Name),
 		wrongIf("memory", check.Memory(c.Memory)),
@@ -205,6 +213,7 @@ func (c Config) valid() (Config, error) {
 		validQuotaShare(c.LogQuotas),
 		wrongIf("fallback-capacity", check.FallbackCapacity(c.FallbackCapacity)),
 		validCluster(c.Cluster),
+		wrongIf("zone", zoneErr),
 		c.validAdvertise(),
 		c.validAddress("peer", c.Peer),
 		c.validAddress("gossip", c.Gossip),
@@ -239,6 +248,7 @@ func (c *Config) internal() node.Config {
 		JoinTimeout:      c.JoinTimeout,
 		Expect:           c.Expect,
 		Cluster:          c.Cluster,
+		Zone:             c.Zone,
 		Secrets:          c.secrets(),
 		RequirePeerTLS:   c.RequirePeerTLS || c.PeerCertificates != nil && c.PeerCertificates.Only,
 		PeerCertificates: (*trust.Certificates)(c.PeerCertificates),

@@ -76,6 +76,7 @@ func TestStartSaysWhatIsWrong(t *testing.T) {
 		{"negative memory", func(c *Config) { c.Memory = -1 }, "memory: is -1; must be at least 1"},
 		{"negative expect", func(c *Config) { c.Expect = -1 }, "expect: is -1; must be at least 1"},
 		{"a long name of the cluster", func(c *Config) { c.Cluster = strings.Repeat("c", 256) }, "cluster: has 256 bytes; at most 255 are allowed"},
+		{"a list of zones", func(c *Config) { c.Zone = "a,b" }, `zone: "a,b" contains ','`},
 		{"negative deadline", func(c *Config) { c.Deadline = -time.Second }, "deadline: is -1000000000; must be at least 1"},
 		{"advertise with a port", func(c *Config) { c.Advertise = "10.0.0.1:7702" }, `advertise: "10.0.0.1:7702" is not a host`},
 		{"advertise all", func(c *Config) { c.Advertise = "::" }, `advertise: "::" is not reachable from other machines`},

@@ -41,6 +41,7 @@ type Config struct {
 	JoinTimeout      time.Duration
 	Expect           int
 	Cluster          string
+	Zone             string
 	Secrets          [][]byte
 	RequirePeerTLS   bool
 	PeerCertificates *trust.Certificates
@@ -131,6 +132,7 @@ func (c *Config) self(peer string, placement uint64) membership.Member {
 		Names: uint8(c.Names),
 		Ring:  placement,
 		Level: c.Level,
+		Zone:  c.Zone,
 
 		Version: buildinfo.Version(),
 	}

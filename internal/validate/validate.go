@@ -1,5 +1,5 @@
 // Package validate has the checks of a node's settings that the root package, the command and the Caddy module share:
-// ranges, join, names, region and ports that other machines can reach.
+// ranges, join, names, zone, region and ports that other machines can reach.
 package validate
 
 import (

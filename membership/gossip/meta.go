@@ -25,13 +25,14 @@ import (
 //	string  version of its program: a length in one byte, then the bytes
 //	uint64  seed by which it places counters, little endian
 //	uint32  id of each of four secrets that it accepts, little endian; 0: there are fewer
+//	string  zone: a length in one byte, then the bytes; omitted if the node has no zone
 //
-// memberlist takes 512 bytes. A node whose id and addresses are very long shortens its version.
-// Start refuses ids and addresses that leave no room for the rest. Nodes of earlier versions end
+// memberlist takes 512 bytes. A node whose id, addresses and zone are very long shortens its version.
+// Start refuses them if they leave no room for the rest. Nodes of earlier versions end
 // after one of the lines from the sequence on; the others take what is missing for 0 or empty.
 //
-// Further bytes are ignored, so that a later version may append fields. Any other change needs
-// a new format.
+// Further bytes are ignored, so that a later version may append fields. It must then write
+// an empty zone as the length 0. Any other change needs a new format.
 const (
 	metaFormat  = 1
 	flagOwner   = 1
@@ -72,19 +73,37 @@ func encodeMeta(m membership.Member) ([]byte, error) {
 		}
 		b = append(append(b, byte(len(s))), s...)
 	}
-	if strings := len(b) - metaFixed - 3; strings > maxStrings {
+	strings := len(b) - metaFixed - 3
+	if strings > maxStrings {
 		return nil, fmt.Errorf("id, peer address and http address take %d bytes together; at most %d are allowed", strings, maxStrings)
+	}
+	zone, err := encodeZone(m.Zone, maxStrings-strings)
+	if err != nil {
+		return nil, err
 	}
 	for _, n := range []uint64{m.Seq, m.Rules.Version, m.Rules.Digest, m.Rules.File, m.List} {
 		b = binary.LittleEndian.AppendUint64(b, n)
 	}
-	version := m.Version[:min(len(m.Version), memberlist.MetaMaxSize-len(b)-1-metaTrust, maxString)]
+	version := m.Version[:min(len(m.Version), memberlist.MetaMaxSize-len(b)-1-metaTrust-len(zone), maxString)]
 	b = append(append(b, byte(len(version))), version...)
 	b = binary.LittleEndian.AppendUint64(b, m.Seed)
 	for _, id := range m.Secrets {
 		b = binary.LittleEndian.AppendUint32(b, id)
 	}
-	return b, nil
+	return append(b, zone...), nil
+}
+
+// encodeZone encodes a zone in at most room bytes. It never shortens the zone, because two zones could then
+// get the same name.
+func encodeZone(zone string, room int) ([]byte, error) {
+	if zone == "" {
+		return nil, nil
+	}
+	longest := min(max(room-1, 0), maxString)
+	if len(zone) > longest {
+		return nil, fmt.Errorf("zone: has %d bytes, but the node's name and addresses leave room for only %d; shorten the zone, or advertise an IP address", len(zone), longest)
+	}
+	return append([]byte{byte(len(zone))}, zone...), nil
 }
 
 // decodeMeta decodes what encodeMeta returns, perhaps with further bytes.
@@ -138,5 +157,10 @@ func decodeTail(m *membership.Member, b []byte) bool {
 	for i := range m.Secrets {
 		m.Secrets[i] = binary.LittleEndian.Uint32(b[8+4*i:])
 	}
+	b = b[metaTrust:]
+	if len(b) == 0 || len(b) < 1+int(b[0]) {
+		return len(b) == 0
+	}
+	m.Zone = string(b[1 : 1+int(b[0])])
 	return true
 }

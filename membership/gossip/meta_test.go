@@ -20,13 +20,14 @@ func someMember() *rapid.Generator[membership.Member] {
 		id := text("id", 1, maxID)
 		peer := text("peer", 0, maxString)
 		http := text("http", 0, min(maxString, maxStrings-len(id)-len(peer)))
+		zone := text("zone", 0, min(maxString, max(0, maxStrings-len(id)-len(peer)-len(http)-1)))
 		return membership.Member{
 			ID:    membership.NodeID(id),
 			Boot:  membership.BootID(rapid.Uint64().Draw(t, "boot")),
 			State: membership.State(rapid.IntRange(1, 3).Draw(t, "state")),
 			Owner: rapid.Bool().Draw(t, "owner"), TLS: rapid.Bool().Draw(t, "tls"), Names: rapid.Uint8Max(namesMask).Draw(t, "names"),
 			Level: rapid.Uint8Max(15).Draw(t, "level"),
-			Peer:  peer, HTTP: http,
+			Peer:  peer, HTTP: http, Zone: zone,
 			Ring: rapid.Uint64().Draw(t, "ring"), Seq: rapid.Uint64().Draw(t, "seq"),
 			Rules: membership.RulesSummary{Version: rapid.Uint64().Draw(t, "rules"), Digest: rapid.Uint64().Draw(t, "digest"), File: rapid.Uint64().Draw(t, "file")},
 			List:  rapid.Uint64().Draw(t, "list"), Version: text("version", 0, 2*maxString), Seed: rapid.Uint64().Draw(t, "seed"),
@@ -37,8 +38,16 @@ func someMember() *rapid.Generator[membership.Member] {
 
 // fits returns m as others learn it: its version is shortened if there is no room for it.
 func fits(m membership.Member) membership.Member {
-	m.Version = m.Version[:min(len(m.Version), maxString, maxStrings-len(m.ID)-len(m.Peer)-len(m.HTTP))]
+	m.Version = m.Version[:min(len(m.Version), maxString, maxStrings-len(m.ID)-len(m.Peer)-len(m.HTTP)-zoneSize(m))]
 	return m
+}
+
+// zoneSize returns how many bytes of the announcement the zone takes.
+func zoneSize(m membership.Member) int {
+	if m.Zone == "" {
+		return 0
+	}
+	return 1 + len(m.Zone)
 }
 
 func TestMetaRoundTrip(t *testing.T) {
@@ -52,12 +61,13 @@ func TestMetaRoundTrip(t *testing.T) {
 		if err != nil || got != fits(m) {
 			t.Fatalf("got %+v, %v, want %+v", got, err, fits(m))
 		}
-		if got, err := decodeMeta(append(b, "a later version's fields"...)); err != nil || got != fits(m) {
+		if got, err := decodeMeta(append(b, "\x00a later version's fields"...)); err != nil || got != fits(m) {
 			t.Fatalf("with further fields: got %+v, %v, want %+v", got, err, fits(m))
 		}
 		numbers := metaFixed + 3 + len(m.ID) + len(m.Peer) + len(m.HTTP)
 		cut := rapid.IntRange(0, len(b)-1).Draw(t, "cut")
-		atField := cut >= numbers && cut <= numbers+metaNumbers && (cut-numbers)%8 == 0 || cut == len(b)-metaTrust
+		zone := len(b) - zoneSize(m)
+		atField := cut >= numbers && cut <= numbers+metaNumbers && (cut-numbers)%8 == 0 || cut == zone-metaTrust || cut == zone
 		if _, err := decodeMeta(b[:cut]); (err == nil) != atField {
 			t.Fatalf("%d of %d bytes: %v", cut, len(b), err)
 		}
@@ -69,10 +79,16 @@ func TestMetaOfEarlierVersions(t *testing.T) {
 	m := membership.Member{
 		ID: "n1", Boot: 1, State: membership.Serving, Peer: "h:1", Seq: 9,
 		Rules: membership.RulesSummary{Version: 3, Digest: 4, File: 5}, List: 6, Version: "v1.2.3", Seed: 7, Secrets: [4]uint32{8},
+		Zone: "a",
 	}
 	b, err := encodeMeta(m)
 	if err != nil {
 		t.Fatal(err)
+	}
+	m.Zone = ""
+	got, err := decodeMeta(b[:len(b)-2])
+	if err != nil || got != m {
+		t.Errorf("0.4.0: got %+v, %v; want %+v", got, err, m)
 	}
 	numbers := metaFixed + 3 + len("n1h:1")
 	m.Secrets, m.Seed, m.Version, m.List, m.Rules.File = [4]uint32{}, 0, "", 0, 0
@@ -93,6 +109,7 @@ func TestMetaThatDoesNotFitIsRefusedAtStart(t *testing.T) {
 		"long peer":                {func(m *membership.Member) { m.Peer = long(256) }, "256 bytes"},
 		"too much in all":          {func(m *membership.Member) { m.Peer, m.HTTP = long(255), long(255) }, "512"},
 		"no room for its later id": {func(m *membership.Member) { m.Peer, m.HTTP = long(255), long(maxStrings-255-len("n1")) }, "512"},
+		"no room for its zone":     {func(m *membership.Member) { m.Peer, m.Zone = long(200), long(253) }, "zone: has 253 bytes"},
 		"no boot":                  {func(m *membership.Member) { m.Boot = 0 }, "boot"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -120,13 +137,14 @@ func FuzzDecodeMeta(f *testing.F) {
 		}
 		f.Add(b)
 		f.Add(append(b, 0))
+		f.Add(append(b, 1, 'a'))
 		f.Add(b[:len(b)-1])
 		f.Add(b[:len(b)-metaTrust])
 		f.Add(b[:len(b)-metaTrust-1-len(m.Version)-8])
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		m, err := decodeMeta(b)
-		if err != nil || len(b) > memberlist.MetaMaxSize || len(m.ID)+len(m.Peer)+len(m.HTTP) > maxStrings {
+		if err != nil || len(b) > memberlist.MetaMaxSize || len(m.ID)+len(m.Peer)+len(m.HTTP)+zoneSize(m) > maxStrings {
 			return // memberlist accepts longer ones too
 		}
 		again, err := encodeMeta(m)

@@ -109,6 +109,7 @@ func (in *Inputs) Config() ringlimit.Config {
 		Join:             s.Join,
 		Expect:           s.Expect,
 		Cluster:          s.Cluster,
+		Zone:             s.Zone,
 		Secrets:          in.Secrets.Current(),
 		RequirePeerTLS:   s.PeerTLS == "require",
 		PeerCertificates: in.Credentials.Peers,

@@ -20,7 +20,7 @@ type Node struct {
 	Peer, Gossip, Advertise string
 	Join                    []string
 	Expect                  int
-	Cluster                 string
+	Cluster, Zone           string
 	Owner                   bool
 
 	SecretFiles       []string
@@ -125,6 +125,7 @@ func (s *Settings) Bind(fs *pflag.FlagSet) {
 	fs.StringSliceVar(&s.Join, "join", s.Join, "gossip address of a cluster member, as host:port (repeatable)")
 	fs.IntVar(&s.Expect, "expect", s.Expect, "minimum number of counter-owning nodes in a new cluster; until they meet, each node allows only its share of each limit (default: 2 with --join, otherwise 1)")
 	fs.StringVar(&s.Cluster, "cluster", s.Cluster, "name of the cluster; nodes with a different cluster name cannot join, even with the same secret")
+	fs.StringVar(&s.Zone, "zone", s.Zone, "availability zone, rack or host of this node; replicas of its counters are kept in other zones (default: a zone of its own)")
 	fs.StringVar(&s.Rules, "rules", s.Rules, "rule file, in ringlimit's or Envoy's format; without rules, every request is allowed")
 	fs.StringArrayVar(&s.SecretFiles, "secret-file", s.SecretFiles, "`file` with the cluster secret (at least 16 bytes), required for non-loopback addresses; to rotate the secret, repeat the flag with the newest file first, or name a directory")
 	fs.StringVar(&s.AdminTokenFile, "admin-token-file", s.AdminTokenFile, "file with admin tokens, one per line, each at least 16 characters; a non-loopback --admin needs this flag or --admin-names")

@@ -26,6 +26,8 @@ func (s *Settings) Validate() error {
 	v.region()
 	_, err := v.check.Join(s.Join)
 	v.add("join", err)
+	_, err = v.check.Zone(s.Zone)
+	v.add("zone", err)
 	if !slices.Contains([]string{"off", "rules", "clients"}, s.LogRefusals) {
 		v.addf("log-refusals", "is %.20q; want off, rules or clients", s.LogRefusals)
 	}
