@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringlimit/ringlimit/chaos/play"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
 )
 
@@ -19,6 +20,9 @@ const (
 	exitBroken = 1
 	exitError  = 2
 )
+
+// maxBusyLoops keeps a typo from making the machine unusable.
+const maxBusyLoops = 256
 
 // errBroken says that the runs were carried out and a bound did not hold.
 var errBroken = errors.New("a bound was broken")
@@ -32,6 +36,9 @@ type settings struct {
 	fault, binary    string
 	builds           map[string]string // other programs, by their fault or revision
 	report           string
+	serve            []string
+	stalls           play.Stalls
+	busyLoops        int
 }
 
 func run(ctx context.Context, args []string, out, problems io.Writer) int {
@@ -81,6 +88,9 @@ func (s *settings) bind(cmd *cobra.Command) {
 	fs.Uint64Var(&s.seed, "seed", 0, "chooses keys, nodes and victims (0: a new one each time, which the table tells)")
 	fs.DurationVar(&s.duration, "duration", 0, "how long the repetitions of a scenario go on (0: as often as it says)")
 	fs.IntVar(&s.nodes, "nodes", 0, "how many nodes to begin with (default: as many as the scenario says)")
+	fs.Var(&s.stalls, "stalls", "keep stopping random nodes for a time in this range, such as 100ms-300ms")
+	fs.IntVar(&s.busyLoops, "busy-loops", 0, "how many busy processes compete with the nodes for CPU time")
+	fs.StringArrayVar(&s.serve, "serve", nil, "a flag for every node, such as --serve=--deadline=1s (repeatable)")
 	fs.StringVar(&s.report, "report", "", "file for a report of all scenarios as one HTML page")
 	fs.StringVar(&s.fault, "fault", "", "build the program under test with this fault; docs/internals/chaos.md lists them")
 	fs.StringVar(&s.binary, "binary", "", "program under test (empty: it is built from this repository)")
@@ -91,6 +101,8 @@ func (s *settings) validate(nodes bool) error {
 	switch {
 	case nodes && (s.nodes < 1 || s.nodes > scenario.MaxNodes):
 		return fmt.Errorf("--nodes: must be from 1 to %d, is %d", scenario.MaxNodes, s.nodes)
+	case s.busyLoops < 0 || s.busyLoops > maxBusyLoops:
+		return fmt.Errorf("--busy-loops: must be from 0 to %d, is %d", maxBusyLoops, s.busyLoops)
 	case s.duration < 0:
 		return fmt.Errorf("--duration: must not be negative, is %v", s.duration)
 	case s.binary != "" && s.fault != "":

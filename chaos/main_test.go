@@ -65,6 +65,9 @@ func TestBadInput(t *testing.T) {
 		{[]string{"kill", "--binary", "/no/such/file"}, "--binary: exec: \"/no/such/file\": stat /no/such/file: no such file"},
 		{[]string{"kill", "--binary", bad}, "--binary: exec: \"" + bad + "\": permission denied"},
 		{[]string{"kill", "--report", "/no/such/page"}, "--report: open /no/such/page: no such file"},
+		{[]string{"kill", "--stalls", "100ms"}, "must be a range up to 1m0s, such as 100ms-300ms"},
+		{[]string{"kill", "--stalls", "300ms-100ms"}, "must be a range"},
+		{[]string{"kill", "--busy-loops", "-1"}, "--busy-loops: must be from 0 to 256, is -1"},
 		{[]string{"kill", "--frob"}, "unknown flag: --frob"},
 	} {
 		var out, problems bytes.Buffer
@@ -155,6 +158,20 @@ func TestRun(t *testing.T) {
 	}
 	if text, err := os.ReadFile(page); err != nil || !bytes.Contains(text, []byte("<h2><span class=\"badge held\">held</span> tiny</h2>")) {
 		t.Errorf("the page lacks the run: %v", err)
+	}
+	leavesNothing(t, dir)
+}
+
+// Stalls happen and are reported, and the busy loops end with the run.
+func TestBusyMachine(t *testing.T) {
+	longtest.Skip(t)
+	b := program(t)
+	dir, file := write(t, strings.Replace(tiny, "fill: 20s", "wait: 2s", 1))
+	var out, problems bytes.Buffer
+	args := []string{file, "--binary", b, "--seed", "7", "--stalls", "50ms-100ms", "--busy-loops", "1"}
+	code := run(t.Context(), args, &out, &problems)
+	if code != exitHeld || !strings.Contains(out.String(), "during a stall") {
+		t.Errorf("exit %d: %s%s", code, out.String(), problems.String())
 	}
 	leavesNothing(t, dir)
 }

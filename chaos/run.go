@@ -161,6 +161,7 @@ func (s *settings) runOne(ctx context.Context, sc *scenario.Scenario, dir string
 	defer bar.close()
 	o, err := play.Play(ctx, sc, play.Options{
 		Binary: s.binary, Builds: s.builds, Dir: dir, Seed: s.seed, Nodes: s.nodes, Duration: s.duration, Progress: bar.show,
+		Flags: s.serve, Stalls: s.stalls, BusyLoops: s.busyLoops,
 	})
 	if play.Unable(err) {
 		return &result{Scenario: sc.Name, Seed: s.seed, Skipped: err.Error()}, nil

@@ -35,6 +35,7 @@ type Config struct {
 	Dir     string // for logs, rules and the secret
 	Network Network
 	Flags   []string       // of every node, beside those that say where it is
+	Zones   []string       // assigned to the nodes in turn; empty: the nodes have no zone
 	Files   int            // file descriptors that a node may have; 0: as many as we
 	Cgroups *cgroup.Groups // where each node gets a group of its own; nil: it gets none
 

@@ -106,6 +106,20 @@ func (n *Node) Running() bool {
 	return n.state == up || n.state == paused
 }
 
+// Frozen reports whether the node is between Pause and Resume.
+func (n *Node) Frozen() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.state == paused
+}
+
+// Leaving reports whether the node's process was told to end, and has not ended yet.
+func (n *Node) Leaving() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.state == leaving
+}
+
 // Down says that there is no process.
 func (n *Node) Down() bool {
 	n.mu.Lock()
@@ -149,6 +163,10 @@ func (n *Node) command(join []string, ahead time.Duration) []string {
 	// The harness stops asking a node as soon as it is not ready, so the node need not wait
 	// for that. It is told by a variable, because earlier versions refuse an unknown flag.
 	command = append(command, "env", "RINGLIMIT_SHUTDOWN_DELAY=1s")
+	zones := n.cluster.Zones
+	if len(zones) > 0 {
+		command = append(command, "RINGLIMIT_ZONE="+zones[n.Number%len(zones)])
+	}
 	if n.Env != "" {
 		command = append(command, n.Env)
 	}

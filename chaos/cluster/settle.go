@@ -8,9 +8,10 @@ import (
 
 // Settled says why the cluster is not at rest. It is when all that run are
 // ready, each sees all of them serving and no other node, and every partition has
-// one holder, its owner. Each region is looked at by itself.
+// one holder, its owner. Each region is looked at by itself. A frozen node counts as gone.
 func (c *Cluster) Settled(ctx context.Context) error {
-	for _, running := range ByRegion(c.Running()) {
+	awake := slices.DeleteFunc(c.Running(), (*Node).Frozen)
+	for _, running := range ByRegion(awake) {
 		if err := seeEachOther(ctx, running); err != nil {
 			return err
 		}

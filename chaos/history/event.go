@@ -17,10 +17,11 @@ const (
 	Resumed               // SIGCONT
 	Cut                   // the network was harmed
 	Healed                // … and mended
+	Stalled               // SIGSTOP and, soon after, SIGCONT; unlike Paused, it excuses no lost usage
 )
 
 func (k Kind) String() string {
-	return [...]string{"note", "start", "ready", "SIGTERM", "SIGKILL", "exit", "SIGSTOP", "SIGCONT", "cut", "heal"}[k]
+	return [...]string{"note", "start", "ready", "SIGTERM", "SIGKILL", "exit", "SIGSTOP", "SIGCONT", "cut", "heal", "stall"}[k]
 }
 
 // NoNode is the node of an event that concerns all.
@@ -34,6 +35,7 @@ type Event struct {
 	Text string // what a person should read
 
 	// Took is how long a Cut needed to take effect, in nanoseconds. The links fail one after another.
+	// For Stalled, it is the length of the stall.
 	Took int64
 
 	// Refused says, of Started, that the process should end by itself.

@@ -68,6 +68,7 @@ type Record struct {
 	End          int64
 	Key          uint32 // the keyspace knows its name and its rule
 	Cost         uint32
+	Remaining    uint32 // what was left of the limit, according to the verdict
 	Node         uint16
 	Source       Source
 	Fault        Fault

@@ -74,6 +74,9 @@ func Judge(c *Case) []Line {
 	events := c.History.Events()
 	t := tallies(c, absences(events))
 	lines := c.admissions(t, excusesOf(events))
+	if c.Bounds.KeepsUsage {
+		lines = append(lines, c.forgotten()...)
+	}
 	lines = append(lines, c.slots(events)...)
 	if c.Bounds.EveryWindow {
 		lines = append(lines, c.everyWindow()...)
@@ -123,6 +126,9 @@ func (c *Case) answers(t *tally) []Line {
 	}
 	if c.Withheld > 0 {
 		lines = append(lines, figure("checks that were not made: too many were under way", c.Withheld, ""))
+	}
+	if len(t.stalls) > 0 {
+		lines = append(lines, figure("checks that no owner decided during a stall", t.inStall, fmt.Sprintf("%d stalls", len(t.stalls))))
 	}
 	if t.excused > 0 {
 		lines = append(lines, figure("checks that asked a node which was killed or stopped", t.excused, ""))

@@ -27,10 +27,12 @@ type account struct {
 type tally struct {
 	away     absence
 	recent   stretches
+	stalls   stretches
 	accounts map[uint32]*account
 
 	checks, unanswered, fallbacks int64
 	excused                       int64 // without a verdict of a node that was killed or stopped
+	inStall                       int64 // without an owner's verdict while a node was stalled
 	took                          *hdrhistogram.Histogram
 }
 
@@ -40,10 +42,12 @@ const longest = int64(2 * time.Minute)
 func tallies(c *Case, away absence) *tally {
 	t := &tally{away: away, recent: recency(c.History.Events(), &c.Bounds), accounts: map[uint32]*account{}, took: hdrhistogram.New(1_000, longest, 3)}
 	events := c.History.Events()
+	t.stalls = stalls(events)
+	interrupted := stallsWithKill(events)
 	for r := range c.History.Records() {
 		a := t.account(r.Key, r)
 		a.add(r)
-		if r.Allowed && wasInFlight(r, events) {
+		if r.Allowed && !r.ByOwner() && (wasInFlight(r, events) || interrupted.during(r)) {
 			a.reportedInFlight += int64(r.Cost)
 		}
 		if r.ByOwner() && r.Allowed && t.recent.during(r) {
@@ -94,6 +98,8 @@ func (t *tally) answer(r *history.Record) {
 			t.excused++
 		}
 		return
+	case !r.ByOwner() && t.stalls.during(r):
+		t.inStall++
 	case !r.ByOwner():
 		t.unanswered++
 		if r.Source == history.Fallback {

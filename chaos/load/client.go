@@ -177,5 +177,6 @@ func record(key uint32, node int, fault history.Fault, a *answer, began, ended i
 		return r
 	}
 	r.Source, r.Allowed = source, a.Allowed
+	r.Remaining = uint32(max(a.Remaining, 0))
 	return r
 }

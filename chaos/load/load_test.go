@@ -263,3 +263,13 @@ func TestClientsInTurnLoadEndpointsEvenly(t *testing.T) {
 		}
 	}
 }
+
+func TestResetUsageNeedsConfirmation(t *testing.T) {
+	for body, confirmed := range map[string]bool{`{"rules":["c"]}`: true, `{"unreached_nodes":["node-2"]}`: false, `busy`: false} {
+		c := clients(serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Write([]byte(body)) })))
+		err := c.ResetUsage(t.Context(), 0)
+		if (err == nil) != confirmed {
+			t.Errorf("after the response %s, the error is %v", body, err)
+		}
+	}
+}

@@ -26,3 +26,23 @@ func (c *Clients) Resets(ctx context.Context, keys []uint32) (map[uint32]time.Ti
 	}
 	return at, nil
 }
+
+// ResetUsage sets a key's usage to zero. It returns nil only if a node confirms the reset without a warning.
+func (c *Clients) ResetUsage(ctx context.Context, key uint32) error {
+	var got struct {
+		UnreachedNodes []string `json:"unreached_nodes"`
+	}
+	_, fault, ok := c.call(ctx, func(ctx context.Context, e *Endpoint) error {
+		return e.post(ctx, "/v1/reset", c.ask(key), &got)
+	})
+	name := c.Keys.Name(key)
+	switch {
+	case !ok || fault == history.Refused:
+		return fmt.Errorf("cannot reset %s: no node is ready", name)
+	case fault != history.Answered:
+		return fmt.Errorf("cannot reset %s: %s", name, c.LastError())
+	case len(got.UnreachedNodes) > 0:
+		return fmt.Errorf("the reset of %s did not reach %v", name, got.UnreachedNodes)
+	}
+	return nil
+}

@@ -13,6 +13,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -40,6 +41,10 @@ type Options struct {
 	Nodes    int           // 0: as the scenario says
 	Duration time.Duration // how long its repetitions go on; 0: as often as it says
 	Progress func(Progress)
+
+	Flags     []string // flags of every node, which override those of the scenario
+	Stalls    Stalls   // random stalls of the nodes during the steps
+	BusyLoops int      // how many processes compete with the nodes for CPU time during the steps
 }
 
 // Outcome is what became of a run.
@@ -174,8 +179,8 @@ func (st *stage) build() error {
 	}
 	if err == nil {
 		st.cluster, err = cluster.New(cluster.Config{
-			Binary: st.Binary, Dir: st.Dir, Network: net, Flags: st.Serve, Files: st.Files, Cgroups: cgroups, Group: group, History: st.history,
-			Data: st.Data, Mounts: views, Static: st.Join == scenario.ByAddresses, Names: st.names,
+			Binary: st.Binary, Dir: st.Dir, Network: net, Flags: slices.Concat(st.Serve, st.Flags), Files: st.Files, Cgroups: cgroups, Group: group, History: st.history,
+			Data: st.Data, Mounts: views, Static: st.Join == scenario.ByAddresses, Names: st.names, Zones: st.Zones,
 		}, st.rules(nil))
 	}
 	if err == nil {
@@ -227,7 +232,14 @@ func (st *stage) perform(ctx context.Context) error {
 	if err := st.boot(ctx); err != nil {
 		return refusal(err)
 	}
-	return st.steps(ctx, st.Steps)
+	if err := st.startBusyLoops(); err != nil {
+		return err
+	}
+	stalled := make(chan error, 1)
+	beside.Go(func() { stalled <- st.stallNodes(running) })
+	err := st.steps(ctx, st.Steps)
+	stop()
+	return errors.Join(err, <-stalled)
 }
 
 // badInput is the program's exit code when it cannot do what it was told.

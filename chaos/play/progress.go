@@ -93,6 +93,8 @@ func describe(s *scenario.Step) string {
 		return "settle"
 	case s.Resets != "":
 		return string(s.Resets) + " resets"
+	case s.ResetKeys > 0:
+		return "reset all keys"
 	case s.Limit != nil:
 		return fmt.Sprintf("limit of %s to %d at %s", s.Limit.Class, s.Limit.To, s.Limit.Node)
 	case s.Expect != nil:
@@ -121,6 +123,10 @@ func describeDisturbance(s *scenario.Step) string {
 		return fmt.Sprint("SIGTERM ", s.Signal.Nodes)
 	case s.Pause != nil:
 		return fmt.Sprintf("SIGSTOP %s for %v", s.Pause.Nodes, s.Pause.For)
+	case s.Freeze != "":
+		return fmt.Sprint("SIGSTOP ", s.Freeze)
+	case s.Resume != "":
+		return fmt.Sprint("SIGCONT ", s.Resume)
 	case s.Throttle != nil:
 		return describeThrottle(s.Throttle)
 	case s.Overload != nil:

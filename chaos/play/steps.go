@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
 )
@@ -62,6 +63,8 @@ func (st *stage) step(ctx context.Context, s *scenario.Step) error {
 		return st.settle(ctx, s.Settle)
 	case s.Resets != "":
 		return st.resets(ctx, s.Resets)
+	case s.ResetKeys > 0:
+		return within(ctx, s.ResetKeys, st.resetKeys)
 	case s.Limit != nil:
 		return st.limit(ctx, s.Limit)
 	case s.Expect != nil:
@@ -85,6 +88,10 @@ func (st *stage) disturb(ctx context.Context, s *scenario.Step) error {
 		return st.signal(ctx, s.Signal)
 	case s.Pause != nil:
 		return st.pause(ctx, s.Pause)
+	case s.Freeze != "":
+		return st.forEach(ctx, s.Freeze, (*cluster.Node).Pause)
+	case s.Resume != "":
+		return st.forEach(ctx, s.Resume, (*cluster.Node).Resume)
 	case s.Throttle != nil:
 		return st.throttle(ctx, s.Throttle)
 	case s.Overload != nil:
@@ -164,5 +171,18 @@ func (st *stage) resets(ctx context.Context, what scenario.Resets) error {
 			st.moved = max(st.moved, now.Sub(before).Abs())
 		}
 	}
+	return nil
+}
+
+// resetKeys resets every key, and has the judge treat the keys as new. If a reset is undone later, its key is
+// denied below the limit.
+func (st *stage) resetKeys(ctx context.Context) error {
+	for _, key := range st.keys.Current() {
+		err := cluster.Await(ctx, func(ctx context.Context) error { return st.clients.ResetUsage(ctx, key) })
+		if err != nil {
+			return err
+		}
+	}
+	st.keys.Forget()
 	return nil
 }

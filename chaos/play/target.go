@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
@@ -37,6 +38,20 @@ func (st *stage) choose(ctx context.Context, t scenario.Target) ([]*cluster.Node
 		return slices.Delete(running, at, at+1), nil
 	}
 	return running[len(running)-1:], nil // the newest
+}
+
+// forEach calls do for each node of the target.
+func (st *stage) forEach(ctx context.Context, t scenario.Target, do func(*cluster.Node) error) error {
+	nodes, err := st.choose(ctx, t)
+	if err != nil {
+		return err
+	}
+	for _, n := range nodes {
+		if err := do(n); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (st *stage) numbered(numbers []string) (nodes []*cluster.Node, err error) {
@@ -108,17 +123,39 @@ func (st *stage) named(name string) (*cluster.Node, error) {
 // sample bounds for how many keys the owner is looked up.
 const sample = 500
 
+// sampleTime bounds how long the lookups delay a kill. An overloaded node would need minutes for the whole sample.
+const sampleTime = time.Second
+
+// killsAtOnce reports whether a kill must not wait for lookups. While a node is frozen or leaving, the scenario has
+// timed the kill. With random stalls, the kill would never happen during a stall of the node that is asked.
+func (st *stage) killsAtOnce() bool {
+	if st.Bounds.Dark > 0 { // this bound needs the lookups
+		return false
+	}
+	changing := slices.ContainsFunc(st.cluster.Nodes(), func(n *cluster.Node) bool { return n.Frozen() || n.Leaving() })
+	return changing || st.Stalls.Longest > 0
+}
+
 // owned lists, by node, the current keys that one of the doomed owns, as a
 // survivor sees it. Without a survivor there is no node left to ask.
 func (st *stage) owned(ctx context.Context, doomed []*cluster.Node) (map[string][]uint32, error) {
 	owned := map[string][]uint32{}
-	survivors := slices.DeleteFunc(st.cluster.Running(), func(n *cluster.Node) bool { return slices.Contains(doomed, n) || !n.Ready() })
+	if st.killsAtOnce() {
+		return owned, nil
+	}
+	survivors := slices.DeleteFunc(st.cluster.Running(), func(n *cluster.Node) bool {
+		return slices.Contains(doomed, n) || !n.Ready() || n.Frozen()
+	})
 	if len(survivors) == 0 {
 		return owned, nil
 	}
 	keys := st.keys.Current()
 	st.rand.Shuffle(len(keys), func(i, j int) { keys[i], keys[j] = keys[j], keys[i] })
+	began := time.Now()
 	for _, key := range keys[:min(len(keys), sample)] {
+		if time.Since(began) > sampleTime {
+			break
+		}
 		at, err := survivors[0].Locate(ctx, st.keys.Name(key), st.keys.Route(key))
 		if err != nil {
 			return nil, err

@@ -165,6 +165,8 @@ func (s *Series) happenings(events []history.Event, end int64) {
 			} else {
 				s.moment(e)
 			}
+		case history.Stalled:
+			s.band(e, e.At+e.Took)
 		case history.Exited:
 			gone[e.Node] = e.At
 		case history.Started, history.Note:

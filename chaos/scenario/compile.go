@@ -78,6 +78,7 @@ func (c *compiler) scenario(f *file) *Scenario {
 			Patience: c.span("$.patience", f.Patience, defaultPatience, time.Minute),
 			Hot:      c.number("$.hot", f.Hot, 0, 100),
 		},
+		Zones:  c.zones(f.Zones),
 		Bounds: c.bounds(&f.Bounds),
 	}
 	if f.About == "" {
@@ -117,6 +118,15 @@ func (c *compiler) revision(path, text string) string {
 		c.wrong(path, "%q is no commit; write at least 7 digits of its hash", text)
 	}
 	return text
+}
+
+func (c *compiler) zones(names []string) []string {
+	for i, name := range names {
+		if !className.MatchString(name) {
+			c.wrong(fmt.Sprintf("$.zones[%d]", i), "%q is not a zone name; write it like east", name)
+		}
+	}
+	return names
 }
 
 // reserved are the flags that the harness sets itself.
@@ -207,6 +217,7 @@ func (c *compiler) bounds(b *bounds) Bounds {
 		Growth:     c.share("$.bounds.growth", b.Growth),
 
 		StaysUsedUp: b.StaysUsedUp,
+		KeepsUsage:  b.KeepsUsage,
 		EveryWindow: b.EveryWindow,
 		Latency:     c.optional("$.bounds.latency", b.Latency),
 		Free:        c.optional("$.bounds.free", b.Free),

@@ -40,6 +40,7 @@ type (
 
 		Regions   []Region `yaml:"regions"`
 		LinkDelay string   `yaml:"link_delay"`
+		Zones     []string `yaml:"zones"`
 	}
 	counter struct {
 		Name       string `yaml:"name"`
@@ -96,6 +97,9 @@ type (
 		Overload    *overload   `yaml:"overload"`
 		FillAtEach  string      `yaml:"fill_at_each_node"`
 		KillClients int         `yaml:"kill_clients"`
+		Freeze      string      `yaml:"freeze"`
+		Resume      string      `yaml:"resume"`
+		ResetKeys   string      `yaml:"reset_keys"`
 	}
 	load struct {
 		Steady  int            `yaml:"steady"`
@@ -213,6 +217,7 @@ type (
 		Growth     string `yaml:"growth"`
 
 		StaysUsedUp bool   `yaml:"stays_used_up"`
+		KeepsUsage  bool   `yaml:"keeps_usage"`
 		EveryWindow bool   `yaml:"every_window"`
 		Latency     string `yaml:"latency"`
 		Free        string `yaml:"free"`

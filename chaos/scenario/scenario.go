@@ -39,6 +39,8 @@ type Scenario struct {
 
 	Regions   []Region      // none: there is one cluster
 	LinkDelay time.Duration // between regions, each way
+
+	Zones []string // assigned to the nodes in turn; empty: the nodes have no zone
 }
 
 // Start says how the first nodes come up.
@@ -148,6 +150,10 @@ type Step struct {
 	Throttle    *Throttle
 	Overload    *Overload
 	KillClients int // so many of Holds.Clients die, and others take their places
+
+	Freeze    Target        // gets SIGSTOP, and stays stopped during the following steps
+	Resume    Target        // gets SIGCONT
+	ResetKeys time.Duration // reset the usage of every key, within this time
 }
 
 // Load is checks a second from here on; nothing ends it.
@@ -416,6 +422,7 @@ type Bounds struct {
 	EveryWindow bool          // Extra holds in every window of a sliding log, and not only over the life of a key
 	Latency     time.Duration // of 999 checks in 1,000
 	Free        time.Duration // for which a slot of a concurrency limit is taken by nobody
+	KeepsUsage  bool          // what owners report as remaining never rises by more than Extra and Slack allow
 }
 
 // Share is a number, a percentage, or no bound.

@@ -60,6 +60,8 @@ func (c *compiler) step(at string, s *step) Step {
 		return Step{Settle: c.span(at+".settle", s.Settle, 0, maxSpan)}
 	case s.Resets != "":
 		return Step{Resets: Resets(c.word(at+".resets", s.Resets, string(NoteResets), string(CompareResets)))}
+	case s.ResetKeys != "":
+		return Step{ResetKeys: c.span(at+".reset_keys", s.ResetKeys, 0, maxSpan)}
 	case s.Limit != nil:
 		return Step{Limit: c.limit(at+".limit", s.Limit)}
 	case s.Repeat != nil:
@@ -101,6 +103,10 @@ func (c *compiler) nodeStep(at string, s *step) Step {
 		}}
 	case s.Pause != nil:
 		return Step{Pause: &Pause{c.target(at+".pause.node", s.Pause.Node), c.span(at+".pause.for", s.Pause.For, 0, maxSpan)}}
+	case s.Freeze != "":
+		return Step{Freeze: c.target(at+".freeze", s.Freeze)}
+	case s.Resume != "":
+		return Step{Resume: c.target(at+".resume", s.Resume)}
 	case s.Throttle != nil:
 		return Step{Throttle: c.throttle(at+".throttle", s.Throttle)}
 	case s.Overload != nil:

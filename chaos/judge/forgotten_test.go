@@ -1,0 +1,40 @@
+package judge
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/chaos/history"
+	"github.com/ringlimit/ringlimit/chaos/scenario"
+)
+
+func leaving(remaining uint32, at int64, source history.Source) history.Record {
+	r := verdict(0, at, true, source)
+	r.Remaining = remaining
+	return r
+}
+
+func TestForgottenUsage(t *testing.T) {
+	for _, tt := range []struct {
+		name      string
+		next      history.Record // after a check that left 20
+		forgotten float64
+	}{
+		{"the next request", leaving(19, 5*ms, history.Owner), 0},
+		{"unanswered requests were counted", leaving(15, 5*ms, history.Owner), 0},
+		{"one request is lost", leaving(20, 5*ms, history.Owner), 1},
+		{"three requests are lost", leaving(22, 5*ms, history.Owner), 3},
+		{"the checks overlap", leaving(21, ms/2, history.Owner), 0},
+		{"on_failure decides", leaving(30, 5*ms, history.Fallback), 0},
+		{"the window has passed", leaving(99, int64(2*time.Hour), history.Owner), 0},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			hourly := class("sliding_window_log", 100)
+			hourly.Window = time.Hour
+			c := newCase(hourly)
+			c.Bounds = scenario.Bounds{KeepsUsage: true, Slack: 1}
+			c.History.Add(tt.next, leaving(20, 0, history.Owner))
+			expect(t, find(t, Judge(c), "forgotten"), tt.forgotten, tt.forgotten > 1)
+		})
+	}
+}
