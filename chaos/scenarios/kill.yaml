@@ -19,4 +19,4 @@ steps:
         - join: {count: 1}
         - settle: 20s
         - fill: 60s
-bounds: {extra: 0, slack: 1, unanswered: 1%}
+bounds: {extra: 0, slack: 1, keeps_usage: true, unanswered: 1%}
