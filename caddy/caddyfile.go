@@ -73,6 +73,7 @@ func (a *App) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 		"join":             list(&a.Join),
 		"expect":           one(&a.Expect, strconv.Atoi),
 		"cluster":          text(&a.Cluster),
+		"zone":             text(&a.Zone),
 		"data_dir":         text(&a.DataDir),
 		"memory":           one(&a.Memory, parseSize),
 		"deadline":         one(&a.Deadline, parseDuration),

@@ -24,6 +24,7 @@ type Settings struct {
 	Join           []string       `json:"join,omitempty"`
 	Expect         int            `json:"expect,omitempty"`
 	Cluster        string         `json:"cluster,omitempty"`
+	Zone           string         `json:"zone,omitempty"`
 	DataDir        string         `json:"data_dir,omitempty"`
 	Memory         int64          `json:"memory,omitempty"`
 	Deadline       caddy.Duration `json:"deadline,omitempty"`
@@ -70,6 +71,7 @@ func (a *App) serverSettings() (*settings.Settings, error) {
 		Join:             a.Join,
 		Expect:           a.Expect,
 		Cluster:          cmp.Or(a.Cluster, defaults.Cluster),
+		Zone:             a.Zone,
 		Owner:            !a.Forwarder,
 		SecretFiles:      a.SecretFiles,
 		PeerTLS:          cmp.Or(a.PeerTLS, defaults.PeerTLS),
