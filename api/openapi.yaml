@@ -3419,6 +3419,9 @@ components:
         owner:
           description: False if the node only forwards checks and owns no counters.
           type: boolean
+        zone:
+          description: The node's availability zone, rack or host, in lowercase. Absent if the node has no zone.
+          type: string
         boot:
           description: An ID that changes each time the node starts.
           type: string
@@ -3835,6 +3838,9 @@ components:
         state: {$ref: '#/components/schemas/NodeState'}
         version:
           description: The version of ringlimit.
+          type: string
+        zone:
+          description: The node's availability zone, rack or host, in lowercase. Absent if the node has no zone.
           type: string
         partitions:
           description: The number of ring partitions that the node owns.

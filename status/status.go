@@ -63,6 +63,7 @@ type Node struct {
 	ID         string `json:"id"`
 	State      string `json:"state"` // joining, serving or draining
 	Version    string `json:"version"`
+	Zone       string `json:"zone,omitempty"`   // empty if the node has no zone
 	Partitions int    `json:"partitions"`       // how many it owns, according to the collecting node's ring
 	Silent     string `json:"silent,omitempty"` // why the node sent no report; if set, the other fields are empty
 	Health

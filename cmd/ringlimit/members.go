@@ -25,7 +25,7 @@ type listedMember struct {
 	ID, State, Addr, Peer, Gossip string
 	Owner                         bool
 	RulesVersion                  uint64 `json:"rules_version"`
-	Version                       string
+	Version, Zone                 string
 	RulesFile                     string `json:"rules_file"`
 	Secrets                       []string
 }
@@ -75,10 +75,13 @@ be lost if the node crashed. For details, use GET /v1/ring on the admin port.`,
 const unsaid = "-"
 
 func (l *memberList) text(w io.Writer) {
-	rows := [][]string{{"ID", "STATE", "OWNER", "HTTP", "PEER", "GOSSIP", "RULES", "VERSION", "RULE-FILE"}}
+	rows := [][]string{{"ID", "STATE", "OWNER", "HTTP", "PEER", "GOSSIP", "RULES", "VERSION", "RULE-FILE", "ZONE"}}
 	for _, m := range l.Members {
 		rows = append(rows, []string{m.ID, m.State, strconv.FormatBool(m.Owner), m.Addr, m.Peer, m.Gossip, strconv.FormatUint(m.RulesVersion, 10),
-			cmp.Or(m.Version, unsaid), cmp.Or(m.RulesFile, unsaid)})
+			cmp.Or(m.Version, unsaid), cmp.Or(m.RulesFile, unsaid), zoneCell(m.Zone)})
+	}
+	if !slices.ContainsFunc(l.Members, func(m listedMember) bool { return m.Zone != "" }) {
+		dropColumns(rows, "ZONE")
 	}
 	table(w, rows)
 }

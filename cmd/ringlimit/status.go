@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -63,15 +64,15 @@ func printStatus(w io.Writer, c *status.Cluster) {
 	for _, p := range c.Problems {
 		fmt.Fprintf(w, "%s: %s\n  %s\n", p.Severity, printable(p.Text), printable(p.Advice))
 	}
-	rows := [][]string{{"NODE", "STATE", "PARTITIONS", "COUNTERS", "MEMORY", "ALLOWED/S", "REFUSED/S", "LEASES", "BY-LEASE/S", "HOLDS", "HELD", "UP"}}
+	rows := [][]string{{"NODE", "STATE", "PARTITIONS", "COUNTERS", "MEMORY", "ALLOWED/S", "REFUSED/S", "LEASES", "BY-LEASE/S", "HOLDS", "HELD", "ZONE", "UP"}}
 	for _, n := range c.Nodes {
 		if n.Silent != "" {
-			rows = append(rows, []string{n.ID, "silent", strconv.Itoa(n.Partitions), unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, printable(n.Silent)})
+			rows = append(rows, []string{n.ID, "silent", strconv.Itoa(n.Partitions), unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, zoneCell(n.Zone), printable(n.Silent)})
 			continue
 		}
 		rows = append(rows, []string{n.ID, n.State, strconv.Itoa(n.Partitions), fmt.Sprint(n.Counters), fmt.Sprint(n.Bytes*100/max(n.MaxBytes, 1), "%"),
 			perSecond(n.Latest.Allowed), perSecond(n.Latest.Denied), strconv.Itoa(n.Leases), perSecond(n.Latest.Leased),
-			strconv.Itoa(n.Holds), fmt.Sprint(n.Held), c.Time.Sub(n.Started).Round(time.Second).String()})
+			strconv.Itoa(n.Holds), fmt.Sprint(n.Held), zoneCell(n.Zone), c.Time.Sub(n.Started).Round(time.Second).String()})
 	}
 	if !slices.ContainsFunc(c.Nodes, func(n status.Node) bool { return n.Leases > 0 || n.Latest.Leased > 0 }) {
 		dropColumns(rows, "LEASES", "BY-LEASE/S")
@@ -79,10 +80,15 @@ func printStatus(w io.Writer, c *status.Cluster) {
 	if !slices.ContainsFunc(c.Nodes, func(n status.Node) bool { return n.Holds > 0 || n.Held > 0 }) {
 		dropColumns(rows, "HOLDS", "HELD")
 	}
+	if !slices.ContainsFunc(c.Nodes, func(n status.Node) bool { return n.Zone != "" }) {
+		dropColumns(rows, "ZONE")
+	}
 	fmt.Fprintln(w)
 	table(w, rows)
 	printRegion(w, c.Region)
 }
+
+func zoneCell(zone string) string { return printable(cmp.Or(zone, unsaid)) }
 
 // dropColumns takes the columns with these titles out of a table.
 func dropColumns(rows [][]string, titles ...string) {

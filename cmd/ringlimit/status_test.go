@@ -76,3 +76,19 @@ func TestHoldsAreShown(t *testing.T) {
 		}
 	}
 }
+
+func TestZonesAreShown(t *testing.T) {
+	c := &status.Cluster{Nodes: []status.Node{{ID: "a", State: "serving"}, {ID: "b", Zone: "rack-1", Silent: "refused"}}}
+	got := statusAndTop(c)["status"]
+	if !strings.HasSuffix(got, "ZONE UP a serving 0 0 0% 0 0 - 0s b silent 0 - - - - rack-1 refused") {
+		t.Errorf("status: %s", got)
+	}
+
+	var members strings.Builder
+	list := memberList{Members: []listedMember{{ID: "a"}, {ID: "b", Zone: "rack-1"}}}
+	list.text(&members)
+	got = strings.Join(strings.Fields(members.String()), " ")
+	if !strings.HasSuffix(got, "RULE-FILE ZONE a false 0 - - - b false 0 - - rack-1") {
+		t.Errorf("members: %s", got)
+	}
+}

@@ -54,6 +54,8 @@ type Member struct {
 	// Secrets identifies the secrets of the cluster that the node accepts, the latest first. It is empty
 	// for a node that has none, or is too old to say.
 	Secrets SecretIDs `json:"secrets"`
+	// Zone is the node's availability zone, rack or host. It is empty if the node has no zone.
+	Zone string `json:"zone,omitempty"`
 }
 
 // SecretIDs identifies up to four secrets; the others are empty. In JSON it is a list of those that are not.

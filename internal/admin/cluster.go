@@ -65,6 +65,7 @@ func adminMember(m membership.Member) adminfront.Member {
 		Gossip: m.Gossip,
 		Owner:  m.Owner,
 		Boot:   m.Boot.String(),
+		Zone:   m.Zone,
 
 		RulesVersion: m.Rules.Version,
 		RulesDigest:  digest,

@@ -56,7 +56,7 @@ class Node:
         self.token_file.write_text(TOKEN)
         (folder / "rules.yaml").write_text(RULES)
         flags = [f"--{name}={address}" for name, address in self.addresses.items()]
-        flags += [f"--rules={folder}/rules.yaml", f"--admin-token-file={self.token_file}", "--deadline=5s"]
+        flags += [f"--rules={folder}/rules.yaml", f"--admin-token-file={self.token_file}", "--deadline=5s", "--zone=Rack-7"]
         with self.log.open("w") as log:
             self.process = subprocess.Popen([program, "serve", *flags], stdout=log, stderr=log)
 
@@ -183,6 +183,10 @@ def test_bad_input(page, _):
     expect(result.get_by_role("row")).to_have_count(0)
 
 
+def test_zone(page, node):
+    expect(page.locator("#cluster .node")).to_contain_text("zone rack-7")
+
+
 def run_tests(browser, node):
     page = browser.new_page()
     urls, errors = [], []
@@ -201,6 +205,7 @@ def run_tests(browser, node):
         test_listed_client_is_never_allowed,
         test_broken_address,
         test_bad_input,
+        test_zone,
     ]:
         test(page, node)
         print("ok", test.__name__)

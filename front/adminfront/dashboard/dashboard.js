@@ -75,9 +75,12 @@ function showCluster() {
     html("div", html("b", id), html("span.state", `${signs[healthOf(id)]} ${state}`)), lines.map(line => html("small", line)));
   const gone = new Set(status.problems.flatMap(p => p.nodes).filter(id => !status.nodes.some(n => n.id === id)));
   const mixed = new Set(status.nodes.map(n => n.version)).size > 1;
-  const cards = status.nodes.toSorted((a, b) => a.id.localeCompare(b.id, "en", {numeric: true})).map(n => n.silent
-    ? card(n.id, "silent", n.silent)
-    : card(n.id, n.fenced ? "fenced" : n.waiting ? "joining" : n.state,
+  const hasZones = status.nodes.some(n => n.zone);
+  const zoneOf = n => n.zone ? `zone ${n.zone}` : hasZones && n.partitions > 0 ? "no zone" : "";
+  const compare = new Intl.Collator("en", {numeric: true}).compare;
+  const cards = status.nodes.toSorted((a, b) => compare(a.zone ?? "", b.zone ?? "") || compare(a.id, b.id)).map(n => n.silent
+    ? card(n.id, "silent", zoneOf(n), n.silent)
+    : card(n.id, n.fenced ? "fenced" : n.waiting ? "joining" : n.state, zoneOf(n),
       `${number((n.latest.allowed + n.latest.denied + n.latest.shadow_denied) / charts.step)} checks/s · ${number(n.counters)} counters`,
       `memory ${Math.round(100 * n.bytes / n.max_bytes)}% · up ${age(n.started, status.time)}`,
       n.leases > 0 ? `${plural(n.leases, "lease")} · ${number((n.latest.leased ?? 0) / charts.step)} checks/s from leases` : "",

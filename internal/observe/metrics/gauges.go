@@ -44,6 +44,7 @@ func (n *Node) collectors() []prometheus.Collector {
 		newNamesakes(n.Namesakes),
 		rulesFile{n.RulesFile},
 		secrets{n.Members},
+		zones{n.Members},
 		region{n.Region},
 		gauge("ringlimit_members", "Cluster members that this node sees, including itself.",
 			func() float64 { return float64(len(n.Members())) }),

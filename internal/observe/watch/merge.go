@@ -56,7 +56,7 @@ func (s *Survey) Status() status.Cluster {
 }
 
 func (a *Answer) node() status.Node {
-	n := status.Node{ID: string(a.Member.ID), State: a.Member.State.String(), Version: a.Member.Version, Partitions: a.Partitions}
+	n := status.Node{ID: string(a.Member.ID), State: a.Member.State.String(), Version: a.Member.Version, Zone: a.Member.Zone, Partitions: a.Partitions}
 	switch r := a.Report; {
 	case errors.Is(a.Err, errors.ErrUnsupported):
 		n.Silent = tooOld

@@ -29,6 +29,7 @@ func (s *Survey) problems(c *status.Cluster) []status.Problem {
 	owners := len(f.nodes(func(n *status.Node) bool { return n.Partitions > 0 }))
 	f.ofMembers(owners, s.Expect)
 	f.ofNodes(owners)
+	f.ofZones()
 	f.ofCallers()
 	f.ofRegion()
 	f.ofTraffic()
