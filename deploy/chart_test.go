@@ -127,7 +127,7 @@ func asPod(t *testing.T, ownKeys map[string][]byte, helmArgs ...string) []string
 	}
 	for _, v := range container.Env {
 		if v.ValueFrom != nil {
-			v.Value = map[string]string{"metadata.name": "ringlimit-0", "status.podIP": "192.0.2.1"}[v.ValueFrom.FieldRef.FieldPath]
+			v.Value = map[string]string{"metadata.name": "ringlimit-0", "status.podIP": "192.0.2.1", "spec.nodeName": "host-1"}[v.ValueFrom.FieldRef.FieldPath]
 		}
 		t.Setenv(v.Name, strings.Replace(v.Value, container.VolumeMounts[0].MountPath, dir, 1))
 	}

@@ -131,6 +131,13 @@ spec:
                   matchLabels:
                     app.kubernetes.io/name: ringlimit
                     app.kubernetes.io/instance: "ringlimit"
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: ringlimit
+                    app.kubernetes.io/instance: "ringlimit"
       securityContext:
         fsGroup: 65534
         fsGroupChangePolicy: OnRootMismatch
@@ -148,6 +155,8 @@ spec:
           env:
             - {name: RINGLIMIT_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: RINGLIMIT_ADVERTISE, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: RINGLIMIT_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+            - {name: RINGLIMIT_DEFAULT_ZONE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: RINGLIMIT_HTTP, value: ":7700"}
             - {name: RINGLIMIT_GRPC, value: ":7701"}
             - {name: RINGLIMIT_PEER, value: ":7702"}

@@ -73,6 +73,18 @@ func install(ctx context.Context, ns *namespace) error {
 			return fmt.Errorf("the default values cause warnings:\n%s", start)
 		}
 	}
+	return ns.requireHostAsZone(ctx)
+}
+
+// requireHostAsZone checks the zones of three pods. Their host is called node, and has no zone label.
+func (ns *namespace) requireHostAsZone(ctx context.Context) error {
+	members, err := ns.output(ctx, "exec ringlimit-0 -- ringlimit members")
+	if err != nil {
+		return err
+	}
+	if strings.Count(members, " node\n") != 3 {
+		return fmt.Errorf("the pods do not have their host's name as their zone:\n%s", members)
+	}
 	return nil
 }
 

@@ -14,6 +14,7 @@ memory: 1GiB
 #gossip: 10.0.0.1:7703
 #join: [10.0.0.1:7703, 10.0.0.2:7703, 10.0.0.3:7703]
 #expect: 3
+#zone: eu-west-1a # this host's availability zone or rack
 
 # Uncomment these settings to reach the metrics and the dashboard from other machines.
 # Create the token file in the same way as the secret.

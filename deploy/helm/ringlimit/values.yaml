@@ -62,7 +62,14 @@ resources:
   requests: {cpu: 500m, memory: 700Mi}
   limits: {memory: 700Mi}
 
-# By default, pods prefer different hosts, so that one host failure does not lose both a counter and its replica.
+# Where each pod gets its zone. A counter's replica is kept in another zone (docs/operations.md).
+#   auto: the host's label topology.kubernetes.io/zone, which Kubernetes 1.35 and later copy to the pod.
+#         A pod without that label uses the host's name.
+#   host: always the host's name. Choose this if all pods run in one availability zone.
+#   none: the chart sets no zone.
+zoneFrom: auto
+
+# Pods prefer different hosts and zones, unless you set your own podAntiAffinity here.
 affinity: {}
 nodeSelector: {}
 tolerations: []

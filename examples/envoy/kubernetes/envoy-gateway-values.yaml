@@ -20,12 +20,19 @@ config:
                       topologyKey: kubernetes.io/hostname
                       labelSelector:
                         matchLabels: {app.kubernetes.io/name: envoy-ratelimit}
+                  - weight: 100
+                    podAffinityTerm:
+                      topologyKey: topology.kubernetes.io/zone
+                      labelSelector:
+                        matchLabels: {app.kubernetes.io/name: envoy-ratelimit}
             volumes:
               - {name: ringlimit-data, emptyDir: {}}
               - {name: ringlimit-secret, secret: {secretName: ringlimit, defaultMode: 288}} # 0440
           container:
             env:
               - {name: RINGLIMIT_DATA_DIR, value: /var/lib/ringlimit}
+              - {name: RINGLIMIT_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+              - {name: RINGLIMIT_DEFAULT_ZONE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
               - {name: RINGLIMIT_SECRET_FILE, value: /etc/ringlimit/secret} # unlike the TLS key, this secret survives certificate renewals
             volumeMounts:
               - {name: ringlimit-data, mountPath: /var/lib/ringlimit}

@@ -42,6 +42,11 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {app: ratelimit}
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels: {app: ratelimit}
       containers:
         - name: ratelimit
           image: registry.example/ringlimit:TAG
@@ -54,6 +59,8 @@ spec:
             - {name: USE_STATSD, value: "false"}
             - {name: RINGLIMIT_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: RINGLIMIT_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+            - {name: RINGLIMIT_DEFAULT_ZONE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: RINGLIMIT_JOIN, value: "ratelimit-members:7703,ratelimit-join:7703"}
             - {name: RINGLIMIT_EXPECT, value: "3"} # the number of replicas
             - {name: RINGLIMIT_ENVOY_DEADLINE, value: 50ms} # keep it below the gateway's timeout

@@ -37,6 +37,7 @@ func (s *Settings) Load(flags *pflag.FlagSet, env Env, file string) error {
 		s.Origins["config"] = Variable("config")
 	}
 	err := errors.Join(l.fromFile(file), l.fromEnvironment(env), l.fromFlags(flags))
+	s.applyDefaultZone(env)
 	return errors.Join(err, s.Validate())
 }
 

@@ -78,12 +78,12 @@ func TestEverySettingFromEverySource(t *testing.T) {
 		"identity-attributes": "org=header:X-Org", "caller-limits": "false", "trusted-proxies": "::1", "log-quotas": "80%",
 
 		"name": "n", "data-dir": "/d", "http": "localhost:1", "grpc": "localhost:2", "spoe": "localhost:7", "peer": "localhost:3",
-		"gossip": "localhost:4", "admin": "localhost:5", "advertise": "localhost", "join": "localhost:6", "expect": "5", "cluster": "c",
+		"gossip": "localhost:4", "admin": "localhost:5", "advertise": "localhost", "join": "localhost:6", "expect": "5", "zone": "rack-1", "cluster": "c",
 		"max-retry-wait": "1w2d", "rules": "/r", "secret-file": "/s", "admin-token-file": "/t", "token-file": "/u", "tls-cert": "/v", "tls-key": "/w", "client-ca": "/x", "client-certs": "require", "peer-tls": "require", "peer-ca": "/a", "peer-name": "n", "peer-cert": "/b", "peer-key": "/c", "admin-names": "o", "region": "eu", "region-listen": ":9", "region-cert": "/d", "region-key": "/e", "region-ca": "/f", "memory": "3MiB", "deadline": "7ms", "envoy-deadline": "6ms", "drain-timeout": "9s", "shutdown-delay": "11s", "owner": "false", "leases": "true", "fallback-capacity": "8", "ignore-path-case": "true", "names": "hashed", "log-refusals": "clients", "trusted-network": "true",
 	}
 	want := &Settings{
 		Node: Node{
-			Name: "n", DataDir: "/d", Rules: "/r", Peer: "localhost:3", Gossip: "localhost:4", Advertise: "localhost", Join: []string{"localhost:6"}, Expect: 5, Cluster: "c",
+			Name: "n", DataDir: "/d", Rules: "/r", Peer: "localhost:3", Gossip: "localhost:4", Advertise: "localhost", Join: []string{"localhost:6"}, Expect: 5, Cluster: "c", Zone: "rack-1",
 			SecretFiles: []string{"/s"}, PeerTLS: "require", PeerCA: "/a", PeerName: "n", PeerCert: "/b", PeerKey: "/c",
 			Region: "eu", RegionListen: ":9", RegionCert: "/d", RegionKey: "/e", RegionCA: "/f", Admin: "localhost:5", AdminTokenFile: "/t",
 			Memory: 3 << 20, Deadline: 7 * time.Millisecond, DrainTimeout: 9 * time.Second, FallbackCapacity: 8, Leases: true, IgnorePathCase: true, Names: "hashed", LogRefusals: "clients", LogQuotas: "80%",

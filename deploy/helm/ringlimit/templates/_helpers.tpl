@@ -30,6 +30,12 @@ metadata:
 {{ (.Values.region).name | default "" }}
 {{- end }}
 
+{{/* Not empty if settings or extraEnv set the zone. The pod's zone label must not override that zone. */}}
+{{- define "ringlimit.hasOwnZone" -}}
+{{ if hasKey (.Values.settings | default dict) "zone" }}true{{ end }}
+{{- range .Values.extraEnv }}{{ if eq .name "RINGLIMIT_ZONE" }}true{{ end }}{{ end }}
+{{- end }}
+
 {{/* "true" if only pods can reach the Service and the settings do not say otherwise. The notes then warn once, instead of every pod. */}}
 {{- define "ringlimit.trustsNetwork" -}}
 {{ if and (eq .Values.service.type "ClusterIP") (not (hasKey (.Values.settings | default dict) "trusted_network")) }}true{{ end }}

@@ -1,5 +1,6 @@
 {{- $name := include "ringlimit.name" . }}
 {{- $region := include "ringlimit.region" . }}
+{{- $zoneFrom := .Values.zoneFrom | default "auto" }}
 {{- $readiness := empty .Values.readyWithoutQuorum | ternary "/readyz?serving" "/readyz" }}
 {{- $scheme := empty .Values.tlsSecret | ternary "HTTP" "HTTPS" -}}
 apiVersion: apps/v1
@@ -24,18 +25,21 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false # a service's variables could be taken for settings
-      {{- range $field, $value := pick .Values "imagePullSecrets" "affinity" "nodeSelector" "tolerations" "topologySpreadConstraints" "priorityClassName" "serviceAccountName" "terminationGracePeriodSeconds" }}
+      {{- range $field, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "topologySpreadConstraints" "priorityClassName" "serviceAccountName" "terminationGracePeriodSeconds" }}
       {{- if $value }}{{ dict $field $value | toYaml | nindent 6 }}{{ end }}
       {{- end }}
-      {{- if not .Values.affinity }}
       affinity:
+      {{- with .Values.affinity }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- if not (hasKey (.Values.affinity | default dict) "podAntiAffinity") }}
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
+            {{- range $key := list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
             - weight: 100
               podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
+                topologyKey: {{ $key }}
                 labelSelector:
-                  matchLabels: {{- include "ringlimit.labels" . | nindent 20 }}
+                  matchLabels: {{- include "ringlimit.labels" $ | nindent 20 }}
+            {{- end }}
       {{- end }}
       securityContext: {{- include "ringlimit.podSecurityContext" . | nindent 8 }}
       containers:
@@ -47,6 +51,12 @@ spec:
           env:
             - {name: RINGLIMIT_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: RINGLIMIT_ADVERTISE, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            {{- if and (eq $zoneFrom "auto") (not (include "ringlimit.hasOwnZone" .)) }}
+            - {name: RINGLIMIT_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+            {{- end }}
+            {{- if ne $zoneFrom "none" }}
+            - {name: RINGLIMIT_DEFAULT_ZONE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            {{- end }}
             - {name: RINGLIMIT_HTTP, value: ":7700"}
             - {name: RINGLIMIT_GRPC, value: ":7701"}
             - {name: RINGLIMIT_PEER, value: ":7702"}
