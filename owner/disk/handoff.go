@@ -8,7 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// HandedOff must be called just before the table drops a partition that another node has taken over. The
+// HandedOff must be called when another node has taken a partition over, before the table drops it. The
 // new owner has not written those counters yet, so HandedOff copies the ones that this node has not written
 // either. The copies go to disk when the counters would have: with the next round, and before any waiting
 // answer is sent. HandedOff does not wait for the disk.

@@ -89,6 +89,7 @@ func New(cfg Config) *Driver {
 	now := cfg.Now()
 	d.core = transfer.New(transfer.Config{
 		Self:       transfer.RecordOf(cfg.Self),
+		Zone:       cfg.Self.Zone,
 		Partitions: cfg.Ring.Partitions,
 		Ring:       d.rings.of,
 		Store:      newStore(d, now),

@@ -234,28 +234,30 @@ func TestReplyWaitsForItsCopy(t *testing.T) {
 	})
 }
 
-// A standby that says nothing holds a reply up for 40 ms, once.
+// A silent standby delays one reply, by less than a check's default deadline. A substitute confirms the others.
 func TestSilentStandbyHoldsUpOnce(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		m := newMesh(t)
 		defer m.stop()
 		a := m.join("a")
 		m.join("b")
+		m.join("c")
 		time.Sleep(time.Second)
 		m.mute("b", true)
 		r := rule(t, limit.DurabilitySync, 1000)
-		var longest time.Duration
+		var delays []time.Duration
 		for i := range 50 {
 			began := time.Now()
-			if _, err := m.take(a, r, i, time.Second); err == nil {
-				longest = max(longest, time.Since(began))
+			_, _ = m.take(a, r, i, time.Second) // other nodes hold most of the counters
+			if took := time.Since(began); took > 10*time.Millisecond {
+				delays = append(delays, took)
 			}
 		}
-		if longest < 30*time.Millisecond || longest > 60*time.Millisecond {
-			t.Errorf("the longest wait was %v", longest)
+		if len(delays) != 1 || delays[0] > 40*time.Millisecond {
+			t.Errorf("the delays were %v", delays)
 		}
-		if _, err := m.take(a, r, 1, time.Second); err == nil && a.Stats().Unguarded == 0 {
-			t.Error("without a standby, and no figure says so")
+		if a.Stats().Unguarded == 0 {
+			t.Error("the standby lacks charges, and no figure says so")
 		}
 	})
 }

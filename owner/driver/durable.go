@@ -17,8 +17,8 @@ type Disk interface {
 
 // handOffWriter is an optional interface of a [Disk], which *disk.Disk implements.
 type handOffWriter interface {
-	// HandedOff is called under the driver's lock, just before the table drops a partition that
-	// another node has taken over. It must not wait for the disk.
+	// HandedOff is called under the driver's lock, when another node has taken a partition over. The table
+	// may drop the partition at any time afterward. HandedOff must not wait for the disk.
 	HandedOff(partition int)
 }
 

@@ -148,7 +148,7 @@ func TestAnswersLeaveWhenTheDiskGivesUp(t *testing.T) {
 		"nothing else":         func(*mesh, *node) {},
 		"the partitions move":  func(m *mesh, a *node) { _ = a.Drain(m.t.Context()) },
 		"the node stops":       func(_ *mesh, a *node) { a.cancel() },
-		"the standby is gone":  func(m *mesh, _ *node) { m.mute("b", true) },
+		"the standby is gone":  func(m *mesh, a *node) { m.mute("b", true); a.Refused("b") },
 		"another node joins":   func(m *mesh, _ *node) { m.join("c") },
 		"the node stood still": func(m *mesh, a *node) { a.standStill(m.t, 2*time.Second) },
 	} {

@@ -24,7 +24,7 @@ func newStore(d *Driver, now int64) *store {
 // SetPhase is transfer.Store's.
 func (s *store) SetPhase(p int, to owner.Phase) {
 	from := s.Table.Phase(p)
-	handedOff := from == owner.Released && to == owner.None
+	handedOff := from == owner.Released && (to == owner.Replica || to == owner.None)
 	if disk, ok := s.d.disk.(handOffWriter); ok && handedOff {
 		disk.HandedOff(p)
 	}

@@ -100,6 +100,7 @@ func TestReplicasArePulledAnewWhenTheHolderIsLost(t *testing.T) {
 		"refused": func(p *peer, _ Ask) { p.Refused(p.now, "b"); p.drain() },
 		"denied": func(p *peer, ask Ask) {
 			p.hear("b", &AcquireReply{Answers: []Answer{{Partition: ask.Partition, Attempt: ask.Attempt, Status: Denied, Pulled: true}}})
+			p.deny("b")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -119,9 +120,13 @@ func TestReplicasArePulledAnewWhenTheHolderIsLost(t *testing.T) {
 			}
 			lose(p, holder)
 			p.want(owner.Acquiring, i)
-			if again := p.asked("c")[i]; !again.Pull || again.From != 0 {
+			again := p.asked("c")[i]
+			if !again.Pull || again.From != 0 {
 				t.Fatalf("the copy is not pulled anew: %+v", again)
 			}
+			p.hear("c", answer) // a duplicate from before the holder was lost
+			p.want(owner.Acquiring, i)
+			answer.Answers[0].Attempt = again.Attempt
 			p.hear("c", answer)
 			p.want(owner.Holding, i)
 		})
@@ -291,9 +296,26 @@ func TestReplicasArePulledAgainWhenAMemberEndsUnanswered(t *testing.T) {
 	p.Refused(p.now, "b")
 	p.drain()
 	p.want(owner.Acquiring, i)
-	if !p.asked("c")[i].Pull {
+	again := p.asked("c")[i]
+	if !again.Pull {
 		t.Fatal("the replica is not pulled again")
 	}
+	replica.Attempt = again.Attempt
 	p.hear("c", &AcquireReply{Answers: []Answer{replica}})
 	p.want(owner.Holding, i)
+}
+
+// The holder may have sent charges for the counters that have been pulled already.
+func TestAHalfPulledReplicaStartsOverWhenTheHolderIsLost(t *testing.T) {
+	p := newPeer(t, record("b", membership.Serving), record("c", membership.Serving))
+	i := owned(t, "a", "b", "c")[0]
+	attempt := p.asked("c")[i].Attempt
+	p.hear("b", &AcquireReply{Answers: []Answer{{Partition: i, Attempt: attempt, Status: Held}}})
+	p.hear("c", &AcquireReply{Answers: []Answer{{Partition: i, Attempt: attempt, Status: Copied}}})
+	p.hear("c", &AcquireReply{Answers: []Answer{{Partition: i, Attempt: attempt, Status: Copied, Pulled: true, Chunk: Chunk{Next: 7, More: true}}}})
+	p.Refused(p.now, "b")
+	p.drain()
+	if ask := p.asked("c")[i]; !ask.Pull || ask.From != 0 {
+		t.Errorf("the pull continues with %+v", ask)
+	}
 }

@@ -128,6 +128,16 @@ func (l *backlog) cut(number uint64, n int) {
 	b.ids, b.totals = b.ids[:n], b.totals[:n]
 }
 
+// counters returns the counters of a batch, or nil if the batch has been acknowledged.
+func (l *backlog) counters(number uint64) []owner.ID {
+	for i := range l.sent {
+		if l.sent[i].number == number {
+			return l.sent[i].ids
+		}
+	}
+	return nil
+}
+
 func (l *backlog) next() uint64 {
 	l.number++
 	return l.number
@@ -171,19 +181,6 @@ func (l *backlog) due() (replies []Reply) {
 		return true
 	})
 	return replies
-}
-
-// overdue is a batch that left too long ago and was not acknowledged; nil when
-// there is none. It is to be sent again, with the same number: the counters
-// it names can only have been charged more since.
-func (l *backlog) overdue(tooLong func(*batch) bool, now int64) *batch {
-	for i := range l.sent {
-		if b := &l.sent[i]; tooLong(b) {
-			b.at = now
-			return b
-		}
-	}
-	return nil
 }
 
 // clear ends the wait of all replies: there is nobody who could acknowledge.

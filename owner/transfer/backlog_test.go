@@ -77,8 +77,8 @@ func TestLawBacklog(t *testing.T) {
 			}
 			check(k.acked(b.number))
 		}
-		late := func(b *batch) bool { return b.at <= 98 }
-		for b := k.overdue(late, 100); b != nil; b = k.overdue(late, 100) {
+		for len(k.sent) > 0 {
+			b := k.sent[0]
 			for id, n := range carried[b.number] {
 				safe[id] = max(safe[id], n)
 			}

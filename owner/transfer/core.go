@@ -9,6 +9,7 @@ import (
 // Config is what a core needs to know at first.
 type Config struct {
 	Self       Record
+	Zone       string // of this node; see membership.Member.Zone
 	Partitions int
 	// Ring makes the ring of these members. It is called in the middle of
 	// events, so a shell should remember rings it has made.
@@ -193,7 +194,7 @@ func (c *Core) Receive(now int64, from membership.NodeID, boot membership.BootID
 			c.outdated(from, m)
 			return
 		}
-		c.hears(known)
+		known.heard = now
 	}
 	switch m := m.(type) {
 	case *Heartbeat:
@@ -237,6 +238,7 @@ func (c *Core) settle() {
 	if c.changed {
 		before := c.view.ring
 		changed := c.view.rebuild(c.cfg.Ring, c.now)
+		c.view.ring = c.view.ring.WithZones(c.zoneOf)
 		if changed {
 			if !c.ringIsNew() {
 				c.formerRing = before
@@ -279,9 +281,6 @@ func (c *Core) rearm() {
 		m := &c.view.members[i]
 		if m.refused != 0 {
 			c.arm(m.refused)
-		}
-		if m.unfit != 0 {
-			c.arm(m.unfit)
 		}
 	}
 }

@@ -243,45 +243,8 @@ func TestTheStandbyIsTheOwnerWithoutMe(t *testing.T) {
 	}
 }
 
-// A standby that says nothing would hold up every reply: another takes its place
-// at once, and until it has all, replies go.
-func TestASilentStandbyIsReplaced(t *testing.T) {
-	p, i, first := guarded(t)
-	waits, due := p.Charge(i, owner.ID{Lo: 1}, 1, 0, "reply")
-	p.Replicate(p.now)
-	p.pass(35 * time.Millisecond)
-	if replied := p.replied(); !waits || due != Now || len(replied) > 0 {
-		t.Fatalf("waits %v, due %v, replied %v without a copy", waits, due, replied)
-	}
-	p.pass(10 * time.Millisecond)
-	if second, replied := p.Partition(i).Standby, p.replied(); len(replied) != 1 || second == first || second == "" {
-		t.Errorf("replied: %v; the standby was %s and is %q", replied, first, second)
-	}
-}
-
-// It is a standby again soon after it has said something.
-func TestAStandbyThatTalksAgainIsTakenBack(t *testing.T) {
-	p, i, first := guarded(t)
-	p.Charge(i, owner.ID{Lo: 1}, 1, 0, "reply")
-	p.Replicate(p.now)
-	p.pass(50 * time.Millisecond)
-	if p.Partition(i).Standby == first {
-		t.Fatal("stays the standby")
-	}
-	p.pass(100 * time.Millisecond)
-	p.hear(first, &Members{})
-	p.pass(190 * time.Millisecond)
-	if p.Partition(i).Standby == first {
-		t.Error("is back at once")
-	}
-	p.pass(20 * time.Millisecond)
-	if p.Partition(i).Standby != first {
-		t.Errorf("after it has talked the standby is %q", p.Partition(i).Standby)
-	}
-}
-
 // One that talks has much to do, and is given time, but not for ever.
-func TestABusyStandbyIsNotReplaced(t *testing.T) {
+func TestABusyStandbyIsGivenTime(t *testing.T) {
 	p, i, first := guarded(t)
 	p.Charge(i, owner.ID{Lo: 1}, 1, 0, "reply")
 	p.Replicate(p.now)
@@ -289,12 +252,12 @@ func TestABusyStandbyIsNotReplaced(t *testing.T) {
 		p.pass(10 * time.Millisecond)
 		p.hear(first, &Members{})
 	}
-	if replied := p.replied(); p.Partition(i).Standby != first || len(replied) > 0 {
-		t.Fatalf("the standby was %s and is %q; replied: %v", first, p.Partition(i).Standby, replied)
+	if replied := p.replied(); p.recipient(i) != first || len(replied) > 0 {
+		t.Fatalf("the recipient was %s and is %q; replied: %v", first, p.recipient(i), replied)
 	}
 	p.pass(20 * time.Millisecond)
-	if p.Partition(i).Standby == first || len(p.replied()) != 1 {
-		t.Error("who never acknowledges stays the standby")
+	if p.recipient(i) == first {
+		t.Error("a standby that never confirms still gets the batches")
 	}
 }
 
@@ -308,10 +271,10 @@ func TestADistantStandbyIsGivenTime(t *testing.T) {
 		beats       int // that it answers at once after that
 		keeps, ends time.Duration
 	}{
-		{"near", time.Millisecond, 1, 40 * time.Millisecond, 45 * time.Millisecond},
-		{"distant", 60 * time.Millisecond, 0, 99 * time.Millisecond, 105 * time.Millisecond},
-		{"stopped for 10 s", 10 * time.Second, 0, 239 * time.Millisecond, 245 * time.Millisecond},
-		{"… 2 s ago", 10 * time.Second, 20, 50 * time.Millisecond, 60 * time.Millisecond},
+		{"near", time.Millisecond, 1, 20 * time.Millisecond, 25 * time.Millisecond},
+		{"distant", 60 * time.Millisecond, 0, 79 * time.Millisecond, 85 * time.Millisecond},
+		{"stopped for 10 s", 10 * time.Second, 0, 219 * time.Millisecond, 225 * time.Millisecond},
+		{"… 2 s ago", 10 * time.Second, 20, 30 * time.Millisecond, 40 * time.Millisecond},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			p, i, first := guarded(t)
@@ -323,12 +286,12 @@ func TestADistantStandbyIsGivenTime(t *testing.T) {
 			p.Charge(i, owner.ID{Lo: 1}, 1, 0, "reply")
 			p.Replicate(p.now)
 			p.pass(tt.keeps)
-			if replied := p.replied(); p.Partition(i).Standby != first || len(replied) > 0 {
-				t.Errorf("after %v the standby was %s and is %q; replied: %v", tt.keeps, first, p.Partition(i).Standby, replied)
+			if replied := p.replied(); p.recipient(i) != first || len(replied) > 0 {
+				t.Errorf("after %v the recipient was %s and is %q; replied: %v", tt.keeps, first, p.recipient(i), replied)
 			}
 			p.pass(tt.ends - tt.keeps)
-			if p.Partition(i).Standby == first || len(p.replied()) != 1 {
-				t.Errorf("after %v it is the standby", tt.ends)
+			if p.recipient(i) == first {
+				t.Errorf("after %v the standby still gets the batches", tt.ends)
 			}
 		})
 	}
@@ -342,8 +305,8 @@ func TestAStallOfOurOwnReplacesNobody(t *testing.T) {
 	p.now += 300 * ms
 	p.Tick(p.now)
 	p.drain()
-	if replied := p.replied(); p.Partition(i).Standby != first || len(replied) > 0 {
-		t.Errorf("the standby was %s and is %q; replied: %v", first, p.Partition(i).Standby, replied)
+	if replied := p.replied(); p.recipient(i) != first || len(replied) > 0 {
+		t.Errorf("the recipient was %s and is %q; replied: %v", first, p.recipient(i), replied)
 	}
 }
 
@@ -406,7 +369,7 @@ func TestReleaseIsOneStep(t *testing.T) {
 	p.hear("c", &Ack{[]Release{{i, 1, first.Release + 1}}})
 	p.want(owner.Released, i)
 	p.hear("c", &Ack{[]Release{{i, 1, first.Release}}})
-	p.want(owner.None, i)
+	p.want(owner.Replica, i)
 }
 
 // Not even a member may have what it does not own in the view of both.
@@ -476,7 +439,7 @@ func TestAnAckIsRepeated(t *testing.T) {
 	p.hear("b", &Acquire{Asks: []Ask{{Partition: i, Attempt: 1, Pull: true}}})
 	given := said[*AcquireReply](p, "b")[0].Answers[0]
 	p.hear("b", &Ack{[]Release{{i, 1, given.Release}}})
-	p.want(owner.None, i)
+	p.want(owner.Replica, i)
 	p.hear("b", offer)
 	if len(said[*Nack](p, "b")) != 0 || len(said[*Ack](p, "b")) != 1 {
 		t.Error("what it has passed on it must not give back")
@@ -570,7 +533,7 @@ func TestNonsenseDoesNoHarm(t *testing.T) {
 			&Acquire{Asks: []Ask{{Partition: i}}}, &AcquireReply{Answers: []Answer{{Partition: i}}},
 			&Ack{[]Release{{Partition: i}}}, &Nack{[]Release{{Partition: i}}},
 			&Offer{Releases: []Release{{Partition: i, Boot: 1}}, Replicas: []int{i}, Disks: []int{i}},
-			&Replicate{[]Batch{{Partition: i}}}, &ReplicateReply{[]Receipt{{Partition: i}}}, &Drop{[]int{i}},
+			&Replicate{[]Batch{{Partition: i}}}, &ReplicateReply{[]Receipt{{Partition: i}}}, &Drop{Partitions: []int{i}},
 			&HeartbeatReply{At: p.now + 1},
 		} {
 			p.hear("b", m)

@@ -29,8 +29,10 @@
 //
 //	backlog    the charges that a standby lacks, and the replies that wait for it
 //	ledger     a backlog with its lock, where deciding goroutines enter charges
-//	replicate  the holder's side: batches, and standbys that fall silent
-//	snapshot   all counters for a new standby, a few partitions at a time
+//	placement  which node gets a partition's replica, and which node substitutes for it
+//	replicate  the holder's side: batches and their receipts
+//	stall      nodes that do not confirm batches
+//	snapshot   the counters that a standby lacks, a few partitions at a time
 //	standby    the standby's side: the replicas that this node keeps
 //	disk       replicas that it has read from its disk
 //

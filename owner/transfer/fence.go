@@ -106,7 +106,8 @@ func (c *Core) beat() {
 	}
 	if c.now >= c.heartbeats.next {
 		c.sendHeartbeats()
-		c.appointMissing()
+		c.probeStalled()
+		c.retryRefusers()
 	}
 	c.arm(c.heartbeats.next)
 }

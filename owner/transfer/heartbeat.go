@@ -149,7 +149,7 @@ func (c *Core) watches(m *member) bool {
 	switch {
 	case m.told == 0: // it is new, and its round-trip time is unknown
 	case c.now < m.replicated+watchStandbyFor: // replies may wait for it; see silent
-	case c.now < m.unfit: // it can be a standby again once it answers
+	case m.stall.stage != confirming: // the length of its stall is counted in beats
 	case m.State == membership.Joining: // see unreached
 	default:
 		return false
@@ -173,7 +173,7 @@ func (c *Core) ownersOfHolds() map[membership.NodeID]bool {
 			owners[ownerIn(c.formerRing, p)] = true // it decides until the handoff
 		}
 		if c.owns(p) {
-			owners[c.standby(p)] = true // it would take over
+			owners[c.successor(p)] = true
 		}
 	}
 	return owners

@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"math"
 	"sync"
 	"sync/atomic"
 
@@ -40,12 +39,14 @@ const (
 //   - releases the partition: the released counters have the charge, or the table would
 //     have refused. The ledger stays open while the standby is needed. Entered later, the
 //     charge finds no standby, and the node that took the counters has it.
-//   - appoints a standby: guarded is set before the snapshot's first export. A goroutine
+//   - begins to hold the partition: guarded is set before the table decides anything.
+//   - appoints the first standby: guarded is set before the snapshot's first export. A goroutine
 //     that reads it unset has decided before, and the snapshot has the charge. One that
 //     reads it set enters the charge, which is sent again beside the snapshot.
+//   - appoints another standby: the ledger stays open, and the charge goes to the new standby.
 //   - takes a batch: the lock orders the two. Entered before, the charge was decided before
 //     the batch's export; entered after, it makes the counter dirty anew.
-//   - retires the standby: the lock orders the two. Entered before, the reply is among those
+//   - loses the last standby: the lock orders the two. Entered before, the reply is among those
 //     that are let go; entered after, it does not wait. The charge itself is in the snapshot
 //     for the next standby, which begins later.
 //   - gave the partition away, and has it back: then the charge was decided long ago and is
@@ -57,10 +58,9 @@ type ledger struct {
 	guarded atomic.Bool // there is a standby; it changes under mu
 	mu      sync.Mutex
 	backlog
-	complete bool // the standby has everything: replies wait for it
-	pending  bool // the partition is in Core.pending
-	crowded  bool // it has had crowdedAt changed counters since it was put there
-	urgent   bool // somebody was told Now, or an acknowledgement has to come first
+	pending bool // the partition is in Core.pending
+	crowded bool // it has had crowdedAt changed counters since it was put there
+	urgent  bool // somebody was told Now, or an acknowledgement has to come first
 
 	_ [64]byte // keeps the next ledger's lock off the same cache line
 }
@@ -115,9 +115,6 @@ func (c *Core) Charge(p int, id owner.ID, cost, slack int64, r Reply) (waits boo
 	defer l.mu.Unlock()
 	if !l.guarded.Load() {
 		return false, NotDue // it was retired just now
-	}
-	if !l.complete {
-		slack = math.MaxInt64 // it must get there, but nobody waits for it
 	}
 	missing := l.charge(id, cost, slack, r)
 	if !l.pending {
@@ -175,19 +172,21 @@ func (l *ledger) unlist() {
 	l.mu.Unlock()
 }
 
-// open begins with a standby that has nothing.
+// open makes Charge enter charges from now on.
 func (l *ledger) open() {
 	l.mu.Lock()
-	l.complete = false
 	l.guarded.Store(true)
 	l.mu.Unlock()
 }
 
-// snapshotArrived says that the standby has everything.
-func (l *ledger) snapshotArrived() {
+// requeue takes the unconfirmed batches back, so that their counters are sent again.
+func (l *ledger) requeue() {
 	l.mu.Lock()
-	l.complete = true
-	l.mu.Unlock()
+	defer l.mu.Unlock()
+	for _, b := range l.sent {
+		l.backlog.cut(b.number, 0)
+	}
+	l.sent = nil
 }
 
 // close ends it, for there is no standby, and returns the replies that waited.
@@ -195,7 +194,7 @@ func (l *ledger) close() []Reply {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.guarded.Store(false)
-	l.complete, l.urgent = false, false
+	l.urgent = false
 	return l.clear()
 }
 

@@ -178,9 +178,8 @@ func TestRepliesGoAfterTheRelease(t *testing.T) {
 	p.want(owner.Released, mine[0])
 }
 
-// A node that has nobody answers at once, and so does one whose standby does not
-// have everything yet; but what is charged meanwhile gets there.
-func TestWithoutAStandbyNoReplyWaits(t *testing.T) {
+// A node without peers answers at once. A node with a new standby does not.
+func TestRepliesWaitFromTheFirstBatch(t *testing.T) {
 	alone := newPeer(t)
 	if got := charge(alone, 0, 1, 1, 0, 1); got != "waits false, not due" {
 		t.Errorf("alone: %s", got)
@@ -188,7 +187,7 @@ func TestWithoutAStandbyNoReplyWaits(t *testing.T) {
 	p := newPeer(t, record("b", membership.Serving))
 	p.deny("b")
 	i := owned(t, "a", "b")[0]
-	if got := charge(p, i, 1, 1, 0, 1); got != "waits false, not due" {
+	if got := charge(p, i, 1, 1, 0, 1); got != "waits true, now" {
 		t.Errorf("unseeded: %s", got)
 	}
 	snapshot := p.confirm("b")

@@ -39,7 +39,8 @@ func (c *Core) Members(now int64, v membership.View) {
 	c.learn(records)
 	for _, shown := range v.Members {
 		if m := c.view.find(shown.ID); m != nil && m.Boot == shown.Boot {
-			m.gossiped = true
+			c.changed = c.changed || shown.Zone != c.zoneOf(m.ID)
+			m.gossiped, m.zone = true, shown.Zone
 		}
 	}
 	c.settle()
@@ -200,13 +201,6 @@ func (c *Core) returned() bool {
 			m.refused, over = 0, true
 		default:
 			c.arm(m.refused)
-		}
-		switch {
-		case m.unfit == 0:
-		case c.now >= m.unfit:
-			m.unfit, over = 0, true
-		default:
-			c.arm(m.unfit)
 		}
 	}
 	return over

@@ -71,7 +71,7 @@ func (c *Core) offerReplicas() {
 	if c.view.ring.Index(c.cfg.Self.ID) < 0 {
 		c.replicaOffers.soon() // all of them should be elsewhere
 	} else if c.congested() && c.ringIsNew() {
-		return // dropping a replica requires building a standby ring, which may soon be out of date
+		return // the replicas may be needed again after the next change
 	}
 	if !c.replicaOffers.due(c.now) {
 		return
@@ -83,14 +83,14 @@ func (c *Core) offerReplicas() {
 		}
 	}
 	for _, l := range out.take() {
-		c.send(l.to, &Offer{Records: c.view.list(c.now), Replicas: l.items})
+		c.send(l.to, &Offer{Records: c.view.list(c.now), Replicas: l.items, At: c.now})
 	}
 }
 
 // handleOffer hears of a node that has partitions of this one. The records that came along
 // are merged already, so that those which this node does not hold are being acquired.
 func (c *Core) handleOffer(from membership.NodeID, boot membership.BootID, m *Offer) {
-	c.dropElsewhere(from, m.Replicas)
+	c.dropElsewhere(from, m)
 	mistaken := c.mergeDisks(from, m.Disks)
 	for _, r := range m.Releases {
 		if r.Partition < 0 || r.Partition >= len(c.parts) || r.Boot != boot {

@@ -8,7 +8,7 @@ const (
 	smallCluster = 6
 	// longestAskPause bounds the time between two questions to a silent source.
 	longestAskPause = 1_000 * ms
-	// While no reply waits for a standby, a congested node repeats a batch and replaces the standby
+	// While no reply waits for a standby, a congested node repeats a batch and bypasses the standby
 	// after these multiples of its Starvation, which is after 1.6 s and 5 s at most.
 	resendFactor  = 8
 	replaceFactor = 25
@@ -51,8 +51,8 @@ func (c *Core) offerSoon() {
 	}
 }
 
-// canWait reports whether a partition's standby gets more time than usual. Replacing a standby takes
-// a new ring and new snapshots, so a congested node does it promptly only if replies wait for the standby.
+// canWait reports whether a partition's standby gets more time than usual. A substitute means more messages,
+// so a congested node turns to a substitute promptly only if replies are waiting.
 func (c *Core) canWait(p int) bool {
 	if !c.congested() || c.now-c.parts[p].replica.heard >= replaceFactor*c.Starvation() {
 		return false

@@ -189,21 +189,21 @@ func TestStarvationIsBoundedAndPasses(t *testing.T) {
 	}
 }
 
-func TestACongestedNodeReplacesAStandbyWhenRepliesWait(t *testing.T) {
+func TestACongestedNodeBypassesAStandbyWhenRepliesWait(t *testing.T) {
 	p, _ := settledFleet(t, 20)
 	i := owned(t, "a", "b", "c")[0]
-	first := p.Partition(i).Standby
+	first := p.recipient(i)
 	p.starve()
 	p.Charge(i, owner.ID{Lo: 1}, 1, 100, "does not wait")
 	p.Replicate(p.now)
 	p.converse(500*time.Millisecond, "n003")
-	if p.Partition(i).Standby != first {
-		t.Fatal("the standby was replaced although no reply waits")
+	if p.recipient(i) != first {
+		t.Fatal("the standby was bypassed although no reply waits")
 	}
 	p.Charge(i, owner.ID{Lo: 2}, 1, 0, "waits")
 	p.Replicate(p.now)
-	p.pass(50 * time.Millisecond)
-	if p.Partition(i).Standby == first || len(p.replied()) != 1 {
+	p.pass(time.Duration(silentAfter))
+	if p.recipient(i) == first {
 		t.Error("the reply still waits for a silent standby")
 	}
 }

@@ -8,7 +8,7 @@ import (
 // partition is what a core knows of one partition. The phase is the same in the table:
 //
 //   - None: this node has no counters of it.
-//   - Replica: it keeps what the holder sends, or what it has read from its disk.
+//   - Replica: it keeps what the holder sends, what it has handed off, or what it has read from its disk.
 //   - Acquiring: it owns the partition and collects the counters from everybody, in a
 //     round. If another turns out to be the owner, it goes back to the phase before.
 //   - Holding: it decides. There may be a round with another that held as well.
@@ -19,7 +19,8 @@ type partition struct {
 	before  owner.Phase       // in Acquiring: None, Replica or Released
 	round   *round            // in Acquiring; in Holding, or nil
 	release release           // in Released
-	replica replica           // in Holding and Released, and in Acquiring after those
+	replica replica           // from Holding until another holder has taken over; see handleAck
+	keptAt  int64             // when this node last added counters to its replica that the holder relies on
 	disk    disk              // in Replica, and in Acquiring after that
 	wanted  bool              // checks wait for it
 	holder  membership.NodeID // who has it, as far as this node has heard
@@ -54,6 +55,16 @@ func (c *Core) review(p int) {
 			c.acquire(p)
 		}
 	}
+	if pt.phase != owner.Holding {
+		c.finishStream(p)
+	}
+}
+
+// hold begins to decide for a partition. The ledger opens first, so that no reply skips the replica.
+func (c *Core) hold(p int) {
+	c.ledgers[p].open()
+	c.setPhase(p, owner.Holding)
+	c.appoint(p)
 }
 
 func (c *Core) setPhase(p int, ph owner.Phase) {

@@ -28,24 +28,39 @@ func TestAHolderIsNoStandby(t *testing.T) {
 	}
 }
 
-// A standby that refuses is none, until somebody may be one again.
-func TestARefusedBatchEndsTheStream(t *testing.T) {
+func TestARefusedBatchIsRepeated(t *testing.T) {
 	p, mine := settled(t)
 	i := mine[0]
 	p.Charge(i, owner.ID{Lo: 1}, 1, 0, "reply")
-	stream := p.parts[i].replica.stream
+	p.Replicate(p.now)
+	p.drain()
+	stream := said[*Replicate](p, "b")[0].Batches[0].Stream
 	p.hear("b", &ReplicateReply{[]Receipt{{Partition: i, Stream: stream + 1, Number: 1, Refused: true}}})
 	p.hear("b", &ReplicateReply{[]Receipt{{Partition: i, Stream: stream + 1, Number: p.ledgers[i].number}}})
 	if len(p.replied()) != 0 || p.Partition(i).Standby != "b" {
 		t.Error("a receipt of another stream counts")
 	}
 	p.hear("b", &ReplicateReply{[]Receipt{{Partition: i, Stream: stream, Number: 1, Refused: true}}})
-	if got := p.replied(); !slices.Equal(got, []Reply{"reply"}) || p.Partition(i).Standby != "" {
-		t.Errorf("%v may go, the standby is %q", got, p.Partition(i).Standby)
+	if got := p.replied(); len(got) > 0 {
+		t.Errorf("%v went out after a refusal", got)
 	}
-	p.pass(time.Duration(heartbeatEvery))
-	if !slices.ContainsFunc(said[*Replicate](p, "b"), func(m *Replicate) bool { return m.Batches[0].Stream > stream }) {
-		t.Error("it looks for no standby any more")
+	p.confirmAll("b")
+	if got := p.replied(); !slices.Equal(got, []Reply{"reply"}) {
+		t.Errorf("after the repeat, the replies are %v", got)
+	}
+}
+
+func TestARefusedBatchGoesToASubstituteAtOnce(t *testing.T) {
+	p, i, standby, third := withOldCounter(t)
+	p.chargeSync(t, i, "new")
+	b := said[*Replicate](p, standby)[0].Batches[0]
+	p.hear(standby, &ReplicateReply{[]Receipt{{Partition: i, Stream: b.Stream, Number: b.Number, Refused: true}}})
+	p.confirmAll(third)
+	if len(p.replied()) != 1 {
+		t.Error("the reply still waits")
+	}
+	if got := p.passWith(time.Duration(heartbeatEvery), standby); !slices.Equal(got, []string{"new"}) {
+		t.Errorf("the standby catches up with %v", got)
 	}
 }
 
@@ -99,29 +114,29 @@ func TestOnlyTheFirstRepeatForAWaitingReplyIsEarly(t *testing.T) {
 	p.Replicate(p.now)
 	p.drain()
 	var sentAt []int
-	for elapsed := range 90 {
+	for elapsed := range 80 { // then a substitute takes over
 		if len(said[*Replicate](p, standby)) > 0 {
 			sentAt = append(sentAt, elapsed)
 		}
 		p.pass(time.Millisecond)
 	}
-	if want := []int{0, 10, 80}; !slices.Equal(sentAt, want) {
+	if want := []int{0, 10}; !slices.Equal(sentAt, want) {
 		t.Errorf("the batch was sent after %v ms, want %v", sentAt, want)
 	}
 }
 
 func TestASlowStandbyGetsMoreTimeWhileNoReplyWaits(t *testing.T) {
-	for trip, replacedAfter := range map[int64]int64{0: 40 * ms, 20 * ms: 200 * ms, 100 * ms: 500 * ms} {
+	for trip, bypassedAfter := range map[int64]int64{0: 40 * ms, 20 * ms: 200 * ms, 100 * ms: 500 * ms} {
 		p, i, first := withSlowStandby(t, trip)
 		p.Charge(i, owner.ID{Lo: 1}, 1, 100, "does not wait")
 		p.Replicate(p.now)
-		p.pass(time.Duration(replacedAfter - ms))
-		if p.Partition(i).Standby != first {
-			t.Errorf("round trip of %d ms: the standby was replaced in less than %d ms", trip/ms, replacedAfter/ms)
+		p.pass(time.Duration(bypassedAfter - ms))
+		if p.recipient(i) != first {
+			t.Errorf("round trip of %d ms: the standby was bypassed in less than %d ms", trip/ms, bypassedAfter/ms)
 		}
 		p.pass(time.Duration(batchAgain))
-		if p.Partition(i).Standby == first {
-			t.Errorf("round trip of %d ms: the standby was not replaced after %d ms", trip/ms, replacedAfter/ms)
+		if p.recipient(i) == first {
+			t.Errorf("round trip of %d ms: the standby was not bypassed after %d ms", trip/ms, bypassedAfter/ms)
 		}
 	}
 }
@@ -135,17 +150,8 @@ func TestAWaitingReplyEndsASlowStandbysExtraTime(t *testing.T) {
 		t.Fatal("the partition no longer has a complete replica")
 	}
 	p.pass(time.Duration(batchAgain))
-	if p.Partition(i).Standby == first || len(p.replied()) != 1 {
+	if p.recipient(i) == first {
 		t.Error("the reply still waits for a silent standby")
-	}
-}
-
-func TestASlowStandbyGetsNoExtraTimeForASnapshot(t *testing.T) {
-	p, i, first := withSlowStandby(t, 20*ms)
-	p.restartSnapshot(i)
-	p.pass(time.Duration(silentAfter + 20*ms))
-	if p.Partition(i).Standby == first {
-		t.Error("a silent standby with an incomplete replica was not replaced")
 	}
 }
 
@@ -202,8 +208,23 @@ func TestAReplicaIsDroppedWhenAnotherIsComplete(t *testing.T) {
 	}
 }
 
-// A Drop may have left before its sender chose this node: the replica stays where the ring
-// wants it, and only there.
+func TestADropDeletesNothingThatCameAfterItsOffer(t *testing.T) {
+	p, i := holder(t)
+	p.hear("c", &Ack{[]Release{{i, 1, p.ask("c", i, true).Release}}})
+	offer := func() int64 {
+		p.passWith(500*time.Millisecond, "c")
+		offers := said[*Offer](p, "c")
+		return offers[slices.IndexFunc(offers, func(m *Offer) bool { return m.At > p.parts[i].keptAt })].At
+	}
+	late := &Drop{Partitions: []int{i}, OfferedAt: offer()}
+	p.hear("c", &Replicate{[]Batch{{Partition: i, Stream: 1, Number: 1}}})
+	p.hear("c", late)
+	p.want(owner.Replica, i)
+	p.hear("c", &Drop{Partitions: []int{i}, OfferedAt: offer()})
+	p.want(owner.None, i)
+}
+
+// A Drop from version 0.4.0 names no offer, and may have left before its sender chose this node.
 func TestALateDropDeletesNoReplicaThatIsNeeded(t *testing.T) {
 	p := newPeer(t, record("c", membership.Serving), record("d", membership.Serving))
 	r, kept, dropped := p.Ring(), 0, 0
@@ -212,11 +233,11 @@ func TestALateDropDeletesNoReplicaThatIsNeeded(t *testing.T) {
 			continue
 		}
 		p.hear("c", &Replicate{[]Batch{{Partition: i, Stream: 1, Number: 1}}})
-		p.hear("d", &Drop{[]int{i}})
+		p.hear("d", &Drop{Partitions: []int{i}})
 		if !p.Partition(i).Copied {
 			t.Errorf("partition %d: it obeys another than the owner", i)
 		}
-		p.hear("c", &Drop{[]int{i}})
+		p.hear("c", &Drop{Partitions: []int{i}})
 		needed := r.Nodes()[r.Standby(i)] == "a"
 		if p.Partition(i).Copied != needed {
 			t.Errorf("partition %d: the replica is there: %v, want %v", i, !needed, needed)

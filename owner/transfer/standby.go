@@ -28,7 +28,10 @@ func (c *Core) handleReplicate(from membership.NodeID, m *Replicate) {
 
 func (c *Core) keep(from membership.NodeID, b *Batch) {
 	pt := &c.parts[b.Partition]
-	pt.holder, pt.disk.alone = from, false
+	pt.holder, pt.disk.alone, pt.keptAt = from, false, c.now
+	if pt.phase == owner.Replica {
+		c.retire(b.Partition) // the stream that handleAck may have left open
+	}
 	switch {
 	case pt.phase == owner.None:
 		c.setPhase(b.Partition, owner.Replica)
@@ -64,14 +67,17 @@ func (o *offers) due(now int64) bool {
 	return true
 }
 
-// dropElsewhere tells a node which of its replicas are not needed any longer.
-func (c *Core) dropElsewhere(from membership.NodeID, replicas []int) {
-	drop := &Drop{}
-	for _, p := range replicas {
-		if p < 0 || p >= len(c.parts) || c.parts[p].phase != owner.Holding {
+// dropElsewhere tells a node which of the replicas that it has offered are no longer needed.
+func (c *Core) dropElsewhere(from membership.NodeID, m *Offer) {
+	drop := &Drop{OfferedAt: m.At}
+	// If this node is the only owner, a leaving node would wait in vain for another replica.
+	sender := c.view.find(from)
+	irreplaceable := len(c.view.owners) < 2 && sender != nil && (sender.State == membership.Draining || !sender.Owner)
+	for _, p := range m.Replicas {
+		if p < 0 || p >= len(c.parts) || c.parts[p].phase != owner.Holding || c.parts[p].replica.to == from {
 			continue
 		}
-		if r := &c.parts[p].replica; r.to != from && (r.snapshot.step == sent || r.to == "") {
+		if irreplaceable || c.replicaSuffices(p) {
 			drop.Partitions = append(drop.Partitions, p)
 		}
 	}
@@ -80,19 +86,29 @@ func (c *Core) dropElsewhere(from membership.NodeID, replicas []int) {
 	}
 }
 
-// handleDrop gives replicas up, if the sender owns the partitions. The message may be late,
-// and the sender may have appointed this node since then: a replica stays if this node would
-// own the partition without the sender.
+// handleDrop deletes replicas, if the sender owns their partitions.
 func (c *Core) handleDrop(from membership.NodeID, m *Drop) {
 	for _, p := range m.Partitions {
-		if p >= 0 && p < len(c.parts) && c.parts[p].phase == owner.Replica && c.view.owner(p) == from && !c.ownsNext(p) && !c.unread(p) {
+		if p < 0 || p >= len(c.parts) || c.parts[p].phase != owner.Replica {
+			continue
+		}
+		if c.view.owner(p) == from && !c.unread(p) && !c.overtaken(p, m) {
+			c.retire(p)
 			c.setPhase(p, owner.None)
 		}
 	}
 }
 
-// ownsNext says whether this node would own the partition if its owner left.
-func (c *Core) ownsNext(p int) bool {
-	i := c.view.ring.Standby(p)
-	return i >= 0 && c.view.ring.Nodes()[i] == c.cfg.Self.ID
+// overtaken reports whether the holder may have begun to rely on this node after it sent the Drop.
+func (c *Core) overtaken(p int, m *Drop) bool {
+	if m.OfferedAt != 0 {
+		return c.parts[p].keptAt >= m.OfferedAt
+	}
+	return c.isStandby(p) // version 0.4.0 does not say which offer it answers
+}
+
+// isStandby reports whether the ring places the partition's replica on this node.
+func (c *Core) isStandby(p int) bool {
+	standby := c.view.ring.Standby(p)
+	return standby >= 0 && c.view.ring.Nodes()[standby] == c.cfg.Self.ID
 }

@@ -139,15 +139,19 @@ func TestDrained(t *testing.T) {
 	}
 	p.Refused(p.now, "b")
 	p.drain()
-	if n, copies := p.Left(); n != 0 || copies != 1 || p.Drained() {
-		t.Errorf("%d partitions and %d copies would go with it, want the one copy whose holder refuses", n, copies)
+	if n, copies := p.Left(); n != 0 || copies != 1+len(mine) || p.Drained() {
+		t.Errorf("%d partitions and %d copies would go with it, want the copies whose holder refuses", n, copies)
 	}
 	p.pass(time.Duration(refusedFor))
 	offers := said[*Offer](p, "b")
 	if len(offers) == 0 {
 		t.Fatal("it does not say that it has a copy")
 	}
-	p.hear("b", &Drop{[]int{kept}})
+	p.hear("b", &Drop{Partitions: []int{kept}})
+	if p.Drained() {
+		t.Error("it still has the only other copy of what it has handed off")
+	}
+	p.hear("b", &Drop{Partitions: mine})
 	if !p.Drained() {
 		t.Error("it has given everything away")
 	}

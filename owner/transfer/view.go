@@ -25,8 +25,6 @@ type member struct {
 	Record
 	died    int64 // when it died, as far as is known
 	refused int64 // its process is gone, until then; see Core.Refused
-	unfit   int64 // it is no standby, until then
-	slow    bool  // because it did not acknowledge, though it talked all the while
 	heard   int64 // when its latest message came
 	told    int64 // when the latest heartbeat left that it has answered, with its records if they are others
 	asked   int64 // when the latest heartbeat to it left
@@ -35,10 +33,12 @@ type member struct {
 	unseen  int64 // since when gossip has not shown it, as far as this node looked; 0 while it does
 	trip    int64 // how long a message to it and its answer take; see answered
 
-	latestTrip int64 // the round trip of the latest heartbeat alone
-	measured   int64 // when trip was computed
-	replicated int64 // when this node last sent it counters to keep as a standby
-	gossiped   bool  // gossip has shown it, so this node has learned its address
+	latestTrip int64  // the round trip of the latest heartbeat alone
+	measured   int64  // when trip was computed
+	replicated int64  // when this node last sent it counters to keep as a standby
+	gossiped   bool   // gossip has shown it, so this node has learned its address
+	zone       string // as gossip has shown it
+	stall      stall
 }
 
 // longestTrip bounds the time, for a heartbeat may have waited in a process that stood still.
@@ -68,9 +68,10 @@ type view struct {
 	sum     uint64              // of them
 	owners  []membership.NodeID // those that own partitions, by ring
 	ring    *ring.Ring
-	// standbys is the ring without this node and those that are unfit; nil when yet to be
-	// made.
-	standbys *ring.Ring
+
+	// These are computed when they are first needed, and are nil until then.
+	placement  *placement
+	successors *ring.Ring // the ring without this node
 }
 
 func (v *view) find(id membership.NodeID) *member {
@@ -127,7 +128,7 @@ func (v *view) drop(id membership.NodeID) {
 
 // rebuild brings the ring up to date and reports whether it changed.
 func (v *view) rebuild(make func([]membership.NodeID) *ring.Ring, now int64) bool {
-	v.standbys = nil
+	v.placement, v.successors = nil, nil
 	var ids []membership.NodeID
 	for i := range v.members {
 		if m := &v.members[i]; m.owns() && !m.gone(now) {

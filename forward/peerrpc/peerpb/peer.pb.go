@@ -2916,6 +2916,7 @@ type Offer struct {
 	// Partitions of which the sender has counters from its disk that no owner has pulled. One that
 	// holds such a partition pulls and merges them: it may have begun without them.
 	Disks         []uint32 `protobuf:"varint,4,rep,packed,name=disks,proto3" json:"disks,omitempty"`
+	At            int64    `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"` // with replicas: when it was sent, by the sender's clock
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2978,13 +2979,21 @@ func (x *Offer) GetDisks() []uint32 {
 	return nil
 }
 
+func (x *Offer) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
 // Replicate brings counters of partitions that the sender holds to their standby.
 //
 // The holder sends what was charged within the last 20 ms, and at once when an answer waits for
 // it. To a new standby it sends, beside that, a snapshot of all counters, chunk after chunk. The
 // standby merges them into its replica and sends ReplicateReply. Without that, the holder repeats
-// the message after 10 ms with the counters as they are then, which may come twice without harm,
-// and takes another standby if this one stays silent.
+// the message after 10 ms with the counters as they are then, which may come twice without harm.
+// While the standby is silent, the batches go to a substitute, and the standby gets a message without
+// batches at every heartbeat. Its reply shows that it takes batches again.
 type Replicate struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Partitions    []uint32               `protobuf:"varint,1,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
@@ -3126,8 +3135,11 @@ func (x *ReplicateReply) GetRefused() []bool {
 // Drop says that another node has the replicas now. The owner sends it after an Offer of them,
 // and the receiver drops them. When it is lost, the next Offer brings it again.
 type Drop struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Partitions    []uint32               `protobuf:"varint,1,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Partitions []uint32               `protobuf:"varint,1,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
+	// The at of the Offer that it answers. The receiver keeps a replica to which it has added counters since
+	// then. Version 0.4.0 neither sends nor reads it.
+	OfferedAt     int64 `protobuf:"varint,2,opt,name=offered_at,json=offeredAt,proto3" json:"offered_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3167,6 +3179,13 @@ func (x *Drop) GetPartitions() []uint32 {
 		return x.Partitions
 	}
 	return nil
+}
+
+func (x *Drop) GetOfferedAt() int64 {
+	if x != nil {
+		return x.OfferedAt
+	}
+	return 0
 }
 
 // Heartbeat asks whether a peer is there. A node sends it to at least one peer every 100 ms, and
@@ -4845,12 +4864,13 @@ const file_peer_proto_rawDesc = "" +
 	"partitions\x18\x01 \x03(\rR\n" +
 	"partitions\x12\x14\n" +
 	"\x05boots\x18\x02 \x03(\x06R\x05boots\x12\x18\n" +
-	"\anumbers\x18\x03 \x03(\x04R\anumbers\"\xa8\x01\n" +
+	"\anumbers\x18\x03 \x03(\x04R\anumbers\"\xb8\x01\n" +
 	"\x05Offer\x124\n" +
 	"\arecords\x18\x01 \x01(\v2\x1a.ringlimit.peer.v1.RecordsR\arecords\x127\n" +
 	"\breleases\x18\x02 \x01(\v2\x1b.ringlimit.peer.v1.ReleasesR\breleases\x12\x1a\n" +
 	"\breplicas\x18\x03 \x03(\rR\breplicas\x12\x14\n" +
-	"\x05disks\x18\x04 \x03(\rR\x05disks\"\x92\x01\n" +
+	"\x05disks\x18\x04 \x03(\rR\x05disks\x12\x0e\n" +
+	"\x02at\x18\x05 \x01(\x03R\x02at\"\x92\x01\n" +
 	"\tReplicate\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\rR\n" +
@@ -4864,11 +4884,13 @@ const file_peer_proto_rawDesc = "" +
 	"partitions\x12\x18\n" +
 	"\astreams\x18\x02 \x03(\x04R\astreams\x12\x18\n" +
 	"\anumbers\x18\x03 \x03(\x06R\anumbers\x12\x18\n" +
-	"\arefused\x18\x04 \x03(\bR\arefused\"&\n" +
+	"\arefused\x18\x04 \x03(\bR\arefused\"E\n" +
 	"\x04Drop\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\rR\n" +
-	"partitions\"-\n" +
+	"partitions\x12\x1d\n" +
+	"\n" +
+	"offered_at\x18\x02 \x01(\x03R\tofferedAt\"-\n" +
 	"\tHeartbeat\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x10\n" +
 	"\x03sum\x18\x02 \x01(\x06R\x03sum\"V\n" +

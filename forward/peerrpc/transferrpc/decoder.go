@@ -63,7 +63,7 @@ func (d *decoder) content(in *peerpb.TransferMessage) transfer.Message {
 	case *peerpb.TransferMessage_ReplicateReply:
 		return d.replicateReply(m.ReplicateReply)
 	case *peerpb.TransferMessage_Drop:
-		return &transfer.Drop{Partitions: d.partitions("drop", m.Drop.GetPartitions())}
+		return &transfer.Drop{Partitions: d.partitions("drop", m.Drop.GetPartitions()), OfferedAt: m.Drop.GetOfferedAt()}
 	case *peerpb.TransferMessage_Heartbeat:
 		return &transfer.Heartbeat{At: m.Heartbeat.GetAt(), Sum: m.Heartbeat.GetSum()}
 	case *peerpb.TransferMessage_HeartbeatReply:

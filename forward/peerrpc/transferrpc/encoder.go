@@ -63,7 +63,7 @@ func (e *encoder) content(out *peerpb.TransferMessage, m transfer.Message) {
 	case *transfer.ReplicateReply:
 		out.Message = &peerpb.TransferMessage_ReplicateReply{ReplicateReply: encodeReplicateReply(m)}
 	case *transfer.Drop:
-		out.Message = &peerpb.TransferMessage_Drop{Drop: &peerpb.Drop{Partitions: encodePartitions(m.Partitions)}}
+		out.Message = &peerpb.TransferMessage_Drop{Drop: &peerpb.Drop{Partitions: encodePartitions(m.Partitions), OfferedAt: m.OfferedAt}}
 	case *transfer.Heartbeat:
 		out.Message = &peerpb.TransferMessage_Heartbeat{Heartbeat: &peerpb.Heartbeat{At: m.At, Sum: m.Sum}}
 	case *transfer.HeartbeatReply:

@@ -56,13 +56,14 @@ func (d drawer) message() transfer.Message {
 		return &transfer.Offer{
 			Records: d.records(), Releases: list(d, "releases", 4, d.release),
 			Replicas: list(d, "replicas", 4, d.partition), Disks: list(d, "disks", 4, d.partition),
+			At: rapid.Int64().Draw(d.t, "at"),
 		}
 	case 6:
 		return &transfer.Replicate{Batches: list(d, "batches", 4, d.copy)}
 	case 7:
 		return &transfer.ReplicateReply{Receipts: list(d, "receipts", 4, d.receipt)}
 	case 8:
-		return &transfer.Drop{Partitions: list(d, "partitions", 4, d.partition)}
+		return &transfer.Drop{Partitions: list(d, "partitions", 4, d.partition), OfferedAt: rapid.Int64().Draw(d.t, "at")}
 	case 9:
 		return &transfer.Heartbeat{At: rapid.Int64().Draw(d.t, "at")}
 	default:

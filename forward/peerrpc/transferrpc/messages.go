@@ -160,14 +160,14 @@ func (d *decoder) releases(m *peerpb.Releases) []transfer.Release {
 func encodeOffer(m *transfer.Offer) *peerpb.Offer {
 	return &peerpb.Offer{
 		Records: encodeRecords(m.Records), Releases: encodeReleases(m.Releases),
-		Replicas: encodePartitions(m.Replicas), Disks: encodePartitions(m.Disks),
+		Replicas: encodePartitions(m.Replicas), Disks: encodePartitions(m.Disks), At: m.At,
 	}
 }
 
 func (d *decoder) offer(m *peerpb.Offer) transfer.Message {
 	return &transfer.Offer{
 		Records: d.records(m.GetRecords()), Releases: d.releases(m.GetReleases()),
-		Replicas: d.partitions("replicas", m.GetReplicas()), Disks: d.partitions("disks", m.GetDisks()),
+		Replicas: d.partitions("replicas", m.GetReplicas()), Disks: d.partitions("disks", m.GetDisks()), At: m.GetAt(),
 	}
 }
 

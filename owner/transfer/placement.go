@@ -1,0 +1,137 @@
+package transfer
+
+import (
+	"slices"
+
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/ring"
+)
+
+// placement says where this node keeps the replicas of the partitions that it holds.
+type placement struct {
+	// candidates are the owners whose confirmations count. They are in other zones, if there are any.
+	candidates []membership.NodeID
+	// standbys assigns each partition to one of the candidates.
+	standbys *ring.Ring
+}
+
+// placement returns the placement for the current members, and computes it if they have changed.
+func (c *Core) placement() *placement {
+	if c.view.placement != nil {
+		return c.view.placement
+	}
+	reachable := c.cfg.Ring(c.except(c.view.owners, abandoned)).WithZones(c.zoneOf)
+	candidates := reachable.StandbyCandidates(c.cfg.Self.ID, c.cfg.Zone)
+	standbys := c.except(candidates, replaced)
+	if len(standbys) == 0 {
+		standbys = candidates
+	}
+	c.view.placement = &placement{candidates: candidates, standbys: c.cfg.Ring(standbys)}
+	return c.view.placement
+}
+
+// except returns the members whose stall has not reached the given stage.
+func (c *Core) except(ids []membership.NodeID, stage stallStage) []membership.NodeID {
+	return slices.DeleteFunc(slices.Clone(ids), func(id membership.NodeID) bool {
+		return c.view.find(id).stall.stage >= stage
+	})
+}
+
+// zoneOf returns a member's zone. Zones travel only by gossip, so a member that gossip has not shown yet
+// may be in this node's zone, and is assumed to be.
+func (c *Core) zoneOf(id membership.NodeID) string {
+	m := c.view.find(id)
+	if m == nil || !m.gossiped || id == c.cfg.Self.ID {
+		return c.cfg.Zone
+	}
+	return m.zone
+}
+
+// sharesZone reports whether another member is in this node's zone.
+func (c *Core) sharesZone(id membership.NodeID) bool {
+	return c.cfg.Zone != "" && c.zoneOf(id) == c.cfg.Zone
+}
+
+// standby returns the node that should keep the replica of a partition, or "" if there is no other owner.
+// Unless a node is stalled, the choice is the same as that of [ring.Ring.Standby].
+func (c *Core) standby(p int) membership.NodeID { return ownerIn(c.placement().standbys, p) }
+
+// successor returns the node that would own a partition if this node were gone.
+func (c *Core) successor(p int) membership.NodeID {
+	if c.view.successors == nil {
+		isSelf := func(id membership.NodeID) bool { return id == c.cfg.Self.ID }
+		c.view.successors = c.cfg.Ring(slices.DeleteFunc(slices.Clone(c.view.owners), isSelf))
+	}
+	return ownerIn(c.view.successors, p)
+}
+
+// recipient returns the node that should get the partition's batches. It is the standby, or a substitute while the
+// standby is unavailable. If no substitute is available either, it is the standby, and the replies keep waiting.
+func (c *Core) recipient(p int) membership.NodeID {
+	if c.standbyAvailable(p) {
+		return c.parts[p].replica.to
+	}
+	candidates := c.placement().candidates
+	for i := range candidates {
+		id := candidates[(p+i)%len(candidates)] // spreads the partitions without building a ring
+		if c.available(p, c.view.find(id)) {
+			return id
+		}
+	}
+	return c.parts[p].replica.to
+}
+
+// standbyMember returns the process that is the partition's standby, or nil if that process is gone.
+func (c *Core) standbyMember(p int) *member {
+	r := &c.parts[p].replica
+	m := c.view.find(r.to)
+	if m == nil || m.Boot != r.boot || m.gone(c.now) {
+		return nil
+	}
+	return m
+}
+
+func (c *Core) standbyAvailable(p int) bool { return c.available(p, c.standbyMember(p)) }
+
+// available reports whether a member, which may be nil, can be expected to confirm a batch of the partition.
+func (c *Core) available(p int, m *member) bool {
+	return m != nil && m.stall.stage == confirming && !slices.Contains(c.parts[p].replica.refusers, m.ID)
+}
+
+// appoint gives a partition that this node holds the right standby. If the standby changes, the unconfirmed
+// charges go to the new standby, and their replies keep waiting.
+func (c *Core) appoint(p int) {
+	r := &c.parts[p].replica
+	next := c.view.find(c.standby(p))
+	switch {
+	case c.changesHands(p):
+	case next == nil:
+		c.retire(p)
+	case next.ID != r.to || next.Boot != r.boot:
+		c.endStream(p)
+		c.streams++
+		r.to, r.boot, r.stream = next.ID, next.Boot, c.streams
+		c.ledgers[p].open()
+		c.ledgers[p].requeue()
+	}
+	c.pump(p)
+}
+
+// changesHands reports whether a partition keeps its standby because another owner is about to take it over.
+// A new replica would be obsolete before it was complete.
+func (c *Core) changesHands(p int) bool {
+	owner, standby := c.view.owner(p), c.standbyMember(p)
+	return owner != "" && owner != c.cfg.Self.ID && standby != nil && standby.stall.stage < replaced
+}
+
+// finishStream keeps replicating the last charges of a partition that this node no longer decides for. Such a
+// partition needs no new standby, so a substitute confirms the charges if the standby is gone.
+func (c *Core) finishStream(p int) {
+	switch {
+	case c.parts[p].replica.to == "":
+	case !c.standbyAvailable(p) && len(c.placement().candidates) == 0:
+		c.retire(p)
+	default:
+		c.pump(p)
+	}
+}
