@@ -85,7 +85,7 @@ func (n *node) page(p int, part transfer.Partition) page {
 	return pg
 }
 
-// handedOff copies a partition that is about to be dropped, for the next write. Version 0.2.0 does not.
+// handedOff copies a partition that another node has taken over, for the next write. Version 0.2.0 does not.
 func (n *node) handedOff(p int) {
 	if n.w.cfg.Disk == 0 || n.unmarked || n.w.cfg.flaw == noCopies {
 		return

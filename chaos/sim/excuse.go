@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"slices"
+
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -44,19 +46,52 @@ func (o *oracle) began(p int) {
 	}
 }
 
-// loses takes note that a process is about to crash or to stand still, and of
-// what that may cost: a little of what it decides for, if another has a replica,
-// and else all of it. A replica costs nothing, but when it is needed just now.
-func (o *oracle) loses(n *node) {
+// loses records that processes of one zone are about to crash or freeze. A holder may take the slack of its counters
+// along. Whole counters may be lost only if both copies fail: an earlier failure has taken a copy of the partition, and
+// the holder has not replaced that copy yet. In a network partition, the other copy may be out of reach.
+func (o *oracle) loses(nodes ...*node) {
 	for p := range o.w.cfg.Partitions {
-		part := n.core.Partition(p)
-		switch {
-		case part.Phase == owner.Holding, n.frozen(p) && !o.held(p, n):
-			o.excuse(p, part.Seeded && o.guards(o.w.node(part.Standby), p) && !o.apart())
-		case part.Copied && !o.held(p, n):
-			o.excuse(p, false)
+		hit := false
+		for _, n := range nodes {
+			holds := n.table.Phase(p) == owner.Holding
+			if n.table.Phase(p) == owner.None {
+				continue
+			}
+			hit = true
+			switch {
+			case !holds && o.held(p, n):
+			case o.damaged[p] || o.apart():
+				o.excuse(p, false)
+			case holds || n.frozen(p):
+				o.excuse(p, true)
+			}
+		}
+		if hit && !o.damaged[p] {
+			o.damaged[p] = true
+			o.awaitRepair(p)
 		}
 	}
+}
+
+// awaitRepair ends a partition's damage once it has a holder and a complete replica again.
+func (o *oracle) awaitRepair(p int) {
+	o.w.after(5*ms, func() {
+		if slices.ContainsFunc(o.w.nodes, func(n *node) bool { return o.protects(n, p) }) {
+			delete(o.damaged, p)
+			return
+		}
+		o.awaitRepair(p)
+	})
+}
+
+// protects reports whether a node decides for a partition, and a running node in another zone has a complete replica.
+func (o *oracle) protects(n *node, p int) bool {
+	if !n.decides(p) || !n.core.Partition(p).Seeded {
+		return false
+	}
+	standby := o.w.node(n.core.Partition(p).Standby)
+	sameProcess := n.core.Life(n.clock(), standby.id).Boot == standby.core.Self().Boot
+	return standby.running() && sameProcess && !standby.sharesZone(n)
 }
 
 // lack takes note that these keys go on with what is on the disks of early, and that those of
@@ -97,13 +132,6 @@ func (o *oracle) missing(k *key, disks []*node) int64 {
 		}
 	}
 	return least
-}
-
-// guards says that a node runs and has a replica, or counters of which a replica was made
-// a part.
-func (o *oracle) guards(n *node, p int) bool {
-	part := n.core.Partition(p)
-	return n.running() && (part.Copied || part.Phase != owner.None)
 }
 
 // excuse lets the keys of a partition be over-admitted once.

@@ -37,6 +37,10 @@ const (
 	noFlush    // a leaving node does not wait for the disks of its receivers
 	noCopies   // a node does not write the counters that it has handed off
 	noStepDown // a stand-in stays although its disk fails
+
+	noKeptCopy   // an old holder drops its counters at the Ack
+	hastyReplies // replies do not wait for an incomplete replica
+	ignoredZones // the nodes do not know their zones
 )
 
 // holder gives package hold a clock and a network, for one process. It does what internal/node does.

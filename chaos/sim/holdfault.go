@@ -10,8 +10,14 @@ import (
 // PowerOff ends a machine for good and without a word: nothing refuses connections there.
 func PowerOff(w *world) {
 	if n := w.victim(); n != nil {
+		w.powerOff(n)
+	}
+}
+
+func (w *world) powerOff(nodes ...*node) {
+	w.loses(nodes...)
+	for _, n := range nodes {
 		w.happened("%s loses power", n.id)
-		w.loses(n)
 		n.stop()
 		n.dark = true
 	}

@@ -71,9 +71,10 @@ type oracle struct {
 	faults           []string // what happened, for the report
 
 	splits  []*split
-	lost    int  // partitions of which a fault hit everything there was
-	changed bool // the rules
-	turned  bool // a clock was set back
+	damaged map[int]bool // partitions that have lost a copy, and do not have two again yet
+	lost    int          // partitions of which a fault hit everything there was
+	changed bool         // the rules
+	turned  bool         // a clock was set back
 	broken  []string
 
 	refunds   RefundResult
@@ -81,7 +82,7 @@ type oracle struct {
 }
 
 func newOracle(w *world) *oracle {
-	return &oracle{w: w, rules: map[*node]bool{}}
+	return &oracle{w: w, rules: map[*node]bool{}, damaged: map[int]bool{}}
 }
 
 // wrong records that something was not as it must be.
@@ -219,6 +220,7 @@ type history struct {
 	limitless *limit.Rule // a bucket has none: it cannot be more than empty
 	state     limit.State
 	times     []int64
+	delay     delay
 }
 
 func newHistory(rule *limit.Rule) history {
@@ -241,14 +243,15 @@ func (h *history) add(now int64) {
 // little later than it did.
 func (h *history) free(now int64) bool {
 	window := int64(h.rule.Window)
+	late := transit + h.delay.total()
 	switch h.rule.Algorithm {
 	case limit.FixedWindow:
 		since := now % window
-		return since > transit && since < window-transit && h.after(now-since-transit) < h.rule.Limit
+		return since > late && since < window-late && h.after(now-since-late) < h.rule.Limit
 	case limit.SlidingWindowLog:
-		return h.after(now-window-transit) < h.rule.Limit
+		return h.after(now-window-late) < h.rule.Limit
 	}
-	slack := 2 + 2*(transit*h.rule.Limit+window-1)/window
+	slack := 2 + 2*(late*h.rule.Limit+window-1)/window
 	return h.rule.Peek(h.state, now, min(slack, h.rule.Capacity())).Allowed
 }
 
@@ -346,6 +349,9 @@ func (o *oracle) replicas() {
 		if !part.Seeded {
 			o.wrong("after all is quiet, %s holds partition %d without a replica", n.id, k.partition)
 			continue
+		}
+		if r := n.core.Ring(); r.Nodes()[r.Standby(k.partition)] != part.Standby {
+			o.wrong("after all is quiet, the replica of partition %d is at %s, where no gateway looks for it", k.partition, part.Standby)
 		}
 		here, there := n.remaining(k), o.w.node(part.Standby).remaining(k)
 		if k.slack >= 0 && !o.changed && there > here {

@@ -17,6 +17,7 @@ type Config struct {
 	Nodes      int
 	Forwarders int // of them, that never own anything
 	Older      int // of them, the first ones, whose version knows no disks
+	Zones      int // over which the nodes are spread; 0: they have no zones
 	Partitions int
 	Keys       int
 	Rate       int                              // checks a second
@@ -47,7 +48,7 @@ type Result struct {
 	Total      float64 // as Excess, with what on_failure allowed
 	BareTotal  float64 // as Bare, with what on_failure allowed
 	Holders    int     // of one partition, at most
-	Lost       int     // partitions of which faults hit everything there was
+	Lost       int     // partitions of which faults hit both copies
 	Holds      HoldResult
 	Refunds    RefundResult
 	Usage      UsageResult

@@ -36,6 +36,17 @@ func mixed(seed uint64) Config {
 	return cfg
 }
 
+// mixedWithStalls adds two stalls. A third of the seeds also get three zones, one of which crashes.
+func mixedWithStalls(seed uint64) Config {
+	cfg := mixed(seed)
+	cfg.Faults = append(cfg.Faults, Stall, Stall)
+	if seed%3 == 0 {
+		cfg.Zones = 3
+		cfg.Faults = append(cfg.Faults, CrashZone)
+	}
+	return cfg
+}
+
 // run runs a seed, and some seeds twice: it must come out the same.
 func run(t *testing.T, name string, cfg Config) Result {
 	t.Helper()
@@ -62,7 +73,7 @@ func report(r Result) (text string) {
 // Six random faults, some at once: what comes of them stays within what they
 // excuse.
 func TestMixedFaults(t *testing.T) {
-	r := each(t, *seeds, mixed).Refunds
+	r := each(t, *seeds, mixedWithStalls).Refunds
 	t.Logf("%d refunds, %d resets, %d blocks started and %d lifted", r.Refunds, r.Resets, r.Blocks, r.Lifts)
 	if *seed == 0 && min(r.Refunds, r.Resets, r.Blocks, r.Lifts) == 0 {
 		t.Error("the callers did not refund, reset, start blocks and lift blocks")

@@ -18,8 +18,11 @@ type store struct {
 
 func (s *store) SetPhase(p int, ph owner.Phase) {
 	from := s.Phase(p)
-	if from == owner.Released && ph == owner.None {
+	if from == owner.Released && (ph == owner.Replica || ph == owner.None) {
 		s.n.handedOff(p)
+		if s.n.w.cfg.flaw == noKeptCopy {
+			s.Table.SetPhase(p, owner.None)
+		}
 	}
 	s.Table.SetPhase(p, ph)
 	if from == ph {

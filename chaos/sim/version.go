@@ -53,18 +53,7 @@ func (w *world) showVersions() {
 
 // sentWithoutMarks does to a message what its receiver does if the sender knows no marks.
 func sentWithoutMarks(m transfer.Message) {
-	var chunks []*transfer.Chunk
-	switch m := m.(type) {
-	case *transfer.Replicate:
-		for i := range m.Batches {
-			chunks = append(chunks, &m.Batches[i].Chunk)
-		}
-	case *transfer.AcquireReply:
-		for i := range m.Answers {
-			chunks = append(chunks, &m.Answers[i].Chunk)
-		}
-	}
-	for _, chunk := range chunks {
+	for _, chunk := range chunksOf(m) {
 		chunk.SinceOlder = 1
 		setOrigin(chunk.Entries, owner.Firsthand)
 	}
