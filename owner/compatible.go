@@ -2,6 +2,8 @@ package owner
 
 // Compatible returns the counter under [limit.Rule.Compatible], with the usage that it has at now.
 // Version 0.2.0 drops a counter whose rule it cannot read.
+//
+// Deprecated: Nodes no longer write counters for version 0.2.0.
 func (e *Entry) Compatible(now int64) Entry {
 	rule := e.Rule.Compatible()
 	if rule == e.Rule {

@@ -1,32 +1,101 @@
 package disk
 
 import (
+	"bytes"
+	"fmt"
+	"slices"
 	"testing"
 	"time"
+
+	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-func TestCounterUnderANewRuleHasACopyForOldVersions(t *testing.T) {
-	exact, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 5, Window: 1000 * time.Hour, Starts: limit.StartsFirstRequest})
-	if err != nil {
-		t.Fatal(err)
+// drawMixedEntries returns counters with different names. Some have a rule that used to get a second copy, some have
+// the rule of such a copy, and some have a mark.
+func drawMixedEntries(t *rapid.T) []owner.Entry {
+	specs := []limit.Spec{
+		{Algorithm: limit.FixedWindow, Limit: 5, Window: time.Hour, Starts: limit.StartsFirstRequest},
+		{Algorithm: limit.FixedWindow, Limit: 5, Window: time.Hour},
+		{Algorithm: limit.TokenBucket, Limit: 5, Window: time.Hour},
 	}
-	now, older := time.Now().UnixNano(), exact.Compatible()
-	state, _ := exact.Take(limit.State{}, now-int64(900*time.Hour), 3)
-	var b block
-	b.add(&owner.Entry{Name: []byte("alice"), Rule: exact, State: exact.Ship(state, now)})
-	body := b.seal(now)[blockHead:]
+	var entries []owner.Entry
+	for i, spec := range rapid.SliceOfN(rapid.SampledFrom(specs), 1, 8).Draw(t, "rules") {
+		rule, err := limit.NewRule(spec)
+		if err != nil {
+			t.Fatal(err)
+		}
+		e := owner.Entry{Name: fmt.Append(nil, "client-", i), Rule: rule}
+		e.State.B = 1
+		e.Mark.Returned = rapid.Int64Range(0, 2).Draw(t, "refunded")
+		entries = append(entries, e)
+	}
+	return entries
+}
 
-	current := &parser{place: new(owner.Place)}
-	old := &parser{place: new(owner.Place), specs: map[string]*limit.Rule{string(exact.Encode()): nil}, rules: map[limit.RuleID]*limit.Rule{}}
-	for p, want := range map[*parser]*limit.Rule{current: exact, old: older} {
-		if err := p.parse(body); err != nil || len(p.entries) != 1 || p.entries[0].Rule.ID() != want.ID() {
-			t.Fatalf("read %+v, %v; want one counter under %s", p.entries, err, want.Encode())
-		}
-		if v := want.Peek(want.Receive(p.entries[0].State, now), now, 1); v.Remaining != 2 {
-			t.Errorf("under %s, %d are left, want 2", want.Encode(), v.Remaining)
-		}
+func addWithoutFiller(b *block, e *owner.Entry) {
+	b.add(e)
+	if hadCopy(e.Rule) {
+		b.bytes = bytes.TrimSuffix(b.bytes, []byte(filler))
+		b.count--
 	}
+}
+
+func addWithCopy(b *block, e *owner.Entry) {
+	addWithoutFiller(b, e)
+	if hadCopy(e.Rule) {
+		b.add(&owner.Entry{Name: e.Name, Rule: e.Rule.Compatible(), State: e.State})
+	}
+}
+
+func TestLawBlocksOpenWithCopiesFillersOrNeither(t *testing.T) {
+	writers := map[string]func(*block, *owner.Entry){"copies": addWithCopy, "fillers": (*block).add, "neither": addWithoutFiller}
+	same := func(a, b owner.Entry) bool {
+		return bytes.Equal(a.Name, b.Name) && a.Rule.ID() == b.Rule.ID() && a.State.B == b.State.B && a.Mark == b.Mark
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		entries := drawMixedEntries(t)
+		for name, add := range writers {
+			var b block
+			for i := range entries {
+				add(&b, &entries[i])
+			}
+			p := parser{place: new(owner.Place)}
+			err := p.parse(b.seal(0)[blockHead:])
+			if err != nil || !slices.EqualFunc(p.entries, entries, same) {
+				t.Fatalf("with %s: read %+v, %v; want %+v", name, p.entries, err, entries)
+			}
+		}
+	})
+}
+
+// This test reads a block as version 0.4.0 does. The upgrade scripts of cmd/ringlimit use the real program.
+func TestLawSkippingBlindlyLosesNoCounter(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		entries := drawMixedEntries(t)
+		var b block
+		for i := range entries {
+			b.add(&entries[i])
+		}
+		unread := b.bytes[countersAt:]
+		nextName := func() []byte {
+			var e owner.Entry
+			_, rest, err := owner.CutEntry(unread, &e)
+			if err != nil {
+				t.Fatal(err)
+			}
+			unread = rest
+			return e.Name
+		}
+		for _, want := range entries {
+			if got := nextName(); !bytes.Equal(got, want.Name) {
+				t.Fatalf("read %s, want %s", got, want.Name)
+			}
+			if want.Rule.Starts == limit.StartsFirstRequest {
+				nextName()
+			}
+		}
+	})
 }

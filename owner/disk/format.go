@@ -10,7 +10,6 @@ import (
 	"hash/crc32"
 	"io"
 	"slices"
-	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -22,7 +21,7 @@ import (
 //	4 bytes  their CRC-32C
 //	8 bytes  the system's time when the block was written, in Unix nanoseconds
 //	4 bytes  how many bytes of counters follow
-//	         the counters, each as owner.AppendEntry writes it
+//	         the counters, each as owner.AppendEntry writes it; see also filler
 //	         the specifications of their rules, each behind its length, a uvarint
 //	         the marks of the counters, behind their length as well; see marksTag
 //
@@ -118,7 +117,7 @@ type block struct {
 	rules []*limit.Rule
 	known map[limit.RuleID]struct{} // of rules
 	last  *limit.Rule               // that was looked up
-	count int                       // of counters
+	count int                       // of counters and fillers
 	marks []byte
 }
 
@@ -128,16 +127,8 @@ func (b *block) full() bool { return len(b.bytes) >= fullBlock }
 
 func (b *block) large() bool { return len(b.bytes) >= largeBlock }
 
-// add appends a counter. If version 0.2.0 cannot read its rule, a copy that 0.2.0 can read follows it.
+// add appends a counter.
 func (b *block) add(e *owner.Entry) {
-	b.addOne(e)
-	if e.Rule.Compatible() != e.Rule {
-		compatible := e.Compatible(time.Now().UnixNano())
-		b.addOne(&compatible)
-	}
-}
-
-func (b *block) addOne(e *owner.Entry) {
 	if len(b.bytes) == 0 {
 		b.bytes = append(b.bytes, make([]byte, countersAt)...)
 	}
@@ -146,6 +137,10 @@ func (b *block) addOne(e *owner.Entry) {
 		b.marks = appendMark(b.marks, b.count, e.Mark)
 	}
 	b.count++
+	if hadCopy(e.Rule) {
+		b.bytes = append(b.bytes, filler...)
+		b.count++
+	}
 	if e.Rule == b.last {
 		return
 	}

@@ -233,11 +233,10 @@ func (p *parser) learn(specs []byte) error {
 	return nil
 }
 
-// counters reads counters; those under rules of a later version are left out.
+// counters reads counters. It leaves out second copies, fillers, and counters under rules of a later version.
 func (p *parser) counters(b []byte) error {
 	p.entries = p.entries[:0]
 	var last *limit.Rule
-	isCopy := false        // the next counter is a copy for version 0.2.0; see block.add
 	seed := p.place.Seed() // one for all, whatever happens meanwhile: see Config.Keep
 	for len(b) > 0 {
 		var e owner.Entry
@@ -250,10 +249,9 @@ func (p *parser) counters(b []byte) error {
 			last = p.rules[id]
 		}
 		e.ID, e.Rule = seed.ID(e.Name), last
-		if isCopy {
+		if len(p.entries) > 0 && isCopyOf(&e, &p.entries[len(p.entries)-1]) {
 			e.Rule = nil
 		}
-		isCopy = e.Rule != nil && e.Rule.Compatible() != e.Rule
 		if p.older {
 			e.Origin = owner.Firsthand
 		}
