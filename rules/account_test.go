@@ -9,7 +9,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	nodelevel "github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -310,18 +309,5 @@ func TestAccountsSurviveRenderingAndPacking(t *testing.T) {
 	if got := fmt.Sprint(Diff(parseAccounts(t, accountsFile), changed)); !strings.Contains(got, `account: "solo" -> "duo"`) ||
 		!strings.Contains(got, "account/acme: overrides.monthly.until") {
 		t.Errorf("changes: %s", got)
-	}
-}
-
-func TestOlderNodesGetNoPartOfAccounts(t *testing.T) {
-	set := parseAccounts(t, accountsFile+`  key5: {overrides: {rate: {limit: 7, until: 2027-01-01}}}
-blocked: [{ip: 192.0.2.1, account: acme}]`)
-	for name, body := range set.Entities() {
-		known, missing := nodelevel.Downgrade(string(name.Kind), body, nodelevel.Minimum)
-		isGone := name.Kind == AccountEntity || name.Kind.IsList()
-		hasNewPart := strings.Contains(string(known), `"account"`) || strings.Contains(string(known), `"limit":7`)
-		if len(missing) == 0 || (known == nil) != isGone || hasNewPart {
-			t.Errorf("%s becomes %s, without %v", name, known, missing)
-		}
 	}
 }

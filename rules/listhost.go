@@ -46,7 +46,7 @@ func (n *networks) otherKeyAddress(req *limit.Request) (netip.Addr, bool) {
 }
 
 // WithWideHosts returns the Set as version 0.3.0 reads it: in blocked and exempt, an IPv6 address with /128
-// stands for its client's whole network. Nodes use it while that version is a member of their cluster.
+// stands for its client's whole network. Nodes compare their rule files by a checksum of this form.
 func (s *Set) WithWideHosts() *Set {
 	next := s.clone()
 	changed := next.rewriteLists(func(e ListEntry) ListEntry {

@@ -1,7 +1,7 @@
 about: >-
-  Under load a cluster of version 0.3.0 is upgraded, requires TLS, and goes
+  Under load a cluster of version 0.4.0 is upgraded, requires TLS, and goes
   over to certificates of its own.
-from: 00021a8b
+from: b52dca8c
 serve: [--deadline=500ms]
 nodes: 3
 needs: 2

@@ -178,7 +178,7 @@ func (c grpcCall) connect(n *cappedNode) (context.Context, *grpc.ClientConn) {
 	switch c.port {
 	case "peer":
 		address = n.Peer
-		md = metadata.Pairs("ringlimit-token", trust.Derive([]byte(testSecret)).Token, "ringlimit-peer-version", "5", "ringlimit-last-reason", "5",
+		md = metadata.Pairs("ringlimit-token", trust.Derive([]byte(testSecret)).Token, "ringlimit-peer-version", "5", "ringlimit-level", "15",
 			"ringlimit-node", strconv.Quote(n.Name), "ringlimit-from", `"other"`, "ringlimit-boot", "1")
 	case "region":
 		address = n.Region

@@ -133,7 +133,6 @@ func (a *answerer) goaway() { _ = a.send(&peerpb.Frame{Id: goawayID}) } // fails
 type frameDecider struct {
 	cfg        *ServerConfig
 	opened     uint64 // the epoch when the stream began
-	saysParked bool   // the caller knows the outcome parked
 	late       *lateAnswers
 	receipts   *receiptLog
 	calls      []owner.Call // what the Decider is asked
@@ -333,7 +332,7 @@ func (d *frameDecider) write(answers []byte) (_ []byte, late int) {
 		}
 		if results[0].Err == owner.ErrLater {
 			late++
-			if d.saysParked && !results[0].Taken {
+			if !results[0].Taken {
 				results[0].Err = errParked
 			}
 		}

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -58,9 +57,8 @@ func (c *conn) Silence() time.Duration { return c.calls.Silence() }
 func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inbox, first int) error {
 	var r record // used for one after the other: it is large
 	size := 0
-	windows := level.Has(c.peer.Level, level.CallWindows)
 	for i := range calls {
-		r.describe(calls, i, rules, windows)
+		r.describe(calls, i, rules)
 		if !r.valid() || len(r.name) > maxName || len(r.body) > maxBody {
 			return forward.ErrRejected
 		}
@@ -82,7 +80,7 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 		return nil
 	}
 	for i := range calls {
-		r.describe(calls, i, rules, windows)
+		r.describe(calls, i, rules)
 		e.Add(to, first+i, appendRecord(e.Bytes(), &r))
 	}
 	return nil
@@ -90,14 +88,12 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 
 // describe makes r the i-th of calls that are decided together. Whether a call is a shadow matters only to
 // the other calls.
-func (r *record) describe(calls []owner.Call, i int, rules, windows bool) {
+func (r *record) describe(calls []owner.Call, i int, rules bool) {
 	c := &calls[i]
 	rule := c.Rule
 	r.mode, r.rule, r.cost, r.name, r.age = c.Mode, rule.ID(), c.Cost, c.Counter, c.Age
 	r.joined, r.shadow, r.hold = i > 0, c.Look || c.Shadow && len(calls) > 1, c.Hold
-	if windows {
-		r.window = c.Window
-	}
+	r.window = c.Window
 	if rules {
 		r.body = rule.Encode()
 	}

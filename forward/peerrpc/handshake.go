@@ -31,7 +31,7 @@ const (
 	tokenKey   = "ringlimit-token"
 	levelKey   = "ringlimit-level"
 	streamKey  = "ringlimit-stream"
-	reasonKey  = "ringlimit-last-reason"
+	reasonKey  = "ringlimit-last-reason" // version 0.4.0 refuses a caller that does not send it
 )
 
 func hello(ctx context.Context, cfg *PoolConfig, to membership.NodeID) context.Context {
@@ -41,12 +41,11 @@ func hello(ctx context.Context, cfg *PoolConfig, to membership.NodeID) context.C
 		levelKey, strconv.Itoa(level.Current))
 }
 
-// callerLevel returns the level of the node that has opened a stream. Version 0.3.0 does not send it.
-func callerLevel(ctx context.Context) uint8 {
-	md, _ := metadata.FromIncomingContext(ctx)
+// callerLevel returns the level of the node that has opened a stream. Versions before 0.4.0 do not send it.
+func callerLevel(md metadata.MD) uint8 {
 	announced, err := strconv.ParseUint(single(md, levelKey), 10, 8)
 	if err != nil {
-		return level.Minimum
+		return level.Original
 	}
 	return uint8(announced)
 }
@@ -71,9 +70,9 @@ func identify(ctx context.Context, self membership.NodeID, admits func(token str
 		return caller{}, status.Error(codes.FailedPrecondition, err.Error())
 	}
 	// Gossip turns away outdated nodes. But such a node may hear of this node from a member of the previous
-	// release, and version 0.2.0 has the same protocol version. Its counters would undo refunds and resets.
-	if single(md, reasonKey) == "" {
-		return caller{}, status.Error(codes.FailedPrecondition, "the caller's version is too old for this node; upgrade it to 0.3.0 first")
+	// release, and may have the same protocol version.
+	if !level.Has(callerLevel(md), level.Minimum) {
+		return caller{}, status.Errorf(codes.FailedPrecondition, "the caller's version is too old for this node; upgrade it to %s first", level.Release(level.Minimum))
 	}
 	if to := single(md, nodeKey); to != printable(self) {
 		return caller{}, status.Errorf(codes.FailedPrecondition, "%s: the call is for %s, but this address now belongs to %s", nodeKey, to, printable(self))

@@ -4,9 +4,6 @@ import (
 	"context"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 )
@@ -46,8 +43,8 @@ func (c *conn) resolveLost(ctx context.Context, lost batch.LostCalls) {
 	})
 }
 
-// fetchReceipts asks the peer once it is connected again. It returns nil if the peer's process is gone, is too old
-// to have receipts, or stays unreachable.
+// fetchReceipts asks the peer once it is connected again. It returns nil if the peer's process is gone, or if
+// the peer stays unreachable.
 func (c *conn) fetchReceipts(ctx context.Context, request *peerpb.ReceiptsRequest) []uint64 {
 	ctx, cancel := context.WithTimeout(ctx, askReceiptsFor)
 	defer cancel()
@@ -55,7 +52,7 @@ func (c *conn) fetchReceipts(ctx context.Context, request *peerpb.ReceiptsReques
 		if c.calls.State() == batch.Up {
 			peer := peerpb.NewPeerClient(c.client.Load())
 			response, err := peer.Receipts(hello(ctx, c.cfg, c.peer.ID), request)
-			if err == nil || status.Code(err) == codes.Unimplemented {
+			if err == nil {
 				return response.GetCounted()
 			}
 		}

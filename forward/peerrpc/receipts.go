@@ -145,9 +145,6 @@ func (ls *receiptLogs) find(stream string) *receiptLog {
 func (s *Server) offerReceipts(ctx context.Context, log *receiptLog) (end func()) {
 	md, _ := metadata.FromIncomingContext(ctx)
 	stream := single(md, streamKey)
-	if stream == "" { // version 0.3.0 asks for no receipts
-		return func() {}
-	}
 	s.receipts.add(s.cfg.Now(), stream, log)
 	return func() { s.receipts.end(s.cfg.Now(), stream, log) }
 }

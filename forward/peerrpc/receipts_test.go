@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
@@ -242,38 +241,6 @@ func TestAServerKeepsReceiptsOnlyForMembersAndForAWhile(t *testing.T) {
 		serveStream("second")
 		if s.receipts.find("first") != nil || s.receipts.find("second") == nil {
 			t.Errorf("got %v, want only the second log", s.receipts.byStream)
-		}
-	})
-}
-
-// serverWithoutReceipts behaves like an owner that runs version 0.3.0.
-type serverWithoutReceipts struct {
-	*Server
-	asked atomic.Int32
-}
-
-func (s *serverWithoutReceipts) Receipts(context.Context, *peerpb.ReceiptsRequest) (*peerpb.ReceiptsResponse, error) {
-	s.asked.Add(1)
-	return nil, status.Error(codes.Unimplemented, "unknown method Receipts")
-}
-
-func TestAnOlderOwnerIsAskedForReceiptsOnlyOnce(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		rule := tokens(t, 10)
-		p := &pair{net: newNetwork()}
-		decider := &funcDecider{table: knowing(rule), decide: func(owner.ChargeListener, uint64) owner.Result {
-			p.net.cut()
-			return owner.Result{Verdict: limit.Verdict{Allowed: true}}
-		}}
-		older := &serverWithoutReceipts{Server: NewServer(deferringConfig("owner", decider))}
-		defer older.Stop(t.Context())
-		serveAs(t, older, p.net.listen(ownerMember.Peer), grpc.Creds(older.data))
-		p.peer = newPool(t, p.net.dial).peer(ownerMember)
-
-		call := p.unansweredCall(t, rule)
-		time.Sleep(time.Second)
-		if asked := older.asked.Load(); asked != 1 || call.Fate() != batch.Failed {
-			t.Errorf("the owner was asked %d times and the fate is %v, want once and Failed", asked, call.Fate())
 		}
 	})
 }

@@ -18,11 +18,6 @@ import (
 // before.
 const rulesTime = time.Minute
 
-// withholder is a rulesrpc.Giver that can make older nodes wait, as a *live.Store does.
-type withholder interface {
-	Withholds(announced uint8, now time.Time) bool
-}
-
 // Rules implements the peer protocol. To return is the one way to end a stream whose caller says
 // nothing; Stop waits for the goroutine that this leaves.
 func (s *Server) Rules(stream grpc.BidiStreamingServer[peerpb.RulesRequest, peerpb.RulesResponse]) error {
@@ -34,9 +29,6 @@ func (s *Server) Rules(stream grpc.BidiStreamingServer[peerpb.RulesRequest, peer
 	}
 	if s.cfg.Rules == nil {
 		return status.Error(codes.Unimplemented, "this node does not serve rules")
-	}
-	if w, ok := s.cfg.Rules.(withholder); ok && w.Withholds(callerLevel(stream.Context()), time.Now()) {
-		return status.Error(codes.Unavailable, "the long lists are still being converted for this version")
 	}
 	given := make(chan error, 1)
 	s.giving.Go(func() { given <- rulesrpc.Give(stream, s.cfg.Rules) })

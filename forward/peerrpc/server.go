@@ -18,7 +18,6 @@ import (
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/rulesrpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/internal/transport/grpcguard"
 	"github.com/ringlimit/ringlimit/limit"
@@ -185,7 +184,6 @@ func (s *Server) Checks(stream grpc.BidiStreamingServer[peerpb.Frame, peerpb.Fra
 	}
 	a := newAnswerer(&s.cfg)
 	defer s.offerReceipts(stream.Context(), a.receipts)()
-	a.saysParked = level.Has(callerLevel(stream.Context()), level.ParkedCalls)
 	a.receiveTransfer = s.transferReceiver(from)
 	return s.ended(stream, s.data.Serve(stream, welcome(), func(m dataconn.Messages) error { return s.answer(a, m) }))
 }

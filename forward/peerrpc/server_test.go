@@ -20,6 +20,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -39,7 +40,7 @@ func rawStream(t *testing.T, addr string, md metadata.MD, opts ...grpc.DialOptio
 
 func greeting(changes ...string) metadata.MD {
 	md := metadata.Pairs(versionKey, strconv.Itoa(version), nodeKey, `"owner"`, tokenKey, "secret",
-		fromKey, `"caller"`, bootKey, "7", reasonKey, "5")
+		fromKey, `"caller"`, bootKey, "7", levelKey, strconv.Itoa(level.Minimum))
 	for i := 0; i < len(changes); i += 2 {
 		md.Set(changes[i], changes[i+1])
 	}
@@ -58,7 +59,9 @@ func TestHandshake(t *testing.T) {
 		{"the same version", greeting(), codes.OK, ""},
 		{"the next version", greeting(versionKey, strconv.Itoa(version+1)), codes.OK, ""},
 		{"version 0.1.0", greeting(versionKey, "4"), codes.FailedPrecondition, versionKey},
-		{"version 0.2.0", greeting(reasonKey, ""), codes.FailedPrecondition, "upgrade it to 0.3.0 first"},
+		{"version 0.3.0", greeting(levelKey, ""), codes.FailedPrecondition, "upgrade it to 0.4.0 first"},
+		{"a level below the minimum", greeting(levelKey, strconv.Itoa(level.Minimum-1)), codes.FailedPrecondition, "too old"},
+		{"the next level", greeting(levelKey, strconv.Itoa(level.Current+1)), codes.OK, ""},
 		{"a far version", greeting(versionKey, strconv.Itoa(version+2)), codes.FailedPrecondition, versionKey},
 		{"no version", greeting(versionKey, ""), codes.FailedPrecondition, versionKey},
 		{"another node", greeting(nodeKey, `"x"`), codes.FailedPrecondition, `the call is for "x", but this address now belongs to "owner"`},

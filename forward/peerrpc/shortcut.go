@@ -5,7 +5,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -26,10 +25,10 @@ func (t *transferFrames) Post(message []byte) {
 	t.poster.Post(t.out)
 }
 
-// useShortcut sends the frequent transfer messages on a stream of checks, if the peer and the stream allow it.
+// useShortcut sends the frequent transfer messages on a stream of checks, if the stream allows it.
 func (c *conn) useShortcut(checks *dataconn.Stream) {
 	poster := dataconn.PosterOf(checks)
-	if poster != nil && level.Has(c.peer.Level, level.TransferFrames) {
+	if poster != nil {
 		c.transfer.UseShortcut(&transferFrames{poster: poster})
 	}
 }

@@ -14,7 +14,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -30,7 +29,7 @@ type tcpPair struct {
 	peer   forward.Peer
 }
 
-func newTCPPair(t *testing.T, server ServerConfig, announced uint8) *tcpPair {
+func newTCPPair(t *testing.T, server ServerConfig) *tcpPair {
 	l := loopback(t)
 	serve(t, server, l)
 	cfg := poolConfig(func(ctx context.Context, addr string) (net.Conn, error) {
@@ -39,7 +38,7 @@ func newTCPPair(t *testing.T, server ServerConfig, announced uint8) *tcpPair {
 	cfg.TLS = server.TLS
 	p := &tcpPair{pool: NewPool(cfg), member: ownerMember}
 	t.Cleanup(func() { _ = p.pool.Close() })
-	p.member.Peer, p.member.Level, p.member.TLS = l.Addr().String(), announced, server.TLS != nil
+	p.member.Peer, p.member.TLS = l.Addr().String(), server.TLS != nil
 	p.peer = p.pool.peer(p.member)
 	select {
 	case <-p.peer.(*conn).stands:
@@ -73,21 +72,14 @@ func replicasOf(rule *limit.Rule, number uint64, copies int) *transfer.Replicate
 
 // A heartbeat arrives as Routine only if it has taken the shortcut.
 func TestWhichHeartbeatsTakeTheShortcut(t *testing.T) {
-	for _, c := range []struct {
-		announced      uint8
-		routine, wants bool
-	}{
-		{level.TransferFrames, true, true},
-		{level.TransferFrames, false, false},
-		{level.Refunds, true, false},
-	} {
+	for _, routine := range []bool{true, false} {
 		arrived := make(chan transfer.Message, 1)
 		cfg := serverConfig("owner", holding(testPartitions))
 		cfg.Receive = receiveInto(arrived)
-		p := newTCPPair(t, cfg, c.announced)
-		p.pool.send(p.member, &transfer.Heartbeat{At: 5, Routine: c.routine})
-		if got := nextOf(t, arrived).(*transfer.Heartbeat); *got != (transfer.Heartbeat{At: 5, Routine: c.wants}) {
-			t.Errorf("%+v: %+v arrived", c, got)
+		p := newTCPPair(t, cfg)
+		p.pool.send(p.member, &transfer.Heartbeat{At: 5, Routine: routine})
+		if got := nextOf(t, arrived).(*transfer.Heartbeat); *got != (transfer.Heartbeat{At: 5, Routine: routine}) {
+			t.Errorf("routine %t: %+v arrived", routine, got)
 		}
 	}
 }
@@ -97,7 +89,7 @@ func TestReplicasOfAnySizeArrive(t *testing.T) {
 	arrived := make(chan transfer.Message, 1)
 	cfg := serverConfig("owner", holding(testPartitions))
 	cfg.Receive = receiveInto(arrived)
-	p := newTCPPair(t, cfg, level.TransferFrames)
+	p := newTCPPair(t, cfg)
 	rule := tokens(t, 5)
 	manyBatches := replicasOf(rule, 1, 1)
 	manyBatches.Batches = append(manyBatches.Batches, make([]transfer.Batch, 5000)...)
@@ -116,7 +108,7 @@ func TestReplicasDoNotOvertakeAnAck(t *testing.T) {
 	arrived := make(chan transfer.Message, 2)
 	cfg := serverConfig("owner", holding(testPartitions))
 	cfg.Receive = receiveInto(arrived)
-	p := newTCPPair(t, cfg, level.TransferFrames)
+	p := newTCPPair(t, cfg)
 	rule := tokens(t, 5)
 	for number := range uint64(200) {
 		p.pool.send(p.member, &transfer.Ack{Releases: []transfer.Release{{Partition: 1, Boot: 1, Number: number}}})
@@ -142,7 +134,7 @@ func TestAReplicaThatStopsReadingDoesNotBlockTheOwner(t *testing.T) {
 			if secure {
 				cfg.TLS = anybody()
 			}
-			p := newTCPPair(t, cfg, level.TransferFrames)
+			p := newTCPPair(t, cfg)
 
 			sent := make(chan struct{})
 			go func() {
@@ -193,7 +185,7 @@ func TestChecksThatWaitForTheReplicaDoNotHoldUpOthers(t *testing.T) {
 	decider := &waitingForReplica{table: knowing(rule), releases: make(chan func(), 1)}
 	cfg := serverConfig("owner", decider.table)
 	cfg.Decider = decider
-	p := newTCPPair(t, cfg, level.TransferFrames)
+	p := newTCPPair(t, cfg)
 	for waiting := 1; waiting <= 5; waiting++ {
 		var releases []func()
 		verdicts := make(chan limit.Verdict, 1)

@@ -12,12 +12,43 @@ import (
 )
 
 func TestTableIsComplete(t *testing.T) {
-	if Minimum > Current || Current > Highest || len(releases) != Current+1 {
-		t.Errorf("Minimum is %d and Current is %d, with %d releases", Minimum, Current, len(releases))
+	if Minimum > Current || Current > Highest || releases[len(releases)-1].level != Current {
+		t.Errorf("Minimum is %d and Current is %d, with the releases %v", Minimum, Current, releases)
 	}
-	for capability, want := range map[uint8]string{Original: "0.1.0", Refunds: "0.3.0", Current + 1: "a later release"} {
+	for capability, want := range map[uint8]string{Original: "0.1.0", Refunds: "0.3.0", Accounts: "0.4.0", Current + 1: "a later release"} {
 		if got := Release(capability); got != want {
 			t.Errorf("Release(%d) = %q, want %q", capability, got, want)
+		}
+	}
+}
+
+func TestEachReleaseAddsAtMostOneLevel(t *testing.T) {
+	if Current > Minimum+1 {
+		t.Errorf("Current is %d, but all capabilities since the previous release must share level %d", Current, Minimum+1)
+	}
+	for i, r := range releases[1:] {
+		previous := releases[i]
+		if r.version == previous.version {
+			t.Errorf("%s has the levels %d and %d", r.version, previous.level, r.level)
+		}
+		if previous.level >= Accounts && r.level != previous.level+1 {
+			t.Errorf("%s has level %d, want %d", r.version, r.level, previous.level+1)
+		}
+	}
+}
+
+func TestMinimumIsTheLevelOfTheLatestRelease(t *testing.T) {
+	changelog, err := os.ReadFile("../../CHANGELOG.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range releases {
+		released := bytes.Contains(changelog, []byte("\n## ["+r.version+"]"))
+		if released && r.level > Minimum {
+			t.Errorf("%s is released, so raise Minimum to %d", r.version, r.level)
+		}
+		if !released && r.level <= Minimum {
+			t.Errorf("Minimum requires %s, which the changelog does not list as a release", r.version)
 		}
 	}
 }

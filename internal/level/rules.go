@@ -11,6 +11,9 @@ import (
 // The tables in this file record the level that each part of the rules needs. A node drops a whole tier or client
 // that has a field which it does not know, so a cluster refuses to store such a field until all members know it.
 // Tests in package rules fail if a field is missing here.
+//
+// A new part that the tables cannot express, such as a field inside overrides, needs its own code in [Downgrade] until
+// [Minimum] reaches its level.
 
 // kinds has the kinds of entities.
 var kinds = map[string]uint8{
@@ -77,14 +80,7 @@ func Downgrade(kind string, body []byte, announced uint8) (known []byte, missing
 	if json.Unmarshal(body, &entity) != nil {
 		return body, nil // it has no fields
 	}
-	if bytes.HasSuffix(entity["ip"], []byte(`/128"`)) && !Has(announced, ListTables) {
-		return nil, []Need{{"ip with /128", ListTables}}
-	}
-	if kind != "client" && entity["account"] != nil && !Has(announced, Accounts) {
-		return nil, []Need{{"account", Accounts}} // without the field, a list entry would match more
-	}
 	missing = entity.removeNewFields("", entityFields, announced)
-	missing = append(missing, entity.removeTemporaryOverrides(announced)...)
 	var rules []object
 	if json.Unmarshal(entity["rules"], &rules) == nil {
 		kept, missingInRules := downgradeRules(rules, announced)
@@ -125,22 +121,6 @@ func (o object) removeNewFields(path string, levels map[string]uint8, announced 
 	return removed
 }
 
-// removeTemporaryOverrides deletes the overrides with until, which a node below the level would apply for ever.
-func (o object) removeTemporaryOverrides(announced uint8) (removed []Need) {
-	var overrides map[string]object
-	if Has(announced, Accounts) || json.Unmarshal(o["overrides"], &overrides) != nil {
-		return nil
-	}
-	for _, name := range slices.Sorted(maps.Keys(overrides)) {
-		if overrides[name]["until"] != nil {
-			removed = append(removed, Need{"overrides." + name + ".until", Accounts})
-			delete(overrides, name)
-		}
-	}
-	o["overrides"] = encode(overrides)
-	return removed
-}
-
 // newValues returns the values of a rule that need more than the announced level.
 func (o object) newValues(path string, announced uint8) (found []Need) {
 	for _, field := range slices.Sorted(maps.Keys(o)) {
@@ -148,10 +128,6 @@ func (o object) newValues(path string, announced uint8) (found []Need) {
 		if capability := ruleValues[ruleValue{field, value}]; !Has(announced, capability) {
 			found = append(found, Need{path + field + ": " + value, capability})
 		}
-	}
-	var by []string
-	if json.Unmarshal(o["by"], &by) == nil && slices.Contains(by, "account") && !Has(announced, Accounts) {
-		found = append(found, Need{path + "by: account", Accounts})
 	}
 	return found
 }

@@ -71,14 +71,3 @@ func TestCallerWindowThatVaries(t *testing.T) {
 		}
 	})
 }
-
-func TestCallerWindowThatVariesBesideOlderNodes(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		nodes := mixedCluster(t)
-		defer stop(t, nodes...)
-		if got := allowedUntil(t, nodes, time.Now().Add(time.Hour)); got != 30 {
-			t.Errorf("%d requests were allowed, want 30", got)
-		}
-	})
-}

@@ -19,12 +19,12 @@ tiers:
     - {name: monthly, algorithm: fixed_window, limit: 3, window: month}
 `
 
-// mixedCluster starts a node of the next release, and two nodes with the level of 0.3.0.
+// mixedCluster starts a node of the next release, and two nodes with the level of the previous release.
 func mixedCluster(t *testing.T) []*Node {
 	t.Helper()
 	m, set := newMemory(), parseRules(t, monthlyRules)
 	var nodes []*Node
-	for i, announced := range []uint8{level.Refunds, level.Current + 1, level.Refunds} {
+	for i, announced := range []uint8{level.Minimum, level.Current + 1, level.Minimum} {
 		cfg := m.config(t, i, set)
 		cfg.Level = announced
 		nodes = append(nodes, start(t, cfg))
@@ -118,17 +118,17 @@ func TestBillingDaysWorkBesideAHigherLevel(t *testing.T) {
 	})
 }
 
-// asOutdated makes a node announce the level of 0.2.0, and accept every level as that version does.
+// asOutdated makes a node announce the level of 0.3.0, and accept every level as that version does.
 func asOutdated(cfg Config) Config {
 	tune := cfg.TuneGossip
 	cfg.TuneGossip = func(g *gossip.Config) {
 		tune(g)
-		g.Self.Level, g.MinLevel = level.Original, level.Original
+		g.Self.Level, g.MinLevel = level.Refunds, level.Original
 	}
 	return cfg
 }
 
-const upgradeAdvice = "upgrade through 0.3.0, or stop all nodes"
+const upgradeAdvice = "upgrade through 0.4.0, or stop all nodes"
 
 func expectAdvice(t *testing.T, n *Node, log *logged, outdated string) {
 	t.Helper()

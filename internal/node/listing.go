@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -74,8 +73,6 @@ func (c *listedCluster) Check() error {
 	owners := 0
 	for _, m := range n.Members() {
 		switch {
-		case !level.Has(m.Level, level.Listing):
-			return fmt.Errorf("node %s cannot list its counters; upgrade all nodes to %s or later", m.Name(), level.Release(level.Listing))
 		case m.Owns() && !n.inCluster(m):
 			return fmt.Errorf("node %s is still in another cluster, which is merging with this one; try again", m.Name())
 		case m.Owns():

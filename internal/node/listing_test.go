@@ -86,15 +86,6 @@ func TestListingHasEachCounterOnceWhileMembersChange(t *testing.T) {
 
 func ignorePage(*listing.Page) error { return nil }
 
-func TestListingNeedsAllNodesUpgraded(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		nodes := mixedCluster(t)
-		defer stop(t, nodes...)
-		expectListingError(t, nodes[1].ListCounters(t.Context(), ignorePage), "node-0 cannot list its counters; upgrade all nodes to 0.4.0")
-	})
-}
-
 func TestListingFailsWhenTheSeedChanges(t *testing.T) {
 	longtest.Skip(t)
 	t.Parallel()

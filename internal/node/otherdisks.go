@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -23,8 +22,7 @@ const (
 	diskWatchInterval = 50 * time.Millisecond
 )
 
-// flushOthers asks members to write their changed counters, and returns the result for each. It skips members
-// whose version cannot be asked.
+// flushOthers asks members to write their changed counters, and returns the result for each.
 func (n *Node) flushOthers(ctx context.Context, members []transfer.Record, timeout time.Duration) map[membership.NodeID]error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -33,7 +31,7 @@ func (n *Node) flushOthers(ctx context.Context, members []transfer.Record, timeo
 	var calls sync.WaitGroup
 	for _, r := range members {
 		m, known := n.view.Load().Find(r.ID)
-		if !known || !m.Owner || !level.Has(m.Level, level.DiskFlush) {
+		if !known || !m.Owner {
 			continue
 		}
 		calls.Go(func() {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/backup"
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -58,11 +57,6 @@ func (n *Node) checkRestorable() error {
 	}
 	if !n.hasNamingKey() {
 		return errNoNamingKey
-	}
-	for _, m := range n.others() {
-		if !level.Has(m.Level, level.Restore) {
-			return conflict("node %s runs a version before %s; upgrade that node first", m.Name(), level.Release(level.Restore))
-		}
 	}
 	return nil
 }

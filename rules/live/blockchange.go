@@ -22,7 +22,7 @@ func (s *Store) ChangeBlocks(c rules.BlockChange, now time.Time) (rules.BlockCou
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	b := blockBatch{store: s, now: now, changes: map[rules.EntityName][]byte{}}
-	b.isLarge = s.entries.count+len(c.Add) >= maxRecordedEntries && !s.hasOlderMember()
+	b.isLarge = s.entries.count+len(c.Add) >= maxRecordedEntries
 	for _, ip := range c.Add {
 		b.add(rules.ListEntry{IP: ip, Until: c.Until, Reason: c.Reason})
 	}

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -153,36 +152,13 @@ func (r *Rules) Confirm() Confirmation {
 
 // spread has all members store this node's rules. The caller has the turn.
 func (r *Rules) spread(timeout time.Duration) (c Confirmation) {
-	digest := r.store.Summary().Digest
-	stored, unreached := r.askAll(timeout, func(ctx context.Context, m membership.Member) error {
-		if !level.Has(m.Level, level.StoreRules) {
-			return r.awaitGossip(ctx, m, digest)
-		}
-		return r.cfg.Push(ctx, m)
-	})
+	stored, unreached := r.askAll(timeout, r.cfg.Push)
 	for _, m := range unreached {
 		c.UnreachedNodes = append(c.UnreachedNodes, string(m.Name()))
 	}
 	hasOthers := len(unreached) > 0 || r.cfg.Expect > 1 || r.roster.missesNode(time.Now())
 	c.Unconfirmed = len(stored) == 0 && hasOthers
 	return c
-}
-
-// awaitGossip waits until a member has the rules with this digest, or later ones. It is for members that cannot be
-// asked to fetch the rules, and do so only when gossip tells them of a change.
-func (r *Rules) awaitGossip(ctx context.Context, m membership.Member, digest uint64) error {
-	for {
-		theirs, err := r.puller.fetch(ctx, m)
-		if err != nil {
-			return err
-		}
-		if latest, known := r.store.Latest([]uint64{digest, theirs}); known && latest == theirs {
-			return nil
-		}
-		if err := pause(ctx); err != nil {
-			return err
-		}
-	}
 }
 
 // StoreFrom fetches the rules of a member, and returns once they are active and saved. It answers [Config.Push].

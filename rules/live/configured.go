@@ -17,8 +17,6 @@ type configured struct {
 	set  *rules.Set
 	file uint64                      // for membership.RulesSummary
 	said map[rules.EntityName][]byte // the body of each entity's fileRecord, once they are applied
-
-	older *configured // see Store.storedForm; guarded by the store's mu
 }
 
 func newConfigured(set *rules.Set) *configured {
@@ -72,7 +70,6 @@ func (s *Store) applied(c *configured) (all, inForce bool, records uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, tracked := s.entries.find(trackedRecord)
-	c = s.storedForm(c)
 	names := s.unappliedOf(c)
 	// These are shortcuts, because there may be many clients and list entries.
 	differs := func(name rules.EntityName) bool { return !s.isActive(c, name) }
@@ -139,7 +136,6 @@ func (s *Store) applyConfigured(c, was *configured) ([]rules.Change, error) {
 	if c.none() && (was == nil || !was.onlyDomains()) {
 		return nil, nil
 	}
-	c, was = s.storedForm(c), s.storedForm(was)
 	s.unapplied = unapplied{} // a command may have lifted an entry since
 	if was == nil {
 		if err := s.track(c); err != nil {

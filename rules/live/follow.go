@@ -61,7 +61,6 @@ type fileState struct {
 // attempt is the rules to be applied, and the store that they met.
 type attempt struct {
 	file, digest uint64
-	besideOlder  bool // see Store.storedForm
 }
 
 func newFollower(store *Store, initial *rules.Set, v *votes, log *slog.Logger) *follower {
@@ -200,7 +199,7 @@ func (f *follower) hear(now time.Time, members []membership.Member) {
 func (f *follower) look(now time.Time, self membership.Member) []rules.Change {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	at := attempt{f.rules.file, f.store.Summary().Digest, f.store.watchOlderMembers(now)}
+	at := attempt{f.rules.file, f.store.Summary().Digest}
 	if f.broken || f.rules.none() || at == f.settled {
 		return nil
 	}

@@ -1,9 +1,11 @@
 package live
 
 import (
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -16,16 +18,13 @@ const (
 	keepTombstonesFor = 7 * 24 * time.Hour
 	// maxTombstones is the number of such tombstones from which fingerprints take their place at once.
 	maxTombstones = 20_000
-	// spreadTime is how long a backdated tombstone stays for older members, which cannot read fingerprints.
-	spreadTime = 30 * time.Second
 )
 
 // tombstones summarizes a store's tombstones that have a date.
 type tombstones struct {
-	count       int       // may be too high until the next sweep
-	oldest      string    // the earliest date, or ""
-	covered     bool      // some of them may have a fingerprint
-	backdatedAt time.Time // when one last arrived that was already overdue
+	count   int    // may be too high until the next sweep
+	oldest  string // the earliest date, or ""
+	covered bool   // some of them may have a fingerprint
 }
 
 func (t *tombstones) note(date string) {
@@ -88,7 +87,7 @@ func tombstoneDate(e Entry) string {
 }
 
 // noteTombstones keeps s.tombstones and s.fingerprints up to date. s.mu is held.
-func (s *Store) noteTombstones(changed []Entry, now time.Time) {
+func (s *Store) noteTombstones(changed []Entry) {
 	t := &s.tombstones
 	if s.fingerprints.update(changed) {
 		t.covered = true
@@ -100,9 +99,6 @@ func (s *Store) noteTombstones(changed []Entry, now time.Time) {
 		}
 		t.note(date)
 		t.covered = t.covered || s.fingerprints.covers(e)
-		if isOverdue(date, now) {
-			t.backdatedAt = now
-		}
 	}
 }
 
@@ -130,21 +126,19 @@ func (s *Store) forgetTombstones(now time.Time) error {
 	return err
 }
 
-// sweepTombstones returns the names of the tombstones to drop, and counts the others. Beside an older member it
-// goes by the date alone, as that member does. s.mu is held.
+// sweepTombstones returns the names of the tombstones to drop, and counts the others. s.mu is held.
 func (s *Store) sweepTombstones(now time.Time) (dropped []rules.EntityName) {
 	before := s.tombstones
-	early := !s.hasOlderMember()
-	if before.count == 0 || !early && now.Sub(before.backdatedAt) < spreadTime {
+	if before.count == 0 {
 		return nil
 	}
-	tooMany := early && before.count >= maxTombstones && s.leads()
-	isDue := isOverdue(before.oldest, now) || tooMany || early && before.covered
+	tooMany := before.count >= maxTombstones && s.leads()
+	isDue := isOverdue(before.oldest, now) || tooMany || before.covered
 	if !isDue {
 		return nil
 	}
 	latest := s.latestName()
-	s.tombstones = tombstones{covered: before.covered && !early}
+	s.tombstones = tombstones{}
 	for name, e := range s.entries.all {
 		date := tombstoneDate(e.Entry)
 		if date == "" {
@@ -156,7 +150,7 @@ func (s *Store) sweepTombstones(now time.Time) (dropped []rules.EntityName) {
 			// the count of any other tombstone.
 			drop = drop && name != latest
 		} else {
-			drop = drop || tooMany || early && s.fingerprints.covers(e.Entry)
+			drop = drop || tooMany || s.fingerprints.covers(e.Entry)
 		}
 		if drop {
 			dropped = append(dropped, name)
@@ -165,6 +159,32 @@ func (s *Store) sweepTombstones(now time.Time) (dropped []rules.EntityName) {
 		}
 	}
 	return dropped
+}
+
+// leads reports whether this node does the work that one node should do for all.
+func (s *Store) leads() bool {
+	return !slices.ContainsFunc(s.otherMembers(), func(m membership.Member) bool { return string(m.Name()) < s.node })
+}
+
+// makeRoom reports whether a write that is too large fits without its tombstones of blocks. If so, it backdates them,
+// so that all members drop them soon. Fingerprints then take their place. s.mu is held.
+func (s *Store) makeRoom(written []Entry, now time.Time) bool {
+	larger := s.room.half()
+	for _, e := range written {
+		if tombstoneDate(e) != "" {
+			larger.entries++
+		}
+	}
+	if !s.fits(written, larger) || !s.fits(written, s.room) {
+		return false
+	}
+	for i, e := range written {
+		if tombstoneDate(e) != "" {
+			e.Version = withoutDeletionDate(e.Version)
+			written[i] = withDeletionDate(e, overdueTime(now))
+		}
+	}
+	return true
 }
 
 // drop removes entries without a trace. s.mu is held.

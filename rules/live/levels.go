@@ -3,6 +3,7 @@ package live
 import (
 	"bytes"
 	"fmt"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/membership"
@@ -63,7 +64,6 @@ func (s *Store) levelObjections(c *configured) (all []objection) {
 	members := s.otherMembers()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	c = s.storedForm(c)
 	unapplied := s.unappliedOf(c)
 	reasons := map[uint8]string{} // by level
 	for _, m := range members {
@@ -109,3 +109,8 @@ func (s *Store) supportedByAll(set *rules.Set) *rules.Set {
 	supported, _ := set.WithLenient(changes)
 	return supported
 }
+
+// Withholds returns false.
+//
+// Deprecated: It made nodes of version 0.3.0 wait for long lists, and nodes no longer run beside that version.
+func (s *Store) Withholds(announced uint8, now time.Time) bool { return false }

@@ -10,7 +10,7 @@ import (
 )
 
 // An entry of blocked or exempt has two independent sources: the rule file, and commands (the admin API). The
-// entity holds whichever ends later, because version 0.3.0 enforces only the entity. The file record and the
+// entity holds whichever ends later, and nodes enforce only the entity. The file record and the
 // command record say what each source wants, so the entity can be restored when one source has overwritten it.
 
 // commandPrefix and the kind of a list make the kind of its command records.
@@ -202,16 +202,10 @@ const maxRecordedEntries = 20_000
 // wantsRecord reports whether a command for this entry should have a record. s.mu is held.
 func (s *Store) wantsRecord(name rules.EntityName, src listSources) bool {
 	hasRecord := s.entries.get(commandRecord(name)).Body != nil
-	switch {
-	case hasRecord || src.inFile:
-		return true
-	case src.command == nil:
-		return false
-	case s.entries.count < maxRecordedEntries:
+	if hasRecord || src.inFile {
 		return true
 	}
-	// An older member does not add the record when its rule file lists the entry.
-	return s.hasOlderMember() && 2*s.entries.count < s.room.half().entries
+	return src.command != nil && s.entries.count < maxRecordedEntries
 }
 
 // addCommand adds the changes by which a command sets the sources of an entry. s.mu is held.

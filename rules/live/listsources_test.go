@@ -8,7 +8,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/rules/listtable"
 	"github.com/ringlimit/ringlimit/rules"
@@ -101,10 +100,6 @@ func TestLawListSourcesAreIndependent(t *testing.T) {
 				must(a.Apply(c.set, c))
 				activeInFile = inFile
 			},
-			"upgrade or roll back": func(rt *rapid.T) {
-				a.peers = leveledPeers{level: rapid.Uint8Range(level.Refunds, level.ListTables).Draw(rt, "level")}
-				must(nil, a.splitTables())
-			},
 			"a week passes": func(*rapid.T) {
 				must(nil, a.forgetTombstones(time.Now().Add(longAfter)))
 				must(nil, b.forgetTombstones(time.Now().Add(longAfter)))
@@ -144,7 +139,8 @@ func TestDeletionLiftsABlockThatOnlyTheFileHas(t *testing.T) {
 	}
 }
 
-func TestBlockSurvivesTheRuleFileOfAnOlderMember(t *testing.T) {
+// Version 0.3.0 wrote no command records, and a data directory may still have its writes.
+func TestBlockSurvivesTheRuleFileOfAnOlderVersion(t *testing.T) {
 	s := NewStore("a")
 	name := putBlock(t, s, rules.ListEntry{Client: "c"})
 	_, short := endingIn("c", 1).Entity(rules.BlockedEntity)
@@ -159,33 +155,9 @@ func TestBlockSurvivesTheRuleFileOfAnOlderMember(t *testing.T) {
 	wantBlocks(t, s, "")
 }
 
-func TestOlderNodeWaitsUntilTablesAreSplit(t *testing.T) {
-	s := NewStore("a")
-	s.Initialize(listFile(rules.BlockedEntity, nil, true).set, Birth{})
-	var olderDigest uint64
-	for _, stamp := range s.Digest() {
-		olderDigest += stamp.hash()
-	}
-	if olderDigest == s.Summary().Digest {
-		t.Error("an older node with the same data would not ask for rules")
-	}
-	now := time.Now()
-	if !s.Withholds(level.Refunds, now) || s.Withholds(level.ListTables, now) {
-		t.Error("only an older node should wait")
-	}
-	if s.Withholds(level.Refunds, now.Add(catchUpTime)) {
-		t.Error("an older node would get no rules if the split fails")
-	}
-	s.peers = leveledPeers{level: level.Refunds}
-	if err := s.splitTables(); err != nil || s.Withholds(level.Refunds, now) {
-		t.Errorf("an older node still waits after the split, whose error is %v", err)
-	}
-}
-
 func TestReplacedListsLeaveNothingBehind(t *testing.T) {
-	for _, other := range []uint8{level.Refunds, level.ListTables} {
+	for _, asTable := range []bool{false, true} {
 		s := NewStore("a")
-		s.peers = leveledPeers{level: other}
 		s.room.entries = 2 * 150 // too little for two lists as separate entries
 		var first []Entry
 		for round := range 20 {
@@ -193,17 +165,17 @@ func TestReplacedListsLeaveNothingBehind(t *testing.T) {
 			for i := range 50 {
 				hours[fmt.Sprint(round, "-", i)] = 1
 			}
-			c := listFile(rules.BlockedEntity, hours, true)
+			c := listFile(rules.BlockedEntity, hours, asTable)
 			if round == 0 {
 				s.Initialize(c.set, Birth{})
 				first, _ = s.Newer(nil)
 			}
 			_, err := s.applyConfigured(c, nil)
-			s.forgetTombstones(time.Now().Add(spreadTime))
+			s.forgetTombstones(time.Now())
 			mergeAll(t, s, first)
-			s.forgetTombstones(time.Now().Add(spreadTime))
-			if err != nil || shown(s.Rules()) != shown(c.set) || other == level.ListTables && s.entries.count != len(first) {
-				t.Fatalf("level %d, round %d: %d entries, %v", other, round, s.entries.count, err)
+			s.forgetTombstones(time.Now())
+			if err != nil || shown(s.Rules()) != shown(c.set) || asTable && s.entries.count != len(first) {
+				t.Fatalf("table %t, round %d: %d entries, %v", asTable, round, s.entries.count, err)
 			}
 		}
 	}

@@ -10,8 +10,7 @@ import (
 )
 
 // A long list from the rule file is stored as one table, so replacing the list leaves no tombstones, and an old
-// list loses as a whole. The table is the body of a file record for an entry that cannot exist. Version 0.3.0
-// therefore deletes the table when it applies its own rule file, entry by entry.
+// list loses as a whole. The table is the body of a file record for an entry that cannot exist.
 //
 // An entry that has a file record of its own hides the row with the same name.
 const tableName = "(table)"

@@ -7,15 +7,12 @@ import "time"
 // ticks. The other node misses this one and does the same, so the later write wins.
 
 const (
-	// clockEpoch is the Unix time of tick 0, which is the start of 2026. Version 0.3.0 rejects a count that is maxLead
-	// above its own. With this epoch and tick, the clock stays below that until 2029.
+	// clockEpoch is the Unix time of tick 0, which is the start of 2026. All members must use the same epoch and tick.
 	clockEpoch = 1_767_225_600
 	tick       = 25 * time.Millisecond
 
 	// maxTicks is above the ticks of any clock, because a time.Duration ends at 292 years.
 	maxTicks = 1 << 39
-	// maxTicksBesideOlder is the highest tick that is used in a cluster with a node of version 0.3.0.
-	maxTicksBesideOlder = maxLead - maxLead/16
 
 	// blindStep is the least by which a write raises the count if a node cannot be asked. It skips the count of a write
 	// that the node was making when it failed, so that write loses even if the clocks are wrong.
@@ -30,11 +27,7 @@ func ticksAt(now time.Time) uint64 {
 func (s *Store) orderByClock(now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	ticks := ticksAt(now)
-	if s.hasOlderMember() {
-		ticks = min(ticks, maxTicksBesideOlder)
-	}
-	s.leastCount = max(ticks, s.Summary().Version+blindStep)
+	s.leastCount = max(ticksAt(now), s.Summary().Version+blindStep)
 }
 
 // orderByCount undoes orderByClock. A write that a node makes by itself is never confirmed, so it must not use the clock

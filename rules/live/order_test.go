@@ -85,31 +85,15 @@ func TestTheClockCountsOnlyWhileANodeIsMissing(t *testing.T) {
 
 func TestMembersAcceptTheCountOfAnyClock(t *testing.T) {
 	for _, year := range []int{1970, 2027, 2040, 9999} {
-		for _, announced := range []uint8{level.Refunds, level.Current} {
-			bubble.Test(t, func(t *testing.T) {
-				peer := onePeer{announced, NewStore("b")}
-				r := besideOnePeer(t, peer, time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC))
-				r.recordNodes([]membership.NodeID{"c"})
-				e, _ := commitPut(t, r)
-				copyAll(t, peer.store, r.store)
-				if e.Version.Count < blindStep || announced == level.Refunds && e.Version.Count > maxLead {
-					t.Errorf("in %d, beside level %d: count %d", year, announced, e.Version.Count)
-				}
-			})
-		}
+		bubble.Test(t, func(t *testing.T) {
+			peer := onePeer{level.Current, NewStore("b")}
+			r := besideOnePeer(t, peer, time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC))
+			r.recordNodes([]membership.NodeID{"c"})
+			e, _ := commitPut(t, r)
+			copyAll(t, peer.store, r.store)
+			if e.Version.Count < blindStep {
+				t.Errorf("in %d: count %d", year, e.Version.Count)
+			}
+		})
 	}
-}
-
-func TestAWriteWaitsForTheGossipOfAnOlderMember(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		peer := onePeer{level.Refunds, NewStore("b")}
-		r := besideOnePeer(t, peer, time.Now())
-		time.AfterFunc(300*time.Millisecond, func() { copyAll(t, peer.store, r.store) })
-		if _, c := commitPut(t, r); c.Unconfirmed || peer.store.Summary() != r.store.Summary() {
-			t.Errorf("%+v, and the member has %+v", c, peer.store.Summary())
-		}
-		if _, c := commitPut(t, r); !c.Unconfirmed || len(c.UnreachedNodes) != 1 {
-			t.Errorf("%+v, although the member has not fetched the write", c)
-		}
-	})
 }

@@ -312,7 +312,6 @@ func (r *Rules) endProvisional() {
 
 // follow applies the configured rules when it is time to, until ctx ends.
 func (r *Rules) follow(ctx context.Context) {
-	splitFailed := false
 	// Wait a whole interval at first, to give nodes that start together time to find each other.
 	due := time.After(followInterval)
 	for {
@@ -326,11 +325,6 @@ func (r *Rules) follow(ctx context.Context) {
 			r.follower.hear(time.Now(), append(r.cfg.Peers.Others(), self))
 			if r.begun.Load() {
 				r.repairLists(time.Now())
-				err := r.store.splitTables()
-				if err != nil && !splitFailed {
-					r.cfg.Logger.Error("members of version 0.3.0 do not enforce the long lists of the rule file; retrying", "error", err)
-				}
-				splitFailed = err != nil
 				r.follower.look(time.Now(), self)
 			}
 		case <-ctx.Done():

@@ -49,8 +49,6 @@ type Store struct {
 	tables       map[rules.EntityKind]*listtable.Table // as stored, with their hidden rows
 	unchecked    map[rules.EntityName]struct{}         // list entries; see repairs
 	ownFile      *rules.Set                            // this node's configured rules; may be nil
-	sawOlder     map[membership.NodeID]time.Time       // see watchOlderMembers
-	withheldAt   time.Time                             // see Withholds
 }
 
 // NewStore makes an empty store for the node of this name.
@@ -61,7 +59,6 @@ func NewStore(node string) *Store {
 	s.fingerprints.batches = map[rules.EntityName]Entry{}
 	s.tables = map[rules.EntityKind]*listtable.Table{}
 	s.unchecked = map[rules.EntityName]struct{}{}
-	s.sawOlder = map[membership.NodeID]time.Time{}
 	s.rules.Store(new(rules.Set))
 	s.summary.Store(new(Summary))
 	return s
@@ -187,7 +184,7 @@ func (s *Store) install(changed []Entry, set *rules.Set) {
 		next := stored{e, stamp.Sum, stamp.hash(), packed.Body}
 		about, isFileRecord := recorded(e.Name)
 		if isTable(about) && e.Body != nil {
-			next.hash = ^next.hash // so that version 0.3.0 gets another digest from the same data; see Withholds
+			next.hash = ^next.hash // as in version 0.4.0, because members with the same entries must have the same digest
 		}
 		s.entries.put(next)
 		if old.hash != 0 {
@@ -206,7 +203,7 @@ func (s *Store) install(changed []Entry, set *rules.Set) {
 		now.Version = max(now.Version, e.Version.Count)
 		names = append(names, e.Name)
 	}
-	s.noteTombstones(changed, time.Now())
+	s.noteTombstones(changed)
 	s.noteListChanges(changed)
 	set = s.withStoredTables(set, changed)
 	s.journal.note(was.Digest, names)

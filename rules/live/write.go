@@ -103,7 +103,7 @@ func (s *Store) Apply(set *rules.Set, c *configured) ([]rules.Change, error) {
 			changes[name] = body
 		}
 	}
-	s.addRestoredLists(changes, s.storedForm(c))
+	s.addRestoredLists(changes, c)
 	return s.change(changes)
 }
 
@@ -178,10 +178,6 @@ func (s *Store) Initialize(set *rules.Set, b Birth) (bool, error) {
 	began, inForce := s.held == 0, s.Rules()
 	if began {
 		set = withStorableTables(set)
-		if s.hasOlderMember() {
-			set = withSeparateRows(set.WithWideHosts(), rules.BlockedEntity)
-			set = withSeparateRows(set, rules.ExemptEntity)
-		}
 		for name, text := range tableTexts(set) {
 			initial = append(initial, initialEntry(fileRecord(name), text))
 		}

@@ -2,7 +2,6 @@ package watch
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -29,7 +28,7 @@ type Answer struct {
 	Member     membership.Member
 	Partitions int
 	Report     *Report
-	Err        error // errors.ErrUnsupported: its version makes no reports
+	Err        error
 }
 
 // Status puts the answers together.
@@ -57,18 +56,13 @@ func (s *Survey) Status() status.Cluster {
 
 func (a *Answer) node() status.Node {
 	n := status.Node{ID: string(a.Member.ID), State: a.Member.State.String(), Version: a.Member.Version, Zone: a.Member.Zone, Partitions: a.Partitions}
-	switch r := a.Report; {
-	case errors.Is(a.Err, errors.ErrUnsupported):
-		n.Silent = tooOld
-	case r == nil:
+	if a.Report == nil {
 		n.Silent = a.Err.Error()
-	default:
-		n.Health, n.Latest = r.Health, latest(r.Traffic, 1)
+		return n
 	}
+	n.Health, n.Latest = a.Report.Health, latest(a.Report.Traffic, 1)
 	return n
 }
-
-const tooOld = "its version does not support status reports"
 
 // latest is the sum of the last n steps.
 func latest(traffic []status.Counts, n int) (all status.Counts) {

@@ -85,7 +85,7 @@ func (f *findings) ago(t time.Time) string {
 
 func (f *findings) ofMembers(owners, expect int) {
 	f.at(status.Critical, "No answer from", "Check that the process is running and that its peer port is reachable. Other nodes take over from a dead node within seconds.",
-		func(n *status.Node) bool { return n.Silent != "" && n.Silent != tooOld && n.State != "draining" })
+		func(n *status.Node) bool { return n.Silent != "" && n.State != "draining" })
 	var lost []string
 	var last time.Time
 	accounted := f.nodes(func(*status.Node) bool { return true })
@@ -106,7 +106,6 @@ func (f *findings) ofMembers(owners, expect int) {
 		f.add(status.Warning, fmt.Sprintf("Only %d of %d nodes are serving", owners, expect), "Start the missing nodes, or lower the expect setting.")
 	}
 	f.at(status.Notice, "Handing off counters before shutdown:", "This takes a few seconds.", func(n *status.Node) bool { return n.State == "draining" })
-	f.at(status.Notice, "Version too old to report status:", "The counts do not include checks sent to these nodes.", func(n *status.Node) bool { return n.Silent == tooOld })
 }
 
 func (f *findings) ofNodes(owners int) {

@@ -30,7 +30,6 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 	}{
 		{"", func(*Survey, *Report) {}},
 		{"critical: No answer from n0", func(s *Survey, _ *Report) { s.Answers[0].Report, s.Answers[0].Err = nil, errors.New("refused") }},
-		{"notice: Version too old to report status: n0", func(s *Survey, _ *Report) { s.Answers[0].Report, s.Answers[0].Err = nil, errors.ErrUnsupported }},
 		{"warning: Lost 2m ago: x", func(_ *Survey, r *Report) { r.Departures = lost("x", 2*time.Minute) }},
 		{"", func(_ *Survey, r *Report) { r.Departures = lost("x", time.Hour) }},
 		{"", func(_ *Survey, r *Report) { r.Departures = lost("n1", time.Minute) }}, // it is back
