@@ -11,7 +11,8 @@ import (
 	"github.com/ringlimit/ringlimit/ring"
 )
 
-// Each release has written a data directory in testdata/released. It ran as node-0 with rules.yaml and no secret.
+// Each release up to 0.3.0 has written a data directory in testdata/released; see recording for the later releases.
+// It ran as node-0 with rules.yaml and no secret.
 // The admin API moved bob to the tier fixed, and alice, bob and carol each used 4 of their 10 units. With 0.3.0,
 // dave also got an override of 20, used 9 units and had 2 refunded, and mallory was blocked.
 func TestDataOfEveryReleaseOpens(t *testing.T) {

@@ -1,0 +1,143 @@
+package node
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/ring"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// A recording is the data that a release has written for the script testdata/released/record. The script shows where
+// the expected counts come from.
+type recording struct {
+	version      string
+	shortlyAfter time.Time
+	rulesETag    string // as the script prints it
+}
+
+// recordedTiers have one rule each, with a limit of 30.
+var recordedTiers = []string{"log", "counter", "bucket", "leaky", "fixed", "first"}
+
+// withEachRecording calls test with the configuration of a node that has no rules and an empty data directory.
+func withEachRecording(t *testing.T, test func(t *testing.T, r recording, cfg Config)) {
+	for _, r := range []recording{
+		{"0.4.0", time.Date(2026, 12, 31, 4, 0, 0, 0, time.UTC), `"1258399075-018c384b4aa08baf"`},
+	} {
+		t.Run(r.version, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
+				time.Sleep(time.Until(r.shortlyAfter))
+				cfg := newMemoryWithRing(ring.Defaults()).config(t, 0, new(rules.Set))
+				cfg.Secrets = nil
+				cfg.DataDir = t.TempDir()
+				test(t, r, cfg)
+			})
+		})
+	}
+}
+
+func (r recording) path() string { return filepath.Join("testdata", "released", r.version) }
+
+func (r recording) read(t *testing.T, suffix string) []byte {
+	t.Helper()
+	content, err := os.ReadFile(r.path() + suffix)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return content
+}
+
+func (r recording) copyDataTo(t *testing.T, dir string) {
+	t.Helper()
+	if err := os.CopyFS(dir, os.DirFS(r.path())); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// expectEverything fails unless the node has all rules and counters of the recording.
+func (r recording) expectEverything(t *testing.T, n *Node) {
+	t.Helper()
+	recordedRules := parseRules(t, string(r.read(t, ".json")))
+	if changes := rules.Diff(recordedRules, n.Rules()); len(changes) > 0 {
+		t.Errorf("the rules differ: %v", changes)
+	}
+	for _, tier := range recordedTiers {
+		for key, used := range map[string]int64{"early": 6, "used": 9, "refunded": 7, "reset": 1} {
+			v := check(t, n, limit.Request{Key: key, Tier: tier})
+			if v.Remaining != 30-used-1 {
+				t.Errorf("%s had used %d units in the tier %s, but gets %+v", key, used, tier, v)
+			}
+		}
+	}
+	for key, remaining := range map[string]int64{"billed": 25, "key_1": 90} {
+		v := check(t, n, limit.Request{Key: key})
+		renewal := time.Now().Add(v.ResetAfter).UTC().Round(time.Hour)
+		if v.Remaining != remaining || renewal.Day() != 17 {
+			t.Errorf("%s has %d units until %v, want %d until the 17th", key, v.Remaining, renewal, remaining)
+		}
+	}
+	for key, allowed := range map[string]bool{"guesser": false, "mallory": false, "b1001": false, "b7": true, "pardoned": true} {
+		v := check(t, n, limit.Request{Key: key, Tier: "login"})
+		if v.Allowed != allowed {
+			t.Errorf("%s gets %+v", key, v)
+		}
+	}
+}
+
+func TestRecordedDataOpensWhole(t *testing.T) {
+	t.Parallel()
+	withEachRecording(t, func(t *testing.T, r recording, cfg Config) {
+		var log logged
+		cfg.Logger = log.logger()
+		r.copyDataTo(t, cfg.DataDir)
+		n := start(t, cfg)
+		defer stop(t, n)
+		r.expectEverything(t, n)
+		// The ETag has the digest, by which members of different versions tell that they have the same rules.
+		if got := n.RulesETag(); got != r.rulesETag {
+			t.Errorf("the ETag of the rules is %s, want %s", got, r.rulesETag)
+		}
+		if log.count("level=WARN")+log.count("level=ERROR") > 0 {
+			t.Errorf("the log has:\n%s", &log.text)
+		}
+	})
+}
+
+func TestRecordedBackupRestoresWhole(t *testing.T) {
+	t.Parallel()
+	withEachRecording(t, func(t *testing.T, r recording, cfg Config) {
+		n := start(t, cfg)
+		defer stop(t, n)
+		_, err := n.Restore(t.Context(), bytes.NewReader(r.read(t, ".backup")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.expectEverything(t, n)
+	})
+}
+
+func TestRecordedFallbackSharesStayUsed(t *testing.T) {
+	t.Parallel()
+	withEachRecording(t, func(t *testing.T, r recording, cfg Config) {
+		r.copyDataTo(t, cfg.DataDir)
+		// Without its member list, the node waits for a second node again.
+		if err := os.Remove(filepath.Join(cfg.DataDir, "members")); err != nil {
+			t.Fatal(err)
+		}
+		cfg.Expect = 2
+		n := start(t, cfg)
+		defer stop(t, n)
+		time.Sleep(time.Second)
+		for _, tier := range recordedTiers {
+			v := check(t, n, limit.Request{Key: "early", Tier: tier})
+			if v.Source != limit.SourceFallback || v.Remaining != 8 {
+				t.Errorf("early had used 6 of its share of 15 in the tier %s, but gets %+v", tier, v)
+			}
+		}
+	})
+}
