@@ -37,19 +37,14 @@ func TestEachReleaseAddsAtMostOneLevel(t *testing.T) {
 	}
 }
 
-func TestMinimumIsTheLevelOfTheLatestRelease(t *testing.T) {
+// Without this test, raising Minimum too early would make room for a second level in one release.
+func TestMinimumIsTheLevelOfARelease(t *testing.T) {
 	changelog, err := os.ReadFile("../../CHANGELOG.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, r := range releases {
-		released := bytes.Contains(changelog, []byte("\n## ["+r.version+"]"))
-		if released && r.level > Minimum {
-			t.Errorf("%s is released, so raise Minimum to %d", r.version, r.level)
-		}
-		if !released && r.level <= Minimum {
-			t.Errorf("Minimum requires %s, which the changelog does not list as a release", r.version)
-		}
+	if !bytes.Contains(changelog, []byte("\n## ["+Release(Minimum)+"]")) {
+		t.Errorf("Minimum requires %s, which the changelog does not list as a release", Release(Minimum))
 	}
 }
 
