@@ -13,6 +13,9 @@ type Mark struct {
 	Peak     int64 // the most that a copy from before a refund can count, including lent units
 	Until    int64 // when everything that was used before the refunds has expired
 	Last     int64 // the time of the latest refund
+
+	ResetAt  int64 // the time of the latest reset, if HasReset
+	HasReset bool
 }
 
 const (
@@ -32,6 +35,9 @@ func (m Mark) Shift(by int64) Mark {
 		m.Until += by
 		m.Last += by
 	}
+	if m.HasReset {
+		m.ResetAt += by
+	}
 	return m
 }
 
@@ -44,6 +50,7 @@ func (m Mark) Receive(now int64) Mark {
 	m.Peak = clamp(m.Peak, 0, maxReturned)
 	m.Until = min(m.Until, 2*int64(MaxWindow))
 	m.Last = clamp(m.Last, -2*int64(MaxWindow), 0)
+	m.ResetAt = clamp(m.ResetAt, -2*int64(MaxWindow), 0)
 	return m.Shift(now)
 }
 
@@ -63,6 +70,30 @@ func (m Mark) Add(now, returned, used, freshAt int64) Mark {
 	return m
 }
 
+// AddReset returns the mark after a reset. The reset empties earlier copies that count at most so many units and
+// expire by freshAt.
+func (m Mark) AddReset(now, units, freshAt int64) Mark {
+	if m.Returned > maxReturned-units { // a total that cannot grow would lower no copy
+		m.Life = max(now, m.Life+1)
+		m.Returned = units
+	}
+	m = m.Add(now, units, units, freshAt)
+	m.ResetAt, m.HasReset = now, true
+	return m
+}
+
+// ResetSince reports whether the mark records a reset at or after the given time.
+func (m Mark) ResetSince(at int64) bool { return m.HasReset && m.ResetAt >= at }
+
+// supersedes reports whether m has a reset and began after the other mark. For example, a holder makes a refund and
+// freezes before replicating it, and its successor then resets the counter.
+//
+// It compares lives because they do not change in transit, as times do. If two nodes disagreed about the order,
+// a replica could keep a mark that its holder has discarded, and erase the holder's later charges.
+func (m Mark) supersedes(other Mark, now int64) bool {
+	return m.HasReset && m.Life > other.Life && now < m.Until
+}
+
 // Beyond returns how many refunded units m records that a copy with the other mark lacks.
 func (m Mark) Beyond(other Mark, now int64) int64 {
 	switch {
@@ -72,14 +103,14 @@ func (m Mark) Beyond(other Mark, now int64) int64 {
 		return m.Returned
 	case other.Life == m.Life:
 		return max(0, m.Returned-other.Returned)
-	case now >= other.Until:
+	case now >= other.Until, m.supersedes(other, now) && m.ResetAt > other.Last:
 		return m.Returned
 	}
 	return 0 // the two were counted apart
 }
 
 // Merge returns the mark of two merged copies. Within one life it keeps the larger total. Of two lives it keeps
-// the one that ends later.
+// the later life if that life has a reset, and otherwise the life that ends later.
 func (m Mark) Merge(other Mark, now int64) Mark {
 	switch {
 	case m.Gone(now) && other.Gone(now):
@@ -89,16 +120,32 @@ func (m Mark) Merge(other Mark, now int64) Mark {
 	case other.Gone(now):
 		return m
 	case m.Life != other.Life:
-		if m.Until > other.Until || m.Until == other.Until && m.Life > other.Life {
-			return m
-		}
-		return other
+		return m.mergeLives(other, now)
 	}
 	if other.Returned > m.Returned || other.Returned == m.Returned && other.Peak > m.Peak {
 		m, other = other, m
 	}
 	if other.Returned == m.Returned {
 		m.Last = min(m.Last, other.Last) // time in transit makes a refund seem later
+	}
+	sameReset := other.HasReset && other.Returned == m.Returned
+	if !m.HasReset || sameReset && other.ResetAt < m.ResetAt {
+		m.ResetAt, m.HasReset = other.ResetAt, other.HasReset
+	}
+	m.Until = max(m.Until, other.Until)
+	return m
+}
+
+// mergeLives is Merge for marks of different lives.
+func (m Mark) mergeLives(other Mark, now int64) Mark {
+	if m.Life < other.Life {
+		m, other = other, m
+	}
+	if other.Until > m.Until && !m.supersedes(other, now) {
+		m, other = other, m
+	}
+	if other.HasReset && !m.ResetSince(other.ResetAt) {
+		m.ResetAt, m.HasReset = other.ResetAt, true
 	}
 	m.Until = max(m.Until, other.Until)
 	return m

@@ -2,17 +2,21 @@ package owner
 
 import "github.com/ringlimit/ringlimit/limit"
 
-// label is what a slot says of its rule: the registry's number, and two flags. Whoever decides writes
+// label is what a slot says of its rule: the registry's number, and some flags. Whoever decides writes
 // to the slot anyway, so that to note a change costs nothing.
 type label uint32
 
 const (
 	changed   label = 1 << 31 // since ExportChanges copied the counter
 	firsthand label = 1 << 30 // see Firsthand; a holder need not set it, because all its counters are
+	handedOff label = 1 << 29 // see HandedOff
+	tombstone label = 1 << 28 // see tombstone.go
+
+	allFlags = changed | firsthand | handedOff | tombstone
 )
 
 // number is the registry's number of the rule; 0 is no rule.
-func (l label) number() uint32 { return uint32(l &^ (changed | firsthand)) }
+func (l label) number() uint32 { return uint32(l &^ allFlags) }
 
 // changedLabel is that of a counter that has just got another rule.
 func changedLabel(number uint32) label { return label(number) | changed }

@@ -11,7 +11,7 @@ import (
 func (t *Table) demote(p *partition) {
 	var unreplicated []ID
 	p.walk(0, func(_ *segment, s *slot) bool {
-		s.setFirsthand(false)
+		s.rule &^= firsthand | handedOff
 		if t.rules.at(s.rule.number()).Durability == limit.DurabilityNone {
 			unreplicated = append(unreplicated, s.id)
 		}

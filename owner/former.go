@@ -19,6 +19,7 @@ func (t *Table) Detach() *Former {
 		from.mu.Lock()
 		to.phase, from.phase = from.phase, None
 		to.marks, from.marks = from.marks, nil
+		to.tombstoneBytes, from.tombstoneBytes = from.tombstoneBytes, 0
 		t.dropAllPastLoans(from)
 		t.dropHolds(from)
 		to.dir.Store(from.dir.Load())

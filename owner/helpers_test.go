@@ -80,7 +80,7 @@ type fataler interface {
 // equals what is there.
 func check(t fataler, tab *Table) {
 	t.Helper()
-	var bytes int64
+	var bytes, tombstones int64
 	refs := map[uint32]int64{}
 	for i := range tab.partitions {
 		p := &tab.partitions[i]
@@ -93,6 +93,9 @@ func check(t fataler, tab *Table) {
 				if n := seg.slots.at[k].rule.number(); n != 0 {
 					refs[n]++
 				}
+				if s := &seg.slots.at[k]; s.rule&tombstone != 0 {
+					tombstones += tombstoneBytes(seg.names.at(s.name))
+				}
 			}
 		}
 		checkLogs(t, tab, p)
@@ -101,6 +104,9 @@ func check(t fataler, tab *Table) {
 	}
 	if used := tab.memory.used.Load(); used != bytes {
 		t.Fatalf("%d bytes are accounted for, there are %d", used, bytes)
+	}
+	if counted := tab.marking.tombstoneBytes.Load(); counted != tombstones {
+		t.Fatalf("%d bytes of tombstones are accounted for, there are %d", counted, tombstones)
 	}
 	for n, e := range tab.rules.current.Load().entries {
 		if e != nil && e.refs.Load() != refs[uint32(n)] {

@@ -132,7 +132,7 @@ func (t *Table) receive(p *partition, now int64, e *Entry) error {
 		return errNoCounter
 	}
 	state := e.Rule.Receive(e.State, now)
-	theirs := version{e.Rule, state, e.Mark.Receive(now), e.Origin == Firsthand}
+	theirs := version{e.Rule, state, e.Mark.Receive(now), e.Origin.flag() != 0}
 	if e.Rule.FreshAt(state) <= now && theirs.mark.Gone(now) {
 		return nil
 	}
@@ -142,7 +142,7 @@ func (t *Table) receive(p *partition, now int64, e *Entry) error {
 		held, until = t.chargeInherited(p, at.slot(), now)
 		t.mergeCopy(p, now, at.slot(), &theirs, e)
 	} else if t.makeRoom(p, e.ID, e.Name, state.Log, beyondBound) {
-		t.insertCopy(p, e, &theirs)
+		t.insertCopy(p, now, e, &theirs)
 	} else {
 		return ErrFull // of names: a slot could not point at this one
 	}
@@ -173,7 +173,7 @@ func (t *Table) mergeState(p *partition, now int64, s *slot, theirs *limit.Rule,
 		t.keep(p, s, log, rule, &merged)
 		return
 	}
-	if outlasts(theirs, state, ours, own) {
+	if outlasts(theirs, state, ours, own, now) {
 		rule, own = theirs, theirs.Carry(ours, own, now)
 		t.relabel(p, s, now, rule)
 	} else {
@@ -185,13 +185,15 @@ func (t *Table) mergeState(p *partition, now int64, s *slot, theirs *limit.Rule,
 
 // outlasts says whether a, counted under ra, rather than b is to keep its rule. It says
 // the same of the two on every node, whichever came first.
-func outlasts(ra *limit.Rule, a limit.State, rb *limit.Rule, b limit.State) bool {
-	if ra.Capacity() != rb.Capacity() {
-		return ra.Capacity() > rb.Capacity()
-	}
+func outlasts(ra *limit.Rule, a limit.State, rb *limit.Rule, b limit.State, now int64) bool {
 	if ra.ID() == rb.ID() {
 		return false
 	}
 	x, y := ra.FreshAt(a), rb.FreshAt(b)
+	// An empty counter, such as a tombstone, must not move the other copy's usage into a shorter window.
+	bothUsed := x > now && y > now
+	if bothUsed && ra.Capacity() != rb.Capacity() {
+		return ra.Capacity() > rb.Capacity()
+	}
 	return x > y || x == y && ra.ID() > rb.ID()
 }

@@ -10,7 +10,7 @@ import (
 // in a map beside the counters, and a check never looks at them. DESIGN.md has the reasons.
 
 const (
-	markBytes = 112 // an entry of partition.marks, in a map that has just grown
+	markBytes = 144 // an entry of partition.marks, in a map that has just grown
 	markShare = 8   // marks get at most this part of the memory
 )
 
@@ -20,6 +20,8 @@ type marking struct {
 	count     atomic.Int64
 	older     atomic.Bool  // a member runs a version without marks
 	voidUntil atomic.Int64 // see Table.VoidMarks
+
+	tombstoneBytes atomic.Int64
 }
 
 // resets reports whether a refund empties its counter.
@@ -43,10 +45,12 @@ func (t *Table) setMark(p *partition, id ID, m limit.Mark) {
 	t.countMarks(len(p.marks) - before)
 }
 
-func (t *Table) dropMark(p *partition, id ID) {
+func (t *Table) dropMark(p *partition, at place) {
+	id := at.slot().id
 	if _, marked := p.marks[id]; !marked {
 		return
 	}
+	t.releaseTombstone(p, at)
 	delete(p.marks, id)
 	p.marks = shrunk(p.marks, &p.mostMarks)
 	t.countMarks(-1)
@@ -54,6 +58,7 @@ func (t *Table) dropMark(p *partition, id ID) {
 
 func (t *Table) dropMarks(p *partition) {
 	t.countMarks(-len(p.marks))
+	t.countTombstoneBytes(p, -p.tombstoneBytes)
 	p.marks, p.mostMarks = nil, 0
 }
 
@@ -88,17 +93,14 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 	}
 	t.decideSlot(p, now, s, c, v)
 	returned := used - rule.Counted(p.state(s, rule), now)
-	if p.hasUnmarked(c, now) {
-		used = max(used, min(p.unmarked.Peak, 2*rule.Capacity()))
-		returned = used
-		freshAt = max(freshAt, now+min(p.unmarked.Until-now, 2*int64(rule.Cycle())))
-	}
 	switch {
-	case returned <= 0 || t.marking.off:
-	case t.mayMark(p, c):
+	case t.marksReset(c):
+		// Another copy may have charges that never reached this node, so the mark covers a full counter. That is
+		// twice the capacity, because a sliding counter has two windows.
+		units := max(1, used+excess, 2*rule.Capacity(), 2*c.Rule.Capacity())
+		t.setMark(p, s.id, p.marks[s.id].AddReset(now, units, max(freshAt, c.Rule.ExpiresAt(now))))
+	case returned > 0 && !t.marking.off && t.mayMark(p, c):
 		t.setMark(p, s.id, p.marks[s.id].Add(now, returned, used+excess, freshAt))
-	default:
-		p.unmarked = p.unmarked.Add(now, returned, used+excess, freshAt)
 	}
 }
 
@@ -120,22 +122,29 @@ func (p *partition) highestCopy(id ID, rule *limit.Rule, state limit.State, now,
 	return excess, freshAt
 }
 
-// hasUnmarked reports whether a reset has to outweigh copies that are higher than its counter, because an
-// earlier refund may have found no room for a mark.
-func (p *partition) hasUnmarked(c *Call, now int64) bool {
-	return c.resets() && !p.unmarked.Gone(now) && c.Rule.Algorithm != limit.Concurrency
+// marksReset reports whether the call is a reset that needs a mark. A concurrency limit has no usage to reset.
+func (t *Table) marksReset(c *Call) bool {
+	return c.resets() && !t.marking.off && c.Rule.Algorithm != limit.Concurrency
 }
 
-// refundFirst answers a Refund of a counter that does not exist. It creates the counter only for a reset, if a
-// refund without a mark may have emptied it.
+// refundFirst answers a Refund of a counter that does not exist. Only a reset creates the counter.
 func (t *Table) refundFirst(p *partition, now int64, c *Call, v *limit.Verdict) {
-	if p.hasUnmarked(c, now) {
-		if s, err := t.slotFor(p, now, c, withinBound); err == nil {
+	if t.marksReset(c) {
+		s := t.createTombstone(p, now, c)
+		if s != nil {
 			t.refund(p, now, s, 0, c, v)
 			return
 		}
 	}
 	c.Rule.Apply(&c.Charge, &limit.State{}, v, now)
+}
+
+// HasMarks reports whether any counter of the partition has a mark.
+func (t *Table) HasMarks(partition int) bool {
+	p := &t.partitions[partition]
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.marks) > 0
 }
 
 // VoidMarks tells the table that a version without marks was in the cluster until that time. Such a version

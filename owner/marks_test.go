@@ -192,9 +192,10 @@ func TestReturnedRegionLoanUndoesNoReset(t *testing.T) {
 		share, now := regionShare(t, a), minuteStart
 		lender := newSingle(t, share, Holding).do(now, 4000)
 		saved := lender.copyDuringLease(now, 3000)
-		lender.do(now, reset)
+		lender.do(now, -4000)
 		next := newSingle(t, share, Acquiring).merge(now, Copied, saved, lender.copy(now))
 		next.wantLeft(now, 10_000-3000, "only the loan counts as used")
+		next.merge(now, Copied, lender.do(now, reset).copy(now), saved).wantLeft(now, 10_000, "after a reset")
 
 		lender.Sweep(now+int64(4*time.Minute), 1)
 		if s := lender.Stats(); s.Counters != 0 || s.Bytes != 0 {
@@ -322,11 +323,6 @@ func TestCopiesThatWereCountedApart(t *testing.T) {
 	}
 	churned.merge(now, Copied, used).wantLeft(now, 100, "many small refunds meet a copy above their peak")
 
-	again := holder(900)
-	again.SetPhase(0, Released)
-	again.SetPhase(0, Acquiring)
-	again.merge(now, Copied, refunded).wantLeft(now, 100, "a node takes back what it has released")
-
 	// docs/guarantees.md names these two exceptions.
 	holder(1000, -1000).merge(now, Copied, used).wantLeft(now, 1000, "a holder that began with nothing meets a late disk")
 	newSingle(t, rule, Acquiring).merge(now, Copied, used, refunded).wantLeft(now, 1000, "neither copy is firsthand")
@@ -434,16 +430,6 @@ func TestResetEmptiesTheCounter(t *testing.T) {
 			t.Errorf("after everything has expired: %+v", s)
 		}
 	})
-}
-
-func TestResetCreatesNoCounter(t *testing.T) {
-	holder := newSingle(t, perMinute(t, limit.TokenBucket, 100), Holding)
-	if v := decide(t, holder.Table, minuteStart, holder.call(limit.Refund, limit.MaxCost)); !v.Allowed || v.Remaining != 100 {
-		t.Errorf("%+v; want 100 left", v)
-	}
-	if s := holder.Stats(); s.Counters != 0 || s.Bytes != 0 {
-		t.Errorf("%+v; want nothing", s)
-	}
 }
 
 func TestResetKeepsWhatIsLentOrHeld(t *testing.T) {

@@ -10,14 +10,28 @@ import (
 type Origin uint8
 
 const (
-	// Copied is a copy from a disk or a replica.
+	// Copied is a copy from a disk, a replica, or a holder that may have been replaced, for example while it was frozen.
 	Copied Origin = iota
 	// Streamed is a copy from the holder to its standby. The holder has merged all that the standby had before.
 	Streamed
 	// Firsthand is a copy that a holder has decided with, or that a version without marks has sent or written.
 	// No refund is taken out of it, because it may have been charged where that refund was not known.
 	Firsthand
+	// HandedOff is the copy that a holder has released to this node. It counts as firsthand, unless this node
+	// abandons the acquisition.
+	HandedOff
 )
+
+// flag returns the flag for a counter that a copy of this origin was merged into, or 0.
+func (o Origin) flag() label {
+	switch o {
+	case Firsthand:
+		return firsthand
+	case HandedOff:
+		return handedOff
+	}
+	return 0
+}
 
 // origin returns the Origin of a counter that is exported. What a holder has is firsthand only once it stops deciding.
 func (p *partition) origin(s *slot) Origin {
@@ -27,17 +41,10 @@ func (p *partition) origin(s *slot) Origin {
 	return Copied
 }
 
-func (s *slot) setFirsthand(is bool) {
-	s.rule &^= firsthand
-	if is {
-		s.rule |= firsthand
-	}
-}
-
-// setAllFirsthand records that this node has decided with all counters of the partition.
-func (p *partition) setAllFirsthand() {
+// clearFlags clears the given flags of all counters.
+func (p *partition) clearFlags(flags label) {
 	p.walk(0, func(_ *segment, s *slot) bool {
-		s.rule |= firsthand
+		s.rule &^= flags
 		return true
 	})
 }
@@ -72,11 +79,11 @@ func standbyLag(rule *limit.Rule) int64 { return int64(min(rule.Cycle()/100, tim
 // of the other.
 func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, e *Entry) {
 	if e.Origin == Streamed && p.phase == Replica {
-		s.setFirsthand(false)
+		s.rule &^= firsthand
 	}
 	if mark := p.mark(s.id, now); mark != theirs.mark {
 		rule := t.rules.at(s.rule.number())
-		ours := version{rule, p.state(s, rule), mark, s.rule&firsthand != 0 || p.phase == Holding}
+		ours := version{rule, p.state(s, rule), mark, s.rule&(firsthand|handedOff) != 0 || p.phase == Holding}
 		voidUntil := t.MarksVoidUntil(now)
 		switch {
 		case e.Origin == Streamed:
@@ -95,19 +102,21 @@ func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, e *
 		theirs.state = t.trimCopy(p, s, now, theirs.rule, theirs.state)
 	}
 	t.mergeState(p, now, s, theirs.rule, theirs.state)
-	if theirs.firsthand {
-		s.setFirsthand(true)
-	}
+	s.rule |= e.Origin.flag()
 }
 
 // insertCopy adds a counter for which there is room.
-func (t *Table) insertCopy(p *partition, e *Entry, theirs *version) {
+func (t *Table) insertCopy(p *partition, now int64, e *Entry, theirs *version) {
 	t.insert(p, e.ID, e.Name, e.Rule, &theirs.state)
 	if theirs.mark != (limit.Mark{}) {
 		t.setMark(p, e.ID, theirs.mark)
 	}
 	if theirs.firsthand {
 		at, _ := p.find(e.ID)
-		at.slot().setFirsthand(true)
+		at.slot().rule |= e.Origin.flag()
+	}
+	if theirs.mark.HasReset && e.Rule.FreshAt(theirs.state) <= now {
+		at, _ := p.find(e.ID)
+		t.addTombstone(p, at.slot(), e.Name)
 	}
 }

@@ -17,10 +17,7 @@ func (c *Call) isReport() bool { return c.Mode == limit.Settle && c.Age > 0 }
 func (t *Table) chargeReport(p *partition, now int64, c *Call, v *limit.Verdict) error {
 	by := t.holder(p, now, c.Hold.Holder)
 	allowedAt := now - int64(min(c.Age, 2*limit.MaxWindow))
-	if !by.hasSettled(c.Hold.Serial) && !t.resets.since(c.ID, allowedAt) {
-		if t.resetQueries.require(p.takeover, allowedAt) {
-			return ErrAwaitsResets
-		}
+	if !by.hasSettled(c.Hold.Serial) && !t.wasReset(p, now, c.ID, allowedAt) {
 		s, err := t.slotFor(p, now, c, withinBound)
 		switch {
 		case err == nil:
@@ -32,6 +29,12 @@ func (t *Table) chargeReport(p *partition, now int64, c *Call, v *limit.Verdict)
 	by.noteSettled(c.Hold.Serial)
 	*v = limit.Verdict{Allowed: true}
 	return nil
+}
+
+// wasReset reports whether a counter is known to have been reset at or after the given time. The node's own list
+// covers the resets that found no room for a tombstone, and those that a 0.4.0 node has made.
+func (t *Table) wasReset(p *partition, now int64, id ID, since int64) bool {
+	return p.mark(id, now).ResetSince(since) || t.resets.has(id, since)
 }
 
 // spendAt charges the cost of a report as of the given time, under the counter's rule.

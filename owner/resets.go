@@ -17,7 +17,8 @@ type Reset struct {
 	Age time.Duration
 }
 
-// recentResets remembers when counters were last reset. The zero value is empty. Its lock is taken last.
+// recentResets remembers the resets that this node was told of, mainly for its fallback counters, which have no marks.
+// The zero value is empty. Its lock is taken last.
 type recentResets struct {
 	mu             sync.Mutex
 	times          map[ID]int64 // the latest reset of each counter
@@ -39,7 +40,6 @@ func (r *recentResets) add(id ID, at int64) {
 	}
 }
 
-// forgetOlderHalf goes by the times of the resets, because resets that are learned from other nodes arrive out of order.
 func (r *recentResets) forgetOlderHalf() {
 	sorted := slices.Sorted(maps.Values(r.times))
 	r.forgottenUntil = sorted[len(sorted)/2-1]
@@ -57,6 +57,14 @@ func (r *recentResets) since(id ID, at int64) bool {
 	return latest != 0 && latest >= at
 }
 
+// has is like since, but reports false for a reset that was forgotten.
+func (r *recentResets) has(id ID, since int64) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	at, found := r.times[id]
+	return found && at >= since
+}
+
 // within returns the latest reset of each counter that was reset at most maxAge ago, in no particular order.
 func (r *recentResets) within(now int64, maxAge time.Duration) (resets []Reset) {
 	r.mu.Lock()
@@ -70,24 +78,15 @@ func (r *recentResets) within(now int64, maxAge time.Duration) (resets []Reset) 
 	return resets
 }
 
-// NoteReset records that a counter was reset, so that reports of earlier usage are ignored. Every node is told
-// of every reset, because the counter may move to any node before such a report arrives.
+// NoteReset records that a counter was reset, so that this node ignores earlier fallback usage.
 func (t *Table) NoteReset(now int64, id ID) { t.resets.add(id, now) }
 
 // ResetSince reports whether [Table.NoteReset] may have recorded a reset of the counter at or after the given time.
 func (t *Table) ResetSince(id ID, at int64) bool { return t.resets.since(id, at) }
 
-// RecentResets answers another node's [ResetQuery]. It returns the resets that are at most maxAge old, oldest first.
+// RecentResets returns the resets that are at most maxAge old, oldest first. Only 0.4.0 nodes ask for them.
 func (t *Table) RecentResets(now int64, maxAge time.Duration) []Reset {
 	resets := t.resets.within(now, maxAge)
 	slices.SortFunc(resets, func(a, b Reset) int { return cmp.Compare(b.Age, a.Age) })
 	return resets
-}
-
-// LearnResets records the answer of another node's [Table.RecentResets]. askedAt is when this node sent its
-// question. If the ages counted from the answer's arrival, a reset would seem later each time that it is passed on.
-func (t *Table) LearnResets(askedAt int64, resets []Reset) {
-	for _, reset := range resets {
-		t.resets.add(reset.ID, askedAt-int64(reset.Age))
-	}
 }

@@ -153,7 +153,7 @@ func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
 		return false
 	}
 	if m, marked := p.marks[s.id]; marked && m.Gone(now) {
-		t.dropMark(p, s.id)
+		t.dropMark(p, at)
 	}
 	t.expirePastLoans(p, s.id, now)
 	if !t.isFresh(p, s, now) || t.keepsEnded(p, s, now) {
@@ -182,7 +182,7 @@ func (t *Table) keepsEnded(p *partition, s *slot, now int64) bool {
 // drop removes the counter there.
 func (t *Table) drop(p *partition, at place) {
 	s := at.slot()
-	t.dropMark(p, s.id)
+	t.dropMark(p, at)
 	t.dropPastLoans(p, s.id)
 	t.memory.add(-p.freeLog(logOf(s, t.rules.at(s.rule.number()))))
 	at.seg.names.drop(s.name)

@@ -20,8 +20,9 @@ type Config struct {
 	NoCopies bool
 	// QuotaShare is the share of a quota, in percent, that causes a [QuotaEvent]. 0 turns all such events off.
 	QuotaShare int
-	// ResetsWanted is called when the table refuses a fallback report with [ErrAwaitsResets]. It must neither block
-	// nor call the table. Another goroutine should then call [Table.BeginResetQuery]. nil: reports never wait.
+	// ResetsWanted is never called.
+	//
+	// Deprecated: Resets move with their counters.
 	ResetsWanted func()
 }
 
@@ -53,10 +54,9 @@ type Table struct {
 	lostQuotaEvents   atomic.Int64
 	withHolds         atomic.Int64 // partitions that TendHolds has to visit
 
-	borrowing    borrowing
-	marking      marking
-	resets       recentResets
-	resetQueries resetQueries
+	borrowing borrowing
+	marking   marking
+	resets    recentResets
 }
 
 // NewTable makes a table in which every partition is in phase None.
@@ -78,7 +78,6 @@ func NewTable(cfg Config) *Table {
 		t.now = limit.NewClock().Now
 	}
 	t.marking.off = cfg.NoCopies
-	t.resetQueries.notify = cfg.ResetsWanted
 	t.borrowing.sooner = make(chan struct{}, 1)
 	t.SetLenders(nil)
 	t.rules.init()
@@ -112,13 +111,12 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	var stamps logs
 	pt := &t.partitions[p]
 	pt.mu.Lock()
-	if pt.phase == Released && ph == Acquiring {
-		pt.setAllFirsthand()
-	}
-	if pt.phase != Holding && ph == Holding {
-		pt.takeover = t.resetQueries.countTakeover()
-	}
-	if pt.phase == Released && ph == Replica {
+	switch {
+	case pt.phase == Released && ph == Acquiring: // another node may have made refunds since
+		pt.clearFlags(firsthand | handedOff)
+	case pt.phase == Acquiring && ph == Replica: // the old holder or another owner will go on deciding
+		pt.clearFlags(handedOff)
+	case pt.phase == Released && ph == Replica:
 		t.demote(pt)
 	}
 	pt.phase = ph
@@ -163,7 +161,7 @@ type Stats struct {
 	Dropped  int64 // counters dropped because they equalled fresh ones, ever
 	Refused  int64 // new counters refused with ErrFull, ever
 
-	Marks int64 // counters that have had a refund
+	Marks int64 // counters that have had a refund or a reset
 
 	Holds     int64 // of counters that this node decides for
 	Struck    int64 // holds that were ended because their holder does not have them, ever

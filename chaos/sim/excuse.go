@@ -102,6 +102,7 @@ func (o *oracle) lack(keys []*key, early, late []*node, within int64) {
 	for _, k := range keys {
 		all := min(o.missing(k, early), o.missing(k, late))
 		k.excused += all
+		k.fromDisk = true
 		if a := k.old.Algorithm; o.turned && (a == limit.FixedWindow || a == limit.SlidingWindowCounter) {
 			k.excused += o.limit(k) // the window goes on by the clock that was set back, and then another begins
 		}

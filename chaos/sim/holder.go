@@ -32,7 +32,8 @@ const (
 	noDoubts       // a call that its owner has counted is reported too
 	agelessReports // they count as of their arrival
 	keptReports    // a leaving node does not hand them on
-	noResetQueries // a new owner does not ask for the resets that it has missed
+	timelessResets // a mark loses the time of its reset when it moves
+	stubbornThaw   // a node that was frozen ignores the refunds of its successor
 
 	noFlush    // a leaving node does not wait for the disks of its receivers
 	noCopies   // a node does not write the counters that it has handed off

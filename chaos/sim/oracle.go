@@ -38,6 +38,7 @@ type key struct {
 	undoes      bool  // its callers often refund at once
 	unspent     int64 // admissions that callers have heard of and not refunded
 	lastRefund  int64 // when they last refunded many of those
+	fromDisk    bool  // both copies stopped, so refunds that were on no disk yet may be lost
 }
 
 // reference is one counter that no fault touches.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
 )
 
 // RefundResult is what came of the refunds of a run.
@@ -11,6 +12,8 @@ type RefundResult struct {
 	Refunds, Resets int
 	Blocks, Lifts   int      // blocks that owners started, and resets of blocks
 	Undone          []string // keys for which an owner lacked more answered refunds than a standby may
+
+	withoutMarks bool // a version without marks has run, which may undo any refund
 }
 
 // step is a decision of an owner in a run with refunds.
@@ -197,9 +200,32 @@ func (h *history) sureRoom(now, doubtful int64) int64 {
 	return 0
 }
 
-// judgeRefunds lists the key if refunds were undone. Some faults may do that, so the test decides.
+// judgeRefunds checks that refunds are as durable as charges: a fault may undo only as many units as it may lose.
+// It also lists the key if more was undone than a standby may lack.
 func (o *oracle) judgeRefunds(k *key) {
-	if o.w.cfg.Refunds && !o.changed && !o.turned && k.slack >= 0 && k.undone() > k.slack {
+	if !o.w.cfg.Refunds || o.changed || o.turned || k.slack < 0 {
+		return
+	}
+	undone := k.undone()
+	if undone > k.slack {
 		o.refunds.Undone = append(o.refunds.Undone, k.name)
 	}
+	excused := max(k.slack, k.excused)
+	if undone > excused && !k.fromDisk && !o.refunds.withoutMarks {
+		o.w.wrong("%s: %d refunded units came back; the faults excuse %d", k.name, undone, excused)
+	}
+}
+
+// withMarkFlaws returns the entries as a node with a planted fault imports them.
+func (s *store) withMarkFlaws(p int, entries []owner.Entry) []owner.Entry {
+	switch flaw := s.n.w.cfg.flaw; {
+	case flaw == stubbornThaw && s.n.frozen(p):
+		return withoutMarks(entries)
+	case flaw == timelessResets:
+		entries = slices.Clone(entries)
+		for i := range entries {
+			entries[i].Mark.HasReset = false
+		}
+	}
+	return entries
 }

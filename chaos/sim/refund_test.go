@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/longtest"
@@ -22,6 +23,7 @@ func TestRefundsLast(t *testing.T) {
 		"moves":    refunding(0, Join, Leave, Leave),
 		"restarts": refunding(refundDisk, Restart, Restart, Restart),
 		"flap":     refunding(0, Flap, Flap, Flap),
+		"pause":    refunding(0, Pause),
 		"crash":    refunding(refundDisk, Crash),
 		"blackout": refunding(refundDisk, blackout{}.happen),
 	} {
@@ -52,4 +54,20 @@ func TestRefundsLoseNoCharges(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { each(t, max(1, *seeds/20), config) })
 	}
+}
+
+func TestRefundsConvict(t *testing.T) {
+	longtest.Skip(t)
+	t.Parallel()
+	for seed := range uint64(30) {
+		sound := refunding(0, Pause)(seed + 1)
+		sound.Keys = 30
+		sound.Limits = []int64{100}
+		flawed := sound
+		flawed.flaw = stubbornThaw
+		if strings.Contains(report(Run(flawed)), "refunded units came back") && len(Run(sound).Broken) == 0 {
+			return
+		}
+	}
+	t.Error("no seed notices that a frozen node undoes refunds")
 }

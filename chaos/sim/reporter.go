@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/hold"
@@ -92,10 +91,6 @@ func (n *node) serveReport(c *check) {
 	}
 	before := m.usedAt(n)
 	err := n.table.Decide(n.clock(), &call, new(limit.Verdict))
-	if errors.Is(err, owner.ErrAwaitsResets) {
-		n.waiting = append(n.waiting, c)
-		return
-	}
 	if err != nil {
 		w.wrong("%s does not decide for %s: %v", n.id, m.name, err)
 	}

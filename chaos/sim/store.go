@@ -41,6 +41,7 @@ func (s *store) Import(p int, now int64, entries []owner.Entry) error {
 	if s.n.unmarked {
 		entries = withoutMarks(entries)
 	}
+	entries = s.withMarkFlaws(p, entries)
 	before := s.roomOfHolders(p, now, entries)
 	err := s.Table.Import(p, now, entries)
 	for _, had := range before {
@@ -65,7 +66,8 @@ func (s *store) roomOfHolders(p int, now int64, entries []owner.Entry) (all []ke
 	}
 	holding := s.Phase(p) == owner.Holding
 	for _, e := range entries {
-		if !holding && e.Origin != owner.Firsthand {
+		firsthand := e.Origin == owner.Firsthand || e.Origin == owner.HandedOff
+		if !holding && !firsthand {
 			continue
 		}
 		i := slices.IndexFunc(w.keys, func(k *key) bool { return k.id == e.ID })
@@ -75,7 +77,7 @@ func (s *store) roomOfHolders(p int, now int64, entries []owner.Entry) (all []ke
 		if holding {
 			all = append(all, keyRoom{w.keys[i], s.n.remaining(w.keys[i])})
 		}
-		if e.Origin == owner.Firsthand {
+		if firsthand {
 			all = append(all, keyRoom{w.keys[i], e.Rule.Peek(e.Rule.Receive(e.State, now), now, 1).Remaining})
 		}
 	}

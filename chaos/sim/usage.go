@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -27,8 +26,11 @@ type meter struct {
 	diedWith int64 // requests that a process had not reported yet when it crashed
 	repeated int64 // requests in reports that were in flight when their owner failed
 
-	resetAt  int64            // when an owner reset the counter; 0: never
-	resetFor map[*holder]bool // the processes that know of the reset
+	resetAt        int64            // when an owner reset the counter; 0: never
+	resetFor       map[*holder]bool // the processes that know of the reset
+	reset          *check
+	excusedAtReset int64
+	apartAtReset   bool // a second holder may have missed the reset
 }
 
 // metering is the model of fallback reports.
@@ -89,7 +91,10 @@ func (o *metering) reset(m *meter) {
 		w.wrong("%s does not reset %s: %v", n.id, m.name, err)
 	}
 	w.note("%d %s: resets %s\n", w.now, n.id, m.name)
-	n.charge(&check{key: &m.key, from: n, back: limit.MaxCost})
+	m.reset = &check{key: &m.key, from: n, back: limit.MaxCost, decided: w.now}
+	m.apartAtReset = w.apart()
+	m.excusedAtReset = m.excused
+	n.charge(m.reset)
 	o.Resets++
 	m.resetAt = w.now
 	for _, other := range w.nodes {
@@ -112,23 +117,30 @@ func (o *metering) judgeReport(m *meter, at *node, from *holder, call *owner.Cal
 		m.repeated += added
 	}
 	beforeReset := m.resetAt != 0 && sentAt-from.trueAge(call) < m.resetAt-transit
-	if added > 0 && beforeReset && (o.canKnowOfReset(at, m) || m.resetFor[from] && sentAt > m.resetAt) {
+	if added > 0 && beforeReset && (o.mustKnowOfReset(at, m) || m.resetFor[from] && sentAt > m.resetAt) {
 		w.wrong("%s: a report brings back %d requests from before the reset", m.name, added)
 	}
 }
 
-// canKnowOfReset reports whether an owner was told of a counter's reset, or has taken over the counter since then
-// and could ask a node that was told.
-func (o *metering) canKnowOfReset(at *node, m *meter) bool {
+// mustKnowOfReset reports whether an owner was told of a counter's reset, or must have found it in the counter.
+func (o *metering) mustKnowOfReset(at *node, m *meter) bool {
 	if m.resetFor[at.holder] {
 		return true
 	}
-	w := o.w
-	tookOver := at.tookOver[m.partition]
-	if tookOver <= m.resetAt || tookOver < w.reconnected { // the nodes in reach may have been out of reach when it asked
+	if !m.resetSurvives() {
 		return false
 	}
-	return slices.ContainsFunc(w.nodes, func(n *node) bool { return m.resetFor[n.holder] && w.touch(at, n) })
+	w := o.w
+	if !w.apart() {
+		return true
+	}
+	tookOver := at.tookOver[m.partition]
+	return tookOver > m.resetAt && tookOver >= w.reconnected && w.touch(at, m.reset.from)
+}
+
+// resetSurvives reports whether the counter has a confirmed reset, and no later fault may have lost every copy of it.
+func (m *meter) resetSurvives() bool {
+	return m.reset != nil && m.reset.durable && m.excused == m.excusedAtReset
 }
 
 // died excuses the requests that a crashed process had not reported. A process that leaves has to hand them on.
@@ -163,7 +175,7 @@ func (m *meter) usedAt(n *node) int64 { return m.old.Limit - min(m.old.Limit, n.
 
 // judge compares the usage of a counter with the requests that were made.
 func (o *metering) judge(m *meter, used int64) {
-	var allowed, unheard, inFlight, mustCount int64
+	var allowed, unheard, inFlight, mustCount, cleared int64
 	for _, c := range m.checks {
 		switch {
 		case c.byFallback:
@@ -180,12 +192,15 @@ func (o *metering) judge(m *meter, used int64) {
 		if c.byFallback && c.decided != 0 && !c.knownCounted { // the owner counted it, and its answers were lost
 			inFlight++
 		}
+		if !c.byFallback && c.decided < m.resetAt && m.resetSurvives() && !m.apartAtReset {
+			cleared++
+		}
 		if m.mustCount(c) {
 			mustCount++
 		}
 	}
 	least := mustCount - m.excused - m.diedWith
-	most := allowed + unheard + inFlight + m.repeated
+	most := allowed + unheard + inFlight + m.repeated - cleared
 	if used < least || used > most {
 		o.w.wrong("%s: the usage is %d after %d allowed requests; the faults excuse %d to %d", m.name, used, allowed, least, most)
 	}

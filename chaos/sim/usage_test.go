@@ -102,7 +102,8 @@ func TestReportsConvict(t *testing.T) {
 		"reports have no id":              {noTrace, "power", "the usage is"},
 		"reports have no age":             {agelessReports, "gateway cut off", "before the reset"},
 		"a leaving node keeps its report": {keptReports, "gateway cut off", "the usage is"},
-		"a new owner asks for no resets":  {noResetQueries, "paused reporter", "before the reset"},
+		"a frozen owner undoes a reset":   {stubbornThaw, "pause", "the usage is"},
+		"marks lose the time of a reset":  {timelessResets, "paused reporter", "before the reset"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

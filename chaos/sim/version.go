@@ -18,6 +18,7 @@ func Reinstall(w *world) {
 func (w *world) reinstall(n *node) {
 	w.happened("%s is reinstalled; it knew marks: %v", n.id, !n.unmarked)
 	n.reinstalled = true
+	w.refunds.withoutMarks = true
 	n.leave()
 	w.again(n, n.boots)
 }

@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/membership"
@@ -17,7 +15,7 @@ import (
 // maxResetsResponse has room for all 65,536 resets that a table remembers, at up to 26 bytes each.
 const maxResetsResponse = 2 << 20
 
-// RecentResets implements the peer protocol.
+// RecentResets implements the peer protocol. Only nodes without level.ResetMarks call it.
 func (s *Server) RecentResets(ctx context.Context, in *peerpb.RecentResetsRequest) (*peerpb.RecentResetsResponse, error) {
 	if _, err := s.admit(ctx); err != nil {
 		return nil, err
@@ -34,7 +32,9 @@ func (s *Server) RecentResets(ctx context.Context, in *peerpb.RecentResetsReques
 	return out, nil
 }
 
-// RecentResets asks a member for the resets that are at most maxAge old. A member that runs 0.3.0 remembers none.
+// RecentResets asks a member for the resets that are at most maxAge old.
+//
+// Deprecated: Resets move with their counters.
 func (p *Pool) RecentResets(ctx context.Context, m membership.Member, maxAge time.Duration) ([]owner.Reset, error) {
 	in := &peerpb.RecentResetsRequest{MaxAge: int64(maxAge)}
 	var out *peerpb.RecentResetsResponse
@@ -42,9 +42,6 @@ func (p *Pool) RecentResets(ctx context.Context, m membership.Member, maxAge tim
 		out, err = peerpb.NewPeerClient(cc).RecentResets(ctx, in, grpc.MaxCallRecvMsgSize(maxResetsResponse))
 		return err
 	})
-	if status.Code(err) == codes.Unimplemented {
-		return nil, nil
-	}
 	if err != nil {
 		return nil, err
 	}

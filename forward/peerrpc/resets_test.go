@@ -33,16 +33,6 @@ func TestAllRecentResetsFitIntoOneResponse(t *testing.T) {
 	}
 }
 
-func TestAnOlderMemberHasNoRecentResets(t *testing.T) {
-	listener := loopback(t)
-	serveAs(t, peerpb.UnimplementedPeerServer{}, listener)
-	member := membership.Member{ID: "owner", Boot: 1, Peer: listener.Addr().String()}
-	got, err := newPool(t, nil).RecentResets(t.Context(), member, time.Hour)
-	if err != nil || len(got) != 0 {
-		t.Errorf("got %v and error %v, want no resets and no error", got, err)
-	}
-}
-
 func TestMalformedRecentResetsAreRefused(t *testing.T) {
 	for name, response := range map[string]*peerpb.RecentResetsResponse{
 		"short column": {High: []uint64{1}, Age: []int64{1}},

@@ -80,7 +80,7 @@ tiers:
 	})
 }
 
-func TestResetsWithManyTiersLeaveOtherClientsReportsAlone(t *testing.T) {
+func TestResetsWithManyTiersLeaveOtherClientsAlone(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		var text strings.Builder
 		text.WriteString("tiers:\n  default: []\n")
@@ -97,7 +97,7 @@ func TestResetsWithManyTiersLeaveOtherClientsReportsAlone(t *testing.T) {
 			mustReset(t, n, limit.Request{Key: fmt.Sprint("key-", i)}, "")
 		}
 		if n.table.ResetSince(n.place.ID([]byte("another counter")), began) {
-			t.Error("the node would ignore a report for a counter that was never reset")
+			t.Error("the node would drop the fallback usage of a counter that was never reset")
 		}
 		if log.count("/hourly") > 0 {
 			t.Error("the log names rules that had no usage")

@@ -49,8 +49,6 @@ type joinHost interface {
 	// fetchRules gets the rules and the identity of the cluster, and meets the other regions.
 	// It fails if the stored rules are damaged and no member has the rules.
 	fetchRules(ctx context.Context) error
-	// copyResets begins to fetch the resets that the other members remember, and returns at once.
-	copyResets(ctx context.Context)
 	learnBirth()
 	progressChanged()
 }
@@ -244,7 +242,6 @@ func (j *joiner) serve(ctx context.Context, others []bootstrap.Node) error {
 	if err != nil {
 		return err
 	}
-	j.host.copyResets(ctx)
 	if err := j.driver.Serve(ctx); err != nil {
 		return err
 	}

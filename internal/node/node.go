@@ -80,9 +80,6 @@ type Node struct {
 	listing       sync.Mutex                      // held to change the list
 	listOutdated  chan struct{}                   // signals that it may have to change
 
-	resetFetcher *resetFetcher
-	resetsWanted chan struct{} // wakes the resetFetcher
-
 	learning    sync.Mutex // held to change the naming key
 	configuring sync.Mutex // held to change configured
 	configured  *rules.Set // what this node was configured with last

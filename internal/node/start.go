@@ -79,7 +79,6 @@ func newNode(cfg Config) (*Node, error) {
 		announcements: make(chan announcement, 1),
 		ignored:       make(chan struct{}, 1),
 		listOutdated:  make(chan struct{}, 1),
-		resetsWanted:  make(chan struct{}, 1),
 	}
 	n.list.Store(new(bootstrap.List))
 	n.birth.Store(new(live.Birth))
@@ -92,12 +91,11 @@ func newNode(cfg Config) (*Node, error) {
 	n.configured = cfg.Rules
 	n.rules = n.newRules()
 	n.table = owner.NewTable(owner.Config{
-		Partitions:   n.params.Partitions,
-		Memory:       cfg.Memory,
-		Now:          n.clock.Now,
-		Place:        n.place,
-		QuotaShare:   cfg.LogQuotas,
-		ResetsWanted: func() { signal(n.resetsWanted) },
+		Partitions: n.params.Partitions,
+		Memory:     cfg.Memory,
+		Now:        n.clock.Now,
+		Place:      n.place,
+		QuotaShare: cfg.LogQuotas,
 	})
 	n.life.OnStop(func(context.Context) { n.releasePartitions() })
 	n.regions = n.newRegions()
@@ -194,7 +192,6 @@ func (n *Node) assemble() {
 	})
 	n.router = n.newRouter()
 	n.holds = n.newHolds(holders)
-	n.resetFetcher = n.newResetFetcher()
 	n.Engine = n.newEngine()
 	n.server = n.newServer()
 	n.life.OnStop(n.server.Stop)
@@ -316,7 +313,6 @@ func (n *Node) run() {
 	n.background.Go(func() { n.gossipAnnouncements(ctx) })
 	n.background.Go(func() { n.rules.Run(ctx) })
 	n.background.Go(func() { n.holds.Run(ctx) })
-	n.background.Go(func() { n.resetFetcher.run(ctx) })
 	n.background.Go(func() { n.regions.Run(ctx) })
 	n.background.Go(func() { n.serveRegions(ctx) })
 	n.background.Go(func() { n.runDisk(ctx) })

@@ -237,7 +237,7 @@ func TestAReportDoesNotUndoAReset(t *testing.T) {
 			r.registry.DropCharges(id, partition)
 		},
 		"the owner has seen many resets since": func(r *rig) {
-			r.table.NoteReset(r.now, id)
+			r.decide(r.table, call(rule, "k", limit.Refund, limit.MaxCost))
 			for i := range uint64(1 << 17) {
 				r.table.NoteReset(r.now, owner.ID{Lo: i})
 			}

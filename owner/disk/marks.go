@@ -14,13 +14,23 @@ import (
 )
 
 // marksTag begins the marks of a block. They stand among its rules, where version 0.2.0 skips them as a rule
-// that it cannot read. Each mark is six varints: the index of its counter in the block, and the fields of
-// limit.Mark in order. A block without the tag was written by a version without marks.
+// that it cannot read. Each record is six varints: the index of its counter in the block, and the first five fields
+// of limit.Mark. A block without the tag was written by a version without marks.
+//
+// A mark with a reset has an extra record before its own, in which Returned is 0 and Last is the time of the
+// reset. Version 0.4.0 keeps only the last record of a counter, so it reads the mark without that time.
 const marksTag = "marks:"
 
 var errBadMark = errors.New("a mark is truncated, or belongs to no counter")
 
 func appendMark(b []byte, index int, m limit.Mark) []byte {
+	if m.HasReset {
+		b = appendMarkRecord(b, index, limit.Mark{Last: m.ResetAt})
+	}
+	return appendMarkRecord(b, index, m)
+}
+
+func appendMarkRecord(b []byte, index int, m limit.Mark) []byte {
 	for _, n := range [...]int64{int64(index), m.Life, m.Returned, m.Peak, m.Until, m.Last} {
 		b = binary.AppendVarint(b, n)
 	}
@@ -42,7 +52,13 @@ func readMarks(b []byte, entries []owner.Entry) error {
 		if index < 0 || index >= int64(len(entries)) {
 			return errBadMark
 		}
-		entries[index].Mark = m
+		mark := &entries[index].Mark
+		if m.Returned == 0 {
+			mark.ResetAt, mark.HasReset = m.Last, true
+			continue
+		}
+		m.ResetAt, m.HasReset = mark.ResetAt, mark.HasReset
+		*mark = m
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"bytes"
 	"encoding/binary"
 	"hash/crc32"
 	"os"
@@ -113,5 +114,20 @@ func TestBadMarksAreRefused(t *testing.T) {
 		if err := readMarks(b, make([]owner.Entry, 2)); err == nil {
 			t.Errorf("%x was accepted", b)
 		}
+	}
+}
+
+func TestTheTimeOfAResetIsStored(t *testing.T) {
+	refund := limit.Mark{Life: 7, Returned: 30, Peak: 90, Until: 1e9, Last: -5}
+	reset := refund
+	reset.ResetAt, reset.HasReset = -8, true
+	stored := appendMark(nil, 0, reset)
+	if !bytes.HasSuffix(stored, appendMark(nil, 0, refund)) {
+		t.Error("the last record, which version 0.4.0 keeps, is not the mark")
+	}
+	entries := make([]owner.Entry, 2)
+	err := readMarks(appendMark(stored, 1, refund), entries)
+	if err != nil || entries[0].Mark != reset || entries[1].Mark != refund {
+		t.Errorf("read %+v, %v", entries, err)
 	}
 }

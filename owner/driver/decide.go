@@ -105,19 +105,14 @@ func (d *Driver) route(k parked, r *owner.Result) (due transfer.Due) {
 }
 
 // again decides: the partition was acquired since the table refused. If it is
-// not that but the fence, the table refuses once more. A fallback report that
-// awaits resets is parked until ResumeReports.
+// not that but the fence, the table refuses once more.
 func (d *Driver) again(k *parked, r *owner.Result) (due transfer.Due) {
 	*r = owner.Result{}
 	now := d.cfg.Now()
 	if err := d.cfg.Table.Decide(now, &k.call, &r.Verdict); err != nil {
-		switch {
-		case errors.Is(err, owner.ErrAwaitsResets) && d.parked.add(now, k.call.Partition, k):
-			r.Err = owner.ErrLater
-		case errors.Is(err, owner.ErrNotHolder):
+		r.Err = err
+		if errors.Is(err, owner.ErrNotHolder) {
 			r.Err = d.notMine("")
-		default:
-			r.Err = err
 		}
 		return transfer.NotDue
 	}
@@ -154,15 +149,10 @@ func (d *Driver) wake(p int) {
 	}
 }
 
-// ResumeReports decides the fallback reports that were parked because of [owner.ErrAwaitsResets]. Call it after
-// [owner.Table.FinishResetQuery].
-func (d *Driver) ResumeReports() {
-	d.event(func(int64) {
-		for _, p := range d.parked.partitions() {
-			d.wake(p)
-		}
-	})
-}
+// ResumeReports does nothing.
+//
+// Deprecated: Fallback reports do not wait for resets.
+func (d *Driver) ResumeReports() {}
 
 // NotMine is the refusal of a call that was not counted. It names nobody who might
 // decide instead.

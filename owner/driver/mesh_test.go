@@ -77,7 +77,7 @@ func (m *mesh) add(id membership.NodeID) *node {
 	}
 	m.nodes[id] = n
 	m.mu.Unlock()
-	n.table = owner.NewTable(owner.Config{Partitions: ring.Defaults().Partitions, Now: m.clock.Now, ResetsWanted: func() {}})
+	n.table = owner.NewTable(owner.Config{Partitions: ring.Defaults().Partitions, Now: m.clock.Now})
 	n.Driver = New(Config{
 		Self:  n.self,
 		Table: n.table,

@@ -1,7 +1,6 @@
 package driver
 
 import (
-	"maps"
 	"math"
 	"slices"
 	"time"
@@ -70,9 +69,6 @@ func (g *parking) add(now int64, p int, k *parked) bool {
 	q.calls, q.soonest = append(q.calls, k), min(q.soonest, k.deadline)
 	return true
 }
-
-// partitions returns the partitions for which calls are waiting, in order.
-func (g *parking) partitions() []int { return slices.Sorted(maps.Keys(g.queues)) }
 
 // take ends the wait for a partition.
 func (g *parking) take(p int) []*parked {

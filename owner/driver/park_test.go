@@ -1,7 +1,6 @@
 package driver
 
 import (
-	"errors"
 	"testing"
 	"time"
 
@@ -110,37 +109,6 @@ func TestTheCallerOfAParkedCallHearsOfTheChargeFirst(t *testing.T) {
 		b.redirect(m.clock.Now()+int64(time.Minute), []owner.Call{*call(unreplicated, b.partition, key)}, results, late, 1)
 		if !results[0].Verdict.Allowed || len(late.got) > 0 {
 			t.Errorf("got %+v and %d notices, want an allowed call and no notice", results[0], len(late.got))
-		}
-	})
-}
-
-// Otherwise the first reports after every failover would have to wait until their nodes send them again.
-func TestAReportIsParkedUntilTheResetsAreKnown(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		m := newMesh(t)
-		defer m.stop()
-		a := m.join("a")
-		r := rule(t, limit.DurabilityNone, 10)
-		report := call(r, a.partition, 0)
-		report.Mode, report.Cost, report.Age = limit.Settle, 4, time.Second
-		report.Hold = limit.HoldRef{Holder: 1, Serial: 1, Kind: limit.Exact}
-
-		late, results := answers{make(chan owner.Result, 1)}, make([]owner.Result, 1)
-		now := m.clock.Now()
-		a.DecideFrame(now, now+int64(time.Second), []owner.Call{*report}, results, late, 1)
-		a.ResumeReports() // too early
-		if !errors.Is(results[0].Err, owner.ErrLater) || results[0].Taken || len(late.got) != 0 {
-			t.Fatalf("got %+v and %d late answers, want the report to wait", results[0], len(late.got))
-		}
-
-		query, _ := a.table.BeginResetQuery()
-		a.table.FinishResetQuery(query)
-		a.ResumeReports()
-		if got := <-late.got; got.Err != nil || !got.Verdict.Allowed {
-			t.Fatalf("got %+v, want the report to be confirmed", got)
-		}
-		if v, err := m.take(a, r, 0, time.Second); err != nil || v.Remaining != 5 {
-			t.Errorf("got %+v and %v, want 5 to remain", v, err)
 		}
 	})
 }

@@ -16,12 +16,15 @@ func TestRefundsWaitForTheStandby(t *testing.T) {
 		durability limit.Durability
 		cost       int64
 		want       time.Duration
+		absent     bool
 	}{
-		"small refund":    {limit.DurabilityAuto, 1, 0},
-		"large refund":    {limit.DurabilityAuto, 11, trip},
-		"reset":           {limit.DurabilityAuto, limit.MaxCost, trip},
-		"reset on disk":   {limit.DurabilityDisk, limit.MaxCost, write},
-		"without replica": {limit.DurabilityNone, limit.MaxCost, 0},
+		"small refund":    {limit.DurabilityAuto, 1, 0, false},
+		"large refund":    {limit.DurabilityAuto, 11, trip, false},
+		"reset":           {limit.DurabilityAuto, limit.MaxCost, trip, false},
+		"absent counter":  {limit.DurabilityAuto, limit.MaxCost, trip, true},
+		"absent on disk":  {limit.DurabilityDisk, limit.MaxCost, write, true},
+		"reset on disk":   {limit.DurabilityDisk, limit.MaxCost, write, false},
+		"without replica": {limit.DurabilityNone, limit.MaxCost, 0, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -29,15 +32,17 @@ func TestRefundsWaitForTheStandby(t *testing.T) {
 				defer m.stop()
 				a := m.join("a")
 				a.UseDisk(&slowDisk{takes: write})
-				m.join("b")
+				b := m.join("b")
 				time.Sleep(time.Second) // the copies are complete
 				r := rule(t, tt.durability, 1000)
 				i := 0
 				for a.cfg.Table.Phase(call(r, a.partition, i).Partition) != owner.Holding {
 					i++
 				}
-				if _, err := m.take(a, r, i, patience); err != nil {
-					t.Fatal(err)
+				if !tt.absent {
+					if _, err := m.take(a, r, i, patience); err != nil {
+						t.Fatal(err)
+					}
 				}
 				calls, results := []owner.Call{*call(r, a.partition, i)}, make([]owner.Result, 1)
 				calls[0].Mode, calls[0].Cost = limit.Refund, tt.cost
@@ -49,6 +54,9 @@ func TestRefundsWaitForTheStandby(t *testing.T) {
 				}
 				if took := time.Since(began); got.Err != nil || got.Verdict.Remaining != 1000 || took != tt.want {
 					t.Errorf("%+v after %v, want 1000 left after %v", got, took, tt.want)
+				}
+				if tt.want > 0 && !b.table.HasMarks(calls[0].Partition) {
+					t.Error("the standby has no mark")
 				}
 			})
 		})

@@ -72,7 +72,36 @@ func (c *Core) keepDisk(p int, w written) {
 		c.restartSnapshot(p)
 		return
 	}
-	pt.disk.offers, pt.disk.asker, pt.disk.puller, pt.disk.pulled = diskOffers, "", "", false
+	pt.disk.startOffers()
+}
+
+// startOffers has the replica offered until its owner has pulled all of it.
+func (d *disk) startOffers() {
+	d.offers, d.asker, d.puller, d.pulled = diskOffers, "", "", false
+}
+
+// offerSkipped offers a replica like counters from a disk, because a new owner may have skipped this node. Otherwise
+// the replica could have a mark that the holder never saw, and that mark would erase the charges in the holder's batches.
+func (c *Core) offerSkipped(p int) {
+	pt := &c.parts[p]
+	if pt.phase == owner.Replica || pt.phase == owner.Acquiring && pt.before == owner.Replica {
+		pt.disk.startOffers()
+		c.inPlace = false
+	}
+}
+
+// offerMarkedReplicas is for a node that may have been declared dead, but will never hear of it. Most such nodes
+// were only slow, so they offer no more than is necessary.
+func (c *Core) offerMarkedReplicas() {
+	store, ok := c.cfg.Store.(interface{ HasMarks(partition int) bool })
+	if !ok {
+		return
+	}
+	for p := range c.parts {
+		if store.HasMarks(p) {
+			c.offerSkipped(p)
+		}
+	}
 }
 
 // age returns the counters as they are now, without those that have expired. A counter is not

@@ -90,6 +90,7 @@ func (c *Core) open() {
 		c.changed = true
 		return
 	}
+	c.offerMarkedReplicas()
 	r := c.Self()
 	r.Seq++
 	c.declare(r)

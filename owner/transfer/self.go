@@ -101,6 +101,9 @@ func (c *Core) refute(r Record) {
 			return
 		}
 		self.State = c.damped(self.State)
+		for p := range c.parts {
+			c.offerSkipped(p)
+		}
 	}
 	self.Seq = r.Seq + 1
 	c.declare(self)

@@ -18,14 +18,13 @@
 //	ringlimit-boot          its boot id, in hexadecimal: another process has another one
 //	ringlimit-node          the name of the node that it means to reach
 //	ringlimit-last-reason   the highest reason for a denial that it knows, as a number
-//	ringlimit-level         its level (see package level); version 0.3.0 does not send it
+//	ringlimit-level         its level (see package level)
 //	ringlimit-stream        on a stream of Checks, a random id by which it can ask for Receipts
 //
 // The other answers with a header that has its own ringlimit-peer-version. Or it ends the stream:
 // with UNAUTHENTICATED if the token is another, and with FAILED_PRECONDITION if it does not work
-// with that version or has another name. It also refuses a caller without ringlimit-last-reason,
-// which runs a release before 0.3.0. On a stream of Checks the caller sends nothing before it has
-// the header.
+// with that version or has another name. It also refuses a caller whose release is too old.
+// On a stream of Checks the caller sends nothing before it has the header.
 //
 // # Versions
 //
@@ -2489,6 +2488,7 @@ type Mark struct {
 	Peak          int64                  `protobuf:"varint,4,opt,name=peak,proto3" json:"peak,omitempty"`
 	Until         int64                  `protobuf:"zigzag64,5,opt,name=until,proto3" json:"until,omitempty"`
 	Last          int64                  `protobuf:"zigzag64,6,opt,name=last,proto3" json:"last,omitempty"`
+	ResetAt       *int64                 `protobuf:"zigzag64,7,opt,name=reset_at,json=resetAt,proto3,oneof" json:"reset_at,omitempty"` // the latest reset, if there was any; version 0.4.0 drops it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2561,6 +2561,13 @@ func (x *Mark) GetUntil() int64 {
 func (x *Mark) GetLast() int64 {
 	if x != nil {
 		return x.Last
+	}
+	return 0
+}
+
+func (x *Mark) GetResetAt() int64 {
+	if x != nil && x.ResetAt != nil {
+		return *x.ResetAt
 	}
 	return 0
 }
@@ -2737,11 +2744,14 @@ type AcquireReply struct {
 	Attempts   []uint64               `protobuf:"fixed64,3,rep,packed,name=attempts,proto3" json:"attempts,omitempty"` // of the Acquire; never left out
 	// 0 the sender has nothing; 1 it has a replica; 2 it holds the partition, or has released it to
 	// the receiver; 3 ask again. An answer with another status is skipped.
-	Statuses      []uint32 `protobuf:"varint,4,rep,packed,name=statuses,proto3" json:"statuses,omitempty"`
-	Releases      []uint64 `protobuf:"varint,5,rep,packed,name=releases,proto3" json:"releases,omitempty"` // the number of the release that the counters are of
-	Froms         []uint64 `protobuf:"fixed64,6,rep,packed,name=froms,proto3" json:"froms,omitempty"`      // of the Acquire
-	Pulled        []bool   `protobuf:"varint,7,rep,packed,name=pulled,proto3" json:"pulled,omitempty"`     // of the Acquire
-	Chunks        *Chunks  `protobuf:"bytes,8,opt,name=chunks,proto3" json:"chunks,omitempty"`             // what was pulled
+	Statuses []uint32 `protobuf:"varint,4,rep,packed,name=statuses,proto3" json:"statuses,omitempty"`
+	Releases []uint64 `protobuf:"varint,5,rep,packed,name=releases,proto3" json:"releases,omitempty"` // the number of the release that the counters are of
+	Froms    []uint64 `protobuf:"fixed64,6,rep,packed,name=froms,proto3" json:"froms,omitempty"`      // of the Acquire
+	Pulled   []bool   `protobuf:"varint,7,rep,packed,name=pulled,proto3" json:"pulled,omitempty"`     // of the Acquire
+	Chunks   *Chunks  `protobuf:"bytes,8,opt,name=chunks,proto3" json:"chunks,omitempty"`             // what was pulled
+	// Another node may have decided since the sender released the counters, so refunds may be taken
+	// out of them. Version 0.4.0 neither sends nor reads it.
+	Doubts        []bool `protobuf:"varint,9,rep,packed,name=doubts,proto3" json:"doubts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2828,6 +2838,13 @@ func (x *AcquireReply) GetPulled() []bool {
 func (x *AcquireReply) GetChunks() *Chunks {
 	if x != nil {
 		return x.Chunks
+	}
+	return nil
+}
+
+func (x *AcquireReply) GetDoubts() []bool {
+	if x != nil {
+		return x.Doubts
 	}
 	return nil
 }
@@ -4407,7 +4424,7 @@ type LeaseRequests_Request struct {
 	Right         int64                  `protobuf:"varint,6,opt,name=right,proto3" json:"right,omitempty"`
 	Want          int64                  `protobuf:"varint,7,opt,name=want,proto3" json:"want,omitempty"`
 	Region        bool                   `protobuf:"varint,8,opt,name=region,proto3" json:"region,omitempty"` // the borrower is another region, and rule is the id of the whole limit
-	Owed          int64                  `protobuf:"varint,9,opt,name=owed,proto3" json:"owed,omitempty"`     // only between regions; version 0.2.0 ignores it
+	Owed          int64                  `protobuf:"varint,9,opt,name=owed,proto3" json:"owed,omitempty"`     // only between regions
 	Held          int64                  `protobuf:"varint,10,opt,name=held,proto3" json:"held,omitempty"`    // likewise
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4827,14 +4844,16 @@ const file_peer_proto_rawDesc = "" +
 	"\x05marks\x18\x01 \x03(\v2\x17.ringlimit.peer.v1.MarkR\x05marks\x12\x1c\n" +
 	"\tfirsthand\x18\x02 \x03(\rR\tfirsthand\x12\x1f\n" +
 	"\vsince_older\x18\x03 \x03(\x03R\n" +
-	"sinceOlder\"\x8a\x01\n" +
+	"sinceOlder\"\xb7\x01\n" +
 	"\x04Mark\x12\x14\n" +
 	"\x05place\x18\x01 \x01(\rR\x05place\x12\x12\n" +
 	"\x04life\x18\x02 \x01(\x10R\x04life\x12\x1a\n" +
 	"\breturned\x18\x03 \x01(\x03R\breturned\x12\x12\n" +
 	"\x04peak\x18\x04 \x01(\x03R\x04peak\x12\x14\n" +
 	"\x05until\x18\x05 \x01(\x12R\x05until\x12\x12\n" +
-	"\x04last\x18\x06 \x01(\x12R\x04last\"[\n" +
+	"\x04last\x18\x06 \x01(\x12R\x04last\x12\x1e\n" +
+	"\breset_at\x18\a \x01(\x12H\x00R\aresetAt\x88\x01\x01B\v\n" +
+	"\t_reset_at\"[\n" +
 	"\aMembers\x124\n" +
 	"\arecords\x18\x01 \x01(\v2\x1a.ringlimit.peer.v1.RecordsR\arecords\x12\x1a\n" +
 	"\brefusing\x18\x02 \x03(\fR\brefusing\"\xdf\x01\n" +
@@ -4847,7 +4866,7 @@ const file_peer_proto_rawDesc = "" +
 	"\battempts\x18\x04 \x03(\x06R\battempts\x12\x14\n" +
 	"\x05pulls\x18\x05 \x03(\bR\x05pulls\x12\x1a\n" +
 	"\breleases\x18\x06 \x03(\x04R\breleases\x12\x14\n" +
-	"\x05froms\x18\a \x03(\x06R\x05froms\"\x99\x02\n" +
+	"\x05froms\x18\a \x03(\x06R\x05froms\"\xb1\x02\n" +
 	"\fAcquireReply\x124\n" +
 	"\arecords\x18\x01 \x01(\v2\x1a.ringlimit.peer.v1.RecordsR\arecords\x12\x1e\n" +
 	"\n" +
@@ -4858,7 +4877,8 @@ const file_peer_proto_rawDesc = "" +
 	"\breleases\x18\x05 \x03(\x04R\breleases\x12\x14\n" +
 	"\x05froms\x18\x06 \x03(\x06R\x05froms\x12\x16\n" +
 	"\x06pulled\x18\a \x03(\bR\x06pulled\x121\n" +
-	"\x06chunks\x18\b \x01(\v2\x19.ringlimit.peer.v1.ChunksR\x06chunks\"Z\n" +
+	"\x06chunks\x18\b \x01(\v2\x19.ringlimit.peer.v1.ChunksR\x06chunks\x12\x16\n" +
+	"\x06doubts\x18\t \x03(\bR\x06doubts\"Z\n" +
 	"\bReleases\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\rR\n" +
@@ -5158,6 +5178,7 @@ func file_peer_proto_init() {
 		(*TransferMessage_Heartbeat)(nil),
 		(*TransferMessage_HeartbeatReply)(nil),
 	}
+	file_peer_proto_msgTypes[38].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

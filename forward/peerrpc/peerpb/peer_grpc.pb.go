@@ -18,14 +18,13 @@
 //	ringlimit-boot          its boot id, in hexadecimal: another process has another one
 //	ringlimit-node          the name of the node that it means to reach
 //	ringlimit-last-reason   the highest reason for a denial that it knows, as a number
-//	ringlimit-level         its level (see package level); version 0.3.0 does not send it
+//	ringlimit-level         its level (see package level)
 //	ringlimit-stream        on a stream of Checks, a random id by which it can ask for Receipts
 //
 // The other answers with a header that has its own ringlimit-peer-version. Or it ends the stream:
 // with UNAUTHENTICATED if the token is another, and with FAILED_PRECONDITION if it does not work
-// with that version or has another name. It also refuses a caller without ringlimit-last-reason,
-// which runs a release before 0.3.0. On a stream of Checks the caller sends nothing before it has
-// the header.
+// with that version or has another name. It also refuses a caller whose release is too old.
+// On a stream of Checks the caller sends nothing before it has the header.
 //
 // # Versions
 //
@@ -136,15 +135,14 @@ type PeerClient interface {
 	Holders(ctx context.Context, in *HoldersRequest, opts ...grpc.CallOption) (*HoldersResponse, error)
 	// Forget tells a member that counters were reset, so that it drops its cached denials of them.
 	Forget(ctx context.Context, in *ForgetRequest, opts ...grpc.CallOption) (*ForgetResponse, error)
-	// RecentResets asks which counters were reset recently. A node calls it when it starts, and before it
-	// charges fallback reports for a partition that it has taken over. Version 0.3.0 answers UNIMPLEMENTED.
+	// RecentResets asks which counters were reset recently. Only nodes of version 0.4.0 call it.
 	RecentResets(ctx context.Context, in *RecentResetsRequest, opts ...grpc.CallOption) (*RecentResetsResponse, error)
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
 	Flush(ctx context.Context, in *FlushRequest, opts ...grpc.CallOption) (*FlushResponse, error)
 	// Receipts asks which calls of a broken stream of checks were counted, so that the caller reports
 	// only the others. The member decides nothing more on that stream. It knows the latest 2,048 counted
-	// calls, for at least 30 seconds after the stream has ended. Version 0.3.0 answers UNIMPLEMENTED.
+	// calls, for at least 30 seconds after the stream has ended.
 	Receipts(ctx context.Context, in *ReceiptsRequest, opts ...grpc.CallOption) (*ReceiptsResponse, error)
 	// Restore has the holder of some counters merge their copies from a backup. It returns when they are
 	// replicated. If it fails, the caller sends them again, perhaps to another node.
@@ -423,15 +421,14 @@ type PeerServer interface {
 	Holders(context.Context, *HoldersRequest) (*HoldersResponse, error)
 	// Forget tells a member that counters were reset, so that it drops its cached denials of them.
 	Forget(context.Context, *ForgetRequest) (*ForgetResponse, error)
-	// RecentResets asks which counters were reset recently. A node calls it when it starts, and before it
-	// charges fallback reports for a partition that it has taken over. Version 0.3.0 answers UNIMPLEMENTED.
+	// RecentResets asks which counters were reset recently. Only nodes of version 0.4.0 call it.
 	RecentResets(context.Context, *RecentResetsRequest) (*RecentResetsResponse, error)
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
 	Flush(context.Context, *FlushRequest) (*FlushResponse, error)
 	// Receipts asks which calls of a broken stream of checks were counted, so that the caller reports
 	// only the others. The member decides nothing more on that stream. It knows the latest 2,048 counted
-	// calls, for at least 30 seconds after the stream has ended. Version 0.3.0 answers UNIMPLEMENTED.
+	// calls, for at least 30 seconds after the stream has ended.
 	Receipts(context.Context, *ReceiptsRequest) (*ReceiptsResponse, error)
 	// Restore has the holder of some counters merge their copies from a backup. It returns when they are
 	// replicated. If it fails, the caller sends them again, perhaps to another node.

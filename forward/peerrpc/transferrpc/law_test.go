@@ -103,7 +103,7 @@ func (d drawer) ask() transfer.Ask {
 
 func (d drawer) part() transfer.Answer {
 	p := transfer.Answer{
-		Partition: d.partition(), Attempt: d.number(), Release: d.number(), From: owner.Cursor(d.number()), Pulled: d.flag(),
+		Partition: d.partition(), Attempt: d.number(), Release: d.number(), From: owner.Cursor(d.number()), Pulled: d.flag(), Doubt: d.flag(),
 		Status: transfer.Status(rapid.IntRange(0, int(transfer.Busy)).Draw(d.t, "status")),
 	}
 	p.Chunk = d.chunk(p.Partition)

@@ -16,7 +16,7 @@ func marksOf(chunks []*transfer.Chunk) *peerpb.Marks {
 		for i := range k.Entries {
 			e := &k.Entries[i]
 			if m := &e.Mark; m.Returned > 0 {
-				all.Marks = append(all.Marks, &peerpb.Mark{Place: place, Life: m.Life, Returned: m.Returned, Peak: m.Peak, Until: m.Until, Last: m.Last})
+				all.Marks = append(all.Marks, encodeMark(place, m))
 			}
 			if e.Origin == owner.Firsthand {
 				all.Firsthand = append(all.Firsthand, place)
@@ -25,6 +25,22 @@ func marksOf(chunks []*transfer.Chunk) *peerpb.Marks {
 		}
 	}
 	return all
+}
+
+func encodeMark(place uint32, m *limit.Mark) *peerpb.Mark {
+	out := &peerpb.Mark{Place: place, Life: m.Life, Returned: m.Returned, Peak: m.Peak, Until: m.Until, Last: m.Last}
+	if m.HasReset {
+		resetAt := m.ResetAt
+		out.ResetAt = &resetAt
+	}
+	return out
+}
+
+func decodeMark(m *peerpb.Mark) limit.Mark {
+	return limit.Mark{
+		Life: m.GetLife(), Returned: m.GetReturned(), Peak: m.GetPeak(), Until: m.GetUntil(), Last: m.GetLast(),
+		ResetAt: m.GetResetAt(), HasReset: m.ResetAt != nil,
+	}
 }
 
 // readMarks gives the counters of a message their marks and origins.
@@ -40,7 +56,7 @@ func (c *chunks) readMarks() {
 		if !c.has(m.GetPlace()) {
 			return
 		}
-		c.entries[m.GetPlace()].Mark = limit.Mark{Life: m.GetLife(), Returned: m.GetReturned(), Peak: m.GetPeak(), Until: m.GetUntil(), Last: m.GetLast()}
+		c.entries[m.GetPlace()].Mark = decodeMark(m)
 	}
 	for _, place := range all.GetFirsthand() {
 		if !c.has(place) {

@@ -112,6 +112,7 @@ func (e *encoder) acquireReply(m *transfer.AcquireReply) *peerpb.AcquireReply {
 		Releases:   column(m.Answers, func(a *transfer.Answer) uint64 { return a.Release }),
 		Froms:      column(m.Answers, func(a *transfer.Answer) uint64 { return uint64(a.From) }),
 		Pulled:     column(m.Answers, func(a *transfer.Answer) bool { return a.Pulled }),
+		Doubts:     column(m.Answers, func(a *transfer.Answer) bool { return a.Doubt }),
 		Chunks:     e.chunks(keyColumn(m.Answers, func(a *transfer.Answer) *transfer.Chunk { return &a.Chunk })),
 	}
 }
@@ -120,7 +121,7 @@ func (e *encoder) acquireReply(m *transfer.AcquireReply) *peerpb.AcquireReply {
 // been lost, it is asked for again.
 func (d *decoder) acquireReply(m *peerpb.AcquireReply) transfer.Message {
 	records, n := d.records(m.GetRecords()), len(m.GetAttempts())
-	if !d.about("answers", n, m.GetPartitions(), len(m.GetStatuses()), len(m.GetReleases()), len(m.GetFroms()), len(m.GetPulled())) {
+	if !d.about("answers", n, m.GetPartitions(), len(m.GetStatuses()), len(m.GetReleases()), len(m.GetFroms()), len(m.GetPulled()), len(m.GetDoubts())) {
 		return nil
 	}
 	chunks := d.chunks(m.GetChunks(), n)
@@ -130,6 +131,7 @@ func (d *decoder) acquireReply(m *peerpb.AcquireReply) transfer.Message {
 		*to = transfer.Answer{
 			Partition: int(at(m.GetPartitions(), i)), Attempt: m.GetAttempts()[i], Status: transfer.Status(status),
 			Release: at(m.GetReleases(), i), From: owner.Cursor(at(m.GetFroms(), i)), Pulled: at(m.GetPulled(), i),
+			Doubt: at(m.GetDoubts(), i),
 			Chunk: chunks.next(i, at(m.GetPartitions(), i)),
 		}
 		return status <= uint32(transfer.Busy)

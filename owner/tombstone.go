@@ -1,0 +1,47 @@
+package owner
+
+// A tombstone is an empty counter that was created only to carry the mark of a reset. The holder may lack a counter
+// that has usage elsewhere: on a frozen node, on a disk, or in a fallback report.
+//
+// Most resets of absent counters have no such usage, for example when an application resets a limit at every login.
+// So tombstones have a small budget of their own. A counter stays in that budget until its mark expires.
+
+// tombstoneShare limits tombstones to 1/32 of the memory.
+const tombstoneShare = 32
+
+// tombstoneBytes returns the memory for a tombstone, including the room that its segment keeps for growth.
+func tombstoneBytes(name []byte) int64 { return markBytes + 2*(slotSize+int64(nameSize(name))) }
+
+// createTombstone creates the absent counter of a reset. It returns nil if there is no room.
+func (t *Table) createTombstone(p *partition, now int64, c *Call) *slot {
+	needed := t.marking.tombstoneBytes.Load() + tombstoneBytes(c.Counter)
+	if needed > t.memory.max/tombstoneShare || t.memory.tight() {
+		return nil
+	}
+	s, err := t.slotFor(p, now, c, withinBound)
+	if err != nil {
+		return nil
+	}
+	t.addTombstone(p, s, c.Counter)
+	return s
+}
+
+// addTombstone counts a new counter toward the budget for tombstones.
+func (t *Table) addTombstone(p *partition, s *slot, name []byte) {
+	s.rule |= tombstone
+	t.countTombstoneBytes(p, tombstoneBytes(name))
+}
+
+// releaseTombstone takes a counter out of the budget for tombstones, if it is a tombstone.
+func (t *Table) releaseTombstone(p *partition, at place) {
+	s := at.slot()
+	if s.rule&tombstone != 0 {
+		s.rule &^= tombstone
+		t.countTombstoneBytes(p, -tombstoneBytes(at.seg.names.at(s.name)))
+	}
+}
+
+func (t *Table) countTombstoneBytes(p *partition, n int64) {
+	p.tombstoneBytes += n
+	t.marking.tombstoneBytes.Add(n)
+}

@@ -1,0 +1,78 @@
+package transfer
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// afterReset is a counter that was reset and then charged once.
+func afterReset(t *testing.T) owner.Entry {
+	e := onDisk(t, "k", 1)
+	e.Mark = limit.Mark{}.AddReset(0, 200, int64(time.Hour))
+	return e
+}
+
+func TestAResetLowersAReleaseThatMayBeOutdated(t *testing.T) {
+	for name, tt := range map[string]struct {
+		doubt, taken bool
+		want         int64
+	}{
+		"a handoff":       {want: 90},
+		"a frozen holder": {doubt: true, want: 1},
+		"a lost Ack":      {taken: true, want: 1},
+	} {
+		p := newPeer(t, record("b", membership.Serving))
+		i := owned(t, "a", "b")[0]
+		p.keep(i, 0, afterReset(t))
+		if tt.taken {
+			p.parts[i].remember("b", Release{i, 1, 7})
+		}
+		answer := Answer{Partition: i, Attempt: p.asked("b")[i].Attempt, Status: Held, Doubt: tt.doubt}
+		p.hear("b", &AcquireReply{Answers: []Answer{answer}})
+		answer.Pulled, answer.Release = true, 7
+		answer.Chunk.Entries = []owner.Entry{onDisk(t, "k", 90)}
+		p.hear("b", &AcquireReply{Answers: []Answer{answer}})
+		p.want(owner.Holding, i)
+		if got := p.charges(i, "k"); got != tt.want {
+			t.Errorf("%s: %d charges, want %d", name, got, tt.want)
+		}
+	}
+}
+
+func TestANodeThatMayHaveBeenSkippedOffersItsReplicas(t *testing.T) {
+	refute := func(p *peer) {
+		dead := p.Self()
+		dead.State = Dead
+		p.Learn(p.now, []Record{dead})
+	}
+	thaw := func(p *peer) {
+		p.Suspended(p.now)
+		p.pass(time.Millisecond)
+		p.hear("b", &HeartbeatReply{At: p.now})
+	}
+	for name, tt := range map[string]struct {
+		event   func(*peer)
+		counter owner.Entry
+		want    bool
+	}{
+		"declared dead":         {refute, onDisk(t, "k", 1), true},
+		"frozen with a mark":    {thaw, afterReset(t), true},
+		"frozen without a mark": {thaw, onDisk(t, "k", 1), false},
+	} {
+		p := newPeer(t, record("b", membership.Serving), record("c", membership.Serving))
+		i := p.theirs("b")
+		batch := Batch{Partition: i, Stream: 1, Number: 1, Chunk: Chunk{Entries: []owner.Entry{tt.counter}}}
+		p.hear("b", &Replicate{Batches: []Batch{batch}})
+		p.pass(250 * time.Millisecond)
+		tt.event(p)
+		p.pass(250 * time.Millisecond)
+		if got := slices.Contains(p.disks("b"), i); got != tt.want {
+			t.Errorf("%s: offered: %t, want %t", name, got, tt.want)
+		}
+	}
+}
