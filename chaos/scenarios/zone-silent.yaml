@@ -13,9 +13,9 @@ steps:
   - load: {steady: 400}
   - wait: 2s
   - freeze: 0 1 # so that neither node outlives the other
+  - load: {}
   - cut: {from: [0, 1], to: [2, 3, 4, 5]} # so that no refused connection reveals the failure
   - kill: 0 1
-  - load: {}
   - settle: 30s
   - flood: 20s
   - fill: 20s
