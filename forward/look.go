@@ -13,8 +13,8 @@ import (
 // nothing, and only a denial is used, so the standby never decides beside the owner. The denial goes
 // into usedUp, where on_failure: local finds it.
 
-// takeoverTime is for how long after a change of the ring a look also goes to the owner. A new owner has
-// the replica, but makes checks wait until it has taken the counters over.
+// takeoverTime is for how long after a change of the ring a look also goes to the owner. A new owner usually
+// has the replica, but makes checks wait until it has taken the counters over.
 const takeoverTime = 5 * time.Second
 
 // looks are those of one round.

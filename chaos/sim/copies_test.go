@@ -58,9 +58,10 @@ type trial struct {
 func (c trial) run() (broken []string, crashed bool) {
 	w := newWorld(Config{Seed: c.seed, Nodes: c.nodes, Zones: c.zones, Partitions: 7, Keys: 42, Delay: 3 * ms, flaw: c.flaw})
 	w.makeKeys()
-	rule := mustRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 1000, Window: time.Hour, Durability: limit.DurabilitySync})
-	for _, k := range w.keys {
-		k.old, k.slack, k.charged = rule, 0, newHistory(rule)
+	for i, k := range w.keys {
+		durability := []limit.Durability{limit.DurabilitySync, limit.DurabilityAuto}[i%2]
+		k.old = mustRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 100, Window: time.Hour, Durability: durability})
+		k.slack, k.charged = k.old.Slack(), newHistory(k.old)
 	}
 	w.found()
 	for _, k := range w.keys {
@@ -125,7 +126,7 @@ func isStep(from *node, m transfer.Message) bool {
 	return true
 }
 
-// requireConfirmedCharges checks that the holders have every charge that was confirmed. No fault excuses a loss.
+// requireConfirmedCharges checks that the holders have every confirmed charge, apart from the rule's slack.
 func (w *world) requireConfirmedCharges() {
 	for _, k := range w.keys {
 		for deadline := w.now + 6*s; w.holder(k.partition) == nil && w.now < deadline; {
@@ -137,7 +138,7 @@ func (w *world) requireConfirmedCharges() {
 			return
 		}
 		counted := max(0, k.old.Limit-holder.remaining(k))
-		if counted < int64(len(k.admitted)) {
+		if counted+k.slack < int64(len(k.admitted)) {
 			w.wrong("%s has %d of the %d confirmed charges of %s", holder.id, counted, len(k.admitted), k.name)
 		}
 	}

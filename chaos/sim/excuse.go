@@ -54,7 +54,7 @@ func (o *oracle) loses(nodes ...*node) {
 		hit := false
 		for _, n := range nodes {
 			holds := n.table.Phase(p) == owner.Holding
-			if n.table.Phase(p) == owner.None {
+			if !holds && !n.frozen(p) && !n.core.Partition(p).Copied {
 				continue
 			}
 			hit = true
@@ -84,14 +84,16 @@ func (o *oracle) awaitRepair(p int) {
 	})
 }
 
-// protects reports whether a node decides for a partition, and a running node in another zone has a complete replica.
+// protects reports whether a node decides for a partition, and a running node has a complete replica. That node must
+// be in another zone, if there is one.
 func (o *oracle) protects(n *node, p int) bool {
 	if !n.decides(p) || !n.core.Partition(p).Seeded {
 		return false
 	}
 	standby := o.w.node(n.core.Partition(p).Standby)
 	sameProcess := n.core.Life(n.clock(), standby.id).Boot == standby.core.Self().Boot
-	return standby.running() && sameProcess && !standby.sharesZone(n)
+	hasOtherZone := slices.ContainsFunc(o.w.nodes, func(other *node) bool { return other.up && !other.sharesZone(n) })
+	return standby.running() && sameProcess && (!standby.sharesZone(n) || !hasOtherZone)
 }
 
 // lack takes note that these keys go on with what is on the disks of early, and that those of

@@ -108,7 +108,7 @@ func (c *Core) beat() {
 	if c.now >= c.heartbeats.next {
 		c.sendHeartbeats()
 		c.probeStalled()
-		c.retryRefusers()
+		c.retryRefused()
 	}
 	c.arm(c.heartbeats.next)
 }

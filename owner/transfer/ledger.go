@@ -55,9 +55,10 @@ const (
 // Numbers of batches go on over all of that, so that no receipt of one standby is taken for
 // another's.
 type ledger struct {
-	guarded atomic.Bool // there is a standby; it changes under mu
+	guarded atomic.Bool // charges are entered; it changes under mu
 	mu      sync.Mutex
 	backlog
+	strict  bool // see setStrict
 	pending bool // the partition is in Core.pending
 	crowded bool // it has had crowdedAt changed counters since it was put there
 	urgent  bool // somebody was told Now, or an acknowledgement has to come first
@@ -115,6 +116,9 @@ func (c *Core) Charge(p int, id owner.ID, cost, slack int64, r Reply) (waits boo
 	defer l.mu.Unlock()
 	if !l.guarded.Load() {
 		return false, NotDue // it was retired just now
+	}
+	if l.strict {
+		slack = 0
 	}
 	missing := l.charge(id, cost, slack, r)
 	if !l.pending {
@@ -179,6 +183,14 @@ func (l *ledger) open() {
 	l.mu.Unlock()
 }
 
+// setStrict makes every reply wait, whatever its slack. This is needed from a handoff within one zone until the
+// snapshot is complete, because the old holder may have used up the slack already.
+func (l *ledger) setStrict(strict bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.strict = strict
+}
+
 // requeue takes the unconfirmed batches back, so that their counters are sent again.
 func (l *ledger) requeue() {
 	l.mu.Lock()
@@ -194,7 +206,7 @@ func (l *ledger) close() []Reply {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.guarded.Store(false)
-	l.urgent = false
+	l.strict, l.urgent = false, false
 	return l.clear()
 }
 

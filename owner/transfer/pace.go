@@ -10,8 +10,8 @@ const (
 	longestAskPause = 1_000 * ms
 	// While no reply waits for a standby, a congested node repeats a batch and bypasses the standby
 	// after these multiples of its Starvation, which is after 1.6 s and 5 s at most.
-	resendFactor  = 8
-	replaceFactor = 25
+	resendFactor = 8
+	bypassFactor = 25
 )
 
 func (c *Core) large() bool { return len(c.gossip.Members) > smallCluster }
@@ -54,7 +54,7 @@ func (c *Core) offerSoon() {
 // canWait reports whether a partition's standby gets more time than usual. A substitute means more messages,
 // so a congested node turns to a substitute promptly only if replies are waiting.
 func (c *Core) canWait(p int) bool {
-	if !c.congested() || c.now-c.parts[p].replica.heard >= replaceFactor*c.Starvation() {
+	if !c.congested() || c.now-c.parts[p].replica.heard >= bypassFactor*c.Starvation() {
 		return false
 	}
 	return !c.ledgers[p].repliesWait()

@@ -19,7 +19,7 @@ type partition struct {
 	before  owner.Phase       // in Acquiring: None, Replica or Released
 	round   *round            // in Acquiring; in Holding, or nil
 	release release           // in Released
-	replica replica           // from Holding until another holder has taken over; see handleAck
+	replica replica           // from Holding until the Ack, or the Drop at the latest; see handleAck
 	keptAt  int64             // when this node last added counters to its replica that the holder relies on
 	disk    disk              // in Replica, and in Acquiring after that
 	wanted  bool              // checks wait for it

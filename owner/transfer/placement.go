@@ -13,6 +13,8 @@ type placement struct {
 	candidates []membership.NodeID
 	// standbys assigns each partition to one of the candidates.
 	standbys *ring.Ring
+	// hasOtherZone reports whether any owner is in another zone, even if this node cannot reach that owner.
+	hasOtherZone bool
 }
 
 // placement returns the placement for the current members, and computes it if they have changed.
@@ -26,7 +28,8 @@ func (c *Core) placement() *placement {
 	if len(standbys) == 0 {
 		standbys = candidates
 	}
-	c.view.placement = &placement{candidates: candidates, standbys: c.cfg.Ring(standbys)}
+	hasOtherZone := slices.ContainsFunc(c.view.owners, func(id membership.NodeID) bool { return c.zoneOf(id) != c.cfg.Zone })
+	c.view.placement = &placement{candidates: candidates, standbys: c.cfg.Ring(standbys), hasOtherZone: hasOtherZone}
 	return c.view.placement
 }
 
@@ -47,9 +50,10 @@ func (c *Core) zoneOf(id membership.NodeID) string {
 	return m.zone
 }
 
-// sharesZone reports whether another member is in this node's zone.
-func (c *Core) sharesZone(id membership.NodeID) bool {
-	return c.cfg.Zone != "" && c.zoneOf(id) == c.cfg.Zone
+// failsSeparately reports whether a copy on another member counts as the second copy of this node's counters.
+// It does unless the member is in this node's zone although there is another zone.
+func (c *Core) failsSeparately(id membership.NodeID) bool {
+	return c.cfg.Zone == "" || c.zoneOf(id) != c.cfg.Zone || !c.placement().hasOtherZone
 }
 
 // standby returns the node that should keep the replica of a partition, or "" if there is no other owner.
@@ -95,7 +99,7 @@ func (c *Core) standbyAvailable(p int) bool { return c.available(p, c.standbyMem
 
 // available reports whether a member, which may be nil, can be expected to confirm a batch of the partition.
 func (c *Core) available(p int, m *member) bool {
-	return m != nil && m.stall.stage == confirming && !slices.Contains(c.parts[p].replica.refusers, m.ID)
+	return m != nil && m.stall.stage == confirming && !slices.Contains(c.parts[p].replica.refusals.nodes, m.ID)
 }
 
 // appoint gives a partition that this node holds the right standby. If the standby changes, the unconfirmed
@@ -121,7 +125,12 @@ func (c *Core) appoint(p int) {
 // A new replica would be obsolete before it was complete.
 func (c *Core) changesHands(p int) bool {
 	owner, standby := c.view.owner(p), c.standbyMember(p)
-	return owner != "" && owner != c.cfg.Self.ID && standby != nil && standby.stall.stage < replaced
+	if owner == "" || owner == c.cfg.Self.ID || standby == nil || standby.stall.stage >= replaced {
+		return false
+	}
+	// A draining standby that has no copy yet would not wait for a Drop before it leaves.
+	stays := standby.owns() || c.parts[p].replica.snapshot.copied
+	return stays && c.failsSeparately(standby.ID)
 }
 
 // finishStream keeps replicating the last charges of a partition that this node no longer decides for. Such a

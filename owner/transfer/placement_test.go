@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -54,6 +55,9 @@ func TestOwnZoneConfirmsOnlyAfterTheOthersAreAbandoned(t *testing.T) {
 	if p.Partition(i).Standby != "b" || len(p.replied()) != 1 {
 		t.Error("a broken link to the other zone holds up replies forever")
 	}
+	if p.Unguarded() == 0 || p.drops("c", i) {
+		t.Error("a replica in the holder's own zone passes for a complete replica")
+	}
 }
 
 func TestAnAckReleasesRepliesOnlyFromAnotherZone(t *testing.T) {
@@ -63,6 +67,7 @@ func TestAnAckReleasesRepliesOnlyFromAnotherZone(t *testing.T) {
 		p.chargeSync(t, i, "new")
 		p.hear("c", &Ack{[]Release{{i, 1, p.ask("c", i, true).Release}}})
 		p.want(owner.Replica, i)
+		p.hear("b", &Replicate{[]Batch{{Partition: i}}}) // a late batch from an earlier holder
 		if got := len(p.replied()); got != want {
 			t.Errorf("new holder in zone %s: %d replies at the Ack, want %d", zone, got, want)
 		}
@@ -70,5 +75,43 @@ func TestAnAckReleasesRepliesOnlyFromAnotherZone(t *testing.T) {
 		if got := len(p.replied()); got != 1-want {
 			t.Errorf("new holder in zone %s: %d replies at the standby's receipt, want %d", zone, got, 1-want)
 		}
+	}
+}
+
+func TestAHandoffWithinAZoneGivesNoSecondSlack(t *testing.T) {
+	for zone, want := range map[string]bool{"x": true, "z": false} {
+		p := newPeer(t, record("b", membership.Serving), record("c", membership.Serving))
+		p.showZones(zones{"a": "x", "b": zone, "c": "y"})
+		i := owned(t, "a", "b", "c")[0]
+		old := newPeer(t)
+		id := old.use(i, "k", rule(t, 1000, limit.DurabilityAuto))
+		p.deny("c")
+		held := Answer{Partition: i, Attempt: p.asked("b")[i].Attempt, Status: Held}
+		p.hear("b", &AcquireReply{Answers: []Answer{held}})
+		held.Pulled, held.Release, held.Chunk = true, 1, old.export(i, 0)
+		p.hear("b", &AcquireReply{Answers: []Answer{held}})
+		if waits, _ := p.Charge(i, id, 1, 10, "first"); waits != want {
+			t.Errorf("old holder in zone %s: the first reply waits: %v", zone, waits)
+		}
+		p.confirmAll(p.Partition(i).Standby)
+		if waits, _ := p.Charge(i, id, 1, 10, "second"); waits {
+			t.Errorf("old holder in zone %s: replies still wait after the snapshot", zone)
+		}
+	}
+}
+
+func TestANodeThatLeavesIsNotReliedOn(t *testing.T) {
+	p, i := holder(t)
+	draining := record("b", membership.Draining)
+	draining.Seq++
+	p.Learn(p.now, []Record{draining, record("c", membership.Serving)})
+	p.Become(p.now, membership.Draining)
+	if got := p.Partition(i).Standby; got != "c" {
+		t.Errorf("the standby is %s, which has no copy and is about to exit", got)
+	}
+	p.Depart(p.now)
+	p.hear("c", &Replicate{})
+	if len(said[*ReplicateReply](p, "c")) > 0 {
+		t.Error("a node that has said goodbye still takes batches")
 	}
 }

@@ -1,10 +1,6 @@
 package transfer
 
-import (
-	"slices"
-
-	"github.com/ringlimit/ringlimit/membership"
-)
+import "github.com/ringlimit/ringlimit/membership"
 
 const (
 	batchMost    = 512     // counters in a batch
@@ -30,9 +26,9 @@ type replica struct {
 	stream   uint64
 	snapshot snapshot
 
-	recipient membership.NodeID   // gets the batches: the standby or a substitute
-	diverted  uint64              // the number of the latest batch that went to a substitute
-	refusers  []membership.NodeID // the nodes that have refused a batch since the last heartbeat
+	recipient membership.NodeID // gets the batches: the standby or a substitute
+	diverted  uint64            // the number of the latest batch that went to a substitute
+	refusals  refusals
 
 	heard  int64 // when the recipient last answered, or owed no answer
 	resent int64 // see retransmitSlowly
@@ -46,13 +42,20 @@ func (c *Core) busy(p int) bool {
 	return r.to != "" && (r.snapshot.step == sending || len(c.ledgers[p].sent) > 0)
 }
 
+// seeded reports whether the standby has a complete replica. A replica in this node's zone counts only if
+// there is no other zone.
+func (c *Core) seeded(p int) bool {
+	r := &c.parts[p].replica
+	return r.snapshot.step == sent && c.failsSeparately(r.to)
+}
+
 // replicaSuffices reports whether the standby has every confirmed charge and will get the next ones, so that
 // copies on other nodes are unnecessary.
 func (c *Core) replicaSuffices(p int) bool {
 	r := &c.parts[p].replica
 	unconfirmed := c.ledgers[p].sent
 	substituteMayConfirm := len(unconfirmed) > 0 && unconfirmed[0].number <= r.diverted
-	return r.snapshot.step == sent && c.standbyAvailable(p) && !substituteMayConfirm
+	return c.seeded(p) && c.standbyAvailable(p) && !substituteMayConfirm
 }
 
 // retire stops replicating a partition, and sends the waiting replies. Either another holder has their
@@ -233,6 +236,9 @@ func (c *Core) takeReceipt(from *member, receipt Receipt) {
 	if from.ID == r.recipient {
 		r.heard, r.ticks = c.now, 0
 	}
+	if !receipt.Refused {
+		r.refusals.beats = 0
+	}
 	switch {
 	case receipt.Refused:
 		c.takeRefusal(p, from.ID)
@@ -245,28 +251,4 @@ func (c *Core) takeReceipt(from *member, receipt Receipt) {
 		c.sendReplies(k.acked(receipt.Number))
 	}
 	c.pump(p)
-}
-
-// takeRefusal avoids a node that has its own counters for the partition, until the next heartbeat. The node is
-// either a second holder whose counters are about to be merged, or the old holder, which lacks the Ack.
-func (c *Core) takeRefusal(p int, by membership.NodeID) {
-	pt := &c.parts[p]
-	if release, ok := pt.taken[by]; ok {
-		c.acks.add(by, release)
-	}
-	if slices.Contains(pt.replica.refusers, by) {
-		return
-	}
-	pt.replica.refusers = append(pt.replica.refusers, by)
-	c.divert(p, c.recipient(p)) // without a substitute, this repeats the batches behind the Ack
-}
-
-// retryRefusers tries the nodes again that have refused a batch.
-func (c *Core) retryRefusers() {
-	for p := range c.parts {
-		if r := &c.parts[p].replica; len(r.refusers) > 0 {
-			r.refusers = nil
-			c.pump(p)
-		}
-	}
 }

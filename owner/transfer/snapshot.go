@@ -135,6 +135,7 @@ func (c *Core) snapshotAcked(p int) {
 		s.from, s.copied = s.rest.Next, !s.rest.More
 	}
 	if s.copied && len(s.missed) == 0 {
+		c.ledgers[p].setStrict(false)
 		c.suspendSnapshot(p)
 		*s = snapshot{step: sent, copied: true, queued: s.queued}
 	}

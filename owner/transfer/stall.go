@@ -21,18 +21,21 @@ const (
 	replaceBeats = 12
 	// New replicas need a new ring and new snapshots, so a congested node waits longer.
 	congestedReplaceBeats = 50
-	// abandonBeats is longer than gossip takes to declare a member dead. It matters only if a link is broken.
+	// Gossip declares a silent member dead long before abandonBeats, so that limit matters only if a link is broken.
 	abandonBeats = 100
-	// A node that sent messages but confirmed nothing may lose only large messages, and would answer a
-	// probe. It gets no probe for slowProbeBeats, so that its replicas move elsewhere.
-	slowProbeBeats = 30
+	// A node that keeps sending messages, but stalls again within relapseWithin, may lose only large messages. It
+	// would answer a probe, so it gets none for relapseBeats, and its replicas move elsewhere.
+	relapseBeats  = 30
+	relapseWithin = 2 * slowAfter
 )
 
 // A stall is a time in which a member does not confirm this node's batches.
 type stall struct {
-	stage stallStage
-	beats int  // since the stall began
-	slow  bool // the member was sending other messages then
+	stage         stallStage
+	beats         int   // since the stall began
+	bypassedBeats int   // those at which another candidate was confirming
+	relapse       bool  // see relapseBeats
+	ended         int64 // when the previous stall ended
 }
 
 type stallStage uint8
@@ -45,13 +48,18 @@ const (
 )
 
 // beat counts a heartbeat, and reports whether the stall has reached its next stage.
-func (s *stall) beat(congested bool) bool {
+// Without an alternative, the member is not replaced: if a whole zone pauses, the node that resumes first
+// must not get the replicas of all the others.
+func (s *stall) beat(hasAlternative, congested bool) bool {
 	before := s.stage
 	s.beats++
+	if hasAlternative {
+		s.bypassedBeats++
+	}
 	switch {
 	case s.beats >= abandonBeats:
 		s.stage = abandoned
-	case s.beats >= congestedReplaceBeats, s.beats >= replaceBeats && !congested:
+	case s.bypassedBeats >= congestedReplaceBeats, s.bypassedBeats >= replaceBeats && !congested:
 		s.stage = replaced
 	}
 	return s.stage != before
@@ -82,14 +90,15 @@ func (c *Core) stalled(id membership.NodeID) bool {
 
 // beginStall sends the batches of all partitions past a member.
 func (c *Core) beginStall(m *member) {
-	m.stall = stall{stage: bypassed, slow: c.now-m.heard < silentAfter}
+	sendsMessages := c.now-m.heard < silentAfter
+	m.stall = stall{stage: bypassed, relapse: sendsMessages && c.now-m.stall.ended < relapseWithin}
 	c.pumpAll()
 }
 
 // endStall uses a member again, now that it has answered a batch or a probe.
 func (c *Core) endStall(m *member) {
 	stage := m.stall.stage
-	m.stall = stall{}
+	m.stall = stall{ended: c.now}
 	for p := range c.parts {
 		if r := &c.parts[p].replica; r.recipient == m.ID {
 			r.heard = c.now
@@ -109,10 +118,12 @@ func (c *Core) probeStalled() {
 		if m.stall.stage == confirming || m.gone(c.now) {
 			continue
 		}
-		if m.stall.beat(c.congested()) {
+		hasAlternative := len(c.except(c.placement().candidates, bypassed)) > 0
+		// Behind the fence, it is probably this node that is cut off.
+		if !c.fence.closed && m.stall.beat(hasAlternative, c.congested()) {
 			c.changed = true
 		}
-		if !m.stall.slow || m.stall.beats >= slowProbeBeats {
+		if !m.stall.relapse || m.stall.beats >= relapseBeats {
 			c.send(m.ID, &Replicate{})
 		}
 	}

@@ -167,25 +167,70 @@ func TestRepliesKeepWaitingWhenTheStandbyChanges(t *testing.T) {
 
 func TestRepliesKeepWaitingBehindTheFence(t *testing.T) {
 	p, i, _, _ := withOldCounter(t)
+	p.showZones(zones{"a": "", "b": "", "c": ""}) // gossip still shows the peers
 	p.chargeSync(t, i, "new")
-	p.pass(3 * time.Second)
+	p.pass(14 * time.Second)
 	p.want(owner.Released, i)
 	if replied := p.replied(); len(replied) > 0 {
 		t.Errorf("%v went out although no peer has answered", replied)
 	}
 }
 
-// The standby keeps sending other messages, so it gets no probes.
+// passUnconfirmed lets time pass while a standby answers heartbeats and probes, but loses all batches.
+func (p *peer) passUnconfirmed(d time.Duration, standby, third membership.NodeID) {
+	for range d / (5 * time.Millisecond) {
+		p.passWith(5*time.Millisecond, third)
+		p.hear(standby, &HeartbeatReply{At: p.now})
+		if slices.ContainsFunc(said[*Replicate](p, standby), func(m *Replicate) bool { return len(m.Batches) == 0 }) {
+			p.hear(standby, &ReplicateReply{})
+		}
+	}
+}
+
+func TestAStandbyThatLosesBatchesIsReplacedOnlyIfThatContinues(t *testing.T) {
+	p, i, standby, third := withOldCounter(t)
+	p.chargeSync(t, i, "new")
+	p.passUnconfirmed(600*time.Millisecond, standby, third)
+	if p.recipient(i) != standby || len(p.replied()) != 1 {
+		t.Error("the standby gets no second chance, or the reply still waits")
+	}
+	p.passUnconfirmed(2*time.Second, standby, third)
+	if part := p.Partition(i); part.Standby != third || !part.Seeded {
+		t.Errorf("the partition is %+v", part)
+	}
+}
+
 func TestBatchesAreRepeatedIfThereIsNoSubstitute(t *testing.T) {
 	p, mine := settled(t)
 	p.chargeSync(t, mine[0], "new")
-	for range 100 {
-		p.pass(5 * time.Millisecond)
-		p.hear("b", &HeartbeatReply{At: p.now})
-	}
-	said[*Replicate](p, "b")
+	p.passUnconfirmed(1200*time.Millisecond, "b", "gateway")
 	p.passWith(time.Duration(heartbeatEvery+batchAgain), "b")
 	if replied := p.replied(); len(replied) != 1 {
 		t.Errorf("the replies are %v", replied)
+	}
+}
+
+func TestNoReplicaMovesWhenAllCandidatesStallTogether(t *testing.T) {
+	p, i, standby, third := withOldCounter(t)
+	p.chargeSync(t, i, "new")
+	p.passWith(1800*time.Millisecond, "gateway")
+	if got := p.passWith(100*time.Millisecond, third); slices.Contains(got, "old") || p.Partition(i).Standby != standby {
+		t.Errorf("the first node to resume got %v", got)
+	}
+}
+
+func TestEndlessRefusalsDoNotPileUpReplies(t *testing.T) {
+	p, mine := settled(t)
+	p.chargeSync(t, mine[0], "new")
+	began := p.now
+	for len(p.replied()) == 0 && p.now-began < int64(time.Minute) {
+		p.passWith(5*time.Millisecond, "gateway")
+		for _, m := range said[*Replicate](p, "b") {
+			b := m.Batches[0]
+			p.hear("b", &ReplicateReply{[]Receipt{{Partition: b.Partition, Stream: b.Stream, Number: b.Number, Refused: true}}})
+		}
+	}
+	if waited := time.Duration(p.now - began).Round(time.Second); waited != 10*time.Second || p.Unguarded() != 1 {
+		t.Errorf("the reply waited for %v, and %d partitions are unguarded", waited, p.Unguarded())
 	}
 }

@@ -6,9 +6,10 @@ import (
 )
 
 // handleReplicate keeps a replica of what another holds. Not behind a closed fence: what
-// has waited there would seem younger than it is. It is sent again.
+// has waited there would seem younger than it is. It is sent again. A node that is about to exit
+// confirms nothing either.
 func (c *Core) handleReplicate(from membership.NodeID, m *Replicate) {
-	if c.fence.closed {
+	if c.fence.closed || c.departed {
 		return
 	}
 	back := &ReplicateReply{Receipts: make([]Receipt, 0, len(m.Batches))}
@@ -29,7 +30,7 @@ func (c *Core) handleReplicate(from membership.NodeID, m *Replicate) {
 func (c *Core) keep(from membership.NodeID, b *Batch) {
 	pt := &c.parts[b.Partition]
 	pt.holder, pt.disk.alone, pt.keptAt = from, false, c.now
-	if pt.phase == owner.Replica {
+	if pt.phase == owner.Replica && c.Guarded(b.Partition) && !c.ledgers[b.Partition].repliesWait() {
 		c.retire(b.Partition) // the stream that handleAck may have left open
 	}
 	switch {

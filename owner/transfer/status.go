@@ -14,13 +14,13 @@ type Partition struct {
 	Holder  membership.NodeID // who holds it, as far as this node has heard
 	Standby membership.NodeID // where this node, which holds it, has its replica
 	Copied  bool              // this node keeps the replica of another
-	Seeded  bool              // Standby has everything
+	Seeded  bool              // Standby has a complete replica, in another zone if there is one
 }
 
 // Partition says how a partition stands here.
 func (c *Core) Partition(p int) Partition {
 	pt := &c.parts[p]
-	s := Partition{pt.phase, c.view.owner(p), pt.holder, pt.replica.to, false, pt.replica.snapshot.step == sent}
+	s := Partition{pt.phase, c.view.owner(p), pt.holder, pt.replica.to, false, c.seeded(p)}
 	switch {
 	case pt.phase == owner.Replica:
 		s.Phase, s.Copied = owner.None, true
@@ -67,11 +67,10 @@ func (c *Core) Awaited() (ids []membership.NodeID) {
 	return ids
 }
 
-// Unguarded counts the partitions that this node holds and of which no other has
-// everything: if it died now, counters would go with it.
+// Unguarded counts the partitions that this node holds and whose standby has no complete replica.
 func (c *Core) Unguarded() (n int) {
 	for p := range c.parts {
-		if pt := &c.parts[p]; pt.phase == owner.Holding && pt.replica.snapshot.step != sent {
+		if c.parts[p].phase == owner.Holding && !c.seeded(p) {
 			n++
 		}
 	}

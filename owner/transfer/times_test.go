@@ -19,7 +19,7 @@ func TestTimesFitTogether(t *testing.T) {
 		{slowAfter, FenceAfter, "a standby is bypassed before the node stops for lack of others"},
 		{silentTicks * batchAgain, silentAfter, "there are enough ticks to notice that it was this node that stood still"},
 		{FenceAfter, (replaceBeats - 1) * heartbeatEvery, "a pause that closes no fence moves no replica"},
-		{replaceBeats * heartbeatEvery, slowProbeBeats * heartbeatEvery, "a standby that answers only probes is replaced"},
+		{replaceBeats * heartbeatEvery, relapseBeats * heartbeatEvery, "a standby that answers only probes is replaced"},
 		{congestedReplaceBeats * heartbeatEvery, abandonBeats * heartbeatEvery, "a standby is replaced before it is abandoned"},
 		{deadGrace, askAgain * 5, "the dead are asked some times before they are given up"},
 		{FenceAfter + refusedFor, unseenFor, "a member that only others speak of is one that gossip would have shown, or dropped, by now"},

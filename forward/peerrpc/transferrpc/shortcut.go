@@ -48,7 +48,7 @@ func (s *Sender) UseShortcut(to Shortcut) {
 // takesShortcut reports whether m is one of the frequent, small messages, or has to stay ahead of them.
 //
 // After a handoff, the new owner sends an Ack to the old owner, and often the first replicas right behind it.
-// The old owner would refuse replicas that arrived first, and the counters would be without a replica for a while.
+// The old owner would refuse replicas that arrived first, and they would have to be sent again.
 //
 // A heartbeat that follows an unanswered heartbeat goes through gRPC. If the network is cut, the gRPC
 // connection then has unacknowledged data, so it is closed within seconds, and the Shortcut with it.
