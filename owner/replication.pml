@@ -5,7 +5,7 @@
  * ".ci/run model" checks the promises at the end of this file in every reachable state. It also plants each of the
  * faults below, and expects a broken promise. To see how a fault does harm, copy this file to an empty directory and run:
  *
- *	spin -DFAULT=obey_late_drop -DREPLACEMENTS=2 -search -bfs replication.pml
+ *	spin -DFAULT=obey_late_drop -DREPLACEMENTS=2 -search replication.pml
  *	spin -DFAULT=obey_late_drop -DREPLACEMENTS=2 -t -T -B replication.pml
  *
  * Batches, receipts, released counters, Ack and Drop can be delayed for any time. A message that is lost and
@@ -40,8 +40,13 @@
 #ifndef FREEZES
 #define FREEZES 0 /* the holder freezes, and its successor may reset the counter; at most 1, and not with a crash */
 #endif
+
+/* Setting these to false makes a search much cheaper. */
+#ifndef ALL_PLACEMENTS
+#define ALL_PLACEMENTS true /* false: start only from the first placement in init */
+#endif
 #ifndef DROPS
-#define DROPS true /* false: nodes keep their old replicas, which makes a check much cheaper */
+#define DROPS true /* false: nodes keep their old replicas */
 #endif
 
 /* Each planted fault breaks one rule of the protocol. */
@@ -475,8 +480,8 @@ init {
 	atomic {
 		if
 		:: owner = 2; standby = 0
-		:: owner = 0; standby = 2
-		:: owner = 2; standby = 3
+		:: ALL_PLACEMENTS -> owner = 0; standby = 2
+		:: ALL_PLACEMENTS -> owner = 2; standby = 3
 		fi;
 		printf("node %d holds the counter at 1, and node %d has the replica\n", owner, standby);
 		confirmed = 1;
