@@ -68,7 +68,7 @@ func (n *Node) collectors() []prometheus.Collector {
 			func() float64 { return float64(n.Memory) }),
 		gauge("ringlimit_partitions_acquiring", "Ring partitions that are assigned to this node but have not been handed off to it yet.",
 			func() float64 { return float64(n.Partitions().Acquiring) }),
-		gauge("ringlimit_partitions_unguarded", "Ring partitions on this node that have no complete replica. If the node crashes, counters in these partitions are lost.",
+		gauge("ringlimit_partitions_unguarded", "Ring partitions on this node that have no complete replica, or whose replica is in this node's zone although there is another zone.",
 			func() float64 { return float64(n.Partitions().Unguarded) }),
 		gauge("ringlimit_replication_lag_seconds", "Age of the oldest counter update that has not reached its replica, or 0 if there is none.",
 			func() float64 { return time.Duration(n.Partitions().Lag).Seconds() }),
