@@ -134,6 +134,9 @@ func (o *metering) mustKnowOfReset(at *node, m *meter) bool {
 	if !w.apart() {
 		return true
 	}
+	if w.held(m.partition, at) { // the holders of a split have not merged their counters yet
+		return false
+	}
 	tookOver := at.tookOver[m.partition]
 	return tookOver > m.resetAt && tookOver >= w.reconnected && w.touch(at, m.reset.from)
 }
