@@ -23,7 +23,7 @@ need_c_compiler() { have "${CC:-gcc}" || apt_install gcc libc6-dev; }
 need_npm() { have npm || apt_install --no-install-recommends npm; }
 need_promtool() { have promtool || apt_install --no-install-recommends prometheus; }
 need_python_venv() { python3 -c 'import ensurepip, venv' 2>/dev/null || apt_install python3-venv; }
-need_spin() { have spin gcc || apt_install --no-install-recommends spin gcc libc6-dev; }
+need_spin() { have spin gcc tcc || apt_install --no-install-recommends spin gcc tcc libc6-dev; }
 
 # Without these programs, or without root, the tests and scenarios that cut the network are skipped and report it.
 need_network_tools() {

@@ -15,7 +15,7 @@
  * The model makes these assumptions. The simulation in chaos/sim does without them.
  *
  *   - All nodes agree on the owner, and it changes during an acquisition only if it fails. So there is no Nack.
- *   - The network does not split, and another zone always has a node.
+ *   - The network does not split, and another zone always has a node. No stall lasts so long that a holder gives up waiting.
  *   - A frozen holder's fence closes before another node takes over, and its waiting checks time out.
  *   - One batch is in transit at a time. It arrives before it is confirmed or its stream ends, or never.
  *   - There are no disks, leases, holds or partial refunds, and nothing expires.
