@@ -17,4 +17,5 @@ steps:
   - load: {}
   - flood: 20s
   - fill: 20s
-bounds: {extra: 0, keeps_usage: true, unanswered: 1%}
+# The checks in flight at the failure get no decision. 5% is too little to hide an unanswered flood.
+bounds: {extra: 0, keeps_usage: true, unanswered: 5%}

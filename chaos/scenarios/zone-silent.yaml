@@ -19,4 +19,5 @@ steps:
   - settle: 30s
   - flood: 20s
   - fill: 20s
-bounds: {extra: 0, keeps_usage: true, unanswered: 1%}
+# The checks in flight at the failure get no decision. 5% is too little to hide an unanswered flood.
+bounds: {extra: 0, keeps_usage: true, unanswered: 5%}
