@@ -187,6 +187,9 @@ func (h *holder) ended() bool {
 	for _, r := range slices.Clone(h.requests) {
 		r.end(limit.AsHeld)
 	}
+	if h.n.w.metering != nil && h.n.w.now-h.leaving <= patience {
+		return false // its last checks may still fall back; see forward.Router.AwaitAnswers
+	}
 	if !h.hasReported() && h.n.w.now-h.leaving < settleTime {
 		return false
 	}
