@@ -65,12 +65,11 @@ func (w *world) post(from *node, to *node, m transfer.Message) {
 		sentWithoutMarks(m)
 	}
 	self := from.core.Self()
-	run, sent := from.boots, w.now
+	run := from.boots
 	w.carry(from, to, datagram,
 		func() {
 			if to.beside(self.ID) {
 				to.core.Receive(to.clock(), self.ID, self.Boot, m)
-				w.noteDelay(to, m, sent)
 				to.perform()
 			}
 		},

@@ -221,7 +221,6 @@ type history struct {
 	limitless *limit.Rule // a bucket has none: it cannot be more than empty
 	state     limit.State
 	times     []int64
-	delay     delay
 }
 
 func newHistory(rule *limit.Rule) history {
@@ -244,15 +243,14 @@ func (h *history) add(now int64) {
 // little later than it did.
 func (h *history) free(now int64) bool {
 	window := int64(h.rule.Window)
-	late := transit + h.delay.total()
 	switch h.rule.Algorithm {
 	case limit.FixedWindow:
 		since := now % window
-		return since > late && since < window-late && h.after(now-since-late) < h.rule.Limit
+		return since > transit && since < window-transit && h.after(now-since-transit) < h.rule.Limit
 	case limit.SlidingWindowLog:
-		return h.after(now-window-late) < h.rule.Limit
+		return h.after(now-window-transit) < h.rule.Limit
 	}
-	slack := 2 + 2*(late*h.rule.Limit+window-1)/window
+	slack := 2 + 2*(transit*h.rule.Limit+window-1)/window
 	return h.rule.Peek(h.state, now, min(slack, h.rule.Capacity())).Allowed
 }
 

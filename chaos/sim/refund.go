@@ -162,7 +162,7 @@ func (r *reference) refund(st *step) {
 // undone returns the most that a check found less than a counter would have had with all charges and all
 // answered refunds.
 func (k *key) undone() (most int64) {
-	h := history{rule: k.old, delay: k.charged.delay}
+	h := history{rule: k.old}
 	doubtful := k.doubtful(int64(k.old.Window))
 	for _, st := range k.steps {
 		switch {
@@ -186,17 +186,16 @@ func (k *key) undone() (most int64) {
 // sureRoom returns the room that there is even if every charge had come a little later than it did.
 func (h *history) sureRoom(now, doubtful int64) int64 {
 	window := int64(h.rule.Window)
-	late := transit + h.delay.total()
-	room := h.rule.Peek(h.state, now, 1).Remaining - 2 - 2*(late*h.rule.Limit+window-1)/window
+	room := h.rule.Peek(h.state, now, 1).Remaining - 2 - 2*(transit*h.rule.Limit+window-1)/window
 	switch since := now % window; {
 	case h.rule.Algorithm == limit.SlidingWindowLog:
-		return h.rule.Limit - h.after(now-window-late)
+		return h.rule.Limit - h.after(now-window-transit)
 	case h.rule.Algorithm == limit.SlidingWindowCounter:
 		return room - doubtful
 	case h.rule.Algorithm != limit.FixedWindow:
 		return room
-	case since > late && since < window-transit:
-		return h.rule.Limit - h.after(now-since-late)
+	case since > transit && since < window-transit:
+		return h.rule.Limit - h.after(now-since-transit)
 	}
 	return 0
 }

@@ -74,3 +74,17 @@ func withoutMarks(entries []owner.Entry) []owner.Entry {
 	}
 	return entries
 }
+
+func chunksOf(m transfer.Message) (chunks []*transfer.Chunk) {
+	switch m := m.(type) {
+	case *transfer.Replicate:
+		for i := range m.Batches {
+			chunks = append(chunks, &m.Batches[i].Chunk)
+		}
+	case *transfer.AcquireReply:
+		for i := range m.Answers {
+			chunks = append(chunks, &m.Answers[i].Chunk)
+		}
+	}
+	return chunks
+}

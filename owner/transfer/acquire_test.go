@@ -84,7 +84,7 @@ func TestReplicasArePulled(t *testing.T) {
 	r := q.Ring()
 	for k := range partitions {
 		if r.Nodes()[r.Owner(k)] == "b" {
-			q.hear("b", &Replicate{[]Batch{{Partition: k, Stream: 1, Number: 1}}})
+			q.hear("b", &Replicate{Batches: []Batch{{Partition: k, Stream: 1, Number: 1}}})
 			q.hear("c", &Acquire{Asks: []Ask{{Partition: k, Attempt: 1, Pull: true}}})
 			if part := said[*AcquireReply](q, "c")[0].Answers[0]; part.Status != Copied || !part.Pulled {
 				t.Errorf("a copy is answered %+v", part)

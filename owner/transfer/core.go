@@ -198,11 +198,12 @@ func (c *Core) Receive(now int64, from membership.NodeID, boot membership.BootID
 	}
 	switch m := m.(type) {
 	case *Heartbeat:
+		c.observeDelay(from, boot, m.At)
 		c.handleHeartbeat(from, m)
 	case *HeartbeatReply:
 		c.handleHeartbeatReply(from, boot, m)
 	case *Replicate:
-		c.handleReplicate(from, m)
+		c.handleReplicate(from, boot, m)
 	case *ReplicateReply:
 		c.handleReplicateReply(from, boot, m)
 	case *Drop:

@@ -481,7 +481,7 @@ func TestFence(t *testing.T) {
 		t.Errorf("it may decide until %d", p.DecideUntil()-p.now)
 	}
 	p.now += int64(1500 * time.Millisecond)
-	p.hear("b", &Replicate{[]Batch{{Partition: mine[0], Stream: 1, Number: 1}}})
+	p.hear("b", &Replicate{Batches: []Batch{{Partition: mine[0], Stream: 1, Number: 1}}})
 	p.want(owner.Released, mine...)
 	if len(said[*ReplicateReply](p, "b")) != 0 {
 		t.Error("it keeps a copy that has waited")
@@ -533,7 +533,7 @@ func TestNonsenseDoesNoHarm(t *testing.T) {
 			&Acquire{Asks: []Ask{{Partition: i}}}, &AcquireReply{Answers: []Answer{{Partition: i}}},
 			&Ack{[]Release{{Partition: i}}}, &Nack{[]Release{{Partition: i}}},
 			&Offer{Releases: []Release{{Partition: i, Boot: 1}}, Replicas: []int{i}, Disks: []int{i}},
-			&Replicate{[]Batch{{Partition: i}}}, &ReplicateReply{[]Receipt{{Partition: i}}}, &Drop{Partitions: []int{i}},
+			&Replicate{Batches: []Batch{{Partition: i}}}, &ReplicateReply{[]Receipt{{Partition: i}}}, &Drop{Partitions: []int{i}},
 			&HeartbeatReply{At: p.now + 1},
 		} {
 			p.hear("b", m)
@@ -550,7 +550,7 @@ func TestUnusableCountersAreComplainedOf(t *testing.T) {
 	}
 	i := owned(t, "a", "b", "c")[0]
 	p.wants = nil
-	p.hear("b", &Replicate{[]Batch{{Partition: i, Stream: 1, Number: 1, Chunk: Chunk{Entries: []owner.Entry{{Rule: rule}}}}}})
+	p.hear("b", &Replicate{Batches: []Batch{{Partition: i, Stream: 1, Number: 1, Chunk: Chunk{Entries: []owner.Entry{{Rule: rule}}}}}})
 	if !slices.ContainsFunc(p.wants, func(a Action) bool { c, ok := a.(Complain); return ok && c.Err != nil }) {
 		t.Errorf("no complaint in %+v", p.wants)
 	}

@@ -240,7 +240,7 @@ func TestLeavingWithADiskThatNobodyWants(t *testing.T) {
 	if p.Drained() {
 		t.Error("it goes before b, which serves now, has read the disk")
 	}
-	p.hear("b", &Replicate{[]Batch{{Partition: 1, Stream: 1, Number: 1}}})
+	p.hear("b", &Replicate{Batches: []Batch{{Partition: 1, Stream: 1, Number: 1}}})
 	p.Refused(p.now, "b")
 	if _, copies := p.Left(); copies != 1 {
 		t.Errorf("%d copies would go with it, not the one that b has sent", copies)

@@ -10,6 +10,7 @@
 //	core       events in, actions out
 //	message    what nodes say to each other
 //	outgoing   messages of one event, collected for each node
+//	transit    how long a message with counters was held up
 //	store      what a core needs of the table of counters
 //	status     what can be seen of a core
 //

@@ -123,13 +123,13 @@ func TestTheReceiverMakesRoom(t *testing.T) {
 	r := p.Ring()
 	theirs := slices.IndexFunc([]int{0, 1, 2, 3, 4, 5, 6, 7}, func(i int) bool { return r.Nodes()[r.Owner(i)] != "a" })
 	for n, c := range chunks {
-		p.hear("b", &Replicate{[]Batch{{Partition: theirs, Stream: 1, Number: uint64(n + 1), Chunk: c}}})
+		p.hear("b", &Replicate{Batches: []Batch{{Partition: theirs, Stream: 1, Number: uint64(n + 1), Chunk: c}}})
 	}
 	want := []string{"expect 4, 24 bytes", "import 2", "import 2"}
 	if !slices.Equal(store.told, want) {
 		t.Errorf("a copy: %q", store.told)
 	}
-	p.hear("b", &Replicate{[]Batch{{Partition: theirs, Stream: 2, Number: 1, Chunk: chunks[0]}}})
+	p.hear("b", &Replicate{Batches: []Batch{{Partition: theirs, Stream: 2, Number: 1, Chunk: chunks[0]}}})
 	if last := store.told[len(want):]; !slices.Equal(last, []string{"expect 0, 0 bytes", "import 2"}) {
 		t.Errorf("the same again: %q", last)
 	}

@@ -57,13 +57,13 @@ func (c *Core) sendBatches(to membership.NodeID, batches []Batch) {
 		m.replicated = c.now
 	}
 	fill(batches, min(c.cfg.Chunk, replicateMost), func(b *Batch) int { return weight(b.Chunk.Entries) }, func(some []Batch) {
-		c.send(to, &Replicate{some})
+		c.send(to, &Replicate{some, c.now})
 	})
 }
 
 func (c *Core) sendAnswers(to membership.NodeID, answers []Answer) {
 	fill(answers, c.cfg.Chunk, func(a *Answer) int { return weight(a.Chunk.Entries) + len(a.Chunk.Holds) }, func(some []Answer) {
-		c.send(to, &AcquireReply{c.view.list(c.now), some})
+		c.send(to, &AcquireReply{c.view.list(c.now), some, c.now})
 	})
 }
 

@@ -67,7 +67,7 @@ func TestAnAckReleasesRepliesOnlyFromAnotherZone(t *testing.T) {
 		p.chargeSync(t, i, "new")
 		p.hear("c", &Ack{[]Release{{i, 1, p.ask("c", i, true).Release}}})
 		p.want(owner.Replica, i)
-		p.hear("b", &Replicate{[]Batch{{Partition: i}}}) // a late batch from an earlier holder
+		p.hear("b", &Replicate{Batches: []Batch{{Partition: i}}}) // a late batch from an earlier holder
 		if got := len(p.replied()); got != want {
 			t.Errorf("new holder in zone %s: %d replies at the Ack, want %d", zone, got, want)
 		}

@@ -15,7 +15,7 @@ import (
 func TestAHolderIsNoStandby(t *testing.T) {
 	p, i := holder(t)
 	copied := func() Receipt {
-		p.hear("b", &Replicate{[]Batch{{Partition: i, Stream: 3, Number: 4}}})
+		p.hear("b", &Replicate{Batches: []Batch{{Partition: i, Stream: 3, Number: 4}}})
 		return said[*ReplicateReply](p, "b")[0].Receipts[0]
 	}
 	want := Receipt{Partition: i, Stream: 3, Number: 4, Refused: true}
@@ -217,7 +217,7 @@ func TestADropDeletesNothingThatCameAfterItsOffer(t *testing.T) {
 		return offers[slices.IndexFunc(offers, func(m *Offer) bool { return m.At > p.parts[i].keptAt })].At
 	}
 	late := &Drop{Partitions: []int{i}, OfferedAt: offer()}
-	p.hear("c", &Replicate{[]Batch{{Partition: i, Stream: 1, Number: 1}}})
+	p.hear("c", &Replicate{Batches: []Batch{{Partition: i, Stream: 1, Number: 1}}})
 	p.hear("c", late)
 	p.want(owner.Replica, i)
 	p.hear("c", &Drop{Partitions: []int{i}, OfferedAt: offer()})
@@ -232,7 +232,7 @@ func TestALateDropDeletesNoReplicaThatIsNeeded(t *testing.T) {
 		if r.Nodes()[r.Owner(i)] != "c" {
 			continue
 		}
-		p.hear("c", &Replicate{[]Batch{{Partition: i, Stream: 1, Number: 1}}})
+		p.hear("c", &Replicate{Batches: []Batch{{Partition: i, Stream: 1, Number: 1}}})
 		p.hear("d", &Drop{Partitions: []int{i}})
 		if !p.Partition(i).Copied {
 			t.Errorf("partition %d: it obeys another than the owner", i)
@@ -259,7 +259,7 @@ func TestReplicasAreOfferedLessAndLess(t *testing.T) {
 	r := p.Ring()
 	for i := range partitions {
 		if r.Nodes()[r.Owner(i)] == "b" {
-			p.hear("b", &Replicate{[]Batch{{Partition: i, Stream: 1, Number: 1}}})
+			p.hear("b", &Replicate{Batches: []Batch{{Partition: i, Stream: 1, Number: 1}}})
 		}
 	}
 	offers := func(d time.Duration) (n int) {

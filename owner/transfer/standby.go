@@ -8,19 +8,20 @@ import (
 // handleReplicate keeps a replica of what another holds. Not behind a closed fence: what
 // has waited there would seem younger than it is. It is sent again. A node that is about to exit
 // confirms nothing either.
-func (c *Core) handleReplicate(from membership.NodeID, m *Replicate) {
+func (c *Core) handleReplicate(from membership.NodeID, boot membership.BootID, m *Replicate) {
 	if c.fence.closed || c.departed {
 		return
 	}
+	delay := c.observeDelay(from, boot, m.At)
 	back := &ReplicateReply{Receipts: make([]Receipt, 0, len(m.Batches))}
-	for i := range m.Batches {
-		b := &m.Batches[i]
+	for _, b := range m.Batches {
 		if b.Partition < 0 || b.Partition >= len(c.parts) {
 			continue
 		}
 		e := Receipt{Partition: b.Partition, Stream: b.Stream, Number: b.Number}
 		if e.Refused = c.parts[b.Partition].decided(); !e.Refused {
-			c.keep(from, b)
+			b.Chunk = c.aged(b.Chunk, delay)
+			c.keep(from, &b)
 		}
 		back.Receipts = append(back.Receipts, e)
 	}

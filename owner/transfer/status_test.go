@@ -29,7 +29,7 @@ func TestStatus(t *testing.T) {
 	r := p.Ring()
 	for other := range partitions {
 		if r.Nodes()[r.Owner(other)] == "b" {
-			p.hear("b", &Replicate{[]Batch{{Partition: other, Stream: 1, Number: 1}}})
+			p.hear("b", &Replicate{Batches: []Batch{{Partition: other, Stream: 1, Number: 1}}})
 			if got, want := p.Partition(other), (Partition{owner.None, "b", "b", "", true, false}); got != want {
 				t.Errorf("a copy: %+v", got)
 			}
@@ -120,7 +120,7 @@ func TestDrained(t *testing.T) {
 			kept = i
 		}
 	}
-	p.hear("b", &Replicate{[]Batch{{Partition: kept, Stream: 1, Number: 1}}})
+	p.hear("b", &Replicate{Batches: []Batch{{Partition: kept, Stream: 1, Number: 1}}})
 	p.Become(p.now, membership.Draining)
 	p.pass(time.Millisecond)
 	for _, i := range mine {
@@ -155,7 +155,7 @@ func TestDrained(t *testing.T) {
 	if !p.Drained() {
 		t.Error("it has given everything away")
 	}
-	p.hear("b", &Replicate{[]Batch{{Partition: kept, Stream: 1, Number: 1}}}) // it was late
+	p.hear("b", &Replicate{Batches: []Batch{{Partition: kept, Stream: 1, Number: 1}}}) // it was late
 	p.pass(time.Duration(offerEvery))
 	if len(said[*Offer](p, "b")) == 0 {
 		t.Error("what came late stays")
@@ -211,7 +211,7 @@ func TestPartitionShowsAReplica(t *testing.T) {
 	p := newPeer(t, record("b", membership.Serving))
 	i := owned(t, "a", "b")[0]
 	p.shows(record("b", membership.Serving))
-	p.hear("b", &Replicate{[]Batch{{Partition: i, Stream: 1, Number: 1}}})
+	p.hear("b", &Replicate{Batches: []Batch{{Partition: i, Stream: 1, Number: 1}}})
 	if s := p.Partition(i); s.Phase != owner.Acquiring || !s.Copied {
 		t.Errorf("while it acquires: %+v", s)
 	}

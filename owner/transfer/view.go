@@ -38,6 +38,7 @@ type member struct {
 	replicated int64  // when this node last sent it counters to keep as a standby
 	gossiped   bool   // gossip has shown it, so this node has learned its address
 	zone       string // as gossip has shown it
+	clock      peerClock
 	stall      stall
 }
 

@@ -2752,6 +2752,7 @@ type AcquireReply struct {
 	// Another node may have decided since the sender released the counters, so refunds may be taken
 	// out of them. Version 0.4.0 neither sends nor reads it.
 	Doubts        []bool `protobuf:"varint,9,rep,packed,name=doubts,proto3" json:"doubts,omitempty"`
+	At            int64  `protobuf:"fixed64,10,opt,name=at,proto3" json:"at,omitempty"` // as in Replicate
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2847,6 +2848,13 @@ func (x *AcquireReply) GetDoubts() []bool {
 		return x.Doubts
 	}
 	return nil
+}
+
+func (x *AcquireReply) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
 }
 
 // Releases names counters as they were when a node stopped deciding with them. It is the content
@@ -3012,11 +3020,14 @@ func (x *Offer) GetAt() int64 {
 // While the standby is silent, the batches go to a substitute, and the standby gets a message without
 // batches at every heartbeat. Its reply shows that it takes batches again.
 type Replicate struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Partitions    []uint32               `protobuf:"varint,1,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
-	Streams       []uint64               `protobuf:"varint,2,rep,packed,name=streams,proto3" json:"streams,omitempty"`  // the holder's number for this standby
-	Numbers       []uint64               `protobuf:"fixed64,3,rep,packed,name=numbers,proto3" json:"numbers,omitempty"` // of the batch in the stream; never left out
-	Chunks        *Chunks                `protobuf:"bytes,4,opt,name=chunks,proto3" json:"chunks,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Partitions []uint32               `protobuf:"varint,1,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
+	Streams    []uint64               `protobuf:"varint,2,rep,packed,name=streams,proto3" json:"streams,omitempty"`  // the holder's number for this standby
+	Numbers    []uint64               `protobuf:"fixed64,3,rep,packed,name=numbers,proto3" json:"numbers,omitempty"` // of the batch in the stream; never left out
+	Chunks     *Chunks                `protobuf:"bytes,4,opt,name=chunks,proto3" json:"chunks,omitempty"`
+	// When the counters were copied, by the sender's clock. The receiver ages the counters of a message
+	// that took longer than the sender's other messages. Version 0.4.0 neither sends nor reads it.
+	At            int64 `protobuf:"fixed64,5,opt,name=at,proto3" json:"at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3077,6 +3088,13 @@ func (x *Replicate) GetChunks() *Chunks {
 		return x.Chunks
 	}
 	return nil
+}
+
+func (x *Replicate) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
 }
 
 // ReplicateReply acknowledges Replicate. The holder then gives the answers that waited for it.
@@ -4866,7 +4884,7 @@ const file_peer_proto_rawDesc = "" +
 	"\battempts\x18\x04 \x03(\x06R\battempts\x12\x14\n" +
 	"\x05pulls\x18\x05 \x03(\bR\x05pulls\x12\x1a\n" +
 	"\breleases\x18\x06 \x03(\x04R\breleases\x12\x14\n" +
-	"\x05froms\x18\a \x03(\x06R\x05froms\"\xb1\x02\n" +
+	"\x05froms\x18\a \x03(\x06R\x05froms\"\xc1\x02\n" +
 	"\fAcquireReply\x124\n" +
 	"\arecords\x18\x01 \x01(\v2\x1a.ringlimit.peer.v1.RecordsR\arecords\x12\x1e\n" +
 	"\n" +
@@ -4878,7 +4896,9 @@ const file_peer_proto_rawDesc = "" +
 	"\x05froms\x18\x06 \x03(\x06R\x05froms\x12\x16\n" +
 	"\x06pulled\x18\a \x03(\bR\x06pulled\x121\n" +
 	"\x06chunks\x18\b \x01(\v2\x19.ringlimit.peer.v1.ChunksR\x06chunks\x12\x16\n" +
-	"\x06doubts\x18\t \x03(\bR\x06doubts\"Z\n" +
+	"\x06doubts\x18\t \x03(\bR\x06doubts\x12\x0e\n" +
+	"\x02at\x18\n" +
+	" \x01(\x10R\x02at\"Z\n" +
 	"\bReleases\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\rR\n" +
@@ -4890,14 +4910,15 @@ const file_peer_proto_rawDesc = "" +
 	"\breleases\x18\x02 \x01(\v2\x1b.ringlimit.peer.v1.ReleasesR\breleases\x12\x1a\n" +
 	"\breplicas\x18\x03 \x03(\rR\breplicas\x12\x14\n" +
 	"\x05disks\x18\x04 \x03(\rR\x05disks\x12\x0e\n" +
-	"\x02at\x18\x05 \x01(\x03R\x02at\"\x92\x01\n" +
+	"\x02at\x18\x05 \x01(\x03R\x02at\"\xa2\x01\n" +
 	"\tReplicate\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\rR\n" +
 	"partitions\x12\x18\n" +
 	"\astreams\x18\x02 \x03(\x04R\astreams\x12\x18\n" +
 	"\anumbers\x18\x03 \x03(\x06R\anumbers\x121\n" +
-	"\x06chunks\x18\x04 \x01(\v2\x19.ringlimit.peer.v1.ChunksR\x06chunks\"~\n" +
+	"\x06chunks\x18\x04 \x01(\v2\x19.ringlimit.peer.v1.ChunksR\x06chunks\x12\x0e\n" +
+	"\x02at\x18\x05 \x01(\x10R\x02at\"~\n" +
 	"\x0eReplicateReply\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\rR\n" +

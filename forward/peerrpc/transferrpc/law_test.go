@@ -47,7 +47,7 @@ func (d drawer) message() transfer.Message {
 	case 1:
 		return &transfer.Acquire{Records: d.records(), Refusing: d.nodes(), Asks: list(d, "asks", 5, d.ask)}
 	case 2:
-		return &transfer.AcquireReply{Records: d.records(), Answers: list(d, "answers", 4, d.part)}
+		return &transfer.AcquireReply{Records: d.records(), Answers: list(d, "answers", 4, d.part), At: rapid.Int64().Draw(d.t, "at")}
 	case 3:
 		return &transfer.Ack{Releases: list(d, "releases", 4, d.release)}
 	case 4:
@@ -59,7 +59,7 @@ func (d drawer) message() transfer.Message {
 			At: rapid.Int64().Draw(d.t, "at"),
 		}
 	case 6:
-		return &transfer.Replicate{Batches: list(d, "batches", 4, d.copy)}
+		return &transfer.Replicate{Batches: list(d, "batches", 4, d.copy), At: rapid.Int64().Draw(d.t, "at")}
 	case 7:
 		return &transfer.ReplicateReply{Receipts: list(d, "receipts", 4, d.receipt)}
 	case 8:

@@ -114,6 +114,7 @@ func (e *encoder) acquireReply(m *transfer.AcquireReply) *peerpb.AcquireReply {
 		Pulled:     column(m.Answers, func(a *transfer.Answer) bool { return a.Pulled }),
 		Doubts:     column(m.Answers, func(a *transfer.Answer) bool { return a.Doubt }),
 		Chunks:     e.chunks(keyColumn(m.Answers, func(a *transfer.Answer) *transfer.Chunk { return &a.Chunk })),
+		At:         m.At,
 	}
 }
 
@@ -126,7 +127,7 @@ func (d *decoder) acquireReply(m *peerpb.AcquireReply) transfer.Message {
 	}
 	chunks := d.chunks(m.GetChunks(), n)
 	defer chunks.end()
-	return &transfer.AcquireReply{Records: records, Answers: rows(n, func(i int, to *transfer.Answer) bool {
+	return &transfer.AcquireReply{Records: records, At: m.GetAt(), Answers: rows(n, func(i int, to *transfer.Answer) bool {
 		status := at(m.GetStatuses(), i)
 		*to = transfer.Answer{
 			Partition: int(at(m.GetPartitions(), i)), Attempt: m.GetAttempts()[i], Status: transfer.Status(status),
@@ -179,6 +180,7 @@ func (e *encoder) replicate(m *transfer.Replicate) *peerpb.Replicate {
 		Streams:    column(m.Batches, func(c *transfer.Batch) uint64 { return c.Stream }),
 		Numbers:    keyColumn(m.Batches, func(c *transfer.Batch) uint64 { return c.Number }),
 		Chunks:     e.chunks(keyColumn(m.Batches, func(c *transfer.Batch) *transfer.Chunk { return &c.Chunk })),
+		At:         m.At,
 	}
 }
 
@@ -189,7 +191,7 @@ func (d *decoder) replicate(m *peerpb.Replicate) transfer.Message {
 	}
 	chunks := d.chunks(m.GetChunks(), n)
 	defer chunks.end()
-	return &transfer.Replicate{Batches: rows(n, func(i int, to *transfer.Batch) bool {
+	return &transfer.Replicate{At: m.GetAt(), Batches: rows(n, func(i int, to *transfer.Batch) bool {
 		*to = transfer.Batch{
 			Partition: int(at(m.GetPartitions(), i)), Stream: at(m.GetStreams(), i), Number: m.GetNumbers()[i],
 			Chunk: chunks.next(i, at(m.GetPartitions(), i)),
