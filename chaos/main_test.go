@@ -79,7 +79,7 @@ func TestBadInput(t *testing.T) {
 
 func TestList(t *testing.T) {
 	var out, problems bytes.Buffer
-	if code := run(t.Context(), nil, &out, &problems); code != exitHeld {
+	if code := run(t.Context(), []string{}, &out, &problems); code != exitHeld {
 		t.Fatalf("exit %d: %s", code, problems.String())
 	}
 	if lines := strings.Count(out.String(), "\n"); lines != len(names()) || lines == 0 {
