@@ -72,7 +72,7 @@ func (t *Table) countMarks(more int) {
 // mayMark reports whether there is room for the mark of a refund. No mark is dropped to make room, because its
 // copies would then take later charges for refunded.
 func (t *Table) mayMark(p *partition, c *Call) bool {
-	if _, marked := p.marks[c.ID]; marked || c.resets() {
+	if _, marked := p.marks[c.ID]; marked {
 		return true
 	}
 	room := t.memory.max / markShare
@@ -98,7 +98,12 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 		// Another copy may have charges that never reached this node, so the mark covers a full counter. That is
 		// twice the capacity, because a sliding counter has two windows.
 		units := max(1, used+excess, 2*rule.Capacity(), 2*c.Rule.Capacity())
-		t.setMark(p, s.id, p.marks[s.id].AddReset(now, units, max(freshAt, c.Rule.ExpiresAt(now))))
+		until := max(now, freshAt)
+		fullUntil := c.Rule.ExpiresAt(now)
+		if fullUntil > until && t.keepAsTombstone(p, s, c.Counter) {
+			until = fullUntil
+		}
+		t.setMark(p, s.id, p.marks[s.id].AddReset(now, units, until))
 	case returned > 0 && !t.marking.off && t.mayMark(p, c):
 		t.setMark(p, s.id, p.marks[s.id].Add(now, returned, used+excess, freshAt))
 	}

@@ -14,7 +14,7 @@ const (
 	Copied Origin = iota
 	// Streamed is a copy from the holder to its standby. The holder has merged all that the standby had before.
 	Streamed
-	// Firsthand is a copy that a holder has decided with, or that a version without marks has sent or written.
+	// Firsthand is a copy from another cluster or a backup, or that a version without marks has sent or written.
 	// No refund is taken out of it, because it may have been charged where that refund was not known.
 	Firsthand
 	// HandedOff is the copy that a holder has released to this node. It counts as firsthand, unless this node

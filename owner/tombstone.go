@@ -1,9 +1,9 @@
 package owner
 
-// A tombstone is an empty counter that was created only to carry the mark of a reset. The holder may lack a counter
-// that has usage elsewhere: on a frozen node, on a disk, or in a fallback report.
+// A tombstone is a counter that is created, or kept after its usage would have expired, only to carry the mark of a
+// reset. There may be usage that the holder lacks: on a frozen node, on a disk, or in a fallback report.
 //
-// Most resets of absent counters have no such usage, for example when an application resets a limit at every login.
+// Most resets have no such usage, for example when an application resets a limit at every login.
 // So tombstones have a small budget of their own. A counter stays in that budget until its mark expires.
 
 // tombstoneShare limits tombstones to 1/32 of the memory.
@@ -14,8 +14,7 @@ func tombstoneBytes(name []byte) int64 { return markBytes + 2*(slotSize+int64(na
 
 // createTombstone creates the absent counter of a reset. It returns nil if there is no room.
 func (t *Table) createTombstone(p *partition, now int64, c *Call) *slot {
-	needed := t.marking.tombstoneBytes.Load() + tombstoneBytes(c.Counter)
-	if needed > t.memory.max/tombstoneShare || t.memory.tight() {
+	if !t.hasRoomForTombstone(c.Counter) {
 		return nil
 	}
 	s, err := t.slotFor(p, now, c, withinBound)
@@ -26,7 +25,20 @@ func (t *Table) createTombstone(p *partition, now int64, c *Call) *slot {
 	return s
 }
 
-// addTombstone counts a new counter toward the budget for tombstones.
+// keepAsTombstone makes an existing counter a tombstone, and reports false if there is no room.
+func (t *Table) keepAsTombstone(p *partition, s *slot, name []byte) bool {
+	if s.rule&tombstone == 0 && t.hasRoomForTombstone(name) {
+		t.addTombstone(p, s, name)
+	}
+	return s.rule&tombstone != 0
+}
+
+func (t *Table) hasRoomForTombstone(name []byte) bool {
+	needed := t.marking.tombstoneBytes.Load() + tombstoneBytes(name)
+	return needed <= t.memory.max/tombstoneShare && !t.memory.tight()
+}
+
+// addTombstone counts a counter toward the budget for tombstones.
 func (t *Table) addTombstone(p *partition, s *slot, name []byte) {
 	s.rule |= tombstone
 	t.countTombstoneBytes(p, tombstoneBytes(name))

@@ -1,6 +1,7 @@
 package owner
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -53,6 +54,26 @@ func TestTombstonesAreBounded(t *testing.T) {
 		}
 		check(t, holder.Table)
 	}
+}
+
+// One token refills in 15 minutes, but a whole bucket takes a day.
+func TestACheckAndAResetAtEveryLoginDoNotFillTheTable(t *testing.T) {
+	const memory = 1 << 20
+	table := holding(Config{Partitions: 1, Memory: memory})
+	rule, now := mustRule(t, per(100, 24*time.Hour, limit.TokenBucket)), minuteStart
+	for user := range 6000 {
+		now += int64(time.Second)
+		name := fmt.Sprint("user", user)
+		decide(t, table, now, on(table, name, rule))
+		decide(t, table, now, with(on(table, name, rule), limit.Refund, limit.MaxCost))
+		if user%100 == 0 {
+			table.Sweep(now, 1)
+		}
+	}
+	if s := table.Stats(); s.Bytes > memory/3 {
+		t.Errorf("after the logins: %+v", s)
+	}
+	check(t, table)
 }
 
 func TestTombstonesLeaveTheLastMemoryToCounters(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Version 0.3.0 reads only hours, so days and weeks must not reach the disk or other nodes.
+// Earlier releases store hours, so days and weeks must not reach the disk or other nodes.
 func TestDaysAreStoredAsHours(t *testing.T) {
 	const text = `
 tiers:

@@ -36,7 +36,7 @@ func Parse(text string) (time.Duration, error) {
 }
 
 // Standard rewrites a duration with days or weeks so that [time.ParseDuration] accepts it: 7d becomes 168h. It returns
-// any other text unchanged. Use it for text that is stored or sent to other nodes, because version 0.3.0 knows neither unit.
+// any other text unchanged. Use it for text that is stored or sent to other nodes, so that equal rules have equal text in every release.
 func Standard(text string) string {
 	d, err := Parse(text)
 	switch {

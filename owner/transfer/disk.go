@@ -93,7 +93,7 @@ func (c *Core) offerSkipped(p int) {
 // offerMarkedReplicas is for a node that may have been declared dead, but will never hear of it. Most such nodes
 // were only slow, so they offer no more than is necessary.
 func (c *Core) offerMarkedReplicas() {
-	store, ok := c.cfg.Store.(interface{ HasMarks(partition int) bool })
+	store, ok := c.cfg.Store.(markStore)
 	if !ok {
 		return
 	}

@@ -33,7 +33,7 @@
 //	placement  which node gets a partition's replica, and which node substitutes for it
 //	replicate  the holder's side: batches and their receipts
 //	stall      nodes that do not confirm batches
-//	refusal    nodes that refuse them
+//	refusal    nodes that refuse batches
 //	snapshot   the counters that a standby lacks, a few partitions at a time
 //	standby    the standby's side: the replicas that this node keeps
 //	disk       replicas that it has read from its disk

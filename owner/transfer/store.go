@@ -69,6 +69,7 @@ func (k *Chunk) setOrigin(from owner.Origin) {
 
 // markStore is a Store that keeps marks, as an owner.Table does.
 type markStore interface {
+	HasMarks(partition int) bool
 	VoidMarks(until int64)
 	MarksVoidUntil(now int64) int64
 }
