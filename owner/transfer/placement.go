@@ -88,7 +88,7 @@ func (c *Core) recipient(p int) membership.NodeID {
 // standbyMember returns the process that is the partition's standby, or nil if that process is gone.
 func (c *Core) standbyMember(p int) *member {
 	r := &c.parts[p].replica
-	m := c.view.find(r.to)
+	m := c.view.findAt(&r.index, r.to)
 	if m == nil || m.Boot != r.boot || m.gone(c.now) {
 		return nil
 	}

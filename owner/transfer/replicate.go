@@ -23,6 +23,7 @@ func (SendReplies) action() {}
 type replica struct {
 	to       membership.NodeID // the standby; empty if there is none
 	boot     membership.BootID
+	index    int // where the standby was last found in the view
 	stream   uint64
 	snapshot snapshot
 

@@ -1,9 +1,10 @@
 package transfer
 
 import (
-	"cmp"
 	"math"
 	"slices"
+	"sort"
+	"strings"
 
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/ring"
@@ -96,8 +97,9 @@ func (v *view) findAt(index *int, id membership.NodeID) *member {
 	return &v.members[i]
 }
 
+// search avoids slices.BinarySearchFunc, which would copy a whole member for each comparison.
 func (v *view) search(id membership.NodeID) (int, bool) {
-	return slices.BinarySearchFunc(v.members, id, func(m member, id membership.NodeID) int { return cmp.Compare(m.ID, id) })
+	return sort.Find(len(v.members), func(i int) int { return strings.Compare(string(id), string(v.members[i].ID)) })
 }
 
 // put stores a record that is new or newer than what is known. It reports
