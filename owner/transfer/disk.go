@@ -14,12 +14,13 @@ const diskOffers = 100
 // disk is about those counters of a partition that were read from this node's disk, or carried
 // over from another cluster. They are part of the replica here, but the owner may lack them.
 type disk struct {
-	offers int               // to be made yet; 0: there are no such counters
-	asker  membership.NodeID // who has asked for the replica since they were read, and will pull it
-	puller membership.NodeID // who has begun to
-	pulled bool              // and has got all of it
-	alone  bool              // no holder has sent any of the replica: all of it stays on the disk
-	later  []written         // read while the partition was released
+	offers     int               // to be made yet; 0: there are no such counters
+	asker      membership.NodeID // who has asked for the replica since they were read, and will pull it
+	puller     membership.NodeID // who has begun to
+	pullerBoot membership.BootID
+	pulled     bool      // and has got all of it, or has sent all of it itself
+	alone      bool      // no holder has sent any of the replica: all of it stays on the disk
+	later      []written // read while the partition was released
 }
 
 // written is counters as they were at a time.
@@ -72,20 +73,18 @@ func (c *Core) keepDisk(p int, w written) {
 		c.restartSnapshot(p)
 		return
 	}
-	pt.disk.startOffers()
-}
-
-// startOffers has the replica offered until its owner has pulled all of it.
-func (d *disk) startOffers() {
-	d.offers, d.asker, d.puller, d.pulled = diskOffers, "", "", false
+	pt.disk.offers, pt.disk.asker, pt.disk.puller, pt.disk.pulled = diskOffers, "", "", false
 }
 
 // offerSkipped offers a replica like counters from a disk, because a new owner may have skipped this node. Otherwise
 // the replica could have a mark that the holder never saw, and that mark would erase the charges in the holder's batches.
+//
+// An owner that has pulled or sent the replica gets no offer. It would learn nothing, except for loans that it has
+// already settled.
 func (c *Core) offerSkipped(p int) {
 	pt := &c.parts[p]
 	if pt.phase == owner.Replica || pt.phase == owner.Acquiring && pt.before == owner.Replica {
-		pt.disk.startOffers()
+		pt.disk.offers, pt.disk.asker = diskOffers, ""
 		c.inPlace = false
 	}
 }
@@ -129,7 +128,11 @@ func (w written) clone() written {
 // unread says that the owner of a partition lacks counters from this node's disk.
 func (c *Core) unread(p int) bool {
 	d := &c.parts[p].disk
-	return c.parts[p].phase == owner.Replica && d.offers > 0 && !(d.pulled && d.puller == c.view.owner(p))
+	if c.parts[p].phase != owner.Replica || d.offers <= 0 {
+		return false
+	}
+	current := c.view.find(c.view.owner(p))
+	return current == nil || !d.pulled || d.puller != current.ID || d.pullerBoot != current.Boot
 }
 
 // keepLater takes what was read while a partition was released.
@@ -165,9 +168,9 @@ func (c *Core) offerDisks() {
 
 // sends takes note that a node is sent a part of the replica. Counters that are read from
 // the disk meanwhile may not be in it.
-func (d *disk) sends(to membership.NodeID, part *Answer) {
+func (d *disk) sends(to membership.NodeID, boot membership.BootID, part *Answer) {
 	if part.From == 0 {
-		d.puller, d.pulled = to, false
+		d.puller, d.pullerBoot, d.pulled = to, boot, false
 	}
 	d.pulled = d.pulled || d.puller == to && !part.Chunk.More
 }

@@ -21,14 +21,14 @@ func (c *Core) handleReplicate(from membership.NodeID, boot membership.BootID, m
 		e := Receipt{Partition: b.Partition, Stream: b.Stream, Number: b.Number}
 		if e.Refused = c.parts[b.Partition].decided(); !e.Refused {
 			b.Chunk = c.aged(b.Chunk, delay)
-			c.keep(from, &b)
+			c.keep(from, boot, &b)
 		}
 		back.Receipts = append(back.Receipts, e)
 	}
 	c.send(from, back)
 }
 
-func (c *Core) keep(from membership.NodeID, b *Batch) {
+func (c *Core) keep(from membership.NodeID, boot membership.BootID, b *Batch) {
 	pt := &c.parts[b.Partition]
 	pt.holder, pt.disk.alone, pt.keptAt = from, false, c.now
 	if pt.phase == owner.Replica && c.Guarded(b.Partition) && !c.ledgers[b.Partition].repliesWait() {
@@ -37,6 +37,7 @@ func (c *Core) keep(from membership.NodeID, b *Batch) {
 	switch {
 	case pt.phase == owner.None:
 		c.setPhase(b.Partition, owner.Replica)
+		pt.disk.puller, pt.disk.pullerBoot, pt.disk.pulled = from, boot, true
 		c.replicaOffers.soon()
 	case pt.phase == owner.Acquiring && pt.before == owner.None:
 		pt.before = owner.Replica

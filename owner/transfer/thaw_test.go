@@ -50,6 +50,12 @@ func TestANodeThatMayHaveBeenSkippedOffersItsReplicas(t *testing.T) {
 		dead.State = Dead
 		p.Learn(p.now, []Record{dead})
 	}
+	refuteAfterRestart := func(p *peer) {
+		refute(p)
+		restarted := record("b", membership.Serving)
+		restarted.Boot++
+		p.Learn(p.now, []Record{restarted})
+	}
 	thaw := func(p *peer) {
 		p.Suspended(p.now)
 		p.pass(time.Millisecond)
@@ -58,16 +64,19 @@ func TestANodeThatMayHaveBeenSkippedOffersItsReplicas(t *testing.T) {
 	for name, tt := range map[string]struct {
 		event   func(*peer)
 		counter owner.Entry
+		sender  membership.NodeID // of the replica; its owner is b
 		want    bool
 	}{
-		"declared dead":         {refute, onDisk(t, "k", 1), true},
-		"frozen with a mark":    {thaw, afterReset(t), true},
-		"frozen without a mark": {thaw, onDisk(t, "k", 1), false},
+		"declared dead":           {refute, onDisk(t, "k", 1), "c", true},
+		"the owner sent it":       {refute, afterReset(t), "b", false},
+		"the owner has restarted": {refuteAfterRestart, afterReset(t), "b", true},
+		"frozen with a mark":      {thaw, afterReset(t), "c", true},
+		"frozen without a mark":   {thaw, onDisk(t, "k", 1), "c", false},
 	} {
 		p := newPeer(t, record("b", membership.Serving), record("c", membership.Serving))
 		i := p.theirs("b")
 		batch := Batch{Partition: i, Stream: 1, Number: 1, Chunk: Chunk{Entries: []owner.Entry{tt.counter}}}
-		p.hear("b", &Replicate{Batches: []Batch{batch}})
+		p.hear(tt.sender, &Replicate{Batches: []Batch{batch}})
 		p.pass(250 * time.Millisecond)
 		tt.event(p)
 		p.pass(250 * time.Millisecond)
