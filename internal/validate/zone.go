@@ -15,6 +15,9 @@ const maxZone = 253
 // Most punctuation is refused, which catches lists and unexpanded variables such as $(ZONE).
 func (c Checker) Zone(name string) (string, error) {
 	name = strings.TrimSpace(name)
+	if strings.HasPrefix(name, "-") {
+		return "", fmt.Errorf("%.64q looks like a flag; is the zone's name missing?", name)
+	}
 	for _, r := range name {
 		if !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune(" -_.:/", r) {
 			return "", fmt.Errorf("%.64q contains %q; want one name of letters, digits, spaces and the characters -_.:/, such as eu-west-1a", name, r)

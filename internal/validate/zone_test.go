@@ -27,6 +27,7 @@ func TestZoneSpellings(t *testing.T) {
 func TestInvalidZones(t *testing.T) {
 	for name, want := range map[string]string{
 		"$(NODE_NAME)":                 `contains '$'`,
+		"--leases":                     "looks like a flag",
 		"a,b":                          `contains ','`,
 		"a\nb":                         `contains '\n'`,
 		`"a"`:                          `contains '"'`,

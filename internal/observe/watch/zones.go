@@ -42,7 +42,7 @@ func (f *findings) ofZones() {
 			func(n *status.Node) bool { return n.Partitions > 0 && n.Zone == "" })
 	case len(sizes) == 1:
 		f.add(status.Notice, fmt.Sprintf("All counters and their replicas are in the zone %q", owners[0].Zone),
-			"Add nodes in another zone, or use each node's host or rack as its zone. In the Helm chart, set zoneFrom: host.")
+			"If another zone is down, bring its nodes back. If there is no other zone, use each node's host or rack as its zone (zoneFrom: host in the Helm chart).")
 	default:
 		f.ofUnevenZones(severity, sizes)
 	}

@@ -57,7 +57,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Some counters on {{ $labels.instance }} have no replica"
-          runbook: "These counters are lost if the node crashes. GET /v1/ring on the node shows which nodes should hold the replicas. Check that those nodes are reachable and have free memory."
+          runbook: "These counters may be lost if the node or its zone fails. GET /v1/ring on the node shows which nodes should hold the replicas. Check that those nodes are reachable and have free memory."
       - alert: RinglimitMemoryNearlyFull
         expr: ringlimit_counter_bytes / ringlimit_counter_bytes_max > 0.8
         for: 5m
