@@ -3472,7 +3472,7 @@ components:
           type: integer
           format: int64
         unguarded:
-          description: The number of partitions on this node that have no complete replica, or none in another zone although there is one.
+          description: The number of partitions on this node that have no complete replica. If there are several zones, a replica in the owner's zone does not count.
           type: integer
           format: int64
         partitions:
@@ -3890,7 +3890,7 @@ components:
           type: integer
           format: int64
         unguarded:
-          description: The number of partitions on the node that have no complete replica, or none in another zone although there is one.
+          description: The number of partitions on the node that have no complete replica. If there are several zones, a replica in the owner's zone does not count.
           type: integer
           format: int64
         fenced:

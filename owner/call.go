@@ -22,6 +22,9 @@ type Call struct {
 	// Look says that a node which does not hold the counter answers this Peek at once: with a denial if
 	// its replica denies, and otherwise with ErrNotHolder.
 	Look bool
+	// FailsClosed says that the caller denies the request if no answer comes in time. The Rule cannot say so, because
+	// its OnFailure is not sent to the owner.
+	FailsClosed bool
 	// Older says that the caller is of a version that knows no holds, and can be told of none.
 	Older bool
 	// InUseOnly says that the caller does not know the reason TooManyHolds, and is told InUse instead.

@@ -245,6 +245,9 @@ func (d *frameDecider) add(r *record) error {
 	c.Counter, c.Rule, c.Cost, c.Mode, c.Age = r.name, rule, r.cost, r.mode, r.age
 	c.Hold, c.Window = r.hold, r.window
 	c.Look = r.isLook()
+	if r.failsClosed() {
+		c.FailsClosed, c.Age = true, 0
+	}
 	return nil
 }
 

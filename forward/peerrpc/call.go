@@ -69,7 +69,7 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 	}
 	// The age of a Refund, which is not joined, does not grow while it waits for a stream. With too
 	// small a one the owner would give back too much.
-	if r.age > 0 && c.calls.State() != batch.Up {
+	if r.age > 0 && !r.failsClosed() && c.calls.State() != batch.Up {
 		return forward.ErrAbsent
 	}
 	if err := e.Reserve(len(calls), size); err != nil {
@@ -94,6 +94,9 @@ func (r *record) describe(calls []owner.Call, i int, rules bool) {
 	r.mode, r.rule, r.cost, r.name, r.age = c.Mode, rule.ID(), c.Cost, c.Counter, c.Age
 	r.joined, r.shadow, r.hold = i > 0, c.Look || c.Shadow && len(calls) > 1, c.Hold
 	r.window = c.Window
+	if c.FailsClosed && c.Mode == limit.Take {
+		r.age = failsClosedAge
+	}
 	if rules {
 		r.body = rule.Encode()
 	}

@@ -47,7 +47,7 @@ type record struct {
 	cost int64
 	name []byte
 	body []byte
-	age  time.Duration // of what a Refund gives back; 0: not known
+	age  time.Duration // of what a Refund gives back; 0: not known. For a Take, see failsClosedAge.
 	hold limit.HoldRef
 
 	window time.Duration // see limit.Charge
@@ -70,6 +70,12 @@ func (r *record) valid() bool {
 
 // isLook says whether the record asks for a denial by the receiver's replica; see owner.Call.
 func (r *record) isLook() bool { return r.shadow && r.mode == limit.Peek }
+
+// failsClosedAge is the age of a Take whose caller fails closed; see owner.Call. The first byte has no bit left
+// for this, and version 0.4.0 ignores the age of a Take.
+const failsClosedAge = 1
+
+func (r *record) failsClosed() bool { return r.mode == limit.Take && r.age == failsClosedAge }
 
 // maxSize bounds what appendRecord adds, for a frame to have room.
 func (r *record) maxSize() int {

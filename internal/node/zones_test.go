@@ -140,3 +140,48 @@ func wantReplicasInOtherZones(t *testing.T, nodes []*Node) {
 		}
 	}
 }
+
+// One of two zones goes silent, so an owner in the other zone cannot replicate. A client keeps trying through
+// that owner's neighbor.
+func TestRetriesWhileTheOtherZoneIsSilent(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		set := parseRules(t, `
+tiers:
+  default: [{name: closed, algorithm: sliding_window_log, limit: 30, window: 24h, on_failure: deny}]
+  local: [{name: open, algorithm: sliding_window_log, limit: 30, window: 24h}]
+`)
+		m := newMemory()
+		var nodes []*Node
+		for i, zone := range []string{"a", "a", "b"} {
+			cfg := m.config(t, i, set)
+			cfg.Zone = zone
+			nodes = append(nodes, start(t, cfg))
+		}
+		defer stop(t, nodes...)
+		settle(t, nodes...)
+		time.Sleep(2 * time.Second) // until there are replicas
+		entry, owner := nodes[0], nodes[1].self.ID
+		closed := limit.Request{Key: ownedBy(t, entry, "default", owner)}
+		local := limit.Request{Key: ownedBy(t, entry, "local", owner), Tier: "local"}
+		check(t, entry, limit.Request{Key: local.Key, Tier: local.Tier, Cost: 29})
+
+		m.isolate(2)
+		allowed := 0
+		for range 6 {
+			check(t, entry, closed)
+			if check(t, entry, local).Allowed {
+				allowed++
+			}
+		}
+		m.heal(2)
+		time.Sleep(2 * time.Second)
+
+		if allowed > 1 {
+			t.Errorf("local allowed %d requests of a client that had 1 left", allowed)
+		}
+		if v := check(t, entry, closed); v.Remaining != 28 {
+			t.Errorf("%d are left, want 28: only the first denied request may count", v.Remaining)
+		}
+	})
+}

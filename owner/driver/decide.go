@@ -12,11 +12,11 @@ import (
 
 // DecideFrame answers calls as of now, as owner.Table's does, and waits for nothing. An
 // error is owner.ErrFull or a *transfer.NotMine, and the call was not counted. Or it is
-// owner.ErrLater: the partition is changing hands, or the charge is not yet where its rule
+// owner.ErrLater: the partition is changing hands or has no working replica, or the charge is not yet where its rule
 // wants it, and the call is Taken. Then late has the answer later, or never, when the
 // deadline (in Unix nanoseconds) has passed before.
 func (d *Driver) DecideFrame(now, deadline int64, calls []owner.Call, results []owner.Result, late owner.Late, frame uint64) {
-	d.cfg.Table.DecideFrame(now, calls, results)
+	d.decideUnblocked(now, calls, results)
 	due, refused := transfer.NotDue, false
 	for i := range calls {
 		switch r := &results[i]; {
@@ -36,10 +36,13 @@ func (d *Driver) DecideFrame(now, deadline int64, calls []owner.Call, results []
 	d.replicate(due)
 }
 
-// Decide answers one call that this node most likely holds, into v. If it does not, the error
-// is owner.ErrNotHolder: DecideFrame then knows what to do. If the charge is not yet where its
+// Decide answers one call that this node most likely holds, into v. If it does not, or if the call is blocked,
+// the error is owner.ErrNotHolder: DecideFrame then knows what to do. If the charge is not yet where its
 // rule wants it, the answer comes later, into the inbox returned at 0.
 func (d *Driver) Decide(now int64, c *owner.Call, v *limit.Verdict) (late *batch.Inbox, err error) {
+	if d.blocked(now, c) {
+		return nil, owner.ErrNotHolder
+	}
 	if err = d.cfg.Table.Decide(now, c, v); err != nil || !d.guarded(c) {
 		return nil, err
 	}
@@ -93,6 +96,10 @@ func (d *Driver) redirect(deadline int64, calls []owner.Call, results []owner.Re
 func (d *Driver) route(k parked, r *owner.Result) (due transfer.Due) {
 	p := k.call.Partition
 	way, hint := d.core.Route(p)
+	if way == transfer.Decide && d.blocked(d.cfg.Now(), &k.call) {
+		way = transfer.Wait
+		d.core.WakeWhenUnblocked(p)
+	}
 	switch {
 	case way == transfer.Decide:
 		return d.again(&k, r)

@@ -17,7 +17,7 @@ const (
 	sweepEvery = int64(100 * time.Millisecond)
 )
 
-// parked is a call that waits until its partition is held.
+// parked is a call that waits until its partition is held, or until it is no longer blocked.
 type parked struct {
 	call     owner.Call // the name is our own
 	deadline int64

@@ -72,6 +72,15 @@ func (l *backlog) charge(id owner.ID, cost, slack int64, r Reply) (missing int64
 	return p.charged - p.acked
 }
 
+// missing returns how much of a counter's charges has not been confirmed.
+func (l *backlog) missing(id owner.ID) int64 {
+	counter, ok := l.index[id]
+	if !ok {
+		return 0
+	}
+	return l.progress[counter].charged - l.progress[counter].acked
+}
+
 // add starts to track a counter, and returns its index.
 func (l *backlog) add(id owner.ID) (counter int) {
 	if last := len(l.free) - 1; last >= 0 {

@@ -3,8 +3,8 @@
 // A [Core] is a state machine without goroutines, clock, network or chance: a
 // shell feeds it events (what gossip shows, messages, ticks, refused connections)
 // and carries out its actions. A run can therefore be replayed step by step;
-// package chaos/sim does. One method alone, [Core.Charge], is for many goroutines:
-// it touches nothing but one partition's ledger, which has a lock. DESIGN.md in the
+// package chaos/sim does. Only [Core.Charge], [Core.Guarded] and [Core.Blocked] are for many goroutines:
+// they touch nothing but one partition's ledger, which has a lock. DESIGN.md in the
 // folder above says why it is as it is.
 //
 //	core       events in, actions out

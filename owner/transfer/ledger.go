@@ -56,6 +56,7 @@ const (
 // another's.
 type ledger struct {
 	guarded atomic.Bool // charges are entered; it changes under mu
+	blocked atomic.Bool // the standby and all substitutes are unavailable
 	mu      sync.Mutex
 	backlog
 	strict  bool // see setStrict
@@ -148,6 +149,28 @@ func isUrgent(missing, cost, slack int64) bool {
 		return missing > slack
 	}
 	return missing > slack/2
+}
+
+// Blocked reports whether the reply to a charge would have to wait while no node takes batches.
+// It is safe for concurrent use.
+func (c *Core) Blocked(p int, id owner.ID, cost, slack int64) bool {
+	if p < 0 || p >= len(c.ledgers) || !c.ledgers[p].blocked.Load() {
+		return false
+	}
+	l := &c.ledgers[p]
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.strict || l.missing(id)+cost > slack
+}
+
+// WakeWhenUnblocked asks for a [Wake] once a node takes the partition's batches again, or its phase changes.
+func (c *Core) WakeWhenUnblocked(p int) { c.parts[p].wanted = true }
+
+func (c *Core) setBlocked(p int, blocked bool) {
+	if l := &c.ledgers[p]; l.blocked.Load() != blocked {
+		l.blocked.Store(blocked)
+		c.wakeChecks(p)
+	}
 }
 
 // Guarded says whether Charge has anything to do for a partition. It is safe for

@@ -74,6 +74,10 @@ func (c *Core) setPhase(p int, ph owner.Phase) {
 	if ph == owner.None || ph == owner.Holding {
 		c.parts[p].disk = disk{later: c.parts[p].disk.later}
 	}
+	c.wakeChecks(p)
+}
+
+func (c *Core) wakeChecks(p int) {
 	if c.parts[p].wanted {
 		c.parts[p].wanted = false
 		c.do(Wake{p})

@@ -69,20 +69,20 @@ func (c *Core) successor(p int) membership.NodeID {
 	return ownerIn(c.view.successors, p)
 }
 
-// recipient returns the node that should get the partition's batches. It is the standby, or a substitute while the
+// chooseRecipient returns the node that should get the partition's batches. It is the standby, or a substitute while the
 // standby is unavailable. If no substitute is available either, it is the standby, and the replies keep waiting.
-func (c *Core) recipient(p int) membership.NodeID {
+func (c *Core) chooseRecipient(p int) (id membership.NodeID, available bool) {
 	if c.standbyAvailable(p) {
-		return c.parts[p].replica.to
+		return c.parts[p].replica.to, true
 	}
 	candidates := c.placement().candidates
 	for i := range candidates {
-		id := candidates[(p+i)%len(candidates)] // spreads the partitions without building a ring
+		id = candidates[(p+i)%len(candidates)] // spreads the partitions without building a ring
 		if c.available(p, c.view.find(id)) {
-			return id
+			return id, true
 		}
 	}
-	return c.parts[p].replica.to
+	return c.parts[p].replica.to, false
 }
 
 // standbyMember returns the process that is the partition's standby, or nil if that process is gone.

@@ -26,7 +26,8 @@ func (c *Core) takeRefusal(p int, by membership.NodeID) {
 	if by == r.to {
 		r.snapshot.part = 0
 	}
-	c.divert(p, c.recipient(p)) // without a substitute, this repeats the batches behind the Ack
+	to, _ := c.chooseRecipient(p)
+	c.divert(p, to) // without a substitute, this repeats the batches behind the Ack
 }
 
 // retryRefused tries the nodes again that have refused a batch. If no node has taken a partition's batches

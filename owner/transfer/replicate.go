@@ -64,6 +64,7 @@ func (c *Core) replicaSuffices(p int) bool {
 func (c *Core) retire(p int) {
 	if c.Guarded(p) {
 		c.endStream(p)
+		c.setBlocked(p, false)
 		c.sendReplies(c.ledgers[p].close())
 	}
 }
@@ -90,7 +91,9 @@ func (c *Core) pump(p int) {
 	if !c.busy(p) {
 		r.heard, r.ticks = c.now, 0
 	}
-	if to := c.recipient(p); to != r.recipient {
+	to, available := c.chooseRecipient(p)
+	c.setBlocked(p, !available)
+	if to != r.recipient {
 		c.divert(p, to)
 	}
 	c.advanceSnapshot(p)

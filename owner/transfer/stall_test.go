@@ -45,6 +45,10 @@ func (p *peer) passWith(d time.Duration, id membership.NodeID) (names []string) 
 	return names
 }
 
+func (p *peer) recipient(partition int) membership.NodeID {
+	return p.parts[partition].replica.recipient
+}
+
 // drops reports whether the holder tells a node to drop its copy of a partition.
 func (p *peer) drops(id membership.NodeID, partition int) bool {
 	p.hear(id, &Offer{Replicas: []int{partition}, At: p.now})

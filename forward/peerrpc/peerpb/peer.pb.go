@@ -1812,7 +1812,8 @@ type Frame struct {
 	//	8 bytes  the rule's id, little-endian
 	//	uvarint  the cost
 	//	uvarint  only with bit 5: how many nanoseconds ago that was taken which is given back. A call of
-	//	         mode 3 with an age is a fallback report, whose cost counts as of that time.
+	//	         mode 3 with an age is a fallback report, whose cost counts as of that time. In mode 0, the
+	//	         value 1 says that the caller denies the request if no answer comes; version 0.4.0 ignores it.
 	//	uvarint  only with bit 7, to a node of level 5: the nanoseconds of the window that the call opens
 	//	17 bytes only with bit 6: 1 the cost is held, 2 it is a guess, 3 the request runs already;
 	//	         the holder and the serial, little-endian

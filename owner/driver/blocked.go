@@ -1,0 +1,55 @@
+package driver
+
+import (
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// blocked reports whether a check has to wait before it is counted, because no node would confirm its charge now.
+//
+// A check normally waits after it is counted. But a check that fails closed would then time out and be denied, and a
+// client that keeps trying would use up its quota without a single allowed request. Other checks are still counted
+// first, so that the counter stops the client at its limit.
+func (d *Driver) blocked(now int64, c *owner.Call) bool {
+	if !c.FailsClosed || c.Mode != limit.Take || c.Hold.Kind != limit.NoHold {
+		return false
+	}
+	slack := c.Rule.Slack()
+	if slack < 0 || !d.core.Blocked(c.Partition, c.ID, c.Cost, slack) {
+		return false
+	}
+	if c.Rule.IsBlock() {
+		return false // a client's block should begin even if the call times out
+	}
+	// A denial needs no replica. But a region whose own share is used up may still have borrowed units.
+	return c.Rule.IsPart() || !d.cfg.Table.Refuses(now, c, new(limit.Verdict))
+}
+
+func (d *Driver) anyBlocked(now int64, calls []owner.Call) bool {
+	for i := range calls {
+		if d.blocked(now, &calls[i]) {
+			return true
+		}
+	}
+	return false
+}
+
+// decideUnblocked has the table decide a frame, except for the groups with a blocked call. Those get
+// owner.ErrNotHolder, and are then handled like the calls for a partition that is changing hands.
+func (d *Driver) decideUnblocked(now int64, calls []owner.Call, results []owner.Result) {
+	if !d.anyBlocked(now, calls) {
+		d.cfg.Table.DecideFrame(now, calls, results)
+		return
+	}
+	for first := 0; first < len(calls); {
+		end := owner.GroupEnd(calls, first)
+		if d.anyBlocked(now, calls[first:end]) {
+			for i := first; i < end; i++ {
+				results[i] = owner.Result{Err: owner.ErrNotHolder}
+			}
+		} else {
+			d.cfg.Table.DecideFrame(now, calls[first:end], results[first:end])
+		}
+		first = end
+	}
+}
