@@ -36,13 +36,13 @@ var faults = []Fault{
 `,
 	}}},
 	{"standby", []Edit{{ // copies lie beside the node that will own the partition
-		File: "owner/transfer/replicate.go",
-		Old:  "return ownerIn(c.view.standbys, p)",
-		New: `others := c.view.standbys.Nodes()
+		File: "owner/transfer/placement.go",
+		Old:  "return ownerIn(c.placement().standbys, p)",
+		New: `others := c.placement().standbys.Nodes()
 	if len(others) == 0 {
 		return ""
 	}
-	return others[(c.view.standbys.Owner(p)+1)%len(others)]`,
+	return others[(c.placement().standbys.Owner(p)+1)%len(others)]`,
 	}}},
 	{"ack", []Edit{{ // an acknowledgement that was lost is not asked for again
 		File: "owner/transfer/offer.go",
