@@ -62,7 +62,7 @@ const answered = none - 1
 func (r *Router) locate(now int64, t *routes, c *owner.Call, v *limit.Verdict) (to int) {
 	c.ID = r.cfg.Place.ID(c.Counter)
 	c.Partition, to = t.locate(c.ID.Hi)
-	c.FailsClosed = c.Rule.OnFailure == limit.FailDeny && !c.Shadow
+	c.FailsClosed = c.Rule.OnFailure == limit.FailDeny && !c.Rule.Shadow
 	if c.Mode == limit.Refund && r.refundUnreported(now, c, v) {
 		return answered
 	}

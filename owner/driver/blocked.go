@@ -1,6 +1,8 @@
 package driver
 
 import (
+	"slices"
+
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -18,9 +20,6 @@ func (d *Driver) blocked(now int64, c *owner.Call) bool {
 	if slack < 0 || !d.core.Blocked(c.Partition, c.ID, c.Cost, slack) {
 		return false
 	}
-	if c.Rule.IsBlock() {
-		return false // a client's block should begin even if the call times out
-	}
 	// A denial needs no replica. But a region whose own share is used up may still have borrowed units.
 	return c.Rule.IsPart() || !d.cfg.Table.Refuses(now, c, new(limit.Verdict))
 }
@@ -34,6 +33,12 @@ func (d *Driver) anyBlocked(now int64, calls []owner.Call) bool {
 	return false
 }
 
+// allFailClosed reports whether a group can be refused without harm. Its caller then sends each call alone, and a call
+// that does not fail closed would be counted although the request is denied.
+func allFailClosed(group []owner.Call) bool {
+	return !slices.ContainsFunc(group, func(c owner.Call) bool { return !c.FailsClosed && !c.Shadow })
+}
+
 // decideUnblocked has the table decide a frame, except for the groups with a blocked call. Those get
 // owner.ErrNotHolder, and are then handled like the calls for a partition that is changing hands.
 func (d *Driver) decideUnblocked(now int64, calls []owner.Call, results []owner.Result) {
@@ -43,12 +48,13 @@ func (d *Driver) decideUnblocked(now int64, calls []owner.Call, results []owner.
 	}
 	for first := 0; first < len(calls); {
 		end := owner.GroupEnd(calls, first)
-		if d.anyBlocked(now, calls[first:end]) {
+		group := calls[first:end]
+		if d.anyBlocked(now, group) && allFailClosed(group) {
 			for i := first; i < end; i++ {
 				results[i] = owner.Result{Err: owner.ErrNotHolder}
 			}
 		} else {
-			d.cfg.Table.DecideFrame(now, calls[first:end], results[first:end])
+			d.cfg.Table.DecideFrame(now, group, results[first:end])
 		}
 		first = end
 	}

@@ -56,6 +56,13 @@ func TestChecksThatCannotBeConfirmedUseNoQuota(t *testing.T) {
 			t.Errorf("the check that needs the replica got %+v", results[2])
 		}
 
+		group := []owner.Call{*failingClosed(thousand, withSlack), *call(one, a.partition, usedUp)}
+		group[0].Cost, group[1].Joined = 100, true
+		a.DecideFrame(now, now+int64(time.Second), group, results[:2], late, 2)
+		if results[1].Err != nil || results[1].Verdict.Allowed {
+			t.Errorf("a group with a limit that does not fail closed was split: %+v", results[:2])
+		}
+
 		// Only the first of the eight checks was counted, before the stall was noticed.
 		m.mute("b", false)
 		time.Sleep(200 * time.Millisecond)
