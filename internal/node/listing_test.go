@@ -84,8 +84,6 @@ func TestListingHasEachCounterOnceWhileMembersChange(t *testing.T) {
 	})
 }
 
-func ignorePage(*listing.Page) error { return nil }
-
 func TestListingFailsWhenTheSeedChanges(t *testing.T) {
 	longtest.Skip(t)
 	t.Parallel()
