@@ -99,6 +99,7 @@ func TestRefundsThatAreLost(t *testing.T) {
 			k.c.asked.Store(0)
 			for p, id := range map[*groupPeer]membership.NodeID{k.b: other, k.c: third} {
 				p.fails = func(*owner.Call) error {
+					time.Sleep(time.Nanosecond) // virtual time passes only once the caller waits
 					if k.b.asked.Load() < 1 || k.c.asked.Load() != 1 {
 						t.Errorf("b was asked %d times, c %d", k.b.asked.Load(), k.c.asked.Load())
 					}
