@@ -2,8 +2,8 @@ package owner
 
 import "github.com/ringlimit/ringlimit/limit"
 
-// label is what a slot says of its rule: the registry's number, and some flags. Whoever decides writes
-// to the slot anyway, so that to note a change costs nothing.
+// A label holds the registry's number for a slot's rule, and some flags. A decision writes to the slot
+// anyway, so recording a change here costs nothing.
 type label uint32
 
 const (
