@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
 )
@@ -14,6 +15,7 @@ func (n *Node) newRecorder() *watch.Recorder {
 	return watch.NewRecorder(watch.Config{
 		Now: time.Now, Totals: n.metrics.Totals, RuleLabel: n.metrics.RuleLabel,
 		Logger: n.cfg.Logger, LogRefusals: n.cfg.LogRefusals, LogClients: n.cfg.LogClients,
+		Drained: func(m membership.Member) bool { return n.gossip.Load().Drained(m) },
 	})
 }
 

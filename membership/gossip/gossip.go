@@ -48,8 +48,9 @@ type Gossip struct {
 
 	// ops guards memberlist's UpdateNode, Leave and Shutdown: UpdateNode races with itself, and
 	// Leave after Shutdown panics.
-	ops  channelMutex
-	left atomic.Bool // set under ops
+	ops    channelMutex
+	left   atomic.Bool // set under ops
+	unsent bool        // the latest state may not have been sent; guarded by ops
 
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
@@ -150,7 +151,9 @@ func (g *Gossip) update(f func()) error {
 func (g *Gossip) spread(s membership.State, seq uint64) {
 	if g.roster.announce(s, seq) {
 		g.scheduleRepeat()
-		if err := g.list.UpdateNode(spreadTimeout); err != nil {
+		err := g.list.UpdateNode(spreadTimeout)
+		g.unsent = err != nil
+		if err != nil {
 			g.cfg.Logger.Debug("this node's new state has not reached all members yet", "state", s.String(), "sequence", seq, "error", err)
 		}
 	}
@@ -222,11 +225,20 @@ func (g *Gossip) leave() error {
 	}
 	g.left.Store(true)
 	g.spread(membership.Draining, g.roster.announcement().Seq) // draining wins over any other state with the same sequence
+	if g.unsent {
+		// memberlist may have lost the announcement, and repeatAnnouncements no longer repeats it.
+		_ = g.list.UpdateNode(spreadTimeout) // the node has to leave in any case
+	}
 	if err := g.list.Leave(spreadTimeout); err != nil {
 		return fmt.Errorf("gossip: leave: %w", err)
 	}
 	return nil
 }
+
+// Drained reports whether this run of a member has announced that it is draining. Use it to tell whether a member
+// that is missing from a view left or was lost. The previous view cannot tell, because one view may combine the
+// announcement and the departure.
+func (g *Gossip) Drained(m membership.Member) bool { return g.roster.hasDrained(nodeName(m)) }
 
 // Close stops everything and waits for it. If Leave was not called, the others only notice by
 // probing. Close may be called again, and concurrently with all other methods.

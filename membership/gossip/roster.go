@@ -24,6 +24,8 @@ type roster struct {
 	live map[string]peer // the other nodes, by memberlist name: one entry for each boot
 	lost map[netip.AddrPort]lostNode
 	left map[netip.AddrPort]lostNode // the members that left in order
+
+	drained []string // the memberlist names of the latest boots that announced that they are draining
 }
 
 // peer is one boot of another node.
@@ -64,6 +66,10 @@ func (r *roster) put(name string, m membership.Member, addr netip.AddrPort, now 
 		since = old.since
 	}
 	r.live[name] = peer{m, addr, since}
+	if m.State == membership.Draining && !slices.Contains(r.drained, name) {
+		r.drained = append(r.drained, name)
+		r.drained = r.drained[max(0, len(r.drained)-maxLost):]
+	}
 	r.remembered.found(m, addr, now)
 	isBack := func(a netip.AddrPort, l lostNode) bool { return a == addr || l.id == m.ID }
 	maps.DeleteFunc(r.lost, isBack)
@@ -92,6 +98,12 @@ func (r *roster) remove(name string, now time.Time) {
 	if len(absent) < maxLost {
 		absent[gone.addr] = lostNode{gone.member.ID, now}
 	}
+}
+
+func (r *roster) hasDrained(name string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Contains(r.drained, name)
 }
 
 // forgetOld drops the addresses that are not worth dialing any more. The caller holds r.mu.

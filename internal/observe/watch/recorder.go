@@ -24,7 +24,9 @@ type Config struct {
 	Totals func() map[string]status.Counts
 	// RuleLabel returns what the log calls the rule with this full name. Nil: the name itself.
 	RuleLabel func(fullName string) string
-	Logger    *slog.Logger
+	// Drained reports whether a member announced that it was draining, even if no view showed it. It may be nil.
+	Drained func(membership.Member) bool
+	Logger  *slog.Logger
 	// LogRefusals has a sample of refusals logged, and LogClients with the names of their clients.
 	LogRefusals, LogClients bool
 }
@@ -126,7 +128,8 @@ func (r *Recorder) Members(self membership.NodeID, view membership.View) {
 		if m.Rename().ID == self {
 			continue // this process, under its former name
 		}
-		gone := status.Departure{Time: r.cfg.Now(), Node: string(m.ID), Boot: m.Boot.String(), Lost: m.State != membership.Draining}
+		left := m.State == membership.Draining || r.cfg.Drained != nil && r.cfg.Drained(m)
+		gone := status.Departure{Time: r.cfg.Now(), Node: string(m.ID), Boot: m.Boot.String(), Lost: !left}
 		r.departures = push(r.departures, gone, mostListed)
 		if gone.Lost {
 			log.Warn("a member was lost: it crashed or is unreachable", "member", m.ID, "addr", m.Peer)
