@@ -131,6 +131,12 @@ type Config struct {
 	// FallbackCapacity is how many checks per second the whole cluster may allow under on_failure:
 	// local. Each node allows its share. See forward.Config for the default.
 	FallbackCapacity int64
+	// SplitWait is how long nodes wait before they take over the counters of two or more members that
+	// went silent together. Those members may still be deciding on the other side of a network
+	// partition. During the wait, on_failure decides the checks of their counters; see [Node.Begin].
+	// The default is [DefaultSplitWait], and the maximum is 5 minutes. [NoSplitWait] turns the wait
+	// off. Use the same value on all nodes.
+	SplitWait time.Duration
 	// Leases lets the node borrow quota of busy counters from their owners, and allow requests from
 	// that quota without a network hop. Leases never allow more than the limit, but up to 2% of the
 	// limit may be denied although it is unused; see docs/leases.md. Every node lends quota, whether
@@ -212,6 +218,7 @@ func (c Config) valid() (Config, error) {
 		wrongIf("expect", check.Expect(c.Expect)),
 		validQuotaShare(c.LogQuotas),
 		wrongIf("fallback-capacity", check.FallbackCapacity(c.FallbackCapacity)),
+		validSplitWait(check, c.SplitWait),
 		validCluster(c.Cluster),
 		wrongIf("zone", zoneErr),
 		c.validAdvertise(),
@@ -257,6 +264,7 @@ func (c *Config) internal() node.Config {
 		Memory:           c.Memory,
 		Deadline:         c.Deadline,
 		FallbackCapacity: c.FallbackCapacity,
+		SplitWait:        c.SplitWait,
 		Leases:           c.Leases,
 		NoCallerLimits:   c.NoCallerLimits,
 		Region:           region,

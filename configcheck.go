@@ -61,6 +61,7 @@ func (c *Config) warnings() error {
 		warnIf(c.Memory != 0 && c.Memory < leastMemory, "memory", "%d bytes is too little to store counters, so on_failure decides every check; if you meant mebibytes, use %[1]d<<20 bytes, or %[1]dMiB", c.Memory),
 		warnIf(c.Deadline != 0 && c.Deadline < leastTime, "deadline", "%v is too short for another node to answer; the default is %v", c.Deadline, forward.DefaultDeadline),
 		warnIf(c.JoinTimeout != 0 && c.JoinTimeout < leastTime, "join timeout", "%v is too short for another node to answer; the default is %v", c.JoinTimeout, node.DefaultJoinTimeout),
+		warnIf(c.SplitWait > 0 && c.SplitWait < leastTime, "split-wait", "%v is too short to outlast a network partition; the default is %v", c.SplitWait, DefaultSplitWait),
 	)
 }
 

@@ -86,6 +86,7 @@ func (a *App) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 		"admin_token_file": text(&a.AdminTokenFile),
 
 		"drain_timeout":     one(&a.DrainTimeout, parseDuration),
+		"split_wait":        one(&a.SplitWait, parseOptionalDuration),
 		"fallback_capacity": one(&a.FallbackCapacity, parseInt64),
 		"caller_limits":     one(&a.CallerLimits, parseOptionalBool),
 		"log_refusals":      text(&a.LogRefusals),
@@ -201,6 +202,11 @@ func parseInt64(s string) (int64, error) { return strconv.ParseInt(s, 10, 64) }
 func parseDuration(s string) (caddy.Duration, error) {
 	d, err := duration.Parse(s)
 	return caddy.Duration(d), err
+}
+
+func parseOptionalDuration(s string) (*caddy.Duration, error) {
+	d, err := parseDuration(s)
+	return &d, err
 }
 
 func parseSize(s string) (int64, error) {

@@ -36,11 +36,12 @@ type Settings struct {
 	Admin          string         `json:"admin,omitempty"`            // default: no admin API
 	AdminTokenFile string         `json:"admin_token_file,omitempty"`
 
-	DrainTimeout     caddy.Duration `json:"drain_timeout,omitempty"`
-	FallbackCapacity int64          `json:"fallback_capacity,omitempty"`
-	CallerLimits     *bool          `json:"caller_limits,omitempty"`
-	LogRefusals      string         `json:"log_refusals,omitempty"`
-	LogQuotas        string         `json:"log_quotas,omitempty"`
+	DrainTimeout     caddy.Duration  `json:"drain_timeout,omitempty"`
+	SplitWait        *caddy.Duration `json:"split_wait,omitempty"` // 0 turns the wait off
+	FallbackCapacity int64           `json:"fallback_capacity,omitempty"`
+	CallerLimits     *bool           `json:"caller_limits,omitempty"`
+	LogRefusals      string          `json:"log_refusals,omitempty"`
+	LogQuotas        string          `json:"log_quotas,omitempty"`
 
 	PeerTLS  string `json:"peer_tls,omitempty"`
 	PeerCA   string `json:"peer_ca,omitempty"`
@@ -90,12 +91,16 @@ func (a *App) serverSettings() (*settings.Settings, error) {
 		Deadline:         cmp.Or(time.Duration(a.Deadline), defaults.Deadline),
 		DrainTimeout:     cmp.Or(time.Duration(a.DrainTimeout), defaults.DrainTimeout),
 		FallbackCapacity: a.FallbackCapacity,
+		SplitWait:        defaults.SplitWait,
 		Leases:           a.Leases,
 		CallerLimits:     a.CallerLimits == nil || *a.CallerLimits,
 		IgnorePathCase:   a.IgnorePathCase,
 		Names:            cmp.Or(a.Names, defaults.Names),
 		LogRefusals:      cmp.Or(a.LogRefusals, defaults.LogRefusals),
 		LogQuotas:        a.LogQuotas,
+	}
+	if a.SplitWait != nil {
+		s.SplitWait = time.Duration(*a.SplitWait)
 	}
 	if a.RequirePeerTLS {
 		if a.PeerTLS != "" {

@@ -50,6 +50,7 @@ type Config struct {
 	Memory           int64
 	Deadline         time.Duration
 	FallbackCapacity int64
+	SplitWait        time.Duration
 	Leases           bool
 	NoCallerLimits   bool
 	Region           Region
@@ -77,11 +78,18 @@ type Config struct {
 // DefaultJoinTimeout is how long a node waits for the members that it is to join.
 const DefaultJoinTimeout = 10 * time.Second
 
+// These are special values of Config.SplitWait.
+const (
+	DefaultSplitWait               = time.Minute
+	NoSplitWait      time.Duration = -1
+)
+
 func (c *Config) setDefaults() {
 	setDefault(&c.Peer, "127.0.0.1:7702")
 	setDefault(&c.Gossip, "127.0.0.1:7703")
 	setDefault(&c.Cluster, "ringlimit")
 	setDefault(&c.JoinTimeout, DefaultJoinTimeout)
+	setDefault(&c.SplitWait, DefaultSplitWait)
 	setDefault(&c.Memory, owner.DefaultMemory)
 	setDefault(&c.Deadline, forward.DefaultDeadline)
 	setDefault(&c.Rules, new(rules.Set))

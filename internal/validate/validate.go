@@ -33,6 +33,15 @@ func (c Checker) Timeout(d time.Duration) error { return c.positive(int64(d)) }
 // Delay checks a time to wait, which may be 0.
 func (c Checker) Delay(d time.Duration) error { return c.notNegative(int64(d)) }
 
+// SplitWait checks how long nodes wait for silent members.
+func (c Checker) SplitWait(d time.Duration) error {
+	const longest = 5 * time.Minute
+	if d > longest {
+		return fmt.Errorf("is %v; must be at most %.0fm", d, longest.Minutes())
+	}
+	return c.Delay(d)
+}
+
 // FallbackCapacity checks the number of checks a second that on_failure may admit.
 func (c Checker) FallbackCapacity(n int64) error { return c.notNegative(n) }
 

@@ -29,6 +29,7 @@ readyWithoutQuorum: false
 # A change restarts the pods.
 settings:
   memory: 512MiB # memory for counters; keep it below resources.limits.memory
+  # split_wait: 60s # how long to wait before taking over from two or more silent pods; 0s turns it off
 
 # Lets a pod borrow quota from the owner of a busy counter, and allow requests without a network hop (docs/leases.md).
 leases: false

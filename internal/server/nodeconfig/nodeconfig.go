@@ -3,6 +3,7 @@
 package nodeconfig
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"os"
@@ -120,6 +121,7 @@ func (in *Inputs) Config() ringlimit.Config {
 		Deadline:         s.Deadline,
 		Forwarder:        !s.Owner,
 		FallbackCapacity: s.FallbackCapacity,
+		SplitWait:        cmp.Or(s.SplitWait, ringlimit.NoSplitWait),
 		Leases:           s.Leases,
 		NoCallerLimits:   !s.CallerLimits,
 		Region:           in.Credentials.Region,

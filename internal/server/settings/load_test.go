@@ -79,14 +79,14 @@ func TestEverySettingFromEverySource(t *testing.T) {
 
 		"name": "n", "data-dir": "/d", "http": "localhost:1", "grpc": "localhost:2", "spoe": "localhost:7", "peer": "localhost:3",
 		"gossip": "localhost:4", "admin": "localhost:5", "advertise": "localhost", "join": "localhost:6", "expect": "5", "zone": "rack-1", "cluster": "c",
-		"max-retry-wait": "1w2d", "rules": "/r", "secret-file": "/s", "admin-token-file": "/t", "token-file": "/u", "tls-cert": "/v", "tls-key": "/w", "client-ca": "/x", "client-certs": "require", "peer-tls": "require", "peer-ca": "/a", "peer-name": "n", "peer-cert": "/b", "peer-key": "/c", "admin-names": "o", "region": "eu", "region-listen": ":9", "region-cert": "/d", "region-key": "/e", "region-ca": "/f", "memory": "3MiB", "deadline": "7ms", "envoy-deadline": "6ms", "drain-timeout": "9s", "shutdown-delay": "11s", "owner": "false", "leases": "true", "fallback-capacity": "8", "ignore-path-case": "true", "names": "hashed", "log-refusals": "clients", "trusted-network": "true",
+		"max-retry-wait": "1w2d", "rules": "/r", "secret-file": "/s", "admin-token-file": "/t", "token-file": "/u", "tls-cert": "/v", "tls-key": "/w", "client-ca": "/x", "client-certs": "require", "peer-tls": "require", "peer-ca": "/a", "peer-name": "n", "peer-cert": "/b", "peer-key": "/c", "admin-names": "o", "region": "eu", "region-listen": ":9", "region-cert": "/d", "region-key": "/e", "region-ca": "/f", "memory": "3MiB", "deadline": "7ms", "envoy-deadline": "6ms", "drain-timeout": "9s", "split-wait": "2m", "shutdown-delay": "11s", "owner": "false", "leases": "true", "fallback-capacity": "8", "ignore-path-case": "true", "names": "hashed", "log-refusals": "clients", "trusted-network": "true",
 	}
 	want := &Settings{
 		Node: Node{
 			Name: "n", DataDir: "/d", Rules: "/r", Peer: "localhost:3", Gossip: "localhost:4", Advertise: "localhost", Join: []string{"localhost:6"}, Expect: 5, Cluster: "c", Zone: "rack-1",
 			SecretFiles: []string{"/s"}, PeerTLS: "require", PeerCA: "/a", PeerName: "n", PeerCert: "/b", PeerKey: "/c",
 			Region: "eu", RegionListen: ":9", RegionCert: "/d", RegionKey: "/e", RegionCA: "/f", Admin: "localhost:5", AdminTokenFile: "/t",
-			Memory: 3 << 20, Deadline: 7 * time.Millisecond, DrainTimeout: 9 * time.Second, FallbackCapacity: 8, Leases: true, IgnorePathCase: true, Names: "hashed", LogRefusals: "clients", LogQuotas: "80%",
+			Memory: 3 << 20, Deadline: 7 * time.Millisecond, DrainTimeout: 9 * time.Second, FallbackCapacity: 8, SplitWait: 2 * time.Minute, Leases: true, IgnorePathCase: true, Names: "hashed", LogRefusals: "clients", LogQuotas: "80%",
 		},
 		HTTP: "localhost:1", GRPC: "localhost:2", SPOE: "localhost:7", TokenFile: "/u", TLSCert: "/v", TLSKey: "/w", ClientCA: "/x", ClientCerts: "require", AdminNames: []string{"o"},
 		MaxRetryWait: 9 * 24 * time.Hour, EnvoyDeadline: 6 * time.Millisecond, ShutdownDelay: 11 * time.Second, TrustedNetwork: true, Origins: map[string]string{},
@@ -133,6 +133,7 @@ func TestValuesAsTheyAreWritten(t *testing.T) {
 	}{
 		{"fallback-capacity", "0100", want(func(s *Settings) { s.FallbackCapacity = 100 })},
 		{"fallback-capacity", "10_000", want(func(s *Settings) { s.FallbackCapacity = 10_000 })},
+		{"split-wait", "0", want(func(s *Settings) { s.SplitWait = 0 })},
 		{"owner", "no", want(func(s *Settings) { s.Owner = false })},
 		{"owner", "Off", want(func(s *Settings) { s.Owner = false })},
 		{"owner", "YES", Default()},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -36,6 +37,7 @@ type Node struct {
 	Memory                 Size
 	Deadline, DrainTimeout time.Duration
 	FallbackCapacity       int64
+	SplitWait              time.Duration
 	Leases, IgnorePathCase bool
 	CallerLimits           bool
 	Names, LogRefusals     string
@@ -91,6 +93,7 @@ func Default() *Settings {
 			PeerTLS:      "auto",
 			Memory:       1 << 30,
 			Deadline:     50 * time.Millisecond,
+			SplitWait:    ringlimit.DefaultSplitWait,
 			DrainTimeout: 15 * time.Second,
 			Names:        rules.PlainNames.String(),
 			LogRefusals:  "rules",
@@ -152,6 +155,7 @@ func (s *Settings) Bind(fs *pflag.FlagSet) {
 	fs.DurationVar(&s.MaxRetryWait, "max-retry-wait", s.MaxRetryWait, "add the header X-Should-Retry: false to a denial whose wait is longer than this, or that can never succeed; 0 turns it off")
 	fs.DurationVar(&s.ShutdownDelay, "shutdown-delay", s.ShutdownDelay, "how long to keep answering after SIGTERM, so that load balancers can notice that the node is not ready")
 	fs.DurationVar(&s.DrainTimeout, "drain-timeout", s.DrainTimeout, "timeout for handing off counters or writing them to --data-dir at shutdown")
+	fs.DurationVar(&s.SplitWait, "split-wait", s.SplitWait, "how long to wait before taking over from two or more silent members, which may be across a network partition; at most 5m, and 0 turns it off")
 	fs.BoolVar(&s.Owner, "owner", s.Owner, "own counters; with --owner=false, the node only forwards checks")
 	fs.BoolVar(&s.Leases, "leases", s.Leases, "borrow quota from the owners of busy counters to decide checks locally; up to 2% of a limit may then go unused")
 	fs.BoolVar(&s.CallerLimits, "caller-limits", s.CallerLimits, "accept checks that bring their own limit; with --caller-limits=false, only the rules set limits")

@@ -43,6 +43,7 @@ func (s *Settings) Validate() error {
 	}
 	v.add("shutdown-delay", v.check.Delay(s.ShutdownDelay))
 	v.add("drain-timeout", v.check.Timeout(s.DrainTimeout))
+	v.add("split-wait", v.check.SplitWait(s.SplitWait))
 	v.add("fallback-capacity", v.check.FallbackCapacity(s.FallbackCapacity))
 	v.identityAttributes()
 	v.trustedProxies()
