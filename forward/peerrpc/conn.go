@@ -83,7 +83,7 @@ func (c *conn) send(msg transfer.Message) {
 		if waiting {
 			return
 		}
-	case *transfer.Offer, *transfer.Members:
+	case *transfer.Offer, *transfer.Members, *transfer.Links:
 	default:
 		if waiting {
 			c.turn.skipQueue()

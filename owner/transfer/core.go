@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"github.com/ringlimit/ringlimit/internal/links"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/ring"
@@ -17,6 +18,9 @@ type Config struct {
 	Store    Store
 	Registry Registry // nil: the requests of this node hold nothing
 	Chunk    int      // counters in a message
+	// SplitWait is how many nanoseconds this node takes over nothing without a handoff after two members or
+	// zones have gone silent. It is at most MaxSplitWait. With 0, each side of a network partition takes over.
+	SplitWait int64
 }
 
 // Core is the state machine of one node. But for Charge it is not safe for
@@ -44,6 +48,9 @@ type Core struct {
 	laterAt  int64  // when the others spoke of it last
 	departed bool   // see Depart
 	standIn  standIn
+	upgraded bool // all members have level.SplitWait
+	links    *links.Table
+	split    splitWait
 
 	// What the event wants to be done.
 	actions []Action
@@ -120,6 +127,7 @@ func New(cfg Config, now int64) *Core {
 	}
 	c := &Core{
 		cfg: cfg, now: now, wake: now, parts: make([]partition, cfg.Partitions),
+		links:       links.NewTable(),
 		pulling:     map[membership.NodeID]int{},
 		replication: replication{ledgers: make([]ledger, cfg.Partitions), snapshots: map[membership.NodeID]int{}},
 	}
@@ -167,6 +175,9 @@ func (c *Core) Tick(now int64) {
 	c.changed = c.returned() || c.changed
 	c.forget()
 	c.declareUnseen()
+	if len(c.split.silent) > 0 {
+		c.reviewSplit()
+	}
 	if c.damping.until != 0 && now >= c.damping.until {
 		c.Become(now, membership.Serving)
 	}
@@ -189,14 +200,42 @@ func (c *Core) Tick(now int64) {
 // Receive is the event that another node's message came.
 func (c *Core) Receive(now int64, from membership.NodeID, boot membership.BootID, m Message) {
 	c.at(now)
-	if known := c.view.find(from); known != nil {
-		if boot < known.Boot {
-			c.outdated(from, m)
-			return
-		}
-		known.heard = now
+	c.receive(from, boot, m, nil)
+	if c.links.Heard(now, from) {
+		c.do(Send{from, &Probe{}})
+	}
+	c.settle()
+}
+
+// receive handles a message. The route is nil unless other nodes have relayed it.
+func (c *Core) receive(from membership.NodeID, boot membership.BootID, m Message, route []membership.NodeID) {
+	sender := c.view.find(from)
+	if sender != nil && boot < sender.Boot {
+		c.outdated(from, m)
+		return
+	}
+	ignored := sender != nil && boot == sender.Boot && c.links.Ignored(from)
+	if sender != nil && !ignored {
+		sender.heard = c.now
 	}
 	switch m := m.(type) {
+	case *Relay:
+		c.handleRelay(from, m)
+	case *Probe:
+		c.handleProbe(from, route)
+	case *ProbeReply:
+		c.handleProbeReply(from, boot, route == nil)
+	default:
+		if !ignored {
+			c.dispatch(from, boot, m)
+		}
+	}
+}
+
+func (c *Core) dispatch(from membership.NodeID, boot membership.BootID, m Message) {
+	switch m := m.(type) {
+	case *Links:
+		c.handleLinks(m)
 	case *Heartbeat:
 		c.observeDelay(from, boot, m.At)
 		c.handleHeartbeat(from, m)
@@ -211,6 +250,10 @@ func (c *Core) Receive(now int64, from membership.NodeID, boot membership.BootID
 	case *Members:
 		c.learn(m.Records)
 		c.verify(m.Refusing)
+		if c.upgraded && len(m.Refusing) > 0 {
+			c.settle()
+			c.askBusyAgain(from)
+		}
 	case *Acquire:
 		c.learn(m.Records)
 		c.settle()
@@ -229,7 +272,6 @@ func (c *Core) Receive(now int64, from membership.NodeID, boot membership.BootID
 	case *Nack:
 		c.handleNack(from, boot, m)
 	}
-	c.settle()
 }
 
 // settle brings the ring up to date with the records, and the phases with the
@@ -248,6 +290,8 @@ func (c *Core) settle() {
 			c.replicaOffers.soon()
 			c.offerSoon()
 		}
+		c.fence.witnesses = c.chooseWitnesses()
+		c.reviewSplit()
 		if c.joined {
 			c.renewRounds()
 		}
@@ -268,9 +312,8 @@ const ringSettles = 10_000 * ms
 
 func (c *Core) ringIsNew() bool { return c.now-c.ringAt < ringSettles }
 
-func (c *Core) do(a Action)                          { c.actions = append(c.actions, a) }
-func (c *Core) arm(at int64)                         { c.wake = min(c.wake, max(at, c.now)) }
-func (c *Core) send(to membership.NodeID, m Message) { c.do(Send{to, m}) }
+func (c *Core) do(a Action)  { c.actions = append(c.actions, a) }
+func (c *Core) arm(at int64) { c.wake = min(c.wake, max(at, c.now)) }
 
 // rearm finds out what the next tick is for.
 func (c *Core) rearm() {

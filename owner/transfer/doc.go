@@ -20,6 +20,9 @@
 //	self       what this node says of itself, and when it may serve
 //	forget     when the dead are forgotten
 //	fence      a node that stood still or lost the others stops deciding
+//	witness    whose answers keep the fence open
+//	split      no takeovers while two members or zones are silent
+//	relay      probes, and messages that travel around broken links
 //
 //	partition  the phases of a partition
 //	acquire    a new owner asks everybody and collects what they have

@@ -2,7 +2,7 @@ package transfer
 
 import "github.com/ringlimit/ringlimit/owner"
 
-// FenceAfter is how long a node decides without an answer from any peer. Gossip takes longer to
+// FenceAfter is how long a node decides without an answer from a witness. Gossip takes longer to
 // declare the node dead, so the node stops before the others go on without it.
 const FenceAfter = 1_000 * ms
 
@@ -13,7 +13,9 @@ type fence struct {
 	epoch   uint64 // how often it has opened
 	since   int64  // when it closed
 	ticked  int64  // the latest tick: a paused process has none
-	contact int64  // when the latest question left that a peer has answered
+	contact int64  // when the latest question left that a witness has answered
+
+	witnesses witnesses
 }
 
 // DecideUntil is until when this node may decide. When it has passed, no event may come
@@ -106,6 +108,7 @@ func (c *Core) beat() {
 		}
 	}
 	if c.now >= c.heartbeats.next {
+		c.watchLinks()
 		c.sendHeartbeats()
 		c.probeStalled()
 		c.retryRefused()

@@ -35,7 +35,7 @@ type heartbeats struct {
 	allAt     int64             // when to ask for all records next
 	exchanged int64             // when Exchange was called, or 0
 	turn      membership.NodeID // the peer that had the latest turn; each node starts after itself
-	responder membership.NodeID // the peer that answered last
+	responder membership.NodeID // the witness that answered last
 	answered  int64             // when it did
 }
 
@@ -49,8 +49,12 @@ func (c *Core) sendHeartbeats() {
 	if c.rests() {
 		interval = restingEvery
 	}
+	routineTest := c.now >= c.heartbeats.allAt
 	sum := c.sumToTell()
 	for _, m := range c.choosePeers() {
+		if routineTest && m.told != 0 {
+			c.verifyLink(m.ID)
+		}
 		if m.missed == 0 {
 			m.awaited = max(m.told, c.heartbeats.last, c.now-heartbeatEvery)
 		}
@@ -65,7 +69,7 @@ func (c *Core) sendHeartbeats() {
 // rests reports whether this node can skip every second beat, because nothing is going on. Waking up is most
 // of what an idle node costs. A node of a large cluster never rests, since its peers' turns are far apart already.
 func (c *Core) rests() bool {
-	if c.large() || c.fence.closed || c.Starvation() > 0 || !c.inPlace || len(c.rounds) > 0 || c.now-c.ringAt < restAfter {
+	if c.large() || c.fence.closed || c.Starvation() > 0 || !c.inPlace || len(c.rounds) > 0 || c.links.Busy() || c.now-c.ringAt < restAfter {
 		return false
 	}
 	for _, m := range c.peersInTurn() {
@@ -94,7 +98,8 @@ func (c *Core) choosePeers() []*member {
 		}
 	}
 	slices.SortStableFunc(watched, func(a, b *member) int { return cmp.Compare(a.asked, b.asked) })
-	return append(chosen, watched[:min(fanOut, len(watched))]...)
+	chosen = append(chosen, watched[:min(fanOut, len(watched))]...)
+	return c.withWitness(chosen, peers)
 }
 
 // peersInTurn returns the living peers, starting with the peer whose turn is next.
@@ -192,6 +197,11 @@ func (c *Core) sumToTell() uint64 {
 
 // handleHeartbeat leaves out the records that the sender has: they would change nothing.
 func (c *Core) handleHeartbeat(from membership.NodeID, m *Heartbeat) {
+	sender := c.view.find(from)
+	if sender != nil && m.Sum != 0 { // behind a closed fence, the sum is always 0
+		sender.witnessed = c.now
+		sender.zoneFence = c.fence.witnesses == ownerInOtherZone
+	}
 	back := &HeartbeatReply{At: m.At, Routine: m.Routine}
 	if m.Sum == 0 || m.Sum != c.view.sumOf(c.now) {
 		back.Records = c.view.list(c.now)
@@ -203,12 +213,21 @@ func (c *Core) handleHeartbeatReply(from membership.NodeID, boot membership.Boot
 	if m.At > c.now {
 		return // this node has sent no such heartbeat
 	}
-	if known := c.view.find(from); known != nil && known.Boot == boot {
-		known.answered(m.At, c.now)
+	c.learn(m.Records)
+	sender := c.view.find(from)
+	known := sender != nil && sender.Boot == boot
+	if known {
+		sender.answered(m.At, c.now)
+		sender.refusing = c.now < sender.refused
+		sender.zoneFence = c.fence.witnesses == ownerInOtherZone
+	}
+	if !c.isWitness(sender) {
+		return
+	}
+	if known {
 		c.heartbeats.responder = from
 		c.heartbeats.answered = c.now
 	}
-	c.learn(m.Records)
 	if c.fence.closed && m.At >= c.fence.since {
 		c.open()
 	}
@@ -220,7 +239,7 @@ func (c *Core) handleHeartbeatReply(from membership.NodeID, boot membership.Boot
 // unreached reports whether a member is joining and does not answer, although gossip shows it. Its
 // peer port cannot be opened, so its fence is closed. Its counters are merged once it can be reached.
 func (c *Core) unreached(m *member) bool {
-	return m.State == membership.Joining && m.missed >= missesToGiveUp && c.now-m.awaited >= joinerGrace
+	return m.State == membership.Joining && m.missed >= missesToGiveUp && c.now-m.awaited >= joinerGrace && !c.reportsLinks(m)
 }
 
 // heartbeatCycle returns the time in which an idle node sends a heartbeat to every member.

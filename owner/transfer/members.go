@@ -1,6 +1,11 @@
 package transfer
 
-import "github.com/ringlimit/ringlimit/membership"
+import (
+	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/membership"
+)
 
 const (
 	// refusedFor is how long a refused connection keeps a member out of the ring.
@@ -31,11 +36,13 @@ func (c *Core) Members(now int64, v membership.View) {
 		records = append(records, RecordOf(m))
 	}
 	for _, m := range c.gossip.Members {
-		if other, ok := v.Find(m.ID); !ok || other.Boot < m.Boot {
+		other, shown := v.Find(m.ID)
+		if (!shown || other.Boot < m.Boot) && !c.outlivesGossip(m) {
 			records = append(records, c.vanished(m))
 		}
 	}
 	c.gossip = v
+	c.reviewLevels()
 	c.learn(records)
 	for _, shown := range v.Members {
 		if m := c.view.find(shown.ID); m != nil && m.Boot == shown.Boot {
@@ -47,6 +54,26 @@ func (c *Core) Members(now int64, v membership.View) {
 	c.promptRefutals()
 }
 
+// reviewLevels turns relays and the split wait off while any member lacks them.
+func (c *Core) reviewLevels() {
+	isOld := func(m membership.Member) bool { return !level.Has(m.Level, level.SplitWait) }
+	upgraded := len(c.gossip.Members) > 0 && !slices.ContainsFunc(c.gossip.Members, isOld)
+	if upgraded != c.upgraded {
+		c.upgraded, c.changed = upgraded, true
+		c.forgetLinks()
+	}
+}
+
+// outlivesGossip reports whether gossip has dropped a member only because of broken links. Gossip would do so
+// again and again. If the member does die, declareUnseen notices.
+func (c *Core) outlivesGossip(shown membership.Member) bool {
+	m := c.view.find(shown.ID)
+	if m == nil || !c.upgraded || m.Stopped || m.gone(c.now) {
+		return false
+	}
+	return c.reportsLinks(m) || m.revived && c.now-m.heard < FenceAfter
+}
+
 // vanished is the record of a member that gossip does not show any more. If the
 // member's own latest record came here another way, its death is newer than that.
 func (c *Core) vanished(m membership.Member) Record {
@@ -55,6 +82,7 @@ func (c *Core) vanished(m membership.Member) Record {
 		r.Seq = max(r.Seq, known.Seq)
 	}
 	r.State = Dead
+	r.Stopped = !level.Has(m.Level, level.SplitWait) // it could not have announced its exit
 	return r
 }
 
@@ -121,14 +149,37 @@ func (c *Core) shown(m *member) bool {
 // told, so that the next owners of its partitions need not wait for the gossip.
 func (c *Core) Refused(now int64, id membership.NodeID) {
 	c.at(now)
-	if m := c.view.find(id); m != nil && id != c.cfg.Self.ID {
+	m := c.view.find(id)
+	if m != nil && id != c.cfg.Self.ID && !c.links.Relayed(now, id) {
 		if !m.gone(now) {
 			c.changed = true
 			c.reportRefusal(id)
+			c.suspectLink(m)
 		}
-		m.refused = now + refusedFor
+		m.refused, m.refusing = now+refusedFor, true
+		if m.State == Dead {
+			c.markStopped(m)
+		}
 	}
 	c.settle()
+}
+
+func (c *Core) markStopped(m *member) {
+	if !m.Stopped {
+		m.Stopped = true
+		c.view.records = nil
+		c.changed = true
+	}
+}
+
+// tellAll sends the records to all members, without waiting for their next heartbeats.
+func (c *Core) tellAll() {
+	for i := range c.view.members {
+		m := &c.view.members[i]
+		if m.ID != c.cfg.Self.ID && !m.gone(c.now) {
+			c.send(m.ID, &Members{Records: c.view.list(c.now)})
+		}
+	}
 }
 
 // reportRefusal tells everybody which process has refused a connection.
@@ -164,15 +215,34 @@ func (c *Core) learn(records []Record) {
 		switch {
 		case m != nil && !r.newer(m.Record):
 			m.age(r, c.now)
+			c.mergeDetails(m, r)
 		case r.ID == c.cfg.Self.ID:
 			c.refute(r)
 		case m == nil && r.State == Dead && r.Age >= acceptDeadFor:
 			// another node forgets it a little later, and must not remind this one
 		default:
+			if m != nil && m.Boot != r.Boot {
+				c.links.Forget(r.ID)
+			}
 			c.joined = c.view.put(r, c.now) || c.joined
 			c.changed = true
 			c.endRefusal(c.view.find(r.ID))
 		}
+	}
+}
+
+// mergeDetails takes what another node knows about the same record of a member.
+func (c *Core) mergeDetails(m *member, r Record) {
+	if r.Boot != m.Boot || r.Seq != m.Seq || r.ID == c.cfg.Self.ID {
+		return
+	}
+	if r.Stopped {
+		c.markStopped(m)
+	}
+	if m.FenceZone == "" && r.FenceZone != "" {
+		m.FenceZone = r.FenceZone
+		c.view.records = nil
+		c.changed = true
 	}
 }
 
@@ -211,6 +281,6 @@ func (c *Core) returned() bool {
 // without end.
 func (c *Core) outdated(from membership.NodeID, m Message) {
 	if _, told := m.(*Members); !told {
-		c.send(from, &Members{Records: c.view.list(c.now)})
+		c.do(Send{from, &Members{Records: c.view.list(c.now)}}) // the table of links is about the later run
 	}
 }

@@ -104,6 +104,9 @@ func (c *Core) handleOffer(from membership.NodeID, boot membership.BootID, m *Of
 			c.merge(r.Partition, from)
 		case pt.phase == owner.Acquiring:
 			pt.holder = from // it is among the sources
+			if pt.round.postponed && r.Number == 0 {
+				c.renewRound(r.Partition) // it can hand the partition off after all
+			}
 		case r.Number != 0:
 			c.nacks.add(from, r)
 			mistaken = true

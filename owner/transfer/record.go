@@ -22,6 +22,12 @@ type Record struct {
 	// Age is how many nanoseconds ago a dead member died, by the sender's
 	// reckoning, so that all forget it together. It makes no record newer.
 	Age int64
+	// Stopped says that the member is not merely silent. It has announced its exit, or it is dead and has refused
+	// a connection, or an operator has declared it gone. Like Age, it makes no record newer.
+	Stopped bool
+	// FenceZone is the zone of a dead member whose fence needed an answer from another zone. A node that
+	// starts later learns from it that only one zone is silent. It makes no record newer either.
+	FenceZone string
 }
 
 // newer orders records of one node: the later run, then the later record of that run, then
@@ -30,7 +36,8 @@ func (r Record) newer(than Record) bool {
 	return cmp.Or(cmp.Compare(r.Boot, than.Boot), cmp.Compare(r.Seq, than.Seq), cmp.Compare(r.State, than.State)) > 0
 }
 
-// sum is equal for equal records, ages aside. The long dead are not in it: a node that does
+// sum is equal for equal records, apart from the fields that make no record newer.
+// The long dead are not in it: a node that does
 // not know them does not record them either, and would be told for minutes. Nodes that
 // reckon it in different ways tell each other all records.
 func sum(records []Record) uint64 {

@@ -12,6 +12,7 @@ const (
 	Decide    Way = iota // here and now
 	Wait                 // until Wake or the check's deadline
 	Elsewhere            // the caller should ask another node
+	Unowned              // no node that the caller can reach will decide before the split wait ends
 )
 
 // Route says what to do with a check, and with Elsewhere which node may decide it; empty
@@ -22,6 +23,9 @@ func (c *Core) Route(p int) (Way, membership.NodeID) {
 	case owner.Holding:
 		return Decide, ""
 	case owner.Acquiring:
+		if pt.round.postponed {
+			return Unowned, ""
+		}
 		pt.wanted = true
 		if h := pt.round.deciding(); h != "" {
 			return Elsewhere, h

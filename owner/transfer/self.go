@@ -61,6 +61,7 @@ func (c *Core) Become(now int64, s membership.State) {
 	if s == membership.Serving && now < c.damping.until {
 		return
 	}
+	c.links.CancelWithdrawal()
 	r := c.Self()
 	r.State, c.damping.until = s, 0
 	r.Seq++
@@ -74,6 +75,8 @@ func (c *Core) Become(now int64, s membership.State) {
 func (c *Core) Depart(now int64) {
 	c.at(now)
 	c.departed = true
+	c.markStopped(c.me())
+	c.tellAll()
 	c.settle()
 }
 

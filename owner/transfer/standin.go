@@ -109,18 +109,12 @@ func (c *Core) firstOtherOwner() membership.NodeID {
 	return ""
 }
 
-// switchTo changes the state of a stopping node, and tells all members without waiting for their
-// next heartbeats.
+// switchTo changes this node's state, and tells all members at once.
 func (c *Core) switchTo(state membership.State) {
 	r := c.Self()
 	r.State = state
 	r.Seq++
 	c.standIn.yieldAt = 0
 	c.declare(r)
-	for i := range c.view.members {
-		m := &c.view.members[i]
-		if m.ID != c.cfg.Self.ID && !m.gone(c.now) {
-			c.send(m.ID, &Members{Records: c.view.list(c.now)})
-		}
-	}
+	c.tellAll()
 }

@@ -104,3 +104,26 @@ func (c *Core) Life(now int64, id membership.NodeID) Life {
 	}
 	return Life{m.Boot, m.gone(now), m.heard}
 }
+
+// LinkStatus describes this node's broken links to living members.
+type LinkStatus struct {
+	Relayed     []membership.NodeID // the members that answer through other nodes
+	Unreachable []membership.NodeID // the members that do not answer at all
+	Withdrawn   bool                // this node stays out of the ring until its links work
+}
+
+// Links returns the state of this node's links. The lists are sorted.
+func (c *Core) Links() LinkStatus {
+	status := LinkStatus{Withdrawn: c.links.Withdrawn()}
+	for i := range c.view.members {
+		m := &c.view.members[i]
+		switch {
+		case m.State == Dead || !c.links.Broken(m.ID):
+		case c.links.Relayed(c.now, m.ID):
+			status.Relayed = append(status.Relayed, m.ID)
+		case c.links.Lost(m.ID): // until then, it is more likely that the member has crashed or stalled
+			status.Unreachable = append(status.Unreachable, m.ID)
+		}
+	}
+	return status
+}

@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"sort"
@@ -41,6 +42,14 @@ type member struct {
 	zone       string // as gossip has shown it
 	clock      peerClock
 	stall      stall
+
+	revived   bool  // it has refuted a death
+	suspected int64 // when a missed heartbeat last caused a test of its link
+	overdue   bool  // it has left a question about a partition unanswered
+	cutOff    int64 // since when no route has led to it, or 0; see links.Table.CutOff
+	refusing  bool  // it has refused a connection, and answered no heartbeat since
+	witnessed int64 // when this node last answered a heartbeat that kept its fence open
+	zoneFence bool  // when it was last heard, fences needed a witness in another zone
 }
 
 // longestTrip bounds the time, for a heartbeat may have waited in a process that stood still.
@@ -60,7 +69,7 @@ func (m *member) answered(left, now int64) {
 }
 
 // gone says that no process answers under this record.
-func (m *member) gone(now int64) bool { return m.State == Dead || now < m.refused }
+func (m *member) gone(now int64) bool { return m.State == Dead || now < m.refused || m.cutOff != 0 }
 
 // view is the members as this node sees them, itself included.
 type view struct {
@@ -116,7 +125,11 @@ func (v *view) put(r Record, now int64) (came bool) {
 	}
 	if r.State == Dead {
 		m.died = r.died(now)
+		r.FenceZone = cmp.Or(r.FenceZone, m.fenceZone())
+	} else if m.State == Dead {
+		m.revived = true
 	}
+	r.Stopped = r.Stopped || m.Stopped && m.Seq == r.Seq || m.refusing && r.State == Dead
 	m.Record, m.Age = r, 0
 	v.records = nil
 	return came

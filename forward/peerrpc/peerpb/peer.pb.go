@@ -1978,7 +1978,14 @@ type TransferMessage struct {
 	//	*TransferMessage_Drop
 	//	*TransferMessage_Heartbeat
 	//	*TransferMessage_HeartbeatReply
+	//	*TransferMessage_Probe
+	//	*TransferMessage_ProbeReply
+	//	*TransferMessage_Links
 	Message isTransferMessage_Message `protobuf_oneof:"message"`
+	// Set if the message travels around a broken link: its sender, the nodes that pass it on, and its receiver.
+	// Version 0.4.0 would take the previous node for the sender, so nothing is relayed while it is a member.
+	Route     [][]byte `protobuf:"bytes,17,rep,name=route,proto3" json:"route,omitempty"`
+	RouteBoot uint64   `protobuf:"fixed64,18,opt,name=route_boot,json=routeBoot,proto3" json:"route_boot,omitempty"` // of the sender
 	// The rules that the counters of this message need and the stream has not carried before: their
 	// ids, and the rules in JSON. They hold for the rest of the stream, also if the receiver does
 	// not know this kind of message.
@@ -2124,6 +2131,47 @@ func (x *TransferMessage) GetHeartbeatReply() *HeartbeatReply {
 	return nil
 }
 
+func (x *TransferMessage) GetProbe() []byte {
+	if x != nil {
+		if x, ok := x.Message.(*TransferMessage_Probe); ok {
+			return x.Probe
+		}
+	}
+	return nil
+}
+
+func (x *TransferMessage) GetProbeReply() []byte {
+	if x != nil {
+		if x, ok := x.Message.(*TransferMessage_ProbeReply); ok {
+			return x.ProbeReply
+		}
+	}
+	return nil
+}
+
+func (x *TransferMessage) GetLinks() *Links {
+	if x != nil {
+		if x, ok := x.Message.(*TransferMessage_Links); ok {
+			return x.Links
+		}
+	}
+	return nil
+}
+
+func (x *TransferMessage) GetRoute() [][]byte {
+	if x != nil {
+		return x.Route
+	}
+	return nil
+}
+
+func (x *TransferMessage) GetRouteBoot() uint64 {
+	if x != nil {
+		return x.RouteBoot
+	}
+	return 0
+}
+
 func (x *TransferMessage) GetRuleIds() []uint64 {
 	if x != nil {
 		return x.RuleIds
@@ -2186,6 +2234,19 @@ type TransferMessage_HeartbeatReply struct {
 	HeartbeatReply *HeartbeatReply `protobuf:"bytes,11,opt,name=heartbeat_reply,json=heartbeatReply,proto3,oneof"`
 }
 
+type TransferMessage_Probe struct {
+	// A probe tests a link, and is answered at once. The bytes are padding.
+	Probe []byte `protobuf:"bytes,12,opt,name=probe,proto3,oneof"`
+}
+
+type TransferMessage_ProbeReply struct {
+	ProbeReply []byte `protobuf:"bytes,13,opt,name=probe_reply,json=probeReply,proto3,oneof"`
+}
+
+type TransferMessage_Links struct {
+	Links *Links `protobuf:"bytes,16,opt,name=links,proto3,oneof"`
+}
+
 func (*TransferMessage_Members) isTransferMessage_Message() {}
 
 func (*TransferMessage_Acquire) isTransferMessage_Message() {}
@@ -2208,6 +2269,12 @@ func (*TransferMessage_Heartbeat) isTransferMessage_Message() {}
 
 func (*TransferMessage_HeartbeatReply) isTransferMessage_Message() {}
 
+func (*TransferMessage_Probe) isTransferMessage_Message() {}
+
+func (*TransferMessage_ProbeReply) isTransferMessage_Message() {}
+
+func (*TransferMessage_Links) isTransferMessage_Message() {}
+
 // Records is what the sender knows of the members, itself included. It goes along with the
 // messages by which partitions change hands. The receiver merges it before it reads the rest, so
 // that both compute the same owners.
@@ -2218,8 +2285,10 @@ type Records struct {
 	Seqs  []uint64               `protobuf:"varint,3,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`    // what a member says later of itself has a higher one
 	// 1 joining, 2 serving, 3 draining, 4 dead. A record with another state is skipped.
 	States        []uint32 `protobuf:"varint,4,rep,packed,name=states,proto3" json:"states,omitempty"`
-	Owners        []bool   `protobuf:"varint,5,rep,packed,name=owners,proto3" json:"owners,omitempty"` // false: it never owns a partition
-	Ages          []int64  `protobuf:"varint,6,rep,packed,name=ages,proto3" json:"ages,omitempty"`     // how many nanoseconds ago a dead member died
+	Owners        []bool   `protobuf:"varint,5,rep,packed,name=owners,proto3" json:"owners,omitempty"`                   // false: it never owns a partition
+	Ages          []int64  `protobuf:"varint,6,rep,packed,name=ages,proto3" json:"ages,omitempty"`                       // how many nanoseconds ago a dead member died
+	Stopped       []bool   `protobuf:"varint,7,rep,packed,name=stopped,proto3" json:"stopped,omitempty"`                 // it has announced its exit or is known to be gone, so it does not count as silent
+	FenceZones    [][]byte `protobuf:"bytes,8,rep,name=fence_zones,json=fenceZones,proto3" json:"fence_zones,omitempty"` // the zone of a dead member whose fence needed an answer from another zone
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2296,6 +2365,113 @@ func (x *Records) GetAges() []int64 {
 	return nil
 }
 
+func (x *Records) GetStopped() []bool {
+	if x != nil {
+		return x.Stopped
+	}
+	return nil
+}
+
+func (x *Records) GetFenceZones() [][]byte {
+	if x != nil {
+		return x.FenceZones
+	}
+	return nil
+}
+
+// Links spreads the nodes' reports of their broken links. It is sent only while there are any.
+type Links struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Names         [][]byte               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"` // of all nodes in this message; nodes and broken are indexes into it
+	Nodes         []uint32               `protobuf:"varint,2,rep,packed,name=nodes,proto3" json:"nodes,omitempty"`
+	Boots         []uint64               `protobuf:"fixed64,3,rep,packed,name=boots,proto3" json:"boots,omitempty"` // never left out
+	Ats           []int64                `protobuf:"varint,4,rep,packed,name=ats,proto3" json:"ats,omitempty"`      // the node's time; its latest report counts
+	Withdrawn     []bool                 `protobuf:"varint,5,rep,packed,name=withdrawn,proto3" json:"withdrawn,omitempty"`
+	Lengths       []uint32               `protobuf:"varint,6,rep,packed,name=lengths,proto3" json:"lengths,omitempty"` // how many elements of broken each report has
+	Broken        []uint32               `protobuf:"varint,7,rep,packed,name=broken,proto3" json:"broken,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Links) Reset() {
+	*x = Links{}
+	mi := &file_peer_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Links) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Links) ProtoMessage() {}
+
+func (x *Links) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Links.ProtoReflect.Descriptor instead.
+func (*Links) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *Links) GetNames() [][]byte {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *Links) GetNodes() []uint32 {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *Links) GetBoots() []uint64 {
+	if x != nil {
+		return x.Boots
+	}
+	return nil
+}
+
+func (x *Links) GetAts() []int64 {
+	if x != nil {
+		return x.Ats
+	}
+	return nil
+}
+
+func (x *Links) GetWithdrawn() []bool {
+	if x != nil {
+		return x.Withdrawn
+	}
+	return nil
+}
+
+func (x *Links) GetLengths() []uint32 {
+	if x != nil {
+		return x.Lengths
+	}
+	return nil
+}
+
+func (x *Links) GetBroken() []uint32 {
+	if x != nil {
+		return x.Broken
+	}
+	return nil
+}
+
 // Chunks is counters of several partitions, one chunk for each item of the message.
 type Chunks struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2326,7 +2502,7 @@ type Chunks struct {
 
 func (x *Chunks) Reset() {
 	*x = Chunks{}
-	mi := &file_peer_proto_msgTypes[36]
+	mi := &file_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2338,7 +2514,7 @@ func (x *Chunks) String() string {
 func (*Chunks) ProtoMessage() {}
 
 func (x *Chunks) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[36]
+	mi := &file_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2351,7 +2527,7 @@ func (x *Chunks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chunks.ProtoReflect.Descriptor instead.
 func (*Chunks) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{36}
+	return file_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Chunks) GetCounters() []byte {
@@ -2431,7 +2607,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_peer_proto_msgTypes[37]
+	mi := &file_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2443,7 +2619,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[37]
+	mi := &file_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2456,7 +2632,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{37}
+	return file_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Marks) GetMarks() []*Mark {
@@ -2496,7 +2672,7 @@ type Mark struct {
 
 func (x *Mark) Reset() {
 	*x = Mark{}
-	mi := &file_peer_proto_msgTypes[38]
+	mi := &file_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2508,7 +2684,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[38]
+	mi := &file_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2521,7 +2697,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{38}
+	return file_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Mark) GetPlace() uint32 {
@@ -2589,7 +2765,7 @@ type Members struct {
 
 func (x *Members) Reset() {
 	*x = Members{}
-	mi := &file_peer_proto_msgTypes[39]
+	mi := &file_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2601,7 +2777,7 @@ func (x *Members) String() string {
 func (*Members) ProtoMessage() {}
 
 func (x *Members) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[39]
+	mi := &file_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2614,7 +2790,7 @@ func (x *Members) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Members.ProtoReflect.Descriptor instead.
 func (*Members) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{39}
+	return file_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Members) GetRecords() *Records {
@@ -2655,7 +2831,7 @@ type Acquire struct {
 
 func (x *Acquire) Reset() {
 	*x = Acquire{}
-	mi := &file_peer_proto_msgTypes[40]
+	mi := &file_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2667,7 +2843,7 @@ func (x *Acquire) String() string {
 func (*Acquire) ProtoMessage() {}
 
 func (x *Acquire) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[40]
+	mi := &file_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2680,7 +2856,7 @@ func (x *Acquire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquire.ProtoReflect.Descriptor instead.
 func (*Acquire) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{40}
+	return file_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Acquire) GetRecords() *Records {
@@ -2760,7 +2936,7 @@ type AcquireReply struct {
 
 func (x *AcquireReply) Reset() {
 	*x = AcquireReply{}
-	mi := &file_peer_proto_msgTypes[41]
+	mi := &file_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2772,7 +2948,7 @@ func (x *AcquireReply) String() string {
 func (*AcquireReply) ProtoMessage() {}
 
 func (x *AcquireReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[41]
+	mi := &file_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2785,7 +2961,7 @@ func (x *AcquireReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcquireReply.ProtoReflect.Descriptor instead.
 func (*AcquireReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{41}
+	return file_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *AcquireReply) GetRecords() *Records {
@@ -2879,7 +3055,7 @@ type Releases struct {
 
 func (x *Releases) Reset() {
 	*x = Releases{}
-	mi := &file_peer_proto_msgTypes[42]
+	mi := &file_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2891,7 +3067,7 @@ func (x *Releases) String() string {
 func (*Releases) ProtoMessage() {}
 
 func (x *Releases) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[42]
+	mi := &file_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2904,7 +3080,7 @@ func (x *Releases) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Releases.ProtoReflect.Descriptor instead.
 func (*Releases) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{42}
+	return file_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Releases) GetPartitions() []uint32 {
@@ -2949,7 +3125,7 @@ type Offer struct {
 
 func (x *Offer) Reset() {
 	*x = Offer{}
-	mi := &file_peer_proto_msgTypes[43]
+	mi := &file_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2961,7 +3137,7 @@ func (x *Offer) String() string {
 func (*Offer) ProtoMessage() {}
 
 func (x *Offer) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[43]
+	mi := &file_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2974,7 +3150,7 @@ func (x *Offer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offer.ProtoReflect.Descriptor instead.
 func (*Offer) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{43}
+	return file_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Offer) GetRecords() *Records {
@@ -3035,7 +3211,7 @@ type Replicate struct {
 
 func (x *Replicate) Reset() {
 	*x = Replicate{}
-	mi := &file_peer_proto_msgTypes[44]
+	mi := &file_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3047,7 +3223,7 @@ func (x *Replicate) String() string {
 func (*Replicate) ProtoMessage() {}
 
 func (x *Replicate) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[44]
+	mi := &file_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3060,7 +3236,7 @@ func (x *Replicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicate.ProtoReflect.Descriptor instead.
 func (*Replicate) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{44}
+	return file_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Replicate) GetPartitions() []uint32 {
@@ -3112,7 +3288,7 @@ type ReplicateReply struct {
 
 func (x *ReplicateReply) Reset() {
 	*x = ReplicateReply{}
-	mi := &file_peer_proto_msgTypes[45]
+	mi := &file_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3124,7 +3300,7 @@ func (x *ReplicateReply) String() string {
 func (*ReplicateReply) ProtoMessage() {}
 
 func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[45]
+	mi := &file_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3137,7 +3313,7 @@ func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicateReply.ProtoReflect.Descriptor instead.
 func (*ReplicateReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{45}
+	return file_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReplicateReply) GetPartitions() []uint32 {
@@ -3182,7 +3358,7 @@ type Drop struct {
 
 func (x *Drop) Reset() {
 	*x = Drop{}
-	mi := &file_peer_proto_msgTypes[46]
+	mi := &file_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3194,7 +3370,7 @@ func (x *Drop) String() string {
 func (*Drop) ProtoMessage() {}
 
 func (x *Drop) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[46]
+	mi := &file_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3207,7 +3383,7 @@ func (x *Drop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drop.ProtoReflect.Descriptor instead.
 func (*Drop) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{46}
+	return file_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Drop) GetPartitions() []uint32 {
@@ -3237,7 +3413,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_peer_proto_msgTypes[47]
+	mi := &file_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3249,7 +3425,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[47]
+	mi := &file_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3262,7 +3438,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{47}
+	return file_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Heartbeat) GetAt() int64 {
@@ -3291,7 +3467,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_peer_proto_msgTypes[48]
+	mi := &file_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3303,7 +3479,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[48]
+	mi := &file_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3316,7 +3492,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{48}
+	return file_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *HeartbeatReply) GetAt() int64 {
@@ -3352,7 +3528,7 @@ type RulesRequest struct {
 
 func (x *RulesRequest) Reset() {
 	*x = RulesRequest{}
-	mi := &file_peer_proto_msgTypes[49]
+	mi := &file_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3364,7 +3540,7 @@ func (x *RulesRequest) String() string {
 func (*RulesRequest) ProtoMessage() {}
 
 func (x *RulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[49]
+	mi := &file_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3377,7 +3553,7 @@ func (x *RulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesRequest.ProtoReflect.Descriptor instead.
 func (*RulesRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{49}
+	return file_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RulesRequest) GetDigest() uint64 {
@@ -3437,7 +3613,7 @@ type RulesResponse struct {
 
 func (x *RulesResponse) Reset() {
 	*x = RulesResponse{}
-	mi := &file_peer_proto_msgTypes[50]
+	mi := &file_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3449,7 +3625,7 @@ func (x *RulesResponse) String() string {
 func (*RulesResponse) ProtoMessage() {}
 
 func (x *RulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[50]
+	mi := &file_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3462,7 +3638,7 @@ func (x *RulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesResponse.ProtoReflect.Descriptor instead.
 func (*RulesResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{50}
+	return file_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RulesResponse) GetUnknown() bool {
@@ -3500,7 +3676,7 @@ type RulesEntry struct {
 
 func (x *RulesEntry) Reset() {
 	*x = RulesEntry{}
-	mi := &file_peer_proto_msgTypes[51]
+	mi := &file_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3512,7 +3688,7 @@ func (x *RulesEntry) String() string {
 func (*RulesEntry) ProtoMessage() {}
 
 func (x *RulesEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[51]
+	mi := &file_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3525,7 +3701,7 @@ func (x *RulesEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesEntry.ProtoReflect.Descriptor instead.
 func (*RulesEntry) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{51}
+	return file_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RulesEntry) GetKind() []byte {
@@ -3571,7 +3747,7 @@ type StoreRulesRequest struct {
 
 func (x *StoreRulesRequest) Reset() {
 	*x = StoreRulesRequest{}
-	mi := &file_peer_proto_msgTypes[52]
+	mi := &file_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3583,7 +3759,7 @@ func (x *StoreRulesRequest) String() string {
 func (*StoreRulesRequest) ProtoMessage() {}
 
 func (x *StoreRulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[52]
+	mi := &file_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3596,7 +3772,7 @@ func (x *StoreRulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRulesRequest.ProtoReflect.Descriptor instead.
 func (*StoreRulesRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{52}
+	return file_peer_proto_rawDescGZIP(), []int{53}
 }
 
 type StoreRulesResponse struct {
@@ -3607,7 +3783,7 @@ type StoreRulesResponse struct {
 
 func (x *StoreRulesResponse) Reset() {
 	*x = StoreRulesResponse{}
-	mi := &file_peer_proto_msgTypes[53]
+	mi := &file_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3619,7 +3795,7 @@ func (x *StoreRulesResponse) String() string {
 func (*StoreRulesResponse) ProtoMessage() {}
 
 func (x *StoreRulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[53]
+	mi := &file_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3632,7 +3808,7 @@ func (x *StoreRulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRulesResponse.ProtoReflect.Descriptor instead.
 func (*StoreRulesResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{53}
+	return file_peer_proto_rawDescGZIP(), []int{54}
 }
 
 // ListRequest asks for a list.
@@ -3644,7 +3820,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_peer_proto_msgTypes[54]
+	mi := &file_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3656,7 +3832,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[54]
+	mi := &file_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3669,7 +3845,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{54}
+	return file_peer_proto_rawDescGZIP(), []int{55}
 }
 
 // ListResponse is the members that owned counters when the node last knew. It is empty when it
@@ -3685,7 +3861,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_peer_proto_msgTypes[55]
+	mi := &file_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3697,7 +3873,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[55]
+	mi := &file_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3710,7 +3886,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{55}
+	return file_peer_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ListResponse) GetCount() uint64 {
@@ -3743,7 +3919,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_peer_proto_msgTypes[56]
+	mi := &file_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3755,7 +3931,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[56]
+	mi := &file_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3768,7 +3944,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{56}
+	return file_peer_proto_rawDescGZIP(), []int{57}
 }
 
 // ReachResponse says what came of it.
@@ -3781,7 +3957,7 @@ type ReachResponse struct {
 
 func (x *ReachResponse) Reset() {
 	*x = ReachResponse{}
-	mi := &file_peer_proto_msgTypes[57]
+	mi := &file_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3793,7 +3969,7 @@ func (x *ReachResponse) String() string {
 func (*ReachResponse) ProtoMessage() {}
 
 func (x *ReachResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[57]
+	mi := &file_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3806,7 +3982,7 @@ func (x *ReachResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachResponse.ProtoReflect.Descriptor instead.
 func (*ReachResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{57}
+	return file_peer_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ReachResponse) GetError() string {
@@ -3824,7 +4000,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_peer_proto_msgTypes[58]
+	mi := &file_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3836,7 +4012,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[58]
+	mi := &file_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3849,7 +4025,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{58}
+	return file_peer_proto_rawDescGZIP(), []int{59}
 }
 
 type ReportResponse struct {
@@ -3862,7 +4038,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_peer_proto_msgTypes[59]
+	mi := &file_peer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3874,7 +4050,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[59]
+	mi := &file_peer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3887,7 +4063,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{59}
+	return file_peer_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ReportResponse) GetJson() []byte {
@@ -3909,7 +4085,7 @@ type HoldReport_Sum struct {
 
 func (x *HoldReport_Sum) Reset() {
 	*x = HoldReport_Sum{}
-	mi := &file_peer_proto_msgTypes[62]
+	mi := &file_peer_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3921,7 +4097,7 @@ func (x *HoldReport_Sum) String() string {
 func (*HoldReport_Sum) ProtoMessage() {}
 
 func (x *HoldReport_Sum) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[62]
+	mi := &file_peer_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3976,7 +4152,7 @@ type HoldReport_List struct {
 
 func (x *HoldReport_List) Reset() {
 	*x = HoldReport_List{}
-	mi := &file_peer_proto_msgTypes[63]
+	mi := &file_peer_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3988,7 +4164,7 @@ func (x *HoldReport_List) String() string {
 func (*HoldReport_List) ProtoMessage() {}
 
 func (x *HoldReport_List) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[63]
+	mi := &file_peer_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4036,7 +4212,7 @@ type HoldHandoff_Rule struct {
 
 func (x *HoldHandoff_Rule) Reset() {
 	*x = HoldHandoff_Rule{}
-	mi := &file_peer_proto_msgTypes[64]
+	mi := &file_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4048,7 +4224,7 @@ func (x *HoldHandoff_Rule) String() string {
 func (*HoldHandoff_Rule) ProtoMessage() {}
 
 func (x *HoldHandoff_Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[64]
+	mi := &file_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4102,7 +4278,7 @@ type HoldHandoff_Part struct {
 
 func (x *HoldHandoff_Part) Reset() {
 	*x = HoldHandoff_Part{}
-	mi := &file_peer_proto_msgTypes[65]
+	mi := &file_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4114,7 +4290,7 @@ func (x *HoldHandoff_Part) String() string {
 func (*HoldHandoff_Part) ProtoMessage() {}
 
 func (x *HoldHandoff_Part) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[65]
+	mi := &file_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4205,7 +4381,7 @@ type HoldHandoff_Hold struct {
 
 func (x *HoldHandoff_Hold) Reset() {
 	*x = HoldHandoff_Hold{}
-	mi := &file_peer_proto_msgTypes[66]
+	mi := &file_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4217,7 +4393,7 @@ func (x *HoldHandoff_Hold) String() string {
 func (*HoldHandoff_Hold) ProtoMessage() {}
 
 func (x *HoldHandoff_Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[66]
+	mi := &file_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4271,7 +4447,7 @@ type FindHoldsResponse_Run struct {
 
 func (x *FindHoldsResponse_Run) Reset() {
 	*x = FindHoldsResponse_Run{}
-	mi := &file_peer_proto_msgTypes[67]
+	mi := &file_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4283,7 +4459,7 @@ func (x *FindHoldsResponse_Run) String() string {
 func (*FindHoldsResponse_Run) ProtoMessage() {}
 
 func (x *FindHoldsResponse_Run) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[67]
+	mi := &file_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4325,7 +4501,7 @@ type HoldersResponse_Holder struct {
 
 func (x *HoldersResponse_Holder) Reset() {
 	*x = HoldersResponse_Holder{}
-	mi := &file_peer_proto_msgTypes[68]
+	mi := &file_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4337,7 +4513,7 @@ func (x *HoldersResponse_Holder) String() string {
 func (*HoldersResponse_Holder) ProtoMessage() {}
 
 func (x *HoldersResponse_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[68]
+	mi := &file_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4391,7 +4567,7 @@ type ResetCountersRequest_Counter struct {
 
 func (x *ResetCountersRequest_Counter) Reset() {
 	*x = ResetCountersRequest_Counter{}
-	mi := &file_peer_proto_msgTypes[69]
+	mi := &file_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4403,7 +4579,7 @@ func (x *ResetCountersRequest_Counter) String() string {
 func (*ResetCountersRequest_Counter) ProtoMessage() {}
 
 func (x *ResetCountersRequest_Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[69]
+	mi := &file_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4451,7 +4627,7 @@ type LeaseRequests_Request struct {
 
 func (x *LeaseRequests_Request) Reset() {
 	*x = LeaseRequests_Request{}
-	mi := &file_peer_proto_msgTypes[70]
+	mi := &file_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4463,7 +4639,7 @@ func (x *LeaseRequests_Request) String() string {
 func (*LeaseRequests_Request) ProtoMessage() {}
 
 func (x *LeaseRequests_Request) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[70]
+	mi := &file_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4563,7 +4739,7 @@ type LeaseReplies_Reply struct {
 
 func (x *LeaseReplies_Reply) Reset() {
 	*x = LeaseReplies_Reply{}
-	mi := &file_peer_proto_msgTypes[71]
+	mi := &file_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4575,7 +4751,7 @@ func (x *LeaseReplies_Reply) String() string {
 func (*LeaseReplies_Reply) ProtoMessage() {}
 
 func (x *LeaseReplies_Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[71]
+	mi := &file_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4817,7 +4993,7 @@ const file_peer_proto_rawDesc = "" +
 	"\n" +
 	"timeout_us\x18\x03 \x01(\x04R\ttimeoutUs\x12\x14\n" +
 	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\"\b\n" +
-	"\x06Goaway\"\xe2\x05\n" +
+	"\x06Goaway\"\x84\a\n" +
 	"\x0fTransferMessage\x126\n" +
 	"\amembers\x18\x01 \x01(\v2\x1a.ringlimit.peer.v1.MembersH\x00R\amembers\x126\n" +
 	"\aacquire\x18\x02 \x01(\v2\x1a.ringlimit.peer.v1.AcquireH\x00R\aacquire\x12F\n" +
@@ -4830,17 +5006,35 @@ const file_peer_proto_rawDesc = "" +
 	"\x04drop\x18\t \x01(\v2\x17.ringlimit.peer.v1.DropH\x00R\x04drop\x12<\n" +
 	"\theartbeat\x18\n" +
 	" \x01(\v2\x1c.ringlimit.peer.v1.HeartbeatH\x00R\theartbeat\x12L\n" +
-	"\x0fheartbeat_reply\x18\v \x01(\v2!.ringlimit.peer.v1.HeartbeatReplyH\x00R\x0eheartbeatReply\x12\x19\n" +
+	"\x0fheartbeat_reply\x18\v \x01(\v2!.ringlimit.peer.v1.HeartbeatReplyH\x00R\x0eheartbeatReply\x12\x16\n" +
+	"\x05probe\x18\f \x01(\fH\x00R\x05probe\x12!\n" +
+	"\vprobe_reply\x18\r \x01(\fH\x00R\n" +
+	"probeReply\x120\n" +
+	"\x05links\x18\x10 \x01(\v2\x18.ringlimit.peer.v1.LinksH\x00R\x05links\x12\x14\n" +
+	"\x05route\x18\x11 \x03(\fR\x05route\x12\x1d\n" +
+	"\n" +
+	"route_boot\x18\x12 \x01(\x06R\trouteBoot\x12\x19\n" +
 	"\brule_ids\x18\x0e \x03(\x06R\aruleIds\x12\x14\n" +
 	"\x05rules\x18\x0f \x03(\fR\x05rulesB\t\n" +
-	"\amessage\"\x8d\x01\n" +
+	"\amessage\"\xc8\x01\n" +
 	"\aRecords\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\fR\x05nodes\x12\x14\n" +
 	"\x05boots\x18\x02 \x03(\x06R\x05boots\x12\x12\n" +
 	"\x04seqs\x18\x03 \x03(\x04R\x04seqs\x12\x16\n" +
 	"\x06states\x18\x04 \x03(\rR\x06states\x12\x16\n" +
 	"\x06owners\x18\x05 \x03(\bR\x06owners\x12\x12\n" +
-	"\x04ages\x18\x06 \x03(\x03R\x04ages\"\xe4\x03\n" +
+	"\x04ages\x18\x06 \x03(\x03R\x04ages\x12\x18\n" +
+	"\astopped\x18\a \x03(\bR\astopped\x12\x1f\n" +
+	"\vfence_zones\x18\b \x03(\fR\n" +
+	"fenceZones\"\xab\x01\n" +
+	"\x05Links\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\fR\x05names\x12\x14\n" +
+	"\x05nodes\x18\x02 \x03(\rR\x05nodes\x12\x14\n" +
+	"\x05boots\x18\x03 \x03(\x06R\x05boots\x12\x10\n" +
+	"\x03ats\x18\x04 \x03(\x03R\x03ats\x12\x1c\n" +
+	"\twithdrawn\x18\x05 \x03(\bR\twithdrawn\x12\x18\n" +
+	"\alengths\x18\x06 \x03(\rR\alengths\x12\x16\n" +
+	"\x06broken\x18\a \x03(\rR\x06broken\"\xe4\x03\n" +
 	"\x06Chunks\x12\x1a\n" +
 	"\bcounters\x18\x01 \x01(\fR\bcounters\x12\x18\n" +
 	"\alengths\x18\x02 \x03(\rR\alengths\x12\x14\n" +
@@ -5010,7 +5204,7 @@ func file_peer_proto_rawDescGZIP() []byte {
 	return file_peer_proto_rawDescData
 }
 
-var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
+var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
 var file_peer_proto_goTypes = []any{
 	(*ForgetRequest)(nil),                // 0: ringlimit.peer.v1.ForgetRequest
 	(*ForgetResponse)(nil),               // 1: ringlimit.peer.v1.ForgetResponse
@@ -5048,137 +5242,139 @@ var file_peer_proto_goTypes = []any{
 	(*Goaway)(nil),                       // 33: ringlimit.peer.v1.Goaway
 	(*TransferMessage)(nil),              // 34: ringlimit.peer.v1.TransferMessage
 	(*Records)(nil),                      // 35: ringlimit.peer.v1.Records
-	(*Chunks)(nil),                       // 36: ringlimit.peer.v1.Chunks
-	(*Marks)(nil),                        // 37: ringlimit.peer.v1.Marks
-	(*Mark)(nil),                         // 38: ringlimit.peer.v1.Mark
-	(*Members)(nil),                      // 39: ringlimit.peer.v1.Members
-	(*Acquire)(nil),                      // 40: ringlimit.peer.v1.Acquire
-	(*AcquireReply)(nil),                 // 41: ringlimit.peer.v1.AcquireReply
-	(*Releases)(nil),                     // 42: ringlimit.peer.v1.Releases
-	(*Offer)(nil),                        // 43: ringlimit.peer.v1.Offer
-	(*Replicate)(nil),                    // 44: ringlimit.peer.v1.Replicate
-	(*ReplicateReply)(nil),               // 45: ringlimit.peer.v1.ReplicateReply
-	(*Drop)(nil),                         // 46: ringlimit.peer.v1.Drop
-	(*Heartbeat)(nil),                    // 47: ringlimit.peer.v1.Heartbeat
-	(*HeartbeatReply)(nil),               // 48: ringlimit.peer.v1.HeartbeatReply
-	(*RulesRequest)(nil),                 // 49: ringlimit.peer.v1.RulesRequest
-	(*RulesResponse)(nil),                // 50: ringlimit.peer.v1.RulesResponse
-	(*RulesEntry)(nil),                   // 51: ringlimit.peer.v1.RulesEntry
-	(*StoreRulesRequest)(nil),            // 52: ringlimit.peer.v1.StoreRulesRequest
-	(*StoreRulesResponse)(nil),           // 53: ringlimit.peer.v1.StoreRulesResponse
-	(*ListRequest)(nil),                  // 54: ringlimit.peer.v1.ListRequest
-	(*ListResponse)(nil),                 // 55: ringlimit.peer.v1.ListResponse
-	(*ReachRequest)(nil),                 // 56: ringlimit.peer.v1.ReachRequest
-	(*ReachResponse)(nil),                // 57: ringlimit.peer.v1.ReachResponse
-	(*ReportRequest)(nil),                // 58: ringlimit.peer.v1.ReportRequest
-	(*ReportResponse)(nil),               // 59: ringlimit.peer.v1.ReportResponse
-	nil,                                  // 60: ringlimit.peer.v1.CountersResponse.InUseEntry
-	nil,                                  // 61: ringlimit.peer.v1.CountersResponse.BorrowedEntry
-	(*HoldReport_Sum)(nil),               // 62: ringlimit.peer.v1.HoldReport.Sum
-	(*HoldReport_List)(nil),              // 63: ringlimit.peer.v1.HoldReport.List
-	(*HoldHandoff_Rule)(nil),             // 64: ringlimit.peer.v1.HoldHandoff.Rule
-	(*HoldHandoff_Part)(nil),             // 65: ringlimit.peer.v1.HoldHandoff.Part
-	(*HoldHandoff_Hold)(nil),             // 66: ringlimit.peer.v1.HoldHandoff.Hold
-	(*FindHoldsResponse_Run)(nil),        // 67: ringlimit.peer.v1.FindHoldsResponse.Run
-	(*HoldersResponse_Holder)(nil),       // 68: ringlimit.peer.v1.HoldersResponse.Holder
-	(*ResetCountersRequest_Counter)(nil), // 69: ringlimit.peer.v1.ResetCountersRequest.Counter
-	(*LeaseRequests_Request)(nil),        // 70: ringlimit.peer.v1.LeaseRequests.Request
-	(*LeaseReplies_Reply)(nil),           // 71: ringlimit.peer.v1.LeaseReplies.Reply
-	nil,                                  // 72: ringlimit.peer.v1.Chunks.HeldEntry
-	nil,                                  // 73: ringlimit.peer.v1.Chunks.HoldsEntry
+	(*Links)(nil),                        // 36: ringlimit.peer.v1.Links
+	(*Chunks)(nil),                       // 37: ringlimit.peer.v1.Chunks
+	(*Marks)(nil),                        // 38: ringlimit.peer.v1.Marks
+	(*Mark)(nil),                         // 39: ringlimit.peer.v1.Mark
+	(*Members)(nil),                      // 40: ringlimit.peer.v1.Members
+	(*Acquire)(nil),                      // 41: ringlimit.peer.v1.Acquire
+	(*AcquireReply)(nil),                 // 42: ringlimit.peer.v1.AcquireReply
+	(*Releases)(nil),                     // 43: ringlimit.peer.v1.Releases
+	(*Offer)(nil),                        // 44: ringlimit.peer.v1.Offer
+	(*Replicate)(nil),                    // 45: ringlimit.peer.v1.Replicate
+	(*ReplicateReply)(nil),               // 46: ringlimit.peer.v1.ReplicateReply
+	(*Drop)(nil),                         // 47: ringlimit.peer.v1.Drop
+	(*Heartbeat)(nil),                    // 48: ringlimit.peer.v1.Heartbeat
+	(*HeartbeatReply)(nil),               // 49: ringlimit.peer.v1.HeartbeatReply
+	(*RulesRequest)(nil),                 // 50: ringlimit.peer.v1.RulesRequest
+	(*RulesResponse)(nil),                // 51: ringlimit.peer.v1.RulesResponse
+	(*RulesEntry)(nil),                   // 52: ringlimit.peer.v1.RulesEntry
+	(*StoreRulesRequest)(nil),            // 53: ringlimit.peer.v1.StoreRulesRequest
+	(*StoreRulesResponse)(nil),           // 54: ringlimit.peer.v1.StoreRulesResponse
+	(*ListRequest)(nil),                  // 55: ringlimit.peer.v1.ListRequest
+	(*ListResponse)(nil),                 // 56: ringlimit.peer.v1.ListResponse
+	(*ReachRequest)(nil),                 // 57: ringlimit.peer.v1.ReachRequest
+	(*ReachResponse)(nil),                // 58: ringlimit.peer.v1.ReachResponse
+	(*ReportRequest)(nil),                // 59: ringlimit.peer.v1.ReportRequest
+	(*ReportResponse)(nil),               // 60: ringlimit.peer.v1.ReportResponse
+	nil,                                  // 61: ringlimit.peer.v1.CountersResponse.InUseEntry
+	nil,                                  // 62: ringlimit.peer.v1.CountersResponse.BorrowedEntry
+	(*HoldReport_Sum)(nil),               // 63: ringlimit.peer.v1.HoldReport.Sum
+	(*HoldReport_List)(nil),              // 64: ringlimit.peer.v1.HoldReport.List
+	(*HoldHandoff_Rule)(nil),             // 65: ringlimit.peer.v1.HoldHandoff.Rule
+	(*HoldHandoff_Part)(nil),             // 66: ringlimit.peer.v1.HoldHandoff.Part
+	(*HoldHandoff_Hold)(nil),             // 67: ringlimit.peer.v1.HoldHandoff.Hold
+	(*FindHoldsResponse_Run)(nil),        // 68: ringlimit.peer.v1.FindHoldsResponse.Run
+	(*HoldersResponse_Holder)(nil),       // 69: ringlimit.peer.v1.HoldersResponse.Holder
+	(*ResetCountersRequest_Counter)(nil), // 70: ringlimit.peer.v1.ResetCountersRequest.Counter
+	(*LeaseRequests_Request)(nil),        // 71: ringlimit.peer.v1.LeaseRequests.Request
+	(*LeaseReplies_Reply)(nil),           // 72: ringlimit.peer.v1.LeaseReplies.Reply
+	nil,                                  // 73: ringlimit.peer.v1.Chunks.HeldEntry
+	nil,                                  // 74: ringlimit.peer.v1.Chunks.HoldsEntry
 }
 var file_peer_proto_depIdxs = []int32{
-	36, // 0: ringlimit.peer.v1.CountersResponse.page:type_name -> ringlimit.peer.v1.Chunks
-	60, // 1: ringlimit.peer.v1.CountersResponse.in_use:type_name -> ringlimit.peer.v1.CountersResponse.InUseEntry
-	61, // 2: ringlimit.peer.v1.CountersResponse.borrowed:type_name -> ringlimit.peer.v1.CountersResponse.BorrowedEntry
-	62, // 3: ringlimit.peer.v1.HoldReport.sums:type_name -> ringlimit.peer.v1.HoldReport.Sum
-	63, // 4: ringlimit.peer.v1.HoldReport.lists:type_name -> ringlimit.peer.v1.HoldReport.List
-	64, // 5: ringlimit.peer.v1.HoldHandoff.rules:type_name -> ringlimit.peer.v1.HoldHandoff.Rule
-	66, // 6: ringlimit.peer.v1.HoldHandoff.holds:type_name -> ringlimit.peer.v1.HoldHandoff.Hold
-	67, // 7: ringlimit.peer.v1.FindHoldsResponse.runs:type_name -> ringlimit.peer.v1.FindHoldsResponse.Run
-	68, // 8: ringlimit.peer.v1.HoldersResponse.holders:type_name -> ringlimit.peer.v1.HoldersResponse.Holder
-	69, // 9: ringlimit.peer.v1.ResetCountersRequest.counters:type_name -> ringlimit.peer.v1.ResetCountersRequest.Counter
+	37, // 0: ringlimit.peer.v1.CountersResponse.page:type_name -> ringlimit.peer.v1.Chunks
+	61, // 1: ringlimit.peer.v1.CountersResponse.in_use:type_name -> ringlimit.peer.v1.CountersResponse.InUseEntry
+	62, // 2: ringlimit.peer.v1.CountersResponse.borrowed:type_name -> ringlimit.peer.v1.CountersResponse.BorrowedEntry
+	63, // 3: ringlimit.peer.v1.HoldReport.sums:type_name -> ringlimit.peer.v1.HoldReport.Sum
+	64, // 4: ringlimit.peer.v1.HoldReport.lists:type_name -> ringlimit.peer.v1.HoldReport.List
+	65, // 5: ringlimit.peer.v1.HoldHandoff.rules:type_name -> ringlimit.peer.v1.HoldHandoff.Rule
+	67, // 6: ringlimit.peer.v1.HoldHandoff.holds:type_name -> ringlimit.peer.v1.HoldHandoff.Hold
+	68, // 7: ringlimit.peer.v1.FindHoldsResponse.runs:type_name -> ringlimit.peer.v1.FindHoldsResponse.Run
+	69, // 8: ringlimit.peer.v1.HoldersResponse.holders:type_name -> ringlimit.peer.v1.HoldersResponse.Holder
+	70, // 9: ringlimit.peer.v1.ResetCountersRequest.counters:type_name -> ringlimit.peer.v1.ResetCountersRequest.Counter
 	29, // 10: ringlimit.peer.v1.HelloResponse.limits:type_name -> ringlimit.peer.v1.GlobalLimit
-	70, // 11: ringlimit.peer.v1.LeaseRequests.requests:type_name -> ringlimit.peer.v1.LeaseRequests.Request
-	71, // 12: ringlimit.peer.v1.LeaseReplies.replies:type_name -> ringlimit.peer.v1.LeaseReplies.Reply
-	39, // 13: ringlimit.peer.v1.TransferMessage.members:type_name -> ringlimit.peer.v1.Members
-	40, // 14: ringlimit.peer.v1.TransferMessage.acquire:type_name -> ringlimit.peer.v1.Acquire
-	41, // 15: ringlimit.peer.v1.TransferMessage.acquire_reply:type_name -> ringlimit.peer.v1.AcquireReply
-	42, // 16: ringlimit.peer.v1.TransferMessage.ack:type_name -> ringlimit.peer.v1.Releases
-	42, // 17: ringlimit.peer.v1.TransferMessage.nack:type_name -> ringlimit.peer.v1.Releases
-	43, // 18: ringlimit.peer.v1.TransferMessage.offer:type_name -> ringlimit.peer.v1.Offer
-	44, // 19: ringlimit.peer.v1.TransferMessage.replicate:type_name -> ringlimit.peer.v1.Replicate
-	45, // 20: ringlimit.peer.v1.TransferMessage.replicate_reply:type_name -> ringlimit.peer.v1.ReplicateReply
-	46, // 21: ringlimit.peer.v1.TransferMessage.drop:type_name -> ringlimit.peer.v1.Drop
-	47, // 22: ringlimit.peer.v1.TransferMessage.heartbeat:type_name -> ringlimit.peer.v1.Heartbeat
-	48, // 23: ringlimit.peer.v1.TransferMessage.heartbeat_reply:type_name -> ringlimit.peer.v1.HeartbeatReply
-	72, // 24: ringlimit.peer.v1.Chunks.held:type_name -> ringlimit.peer.v1.Chunks.HeldEntry
-	73, // 25: ringlimit.peer.v1.Chunks.holds:type_name -> ringlimit.peer.v1.Chunks.HoldsEntry
-	37, // 26: ringlimit.peer.v1.Chunks.marks:type_name -> ringlimit.peer.v1.Marks
-	38, // 27: ringlimit.peer.v1.Marks.marks:type_name -> ringlimit.peer.v1.Mark
-	35, // 28: ringlimit.peer.v1.Members.records:type_name -> ringlimit.peer.v1.Records
-	35, // 29: ringlimit.peer.v1.Acquire.records:type_name -> ringlimit.peer.v1.Records
-	35, // 30: ringlimit.peer.v1.AcquireReply.records:type_name -> ringlimit.peer.v1.Records
-	36, // 31: ringlimit.peer.v1.AcquireReply.chunks:type_name -> ringlimit.peer.v1.Chunks
-	35, // 32: ringlimit.peer.v1.Offer.records:type_name -> ringlimit.peer.v1.Records
-	42, // 33: ringlimit.peer.v1.Offer.releases:type_name -> ringlimit.peer.v1.Releases
-	36, // 34: ringlimit.peer.v1.Replicate.chunks:type_name -> ringlimit.peer.v1.Chunks
-	35, // 35: ringlimit.peer.v1.HeartbeatReply.records:type_name -> ringlimit.peer.v1.Records
-	51, // 36: ringlimit.peer.v1.RulesResponse.entries:type_name -> ringlimit.peer.v1.RulesEntry
-	12, // 37: ringlimit.peer.v1.HoldReport.List.holds:type_name -> ringlimit.peer.v1.Holds
-	65, // 38: ringlimit.peer.v1.HoldHandoff.Hold.parts:type_name -> ringlimit.peer.v1.HoldHandoff.Part
-	12, // 39: ringlimit.peer.v1.Chunks.HoldsEntry.value:type_name -> ringlimit.peer.v1.Holds
-	32, // 40: ringlimit.peer.v1.Peer.Checks:input_type -> ringlimit.peer.v1.Frame
-	34, // 41: ringlimit.peer.v1.Peer.Transfer:input_type -> ringlimit.peer.v1.TransferMessage
-	49, // 42: ringlimit.peer.v1.Peer.Rules:input_type -> ringlimit.peer.v1.RulesRequest
-	52, // 43: ringlimit.peer.v1.Peer.StoreRules:input_type -> ringlimit.peer.v1.StoreRulesRequest
-	54, // 44: ringlimit.peer.v1.Peer.List:input_type -> ringlimit.peer.v1.ListRequest
-	56, // 45: ringlimit.peer.v1.Peer.Reach:input_type -> ringlimit.peer.v1.ReachRequest
-	58, // 46: ringlimit.peer.v1.Peer.Report:input_type -> ringlimit.peer.v1.ReportRequest
-	30, // 47: ringlimit.peer.v1.Peer.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
-	13, // 48: ringlimit.peer.v1.Peer.Reconcile:input_type -> ringlimit.peer.v1.HoldReport
-	15, // 49: ringlimit.peer.v1.Peer.Kept:input_type -> ringlimit.peer.v1.KeptRequest
-	17, // 50: ringlimit.peer.v1.Peer.UpdateHolds:input_type -> ringlimit.peer.v1.UpdateHoldsRequest
-	19, // 51: ringlimit.peer.v1.Peer.AdoptHolds:input_type -> ringlimit.peer.v1.HoldHandoff
-	21, // 52: ringlimit.peer.v1.Peer.FindHolds:input_type -> ringlimit.peer.v1.FindHoldsRequest
-	23, // 53: ringlimit.peer.v1.Peer.Holders:input_type -> ringlimit.peer.v1.HoldersRequest
-	0,  // 54: ringlimit.peer.v1.Peer.Forget:input_type -> ringlimit.peer.v1.ForgetRequest
-	2,  // 55: ringlimit.peer.v1.Peer.RecentResets:input_type -> ringlimit.peer.v1.RecentResetsRequest
-	4,  // 56: ringlimit.peer.v1.Peer.Flush:input_type -> ringlimit.peer.v1.FlushRequest
-	6,  // 57: ringlimit.peer.v1.Peer.Receipts:input_type -> ringlimit.peer.v1.ReceiptsRequest
-	8,  // 58: ringlimit.peer.v1.Peer.Restore:input_type -> ringlimit.peer.v1.RestoreRequest
-	10, // 59: ringlimit.peer.v1.Peer.Counters:input_type -> ringlimit.peer.v1.CountersRequest
-	27, // 60: ringlimit.peer.v1.Region.Hello:input_type -> ringlimit.peer.v1.HelloRequest
-	30, // 61: ringlimit.peer.v1.Region.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
-	25, // 62: ringlimit.peer.v1.Region.ResetCounters:input_type -> ringlimit.peer.v1.ResetCountersRequest
-	32, // 63: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
-	33, // 64: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
-	50, // 65: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
-	53, // 66: ringlimit.peer.v1.Peer.StoreRules:output_type -> ringlimit.peer.v1.StoreRulesResponse
-	55, // 67: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
-	57, // 68: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
-	59, // 69: ringlimit.peer.v1.Peer.Report:output_type -> ringlimit.peer.v1.ReportResponse
-	31, // 70: ringlimit.peer.v1.Peer.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
-	14, // 71: ringlimit.peer.v1.Peer.Reconcile:output_type -> ringlimit.peer.v1.HoldDifferences
-	16, // 72: ringlimit.peer.v1.Peer.Kept:output_type -> ringlimit.peer.v1.KeptResponse
-	18, // 73: ringlimit.peer.v1.Peer.UpdateHolds:output_type -> ringlimit.peer.v1.UpdateHoldsResponse
-	20, // 74: ringlimit.peer.v1.Peer.AdoptHolds:output_type -> ringlimit.peer.v1.AdoptHoldsResponse
-	22, // 75: ringlimit.peer.v1.Peer.FindHolds:output_type -> ringlimit.peer.v1.FindHoldsResponse
-	24, // 76: ringlimit.peer.v1.Peer.Holders:output_type -> ringlimit.peer.v1.HoldersResponse
-	1,  // 77: ringlimit.peer.v1.Peer.Forget:output_type -> ringlimit.peer.v1.ForgetResponse
-	3,  // 78: ringlimit.peer.v1.Peer.RecentResets:output_type -> ringlimit.peer.v1.RecentResetsResponse
-	5,  // 79: ringlimit.peer.v1.Peer.Flush:output_type -> ringlimit.peer.v1.FlushResponse
-	7,  // 80: ringlimit.peer.v1.Peer.Receipts:output_type -> ringlimit.peer.v1.ReceiptsResponse
-	9,  // 81: ringlimit.peer.v1.Peer.Restore:output_type -> ringlimit.peer.v1.RestoreResponse
-	11, // 82: ringlimit.peer.v1.Peer.Counters:output_type -> ringlimit.peer.v1.CountersResponse
-	28, // 83: ringlimit.peer.v1.Region.Hello:output_type -> ringlimit.peer.v1.HelloResponse
-	31, // 84: ringlimit.peer.v1.Region.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
-	26, // 85: ringlimit.peer.v1.Region.ResetCounters:output_type -> ringlimit.peer.v1.ResetCountersResponse
-	63, // [63:86] is the sub-list for method output_type
-	40, // [40:63] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	71, // 11: ringlimit.peer.v1.LeaseRequests.requests:type_name -> ringlimit.peer.v1.LeaseRequests.Request
+	72, // 12: ringlimit.peer.v1.LeaseReplies.replies:type_name -> ringlimit.peer.v1.LeaseReplies.Reply
+	40, // 13: ringlimit.peer.v1.TransferMessage.members:type_name -> ringlimit.peer.v1.Members
+	41, // 14: ringlimit.peer.v1.TransferMessage.acquire:type_name -> ringlimit.peer.v1.Acquire
+	42, // 15: ringlimit.peer.v1.TransferMessage.acquire_reply:type_name -> ringlimit.peer.v1.AcquireReply
+	43, // 16: ringlimit.peer.v1.TransferMessage.ack:type_name -> ringlimit.peer.v1.Releases
+	43, // 17: ringlimit.peer.v1.TransferMessage.nack:type_name -> ringlimit.peer.v1.Releases
+	44, // 18: ringlimit.peer.v1.TransferMessage.offer:type_name -> ringlimit.peer.v1.Offer
+	45, // 19: ringlimit.peer.v1.TransferMessage.replicate:type_name -> ringlimit.peer.v1.Replicate
+	46, // 20: ringlimit.peer.v1.TransferMessage.replicate_reply:type_name -> ringlimit.peer.v1.ReplicateReply
+	47, // 21: ringlimit.peer.v1.TransferMessage.drop:type_name -> ringlimit.peer.v1.Drop
+	48, // 22: ringlimit.peer.v1.TransferMessage.heartbeat:type_name -> ringlimit.peer.v1.Heartbeat
+	49, // 23: ringlimit.peer.v1.TransferMessage.heartbeat_reply:type_name -> ringlimit.peer.v1.HeartbeatReply
+	36, // 24: ringlimit.peer.v1.TransferMessage.links:type_name -> ringlimit.peer.v1.Links
+	73, // 25: ringlimit.peer.v1.Chunks.held:type_name -> ringlimit.peer.v1.Chunks.HeldEntry
+	74, // 26: ringlimit.peer.v1.Chunks.holds:type_name -> ringlimit.peer.v1.Chunks.HoldsEntry
+	38, // 27: ringlimit.peer.v1.Chunks.marks:type_name -> ringlimit.peer.v1.Marks
+	39, // 28: ringlimit.peer.v1.Marks.marks:type_name -> ringlimit.peer.v1.Mark
+	35, // 29: ringlimit.peer.v1.Members.records:type_name -> ringlimit.peer.v1.Records
+	35, // 30: ringlimit.peer.v1.Acquire.records:type_name -> ringlimit.peer.v1.Records
+	35, // 31: ringlimit.peer.v1.AcquireReply.records:type_name -> ringlimit.peer.v1.Records
+	37, // 32: ringlimit.peer.v1.AcquireReply.chunks:type_name -> ringlimit.peer.v1.Chunks
+	35, // 33: ringlimit.peer.v1.Offer.records:type_name -> ringlimit.peer.v1.Records
+	43, // 34: ringlimit.peer.v1.Offer.releases:type_name -> ringlimit.peer.v1.Releases
+	37, // 35: ringlimit.peer.v1.Replicate.chunks:type_name -> ringlimit.peer.v1.Chunks
+	35, // 36: ringlimit.peer.v1.HeartbeatReply.records:type_name -> ringlimit.peer.v1.Records
+	52, // 37: ringlimit.peer.v1.RulesResponse.entries:type_name -> ringlimit.peer.v1.RulesEntry
+	12, // 38: ringlimit.peer.v1.HoldReport.List.holds:type_name -> ringlimit.peer.v1.Holds
+	66, // 39: ringlimit.peer.v1.HoldHandoff.Hold.parts:type_name -> ringlimit.peer.v1.HoldHandoff.Part
+	12, // 40: ringlimit.peer.v1.Chunks.HoldsEntry.value:type_name -> ringlimit.peer.v1.Holds
+	32, // 41: ringlimit.peer.v1.Peer.Checks:input_type -> ringlimit.peer.v1.Frame
+	34, // 42: ringlimit.peer.v1.Peer.Transfer:input_type -> ringlimit.peer.v1.TransferMessage
+	50, // 43: ringlimit.peer.v1.Peer.Rules:input_type -> ringlimit.peer.v1.RulesRequest
+	53, // 44: ringlimit.peer.v1.Peer.StoreRules:input_type -> ringlimit.peer.v1.StoreRulesRequest
+	55, // 45: ringlimit.peer.v1.Peer.List:input_type -> ringlimit.peer.v1.ListRequest
+	57, // 46: ringlimit.peer.v1.Peer.Reach:input_type -> ringlimit.peer.v1.ReachRequest
+	59, // 47: ringlimit.peer.v1.Peer.Report:input_type -> ringlimit.peer.v1.ReportRequest
+	30, // 48: ringlimit.peer.v1.Peer.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
+	13, // 49: ringlimit.peer.v1.Peer.Reconcile:input_type -> ringlimit.peer.v1.HoldReport
+	15, // 50: ringlimit.peer.v1.Peer.Kept:input_type -> ringlimit.peer.v1.KeptRequest
+	17, // 51: ringlimit.peer.v1.Peer.UpdateHolds:input_type -> ringlimit.peer.v1.UpdateHoldsRequest
+	19, // 52: ringlimit.peer.v1.Peer.AdoptHolds:input_type -> ringlimit.peer.v1.HoldHandoff
+	21, // 53: ringlimit.peer.v1.Peer.FindHolds:input_type -> ringlimit.peer.v1.FindHoldsRequest
+	23, // 54: ringlimit.peer.v1.Peer.Holders:input_type -> ringlimit.peer.v1.HoldersRequest
+	0,  // 55: ringlimit.peer.v1.Peer.Forget:input_type -> ringlimit.peer.v1.ForgetRequest
+	2,  // 56: ringlimit.peer.v1.Peer.RecentResets:input_type -> ringlimit.peer.v1.RecentResetsRequest
+	4,  // 57: ringlimit.peer.v1.Peer.Flush:input_type -> ringlimit.peer.v1.FlushRequest
+	6,  // 58: ringlimit.peer.v1.Peer.Receipts:input_type -> ringlimit.peer.v1.ReceiptsRequest
+	8,  // 59: ringlimit.peer.v1.Peer.Restore:input_type -> ringlimit.peer.v1.RestoreRequest
+	10, // 60: ringlimit.peer.v1.Peer.Counters:input_type -> ringlimit.peer.v1.CountersRequest
+	27, // 61: ringlimit.peer.v1.Region.Hello:input_type -> ringlimit.peer.v1.HelloRequest
+	30, // 62: ringlimit.peer.v1.Region.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
+	25, // 63: ringlimit.peer.v1.Region.ResetCounters:input_type -> ringlimit.peer.v1.ResetCountersRequest
+	32, // 64: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
+	33, // 65: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
+	51, // 66: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
+	54, // 67: ringlimit.peer.v1.Peer.StoreRules:output_type -> ringlimit.peer.v1.StoreRulesResponse
+	56, // 68: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
+	58, // 69: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
+	60, // 70: ringlimit.peer.v1.Peer.Report:output_type -> ringlimit.peer.v1.ReportResponse
+	31, // 71: ringlimit.peer.v1.Peer.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
+	14, // 72: ringlimit.peer.v1.Peer.Reconcile:output_type -> ringlimit.peer.v1.HoldDifferences
+	16, // 73: ringlimit.peer.v1.Peer.Kept:output_type -> ringlimit.peer.v1.KeptResponse
+	18, // 74: ringlimit.peer.v1.Peer.UpdateHolds:output_type -> ringlimit.peer.v1.UpdateHoldsResponse
+	20, // 75: ringlimit.peer.v1.Peer.AdoptHolds:output_type -> ringlimit.peer.v1.AdoptHoldsResponse
+	22, // 76: ringlimit.peer.v1.Peer.FindHolds:output_type -> ringlimit.peer.v1.FindHoldsResponse
+	24, // 77: ringlimit.peer.v1.Peer.Holders:output_type -> ringlimit.peer.v1.HoldersResponse
+	1,  // 78: ringlimit.peer.v1.Peer.Forget:output_type -> ringlimit.peer.v1.ForgetResponse
+	3,  // 79: ringlimit.peer.v1.Peer.RecentResets:output_type -> ringlimit.peer.v1.RecentResetsResponse
+	5,  // 80: ringlimit.peer.v1.Peer.Flush:output_type -> ringlimit.peer.v1.FlushResponse
+	7,  // 81: ringlimit.peer.v1.Peer.Receipts:output_type -> ringlimit.peer.v1.ReceiptsResponse
+	9,  // 82: ringlimit.peer.v1.Peer.Restore:output_type -> ringlimit.peer.v1.RestoreResponse
+	11, // 83: ringlimit.peer.v1.Peer.Counters:output_type -> ringlimit.peer.v1.CountersResponse
+	28, // 84: ringlimit.peer.v1.Region.Hello:output_type -> ringlimit.peer.v1.HelloResponse
+	31, // 85: ringlimit.peer.v1.Region.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
+	26, // 86: ringlimit.peer.v1.Region.ResetCounters:output_type -> ringlimit.peer.v1.ResetCountersResponse
+	64, // [64:87] is the sub-list for method output_type
+	41, // [41:64] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_peer_proto_init() }
@@ -5199,15 +5395,18 @@ func file_peer_proto_init() {
 		(*TransferMessage_Drop)(nil),
 		(*TransferMessage_Heartbeat)(nil),
 		(*TransferMessage_HeartbeatReply)(nil),
+		(*TransferMessage_Probe)(nil),
+		(*TransferMessage_ProbeReply)(nil),
+		(*TransferMessage_Links)(nil),
 	}
-	file_peer_proto_msgTypes[38].OneofWrappers = []any{}
+	file_peer_proto_msgTypes[39].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peer_proto_rawDesc), len(file_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   74,
+			NumMessages:   75,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

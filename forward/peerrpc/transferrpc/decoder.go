@@ -38,6 +38,9 @@ func (d *decoder) decode(in *peerpb.TransferMessage) (transfer.Message, error) {
 	d.err = nil
 	d.learn(in.GetRuleIds(), in.GetRules())
 	m := d.content(in)
+	if m != nil && len(in.GetRoute()) > 0 {
+		m = d.relay(in, m)
+	}
 	if d.err != nil {
 		return nil, d.err
 	}
@@ -68,6 +71,12 @@ func (d *decoder) content(in *peerpb.TransferMessage) transfer.Message {
 		return &transfer.Heartbeat{At: m.Heartbeat.GetAt(), Sum: m.Heartbeat.GetSum()}
 	case *peerpb.TransferMessage_HeartbeatReply:
 		return &transfer.HeartbeatReply{At: m.HeartbeatReply.GetAt(), Records: d.records(m.HeartbeatReply.GetRecords())}
+	case *peerpb.TransferMessage_Probe:
+		return &transfer.Probe{}
+	case *peerpb.TransferMessage_ProbeReply:
+		return &transfer.ProbeReply{}
+	case *peerpb.TransferMessage_Links:
+		return d.links(m.Links)
 	}
 	return nil
 }

@@ -68,6 +68,15 @@ func (e *encoder) content(out *peerpb.TransferMessage, m transfer.Message) {
 		out.Message = &peerpb.TransferMessage_Heartbeat{Heartbeat: &peerpb.Heartbeat{At: m.At, Sum: m.Sum}}
 	case *transfer.HeartbeatReply:
 		out.Message = &peerpb.TransferMessage_HeartbeatReply{HeartbeatReply: &peerpb.HeartbeatReply{At: m.At, Records: encodeRecords(m.Records)}}
+	case *transfer.Probe:
+		out.Message = &peerpb.TransferMessage_Probe{Probe: padding[:]}
+	case *transfer.ProbeReply:
+		out.Message = &peerpb.TransferMessage_ProbeReply{ProbeReply: padding[:]}
+	case *transfer.Links:
+		out.Message = &peerpb.TransferMessage_Links{Links: encodeLinks(m)}
+	case *transfer.Relay:
+		out.Route, out.RouteBoot = encodeNodes(m.Route), uint64(m.Boot)
+		e.content(out, m.Message)
 	default:
 		e.err = fmt.Errorf("transferrpc: no encoding for a %T", m)
 	}

@@ -22,6 +22,9 @@ func TestLawMessagesRoundTrip(t *testing.T) {
 		p, u := newEncoder(), newDecoder(stranger())
 		for range rapid.IntRange(1, 6).Draw(t, "messages") {
 			want := d.message()
+			if d.flag() {
+				want = &transfer.Relay{Route: append(d.nodes(), d.node()), Boot: membership.BootID(d.number()), Message: want}
+			}
 			same(t, mustDecode(t, u, travel(t, mustEncode(t, p, want))), want)
 		}
 	})
@@ -41,7 +44,7 @@ func list[T any](d drawer, label string, most int, draw func() T) (items []T) {
 }
 
 func (d drawer) message() transfer.Message {
-	switch rapid.IntRange(0, 10).Draw(d.t, "kind") {
+	switch rapid.IntRange(0, 13).Draw(d.t, "kind") {
 	case 0:
 		return &transfer.Members{Records: d.records(), Refusing: d.nodes()}
 	case 1:
@@ -66,6 +69,12 @@ func (d drawer) message() transfer.Message {
 		return &transfer.Drop{Partitions: list(d, "partitions", 4, d.partition), OfferedAt: rapid.Int64().Draw(d.t, "at")}
 	case 9:
 		return &transfer.Heartbeat{At: rapid.Int64().Draw(d.t, "at")}
+	case 10:
+		return &transfer.Probe{}
+	case 11:
+		return &transfer.ProbeReply{}
+	case 12:
+		return &transfer.Links{Reports: list(d, "reports", 4, d.linkReport)}
 	default:
 		return &transfer.HeartbeatReply{At: rapid.Int64().Draw(d.t, "at"), Records: d.records()}
 	}
@@ -88,11 +97,16 @@ func (d drawer) nodes() []membership.NodeID { return list(d, "nodes", 3, d.node)
 func (d drawer) records() []transfer.Record {
 	return list(d, "records", 4, func() transfer.Record {
 		return transfer.Record{
-			ID: d.node(), Boot: membership.BootID(d.number()), Seq: d.number(), Owner: d.flag(),
-			State: membership.State(rapid.IntRange(int(membership.Joining), int(transfer.Dead)).Draw(d.t, "state")),
-			Age:   rapid.OneOf(rapid.Just(int64(0)), rapid.Int64Min(0)).Draw(d.t, "age"),
+			ID: d.node(), Boot: membership.BootID(d.number()), Seq: d.number(), Owner: d.flag(), Stopped: d.flag(),
+			FenceZone: rapid.SampledFrom([]string{"", "eu-west-1a"}).Draw(d.t, "zone"),
+			State:     membership.State(rapid.IntRange(int(membership.Joining), int(transfer.Dead)).Draw(d.t, "state")),
+			Age:       rapid.OneOf(rapid.Just(int64(0)), rapid.Int64Min(0)).Draw(d.t, "age"),
 		}
 	})
+}
+
+func (d drawer) linkReport() transfer.LinkReport {
+	return transfer.LinkReport{Node: d.node(), Boot: membership.BootID(d.number()), At: int64(d.number()), Broken: d.nodes(), Withdrawn: d.flag()}
 }
 
 func (d drawer) ask() transfer.Ask {

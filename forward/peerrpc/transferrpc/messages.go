@@ -11,18 +11,20 @@ import (
 
 func encodeRecords(records []transfer.Record) *peerpb.Records {
 	return &peerpb.Records{
-		Nodes:  keyColumn(records, func(r *transfer.Record) []byte { return []byte(r.ID) }),
-		Boots:  keyColumn(records, func(r *transfer.Record) uint64 { return uint64(r.Boot) }),
-		Seqs:   column(records, func(r *transfer.Record) uint64 { return r.Seq }),
-		States: column(records, func(r *transfer.Record) uint32 { return uint32(r.State) }),
-		Owners: column(records, func(r *transfer.Record) bool { return r.Owner }),
-		Ages:   column(records, func(r *transfer.Record) int64 { return r.Age }),
+		Nodes:      keyColumn(records, func(r *transfer.Record) []byte { return []byte(r.ID) }),
+		Boots:      keyColumn(records, func(r *transfer.Record) uint64 { return uint64(r.Boot) }),
+		Seqs:       column(records, func(r *transfer.Record) uint64 { return r.Seq }),
+		States:     column(records, func(r *transfer.Record) uint32 { return uint32(r.State) }),
+		Owners:     column(records, func(r *transfer.Record) bool { return r.Owner }),
+		Ages:       column(records, func(r *transfer.Record) int64 { return r.Age }),
+		Stopped:    column(records, func(r *transfer.Record) bool { return r.Stopped }),
+		FenceZones: bytesOf(column(records, func(r *transfer.Record) string { return r.FenceZone })),
 	}
 }
 
 func (d *decoder) records(m *peerpb.Records) []transfer.Record {
 	n := len(m.GetBoots())
-	if !d.fits("records", n, maxMembers, len(m.GetNodes()), len(m.GetSeqs()), len(m.GetStates()), len(m.GetOwners()), len(m.GetAges())) {
+	if !d.fits("records", n, maxMembers, len(m.GetNodes()), len(m.GetSeqs()), len(m.GetStates()), len(m.GetOwners()), len(m.GetAges()), len(m.GetStopped()), len(m.GetFenceZones())) {
 		return nil
 	}
 	return rows(n, func(i int, to *transfer.Record) bool {
@@ -30,17 +32,30 @@ func (d *decoder) records(m *peerpb.Records) []transfer.Record {
 		*to = transfer.Record{
 			ID: d.node(at(m.GetNodes(), i)), Boot: membership.BootID(m.GetBoots()[i]), Seq: at(m.GetSeqs(), i),
 			State: membership.State(state), Owner: at(m.GetOwners(), i), Age: max(0, at(m.GetAges(), i)),
+			Stopped: at(m.GetStopped(), i), FenceZone: d.zone(at(m.GetFenceZones(), i)),
 		}
 		return state >= uint32(membership.Joining) && state <= uint32(transfer.Dead)
 	})
+}
+
+func bytesOf(texts []string) [][]byte {
+	return keyColumn(texts, func(text *string) []byte { return []byte(*text) })
+}
+
+func (d *decoder) zone(name []byte) string {
+	if len(name) > maxNode {
+		d.fail("a zone's name is %d bytes long; it can have at most %d", len(name), maxNode)
+		return ""
+	}
+	return string(name)
 }
 
 func encodeNodes(ids []membership.NodeID) [][]byte {
 	return keyColumn(ids, func(id *membership.NodeID) []byte { return []byte(*id) })
 }
 
-func (d *decoder) nodes(names [][]byte) []membership.NodeID {
-	if !d.fits("refusing", len(names), maxMembers) {
+func (d *decoder) nodes(list string, names [][]byte) []membership.NodeID {
+	if !d.fits(list, len(names), maxMembers) {
 		return nil
 	}
 	return rows(len(names), func(i int, to *membership.NodeID) bool { *to = d.node(names[i]); return true })
@@ -70,7 +85,7 @@ func encodeMembers(m *transfer.Members) *peerpb.Members {
 }
 
 func (d *decoder) members(m *peerpb.Members) transfer.Message {
-	return &transfer.Members{Records: d.records(m.GetRecords()), Refusing: d.nodes(m.GetRefusing())}
+	return &transfer.Members{Records: d.records(m.GetRecords()), Refusing: d.nodes("refusing", m.GetRefusing())}
 }
 
 func encodeAcquire(m *transfer.Acquire) *peerpb.Acquire {
@@ -86,7 +101,7 @@ func encodeAcquire(m *transfer.Acquire) *peerpb.Acquire {
 }
 
 func (d *decoder) acquire(m *peerpb.Acquire) transfer.Message {
-	return &transfer.Acquire{Records: d.records(m.GetRecords()), Refusing: d.nodes(m.GetRefusing()), Asks: d.asks(m)}
+	return &transfer.Acquire{Records: d.records(m.GetRecords()), Refusing: d.nodes("refusing", m.GetRefusing()), Asks: d.asks(m)}
 }
 
 func (d *decoder) asks(m *peerpb.Acquire) []transfer.Ask {

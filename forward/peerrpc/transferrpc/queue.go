@@ -73,7 +73,7 @@ func (q *queue) reset(room int) {
 
 // countersIn is how many bytes of counters the message keeps in memory.
 func countersIn(m transfer.Message) (bytes int64) {
-	switch m := m.(type) {
+	switch m := unwrap(m).(type) {
 	case *transfer.AcquireReply:
 		for i := range m.Answers {
 			bytes += entriesBytes(m.Answers[i].Chunk.Entries) + min(96*int64(len(m.Answers[i].Chunk.Holds)), holdrpc.MaxBytes)

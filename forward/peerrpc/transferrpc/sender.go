@@ -40,7 +40,7 @@ func (s *Sender) Send(m transfer.Message) {
 	if takesShortcut(m) && s.shortcut.post(m) {
 		return
 	}
-	switch m.(type) {
+	switch unwrap(m).(type) {
 	case *transfer.Acquire, *transfer.AcquireReply:
 		s.handover.add(m)
 	default:

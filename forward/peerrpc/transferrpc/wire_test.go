@@ -86,7 +86,7 @@ func TestUnknownKindIsSkipped(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wire = protowire.AppendTag(wire, 13, protowire.BytesType)
+	wire = protowire.AppendTag(wire, 99, protowire.BytesType)
 	wire = protowire.AppendBytes(wire, []byte("a kind of a later version"))
 	later := &peerpb.TransferMessage{}
 	if err := proto.Unmarshal(wire, later); err != nil {

@@ -1,0 +1,145 @@
+package transfer
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/membership"
+)
+
+// MaxSplitWait is the longest [Config.SplitWait]. A node that restarts learns of no older deaths.
+const MaxSplitWait = acceptDeadFor
+
+// reunionWait is how long the wait goes on after all but one of the silent members have returned. The last member
+// is probably still deciding, and only needs a moment longer to reconnect.
+const reunionWait = 5_000 * ms
+
+// A silence is a member that has stopped answering, but may still be running.
+type silence struct {
+	id    membership.NodeID
+	since int64
+	zone  string // empty unless the member's fence closes when its zone is cut off
+}
+
+// splitWait decides when a node must not take over partitions without a handoff.
+//
+// If one member or one zone is silent, its fences have closed, and the replicas are on this side. If two are
+// silent, they may keep each other's fences open, or have both copies of a counter.
+type splitWait struct {
+	silent  []silence // the latest first
+	until   int64     // 0 if there is no wait
+	reunion int64     // see reunionWait
+}
+
+// update takes the members that went silent within the length of the wait. Returned says that a
+// member that was silent answers again.
+func (w *splitWait) update(now, length int64, silent []silence, returned bool) {
+	switch {
+	case len(silent) == 0:
+		w.reunion = 0
+	case returned:
+		w.reunion = min(w.until, now+reunionWait)
+	}
+	slices.SortStableFunc(silent, func(a, b silence) int { return cmp.Compare(b.since, a.since) })
+	w.silent, w.until = silent, w.reunion
+	for i, s := range silent {
+		if i > 0 && (s.zone == "" || s.zone != silent[0].zone) {
+			w.until = max(w.until, s.since+length)
+			break
+		}
+	}
+	if w.until <= now {
+		w.until = 0
+	}
+}
+
+// waitsAtSplits reports whether the split wait is enabled. It would be pointless beside a version that does not wait.
+func (c *Core) waitsAtSplits() bool { return c.cfg.SplitWait > 0 && c.upgraded }
+
+// reviewSplit begins or ends the wait.
+func (c *Core) reviewSplit() {
+	var silent []silence
+	for i := range c.view.members {
+		s, isSilent := c.view.members[i].silence()
+		if isSilent && c.waitsAtSplits() && c.now-s.since < c.cfg.SplitWait {
+			silent = append(silent, s)
+		}
+	}
+	returned := slices.ContainsFunc(c.split.silent, func(s silence) bool { return c.lives(s.id) })
+	waited := c.split.until != 0
+	c.split.update(c.now, c.cfg.SplitWait, silent, returned)
+	if !waited || c.split.until != 0 {
+		return
+	}
+	for _, p := range c.rounds {
+		if c.parts[p].round.postponed {
+			c.renewRound(p)
+		}
+	}
+}
+
+// silence reports whether the member is silent. A member that is cut off and has withdrawn is not, because it has
+// said by gossip that it decides nothing.
+func (m *member) silence() (s silence, isSilent bool) {
+	s = silence{id: m.ID, since: neverThis, zone: m.fenceZone()}
+	if m.State == Dead {
+		s.since = m.died
+	}
+	if m.cutOff != 0 && m.State != membership.Joining {
+		s.since = min(s.since, m.cutOff)
+	}
+	return s, s.since != neverThis && m.Owner && !m.Stopped && !m.refusing
+}
+
+func (m *member) fenceZone() string {
+	if m.zoneFence && m.zone != "" {
+		return m.zone
+	}
+	return m.FenceZone
+}
+
+// mustPostpone reports whether a round that has all its answers would be a takeover during the wait.
+func (c *Core) mustPostpone(r *round) bool {
+	if c.split.until == 0 || r.merging {
+		return false
+	}
+	return !slices.ContainsFunc(r.sources, func(s source) bool { return s.whole && s.handoff })
+}
+
+// EndWait is the event that an operator declares the silent members gone. All nodes that this node
+// reaches then take over without them.
+func (c *Core) EndWait(now int64) {
+	c.at(now)
+	for _, s := range c.split.silent {
+		r := c.view.find(s.id).Record
+		r.State, r.Stopped = Dead, true
+		c.learn([]Record{r})
+	}
+	c.tellAll()
+	c.settle()
+}
+
+// Waiting describes the split wait. It is zero if there is no wait.
+type Waiting struct {
+	Partitions int                 // that this node would otherwise take over
+	Silent     []membership.NodeID // sorted
+	Until      int64
+}
+
+// Waiting returns the state of the split wait.
+func (c *Core) Waiting() Waiting {
+	if c.split.until == 0 {
+		return Waiting{}
+	}
+	w := Waiting{Until: c.split.until}
+	for _, s := range c.split.silent {
+		w.Silent = append(w.Silent, s.id)
+	}
+	slices.Sort(w.Silent)
+	for _, p := range c.rounds {
+		if c.parts[p].round.postponed {
+			w.Partitions++
+		}
+	}
+	return w
+}

@@ -1,0 +1,94 @@
+package transfer
+
+import (
+	"slices"
+
+	"github.com/ringlimit/ringlimit/membership"
+)
+
+// witnesses says whose answers keep this node's fence open. If this node and a witness are cut off together, the
+// other side must see enough silence to begin the split wait.
+type witnesses uint8
+
+const (
+	anyMember witnesses = iota
+	anyOwner
+	ownerInOtherZone
+)
+
+// chooseWitnesses returns the strictest rule that keeps the fence open if one owner or one zone fails.
+func (c *Core) chooseWitnesses() witnesses {
+	if !c.waitsAtSplits() {
+		return anyMember
+	}
+	owners, withoutZone := 0, 0
+	zones := map[string]bool{}
+	for i := range c.view.members {
+		m := &c.view.members[i]
+		if !m.mayHold() || m.gone(c.now) {
+			continue
+		}
+		owners++
+		zone := c.zoneOf(m.ID)
+		if zone == "" {
+			withoutZone++
+		} else {
+			zones[zone] = true
+		}
+	}
+	switch {
+	case len(zones)+withoutZone >= 3:
+		return ownerInOtherZone
+	case owners >= 3:
+		return anyOwner
+	}
+	return anyMember
+}
+
+func (m *member) mayHold() bool { return m.Owner && m.State != membership.Joining && !m.Stopped }
+
+// isWitness reports whether an answer from a member, which is nil if it is unknown, keeps the fence open.
+func (c *Core) isWitness(m *member) bool {
+	switch {
+	case m != nil && c.links.Lost(m.ID):
+		return false
+	case c.fence.witnesses == anyMember || !c.cfg.Self.Owner:
+		return true
+	case m == nil || !m.mayHold():
+		return false
+	}
+	return c.fence.witnesses == anyOwner || c.cfg.Zone == "" || c.zoneOf(m.ID) != c.cfg.Zone
+}
+
+// withWitness makes sure that one of the peers that get a heartbeat is a witness.
+func (c *Core) withWitness(chosen, peers []*member) []*member {
+	if slices.ContainsFunc(chosen, c.isWitness) {
+		return chosen
+	}
+	answers := func(m *member) bool { return m.missed == 0 && c.isWitness(m) }
+	next := slices.IndexFunc(peers, answers)
+	if next < 0 {
+		return chosen
+	}
+	return append(chosen, peers[next])
+}
+
+// keepsFenceOpen reports whether a member that was declared dead may still decide because this node has
+// answered its heartbeats.
+func (c *Core) keepsFenceOpen(m *member) bool {
+	return c.upgraded && m.State == Dead && m.Owner && !m.Stopped && c.now < m.witnessed+FenceAfter
+}
+
+// objects reports whether this node knows that a partition's holder may still decide, although an acquiring node
+// would skip that holder. That happens if the link between those two is broken and no route is known yet.
+func (c *Core) objects(p int, refusing []membership.NodeID) bool {
+	if !c.upgraded {
+		return false
+	}
+	for i := range c.view.members {
+		if c.keepsFenceOpen(&c.view.members[i]) {
+			return true
+		}
+	}
+	return slices.Contains(refusing, c.view.owner(p))
+}
