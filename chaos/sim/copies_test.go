@@ -19,6 +19,7 @@ func inZones(t *testing.T, faults ...Fault) Result {
 	return each(t, max(1, *seeds/10), func(seed uint64) Config {
 		cfg := having(faults...)(seed)
 		cfg.Nodes, cfg.Zones = 6, 2+int(seed%2)
+		cfg.NoSplitWait = cfg.Zones == 2 // the wait would outlast the run
 		return cfg
 	})
 }

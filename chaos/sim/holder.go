@@ -28,6 +28,8 @@ const (
 	noTrace     // of a settle
 	gossipAlone // declares holders dead
 
+	noRelays // relayed messages are lost
+
 	unreportedFallbacks
 	noDoubts       // a call that its owner has counted is reported too
 	agelessReports // they count as of their arrival

@@ -43,8 +43,8 @@ func (w *world) carry(from, to *node, t quality, deliver, refused func()) {
 
 func (w *world) arrive(from, to *node, deliver, refused func()) {
 	switch {
-	case from != to && w.cut[link{from, to}]:
-	case !to.up:
+	case from != to && w.cut[link{from, to}], w.filters(from, to, dropsPeerPort):
+	case !to.up, w.filters(from, to, rejectsPeerPort):
 		if !to.dark && !w.cut[link{to, from}] && from.up && refused != nil {
 			from.run(refused)
 		}
@@ -57,6 +57,10 @@ func (w *world) arrive(from, to *node, deliver, refused func()) {
 func (w *world) post(from *node, to *node, m transfer.Message) {
 	if w.spy != nil {
 		w.spy(from, to, m)
+	}
+	_, relayed := m.(*transfer.Relay)
+	if relayed && w.cfg.flaw == noRelays || w.filters(from, to, dropsLargePackets) && isLarge(m) {
+		return
 	}
 	if offer, ok := m.(*transfer.Offer); ok && to.older {
 		m = &transfer.Offer{Records: offer.Records, Releases: offer.Releases, Replicas: offer.Replicas}
@@ -96,7 +100,8 @@ func (w *world) reach(a, b *node) bool {
 
 // touch says whether two running processes reach each other, both ways.
 func (w *world) touch(a, b *node) bool {
-	return a.running() && b.running() && !w.cut[link{a, b}] && !w.cut[link{b, a}]
+	passes := func(from, to *node) bool { return !w.cut[link{from, to}] && !w.filters(from, to, dropsGossip) }
+	return a.running() && b.running() && passes(a, b) && passes(b, a)
 }
 
 func (w *world) heal(l link) {

@@ -12,26 +12,27 @@ import (
 
 // Config is one run.
 type Config struct {
-	Seed       uint64
-	Carried    bool // check that clusters that meet lose no counter
-	Nodes      int
-	Forwarders int // of them, that never own anything
-	Older      int // of them, the first ones, whose version knows no disks
-	Zones      int // over which the nodes are spread; 0: they have no zones
-	Partitions int
-	Keys       int
-	Rate       int                              // checks a second
-	Requests   int                              // a second, that hold something while they run
-	Metered    int                              // checks a second whose fallbacks are reported, for counters that must match them
-	Limits     []int64                          // that keys take turns at; nil for small ones
-	Sync       bool                             // every second key's replies wait for all of it
-	Faults     []Fault                          // one after the other or together, as they draw their times
-	Delay      int64                            // that a message takes at most, nanoseconds; 0 means 1 ms
-	Calm       bool                             // the network loses, doubles and holds up nothing
-	Disk       int64                            // how often nodes write their counters to disk, nanoseconds; 0: they do not
-	OldPages   int                              // of a partition, that a disk keeps in addition to the usual ones
-	Refunds    bool                             // callers also refund, reset counters and lift blocks
-	Trace      func(format string, args ...any) // nil, or told what happens
+	Seed        uint64
+	Carried     bool // check that clusters that meet lose no counter
+	Nodes       int
+	Forwarders  int // of them, that never own anything
+	Older       int // of them, the first ones, whose version knows no disks
+	Zones       int // over which the nodes are spread; 0: they have no zones
+	Partitions  int
+	Keys        int
+	Rate        int                              // checks a second
+	Requests    int                              // a second, that hold something while they run
+	Metered     int                              // checks a second whose fallbacks are reported, for counters that must match them
+	Limits      []int64                          // that keys take turns at; nil for small ones
+	Sync        bool                             // every second key's replies wait for all of it
+	Faults      []Fault                          // one after the other or together, as they draw their times
+	Delay       int64                            // that a message takes at most, nanoseconds; 0 means 1 ms
+	Calm        bool                             // the network loses, doubles and holds up nothing
+	Disk        int64                            // how often nodes write their counters to disk, nanoseconds; 0: they do not
+	OldPages    int                              // of a partition, that a disk keeps in addition to the usual ones
+	Refunds     bool                             // callers also refund, reset counters and lift blocks
+	NoSplitWait bool                             // each side of a network partition takes over at once
+	Trace       func(format string, args ...any) // nil, or told what happens
 
 	flaw flaw
 }
@@ -43,12 +44,13 @@ type Result struct {
 	Verdicts   int
 	Refusals   int
 	Unanswered int
-	Excess     float64 // the most over-admitted key, in percent of its limit
-	Bare       float64 // the same among those whose rule wants no replicas
-	Total      float64 // as Excess, with what on_failure allowed
-	BareTotal  float64 // as Bare, with what on_failure allowed
-	Holders    int     // of one partition, at most
-	Lost       int     // partitions of which faults hit both copies
+	Excess     float64       // the most over-admitted key, in percent of its limit
+	Bare       float64       // the same among those whose rule wants no replicas
+	Total      float64       // as Excess, with what on_failure allowed
+	BareTotal  float64       // as Bare, with what on_failure allowed
+	Holders    int           // of one partition, at most
+	Lost       int           // partitions of which faults hit both copies
+	Ownerless  time.Duration // the longest time for which no node decided for a partition
 	Holds      HoldResult
 	Refunds    RefundResult
 	Usage      UsageResult
@@ -70,6 +72,16 @@ const (
 func Run(cfg Config) Result { return newWorld(cfg).run() }
 
 func (w *world) run() Result {
+	w.open()
+	w.runUntil(calmFor + faultsFor)
+	w.mend()
+	w.runUntil(calmFor + faultsFor + quietFor)
+	w.close()
+	return w.result()
+}
+
+// open starts the nodes and their clients, and plans the faults.
+func (w *world) open() {
 	cfg := w.cfg
 	w.trace = cfg.Trace
 	w.makeKeys()
@@ -80,6 +92,7 @@ func (w *world) run() Result {
 		w.startMeters()
 	}
 	w.found()
+	w.availability = w.watchAvailability()
 	w.every(s/int64(cfg.Rate), w.someone)
 	w.every(s, w.sweep)
 	if cfg.Refunds {
@@ -89,9 +102,10 @@ func (w *world) run() Result {
 	for _, f := range cfg.Faults {
 		w.after(w.between(calmFor, calmFor+faultsFor/2)-w.now, func() { f(w) })
 	}
-	w.runUntil(calmFor + faultsFor)
-	w.mend()
-	w.runUntil(calmFor + faultsFor + quietFor)
+}
+
+// close stops the clients and judges the run.
+func (w *world) close() {
 	w.closed = true
 	w.runUntil(w.now + settleFor)
 	for w.now < w.announced+s { // a node that was declared dead too often has come back just now
@@ -104,7 +118,6 @@ func (w *world) run() Result {
 	w.verdict()
 	w.holding.verdict()
 	w.metering.verdict()
-	return w.result()
 }
 
 func (w *world) result() Result {
@@ -112,6 +125,9 @@ func (w *world) result() Result {
 		Hash: w.hash.Sum64(), Checks: w.asked, Verdicts: w.verdicts, Refusals: w.refusals,
 		Unanswered: w.unanswered, Holders: w.mostHolders, Faults: w.faults, Broken: w.broken, Excess: w.worst, Bare: w.worstBare, Lost: w.lost,
 		Total: w.total, BareTotal: w.totalBare, Refunds: w.refunds,
+	}
+	if w.availability != nil {
+		r.Ownerless = time.Duration(w.availability.longest)
 	}
 	if w.holding != nil {
 		r.Holds = w.holding.HoldResult

@@ -27,6 +27,7 @@ func mixed(seed uint64) Config {
 	all := [...]Fault{Join, Join, Leave, Restart, Crash, Pause, Flap, Partition, Partial, OneWay, Rules, Namesake}
 	r := rand.New(rand.NewPCG(seed, 6))
 	cfg := Config{Seed: seed, Nodes: 5 + int(seed%2), Forwarders: int(seed % 2), Partitions: 16, Keys: 30, Rate: 400, Refunds: true}
+	cfg.NoSplitWait = seed%5 == 0
 	if seed%4 > 1 {
 		cfg.Disk = 300 * ms
 	}
@@ -111,6 +112,7 @@ func each(t *testing.T, seeds int, config func(seed uint64) Config) (worst Resul
 		worst.Total = max(worst.Total, r.Total)
 		worst.BareTotal = max(worst.BareTotal, r.BareTotal)
 		worst.Holders = max(worst.Holders, r.Holders)
+		worst.Ownerless = max(worst.Ownerless, r.Ownerless)
 		worst.Unanswered += r.Unanswered
 		worst.Lost += r.Lost
 		worst.Checks += r.Checks
@@ -126,6 +128,7 @@ func each(t *testing.T, seeds int, config func(seed uint64) Config) (worst Resul
 	t.Logf("%d seeds: excess by owners %.1f %%, from all sources %.1f %%; without replicas %.1f %% and %.1f %%", seeds, worst.Excess, worst.Total, worst.Bare, worst.BareTotal)
 	t.Logf("holders at most %d, lost %d, unanswered %.3f %% of %d checks, refused %d",
 		worst.Holders, worst.Lost, 100*float64(worst.Unanswered)/float64(worst.Checks), worst.Checks, worst.Refusals)
+	t.Logf("no owner for at most %v", worst.Ownerless)
 	if worst.Refusals == 0 {
 		t.Error("nobody was refused: the limits were not used up")
 	}
@@ -155,6 +158,21 @@ func answered(t *testing.T, r Result, perMillion int) {
 	}
 }
 
+// The longest time without an owner after a node has crashed, and after it has gone silent.
+const (
+	afterCrash = 200 * ms
+	failover   = longest + 500*ms
+)
+
+// owned fails the test if a partition had no owner for longer than the bound.
+func owned(t *testing.T, r Result, bound int64) Result {
+	t.Helper()
+	if int64(r.Ownerless) > bound {
+		t.Errorf("a partition had no owner for %v; the bound is %d ms", r.Ownerless, bound/ms)
+	}
+	return r
+}
+
 // guarded fails the test when a fault hit the only node that had some counters.
 func guarded(t *testing.T, r Result) Result {
 	t.Helper()
@@ -177,7 +195,7 @@ func TestRestarts(t *testing.T) { answered(t, faults(t, Restart, Restart, Restar
 func TestFlap(t *testing.T)     { answered(t, faults(t, Flap, Flap, Flap), 800) }
 func TestRules(t *testing.T)    { answered(t, faults(t, Rules, Leave, Restart, Join), 800) }
 func TestNamesake(t *testing.T) { answered(t, faults(t, Namesake, Leave, Namesake), 1500) }
-func TestCrash(t *testing.T)    { answered(t, guarded(t, faults(t, Crash)), 800) }
+func TestCrash(t *testing.T)    { answered(t, guarded(t, owned(t, faults(t, Crash), afterCrash)), 800) }
 
 // underLoad has a fault hit the holder of a counter that is being used up, on a
 // slow network, so that it finds admissions on their way to the standby.
@@ -207,5 +225,5 @@ func TestOneWay(t *testing.T)    { answered(t, faults(t, OneWay), 30_000) }
 // How many checks a pause leaves without an answer depends on how many counters the node
 // has that it hits, so it takes more seeds to see the average.
 func TestPause(t *testing.T) {
-	answered(t, guarded(t, each(t, max(1, *seeds/4), having(Pause))), 40_000)
+	answered(t, guarded(t, owned(t, each(t, max(1, *seeds/4), having(Pause)), failover)), 40_000)
 }

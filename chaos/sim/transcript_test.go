@@ -163,6 +163,11 @@ func (s *transcript) noted(format string, args ...any) {
 
 // said writes what one core tells another about the partition.
 func (s *transcript) said(from, to *node, m transfer.Message) {
+	if relay, ok := m.(*transfer.Relay); ok {
+		for _, text := range s.about(relay.Message) {
+			fmt.Fprintf(&s.out, "%s   %s -> %s, on the route %v: %s\n", s.clock(), from.id, to.id, relay.Route, text)
+		}
+	}
 	for _, text := range s.about(m) {
 		fmt.Fprintf(&s.out, "%s   %s -> %s: %s\n", s.clock(), from.id, to.id, text)
 	}

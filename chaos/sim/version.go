@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -40,6 +41,14 @@ func Rollback(w *world) {
 		}
 		blackout{}.happen(w)
 	})
+}
+
+// level returns the level that the node announces.
+func (n *node) level() uint8 {
+	if n.older || n.unmarked {
+		return level.Minimum
+	}
+	return level.Current
 }
 
 // showVersions tells the running nodes whether one of them knows no marks, as gossip would.

@@ -39,17 +39,19 @@ type world struct {
 	// founders start a cluster together; nil once it runs.
 	founders    []*node
 	cut         map[link]bool
+	filtered    map[link]filter
 	reconnected int64 // when a link last healed, or a paused node last resumed
 	rings       map[string]*ring.Ring
 	builder     *ring.Builder
 	boots       membership.BootID
 
 	*oracle
-	holding  *holding                                 // nil in a run without holds
-	metering *metering                                // nil in a run without Config.Metered
-	trace    func(format string, args ...any)         // nil, or told what is noted
-	spy      func(from, to *node, m transfer.Message) // nil, or told what nodes say to each other
-	hash     interface {
+	availability *availability
+	holding      *holding                                 // nil in a run without holds
+	metering     *metering                                // nil in a run without Config.Metered
+	trace        func(format string, args ...any)         // nil, or told what is noted
+	spy          func(from, to *node, m transfer.Message) // nil, or told what nodes say to each other
+	hash         interface {
 		io.Writer
 		Sum64() uint64
 	}
@@ -57,7 +59,7 @@ type world struct {
 
 func newWorld(cfg Config) *world {
 	w := &world{
-		cfg: cfg, rand: rand.New(rand.NewPCG(cfg.Seed, 0x51d)), cut: map[link]bool{},
+		cfg: cfg, rand: rand.New(rand.NewPCG(cfg.Seed, 0x51d)), cut: map[link]bool{}, filtered: map[link]filter{},
 		rings: map[string]*ring.Ring{}, hash: fnv.New64a(), byID: map[membership.NodeID]*node{},
 		builder:    ring.NewBuilder(ring.Params{Partitions: cfg.Partitions, VirtualNodes: 20, Load: 1.25}),
 		digestSeed: maphash.MakeSeed(),

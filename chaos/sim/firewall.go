@@ -1,0 +1,53 @@
+package sim
+
+import (
+	"slices"
+
+	"github.com/ringlimit/ringlimit/owner/transfer"
+)
+
+// A filter is a fault that stops only some of a link's traffic.
+type filter uint8
+
+const (
+	dropsPeerPort filter = 1 << iota
+	dropsGossip
+	dropsLargePackets
+	rejectsPeerPort
+
+	dropsAll = dropsPeerPort | dropsGossip
+)
+
+func (w *world) filters(from, to *node, kinds filter) bool {
+	return w.filtered[link{from, to}]&kinds != 0
+}
+
+// linked reports whether the peer port works between two nodes, in both directions.
+func (w *world) linked(a, b *node) bool {
+	works := func(from, to *node) bool { return !w.cut[link{from, to}] && !w.filters(from, to, ^dropsGossip) }
+	return works(a, b) && works(b, a)
+}
+
+// isLarge reports whether a message may need a full packet.
+func isLarge(m transfer.Message) bool {
+	switch m := m.(type) {
+	case *transfer.Relay:
+		return isLarge(m.Message)
+	case *transfer.Probe, *transfer.ProbeReply:
+		return true
+	}
+	return slices.ContainsFunc(chunksOf(m), func(chunk *transfer.Chunk) bool { return len(chunk.Entries) > 0 })
+}
+
+// component returns the nodes to which any path leads from a node, including that node.
+func (w *world) component(from *node, connects func(a, b *node) bool) []*node {
+	found := []*node{from}
+	for i := 0; i < len(found); i++ {
+		for _, n := range w.nodes {
+			if connects(found[i], n) && !slices.Contains(found, n) {
+				found = append(found, n)
+			}
+		}
+	}
+	return found
+}
