@@ -20,6 +20,7 @@ func create(mc *memberlist.Config, d *delegate, patience func() time.Duration) (
 	}
 	g := newGate(mc.Transport, mc, d, patience)
 	mc.Transport = g
+	mc.Ping = &g.udp
 	list, err := memberlist.Create(mc)
 	if err != nil {
 		return nil, nil, errors.Join(startError(err), g.Shutdown())

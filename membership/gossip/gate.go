@@ -28,6 +28,7 @@ type gate struct {
 	outdated      *outdatedNodes
 	streams       chan net.Conn // of this cluster
 	packets       chan *memberlist.Packet
+	udp           udpWatch
 	close         sync.Once
 	done          chan struct{}
 }
@@ -40,9 +41,7 @@ func newGate(t memberlist.Transport, mc *memberlist.Config, d *delegate, patienc
 		streams:       make(chan net.Conn), packets: make(chan *memberlist.Packet), done: make(chan struct{}),
 	}
 	go g.accept()
-	if g.format.keys == nil {
-		go g.filterPackets()
-	}
+	go g.filterPackets()
 	return g
 }
 

@@ -58,14 +58,8 @@ func oversizedState(encoded []byte) bool {
 	return err != nil || header.Nodes > maxMembers || header.UserStateLen > maxStreamBytes
 }
 
-// PacketCh implements memberlist.Transport. With a secret, memberlist authenticates a packet before it
-// reads it, so no filter is needed.
-func (g *gate) PacketCh() <-chan *memberlist.Packet {
-	if g.format.keys != nil {
-		return g.Transport.PacketCh()
-	}
-	return g.packets
-}
+// PacketCh implements memberlist.Transport.
+func (g *gate) PacketCh() <-chan *memberlist.Packet { return g.packets }
 
 // filterPackets passes on all packets that are not compressed, until the gate is shut down.
 func (g *gate) filterPackets() {
@@ -80,7 +74,9 @@ func (g *gate) filterPackets() {
 }
 
 func (g *gate) passPacket(packet *memberlist.Packet) {
-	if compressedPacket(packet.Buf) {
+	g.udp.heard(packet.From.String())
+	// With a secret, memberlist authenticates a packet before it reads it, so no filter is needed.
+	if g.format.keys == nil && compressedPacket(packet.Buf) {
 		g.refusals.tellOfCaller(packet.From.String(), errTooLarge)
 		return
 	}

@@ -12,11 +12,16 @@ import (
 func (g *Gossip) publishViews(last membership.View) {
 	check := time.NewTicker(namesakeGrace)
 	defer check.Stop()
+	udp := time.NewTicker(udpCheckEvery)
+	defer udp.Stop()
 	done := logged{}
 	for {
 		select {
 		case <-g.ctx.Done():
 			return
+		case <-udp.C:
+			g.checkUDP(last)
+			continue
 		case <-check.C:
 		case <-g.roster.dirty:
 			g.waitQuiet()
