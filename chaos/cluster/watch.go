@@ -70,6 +70,8 @@ func readMetrics(r io.Reader) (s history.Sample, err error) {
 		switch name {
 		case "ringlimit_members":
 			s.Members = int(x)
+		case "ringlimit_members_owning":
+			s.Owners = int(x)
 		case "ringlimit_counters":
 			s.Counters = int(x)
 		case "process_resident_memory_bytes":

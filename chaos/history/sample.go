@@ -7,6 +7,7 @@ type Sample struct {
 	At         int64
 	Node       int
 	Members    int   // of the cluster, as it sees them
+	Owners     int   // those of the members that are in its ring
 	Counters   int   // in its memory
 	Memory     int64 // resident, bytes
 	Goroutines int

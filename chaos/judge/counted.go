@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/history"
+	"github.com/ringlimit/ringlimit/chaos/scenario"
 )
 
 // signalTime is how much the time of an event may differ from the moment at which the process was hit.
@@ -31,11 +32,26 @@ func (c *Case) counted(t *tally, events []history.Event) []Line {
 		return []Line{bound("fallbacks or used-up keys that were never seen", 0, 1, "the run proves nothing")}
 	}
 	note := fmt.Sprintf("%d keys; on_failure allowed %d", keys, fallbacks)
+	both := bound("… of both, beyond the calls in flight", 0, unexcused, "")
+	if c.Bounds.Miscounted != (scenario.Share{}) {
+		allowed := c.allowedUnderLoad()
+		both = bound("… both together", c.Bounds.Miscounted.Of(allowed), missing+twice, "of %d allowed requests", allowed)
+	}
 	return []Line{
 		figure("allowed requests that the usage lacks", missing, note),
 		figure("usage beyond the allowed requests", twice, ""),
-		bound("… of both, beyond the calls in flight", 0, unexcused, ""),
+		both,
 	}
+}
+
+// allowedUnderLoad returns the cost of the allowed requests. It leaves out the fills, which only measure the usage.
+func (c *Case) allowedUnderLoad() (cost int64) {
+	for r := range c.History.Records() {
+		if r.Allowed && !r.Batched {
+			cost += int64(r.Cost)
+		}
+	}
+	return cost
 }
 
 // inFlight returns the cost of the calls that were in flight at a failure, by key.

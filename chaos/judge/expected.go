@@ -11,9 +11,10 @@ import (
 // Expected is a step expect, as it was carried out.
 type Expected struct {
 	*scenario.Expect
-	Line int    // of the step, in its file
-	From int64  // when it began, on the history's clock
-	Key  uint32 // the first key then
+	Line  int    // of the step, in its file
+	From  int64  // when it began, on the history's clock
+	Key   uint32 // the first key then
+	Nodes []int  // that were running then
 
 	// Foreign are the checks meanwhile at nodes that do not own their key, and ByLease those of them that a lease decided.
 	Foreign, ByLease int64
@@ -37,6 +38,12 @@ func (c *Case) expected(e *Expected, t *tally) (lines []Line) {
 	}
 	if e.Leased > 0 {
 		lines = append(lines, e.leased())
+	}
+	if e.OwnedWithin > 0 {
+		lines = append(lines, c.recovery(e))
+	}
+	if e.RingChanges != nil {
+		lines = append(lines, c.ringChanges(e))
 	}
 	if e.Exact {
 		lines = append(lines, bound(e.name("extra admissions so far, a key"), 0, c.extraUntil(e.to(), t), ""))

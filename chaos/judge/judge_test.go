@@ -359,6 +359,19 @@ func TestCounted(t *testing.T) {
 	}
 }
 
+func TestMiscounted(t *testing.T) {
+	for filled, miscounted := range map[uint32]float64{898: 2, 899: 1, 901: 1, 902: 2} {
+		c := newCase(class("fixed_window", 1000))
+		c.Bounds = scenario.Bounds{Counted: true, Miscounted: scenario.Share{Percent: 1}}
+		c.admit(0, 99)
+		c.History.Add(
+			verdict(0, 0, true, history.Fallback),
+			history.Record{Cost: filled, Source: history.Owner, Allowed: true, Batched: true},
+			verdict(0, 9000*ms, false, history.Owner))
+		expect(t, find(t, Judge(c), "both together"), miscounted, miscounted > 1)
+	}
+}
+
 func TestOnlyCallsInFlightAtACutMayCountTwice(t *testing.T) {
 	for calledAt, missing := range map[int64]float64{900: 1, 990: 0, 1080: 0, 1150: 1} {
 		c := newCase(class("fixed_window", 10))

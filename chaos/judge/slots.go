@@ -77,7 +77,7 @@ func (c *Case) addSlots(s *slotSums, records []*history.Record, limit int, split
 		}
 		if beyond := u.beyond(r); beyond > 0 {
 			s.beyond = max(s.beyond, beyond)
-			if left := beyond - excusedSlots(splits, r, records, limit); left > s.unexcused {
+			if left := beyond - c.excusedSlots(splits, r, records, limit); left > s.unexcused {
 				s.unexcused, s.at = left, r.Return
 			}
 		}
@@ -99,7 +99,7 @@ func (c *Case) slotLines(class *scenario.Class, s *slotSums, split bool) (lines 
 	note := fmt.Sprintf("limit %d; %d ran, %d were refused", class.Limit, s.ran, s.refused)
 	if split {
 		lines = append(lines, figure(name, int64(s.beyond), note))
-		name, note = class.Name+": … under way beyond what a cut or a pause excuses", "the limit for a cut, what a paused node held"
+		name, note = class.Name+": … under way beyond what a cut or a pause excuses", "what ran since before a cut, what a paused node held"
 	}
 	if s.unexcused > 0 {
 		note += "; at " + moment(s.at)
@@ -144,12 +144,12 @@ func splitsOf(events []history.Event, grace time.Duration) (all []split) {
 
 // excusedSlots is by how many r may have been admitted beyond the limit. Outside a split that is 0: what is too
 // much from before has to end first.
-func excusedSlots(splits []split, r *history.Record, records []*history.Record, limit int) (excused int) {
+func (c *Case) excusedSlots(splits []split, r *history.Record, records []*history.Record, limit int) (excused int) {
 	for _, s := range splits {
 		switch {
 		case r.Return < s.from || r.Call > s.to:
 		case s.node == history.NoNode:
-			excused += limit
+			excused += min(limit, int(c.Bounds.Extra.Of(int64(limit)))+runningSince(s.from+cutTime, r, records))
 		default:
 			for _, held := range records {
 				if ran(held) && int(held.Node) == s.node && held.Call <= s.from && held.End > s.from {
@@ -159,4 +159,18 @@ func excusedSlots(splits []split, r *history.Record, records []*history.Record, 
 		}
 	}
 	return excused
+}
+
+// cutTime is how long the harness may take to cut all links.
+const cutTime = int64(500 * time.Millisecond)
+
+// runningSince counts the requests that began before a cut and still ran when r began. An owner frees their
+// slots if it no longer hears from their nodes.
+func runningSince(cut int64, r *history.Record, records []*history.Record) (n int) {
+	for _, held := range records {
+		if ran(held) && held.Call <= cut && held.End > r.Return {
+			n++
+		}
+	}
+	return n
 }

@@ -88,6 +88,7 @@ func TestSlots(t *testing.T) {
 		{"a slot changes hands", all{runs(0, 20, 30)}, nil, ""},
 		{"one too many", all{runs(0, 4, 5)}, nil, "beyond the limit"},
 		{"the limit again in a cut", all{runs(0, 4, 9), runs(0, 5, 9)}, cut, ""},
+		{"one too many after those from before a cut have ended", all{runs(0, 21, 25), runs(0, 22, 25), runs(1, 23, 25)}, cut[:1], "beyond what a cut"},
 		{"more than that", all{runs(0, 4, 9), runs(0, 4, 9), runs(0, 5, 9)}, cut, "beyond what a cut"},
 		{"one too many long after a cut", all{runs(0, 10, 11)}, cut, "beyond what a cut"},
 		{"what a paused node held", all{runs(0, 4, 9)}, pause, ""},

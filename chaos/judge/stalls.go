@@ -18,16 +18,15 @@ func stalls(events []history.Event) (all stretches) {
 	return all
 }
 
-// reportTime is how long after a stall its fallback reports may still be in flight. A node sends reports every 100 ms.
-// It begins with one for each partition, and sends the others once that report is answered.
-const reportTime = int64(300 * time.Millisecond)
+// backlogTime is how long after a stall an owner may still be answering the checks that waited.
+const backlogTime = int64(100 * time.Millisecond)
 
 // stallsWithKill returns the stalls during which, or just after which, a node was killed. A call that timed out in such
-// a stall, or its fallback report, may have been replicated but not confirmed at the kill, so it may be counted twice.
+// a stall may have been replicated but not confirmed at the kill, so it may be counted twice.
 func stallsWithKill(events []history.Event) stretches {
 	return slices.DeleteFunc(stalls(events), func(s stretch) bool {
 		return !slices.ContainsFunc(events, func(e history.Event) bool {
-			return e.Kind == history.Killed && s.from <= e.At && e.At <= s.to+reportTime
+			return e.Kind == history.Killed && s.from <= e.At && e.At <= s.to+backlogTime
 		})
 	})
 }

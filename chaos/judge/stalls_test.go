@@ -19,7 +19,7 @@ func TestStallExcusesOnlyMissedDeadlines(t *testing.T) {
 }
 
 func TestCallInStallCountsTwiceOnlyWithKill(t *testing.T) {
-	for killedAt, short := range map[int64]float64{190 * ms: 0, 400 * ms: 0, 700 * ms: 1} {
+	for killedAt, short := range map[int64]float64{190 * ms: 0, 300 * ms: 0, 400 * ms: 1} {
 		c := newCase(class("sliding_window_log", 10))
 		c.History.Mark(history.Event{At: ms, Took: 200 * ms, Kind: history.Stalled, Node: 1})
 		c.History.Mark(history.Event{At: killedAt, Kind: history.Killed, Node: 2})

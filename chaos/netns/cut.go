@@ -94,6 +94,8 @@ func traffic(only scenario.Traffic) []string {
 		return port(cluster.PeerPort)
 	case scenario.ToPeer:
 		return port(cluster.PeerPort)[:1]
+	case scenario.Large:
+		return []string{" meta length > 1200"}
 	}
 	return []string{""}
 }

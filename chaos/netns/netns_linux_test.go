@@ -28,6 +28,7 @@ func TestRules(t *testing.T) {
 		{"udp", scenario.Cut{Percent: 100, Only: scenario.UDP}, "  ip saddr 10.77.0.4 meta l4proto udp drop\n"},
 		{"gossip", scenario.Cut{Percent: 100, Only: scenario.Gossip}, "  ip saddr 10.77.0.4 th dport 7703 drop\n  ip saddr 10.77.0.4 th sport 7703 drop\n"},
 		{"to the peer port", scenario.Cut{Percent: 100, Only: scenario.ToPeer}, "  ip saddr 10.77.0.4 th dport 7702 drop\n"},
+		{"large", scenario.Cut{Percent: 100, Only: scenario.Large}, "  ip saddr 10.77.0.4 meta length > 1200 drop\n"},
 		{"rejected", scenario.Cut{Percent: 100, Reject: true}, "  ip saddr 10.77.0.4 meta l4proto tcp reject with tcp reset\n  ip saddr 10.77.0.4 reject\n"},
 	} {
 		if got := rules(&tt.cut, 3); got != tt.want {
@@ -115,7 +116,7 @@ func testCut(t *testing.T, kind scenario.Net) {
 			t.Fatal(err)
 		}
 	}
-	for _, only := range []scenario.Traffic{scenario.UDP, scenario.Gossip} {
+	for _, only := range []scenario.Traffic{scenario.UDP, scenario.Gossip, scenario.Large} {
 		if err := n.Cut(&scenario.Cut{From: []int{0}, To: []int{1}, Both: true, Percent: 100, Only: only}); err != nil {
 			t.Fatal(err)
 		}

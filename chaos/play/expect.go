@@ -14,6 +14,9 @@ func (st *stage) expect(ctx context.Context, e *scenario.Expect, line int) error
 		return err
 	}
 	noted := judge.Expected{Expect: e, Line: line, From: st.history.Now(), Key: st.keys.Key(0)}
+	for _, n := range st.cluster.Running() {
+		noted.Nodes = append(noted.Nodes, n.Number)
+	}
 	if err := wait(ctx, e.For); err != nil {
 		return err
 	}

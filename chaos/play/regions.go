@@ -39,7 +39,7 @@ func (st *stage) bootRegions(ctx context.Context) error {
 	return st.startRegions(ctx, slices.Sorted(maps.Keys(st.regions.listed))...)
 }
 
-// addRegion adds its nodes, each behind a relay.
+// addRegion adds its nodes.
 func (st *stage) addRegion(r scenario.Region) error {
 	l := &listing{Weight: r.Weight}
 	for range st.Nodes() {
@@ -47,7 +47,7 @@ func (st *stage) addRegion(r scenario.Region) error {
 		if err != nil {
 			return err
 		}
-		address, err := st.regions.links.To(n.RegionAddress())
+		address, err := st.regionAddress(n)
 		if err != nil {
 			return err
 		}
@@ -57,6 +57,15 @@ func (st *stage) addRegion(r scenario.Region) error {
 		st.regions.listed[r.Name] = l
 	}
 	return st.cluster.AddRegion(r.Name)
+}
+
+// regionAddress returns where other regions connect to the node. That is a relay, unless the node has its own network
+// namespace, in which the harness has no address.
+func (st *stage) regionAddress(n *cluster.Node) (string, error) {
+	if st.Net != scenario.Loopback {
+		return n.RegionAddress(), nil
+	}
+	return st.regions.links.To(n.RegionAddress())
 }
 
 // startRegions starts the first node of each region, and then the others.

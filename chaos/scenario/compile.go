@@ -35,6 +35,7 @@ type compiler struct {
 	name      string
 	root      ast.Node
 	slow      bool // the network can delay
+	loopback  bool // the nodes share this machine's network
 	other     bool // the nodes begin as another program
 	data      bool // they have data directories
 	disk      bool // … each on a file system of its own
@@ -213,7 +214,7 @@ func (c *compiler) bounds(b *bounds) Bounds {
 		Resets:     c.optional("$.bounds.resets", b.Resets),
 		Ready:      c.optional("$.bounds.ready", b.Ready),
 		Thawed:     b.Thawed,
-		Counted:    b.Counted,
+		Counted:    b.Counted || b.Miscounted != "",
 		Growth:     c.share("$.bounds.growth", b.Growth),
 
 		StaysUsedUp: b.StaysUsedUp,
@@ -221,7 +222,22 @@ func (c *compiler) bounds(b *bounds) Bounds {
 		EveryWindow: b.EveryWindow,
 		Latency:     c.optional("$.bounds.latency", b.Latency),
 		Free:        c.optional("$.bounds.free", b.Free),
+
+		Miscounted:   c.share("$.bounds.miscounted", b.Miscounted),
+		WrongDenials: c.share("$.bounds.wrong_denials", b.WrongDenials),
+		Ownerless:    c.ownerless(b.Ownerless),
 	}
+}
+
+// defaultOwnerless is the time within which ringlimit promises every key an owner.
+const defaultOwnerless = 15 * time.Second
+
+// ownerless is a duration, or any.
+func (c *compiler) ownerless(text string) time.Duration {
+	if text == "any" {
+		return 0
+	}
+	return c.span("$.bounds.ownerless", text, defaultOwnerless, maxSpan)
 }
 
 // number reports what is out of bounds.

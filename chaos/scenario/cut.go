@@ -33,7 +33,7 @@ func (c *compiler) losing(at string, k *cut, made *Cut) {
 		made.Percent = c.number(at+".percent", *k.Percent, 1, 100)
 	}
 	if k.Only != "" {
-		made.Only = Traffic(c.word(at+".only", k.Only, string(UDP), string(TCP), string(Gossip), string(Peer), string(ToPeer)))
+		made.Only = Traffic(c.word(at+".only", k.Only, string(UDP), string(TCP), string(Gossip), string(Peer), string(ToPeer), string(Large)))
 	}
 }
 

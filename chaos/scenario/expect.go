@@ -14,6 +14,9 @@ type Expect struct {
 	Leased      float64       // percent of the checks at nodes that do not own their key which leases decide, at least
 	Exact       bool          // no key so far was admitted beyond A, whatever the bounds of the whole run excuse
 	Free        time.Duration // as Bounds.Free, of the refusals meanwhile
+
+	OwnedWithin time.Duration // from then on, a majority of the nodes has an owner for every key
+	RingChanges *int          // how often the number of owners may change at a majority of the nodes; nil: not judged
 }
 
 func (c *compiler) expect(at string, e *expect) *Expect {
@@ -24,15 +27,23 @@ func (c *compiler) expect(at string, e *expect) *Expect {
 		Leased: c.share(at+".leased", e.Leased).Percent,
 		Exact:  e.Exact,
 		Free:   c.optional(at+".free", e.Free),
+
+		OwnedWithin: c.optional(at+".owned_within", e.OwnedWithin),
+		RingChanges: e.RingChanges,
 	}
-	measures := len(e.Least)+len(e.Most) > 0 || e.Leased != "" || e.Free != ""
+	if e.RingChanges != nil {
+		c.number(at+".ring_changes", *e.RingChanges, 0, maxTimes)
+	}
+	measures := len(e.Least)+len(e.Most) > 0 || e.Leased != "" || e.Free != "" || e.OwnedWithin != "" || e.RingChanges != nil
 	switch {
 	case e.Leased != "" && (made.Leased == 0 || made.Leased > 100):
 		c.wrong(at+".leased", "is %q; it must be a percentage such as 90%%", e.Leased)
 	case measures && e.For == "":
 		c.wrong(at+".for", "is missing; say for how long to measure, such as 10s")
+	case made.OwnedWithin > 0 && made.OwnedWithin >= made.For:
+		c.wrong(at+".owned_within", "must be shorter than for (%v), or it could never be exceeded", made.For)
 	case !measures && !e.Exact:
-		c.wrong(at, "expects nothing; give it least, most, leased, free or exact")
+		c.wrong(at, "expects nothing; give it least, most, leased, free, owned_within, ring_changes or exact")
 	}
 	return made
 }

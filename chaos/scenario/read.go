@@ -113,6 +113,9 @@ type (
 		Leased string            `yaml:"leased"`
 		Exact  bool              `yaml:"exact"`
 		Free   string            `yaml:"free"`
+
+		OwnedWithin string `yaml:"owned_within"`
+		RingChanges *int   `yaml:"ring_changes"`
 	}
 	join struct {
 		Count   int    `yaml:"count"`
@@ -221,6 +224,10 @@ type (
 		EveryWindow bool   `yaml:"every_window"`
 		Latency     string `yaml:"latency"`
 		Free        string `yaml:"free"`
+
+		Miscounted   string `yaml:"miscounted"`
+		WrongDenials string `yaml:"wrong_denials"`
+		Ownerless    string `yaml:"ownerless"`
 	}
 )
 

@@ -62,19 +62,23 @@ func (c *compiler) readRegions(f *file, s *Scenario) {
 		c.regions = append(c.regions, r.Name)
 	}
 	s.Regions = f.Regions
+	c.loopback = s.Net == Loopback
 	if f.LinkDelay != "" {
-		c.needRegions("$.link_delay")
+		c.needRelays("$.link_delay")
 		s.LinkDelay = c.span("$.link_delay", f.LinkDelay, 0, longestDelay)
 	}
-	if len(f.Regions) > 0 && (s.Net != Loopback || s.Start != OneByOne || s.Join != ByRunning || len(f.Rules) > 0) {
-		c.wrong("$.regions", "do not go with network, start, join_by or rule_files")
+	if len(f.Regions) > 0 && (s.Start != OneByOne || s.Join != ByRunning || len(f.Rules) > 0) {
+		c.wrong("$.regions", "do not go with start, join_by or rule_files")
 	}
 	if n := len(f.Regions) * s.Nodes; n > MaxNodes {
 		c.wrong("$.regions", "have %d nodes together; at most %d are allowed", n, MaxNodes)
 	}
 }
 
-func (c *compiler) needRegions(at string) {
+func (c *compiler) needRelays(at string) {
+	if !c.loopback {
+		c.wrong(at, "needs network: loopback; on other networks, use the step cut")
+	}
 	if len(c.regions) == 0 {
 		c.wrong(at, "needs the scenario's regions")
 	}
@@ -94,7 +98,7 @@ func (c *compiler) regionStep(at string, r *RegionStep) *RegionStep {
 }
 
 func (c *compiler) links(at, text string) Links {
-	c.needRegions(at)
+	c.needRelays(at)
 	return Links(c.word(at, text, string(LinksCut), string(LinksHealed)))
 }
 

@@ -317,6 +317,8 @@ const (
 	// ToPeer is what is sent to the peer port, but not what comes from it: the lot of a node
 	// behind a firewall.
 	ToPeer Traffic = "to_peer"
+	// Large is every packet of more than 1,200 bytes, as on a path whose MTU is set wrongly.
+	Large Traffic = "large"
 )
 
 // Attack sends what is no request to nodes' ports.
@@ -423,6 +425,10 @@ type Bounds struct {
 	Latency     time.Duration // of 999 checks in 1,000
 	Free        time.Duration // for which a slot of a concurrency limit is taken by nobody
 	KeepsUsage  bool          // what owners report as remaining never rises by more than Extra and Slack allow
+
+	Miscounted   Share         // of the allowed requests; if set, Counted tolerates this difference instead of the calls in flight
+	WrongDenials Share         // checks that on_failure denied although their key had room, of its decisions; always judged
+	Ownerless    time.Duration // for which a node gets no owner's decision for a key while the network is intact
 }
 
 // Share is a number, a percentage, or no bound.
