@@ -18,6 +18,10 @@ type Entry struct {
 	// Mark records the counter's refunds. Its times are relative. AppendEntry leaves it and Origin out.
 	Mark   limit.Mark
 	Origin Origin
+	// Reports lists the recent fallback reports that State contains. Tallied is how many units on_failure has
+	// allowed from the sender's copy that State does not contain. AppendEntry leaves both out.
+	Reports []CountedReport
+	Tallied int64
 }
 
 // Age makes the entry, which was exported at that time, what it would be if it were exported now. It reports

@@ -10,6 +10,9 @@ type Cursor uint64
 // lock, which takes about half a millisecond. A single log may exceed it.
 const exportStamps = 1 << 16
 
+// stampsPerReport is how many stamps a counted report counts for.
+const stampsPerReport = 8
+
 // Size is how many counters a partition has, and of how many bytes their names
 // are: what to Expect before an Import of them.
 func (t *Table) Size(p int) (counters, names int) {
@@ -43,7 +46,7 @@ func (t *Table) exportChunk(pt *partition, now int64, from Cursor, most int) (en
 	lo, done := pt.walk(uint64(from), func(seg *segment, s *slot) bool {
 		if e, used := t.exportWithEnded(pt, now, seg, s); used {
 			entries = append(entries, e)
-			stamps += len(e.State.Log)
+			stamps += len(e.State.Log) + stampsPerReport*len(e.Reports)
 		}
 		looked++
 		return looked < most && stamps < exportStamps
@@ -80,7 +83,10 @@ func (t *Table) export(p *partition, now int64, seg *segment, s *slot) (e Entry,
 	if rule.FreshAt(state) <= now && mark.Gone(now) {
 		return Entry{}, false
 	}
-	return Entry{s.id, seg.names.at(s.name), rule, rule.Ship(state, now), held, mark.Shift(-now), p.origin(s)}, true
+	e = Entry{ID: s.id, Name: seg.names.at(s.name), Rule: rule, Held: held, Mark: mark.Shift(-now), Origin: p.origin(s)}
+	e.State = rule.Ship(state, now)
+	e.Reports = p.exportReports(now, s.id)
+	return e, true
 }
 
 // exportWithEnded is like export, but also copies a window that has just ended, because the window may still be open

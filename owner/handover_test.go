@@ -334,7 +334,7 @@ func TestExportOfLongLogs(t *testing.T) {
 		log.Log = append(log.Log, limit.Stamp{At: stamps - age, Cost: 1})
 	}
 	for i := range 10 {
-		imported(t, tab, 0, start, []Entry{{on(tab, key(i), rule).ID, []byte(key(i)), rule, log, 0, limit.Mark{}, Copied}})
+		imported(t, tab, 0, start, []Entry{{on(tab, key(i), rule).ID, []byte(key(i)), rule, log, 0, limit.Mark{}, Copied, nil, 0}})
 	}
 	var sizes []int
 	for from, done := Cursor(0), false; !done; {
@@ -557,7 +557,7 @@ func TestImportAtTheEdges(t *testing.T) {
 	if tab.Sweep(now, 1) != 1 {
 		t.Fatal("nothing was dropped")
 	}
-	imported(t, tab, 0, start, []Entry{{id, []byte("a"), rule, limit.Shipped{A: int64(5 * time.Second)}, 0, limit.Mark{}, Copied}})
+	imported(t, tab, 0, start, []Entry{{id, []byte("a"), rule, limit.Shipped{A: int64(5 * time.Second)}, 0, limit.Mark{}, Copied, nil, 0}})
 	if v := decide(t, tab, now, with(on(tab, "a", rule), limit.Peek, 1)); v.Remaining != 5 {
 		t.Errorf("%+v; want 5 left, as sent", v)
 	}

@@ -146,6 +146,9 @@ func (t *Table) receive(p *partition, now int64, e *Entry) error {
 	} else {
 		return ErrFull // of names: a slot could not point at this one
 	}
+	for _, report := range e.Reports {
+		p.reports.add(&t.memory, now, e.ID, report)
+	}
 	known := held
 	if e.Held > 0 {
 		held, until = max(held, min(e.Held, e.Rule.Capacity())), max(until, now+int64(e.Rule.HeirHolds()))

@@ -17,11 +17,13 @@ func (c *Call) isReport() bool { return c.Mode == limit.Settle && c.Age > 0 }
 func (t *Table) chargeReport(p *partition, now int64, c *Call, v *limit.Verdict) error {
 	by := t.holder(p, now, c.Hold.Holder)
 	allowedAt := now - int64(min(c.Age, 2*limit.MaxWindow))
-	if !by.hasSettled(c.Hold.Serial) && !t.wasReset(p, now, c.ID, allowedAt) {
+	repeated := by.hasSettled(c.Hold.Serial) || p.reports.has(c.ID, c.Hold.Holder, c.Hold.Serial)
+	if !repeated && !t.wasReset(p, now, c.ID, allowedAt) {
 		s, err := t.slotFor(p, now, c, withinBound)
 		switch {
 		case err == nil:
 			t.spendAt(p, s, now, allowedAt, c)
+			p.reports.add(&t.memory, now, c.ID, CountedReport{Holder: c.Hold.Holder, Serial: c.Hold.Serial, Cost: c.Cost})
 		case !errors.Is(err, ErrFull):
 			return err
 		}

@@ -149,6 +149,7 @@ func (t *Table) dropFresh(p *partition, seg *segment, now int64, from uint64, bu
 // A window that has only just ended stays until the next round.
 func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
 	s := at.slot()
+	p.expireReports(&t.memory, now, s.id)
 	if p.loans != nil && t.current(p, s, now) != nil || p.isHeld(s.id) {
 		return false
 	}
@@ -184,6 +185,7 @@ func (t *Table) drop(p *partition, at place) {
 	s := at.slot()
 	t.dropMark(p, at)
 	t.dropPastLoans(p, s.id)
+	p.reports.set(&t.memory, s.id, nil)
 	t.memory.add(-p.freeLog(logOf(s, t.rules.at(s.rule.number()))))
 	at.seg.names.drop(s.name)
 	t.rules.release(s.rule.number())

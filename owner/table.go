@@ -127,6 +127,7 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	if ph == None {
 		t.dropMarks(pt)
 		t.dropAllPastLoans(pt)
+		pt.reports.clear(&t.memory)
 		gone, stamps = pt.clear()
 		pt.floor, pt.fullUntil = 0, 0
 	}

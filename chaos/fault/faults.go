@@ -75,10 +75,9 @@ func monotonic(rule *limit.Rule) int64 {
 		},
 		{
 			File: "owner/export.go",
-			Old:  "return Entry{s.id, seg.names.at(s.name), rule, rule.Ship(state, now), held, mark.Shift(-now), p.origin(s)}, true",
-			New: `e = Entry{s.id, seg.names.at(s.name), rule, rule.Ship(state, now), held, mark.Shift(-now), p.origin(s)}
-	e.State.A += monotonic(rule)
-	return e, true`,
+			Old:  "e.State = rule.Ship(state, now)",
+			New: `e.State = rule.Ship(state, now)
+	e.State.A += monotonic(rule)`,
 		},
 		{
 			File: "owner/import.go",

@@ -80,6 +80,9 @@ func (n *node) page(p int, part transfer.Partition) page {
 	for from, done := owner.Cursor(0), false; !done; {
 		var some []owner.Entry
 		some, from, done = n.table.Export(p, pg.at, from, 100)
+		for i := range some {
+			some[i].Reports, some[i].Tallied = nil, 0 // the files have neither
+		}
 		pg.entries = append(pg.entries, some...)
 	}
 	return pg

@@ -24,7 +24,6 @@ type meter struct {
 	checks []*check // all that were made
 
 	diedWith int64 // requests that a process had not reported yet when it crashed
-	repeated int64 // requests in reports that were in flight when their owner failed
 
 	resetAt        int64            // when an owner reset the counter; 0: never
 	resetFor       map[*holder]bool // the processes that know of the reset
@@ -36,19 +35,12 @@ type meter struct {
 // metering is the model of fallback reports.
 type metering struct {
 	UsageResult
-	w       *world
-	meters  []*meter
-	decided map[holdID]decision // the first of each report
-}
-
-// decision says which process decided a report, and when.
-type decision struct {
-	by *holder
-	at int64
+	w      *world
+	meters []*meter
 }
 
 func (w *world) startMeters() {
-	o := &metering{w: w, decided: map[holdID]decision{}}
+	o := &metering{w: w}
 	w.metering = o
 	algorithms := []limit.Algorithm{limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter, limit.TokenBucket}
 	for i := range 12 {
@@ -108,14 +100,6 @@ func (o *metering) reset(m *meter) {
 // judgeReport is called when an owner has decided a report that changed the counter's usage by so much.
 func (o *metering) judgeReport(m *meter, at *node, from *holder, call *owner.Call, sentAt, added int64) {
 	w := o.w
-	id := holdID{call.Hold.Holder, call.Hold.Serial}
-	first, again := o.decided[id]
-	switch {
-	case !again:
-		o.decided[id] = decision{at.holder, w.now}
-	case first.by.died != 0 && first.by.leaving == 0, w.holding.wasPausedSince(first.by.n, first.at), w.apart():
-		m.repeated += added
-	}
 	beforeReset := m.resetAt != 0 && sentAt-from.trueAge(call) < m.resetAt-transit
 	if added > 0 && beforeReset && (o.mustKnowOfReset(at, m) || m.resetFor[from] && sentAt > m.resetAt) {
 		w.wrong("%s: a report brings back %d requests from before the reset", m.name, added)
@@ -203,7 +187,7 @@ func (o *metering) judge(m *meter, used int64) {
 		}
 	}
 	least := mustCount - m.excused - m.diedWith
-	most := allowed + unheard + inFlight + m.repeated - cleared
+	most := allowed + unheard + inFlight - cleared
 	if used < least || used > most {
 		o.w.wrong("%s: the usage is %d after %d allowed requests; the faults excuse %d to %d", m.name, used, allowed, least, most)
 	}

@@ -5,11 +5,12 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/owner"
 )
 
 const (
 	// perLane is how many reports of one partition are sent at a time, once its owner answers.
-	perLane = 32
+	perLane = owner.MaxUnconfirmedReports
 	// perSend bounds the reports of one call of Send, so that they do not crowd out checks.
 	perSend = 2048
 )

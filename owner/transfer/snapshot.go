@@ -98,6 +98,7 @@ func (c *Core) sendSnapshot(p int) {
 		part.Chunk = c.exportMissed(p, &r.snapshot)
 	} else {
 		part.Chunk = c.exportNext(p, &r.snapshot)
+		part.Completes = !part.Chunk.More
 	}
 	c.batches.add(r.to, part)
 }

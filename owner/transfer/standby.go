@@ -46,6 +46,10 @@ func (c *Core) keep(from membership.NodeID, boot membership.BootID, b *Batch) {
 		b.Chunk.setOrigin(owner.Streamed)
 	}
 	c.take(b.Partition, &b.Chunk)
+	store, ok := c.cfg.Store.(completionStore)
+	if ok && b.Completes {
+		store.MarkComplete(b.Partition)
+	}
 }
 
 // offers is when this node asks the holders of its replicas whether they still need them.

@@ -41,6 +41,7 @@ func (noRegistry) In(int, int64) []owner.Hold { return nil }
 const (
 	exportAtOnce = 16  // counters, before a look at how long their logs are
 	stampsWorth  = 128 // stamps of a log weigh as much as another counter
+	reportsWorth = 4   // and so do this many counted reports
 )
 
 // Chunk is some of a partition's counters.
@@ -72,6 +73,11 @@ type markStore interface {
 	HasMarks(partition int) bool
 	VoidMarks(until int64)
 	MarksVoidUntil(now int64) int64
+}
+
+// completionStore is a Store that wants to know when a replica has received every counter of its partition.
+type completionStore interface {
+	MarkComplete(partition int)
 }
 
 // sinceOlder returns Chunk.SinceOlder.
@@ -110,7 +116,7 @@ func (c *Core) exportThese(p int, ids []owner.ID) (entries []owner.Entry, n int)
 func weight(entries []owner.Entry) int {
 	w := len(entries)
 	for i := range entries {
-		w += len(entries[i].State.Log) / stampsWorth
+		w += len(entries[i].State.Log)/stampsWorth + len(entries[i].Reports)/reportsWorth
 	}
 	return w
 }

@@ -1823,8 +1823,11 @@ type Frame struct {
 	// Of a group all calls are counted or none. The rule itself is sent only to an owner that has
 	// answered that it does not know it.
 	//
-	// A call of mode 1 is never in a group. With bit 4 it asks for a denial by the receiver's replica, if the
-	// receiver does not hold the counter.
+	// A call of mode 1 is never in a group. With bit 4 it is answered from the receiver's copy of the counter, and the
+	// lowest three bits of its age say what it does to the copy's tally; see owner.TallyStep. Version 0.4.0 ignores
+	// that age, and answers only with a denial unless it holds the counter.
+	//
+	// If a node names itself in the answer "not mine", the counter has no owner for now, and the caller stops searching.
 	//
 	// Answers, one after the other: a byte, and what follows it:
 	//
@@ -2495,7 +2498,8 @@ type Chunks struct {
 	Holds map[uint32]*Holds `protobuf:"bytes,8,rep,name=holds,proto3" json:"holds,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Always set, because the receiver takes its absence to mean that the sender keeps no marks. All
 	// counters of such a sender are firsthand.
-	Marks         *Marks `protobuf:"bytes,9,opt,name=marks,proto3" json:"marks,omitempty"`
+	Marks         *Marks       `protobuf:"bytes,9,opt,name=marks,proto3" json:"marks,omitempty"`
+	Fallbacks     []*Fallbacks `protobuf:"bytes,10,rep,name=fallbacks,proto3" json:"fallbacks,omitempty"` // version 0.4.0 neither sends nor reads them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2593,6 +2597,91 @@ func (x *Chunks) GetMarks() *Marks {
 	return nil
 }
 
+func (x *Chunks) GetFallbacks() []*Fallbacks {
+	if x != nil {
+		return x.Fallbacks
+	}
+	return nil
+}
+
+// Fallbacks describes the requests that on_failure has recently allowed for one counter.
+type Fallbacks struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Place uint32                 `protobuf:"varint,1,opt,name=place,proto3" json:"place,omitempty"` // the index of the counter among those of the message
+	// The fallback reports that the counter contains. The three lists have the same length.
+	Holders       []uint64 `protobuf:"fixed64,2,rep,packed,name=holders,proto3" json:"holders,omitempty"`
+	Serials       []uint64 `protobuf:"varint,3,rep,packed,name=serials,proto3" json:"serials,omitempty"`
+	Costs         []int64  `protobuf:"varint,4,rep,packed,name=costs,proto3" json:"costs,omitempty"`
+	Tallied       int64    `protobuf:"varint,5,opt,name=tallied,proto3" json:"tallied,omitempty"` // the units that were allowed from the sender's copy, and that the counter still lacks
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Fallbacks) Reset() {
+	*x = Fallbacks{}
+	mi := &file_peer_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Fallbacks) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Fallbacks) ProtoMessage() {}
+
+func (x *Fallbacks) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Fallbacks.ProtoReflect.Descriptor instead.
+func (*Fallbacks) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *Fallbacks) GetPlace() uint32 {
+	if x != nil {
+		return x.Place
+	}
+	return 0
+}
+
+func (x *Fallbacks) GetHolders() []uint64 {
+	if x != nil {
+		return x.Holders
+	}
+	return nil
+}
+
+func (x *Fallbacks) GetSerials() []uint64 {
+	if x != nil {
+		return x.Serials
+	}
+	return nil
+}
+
+func (x *Fallbacks) GetCosts() []int64 {
+	if x != nil {
+		return x.Costs
+	}
+	return nil
+}
+
+func (x *Fallbacks) GetTallied() int64 {
+	if x != nil {
+		return x.Tallied
+	}
+	return 0
+}
+
 // Marks keeps earlier copies of counters from undoing refunds. A place is the index of a counter
 // among those of the message.
 type Marks struct {
@@ -2607,7 +2696,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_peer_proto_msgTypes[38]
+	mi := &file_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2619,7 +2708,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[38]
+	mi := &file_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2632,7 +2721,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{38}
+	return file_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Marks) GetMarks() []*Mark {
@@ -2672,7 +2761,7 @@ type Mark struct {
 
 func (x *Mark) Reset() {
 	*x = Mark{}
-	mi := &file_peer_proto_msgTypes[39]
+	mi := &file_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2684,7 +2773,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[39]
+	mi := &file_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2697,7 +2786,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{39}
+	return file_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Mark) GetPlace() uint32 {
@@ -2765,7 +2854,7 @@ type Members struct {
 
 func (x *Members) Reset() {
 	*x = Members{}
-	mi := &file_peer_proto_msgTypes[40]
+	mi := &file_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2777,7 +2866,7 @@ func (x *Members) String() string {
 func (*Members) ProtoMessage() {}
 
 func (x *Members) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[40]
+	mi := &file_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2790,7 +2879,7 @@ func (x *Members) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Members.ProtoReflect.Descriptor instead.
 func (*Members) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{40}
+	return file_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Members) GetRecords() *Records {
@@ -2831,7 +2920,7 @@ type Acquire struct {
 
 func (x *Acquire) Reset() {
 	*x = Acquire{}
-	mi := &file_peer_proto_msgTypes[41]
+	mi := &file_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2843,7 +2932,7 @@ func (x *Acquire) String() string {
 func (*Acquire) ProtoMessage() {}
 
 func (x *Acquire) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[41]
+	mi := &file_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2856,7 +2945,7 @@ func (x *Acquire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquire.ProtoReflect.Descriptor instead.
 func (*Acquire) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{41}
+	return file_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Acquire) GetRecords() *Records {
@@ -2936,7 +3025,7 @@ type AcquireReply struct {
 
 func (x *AcquireReply) Reset() {
 	*x = AcquireReply{}
-	mi := &file_peer_proto_msgTypes[42]
+	mi := &file_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2948,7 +3037,7 @@ func (x *AcquireReply) String() string {
 func (*AcquireReply) ProtoMessage() {}
 
 func (x *AcquireReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[42]
+	mi := &file_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2961,7 +3050,7 @@ func (x *AcquireReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcquireReply.ProtoReflect.Descriptor instead.
 func (*AcquireReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{42}
+	return file_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *AcquireReply) GetRecords() *Records {
@@ -3055,7 +3144,7 @@ type Releases struct {
 
 func (x *Releases) Reset() {
 	*x = Releases{}
-	mi := &file_peer_proto_msgTypes[43]
+	mi := &file_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3067,7 +3156,7 @@ func (x *Releases) String() string {
 func (*Releases) ProtoMessage() {}
 
 func (x *Releases) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[43]
+	mi := &file_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3080,7 +3169,7 @@ func (x *Releases) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Releases.ProtoReflect.Descriptor instead.
 func (*Releases) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{43}
+	return file_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Releases) GetPartitions() []uint32 {
@@ -3125,7 +3214,7 @@ type Offer struct {
 
 func (x *Offer) Reset() {
 	*x = Offer{}
-	mi := &file_peer_proto_msgTypes[44]
+	mi := &file_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3137,7 +3226,7 @@ func (x *Offer) String() string {
 func (*Offer) ProtoMessage() {}
 
 func (x *Offer) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[44]
+	mi := &file_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3150,7 +3239,7 @@ func (x *Offer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offer.ProtoReflect.Descriptor instead.
 func (*Offer) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{44}
+	return file_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Offer) GetRecords() *Records {
@@ -3204,14 +3293,16 @@ type Replicate struct {
 	Chunks     *Chunks                `protobuf:"bytes,4,opt,name=chunks,proto3" json:"chunks,omitempty"`
 	// When the counters were copied, by the sender's clock. The receiver ages the counters of a message
 	// that took longer than the sender's other messages. Version 0.4.0 neither sends nor reads it.
-	At            int64 `protobuf:"fixed64,5,opt,name=at,proto3" json:"at,omitempty"`
+	At int64 `protobuf:"fixed64,5,opt,name=at,proto3" json:"at,omitempty"`
+	// The batch is the last part of a snapshot, so the replica is complete. Version 0.4.0 neither sends nor reads it.
+	Completes     []bool `protobuf:"varint,6,rep,packed,name=completes,proto3" json:"completes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Replicate) Reset() {
 	*x = Replicate{}
-	mi := &file_peer_proto_msgTypes[45]
+	mi := &file_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3223,7 +3314,7 @@ func (x *Replicate) String() string {
 func (*Replicate) ProtoMessage() {}
 
 func (x *Replicate) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[45]
+	mi := &file_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3236,7 +3327,7 @@ func (x *Replicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicate.ProtoReflect.Descriptor instead.
 func (*Replicate) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{45}
+	return file_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Replicate) GetPartitions() []uint32 {
@@ -3274,6 +3365,13 @@ func (x *Replicate) GetAt() int64 {
 	return 0
 }
 
+func (x *Replicate) GetCompletes() []bool {
+	if x != nil {
+		return x.Completes
+	}
+	return nil
+}
+
 // ReplicateReply acknowledges Replicate. The holder then gives the answers that waited for it.
 // When it is lost, Replicate comes again. One of an earlier standby is ignored.
 type ReplicateReply struct {
@@ -3288,7 +3386,7 @@ type ReplicateReply struct {
 
 func (x *ReplicateReply) Reset() {
 	*x = ReplicateReply{}
-	mi := &file_peer_proto_msgTypes[46]
+	mi := &file_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3300,7 +3398,7 @@ func (x *ReplicateReply) String() string {
 func (*ReplicateReply) ProtoMessage() {}
 
 func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[46]
+	mi := &file_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3313,7 +3411,7 @@ func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicateReply.ProtoReflect.Descriptor instead.
 func (*ReplicateReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{46}
+	return file_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReplicateReply) GetPartitions() []uint32 {
@@ -3358,7 +3456,7 @@ type Drop struct {
 
 func (x *Drop) Reset() {
 	*x = Drop{}
-	mi := &file_peer_proto_msgTypes[47]
+	mi := &file_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3370,7 +3468,7 @@ func (x *Drop) String() string {
 func (*Drop) ProtoMessage() {}
 
 func (x *Drop) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[47]
+	mi := &file_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3383,7 +3481,7 @@ func (x *Drop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drop.ProtoReflect.Descriptor instead.
 func (*Drop) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{47}
+	return file_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Drop) GetPartitions() []uint32 {
@@ -3413,7 +3511,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_peer_proto_msgTypes[48]
+	mi := &file_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3425,7 +3523,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[48]
+	mi := &file_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3438,7 +3536,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{48}
+	return file_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Heartbeat) GetAt() int64 {
@@ -3467,7 +3565,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_peer_proto_msgTypes[49]
+	mi := &file_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3479,7 +3577,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[49]
+	mi := &file_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3492,7 +3590,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{49}
+	return file_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *HeartbeatReply) GetAt() int64 {
@@ -3528,7 +3626,7 @@ type RulesRequest struct {
 
 func (x *RulesRequest) Reset() {
 	*x = RulesRequest{}
-	mi := &file_peer_proto_msgTypes[50]
+	mi := &file_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +3638,7 @@ func (x *RulesRequest) String() string {
 func (*RulesRequest) ProtoMessage() {}
 
 func (x *RulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[50]
+	mi := &file_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +3651,7 @@ func (x *RulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesRequest.ProtoReflect.Descriptor instead.
 func (*RulesRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{50}
+	return file_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RulesRequest) GetDigest() uint64 {
@@ -3613,7 +3711,7 @@ type RulesResponse struct {
 
 func (x *RulesResponse) Reset() {
 	*x = RulesResponse{}
-	mi := &file_peer_proto_msgTypes[51]
+	mi := &file_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3625,7 +3723,7 @@ func (x *RulesResponse) String() string {
 func (*RulesResponse) ProtoMessage() {}
 
 func (x *RulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[51]
+	mi := &file_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3638,7 +3736,7 @@ func (x *RulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesResponse.ProtoReflect.Descriptor instead.
 func (*RulesResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{51}
+	return file_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RulesResponse) GetUnknown() bool {
@@ -3676,7 +3774,7 @@ type RulesEntry struct {
 
 func (x *RulesEntry) Reset() {
 	*x = RulesEntry{}
-	mi := &file_peer_proto_msgTypes[52]
+	mi := &file_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3688,7 +3786,7 @@ func (x *RulesEntry) String() string {
 func (*RulesEntry) ProtoMessage() {}
 
 func (x *RulesEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[52]
+	mi := &file_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3701,7 +3799,7 @@ func (x *RulesEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesEntry.ProtoReflect.Descriptor instead.
 func (*RulesEntry) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{52}
+	return file_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RulesEntry) GetKind() []byte {
@@ -3747,7 +3845,7 @@ type StoreRulesRequest struct {
 
 func (x *StoreRulesRequest) Reset() {
 	*x = StoreRulesRequest{}
-	mi := &file_peer_proto_msgTypes[53]
+	mi := &file_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3759,7 +3857,7 @@ func (x *StoreRulesRequest) String() string {
 func (*StoreRulesRequest) ProtoMessage() {}
 
 func (x *StoreRulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[53]
+	mi := &file_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3772,7 +3870,7 @@ func (x *StoreRulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRulesRequest.ProtoReflect.Descriptor instead.
 func (*StoreRulesRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{53}
+	return file_peer_proto_rawDescGZIP(), []int{54}
 }
 
 type StoreRulesResponse struct {
@@ -3783,7 +3881,7 @@ type StoreRulesResponse struct {
 
 func (x *StoreRulesResponse) Reset() {
 	*x = StoreRulesResponse{}
-	mi := &file_peer_proto_msgTypes[54]
+	mi := &file_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3795,7 +3893,7 @@ func (x *StoreRulesResponse) String() string {
 func (*StoreRulesResponse) ProtoMessage() {}
 
 func (x *StoreRulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[54]
+	mi := &file_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3808,7 +3906,7 @@ func (x *StoreRulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRulesResponse.ProtoReflect.Descriptor instead.
 func (*StoreRulesResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{54}
+	return file_peer_proto_rawDescGZIP(), []int{55}
 }
 
 // ListRequest asks for a list.
@@ -3820,7 +3918,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_peer_proto_msgTypes[55]
+	mi := &file_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3832,7 +3930,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[55]
+	mi := &file_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3845,7 +3943,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{55}
+	return file_peer_proto_rawDescGZIP(), []int{56}
 }
 
 // ListResponse is the members that owned counters when the node last knew. It is empty when it
@@ -3861,7 +3959,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_peer_proto_msgTypes[56]
+	mi := &file_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3873,7 +3971,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[56]
+	mi := &file_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3886,7 +3984,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{56}
+	return file_peer_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ListResponse) GetCount() uint64 {
@@ -3919,7 +4017,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_peer_proto_msgTypes[57]
+	mi := &file_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3931,7 +4029,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[57]
+	mi := &file_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3944,7 +4042,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{57}
+	return file_peer_proto_rawDescGZIP(), []int{58}
 }
 
 // ReachResponse says what came of it.
@@ -3957,7 +4055,7 @@ type ReachResponse struct {
 
 func (x *ReachResponse) Reset() {
 	*x = ReachResponse{}
-	mi := &file_peer_proto_msgTypes[58]
+	mi := &file_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3969,7 +4067,7 @@ func (x *ReachResponse) String() string {
 func (*ReachResponse) ProtoMessage() {}
 
 func (x *ReachResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[58]
+	mi := &file_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3982,7 +4080,7 @@ func (x *ReachResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachResponse.ProtoReflect.Descriptor instead.
 func (*ReachResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{58}
+	return file_peer_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ReachResponse) GetError() string {
@@ -4000,7 +4098,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_peer_proto_msgTypes[59]
+	mi := &file_peer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4012,7 +4110,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[59]
+	mi := &file_peer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4025,7 +4123,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{59}
+	return file_peer_proto_rawDescGZIP(), []int{60}
 }
 
 type ReportResponse struct {
@@ -4038,7 +4136,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_peer_proto_msgTypes[60]
+	mi := &file_peer_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4050,7 +4148,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[60]
+	mi := &file_peer_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4063,7 +4161,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{60}
+	return file_peer_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ReportResponse) GetJson() []byte {
@@ -4085,7 +4183,7 @@ type HoldReport_Sum struct {
 
 func (x *HoldReport_Sum) Reset() {
 	*x = HoldReport_Sum{}
-	mi := &file_peer_proto_msgTypes[63]
+	mi := &file_peer_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4097,7 +4195,7 @@ func (x *HoldReport_Sum) String() string {
 func (*HoldReport_Sum) ProtoMessage() {}
 
 func (x *HoldReport_Sum) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[63]
+	mi := &file_peer_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4152,7 +4250,7 @@ type HoldReport_List struct {
 
 func (x *HoldReport_List) Reset() {
 	*x = HoldReport_List{}
-	mi := &file_peer_proto_msgTypes[64]
+	mi := &file_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4164,7 +4262,7 @@ func (x *HoldReport_List) String() string {
 func (*HoldReport_List) ProtoMessage() {}
 
 func (x *HoldReport_List) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[64]
+	mi := &file_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4212,7 +4310,7 @@ type HoldHandoff_Rule struct {
 
 func (x *HoldHandoff_Rule) Reset() {
 	*x = HoldHandoff_Rule{}
-	mi := &file_peer_proto_msgTypes[65]
+	mi := &file_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4224,7 +4322,7 @@ func (x *HoldHandoff_Rule) String() string {
 func (*HoldHandoff_Rule) ProtoMessage() {}
 
 func (x *HoldHandoff_Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[65]
+	mi := &file_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4278,7 +4376,7 @@ type HoldHandoff_Part struct {
 
 func (x *HoldHandoff_Part) Reset() {
 	*x = HoldHandoff_Part{}
-	mi := &file_peer_proto_msgTypes[66]
+	mi := &file_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4290,7 +4388,7 @@ func (x *HoldHandoff_Part) String() string {
 func (*HoldHandoff_Part) ProtoMessage() {}
 
 func (x *HoldHandoff_Part) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[66]
+	mi := &file_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4381,7 +4479,7 @@ type HoldHandoff_Hold struct {
 
 func (x *HoldHandoff_Hold) Reset() {
 	*x = HoldHandoff_Hold{}
-	mi := &file_peer_proto_msgTypes[67]
+	mi := &file_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4393,7 +4491,7 @@ func (x *HoldHandoff_Hold) String() string {
 func (*HoldHandoff_Hold) ProtoMessage() {}
 
 func (x *HoldHandoff_Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[67]
+	mi := &file_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4447,7 +4545,7 @@ type FindHoldsResponse_Run struct {
 
 func (x *FindHoldsResponse_Run) Reset() {
 	*x = FindHoldsResponse_Run{}
-	mi := &file_peer_proto_msgTypes[68]
+	mi := &file_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4459,7 +4557,7 @@ func (x *FindHoldsResponse_Run) String() string {
 func (*FindHoldsResponse_Run) ProtoMessage() {}
 
 func (x *FindHoldsResponse_Run) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[68]
+	mi := &file_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4501,7 +4599,7 @@ type HoldersResponse_Holder struct {
 
 func (x *HoldersResponse_Holder) Reset() {
 	*x = HoldersResponse_Holder{}
-	mi := &file_peer_proto_msgTypes[69]
+	mi := &file_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4513,7 +4611,7 @@ func (x *HoldersResponse_Holder) String() string {
 func (*HoldersResponse_Holder) ProtoMessage() {}
 
 func (x *HoldersResponse_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[69]
+	mi := &file_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4567,7 +4665,7 @@ type ResetCountersRequest_Counter struct {
 
 func (x *ResetCountersRequest_Counter) Reset() {
 	*x = ResetCountersRequest_Counter{}
-	mi := &file_peer_proto_msgTypes[70]
+	mi := &file_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4579,7 +4677,7 @@ func (x *ResetCountersRequest_Counter) String() string {
 func (*ResetCountersRequest_Counter) ProtoMessage() {}
 
 func (x *ResetCountersRequest_Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[70]
+	mi := &file_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4627,7 +4725,7 @@ type LeaseRequests_Request struct {
 
 func (x *LeaseRequests_Request) Reset() {
 	*x = LeaseRequests_Request{}
-	mi := &file_peer_proto_msgTypes[71]
+	mi := &file_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4639,7 +4737,7 @@ func (x *LeaseRequests_Request) String() string {
 func (*LeaseRequests_Request) ProtoMessage() {}
 
 func (x *LeaseRequests_Request) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[71]
+	mi := &file_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4739,7 +4837,7 @@ type LeaseReplies_Reply struct {
 
 func (x *LeaseReplies_Reply) Reset() {
 	*x = LeaseReplies_Reply{}
-	mi := &file_peer_proto_msgTypes[72]
+	mi := &file_peer_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4751,7 +4849,7 @@ func (x *LeaseReplies_Reply) String() string {
 func (*LeaseReplies_Reply) ProtoMessage() {}
 
 func (x *LeaseReplies_Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[72]
+	mi := &file_peer_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5034,7 +5132,7 @@ const file_peer_proto_rawDesc = "" +
 	"\x03ats\x18\x04 \x03(\x03R\x03ats\x12\x1c\n" +
 	"\twithdrawn\x18\x05 \x03(\bR\twithdrawn\x12\x18\n" +
 	"\alengths\x18\x06 \x03(\rR\alengths\x12\x16\n" +
-	"\x06broken\x18\a \x03(\rR\x06broken\"\xe4\x03\n" +
+	"\x06broken\x18\a \x03(\rR\x06broken\"\xa0\x04\n" +
 	"\x06Chunks\x12\x1a\n" +
 	"\bcounters\x18\x01 \x01(\fR\bcounters\x12\x18\n" +
 	"\alengths\x18\x02 \x03(\rR\alengths\x12\x14\n" +
@@ -5045,14 +5143,22 @@ const file_peer_proto_rawDesc = "" +
 	"totalNames\x127\n" +
 	"\x04held\x18\a \x03(\v2#.ringlimit.peer.v1.Chunks.HeldEntryR\x04held\x12:\n" +
 	"\x05holds\x18\b \x03(\v2$.ringlimit.peer.v1.Chunks.HoldsEntryR\x05holds\x12.\n" +
-	"\x05marks\x18\t \x01(\v2\x18.ringlimit.peer.v1.MarksR\x05marks\x1a7\n" +
+	"\x05marks\x18\t \x01(\v2\x18.ringlimit.peer.v1.MarksR\x05marks\x12:\n" +
+	"\tfallbacks\x18\n" +
+	" \x03(\v2\x1c.ringlimit.peer.v1.FallbacksR\tfallbacks\x1a7\n" +
 	"\tHeldEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aR\n" +
 	"\n" +
 	"HoldsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12.\n" +
-	"\x05value\x18\x02 \x01(\v2\x18.ringlimit.peer.v1.HoldsR\x05value:\x028\x01\"u\n" +
+	"\x05value\x18\x02 \x01(\v2\x18.ringlimit.peer.v1.HoldsR\x05value:\x028\x01\"\x85\x01\n" +
+	"\tFallbacks\x12\x14\n" +
+	"\x05place\x18\x01 \x01(\rR\x05place\x12\x18\n" +
+	"\aholders\x18\x02 \x03(\x06R\aholders\x12\x18\n" +
+	"\aserials\x18\x03 \x03(\x04R\aserials\x12\x14\n" +
+	"\x05costs\x18\x04 \x03(\x03R\x05costs\x12\x18\n" +
+	"\atallied\x18\x05 \x01(\x03R\atallied\"u\n" +
 	"\x05Marks\x12-\n" +
 	"\x05marks\x18\x01 \x03(\v2\x17.ringlimit.peer.v1.MarkR\x05marks\x12\x1c\n" +
 	"\tfirsthand\x18\x02 \x03(\rR\tfirsthand\x12\x1f\n" +
@@ -5105,7 +5211,7 @@ const file_peer_proto_rawDesc = "" +
 	"\breleases\x18\x02 \x01(\v2\x1b.ringlimit.peer.v1.ReleasesR\breleases\x12\x1a\n" +
 	"\breplicas\x18\x03 \x03(\rR\breplicas\x12\x14\n" +
 	"\x05disks\x18\x04 \x03(\rR\x05disks\x12\x0e\n" +
-	"\x02at\x18\x05 \x01(\x03R\x02at\"\xa2\x01\n" +
+	"\x02at\x18\x05 \x01(\x03R\x02at\"\xc0\x01\n" +
 	"\tReplicate\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\rR\n" +
@@ -5113,7 +5219,8 @@ const file_peer_proto_rawDesc = "" +
 	"\astreams\x18\x02 \x03(\x04R\astreams\x12\x18\n" +
 	"\anumbers\x18\x03 \x03(\x06R\anumbers\x121\n" +
 	"\x06chunks\x18\x04 \x01(\v2\x19.ringlimit.peer.v1.ChunksR\x06chunks\x12\x0e\n" +
-	"\x02at\x18\x05 \x01(\x10R\x02at\"~\n" +
+	"\x02at\x18\x05 \x01(\x10R\x02at\x12\x1c\n" +
+	"\tcompletes\x18\x06 \x03(\bR\tcompletes\"~\n" +
 	"\x0eReplicateReply\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\rR\n" +
@@ -5204,7 +5311,7 @@ func file_peer_proto_rawDescGZIP() []byte {
 	return file_peer_proto_rawDescData
 }
 
-var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
+var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
 var file_peer_proto_goTypes = []any{
 	(*ForgetRequest)(nil),                // 0: ringlimit.peer.v1.ForgetRequest
 	(*ForgetResponse)(nil),               // 1: ringlimit.peer.v1.ForgetResponse
@@ -5244,137 +5351,139 @@ var file_peer_proto_goTypes = []any{
 	(*Records)(nil),                      // 35: ringlimit.peer.v1.Records
 	(*Links)(nil),                        // 36: ringlimit.peer.v1.Links
 	(*Chunks)(nil),                       // 37: ringlimit.peer.v1.Chunks
-	(*Marks)(nil),                        // 38: ringlimit.peer.v1.Marks
-	(*Mark)(nil),                         // 39: ringlimit.peer.v1.Mark
-	(*Members)(nil),                      // 40: ringlimit.peer.v1.Members
-	(*Acquire)(nil),                      // 41: ringlimit.peer.v1.Acquire
-	(*AcquireReply)(nil),                 // 42: ringlimit.peer.v1.AcquireReply
-	(*Releases)(nil),                     // 43: ringlimit.peer.v1.Releases
-	(*Offer)(nil),                        // 44: ringlimit.peer.v1.Offer
-	(*Replicate)(nil),                    // 45: ringlimit.peer.v1.Replicate
-	(*ReplicateReply)(nil),               // 46: ringlimit.peer.v1.ReplicateReply
-	(*Drop)(nil),                         // 47: ringlimit.peer.v1.Drop
-	(*Heartbeat)(nil),                    // 48: ringlimit.peer.v1.Heartbeat
-	(*HeartbeatReply)(nil),               // 49: ringlimit.peer.v1.HeartbeatReply
-	(*RulesRequest)(nil),                 // 50: ringlimit.peer.v1.RulesRequest
-	(*RulesResponse)(nil),                // 51: ringlimit.peer.v1.RulesResponse
-	(*RulesEntry)(nil),                   // 52: ringlimit.peer.v1.RulesEntry
-	(*StoreRulesRequest)(nil),            // 53: ringlimit.peer.v1.StoreRulesRequest
-	(*StoreRulesResponse)(nil),           // 54: ringlimit.peer.v1.StoreRulesResponse
-	(*ListRequest)(nil),                  // 55: ringlimit.peer.v1.ListRequest
-	(*ListResponse)(nil),                 // 56: ringlimit.peer.v1.ListResponse
-	(*ReachRequest)(nil),                 // 57: ringlimit.peer.v1.ReachRequest
-	(*ReachResponse)(nil),                // 58: ringlimit.peer.v1.ReachResponse
-	(*ReportRequest)(nil),                // 59: ringlimit.peer.v1.ReportRequest
-	(*ReportResponse)(nil),               // 60: ringlimit.peer.v1.ReportResponse
-	nil,                                  // 61: ringlimit.peer.v1.CountersResponse.InUseEntry
-	nil,                                  // 62: ringlimit.peer.v1.CountersResponse.BorrowedEntry
-	(*HoldReport_Sum)(nil),               // 63: ringlimit.peer.v1.HoldReport.Sum
-	(*HoldReport_List)(nil),              // 64: ringlimit.peer.v1.HoldReport.List
-	(*HoldHandoff_Rule)(nil),             // 65: ringlimit.peer.v1.HoldHandoff.Rule
-	(*HoldHandoff_Part)(nil),             // 66: ringlimit.peer.v1.HoldHandoff.Part
-	(*HoldHandoff_Hold)(nil),             // 67: ringlimit.peer.v1.HoldHandoff.Hold
-	(*FindHoldsResponse_Run)(nil),        // 68: ringlimit.peer.v1.FindHoldsResponse.Run
-	(*HoldersResponse_Holder)(nil),       // 69: ringlimit.peer.v1.HoldersResponse.Holder
-	(*ResetCountersRequest_Counter)(nil), // 70: ringlimit.peer.v1.ResetCountersRequest.Counter
-	(*LeaseRequests_Request)(nil),        // 71: ringlimit.peer.v1.LeaseRequests.Request
-	(*LeaseReplies_Reply)(nil),           // 72: ringlimit.peer.v1.LeaseReplies.Reply
-	nil,                                  // 73: ringlimit.peer.v1.Chunks.HeldEntry
-	nil,                                  // 74: ringlimit.peer.v1.Chunks.HoldsEntry
+	(*Fallbacks)(nil),                    // 38: ringlimit.peer.v1.Fallbacks
+	(*Marks)(nil),                        // 39: ringlimit.peer.v1.Marks
+	(*Mark)(nil),                         // 40: ringlimit.peer.v1.Mark
+	(*Members)(nil),                      // 41: ringlimit.peer.v1.Members
+	(*Acquire)(nil),                      // 42: ringlimit.peer.v1.Acquire
+	(*AcquireReply)(nil),                 // 43: ringlimit.peer.v1.AcquireReply
+	(*Releases)(nil),                     // 44: ringlimit.peer.v1.Releases
+	(*Offer)(nil),                        // 45: ringlimit.peer.v1.Offer
+	(*Replicate)(nil),                    // 46: ringlimit.peer.v1.Replicate
+	(*ReplicateReply)(nil),               // 47: ringlimit.peer.v1.ReplicateReply
+	(*Drop)(nil),                         // 48: ringlimit.peer.v1.Drop
+	(*Heartbeat)(nil),                    // 49: ringlimit.peer.v1.Heartbeat
+	(*HeartbeatReply)(nil),               // 50: ringlimit.peer.v1.HeartbeatReply
+	(*RulesRequest)(nil),                 // 51: ringlimit.peer.v1.RulesRequest
+	(*RulesResponse)(nil),                // 52: ringlimit.peer.v1.RulesResponse
+	(*RulesEntry)(nil),                   // 53: ringlimit.peer.v1.RulesEntry
+	(*StoreRulesRequest)(nil),            // 54: ringlimit.peer.v1.StoreRulesRequest
+	(*StoreRulesResponse)(nil),           // 55: ringlimit.peer.v1.StoreRulesResponse
+	(*ListRequest)(nil),                  // 56: ringlimit.peer.v1.ListRequest
+	(*ListResponse)(nil),                 // 57: ringlimit.peer.v1.ListResponse
+	(*ReachRequest)(nil),                 // 58: ringlimit.peer.v1.ReachRequest
+	(*ReachResponse)(nil),                // 59: ringlimit.peer.v1.ReachResponse
+	(*ReportRequest)(nil),                // 60: ringlimit.peer.v1.ReportRequest
+	(*ReportResponse)(nil),               // 61: ringlimit.peer.v1.ReportResponse
+	nil,                                  // 62: ringlimit.peer.v1.CountersResponse.InUseEntry
+	nil,                                  // 63: ringlimit.peer.v1.CountersResponse.BorrowedEntry
+	(*HoldReport_Sum)(nil),               // 64: ringlimit.peer.v1.HoldReport.Sum
+	(*HoldReport_List)(nil),              // 65: ringlimit.peer.v1.HoldReport.List
+	(*HoldHandoff_Rule)(nil),             // 66: ringlimit.peer.v1.HoldHandoff.Rule
+	(*HoldHandoff_Part)(nil),             // 67: ringlimit.peer.v1.HoldHandoff.Part
+	(*HoldHandoff_Hold)(nil),             // 68: ringlimit.peer.v1.HoldHandoff.Hold
+	(*FindHoldsResponse_Run)(nil),        // 69: ringlimit.peer.v1.FindHoldsResponse.Run
+	(*HoldersResponse_Holder)(nil),       // 70: ringlimit.peer.v1.HoldersResponse.Holder
+	(*ResetCountersRequest_Counter)(nil), // 71: ringlimit.peer.v1.ResetCountersRequest.Counter
+	(*LeaseRequests_Request)(nil),        // 72: ringlimit.peer.v1.LeaseRequests.Request
+	(*LeaseReplies_Reply)(nil),           // 73: ringlimit.peer.v1.LeaseReplies.Reply
+	nil,                                  // 74: ringlimit.peer.v1.Chunks.HeldEntry
+	nil,                                  // 75: ringlimit.peer.v1.Chunks.HoldsEntry
 }
 var file_peer_proto_depIdxs = []int32{
 	37, // 0: ringlimit.peer.v1.CountersResponse.page:type_name -> ringlimit.peer.v1.Chunks
-	61, // 1: ringlimit.peer.v1.CountersResponse.in_use:type_name -> ringlimit.peer.v1.CountersResponse.InUseEntry
-	62, // 2: ringlimit.peer.v1.CountersResponse.borrowed:type_name -> ringlimit.peer.v1.CountersResponse.BorrowedEntry
-	63, // 3: ringlimit.peer.v1.HoldReport.sums:type_name -> ringlimit.peer.v1.HoldReport.Sum
-	64, // 4: ringlimit.peer.v1.HoldReport.lists:type_name -> ringlimit.peer.v1.HoldReport.List
-	65, // 5: ringlimit.peer.v1.HoldHandoff.rules:type_name -> ringlimit.peer.v1.HoldHandoff.Rule
-	67, // 6: ringlimit.peer.v1.HoldHandoff.holds:type_name -> ringlimit.peer.v1.HoldHandoff.Hold
-	68, // 7: ringlimit.peer.v1.FindHoldsResponse.runs:type_name -> ringlimit.peer.v1.FindHoldsResponse.Run
-	69, // 8: ringlimit.peer.v1.HoldersResponse.holders:type_name -> ringlimit.peer.v1.HoldersResponse.Holder
-	70, // 9: ringlimit.peer.v1.ResetCountersRequest.counters:type_name -> ringlimit.peer.v1.ResetCountersRequest.Counter
+	62, // 1: ringlimit.peer.v1.CountersResponse.in_use:type_name -> ringlimit.peer.v1.CountersResponse.InUseEntry
+	63, // 2: ringlimit.peer.v1.CountersResponse.borrowed:type_name -> ringlimit.peer.v1.CountersResponse.BorrowedEntry
+	64, // 3: ringlimit.peer.v1.HoldReport.sums:type_name -> ringlimit.peer.v1.HoldReport.Sum
+	65, // 4: ringlimit.peer.v1.HoldReport.lists:type_name -> ringlimit.peer.v1.HoldReport.List
+	66, // 5: ringlimit.peer.v1.HoldHandoff.rules:type_name -> ringlimit.peer.v1.HoldHandoff.Rule
+	68, // 6: ringlimit.peer.v1.HoldHandoff.holds:type_name -> ringlimit.peer.v1.HoldHandoff.Hold
+	69, // 7: ringlimit.peer.v1.FindHoldsResponse.runs:type_name -> ringlimit.peer.v1.FindHoldsResponse.Run
+	70, // 8: ringlimit.peer.v1.HoldersResponse.holders:type_name -> ringlimit.peer.v1.HoldersResponse.Holder
+	71, // 9: ringlimit.peer.v1.ResetCountersRequest.counters:type_name -> ringlimit.peer.v1.ResetCountersRequest.Counter
 	29, // 10: ringlimit.peer.v1.HelloResponse.limits:type_name -> ringlimit.peer.v1.GlobalLimit
-	71, // 11: ringlimit.peer.v1.LeaseRequests.requests:type_name -> ringlimit.peer.v1.LeaseRequests.Request
-	72, // 12: ringlimit.peer.v1.LeaseReplies.replies:type_name -> ringlimit.peer.v1.LeaseReplies.Reply
-	40, // 13: ringlimit.peer.v1.TransferMessage.members:type_name -> ringlimit.peer.v1.Members
-	41, // 14: ringlimit.peer.v1.TransferMessage.acquire:type_name -> ringlimit.peer.v1.Acquire
-	42, // 15: ringlimit.peer.v1.TransferMessage.acquire_reply:type_name -> ringlimit.peer.v1.AcquireReply
-	43, // 16: ringlimit.peer.v1.TransferMessage.ack:type_name -> ringlimit.peer.v1.Releases
-	43, // 17: ringlimit.peer.v1.TransferMessage.nack:type_name -> ringlimit.peer.v1.Releases
-	44, // 18: ringlimit.peer.v1.TransferMessage.offer:type_name -> ringlimit.peer.v1.Offer
-	45, // 19: ringlimit.peer.v1.TransferMessage.replicate:type_name -> ringlimit.peer.v1.Replicate
-	46, // 20: ringlimit.peer.v1.TransferMessage.replicate_reply:type_name -> ringlimit.peer.v1.ReplicateReply
-	47, // 21: ringlimit.peer.v1.TransferMessage.drop:type_name -> ringlimit.peer.v1.Drop
-	48, // 22: ringlimit.peer.v1.TransferMessage.heartbeat:type_name -> ringlimit.peer.v1.Heartbeat
-	49, // 23: ringlimit.peer.v1.TransferMessage.heartbeat_reply:type_name -> ringlimit.peer.v1.HeartbeatReply
+	72, // 11: ringlimit.peer.v1.LeaseRequests.requests:type_name -> ringlimit.peer.v1.LeaseRequests.Request
+	73, // 12: ringlimit.peer.v1.LeaseReplies.replies:type_name -> ringlimit.peer.v1.LeaseReplies.Reply
+	41, // 13: ringlimit.peer.v1.TransferMessage.members:type_name -> ringlimit.peer.v1.Members
+	42, // 14: ringlimit.peer.v1.TransferMessage.acquire:type_name -> ringlimit.peer.v1.Acquire
+	43, // 15: ringlimit.peer.v1.TransferMessage.acquire_reply:type_name -> ringlimit.peer.v1.AcquireReply
+	44, // 16: ringlimit.peer.v1.TransferMessage.ack:type_name -> ringlimit.peer.v1.Releases
+	44, // 17: ringlimit.peer.v1.TransferMessage.nack:type_name -> ringlimit.peer.v1.Releases
+	45, // 18: ringlimit.peer.v1.TransferMessage.offer:type_name -> ringlimit.peer.v1.Offer
+	46, // 19: ringlimit.peer.v1.TransferMessage.replicate:type_name -> ringlimit.peer.v1.Replicate
+	47, // 20: ringlimit.peer.v1.TransferMessage.replicate_reply:type_name -> ringlimit.peer.v1.ReplicateReply
+	48, // 21: ringlimit.peer.v1.TransferMessage.drop:type_name -> ringlimit.peer.v1.Drop
+	49, // 22: ringlimit.peer.v1.TransferMessage.heartbeat:type_name -> ringlimit.peer.v1.Heartbeat
+	50, // 23: ringlimit.peer.v1.TransferMessage.heartbeat_reply:type_name -> ringlimit.peer.v1.HeartbeatReply
 	36, // 24: ringlimit.peer.v1.TransferMessage.links:type_name -> ringlimit.peer.v1.Links
-	73, // 25: ringlimit.peer.v1.Chunks.held:type_name -> ringlimit.peer.v1.Chunks.HeldEntry
-	74, // 26: ringlimit.peer.v1.Chunks.holds:type_name -> ringlimit.peer.v1.Chunks.HoldsEntry
-	38, // 27: ringlimit.peer.v1.Chunks.marks:type_name -> ringlimit.peer.v1.Marks
-	39, // 28: ringlimit.peer.v1.Marks.marks:type_name -> ringlimit.peer.v1.Mark
-	35, // 29: ringlimit.peer.v1.Members.records:type_name -> ringlimit.peer.v1.Records
-	35, // 30: ringlimit.peer.v1.Acquire.records:type_name -> ringlimit.peer.v1.Records
-	35, // 31: ringlimit.peer.v1.AcquireReply.records:type_name -> ringlimit.peer.v1.Records
-	37, // 32: ringlimit.peer.v1.AcquireReply.chunks:type_name -> ringlimit.peer.v1.Chunks
-	35, // 33: ringlimit.peer.v1.Offer.records:type_name -> ringlimit.peer.v1.Records
-	43, // 34: ringlimit.peer.v1.Offer.releases:type_name -> ringlimit.peer.v1.Releases
-	37, // 35: ringlimit.peer.v1.Replicate.chunks:type_name -> ringlimit.peer.v1.Chunks
-	35, // 36: ringlimit.peer.v1.HeartbeatReply.records:type_name -> ringlimit.peer.v1.Records
-	52, // 37: ringlimit.peer.v1.RulesResponse.entries:type_name -> ringlimit.peer.v1.RulesEntry
-	12, // 38: ringlimit.peer.v1.HoldReport.List.holds:type_name -> ringlimit.peer.v1.Holds
-	66, // 39: ringlimit.peer.v1.HoldHandoff.Hold.parts:type_name -> ringlimit.peer.v1.HoldHandoff.Part
-	12, // 40: ringlimit.peer.v1.Chunks.HoldsEntry.value:type_name -> ringlimit.peer.v1.Holds
-	32, // 41: ringlimit.peer.v1.Peer.Checks:input_type -> ringlimit.peer.v1.Frame
-	34, // 42: ringlimit.peer.v1.Peer.Transfer:input_type -> ringlimit.peer.v1.TransferMessage
-	50, // 43: ringlimit.peer.v1.Peer.Rules:input_type -> ringlimit.peer.v1.RulesRequest
-	53, // 44: ringlimit.peer.v1.Peer.StoreRules:input_type -> ringlimit.peer.v1.StoreRulesRequest
-	55, // 45: ringlimit.peer.v1.Peer.List:input_type -> ringlimit.peer.v1.ListRequest
-	57, // 46: ringlimit.peer.v1.Peer.Reach:input_type -> ringlimit.peer.v1.ReachRequest
-	59, // 47: ringlimit.peer.v1.Peer.Report:input_type -> ringlimit.peer.v1.ReportRequest
-	30, // 48: ringlimit.peer.v1.Peer.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
-	13, // 49: ringlimit.peer.v1.Peer.Reconcile:input_type -> ringlimit.peer.v1.HoldReport
-	15, // 50: ringlimit.peer.v1.Peer.Kept:input_type -> ringlimit.peer.v1.KeptRequest
-	17, // 51: ringlimit.peer.v1.Peer.UpdateHolds:input_type -> ringlimit.peer.v1.UpdateHoldsRequest
-	19, // 52: ringlimit.peer.v1.Peer.AdoptHolds:input_type -> ringlimit.peer.v1.HoldHandoff
-	21, // 53: ringlimit.peer.v1.Peer.FindHolds:input_type -> ringlimit.peer.v1.FindHoldsRequest
-	23, // 54: ringlimit.peer.v1.Peer.Holders:input_type -> ringlimit.peer.v1.HoldersRequest
-	0,  // 55: ringlimit.peer.v1.Peer.Forget:input_type -> ringlimit.peer.v1.ForgetRequest
-	2,  // 56: ringlimit.peer.v1.Peer.RecentResets:input_type -> ringlimit.peer.v1.RecentResetsRequest
-	4,  // 57: ringlimit.peer.v1.Peer.Flush:input_type -> ringlimit.peer.v1.FlushRequest
-	6,  // 58: ringlimit.peer.v1.Peer.Receipts:input_type -> ringlimit.peer.v1.ReceiptsRequest
-	8,  // 59: ringlimit.peer.v1.Peer.Restore:input_type -> ringlimit.peer.v1.RestoreRequest
-	10, // 60: ringlimit.peer.v1.Peer.Counters:input_type -> ringlimit.peer.v1.CountersRequest
-	27, // 61: ringlimit.peer.v1.Region.Hello:input_type -> ringlimit.peer.v1.HelloRequest
-	30, // 62: ringlimit.peer.v1.Region.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
-	25, // 63: ringlimit.peer.v1.Region.ResetCounters:input_type -> ringlimit.peer.v1.ResetCountersRequest
-	32, // 64: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
-	33, // 65: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
-	51, // 66: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
-	54, // 67: ringlimit.peer.v1.Peer.StoreRules:output_type -> ringlimit.peer.v1.StoreRulesResponse
-	56, // 68: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
-	58, // 69: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
-	60, // 70: ringlimit.peer.v1.Peer.Report:output_type -> ringlimit.peer.v1.ReportResponse
-	31, // 71: ringlimit.peer.v1.Peer.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
-	14, // 72: ringlimit.peer.v1.Peer.Reconcile:output_type -> ringlimit.peer.v1.HoldDifferences
-	16, // 73: ringlimit.peer.v1.Peer.Kept:output_type -> ringlimit.peer.v1.KeptResponse
-	18, // 74: ringlimit.peer.v1.Peer.UpdateHolds:output_type -> ringlimit.peer.v1.UpdateHoldsResponse
-	20, // 75: ringlimit.peer.v1.Peer.AdoptHolds:output_type -> ringlimit.peer.v1.AdoptHoldsResponse
-	22, // 76: ringlimit.peer.v1.Peer.FindHolds:output_type -> ringlimit.peer.v1.FindHoldsResponse
-	24, // 77: ringlimit.peer.v1.Peer.Holders:output_type -> ringlimit.peer.v1.HoldersResponse
-	1,  // 78: ringlimit.peer.v1.Peer.Forget:output_type -> ringlimit.peer.v1.ForgetResponse
-	3,  // 79: ringlimit.peer.v1.Peer.RecentResets:output_type -> ringlimit.peer.v1.RecentResetsResponse
-	5,  // 80: ringlimit.peer.v1.Peer.Flush:output_type -> ringlimit.peer.v1.FlushResponse
-	7,  // 81: ringlimit.peer.v1.Peer.Receipts:output_type -> ringlimit.peer.v1.ReceiptsResponse
-	9,  // 82: ringlimit.peer.v1.Peer.Restore:output_type -> ringlimit.peer.v1.RestoreResponse
-	11, // 83: ringlimit.peer.v1.Peer.Counters:output_type -> ringlimit.peer.v1.CountersResponse
-	28, // 84: ringlimit.peer.v1.Region.Hello:output_type -> ringlimit.peer.v1.HelloResponse
-	31, // 85: ringlimit.peer.v1.Region.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
-	26, // 86: ringlimit.peer.v1.Region.ResetCounters:output_type -> ringlimit.peer.v1.ResetCountersResponse
-	64, // [64:87] is the sub-list for method output_type
-	41, // [41:64] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	74, // 25: ringlimit.peer.v1.Chunks.held:type_name -> ringlimit.peer.v1.Chunks.HeldEntry
+	75, // 26: ringlimit.peer.v1.Chunks.holds:type_name -> ringlimit.peer.v1.Chunks.HoldsEntry
+	39, // 27: ringlimit.peer.v1.Chunks.marks:type_name -> ringlimit.peer.v1.Marks
+	38, // 28: ringlimit.peer.v1.Chunks.fallbacks:type_name -> ringlimit.peer.v1.Fallbacks
+	40, // 29: ringlimit.peer.v1.Marks.marks:type_name -> ringlimit.peer.v1.Mark
+	35, // 30: ringlimit.peer.v1.Members.records:type_name -> ringlimit.peer.v1.Records
+	35, // 31: ringlimit.peer.v1.Acquire.records:type_name -> ringlimit.peer.v1.Records
+	35, // 32: ringlimit.peer.v1.AcquireReply.records:type_name -> ringlimit.peer.v1.Records
+	37, // 33: ringlimit.peer.v1.AcquireReply.chunks:type_name -> ringlimit.peer.v1.Chunks
+	35, // 34: ringlimit.peer.v1.Offer.records:type_name -> ringlimit.peer.v1.Records
+	44, // 35: ringlimit.peer.v1.Offer.releases:type_name -> ringlimit.peer.v1.Releases
+	37, // 36: ringlimit.peer.v1.Replicate.chunks:type_name -> ringlimit.peer.v1.Chunks
+	35, // 37: ringlimit.peer.v1.HeartbeatReply.records:type_name -> ringlimit.peer.v1.Records
+	53, // 38: ringlimit.peer.v1.RulesResponse.entries:type_name -> ringlimit.peer.v1.RulesEntry
+	12, // 39: ringlimit.peer.v1.HoldReport.List.holds:type_name -> ringlimit.peer.v1.Holds
+	67, // 40: ringlimit.peer.v1.HoldHandoff.Hold.parts:type_name -> ringlimit.peer.v1.HoldHandoff.Part
+	12, // 41: ringlimit.peer.v1.Chunks.HoldsEntry.value:type_name -> ringlimit.peer.v1.Holds
+	32, // 42: ringlimit.peer.v1.Peer.Checks:input_type -> ringlimit.peer.v1.Frame
+	34, // 43: ringlimit.peer.v1.Peer.Transfer:input_type -> ringlimit.peer.v1.TransferMessage
+	51, // 44: ringlimit.peer.v1.Peer.Rules:input_type -> ringlimit.peer.v1.RulesRequest
+	54, // 45: ringlimit.peer.v1.Peer.StoreRules:input_type -> ringlimit.peer.v1.StoreRulesRequest
+	56, // 46: ringlimit.peer.v1.Peer.List:input_type -> ringlimit.peer.v1.ListRequest
+	58, // 47: ringlimit.peer.v1.Peer.Reach:input_type -> ringlimit.peer.v1.ReachRequest
+	60, // 48: ringlimit.peer.v1.Peer.Report:input_type -> ringlimit.peer.v1.ReportRequest
+	30, // 49: ringlimit.peer.v1.Peer.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
+	13, // 50: ringlimit.peer.v1.Peer.Reconcile:input_type -> ringlimit.peer.v1.HoldReport
+	15, // 51: ringlimit.peer.v1.Peer.Kept:input_type -> ringlimit.peer.v1.KeptRequest
+	17, // 52: ringlimit.peer.v1.Peer.UpdateHolds:input_type -> ringlimit.peer.v1.UpdateHoldsRequest
+	19, // 53: ringlimit.peer.v1.Peer.AdoptHolds:input_type -> ringlimit.peer.v1.HoldHandoff
+	21, // 54: ringlimit.peer.v1.Peer.FindHolds:input_type -> ringlimit.peer.v1.FindHoldsRequest
+	23, // 55: ringlimit.peer.v1.Peer.Holders:input_type -> ringlimit.peer.v1.HoldersRequest
+	0,  // 56: ringlimit.peer.v1.Peer.Forget:input_type -> ringlimit.peer.v1.ForgetRequest
+	2,  // 57: ringlimit.peer.v1.Peer.RecentResets:input_type -> ringlimit.peer.v1.RecentResetsRequest
+	4,  // 58: ringlimit.peer.v1.Peer.Flush:input_type -> ringlimit.peer.v1.FlushRequest
+	6,  // 59: ringlimit.peer.v1.Peer.Receipts:input_type -> ringlimit.peer.v1.ReceiptsRequest
+	8,  // 60: ringlimit.peer.v1.Peer.Restore:input_type -> ringlimit.peer.v1.RestoreRequest
+	10, // 61: ringlimit.peer.v1.Peer.Counters:input_type -> ringlimit.peer.v1.CountersRequest
+	27, // 62: ringlimit.peer.v1.Region.Hello:input_type -> ringlimit.peer.v1.HelloRequest
+	30, // 63: ringlimit.peer.v1.Region.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
+	25, // 64: ringlimit.peer.v1.Region.ResetCounters:input_type -> ringlimit.peer.v1.ResetCountersRequest
+	32, // 65: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
+	33, // 66: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
+	52, // 67: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
+	55, // 68: ringlimit.peer.v1.Peer.StoreRules:output_type -> ringlimit.peer.v1.StoreRulesResponse
+	57, // 69: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
+	59, // 70: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
+	61, // 71: ringlimit.peer.v1.Peer.Report:output_type -> ringlimit.peer.v1.ReportResponse
+	31, // 72: ringlimit.peer.v1.Peer.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
+	14, // 73: ringlimit.peer.v1.Peer.Reconcile:output_type -> ringlimit.peer.v1.HoldDifferences
+	16, // 74: ringlimit.peer.v1.Peer.Kept:output_type -> ringlimit.peer.v1.KeptResponse
+	18, // 75: ringlimit.peer.v1.Peer.UpdateHolds:output_type -> ringlimit.peer.v1.UpdateHoldsResponse
+	20, // 76: ringlimit.peer.v1.Peer.AdoptHolds:output_type -> ringlimit.peer.v1.AdoptHoldsResponse
+	22, // 77: ringlimit.peer.v1.Peer.FindHolds:output_type -> ringlimit.peer.v1.FindHoldsResponse
+	24, // 78: ringlimit.peer.v1.Peer.Holders:output_type -> ringlimit.peer.v1.HoldersResponse
+	1,  // 79: ringlimit.peer.v1.Peer.Forget:output_type -> ringlimit.peer.v1.ForgetResponse
+	3,  // 80: ringlimit.peer.v1.Peer.RecentResets:output_type -> ringlimit.peer.v1.RecentResetsResponse
+	5,  // 81: ringlimit.peer.v1.Peer.Flush:output_type -> ringlimit.peer.v1.FlushResponse
+	7,  // 82: ringlimit.peer.v1.Peer.Receipts:output_type -> ringlimit.peer.v1.ReceiptsResponse
+	9,  // 83: ringlimit.peer.v1.Peer.Restore:output_type -> ringlimit.peer.v1.RestoreResponse
+	11, // 84: ringlimit.peer.v1.Peer.Counters:output_type -> ringlimit.peer.v1.CountersResponse
+	28, // 85: ringlimit.peer.v1.Region.Hello:output_type -> ringlimit.peer.v1.HelloResponse
+	31, // 86: ringlimit.peer.v1.Region.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
+	26, // 87: ringlimit.peer.v1.Region.ResetCounters:output_type -> ringlimit.peer.v1.ResetCountersResponse
+	65, // [65:88] is the sub-list for method output_type
+	42, // [42:65] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_peer_proto_init() }
@@ -5399,14 +5508,14 @@ func file_peer_proto_init() {
 		(*TransferMessage_ProbeReply)(nil),
 		(*TransferMessage_Links)(nil),
 	}
-	file_peer_proto_msgTypes[39].OneofWrappers = []any{}
+	file_peer_proto_msgTypes[40].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peer_proto_rawDesc), len(file_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   75,
+			NumMessages:   76,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

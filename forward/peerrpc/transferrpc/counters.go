@@ -46,6 +46,7 @@ func (e *encoder) chunks(chunks []*transfer.Chunk) *peerpb.Chunks {
 		Counters:      b,
 		Held:          held,
 		Marks:         marksOf(chunks),
+		Fallbacks:     fallbacksOf(chunks),
 		Lengths:       column(chunks, func(k **transfer.Chunk) uint32 { return uint32(len((*k).Entries)) }),
 		Nexts:         column(chunks, func(k **transfer.Chunk) uint64 { return uint64((*k).Next) }),
 		Mores:         column(chunks, func(k **transfer.Chunk) bool { return (*k).More }),
@@ -101,6 +102,7 @@ func (d *decoder) chunks(from *peerpb.Chunks, n int) chunks {
 		c.entries[place].Held = held
 	}
 	c.readMarks()
+	c.readFallbacks()
 	return c
 }
 

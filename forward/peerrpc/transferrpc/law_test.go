@@ -129,7 +129,7 @@ func (d drawer) release() transfer.Release {
 }
 
 func (d drawer) copy() transfer.Batch {
-	c := transfer.Batch{Partition: d.partition(), Stream: d.number(), Number: d.number()}
+	c := transfer.Batch{Partition: d.partition(), Stream: d.number(), Number: d.number(), Completes: d.flag()}
 	c.Chunk = d.chunk(c.Partition)
 	return c
 }
@@ -157,5 +157,10 @@ func (d drawer) entry(partition int) owner.Entry {
 		now += rapid.Int64Range(0, int64(rule.Window)/4+1).Draw(d.t, "pass")
 	}
 	n := name(partition, rapid.StringN(0, 100, 300).Draw(d.t, "stem"))
-	return owner.Entry{ID: seed.ID(n), Name: n, Rule: rule, State: rule.Ship(state, now), Held: rapid.Int64Range(0, rule.Capacity()).Draw(d.t, "held")}
+	e := owner.Entry{ID: seed.ID(n), Name: n, Rule: rule, State: rule.Ship(state, now), Held: rapid.Int64Range(0, rule.Capacity()).Draw(d.t, "held")}
+	e.Tallied = rapid.Int64Range(0, 2).Draw(d.t, "tallied")
+	for cost := range rapid.Int64Range(0, 2).Draw(d.t, "reports") {
+		e.Reports = append(e.Reports, owner.CountedReport{Holder: d.number(), Serial: d.number(), Cost: cost})
+	}
+	return e
 }

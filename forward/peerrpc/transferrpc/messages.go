@@ -194,6 +194,7 @@ func (e *encoder) replicate(m *transfer.Replicate) *peerpb.Replicate {
 		Partitions: column(m.Batches, func(c *transfer.Batch) uint32 { return uint32(c.Partition) }),
 		Streams:    column(m.Batches, func(c *transfer.Batch) uint64 { return c.Stream }),
 		Numbers:    keyColumn(m.Batches, func(c *transfer.Batch) uint64 { return c.Number }),
+		Completes:  column(m.Batches, func(c *transfer.Batch) bool { return c.Completes }),
 		Chunks:     e.chunks(keyColumn(m.Batches, func(c *transfer.Batch) *transfer.Chunk { return &c.Chunk })),
 		At:         m.At,
 	}
@@ -201,7 +202,7 @@ func (e *encoder) replicate(m *transfer.Replicate) *peerpb.Replicate {
 
 func (d *decoder) replicate(m *peerpb.Replicate) transfer.Message {
 	n := len(m.GetNumbers())
-	if !d.about("batches", n, m.GetPartitions(), len(m.GetStreams())) {
+	if !d.about("batches", n, m.GetPartitions(), len(m.GetStreams()), len(m.GetCompletes())) {
 		return nil
 	}
 	chunks := d.chunks(m.GetChunks(), n)
@@ -209,7 +210,7 @@ func (d *decoder) replicate(m *peerpb.Replicate) transfer.Message {
 	return &transfer.Replicate{At: m.GetAt(), Batches: rows(n, func(i int, to *transfer.Batch) bool {
 		*to = transfer.Batch{
 			Partition: int(at(m.GetPartitions(), i)), Stream: at(m.GetStreams(), i), Number: m.GetNumbers()[i],
-			Chunk: chunks.next(i, at(m.GetPartitions(), i)),
+			Chunk: chunks.next(i, at(m.GetPartitions(), i)), Completes: at(m.GetCompletes(), i),
 		}
 		return true
 	})}

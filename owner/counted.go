@@ -1,0 +1,126 @@
+package owner
+
+import (
+	"slices"
+	"time"
+)
+
+// A CountedReport identifies a fallback report that a counter contains. It travels with every copy of the counter.
+// If the owner fails before it confirms the report, the next owner therefore recognizes the report when it is repeated.
+type CountedReport struct {
+	Holder, Serial uint64
+	Cost           int64
+}
+
+const (
+	// MaxUnconfirmedReports is how many reports of one partition a node may send before it has their answers. A
+	// counter remembers as many reports of each node.
+	MaxUnconfirmedReports = 32
+
+	// rememberReportsFor is how long a counter remembers a report, unless its partition is waiting for an owner.
+	rememberReportsFor = 5 * time.Minute
+	// passOnReportsFor is how long a new holder replicates the reports that came with a counter.
+	passOnReportsFor = 5 * time.Second
+
+	countedReportBytes = 128 // including an entry of the map
+)
+
+// countedReports has the recent reports of a partition's counters. The zero value is empty.
+type countedReports struct {
+	byCounter map[ID][]rememberedReport
+	most      int // see shrunk
+}
+
+type rememberedReport struct {
+	CountedReport
+	since int64
+}
+
+func (cr *countedReports) has(id ID, holder, serial uint64) bool {
+	return slices.ContainsFunc(cr.byCounter[id], func(r rememberedReport) bool {
+		return r.Holder == holder && r.Serial == serial
+	})
+}
+
+// add remembers a report, and returns whether it is new. It returns false if memory is short, because new counters
+// need the room more.
+func (cr *countedReports) add(m *memory, now int64, id ID, report CountedReport) bool {
+	if cr.has(id, report.Holder, report.Serial) || m.tight() {
+		return false
+	}
+	list := cr.byCounter[id]
+	count, oldest := oldestOf(list, report.Holder)
+	switch {
+	case count < MaxUnconfirmedReports:
+		cr.set(m, id, append(list, rememberedReport{report, now}))
+	case report.Serial < list[oldest].Serial:
+		return false
+	default:
+		list[oldest] = rememberedReport{report, now}
+	}
+	return true
+}
+
+// oldestOf returns how many reports in the list are from a holder, and the index of the oldest.
+func oldestOf(list []rememberedReport, holder uint64) (count, oldest int) {
+	for i := range list {
+		if list[i].Holder != holder {
+			continue
+		}
+		if count == 0 || list[i].Serial < list[oldest].Serial {
+			oldest = i
+		}
+		count++
+	}
+	return count, oldest
+}
+
+func (cr *countedReports) set(m *memory, id ID, list []rememberedReport) {
+	m.add(countedReportBytes * int64(len(list)-len(cr.byCounter[id])))
+	if len(list) == 0 {
+		delete(cr.byCounter, id)
+		cr.byCounter = shrunk(cr.byCounter, &cr.most)
+		return
+	}
+	if cr.byCounter == nil {
+		cr.byCounter = map[ID][]rememberedReport{}
+	}
+	cr.byCounter[id] = list
+	cr.most = max(cr.most, len(cr.byCounter))
+}
+
+func (cr *countedReports) clear(m *memory) {
+	for _, list := range cr.byCounter {
+		m.add(-countedReportBytes * int64(len(list)))
+	}
+	*cr = countedReports{}
+}
+
+// expireReports forgets a counter's old reports.
+func (p *partition) expireReports(m *memory, now int64, id ID) {
+	list := p.reports.byCounter[id]
+	if len(list) == 0 || p.phase == Acquiring || p.phase == Released {
+		return
+	}
+	isOld := func(r rememberedReport) bool { return now-r.since > int64(rememberReportsFor) }
+	p.reports.set(m, id, slices.DeleteFunc(list, isOld))
+}
+
+// exportReports returns the reports that travel with a copy of a counter. A holder leaves out the reports whose senders
+// have had the answer, so that batches return to their usual size soon after an outage.
+func (p *partition) exportReports(now int64, id ID) (reports []CountedReport) {
+	for _, r := range p.reports.byCounter[id] {
+		if p.phase != Holding || now-r.since < int64(passOnReportsFor) || p.mayBeRepeated(r.CountedReport) {
+			reports = append(reports, r.CountedReport)
+		}
+	}
+	return reports
+}
+
+func (p *partition) mayBeRepeated(r CountedReport) bool {
+	if p.holds == nil {
+		return false
+	}
+	by := p.holds.holders[r.Holder]
+	return by != nil && by.hasSettled(r.Serial)
+}
