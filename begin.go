@@ -16,6 +16,8 @@ var ErrServing = node.ErrServing
 // cannot reach each other, they form two clusters, and each cluster allows the whole of every limit
 // until the two find each other.
 //
+// During a split wait (see Config.SplitWait), Begin ends the wait on all nodes that this node reaches.
+//
 // Begin returns when the node is serving. If ctx ends first, the error describes what the node is
 // still waiting for, and the node starts serving as soon as it can.
 func (n *Node) Begin(ctx context.Context) error { return n.node.Begin(ctx) }

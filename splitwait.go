@@ -17,6 +17,10 @@ const (
 	NoSplitWait = node.NoSplitWait
 )
 
+// ErrPartitioned is wrapped by the error of [Node.Serving] if the node has joined its cluster, but is
+// waiting for silent members or has withdrawn because of a broken link.
+var ErrPartitioned = node.ErrPartitioned
+
 func validSplitWait(check validate.Checker, wait time.Duration) error {
 	switch {
 	case wait == NoSplitWait:

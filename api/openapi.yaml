@@ -378,7 +378,10 @@ paths:
         - name: serving
           in: query
           allowEmptyValue: true
-          description: If present, the response is also 503 while the node is still waiting for its cluster.
+          description: |
+            If present, the response is also 503 while the node is still waiting for its cluster, during a split wait,
+            and while the node has withdrawn. With the value `joined`, only the first of these applies. Use that value
+            for load balancers, because a split wait affects all nodes at once.
           schema: {type: string}
       responses:
         '200':
@@ -1461,6 +1464,8 @@ paths:
       description: |
         Tells a waiting node to serve without the missing nodes. Counts that only the missing nodes had are lost. Call
         it on one node only, and only if the missing nodes are down. The call takes up to 30 seconds.
+
+        During a split wait, the call ends the wait on all nodes that this node reaches.
       security: [{}, {adminToken: []}]
       responses:
         '200':
@@ -3896,6 +3901,37 @@ components:
         fenced:
           description: Whether the node has stopped deciding as an owner because it may have been replaced.
           type: boolean
+        network:
+          description: The faults between this node and the other members. It is missing if there are none.
+          type: object
+          properties:
+            waits_for:
+              description: The silent members, during a split wait.
+              type: array
+              items: {type: string}
+            wait_seconds:
+              description: The time that is left of the split wait.
+              type: integer
+              format: int64
+            withdrawn:
+              description: Whether the node has given up its counters because of broken links.
+              type: boolean
+            relayed:
+              description: Members whose peer ports the node reaches only through other nodes.
+              type: array
+              items: {type: string}
+            unreachable:
+              description: Living members whose peer ports the node does not reach at all.
+              type: array
+              items: {type: string}
+            no_gossip:
+              description: Members that answer on their peer ports, but not on their gossip ports.
+              type: array
+              items: {type: string}
+            no_udp:
+              description: Members whose UDP packets do not arrive.
+              type: array
+              items: {type: string}
         disk_failing:
           description: Whether writes to the data directory are failing.
           type: boolean

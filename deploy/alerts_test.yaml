@@ -133,6 +133,24 @@ tests:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{labels: '{alertname="RinglimitFenced"}', value: 1}]
+  - name: SplitWait
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
+      - {series: 'ringlimit_split_wait_seconds{job="ringlimit",instance="a"}', values: 0x9 40 0x20}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitSplitWait"}', value: 1}]
+  - name: BrokenLink
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
+      - {series: 'ringlimit_broken_links{job="ringlimit",instance="a",kind="peer"}', values: 1x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitBrokenLink"}', value: 1}]
   - name: NoReplicas
     interval: 1m
     input_series:

@@ -95,6 +95,22 @@ type Health struct {
 	RulesFileError string `json:"rules_file_error,omitempty"`
 	// Unauthorized counts the requests in the last Window that were rejected for their token or certificate.
 	Unauthorized uint64 `json:"unauthorized,omitempty"`
+	// Network describes the network faults that the node has noticed.
+	Network Network `json:"network,omitzero"`
+}
+
+// Network describes the faults between one node and the other members. It is zero if there are none.
+type Network struct {
+	// WaitsFor lists the silent members during a split wait, and WaitSeconds is the rest of that wait.
+	WaitsFor    []string `json:"waits_for,omitempty"`
+	WaitSeconds int      `json:"wait_seconds,omitzero"`
+	// Withdrawn reports whether the node has given up its counters because of broken links.
+	Withdrawn bool `json:"withdrawn,omitzero"`
+
+	Relayed     []string `json:"relayed,omitempty"`     // members whose peer ports it reaches only through other nodes
+	Unreachable []string `json:"unreachable,omitempty"` // living members whose peer ports it does not reach at all
+	NoGossip    []string `json:"no_gossip,omitempty"`   // members that answer only on their peer ports
+	NoUDP       []string `json:"no_udp,omitempty"`      // members whose UDP packets do not arrive
 }
 
 // Region is a node's view of the limits that several clusters share.

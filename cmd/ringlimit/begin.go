@@ -18,6 +18,9 @@ func (c *command) begin() *cobra.Command {
 		Long: `Tell a node that is waiting for other nodes to start the cluster without them. Any other
 waiting nodes then join that cluster. A node's /readyz endpoint says why the node is waiting.
 
+The command also ends a split wait, in which a running cluster leaves the counters of several
+silent members alone for --split-wait. Use it if you know that those members are down.
+
 Counters stored only on the missing nodes are lost, so some clients get a fresh quota.
 
 Run this command against one node only. If you run it against two nodes that cannot reach

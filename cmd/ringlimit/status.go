@@ -70,7 +70,7 @@ func printStatus(w io.Writer, c *status.Cluster) {
 			rows = append(rows, []string{n.ID, "silent", strconv.Itoa(n.Partitions), unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, zoneCell(n.Zone), printable(n.Silent)})
 			continue
 		}
-		rows = append(rows, []string{n.ID, n.State, strconv.Itoa(n.Partitions), fmt.Sprint(n.Counters), fmt.Sprint(n.Bytes*100/max(n.MaxBytes, 1), "%"),
+		rows = append(rows, []string{n.ID, stateCell(&n), strconv.Itoa(n.Partitions), fmt.Sprint(n.Counters), fmt.Sprint(n.Bytes*100/max(n.MaxBytes, 1), "%"),
 			perSecond(n.Latest.Allowed), perSecond(n.Latest.Denied), strconv.Itoa(n.Leases), perSecond(n.Latest.Leased),
 			strconv.Itoa(n.Holds), fmt.Sprint(n.Held), zoneCell(n.Zone), c.Time.Sub(n.Started).Round(time.Second).String()})
 	}
@@ -86,6 +86,16 @@ func printStatus(w io.Writer, c *status.Cluster) {
 	fmt.Fprintln(w)
 	table(w, rows)
 	printRegion(w, c.Region)
+}
+
+func stateCell(n *status.Node) string {
+	switch {
+	case n.Network.Withdrawn:
+		return "withdrawn"
+	case n.Network.WaitSeconds > 0 && n.State == "serving":
+		return "waiting"
+	}
+	return n.State
 }
 
 func zoneCell(zone string) string { return printable(cmp.Or(zone, unsaid)) }

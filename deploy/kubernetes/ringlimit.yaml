@@ -176,7 +176,7 @@ spec:
             - {name: gossip, containerPort: 7703}
             - {name: gossip-udp, containerPort: 7703, protocol: UDP}
             - {name: admin, containerPort: 7704}
-          readinessProbe: {httpGet: {path: "/readyz?serving", port: http, scheme: HTTP}, periodSeconds: 2, timeoutSeconds: 5}
+          readinessProbe: {httpGet: {path: "/readyz?serving=joined", port: http, scheme: HTTP}, periodSeconds: 2, timeoutSeconds: 5}
           livenessProbe: {httpGet: {path: /livez, port: http, scheme: HTTP}, timeoutSeconds: 5}
           resources:
             limits:

@@ -41,6 +41,18 @@ func (a *addresses) update(members []membership.Member, now time.Time) {
 	}
 }
 
+// extend keeps the addresses of these members as if they had only just vanished.
+func (a *addresses) extend(ids []membership.NodeID, now time.Time) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, id := range ids {
+		at := a.known[id]
+		if !at.lost.IsZero() {
+			a.known[id] = address{at.member, now}
+		}
+	}
+}
+
 // expire forgets the members that have been gone for longer than askable, and returns them.
 func (a *addresses) expire(now time.Time) (expired []membership.Member) {
 	a.mu.Lock()
@@ -83,3 +95,9 @@ func (a *addresses) present() (n int) {
 	}
 	return n
 }
+
+// Keep makes the pool remember for another minute where these members are, although SetMembers no longer lists them.
+func (p *Pool) Keep(ids []membership.NodeID) { p.addresses.extend(ids, time.Now()) }
+
+// Member returns a member as SetMembers last listed it, if the pool still remembers it.
+func (p *Pool) Member(id membership.NodeID) (membership.Member, bool) { return p.addresses.find(id) }

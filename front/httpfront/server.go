@@ -55,6 +55,9 @@ type Config struct {
 	// Serving backs /readyz?serving. It returns an error if a ready node is not yet a serving member.
 	// If it is nil, the node is always serving.
 	Serving func() error
+	// Joined backs /readyz?serving=joined. It is like Serving, but ignores network faults once the node has
+	// joined its cluster. If it is nil, Serving is used.
+	Joined func() error
 	// Warnings returns the problems that /readyz lists although the node is serving. It may be nil.
 	Warnings func() []string
 	// Number is the node's own number, as in [limit.Verdict].Owner. If it is not 0, the response to a batch
@@ -134,6 +137,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Serving == nil {
 		c.Serving = func() error { return nil }
+	}
+	if c.Joined == nil {
+		c.Joined = c.Serving
 	}
 	if c.Warnings == nil {
 		c.Warnings = func() []string { return nil }
@@ -313,7 +319,12 @@ type readiness struct {
 func (s *server) readyz(w http.ResponseWriter, r *http.Request) {
 	status, is := http.StatusOK, readiness{Status: "ok", Warnings: s.Warnings()}
 	err := s.Ready()
-	if err == nil && r.URL.Query().Has("serving") {
+	query := r.URL.Query()
+	switch {
+	case err != nil:
+	case query.Get("serving") == "joined":
+		err = s.Joined()
+	case query.Has("serving"):
 		err = s.Serving()
 	}
 	if err != nil {

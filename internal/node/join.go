@@ -67,6 +67,7 @@ type joiner struct {
 	// These are fields of Config.
 	addresses []string
 	expect    int
+	splitWait time.Duration
 	probe     func(ctx context.Context, host string) (serves bool, err error)
 
 	progress   atomic.Pointer[progress]
@@ -99,6 +100,7 @@ func (n *Node) newJoiner() *joiner {
 		logger:     n.cfg.Logger,
 		addresses:  n.cfg.Join,
 		expect:     n.cfg.Expect,
+		splitWait:  n.cfg.SplitWait,
 		probe:      n.cfg.Probe,
 		changed:    make(chan struct{}, 1),
 		result:     make(chan error),

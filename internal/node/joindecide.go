@@ -54,13 +54,14 @@ func (j *joiner) decide(ctx context.Context) (bootstrap.Decision, []bootstrap.No
 func (j *joiner) situation(search *gossip.Search, others []bootstrap.Node) bootstrap.Situation {
 	gossipIsCurrent := search.Found == (len(others) > 0) // it shows members a moment after finding them
 	return bootstrap.Situation{
-		Self:     bootstrap.Node{Member: j.host.me(), List: *j.list()},
-		Others:   others,
-		Expect:   j.expectedOwners(search),
-		Tried:    search.Complete && gossipIsCurrent,
-		Waited:   j.arrivals.Waited(time.Now(), others),
-		Begin:    j.forceBegin.Load(),
-		SameDisk: j.host.sameDisk(others),
+		Self:      bootstrap.Node{Member: j.host.me(), List: *j.list()},
+		Others:    others,
+		Expect:    j.expectedOwners(search),
+		Tried:     search.Complete && gossipIsCurrent,
+		Waited:    j.arrivals.Waited(time.Now(), others),
+		Begin:     j.forceBegin.Load(),
+		SameDisk:  j.host.sameDisk(others),
+		SplitWait: j.splitWait,
 	}
 }
 

@@ -79,7 +79,7 @@ func (n *Node) Leave(ctx context.Context) error {
 func (n *Node) shutDown(ctx context.Context) error {
 	drainErr := n.drainForGood(ctx)
 	served := n.joiner.progress.Load().state == serving
-	handedOver := drainErr == nil && served && n.table.Stats().Holding == 0
+	handedOver := drainErr == nil && served && n.table.Stats().Holding == 0 && n.driver.HasOwner() && n.driver.Stats().Acquiring == 0
 	if served && n.me().Owner {
 		n.awaitOthersDisks(ctx) // after a failed drain too, since some partitions may have gone
 	}

@@ -51,6 +51,7 @@ type Node struct {
 	table      *owner.Table
 	fallback   *owner.Table // counts for on_failure
 	driver     *driver.Driver
+	faults     *networkFaults
 	disk       *disk.Disk // nil without a data directory
 	router     *forward.Router
 	holds      *holds.Service

@@ -16,8 +16,12 @@ var ErrServing = errors.New("is already serving, and waiting nodes will join it"
 
 // Begin makes a waiting node serve with the nodes that are here. Clients get back what they had used of
 // the counters on the missing nodes. Begin returns when the node serves. If ctx ends first, the error says
-// what the node waits for.
+// what the node waits for. During a split wait, Begin ends that wait.
 func (n *Node) Begin(ctx context.Context) error {
+	if !n.life.State().Stopped() && n.driver.EndWait() && n.driver.HasOwner() {
+		n.driver.AwaitPartitions(ctx)
+		return ctx.Err()
+	}
 	for _, m := range n.Members() {
 		if m.Owns() {
 			return fmt.Errorf("%s %w", m.ID, ErrServing)
@@ -26,8 +30,12 @@ func (n *Node) Begin(ctx context.Context) error {
 	if n.cfg.Forwarder {
 		return errNobodyOwns
 	}
-	if n.Serving() == nil { // the members show that a moment later
+	err := n.Serving()
+	if err == nil { // the members show that a moment later
 		return fmt.Errorf("%s %w", n.id(), ErrServing)
+	}
+	if errors.Is(err, ErrPartitioned) {
+		return err
 	}
 	n.joiner.forceBegin.Store(true)
 	signal(n.joiner.changed)
@@ -53,7 +61,7 @@ func (n *Node) Serving() error {
 	case n.life.State().Leaving():
 		return errors.New("draining")
 	case is.state == serving:
-		return nil
+		return n.faults.serving()
 	case is.state == sharing:
 		return fmt.Errorf("sharing: 1/%d of each limit until members are found: %s", n.sharers(), is.reason)
 	default:
@@ -62,12 +70,16 @@ func (n *Node) Serving() error {
 }
 
 // Ready returns nil while the node serves, and while it allows its share of each limit because no other
-// node can be expected soon.
+// node can be expected soon. The node also stays ready during a split wait.
 func (n *Node) Ready() error {
 	if n.shares() {
 		return nil
 	}
-	return n.Serving()
+	err := n.Serving()
+	if errors.Is(err, ErrPartitioned) {
+		return n.faults.ready()
+	}
+	return err
 }
 
 // shares reports whether the node is ready although it does not serve. A node whose rules are damaged is not,
@@ -92,7 +104,13 @@ func (n *Node) sharersLocked() int {
 func (n *Node) updateSharers() {
 	n.sharing.Lock() // so that an earlier number cannot overwrite a later one
 	defer n.sharing.Unlock()
-	if fell := n.recentMembers.Set(n.clock.Now(), len(n.Members())); fell {
+	now := n.clock.Now()
+	members := len(n.faults.withMissing(n.Members()).Members)
+	if n.driver.Network().Waits() { // forwarders on the other side have shares too, but nobody waits for them
+		members = max(members, n.recentMembers.At(now))
+	}
+	fell := n.recentMembers.Set(now, members)
+	if fell {
 		n.updateSharersLater()
 	}
 	n.router.SetMembers(n.sharersLocked())

@@ -61,7 +61,7 @@ func (n *Node) updateList(gone bool) (changed bool, err error) {
 	if n.life.State().Leaving() {
 		self.State = membership.Draining // also while it stands in
 	}
-	list := was.Next(self, *n.view.Load(), gone)
+	list := was.Next(self, n.faults.withMissing(n.Members()), gone)
 	if list.Equal(*was) {
 		return false, nil
 	}

@@ -253,7 +253,12 @@ type rulePeers struct{ node *Node }
 func (p rulePeers) Self() membership.Member { return p.node.me() }
 
 // Others implements live.Peers.
-func (p rulePeers) Others() []membership.Member { return p.node.others() }
+func (p rulePeers) Others() []membership.Member {
+	if p.node.faults == nil { // the stored rules are loaded before the node has any peers
+		return nil
+	}
+	return p.node.faults.withUnseen(p.node.others())
+}
 
 // Rules implements live.Peers.
 func (p rulePeers) Rules(ctx context.Context, from membership.Member, have *live.Store) ([]live.Entry, uint64, error) {

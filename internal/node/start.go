@@ -25,6 +25,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner/driver"
 	"github.com/ringlimit/ringlimit/ring"
 	"github.com/ringlimit/ringlimit/rules/live"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 // Start opens the node's listeners, joins the cluster, takes over the counters that the node owns
@@ -115,6 +116,7 @@ func newNode(cfg Config) (*Node, error) {
 		Holds:      func() int { return n.holds.Len() },
 		Reports:    n.reports,
 		Region:     n.regions.Status,
+		Network:    func() status.Network { return n.faults.status() },
 	})
 	n.life.OnClose(func() error {
 		n.metrics.Unregister()
@@ -175,6 +177,7 @@ func (n *Node) assemble() {
 	n.pool = n.newPool()
 	n.life.OnClose(n.pool.Close)
 	holders := new(holds.List)
+	missingChanged := make(chan struct{}, 1)
 	n.driver = driver.New(driver.Config{
 		Self:     n.self,
 		Table:    n.table,
@@ -189,7 +192,11 @@ func (n *Node) assemble() {
 		Slept:    func() { n.router.ExpireLeases() },
 		Observer: n.metrics,
 		Logger:   n.cfg.Logger,
+
+		SplitWait:      max(n.cfg.SplitWait, 0),
+		MissingChanged: func() { signal(missingChanged) },
 	})
+	n.faults = &networkFaults{driver: n.driver, pool: n.pool, gossip: n.gossip.Load, now: n.clock.Now, changed: missingChanged}
 	n.router = n.newRouter()
 	n.holds = n.newHolds(holders)
 	n.Engine = n.newEngine()
@@ -320,6 +327,12 @@ func (n *Node) run() {
 	n.background.Go(func() { n.remember(ctx) })
 	n.background.Go(func() { n.runRecorder(ctx) })
 	n.background.Go(func() { n.runQuotaLog(ctx) })
+	n.background.Go(func() {
+		n.faults.run(ctx, func() {
+			n.updateSharers()
+			signal(n.listOutdated)
+		})
+	})
 	n.background.Go(func() {
 		if err := n.server.Serve(n.peer); err != nil {
 			n.cfg.Logger.Error("the peer listener stopped", "error", err)

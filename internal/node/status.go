@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -23,7 +24,7 @@ func (n *Node) Status(ctx context.Context) status.Cluster {
 	for _, p := range n.driver.Partitions() {
 		owned[p.Owner]++
 	}
-	members := n.Members()
+	members := n.faults.withUnseen(n.Members())
 	answers := make([]watch.Answer, len(members))
 	var asking sync.WaitGroup
 	for i, m := range members {
@@ -83,7 +84,9 @@ func (n *Node) report() *watch.Report {
 	r.Health.RulesFile, _ = n.RulesFile()
 	r.Health.RulesFileError = n.rules.FileError()
 	r.Health.Unauthorized = n.recorder.Unauthorized()
-	if err := n.Serving(); err != nil && !n.life.State().Leaving() {
+	r.Health.Network = n.faults.status()
+	err := n.Serving()
+	if err != nil && !errors.Is(err, ErrPartitioned) && !n.life.State().Leaving() {
 		r.Health.Waiting = err.Error()
 	}
 	return r

@@ -131,6 +131,7 @@ func (nativeMode) Setup(p *Parts) error {
 		Loopback:  address.Loopback(s.settings.HTTP),
 		Ready:     p.Node.ready,
 		Serving:   p.Node.Serving,
+		Joined:    p.Node.Joined,
 		Warnings:  p.Node.warnings,
 		Number:    ring.Number(membership.NodeID(s.Name())),
 		Identity:  s.identity,

@@ -79,10 +79,21 @@ func (p *NodeProxy) Serving() error {
 	return n.Serving()
 }
 
+// Joined is like Serving, but ignores network faults. A split wait affects all nodes at once, so a load balancer
+// that went by Serving would have no node left.
+func (p *NodeProxy) Joined() error {
+	err := p.Serving()
+	if errors.Is(err, ringlimit.ErrPartitioned) {
+		return nil
+	}
+	return err
+}
+
 // acceptsStreams returns why new streams are refused, or nil. A draining node accepts them,
-// because load balancers send clients until they notice that it is not ready.
+// because load balancers send clients until they notice that it is not ready. So does a withdrawn node.
 func (p *NodeProxy) acceptsStreams() error {
-	if err := p.ready(); err != ErrDraining {
+	err := p.ready()
+	if err != ErrDraining && !errors.Is(err, ringlimit.ErrPartitioned) {
 		return err
 	}
 	return nil

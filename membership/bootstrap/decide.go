@@ -32,6 +32,9 @@ type Situation struct {
 	SameDisk []membership.NodeID
 	// Begin says that a person wants this node to serve with the counters that are here.
 	Begin bool
+	// SplitWait is the shortest wait if several nodes are missing. They may be serving across a network
+	// partition, and a restart must not shorten the time for which this side leaves their counters alone.
+	SplitWait time.Duration
 }
 
 // Decision says whether the node may serve.
@@ -171,7 +174,7 @@ func (s *Situation) begin(here []Node) Decision {
 	case len(missing) == 1:
 		return s.after(waitForOne, waiting)
 	default:
-		return s.after(waitForSeveral, waiting)
+		return s.after(max(waitForSeveral, s.SplitWait), waiting)
 	}
 }
 
@@ -181,10 +184,12 @@ func (s *Situation) beginNew(here int) Decision {
 	switch {
 	case here >= s.Expect:
 		return serve("all expected nodes are here")
-	case 2*here > s.Expect:
-		return s.after(waitForOne, waiting)
-	default:
+	case 2*here <= s.Expect:
 		return wait(waiting + howToBegin)
+	case here == s.Expect-1:
+		return s.after(waitForOne, waiting)
+	default: // nodes without data directories cannot tell a new cluster from a restart
+		return s.after(max(waitForOne, s.SplitWait), waiting)
 	}
 }
 

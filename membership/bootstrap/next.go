@@ -24,11 +24,26 @@ func (l List) Next(self membership.Member, v membership.View, gone bool) List {
 	if len(owners.Members) == 0 {
 		return l
 	}
+	owners.fillAddresses(l)
 	owners.Count = l.Count
 	if !slices.Equal(names(l), names(owners)) {
 		owners.Count = 1 + highest(l, v)
 	}
 	return owners
+}
+
+// fillAddresses copies missing addresses from an earlier list. A node that starts during a network partition
+// learns only the names of the members on the other side.
+func (l List) fillAddresses(earlier List) {
+	for i, m := range l.Members {
+		if m.Gossip != "" {
+			continue
+		}
+		at := slices.IndexFunc(earlier.Members, func(e Member) bool { return e.ID == m.ID })
+		if at >= 0 {
+			l.Members[i] = earlier.Members[at]
+		}
+	}
 }
 
 // highest returns the highest count that this node has heard of.

@@ -103,9 +103,10 @@ func (d *Driver) AwaitStepDown(ctx context.Context, members []membership.NodeID)
 	return d.until(ctx, func() bool { return !slices.ContainsFunc(members, owns) }) == nil
 }
 
-// AwaitPartitions waits until this node holds all partitions that it owns, or until ctx ends.
+// AwaitPartitions waits until this node holds all partitions that it owns, or until ctx ends. It does not
+// wait for partitions that the split wait holds back.
 func (d *Driver) AwaitPartitions(ctx context.Context) {
-	_ = d.until(ctx, func() bool { return d.core.Acquiring() == 0 })
+	_ = d.until(ctx, func() bool { return d.incoming() == 0 })
 }
 
 // watchStandIn logs when this node begins or ceases to stand in. The caller holds mu.

@@ -12,14 +12,16 @@ import (
 	"github.com/ringlimit/ringlimit/ring"
 )
 
-// Config is what a Driver needs. All fields but Registry and Slept are required. None of its functions
-// may block or call the driver: they are called under its lock.
+// Config is what a Driver needs. Registry, SplitWait, Ignored, MissingChanged and Slept are optional.
+// None of its functions may block or call the driver: they are called under its lock.
 type Config struct {
 	Self     membership.Member // joining
 	Table    *owner.Table
 	Registry transfer.Registry
 	Ring     ring.Params
 	Now      func() int64 // Unix nanoseconds; must never run back
+	// SplitWait is [transfer.Config.SplitWait]. Zero turns the wait off.
+	SplitWait time.Duration
 	// Send takes a message to a node, or loses it.
 	Send func(to membership.NodeID, m transfer.Message)
 	// Dial tries, in the background, whether a node's process refuses
@@ -33,6 +35,8 @@ type Config struct {
 	// Ignored, if not nil, is called at each tick while the other members ignore this node because they
 	// remember a later run under its name. See [Driver.GiveUpName].
 	Ignored func()
+	// MissingChanged is called when [Network.Missing] has changed.
+	MissingChanged func()
 	// Slept says that the machine has stood still, clock and all.
 	Slept    func()
 	Observer Observer
@@ -73,6 +77,7 @@ type Driver struct {
 	standsIn   bool  // as watchStandIn has seen it last
 	complained int64
 	stuck      stuck
+	network    networkWatch
 	changed    chan struct{} // closed after the next event, if somebody watches
 }
 
@@ -86,6 +91,7 @@ func New(cfg Config) *Driver {
 		rings:   rings{builder: ring.NewBuilder(cfg.Ring), most: cfg.Ring.Partitions, log: cfg.Logger},
 		parked:  parking{queues: map[int]*queue{}},
 	}
+	d.network.latest.Store(new(Network))
 	now := cfg.Now()
 	d.core = transfer.New(transfer.Config{
 		Self:       transfer.RecordOf(cfg.Self),
@@ -95,6 +101,7 @@ func New(cfg Config) *Driver {
 		Store:      newStore(d, now),
 		Registry:   cfg.Registry,
 		Chunk:      chunk,
+		SplitWait:  int64(cfg.SplitWait),
 	}, now)
 	return d
 }
@@ -119,6 +126,8 @@ func (d *Driver) Receive(from membership.NodeID, boot membership.BootID, m trans
 func (d *Driver) Members(v membership.View) {
 	d.event(func(now int64) {
 		d.core.Members(now, v)
+		d.network.gossip = v
+		d.network.update(d, now)
 		d.publish(d.core.Ring()) // a member may have another address
 	})
 }
@@ -221,9 +230,11 @@ func (d *Driver) watchFence() {
 		return
 	}
 	d.epoch.Store(epoch)
-	if d.core.Alone() {
+	switch {
+	case d.core.Waiting().Until != 0: // the node resumes nothing yet, and logWait says why
+	case d.core.Alone():
 		d.cfg.Logger.Info("no other nodes remain; this node resumes serving its partitions")
-	} else {
+	default:
 		d.cfg.Logger.Info("the other nodes are answering again; this node is reacquiring its partitions")
 	}
 }

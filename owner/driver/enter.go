@@ -46,10 +46,13 @@ func (d *Driver) begin(ctx context.Context, reached func() bool) error {
 }
 
 // Serve lets this node own partitions, and returns when it holds those it owns.
+// It does not wait for the end of a split wait, or for the repair of a broken link.
 // The error is that of ctx or a *LaterRunError.
 func (d *Driver) Serve(ctx context.Context) error {
 	d.become(membership.Serving)
-	return d.begin(ctx, d.serving)
+	err := d.begin(ctx, func() bool { return d.serving() || d.core.Links().Withdrawn })
+	d.event(func(now int64) { d.network.update(d, now) }) // the caller is about to report that the node is ready
+	return err
 }
 
 // Withdraw is the event that the others cannot reach this node, though it runs: it owns nothing
@@ -65,8 +68,11 @@ func (d *Driver) become(s membership.State) {
 
 // serving says whether this node serves, holds what it owns and may decide.
 func (d *Driver) serving() bool {
-	return d.core.Self().State == membership.Serving && !d.core.Fenced() && d.core.Acquiring() == 0
+	return d.core.Self().State == membership.Serving && !d.core.Fenced() && d.incoming() == 0
 }
+
+// incoming counts the partitions that this node is acquiring, except those that the split wait holds back.
+func (d *Driver) incoming() int { return max(d.core.Acquiring()-d.core.Waiting().Partitions, 0) }
 
 // until waits for a state that events lead to. reached is called under the lock.
 func (d *Driver) until(ctx context.Context, reached func() bool) error {

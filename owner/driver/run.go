@@ -50,6 +50,7 @@ func (d *Driver) tick(slept time.Duration) {
 		d.starved.Store(d.core.Starvation())
 		d.parked.sweep(now)
 		d.stuck.note(d, now)
+		d.network.tick(d, now)
 	})
 }
 

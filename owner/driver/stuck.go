@@ -23,7 +23,7 @@ func (s *stuck) note(d *Driver, now int64) {
 		return
 	}
 	s.look = now + int64(stuckLook)
-	missing := d.core.Acquiring()
+	missing := d.incoming()
 	switch {
 	case missing == 0 || d.core.Fenced():
 		s.since = 0

@@ -69,23 +69,38 @@ function showClients() {
     ["Remaining", "number", c => [`${number(c.remaining)} of ${number(c.limit)}`, charts.bar(c.remaining / c.limit, "warning")]], last]);
 }
 
+function stateOf(node) {
+  if (node.network?.withdrawn) return "withdrawn";
+  if (node.fenced) return "fenced";
+  if (node.waiting) return "joining";
+  return node.network?.wait_seconds && node.state === "serving" ? "waiting" : node.state;
+}
+
+function brokenLinksOf(node) {
+  const {relayed = [], unreachable = []} = node.network ?? {};
+  const members = [...relayed, ...unreachable];
+  return members.length > 0 ? `no link to ${members.join(", ")}` : "";
+}
+
 function showCluster() {
   const healthOf = id => status.problems.find(p => p.severity !== "notice" && p.nodes.includes(id))?.severity ?? "good";
   const card = (id, state, ...lines) => html(`div.node.${healthOf(id)}`,
     html("div", html("b", id), html("span.state", `${signs[healthOf(id)]} ${state}`)), lines.map(line => html("small", line)));
   const gone = new Set(status.problems.flatMap(p => p.nodes).filter(id => !status.nodes.some(n => n.id === id)));
+  const awaited = new Set(status.nodes.flatMap(n => n.network?.waits_for ?? []));
+  const goneCard = id => awaited.has(id) ? card(id, "silent", "its counters have no owner here") : card(id, "lost", "no longer a member");
   const mixed = new Set(status.nodes.map(n => n.version)).size > 1;
   const hasZones = status.nodes.some(n => n.zone);
   const zoneOf = n => n.zone ? `zone ${n.zone}` : hasZones && n.partitions > 0 ? "no zone" : "";
   const compare = new Intl.Collator("en", {numeric: true}).compare;
   const cards = status.nodes.toSorted((a, b) => compare(a.zone ?? "", b.zone ?? "") || compare(a.id, b.id)).map(n => n.silent
     ? card(n.id, "silent", zoneOf(n), n.silent)
-    : card(n.id, n.fenced ? "fenced" : n.waiting ? "joining" : n.state, zoneOf(n),
+    : card(n.id, stateOf(n), zoneOf(n), brokenLinksOf(n),
       `${number((n.latest.allowed + n.latest.denied + n.latest.shadow_denied) / charts.step)} checks/s · ${number(n.counters)} counters`,
       `memory ${Math.round(100 * n.bytes / n.max_bytes)}% · up ${age(n.started, status.time)}`,
       n.leases > 0 ? `${plural(n.leases, "lease")} · ${number((n.latest.leased ?? 0) / charts.step)} checks/s from leases` : "",
       n.holds + n.held > 0 ? `${plural(n.holds, "hold")} · ${n.held} on this node's counters` : "", mixed ? n.version : ""));
-  show("cluster", charts.ring(status.nodes, healthOf), html("div.nodes", [...gone].map(id => card(id, "lost", "no longer a member")), cards));
+  show("cluster", charts.ring(status.nodes, healthOf), html("div.nodes", [...gone].map(goneCard), cards));
 }
 
 function showRegion() {

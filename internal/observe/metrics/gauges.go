@@ -18,6 +18,7 @@ type Node struct {
 	Holds     func() int // of its own requests
 	Reports   Reports
 	Region    func() *status.Region // gives nil if the cluster is no region
+	Network   func() status.Network
 	Members   func() []membership.Member
 	Namesakes func() []membership.Member // other processes that run under this node's name
 	Rules     func() membership.RulesSummary
@@ -46,6 +47,7 @@ func (n *Node) collectors() []prometheus.Collector {
 		secrets{n.Members},
 		zones{n.Members},
 		region{n.Region},
+		network{n.Network},
 		gauge("ringlimit_members", "Cluster members that this node sees, including itself.",
 			func() float64 { return float64(len(n.Members())) }),
 		gauge("ringlimit_members_expected", "Expected number of nodes (the expect setting), or 0 if unset.",

@@ -27,6 +27,7 @@ type findings struct {
 func (s *Survey) problems(c *status.Cluster) []status.Problem {
 	f := &findings{Cluster: c}
 	owners := len(f.nodes(func(n *status.Node) bool { return n.Partitions > 0 }))
+	f.ofNetwork()
 	f.ofMembers(owners, s.Expect)
 	f.ofNodes(owners)
 	f.ofZones()
@@ -85,10 +86,12 @@ func (f *findings) ago(t time.Time) string {
 
 func (f *findings) ofMembers(owners, expect int) {
 	f.at(status.Critical, "No answer from", "Check that the process is running and that its peer port is reachable. Other nodes take over from a dead node within seconds.",
-		func(n *status.Node) bool { return n.Silent != "" && n.State != "draining" })
+		func(n *status.Node) bool { return n.Silent != "" && n.State != "draining" && !f.beyondBrokenLink(n) })
 	var lost []string
 	var last time.Time
 	accounted := f.nodes(func(*status.Node) bool { return true })
+	awaited, _ := f.splitWait()
+	accounted = append(accounted, awaited...)
 	for _, d := range f.Departures {
 		if d.Lost && f.Time.Sub(d.Time) < recently && !slices.Contains(accounted, d.Node) {
 			lost, last = append(lost, d.Node), cmp.Or(last, d.Time)
@@ -97,12 +100,12 @@ func (f *findings) ofMembers(owners, expect int) {
 	}
 	if len(lost) > 0 {
 		f.add(status.Warning, fmt.Sprintf("Lost %s: %s", f.ago(last), listed(lost)),
-			"These nodes crashed or are unreachable. The other nodes continue from replicas. During a network partition, each side may allow the full limit.", lost...)
+			"These nodes crashed or are unreachable. The other nodes continue from replicas. If a network partition outlasts split_wait, each side may allow the full limit.", lost...)
 	}
 	switch {
 	case owners == 0:
 		f.add(status.Critical, "No node owns counters", "Start the missing nodes. If they will not return, run ringlimit begin.")
-	case owners < expect:
+	case owners+len(f.nodes(f.withdrawn)) < expect:
 		f.add(status.Warning, fmt.Sprintf("Only %d of %d nodes are serving", owners, expect), "Start the missing nodes, or lower the expect setting.")
 	}
 	f.at(status.Notice, "Handing off counters before shutdown:", "This takes a few seconds.", func(n *status.Node) bool { return n.State == "draining" })
@@ -119,7 +122,9 @@ func (f *findings) ofNodes(owners int) {
 		func(n *status.Node) bool { return !n.SettleLost.IsZero() && f.Time.Sub(n.SettleLost) < recently })
 	f.ofRuleFiles()
 	f.at(status.Notice, "Counters are moving or have no replica yet on", "This takes a few seconds after a node joins or leaves.",
-		func(n *status.Node) bool { return owners > 1 && n.Acquiring+n.Unguarded > 0 })
+		func(n *status.Node) bool {
+			return owners > 1 && n.Acquiring+n.Unguarded > 0 && n.Network.WaitSeconds == 0
+		})
 	f.differing("The ring differs on", func(n *status.Node) string { return n.Ring })
 	f.differing("The rules differ on", func(n *status.Node) string { return n.Rules })
 	told := map[string]bool{"": true}

@@ -45,6 +45,18 @@ func (f *findings) ofZones() {
 			"If another zone is down, bring its nodes back. If there is no other zone, use each node's host or rack as its zone (zoneFrom: host in the Helm chart).")
 	default:
 		f.ofUnevenZones(severity, sizes)
+		f.ofMajorityZone(severity, sizes, len(owners))
+	}
+}
+
+// ofMajorityZone warns if one of three or more zones has most of the owners. An owner there needs an answer from
+// another zone, so the loss of a minority of the nodes can stop all the others.
+func (f *findings) ofMajorityZone(severity status.Severity, sizes map[string]int, owners int) {
+	for zone, size := range sizes {
+		if len(sizes) >= 3 && 2*size > owners {
+			f.add(severity, fmt.Sprintf("The zone %q has %d of %d owners", zone, size, owners),
+				"If the nodes in the other zones go silent together, on_failure decides every check until split_wait has passed. Run about the same number of nodes in each zone.")
+		}
 	}
 }
 

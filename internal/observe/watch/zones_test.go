@@ -47,7 +47,9 @@ func TestZoneProblems(t *testing.T) {
 		"aaa-":   "warning: No zone is set on n3",
 		"aaa":    `notice: All counters and their replicas are in the zone "a"`,
 		"aaab":   "warning: Uneven zones put up to 3.0 times the usual number of replicas on n3",
-		"aaaabc": "warning: Uneven zones put up to 2.2 times the usual number of replicas on n4, n5",
+		"aaaabc": "warning: Uneven zones put up to 2.2 times the usual number of replicas on n4, n5" + `warning: The zone "a" has 4 of 6 owners`,
+		"aaabc":  `warning: The zone "a" has 3 of 5 owners`,
+		"aabc":   "",
 	} {
 		t.Run(zones, func(t *testing.T) { wantProblems(t, surveyOfZones(t, zones), want) })
 	}

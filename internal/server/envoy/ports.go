@@ -120,7 +120,7 @@ func (m *mode) describe() (host string, serves bool, err error) {
 		return "", false, server.ErrJoining
 	}
 	host, _, err = net.SplitHostPort(n.GossipAddr())
-	return host, n.Serving() == nil, err
+	return host, m.parts.Node.Joined() == nil, err
 }
 
 // registerMetrics falls back to the default mapping if the file is missing or wrong: limits matter more than
@@ -167,7 +167,7 @@ func (m *mode) httpHandler(service *envoyfront.Service) http.Handler {
 	mux.HandleFunc("/healthcheck", func(w http.ResponseWriter, r *http.Request) {
 		err := m.server.Ready()
 		if err == nil && r.URL.Query().Has("serving") {
-			err = m.parts.Node.Serving()
+			err = m.parts.Node.Joined()
 		}
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)

@@ -22,7 +22,7 @@ var ordinary = map[string]string{
 	"fetch":           "POST /v1/check HTTP/1.1\r\nhost: x\r\nconnection: keep-alive\r\ncontent-type: application/json\r\naccept-language: *\r\ncontent-length: 2\r\n\r\n{}",
 	"Java":            "POST /v1/check HTTP/1.1\r\nConnection: Upgrade, HTTP2-Settings\r\nContent-Length: 2\r\nHost: x\r\nHTTP2-Settings: AAEAAEAA\r\nUpgrade: h2c\r\n\r\n{}",
 	"SDK":             "POST /v1/settle HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer t\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}",
-	"SDK probe":       "GET /readyz?serving HTTP/1.1\r\nHost: x\r\n\r\n",
+	"SDK probe":       "GET /readyz?serving=joined HTTP/1.1\r\nHost: x\r\n\r\n",
 	"nginx":           "HEAD /v1/authorize?deny_status=429 HTTP/1.1\r\nX-Forwarded-For: 10.0.0.1\r\nX-Original-URI: /a?b\r\nHost: ringlimit\r\nCookie: a=1\r\nCookie: b=2\r\nPragma: no-cache\r\n\r\n",
 	"nginx defaults":  "GET /v1/authorize HTTP/1.0\r\nHost: ringlimit\r\nConnection: close\r\n\r\n",
 	"Envoy":           "DELETE /v1/authorize/a%2Fb//../c?d=e HTTP/1.1\r\nhost: x\r\ncontent-length: 0\r\nx-api-key: k\r\nx-envoy-internal: true\r\n\r\n",

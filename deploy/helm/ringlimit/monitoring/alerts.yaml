@@ -51,6 +51,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has stopped deciding checks"
           runbook: "The node stalled or cannot reach any other node. Remove its CPU limit and check its network."
+      - alert: RinglimitSplitWait
+        expr: max_over_time(ringlimit_split_wait_seconds[2m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} lost several members at once, which may be a network partition"
+          runbook: "Run ringlimit status to see the silent members. Repair the network before split_wait has passed. If the members are down, run ringlimit begin."
+      - alert: RinglimitBrokenLink
+        expr: ringlimit_broken_links > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has a broken link ({{ $labels.kind }}) to a running member"
+          runbook: "Run ringlimit status to see the link. Check firewalls, routes and the MTU between the two nodes."
       - alert: RinglimitNoReplicas
         expr: ringlimit_partitions_unguarded > 0 and ringlimit_members_owning > 1
         for: 5m

@@ -1,7 +1,7 @@
 {{- $name := include "ringlimit.name" . }}
 {{- $region := include "ringlimit.region" . }}
 {{- $zoneFrom := .Values.zoneFrom | default "auto" }}
-{{- $readiness := empty .Values.readyWithoutQuorum | ternary "/readyz?serving" "/readyz" }}
+{{- $readiness := empty .Values.readyWithoutQuorum | ternary "/readyz?serving=joined" "/readyz" }}
 {{- $scheme := empty .Values.tlsSecret | ternary "HTTP" "HTTPS" -}}
 apiVersion: apps/v1
 kind: StatefulSet # pods keep their names, and so their counters

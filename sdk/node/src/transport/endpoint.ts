@@ -114,7 +114,7 @@ export class Endpoint {
       return;
     }
     this.#nextProbe = now + probeIntervalMs;
-    const message = `GET /readyz?serving HTTP/1.1\r\n${this.#headers}\r\n`;
+    const message = `GET /readyz?serving=joined HTTP/1.1\r\n${this.#headers}\r\n`;
     this.#send(this.#connection(probeTimeoutMs), message, probeTimeoutMs).then(
       (response) => (this.healthy = response.status === 200 && !response.closes),
       () => (this.healthy = false),
