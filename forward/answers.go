@@ -253,7 +253,7 @@ func (r *round) verdict(k int) (*limit.Verdict, error) {
 	if result.Err != nil {
 		r.awaitLooks()
 		failed, reportable := r.toReport(k)
-		v, err := r.router.fail(r.began, c, r.states[k].node, result.Err)
+		v, err := r.onFailure(k)
 		if err != nil {
 			return nil, err
 		}

@@ -37,6 +37,17 @@ var (
 	ErrNoOwner = errors.New("no node owns counters")
 )
 
+// errUnowned means that the counter's next owner is waiting for a network partition to end. The check was not counted,
+// and a search would find no other node.
+var errUnowned error = unowned{}
+
+type unowned struct{}
+
+func (unowned) Error() string {
+	return "the counter has no owner while the cluster waits for silent members"
+}
+func (unowned) Unwrap() error { return ErrNoOwner }
+
 // uncounted says whether nobody has counted the call, and somebody else may hold
 // its counter, or the same node a moment later.
 func uncounted(err error) bool {

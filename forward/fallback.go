@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/copies"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -15,12 +16,10 @@ const DefaultFallbackCapacity = 10_000
 // maxShares bounds how many rules' shares are kept.
 const maxShares = 1 << 10
 
-// fallback answers by on_failure. For on_failure: local each of n nodes counts
-// by itself against an n-th of the limit, and against an n-th of what the
-// backends can bear: with the owners gone, keys may be spread over all nodes.
-// A limit that is known to be used up gets no share: known from this node's replica,
-// from a denial that it has seen, or from a look at the standby. The fallback's counters live on between
-// outages: an owner that comes and goes must not give out a fresh share each time.
+// fallback answers by on_failure if no copy of the counter decides. For on_failure: local, each of n nodes then
+// allows an n-th of the limit, unless it knows that the limit is used up. Each node also has an n-th of the
+// capacity, which bounds all that local allows. The shares live on between outages, because an owner that
+// comes and goes must not cause a fresh share each time.
 type fallback struct {
 	known    Known
 	usedUp   *usedUp
@@ -85,6 +84,23 @@ func (f *fallback) local(now int64, c *owner.Call, n int) limit.Verdict {
 	return v
 }
 
+// withinCapacity returns the verdict of the copies, or a denial if the node's capacity is used up.
+func (f *fallback) withinCapacity(now int64, c *owner.Call, v limit.Verdict, n int) limit.Verdict {
+	if v.Allowed && c.Mode == limit.Take {
+		wait := f.admit(now, n)
+		if wait > 0 {
+			v = limit.Verdict{Limit: v.Limit, Remaining: min(v.Limit, v.Remaining+c.Cost), RetryAfter: wait, ResetAfter: v.ResetAfter}
+		}
+	}
+	v.Source = limit.SourceFallback
+	return v
+}
+
+// limitShare keeps the node's share of a counter from exceeding what remains by the copies.
+func (f *fallback) limitShare(now int64, c *owner.Call, remaining int64, n int) {
+	copies.LimitShare(f.table, now, c, f.share(now, c.Rule, n), remaining)
+}
+
 // giveBack denies what the counter has admitted and the node has no capacity
 // for.
 func (f *fallback) giveBack(now int64, c *owner.Call, wait time.Duration) limit.Verdict {
@@ -104,6 +120,10 @@ func (f *fallback) refund(now, taken int64, c *owner.Call) {
 	c.Mode, c.Age = limit.Refund, time.Duration(now-taken)
 	var v limit.Verdict
 	_ = f.table.Decide(now, c, &v) // the counter exists, so there is no error
+}
+
+// refundCapacity undoes admit.
+func (f *fallback) refundCapacity(now int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.level, _ = f.bucket.Refund(f.level, now, 1)
@@ -148,7 +168,7 @@ func (f *fallback) share(now int64, whole *limit.Rule, n int) *limit.Rule {
 		if len(f.shares) == maxShares {
 			clear(f.shares)
 		}
-		share = whole.Share(n)
+		share = copies.Share(whole, n)
 		f.shares[whole.ID()] = share
 	}
 	return share

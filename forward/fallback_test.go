@@ -78,13 +78,14 @@ func TestOnFailureAllowAndDeny(t *testing.T) {
 	}
 }
 
-// A share under one admits nothing, and that is not the request's fault; a cost
-// that the rule itself could never admit is.
+// A share is at least one unit. A cost above the share is not the request's fault, but a cost above the limit is.
 func TestFallbackShareTooSmall(t *testing.T) {
 	f := cutOff(t, nil)
 	name := f.nameOf(t, other)
-	if v := f.take(t, name, tokens(t, 3), 1); v.Allowed || v.Reason != limit.Unavailable {
-		t.Errorf("3 among 4: %+v", v)
+	for _, want := range []bool{true, false} {
+		if v := f.take(t, name, tokens(t, 3), 1); v.Allowed != want {
+			t.Errorf("3 among 4: %+v", v)
+		}
 	}
 	if v := f.take(t, name, tokens(t, 100), 26); v.Allowed || v.Reason != limit.Unavailable {
 		t.Errorf("26 of 100 among 4: %+v", v)

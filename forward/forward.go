@@ -5,7 +5,7 @@
 //	ours       decided here
 //	not ours   a lease, the deny cache, then the owner, one hop away
 //	elsewhere  while a counter changes hands: a hint is followed, then the search begins anew
-//	otherwise  the rule's on_failure: this node's share of the limit, allow, deny
+//	otherwise  the rule's on_failure: the counter's copies or this node's share, allow, deny
 //	several    all or none: in one step at each owner, with refunds between them
 //	many       independent of each other: one hand-over to each owner
 //
@@ -20,8 +20,10 @@
 //	round               each owner is handed its calls
 //	answers             the answers are waited for
 //	search              what nobody has counted is asked anew
-//	usedup, look        what on_failure knows about a counter: earlier denials, and the standby's replica
-//	fallback, refunds   on_failure, and what a refused request had taken
+//	usedup, look        what on_failure knows about a counter: earlier denials, and its copies
+//	inquiry, onfailure  the answers of the copies, and the decision
+//	corrections         tallies learn what became of a request
+//	fallback, refunds   shares, and what a refused request had taken
 //	reports             what on_failure allows is passed on, to be counted later
 //	overlimit           on_failure: allow does not free a client whose flood makes answers late
 //	recall              denials that an overloaded node can give without asking

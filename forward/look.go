@@ -1,29 +1,43 @@
 package forward
 
 import (
-	"time"
+	"errors"
+	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// A look asks the standby whether its replica of a counter denies a call. A round sends looks when half
-// of its time has passed without an answer, or as soon as the owner cannot be asked. A look charges
-// nothing, and only a denial is used, so the standby never decides beside the owner. The denial goes
-// into usedUp, where on_failure: local finds it.
-
-// takeoverTime is for how long after a change of the ring a look also goes to the owner. A new owner usually
-// has the replica, but makes checks wait until it has taken the counters over.
-const takeoverTime = 5 * time.Second
+// A look asks a node whether its copy of a counter allows a call, for on_failure: local. If so, the node adds the cost
+// to the tally beside its copy. A round sends looks when half of its time has passed without an answer, or as soon as
+// the owner cannot be asked. DESIGN.md has an example.
 
 // looks are those of one round.
 type looks struct {
-	inbox   *batch.Inbox // not the round's, which must be empty when the owners have answered
-	sent    []owner.Call // by their index in the inbox
-	awaited int
-	covered map[int]bool // the round's calls that need no further look
-	failed  []int        // independent calls whose answers by on_failure wait for the looks
+	inbox     *batch.Inbox // not the round's, which must be empty when the owners have answered
+	sent      []*probe     // by their index in the inbox
+	awaited   int
+	inquiries map[int]*inquiry // by the round's call; nil for a call that needs no looks
+	failed    []int            // independent calls whose answers by on_failure wait for the looks
+}
+
+// covers reports whether the k-th call needs no further looks. l may be nil.
+func (l *looks) covers(k int) bool {
+	if l == nil {
+		return false
+	}
+	_, covered := l.inquiries[k]
+	return covered
+}
+
+// inquiry returns the looks for the k-th call, or nil if there are none.
+func (r *round) inquiry(k int) *inquiry {
+	if r.looks == nil {
+		return nil
+	}
+	return r.looks.inquiries[k]
 }
 
 // halfway is when a round that still waits sends its looks.
@@ -45,7 +59,11 @@ func (r *round) lookIfSlow() {
 // lookAfterFailure sends a look for a call whose owner has failed. It includes the other calls for that
 // owner, so that they do not wait for their looks one after another.
 func (r *round) lookAfterFailure(failed int) {
-	if r.looks != nil && r.looks.covered[failed] {
+	if r.looks.covers(failed) {
+		return
+	}
+	if errors.Is(r.results[failed].Err, errUnowned) { // the node may well decide its other partitions
+		r.look(failed)
 		return
 	}
 	for k := range r.states {
@@ -58,42 +76,96 @@ func (r *round) lookAfterFailure(failed int) {
 
 // look sends the looks for one call, if they can make a difference.
 func (r *round) look(k int) {
+	if r.looks.covers(k) {
+		return
+	}
 	if r.looks == nil {
-		r.looks = &looks{inbox: batch.NewInbox(), covered: map[int]bool{}}
+		r.looks = &looks{inbox: batch.NewInbox(), inquiries: map[int]*inquiry{}}
 	}
-	if r.looks.covered[k] {
-		return
-	}
-	r.looks.covered[k] = true
 	c := &r.calls[k]
-	t := r.router.routes.Load()
-	if r.now >= r.deadline || len(t.peers) == 0 || !wantsLook(c) || r.router.fallback.knownToDeny(r.now, c, new(limit.Verdict)) {
+	if !wantsLook(c) || localonly.Is(r.ctx) {
+		r.looks.inquiries[k] = nil
 		return
 	}
-	r.sendLook(c, t, t.ring.Standby(c.Partition))
-	if r.now-t.changed < int64(takeoverTime) {
-		r.sendLook(c, t, t.ring.Owner(c.Partition))
+	q := newInquiry(c, r.now)
+	r.looks.inquiries[k] = q
+	t := r.router.routes.Load()
+	var denial limit.Verdict
+	switch {
+	case k < len(r.results) && r.results[k].Taken: // this node has counted the call
+		r.lookHere(q, t, owner.TallyPeek)
+	case r.router.fallback.knownToDeny(r.now, c, &denial):
+		q.opinion.Add(&denial, false)
+	default:
+		r.lookHere(q, t, q.look.Step)
+		if !q.opinion.Denies() && r.now < r.deadline && len(t.peers) > 0 {
+			r.lookAtPeers(k, q, t)
+		}
 	}
 }
 
-// wantsLook reports whether a denial by a replica would change the answer of on_failure.
+// hasCopies reports whether on_failure decides a rule's checks from copies of its counters.
+func hasCopies(rule *limit.Rule) bool { return rule.OnFailure == limit.FailLocal && rule.Slack() >= 0 }
+
+// wantsLook reports whether a copy could change the answer of on_failure.
 func wantsLook(c *owner.Call) bool {
 	checks := c.Mode == limit.Take || c.Mode == limit.Peek
-	replicated := c.Rule.Slack() >= 0 && c.Rule.Algorithm != limit.Concurrency
-	return checks && replicated && c.Rule.OnFailure == limit.FailLocal && c.Hold.Kind != limit.Resumed
+	return checks && hasCopies(c.Rule) && c.Hold.Kind != limit.Resumed
 }
 
-func (r *round) sendLook(c *owner.Call, t *routes, to int) {
-	if to == none || t.peers[to] == nil { // this node has consulted its own replica already
+func (r *round) lookHere(q *inquiry, t *routes, step owner.TallyStep) {
+	table := r.router.cfg.Copies
+	if table == nil || t.ring == nil {
 		return
 	}
-	look := owner.Call{ID: c.ID, Partition: c.Partition, Look: true}
-	look.Charge = limit.Charge{Counter: c.Counter, Rule: c.Rule, Cost: c.Least(), Mode: limit.Peek, Window: c.Window}
+	p, look := q.newProbe(copyNode{node: t.id}, step)
+	var v limit.Verdict
+	err := table.Decide(r.now, &look, &v)
+	p.take(&v, err)
+}
+
+func (r *round) lookAtPeers(k int, q *inquiry, t *routes) {
+	awaited := k >= len(r.states) || r.states[k].awaited // askOwner keeps no state
+	var err error
+	if !awaited {
+		err = r.results[k].Err
+	}
+	nodes := t.history.Nodes(q.look.Partition, r.now, errors.Is(err, errUnowned))
+	for _, i := range nodes {
+		r.sendLook(q, t.copyNode(i), q.look.Step)
+	}
+	ownerIndex := t.ring.Owner(q.look.Partition)
+	switch {
+	case slices.Contains(nodes, ownerIndex):
+	case awaited:
+		// The owner may count the call itself. If it is only waiting for its replica, its answer to the look
+		// brings along the news that the call is counted.
+		r.sendLook(q, t.copyNode(ownerIndex), owner.TallyPeek)
+	case err == nil || uncounted(err): // the owner does not decide, but may have a copy
+		r.sendLook(q, t.copyNode(ownerIndex), q.look.Step)
+	}
+}
+
+func (r *round) sendLook(q *inquiry, to copyNode, step owner.TallyStep) {
+	if to.peer == nil { // this node has consulted its own copy already
+		return
+	}
 	l := r.looks
-	index := len(l.sent)
-	l.sent = append(l.sent, look)
+	p, look := q.newProbe(to, step)
+	l.sent = append(l.sent, p)
 	l.awaited++
-	t.peers[to].Ask(l.sent[index:], true, r.deadline, l.inbox, index)
+	to.peer.Ask([]owner.Call{look}, true, r.deadline, l.inbox, len(l.sent)-1)
+}
+
+// concludeLooks is called when all calls of the round have been answered.
+func (r *round) concludeLooks() {
+	router := r.router
+	for _, q := range r.looks.inquiries {
+		if q != nil && q.limitsShare() {
+			router.fallback.limitShare(r.now, &q.look, q.opinion.Verdict.Remaining, router.sharers())
+		}
+	}
+	router.corrections.conclude(r.looks)
 }
 
 // putOff reports whether the answer to an independent call has to wait for looks. answerPutOff gives it
@@ -126,8 +198,10 @@ func (r *round) awaitLooks() {
 		now := r.router.cfg.Now()
 		for _, answer := range l.inbox.Take(nil) {
 			l.awaited--
-			if answer.Err == nil {
-				r.router.usedUp.add(r.began, now, &l.sent[answer.Index], &answer.Verdict)
+			p := l.sent[answer.Index]
+			copyDenies := p.take(&answer.Verdict, answer.Err)
+			if copyDenies {
+				r.router.usedUp.add(r.began, now, &p.inquiry.look, &answer.Verdict)
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/copies"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -37,7 +38,7 @@ func TestLookAfterAFailureHoldsUpNoOtherCall(t *testing.T) {
 			third: slowPeer{40 * time.Millisecond, batch.Answer{Verdict: limit.Verdict{Limit: 10, RetryAfter: time.Hour}}},
 			"d":   slowPeer{time.Millisecond, batch.Answer{Verdict: limit.Verdict{Allowed: true}}},
 		})
-		time.Sleep(takeoverTime)
+		time.Sleep(copies.TakeoverTime)
 		calls := []owner.Call{
 			unitOf(f.nameWithStandby(t, other, third), daily(t, 10)),
 			unitOf(f.nameOf(t, "d"), daily(t, 10)),

@@ -94,6 +94,7 @@ func (r *Router) refundUnreported(now int64, c *owner.Call, v *limit.Verdict) bo
 	if r.cfg.Reports == nil || isReset || !r.cfg.Reports.Cancel(c) {
 		return false
 	}
+	r.corrections.refund(now, c)
 	*v = r.fallback.refundShare(now, *c, r.sharers())
 	v.Rule = c.Rule
 	return true

@@ -178,7 +178,7 @@ func (q *request) settleRefunds() error {
 		c, result := &q.calls[k], &q.results[k]
 		q.router.forget(c.ID) // after an error too: it may have been given back
 		if result.Err != nil {
-			_, err := q.router.fail(q.began, c, q.states[k].node, result.Err)
+			_, err := q.onFailure(k)
 			lost = append(lost, err)
 		}
 	}
@@ -202,7 +202,7 @@ func (q *request) fallBack() {
 		}
 		q.states[k].charged = result.Taken
 		onFailure := c.Rule.OnFailure
-		v, _ := q.router.fail(q.began, c, q.states[k].node, result.Err)
+		v, _ := q.onFailure(k)
 		*result = owner.Result{Verdict: v, Taken: v.Allowed && c.Mode == limit.Take && onFailure == limit.FailLocal}
 		refused = refused || !v.Allowed && !c.Shadow
 	}
@@ -227,7 +227,7 @@ func (q *request) giveBack() {
 			v.ResetAfter = 0
 		}
 		if v.Source == limit.SourceFallback {
-			q.router.fallback.refund(q.router.cfg.Now(), q.began, c)
+			q.undoFallback(k)
 			continue
 		}
 		q.router.refunds.send(c, q.began)

@@ -15,6 +15,10 @@ func (r *Router) Forget(ids []owner.ID) {
 		r.usedUp.forget(now, id)
 		r.overLimit.forget(now, id)
 		r.fallback.reset(now, id)
+		if r.cfg.Copies != nil {
+			partition, _ := r.routes.Load().locate(id.Hi)
+			owner.TalliesOf(r.cfg.Copies).Forget(partition, id)
+		}
 	}
 }
 

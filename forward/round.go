@@ -90,6 +90,9 @@ func (r *round) begin(ctx context.Context, router *Router, now int64, t *routes)
 
 // release lets go of what is the caller's. What counts calls is 0 when none is open.
 func (r *round) release() {
+	if r.looks != nil {
+		r.concludeLooks()
+	}
 	clear(r.calls)
 	clear(r.results)
 	r.owners, r.calls, r.results, r.states = r.owners[:0], r.calls[:0], r.results[:0], r.states[:0]

@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"github.com/ringlimit/ringlimit/internal/copies"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -19,6 +20,7 @@ type routes struct {
 	peer    func(membership.NodeID) Peer
 	changed int64 // when the ring was published
 	empty   int64 // since when nobody has owned anything; 0: somebody does
+	history copies.History
 }
 
 func newRoutes(rg *ring.Ring, self membership.NodeID, peer func(membership.NodeID) Peer) *routes {

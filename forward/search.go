@@ -56,7 +56,11 @@ func (r *round) lookElsewhere(k int, why error) bool {
 	if elsewhere != nil && !s.here && elsewhere.Ring != s.routes.ring.Fingerprint() {
 		r.router.cfg.Observer.RingMismatch()
 	}
-	hinted := elsewhere != nil && !s.hinted && elsewhere.Hint != "" && elsewhere.Hint != s.node
+	if elsewhere != nil && elsewhere.Hint == s.node { // see transfer.NotMine
+		r.results[k].Err = errUnowned
+		return false
+	}
+	hinted := elsewhere != nil && !s.hinted && elsewhere.Hint != ""
 	unchanged := r.router.routes.Load() == s.routes
 	if !hinted && unchanged {
 		at += int64(lookAgain)

@@ -213,15 +213,16 @@ func TestOneHintALook(t *testing.T) {
 	})
 }
 
-// A node that hints at itself is not asked twice in one look.
-func TestHintAtTheAnswererIsNone(t *testing.T) {
+// A node that hints at itself says that the counter has no owner.
+func TestAnUnownedCounterFallsBackAtOnce(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, nil)
 		var asked atomic.Int32
 		f.publish(t, map[membership.NodeID]Peer{other: failing(&transfer.NotMine{Hint: other}, &asked)})
+		began := time.Now()
 		f.take(t, f.nameOf(t, other), tokens(t, 10), 1)
-		if asked.Load() != 10 {
-			t.Errorf("asked %d times", asked.Load())
+		if asked.Load() != 1 || time.Since(began) > 0 || f.witness.counts()["no_owner"] != 1 {
+			t.Errorf("asked %d times in %v: %s", asked.Load(), time.Since(began), f.witness.told())
 		}
 	})
 }

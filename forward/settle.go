@@ -27,7 +27,8 @@ func (r *Router) Settle(c owner.Call, fallback bool, answers *batch.Inbox) (ackn
 		r.forgetInUse(now, call)
 		t.peers[to].Ask(q.calls, false, deadline, answers, int(c.Hold.Serial))
 	}
-	if fallback {
+	onlyTallied := r.corrections.settle(now, call)
+	if fallback && !onlyTallied {
 		r.fallback.settle(now, call, r.sharers())
 	}
 	return acknowledged

@@ -149,7 +149,7 @@ func TestViewOfALostOwner(t *testing.T) {
 		lost := unit(k.named(t, other, 2), withFailure(hourly(t, limit.FixedWindow, 90), limit.FailLocal))
 		for range 50 {
 			v := k.takeAll(t, full, lost)
-			if v[0].Allowed || !v[1].Allowed || v[1].Source != limit.SourceFallback || v[1].Remaining != 30 || v[1].Rule != lost.Rule {
+			if v[0].Allowed || !v[1].Allowed || v[1].Source != limit.SourceFallback || v[1].Remaining != 90 || v[1].Rule != lost.Rule {
 				t.Fatalf("%+v", v)
 			}
 			time.Sleep(10 * time.Millisecond)

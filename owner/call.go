@@ -19,9 +19,11 @@ type Call struct {
 	Joined bool
 	// Shadow says that a refusal of this call does not refuse its group.
 	Shadow bool
-	// Look says that a node which does not hold the counter answers this Peek at once: with a denial if
-	// its replica denies, and otherwise with ErrNotHolder.
+	// Look says that this Peek is for on_failure: local. A table answers it at once and in any phase, from its copy of
+	// the counter and the tally beside the copy. The error is ErrNotHolder if the table cannot tell.
 	Look bool
+	// Step says what a Look does to the tally.
+	Step TallyStep
 	// FailsClosed says that the caller denies the request if no answer comes in time. The Rule cannot say so, because
 	// its OnFailure is not sent to the owner.
 	FailsClosed bool

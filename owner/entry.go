@@ -29,7 +29,7 @@ type Entry struct {
 func (e *Entry) Age(exported, now int64) bool {
 	state := e.Rule.Receive(e.State, exported)
 	mark := e.Mark.Receive(exported)
-	if e.Rule.FreshAt(state) <= now && mark.Gone(now) {
+	if e.Rule.FreshAt(state) <= now && mark.Gone(now) && e.Tallied == 0 {
 		return false
 	}
 	e.State, e.Mark = e.Rule.Ship(state, now), mark.Shift(-now)

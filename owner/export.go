@@ -72,7 +72,7 @@ func (t *Table) ExportThese(p int, now int64, ids []ID) (entries []Entry) {
 	return entries
 }
 
-// export copies out one counter, unless it equals a fresh one and has no mark.
+// export copies out one counter, unless it equals a fresh one and has no mark or tally.
 func (t *Table) export(p *partition, now int64, seg *segment, s *slot) (e Entry, used bool) {
 	held, rule := t.lent(p, s, now), t.rules.at(s.rule.number())
 	state := p.state(s, rule)
@@ -80,12 +80,14 @@ func (t *Table) export(p *partition, now int64, seg *segment, s *slot) (e Entry,
 		state = withHeld(rule, state, now, held)
 	}
 	mark := p.mark(s.id, now)
-	if rule.FreshAt(state) <= now && mark.Gone(now) {
+	tallied := TalliesOf(t).unreported(p, now, s.id)
+	if rule.FreshAt(state) <= now && mark.Gone(now) && tallied == 0 {
 		return Entry{}, false
 	}
 	e = Entry{ID: s.id, Name: seg.names.at(s.name), Rule: rule, Held: held, Mark: mark.Shift(-now), Origin: p.origin(s)}
 	e.State = rule.Ship(state, now)
 	e.Reports = p.exportReports(now, s.id)
+	e.Tallied = tallied
 	return e, true
 }
 
@@ -93,7 +95,7 @@ func (t *Table) export(p *partition, now int64, seg *segment, s *slot) (e Entry,
 // by the receiver's clock.
 func (t *Table) exportWithEnded(p *partition, now int64, seg *segment, s *slot) (e Entry, used bool) {
 	e, used = t.export(p, now, seg, s)
-	if e.Held > 0 { // the lent units have opened the next window
+	if e.Held > 0 || e.Tallied > 0 { // these units have opened the next window
 		return e, used
 	}
 	rule := t.rules.at(s.rule.number())

@@ -17,6 +17,7 @@ func (t *Table) Detach() *Former {
 	for i := range t.partitions {
 		from, to := &t.partitions[i], &former.partitions[i]
 		from.mu.Lock()
+		TalliesOf(t).changePhase(from, None)
 		to.phase, from.phase = from.phase, None
 		to.marks, from.marks = from.marks, nil
 		to.tombstoneBytes, from.tombstoneBytes = from.tombstoneBytes, 0

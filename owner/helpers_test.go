@@ -100,6 +100,9 @@ func check(t fataler, tab *Table) {
 		}
 		checkLogs(t, tab, p)
 		bytes += p.bytes() + markBytes*int64(len(p.marks)) + pastLoanBytes*int64(len(p.pastLoans))
+		for _, y := range p.tallies {
+			bytes += y.bytes()
+		}
 		for _, reports := range p.reports.byCounter {
 			bytes += countedReportBytes * int64(len(reports))
 		}

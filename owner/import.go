@@ -113,12 +113,15 @@ func (t *Table) importBatch(p *partition, now int64, batch []Entry, skip func(ID
 		return false
 	}
 	now = max(now, p.floor)
+	p.importedAt = now
 	for i := range batch {
 		if skip != nil && skip(batch[i].ID) {
 			continue
 		}
 		if err := t.receive(p, now, &batch[i]); err != nil {
 			refuse(i, err)
+		} else if batch[i].Tallied > 0 {
+			TalliesOf(t).inherit(p, now, &batch[i])
 		}
 	}
 	return true
@@ -147,7 +150,9 @@ func (t *Table) receive(p *partition, now int64, e *Entry) error {
 		return ErrFull // of names: a slot could not point at this one
 	}
 	for _, report := range e.Reports {
-		p.reports.add(&t.memory, now, e.ID, report)
+		if p.reports.add(&t.memory, now, e.ID, report) {
+			TalliesOf(t).confirm(p, e.ID, report.Cost)
+		}
 	}
 	known := held
 	if e.Held > 0 {

@@ -93,7 +93,7 @@ func (t *Table) renew(p *partition, s *slot, now int64, c *Call, r *borrow.Reque
 		t.carry(p, s, now, c.Rule) // no check of this region may come to do it
 	}
 	if t.rules.at(s.rule.number()).ID() == c.Rule.ID() { // else it might not fit when it is spent
-		l.right += ls.more(l, c.Rule, r, v.Remaining)
+		l.right += ls.more(l, c.Rule, r, max(0, v.Remaining-TalliesOf(t).unreported(p, now, c.ID)))
 	}
 	t.noteLoans(p, c.ID, c.Rule, now, ls.held())
 	l.setClaim(now, c.Rule, r)

@@ -7,6 +7,8 @@ type memory struct {
 	max  int64
 	used atomic.Int64
 	held atomic.Int64 // the part of used that holds take
+
+	tallied atomic.Int64 // the part of used that tallies take
 }
 
 // reserve takes n bytes, unless that would exceed the bound, for a counter that

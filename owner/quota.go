@@ -123,7 +123,7 @@ func (t *Table) noteSpending(p *partition, s *slot, now, before int64) {
 // A Peek counts once the share is passed. Nodes peek for a request that another limit denies, and cache the denial,
 // so the owner may never get the next request.
 func (t *Table) noteDenial(p *partition, now int64, c *Call, v *limit.Verdict) {
-	if v.Reason != limit.NoReason || !t.watches(c.Rule) {
+	if c.Look || v.Reason != limit.NoReason || !t.watches(c.Rule) {
 		return
 	}
 	at, found := p.find(c.ID)

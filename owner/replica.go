@@ -14,6 +14,11 @@ func (t *Table) Refuses(now int64, c *Call, v *limit.Verdict) bool {
 	p := &t.partitions[c.Partition]
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	return copyRefuses(t, p, now, c, v)
+}
+
+// copyRefuses is Refuses for a caller that has locked the partition.
+func copyRefuses(t *Table, p *partition, now int64, c *Call, v *limit.Verdict) bool {
 	at, found := p.find(c.ID)
 	if !found {
 		return false

@@ -157,7 +157,7 @@ func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
 		t.dropMark(p, at)
 	}
 	t.expirePastLoans(p, s.id, now)
-	if !t.isFresh(p, s, now) || t.keepsEnded(p, s, now) {
+	if TalliesOf(t).has(p, now, s.id) || !t.isFresh(p, s, now) || t.keepsEnded(p, s, now) {
 		return false
 	}
 	t.drop(p, at)
@@ -186,6 +186,7 @@ func (t *Table) drop(p *partition, at place) {
 	t.dropMark(p, at)
 	t.dropPastLoans(p, s.id)
 	p.reports.set(&t.memory, s.id, nil)
+	TalliesOf(t).drop(p, s.id)
 	t.memory.add(-p.freeLog(logOf(s, t.rules.at(s.rule.number()))))
 	at.seg.names.drop(s.name)
 	t.rules.release(s.rule.number())

@@ -111,6 +111,7 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	var stamps logs
 	pt := &t.partitions[p]
 	pt.mu.Lock()
+	TalliesOf(t).changePhase(pt, ph)
 	switch {
 	case pt.phase == Released && ph == Acquiring: // another node may have made refunds since
 		pt.clearFlags(firsthand | handedOff)

@@ -244,7 +244,11 @@ func (d *frameDecider) add(r *record) error {
 	c.ID, c.Partition, c.Joined, c.Shadow = id, d.cfg.Partition(id.Hi), r.joined, r.shadow
 	c.Counter, c.Rule, c.Cost, c.Mode, c.Age = r.name, rule, r.cost, r.mode, r.age
 	c.Hold, c.Window = r.hold, r.window
-	c.Look = r.isLook()
+	if r.isLook() {
+		c.Look = true
+		c.Step = owner.TallyStep(r.age & stepMask)
+		c.Age = r.age &^ stepMask
+	}
 	if r.failsClosed() {
 		c.FailsClosed, c.Age = true, 0
 	}

@@ -69,7 +69,7 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 	}
 	// The age of a Refund, which is not joined, does not grow while it waits for a stream. With too
 	// small a one the owner would give back too much.
-	if r.age > 0 && !r.failsClosed() && c.calls.State() != batch.Up {
+	if r.age > 0 && !r.failsClosed() && !r.isLook() && c.calls.State() != batch.Up {
 		return forward.ErrAbsent
 	}
 	if err := e.Reserve(len(calls), size); err != nil {
@@ -96,6 +96,9 @@ func (r *record) describe(calls []owner.Call, i int, rules bool) {
 	r.window = c.Window
 	if c.FailsClosed && c.Mode == limit.Take {
 		r.age = failsClosedAge
+	}
+	if c.Look {
+		r.age = c.Age&^stepMask | time.Duration(c.Step)
 	}
 	if rules {
 		r.body = rule.Encode()

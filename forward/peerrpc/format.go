@@ -68,8 +68,11 @@ func (r *record) valid() bool {
 	return r.mode <= limit.Settle && r.cost >= least && r.cost <= limit.MaxCost && len(r.name) > 0
 }
 
-// isLook says whether the record asks for a denial by the receiver's replica; see owner.Call.
+// isLook says whether the record is for the receiver's copy of the counter; see owner.Call.
 func (r *record) isLook() bool { return r.shadow && r.mode == limit.Peek }
+
+// stepMask selects the bits of a look's age that carry its owner.TallyStep. Version 0.4.0 ignores the age of a Peek.
+const stepMask = 0b111
 
 // failsClosedAge is the age of a Take whose caller fails closed; see owner.Call. The first byte has no bit left
 // for this, and version 0.4.0 ignores the age of a Take.

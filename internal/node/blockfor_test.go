@@ -162,9 +162,9 @@ tiers:
 		time.Sleep(6 * time.Second) // until the deny cache has forgotten
 		m.isolate(2)
 		defer m.heal(2)
-		for _, allowed := range []bool{true, false, false} { // a third of the limit
+		for _, allowed := range []bool{true, true, true, false, false} {
 			if v := check(t, nodes[0], shared); v.Allowed != allowed || v.Reason != limit.NoReason {
-				t.Errorf("by the node's share: %+v", v)
+				t.Errorf("by the replica: %+v", v)
 			}
 		}
 		for _, req := range blocked {

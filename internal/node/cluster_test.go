@@ -149,7 +149,7 @@ func TestOwnerUnreachable(t *testing.T) {
 		nodes := cluster(t, m, 3, parseRules(t, `
 tiers:
   default:
-    - {name: all, algorithm: token_bucket, limit: 9, window: 24h}
+    - {name: all, algorithm: token_bucket, limit: 6, window: 24h}
   allow:
     - {name: all, algorithm: token_bucket, limit: 9, window: 24h, on_failure: allow}
   deny:
@@ -174,8 +174,8 @@ tiers:
 		if took := time.Since(began); took > 24*65*time.Millisecond {
 			t.Errorf("24 checks took %v, want at most the deadline of 50 ms and a scan's delay each", took)
 		}
-		if admitted["default"] != 3 || admitted["allow"] != 8 || admitted["deny"] != 0 {
-			t.Errorf("admitted %v, want 3 (a third of 9), 8 and 0", admitted)
+		if admitted["default"] != 6 || admitted["allow"] != 8 || admitted["deny"] != 0 {
+			t.Errorf("admitted %v, want 6 (the limit), 8 and 0", admitted)
 		}
 		if n := valuesOf(t, registryOf(nodes[0]))["ringlimit_forward_errors_total timeout"]; n != 24 {
 			t.Errorf("the metric counts %v timeouts, want 24", n)

@@ -66,11 +66,18 @@ func TestARestartGivesNoSecondShare(t *testing.T) {
 	}
 }
 
+// unreplicated has a rule without copies, so that on_failure: local always uses shares.
+const unreplicated = `
+tiers:
+  default:
+    - {name: all, algorithm: token_bucket, limit: 100, window: 24h, durability: none}
+`
+
 func TestTheShareOfAMissingMemberStaysReserved(t *testing.T) {
 	for absence, want := range map[time.Duration]int64{time.Second: 33, sharers.Reserved + time.Second: 50} {
 		bubble.Test(t, func(t *testing.T) {
 			m := newMemory()
-			nodes := cluster(t, m, 3, parseRules(t, eachAlgorithm))
+			nodes := cluster(t, m, 3, parseRules(t, unreplicated))
 			defer stop(t, nodes[:2]...)
 			stop(t, nodes[2])
 			time.Sleep(absence)
@@ -91,13 +98,13 @@ func TestTheShareOfAMissingMemberStaysReserved(t *testing.T) {
 func TestJoiningGivesNoSecondShare(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
-		set := parseRules(t, eachAlgorithm)
+		set := parseRules(t, unreplicated)
 		cfg := m.config(t, 1, set)
 		cfg.Expect = 2
 		waiting := start(t, cfg)
 		takeShares := func() (allowed, denied int) {
 			for key := range 20 {
-				v := check(t, waiting, limit.Request{Key: strconv.Itoa(key), Tier: "bucket", Cost: 30})
+				v := check(t, waiting, limit.Request{Key: strconv.Itoa(key), Cost: 30})
 				switch {
 				case v.Source != limit.SourceFallback:
 				case v.Allowed:

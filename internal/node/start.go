@@ -217,6 +217,7 @@ func (n *Node) newRouter() *forward.Router {
 		Reports:          n.reports,
 		Self:             n.id(),
 		Local:            n.driver,
+		Copies:           n.table,
 		Known:            n.table,
 		Fallback:         n.fallback,
 		Place:            n.place,

@@ -74,12 +74,7 @@ func (d *Driver) redirect(deadline int64, calls []owner.Call, results []owner.Re
 		end = owner.GroupEnd(calls, i)
 		switch r := &results[i]; {
 		case !errors.Is(r.Err, owner.ErrNotHolder):
-		case calls[i].Look:
-			*r = owner.Result{}
-			if !d.cfg.Table.Refuses(d.cfg.Now(), &calls[i], &r.Verdict) {
-				*r = owner.Result{Err: d.notMine("")}
-			}
-		case end-i > 1:
+		case calls[i].Look, end-i > 1:
 			for k := i; k < end; k++ {
 				results[k] = owner.Result{Err: d.notMine("")}
 			}
@@ -105,6 +100,8 @@ func (d *Driver) route(k parked, r *owner.Result) (due transfer.Due) {
 		return d.again(&k, r)
 	case way == transfer.Wait && d.parked.add(d.cfg.Now(), p, &k):
 		*r = owner.Result{Err: owner.ErrLater}
+	case way == transfer.Unowned:
+		*r = owner.Result{Err: d.notMine(d.core.Self().ID)} // see transfer.NotMine
 	default:
 		*r = owner.Result{Err: d.notMine(hint)}
 	}

@@ -38,3 +38,6 @@ func (s *store) SetPhase(p int, to owner.Phase) {
 	}
 	s.since[p] = now
 }
+
+// MarkComplete is called by the core when a replica has received a whole snapshot.
+func (s *store) MarkComplete(p int) { owner.TalliesOf(s.Table).MarkComplete(p) }

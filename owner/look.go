@@ -1,0 +1,114 @@
+package owner
+
+import "github.com/ringlimit/ringlimit/limit"
+
+// A TallyStep says what a look does to the tally beside a copy; see [Call].Look. The values travel between nodes.
+type TallyStep uint8
+
+const (
+	TallyPeek    TallyStep = iota // changes nothing
+	TallyTake                     // adds the cost if it fits
+	TallyRefund                   // takes back a cost that was not used
+	TallySpend                    // adds what a hold has cost beyond its estimate
+	TallyConfirm                  // says that the owner has counted the cost, so no report will follow
+)
+
+// markByTally marks the answer to a look. No other answer to a Peek has Held set, so version 0.4.0 never sends the
+// mark. Held travels only if InUse is not zero.
+func markByTally(v *limit.Verdict) {
+	v.Held = 1
+	v.InUse++
+}
+
+// CutTallyMark reports whether a tally has decided a look, and removes that mark from the answer. An answer without the
+// mark is either a denial by the copy alone, or an allowance that proves nothing because the copy may be incomplete.
+func CutTallyMark(v *limit.Verdict) (marked bool) {
+	if v.Held == 0 {
+		return false
+	}
+	v.Held = 0
+	v.InUse = max(0, v.InUse-1)
+	return true
+}
+
+// look answers a look in any phase. The error is ErrNotHolder if the table cannot tell. A TallyTake changes the tally
+// only if it is allowed.
+func (ts Tallies) look(p *partition, now int64, c *Call, v *limit.Verdict) error {
+	if c.Step > TallyTake {
+		ts.correct(p, now, c)
+		*v = limit.Verdict{}
+		return nil
+	}
+	if copyRefuses(ts.table, p, now, c, v) {
+		return nil
+	}
+	// A new owner keeps a tally even before it has the counters, because it may have pulled the other tallies already.
+	if !p.complete && p.phase != Acquiring {
+		return ErrNotHolder
+	}
+	y, found := ts.find(p, now, c.ID)
+	y = y.under(c.Rule, now)
+	usage := ts.usage(p, now, c.ID, &y)
+	*v = ts.peek(p, now, c, usage)
+	if v.Allowed && c.Step == TallyTake {
+		// A holder learns of a hold from the hold's node, and would count it twice.
+		isHoldAtHolder := p.phase == Holding && c.Hold.Kind != limit.NoHold
+		if isHoldAtHolder || !found && !ts.hasRoom() || !ts.ensureCounter(p, now, c) {
+			return ErrNotHolder
+		}
+		after := y.plus(c.Rule.Open(usage, now, c.Window), now, c.Cost)
+		v.ResetAfter = c.Rule.Peek(after, now, 1).ResetAfter
+		v.Remaining = max(0, v.Remaining-c.Cost)
+		y.charge(now, c)
+		y.expiresAt = now + p.tallyLifetime()
+		ts.store(p, c.ID, &y)
+	}
+	if p.complete || !v.Allowed {
+		markByTally(v)
+	}
+	return nil
+}
+
+// usage updates a tally, and returns the state that its counter would have with the tallied requests.
+func (ts Tallies) usage(p *partition, now int64, id ID, y *tally) limit.State {
+	copied := ts.copied(p, now, id, y.rule)
+	if p.phase == Holding {
+		y.missing = y.reserved(now)
+		return y.plus(copied, now, y.missing)
+	}
+	y.follow(copied, now)
+	return y.state
+}
+
+// peek decides a look by the given usage, and by what is lent or held.
+func (ts Tallies) peek(p *partition, now int64, c *Call, usage limit.State) limit.Verdict {
+	v := c.Rule.Peek(usage, now, c.Least())
+	if p.phase == Holding || p.phase == Released { // a new owner's holds may be in the tally too
+		c.Rule.BesideHeld(&v, c.Least(), p.inUse(c.ID))
+	}
+	if at, found := p.find(c.ID); found {
+		c.Rule.BesideLent(&v, now, c.Least(), ts.table.lent(p, at.slot(), now))
+	}
+	if !v.Allowed && v.Reason == limit.NoReason && p.tallies[c.ID].held > 0 { // a request may end at any time
+		v.Reason = limit.InUse
+		v.RetryAfter = 0
+	}
+	return v
+}
+
+// correct changes what an earlier TallyTake has added.
+func (ts Tallies) correct(p *partition, now int64, c *Call) {
+	y, found := ts.find(p, now, c.ID)
+	if !found {
+		return
+	}
+	switch {
+	case c.Step == TallyRefund:
+		y.refund(now, c)
+	case c.Step == TallyConfirm:
+		y.confirm(c.Cost)
+	case c.Step == TallySpend && p.phase != Holding:
+		y.charge(now, c)
+	}
+	ts.store(p, c.ID, &y)
+}

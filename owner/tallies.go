@@ -1,0 +1,204 @@
+package owner
+
+import (
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+const (
+	// tallyShare divides the table's memory: new tallies may use this part of it.
+	tallyShare = 16
+
+	// A tally normally ends when its requests have been reported. These times apply if a report never comes.
+	// reserveFor is for a holder, and outlasts the time for which a node may be in doubt about a call.
+	// keepTallyFor is for other copies, and applies only while the holder sends batches.
+	reserveFor   = int64(35 * time.Second)
+	keepTallyFor = int64(10 * time.Minute)
+)
+
+// Tallies gives access to a table's tallies, which count what on_failure: local allows from the table's copies of
+// counters. Calls reach them through [Table.Decide]; see [Call].Look.
+type Tallies struct{ table *Table }
+
+// TalliesOf returns the tallies of a table.
+func TalliesOf(t *Table) Tallies { return Tallies{t} }
+
+// MarkComplete records that the table has received every counter of a partition, so that an absent counter is unused.
+// That stays so until the partition is dropped.
+func (ts Tallies) MarkComplete(partition int) {
+	p := &ts.table.partitions[partition]
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.complete = p.phase != None
+}
+
+// Forget drops the tally of a counter that was reset.
+func (ts Tallies) Forget(partition int, id ID) {
+	p := &ts.table.partitions[partition]
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	ts.drop(p, id)
+}
+
+// The methods below require the partition's lock.
+
+func (ts Tallies) hasRoom() bool {
+	return ts.table.memory.tallied.Load() < ts.table.memory.max/tallyShare
+}
+
+// store replaces the tally of a counter that exists. It drops a tally that has no missing units.
+func (ts Tallies) store(p *partition, id ID, y *tally) {
+	old := p.tallies[id]
+	grown := y.bytes() - old.bytes()
+	ts.table.memory.add(grown)
+	ts.table.memory.tallied.Add(grown)
+	if y.missing > 0 {
+		if p.tallies == nil {
+			p.tallies = map[ID]tally{}
+		}
+		p.tallies[id] = *y
+		return
+	}
+	delete(p.tallies, id)
+	if len(p.tallies) == 0 {
+		p.tallies = nil
+	}
+}
+
+func (ts Tallies) drop(p *partition, id ID) {
+	if p.tallies != nil {
+		ts.store(p, id, &tally{})
+	}
+}
+
+// find returns a counter's tally, or the zero tally. It drops a tally that has ended.
+func (ts Tallies) find(p *partition, now int64, id ID) (y tally, found bool) {
+	y, found = p.tallies[id]
+	if !found {
+		return tally{}, false
+	}
+	expired := p.phase == Holding && now >= y.expiresAt || p.phase == Replica && p.importedAt >= y.expiresAt
+	wasReset := p.mark(id, now).ResetSince(y.takenAt + 1)
+	if expired || wasReset || y.rule.FreshAt(y.state) <= now {
+		ts.drop(p, id)
+		return tally{}, false
+	}
+	return y, true
+}
+
+// has reports whether a counter has a tally.
+func (ts Tallies) has(p *partition, now int64, id ID) bool {
+	if p.tallies == nil {
+		return false
+	}
+	_, found := ts.find(p, now, id)
+	return found
+}
+
+// copied returns the table's state of a counter under the given rule. The result shares no memory with the table.
+func (ts Tallies) copied(p *partition, now int64, id ID, rule *limit.Rule) limit.State {
+	at, found := p.find(id)
+	if !found {
+		return limit.State{}
+	}
+	own := ts.table.rules.at(at.slot().rule.number())
+	return rule.Carry(own, cloneState(p.state(at.slot(), own)), now)
+}
+
+// unreported returns how many units of a counter are still expected in reports. It leaves out holds, because a new
+// owner learns of them from their nodes.
+func (ts Tallies) unreported(p *partition, now int64, id ID) int64 {
+	if p.tallies == nil {
+		return 0
+	}
+	y, found := ts.find(p, now, id)
+	if !found || p.phase == Holding {
+		return y.reserved(now)
+	}
+	y = y.under(y.rule, now)
+	return max(0, y.follow(ts.copied(p, now, id, y.rule), now)-y.held)
+}
+
+// confirm records that the owner has counted units of a counter that on_failure had allowed.
+func (ts Tallies) confirm(p *partition, id ID, units int64) {
+	y, found := p.tallies[id]
+	if found {
+		y.confirm(units)
+		ts.store(p, id, &y)
+	}
+}
+
+// changePhase converts the tallies of a partition that is about to enter another phase. A holder's counter grows by
+// requests that the tally never sees, so a holder adds the missing units instead of comparing the two.
+func (ts Tallies) changePhase(p *partition, to Phase) {
+	p.complete = to == Holding || p.complete && to != None
+	for id, y := range p.tallies {
+		now := ts.table.now()
+		switch {
+		case to == None:
+			y = tally{}
+		case to == Holding && p.phase != Holding:
+			y.missing = ts.unreported(p, now, id)
+			y.held = 0
+			y.expiresAt = now + reserveFor
+		case to != Holding && p.phase == Holding:
+			y.missing = ts.unreported(p, now, id)
+			y.state = y.plus(ts.copied(p, now, id, y.rule), now, y.missing)
+			y.expiresAt = now + keepTallyFor
+		}
+		ts.store(p, id, &y)
+	}
+}
+
+// inherit takes over the tally that has come with a counter, if this node is the counter's owner.
+func (ts Tallies) inherit(p *partition, now int64, e *Entry) {
+	missedReset := p.mark(e.ID, now).HasReset && !e.Mark.HasReset
+	if p.phase == Replica || missedReset || !ts.hasRoom() {
+		return
+	}
+	theirs := tally{rule: e.Rule, missing: e.Tallied}
+	theirs.state = theirs.plus(e.Rule.Receive(e.State, now), now, e.Tallied)
+	ahead := theirs.follow(ts.copied(p, now, e.ID, e.Rule), now)
+	if ahead == 0 || !ts.ensureCounter(p, now, &Call{ID: e.ID, Charge: limit.Charge{Counter: e.Name, Rule: e.Rule}}) {
+		return
+	}
+	y, _ := ts.find(p, now, e.ID)
+	y = y.under(e.Rule, now)
+	y.state = y.rule.Merge(y.state, theirs.state, now)
+	y.missing = max(y.missing, y.held+ahead) // both tallies may have the same requests
+	y.takenAt = now
+	y.expiresAt = now + p.tallyLifetime()
+	ts.store(p, e.ID, &y)
+}
+
+func (p *partition) tallyLifetime() int64 {
+	if p.phase == Holding {
+		return reserveFor
+	}
+	return keepTallyFor
+}
+
+// ensureCounter creates an empty counter if there is none, and reports whether the counter exists. A tally is swept
+// and exported together with its counter.
+func (ts Tallies) ensureCounter(p *partition, now int64, c *Call) bool {
+	_, err := ts.table.slotFor(p, now, c, withinBound)
+	return err == nil
+}
+
+// contests reports whether a Take at the holder needs units that are kept free for reports. The holder does not deny
+// such a call, because the call may itself be in the tally. It leaves the call to on_failure, which knows.
+func (ts Tallies) contests(p *partition, now int64, c *Call) bool {
+	if c.Mode != limit.Take || c.Hold.Kind == limit.Resumed {
+		return false
+	}
+	reserved := ts.unreported(p, now, c.ID)
+	if reserved == 0 {
+		return false
+	}
+	peek := *c
+	peek.Mode = limit.Peek
+	var v limit.Verdict
+	err := ts.table.decide(p, now, &peek, &v)
+	return err == nil && v.Allowed && c.Least() > v.Remaining-reserved
+}
