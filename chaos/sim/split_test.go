@@ -62,15 +62,15 @@ func (c splitTrial) run(seed uint64, noWait bool) *world {
 	w := c.cut(seed, noWait)
 	began := w.now
 	w.availability.callers = func() []*node { return w.nodes[:1] }
+	if c.takesOver {
+		w.after(transfer.FenceAfter+2*patience, func() { c.excuseLastSecond(w, began) })
+	}
 	if c.during != nil {
 		w.after(w.between(5*s, 10*s), func() { c.during(w) })
 	}
 	w.runUntil(began + 20*s)
 	if c.takesOver && w.availability.lastOutage > began+failover {
 		w.wrong("the takeover took %d ms", (w.availability.lastOutage-began)/ms)
-	}
-	if c.takesOver {
-		c.excuseLastSecond(w, began)
 	}
 	for _, a := range w.nodes { // nodes reconnect one by one
 		for _, b := range w.nodes {
@@ -86,6 +86,9 @@ func (c splitTrial) run(seed uint64, noWait bool) *world {
 // them, so on_failure answered. They are not reported, and the successor's copy of the counter wins.
 func (c splitTrial) excuseLastSecond(w *world, began int64) {
 	for _, m := range w.metering.meters {
+		if m.reset != nil && !m.reset.durable {
+			m.reset = nil // its caller has got an error
+		}
 		for _, k := range m.checks {
 			cutOff := c.sides[slices.Index(w.nodes, k.from)] != 'a'
 			if cutOff && k.byFallback && k.decided > began-patience && k.decided <= began+transfer.FenceAfter {

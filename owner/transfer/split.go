@@ -78,14 +78,15 @@ func (c *Core) reviewSplit() {
 	}
 }
 
-// silence reports whether the member is silent. A member that is cut off and has withdrawn is not, because it has
-// said by gossip that it decides nothing.
+// silence reports whether the member is silent. A member that has withdrawn since its last answer is not silent,
+// because it has said by gossip that it reaches nobody. Its fence is closed.
 func (m *member) silence() (s silence, isSilent bool) {
 	s = silence{id: m.ID, since: neverThis, zone: m.fenceZone()}
 	if m.State == Dead {
 		s.since = m.died
 	}
-	if m.cutOff != 0 && m.State != membership.Joining {
+	withdrawn := m.State == membership.Joining && m.lastState != membership.Joining
+	if m.cutOff != 0 && !withdrawn {
 		s.since = min(s.since, m.cutOff)
 	}
 	return s, s.since != neverThis && m.Owner && !m.Stopped && !m.refusing

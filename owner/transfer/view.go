@@ -43,13 +43,14 @@ type member struct {
 	clock      peerClock
 	stall      stall
 
-	revived   bool  // it has refuted a death
-	suspected int64 // when a missed heartbeat last caused a test of its link
-	overdue   bool  // it has left a question about a partition unanswered
-	cutOff    int64 // since when no route has led to it, or 0; see links.Table.CutOff
-	refusing  bool  // it has refused a connection, and answered no heartbeat since
-	witnessed int64 // when this node last answered a heartbeat that kept its fence open
-	zoneFence bool  // when it was last heard, fences needed a witness in another zone
+	lastState membership.State // when it last answered a heartbeat
+	revived   bool             // it has refuted a death
+	suspected int64            // when a missed heartbeat last caused a test of its link
+	overdue   bool             // it has left a question about a partition unanswered
+	cutOff    int64            // since when no route has led to it, or 0; see links.Table.CutOff
+	refusing  bool             // it has refused a connection, and answered no heartbeat since
+	witnessed int64            // when this node last answered a heartbeat that kept its fence open
+	zoneFence bool             // when it was last heard, fences needed a witness in another zone
 }
 
 // longestTrip bounds the time, for a heartbeat may have waited in a process that stood still.
@@ -66,6 +67,7 @@ func (m *member) answered(left, now int64) {
 	m.measured = now
 	m.told = max(m.told, left)
 	m.missed = 0
+	m.lastState = m.State
 }
 
 // gone says that no process answers under this record.
