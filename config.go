@@ -13,6 +13,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/internal/validate"
@@ -152,6 +153,9 @@ type Config struct {
 	// metrics are registered.
 	Registerer prometheus.Registerer
 	// Logger receives the node's logs. If it is nil, nothing is logged.
+	//
+	// The node writes its lines in the background, and drops lines if the logger cannot keep up. Start and
+	// Leave wait up to a second for the remaining lines. The handler's Enabled method must not block.
 	Logger *slog.Logger
 	// LogRefusals logs a sample of denials: every five seconds, one line for each of the three
 	// most-denied clients, and at most one line per rule. LogClients adds the client's name to these
@@ -162,7 +166,8 @@ type Config struct {
 	// have a client's key only with LogClients.
 	LogQuotas int
 	// Tracer records a span for each check that is sent to another node, as a child of the span in the
-	// check's context. If it is nil, nothing is traced.
+	// check's context. If it is nil, nothing is traced. Checks call the tracer directly, so it should export
+	// spans in the background, as a batch span processor does.
 	Tracer trace.Tracer
 }
 
@@ -203,9 +208,7 @@ func (c Config) Validate() error {
 // valid returns the Config with Join read and a Logger set. The error names all fields that
 // are wrong.
 func (c Config) valid() (Config, error) {
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.Logger = logqueue.Wrap(c.Logger)
 	check := validate.Checker{ZeroIsDefault: true}
 	var joinErr, zoneErr error
 	c.Join, joinErr = check.Join(c.Join)

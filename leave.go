@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 )
 
 // ErrLeft is returned by a node that has left its cluster. Nothing was counted.
@@ -31,4 +32,7 @@ func (n *Node) Drain(ctx context.Context) error { return n.node.Drain(ctx) }
 //
 // A node that decides checks for other draining nodes takes their counters and waits up to 5 seconds
 // for those nodes to leave first. After that time it hands the counters off to one of them.
-func (n *Node) Leave(ctx context.Context) error { return n.node.Leave(ctx) }
+func (n *Node) Leave(ctx context.Context) error {
+	defer logqueue.Flush(n.log)
+	return n.node.Leave(ctx)
+}

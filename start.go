@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/node"
 )
 
@@ -20,6 +21,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	defer logqueue.Flush(cfg.Logger)
 	if warnings := cfg.warnings(); warnings != nil {
 		cfg.Logger.Warn("some settings are valid but probably a mistake", "problem", warnings)
 	}
@@ -30,5 +32,5 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Node{n}, nil
+	return &Node{node: n, log: cfg.Logger}, nil
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 )
 
 // Config configures [Handler]. All fields are optional.
@@ -48,9 +49,7 @@ func Handler(node *ringlimit.Node, cfg Config) http.Handler {
 	if cfg.Identity == nil {
 		cfg.Identity, _ = httpfront.NewIdentity(httpfront.IdentityConfig{}) // the default is valid
 	}
-	if cfg.Logger == nil {
-		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
+	cfg.Logger = logqueue.WrapUnflushed(cfg.Logger)
 	api := adminfront.Config{Metrics: promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{}), IgnorePathCase: cfg.IgnorePathCase}
 	editor := admin.NewEditor(func() (*ringlimit.Node, error) { return node, nil }, cfg.Logger, cfg.Logger)
 	if len(cfg.Token) == 0 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/caddyserver/caddy/v2"
 
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 )
 
@@ -47,7 +48,9 @@ func (*App) CaddyModule() caddy.ModuleInfo {
 // Provision implements caddy.Provisioner. It opens no port, because "caddy validate" calls it while
 // another Caddy process may be running.
 func (a *App) Provision(ctx caddy.Context) error {
-	if err := a.read(ctx.Slogger()); err != nil {
+	log := logqueue.Wrap(ctx.Slogger())
+	defer logqueue.Flush(log)
+	if err := a.read(log); err != nil {
 		return err
 	}
 	hasSecret := len(a.SecretFiles) > 0
@@ -92,6 +95,7 @@ func (a *App) Cleanup() error {
 	if a.node == nil {
 		return nil
 	}
+	defer logqueue.Flush(a.inputs.Log)
 	undone := a.node.drop(a)
 	_, err := nodes.Delete(appName)
 	return errors.Join(undone, err)

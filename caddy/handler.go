@@ -18,6 +18,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -78,7 +79,7 @@ func (*Handler) CaddyModule() caddy.ModuleInfo {
 
 // Provision implements caddy.Provisioner.
 func (h *Handler) Provision(ctx caddy.Context) error {
-	h.log = ctx.Slogger()
+	h.log = logqueue.Wrap(ctx.Slogger())
 	whenGone := cmp.Or(h.WhenGone, "open")
 	if whenGone != "open" && whenGone != "closed" {
 		return fmt.Errorf("when_gone: is %q; want open or closed", h.WhenGone)
@@ -137,6 +138,9 @@ func (h *Handler) checker(ctx caddy.Context) (c front.Checker, err error) {
 
 // Cleanup implements caddy.CleanerUpper.
 func (h *Handler) Cleanup() error {
+	if h.log != nil {
+		logqueue.Flush(h.log)
+	}
 	if h.release == nil {
 		return nil
 	}

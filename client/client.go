@@ -17,6 +17,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
@@ -52,7 +53,7 @@ type Config struct {
 	// negative, Wait never retries.
 	RetryReserve int
 	// Logger receives a message when a node cannot be reached. The same reason is logged only once. If
-	// Logger is nil, nothing is logged.
+	// Logger is nil, nothing is logged. Calls never wait for the logger, and Close waits up to a second.
 	Logger *slog.Logger
 }
 
@@ -72,9 +73,7 @@ func (c Config) withDefaults() (Config, error) {
 	if c.RetryReserve == 0 {
 		c.RetryReserve = defaultReserve
 	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.Logger = logqueue.Wrap(c.Logger)
 	return c, nil
 }
 
@@ -126,6 +125,7 @@ func (c *Client) Close() {
 	c.holds.close()
 	c.stop()
 	c.wg.Wait()
+	logqueue.Flush(c.cfg.Logger)
 }
 
 // now is the client's clock, in nanoseconds.

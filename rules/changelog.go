@@ -3,14 +3,19 @@ package rules
 import (
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 )
 
 // LogChanges logs each change, with by as its author.
 func LogChanges(log *slog.Logger, by string, changes []Change) {
-	for _, c := range changes {
-		log.Info("rules changed", "by", by, "entity", c.Entity.String(), "rule", c.Rule, "field", c.Field, "from", shorten(c.From), "to", shorten(c.To))
-	}
+	changes = slices.Clone(changes) // the lines may be written later
+	logqueue.Many(log, slog.LevelInfo, "rules changed", len(changes), func(i int) []any {
+		c := &changes[i]
+		return []any{"by", by, "entity", c.Entity.String(), "rule", c.Rule, "field", c.Field, "from", shorten(c.From), "to", shorten(c.To)}
+	})
 }
 
 // maxLogged limits the length of a value in the log: a whole tier may have a MiB.

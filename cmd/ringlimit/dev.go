@@ -27,6 +27,7 @@ To change the rules, edit the rule file or use any node's admin API.`,
 		Example: "  ringlimit dev --nodes 5 --rules rules.yaml",
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			c.queueOutput()
 			log, err := c.logger(slog.LevelWarn)
 			if err != nil {
 				return err

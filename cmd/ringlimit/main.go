@@ -25,6 +25,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/server"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
@@ -52,7 +53,9 @@ func process() int {
 		<-signals
 		os.Exit(exitError)
 	}()
-	return run(ctx, commandLine(os.Args, os.LookupEnv), os.LookupEnv, os.Stdout, os.Stderr)
+	c := newCommand(os.LookupEnv, os.Stdout, os.Stderr)
+	c.ownsProcess = true
+	return c.run(ctx, commandLine(os.Args, os.LookupEnv))
 }
 
 // The exit codes. exitNo is only for results, so that scripts can tell a denial or a difference
@@ -95,16 +98,23 @@ type command struct {
 	out       printer
 	stderr    io.Writer
 	logFormat string
+
+	ownsProcess bool               // false in tests that run several commands in one process
+	queues      []*logqueue.Writer // see queueOutput
+}
+
+func newCommand(env settings.Env, stdout, stderr io.Writer) *command {
+	return &command{env: env, out: printer{w: stdout, format: textFormat}, stderr: stderr}
 }
 
 // run executes a command line, and returns the exit code. It returns when everything that it
 // started has ended.
-func run(ctx context.Context, args []string, env settings.Env, stdout, stderr io.Writer) int {
-	c := &command{env: env, out: printer{w: stdout, format: textFormat}, stderr: stderr}
+func (c *command) run(ctx context.Context, args []string) int {
+	defer c.flushOutput()
 	root := c.root()
 	root.SetArgs(args)
-	root.SetOut(stdout)
-	root.SetErr(stderr)
+	root.SetOut(c.out.w)
+	root.SetErr(c.stderr)
 	err := root.ExecuteContext(ctx)
 	switch {
 	case err == nil:
@@ -190,9 +200,9 @@ func (c *command) logger(level slog.Level) (*slog.Logger, error) {
 	options := &slog.HandlerOptions{Level: level}
 	switch c.logFormat {
 	case "text":
-		return slog.New(slog.NewTextHandler(c.stderr, options)), nil
+		return logqueue.NewLogger(c.stderr, func(w io.Writer) slog.Handler { return slog.NewTextHandler(w, options) }), nil
 	case "json":
-		return slog.New(slog.NewJSONHandler(c.stderr, options)), nil
+		return logqueue.NewLogger(c.stderr, func(w io.Writer) slog.Handler { return slog.NewJSONHandler(w, options) }), nil
 	}
 	return nil, fmt.Errorf("--log-format: %q is unknown; it must be text or json", c.logFormat)
 }

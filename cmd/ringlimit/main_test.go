@@ -1,7 +1,9 @@
 package main
 
 import (
+	"context"
 	"flag"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/leakcheck"
 	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
 // TestMain lets this binary also run as the ringlimit command, so that scripts can start real
@@ -80,4 +83,9 @@ func runScripts(t *testing.T, dir string) {
 			"capture":    capture,
 		},
 	})
+}
+
+// run executes a command line in this process.
+func run(ctx context.Context, args []string, env settings.Env, stdout, stderr io.Writer) int {
+	return newCommand(env, stdout, stderr).run(ctx, args)
 }

@@ -28,6 +28,7 @@ See docs/envoy.md.`,
 			if help {
 				return cmd.Help()
 			}
+			c.queueOutput()
 			replica, err := envoy.Configure(c.env, os.Environ(), c.stderr)
 			if err != nil {
 				return err

@@ -49,6 +49,9 @@ variables, and environment variables override the file.`,
   ringlimit serve --config ringlimit.yaml --check`,
 		Args: func(cmd *cobra.Command, args []string) error { return withCode(exitSettings, exactArgs(0)(cmd, args)) },
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if !check {
+				c.queueOutput()
+			}
 			log, err := c.logger(slog.LevelInfo)
 			if err != nil {
 				return withCode(exitSettings, err)
@@ -140,9 +143,7 @@ func (c *command) announce(srv *server.Server) {
 		srv.Log().Warn(message)
 	}
 	at := srv.Addresses()
-	if err := c.out.print(at, func(w io.Writer) { printAddresses(w, at) }); err != nil {
-		srv.Log().Warn("the node is running, but could not print its addresses", "error", err)
-	}
+	_ = c.out.print(at, func(w io.Writer) { printAddresses(w, at) }) // writing to the queue cannot fail
 }
 
 func printAddresses(w io.Writer, a server.Addresses) {

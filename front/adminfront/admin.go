@@ -16,6 +16,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/adminfront/dashboard"
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/status"
 )
@@ -135,9 +136,7 @@ type server struct {
 
 // New returns the handler of the admin server.
 func New(cfg Config) http.Handler {
-	if cfg.Logger == nil {
-		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
+	cfg.Logger = logqueue.WrapUnflushed(cfg.Logger)
 	s := &server{Config: cfg, guard: newGuard(&cfg), mux: http.NewServeMux()}
 	s.mux.HandleFunc("/v1/members", get(s.members))
 	s.mux.HandleFunc("/v1/ring", get(s.ring))

@@ -32,6 +32,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/access"
 	"github.com/ringlimit/ringlimit/front/envoyfront/stats"
 	"github.com/ringlimit/ringlimit/internal/base/logonce"
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
@@ -97,7 +98,7 @@ type Service struct {
 // New returns a Service. It starts no goroutines.
 func New(cfg Config) *Service {
 	cfg.Deadline = cmp.Or(cfg.Deadline, DefaultDeadline)
-	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	cfg.Logger = logqueue.WrapUnflushed(cfg.Logger)
 	if cfg.Stats == nil {
 		cfg.Stats = stats.New(stats.DefaultNear)
 	}

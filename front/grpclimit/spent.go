@@ -2,7 +2,6 @@ package grpclimit
 
 import (
 	"context"
-	"log/slog"
 	"strings"
 	"sync"
 
@@ -10,6 +9,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/ringlimit/ringlimit/front/internal/spent"
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -26,10 +26,7 @@ type costs struct {
 }
 
 func (c Config) costs() costs {
-	log := c.Logger
-	if log == nil {
-		log = slog.New(slog.DiscardHandler)
-	}
+	log := logqueue.WrapUnflushed(c.Logger)
 	return costs{strings.ToLower(c.CostHeader), sync.OnceFunc(func() { log.Warn(spent.Unusable, "header", c.CostHeader) })}
 }
 

@@ -17,7 +17,6 @@
 package spoefront
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -32,6 +31,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/access"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/logonce"
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
@@ -77,7 +77,7 @@ func New(cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	cfg.Logger = logqueue.WrapUnflushed(cfg.Logger)
 	if cfg.Ready == nil {
 		cfg.Ready = func() error { return nil }
 	}

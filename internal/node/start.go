@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/holds"
 	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
@@ -117,6 +118,7 @@ func newNode(cfg Config) (*Node, error) {
 		Reports:    n.reports,
 		Region:     n.regions.Status,
 		Network:    func() status.Network { return n.faults.status() },
+		LogDropped: func() int64 { return logqueue.Dropped(cfg.Logger) },
 	})
 	n.life.OnClose(func() error {
 		n.metrics.Unregister()

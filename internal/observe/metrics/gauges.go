@@ -29,6 +29,7 @@ type Node struct {
 	Partitions func() driver.Stats
 	Memory     int64 // the bound on that of new counters
 	Expect     int
+	LogDropped func() int64
 }
 
 // Reports is the queue of fallback reports.
@@ -48,6 +49,10 @@ func (n *Node) collectors() []prometheus.Collector {
 		zones{n.Members},
 		region{n.Region},
 		network{n.Network},
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "ringlimit_log_dropped_total",
+			Help: "Log lines that the node dropped because the log was too slow or could not be written.",
+		}, func() float64 { return float64(n.LogDropped()) }),
 		gauge("ringlimit_members", "Cluster members that this node sees, including itself.",
 			func() float64 { return float64(len(n.Members())) }),
 		gauge("ringlimit_members_expected", "Expected number of nodes (the expect setting), or 0 if unset.",

@@ -16,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/envoyfront"
 	"github.com/ringlimit/ringlimit/front/envoyfront/stats"
 	"github.com/ringlimit/ringlimit/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/internal/server/envoy/xds"
 	"github.com/ringlimit/ringlimit/internal/server/rulefile"
@@ -258,13 +259,17 @@ func (v *variables) loggers(w io.Writer) (log, audit *slog.Logger) {
 }
 
 func serviceLogger(w io.Writer, format string, level slog.Level) *slog.Logger {
+	return logqueue.NewLogger(w, func(w io.Writer) slog.Handler { return serviceHandler(w, format, level) })
+}
+
+func serviceHandler(w io.Writer, format string, level slog.Level) slog.Handler {
 	if format != "json" { // the service takes any other word for text
-		return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level}))
+		return slog.NewTextHandler(w, &slog.HandlerOptions{Level: level})
 	}
-	return slog.New(slog.NewJSONHandler(w, &slog.HandlerOptions{Level: level, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+	return slog.NewJSONHandler(w, &slog.HandlerOptions{Level: level, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		if level, ok := a.Value.Any().(slog.Level); ok {
 			return slog.String(a.Key, levelNames[level])
 		}
 		return slog.Attr{Key: cmp.Or(logFields[a.Key], a.Key), Value: a.Value}
-	}}))
+	}})
 }
