@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// mostRefunds bounds how many refunds are on their way. An owner that hangs keeps
-// each of them for a whole deadline.
+// mostRefunds bounds how many refunds are on their way to one owner. An owner that hangs keeps
+// each of them for a whole deadline, and must not use up the room of the other owners.
 const mostRefunds = 1024
 
 // lostRefund is what an Observer calls a refund that was not delivered.
@@ -20,25 +21,45 @@ const lostRefund = "refund"
 // refunds gives back what a request was charged that another limit has refused.
 // Nobody waits for that.
 type refunds struct {
-	router *Router
-	free   chan struct{} // one a refund that may be sent
-	closed sync.Once
+	router  *Router
+	sending sync.WaitGroup
+
+	mu       sync.Mutex
+	underWay map[membership.NodeID]int // by owner
+	closed   bool
 }
 
 func newRefunds(r *Router) *refunds {
-	f := &refunds{router: r, free: make(chan struct{}, mostRefunds)}
-	for range mostRefunds {
-		f.free <- struct{}{}
+	return &refunds{router: r, underWay: map[membership.NodeID]int{}}
+}
+
+// begin reports whether there is room for a refund to an owner. If so, the caller must call end.
+func (f *refunds) begin(to membership.NodeID) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.closed || f.underWay[to] == mostRefunds {
+		return false
 	}
-	return f
+	f.underWay[to]++
+	f.sending.Add(1)
+	return true
+}
+
+func (f *refunds) end(to membership.NodeID) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.underWay[to]--
+	if f.underWay[to] == 0 {
+		delete(f.underWay, to)
+	}
+	f.sending.Done()
 }
 
 // send gives back what a call has taken that was sent at taken. It keeps nothing
 // of the call.
 func (f *refunds) send(c *owner.Call, taken int64) {
-	select {
-	case <-f.free:
-	default:
+	to, _ := f.router.OwnerOf(c.Partition)
+	if !f.begin(to) {
 		f.router.cfg.Observer.ForwardFailed(lostRefund)
 		return
 	}
@@ -46,7 +67,7 @@ func (f *refunds) send(c *owner.Call, taken int64) {
 	back.Mode, back.Joined, back.Counter = limit.Refund, false, slices.Clone(c.Counter)
 	go func() {
 		f.deliver(&back, taken)
-		f.free <- struct{}{}
+		f.end(to)
 	}()
 }
 
@@ -70,11 +91,10 @@ func (f *refunds) deliver(c *owner.Call, taken int64) {
 
 // close waits for those that are on their way. Those that come later are lost.
 func (f *refunds) close() {
-	f.closed.Do(func() {
-		for range mostRefunds {
-			<-f.free
-		}
-	})
+	f.mu.Lock()
+	f.closed = true
+	f.mu.Unlock()
+	f.sending.Wait()
 }
 
 // age is how long ago, at most, a cost was taken that is given back now: twice the

@@ -152,6 +152,14 @@ func TestLostRefunds(t *testing.T) {
 		if refunds.Load() != mostRefunds || k.witness.counts()[lostRefund] != 3 {
 			t.Errorf("%d refunds, %v", refunds.Load(), k.witness.counts())
 		}
+		// A healthy owner still gets its refunds.
+		swapped := []limit.Charge{unit(k.named(t, third, 3), charges[0].Rule), unit(k.named(t, other, 4), charges[1].Rule)}
+		swapped[1].Cost = 2
+		k.takeAll(t, swapped...)
+		synctest.Wait()
+		if k.witness.counts()[lostRefund] != 3 {
+			t.Error("a refund for the healthy owner was lost")
+		}
 		close(hang)
 		k.Close()
 		if n := k.witness.counts()[lostRefund]; n != mostRefunds+3 || refunds.Load() != mostRefunds {

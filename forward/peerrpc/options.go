@@ -32,6 +32,11 @@ const RenewEvery = 15 * time.Minute
 // maxReceived is the size of the largest message to the server. The size of a frame is checked later.
 const maxReceived = max(transferrpc.MaxMessage, maxFrame+32)
 
+// maxStreams is how many calls a peer can have in progress. Further calls wait, so the limit must be out of reach. A
+// settle waits up to 0.8 seconds for a hung owner, so this is enough for 20,000 such settles per second from each peer.
+// A call without the cluster's token is refused before its message is read.
+const maxStreams = 16 << 10
+
 func serverCodec() encoding.CodecV2 {
 	return dataconn.Codec(grpcguard.Counts(peerpb.MaxEntries).Codec())
 }
@@ -44,7 +49,7 @@ func serverOptions() []grpc.ServerOption {
 		grpc.StaticConnWindowSize(dataconn.Window),
 		grpc.MaxRecvMsgSize(maxReceived),
 		grpc.ForceServerCodecV2(serverCodec()),
-		grpc.MaxConcurrentStreams(32), // a peer opens three, one to ask for rules, others while those end, and some for leases
+		grpc.MaxConcurrentStreams(maxStreams),
 		grpc.MaxHeaderListSize(8 << 10),
 		grpc.WaitForHandlers(true), // what a server uses may be freed once it has stopped
 		grpc.ConnectionTimeout(2 * connectTimeout),

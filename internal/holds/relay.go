@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
@@ -135,15 +136,19 @@ func (r *relay) reroute(ctx context.Context, u *holdUpdate, strays []stray) map[
 	return byNode
 }
 
-// ask sends each node the update for its ids, and returns the holds that have to be looked for.
+// ask sends each node the update for its ids, and returns the holds that have to be looked for. It asks all nodes
+// at once, so that no hold expires while its renewal waits behind a hung node.
 func (r *relay) ask(ctx context.Context, u *holdUpdate, byNode map[membership.NodeID][]string) (strays []stray) {
-	for node, ids := range byNode {
+	var mu sync.Mutex
+	askOne := func(node membership.NodeID, ids []string) {
 		update := u.HoldUpdate
 		update.IDs = ids
 		out, err := r.askNode(ctx, node, update)
 		if err != nil {
 			out = peerrpc.HoldOutcome{Elsewhere: ids}
 		}
+		mu.Lock()
+		defer mu.Unlock()
 		u.unknown = append(u.unknown, out.Ended...)
 		for _, id := range out.Elsewhere {
 			strays = append(strays, stray{id, node, err})
@@ -152,6 +157,15 @@ func (r *relay) ask(ctx context.Context, u *holdUpdate, byNode map[membership.No
 			u.failed = errUnconfirmed
 		}
 	}
+	var asking sync.WaitGroup
+	for node, ids := range byNode {
+		if len(byNode) == 1 { // a settle needs no goroutine
+			askOne(node, ids)
+		} else {
+			asking.Go(func() { askOne(node, ids) })
+		}
+	}
+	asking.Wait()
 	return strays
 }
 

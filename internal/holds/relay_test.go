@@ -134,3 +134,27 @@ func TestAHoldIsUnknownOnlyIfNoNodeCanHaveIt(t *testing.T) {
 		})
 	}
 }
+
+// slowKeepers is a cluster in which all nodes are alive, and take a second to answer.
+type slowKeepers struct{ pair }
+
+func (*slowKeepers) Life(int64, membership.NodeID) transfer.Life { return transfer.Life{Boot: 1} }
+
+func (*slowKeepers) UpdateHolds(context.Context, membership.NodeID, peerrpc.HoldUpdate) (peerrpc.HoldOutcome, error) {
+	time.Sleep(time.Second)
+	return peerrpc.HoldOutcome{}, nil
+}
+
+func TestARenewalDoesNotWaitBehindAnotherNode(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		cluster := new(slowKeepers)
+		r := cluster.service().relay
+		r.cfg.Driver, r.cfg.Peers = cluster, cluster
+		ids := []string{newID("b", newRunTag()), newID("c", newRunTag())}
+		began := time.Now()
+		unknown, err := r.update(t.Context(), peerrpc.HoldUpdate{IDs: ids, TTL: time.Minute})
+		if len(unknown) > 0 || err != nil || time.Since(began) != time.Second {
+			t.Errorf("got %v, %v after %v", unknown, err, time.Since(began))
+		}
+	})
+}

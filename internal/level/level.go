@@ -25,6 +25,7 @@ const (
 	RouteCosts  = 6 // the field costs of a rule, and holds that are handed off with their route's cost
 	ListReasons = 6 // the field reason of an entry of blocked or exempt
 	ResetMarks  = 7 // keeps the time of a reset in the counter's mark
+	ManyCalls   = 7 // accepts thousands of concurrent calls on one peer connection, instead of 32
 	SplitWait   = 7 // waits during a network partition, and relays messages around broken links
 )
 
