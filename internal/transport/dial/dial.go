@@ -6,6 +6,7 @@ package dial
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net"
 	"net/netip"
 	"strings"
@@ -27,7 +28,7 @@ type Dialer struct {
 
 // name is what is known about a host name.
 type name struct {
-	ips     []string      // from the latest lookup
+	ips     []string      // from the latest lookup that a name server answered
 	err     error         // of the latest lookup
 	running chan struct{} // closed when the running lookup ends; nil: none is running
 }
@@ -106,5 +107,15 @@ func (d *Dialer) lookUp(host string, entry *name) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	close(entry.running)
+	if len(entry.ips) > 0 && isOutage(err) {
+		ips, err = entry.ips, nil
+	}
 	*entry = name{ips: ips, err: err}
+}
+
+// isOutage reports whether a lookup failed because of the name servers. The host is then probably still at its
+// earlier addresses.
+func isOutage(err error) bool {
+	failure, ok := errors.AsType[*net.DNSError](err)
+	return ok && !failure.IsNotFound
 }

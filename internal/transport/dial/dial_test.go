@@ -44,3 +44,28 @@ func TestFailedLookupIsReported(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAddressesOutlastAnOutageOfTheNameServer(t *testing.T) {
+	var d Dialer
+	for i, step := range []struct {
+		ips  []string
+		err  error
+		want int
+	}{
+		{[]string{"127.0.0.1"}, nil, 1},
+		{nil, &net.DNSError{IsTimeout: true}, 1},
+		{nil, &net.DNSError{IsTemporary: true}, 1},
+		{nil, &net.DNSError{IsNotFound: true}, 0},
+		{nil, &net.DNSError{IsTimeout: true}, 0},
+	} {
+		d.lookupHost = func(context.Context, string) ([]string, error) { return step.ips, step.err }
+		done, _ := d.refresh("peer.test")
+		<-done
+		d.mu.Lock()
+		got := *d.names["peer.test"]
+		d.mu.Unlock()
+		if len(got.ips) != step.want || (got.err == nil) != (step.want > 0) {
+			t.Errorf("step %d: got %v, %v", i, got.ips, got.err)
+		}
+	}
+}
