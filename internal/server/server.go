@@ -246,6 +246,7 @@ func (s *Server) updateHealth() { s.grpc.SetReady(s.Ready() == nil) }
 // watchRules applies the rule file when it changes and on every reload, until ctx ends.
 func (s *Server) watchRules(ctx context.Context) {
 	file := s.inputs.RuleFile
+	log := s.log.With("setting", "rules")
 	ticker := time.NewTicker(cmp.Or(s.opts.RulePollInterval, watch.Interval))
 	defer ticker.Stop()
 	for {
@@ -257,10 +258,10 @@ func (s *Server) watchRules(ctx context.Context) {
 				s.log.Warn("ignoring SIGHUP because this node has no rule file (--rules)")
 				continue
 			}
-			file.Reload(s.editor)
+			watch.Await(ctx, log, func() { file.Reload(s.editor) })
 		case <-ticker.C:
 			if file != nil {
-				file.Poll(s.editor)
+				watch.Await(ctx, log, func() { file.Poll(s.editor) })
 			}
 		}
 	}

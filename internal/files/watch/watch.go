@@ -8,11 +8,9 @@
 package watch
 
 import (
-	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"time"
 )
 
 // A Sum identifies the content of a file.
@@ -131,21 +129,4 @@ func (f *File[T]) reportReadError(err error) error {
 	f.reported = true
 	f.handled = Sum{}
 	return &ReadError{err}
-}
-
-// Interval is how often files are usually polled.
-const Interval = time.Second
-
-// Run calls poll once every [Interval] until ctx ends.
-func Run(ctx context.Context, poll func()) {
-	ticker := time.NewTicker(Interval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-			poll()
-		}
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"sync"
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -30,6 +31,7 @@ type Store struct {
 	certificates *tlsfile.Files // for the client and admin ports; nil if they use plain text
 	tokens       *access.Tokens // the tokens in Gate; nil if it requires none
 	adminTokens  atomic.Pointer[[][]byte]
+	usingTokens  sync.Mutex // held to change either kind of token, because they must not overlap
 
 	files   map[string]pollFunc // by the name of the setting
 	refused *prometheus.CounterVec
@@ -155,15 +157,17 @@ func (c *Store) SecureHTTP(l net.Listener) net.Listener {
 // Watch applies changes to the files of certificates and tokens until ctx ends.
 func (c *Store) Watch(ctx context.Context) { c.watchFiles(ctx, c.files) }
 
+// watchFiles polls each file in its own goroutine, so that a hung file does not keep a revoked token valid.
 func (c *Store) watchFiles(ctx context.Context, files map[string]pollFunc) {
-	for setting := range files {
+	var watching sync.WaitGroup
+	for setting, poll := range files {
 		c.refused.WithLabelValues(setting)
+		watching.Go(func() {
+			watch.Run(ctx, c.log.With("setting", setting), func() { c.pollAndLog(setting, poll) })
+		})
 	}
-	watch.Run(ctx, func() {
-		for setting, poll := range files {
-			c.pollAndLog(setting, poll)
-		}
-	})
+	<-ctx.Done()
+	watching.Wait()
 }
 
 func (c *Store) pollAndLog(setting string, poll pollFunc) {

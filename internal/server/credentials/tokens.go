@@ -15,6 +15,8 @@ func (c *Store) openTokens(setting, name string, limit int, use func(name string
 	}
 	poll, err := openFile(name, limit, func(data []byte) error {
 		warnIfReadable(name, "token", c.log)
+		c.usingTokens.Lock()
+		defer c.usingTokens.Unlock()
 		return use(name, data)
 	})
 	c.files[setting] = poll
