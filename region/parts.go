@@ -80,7 +80,7 @@ func (p *parts) of(now int64, whole *limit.Rule) *limit.Rule {
 // current returns the parts of the rules in force.
 func (r *Regions) current() *parts {
 	if p := r.parts.Load(); p.set == r.cfg.Rules.Set() || !r.renewing.TryLock() {
-		return p // one caller waits for the record, and not all
+		return p // only one caller computes the new parts
 	}
 	defer r.renewing.Unlock()
 	return r.renew()

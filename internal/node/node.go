@@ -16,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/sharers"
 	"github.com/ringlimit/ringlimit/internal/engine"
+	"github.com/ringlimit/ringlimit/internal/files/hungdisk"
 	"github.com/ringlimit/ringlimit/internal/holds"
 	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
@@ -70,6 +71,8 @@ type Node struct {
 	metrics    *metrics.Metrics
 	recorder   *watch.Recorder
 	garbage    listing.Collector
+	overdue    overdueOwners
+	smallFiles hungdisk.Guard // writes the member list, the cluster record and the name
 
 	view          atomic.Pointer[membership.View]
 	poolView      atomic.Pointer[membership.View] // like view, but stored before the pool learns the members' addresses

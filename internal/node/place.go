@@ -67,7 +67,8 @@ func (n *Node) keepBirth(kept *live.Birth) error {
 	if n.cfg.DataDir == "" || b == *kept {
 		return nil
 	}
-	if err := b.Save(n.cfg.DataDir); err != nil {
+	err := n.smallFiles.Write(0, func() error { return b.Save(n.cfg.DataDir) })
+	if err != nil {
 		return err
 	}
 	*kept = b

@@ -66,7 +66,8 @@ func (n *Node) updateList(gone bool) (changed bool, err error) {
 		return false, nil
 	}
 	if n.cfg.DataDir != "" {
-		if err := list.Save(n.cfg.DataDir); err != nil {
+		err := n.smallFiles.Write(0, func() error { return list.Save(n.cfg.DataDir) })
+		if err != nil {
 			return false, err
 		}
 	}

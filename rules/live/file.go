@@ -35,11 +35,18 @@ func volumeOf(entries []Entry) volume {
 	return v
 }
 
+// growingFile is a *keptfile.Growing. Tests replace it with a file that hangs.
+type growingFile interface {
+	Load(parse func(content []byte) error) (warnings []string, err error)
+	Append(more []byte) error
+	Save(content []byte) error
+}
+
 // storeFile keeps the entries of a store. It appends changes to the file, and writes the file whole
 // when half of it is superseded. So the average cost of a change does not depend on the number of entries.
 type storeFile struct {
 	store   *Store
-	file    *keptfile.Growing
+	file    growingFile
 	written volume // in the file, superseded entries included
 
 	incomplete bool // the store had entries before it loaded the file
@@ -63,7 +70,8 @@ func (f *storeFile) save(changed []Entry) error {
 		if len(changed) == 0 {
 			return nil
 		}
-		err := f.file.Append(encodeMore(changed))
+		addition := encodeMore(changed)
+		err := f.store.disk.Write(len(addition), func() error { return f.file.Append(addition) })
 		if !errors.Is(err, keptfile.ErrCannotAppend) {
 			f.written = grown
 			return err
@@ -71,7 +79,8 @@ func (f *storeFile) save(changed []Entry) error {
 	}
 	all := f.store.all(changed)
 	f.written, f.incomplete = volumeOf(all), false
-	return f.file.Save(encode(all))
+	content := encode(all)
+	return f.store.disk.Write(len(content), func() error { return f.file.Save(content) })
 }
 
 // worthAppending is false if the file would be twice as large as needed. It is also false for a large

@@ -95,10 +95,7 @@ func (s *Store) clusters() (ids []string) {
 func regionRecord() rules.EntityName { return rules.EntityName{Kind: "region", Name: "history"} }
 
 // RegionHistory returns that record, or nil. A change of it comes with another Set.
-func (r *Rules) RegionHistory() []byte {
-	e, _ := r.store.Get(regionRecord())
-	return e.Body
-}
+func (r *Rules) RegionHistory() []byte { return *r.store.regionHistory.Load() }
 
 // PutRegionHistory writes that record, unless it is not was any more. The error is ErrNoRules, or that of the file.
 func (r *Rules) PutRegionHistory(was, is []byte) error {

@@ -44,7 +44,7 @@ func (s *Store) replaceDamaged(dir string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.keep = func(changed []Entry) error {
-		if err := damaged.CopyAside(); err != nil {
+		if err := s.disk.Write(s.bytes, damaged.CopyAside); err != nil {
 			return err
 		}
 		s.keep = fresh.save

@@ -320,6 +320,7 @@ func (r *Rules) follow(ctx context.Context) {
 			due = wait.NextMultiple(followInterval)
 			r.store.expireFormerCounters(time.Now())
 			r.store.endOverrides(time.Now())
+			r.store.saveAfterHang()
 			self := r.cfg.Peers.Self()
 			self.Rules = r.Summary()
 			r.follower.hear(time.Now(), append(r.cfg.Peers.Others(), self))

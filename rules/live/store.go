@@ -2,6 +2,7 @@ package live
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/files/hungdisk"
 	"github.com/ringlimit/ringlimit/internal/rules/listtable"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
@@ -25,7 +27,10 @@ type Store struct {
 	summary atomic.Pointer[Summary]
 	changed chan struct{}
 	room    room
-	writes  atomic.Uint64 // how many entries this node has written
+	writes  atomic.Uint64  // how many entries this node has written
+	disk    hungdisk.Guard // limits how long keep holds mu
+
+	regionHistory atomic.Pointer[[]byte] // the body of regionRecord; checks read it, and must not wait for mu
 
 	mu      sync.Mutex
 	entries entryMap
@@ -36,6 +41,7 @@ type Store struct {
 
 	leastCount uint64 // of the next write; see orderByClock
 	unsaved    bool   // the last save failed, so the file may lack entries
+	timedOut   bool   // the last save timed out, so the file may get a change that was refused
 
 	records    uint64          // digest of the file records
 	clusterIDs map[string]bool // names of the cluster records, deleted ones included
@@ -61,6 +67,7 @@ func NewStore(node string) *Store {
 	s.unchecked = map[rules.EntityName]struct{}{}
 	s.rules.Store(new(rules.Set))
 	s.summary.Store(new(Summary))
+	s.regionHistory.Store(new([]byte))
 	return s
 }
 
@@ -137,9 +144,23 @@ func (s *Store) save(changed []Entry) error {
 	if s.keep == nil {
 		return nil
 	}
+	if s.timedOut && s.disk.Hung() { // do not encode all entries in vain
+		return hungdisk.ErrHung
+	}
 	err := s.keep(changed)
 	s.unsaved = err != nil
+	s.timedOut = errors.Is(err, hungdisk.ErrHung)
 	return err
+}
+
+// saveAfterHang rewrites the file once a hung disk responds again. That removes a change that was refused but
+// reached the disk later, and adds the entries that came from other nodes in the meantime.
+func (s *Store) saveAfterHang() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.timedOut {
+		_ = s.save(nil) // the first failure was reported, and the next change tries again
+	}
 }
 
 // ensureSaved returns an error unless the file, if there is one, has all entries.
@@ -195,6 +216,9 @@ func (s *Store) install(changed []Entry, set *rules.Set) {
 		s.bytes += packed.size()
 		if isFileRecord {
 			s.records += next.hash - old.hash
+		}
+		if e.Name == regionRecord() {
+			s.regionHistory.Store(new(e.Body))
 		}
 		if e.Name.Kind == clusterRecord {
 			s.clusterIDs[e.Name.Name] = true

@@ -1,0 +1,61 @@
+package live
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/files/hungdisk"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// slowFile delays its next Save.
+type slowFile struct {
+	growingFile
+	delay time.Duration
+}
+
+func (f *slowFile) Save(content []byte) error {
+	time.Sleep(f.delay)
+	f.delay = 0
+	return f.growingFile.Save(content)
+}
+
+func TestRulesKeepArrivingWhileTheDiskHangs(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		s := NewStore("a")
+		file := &storeFile{store: s, file: &slowFile{FileIn(dir).Growing(arrayEnd), time.Hour}}
+		s.keep = file.save
+		began := time.Now()
+		if _, _, err := s.Put(tier("refused"), limits(1), Precondition{}); !errors.Is(err, hungdisk.ErrHung) {
+			t.Errorf("Put: %v", err)
+		}
+		other := NewStore("b")
+		put(t, other, tier("merged"), limits(1))
+		entries, _ := other.Newer(nil)
+		merged, _, err := s.Merge(entries)
+		s.saveAfterHang()
+		if merged != 1 || err != nil || time.Since(began) != hungdisk.Timeout {
+			t.Errorf("merged %d entries after %v: %v", merged, time.Since(began), err)
+		}
+
+		time.Sleep(time.Hour) // the refused change reaches the disk
+		s.saveAfterHang()
+		restarted, _ := keptIn(t, dir)
+		if restarted.Summary() != other.Summary() {
+			t.Errorf("the file has %s, want only the merged tier", restarted.Rules().LimitsJSON())
+		}
+	})
+}
+
+func TestChecksReadTheRegionHistoryDuringASave(t *testing.T) {
+	r := &Rules{store: NewStore("a")}
+	r.store.mu.Lock()
+	defer r.store.mu.Unlock()
+	err := r.store.write(map[rules.EntityName][]byte{regionRecord(): []byte("{}")})
+	if err != nil || string(r.RegionHistory()) != "{}" {
+		t.Errorf("got %q, %v", r.RegionHistory(), err)
+	}
+}
