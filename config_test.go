@@ -78,6 +78,8 @@ func TestStartSaysWhatIsWrong(t *testing.T) {
 		{"a long name of the cluster", func(c *Config) { c.Cluster = strings.Repeat("c", 256) }, "cluster: has 256 bytes; at most 255 are allowed"},
 		{"a list of zones", func(c *Config) { c.Zone = "a,b" }, `zone: "a,b" contains ','`},
 		{"negative deadline", func(c *Config) { c.Deadline = -time.Second }, "deadline: is -1000000000; must be at least 1"},
+		{"negative split wait", func(c *Config) { c.SplitWait = -time.Second }, "split-wait: is -1s; to turn the wait off, use NoSplitWait"},
+		{"long split wait", func(c *Config) { c.SplitWait = time.Hour }, "split-wait: is 1h0m0s; must be at most 5m"},
 		{"advertise with a port", func(c *Config) { c.Advertise = "10.0.0.1:7702" }, `advertise: "10.0.0.1:7702" is not a host`},
 		{"advertise all", func(c *Config) { c.Advertise = "::" }, `advertise: "::" is not reachable from other machines`},
 		{"advertise link-local", func(c *Config) { c.Advertise = "fe80::1%eth0" }, "advertise: fe80::1%eth0: a link-local address"},
@@ -120,6 +122,8 @@ func TestStartWarnsOfLikelyMistakes(t *testing.T) {
 		"memory without a unit":       {func(c *Config) { c.Memory = 512 }, "memory: 512 bytes is too little to store counters"},
 		"deadline without a unit":     {func(c *Config) { c.Deadline = 50 }, "deadline: 50ns is too short for another node to answer; the default is 50ms"},
 		"join timeout without a unit": {func(c *Config) { c.JoinTimeout = 10 }, "join timeout: 10ns is too short for another node to answer"},
+		"split wait without a unit":   {func(c *Config) { c.SplitWait = 60 }, "split-wait: 60ns is too short"},
+		"no split wait":               {func(c *Config) { c.SplitWait = NoSplitWait }, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var log strings.Builder

@@ -18,7 +18,7 @@ const (
 )
 
 // ErrPartitioned is wrapped by the error of [Node.Serving] if the node has joined its cluster, but is
-// waiting for silent members or has withdrawn because of a broken link.
+// cut off, is waiting for silent members, or has withdrawn because of a broken link.
 var ErrPartitioned = node.ErrPartitioned
 
 func validSplitWait(check validate.Checker, wait time.Duration) error {

@@ -380,7 +380,7 @@ paths:
           allowEmptyValue: true
           description: |
             If present, the response is also 503 while the node is still waiting for its cluster, during a split wait,
-            and while the node has withdrawn. With the value `joined`, only the first of these applies. Use that value
+            and while the node is cut off. With the value `joined`, only the first of these applies. Use that value
             for load balancers, because a split wait affects all nodes at once.
           schema: {type: string}
       responses:

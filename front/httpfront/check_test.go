@@ -372,6 +372,19 @@ func TestReadyzCanRequireServing(t *testing.T) {
 	}
 }
 
+func TestReadyzCanRequireOnlyJoining(t *testing.T) {
+	fails := func() error { return errors.New("waiting") }
+	for want, cfg := range map[int]Config{
+		200: {Serving: fails, Joined: func() error { return nil }},
+		503: {Serving: fails},
+	} {
+		code, body := answer(do(New(cfg), httptest.NewRequest("GET", "/readyz?serving=joined", nil)))
+		if code != want {
+			t.Errorf("got %d %s, want %d", code, body, want)
+		}
+	}
+}
+
 // A body may be encoded like a text file, as by an editor on Windows.
 func TestSavedBodies(t *testing.T) {
 	for how, body := range map[string]string{

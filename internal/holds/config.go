@@ -39,7 +39,7 @@ type Config struct {
 type Host interface {
 	// Self returns this node. Its ID changes if a later process takes its name.
 	Self() membership.Member
-	// Members returns the members that gossip shows, including this node.
+	// Members returns the living members, including this node.
 	Members() []membership.Member
 	// HasJoined reports whether the node has found its cluster and serves in it.
 	HasJoined() bool

@@ -73,7 +73,7 @@ func (j *joiner) unreached(err error, parts int) progress {
 // warnIfAlone warns once a minute if this node serves alone although it has addresses of others. If those
 // are alive, each of them allows the whole of every limit.
 func (j *joiner) warnIfAlone(now time.Time) {
-	if len(j.host.others()) > 0 || j.aloneSince.IsZero() {
+	if len(j.host.others()) > 0 || len(j.driver.Network().Missing()) > 0 || j.aloneSince.IsZero() {
 		j.aloneSince = now
 	}
 	if now.Sub(j.aloneSince) < silenceTime {

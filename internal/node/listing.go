@@ -54,7 +54,7 @@ func (c *listedCluster) Read(ctx context.Context, id membership.NodeID, partitio
 	if id == c.node.id() {
 		return c.node.ownPage(c.known.Place.Seed(), partition, from)
 	}
-	member, found := c.node.view.Load().Find(id)
+	member, found := c.node.pool.Member(id)
 	if !found {
 		return owner.Page{}, errors.New("is not a member")
 	}
@@ -71,7 +71,7 @@ func (c *listedCluster) Check() error {
 		return errors.New("this node is stopping; ask another node")
 	}
 	owners := 0
-	for _, m := range n.Members() {
+	for _, m := range n.faults.withUnseen(n.Members()) {
 		switch {
 		case m.Owns() && !n.inCluster(m):
 			return fmt.Errorf("node %s is still in another cluster, which is merging with this one; try again", m.Name())

@@ -39,11 +39,11 @@ func (n *Node) adopt(v membership.View) {
 	n.pool.SetMembers(v.Members)
 	n.view.Store(&v)
 	n.updateSharers()
+	n.recorder.Members(n.id(), v) // while the driver still knows whether a missing member was draining
 	n.showMembers()
 	n.pool.Prune()
 	n.rules.MembersChanged()
 	n.logNames()
-	n.recorder.Members(n.id(), v)
 	signal(n.listOutdated)
 	signal(n.joiner.changed)
 }

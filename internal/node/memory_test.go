@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"sync"
 	"syscall"
 	"testing"
@@ -30,6 +31,7 @@ type memory struct {
 	shut  map[string]bool // peer ports that refuse them, while the host's gossip is heard
 	wires map[*wire]bool  // that are open
 	link  [2]string       // two hosts that do not reach each other
+	side  []string        // hosts that reach only each other
 }
 
 // smallRing makes the nodes of a test cheap. Even an idle node looks at every partition several times a second.
@@ -137,6 +139,9 @@ func (m *memory) cut(from, to string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	f, t := hostOf(from), hostOf(to)
+	if slices.Contains(m.side, f) != slices.Contains(m.side, t) {
+		return true
+	}
 	return m.down[f] || m.down[t] || m.dead[f] || m.dead[t] || m.link == [2]string{f, t} || m.link == [2]string{t, f}
 }
 
@@ -146,6 +151,17 @@ func (m *memory) cutLink(a, b int) {
 	m.link = [2]string{host(a), host(b)}
 	m.mu.Unlock()
 	m.gossip.Cut(func(from, to string) bool { return m.cut(from, to) })
+}
+
+// split cuts these nodes off from all others. Without arguments, it ends the split and repairs a cut link.
+func (m *memory) split(side ...int) {
+	m.mu.Lock()
+	m.side, m.link = nil, [2]string{}
+	for _, i := range side {
+		m.side = append(m.side, host(i))
+	}
+	m.mu.Unlock()
+	m.gossip.Cut(m.cut)
 }
 
 func hostOf(address string) string {

@@ -89,8 +89,8 @@ func (f *networkFaults) serving() error {
 			ErrPartitioned, f.secondsLeft(network), joinIDs(network.Wait.Silent))
 	case network.Withdrawn:
 		return withdrawnError(network)
-	case len(network.Unreachable) > 0 && (!f.driver.HasOwner() || f.driver.Stats().Fenced):
-		return fmt.Errorf("%w: this node cannot reach the peer ports of %s", ErrPartitioned, joinIDs(network.Unreachable))
+	case network.Isolated:
+		return fmt.Errorf("%w: this node has lost contact with the other nodes", ErrPartitioned)
 	}
 	return nil
 }

@@ -15,7 +15,9 @@ func (n *Node) newRecorder() *watch.Recorder {
 	return watch.NewRecorder(watch.Config{
 		Now: time.Now, Totals: n.metrics.Totals, RuleLabel: n.metrics.RuleLabel,
 		Logger: n.cfg.Logger, LogRefusals: n.cfg.LogRefusals, LogClients: n.cfg.LogClients,
-		Drained: func(m membership.Member) bool { return n.gossip.Load().Drained(m) },
+		Drained: func(m membership.Member) bool {
+			return n.gossip.Load().Drained(m) || n.driver.Draining(m)
+		},
 	})
 }
 

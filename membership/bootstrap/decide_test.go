@@ -202,3 +202,34 @@ func TestArrivals(t *testing.T) {
 		}
 	}
 }
+
+func TestSeveralMissingNodesGetTheSplitWait(t *testing.T) {
+	for _, row := range []struct {
+		list            string
+		expect          int
+		splitWait, want time.Duration
+	}{
+		{"4 a b c d e", 5, 5 * time.Minute, 5 * time.Minute},
+		{"4 a b c d e", 5, 0, time.Minute},
+		{"4 a b c d", 4, 5 * time.Minute, 10 * time.Second},
+		{"", 5, time.Minute, time.Minute},
+		{"", 5, 0, 10 * time.Second},
+		{"", 4, time.Minute, 10 * time.Second},
+	} {
+		others := []Node{waits("b", row.list), waits("c", row.list)}
+		d := Decide(Situation{Self: waits("a", row.list), Others: others, Expect: row.expect, Tried: true, SplitWait: row.splitWait})
+		if d.Serve || d.Again != row.want {
+			t.Errorf("%+v: got %+v", row, d)
+		}
+	}
+}
+
+func TestListKeepsTheAddressOfAMemberKnownOnlyByName(t *testing.T) {
+	self, silent := waits("a", "").in(membership.Serving), waits("b", "").in(membership.Serving)
+	self.Gossip = "a:7703"
+	was := listOf("4 a b")
+	is := was.Next(self.Member, membership.NewView([]membership.Member{self.Member, silent.Member}), false)
+	if !is.Equal(was) {
+		t.Errorf("got %v, want %v", is, was)
+	}
+}

@@ -137,5 +137,13 @@ func (d *Driver) Records() []transfer.Record {
 	return d.core.Records()
 }
 
+// Draining reports whether this run of a member is stopping. The driver learns that over the peer port, even if
+// gossip loses the announcement.
+func (d *Driver) Draining(m membership.Member) bool {
+	return slices.ContainsFunc(d.Records(), func(r transfer.Record) bool {
+		return r.ID == m.ID && r.Boot == m.Boot && r.State == membership.Draining
+	})
+}
+
 // Depart is the event that this node says goodbye to the gossip, after Drain.
 func (d *Driver) Depart() { d.event(d.core.Depart) }

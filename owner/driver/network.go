@@ -15,6 +15,9 @@ const (
 	networkEvery = 100 * time.Millisecond
 	// gossipGrace is how long gossip may take to find a member again after a network partition.
 	gossipGrace = 15 * time.Second
+	// isolatedAfter is how long the fence must stay closed before the node counts as isolated. After a mere
+	// stall, it opens within a round trip.
+	isolatedAfter = time.Second
 )
 
 // Network describes the network faults that a node knows of. Its lists are sorted, and must not be changed.
@@ -22,6 +25,8 @@ type Network struct {
 	transfer.LinkStatus
 	// Wait is the split wait.
 	Wait transfer.Waiting
+	// Isolated reports whether the node has stopped deciding because the other nodes do not answer.
+	Isolated bool
 	// Unseen lists the members that answer on their peer ports although gossip does not show them.
 	Unseen []membership.NodeID
 	// NoGossip lists the members that have been unseen for so long that the gossip port must be blocked.
@@ -53,6 +58,7 @@ func (d *Driver) EndWait() (ended bool) {
 type networkWatch struct {
 	latest      atomic.Pointer[Network]
 	updated     int64
+	fencedSince int64 // 0 while the fence is open
 	gossip      membership.View
 	unseenSince map[membership.NodeID]int64
 }
@@ -67,12 +73,24 @@ func (w *networkWatch) update(d *Driver, now int64) {
 	w.updated = now
 	is := &Network{LinkStatus: d.core.Links(), Wait: d.core.Waiting()}
 	is.Unseen, is.NoGossip = w.findUnseen(d.core, now)
+	is.Isolated = w.isolated(d.core.Fenced(), now)
 	was := w.latest.Swap(is)
 	logWait(d.cfg.Logger, was, is, now)
-	logLinks(d.cfg.Logger, was, is)
+	logLinks(d.cfg.Logger, was, is, func(id membership.NodeID) bool { return !d.core.Life(now, id).Gone })
 	if d.cfg.MissingChanged != nil && !slices.Equal(was.Missing(), is.Missing()) {
 		d.cfg.MissingChanged()
 	}
+}
+
+func (w *networkWatch) isolated(fenced bool, now int64) bool {
+	if !fenced {
+		w.fencedSince = 0
+		return false
+	}
+	if w.fencedSince == 0 {
+		w.fencedSince = now
+	}
+	return now-w.fencedSince >= int64(isolatedAfter)
 }
 
 func (w *networkWatch) findUnseen(core *transfer.Core, now int64) (unseen, noGossip []membership.NodeID) {
@@ -113,7 +131,7 @@ func logWait(log *slog.Logger, was, is *Network, now int64) {
 	}
 }
 
-func logLinks(log *slog.Logger, was, is *Network) {
+func logLinks(log *slog.Logger, was, is *Network, alive func(membership.NodeID) bool) {
 	for _, id := range added(was.Relayed, is.Relayed) {
 		log.Warn("the link to a member's peer port is broken, but other nodes reach that member", "member", id)
 	}
@@ -124,8 +142,10 @@ func logLinks(log *slog.Logger, was, is *Network) {
 		log.Warn("a member answers on its peer port, but gossip does not reach it; open the gossip port for TCP and UDP", "member", id)
 	}
 	broken := slices.Concat(is.Relayed, is.Unreachable)
-	if len(broken) == 0 && len(was.Relayed)+len(was.Unreachable) > 0 {
-		log.Info("this node has no more broken links to living members")
+	for _, id := range added(broken, slices.Concat(was.Relayed, was.Unreachable)) {
+		if alive(id) {
+			log.Info("the link to a member no longer counts as broken", "member", id)
+		}
 	}
 	switch {
 	case is.Withdrawn && !was.Withdrawn:

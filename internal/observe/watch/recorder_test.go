@@ -217,3 +217,11 @@ func TestWhatLeasesAdmitIsAddedUp(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 }
+
+func TestMemberThatDrainedBetweenTwoViewsIsNotLost(t *testing.T) {
+	n := newNode()
+	n.cfg.Drained = func(membership.Member) bool { return true }
+	n.Members("n0", membership.NewView([]membership.Member{member("n1", 1, membership.Serving)}))
+	n.Members("n0", membership.View{})
+	wantProblems(t, survey(t, n), "")
+}
