@@ -22,6 +22,17 @@ func (w *world) filters(from, to *node, kinds filter) bool {
 	return w.filtered[link{from, to}]&kinds != 0
 }
 
+// filter begins a fault. If a link drops large packets, a large frame of checks soon blocks its connection for a while.
+func (w *world) filter(l link, f filter) {
+	w.filtered[l] = f
+	if f != dropsLargePackets {
+		return
+	}
+	blocked := w.between(0, 2*s)
+	w.after(blocked, func() { w.filtered[l] |= dropsPeerPort })
+	w.after(blocked+1200*ms, func() { w.filtered[l] &^= dropsPeerPort })
+}
+
 // linked reports whether the peer port works between two nodes, in both directions.
 func (w *world) linked(a, b *node) bool {
 	works := func(from, to *node) bool { return !w.cut[link{from, to}] && !w.filters(from, to, ^dropsGossip) }

@@ -19,15 +19,16 @@ const (
 // A pattern gives the broken links, from the first node to the second, by the nodes' indexes.
 type pattern map[[2]int]filter
 
-// A linkTrial breaks links for linksDown. Unlike the fault Partial, it never excuses a second holder.
+// A linkTrial breaks links for a while. Unlike the fault Partial, it never excuses a second holder.
 type linkTrial struct {
 	Config
 	pattern pattern
+	lasts   int64
 	stall   bool // a node of the majority also stalls for longer than its fence stays open
 }
 
 func newLinkTrial(seed uint64, nodes int, p pattern) linkTrial {
-	return linkTrial{Config: Config{Seed: seed, Nodes: nodes, Partitions: 8, Keys: 10, Rate: 50, Limits: []int64{10, 30}}, pattern: p}
+	return linkTrial{Config: Config{Seed: seed, Nodes: nodes, Partitions: 8, Keys: 10, Rate: 50, Limits: []int64{10, 30}}, pattern: p, lasts: linksDown}
 }
 
 // majorities returns all groups of more than half of the owners in which the links work.
@@ -70,8 +71,10 @@ func (c linkTrial) run() (problems []string, mustHeal bool) {
 	w.open()
 	w.runUntil(calmFor + w.between(0, 2*s))
 	began := w.now
-	for ends, f := range c.pattern {
-		w.filtered[link{w.nodes[ends[0]], w.nodes[ends[1]]}] = f
+	for i, from := range w.nodes {
+		for j, to := range w.nodes {
+			w.filter(link{from, to}, c.pattern[[2]int{i, j}])
+		}
 	}
 	groups := w.majorities(func(a, b *node) bool { return w.linked(a, b) && w.touch(a, b) })
 	if len(groups) > 0 {
@@ -85,9 +88,12 @@ func (c linkTrial) run() (problems []string, mustHeal bool) {
 			w.after(w.between(0, 6*s), func() { w.stall(groups[0][0], 1200*ms) })
 		}
 	}
-	w.runUntil(began + linksDown)
+	w.runUntil(began + c.lasts)
 	if mustHeal {
 		w.judgeHealing(began, groups[0])
+	}
+	if c.lasts > splitWait && len(w.availability.since) > 0 {
+		w.wrong("partitions have no owner after the split wait")
 	}
 	clear(w.filtered)
 	w.runUntil(w.now + healsWithin)
@@ -202,6 +208,34 @@ func TestRandomPatterns(t *testing.T) {
 	if 2*healed < *seeds {
 		t.Error("too few patterns had to heal")
 	}
+}
+
+// Two nodes keep their partitions during the split wait. Gossip shows them the majority, so they stop before it takes over.
+func TestPairCutOffOnThePeerPort(t *testing.T) {
+	t.Parallel()
+	for i := range max(1, *seeds/50) {
+		trial := newLinkTrial(uint64(i+1), 5, pattern{})
+		trial.lasts = splitWait + healsWithin
+		for to := range 3 {
+			trial.pattern[[2]int{3, to}] = dropsPeerPort
+			trial.pattern[[2]int{4, to}] = dropsPeerPort
+		}
+		trial.check(t)
+	}
+}
+
+// A gateway that cannot see the refused connection must not hold up the takeover for long.
+func TestCrashBehindABrokenLink(t *testing.T) {
+	r := each(t, max(1, *seeds/20), func(seed uint64) Config {
+		cfg := having(func(w *world) {
+			w.cut[link{w.nodes[4], w.nodes[0]}] = true
+			w.loses(w.nodes[0])
+			w.nodes[0].stop()
+		})(seed)
+		cfg.Forwarders = 1
+		return cfg
+	})
+	owned(t, r, 2*afterCrash)
 }
 
 // A firewall that rejects connections makes a living node look crashed.

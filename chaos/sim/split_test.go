@@ -28,7 +28,30 @@ var splitTrials = map[string]splitTrial{
 	"one zone of two":         {sides: "abab", zones: 2},
 	"across zones":            {sides: "aaaabb", zones: 3},
 	"3+2 and a restart":       {sides: "aaabb", during: restartFirstNode},
-	"3+2 and a stall":         {sides: "aaabb", during: func(w *world) { w.stall(w.nodes[0], 1500*ms) }},
+	"3+2 and two leaves":      {sides: "aaabb", during: leaveTwice},
+	"3+2 and a stall":         {sides: "aaabb", during: stallFirstNode},
+}
+
+func stallFirstNode(w *world) {
+	n := w.nodes[0]
+	held := n.table.Stats().Holding
+	w.stall(n, 1500*ms)
+	w.after(2*s, func() {
+		if n.table.Stats().Holding != held {
+			w.wrong("%s has not resumed its partitions", n.id)
+		}
+	})
+}
+
+func leaveTwice(w *world) {
+	for i, n := range w.nodes[1:3] {
+		w.after(int64(i)*s, n.leave)
+	}
+	w.after(3*s, func() {
+		if !w.nodes[1].core.Drained() || !w.nodes[2].core.Drained() {
+			w.wrong("a node cannot leave during the wait")
+		}
+	})
 }
 
 func restartFirstNode(w *world) {

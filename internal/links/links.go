@@ -4,8 +4,17 @@
 // probes get no answer, and reports the link to the other nodes. From these reports, every node works out:
 //
 //   - A route around the link. Messages between a and b go through c, so handoffs and replication keep working.
-//   - Which owners must withdraw from the ring, so that the rest can all reach each other. Here it is b.
+//   - Which owners must withdraw from the ring, so that the rest can all reach each other. Here a or b
+//     would do, and the later name withdraws.
 //   - Which members are cut off, because no route leads to them. They count as dead, whatever gossip says.
+//
+// A link goes through these stages until a probe is answered:
+//
+//	suspect  it is being tested
+//	broken   no answer for 1.2 seconds; messages take another route
+//	lost     no route for 3 seconds
+//	ignored  this node is in a majority and stops talking to the member, which closes the member's fence
+//	cut off  ignored for 2 seconds
 //
 // A [Table] has no clock, network or goroutines. It counts time in beats, of which there are ten per second,
 // so that a pause of this node is not held against its peers.
@@ -70,9 +79,10 @@ type link struct {
 	routeless  int                 // beats without a route
 	lost       bool                // only the answer to a probe clears this
 	ignored    int                 // beats for which it has been lost to a majority
+	dead       bool                // it is lost, and gossip agrees that it is dead
 }
 
-// A Table is what one node knows about links. In a healthy cluster it is empty.
+// A Table is what one node knows about links. In a healthy cluster it is empty, except during a test.
 type Table struct {
 	links      map[membership.NodeID]*link
 	reports    reports
@@ -81,9 +91,12 @@ type Table struct {
 	busy       bool // see Busy
 }
 
-// NewTable returns a table in which all links work.
-func NewTable() *Table {
-	return &Table{links: map[membership.NodeID]*link{}, reports: reports{}}
+// NewTable returns a table in which all links work. If this node is cut off together with others, it keeps its
+// partitions for most of splitWait, and withdraws before the majority takes them over.
+func NewTable(splitWait time.Duration) *Table {
+	t := &Table{links: map[membership.NodeID]*link{}, reports: reports{}}
+	t.withdrawal.minorityBeats = int(9 * splitWait / time.Second)
+	return t
 }
 
 // Empty reports whether Beat has nothing to do.
@@ -137,7 +150,7 @@ func (t *Table) Answered(now int64, id membership.NodeID, direct bool) {
 	case l.state == broken:
 		l.relayed = now
 		l.unanswered, l.routeless, l.ignored = 0, 0, 0
-		l.lost = false
+		l.lost, l.dead = false, false
 	}
 }
 
@@ -163,6 +176,9 @@ func (t *Table) Relayed(now int64, id membership.NodeID) bool {
 	return l != nil && l.relayed != 0 && now-l.relayed < 2*recently
 }
 
+// Unreachable reports whether the link to a member is broken, and there is no route around it.
+func (t *Table) Unreachable(id membership.NodeID) bool { return t.Broken(id) && t.Route(id) == nil }
+
 // Lost reports whether this node has given up on reaching a member by any route.
 func (t *Table) Lost(id membership.NodeID) bool {
 	l := t.links[id]
@@ -173,13 +189,13 @@ func (t *Table) Lost(id membership.NodeID) bool {
 // messages, or works in one direction, could otherwise keep the member's fence open or spread its false news.
 func (t *Table) Ignored(id membership.NodeID) bool {
 	l := t.links[id]
-	return l != nil && l.ignored > 0
+	return l != nil && (l.dead || l.ignored > 0)
 }
 
 // CutOff reports whether a member has been ignored for so long that it counts as dead.
 func (t *Table) CutOff(id membership.NodeID) bool {
 	l := t.links[id]
-	return l != nil && l.ignored >= fenceBeats
+	return l != nil && (l.dead || l.ignored >= fenceBeats)
 }
 
 // A Plan says what a node has to send at a beat.
@@ -214,7 +230,7 @@ func (t *Table) Beat(now int64, self Member, members []Member, patience int) Pla
 	plan.Reports = t.reports.current(now, members)
 	if len(plan.Reports) > 0 {
 		g := newGraph(members, plan.Reports)
-		plan.RelayedProbes = t.reroute(g.routesFrom(self.ID), brokenLinks, patience)
+		plan.RelayedProbes = t.reroute(now, g.routesFrom(self.ID), brokenLinks, patience)
 		plan.Recipients = t.chooseRecipients(self, members)
 		t.reviewWithdrawal(now, self, g, patience)
 	}
@@ -253,10 +269,11 @@ func (l *link) beat(patience int) (probe bool) {
 }
 
 // reroute gives the broken links their routes, and returns the members whose routes need a probe.
-func (t *Table) reroute(routes map[membership.NodeID][]membership.NodeID, brokenLinks []Member, patience int) (probes []membership.NodeID) {
+func (t *Table) reroute(now int64, routes map[membership.NodeID][]membership.NodeID, brokenLinks []Member, patience int) (probes []membership.NodeID) {
 	for _, m := range brokenLinks {
 		l, route := t.links[m.ID], routes[m.ID]
-		if route != nil && (!slices.Equal(route, l.route) || l.beats%suspectProbeBeats == 0) {
+		mayLive := !m.Dead || m.Shown || t.Reporting(now, m.ID)
+		if route != nil && mayLive && (!slices.Equal(route, l.route) || l.beats%suspectProbeBeats == 0) {
 			probes = append(probes, m.ID)
 		}
 		l.route = route
@@ -281,26 +298,32 @@ func (t *Table) ignoreLost(members []Member) {
 			continue
 		}
 		living++
-		if !t.Lost(m.ID) && (!t.Broken(m.ID) || t.Route(m.ID) != nil) {
+		if !t.Lost(m.ID) && !t.Unreachable(m.ID) {
 			reached++
 		}
 	}
 	for _, m := range members {
 		l := t.links[m.ID]
+		if l == nil || !l.lost {
+			continue
+		}
+		wasDead := l.dead
+		l.dead = m.Dead
 		switch {
-		case l == nil || !l.lost:
 		case m.Dead:
-			l.ignored = fenceBeats
-		case 2*reached > living:
-			l.ignored++
-		default:
+		case l.ignored >= fenceBeats: // it stays cut off, even if the majority shrinks
+		case 2*reached <= living:
 			l.ignored = 0
+		case wasDead:
+			l.ignored = fenceBeats
+		default:
+			l.ignored++
 		}
 	}
 }
 
 // recipientsPerBeat is how many members get the reports at each beat. They pass the reports on.
-const recipientsPerBeat = 5
+const recipientsPerBeat = 2
 
 func (t *Table) chooseRecipients(self Member, members []Member) (ids []membership.NodeID) {
 	for range members {

@@ -64,7 +64,7 @@ func newNetwork(names string) *network {
 	for _, name := range names {
 		id := membership.NodeID(name)
 		n.members = append(n.members, Member{ID: id, Owner: true, Serving: true, Shown: true})
-		n.tables[id] = NewTable()
+		n.tables[id] = NewTable(time.Minute)
 	}
 	return n
 }
@@ -177,6 +177,19 @@ func TestOnlyAMajorityCutsMembersOff(t *testing.T) {
 	n.run(2, "ad", "bd", "cd", "ae", "be")
 	if n.tables["a"].Ignored("d") {
 		t.Error("a ignores d, which it reaches through c and e")
+	}
+}
+
+func TestAMinorityWithdrawsBeforeTheSplitWaitEnds(t *testing.T) {
+	n := newNetwork("abcde")
+	split := []string{"ad", "bd", "cd", "ae", "be", "ce"}
+	n.run(50, split...)
+	n.wantServing(t, "abcde")
+	n.run(10, split...)
+	n.wantServing(t, "abc")
+	n.run(3, append(split, "ab", "ac")...)
+	if !n.tables["b"].CutOff("d") {
+		t.Error("d is back because a has stalled")
 	}
 }
 

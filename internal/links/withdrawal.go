@@ -21,6 +21,8 @@ const (
 // withdrawal is this node's decision to stay out of the ring. Checks are never relayed, so an owner is useful only
 // to the nodes that reach it directly.
 type withdrawal struct {
+	minorityBeats int // replaces withdrawBeats for a node that is cut off together with others
+
 	active    bool
 	beats     int // for which the node has wanted to change its decision
 	skipped   int // beats since the latest search
@@ -44,12 +46,18 @@ func (t *Table) reviewWithdrawal(now int64, self Member, g *graph, patience int)
 		return
 	}
 	w.skipped = 0
-	search := t.newGroupSearch(self, g)
+	owners, lost := t.willingOwners(g)
+	inMinority := 2*lost > len(owners)
+	delay := withdrawBeats + patience
+	if inMinority && lost < len(owners)-1 {
+		delay = w.minorityBeats
+	}
+	search := t.newGroupSearch(g, self, owners, w.active || inMinority)
 	group := search.largest()
 	inGroup := slices.Contains(group, g.index[self.ID])
 	wantsChange := inGroup
 	if !w.active {
-		wantsChange = !inGroup && 2*len(group) > len(search.owners)
+		wantsChange = !inGroup && 2*len(group) > len(owners)
 	}
 	if !wantsChange {
 		w.beats = 0
@@ -57,9 +65,9 @@ func (t *Table) reviewWithdrawal(now int64, self Member, g *graph, patience int)
 	}
 	w.beats += searchBeats
 	switch {
-	case !w.active && w.beats >= withdrawBeats+patience:
+	case !w.active && w.beats >= delay:
 		w.begin(now)
-	case w.active && (w.beats >= returnBeats<<w.doublings || search.countServing(search.owners) == 0):
+	case w.active && (w.beats >= returnBeats<<w.doublings || search.countServing(owners) == 0):
 		w.end(now)
 	}
 }
@@ -78,30 +86,36 @@ func (w *withdrawal) end(now int64) {
 	w.returned = now
 }
 
-// newGroupSearch prepares a search among the owners that serve or would like to.
-//
-// A link counts only if both ends report it. Otherwise one end may be frozen or beyond a network partition, and
-// the other end must keep its counters. But a node that has withdrawn or is isolated goes by its own report alone.
-func (t *Table) newGroupSearch(self Member, g *graph) groupSearch {
-	s := groupSearch{serving: func(owner int) bool { return g.members[owner].Serving }}
-	me := g.index[self.ID]
-	isolated := true
+// willingOwners returns the owners that serve or would like to, and counts those that are lost.
+func (t *Table) willingOwners(g *graph) (owners []int, lost int) {
 	for i, m := range g.members {
 		if m.gone() || t.CutOff(m.ID) || !m.Serving && !g.withdrawn[i] {
 			continue
 		}
-		s.owners = append(s.owners, i)
-		isolated = isolated && (i == me || t.Lost(m.ID))
-	}
-	trustOwn := t.withdrawal.active || isolated
-	s.apart = func(a, b int) bool {
-		switch {
-		case trustOwn && a == me:
-			return g.reported(me, b)
-		case trustOwn && b == me:
-			return g.reported(me, a)
+		owners = append(owners, i)
+		if t.Lost(m.ID) {
+			lost++
 		}
-		return g.reported(a, b) && g.reported(b, a)
 	}
-	return s
+	return owners, lost
+}
+
+// newGroupSearch prepares a search in which a link counts as broken only if both ends report it, and a route leads
+// around it. Otherwise the other end may be frozen or beyond a network partition, and this node must keep its
+// counters. With trustOwn, this node's own report is enough.
+func (t *Table) newGroupSearch(g *graph, self Member, owners []int, trustOwn bool) groupSearch {
+	me := g.index[self.ID]
+	apart := func(a, b int) bool {
+		if b == me {
+			a, b = b, a
+		}
+		switch {
+		case !g.reported(a, b):
+			return false
+		case a != me:
+			return g.reported(b, a)
+		}
+		return trustOwn || g.reported(b, a) && !t.Unreachable(g.members[b].ID)
+	}
+	return groupSearch{owners: owners, apart: apart, serving: func(owner int) bool { return g.members[owner].Serving }}
 }

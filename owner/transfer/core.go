@@ -127,7 +127,7 @@ func New(cfg Config, now int64) *Core {
 	}
 	c := &Core{
 		cfg: cfg, now: now, wake: now, parts: make([]partition, cfg.Partitions),
-		links:       links.NewTable(),
+		links:       newLinks(cfg),
 		pulling:     map[membership.NodeID]int{},
 		replication: replication{ledgers: make([]ledger, cfg.Partitions), snapshots: map[membership.NodeID]int{}},
 	}

@@ -69,8 +69,12 @@ func (c *Core) Suspended(now int64) {
 func (c *Core) close() {
 	c.fence.closed, c.fence.since = true, c.now
 	for p := range c.parts {
-		if c.parts[p].phase == owner.Holding {
-			c.freeze(p, release{doubt: true})
+		if c.parts[p].phase != owner.Holding {
+			continue
+		}
+		c.freeze(p, release{doubt: true})
+		if c.now < c.split.until {
+			c.parts[p].interrupted = c.now
 		}
 	}
 	c.changed = true

@@ -3,7 +3,6 @@ package transfer
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/links"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -100,7 +99,7 @@ func (c *Core) Reset(now int64) {
 	}
 	c.view.members, c.view.records = []member{*c.me()}, nil
 	c.gossip, c.fence.contact = membership.View{}, now
-	c.links = links.NewTable()
+	c.links = newLinks(c.cfg)
 	self := c.Self()
 	self.State = membership.Joining
 	self.Seq++

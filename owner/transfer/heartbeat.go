@@ -49,7 +49,7 @@ func (c *Core) sendHeartbeats() {
 	if c.rests() {
 		interval = restingEvery
 	}
-	routineTest := c.now >= c.heartbeats.allAt
+	routineTest := c.now >= c.heartbeats.allAt && !c.congested()
 	sum := c.sumToTell()
 	for _, m := range c.choosePeers() {
 		if routineTest && m.told != 0 {
@@ -218,7 +218,7 @@ func (c *Core) handleHeartbeatReply(from membership.NodeID, boot membership.Boot
 	known := sender != nil && sender.Boot == boot
 	if known {
 		sender.answered(m.At, c.now)
-		sender.refusing = c.now < sender.refused
+		sender.presumedCrashed = c.now < sender.refused
 		sender.zoneFence = c.fence.witnesses == ownerInOtherZone
 	}
 	if !c.isWitness(sender) {
@@ -236,8 +236,8 @@ func (c *Core) handleHeartbeatReply(from membership.NodeID, boot membership.Boot
 	}
 }
 
-// unreached reports whether a member is joining and does not answer, although gossip shows it. Its
-// peer port cannot be opened, so its fence is closed. Its counters are merged once it can be reached.
+// unreached reports whether a member is joining and does not answer, although gossip shows it.
+// Its counters are merged once it can be reached.
 func (c *Core) unreached(m *member) bool {
 	return m.State == membership.Joining && m.missed >= missesToGiveUp && c.now-m.awaited >= joinerGrace && !c.reportsLinks(m)
 }

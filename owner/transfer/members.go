@@ -1,8 +1,6 @@
 package transfer
 
 import (
-	"slices"
-
 	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -42,36 +40,40 @@ func (c *Core) Members(now int64, v membership.View) {
 		}
 	}
 	c.gossip = v
-	c.reviewLevels()
 	c.learn(records)
 	for _, shown := range v.Members {
 		if m := c.view.find(shown.ID); m != nil && m.Boot == shown.Boot {
 			c.changed = c.changed || shown.Zone != c.zoneOf(m.ID)
 			m.gossiped, m.zone = true, shown.Zone
+			m.oldVersion = !level.Has(shown.Level, level.SplitWait)
 		}
 	}
+	c.reviewLevels()
 	c.settle()
 	c.promptRefutals()
 }
 
 // reviewLevels turns relays and the split wait off while any member lacks them.
 func (c *Core) reviewLevels() {
-	isOld := func(m membership.Member) bool { return !level.Has(m.Level, level.SplitWait) }
-	upgraded := len(c.gossip.Members) > 0 && !slices.ContainsFunc(c.gossip.Members, isOld)
+	upgraded := len(c.gossip.Members) > 0
+	for i := range c.view.members {
+		m := &c.view.members[i]
+		upgraded = upgraded && (!m.oldVersion || m.State == Dead)
+	}
 	if upgraded != c.upgraded {
 		c.upgraded, c.changed = upgraded, true
 		c.forgetLinks()
 	}
 }
 
-// outlivesGossip reports whether gossip has dropped a member only because of broken links. Gossip would do so
-// again and again. If the member does die, declareUnseen notices.
+// outlivesGossip reports whether a member that gossip has dropped is evidently alive. If links are broken, gossip
+// may drop it again and again. If the member does die, declareUnseen notices.
 func (c *Core) outlivesGossip(shown membership.Member) bool {
 	m := c.view.find(shown.ID)
-	if m == nil || !c.upgraded || m.Stopped || m.gone(c.now) {
+	if m == nil || !c.upgraded || m.Stopped || m.State == membership.Draining || m.gone(c.now) {
 		return false
 	}
-	return c.reportsLinks(m) || m.revived && c.now-m.heard < FenceAfter
+	return c.reportsLinks(m) || !c.links.Broken(m.ID) && c.now-m.heard < FenceAfter
 }
 
 // vanished is the record of a member that gossip does not show any more. If the
@@ -156,7 +158,7 @@ func (c *Core) Refused(now int64, id membership.NodeID) {
 			c.reportRefusal(id)
 			c.suspectLink(m)
 		}
-		m.refused, m.refusing = now+refusedFor, true
+		m.refused, m.presumedCrashed = now+refusedFor, true
 		if m.State == Dead {
 			c.markStopped(m)
 		}
@@ -201,6 +203,7 @@ func (c *Core) verify(ids []membership.NodeID) {
 	for _, id := range ids {
 		if m := c.view.find(id); m != nil && !m.gone(c.now) && id != c.cfg.Self.ID {
 			c.do(Dial{id})
+			c.accuse(m)
 		}
 	}
 }

@@ -15,15 +15,16 @@ import (
 //   - Released: it has stopped deciding, and keeps the counters as they are until another
 //     has said that it holds them.
 type partition struct {
-	phase   owner.Phase
-	before  owner.Phase       // in Acquiring: None, Replica or Released
-	round   *round            // in Acquiring; in Holding, or nil
-	release release           // in Released
-	replica replica           // from Holding until the Ack, or the Drop at the latest; see handleAck
-	keptAt  int64             // when this node last added counters to its replica that the holder relies on
-	disk    disk              // in Replica, and in Acquiring after that
-	wanted  bool              // checks wait for it
-	holder  membership.NodeID // who has it, as far as this node has heard
+	phase       owner.Phase
+	before      owner.Phase       // in Acquiring: None, Replica or Released
+	round       *round            // in Acquiring; in Holding, or nil
+	release     release           // in Released
+	replica     replica           // from Holding until the Ack, or the Drop at the latest; see handleAck
+	keptAt      int64             // when this node last added counters to its replica that the holder relies on
+	disk        disk              // in Replica, and in Acquiring after that
+	wanted      bool              // checks wait for it
+	holder      membership.NodeID // who has it, as far as this node has heard
+	interrupted int64             // when the fence released it during a split wait; 0 once it is held or given away
 	// taken is the releases of others that the counters contain, or did when they left
 	// here: a node whose Ack was lost will ask.
 	taken map[membership.NodeID]Release
@@ -62,6 +63,7 @@ func (c *Core) review(p int) {
 
 // hold begins to decide for a partition. The ledger opens first, so that no reply skips the replica.
 func (c *Core) hold(p int) {
+	c.parts[p].interrupted = 0
 	c.ledgers[p].open()
 	c.setPhase(p, owner.Holding)
 	c.appoint(p)

@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"slices"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/links"
 	"github.com/ringlimit/ringlimit/membership"
@@ -13,6 +14,8 @@ const (
 	// waitsPerProbe is roughly how often two processes wait for a CPU during a probe on a new connection.
 	waitsPerProbe = 20
 )
+
+func newLinks(cfg Config) *links.Table { return links.NewTable(time.Duration(cfg.SplitWait)) }
 
 // send sends a message directly, or around a broken link.
 func (c *Core) send(to membership.NodeID, m Message) {
@@ -65,7 +68,7 @@ func (c *Core) handleProbeReply(from membership.NodeID, boot membership.BootID, 
 	c.links.Answered(c.now, from, direct)
 	c.updateCutOff(m)
 	if !direct && c.now < m.refused { // a firewall has refused the connection, and the process is alive
-		m.refused, m.refusing = 0, false
+		m.refused, m.presumedCrashed = 0, false
 		c.changed, c.joined = true, true
 	}
 }
@@ -86,10 +89,9 @@ func (c *Core) handleLinks(m *Links) {
 	}
 }
 
-// suspectLink starts a test of the link to a member, which may be nil. A congested node would only blame others
-// for its own delays.
+// suspectLink starts a test of the link to a member, which may be nil.
 func (c *Core) suspectLink(m *member) {
-	if m != nil && c.upgraded && !m.Stopped && !c.congested() {
+	if m != nil && c.upgraded && !m.Stopped && m.ID != c.cfg.Self.ID {
 		c.links.Suspect(m.ID, m.Boot)
 	}
 }
@@ -103,8 +105,7 @@ func (c *Core) verifyLink(id membership.NodeID) {
 
 // reportsLinks reports whether a member has broken links, but is alive and connected to this node.
 func (c *Core) reportsLinks(m *member) bool {
-	connected := !c.links.Broken(m.ID) || c.links.Route(m.ID) != nil
-	return connected && c.links.Reporting(c.now, m.ID)
+	return !c.links.Unreachable(m.ID) && c.links.Reporting(c.now, m.ID)
 }
 
 func (c *Core) markOverdue(id membership.NodeID) {
@@ -134,7 +135,10 @@ func (c *Core) suspectOverdue() {
 
 // watchLinks runs at every beat.
 func (c *Core) watchLinks() {
-	c.suspectOverdue()
+	c.reviewLevels()
+	if !c.congested() { // it would blame others for its own delays
+		c.suspectOverdue()
+	}
 	if c.links.Empty() || c.departed {
 		return
 	}
@@ -180,8 +184,18 @@ func (c *Core) followLinks(wasWithdrawn bool) {
 	case wasWithdrawn:
 		c.switchTo(membership.Serving)
 	default:
-		c.switchTo(membership.Joining)
+		c.withdraw()
 	}
+}
+
+// withdraw leaves the ring. An owner that cannot ask for a handoff will take the withdrawal to mean that this
+// node has stopped deciding.
+func (c *Core) withdraw() {
+	cannotAsk := func(id membership.NodeID) bool { return c.links.Broken(id) && !c.links.Relayed(c.now, id) }
+	if slices.ContainsFunc(c.view.owners, cannotAsk) {
+		c.stop()
+	}
+	c.switchTo(membership.Joining)
 }
 
 func (c *Core) updateCutOff(m *member) {
@@ -199,6 +213,6 @@ func (c *Core) updateCutOff(m *member) {
 // forgetLinks makes all links count as working again.
 func (c *Core) forgetLinks() {
 	wasWithdrawn := c.links.Withdrawn()
-	c.links = links.NewTable()
+	c.links = newLinks(c.cfg)
 	c.followLinks(wasWithdrawn)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
 )
 
 // MaxSplitWait is the longest [Config.SplitWait]. A node that restarts learns of no older deaths.
@@ -60,7 +61,7 @@ func (c *Core) waitsAtSplits() bool { return c.cfg.SplitWait > 0 && c.upgraded }
 func (c *Core) reviewSplit() {
 	var silent []silence
 	for i := range c.view.members {
-		s, isSilent := c.view.members[i].silence()
+		s, isSilent := c.view.members[i].silence(c.now)
 		if isSilent && c.waitsAtSplits() && c.now-s.since < c.cfg.SplitWait {
 			silent = append(silent, s)
 		}
@@ -78,18 +79,27 @@ func (c *Core) reviewSplit() {
 	}
 }
 
-// silence reports whether the member is silent. A member that has withdrawn since its last answer is not silent,
-// because it has said by gossip that it reaches nobody. Its fence is closed.
-func (m *member) silence() (s silence, isSilent bool) {
+// hasWithdrawn reports whether the member has left the ring since its last answer, which it can say only by gossip.
+// It then decides nothing, and has had time to close the fences for which it was the witness.
+func (m *member) hasWithdrawn(now int64) bool {
+	return m.State == membership.Joining && m.lastState != membership.Joining && now-m.stateAt >= 2*FenceAfter
+}
+
+// decidesNothing reports whether an acquisition can skip a joining member that does not answer. A member that has
+// withdrawn because of broken links may still be handing off its partitions.
+func (c *Core) decidesNothing(m *member) bool {
+	return !c.upgraded || m.told == 0 || c.links.Lost(m.ID) && m.hasWithdrawn(c.now)
+}
+
+func (m *member) silence(now int64) (s silence, isSilent bool) {
 	s = silence{id: m.ID, since: neverThis, zone: m.fenceZone()}
 	if m.State == Dead {
 		s.since = m.died
 	}
-	withdrawn := m.State == membership.Joining && m.lastState != membership.Joining
-	if m.cutOff != 0 && !withdrawn {
+	if m.cutOff != 0 && !m.hasWithdrawn(now) {
 		s.since = min(s.since, m.cutOff)
 	}
-	return s, s.since != neverThis && m.Owner && !m.Stopped && !m.refusing
+	return s, s.since != neverThis && m.Owner && !m.Stopped && !m.presumedCrashed
 }
 
 func (m *member) fenceZone() string {
@@ -100,11 +110,36 @@ func (m *member) fenceZone() string {
 }
 
 // mustPostpone reports whether a round that has all its answers would be a takeover during the wait.
-func (c *Core) mustPostpone(r *round) bool {
-	if c.split.until == 0 || r.merging {
+//
+// A node that has stalled during the wait resumes its own partitions, since no other node could take them over. But
+// if more members have gone silent since then, it may now be cut off from its own side.
+func (c *Core) mustPostpone(p int) bool {
+	r := c.parts[p].round
+	if c.split.until == 0 || r.merging || c.parts[p].interrupted > c.split.silent[0].since {
 		return false
 	}
 	return !slices.ContainsFunc(r.sources, func(s source) bool { return s.whole && s.handoff })
+}
+
+// postpone leaves a partition without a holder. The counters that the round has collected stay here like a
+// replica, because their sources may leave during the wait.
+func (c *Core) postpone(p int) {
+	pt := &c.parts[p]
+	pt.round.postponed = true
+	if pt.round.came && pt.before == owner.None {
+		pt.before = owner.Replica
+	}
+	c.wakeChecks(p)
+}
+
+// leftWithWaitingOwner reports whether an owner that waits has pulled this node's copy of a partition. That owner sends
+// neither Ack nor Drop before the wait ends, so a leaving node must not wait for them.
+func (c *Core) leftWithWaitingOwner(p int) bool {
+	pt := &c.parts[p]
+	if c.split.until == 0 || !pt.disk.pulled || pt.disk.puller != c.view.owner(p) {
+		return false
+	}
+	return pt.phase == owner.Replica && !c.lives(pt.holder) || pt.phase == owner.Released && pt.release.doubt
 }
 
 // EndWait is the event that an operator declares the silent members gone. All nodes that this node

@@ -43,14 +43,16 @@ type member struct {
 	clock      peerClock
 	stall      stall
 
-	lastState membership.State // when it last answered a heartbeat
-	revived   bool             // it has refuted a death
-	suspected int64            // when a missed heartbeat last caused a test of its link
-	overdue   bool             // it has left a question about a partition unanswered
-	cutOff    int64            // since when no route has led to it, or 0; see links.Table.CutOff
-	refusing  bool             // it has refused a connection, and answered no heartbeat since
-	witnessed int64            // when this node last answered a heartbeat that kept its fence open
-	zoneFence bool             // when it was last heard, fences needed a witness in another zone
+	lastState       membership.State // when it last answered a heartbeat
+	suspected       int64            // when a missed heartbeat last caused a test of its link
+	overdue         bool             // it has left a question about a partition unanswered
+	cutOff          int64            // since when no route has led to it, or 0; see links.Table.CutOff
+	oldVersion      bool             // it lacks level.SplitWait
+	stateAt         int64            // when this node learned of its current state
+	accused         int64            // when another node said that it refuses connections
+	presumedCrashed bool             // it has refused a connection, and answered no heartbeat since
+	witnessed       int64            // when this node last answered a heartbeat that kept its fence open
+	zoneFence       bool             // when it was last heard, fences needed a witness in another zone
 }
 
 // longestTrip bounds the time, for a heartbeat may have waited in a process that stood still.
@@ -128,10 +130,11 @@ func (v *view) put(r Record, now int64) (came bool) {
 	if r.State == Dead {
 		m.died = r.died(now)
 		r.FenceZone = cmp.Or(r.FenceZone, m.fenceZone())
-	} else if m.State == Dead {
-		m.revived = true
 	}
-	r.Stopped = r.Stopped || m.Stopped && m.Seq == r.Seq || m.refusing && r.State == Dead
+	if r.State != m.State {
+		m.stateAt = now
+	}
+	r.Stopped = r.Stopped || m.Stopped && m.Seq == r.Seq || m.presumedCrashed && r.State == Dead
 	m.Record, m.Age = r, 0
 	v.records = nil
 	return came

@@ -50,8 +50,6 @@ func (m *member) mayHold() bool { return m.Owner && m.State != membership.Joinin
 // isWitness reports whether an answer from a member, which is nil if it is unknown, keeps the fence open.
 func (c *Core) isWitness(m *member) bool {
 	switch {
-	case m != nil && c.links.Lost(m.ID):
-		return false
 	case c.fence.witnesses == anyMember || !c.cfg.Self.Owner:
 		return true
 	case m == nil || !m.mayHold():
@@ -90,5 +88,20 @@ func (c *Core) objects(p int, refusing []membership.NodeID) bool {
 			return true
 		}
 	}
-	return slices.Contains(refusing, c.view.owner(p))
+	id := c.view.owner(p)
+	if id == c.cfg.Self.ID || !slices.Contains(refusing, id) {
+		return false
+	}
+	m := c.view.find(id)
+	return m != nil && (m.told >= m.accused || c.now < m.accused+deadGrace+m.trip)
+}
+
+// accuse asks a member that has refused another node for a sign of life.
+func (c *Core) accuse(m *member) {
+	if c.now-m.accused >= FenceAfter {
+		m.accused = c.now
+	}
+	if c.upgraded && m.told < m.accused {
+		c.send(m.ID, &Heartbeat{At: c.now, Sum: c.sumToTell()})
+	}
 }
