@@ -82,6 +82,9 @@ func (c linkTrial) run() (problems []string, mustHeal bool) {
 		mustHeal = !waits
 		for _, n := range lost {
 			w.loses(n)
+			if c.lasts > splitWait {
+				w.after(splitWait-10*s, func() { w.loses(n) }) // by now, both copies are on its side
+			}
 		}
 		w.availability.callers = w.bestServedMajority()
 		if c.stall {

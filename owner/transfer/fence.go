@@ -69,12 +69,15 @@ func (c *Core) Suspended(now int64) {
 func (c *Core) close() {
 	c.fence.closed, c.fence.since = true, c.now
 	for p := range c.parts {
-		if c.parts[p].phase != owner.Holding {
-			continue
-		}
-		c.freeze(p, release{doubt: true})
-		if c.now < c.split.until {
-			c.parts[p].interrupted = c.now
+		pt := &c.parts[p]
+		switch pt.phase {
+		case owner.Released:
+			pt.release.doubt = true // so that a late Nack does not make this node a second holder
+		case owner.Holding:
+			c.freeze(p, release{doubt: true})
+			if c.now < c.split.until {
+				pt.interrupted = c.now
+			}
 		}
 	}
 	c.changed = true

@@ -80,10 +80,11 @@ func fill[T any](items []T, most int, size func(*T) int, send func([]T)) {
 	}
 }
 
-// refusing lists the members whose process refuses this node's connections.
+// refusing lists the members whose process refuses this node's connections, or that it has cut off.
 func (c *Core) refusing() (ids []membership.NodeID) {
 	for i := range c.view.members {
-		if m := &c.view.members[i]; c.now < m.refused && m.State != Dead {
+		m := &c.view.members[i]
+		if m.gone(c.now) && m.State != Dead {
 			ids = append(ids, m.ID)
 		}
 	}

@@ -71,10 +71,9 @@ func (c *Core) withWitness(chosen, peers []*member) []*member {
 	return append(chosen, peers[next])
 }
 
-// keepsFenceOpen reports whether a member that was declared dead may still decide because this node has
-// answered its heartbeats.
+// keepsFenceOpen reports whether a member may still decide because this node has answered its heartbeats.
 func (c *Core) keepsFenceOpen(m *member) bool {
-	return c.upgraded && m.State == Dead && m.Owner && !m.Stopped && c.now < m.witnessed+FenceAfter
+	return c.upgraded && m.Owner && !m.Stopped && !m.presumedCrashed && c.now < m.witnessed+FenceAfter
 }
 
 // objects reports whether this node knows that a partition's holder may still decide, although an acquiring node
@@ -84,7 +83,9 @@ func (c *Core) objects(p int, refusing []membership.NodeID) bool {
 		return false
 	}
 	for i := range c.view.members {
-		if c.keepsFenceOpen(&c.view.members[i]) {
+		m := &c.view.members[i]
+		skipped := m.State == Dead || slices.Contains(refusing, m.ID) && c.links.Broken(m.ID)
+		if skipped && c.keepsFenceOpen(m) {
 			return true
 		}
 	}
