@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -94,7 +95,7 @@ func watchWhileWriting(t *testing.T, texts []string) (events []string) {
 			time.Sleep(Interval)
 		}
 	}()
-	Run(ctx, func() {
+	Run(ctx, slog.New(slog.DiscardHandler), func() {
 		var offered string
 		applied, err := file.Poll(func(text string) error {
 			offered = text
