@@ -82,9 +82,6 @@ func (c linkTrial) run() (problems []string, mustHeal bool) {
 		mustHeal = !waits
 		for _, n := range lost {
 			w.loses(n)
-			if c.lasts > splitWait {
-				w.after(splitWait-10*s, func() { w.loses(n) }) // by now, both copies are on its side
-			}
 		}
 		w.availability.callers = w.bestServedMajority()
 		if c.stall {
@@ -95,8 +92,8 @@ func (c linkTrial) run() (problems []string, mustHeal bool) {
 	if mustHeal {
 		w.judgeHealing(began, groups[0])
 	}
-	if c.lasts > splitWait && len(w.availability.since) > 0 {
-		w.wrong("partitions have no owner after the split wait")
+	if c.lasts > splitWait {
+		w.judgeEndOfWait()
 	}
 	clear(w.filtered)
 	w.runUntil(w.now + healsWithin)
@@ -129,6 +126,16 @@ func (w *world) judgeHealing(began int64, majority []*node) {
 		if a.ringChanged[n] > began+healsWithin {
 			w.wrong("the ring of %s changed %d ms after the fault", n.id, (a.ringChanged[n]-began)/ms)
 		}
+	}
+}
+
+// judgeEndOfWait requires an owner for every partition. The new owners had only old replicas, or none.
+func (w *world) judgeEndOfWait() {
+	if len(w.availability.since) > 0 {
+		w.wrong("partitions have no owner after the split wait")
+	}
+	for p := range w.cfg.Partitions {
+		w.excuse(p, false)
 	}
 }
 
