@@ -138,6 +138,29 @@ func (t *Table) evict(p *partition, id ID, name []byte, log []limit.Stamp) bool 
 		Old:  "return max(r.heard, l.Heard), goneAfter",
 		New:  "return now, goneAfter",
 	}}},
+	{"shares", []Edit{{ // the fallback uses the node's share, although a replica knows the count
+		File: "owner/tallies.go",
+		Old:  "p.complete = p.phase != None\n",
+		New:  "p.complete = false\n",
+	}, {
+		File: "owner/tallies.go",
+		Old:  "to == Holding || p.complete && to != None\n",
+		New:  "to == Holding\n",
+	}}},
+	{"links", []Edit{{ // nodes never notice a broken link
+		File: "internal/links/links.go",
+		Old:  "l.state = broken\n",
+		New:  "l.state = suspect\n",
+	}}},
+	{"takeover", []Edit{{ // both sides of a network partition take over at once
+		File: "owner/transfer/split.go",
+		Old:  "func (c *Core) mustPostpone(r *round) bool {\n",
+		New: `func (c *Core) mustPostpone(r *round) bool {
+	if c != nil {
+		return false
+	}
+`,
+	}}},
 	{"ring", []Edit{{ // no fault, but another program: a cluster must not take it in
 		File: "ring/params.go",
 		Old:  "Params{Partitions: 1024,",

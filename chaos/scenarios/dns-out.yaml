@@ -27,4 +27,5 @@ steps:
   - settle: 40s
   - load: {}
   - fill: 60s
-bounds: {extra: 0, unanswered: any, exit: 20s}
+# A node that waits for its cluster has no owners and no copies, only its share.
+bounds: {extra: 0, unanswered: any, exit: 20s, ownerless: any, wrong_denials: any}

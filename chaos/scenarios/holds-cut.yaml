@@ -1,4 +1,5 @@
-about: The network splits in two for 8 s under long requests; each half may fill the limit, and none is admitted beyond it afterwards.
+about: >-
+  The network splits in two for 8 s under long requests. Only requests that began before the split can exceed the limit.
 nodes: 4
 needs: 4
 network: namespaces

@@ -20,4 +20,5 @@ steps:
   - wait: 2s
   - load: {}
   - fill: 60s
-bounds: {extra: 0, unanswered: any, homeless: any}
+# A node that waits for its cluster has no owners and no copies, only its share.
+bounds: {extra: 0, unanswered: any, homeless: any, ownerless: any, wrong_denials: any}

@@ -1,4 +1,6 @@
-about: The network splits in two while units of a busy key are lent; each half lends of its own count, and may admit the limit once.
+about: >-
+  The network splits in two while units of a busy key are lent. Only the owner's half keeps lending, and nothing extra
+  is lent.
 serve: [--leases=true, --deadline=500ms] # on a busy machine a node may wait longer for the processor than the usual 50 ms
 nodes: 4
 needs: 4
@@ -10,11 +12,11 @@ steps:
   - wait: 1s
   - await: {nodes: standby, in: metrics, text: "\nringlimit_leases 1", within: 5s}
   - cut: {from: [0, 1], to: [2, 3]}
-  - wait: 15s # until both halves have used up what they have
+  - wait: 15s # until the limit is used up
   - heal: true
   - settle: 60s
   - wait: 2s
   - load: {}
   - wait: 1s
   - fill: 60s
-bounds: {extra: 100%, unanswered: any}
+bounds: {extra: 0, unanswered: any}

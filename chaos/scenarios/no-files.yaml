@@ -12,4 +12,4 @@ steps:
   - wait: 2s
   - load: {}
   - fill: 60s
-bounds: {extra: 0, unanswered: 20%}
+bounds: {extra: 0, unanswered: 20%, ownerless: any}

@@ -16,4 +16,4 @@ steps:
   - load: {}
   - settle: 5s
   - fill: 60s
-bounds: {extra: 0, stays_used_up: true, unanswered: any}
+bounds: {extra: 0, stays_used_up: true, unanswered: any, ownerless: any}

@@ -1,4 +1,7 @@
-about: The network splits in two for 45 s, longer than gossip remembers the dead, and heals.
+about: >-
+  The network splits in two for 45 s, longer than the split wait of 20 s and than gossip remembers the dead. After the
+  wait, each half takes over and may allow the limit once.
+serve: [--split-wait=20s]
 nodes: 4
 needs: 4
 network: namespaces
@@ -9,7 +12,7 @@ steps:
   - load: {steady: 1000, bursty: 200}
   - wait: 3s
   - cut: {from: [0, 1], to: [2, 3]}
-  - wait: 45s
+  - expect: {for: 45s, owned_within: 35s}
   - heal: true
   - settle: 60s
   - wait: 2s

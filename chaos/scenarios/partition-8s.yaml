@@ -1,4 +1,5 @@
-about: The network splits in two for 8 s under load and heals; each half may admit its limit once.
+about: >-
+  The network splits in two for 8 s under load and heals. Neither half takes over, so owners allow nothing extra.
 nodes: 4
 needs: 4
 network: namespaces
@@ -15,4 +16,4 @@ steps:
   - wait: 2s
   - load: {}
   - fill: 60s
-bounds: {extra: 100%, unanswered: any}
+bounds: {extra: 0, unanswered: any}

@@ -16,4 +16,4 @@ steps:
   - load: {}
   - settle: 20s
   - fill: 60s
-bounds: {extra: 0, stays_used_up: true, unanswered: any, homeless: any}
+bounds: {extra: 0, stays_used_up: true, unanswered: any, homeless: any, ownerless: any}

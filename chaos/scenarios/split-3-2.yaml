@@ -1,0 +1,22 @@
+about: >-
+  Five nodes split into three and two for 30 s, and neither side takes over. Rules that fail closed allow nothing extra,
+  and the usage of both sides adds up.
+serve: [--deadline=500ms]
+nodes: 5
+needs: 5
+network: namespaces
+counters:
+  - {name: deny, algorithm: sliding_window_log, limit: 20, window: 30m, keys: 40, on_failure: deny}
+  - {name: local, algorithm: sliding_window_log, limit: 200, window: 30m, keys: 40, durability: sync}
+  - {name: allow, algorithm: fixed_window, limit: 200, window: 7200h, keys: 40, durability: sync, on_failure: allow}
+steps:
+  - load: {steady: 150}
+  - wait: 3s
+  - cut: {from: [0, 1], to: [2, 3, 4]}
+  - wait: 30s
+  - heal: true
+  - settle: 30s
+  - load: {}
+  - wait: 3s # for the last reports
+  - fill: 30s
+bounds: {extra: 0, keeps_usage: true, miscounted: 1%, unanswered: any}
