@@ -80,6 +80,9 @@ func (c linkTrial) run() (problems []string, mustHeal bool) {
 	if len(groups) > 0 {
 		lost, waits := w.beyond(groups[0][0])
 		mustHeal = !waits
+		if len(lost) > 1 {
+			w.loses(lost...) // they may have both copies of a partition
+		}
 		for _, n := range lost {
 			w.loses(n)
 		}

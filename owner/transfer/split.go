@@ -33,7 +33,7 @@ type splitWait struct {
 }
 
 // update takes the members that went silent within the length of the wait. Returned says that a
-// member that was silent answers again.
+// member that was silent answers again, or turns out to have stopped.
 func (w *splitWait) update(now, length int64, silent []silence, returned bool) {
 	switch {
 	case len(silent) == 0:
@@ -66,7 +66,10 @@ func (c *Core) reviewSplit() {
 			silent = append(silent, s)
 		}
 	}
-	returned := slices.ContainsFunc(c.split.silent, func(s silence) bool { return c.lives(s.id) })
+	returned := slices.ContainsFunc(c.split.silent, func(s silence) bool {
+		m := c.view.find(s.id)
+		return m != nil && (m.Stopped || !m.gone(c.now))
+	})
 	waited := c.split.until != 0
 	c.split.update(c.now, c.cfg.SplitWait, silent, returned)
 	if !waited || c.split.until != 0 {
