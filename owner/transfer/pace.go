@@ -20,8 +20,11 @@ func (c *Core) large() bool { return len(c.gossip.Members) > smallCluster }
 func (c *Core) askPause(s *source) int64 {
 	m := c.view.find(s.node)
 	extra := int64(len(c.gossip.Members) - smallCluster)
-	if extra <= 0 || m == nil || m.State == Dead {
+	if m == nil || m.State == Dead {
 		return askAgain
+	}
+	if extra <= 0 {
+		return askAgain + c.Starvation()
 	}
 	longest := min((1+extra)*askAgain, longestAskPause)
 	if c.congested() {
