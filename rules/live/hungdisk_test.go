@@ -2,6 +2,7 @@ package live
 
 import (
 	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -46,6 +47,46 @@ func TestRulesKeepArrivingWhileTheDiskHangs(t *testing.T) {
 		restarted, _ := keptIn(t, dir)
 		if restarted.Summary() != other.Summary() {
 			t.Errorf("the file has %s, want only the merged tier", restarted.Rules().LimitsJSON())
+		}
+	})
+}
+
+// alwaysSlowFile lets every Save time out.
+type alwaysSlowFile struct {
+	growingFile
+	saves atomic.Int32
+}
+
+func (f *alwaysSlowFile) Save(content []byte) error {
+	f.saves.Add(1)
+	time.Sleep(2 * hungdisk.Timeout)
+	return f.growingFile.Save(content)
+}
+
+func TestASlowDiskIsNotRewrittenForever(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		s, other := NewStore("a"), NewStore("b")
+		slow := &alwaysSlowFile{growingFile: FileIn(dir).Growing(arrayEnd)}
+		s.keep = (&storeFile{store: s, file: slow}).save
+		merge := func(name string) {
+			put(t, other, tier(name), limits(1))
+			entries, _ := other.Newer(nil)
+			if _, _, err := s.Merge(entries); err != nil {
+				t.Error(err)
+			}
+		}
+		merge("first")
+		time.Sleep(time.Minute)
+		s.saveAfterHang()
+		merge("second") // while the rewrite is still running
+		for range 5 {
+			s.saveAfterHang()
+			time.Sleep(time.Minute)
+		}
+		restarted, _ := keptIn(t, dir)
+		if slow.saves.Load() != 3 || restarted.Summary() != other.Summary() {
+			t.Errorf("after %d saves, the file has %s; want 3 saves and both tiers", slow.saves.Load(), restarted.Rules().LimitsJSON())
 		}
 	})
 }

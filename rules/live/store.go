@@ -41,7 +41,7 @@ type Store struct {
 
 	leastCount uint64 // of the next write; see orderByClock
 	unsaved    bool   // the last save failed, so the file may lack entries
-	timedOut   bool   // the last save timed out, so the file may get a change that was refused
+	timedOut   bool   // a save ran into a hung disk, and saveAfterHang has to rewrite the file
 
 	records    uint64          // digest of the file records
 	clusterIDs map[string]bool // names of the cluster records, deleted ones included
@@ -144,7 +144,8 @@ func (s *Store) save(changed []Entry) error {
 	if s.keep == nil {
 		return nil
 	}
-	if s.timedOut && s.disk.Hung() { // do not encode all entries in vain
+	if s.disk.Hung() { // do not encode all entries in vain
+		s.timedOut = true
 		return hungdisk.ErrHung
 	}
 	err := s.keep(changed)
@@ -158,9 +159,13 @@ func (s *Store) save(changed []Entry) error {
 func (s *Store) saveAfterHang() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.timedOut {
-		_ = s.save(nil) // the first failure was reported, and the next change tries again
+	if !s.timedOut || s.disk.Hung() {
+		return
 	}
+	_ = s.save(nil) // the first failure was reported, and the next change tries again
+	// If this save timed out too, it continues in the background with the right entries. Repeating it would keep
+	// a slow disk busy, and mu locked, forever.
+	s.timedOut = false
 }
 
 // ensureSaved returns an error unless the file, if there is one, has all entries.
