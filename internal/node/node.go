@@ -82,6 +82,7 @@ type Node struct {
 	announcements chan announcement               // only the latest announcement is gossiped
 	list          atomic.Pointer[bootstrap.List]  // of members; see remember
 	listing       sync.Mutex                      // held to change the list
+	listUnsaved   bool                            // the last write of the list failed; guarded by listing
 	listOutdated  chan struct{}                   // signals that it may have to change
 
 	learning    sync.Mutex // held to change the naming key

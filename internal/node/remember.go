@@ -62,11 +62,15 @@ func (n *Node) updateList(gone bool) (changed bool, err error) {
 		self.State = membership.Draining // also while it stands in
 	}
 	list := was.Next(self, n.faults.withMissing(n.Members()), gone)
-	if list.Equal(*was) {
+	// A write that timed out may reach the disk later. So if a member left and came back in the meantime,
+	// the file may lack that member although the list has not changed.
+	rewrite := n.listUnsaved && self.State == membership.Serving
+	if list.Equal(*was) && !rewrite {
 		return false, nil
 	}
 	if n.cfg.DataDir != "" {
 		err := n.smallFiles.Write(0, func() error { return list.Save(n.cfg.DataDir) })
+		n.listUnsaved = err != nil
 		if err != nil {
 			return false, err
 		}
