@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 	"github.com/ringlimit/ringlimit/rules"
@@ -86,39 +87,41 @@ func TestOnlyAResumedHoldPassesABlock(t *testing.T) {
 }
 
 func TestWarningOfAnExemptProxy(t *testing.T) {
-	l := ringlimittest.New(rules.MustNew(rules.Tier("default", rules.PerHour("hourly", 100)),
-		rules.Exempt(rules.ListEntry{IP: "10.0.0.0/8"}, rules.ListEntry{Route: "/healthz"})))
-	for name, c := range map[string]struct {
-		trusted                       []string
-		from, forwardedFor, key, path string
-		warnings                      int
-	}{
-		"an unknown proxy":         {nil, "10.0.0.1:1", "203.0.113.9", "a", "/", 1},
-		"the same without a key":   {nil, "10.0.0.1:1", "203.0.113.9", "", "/", 1},
-		"a trusted proxy":          {[]string{"10.0.0.1"}, "10.0.0.1:1", "10.0.0.7", "a", "/", 0},
-		"a client":                 {nil, "10.0.0.7:1", "", "a", "/", 0},
-		"only the route is exempt": {nil, "192.0.2.1:1", "203.0.113.9", "a", "/healthz", 0},
-	} {
-		identity, err := httpfront.NewIdentity(httpfront.IdentityConfig{Key: []string{"header:X-API-Key"}, TrustedProxies: c.trusted})
-		if err != nil {
-			t.Fatal(err)
-		}
-		var log strings.Builder
-		cfg := httpfront.Config{Checker: l, Identity: identity, Now: l.Now, Logger: slog.New(slog.NewTextHandler(&log, nil))}
-		handler := httpfront.Middleware(cfg)(http.NotFoundHandler())
-		for range 3 {
-			r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, c.path, nil)
-			r.RemoteAddr = c.from
-			r.Header.Set("X-API-Key", c.key)
-			if c.forwardedFor != "" {
-				r.Header.Set("X-Forwarded-For", c.forwardedFor)
+	bubble.Test(t, func(t *testing.T) {
+		l := ringlimittest.New(rules.MustNew(rules.Tier("default", rules.PerHour("hourly", 100)),
+			rules.Exempt(rules.ListEntry{IP: "10.0.0.0/8"}, rules.ListEntry{Route: "/healthz"})))
+		for name, c := range map[string]struct {
+			trusted                       []string
+			from, forwardedFor, key, path string
+			warnings                      int
+		}{
+			"an unknown proxy":         {nil, "10.0.0.1:1", "203.0.113.9", "a", "/", 1},
+			"the same without a key":   {nil, "10.0.0.1:1", "203.0.113.9", "", "/", 1},
+			"a trusted proxy":          {[]string{"10.0.0.1"}, "10.0.0.1:1", "10.0.0.7", "a", "/", 0},
+			"a client":                 {nil, "10.0.0.7:1", "", "a", "/", 0},
+			"only the route is exempt": {nil, "192.0.2.1:1", "203.0.113.9", "a", "/healthz", 0},
+		} {
+			identity, err := httpfront.NewIdentity(httpfront.IdentityConfig{Key: []string{"header:X-API-Key"}, TrustedProxies: c.trusted})
+			if err != nil {
+				t.Fatal(err)
 			}
-			handler.ServeHTTP(httptest.NewRecorder(), r)
+			var log strings.Builder
+			cfg := httpfront.Config{Checker: l, Identity: identity, Now: l.Now, Logger: slog.New(slog.NewTextHandler(&log, nil))}
+			handler := httpfront.Middleware(cfg)(http.NotFoundHandler())
+			for range 3 {
+				r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, c.path, nil)
+				r.RemoteAddr = c.from
+				r.Header.Set("X-API-Key", c.key)
+				if c.forwardedFor != "" {
+					r.Header.Set("X-Forwarded-For", c.forwardedFor)
+				}
+				handler.ServeHTTP(httptest.NewRecorder(), r)
+			}
+			if strings.Count(log.String(), "which is exempt") != c.warnings {
+				t.Errorf("%s: want %d warnings, got: %s", name, c.warnings, log.String())
+			}
 		}
-		if strings.Count(log.String(), "which is exempt") != c.warnings {
-			t.Errorf("%s: want %d warnings, got: %s", name, c.warnings, log.String())
-		}
-	}
+	})
 }
 
 func TestMiddlewareTellsIPv6NeighborsApart(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/bubble"
 )
 
 // store keeps bodies without checking them. done lists the calls.
@@ -243,58 +244,62 @@ func TestRefusalOfTheRules(t *testing.T) {
 const token = "0123456789abcdef"
 
 func TestToken(t *testing.T) {
-	for _, test := range []struct {
-		headers []string
-		may     bool
-	}{
-		{[]string{"Authorization: Bearer " + token}, true},
-		{[]string{"Authorization: bearer  " + token}, true},
-		{[]string{"Authorization: Bearer " + token, "Host: admin.example"}, true},
-		{nil, false},
-		{[]string{"Authorization: Bearer"}, false},
-		{[]string{"Authorization: Bearer " + token + "0"}, false},
-		{[]string{"Authorization: Bearer " + token[1:]}, false},
-		{[]string{"Authorization: Basic " + token}, false},
-		{[]string{"Authorization: " + token}, false},
-		{[]string{"Authorization: Bearer " + token, "Origin: http://evil.example"}, false},
-		{[]string{"Host: admin.example"}, false},
-	} {
-		for _, private := range []bool{false, true} {
-			s := &store{now: map[Entity]Document{{Tier, "a"}: {Body: []byte(`{}`), ETag: `"1-a"`}}}
-			var log strings.Builder
-			h := New(Config{Cluster: &cluster{}, Rules: s, Metrics: metrics, Token: []byte(token), Private: private, Logger: slog.New(slog.NewTextHandler(&log, nil))})
-			for _, method := range []string{"PUT", "DELETE"} {
-				s.done = nil
-				w := call(h, method, "/v1/limits/a", "{}", test.headers...)
-				if (w.Code < 300) != test.may || (len(s.done) == 1) != test.may {
-					t.Errorf("%s %v: %d, %+v", method, test.headers, w.Code, s.done)
+	bubble.Test(t, func(t *testing.T) {
+		for _, test := range []struct {
+			headers []string
+			may     bool
+		}{
+			{[]string{"Authorization: Bearer " + token}, true},
+			{[]string{"Authorization: bearer  " + token}, true},
+			{[]string{"Authorization: Bearer " + token, "Host: admin.example"}, true},
+			{nil, false},
+			{[]string{"Authorization: Bearer"}, false},
+			{[]string{"Authorization: Bearer " + token + "0"}, false},
+			{[]string{"Authorization: Bearer " + token[1:]}, false},
+			{[]string{"Authorization: Basic " + token}, false},
+			{[]string{"Authorization: " + token}, false},
+			{[]string{"Authorization: Bearer " + token, "Origin: http://evil.example"}, false},
+			{[]string{"Host: admin.example"}, false},
+		} {
+			for _, private := range []bool{false, true} {
+				s := &store{now: map[Entity]Document{{Tier, "a"}: {Body: []byte(`{}`), ETag: `"1-a"`}}}
+				var log strings.Builder
+				h := New(Config{Cluster: &cluster{}, Rules: s, Metrics: metrics, Token: []byte(token), Private: private, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+				for _, method := range []string{"PUT", "DELETE"} {
+					s.done = nil
+					w := call(h, method, "/v1/limits/a", "{}", test.headers...)
+					if (w.Code < 300) != test.may || (len(s.done) == 1) != test.may {
+						t.Errorf("%s %v: %d, %+v", method, test.headers, w.Code, s.done)
+					}
+					if w.Code == 401 && !strings.HasPrefix(w.Header().Get("WWW-Authenticate"), `Bearer realm="`) {
+						t.Errorf("%v: %v", test.headers, w.Header())
+					}
+					if test.may && !s.done[0].Author.Token {
+						t.Errorf("%+v", s.done)
+					}
+					if strings.Contains(log.String()+w.Body.String(), token[1:]) {
+						t.Errorf("the token is told: %s%s", &log, w.Body)
+					}
 				}
-				if w.Code == 401 && !strings.HasPrefix(w.Header().Get("WWW-Authenticate"), `Bearer realm="`) {
-					t.Errorf("%v: %v", test.headers, w.Header())
+				if lines := strings.Count(log.String(), "address=127.0.0.1:5555"); !test.may && lines != 2 || test.may && lines != 0 {
+					t.Errorf("%v, private %v: %d lines in the log:\n%s", test.headers, private, lines, &log)
 				}
-				if test.may && !s.done[0].Author.Token {
-					t.Errorf("%+v", s.done)
-				}
-				if strings.Contains(log.String()+w.Body.String(), token[1:]) {
-					t.Errorf("the token is told: %s%s", &log, w.Body)
-				}
-			}
-			if lines := strings.Count(log.String(), "address=127.0.0.1:5555"); !test.may && lines != 2 || test.may && lines != 0 {
-				t.Errorf("%v, private %v: %d lines in the log:\n%s", test.headers, private, lines, &log)
 			}
 		}
-	}
+	})
 }
 
 // A client without permission cannot make the log lines long.
 func TestRefusedWritesAreLoggedBriefly(t *testing.T) {
-	var log strings.Builder
-	h := New(Config{Cluster: &cluster{}, Rules: &store{}, Metrics: metrics, Private: true, Logger: slog.New(slog.NewTextHandler(&log, nil))})
-	long := strings.Repeat("X", 30_000)
-	call(h, long, "/v1/clients/"+long, "")
-	if got := log.String(); len(got) > 2000 || !strings.Contains(got, "a rule change was rejected") {
-		t.Errorf("%d bytes: %.500s", len(got), got)
-	}
+	bubble.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		h := New(Config{Cluster: &cluster{}, Rules: &store{}, Metrics: metrics, Private: true, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+		long := strings.Repeat("X", 30_000)
+		call(h, long, "/v1/clients/"+long, "")
+		if got := log.String(); len(got) > 2000 || !strings.Contains(got, "a rule change was rejected") {
+			t.Errorf("%d bytes: %.500s", len(got), got)
+		}
+	})
 }
 
 // On a loopback address only writes need the token; elsewhere everything but the metrics does.

@@ -120,34 +120,36 @@ func TestNetwork(t *testing.T) {
 }
 
 func TestFailures(t *testing.T) {
-	for name, test := range map[string]struct {
-		err           error
-		check, refund codes.Code
-		says          string
-	}{
-		"joining":   {front.NewProblem(503, "", "the node is joining"), codes.Unavailable, codes.Unavailable, "joining"},
-		"a bug":     {errors.New("the password is 1234"), codes.Internal, codes.Unavailable, ""},
-		"cancelled": {context.Canceled, codes.Canceled, codes.Canceled, ""},
-		"too late":  {context.DeadlineExceeded, codes.DeadlineExceeded, codes.DeadlineExceeded, ""},
-		"lost":      {&limit.RefundError{Returned: 1, Of: 2, Err: context.DeadlineExceeded}, codes.FailedPrecondition, codes.FailedPrecondition, "do not retry"},
-	} {
-		var log strings.Builder
-		counters := limited(t, 2)
-		counters.before = func(limit.Request) error { return test.err }
-		cfg := config(counters)
-		cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
-		c := client(t, cfg)
-		_, err := c.Check(t.Context(), &ringlimitv1.CheckRequest{Key: "a"})
-		if status.Code(err) != test.check || !strings.Contains(err.Error(), test.says) || strings.Contains(err.Error(), "1234") {
-			t.Errorf("%s: %v", name, err)
+	bubble.Test(t, func(t *testing.T) {
+		for name, test := range map[string]struct {
+			err           error
+			check, refund codes.Code
+			says          string
+		}{
+			"joining":   {front.NewProblem(503, "", "the node is joining"), codes.Unavailable, codes.Unavailable, "joining"},
+			"a bug":     {errors.New("the password is 1234"), codes.Internal, codes.Unavailable, ""},
+			"cancelled": {context.Canceled, codes.Canceled, codes.Canceled, ""},
+			"too late":  {context.DeadlineExceeded, codes.DeadlineExceeded, codes.DeadlineExceeded, ""},
+			"lost":      {&limit.RefundError{Returned: 1, Of: 2, Err: context.DeadlineExceeded}, codes.FailedPrecondition, codes.FailedPrecondition, "do not retry"},
+		} {
+			var log strings.Builder
+			counters := limited(t, 2)
+			counters.before = func(limit.Request) error { return test.err }
+			cfg := config(counters)
+			cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
+			c := client(t, cfg)
+			_, err := c.Check(t.Context(), &ringlimitv1.CheckRequest{Key: "a"})
+			if status.Code(err) != test.check || !strings.Contains(err.Error(), test.says) || strings.Contains(err.Error(), "1234") {
+				t.Errorf("%s: %v", name, err)
+			}
+			if logged := strings.Contains(log.String(), "1234"); logged != (test.check == codes.Internal) {
+				t.Errorf("%s: logged %q", name, &log)
+			}
+			if _, err := c.Refund(t.Context(), &ringlimitv1.RefundRequest{Key: "a"}); status.Code(err) != test.refund {
+				t.Errorf("%s: a refund gives %v", name, err)
+			}
 		}
-		if logged := strings.Contains(log.String(), "1234"); logged != (test.check == codes.Internal) {
-			t.Errorf("%s: logged %q", name, &log)
-		}
-		if _, err := c.Refund(t.Context(), &ringlimitv1.RefundRequest{Key: "a"}); status.Code(err) != test.refund {
-			t.Errorf("%s: a refund gives %v", name, err)
-		}
-	}
+	})
 }
 
 // The server does not wait for callers that have given up.

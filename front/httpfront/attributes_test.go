@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -141,53 +142,57 @@ func (countingByOrg) CountedAttributes() map[string]string {
 }
 
 func TestWarningAboutAnAttributeThatRequestsNeverHave(t *testing.T) {
-	configured := map[string]string{"org": "header:X-Org"}
-	for name, test := range map[string]struct {
-		sources  map[string]string
-		first    []string // the headers of the first request
-		requests int
-		want     string
-	}{
-		"not configured":    {nil, []string{"X-Org: a"}, 1, "add the attribute to identity.attributes"},
-		"logged once":       {nil, nil, 100, "add the attribute to identity.attributes"},
-		"not passed on":     {configured, nil, attributePatience, "passes on header:X-Org"},
-		"too early to tell": {configured, nil, attributePatience - 1, ""},
-		"sometimes there":   {configured, []string{"X-Org: a"}, 100, ""},
-	} {
+	bubble.Test(t, func(t *testing.T) {
+		configured := map[string]string{"org": "header:X-Org"}
+		for name, test := range map[string]struct {
+			sources  map[string]string
+			first    []string // the headers of the first request
+			requests int
+			want     string
+		}{
+			"not configured":    {nil, []string{"X-Org: a"}, 1, "add the attribute to identity.attributes"},
+			"logged once":       {nil, nil, 100, "add the attribute to identity.attributes"},
+			"not passed on":     {configured, nil, attributePatience, "passes on header:X-Org"},
+			"too early to tell": {configured, nil, attributePatience - 1, ""},
+			"sometimes there":   {configured, []string{"X-Org: a"}, 100, ""},
+		} {
+			var log bytes.Buffer
+			c := limited(t, 1000)
+			cfg := config(c)
+			cfg.Checker = countingByOrg{c}
+			cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
+			cfg.Identity = identity(t, IdentityConfig{Attributes: test.sources})
+			h := New(cfg)
+			post(h, "/v1/check", `{"key":"not a gateway"}`)
+			do(h, from("192.0.2.1:1", "GET", authorizePath, test.first...))
+			for range test.requests - 1 {
+				do(h, from("192.0.2.1:1", "GET", authorizePath))
+			}
+			warnings := strings.Count(log.String(), "rule=per-org attribute=org")
+			if warnings != min(len(test.want), 1) || !strings.Contains(log.String(), test.want) {
+				t.Errorf("%s: the log is %q, want %q", name, log.String(), test.want)
+			}
+		}
+	})
+}
+
+func TestNoWarningAboutARequestWithItsOwnLimit(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		c := limited(t, 1000)
 		cfg := config(c)
 		cfg.Checker = countingByOrg{c}
 		cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
-		cfg.Identity = identity(t, IdentityConfig{Attributes: test.sources})
-		h := New(cfg)
-		post(h, "/v1/check", `{"key":"not a gateway"}`)
-		do(h, from("192.0.2.1:1", "GET", authorizePath, test.first...))
-		for range test.requests - 1 {
-			do(h, from("192.0.2.1:1", "GET", authorizePath))
+		cfg.Request = func(_ *http.Request, q *limit.Request) error {
+			q.Limit = &limit.CallerLimit{Name: "own"}
+			return nil
 		}
-		warnings := strings.Count(log.String(), "rule=per-org attribute=org")
-		if warnings != min(len(test.want), 1) || !strings.Contains(log.String(), test.want) {
-			t.Errorf("%s: the log is %q, want %q", name, log.String(), test.want)
+		h := gateHandler(cfg, viaMiddleware)
+		for range attributePatience {
+			do(h, from("192.0.2.1:1", "GET", "/"))
 		}
-	}
-}
-
-func TestNoWarningAboutARequestWithItsOwnLimit(t *testing.T) {
-	var log bytes.Buffer
-	c := limited(t, 1000)
-	cfg := config(c)
-	cfg.Checker = countingByOrg{c}
-	cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
-	cfg.Request = func(_ *http.Request, q *limit.Request) error {
-		q.Limit = &limit.CallerLimit{Name: "own"}
-		return nil
-	}
-	h := gateHandler(cfg, viaMiddleware)
-	for range attributePatience {
-		do(h, from("192.0.2.1:1", "GET", "/"))
-	}
-	if len(c.asked) != attributePatience || strings.Contains(log.String(), "attribute=org") {
-		t.Errorf("after %d checks, the log is %q", len(c.asked), log.String())
-	}
+		if len(c.asked) != attributePatience || strings.Contains(log.String(), "attribute=org") {
+			t.Errorf("after %d checks, the log is %q", len(c.asked), log.String())
+		}
+	})
 }

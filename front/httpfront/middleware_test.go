@@ -15,6 +15,7 @@ import (
 	"testing/iotest"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -165,26 +166,28 @@ func (unreachable) Check(context.Context, limit.Request) (limit.Verdict, error) 
 }
 
 func TestFailOpen(t *testing.T) {
-	var log strings.Builder
-	gone, hangUp := context.WithCancel(t.Context())
-	hangUp()
-	open := Middleware(Config{Checker: unreachable{}, FailOpen: true, RefundIf: ServerError, Logger: slog.New(slog.NewTextHandler(&log, nil))})(responds(500))
-	for name, test := range map[string]struct {
-		h    http.Handler
-		r    *http.Request
-		want int
-	}{
-		"closed":              {Middleware(Config{Checker: unreachable{}})(responds(500)), from("192.0.2.1:1", "GET", "/"), 503},
-		"open":                {open, from("192.0.2.1:1", "GET", "/"), 500},
-		"open again":          {open, from("192.0.2.1:1", "GET", "/"), 500},
-		"bad input":           {open, from("192.0.2.1:1", "GET", "/", "X-API-Key: a", "X-API-Key: b"), 400},
-		"the client has gone": {open, httptest.NewRequestWithContext(gone, "GET", "/", nil), 503},
-	} {
-		if w := do(test.h, test.r); w.Code != test.want {
-			t.Errorf("%s: %d, want %d", name, w.Code, test.want)
+	bubble.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		gone, hangUp := context.WithCancel(t.Context())
+		hangUp()
+		open := Middleware(Config{Checker: unreachable{}, FailOpen: true, RefundIf: ServerError, Logger: slog.New(slog.NewTextHandler(&log, nil))})(responds(500))
+		for name, test := range map[string]struct {
+			h    http.Handler
+			r    *http.Request
+			want int
+		}{
+			"closed":              {Middleware(Config{Checker: unreachable{}})(responds(500)), from("192.0.2.1:1", "GET", "/"), 503},
+			"open":                {open, from("192.0.2.1:1", "GET", "/"), 500},
+			"open again":          {open, from("192.0.2.1:1", "GET", "/"), 500},
+			"bad input":           {open, from("192.0.2.1:1", "GET", "/", "X-API-Key: a", "X-API-Key: b"), 400},
+			"the client has gone": {open, httptest.NewRequestWithContext(gone, "GET", "/", nil), 503},
+		} {
+			if w := do(test.h, test.r); w.Code != test.want {
+				t.Errorf("%s: %d, want %d", name, w.Code, test.want)
+			}
 		}
-	}
-	if n := strings.Count(log.String(), "allowing requests without a limit"); n != 1 {
-		t.Errorf("%d lines tell of it:\n%s", n, &log)
-	}
+		if n := strings.Count(log.String(), "allowing requests without a limit"); n != 1 {
+			t.Errorf("%d lines tell of it:\n%s", n, &log)
+		}
+	})
 }

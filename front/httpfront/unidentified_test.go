@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -39,29 +40,31 @@ func TestUnidentified(t *testing.T) {
 			400, "unusable", "header=route"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var log bytes.Buffer
-			c := &observed{counters: limited(t, 3)}
-			now := noon
-			cfg := config(c.counters)
-			cfg.Checker, cfg.Now, cfg.Logger = c, func() time.Time { return now }, slog.New(slog.NewTextHandler(&log, nil))
-			cfg.Identity = identity(t, IdentityConfig{Key: []string{"header:Authorization"}, Tier: "X-Tier", AddressLimit: "off"})
-			h := New(cfg)
-			for range 50 {
-				if w := do(h, from("192.0.2.1:1", "GET", "/v1/authorize", test.lines...)); w.Code != test.status {
-					t.Fatalf("%d %s", w.Code, w.Body)
+			bubble.Test(t, func(t *testing.T) {
+				var log bytes.Buffer
+				c := &observed{counters: limited(t, 3)}
+				now := noon
+				cfg := config(c.counters)
+				cfg.Checker, cfg.Now, cfg.Logger = c, func() time.Time { return now }, slog.New(slog.NewTextHandler(&log, nil))
+				cfg.Identity = identity(t, IdentityConfig{Key: []string{"header:Authorization"}, Tier: "X-Tier", AddressLimit: "off"})
+				h := New(cfg)
+				for range 50 {
+					if w := do(h, from("192.0.2.1:1", "GET", "/v1/authorize", test.lines...)); w.Code != test.status {
+						t.Fatalf("%d %s", w.Code, w.Body)
+					}
+					now = now.Add(2 * time.Second)
 				}
-				now = now.Add(2 * time.Second)
-			}
-			if len(c.reasons) != 50 || !slices.Contains(UnidentifiedReasons(), test.reason) || slices.ContainsFunc(c.reasons, func(r string) bool { return r != test.reason }) {
-				t.Errorf("told %q", c.reasons)
-			}
-			lines := strings.Split(strings.TrimSpace(log.String()), "\n")
-			if len(lines) != 2 || !strings.Contains(lines[0], "requests=1 ") || !strings.Contains(lines[1], "requests=30 ") {
-				t.Errorf("%s", log.String())
-			}
-			if !strings.Contains(lines[0], test.log) || strings.Contains(log.String(), secret) {
-				t.Errorf("%s", lines[0])
-			}
+				if len(c.reasons) != 50 || !slices.Contains(UnidentifiedReasons(), test.reason) || slices.ContainsFunc(c.reasons, func(r string) bool { return r != test.reason }) {
+					t.Errorf("told %q", c.reasons)
+				}
+				lines := strings.Split(strings.TrimSpace(log.String()), "\n")
+				if len(lines) != 2 || !strings.Contains(lines[0], "requests=1 ") || !strings.Contains(lines[1], "requests=30 ") {
+					t.Errorf("%s", log.String())
+				}
+				if !strings.Contains(lines[0], test.log) || strings.Contains(log.String(), secret) {
+					t.Errorf("%s", lines[0])
+				}
+			})
 		})
 	}
 }
@@ -133,41 +136,45 @@ func TestPreflightOfSharedAddress(t *testing.T) {
 // If a request reveals an unknown proxy, made-up keys are not limited. The log says so once. It
 // says nothing if clients connect directly.
 func TestWarnsOfUnknownProxy(t *testing.T) {
-	var log bytes.Buffer
-	cfg := config(limited(t, 9))
-	cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
-	h := Middleware(cfg)(http.NotFoundHandler())
-	do(h, from("192.0.2.1:1", "GET", "/", "X-API-Key: a"))
-	if log.Len() > 0 {
-		t.Errorf("%s", log.String())
-	}
-	for range 3 {
-		do(h, from("10.0.0.1:1", "GET", "/", "X-API-Key: a", "X-Forwarded-For: 192.0.2.1"))
-	}
-	if strings.Count(log.String(), "\n") != 1 || !strings.Contains(log.String(), "to identity.trusted_proxies") || !strings.Contains(log.String(), "proxy=10.0.0.1") {
-		t.Errorf("%s", log.String())
-	}
+	bubble.Test(t, func(t *testing.T) {
+		var log bytes.Buffer
+		cfg := config(limited(t, 9))
+		cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
+		h := Middleware(cfg)(http.NotFoundHandler())
+		do(h, from("192.0.2.1:1", "GET", "/", "X-API-Key: a"))
+		if log.Len() > 0 {
+			t.Errorf("%s", log.String())
+		}
+		for range 3 {
+			do(h, from("10.0.0.1:1", "GET", "/", "X-API-Key: a", "X-Forwarded-For: 192.0.2.1"))
+		}
+		if strings.Count(log.String(), "\n") != 1 || !strings.Contains(log.String(), "to identity.trusted_proxies") || !strings.Contains(log.String(), "proxy=10.0.0.1") {
+			t.Errorf("%s", log.String())
+		}
+	})
 }
 
 // A gateway that sends no headers of its own is taken for one client. The log tells the
 // operator why its clients are refused, and what to set; but it says nothing if one client
 // reaches its own limit.
 func TestTellsOfCrowdedAddress(t *testing.T) {
-	for _, byAddress := range []bool{true, false} {
-		var log bytes.Buffer
-		rule := perMinute(t, 0)
-		rule.Quiet = byAddress
-		cfg := config(newCounters(map[string]*limit.Rule{"default": rule}))
-		cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
-		h := New(cfg)
-		for range 3 {
-			if w := do(h, from("10.0.0.1:1", "GET", "/v1/authorize", "X-API-Key: s3cret")); w.Code != 429 {
-				t.Fatalf("%d %s", w.Code, w.Body)
+	bubble.Test(t, func(t *testing.T) {
+		for _, byAddress := range []bool{true, false} {
+			var log bytes.Buffer
+			rule := perMinute(t, 0)
+			rule.Quiet = byAddress
+			cfg := config(newCounters(map[string]*limit.Rule{"default": rule}))
+			cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
+			h := New(cfg)
+			for range 3 {
+				if w := do(h, from("10.0.0.1:1", "GET", "/v1/authorize", "X-API-Key: s3cret")); w.Code != 429 {
+					t.Fatalf("%d %s", w.Code, w.Body)
+				}
+			}
+			told := strings.Count(log.String(), "\n") == 1 && strings.Contains(log.String(), "identity.address_limit: off") && strings.Contains(log.String(), "address=10.0.0.1")
+			if told != byAddress || !byAddress && log.Len() > 0 || strings.Contains(log.String(), "s3cret") {
+				t.Errorf("by address %v: %s", byAddress, log.String())
 			}
 		}
-		told := strings.Count(log.String(), "\n") == 1 && strings.Contains(log.String(), "identity.address_limit: off") && strings.Contains(log.String(), "address=10.0.0.1")
-		if told != byAddress || !byAddress && log.Len() > 0 || strings.Contains(log.String(), "s3cret") {
-			t.Errorf("by address %v: %s", byAddress, log.String())
-		}
-	}
+	})
 }
