@@ -15,7 +15,8 @@
  *
  *   - All links within a side work, and a message within a side takes no time.
  *   - A fence closes before the network changes again, and before another node takes over or notices a death or a return.
- *   - After a node regains contact with another, its grace period is long enough to find out which members it reaches.
+ *   - No two nodes swap sides during an acquisition. A node that has answered could otherwise replace the holder's
+ *     witness, which would then answer too, and the holder would seem to be alone.
  *   - One node acquires at a time, but it may give up at any step.
  *   - No node crashes, joins, leaves or withdraws, and no split outlasts the wait.
  */
@@ -39,7 +40,7 @@
 /* Each planted fault breaks one rule of the protocol. */
 mtype:Fault = {
 	no_fault,
-	no_wait, majority_takes_over, doubt_is_handoff, no_grace, keep_old_answers, report_to_acquirer,
+	no_wait, majority_takes_over, doubt_is_handoff, no_objection, keep_old_answers, report_to_acquirer,
 	forwarder_is_witness, neighbor_is_witness, replica_in_own_zone,
 	count_two_zones, ignore_own_zone, count_members, count_forwarder
 }
@@ -78,7 +79,6 @@ byte unreported; /* requests that on_failure has allowed, and that no holder has
 byte acquirer = NOBODY;
 byte unasked; /* the nodes from which the acquirer still needs an answer */
 byte silent;  /* the nodes that the acquirer has declared dead */
-bool grace;   /* the acquirer has just regained contact with a node */
 
 /* The protocol reads none of this. */
 byte allowed, changes;
@@ -86,8 +86,7 @@ byte allowed, changes;
 inline end_acquisition() {
 	acquirer = NOBODY;
 	unasked = 0;
-	silent = 0;
-	grace = false
+	silent = 0
 }
 
 /*
@@ -127,6 +126,9 @@ end:	do
 #define skips_wait(n) (planted(no_wait) || planted(doubt_is_handoff) && has(in_doubt, n) || \
 	planted(majority_takes_over) && 2 * size(silent & ALL_OWNERS) < OWNERS)
 
+/* A node gives no answer while it may be the witness of a holder that was declared dead. */
+#define objects(n) ((silent & holders & side_of(n)) != 0 && !planted(no_objection))
+
 inline ask_everyone() {
 	unasked = ALL_NODES & ~silent & ~only(acquirer)
 }
@@ -146,14 +148,9 @@ end:	do
 		ask_everyone()
 	}
 	:: d_step {
-		acquirer == me && unasked == 0 && closing == 0 && (!grace || planted(no_grace)) && (!must_wait(me) || skips_wait(me)) ->
+		acquirer == me && unasked == 0 && closing == 0 && (!must_wait(me) || skips_wait(me)) ->
 		printf("node %d takes over without a handoff\n", me);
 		hold()
-	}
-	:: d_step { /* Members return one by one. Without this pause, the last of them would look like a single failure. */
-		acquirer == me && grace && silent == (ALL_NODES & ~side_of(me)) ->
-		printf("the grace period of node %d ends\n", me);
-		grace = false
 	}
 	:: d_step {
 		acquirer == me ->
@@ -167,7 +164,7 @@ end:	do
 proctype Member(byte me) {
 end:	do
 	:: d_step {
-		has(unasked, me) && reaches(acquirer, me) && !has(holders, me) ->
+		has(unasked, me) && reaches(acquirer, me) && !has(holders, me) && !objects(me) ->
 		printf("node %d answers that it has %d\n", me, usage[me]);
 		usage[acquirer] = max(usage[acquirer], usage[me]);
 		unasked = unasked & ~only(me)
@@ -254,7 +251,10 @@ end:	do
 		for (n : 0 .. OWNERS - 1) {
 			closing = closing | (has_witness(n) -> 0 : only(n))
 		};
-		grace = grace || acquirer != NOBODY && (side_of(acquirer) & ~old_side) != 0;
+		if /* The assumptions rule out a swap during an acquisition. */
+		:: (side_of(acquirer) & ~old_side) != 0 && (old_side & ~side_of(acquirer)) != 0 -> end_acquisition()
+		:: else
+		fi;
 		n = 0; /* so that equal states are recognized */
 		old_side = 0
 	}
