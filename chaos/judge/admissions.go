@@ -12,7 +12,8 @@ type sums struct {
 	keys, over      int64 // keys that were asked for; those above A
 	extra, total    int64 // above A, by owners: of the worst key, of all keys
 	beyond          int64 // above A and what is excused, of the worst key; see excused
-	fallback, spare int64 // admitted by on_failure: of the worst key; what it might be
+	fallback        int64 // admitted by on_failure, of the worst key
+	windows, admits int64 // the windows in the longest life of a key, and its A
 	below, short    int64 // refused below the limit: keys, and by how much the worst
 	all             totals
 }
@@ -51,7 +52,8 @@ func (c *Case) addUp(s *sums, class *scenario.Class, a *account, e *excuses) {
 		s.beyond = max(s.beyond, extra-c.excused(class, a, e))
 	}
 	s.fallback = max(s.fallback, a.fallback)
-	s.spare = max(s.spare, class.Limit*(int64(to.Sub(from)/class.Window)+1))
+	s.windows = max(s.windows, int64(to.Sub(from)/class.Window)+1)
+	s.admits = max(s.admits, Admits(class, from, to))
 	if short := c.short(class, a); short > 0 {
 		s.below++
 		s.short = max(s.short, short)
@@ -135,7 +137,7 @@ func (c *Case) classLines(class *scenario.Class, s *sums) []Line {
 	case "deny":
 		lines = append(lines, bound(name, 0, s.fallback, ""))
 	case "local":
-		lines = append(lines, bound(name, s.spare, s.fallback, ""))
+		lines = append(lines, bound(name, c.localTotal(class, s), s.fallback, ""))
 	default:
 		lines = append(lines, figure(name, s.fallback, ""))
 	}

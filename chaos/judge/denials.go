@@ -31,7 +31,12 @@ func (c *Case) wrongDenials(events []history.Event) Line {
 	for key, denied := range denials {
 		class := c.Keys.Class(key)
 		room := Capacity(class) - c.Bounds.Missing.Of(class.Limit)
-		wrong += deniedWithRoom(denied, charges[key], room, events)
+		slices.SortFunc(charges[key], byCall)
+		for _, denial := range denied {
+			if hadRoom(denial, charges[key], room, events) {
+				wrong++
+			}
+		}
 	}
 
 	const name = "wrong denials by the fallback"
@@ -48,19 +53,19 @@ func fallbackKnowsRoom(class *scenario.Class) bool {
 	return class.OnFailure != "deny" && !class.Holds() && class.Scope != scenario.Global
 }
 
-// deniedWithRoom counts the denials that were answered before the charges can have exceeded room. The charges include
-// the denials. It assumes that nothing refills, so it never counts a correct denial.
-func deniedWithRoom(denials, charges []*history.Record, room int64, events []history.Event) int64 {
-	slices.SortFunc(charges, byCall)
+// hadRoom reports whether the charges until a denial's answer certainly fit into room. The charges are sorted by their
+// calls, and include the denial. It assumes that nothing refills, so it is never true of a correct denial.
+func hadRoom(denial *history.Record, charges []*history.Record, room int64, events []history.Event) bool {
 	for _, charge := range charges {
-		room -= int64(charge.Cost)
-		if charge.Allowed && wasInFlight(charge, events) { // the owner may have counted both the check and its report
-			room -= int64(charge.Cost)
-		}
-		if room < 0 {
-			denials = slices.DeleteFunc(denials, func(r *history.Record) bool { return r.Return >= charge.Call })
+		if charge.Call > denial.Return || room < 0 {
 			break
 		}
+		room -= int64(charge.Cost)
+		inCopyAndTally := charge.Return >= denial.Call
+		countedAndReported := charge.Allowed && wasInFlight(charge, events)
+		if inCopyAndTally || countedAndReported {
+			room -= int64(charge.Cost)
+		}
 	}
-	return int64(len(denials))
+	return room >= 0
 }

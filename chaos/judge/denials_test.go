@@ -10,7 +10,7 @@ import (
 func TestWrongDenialsByTheFallback(t *testing.T) {
 	for _, tt := range []struct {
 		name, onFailure string
-		other           history.Record // beside 9 allowed checks of 10, and the denial at 100 ms
+		other           history.Record // beside 8 allowed checks of 10, and the denial at 100 ms, which may count twice
 		bound           scenario.Share
 		wrong           float64
 		broken          bool
@@ -28,7 +28,7 @@ func TestWrongDenialsByTheFallback(t *testing.T) {
 			rule.OnFailure = tt.onFailure
 			c := newCase(rule)
 			c.Bounds.WrongDenials = tt.bound
-			c.admit(0, 9)
+			c.admit(0, 8)
 			c.History.Add(tt.other, verdict(0, 100*ms, false, history.Fallback))
 			expect(t, find(t, Judge(c), "wrong denials by the fallback"), tt.wrong, tt.broken)
 		})

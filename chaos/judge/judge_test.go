@@ -96,6 +96,7 @@ func TestFallbackApart(t *testing.T) {
 	for range 3 {
 		c.History.Add(verdict(0, 0, true, history.Fallback))
 	}
+	c.Bounds.Local = scenario.OnlyShares
 	expect(t, find(t, Judge(c), "on_failure: local"), 3, true)
 }
 

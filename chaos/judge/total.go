@@ -54,7 +54,7 @@ func (c *Case) totalLines(class *scenario.Class, s *sums) []Line {
 	t := &s.all
 	promised := c.promised(class)
 	if class.OnFailure == "local" {
-		promised += s.spare
+		promised += c.localExtra(class, s.windows)
 	}
 	name := fmt.Sprintf("%s: extra admissions from all sources, a key", class.Name)
 	note := fmt.Sprintf("%d for all keys together", t.sum)

@@ -38,6 +38,20 @@ func TestTotalCountsAllSources(t *testing.T) {
 	}
 }
 
+func TestBoundsOfLocal(t *testing.T) {
+	for local, most := range map[scenario.Local]uint32{scenario.OnlyShares: 100, scenario.OneFault: 200, scenario.SeveralFaults: 260} {
+		for _, allowed := range []uint32{most, most + 1} {
+			rule := class("sliding_window_log", 100)
+			rule.OnFailure = "local"
+			c := newCase(rule)
+			c.Bounds.Local = local
+			c.History.Sample(history.Sample{Members: 5})
+			c.History.Add(history.Record{Cost: allowed, Allowed: true, Source: history.Fallback})
+			expect(t, find(t, Judge(c), "on_failure: local"), float64(allowed), allowed > most)
+		}
+	}
+}
+
 func TestStaysUsedUp(t *testing.T) {
 	for _, tt := range []struct {
 		name      string

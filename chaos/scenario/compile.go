@@ -226,6 +226,7 @@ func (c *compiler) bounds(b *bounds) Bounds {
 		Miscounted:   c.share("$.bounds.miscounted", b.Miscounted),
 		WrongDenials: c.share("$.bounds.wrong_denials", b.WrongDenials),
 		Ownerless:    c.ownerless(b.Ownerless),
+		Local:        Local(c.word("$.bounds.local", b.Local, string(OneFault), string(SeveralFaults), string(OnlyShares))),
 	}
 }
 

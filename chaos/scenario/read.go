@@ -228,6 +228,7 @@ type (
 		Miscounted   string `yaml:"miscounted"`
 		WrongDenials string `yaml:"wrong_denials"`
 		Ownerless    string `yaml:"ownerless"`
+		Local        string `yaml:"local"`
 	}
 )
 

@@ -429,7 +429,18 @@ type Bounds struct {
 	Miscounted   Share         // of the allowed requests; if set, Counted tolerates this difference instead of the calls in flight
 	WrongDenials Share         // checks that on_failure denied although their key had room, of its decisions; always judged
 	Ownerless    time.Duration // for which a node gets no owner's decision for a key while the network is intact
+	Local        Local
 }
+
+// Local selects the bound for on_failure: local.
+type Local string
+
+// The bounds for each window, with a limit of L on N nodes.
+const (
+	OneFault      Local = "one_fault"      // L extra; one node is slow or cut off, or the network splits in two
+	SeveralFaults Local = "several_faults" // L and N - 2 shares extra
+	OnlyShares    Local = "only_shares"    // L in all, because the nodes that fall back reach no copy
+)
 
 // Share is a number, a percentage, or no bound.
 type Share struct {

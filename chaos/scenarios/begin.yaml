@@ -23,4 +23,4 @@ steps:
   - load: {}
   - fill: 60s
 # A node that waits for its cluster has no owners and no copies, only its share.
-bounds: {extra: 100%, unanswered: any, homeless: any, ownerless: any, wrong_denials: any}
+bounds: {extra: 100%, unanswered: any, homeless: any, ownerless: any, wrong_denials: any, local: only_shares}

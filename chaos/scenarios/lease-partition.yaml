@@ -19,4 +19,5 @@ steps:
   - load: {}
   - wait: 1s
   - fill: 60s
-bounds: {extra: 0, unanswered: any}
+# A half that has no copy of a counter denies once its shares are used up.
+bounds: {extra: 0, unanswered: any, wrong_denials: any}

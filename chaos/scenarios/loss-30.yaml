@@ -15,4 +15,5 @@ steps:
   - wait: 2s
   - load: {}
   - fill: 60s
-bounds: {extra: 200%, unanswered: any}
+# If no copy answers in time, a node has only its share.
+bounds: {extra: 200%, unanswered: any, wrong_denials: 1%, local: several_faults}

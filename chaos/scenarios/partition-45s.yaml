@@ -18,4 +18,5 @@ steps:
   - wait: 2s
   - load: {}
   - fill: 60s
-bounds: {extra: 100%, unanswered: any}
+# A half that has no copy of a counter denies once its shares are used up.
+bounds: {extra: 100%, unanswered: any, wrong_denials: any}

@@ -25,4 +25,5 @@ steps:
   - wait: 2s
   - load: {}
   - fill: 60s
-bounds: {extra: 0, unanswered: any}
+# The judge does not know of the lower limits, so it cannot tell which denials are wrong.
+bounds: {extra: 0, unanswered: any, wrong_denials: any}

@@ -15,4 +15,4 @@ steps:
   - wait: 2s
   - load: {}
   - fill: 60s
-bounds: {extra: 0, slack: 1, unanswered: any}
+bounds: {extra: 0, slack: 1, unanswered: any, local: several_faults}
