@@ -15,6 +15,9 @@ const MaxSplitWait = acceptDeadFor
 // is probably still deciding, and only needs a moment longer to reconnect.
 const reunionWait = 5_000 * ms
 
+// A node that is short of CPU adds this multiple of its Starvation, which makes 20 seconds at most.
+const reunionFactor = 100
+
 // A silence is a member that has stopped answering, but may still be running.
 type silence struct {
 	id    membership.NodeID
@@ -32,14 +35,13 @@ type splitWait struct {
 	reunion int64     // see reunionWait
 }
 
-// update takes the members that went silent within the length of the wait. Returned says that a
-// member that was silent answers again, or turns out to have stopped.
-func (w *splitWait) update(now, length int64, silent []silence, returned bool) {
-	switch {
-	case len(silent) == 0:
+// reunite keeps the wait going for some time, because a silent member answers again or turns out to have stopped.
+func (w *splitWait) reunite(until int64) { w.reunion = min(w.until, until) }
+
+// update takes the members that went silent within the length of the wait.
+func (w *splitWait) update(now, length int64, silent []silence) {
+	if len(silent) == 0 {
 		w.reunion = 0
-	case returned:
-		w.reunion = min(w.until, now+reunionWait)
 	}
 	slices.SortStableFunc(silent, func(a, b silence) int { return cmp.Compare(b.since, a.since) })
 	w.silent, w.until = silent, w.reunion
@@ -70,8 +72,11 @@ func (c *Core) reviewSplit() {
 		m := c.view.find(s.id)
 		return m != nil && (m.Stopped || !m.gone(c.now))
 	})
+	if returned {
+		c.split.reunite(c.now + reunionWait + reunionFactor*c.Starvation())
+	}
 	waited := c.split.until != 0
-	c.split.update(c.now, c.cfg.SplitWait, silent, returned)
+	c.split.update(c.now, c.cfg.SplitWait, silent)
 	if !waited || c.split.until != 0 {
 		return
 	}
