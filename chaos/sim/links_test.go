@@ -274,3 +274,25 @@ func TestKeysWithoutOwnerConvict(t *testing.T) {
 		t.Errorf("without relays, the run found only %q", problems)
 	}
 }
+
+// Two owners are no majority of four, but they need not wait for members that have never served.
+func TestUnreachableJoinersBlockNobody(t *testing.T) {
+	t.Parallel()
+	w := newWorld(newLinkTrial(1, 2, nil).Config)
+	w.open()
+	owners := slices.Clone(w.nodes)
+	for range 2 {
+		joiner := w.addNode()
+		joiner.start()
+		w.exchange(joiner, owners[0])
+		w.after(2*s, func() {
+			w.filter(link{owners[0], joiner}, dropsPeerPort)
+			w.filter(link{owners[1], joiner}, dropsPeerPort)
+		})
+	}
+	w.after(4*s, func() { w.stall(owners[0], 1200*ms) })
+	w.runUntil(healsWithin)
+	if len(w.availability.since) > 0 {
+		t.Errorf("%d partitions have no owner", len(w.availability.since))
+	}
+}

@@ -47,7 +47,7 @@ func leaveTwice(w *world) {
 	for i, n := range w.nodes[1:3] {
 		w.after(int64(i)*s, n.leave)
 	}
-	w.after(3*s, func() {
+	w.after(4*s, func() {
 		if !w.nodes[1].core.Drained() || !w.nodes[2].core.Drained() {
 			w.wrong("a node cannot leave during the wait")
 		}

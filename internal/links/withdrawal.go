@@ -50,7 +50,7 @@ func (t *Table) reviewWithdrawal(now int64, self Member, g *graph, patience int)
 	inMinority := 2*lost > len(owners)
 	delay := withdrawBeats + patience
 	if inMinority && lost < len(owners)-1 {
-		delay = w.minorityBeats
+		delay = max(delay, w.minorityBeats)
 	}
 	search := t.newGroupSearch(g, self, owners, w.active || inMinority)
 	group := search.largest()

@@ -131,8 +131,14 @@ func (c *Core) unread(p int) bool {
 	if c.parts[p].phase != owner.Replica || d.offers <= 0 {
 		return false
 	}
+	return !c.ownerHasPulled(p)
+}
+
+// ownerHasPulled reports whether this node has sent all its counters of a partition to the current owner's process.
+func (c *Core) ownerHasPulled(p int) bool {
+	d := &c.parts[p].disk
 	current := c.view.find(c.view.owner(p))
-	return current == nil || !d.pulled || d.puller != current.ID || d.pullerBoot != current.Boot
+	return current != nil && d.pulled && d.puller == current.ID && d.pullerBoot == current.Boot
 }
 
 // keepLater takes what was read while a partition was released.

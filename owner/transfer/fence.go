@@ -72,7 +72,7 @@ func (c *Core) close() {
 		pt := &c.parts[p]
 		switch pt.phase {
 		case owner.Released:
-			pt.release.doubt = true // so that a late Nack does not make this node a second holder
+			pt.release.fenced = true
 		case owner.Holding:
 			c.freeze(p, release{doubt: true})
 			if c.now < c.split.until {

@@ -24,6 +24,7 @@ type partition struct {
 	disk        disk              // in Replica, and in Acquiring after that
 	wanted      bool              // checks wait for it
 	holder      membership.NodeID // who has it, as far as this node has heard
+	pulledAt    int64             // when an owner last pulled counters from this node
 	interrupted int64             // when the fence released it during a split wait; 0 once it is held or given away
 	// taken is the releases of others that the counters contain, or did when they left
 	// here: a node whose Ack was lost will ask.

@@ -96,7 +96,7 @@ func (m *member) hasWithdrawn(now int64) bool {
 // decidesNothing reports whether an acquisition can skip a joining member that does not answer. A member that has
 // withdrawn because of broken links may still be handing off its partitions.
 func (c *Core) decidesNothing(m *member) bool {
-	return !c.upgraded || m.told == 0 || c.links.Lost(m.ID) && m.hasWithdrawn(c.now)
+	return !c.upgraded || m.told == 0 || c.links.Lost(m.ID) && (!m.hasServed || m.hasWithdrawn(c.now))
 }
 
 func (m *member) silence(now int64) (s silence, isSilent bool) {
@@ -144,7 +144,7 @@ func (c *Core) postpone(p int) {
 // neither Ack nor Drop before the wait ends, so a leaving node must not wait for them.
 func (c *Core) leftWithWaitingOwner(p int) bool {
 	pt := &c.parts[p]
-	if c.split.until == 0 || !pt.disk.pulled || pt.disk.puller != c.view.owner(p) {
+	if c.split.until == 0 || !c.ownerHasPulled(p) || c.now-pt.pulledAt < 2*bulkAgain { // it asks again for a lost chunk
 		return false
 	}
 	return pt.phase == owner.Replica && !c.lives(pt.holder) || pt.phase == owner.Released && pt.release.doubt

@@ -48,6 +48,7 @@ type member struct {
 	overdue         bool             // it has left a question about a partition unanswered
 	cutOff          int64            // since when no route has led to it, or 0; see links.Table.CutOff
 	oldVersion      bool             // it lacks level.SplitWait
+	hasServed       bool             // this node has seen it in the ring
 	stateAt         int64            // when this node learned of its current state
 	accused         int64            // when another node said that it refuses connections
 	presumedCrashed bool             // it has refused a connection, and answered no heartbeat since
@@ -134,6 +135,7 @@ func (v *view) put(r Record, now int64) (came bool) {
 	if r.State != m.State {
 		m.stateAt = now
 	}
+	m.hasServed = m.hasServed || r.owns()
 	r.Stopped = r.Stopped || m.Stopped && m.Seq == r.Seq || m.presumedCrashed && r.State == Dead
 	m.Record, m.Age = r, 0
 	v.records = nil
