@@ -2,6 +2,7 @@ package judge
 
 import (
 	"math"
+	"slices"
 
 	"github.com/ringlimit/ringlimit/chaos/history"
 )
@@ -41,4 +42,9 @@ func (a absence) end(node int, at int64) {
 // under way.
 func (a absence) during(r *history.Record) bool {
 	return a[int(r.Node)].during(r)
+}
+
+// throughout reports whether a node was absent for the whole period.
+func (a absence) throughout(node int, from, to int64) bool {
+	return slices.ContainsFunc(a[node], func(s stretch) bool { return s.from <= from && to <= s.to })
 }

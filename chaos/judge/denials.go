@@ -9,7 +9,7 @@ import (
 )
 
 // wrongDenials judges the checks that on_failure denied although their key certainly had room.
-func (c *Case) wrongDenials(events []history.Event) Line {
+func (c *Case) wrongDenials(events []history.Event, away absence) Line {
 	decided := int64(0)
 	denials := map[uint32][]*history.Record{}
 	for r := range c.History.Records() {
@@ -33,7 +33,7 @@ func (c *Case) wrongDenials(events []history.Event) Line {
 		room := Capacity(class) - c.Bounds.Missing.Of(class.Limit)
 		slices.SortFunc(charges[key], byCall)
 		for _, denial := range denied {
-			if hadRoom(denial, charges[key], room, events) {
+			if hadRoom(denial, charges[key], room, events, away) {
 				wrong++
 			}
 		}
@@ -55,10 +55,14 @@ func fallbackKnowsRoom(class *scenario.Class) bool {
 
 // hadRoom reports whether the charges until a denial's answer certainly fit into room. The charges are sorted by their
 // calls, and include the denial. It assumes that nothing refills, so it is never true of a correct denial.
-func hadRoom(denial *history.Record, charges []*history.Record, room int64, events []history.Event) bool {
+func hadRoom(denial *history.Record, charges []*history.Record, room int64, events []history.Event, away absence) bool {
 	for _, charge := range charges {
 		if charge.Call > denial.Return || room < 0 {
 			break
+		}
+		unread := charge.Return > denial.Return && away.throughout(int(charge.Node), charge.Call, denial.Return)
+		if unread {
+			continue
 		}
 		room -= int64(charge.Cost)
 		inCopyAndTally := charge.Return >= denial.Call

@@ -20,6 +20,7 @@ func TestWrongDenialsByTheFallback(t *testing.T) {
 		{"used up meanwhile", "local", verdict(0, 101*ms, true, history.Owner), scenario.Share{}, 0, false},
 		{"used up later", "local", verdict(0, 102*ms, true, history.Owner), scenario.Share{}, 1, true},
 		{"perhaps used up by a lost check", "local", history.Record{Cost: 1, Fault: history.TimedOut}, scenario.Share{}, 0, false},
+		{"a check waits at a frozen node", "local", history.Record{Call: 50 * ms, Return: 900 * ms, Cost: 1, Node: 1}, scenario.Share{}, 1, true},
 		{"within the bound", "local", verdict(1, 0, true, history.Fallback), scenario.Share{Percent: 50}, 1, false},
 		{"the rule fails closed", "deny", verdict(1, 0, true, history.Owner), scenario.Share{}, 0, false},
 	} {
@@ -29,6 +30,7 @@ func TestWrongDenialsByTheFallback(t *testing.T) {
 			c := newCase(rule)
 			c.Bounds.WrongDenials = tt.bound
 			c.admit(0, 8)
+			c.History.Mark(history.Event{At: 25 * ms, Kind: history.Paused, Node: 1})
 			c.History.Add(tt.other, verdict(0, 100*ms, false, history.Fallback))
 			expect(t, find(t, Judge(c), "wrong denials by the fallback"), tt.wrong, tt.broken)
 		})

@@ -88,7 +88,7 @@ func Judge(c *Case) []Line {
 		lines = append(lines, c.Overloaded[i].lines()...)
 	}
 	lines = append(lines, c.answers(t)...)
-	lines = append(lines, c.wrongDenials(events))
+	lines = append(lines, c.wrongDenials(events, t.away))
 	lines = append(lines, c.ownerless(events, t.away)...)
 	if c.Bounds.Thawed {
 		lines = append(lines, c.thawed(t, events))

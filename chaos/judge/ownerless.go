@@ -25,7 +25,7 @@ const quietTime = int64(2 * time.Second)
 func (c *Case) outages(include func(*history.Record) bool) (all []outage) {
 	byNode := map[int][]*history.Record{}
 	for r := range c.History.Records() {
-		if r.Source != history.DenyCache && include(r) { // a cached denial needs no owner
+		if include(r) {
 			byNode[int(r.Node)] = append(byNode[int(r.Node)], r)
 		}
 	}

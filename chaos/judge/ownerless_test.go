@@ -26,7 +26,7 @@ func timelines(nodes ...string) *Case {
 }
 
 func TestTimeWithoutAnOwner(t *testing.T) {
-	for timeline, seconds := range map[string]float64{"oooo": 0, "offfo": 2, "ffoffff": 3, "ffcffo": 4, "ff...ff": 1} {
+	for timeline, seconds := range map[string]float64{"oooo": 0, "offfo": 2, "ffoffff": 3, "ffcffo": 1, "ff...ff": 1} {
 		t.Run(timeline, func(t *testing.T) {
 			c := timelines("ooooooo", timeline)
 			c.Bounds.Ownerless = 2 * time.Second

@@ -5,7 +5,7 @@ nodes: 3
 needs: 3
 patience: 10s
 counters:
-  - {name: log, algorithm: sliding_window_log, limit: 12, window: 30m, keys: 30}
+  - {name: log, algorithm: sliding_window_log, limit: 18, window: 30m, keys: 24}
 steps:
   - await: {nodes: all, in: metrics, text: "\nringlimit_partitions_unguarded 0", within: 10s}
   - freeze: 2

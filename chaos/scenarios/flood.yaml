@@ -11,4 +11,5 @@ steps:
   - wait: 6s
   - load: {}
   - fill: 60s
-bounds: {extra: 0, unanswered: any}
+# Once memory is full, the flood exceeds fallback_capacity.
+bounds: {extra: 0, unanswered: any, wrong_denials: any}

@@ -17,4 +17,5 @@ steps:
   - settle: 40s
   - wait: 3s
 # A counter may move to an owner that a node with running requests cannot reach. That owner frees their slots.
-bounds: {extra: 100%, free: 7s, unanswered: any}
+# Slots can be vacant twice in a row: for 5 s until the counter moves, and for 7 s at its new owner.
+bounds: {extra: 100%, free: 12s, unanswered: any}

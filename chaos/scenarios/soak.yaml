@@ -13,4 +13,5 @@ steps:
   - load: {}
   - settle: 60s
   - fill: 120s
-bounds: {extra: by_events, unanswered: 10%, growth: 25%}
+# A node that is cut off has only its share of most counters.
+bounds: {extra: by_events, unanswered: 10%, growth: 25%, wrong_denials: 2%}
