@@ -12,10 +12,24 @@ export GOFLAGS="${GOFLAGS:-} -vet=off -trimpath -gcflags=all=-dwarf=false -ldfla
 GOFLAGS+=" '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'"
 
 # These large libraries do little work in the tests, and compile a quarter faster without inlining.
-for library in cel.dev cloud.google.com go.etcd.io go.opentelemetry.io go.step.sm google.golang.org/api k8s.io sigs.k8s.io \
-  github.com/{alecthomas,antlr4-go,caddyserver,cncf,dgraph-io,envoyproxy,felixge,google/s2a-go,goreleaser,jackc,quic-go,redis,smallstep}; do
-  GOFLAGS+=" '-gcflags=$library/...=-l -dwarf=false'"
-done
+large_libraries=(
+  cel.dev cloud.google.com go.etcd.io go.opentelemetry.io go.step.sm google.golang.org/api k8s.io sigs.k8s.io
+  github.com/{alecthomas,antlr4-go,caddyserver,cncf,dgraph-io,envoyproxy,felixge,google/s2a-go,goreleaser,jackc,quic-go,redis,smallstep}
+)
+common_flags=$GOFLAGS
+
+# set_library_flags [GO.MOD] turns inlining off for those libraries, or only for those that a module requires. The go
+# command matches each pattern slowly: all of them add 20 seconds to loading the main module with its tests.
+set_library_flags() {
+  local library
+  GOFLAGS=$common_flags
+  for library in "${large_libraries[@]}"; do
+    if [ $# = 0 ] || grep -qF "$library" "$1"; then
+      GOFLAGS+=" '-gcflags=$library/...=-l -dwarf=false'"
+    fi
+  done
+}
+set_library_flags
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -49,7 +63,7 @@ in_each_module() {
   local file status=0
   for file in $(source_files go.mod '*/go.mod'); do
     echo "module $(dirname "$file")"
-    (cd "$(dirname "$file")" && "$@") || status=1
+    (cd "$(dirname "$file")" && set_library_flags go.mod && "$@") || status=1
   done
   return $status
 }

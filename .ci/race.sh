@@ -1,0 +1,75 @@
+# shellcheck shell=bash disable=SC2034,SC2154 # the steps use these variables, and lib.sh sets $work
+# Which tests the race step runs. The long step reads this file too, so that it does not repeat them.
+module=$(go list -m)
+
+# The detector makes the tests of internal/node about eight times slower, and all of them would take over 20 minutes.
+# So the step skips the following tests. A test named beside one of them runs similar code. All other tests run, even
+# those that call longtest.Skip.
+readonly too_long=(
+  TestAnyNodeMayReturnLateAfterAllStop
+  TestClientsHoldsOutliveTheirNode
+  TestClustersThatMeet
+  TestOneNodeDecidesWhileAllStop
+  TestRulesThatComeWithARollingRestart
+  TestTheCostOfAChangeDoesNotDependOnTheNumberOfClients
+  TestUsedUpKeysStayDeniedWhileTheOwnerIsSilent
+  TestRestartDoesNotSkipTheSplitWait                   # see TestStopDuringTheSplitWaitKeepsCopies
+  TestLawEntryPointsAgree                              # see TestEveryDoorSaysTheSame
+  TestLawCheckAllIsManyChecks                          # see TestCheckAllWhileNodesRestart
+  TestOneCounterWhicheverNodeIsAsked                   # see TestSameNumbersAtEveryNode
+  TestDeniedRequestConsumesNothing                     # see TestSeveralAtTheDoors
+  TestLongAnswersAreNotCharged                         # see TestEveryDoorSaysTheSame
+  TestClientReservesAndSettles                         # see TestClientsHoldsOutliveTheirStreams
+  TestHoldsEndWithTheirClient                          # see TestClientsHoldsOutliveTheirStreams
+  TestHoldsOutliveTheirOwners                          # see TestHoldsEndWithTheirHolder
+  TestRegionsShareALimit                               # see TestRegionsComeAndGo
+  TestRegionsThatDoNotFitKeepTheirParts                # see TestRegionsComeAndGo
+  TestRequestsThatAnotherLimitRefusesCostNoGlobalUnits # see TestRegionsComeAndGo
+  TestGoingOverToHashedNames                           # see TestBothNamesAreToldOnce
+  TestRulesThatComeWithOtherNodes                      # see TestRulesThatChangeOnRunningNodes
+  TestAPartitionWithAWriteOnEachSideHeals              # see TestWritesAtOnceConverge
+  TestAChangeIsInForceEverywhereWithinASecond          # see TestWritesAtOnceConverge
+  TestPlaceOutlivesTheSecret                           # see TestRotation
+  TestRotationByRestarts                               # see TestRotation
+  TestRotationBesideAPartition                         # see TestRotation
+  TestHastyRotation                                    # see TestRotation
+  TestClockSetBackAndNobodyThere                       # see TestFastRestart
+  TestUsedStaysUsed                                    # see TestUsedStaysUsedWhenAllStop
+  TestNodesThatFindEachOtherLateBeginOnce              # see TestNodesThatStartAtOnceBeginAlike
+)
+
+# Each run of these simulations has a single goroutine; the tests only start several runs in parallel.
+readonly simulations='chaos/sim|forward/lease'
+
+# These slow tests of other packages also have a single goroutine.
+readonly sequential=(
+  TestLawOneCounterAdmitsAllUses TestARegionHasToWaitForALargerPart TestRegionsRefuseLittle # region
+  TestManyClientsInAFile TestManyBytesOnceDefaultsAreFilledIn TestRefusalsOfTheLargestFilesAreCheap # rules
+  TestHowLargeAGuessShouldBe # ringlimittest
+  TestLawRingsHaveNoPast # ring
+)
+
+# packages_with_goroutines PATHSPEC... prints the import path of each package in which these files can start a goroutine.
+packages_with_goroutines() {
+  git grep --untracked -lE '(^\s*|[{;] )go [[:alnum:]_.]*[[(]|\.Go\(|AfterFunc\(|Parallel\(|exec\.Command' -- "$@" |
+    sed "s|^|$module/|; s|/[^/]*$||" | sort -u
+}
+
+# concurrent_packages prints the packages whose tests can run in more than one goroutine: the tests start one, or
+# they link a package that does. Package net stands for the servers and clients of all libraries.
+concurrent_packages() {
+  local program imports package
+  packages_with_goroutines '*_test.go' >"$work/in-tests"
+  packages_with_goroutines '*.go' ':!*_test.go' >"$work/in-code"
+  echo net >>"$work/in-code"
+  GOFLAGS=$common_flags CGO_ENABLED=1 go list -race -test -f '{{.ImportPath}} {{join .Deps " "}}' ./... | while read -r program imports; do
+    [[ $program == *.test ]] || continue
+    package=${program%.test}
+    if grep -qxF "$package" "$work/in-tests" || grep -qxFf "$work/in-code" <<<"${imports// /$'\n'}"; then
+      echo "$package"
+    fi
+  done
+}
+
+# race_packages prints the packages of the race step. internal/doctest only looks concurrent, because it runs the compiler.
+race_packages() { concurrent_packages | grep -vxE "$module/(internal/doctest|$simulations)"; }
