@@ -5,12 +5,20 @@ import (
 	"errors"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"time"
 )
 
 const (
 	MaxPause = time.Second           // between attempts
 	Spacing  = 20 * time.Millisecond // at least, of attempts after streams that broke
+)
+
+// After freeReasons different reasons without an answer, a Keeper logs at most one line per reasonEvery.
+// A reason may differ each time, for example by the local port.
+const (
+	freeReasons = 4
+	reasonEvery = time.Minute
 )
 
 // Keeper keeps a stream open: when it ends, another one is made.
@@ -22,7 +30,8 @@ type Keeper struct {
 	to         string // what the log calls the other side
 	firstPause time.Duration
 	hurry      chan struct{} // capacity 1
-	told       string        // what was last logged
+	told       []string      // the latest reasons that were logged since the last answer
+	toldAt     time.Time
 }
 
 // NewKeeper makes one that waits so long after the first attempt that fails, and up to a
@@ -53,7 +62,7 @@ func (k *Keeper) Run(ctx context.Context, attempt func(context.Context) (stood b
 		if !ended(atOnce, err) {
 			return
 		}
-		k.tell(err)
+		k.tell(time.Now(), err)
 		if stood {
 			between = k.firstPause
 		}
@@ -81,19 +90,28 @@ func (k *Keeper) Hurry() {
 
 // Heard is for an attempt that has had an answer: if the same goes wrong after that, it is
 // logged anew.
-func (k *Keeper) Heard() { k.told = "" }
+func (k *Keeper) Heard() { k.told = nil }
 
-// tell logs why an attempt ended, once in a row for the same reason. A goaway is no fault.
-func (k *Keeper) tell(err error) {
+// tell logs why an attempt ended, unless the log has that reason already. A goaway is no fault.
+func (k *Keeper) tell(now time.Time, err error) {
 	if err == ErrGoaway {
-		k.told = ""
+		k.told = nil
 		k.Log.Debug(k.to + " is shutting down")
 		return
 	}
-	if reason := err.Error(); reason != k.told {
-		k.told = reason
-		k.Log.Warn("no stream to "+k.to, "error", err)
+	reason := err.Error()
+	if slices.Contains(k.told, reason) {
+		return
 	}
+	if len(k.told) == freeReasons {
+		if now.Sub(k.toldAt) < reasonEvery {
+			return
+		}
+		k.told = k.told[1:]
+	}
+	k.told = append(k.told, reason)
+	k.toldAt = now
+	k.Log.Warn("no stream to "+k.to, "error", err)
 }
 
 // pause waits for d, or until cut receives, or ctx ends.
