@@ -1,6 +1,7 @@
 package ringlimit
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -17,9 +18,29 @@ const (
 	NoSplitWait = node.NoSplitWait
 )
 
-// ErrPartitioned is wrapped by the error of [Node.Serving] if the node has joined its cluster, but is
-// cut off, is waiting for silent members, or has withdrawn because of a broken link.
-var ErrPartitioned = node.ErrPartitioned
+// Partitioned returns an error if the node has joined its cluster, but is now cut off, is in a split wait (see
+// Config.SplitWait), or has withdrawn because of a broken link. All nodes may wait at once, so use Partitioned for
+// monitoring, and not to route requests.
+func (n *Node) Partitioned() error { return onlyNetworkFault(n.node.Serving()) }
+
+// Withdrawn returns an error if the node has handed off its counters because of a broken link, while it still
+// reaches other nodes. The node then uses on_failure for some checks that those nodes can decide exactly. Add
+// Withdrawn to a readiness probe if you want requests to go to the other nodes.
+func (n *Node) Withdrawn() error { return onlyNetworkFault(n.node.Ready()) }
+
+func onlyNetworkFault(err error) error {
+	if errors.Is(err, node.ErrPartitioned) {
+		return err
+	}
+	return nil
+}
+
+func exceptNetworkFault(err error) error {
+	if errors.Is(err, node.ErrPartitioned) {
+		return nil
+	}
+	return err
+}
 
 func validSplitWait(check validate.Checker, wait time.Duration) error {
 	switch {

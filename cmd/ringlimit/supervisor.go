@@ -59,7 +59,7 @@ func (s supervisor) follow(condition func() string) (stop func()) {
 	return func() { close(done); following.Wait() }
 }
 
-// condition returns the state that /readyz reports, as a message of sd_notify(3). It takes the lock under which counters change
+// condition returns the state of the server, as a message of sd_notify(3). It takes the lock under which counters change
 // hands, so that a node that hangs there starves the watchdog.
 func condition(srv *server.Server) string {
 	line := func(text string) string { return "STATUS=" + strings.ReplaceAll(text, "\n", " ") }

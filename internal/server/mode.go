@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/http"
@@ -129,9 +130,9 @@ func (nativeMode) Setup(p *Parts) error {
 		Explainer: p.Node,
 		Access:    store.Gate,
 		Loopback:  address.Loopback(s.settings.HTTP),
-		Ready:     p.Node.ready,
-		Serving:   p.Node.Serving,
-		Joined:    p.Node.Joined,
+		Ready:     func() error { return cmp.Or(p.Node.ready(), p.Node.Withdrawn()) },
+		Serving:   func() error { return cmp.Or(p.Node.Serving(), p.Node.partitioned()) },
+		Joined:    p.Node.Serving,
 		Warnings:  p.Node.warnings,
 		Number:    ring.Number(membership.NodeID(s.Name())),
 		Identity:  s.identity,

@@ -58,7 +58,7 @@ func (p *NodeProxy) sinceLastRequest() time.Duration {
 	return time.Since(time.Unix(0, p.lastRequest.Load()))
 }
 
-// ready returns why /readyz is 503, or nil.
+// ready returns why the node takes no requests, or nil.
 func (p *NodeProxy) ready() error {
 	n := p.current.Load()
 	switch {
@@ -79,21 +79,29 @@ func (p *NodeProxy) Serving() error {
 	return n.Serving()
 }
 
-// Joined is like Serving, but ignores network faults. A split wait affects all nodes at once, so a load balancer
-// that went by Serving would have no node left.
-func (p *NodeProxy) Joined() error {
-	err := p.Serving()
-	if errors.Is(err, ringlimit.ErrPartitioned) {
+// Withdrawn returns why load balancers should prefer other nodes although this node is ready, or nil.
+// It must not fail a liveness probe or close a connection, because the node still answers.
+func (p *NodeProxy) Withdrawn() error {
+	n := p.current.Load()
+	if n == nil {
 		return nil
 	}
-	return err
+	return n.Withdrawn()
+}
+
+// partitioned returns the network fault that /readyz?serving shows, or nil.
+func (p *NodeProxy) partitioned() error {
+	n := p.current.Load()
+	if n == nil {
+		return nil
+	}
+	return n.Partitioned()
 }
 
 // acceptsStreams returns why new streams are refused, or nil. A draining node accepts them,
-// because load balancers send clients until they notice that it is not ready. So does a withdrawn node.
+// because load balancers send clients until they notice that it is not ready.
 func (p *NodeProxy) acceptsStreams() error {
-	err := p.ready()
-	if err != ErrDraining && !errors.Is(err, ringlimit.ErrPartitioned) {
+	if err := p.ready(); err != ErrDraining {
 		return err
 	}
 	return nil

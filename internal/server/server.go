@@ -121,7 +121,7 @@ func (s *Server) Log() *slog.Logger { return s.log }
 // Node returns the node, or nil if it has not started yet.
 func (s *Server) Node() *ringlimit.Node { return s.node.current.Load() }
 
-// Ready returns the reason why load balancers should send no requests to the server, or nil.
+// Ready returns the reason why the server is not ready for requests, or nil. It ignores [NodeProxy.Withdrawn].
 func (s *Server) Ready() error {
 	if err := s.node.ready(); err != nil {
 		return err
@@ -241,7 +241,7 @@ func (s *Server) watchNode(ctx context.Context, node interface{ Serving() error 
 	}
 }
 
-func (s *Server) updateHealth() { s.grpc.SetReady(s.Ready() == nil) }
+func (s *Server) updateHealth() { s.grpc.SetReady(s.Ready() == nil && s.node.Withdrawn() == nil) }
 
 // watchRules applies the rule file when it changes and on every reload, until ctx ends.
 func (s *Server) watchRules(ctx context.Context) {

@@ -174,7 +174,7 @@ func (m *mode) Close() {
 }
 
 func (m *mode) noteServing() {
-	if !m.hasServed && m.parts.Node.Joined() == nil {
+	if !m.hasServed && m.parts.Node.Serving() == nil {
 		m.hasServed = true
 		m.warnIfOnlyCopy("all counters will be lost if this replica stops while it is alone")
 	}

@@ -1,6 +1,7 @@
 package envoy
 
 import (
+	"cmp"
 	"crypto/tls"
 	"expvar"
 	"fmt"
@@ -120,7 +121,7 @@ func (m *mode) describe() (host string, serves bool, err error) {
 		return "", false, server.ErrJoining
 	}
 	host, _, err = net.SplitHostPort(n.GossipAddr())
-	return host, m.parts.Node.Joined() == nil, err
+	return host, n.Serving() == nil, err
 }
 
 // registerMetrics falls back to the default mapping if the file is missing or wrong: limits matter more than
@@ -167,7 +168,8 @@ func (m *mode) httpHandler(service *envoyfront.Service) http.Handler {
 	mux.HandleFunc("/healthcheck", func(w http.ResponseWriter, r *http.Request) {
 		err := m.server.Ready()
 		if err == nil && r.URL.Query().Has("serving") {
-			err = m.parts.Node.Joined()
+			// Envoy Gateway uses the plain path as a liveness probe, and a restart repairs no link.
+			err = cmp.Or(m.parts.Node.Serving(), m.parts.Node.Withdrawn())
 		}
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
