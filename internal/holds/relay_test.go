@@ -32,6 +32,7 @@ type pair struct {
 
 	joining bool             // a has not joined yet
 	state   membership.State // of b
+	seq     uint64           // of b
 	run     string           // b keeps the holds of this run, if any
 	err     error            // b's answer to every call, if any
 
@@ -51,7 +52,7 @@ func (p *pair) Self() membership.Member { return membership.Member{ID: "a"} }
 func (p *pair) HasJoined() bool         { return !p.joining }
 
 func (p *pair) Records() []transfer.Record {
-	return []transfer.Record{{ID: "a", State: membership.Serving}, {ID: "b", State: p.state}}
+	return []transfer.Record{{ID: "a", State: membership.Serving}, {ID: "b", State: p.state, Seq: p.seq}}
 }
 
 func (p *pair) Life(_ int64, id membership.NodeID) transfer.Life {
@@ -118,10 +119,11 @@ func TestAHoldIsUnknownOnlyIfNoNodeCanHaveIt(t *testing.T) {
 		pair  *pair
 		retry bool
 	}{
-		"all members answer":         {&pair{state: membership.Serving}, false},
-		"a serving member is silent": {&pair{state: membership.Serving, err: silent}, true},
-		"a joining member is silent": {&pair{state: membership.Joining, err: silent}, false},
-		"this node has not joined":   {&pair{state: membership.Serving, joining: true}, true},
+		"all members answer":           {&pair{state: membership.Serving}, false},
+		"a serving member is silent":   {&pair{state: membership.Serving, err: silent}, true},
+		"a joining member is silent":   {&pair{state: membership.Joining, seq: 1, err: silent}, false},
+		"a withdrawn member is silent": {&pair{state: membership.Joining, seq: 3, err: silent}, true},
+		"this node has not joined":     {&pair{state: membership.Serving, joining: true}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {

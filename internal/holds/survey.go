@@ -85,7 +85,9 @@ func (s *surveyor) askAll(ctx context.Context) *survey {
 			mu.Lock()
 			defer mu.Unlock()
 			found.add(m.ID, runs)
-			if err != nil && m.State != membership.Joining {
+			// A member that has withdrawn is joining too, but it still keeps its holds.
+			neverServed := m.State == membership.Joining && m.Seq <= 1 // a node starts with 1
+			if err != nil && !neverServed {
 				found.missing = noAnswer(m.ID, err)
 			}
 		})
