@@ -381,6 +381,8 @@ var dependencies = map[string]layer{
 // testImports lists what the tests of a folder may import besides what its code
 // may.
 var testImports = map[string]layer{
+	root: {[]string{"membership/gossip/memnet", "ring"},
+		"its tests run small clusters in memory"},
 	"rules/live": {[]string{"limit"},
 		"its tests match requests against the rules of a store"},
 	"internal/doctest": {[]string{"internal/server/settings", "rules"},
