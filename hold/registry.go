@@ -25,6 +25,8 @@ type Config struct {
 	Ended func(End)
 	// Memory counts the bytes that the holds take, and bounds them; see HasRoom.
 	Memory Memory
+	// SplitWait is how long a counter may have no owner. A Settle is repeated for that long, plus owner.RepeatSettle.
+	SplitWait time.Duration
 }
 
 // End is how the hold of one counter has ended.
@@ -388,7 +390,7 @@ func (r *Registry) Due(now int64) (again []owner.Call, lost int) {
 			case p.isFree() && !p.of.kept.Load():
 				r.remove(s, p) // once more is enough: a report ends it, too
 				again = append(again, r.settleOf(p))
-			case now-p.ended > int64(owner.RepeatSettle):
+			case now-p.ended > int64(owner.RepeatSettle+r.cfg.SplitWait):
 				if !p.isFree() {
 					p.lost = true
 					lost++

@@ -202,6 +202,19 @@ func TestWhatAHoldCosts(t *testing.T) {
 	}
 }
 
+func TestACostOutlastsTheSplitWait(t *testing.T) {
+	f := newFixture()
+	f.cfg.SplitWait = time.Minute
+	f.admit(t, take("a", budget, 1)).Settle(5)
+	again, lost := f.Due(start + int64(90*time.Second))
+	if len(again) != 1 || lost != 0 {
+		t.Errorf("after the wait, %d settles are repeated and %d are lost", len(again), lost)
+	}
+	if _, lost = f.Due(start + int64(121*time.Second)); lost != 1 {
+		t.Errorf("a minute after the wait, %d settles are lost", lost)
+	}
+}
+
 func TestAnUnansweredSettleIsRepeated(t *testing.T) {
 	for _, c := range []struct {
 		name          string

@@ -3,6 +3,7 @@ package holds
 import (
 	"context"
 	"log/slog"
+	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/hold"
@@ -20,6 +21,8 @@ type Config struct {
 	Driver Driver
 	Router Router
 	Peers  Peers
+
+	SplitWait time.Duration // see hold.Config
 
 	Holders    *List          // an empty list, which the Service fills
 	Reports    *reports.Queue // what on_failure has allowed

@@ -54,6 +54,7 @@ func newHolder(cfg *Config, local *Owner, id uint64, run string, newRegistry fun
 	h := &Holder{cfg: cfg, id: id, answers: batch.NewInbox()}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
 	h.registry = newRegistry(hold.Config{
+		SplitWait:  cfg.SplitWait,
 		Holder:     id,
 		Partitions: cfg.Partitions,
 		Locate:     cfg.Locate,

@@ -172,7 +172,7 @@ func (k *kept) startSettling(ctx context.Context, id string, cost int64, confirm
 	}
 	h.settled = true
 	if confirm {
-		h.keepFor(owner.RepeatSettle + RememberSettled) // the caller may retry for as long as the cost is sent
+		h.keepFor(owner.RepeatSettle + RememberSettled) // the caller may retry while the cost is being sent
 	} else {
 		h.hold = nil
 		h.keepFor(RememberSettled)

@@ -16,6 +16,7 @@ func (n *Node) newHolds(holders *holds.List) *holds.Service {
 		Driver:     n.driver,
 		Router:     n.router,
 		Peers:      n.pool,
+		SplitWait:  max(n.cfg.SplitWait, 0),
 		Holders:    holders,
 		Reports:    n.reports,
 		Table:      n.table,

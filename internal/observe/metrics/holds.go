@@ -17,7 +17,7 @@ type holdEnds struct {
 func newHoldEnds() *holdEnds {
 	return &holdEnds{lost: prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "ringlimit_settles_lost_total",
-		Help: "Holds whose final cost may not have been counted. This node tried for a minute to report the cost, but the counter's owner did not answer.",
+		Help: "Holds whose final cost may not have been counted. This node tried for at least a minute to report the cost, but the counter's owner did not answer.",
 	})}
 }
 
