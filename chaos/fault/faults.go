@@ -154,8 +154,8 @@ func (t *Table) evict(p *partition, id ID, name []byte, log []limit.Stamp) bool 
 	}}},
 	{"takeover", []Edit{{ // both sides of a network partition take over at once
 		File: "owner/transfer/split.go",
-		Old:  "func (c *Core) mustPostpone(r *round) bool {\n",
-		New: `func (c *Core) mustPostpone(r *round) bool {
+		Old:  "func (c *Core) mustPostpone(p int) bool {\n",
+		New: `func (c *Core) mustPostpone(p int) bool {
 	if c != nil {
 		return false
 	}
