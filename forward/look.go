@@ -3,6 +3,7 @@ package forward
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -16,6 +17,7 @@ import (
 
 // looks are those of one round.
 type looks struct {
+	deadline  int64
 	inbox     *batch.Inbox // not the round's, which must be empty when the owners have answered
 	sent      []*probe     // by their index in the inbox
 	awaited   int
@@ -42,6 +44,21 @@ func (r *round) inquiry(k int) *inquiry {
 
 // halfway is when a round that still waits sends its looks.
 func (r *round) halfway() int64 { return r.began + (r.deadline-r.began)/2 }
+
+// lookDeadline returns by when the round's looks have to be answered. If this node was itself stalled and sends them
+// late, they still get half of a deadline, as far as the caller waits. Otherwise the node's share would decide,
+// although the owner's answer is probably just waiting to be read.
+func (r *round) lookDeadline() int64 {
+	half := int64(r.router.cfg.Deadline) / 2
+	if r.now < r.halfway()+half/2 {
+		return r.deadline
+	}
+	deadline := r.now + half
+	if d, ok := r.ctx.Deadline(); ok {
+		deadline = min(deadline, r.now+int64(time.Until(d)))
+	}
+	return max(r.deadline, deadline)
+}
 
 // lookIfSlow sends looks for all calls that are still open at the halfway point.
 func (r *round) lookIfSlow() {
@@ -80,7 +97,7 @@ func (r *round) look(k int) {
 		return
 	}
 	if r.looks == nil {
-		r.looks = &looks{inbox: batch.NewInbox(), inquiries: map[int]*inquiry{}}
+		r.looks = &looks{deadline: r.lookDeadline(), inbox: batch.NewInbox(), inquiries: map[int]*inquiry{}}
 	}
 	c := &r.calls[k]
 	if !wantsLook(c) || localonly.Is(r.ctx) {
@@ -98,7 +115,7 @@ func (r *round) look(k int) {
 		q.opinion.Add(&denial, false)
 	default:
 		r.lookHere(q, t, q.look.Step)
-		if !q.opinion.Denies() && r.now < r.deadline && len(t.peers) > 0 {
+		if !q.opinion.Denies() && r.now < r.looks.deadline && len(t.peers) > 0 {
 			r.lookAtPeers(k, q, t)
 		}
 	}
@@ -154,7 +171,7 @@ func (r *round) sendLook(q *inquiry, to copyNode, step owner.TallyStep) {
 	p, look := q.newProbe(to, step)
 	l.sent = append(l.sent, p)
 	l.awaited++
-	to.peer.Ask([]owner.Call{look}, true, r.deadline, l.inbox, len(l.sent)-1)
+	to.peer.Ask([]owner.Call{look}, true, l.deadline, l.inbox, len(l.sent)-1)
 }
 
 // concludeLooks is called when all calls of the round have been answered.

@@ -54,6 +54,36 @@ func TestLookAfterAFailureHoldsUpNoOtherCall(t *testing.T) {
 	})
 }
 
+// The node is stalled until after the deadline of a check. It still asks the standby, instead of using its share.
+func TestAStalledNodeStillLooks(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f := newFixture(t, nil)
+		f.publish(t, map[membership.NodeID]Peer{
+			other: slowPeer{4 * DefaultDeadline, batch.Answer{Err: ErrTimeout}},
+			third: slowPeer{time.Millisecond, batch.Answer{Verdict: limit.Verdict{Limit: 10, RetryAfter: time.Hour}}},
+		})
+		if v := f.take(t, f.nameWithStandby(t, other, third), daily(t, 10), 1); v.Allowed {
+			t.Errorf("%+v", v)
+		}
+	})
+}
+
+// A 0.4.0 node that has taken a counter over answers a look like any Peek. It keeps no tally, so the share decides.
+func TestALookWithoutATallyAllowsNothing(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f := newFixture(t, nil)
+		f.publish(t, map[membership.NodeID]Peer{
+			other: slowPeer{0, batch.Answer{Err: ErrUnreachable}},
+			third: slowPeer{0, batch.Answer{Verdict: limit.Verdict{Allowed: true, Limit: 9, Remaining: 9}}},
+		})
+		for i := range 4 {
+			if v := f.take(t, f.nameWithStandby(t, other, third), daily(t, 9), 1); v.Allowed != (i < 3) {
+				t.Errorf("request %d: %+v", i+1, v)
+			}
+		}
+	})
+}
+
 func unitOf(name []byte, rule *limit.Rule) owner.Call {
 	return owner.Call{Charge: limit.Charge{Counter: name, Rule: rule, Cost: 1}}
 }
