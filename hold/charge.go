@@ -13,7 +13,11 @@ import (
 // would have forgotten them.
 
 const (
-	// hurryChargeFor is how long a charge is repeated at the shortest interval. Most outages are over by then.
+	// ShortStall is the longest stall after which an owner simply goes on deciding. For that long, a charge is repeated
+	// after the default deadline of an attempt, so that an attempt is waiting when the owner resumes.
+	ShortStall      = time.Second
+	shortStallPause = 50 * time.Millisecond
+	// hurryChargeFor is how long a charge is repeated at a short interval. Most outages are over by then.
 	hurryChargeFor = 10 * time.Second
 	// chargesPerShard is how many charges of one partition are repeated at a time.
 	chargesPerShard = 32
@@ -36,6 +40,7 @@ func (r *Registry) Charge(counter []byte, rule *limit.Rule, cost, allowedAt int6
 	defer s.mu.Unlock()
 	if p.state == asking { // otherwise DropCharges has removed it
 		s.startSettling(p, now)
+		p.due = now + int64(shortStallPause)
 	}
 	return h
 }
@@ -129,6 +134,9 @@ func (r *Registry) dueCharges(again []owner.Call, s *shard, now int64) []owner.C
 
 // chargePause returns the time until a charge is sent again.
 func (p *part) chargePause(now int64) time.Duration {
+	if now-p.ended < int64(ShortStall) {
+		return shortStallPause
+	}
 	if now-p.ended < int64(hurryChargeFor) {
 		return firstRepeat
 	}

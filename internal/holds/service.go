@@ -12,6 +12,7 @@ package holds
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
@@ -49,6 +50,9 @@ func New(cfg Config) *Service {
 func (s *Service) Run(ctx context.Context) {
 	s.Holder.start()
 	defer s.Keeper.stop()
+	var hurrying sync.WaitGroup
+	hurrying.Go(func() { s.hurryReports(ctx) })
+	defer hurrying.Wait()
 	timer := time.NewTimer(wait.UntilMultiple(time.Now(), hold.TendEvery))
 	defer timer.Stop()
 	for {

@@ -42,6 +42,7 @@ type Queue struct {
 	memory  int64
 	used    atomic.Int64 // bytes; written under mu
 	dropped atomic.Int64
+	filled  chan struct{}
 
 	mu       sync.Mutex
 	counters map[owner.ID]*counter
@@ -100,8 +101,11 @@ func NewQueue(cfg Config) *Queue {
 	if cfg.Memory == 0 {
 		cfg.Memory = DefaultMemory
 	}
-	return &Queue{memory: cfg.Memory, lanes: make([]lane, cfg.Partitions)}
+	return &Queue{memory: cfg.Memory, lanes: make([]lane, cfg.Partitions), filled: make(chan struct{}, 1)}
 }
+
+// Filled receives when the queue has ceased to be empty.
+func (q *Queue) Filled() <-chan struct{} { return q.filled }
 
 // IsEmpty reports whether everything has been passed to the registry.
 func (q *Queue) IsEmpty() bool { return q.used.Load() == 0 }
@@ -158,6 +162,12 @@ func (q *Queue) reserve(bytes int, cost int64) bool {
 	if q.used.Load()+int64(bytes) > q.memory {
 		q.dropped.Add(cost)
 		return false
+	}
+	if q.IsEmpty() {
+		select {
+		case q.filled <- struct{}{}:
+		default:
+		}
 	}
 	q.used.Add(int64(bytes))
 	return true
