@@ -1,15 +1,19 @@
 package sim
 
 import (
+	"slices"
+
 	"github.com/ringlimit/ringlimit/internal/base/sharers"
+	"github.com/ringlimit/ringlimit/internal/copies"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
 // fallback is what a process keeps for on_failure: local. Package forward needs goroutines and
-// timers, so the order of its steps is repeated here. The tables and the shares are the real ones.
+// timers, so the order of its steps is repeated here. The tallies, the shares and package copies are the real ones.
 type fallback struct {
 	members sharers.Count
+	rings   copies.History
 	denials map[*key]denial
 	shares  *owner.Table // nil until it is needed
 }
@@ -27,14 +31,21 @@ func (c *check) timeOut() {
 		if n.boots != c.run || c.key.isBlock() { // only an owner begins a block
 			return
 		}
+		if c.key.meter != nil && n.w.cfg.Quotas {
+			c.decideQuota()
+			return
+		}
 		if c.key.meter != nil {
 			c.allowAndReport()
 			return
 		}
-		allowed := n.decideAlone(c.key)
+		allowed, byCopies := c.decideLocally()
 		n.w.note("%d %s: on_failure for %s: %v\n", n.w.now, n.id, c.key.name, allowed)
 		if allowed {
 			c.key.byFallback = append(c.key.byFallback, n.w.now+start)
+		}
+		if allowed && !byCopies && c.key.slack >= 0 && len(n.w.cut) > 0 {
+			c.key.bySharesInSplit++
 		}
 	})
 }
@@ -60,19 +71,99 @@ func (c *check) hear() {
 	c.from.w.mayBlock(c)
 }
 
-// decideAlone reports whether on_failure: local allows a request. The node gives out its share of
-// the limit only if nothing that it can see says that the limit is used up.
-func (n *node) decideAlone(k *key) bool {
+// decideLocally reports whether on_failure: local allows a request, and whether it could do without the node's share.
+func (c *check) decideLocally() (allowed, byCopies bool) {
+	n, k := c.from, c.key
 	call := k.call(n)
-	if n.refuses(&call) || n.remembersDenial(k) || n.standbyRefuses(&call) {
-		return false
+	switch {
+	case c.toldCounted:
+		return true, true
+	case n.refuses(&call) || n.remembersDenial(k):
+		return false, true
 	}
-	call.Partition, call.Rule = 0, call.Rule.Share(n.sharers())
-	var v limit.Verdict
-	if err := n.shares().Decide(n.clock(), &call, &v); err != nil {
-		n.w.wrong("%s cannot count its share of %s: %v", n.id, k.name, err)
+	share := copies.Share(call.Rule, n.sharers())
+	opinion := c.askCopies(&call)
+	v := opinion.Verdict
+	if opinion.Decides {
+		copies.LimitShare(n.shares(), n.clock(), &call, share, v.Remaining)
+	} else {
+		call.Partition, call.Rule = 0, share
+		if err := n.shares().Decide(n.clock(), &call, &v); err != nil {
+			n.w.wrong("%s cannot count its share of %s: %v", n.id, k.name, err)
+		}
 	}
-	return v.Allowed
+	if !v.Allowed {
+		c.correctTallies(owner.TallyRefund)
+	}
+	return v.Allowed, opinion.Decides
+}
+
+// askCopies sends looks to the nodes that may have a copy. The looks take no time.
+func (c *check) askCopies(call *owner.Call) (opinion copies.Opinion) {
+	if c.key.slack < 0 {
+		return opinion
+	}
+	look := copies.Look(call)
+	if c.from.w.cfg.flaw == idleTallies {
+		look.Step = owner.TallyPeek
+	}
+	for _, n := range c.copyNodes() {
+		var v limit.Verdict
+		if !c.from.canAsk(n) || n.table.Decide(n.clock(), &look, &v) != nil {
+			continue
+		}
+		byTally := owner.CutTallyMark(&v)
+		opinion.Add(&v, byTally)
+		if v.Allowed {
+			c.talliedAt = append(c.talliedAt, n)
+		}
+	}
+	return opinion
+}
+
+// copyNodes returns the gateway and the other nodes that get a look.
+func (c *check) copyNodes() []*node {
+	n, r := c.from, c.from.core.Ring()
+	indexes := n.fallback.rings.With(r, n.clock()).Nodes(c.key.partition, n.clock(), c.unowned)
+	if ownerIndex := r.Owner(c.key.partition); ownerIndex >= 0 && !c.away {
+		indexes = append(indexes, ownerIndex)
+	}
+	nodes := []*node{n}
+	for _, i := range indexes {
+		other := n.w.node(r.Nodes()[i])
+		if !slices.Contains(nodes, other) {
+			nodes = append(nodes, other)
+		}
+	}
+	return nodes
+}
+
+func (n *node) canAsk(other *node) bool { return n == other || n.w.touch(n, other) }
+
+// correctTallies tells the tallies that have a request what became of it.
+func (c *check) correctTallies(step owner.TallyStep) {
+	call := c.key.call(c.from)
+	look := copies.Look(&call)
+	look.Step = step
+	for _, n := range c.talliedAt {
+		if c.from.canAsk(n) {
+			_ = n.table.Decide(n.clock(), &look, new(limit.Verdict)) // a correction cannot fail
+		}
+	}
+}
+
+// MarkComplete is called by the core when a replica has received a whole snapshot.
+func (s *store) MarkComplete(p int) {
+	if s.n.w.cfg.flaw != incompleteReplicas {
+		owner.TalliesOf(s.Table).MarkComplete(p)
+	}
+}
+
+// forgetTallies is a planted fault of a node that has taken a partition over.
+func (n *node) forgetTallies(p int) {
+	for _, k := range n.w.of(p) {
+		owner.TalliesOf(n.table).Forget(p, k.id)
+	}
 }
 
 func (n *node) shares() *owner.Table {
@@ -118,17 +209,6 @@ func (n *node) remembersDenial(k *key) bool {
 	return d.rule == k.rule(n) && n.w.now < d.until
 }
 
-// standbyRefuses looks at the replica on the standby, if the node can reach it. The look takes no time.
-func (n *node) standbyRefuses(call *owner.Call) bool {
-	r := n.core.Ring()
-	i := r.Standby(call.Partition)
-	if i < 0 {
-		return false
-	}
-	standby := n.w.node(r.Nodes()[i])
-	return n.w.touch(n, standby) && standby.refuses(call)
-}
-
 // sharers is the number of nodes among which this node divides a limit.
 func (n *node) sharers() int {
 	members := 0
@@ -141,7 +221,8 @@ func (n *node) sharers() int {
 }
 
 // fallbackAllowance is how much on_failure may add to the excess of a key: no more than it has
-// allowed, and no more than one limit and what refills between its first and its last admission.
+// allowed, and no more than one limit and what refills between its first and its last admission. In a split, the nodes
+// that reach no copy may add their shares to what a second copy allows.
 func (o *oracle) fallbackAllowance(k *key) int64 {
 	count := len(k.byFallback)
 	if count == 0 {
@@ -153,5 +234,5 @@ func (o *oracle) fallbackAllowance(k *key) int64 {
 	if k.old.Algorithm == limit.FixedWindow { // it refills at once
 		refill = l * ((last+skewed)/window - (first-skewed)/window)
 	}
-	return min(int64(count), l+refill)
+	return min(int64(count)-k.bySharesInSplit, l+refill) + min(k.bySharesInSplit, l+refill)
 }

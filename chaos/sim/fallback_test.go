@@ -8,7 +8,8 @@ func TestFallbackWhileTheOwnerIsPaused(t *testing.T) {
 		name       string
 		used, want int
 	}{
-		{"each node gives out its share of an unused limit", 0, 2},
+		{"the replica allows an unused limit", 0, 5},
+		{"the replica allows what remains", 3, 2},
 		{"a used-up limit stays used up", 5, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -37,6 +37,10 @@ const (
 	timelessResets // a mark loses the time of its reset when it moves
 	stubbornThaw   // a node that was frozen ignores the refunds of its successor
 
+	incompleteReplicas // no replica learns that it is complete
+	idleTallies        // looks add nothing to them
+	forgottenTallies   // a new owner does not keep their units free
+
 	noFlush    // a leaving node does not wait for the disks of its receivers
 	noCopies   // a node does not write the counters that it has handed off
 	noStepDown // a stand-in stays although its disk fails

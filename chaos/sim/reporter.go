@@ -55,6 +55,7 @@ func (c *check) allowAndReport() {
 			if c.toldCounted {
 				c.knownCounted = true
 				h.owed[m]--
+				c.correctTallies(owner.TallyConfirm)
 			}
 			return c.toldCounted, c.toldCounted || !c.away || n.w.now > c.deadline+connectionEnds
 		})
@@ -96,6 +97,7 @@ func (n *node) serveReport(c *check) {
 	}
 	added := m.usedAt(n) - before
 	w.note("%d %s: report %d.%d adds %d to %s\n", w.now, n.id, call.Hold.Holder, call.Hold.Serial, added, m.name)
+	m.chargeHistory(w.now, added)
 	w.metering.judgeReport(m, n, e.reporter, &e.call, e.sentAt, added)
 	n.replyWhenReplicated(c, call.Cost, n.errandReply(c, limit.Verdict{Allowed: true}))
 }

@@ -23,6 +23,7 @@ type Config struct {
 	Rate        int                              // checks a second
 	Requests    int                              // a second, that hold something while they run
 	Metered     int                              // checks a second whose fallbacks are reported, for counters that must match them
+	Quotas      bool                             // those counters have small limits and on_failure: local
 	Limits      []int64                          // that keys take turns at; nil for small ones
 	Sync        bool                             // every second key's replies wait for all of it
 	Faults      []Fault                          // one after the other or together, as they draw their times
@@ -54,6 +55,7 @@ type Result struct {
 	Holds      HoldResult
 	Refunds    RefundResult
 	Usage      UsageResult
+	Quotas     QuotaResult
 	Faults     []string
 	Broken     []string // what must be true and was not
 }
@@ -134,6 +136,7 @@ func (w *world) result() Result {
 	}
 	if w.metering != nil {
 		r.Usage = w.metering.UsageResult
+		r.Quotas = w.metering.quotas
 	}
 	return r
 }

@@ -33,6 +33,9 @@ func (s *store) SetPhase(p int, ph owner.Phase) {
 	if ph == owner.Holding {
 		s.n.tookOver[p] = s.n.w.now
 		s.n.w.holds(p)
+		if s.n.w.cfg.flaw == forgottenTallies {
+			s.n.forgetTallies(p)
+		}
 	}
 }
 

@@ -22,6 +22,7 @@ type UsageResult struct {
 type meter struct {
 	key
 	checks []*check // all that were made
+	homes  []*node  // see noteHomes
 
 	diedWith int64 // requests that a process had not reported yet when it crashed
 
@@ -35,6 +36,7 @@ type meter struct {
 // metering is the model of fallback reports.
 type metering struct {
 	UsageResult
+	quotas QuotaResult
 	w      *world
 	meters []*meter
 }
@@ -48,13 +50,16 @@ func (w *world) startMeters() {
 		if spec.Algorithm == limit.TokenBucket {
 			spec.Window = 70 * 24 * time.Hour
 		}
+		if w.cfg.Quotas {
+			spec.Limit = quotaOf(i)
+		}
 		m := &meter{key: key{name: fmt.Sprintf("m%d", i), old: mustRule(spec)}, resetFor: map[*holder]bool{}}
 		m.new = m.old
 		m.meter = m
 		m.charged = newHistory(m.old)
 		m.id, m.partition = w.locate([]byte(m.name))
 		o.meters = append(o.meters, m)
-		if i%3 == 2 {
+		if i%3 == 2 && !w.cfg.Quotas {
 			w.after(w.between(calmFor, calmFor+faultsFor), func() { o.reset(m) })
 		}
 	}
@@ -64,6 +69,9 @@ func (w *world) startMeters() {
 func (o *metering) someCheck() {
 	w := o.w
 	n, m := w.nodes[w.rand.IntN(len(w.nodes))], o.meters[w.rand.IntN(len(o.meters))]
+	if w.cfg.Quotas {
+		n = o.gatewayOf(m, n)
+	}
 	if w.now < lastRequest && n.running() && n.core.Self().State == membership.Serving {
 		m.checks = append(m.checks, w.ask(n, &m.key))
 	}
@@ -152,6 +160,10 @@ func (o *metering) verdict() {
 		}
 	}
 	for _, m := range o.meters {
+		if o.w.cfg.Quotas {
+			o.judgeQuota(m)
+			continue
+		}
 		if n := o.w.holder(m.partition); n != nil {
 			o.judge(m, m.usedAt(n))
 		}
