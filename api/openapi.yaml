@@ -3086,7 +3086,7 @@ components:
 
     OnFailure:
       description: >-
-        What happens if the owner of the counter does not answer. `local` enforces this node's share of the limit,
+        What happens if the owner of the counter does not answer. `local` decides from the counter's replica,
         `allow` fails open, and `deny` fails closed. While the owner is only slow, `allow` still denies a client
         that is known to be over its limit.
       type: string

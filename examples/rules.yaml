@@ -30,7 +30,7 @@ tiers:
       limit: 100
       window: 60s
       burst: 20
-      on_failure: local              # if the counter's owner is unreachable, each node allows its share
+      on_failure: local              # if the counter's owner is unreachable, its replica decides
       durability: auto               # if the owner crashes, it loses usage of at most 1% of the limit
 
     - name: user-reads

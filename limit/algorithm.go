@@ -97,7 +97,7 @@ func (c *Calendar) UnmarshalText(text []byte) (err error) {
 type OnFailure uint8
 
 const (
-	FailLocal OnFailure = iota // this node decides, using its share of the limit
+	FailLocal OnFailure = iota // a copy of the counter decides, or else this node's share of the limit
 	FailAllow                  // the request is allowed (fail open), unless the owner is only slow and the limit is known to be used up
 	FailDeny                   // the request is denied (fail closed)
 )
