@@ -42,8 +42,10 @@ func (ts Tallies) look(p *partition, now int64, c *Call, v *limit.Verdict) error
 	if copyRefuses(ts.table, p, now, c, v) {
 		return nil
 	}
-	// A new owner keeps a tally even before it has the counters, because it may have pulled the other tallies already.
-	if !p.complete && p.phase != Acquiring {
+	// A new owner that has pulled a copy keeps its own tally, because it misses what the copy's node allows from then on.
+	// An earlier tally would allow what that node denies, and the refunds would then come out of the inherited units.
+	hasPulled := p.phase == Acquiring && p.importedAt != 0
+	if !p.complete && !hasPulled {
 		return ErrNotHolder
 	}
 	y, found := ts.find(p, now, c.ID)

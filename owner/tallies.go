@@ -133,6 +133,9 @@ func (ts Tallies) confirm(p *partition, id ID, units int64) {
 // requests that the tally never sees, so a holder adds the missing units instead of comparing the two.
 func (ts Tallies) changePhase(p *partition, to Phase) {
 	p.complete = to == Holding || p.complete && to != None
+	if to == None {
+		p.importedAt = 0
+	}
 	for id, y := range p.tallies {
 		now := ts.table.now()
 		switch {
