@@ -24,6 +24,17 @@ type denial struct {
 	received, until int64 // virtual time
 }
 
+// splitFallbacks counts what on_failure has allowed for a replicated key while links were broken.
+type splitFallbacks struct{ byCopies, byShares int64 }
+
+func (f *splitFallbacks) add(byCopies bool) {
+	if byCopies {
+		f.byCopies++
+	} else {
+		f.byShares++
+	}
+}
+
 // timeOut answers a check that no owner has decided in time. A paused gateway answers when it wakes.
 func (c *check) timeOut() {
 	n := c.from
@@ -44,8 +55,8 @@ func (c *check) timeOut() {
 		if allowed {
 			c.key.byFallback = append(c.key.byFallback, n.w.now+start)
 		}
-		if allowed && !byCopies && c.key.slack >= 0 && len(n.w.cut) > 0 {
-			c.key.bySharesInSplit++
+		if allowed && c.key.slack >= 0 && len(n.w.cut)+len(n.w.filtered) > 0 {
+			c.key.inSplit.add(byCopies)
 		}
 	})
 }
@@ -222,7 +233,8 @@ func (n *node) sharers() int {
 
 // fallbackAllowance is how much on_failure may add to the excess of a key: no more than it has
 // allowed, and no more than one limit and what refills between its first and its last admission. In a split, the nodes
-// that reach no copy may add their shares to what a second copy allows.
+// that reach no copy may add their shares to what a second copy allows. These keys send no reports, so a new owner
+// also allows again, once, what the other copy's tally had allowed. fallbackquota.go has the bound with reports.
 func (o *oracle) fallbackAllowance(k *key) int64 {
 	count := len(k.byFallback)
 	if count == 0 {
@@ -234,5 +246,6 @@ func (o *oracle) fallbackAllowance(k *key) int64 {
 	if k.old.Algorithm == limit.FixedWindow { // it refills at once
 		refill = l * ((last+skewed)/window - (first-skewed)/window)
 	}
-	return min(int64(count)-k.bySharesInSplit, l+refill) + min(k.bySharesInSplit, l+refill)
+	neverReported := min(k.inSplit.byCopies, l)
+	return min(int64(count)-k.inSplit.byShares, l+refill+neverReported) + min(k.inSplit.byShares, l+refill)
 }

@@ -28,7 +28,7 @@ type key struct {
 
 	// The times of the requests that clients were allowed. Each request is in one of these lists at most.
 	byOwners, byFallback []int64
-	bySharesInSplit      int64 // how many of byFallback were allowed by nodes that were cut off from all copies
+	inSplit              splitFallbacks
 
 	meter *meter // nil unless the key is that of a meter
 
