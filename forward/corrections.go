@@ -40,8 +40,8 @@ type holdKey struct{ holder, serial uint64 }
 type talliedHold struct {
 	look    owner.Call
 	began   int64
-	peers   []Peer // nil stands for this node
-	inShare bool   // no complete copy answered, so the hold is in this node's share too
+	probes  []probe // a slow node may still add the estimate
+	inShare bool    // no complete copy answered, so the hold is in this node's share too
 }
 
 // conclude takes over the looks of a round that has ended. What is known already is sent at once, so that it arrives
@@ -124,7 +124,8 @@ func (cs *corrections) correct(now int64, q *inquiry) (done bool) {
 		return known
 	})
 	heir, hasHeir := cs.heir(now, look.Partition)
-	if hasHeir && len(q.corrected) > 0 {
+	// An owner that has answered a look had pulled the tallies before, so it has not inherited this request.
+	if hasHeir && len(q.probes) == 0 && len(q.corrected) > 0 && !slices.Contains(q.answerers, heir.node) {
 		tell(heir)
 	}
 	return len(q.probes) == 0
@@ -174,13 +175,14 @@ func (cs *corrections) refund(now int64, c *owner.Call) {
 func (cs *corrections) rememberHold(ref limit.HoldRef, q *inquiry) {
 	hold := talliedHold{look: q.look, began: q.began, inShare: !q.decided}
 	for _, p := range q.probes {
-		if tallied, _ := p.tallied(); tallied {
-			hold.peers = append(hold.peers, p.peer)
+		tallied, known := p.tallied()
+		if tallied || !known {
+			hold.probes = append(hold.probes, *p)
 		}
 	}
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
-	if len(hold.peers) == 0 || len(cs.holds) >= mostTalliedHolds {
+	if len(hold.probes) == 0 || len(cs.holds) >= mostTalliedHolds {
 		return
 	}
 	if cs.holds == nil {
@@ -200,16 +202,21 @@ func (cs *corrections) settle(now int64, c *owner.Call) (onlyTallied bool) {
 		return false
 	}
 	look := hold.look
-	if c.Cost > look.Cost {
+	switch {
+	case c.Cost == look.Cost:
+		look.Step = owner.TallyConfirm
+	case c.Cost > look.Cost:
 		look.Step = owner.TallySpend
 		look.Cost = c.Cost - look.Cost
-	} else {
+	default:
 		look.Step = owner.TallyRefund
 		look.Cost -= c.Cost
 		look.Age = time.Duration(now - hold.began)
 	}
-	if look.Cost > 0 {
-		cs.send(now, look, hold.peers...)
+	for _, p := range hold.probes {
+		if tallied, _ := p.tallied(); tallied {
+			cs.send(now, look, p.peer)
+		}
 	}
 	return !hold.inShare
 }

@@ -24,6 +24,7 @@ type inquiry struct {
 	// outcome, unless it is nil, says whether the owner has counted the allowed request after all.
 	outcome func() (counted, known bool)
 
+	answerers []membership.NodeID // the nodes that have answered from a copy
 	corrected []membership.NodeID // the nodes that have been sent a correction
 }
 
@@ -70,6 +71,7 @@ func (p *probe) take(v *limit.Verdict, err error) (copyDenies bool) {
 		return false
 	}
 	p.allowed = v.Allowed
+	p.inquiry.answerers = append(p.inquiry.answerers, p.node)
 	byTally := owner.CutTallyMark(v)
 	p.inquiry.tallyDenies = p.inquiry.tallyDenies || byTally && !v.Allowed
 	look := &p.inquiry.look

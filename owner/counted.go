@@ -89,6 +89,15 @@ func (cr *countedReports) set(m *memory, id ID, list []rememberedReport) {
 	cr.most = max(cr.most, len(cr.byCounter))
 }
 
+// renew is for a takeover. The reports may have waited for it for any length of time, and the new standby needs them.
+func (cr *countedReports) renew(now int64) {
+	for _, list := range cr.byCounter {
+		for i := range list {
+			list[i].since = now
+		}
+	}
+}
+
 func (cr *countedReports) clear(m *memory) {
 	for _, list := range cr.byCounter {
 		m.add(-countedReportBytes * int64(len(list)))

@@ -10,11 +10,11 @@ const (
 	TallyTake                     // adds the cost if it fits
 	TallyRefund                   // takes back a cost that was not used
 	TallySpend                    // adds what a hold has cost beyond its estimate
-	TallyConfirm                  // says that the owner has counted the cost, so no report will follow
+	TallyConfirm                  // says that the owner has counted the cost, or that a hold has cost its estimate
 )
 
 // markByTally marks the answer to a look. No other answer to a Peek has Held set, so version 0.4.0 never sends the
-// mark. Held travels only if InUse is not zero.
+// mark. Held is encoded only if InUse is not zero.
 func markByTally(v *limit.Verdict) {
 	v.Held = 1
 	v.InUse++
@@ -43,7 +43,8 @@ func (ts Tallies) look(p *partition, now int64, c *Call, v *limit.Verdict) error
 		return nil
 	}
 	// A new owner that has pulled a copy keeps its own tally, because it misses what the copy's node allows from then on.
-	// An earlier tally would allow what that node denies, and the refunds would then come out of the inherited units.
+	// Before the pull, it would allow a request that the standby denies at 12 of 12. The refund of that request could
+	// arrive after the pull, and lower the inherited tally to 11.
 	hasPulled := p.phase == Acquiring && p.importedAt != 0
 	if !p.complete && !hasPulled {
 		return ErrNotHolder
@@ -62,6 +63,9 @@ func (ts Tallies) look(p *partition, now int64, c *Call, v *limit.Verdict) error
 		v.ResetAfter = c.Rule.Peek(after, now, 1).ResetAfter
 		v.Remaining = max(0, v.Remaining-c.Cost)
 		y.charge(now, c)
+		if c.Hold.Kind != limit.NoHold {
+			y.running++
+		}
 		y.expiresAt = now + p.tallyLifetime()
 		ts.store(p, c.ID, &y)
 	}
@@ -91,7 +95,7 @@ func (ts Tallies) peek(p *partition, now int64, c *Call, usage limit.State) limi
 	if at, found := p.find(c.ID); found {
 		c.Rule.BesideLent(&v, now, c.Least(), ts.table.lent(p, at.slot(), now))
 	}
-	if !v.Allowed && v.Reason == limit.NoReason && p.tallies[c.ID].held > 0 { // a request may end at any time
+	if !v.Allowed && v.Reason == limit.NoReason && p.tallies[c.ID].running > 0 { // a request may end at any time
 		v.Reason = limit.InUse
 		v.RetryAfter = 0
 	}
@@ -104,10 +108,14 @@ func (ts Tallies) correct(p *partition, now int64, c *Call) {
 	if !found {
 		return
 	}
+	isHold := c.Hold.Kind != limit.NoHold
+	if isHold {
+		y.running = max(0, y.running-1)
+	}
 	switch {
 	case c.Step == TallyRefund:
 		y.refund(now, c)
-	case c.Step == TallyConfirm:
+	case c.Step == TallyConfirm && !isHold:
 		y.confirm(c.Cost)
 	case c.Step == TallySpend && p.phase != Holding:
 		y.charge(now, c)

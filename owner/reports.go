@@ -23,11 +23,13 @@ func (t *Table) chargeReport(p *partition, now int64, c *Call, v *limit.Verdict)
 		switch {
 		case err == nil:
 			t.spendAt(p, s, now, allowedAt, c)
-			TalliesOf(t).confirm(p, c.ID, c.Cost)
 			p.reports.add(&t.memory, now, c.ID, CountedReport{Holder: c.Hold.Holder, Serial: c.Hold.Serial, Cost: c.Cost})
 		case !errors.Is(err, ErrFull):
 			return err
 		}
+	}
+	if !repeated { // a tally that has missed a reset still waits for the reports from before the reset
+		TalliesOf(t).confirm(p, c.ID, c.Cost)
 	}
 	by.noteSettled(c.Hold.Serial)
 	*v = limit.Verdict{Allowed: true}

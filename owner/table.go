@@ -120,6 +120,9 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	case pt.phase == Released && ph == Replica:
 		t.demote(pt)
 	}
+	if ph == Holding && len(pt.reports.byCounter) > 0 {
+		pt.reports.renew(t.now())
+	}
 	pt.phase = ph
 	pt.audited = false
 	if ph == None || ph == Replica {

@@ -143,7 +143,7 @@ func (ts Tallies) changePhase(p *partition, to Phase) {
 			y = tally{}
 		case to == Holding && p.phase != Holding:
 			y.missing = ts.unreported(p, now, id)
-			y.held = 0
+			y.held, y.running = 0, 0
 			y.expiresAt = now + reserveFor
 		case to != Holding && p.phase == Holding:
 			y.missing = ts.unreported(p, now, id)
@@ -156,8 +156,7 @@ func (ts Tallies) changePhase(p *partition, to Phase) {
 
 // inherit takes over the tally that has come with a counter, if this node is the counter's owner.
 func (ts Tallies) inherit(p *partition, now int64, e *Entry) {
-	missedReset := p.mark(e.ID, now).HasReset && !e.Mark.HasReset
-	if p.phase == Replica || missedReset || !ts.hasRoom() {
+	if p.phase == Replica || missedReset(p.mark(e.ID, now), e.Mark.Receive(now)) || !ts.hasRoom() {
 		return
 	}
 	theirs := tally{rule: e.Rule, missing: e.Tallied}
@@ -175,6 +174,14 @@ func (ts Tallies) inherit(p *partition, now int64, e *Entry) {
 	ts.store(p, e.ID, &y)
 }
 
+// missedReset reports whether our mark has a reset that theirs lacks. The time of a reset shifts a little in transit.
+func missedReset(ours, theirs limit.Mark) bool {
+	if !theirs.HasReset {
+		return ours.HasReset
+	}
+	return ours.ResetSince(theirs.ResetAt + int64(time.Second))
+}
+
 func (p *partition) tallyLifetime() int64 {
 	if p.phase == Holding {
 		return reserveFor
@@ -189,10 +196,10 @@ func (ts Tallies) ensureCounter(p *partition, now int64, c *Call) bool {
 	return err == nil
 }
 
-// contests reports whether a Take at the holder needs units that are kept free for reports. The holder does not deny
+// contests reports whether a Take at the holder needs units that are reserved for reports. The holder does not deny
 // such a call, because the call may itself be in the tally. It leaves the call to on_failure, which knows.
 func (ts Tallies) contests(p *partition, now int64, c *Call) bool {
-	if c.Mode != limit.Take || c.Hold.Kind == limit.Resumed {
+	if c.Mode != limit.Take || c.Shadow || c.Hold.Kind == limit.Resumed {
 		return false
 	}
 	reserved := ts.unreported(p, now, c.ID)

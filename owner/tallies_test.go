@@ -168,3 +168,16 @@ func TestAGroupCannotTakeTalliedUnits(t *testing.T) {
 		}
 	}
 }
+
+func TestATallySaysInUseOnlyWhileAHoldRuns(t *testing.T) {
+	table := completeReplica()
+	c := on(table, "alice", mustRule(t, per(10, time.Hour, limit.FixedWindow)))
+	c.Mode, c.Look, c.Hold.Kind = limit.Peek, true, limit.Exact
+	lookAt(table, start, c, TallyTake, 10)
+	for _, want := range []limit.Reason{limit.InUse, limit.NoReason} {
+		if v, _ := answer(table, start, c); v.Allowed || v.Reason != want {
+			t.Errorf("%+v, want the reason %q", v, want)
+		}
+		lookAt(table, start, c, TallyConfirm, 10)
+	}
+}

@@ -17,6 +17,7 @@ type tally struct {
 	state   limit.State // began as the copy, and has been charged with every allowed request
 	missing int64       // the allowed units that are not known to be in the copy
 	held    int64       // the part of missing that is for holds
+	running int         // how many of those holds have not been settled
 
 	takenAt   int64 // when a request was last allowed
 	expiresAt int64
@@ -65,7 +66,7 @@ func (y *tally) follow(copied limit.State, now int64) (ahead int64) {
 	return ahead
 }
 
-// reserved returns how many units a holder keeps free for reports. Units that the rule has forgotten need no room.
+// reserved returns how many units a holder reserves for reports. Units that the rule has forgotten need no room.
 func (y *tally) reserved(now int64) int64 {
 	if y.missing == 0 {
 		return 0

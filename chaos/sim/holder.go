@@ -39,7 +39,7 @@ const (
 
 	incompleteReplicas // no replica learns that it is complete
 	idleTallies        // looks add nothing to them
-	forgottenTallies   // a new owner does not keep their units free
+	forgottenTallies   // a new owner does not reserve their units
 
 	noFlush    // a leaving node does not wait for the disks of its receivers
 	noCopies   // a node does not write the counters that it has handed off
