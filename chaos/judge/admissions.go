@@ -124,7 +124,7 @@ func (c *Case) classLines(class *scenario.Class, s *sums) []Line {
 		lines = append(lines, figure(name, s.extra, note))
 	case c.Bounds.Extra.ByEvents:
 		lines = append(lines, figure(name, s.extra, note),
-			bound(fmt.Sprintf("%s: … beyond what happened in its life", class.Name), 0, s.beyond, "U for each kill and pause, the limit for each cut"))
+			bound(fmt.Sprintf("%s: … beyond what happened in its life", class.Name), 0, s.beyond, "U for each kill, pause and cut"))
 	case c.forgets(class):
 		lines = append(lines, figure(name, s.extra, note),
 			bound(fmt.Sprintf("%s: … beyond what it was charged at the end of a node", class.Name), promised, s.beyond, "%s", c.endings()))

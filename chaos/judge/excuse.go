@@ -11,7 +11,7 @@ import (
 // say extra: by_events. A key is excused by those that fell into its life.
 type excuses struct {
 	crashes stretches // a process was killed or stopped: U each
-	cuts    stretches // the network was in two: A each
+	cuts    stretches // a node was cut off for less than the split wait: U each
 }
 
 // healing is how long after a cut its sides may still not know of each other.
@@ -41,7 +41,7 @@ func excusesOf(events []history.Event) *excuses {
 // of is what a key of the class may have been admitted beyond A in a life from its
 // first call to its last return.
 func (e *excuses) of(class *scenario.Class, first, last int64) int64 {
-	return overlapping(e.crashes, first, last)*class.Slack() + overlapping(e.cuts, first, last)*class.Limit
+	return (overlapping(e.crashes, first, last) + overlapping(e.cuts, first, last)) * class.Slack()
 }
 
 func overlapping(all stretches, from, to int64) (n int64) {

@@ -286,8 +286,8 @@ func TestExtraByEvents(t *testing.T) {
 		{"a kill, and a pause that began before", 1000, []history.Event{
 			{At: 1, Kind: history.Paused}, {At: life, Kind: history.Killed}, {At: life, Kind: history.Resumed}}, 0},
 		{"a kill, of a limit below 100", 99, []history.Event{{At: life, Kind: history.Killed}}, 12},
-		{"a cut", 99, []history.Event{{At: 550 * ms, Kind: history.Cut}, {At: 560 * ms, Kind: history.Healed}}, 0},
-		{"a cut, healed long before", 99, []history.Event{{At: -2 * healing, Kind: history.Cut}, {At: 10*ms - healing, Kind: history.Healed}}, 12},
+		{"a cut", 1000, []history.Event{{At: 550 * ms, Kind: history.Cut}, {At: 560 * ms, Kind: history.Healed}}, 2},
+		{"a cut, healed long before", 1000, []history.Event{{At: -2 * healing, Kind: history.Cut}, {At: 10*ms - healing, Kind: history.Healed}}, 12},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c := newCase(class("fixed_window", tt.limit))
