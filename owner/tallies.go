@@ -11,9 +11,9 @@ const (
 	tallyShare = 16
 
 	// A tally normally ends when its requests have been reported. These times apply if a report never comes.
-	// reserveFor is for a holder, and outlasts the time for which a node may be in doubt about a call.
+	// reserveFor is for a holder, and is short because a lost correction withholds a client's last units for that long.
 	// keepTallyFor is for other copies, and applies only while the holder sends batches.
-	reserveFor   = int64(35 * time.Second)
+	reserveFor   = int64(10 * time.Second)
 	keepTallyFor = int64(10 * time.Minute)
 )
 
