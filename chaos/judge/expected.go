@@ -11,14 +11,17 @@ import (
 // Expected is a step expect, as it was carried out.
 type Expected struct {
 	*scenario.Expect
-	Line  int    // of the step, in its file
-	From  int64  // when it began, on the history's clock
-	Key   uint32 // the first key then
-	Nodes []int  // that were running then
+	Line     int    // of the step, in its file
+	From     int64  // when it began, on the history's clock
+	Key      uint32 // the first key then
+	*Running        // a pointer, so that Expected stays comparable; needed for OwnedWithin and RingChanges
 
 	// Foreign are the checks meanwhile at nodes that do not own their key, and ByLease those of them that a lease decided.
 	Foreign, ByLease int64
 }
+
+// Running lists the nodes that were running when a step began.
+type Running struct{ Nodes []int }
 
 func (e *Expected) to() int64 { return e.From + int64(e.For) }
 

@@ -49,7 +49,7 @@ func TestRecoveryAtAMajority(t *testing.T) {
 		t.Run(timeline, func(t *testing.T) {
 			c := timelines("oooooooo", "ffffffff", timeline)
 			step := &scenario.Expect{For: 8 * time.Second, OwnedWithin: 3 * time.Second}
-			c.Expected = []Expected{{Expect: step, Nodes: []int{0, 1, 2}}}
+			c.Expected = []Expected{{Expect: step, Running: &Running{Nodes: []int{0, 1, 2}}}}
 			expect(t, find(t, Judge(c), "without an owner, at a majority"), 1000*seconds, seconds > 3)
 		})
 	}
@@ -63,6 +63,6 @@ func TestRingChanges(t *testing.T) {
 		}
 	}
 	step := &scenario.Expect{For: 3 * time.Second, RingChanges: new(1)}
-	c.Expected = []Expected{{Expect: step, From: 2000 * ms, Nodes: []int{0, 1, 2}}}
+	c.Expected = []Expected{{Expect: step, From: 2000 * ms, Running: &Running{Nodes: []int{0, 1, 2}}}}
 	expect(t, find(t, Judge(c), "changes of the ring"), 2, true)
 }

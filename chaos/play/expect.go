@@ -13,7 +13,7 @@ func (st *stage) expect(ctx context.Context, e *scenario.Expect, line int) error
 	if err != nil {
 		return err
 	}
-	noted := judge.Expected{Expect: e, Line: line, From: st.history.Now(), Key: st.keys.Key(0)}
+	noted := judge.Expected{Expect: e, Line: line, From: st.history.Now(), Key: st.keys.Key(0), Running: &judge.Running{}}
 	for _, n := range st.cluster.Running() {
 		noted.Nodes = append(noted.Nodes, n.Number)
 	}
