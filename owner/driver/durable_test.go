@@ -231,7 +231,9 @@ func TestNoDisk(t *testing.T) {
 		m := newMesh(t)
 		defer m.stop()
 		a, log := m.join("a"), bytes.Buffer{}
+		a.mu.Lock()
 		a.cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
+		a.mu.Unlock()
 		for i := range 10 {
 			began := time.Now()
 			if v, err := m.take(a, rule(t, limit.DurabilityDisk, 5), i, patience); err != nil || !v.Allowed || time.Since(began) > 0 {
