@@ -39,13 +39,13 @@ func TestForwarderOwnsNothing(t *testing.T) {
 	})
 }
 
-// Members that only forward answer by on_failure as well, so all members share a limit.
+// Members that only forward answer by on_failure as well, so all members share a limit that has no replica.
 func TestForwardersHaveTheirShareOfOnFailure(t *testing.T) {
 	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
-		set := parseRules(t, `tiers: {default: [{name: all, algorithm: fixed_window, limit: 12, window: 24h}]}`)
+		set := parseRules(t, `tiers: {default: [{name: all, algorithm: fixed_window, limit: 12, window: 24h, durability: none}]}`)
 		nodes := cluster(t, m, 2, set)
 		for i := 2; i < 6; i++ {
 			cfg := m.config(t, i, set)
