@@ -107,7 +107,16 @@ func (f *fleet) partition() {
 	f.network.isolate(f.victim)
 	f.network.isolate(farHost)
 	cut := time.Now()
-	f.awaitOwners(1, f.member(f.victim))
+	lone := f.member(f.victim)
+	for len(lone.Members()) > 1 {
+		time.Sleep(50 * time.Millisecond)
+	}
+	f.sleepBeats(2) // of the split wait
+	err := lone.Begin(f.t.Context())
+	if err != nil {
+		f.t.Errorf("%s: begin: %v", lone.Name(), err)
+	}
+	f.awaitOwners(1, lone)
 	f.sleepBeats(3)
 	f.heal(cut, f.victim, farHost)
 	f.awaitAgreement()
