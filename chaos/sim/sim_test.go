@@ -204,6 +204,7 @@ func underLoad(t *testing.T, hit func(*world, *node)) Result {
 		return Config{
 			Seed: seed, Nodes: 4, Partitions: 4, Keys: 6, Rate: 1000, Limits: []int64{1000}, Sync: true, Delay: 12 * ms,
 			Faults: []Fault{func(w *world) { hit(w, w.holder(w.keys[1].partition)) }},
+			flaw:   forgottenTallies, // reserved units would hide what the replica lacks
 		}
 	})
 	if r.Excess > 1 || r.Excess == 0 && *seeds >= 100 {
