@@ -66,10 +66,7 @@ func (ts Tallies) look(p *partition, now int64, c *Call, v *limit.Verdict) error
 		if c.Hold.Kind != limit.NoHold {
 			y.running++
 		}
-		// A holder's reservation causes looks itself, so they must not renew it.
-		if !found || p.phase != Holding {
-			y.expiresAt = now + p.tallyLifetime()
-		}
+		y.expiresAt = now + p.tallyLifetime()
 		ts.store(p, c.ID, &y)
 	}
 	if p.complete || !v.Allowed {

@@ -181,15 +181,3 @@ func TestATallySaysInUseOnlyWhileAHoldRuns(t *testing.T) {
 		lookAt(table, start, c, TallyConfirm, 10)
 	}
 }
-
-func TestLooksDoNotRenewAReservation(t *testing.T) {
-	table := completeReplica()
-	c := on(table, "alice", mustRule(t, per(10, 1000*time.Hour, limit.FixedWindow)))
-	lookAt(table, start, c, TallyTake, 4)
-	table.SetPhase(0, Holding)
-	lookAt(table, start+reserveFor-1, c, TallyTake, 1)
-	table.Sweep(start+reserveFor, 1)
-	if table.memory.tallied.Load() > 0 {
-		t.Error("the units are still reserved")
-	}
-}
