@@ -210,7 +210,8 @@ func TestACostOutlastsTheSplitWait(t *testing.T) {
 	if len(again) != 1 || lost != 0 {
 		t.Errorf("after the wait, %d settles are repeated and %d are lost", len(again), lost)
 	}
-	if _, lost = f.Due(start + int64(121*time.Second)); lost != 1 {
+	_, lost = f.Due(start + int64(121*time.Second))
+	if lost != 1 {
 		t.Errorf("a minute after the wait, %d settles are lost", lost)
 	}
 }

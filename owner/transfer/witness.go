@@ -97,7 +97,7 @@ func (c *Core) objects(p int, refusing []membership.NodeID) bool {
 	return m != nil && (m.told >= m.accused || c.now < m.accused+deadGrace+m.trip)
 }
 
-// accuse asks a member that has refused another node for a sign of life.
+// accuse sends a heartbeat to a member that has refused another node's connection, to learn whether it is alive.
 func (c *Core) accuse(m *member) {
 	if c.now-m.accused >= FenceAfter {
 		m.accused = c.now
