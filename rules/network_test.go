@@ -250,7 +250,7 @@ func spell(t *rapid.T, p netip.Prefix) string {
 // FuzzNetwork checks that a network is the same when it is parsed, formatted and parsed again, and
 // that its entry applies to the clients in it.
 func FuzzNetwork(f *testing.F) {
-	for _, id := range []string{"ip:192.0.2.1", "192.0.2.0/24", "::ffff:1.2.3.4/100", "IP:[2001:db8::1]", "fe80::1%eth0", "64:ff9b::1.2.3.4", "1.2.3.4:5", "::/0", "ip:", "cafe", " 1.2.3.4 "} {
+	for _, id := range []string{"ip:192.0.2.1", "192.0.2.0/24", "::ffff:1.2.3.4/100", "IP:[2001:db8::1]", "fe80::1%eth0", "64:ff9b::1.2.3.4", "64:ff9b::f9b:1.2.3.4", "1.2.3.4:5", "::/0", "ip:", "cafe", " 1.2.3.4 "} {
 		f.Add(id)
 	}
 	f.Fuzz(func(t *testing.T, id string) {

@@ -59,9 +59,12 @@ func ParsePrefix(text string) (netip.Prefix, bool) {
 // Normal returns the one form of an address: an IPv4 address that is mapped to IPv6, or
 // translated by NAT64, becomes IPv4, and the zone is removed, because it names an interface of
 // this machine.
+//
+// The address 64:ff9b:: stays as it is. No client has the address 0.0.0.0, and 64:ff9b:: is what
+// a key keeps of the addresses next to the translator's network, such as 64:ff9b::1:0:1.
 func Normal(a netip.Addr) netip.Addr {
 	a = a.Unmap().WithZone("")
-	if translated.Contains(a) {
+	if translated.Contains(a) && a != translated.Addr() {
 		b := a.As16()
 		return netip.AddrFrom4([4]byte(b[12:]))
 	}
@@ -71,7 +74,11 @@ func Normal(a netip.Addr) netip.Addr {
 // normalPrefix returns the network of the addresses in p, in the form of [Normal].
 func normalPrefix(p netip.Prefix) netip.Prefix {
 	p = p.Masked()
-	if a := Normal(p.Addr()); p.IsValid() && p.Addr().Is6() && a.Is4() && p.Bits() >= 96 {
+	a := Normal(p.Addr())
+	if a == translated.Addr() && !p.IsSingleIP() {
+		a = netip.IPv4Unspecified()
+	}
+	if p.IsValid() && p.Addr().Is6() && a.Is4() && p.Bits() >= 96 {
 		return netip.PrefixFrom(a, p.Bits()-96)
 	}
 	return p
