@@ -23,6 +23,7 @@
 //	usedup, look        what on_failure knows about a counter: earlier denials, and its copies
 //	inquiry, onfailure  the answers of the copies, and the decision
 //	corrections         tallies learn what became of a request
+//	overload            tallies are left out while owners are overloaded
 //	fallback, refunds   shares, and what a refused request had taken
 //	reports             what on_failure allows is passed on, to be counted later
 //	overlimit           on_failure: allow does not free a client whose flood makes answers late

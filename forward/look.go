@@ -113,7 +113,7 @@ func (r *round) look(k int) {
 		r.lookHere(q, t, owner.TallyPeek)
 	case r.router.fallback.knownToDeny(r.now, c, &denial):
 		q.opinion.Add(&denial, false)
-	case r.ownerIsOverloaded(k, t): // the standby can only deny, and otherwise the share decides
+	case r.isLateFromOverload(k, t): // the standby can only deny, and otherwise the share decides
 		standby := t.ring.Standby(c.Partition)
 		if standby != none && r.now < r.deadline {
 			r.sendLook(q, t.copyNode(standby), owner.TallyPeek)

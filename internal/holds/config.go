@@ -61,6 +61,7 @@ type Driver interface {
 type Router interface {
 	Settle(c owner.Call, fallback bool, answers *batch.Inbox) (acknowledged bool)
 	DecideEach(ctx context.Context, calls []owner.Call, answer func(i int, v *limit.Verdict, err error))
+	OwnersAreOverloaded(now int64) bool
 }
 
 // Peers calls the Owner and the Keeper of other nodes. *peerrpc.Pool implements it.

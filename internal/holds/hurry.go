@@ -45,6 +45,9 @@ func (s *Service) hurry(ctx context.Context) {
 			return
 		}
 		now := s.cfg.Now()
+		if s.cfg.Router.OwnersAreOverloaded(now) {
+			continue // a stall looks like an overload at first
+		}
 		queue.Send(now, registry)
 		s.Holder.Repeat(now)
 	}

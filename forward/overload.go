@@ -1,0 +1,60 @@
+package forward
+
+import (
+	"sync"
+	"time"
+)
+
+const (
+	// mostLateCalls is how many calls per second may be late at nodes that keep answering, before those nodes
+	// count as overloaded.
+	mostLateCalls = 500
+	// stalledAfter is how long a node must be silent to count as stalled instead.
+	stalledAfter = 250 * time.Millisecond
+	// overloadLasts is how long an overload outlasts its last late call.
+	overloadLasts = 250 * time.Millisecond
+)
+
+// lateCalls notices when owners are overloaded. Tallies, their corrections and hurried reports would then add to the
+// load, and make even more calls late. It is a leaky bucket that has room for the late calls of one second.
+type lateCalls struct {
+	mu      sync.Mutex
+	emptyAt int64
+}
+
+// add counts a late call, and reports whether there have been too many.
+func (l *lateCalls) add(now int64) (overloaded bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	level := max(0, time.Duration(l.emptyAt-now)) + time.Second/mostLateCalls
+	level = min(level, time.Second+overloadLasts)
+	l.emptyAt = now + int64(level)
+	return level > time.Second
+}
+
+func (l *lateCalls) overloaded(now int64) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return time.Duration(l.emptyAt-now) > time.Second
+}
+
+// OwnersAreOverloaded reports whether many of this node's calls are late although the other nodes keep answering.
+func (r *Router) OwnersAreOverloaded(now int64) bool { return r.lateCalls.overloaded(now) }
+
+// isLateFromOverload reports whether the k-th call is late because of load, and not because a node has failed.
+func (r *round) isLateFromOverload(k int, t *routes) bool {
+	awaited := k >= len(r.states) || r.states[k].awaited
+	if len(t.peers) == 0 || !awaited && !mayBeLoad(r.results[k].Err) {
+		return false
+	}
+	partition := r.calls[k].Partition
+	slowNode := t.ring.Owner(partition)
+	if slowNode == t.self { // this node's own calls wait for the replica
+		slowNode = t.ring.Standby(partition)
+	}
+	if slowNode == none {
+		return false
+	}
+	peer, isRemote := t.peers[slowNode].(interface{ Silence() time.Duration })
+	return isRemote && peer.Silence() < stalledAfter && r.router.lateCalls.add(r.now)
+}
