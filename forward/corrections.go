@@ -16,6 +16,9 @@ const (
 	// A round whose looks or calls are unanswered is checked at this interval, for as long as a report would wait.
 	correctEvery = 10 * time.Millisecond
 	correctFor   = 30 * time.Second
+	// A pass ends when it has found this many rounds unfinished, and the next pass continues from there. A node
+	// with thousands of late checks would otherwise spend its time polling them.
+	mostUnfinished = 32
 
 	// mostWaitingLooks bounds the looks of those rounds, and mostTalliedHolds the holds that are remembered.
 	mostWaitingLooks = 16 << 10
@@ -70,18 +73,21 @@ func (cs *corrections) retry() {
 	cs.waiting = nil
 	cs.mu.Unlock()
 
+	var unfinished []*looks
 	finished := 0
-	rounds = slices.DeleteFunc(rounds, func(l *looks) bool {
-		done := cs.router.ending.begun.Load() || cs.correctAll(l)
-		if done {
+	for len(rounds) > 0 && len(unfinished) < mostUnfinished {
+		l := rounds[0]
+		rounds = rounds[1:]
+		if cs.router.ending.begun.Load() || cs.correctAll(l) {
 			finished += l.weight()
+		} else {
+			unfinished = append(unfinished, l)
 		}
-		return done
-	})
+	}
 
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
-	cs.waiting = append(rounds, cs.waiting...)
+	cs.waiting = append(append(rounds, cs.waiting...), unfinished...)
 	cs.waitingLooks -= finished
 	if cs.waitingLooks > 0 {
 		time.AfterFunc(correctEvery, cs.retry)
@@ -103,6 +109,9 @@ func (cs *corrections) correctAll(l *looks) (done bool) {
 }
 
 func (cs *corrections) correct(now int64, q *inquiry) (done bool) {
+	if !q.mayBeTallied() && len(q.corrected) == 0 {
+		return true
+	}
 	step, known := q.correction()
 	if !known || step == owner.TallyPeek {
 		return known

@@ -91,6 +91,14 @@ func (p *probe) tallied() (tallied, known bool) {
 	return p.allowed, p.answered
 }
 
+// mayBeTallied reports whether any copy has the cost in its tally, or may still add it.
+func (q *inquiry) mayBeTallied() bool {
+	return slices.ContainsFunc(q.probes, func(p *probe) bool {
+		tallied, known := p.tallied()
+		return tallied || !known
+	})
+}
+
 // correction returns what the tallies have to be told about the request, and whether that is known yet. TallyPeek
 // means that they are right as they are.
 func (q *inquiry) correction() (step owner.TallyStep, known bool) {

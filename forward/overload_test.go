@@ -8,6 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/copies"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -72,4 +73,50 @@ func TestOnlyAnOverloadStopsTallies(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The owner may count a late check for half a minute. If no tally has the check, there is nothing to correct then.
+func TestAnInquiryWithoutATallyNeedsNoCorrection(t *testing.T) {
+	call := unitOf([]byte("alice"), daily(t, 10))
+	for step, want := range map[owner.TallyStep]bool{owner.TallyPeek: true, owner.TallyTake: false} {
+		q := newInquiry(&call, 0)
+		q.allowed = true
+		q.outcome = func() (counted, known bool) { return false, false }
+		p, _ := q.newProbe(copyNode{node: third}, step)
+		p.take(&limit.Verdict{Allowed: true}, nil)
+		if done := new(corrections).correct(0, q); done != want {
+			t.Errorf("after a look with step %d, done is %v", step, done)
+		}
+	}
+}
+
+func TestWaitingRoundsArePolledInTurn(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f := newFixture(t, nil)
+		call := unitOf([]byte("alice"), daily(t, 10))
+		var polls [10 * mostUnfinished]atomic.Int64
+		for i := range polls {
+			q := newInquiry(&call, wall())
+			q.allowed = true
+			q.outcome = func() (counted, known bool) { return false, polls[i].Add(1) > 2 }
+			q.newProbe(copyNode{node: third}, owner.TallyTake)
+			f.corrections.conclude(&looks{inbox: batch.NewInbox(), inquiries: map[int]*inquiry{0: q}})
+		}
+		time.Sleep(10*correctEvery + correctEvery/2)
+		for i := range polls {
+			if got := polls[i].Load(); got != 2 {
+				t.Fatalf("round %d was polled %d times, want once when it ended and once since", i, got)
+			}
+		}
+		time.Sleep(2 * correctEvery)
+		if f.corrections.isWaiting() {
+			t.Error("one pass has not concluded all the rounds whose outcome is known")
+		}
+	})
+}
+
+func (cs *corrections) isWaiting() bool {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	return cs.waitingLooks > 0
 }
