@@ -3,12 +3,16 @@ package forward
 import (
 	"sync"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/admission"
 )
 
 const (
 	// mostLateCalls is how many calls per second may be late at nodes that keep answering, before those nodes
 	// count as overloaded.
 	mostLateCalls = 500
+	// mostLateCallsWhenBusy applies instead while checks are waiting for this node's own CPUs.
+	mostLateCallsWhenBusy = 20
 	// stalledAfter is how long a node must be silent to count as stalled instead.
 	stalledAfter = 250 * time.Millisecond
 	// overloadLasts is how long an overload outlasts its last late call.
@@ -22,11 +26,11 @@ type lateCalls struct {
 	emptyAt int64
 }
 
-// add counts a late call, and reports whether there have been too many.
-func (l *lateCalls) add(now int64) (overloaded bool) {
+// add counts a late call, and reports whether there have been more than the given number per second.
+func (l *lateCalls) add(now int64, perSecond int) (overloaded bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	level := max(0, time.Duration(l.emptyAt-now)) + time.Second/mostLateCalls
+	level := max(0, time.Duration(l.emptyAt-now)) + time.Second/time.Duration(perSecond)
 	level = min(level, time.Second+overloadLasts)
 	l.emptyAt = now + int64(level)
 	return level > time.Second
@@ -56,5 +60,11 @@ func (r *round) isLateFromOverload(k int, t *routes) bool {
 		return false
 	}
 	peer, isRemote := t.peers[slowNode].(interface{ Silence() time.Duration })
-	return isRemote && peer.Silence() < stalledAfter && r.router.lateCalls.add(r.now)
+	if !isRemote || peer.Silence() >= stalledAfter {
+		return false
+	}
+	if admission.IsOnBusyNode(r.ctx) {
+		return r.router.lateCalls.add(r.now, mostLateCallsWhenBusy)
+	}
+	return r.router.lateCalls.add(r.now, mostLateCalls)
 }

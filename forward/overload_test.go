@@ -1,10 +1,12 @@
 package forward
 
 import (
+	"context"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/copies"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -16,7 +18,7 @@ import (
 func TestASteadyRateOfLateCallsIsNoOverload(t *testing.T) {
 	var late lateCalls
 	for i := range int64(10 * mostLateCalls) {
-		if late.add(i * int64(time.Second) / mostLateCalls) {
+		if late.add(i*int64(time.Second)/mostLateCalls, mostLateCalls) {
 			t.Fatalf("call %d is within the bound", i)
 		}
 	}
@@ -26,7 +28,7 @@ func TestAnOverloadEndsSoonAfterItsLastLateCall(t *testing.T) {
 	const now = int64(time.Hour)
 	var late lateCalls
 	for i := range 100 * mostLateCalls {
-		if late.add(now) != (i >= mostLateCalls) {
+		if late.add(now, mostLateCalls) != (i >= mostLateCalls) {
 			t.Fatalf("call %d is judged wrongly", i)
 		}
 	}
@@ -56,20 +58,34 @@ func (p latePeer) Ask(calls []owner.Call, _ bool, _ int64, to *batch.Inbox, firs
 
 func TestOnlyAnOverloadStopsTallies(t *testing.T) {
 	const checks = 3 * mostLateCalls
-	for silence, want := range map[time.Duration]int64{0: mostLateCalls, stalledAfter: checks} {
+	idle := context.Background()
+	busy := admission.OnBusyNode(idle)
+	for _, test := range []struct {
+		name    string
+		ctx     context.Context
+		silence time.Duration
+		tallies int64
+	}{
+		{"a slow owner", idle, 0, mostLateCalls},
+		{"a slow owner and a busy node", busy, 0, mostLateCallsWhenBusy},
+		{"a stalled owner", idle, stalledAfter, checks},
+		{"a stalled owner and a busy node", busy, stalledAfter, checks},
+	} {
 		bubble.Test(t, func(t *testing.T) {
 			var tallies atomic.Int64
-			peer := latePeer{silence, &tallies}
+			peer := latePeer{test.silence, &tallies}
 			f := newFixture(t, nil)
 			f.publish(t, map[membership.NodeID]Peer{other: peer, third: peer})
 			time.Sleep(copies.TakeoverTime)
-			name := f.nameWithStandby(t, other, third)
+			charge := limit.Charge{Counter: f.nameWithStandby(t, other, third), Rule: daily(t, 1_000_000), Cost: 1}
 			for range checks {
-				f.take(t, name, daily(t, 1_000_000), 1)
+				if _, err := f.Decide(test.ctx, &charge); err != nil {
+					t.Fatal(err)
+				}
 			}
 			overloaded := f.OwnersAreOverloaded(wall())
-			if tallies.Load() != want || overloaded != (want < checks) {
-				t.Errorf("after %v of silence: %d tallies, want %d; overloaded: %v", silence, tallies.Load(), want, overloaded)
+			if tallies.Load() != test.tallies || overloaded != (test.tallies < checks) {
+				t.Errorf("%s: %d tallies, want %d; overloaded: %v", test.name, tallies.Load(), test.tallies, overloaded)
 			}
 		})
 	}

@@ -37,6 +37,14 @@ func (p *NodeProxy) admit(ctx context.Context, checks int) (*ringlimit.Node, adm
 	return n, ticket, err
 }
 
+// markIfBusy tells the node if it is short of CPU time, so that it spends less on checks that are late.
+func (p *NodeProxy) markIfBusy(ctx context.Context) context.Context {
+	if p.queue.Busy() {
+		return admission.OnBusyNode(ctx)
+	}
+	return ctx
+}
+
 // skipQueue answers a check without queuing it, if the node is busy and already knows the verdict. A flood
 // from a client that is over its limit then takes no room from other clients.
 func (p *NodeProxy) skipQueue(req *limit.Request) (limit.Verdict, bool) {

@@ -28,7 +28,7 @@ func (p *NodeProxy) Reserve(ctx context.Context, req limit.Request) (*limit.Hold
 		}
 		defer p.queue.Leave(ticket)
 	}
-	h, v, err := n.Reserve(ctx, req)
+	h, v, err := n.Reserve(p.markIfBusy(ctx), req)
 	return h, v, translateLeft(err)
 }
 

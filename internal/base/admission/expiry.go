@@ -16,6 +16,7 @@ const (
 type (
 	answerByKey struct{}
 	gatewayKey  struct{}
+	busyKey     struct{}
 )
 
 // AnswerBy returns a context for a request whose caller gives up at the given time. Unlike a
@@ -29,6 +30,12 @@ func CallerHasLeft(ctx context.Context) bool {
 	deadline, ok := ctx.Value(answerByKey{}).(time.Time)
 	return ok && !time.Now().Before(deadline)
 }
+
+// OnBusyNode returns a context for a request that starts while others are waiting for a CPU.
+func OnBusyNode(ctx context.Context) context.Context { return context.WithValue(ctx, busyKey{}, true) }
+
+// IsOnBusyNode reports whether the context comes from [OnBusyNode].
+func IsOnBusyNode(ctx context.Context) bool { return ctx.Value(busyKey{}) != nil }
 
 // FromGateway returns a context for the requests of a gateway, or of middleware in another process.
 func FromGateway(ctx context.Context) context.Context {
