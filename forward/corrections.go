@@ -16,8 +16,8 @@ const (
 	// A round whose looks or calls are unanswered is checked at this interval, for as long as a report would wait.
 	correctEvery = 10 * time.Millisecond
 	correctFor   = 30 * time.Second
-	// A pass ends when it has found this many rounds unfinished, and the next pass continues from there. A node
-	// with thousands of late checks would otherwise spend its time polling them.
+	// A pass over the backlog ends when it has found this many rounds unfinished, and the next pass continues from
+	// there. A node with thousands of late checks would otherwise spend its time polling them.
 	mostUnfinished = 32
 
 	// mostWaitingLooks bounds the looks of those rounds, and mostTalliedHolds the holds that are remembered.
@@ -31,8 +31,9 @@ type corrections struct {
 	router *Router
 
 	mu           sync.Mutex
-	waiting      []*looks // a timer runs while there are any
-	waitingLooks int
+	recent       []*looks // rounds that have ended since the last pass
+	backlog      []*looks // rounds that a pass has found unfinished
+	waitingLooks int      // of both lists; a timer runs while there are any
 	holds        map[holdKey]talliedHold
 	hasHolds     atomic.Bool
 }
@@ -61,7 +62,7 @@ func (cs *corrections) conclude(l *looks) {
 	if cs.waitingLooks == 0 {
 		time.AfterFunc(correctEvery, cs.retry)
 	}
-	cs.waiting = append(cs.waiting, l)
+	cs.recent = append(cs.recent, l)
 	cs.waitingLooks += l.weight()
 }
 
@@ -69,25 +70,32 @@ func (l *looks) weight() int { return 1 + len(l.sent) }
 
 func (cs *corrections) retry() {
 	cs.mu.Lock()
-	rounds := cs.waiting
-	cs.waiting = nil
+	recent, backlog := cs.recent, cs.backlog
+	cs.recent = nil
 	cs.mu.Unlock()
 
 	var unfinished []*looks
 	finished := 0
-	for len(rounds) > 0 && len(unfinished) < mostUnfinished {
-		l := rounds[0]
-		rounds = rounds[1:]
+	poll := func(l *looks) {
 		if cs.router.ending.begun.Load() || cs.correctAll(l) {
 			finished += l.weight()
 		} else {
 			unfinished = append(unfinished, l)
 		}
 	}
+	for len(backlog) > 0 && len(unfinished) < mostUnfinished {
+		poll(backlog[0])
+		backlog[0] = nil
+		backlog = backlog[1:]
+	}
+	for _, l := range recent {
+		poll(l)
+	}
 
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
-	cs.waiting = append(append(rounds, cs.waiting...), unfinished...)
+	backlog = append(backlog, unfinished...)
+	cs.backlog = backlog
 	cs.waitingLooks -= finished
 	if cs.waitingLooks > 0 {
 		time.AfterFunc(correctEvery, cs.retry)

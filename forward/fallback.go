@@ -84,6 +84,15 @@ func (f *fallback) local(now int64, c *owner.Call, n int) limit.Verdict {
 	return v
 }
 
+// shareAllows reports whether this node's share has room for a call. It charges nothing.
+func (f *fallback) shareAllows(now int64, c *owner.Call, n int) bool {
+	peek := owner.Call{ID: c.ID}
+	peek.Charge = limit.Charge{Counter: c.Counter, Rule: f.share(now, c.Rule, n), Cost: c.Least(), Mode: limit.Peek, Window: c.Window}
+	var v limit.Verdict
+	err := f.table.Decide(now, &peek, &v)
+	return err == nil && v.Allowed
+}
+
 // withinCapacity returns the verdict of the copies, or a denial if the node's capacity is used up.
 func (f *fallback) withinCapacity(now int64, c *owner.Call, v limit.Verdict, n int) limit.Verdict {
 	if v.Allowed && c.Mode == limit.Take {

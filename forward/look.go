@@ -113,11 +113,8 @@ func (r *round) look(k int) {
 		r.lookHere(q, t, owner.TallyPeek)
 	case r.router.fallback.knownToDeny(r.now, c, &denial):
 		q.opinion.Add(&denial, false)
-	case r.isLateFromOverload(k, t): // the standby can only deny, and otherwise the share decides
-		standby := t.ring.Standby(c.Partition)
-		if standby != none && r.now < r.deadline {
-			r.sendLook(q, t.copyNode(standby), owner.TallyPeek)
-		}
+	case r.isLateFromOverload(k, t) && r.router.fallback.shareAllows(r.now, c, r.router.sharers()):
+		r.lookForDenial(q, t)
 	default:
 		r.lookHere(q, t, q.look.Step)
 		if !q.opinion.Denies() && r.now < r.looks.deadline && len(t.peers) > 0 {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/admission"
+	"github.com/ringlimit/ringlimit/owner"
 )
 
 const (
@@ -13,7 +14,7 @@ const (
 	mostLateCalls = 500
 	// mostLateCallsWhenBusy applies instead while checks are waiting for this node's own CPUs.
 	mostLateCallsWhenBusy = 20
-	// stalledAfter is how long a node must be silent to count as stalled instead.
+	// stalledAfter is how long an overloaded node must be silent to count as stalled instead.
 	stalledAfter = 250 * time.Millisecond
 	// overloadLasts is how long an overload outlasts its last late call.
 	overloadLasts = 250 * time.Millisecond
@@ -59,12 +60,29 @@ func (r *round) isLateFromOverload(k int, t *routes) bool {
 	if slowNode == none {
 		return false
 	}
-	peer, isRemote := t.peers[slowNode].(interface{ Silence() time.Duration })
-	if !isRemote || peer.Silence() >= stalledAfter {
+	peer, isRemote := t.peers[slowNode].(interface{ HeardAt() int64 })
+	if !isRemote {
 		return false
+	}
+	heardAt := peer.HeardAt()
+	if heardAt <= r.began {
+		// A frozen node must not start an overload. But an overloaded node pauses too, as for a garbage collection.
+		isBriefPause := time.Duration(r.now-heardAt) < stalledAfter
+		if !isBriefPause || !r.router.lateCalls.overloaded(r.now) {
+			return false
+		}
 	}
 	if admission.IsOnBusyNode(r.ctx) {
 		return r.router.lateCalls.add(r.now, mostLateCallsWhenBusy)
 	}
 	return r.router.lateCalls.add(r.now, mostLateCalls)
+}
+
+// lookForDenial asks the copies only whether they deny the call. That starts no tally, so the share decides otherwise.
+func (r *round) lookForDenial(q *inquiry, t *routes) {
+	r.lookHere(q, t, owner.TallyPeek)
+	standby := t.ring.Standby(q.look.Partition)
+	if standby != none && !q.opinion.Denies() && r.now < r.looks.deadline {
+		r.sendLook(q, t.copyNode(standby), owner.TallyPeek)
+	}
 }

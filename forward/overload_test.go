@@ -40,13 +40,13 @@ func TestAnOverloadEndsSoonAfterItsLastLateCall(t *testing.T) {
 
 // latePeer lets every call time out, and counts the looks that would start a tally.
 type latePeer struct {
-	silence time.Duration
-	tallies *atomic.Int64
+	silence atomic.Int64 // for how long it has sent nothing; negative if it has answered since the call
+	tallies atomic.Int64
 }
 
-func (p latePeer) Silence() time.Duration { return p.silence }
+func (p *latePeer) HeardAt() int64 { return wall() - p.silence.Load() }
 
-func (p latePeer) Ask(calls []owner.Call, _ bool, _ int64, to *batch.Inbox, first int) {
+func (p *latePeer) Ask(calls []owner.Call, _ bool, _ int64, to *batch.Inbox, first int) {
 	for i := range calls {
 		if calls[i].Look && calls[i].Step == owner.TallyTake {
 			p.tallies.Add(1)
@@ -57,38 +57,79 @@ func (p latePeer) Ask(calls []owner.Call, _ bool, _ int64, to *batch.Inbox, firs
 }
 
 func TestOnlyAnOverloadStopsTallies(t *testing.T) {
-	const checks = 3 * mostLateCalls
+	const (
+		checks    = 3 * mostLateCalls
+		answering = -time.Nanosecond
+		paused    = time.Millisecond
+		plenty    = 1_000_000
+	)
 	idle := context.Background()
 	busy := admission.OnBusyNode(idle)
 	for _, test := range []struct {
-		name    string
-		ctx     context.Context
-		silence time.Duration
-		tallies int64
+		name       string
+		ctx        context.Context
+		overloaded bool // before the checks
+		silence    time.Duration
+		limit      int64
+		tallies    int64
 	}{
-		{"a slow owner", idle, 0, mostLateCalls},
-		{"a slow owner and a busy node", busy, 0, mostLateCallsWhenBusy},
-		{"a stalled owner", idle, stalledAfter, checks},
-		{"a stalled owner and a busy node", busy, stalledAfter, checks},
+		{"a slow owner", idle, false, answering, plenty, mostLateCalls},
+		{"a slow owner and a busy node", busy, false, answering, plenty, mostLateCallsWhenBusy},
+		{"an owner that has just frozen", idle, false, paused, plenty, checks},
+		{"an owner that has just frozen and a busy node", busy, false, paused, plenty, checks},
+		{"an overloaded owner that pauses", idle, true, paused, plenty, 0},
+		{"an overloaded owner that has frozen", idle, true, stalledAfter, plenty, checks},
+		{"an overloaded owner and a share of 100", idle, true, answering, 300, checks - 100},
 	} {
 		bubble.Test(t, func(t *testing.T) {
-			var tallies atomic.Int64
-			peer := latePeer{test.silence, &tallies}
+			peer := new(latePeer)
+			peer.silence.Store(int64(test.silence))
 			f := newFixture(t, nil)
 			f.publish(t, map[membership.NodeID]Peer{other: peer, third: peer})
 			time.Sleep(copies.TakeoverTime)
-			charge := limit.Charge{Counter: f.nameWithStandby(t, other, third), Rule: daily(t, 1_000_000), Cost: 1}
+			if test.overloaded {
+				f.overload()
+			}
+			charge := limit.Charge{Counter: f.nameWithStandby(t, other, third), Rule: daily(t, test.limit), Cost: 1}
 			for range checks {
 				if _, err := f.Decide(test.ctx, &charge); err != nil {
 					t.Fatal(err)
 				}
 			}
-			overloaded := f.OwnersAreOverloaded(wall())
-			if tallies.Load() != test.tallies || overloaded != (test.tallies < checks) {
-				t.Errorf("%s: %d tallies, want %d; overloaded: %v", test.name, tallies.Load(), test.tallies, overloaded)
+			if got := peer.tallies.Load(); got != test.tallies {
+				t.Errorf("%s: %d tallies, want %d", test.name, got, test.tallies)
 			}
 		})
 	}
+}
+
+func (f *fixture) overload() {
+	for !f.OwnersAreOverloaded(wall()) {
+		f.lateCalls.add(wall(), mostLateCalls)
+	}
+}
+
+// Other nodes have used up the client's limit in this node's tally.
+func TestAnOverloadedStandbyHeedsItsOwnTally(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		replicas := table(params.Partitions, wall)
+		f := newFixture(t, func(cfg *Config) { cfg.Copies = replicas })
+		peer := new(latePeer)
+		f.publish(t, map[membership.NodeID]Peer{other: peer, third: peer})
+		call := unitOf(f.nameWithStandby(t, other, self), daily(t, 12))
+		call.ID = f.cfg.Place.ID(call.Counter)
+		call.Partition, _, _ = f.Locate(call.Counter)
+		for range 12 {
+			look := copies.Look(&call)
+			if v, err := answer(replicas, &look); err != nil || !v.Allowed {
+				t.Fatal(v, err)
+			}
+		}
+		f.overload()
+		if v := f.take(t, call.Counter, call.Rule, 1); v.Allowed {
+			t.Errorf("%+v", v)
+		}
+	})
 }
 
 // The owner may count a late check for half a minute. If no tally has the check, there is nothing to correct then.
@@ -114,14 +155,14 @@ func TestWaitingRoundsArePolledInTurn(t *testing.T) {
 		for i := range polls {
 			q := newInquiry(&call, wall())
 			q.allowed = true
-			q.outcome = func() (counted, known bool) { return false, polls[i].Add(1) > 2 }
+			q.outcome = func() (counted, known bool) { return false, polls[i].Add(1) > 3 }
 			q.newProbe(copyNode{node: third}, owner.TallyTake)
 			f.corrections.conclude(&looks{inbox: batch.NewInbox(), inquiries: map[int]*inquiry{0: q}})
 		}
-		time.Sleep(10*correctEvery + correctEvery/2)
+		time.Sleep(11*correctEvery + correctEvery/2)
 		for i := range polls {
-			if got := polls[i].Load(); got != 2 {
-				t.Fatalf("round %d was polled %d times, want once when it ended and once since", i, got)
+			if got := polls[i].Load(); got != 3 {
+				t.Fatalf("round %d was polled %d times, want at its end, in the next pass, and once in the backlog", i, got)
 			}
 		}
 		time.Sleep(2 * correctEvery)

@@ -53,6 +53,9 @@ func (c *conn) Ask(calls []owner.Call, rules bool, deadline int64, to *batch.Inb
 // tell a busy node from one that is down.
 func (c *conn) Silence() time.Duration { return c.calls.Silence() }
 
+// HeardAt returns when the node last answered any call.
+func (c *conn) HeardAt() int64 { return c.calls.HeardAt() }
+
 // add puts calls into one frame that are decided together, or a single one.
 func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inbox, first int) error {
 	var r record // used for one after the other: it is large

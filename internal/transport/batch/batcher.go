@@ -90,6 +90,8 @@ type Batcher struct {
 	silent atomic.Bool
 	// silentSince is when silent was last set.
 	silentSince atomic.Int64
+	// heardAt is when the other side last sent anything.
+	heardAt atomic.Int64
 	// crowded says that the latest frame had more than one call.
 	crowded atomic.Bool
 
@@ -140,6 +142,9 @@ func (b *Batcher) Silence() time.Duration {
 	}
 	return time.Duration(b.cfg.Now() - b.silentSince.Load())
 }
+
+// HeardAt returns when the other side last sent anything, or 0.
+func (b *Batcher) HeardAt() int64 { return b.heardAt.Load() }
 
 // claimLead makes the caller the one that sends the next frame, if one may leave. b.mu is
 // held.
