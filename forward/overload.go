@@ -52,20 +52,12 @@ func (r *round) isLateFromOverload(k int, t *routes) bool {
 	if len(t.peers) == 0 || !awaited && !mayBeLoad(r.results[k].Err) {
 		return false
 	}
-	partition := r.calls[k].Partition
-	slowNode := t.ring.Owner(partition)
-	if slowNode == t.self { // this node's own calls wait for the replica
-		slowNode = t.ring.Standby(partition)
-	}
-	if slowNode == none {
+	heardAt, known := t.lastHeardFromCopies(r.calls[k].Partition)
+	if !known {
 		return false
 	}
-	peer, isRemote := t.peers[slowNode].(interface{ HeardAt() int64 })
-	if !isRemote {
-		return false
-	}
-	heardAt := peer.HeardAt()
-	if heardAt <= r.began {
+	// A node that freezes has answered shortly after the calls that were in flight then.
+	if heardAt < r.began+int64(r.router.cfg.Deadline)/4 {
 		// A frozen node must not start an overload. But an overloaded node pauses too, as for a garbage collection.
 		isBriefPause := time.Duration(r.now-heardAt) < stalledAfter
 		if !isBriefPause || !r.router.lateCalls.overloaded(r.now) {
@@ -76,6 +68,23 @@ func (r *round) isLateFromOverload(k int, t *routes) bool {
 		return r.router.lateCalls.add(r.now, mostLateCallsWhenBusy)
 	}
 	return r.router.lateCalls.add(r.now, mostLateCalls)
+}
+
+// lastHeardFromCopies returns the earlier of the times at which the owner and the standby of a partition last answered
+// anything. The standby matters too, because an owner's answers wait for it.
+func (t *routes) lastHeardFromCopies(partition int) (heardAt int64, known bool) {
+	heardAt = never
+	for _, i := range [...]int{t.ring.Owner(partition), t.ring.Standby(partition)} {
+		if i == none || i == t.self {
+			continue
+		}
+		peer, isConnected := t.peers[i].(interface{ HeardAt() int64 })
+		if !isConnected {
+			return 0, false
+		}
+		heardAt = min(heardAt, peer.HeardAt())
+	}
+	return heardAt, heardAt != never
 }
 
 // lookForDenial asks the copies only whether they deny the call. That starts no tally, so the share decides otherwise.

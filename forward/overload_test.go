@@ -59,7 +59,8 @@ func (p *latePeer) Ask(calls []owner.Call, _ bool, _ int64, to *batch.Inbox, fir
 func TestOnlyAnOverloadStopsTallies(t *testing.T) {
 	const (
 		checks    = 3 * mostLateCalls
-		answering = -time.Nanosecond
+		answering = -DefaultDeadline / 2
+		freezing  = -time.Millisecond
 		paused    = time.Millisecond
 		plenty    = 1_000_000
 	)
@@ -77,6 +78,7 @@ func TestOnlyAnOverloadStopsTallies(t *testing.T) {
 		{"a slow owner and a busy node", busy, false, answering, plenty, mostLateCallsWhenBusy},
 		{"an owner that has just frozen", idle, false, paused, plenty, checks},
 		{"an owner that has just frozen and a busy node", busy, false, paused, plenty, checks},
+		{"an owner that froze with calls in flight", busy, false, freezing, plenty, checks},
 		{"an overloaded owner that pauses", idle, true, paused, plenty, 0},
 		{"an overloaded owner that has frozen", idle, true, stalledAfter, plenty, checks},
 		{"an overloaded owner and a share of 100", idle, true, answering, 300, checks - 100},
@@ -101,6 +103,22 @@ func TestOnlyAnOverloadStopsTallies(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAFrozenStandbyIsNoOverload(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		healthy, frozen := new(latePeer), new(latePeer)
+		healthy.silence.Store(int64(-DefaultDeadline))
+		f := newFixture(t, nil)
+		f.publish(t, map[membership.NodeID]Peer{other: healthy, third: frozen})
+		name := f.nameWithStandby(t, other, third)
+		for range 2 * mostLateCalls {
+			f.take(t, name, daily(t, 1_000_000), 1)
+		}
+		if f.OwnersAreOverloaded(wall()) {
+			t.Error("the calls that wait for the standby count as an overload")
+		}
+	})
 }
 
 func (f *fixture) overload() {
