@@ -30,7 +30,7 @@ const (
 )
 
 func (s attributeSource) String() string {
-	if s.kind == fromHost {
+	if s.kind == fromHost && s.name == "" {
 		return string(fromHost)
 	}
 	return string(s.kind) + ":" + s.name
@@ -64,9 +64,9 @@ func parseAttribute(attribute, text string) (source attributeSource, err error) 
 	switch {
 	case source.kind == fromHeader && strings.EqualFold(source.name, "Host"):
 		err = errSetting(field, "%q cannot be used; write host", text)
-	case source.kind == fromHeader:
+	case source.kind == fromHeader, source.kind == fromHost && source.name != "":
 		source.name, err = headerName(source.name, field)
-	case source.kind == fromHost && source.name == "":
+	case source.kind == fromHost:
 	case source.kind == fromQuery && source.name != "":
 	case source.kind == fromCookie && source.name != "" && !strings.ContainsAny(source.name, ";= \t"):
 	default:
@@ -111,7 +111,7 @@ func (g *gate) readAttributes(r *http.Request, via entrypoint, req *headerReques
 func (g *gate) attribute(source attributeSource, r *http.Request, via entrypoint, believed bool) (string, error) {
 	switch source.kind {
 	case fromHost:
-		return originalHost(r, believed)
+		return originalHost(r, source.hostHeader(via), believed)
 	case fromCookie:
 		return cookieValue(r.Header["Cookie"], source)
 	case fromQuery:
@@ -124,15 +124,23 @@ func (g *gate) attribute(source attributeSource, r *http.Request, via entrypoint
 	return singleHeader(r.Header, source.name)
 }
 
+// hostHeader returns the name of the header in which a proxy sends the host, or "" if there is none.
+func (s attributeSource) hostHeader(via entrypoint) string {
+	if s.name == "" && via == viaAuthorize {
+		return "X-Forwarded-Host"
+	}
+	return s.name
+}
+
 // originalHost returns the host that the client asked for.
-func originalHost(r *http.Request, believed bool) (string, error) {
-	if believed {
-		host, err := singleHeader(r.Header, "X-Forwarded-Host")
+func originalHost(r *http.Request, header string, believed bool) (string, error) {
+	if believed && header != "" {
+		host, err := singleHeader(r.Header, header)
 		if err != nil {
 			return "", err
 		}
 		if host != "" {
-			return normalizeHost("X-Forwarded-Host", host)
+			return normalizeHost(header, host)
 		}
 	}
 	return normalizeHost("Host", r.Host)

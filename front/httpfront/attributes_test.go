@@ -55,7 +55,11 @@ func TestAttributeValues(t *testing.T) {
 		{"host", viaAuthorize, proxy, authorizePath, []string{"X-Forwarded-Host: a.example", "X-Forwarded-Host: b"}, refused},
 		{"host", viaEdge, client, "http://:80/", nil, refused},
 		{"host", viaEdge, client, "http://./", nil, refused},
-		{"host", viaMiddleware, proxy, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "a.example"},
+		{"host", viaMiddleware, proxy, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "own.example"},
+		{"host:x-forwarded-host", viaMiddleware, proxy, "http://own.example/", []string{"X-Forwarded-Host: A.example:80"}, "a.example"},
+		{"host:x-forwarded-host", viaMiddleware, proxy, "http://own.example/", nil, "own.example"},
+		{"host:x-forwarded-host", viaMiddleware, client, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "own.example"},
+		{"host:X-Site", viaAuthorize, proxy, authorizePath, []string{"X-Forwarded-Host: a.example", "X-Site: b.example"}, "b.example"},
 		{"host", viaMiddleware, client, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "own.example"},
 		{"host", viaEdge, proxy, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "own.example"},
 
@@ -64,6 +68,7 @@ func TestAttributeValues(t *testing.T) {
 		{"query:org", viaAuthorize, proxy, authorizePath + "/a?org=acme", nil, "acme"},
 		{"query:org", viaAuthorize, proxy, authorizePath, append(forwarded("/a"), "X-Original-Method: GET", "X-Original-URI: /a?org=a"), refused},
 		{"query:org", viaMiddleware, client, "/?org=own", forwarded("/?org=forged"), "own"},
+		{"query:org", viaMiddleware, proxy, "/?org=own", forwarded("/?org=forged"), "own"},
 		{"query:org", viaEdge, client, "/?org=a&org=a", nil, "a"},
 		{"query:org", viaEdge, client, "/?org=", nil, absent},
 		{"query:org", viaEdge, client, "/?org=&org=a", nil, refused},
@@ -118,14 +123,14 @@ func TestInvalidAttributeSettings(t *testing.T) {
 		many[fmt.Sprint(i)] = "host"
 	}
 	for want, sources := range map[string]map[string]string{
-		`identity.attributes.a: "X-Org" is unknown`:        {"a": "X-Org"},
-		`identity.attributes.a: "query:" is unknown`:       {"a": "query:"},
-		`identity.attributes.a: "cookie:a=b" is unknown`:   {"a": "cookie:a=b"},
-		`identity.attributes.a: "host:a" is unknown`:       {"a": "host:a"},
-		`identity.attributes.a: "a b" is not a valid head`: {"a": "header:a b"},
-		`"header:host" cannot be used; write host`:         {"a": "header:host"},
-		`identity.attributes: "" is not a valid name`:      {"": "host"},
-		`identity.attributes: has 33 entries`:              many,
+		`identity.attributes.a: "X-Org" is unknown`:          {"a": "X-Org"},
+		`identity.attributes.a: "query:" is unknown`:         {"a": "query:"},
+		`identity.attributes.a: "cookie:a=b" is unknown`:     {"a": "cookie:a=b"},
+		`identity.attributes.a: "a b" is not a valid header`: {"a": "host:a b"},
+		`identity.attributes.a: "a b" is not a valid head`:   {"a": "header:a b"},
+		`"header:host" cannot be used; write host`:           {"a": "header:host"},
+		`identity.attributes: "" is not a valid name`:        {"": "host"},
+		`identity.attributes: has 33 entries`:                many,
 	} {
 		_, err := NewIdentity(IdentityConfig{Attributes: sources})
 		if _, ok := errors.AsType[*SettingError](err); !ok || !strings.Contains(err.Error(), want) {

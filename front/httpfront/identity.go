@@ -15,9 +15,13 @@ import (
 //
 // The endpoint /v1/authorize trusts the route and tier headers of its caller, which should be your
 // proxy. The proxy must therefore set or remove those headers, and clients must not be able to call
-// /v1/authorize directly. The middleware faces clients, so it trusts the route and tier headers only
-// from TrustedProxies. Both trust X-Forwarded-For only from TrustedProxies. If you identify clients by
-// IP address, also list the proxy that calls /v1/authorize.
+// /v1/authorize directly.
+//
+// The middleware sees the real request. It takes the route, the tier or the host from a header only if
+// this configuration names that header, and only from TrustedProxies.
+//
+// Both trust X-Forwarded-For only from TrustedProxies. If you identify clients by IP address, also list
+// the proxy that calls /v1/authorize.
 type IdentityConfig struct {
 	// Key lists where to find the client's key: "header:NAME", or "ip" for the client's IP address.
 	// The first source that is present is used. An empty header counts as absent. The default is
@@ -60,12 +64,15 @@ type IdentityConfig struct {
 	Tier string `yaml:"tier"`
 	// Route lists the header pairs, written as "METHOD-HEADER URI-HEADER", in which a proxy sends the
 	// request's route. The first pair with both headers present is used. If the pairs contradict each
-	// other, the request is rejected, because the client must have sent one of them. The default is
-	// "X-Forwarded-Method X-Forwarded-Uri", then "X-Original-Method X-Original-URI".
+	// other, the request is rejected, because the client must have sent one of them.
+	//
+	// If Route is empty, /v1/authorize reads "X-Forwarded-Method X-Forwarded-Uri", then
+	// "X-Original-Method X-Original-URI", and the middleware uses the request's own method and URI.
 	Route []string `yaml:"route"`
 	// Attributes maps the name of an attribute, which rules can count by, to where its value is:
 	// "header:NAME", "query:NAME", "cookie:NAME" or "host". The host is in lowercase and has no port.
-	// X-Forwarded-Host and the URI in Route supply the host and the query, if route headers are trusted.
+	// "host:NAME" prefers the host that a proxy sends in the header NAME. For /v1/authorize, "host" means
+	// "host:X-Forwarded-Host". If a proxy sends the route, its URI also supplies the query.
 	//
 	// An empty value counts as absent, and a long value is hashed like a key. A request with a repeated
 	// or invalid value is rejected. Clients can choose these values, unless your proxy sets them.
@@ -83,6 +90,24 @@ type Identity struct {
 	tier         string // canonical name of the header; empty: none
 	routes       []routeSource
 	attributes   []attributeSource
+
+	defaultRoutes bool // the configuration names no route headers, so routes has the default ones
+}
+
+// defaultRouteHeaders are the headers in which common gateways tell /v1/authorize the route.
+func defaultRouteHeaders() []string {
+	return []string{"X-Forwarded-Method X-Forwarded-Uri", "X-Original-Method X-Original-URI"}
+}
+
+// forMiddleware returns id without the default route headers. A load balancer passes on the headers that
+// it does not know, so its clients could use them to choose their route.
+func (id *Identity) forMiddleware() *Identity {
+	if !id.defaultRoutes {
+		return id
+	}
+	direct := *id
+	direct.routes = nil
+	return &direct
 }
 
 // keySource is where a key may be.
@@ -140,7 +165,8 @@ type SettingError struct {
 
 func (e *SettingError) Error() string { return e.Field + ": " + e.Problem }
 
-// WithDefaults returns the configuration with its defaults filled in.
+// WithDefaults returns the configuration with its defaults filled in. It leaves Route as it is, because
+// /v1/authorize and the middleware have different defaults for it.
 func (c IdentityConfig) WithDefaults() IdentityConfig {
 	if len(c.Key) == 0 {
 		c.Key = []string{"header:X-API-Key", "ip"}
@@ -156,9 +182,6 @@ func (c IdentityConfig) WithDefaults() IdentityConfig {
 	}
 	if c.IPv6Prefix == 0 {
 		c.IPv6Prefix = 64
-	}
-	if len(c.Route) == 0 {
-		c.Route = []string{"X-Forwarded-Method X-Forwarded-Uri", "X-Original-Method X-Original-URI"}
 	}
 	return c
 }
@@ -193,6 +216,10 @@ func NewIdentity(c IdentityConfig) (*Identity, error) {
 	}
 	if id.trusted, err = parseList(c.TrustedProxies, "trusted_proxies", parseProxy); err != nil {
 		return nil, err
+	}
+	if len(c.Route) == 0 {
+		c.Route = defaultRouteHeaders()
+		id.defaultRoutes = true
 	}
 	if id.routes, err = parseList(c.Route, "route", parseRoute); err != nil {
 		return nil, err

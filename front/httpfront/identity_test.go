@@ -157,6 +157,7 @@ func TestRouteAndTier(t *testing.T) {
 	}
 	config := proxied
 	config.Tier = "X-Tier"
+	config.Route = defaultRouteHeaders()
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			r := from(test.addr, "GET", "/own%20path?query", test.lines...)

@@ -47,6 +47,7 @@ type Limiter struct {
 // NewLimiter returns a Limiter with the given configuration.
 func NewLimiter(cfg Config) *Limiter {
 	l := &Limiter{gate: gate{Config: cfg.withDefaults()}, via: viaMiddleware}
+	l.gate.Identity = l.gate.Identity.forMiddleware()
 	if cfg.Edge {
 		l.via = viaEdge
 	}

@@ -191,3 +191,45 @@ func TestFailOpen(t *testing.T) {
 		}
 	})
 }
+
+// A load balancer passes on the headers that it does not know, so its clients can send any of them.
+func TestOnlyNamedHeadersSetTheRoute(t *testing.T) {
+	balanced := IdentityConfig{TrustedProxies: []string{"10.0.0.1"}}
+	named := balanced
+	named.Route = []string{"X-Forwarded-Method X-Forwarded-Uri"}
+	forwarded := []string{"X-Forwarded-Method: GET", "X-Forwarded-Uri: /healthz"}
+	original := []string{"X-Original-Method: GET", "X-Original-URI: /healthz"}
+	preflight := []string{"X-Forwarded-Method: OPTIONS", "X-Forwarded-Uri: /", "Origin: null", "Access-Control-Request-Method: GET"}
+	for name, test := range map[string]struct {
+		identity IdentityConfig
+		lines    []string
+		want     string
+	}{
+		"X-Forwarded-Uri":    {balanced, forwarded, "POST /login"},
+		"X-Original-URI":     {balanced, original, "POST /login"},
+		"a forged preflight": {balanced, preflight, "POST /login"},
+		"with defaults":      {balanced.WithDefaults(), forwarded, "POST /login"},
+		"a named pair":       {named, forwarded, "GET /healthz"},
+		"another pair":       {named, original, "POST /login"},
+	} {
+		for _, complete := range []func(*http.Request, *limit.Request) error{nil, userOfQuery} {
+			c := limited(t, 5)
+			h := Middleware(Config{Checker: c, Identity: identity(t, test.identity), Request: complete})(responds(204))
+			do(h, from("10.0.0.1:1", "POST", "/login", test.lines...))
+			if len(c.asked) != 1 || c.asked[0].Route != test.want {
+				t.Errorf("%s: asked %+v, want the route %q", name, c.asked, test.want)
+			}
+		}
+	}
+}
+
+func TestAuthorizeKeepsItsRouteHeadersWhenItSharesAnIdentity(t *testing.T) {
+	c := limited(t, 5)
+	cfg := config(c)
+	cfg.Identity = identity(t, IdentityConfig{}.WithDefaults())
+	NewLimiter(cfg)
+	do(New(cfg), from("10.0.0.1:1", "GET", authorizePath, "X-Original-Method: POST", "X-Original-URI: /login"))
+	if len(c.asked) != 1 || c.asked[0].Route != "POST /login" {
+		t.Errorf("asked %+v, want the route POST /login", c.asked)
+	}
+}

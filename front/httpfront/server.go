@@ -106,8 +106,8 @@ type Config struct {
 	// for concurrent use.
 	Unchecked func(err error, allowed bool)
 	// Edge declares that clients connect directly to this program. Unless a request comes from a
-	// trusted proxy, its remote address is then always the client's, and no header can set its route
-	// or tier.
+	// trusted proxy, its remote address is then always the client's. No header can set its route or
+	// tier, even if Identity names one.
 	//
 	// If Edge is false and there are no trusted proxies, a request with a header such as Via may come
 	// from a proxy, so the per-IP backstop does not apply to it.
