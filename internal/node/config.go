@@ -61,6 +61,10 @@ type Config struct {
 	LogQuotas        int
 	Tracer           trace.Tracer
 
+	// NoPorts makes the node run alone. It opens no peer port and no gossip port, and serves at once, even if
+	// its data directory lists other members. Peer, Gossip, Advertise, Join, Expect and Forwarder are ignored.
+	NoPorts bool
+
 	// Boot tells the runs of a node apart. Default: the time of the start.
 	Boot membership.BootID
 	// Listen opens the ports for nodes and for regions. Default: net.Listen.
@@ -85,6 +89,9 @@ const (
 )
 
 func (c *Config) setDefaults() {
+	if c.NoPorts {
+		c.Join, c.Expect, c.Forwarder = nil, 0, false
+	}
 	setDefault(&c.Peer, "127.0.0.1:7702")
 	setDefault(&c.Gossip, "127.0.0.1:7703")
 	setDefault(&c.Cluster, "ringlimit")

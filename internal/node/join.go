@@ -65,6 +65,7 @@ type joiner struct {
 	logger     *slog.Logger
 
 	// These are fields of Config.
+	noPorts   bool
 	addresses []string
 	expect    int
 	splitWait time.Duration
@@ -98,6 +99,7 @@ func (n *Node) newJoiner() *joiner {
 		driver:     n.driver,
 		background: &n.background,
 		logger:     n.cfg.Logger,
+		noPorts:    n.cfg.NoPorts,
 		addresses:  n.cfg.Join,
 		expect:     n.cfg.Expect,
 		splitWait:  n.cfg.SplitWait,

@@ -21,6 +21,10 @@ const (
 
 // decide checks whether this node may serve now, and records what it waits for if not.
 func (j *joiner) decide(ctx context.Context) (bootstrap.Decision, []bootstrap.Node) {
+	if j.noPorts {
+		j.setProgress(progress{state: acquiring, reason: "starting"})
+		return bootstrap.Decision{Serve: true, Reason: "it runs alone, without ports"}, nil
+	}
 	j.connectToOthers(ctx)
 	search := j.gossip().Search()
 	s := j.situation(&search, j.askOthers(ctx))

@@ -59,7 +59,7 @@ type Node struct {
 	reports    *reports.Queue
 	pool       *peerrpc.Pool
 	server     *peerrpc.Server
-	peer       net.Listener
+	peer       net.Listener // nil with Config.NoPorts
 	regions    *region.Regions
 	regionPort net.Listener                  // nil: other regions connect to other nodes
 	gossip     atomic.Pointer[gossip.Gossip] // another one after a change of names
@@ -115,10 +115,15 @@ func (n *Node) me() membership.Member {
 	return n.self
 }
 
-// PeerAddr is where other nodes send their checks.
-func (n *Node) PeerAddr() string { return n.cfg.advertised(n.peer.Addr()) }
+// PeerAddr is where other nodes send their checks. It is empty if the node has no ports.
+func (n *Node) PeerAddr() string {
+	if n.peer == nil {
+		return ""
+	}
+	return n.cfg.advertised(n.peer.Addr())
+}
 
-// GossipAddr is what another node gives as Join.
+// GossipAddr is what another node gives as Join. It is empty if the node has no ports.
 func (n *Node) GossipAddr() string { return n.gossip.Load().Addr() }
 
 // Members lists the cluster as this node sees it, itself included.

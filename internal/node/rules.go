@@ -238,8 +238,12 @@ func (n *Node) newRules() *live.Rules {
 	})
 }
 
-// remembered is the members that this node knew when it ran last.
+// remembered is the members that this node knew when it ran last. A node without ports waits for none of
+// the others.
 func (n *Node) remembered() (names []membership.NodeID) {
+	if n.cfg.NoPorts {
+		return []membership.NodeID{membership.NodeID(n.cfg.Name)}
+	}
 	for _, m := range n.list.Load().Members {
 		names = append(names, m.ID)
 	}

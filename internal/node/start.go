@@ -32,10 +32,21 @@ import (
 // Start opens the node's listeners, joins the cluster, takes over the counters that the node owns
 // from now on, and returns once it serves. If it finds nobody to serve with it returns after
 // JoinTimeout, and the node goes on looking; see Ready. The error is a *StartError if something
-// cannot be opened.
+// cannot be opened. But a node that neither asks for a cluster nor remembers one runs alone if it cannot
+// have the default ports.
 func Start(ctx context.Context, cfg Config) (*Node, error) {
+	needsPorts := cfg.asksForCluster()
 	cfg.setDefaults()
+	if cfg.NoPorts {
+		cfg.warnOfFormerMembers()
+	}
 	n, err := begin(ctx, cfg)
+	if isPortError(err) && !needsPorts && len(cfg.formerMembers()) == 0 {
+		cfg.Logger.Warn("the default ports are not available, so this node runs alone and no other node can join it; to form a cluster, set its peer and gossip addresses",
+			"error", err)
+		cfg.NoPorts = true
+		return begin(ctx, cfg)
+	}
 	if later, ok := errors.AsType[*driver.LaterRunError](err); ok {
 		cfg.Boot = later.Boot + 1
 		cfg.Logger.Warn("the clock was set back since this node last ran; starting again with a higher boot ID",
@@ -146,16 +157,14 @@ func newFallbackTable(memory int64, now func() int64) *owner.Table {
 
 // open opens the ports and connects the parts. Only the gossip's own listeners run yet.
 // Each part is registered with n.life as soon as it exists, so the parts end in the reverse order.
-func (n *Node) open() (err error) {
-	if n.peer, err = n.cfg.Listen("tcp", n.cfg.Peer); err != nil {
-		return &StartError{"peer", err}
+func (n *Node) open() error {
+	if err := n.openPeerPort(); err != nil {
+		return err
 	}
-	n.peer = listen.LogErrors(n.peer, n.cfg.Logger)
-	n.life.OnStop(func(context.Context) { n.peer.Close() }) // the server has closed it, unless it never served
 	if err := n.openRegionPort(); err != nil {
 		return err
 	}
-	n.self = n.cfg.self(n.cfg.advertised(n.peer.Addr()), n.params.Placement())
+	n.self = n.cfg.self(n.PeerAddr(), n.params.Placement())
 	n.self.TLS, n.self.Secrets = n.peerTLS() != nil, n.secrets.ids()
 	n.self.Rules, n.self.List, n.self.Seed = n.RulesSummary(), n.list.Load().Count, n.birth.Load().Seed
 	n.assemble()
@@ -172,6 +181,28 @@ func (n *Node) open() (err error) {
 	_, port, _ := net.SplitHostPort(g.Addr())
 	n.cfg.Gossip = net.JoinHostPort(host, port) // the same, should it have to start again
 	return nil
+}
+
+func (n *Node) openPeerPort() error {
+	if n.cfg.NoPorts {
+		return nil
+	}
+	l, err := n.cfg.Listen("tcp", n.cfg.Peer)
+	if err != nil {
+		return &StartError{"peer", err}
+	}
+	n.peer = listen.LogErrors(l, n.cfg.Logger)
+	n.life.OnStop(func(context.Context) { n.peer.Close() }) // the server has closed it, unless it never served
+	return nil
+}
+
+func (n *Node) servePeers() {
+	if n.peer == nil {
+		return
+	}
+	if err := n.server.Serve(n.peer); err != nil {
+		n.cfg.Logger.Error("the peer listener stopped", "error", err)
+	}
 }
 
 // assemble makes the parts that need to know each other.
@@ -280,6 +311,9 @@ func (n *Node) newServer() *peerrpc.Server {
 
 func (n *Node) gossipConfig() gossip.Config {
 	used, accepted := n.secrets.gossip()
+	if n.cfg.NoPorts {
+		return gossip.Config{Self: n.me(), Transport: gossip.NoNetwork(), Key: used, Accept: accepted, Logger: n.cfg.Logger}
+	}
 	cfg := gossip.Config{
 		Self:       n.me(),
 		Bind:       n.cfg.Gossip,
@@ -336,10 +370,6 @@ func (n *Node) run() {
 			signal(n.listOutdated)
 		})
 	})
-	n.background.Go(func() {
-		if err := n.server.Serve(n.peer); err != nil {
-			n.cfg.Logger.Error("the peer listener stopped", "error", err)
-		}
-	})
+	n.background.Go(n.servePeers)
 	n.joiner.start(ctx)
 }

@@ -97,7 +97,7 @@ func Start(cfg Config) (*Gossip, error) {
 		gate: gate, outdated: d.outdated,
 	}
 	g.bindAddr, _ = netip.ParseAddr(mc.BindAddr)
-	r.setAddr(g.addr)
+	r.setAddr(g.Addr())
 	g.ctx, g.cancel = context.WithCancel(context.Background())
 	first := r.view()
 	g.mailbox.Put(first)
@@ -115,8 +115,13 @@ func (g *Gossip) Views() <-chan membership.View { return g.mailbox.Views() }
 // Self returns Config.Self.
 func (g *Gossip) Self() membership.Member { return g.cfg.Self }
 
-// Addr returns the ip:port at which others reach this node.
-func (g *Gossip) Addr() string { return g.addr.String() }
+// Addr returns the ip:port at which others reach this node. It is empty with [NoNetwork].
+func (g *Gossip) Addr() string {
+	if g.addr.Port() == 0 {
+		return ""
+	}
+	return g.addr.String()
+}
 
 // Announce announces this node's state. seq orders announcements: one with a lower sequence
 // than the last is too late, and is dropped. Announce waits up to a second until the

@@ -133,10 +133,10 @@ func (r *roster) view() membership.View {
 }
 
 // setAddr sets the address of our own gossip, once it is known.
-func (r *roster) setAddr(addr netip.AddrPort) {
+func (r *roster) setAddr(addr string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.self.Gossip = addr.String()
+	r.self.Gossip = addr
 }
 
 // announce changes our own announcement, and reports whether that changed anything.
