@@ -15,7 +15,8 @@ import (
 // A denial is not an error: it is a verdict whose Allowed field is false. The verdict describes the
 // most restrictive limit, and Verdict.Limits lists all limits. The error is a *[limit.InputError] for
 // an invalid request, [context.Canceled], or [ErrLeft]. If the deadline of ctx passes, the rule's
-// on_failure setting decides the request.
+// on_failure setting decides the request. That deadline limits only the check. To limit the wait for a
+// turn under a leaky_bucket rule, set req.MaxDelay.
 func (n *Node) Check(ctx context.Context, req Request) (v Verdict, err error) {
 	err = n.node.CheckWith(ctx, n.Rules(), &req, &v)
 	return v, err
@@ -31,7 +32,8 @@ func (n *Node) Check(ctx context.Context, req Request) (v Verdict, err error) {
 //
 //   - a *[limit.DeniedError], immediately, if waiting cannot help, for example because req
 //     would be allowed only after the deadline of ctx
-//   - [context.DeadlineExceeded], immediately, if the request's turn comes after that deadline
+//   - [context.DeadlineExceeded], immediately, if the request's turn would come after that
+//     deadline, or so shortly before it that less than a tenth of the time and less than a second is left
 //   - the error of ctx
 //   - an error of [Node.Check]
 //

@@ -2582,8 +2582,10 @@ components:
         - `in_use`: running requests hold the quota that this request needs.
         - `too_many_holds`: a node has no memory for another hold of this counter until some holds end.
         - `blocked`: the client is on the `blocked` list, or a rule with `block_for` has blocked it.
+        - `turn_too_late`: the request's turn in a queue would have come after its deadline. Only Go and gRPC callers
+          can send a deadline, so this reason appears only in the lists of denied clients.
       type: string
-      enum: [cost_exceeds_limit, missing_dimension, unavailable, in_use, too_many_holds, blocked]
+      enum: [cost_exceeds_limit, missing_dimension, unavailable, in_use, too_many_holds, blocked, turn_too_late]
 
     LimitState:
       description: >-

@@ -24,13 +24,17 @@ import (
 // verdict has no Delay left.
 //
 // If ctx ends or the client is closed during the wait, Wait returns that error and the last verdict.
-// If the request is allowed but its turn comes after the deadline of ctx, Wait immediately returns an
-// error with the allowed verdict. The turn is taken, and you can refund it with RefundCharged. Any
-// error from Check ends the wait, because a call that may have been counted is never retried.
+// Any error from Check ends the wait, because a call that may have been counted is never retried.
+//
+// If the request's turn would come too late for the deadline of ctx, Wait immediately returns
+// [context.DeadlineExceeded], and leaves the turn to another caller. A turn is too late if it leaves less than
+// a tenth of the remaining time, and less than a second. In the rare case that the turn was taken anyway, the
+// verdict is allowed; see [limit.Request].MaxDelay.
 func (c *Client) Wait(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	c.retries.earn(c.now())
 	return wait.Caller{
-		Check:   func() (limit.Verdict, error) { return c.call(ctx, &req, check) },
+		Request: req,
+		Check:   func(ctx context.Context, req limit.Request) (limit.Verdict, error) { return c.call(ctx, &req, check) },
 		Sleep:   func(d time.Duration) error { return c.sleep(ctx, d) },
 		Retries: retries{c},
 	}.Wait(ctx)

@@ -180,8 +180,8 @@ func TestWaitDoesNotRepeatWhatMayHaveBeenCounted(t *testing.T) {
 	}
 }
 
-// An admitted request waits for its turn; one whose turn comes after ctx ends is told
-// so at once, and keeps it.
+// An admitted request waits for its turn. This node ignores MaxDelay, as version 0.4.0 does, so a request
+// whose turn comes after its deadline keeps the turn, and fails at once.
 func TestWaitForATurn(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		n := newNodes(t)

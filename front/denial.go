@@ -86,6 +86,8 @@ func denial(v *limit.Verdict) *Problem {
 		p.Detail = "the limit is reserved by requests that are still running; try again when one of them has finished"
 	case limit.Blocked:
 		p.Detail = "the client is blocked"
+	case limit.TurnTooLate:
+		p.Detail = "too many requests are waiting, so this request's turn would come too late"
 	case limit.TooManyHolds:
 		p.Detail = "too many requests are still running; try again when some of them have finished"
 	}

@@ -3,6 +3,7 @@ package limit
 import (
 	"fmt"
 	"net/netip"
+	"time"
 	"unicode/utf8"
 )
 
@@ -45,6 +46,11 @@ type Request struct {
 	// Limit, if not nil, applies in place of the rules, and Tier is then ignored. The lists blocked and
 	// exempt still apply. A refund must have the same Limit as its check.
 	Limit *CallerLimit
+	// MaxDelay, if not zero, is the longest that the caller will wait for its turn under a leaky_bucket rule.
+	// If the turn would come later, the request is denied with the reason [TurnTooLate], and nothing is
+	// charged. A negative value accepts no delay. Requests that arrive at the same moment can still get a
+	// longer Delay. Wait and the middleware set MaxDelay from the deadline of their context.
+	MaxDelay time.Duration
 	// Peek asks for the result without charging anything.
 	Peek bool
 
@@ -123,6 +129,9 @@ func (e *DeniedError) Error() string {
 	}
 	if e.Verdict.Reason == InUse {
 		return by + " is in use by running requests, and the deadline leaves no time to retry"
+	}
+	if e.Verdict.Reason == TurnTooLate {
+		return by + " has no turn for the request before the deadline"
 	}
 	if e.Verdict.Reason != NoReason {
 		return fmt.Sprintf("%s denies the request, and waiting does not help: %v", by, e.Verdict.Reason)

@@ -55,6 +55,7 @@ const (
 	InUse                   // running requests hold the quota that this request needs
 	TooManyHolds            // a node has no memory for another hold of this counter
 	Blocked                 // the client is blocked, for RetryAfter if that is not zero
+	TurnTooLate             // the request's turn would come after Request.MaxDelay
 )
 
 // String returns the reason as it appears in JSON responses.
@@ -72,6 +73,8 @@ func (r Reason) String() string {
 		return "too_many_holds"
 	case Blocked:
 		return "blocked"
+	case TurnTooLate:
+		return "turn_too_late"
 	}
 	return ""
 }
@@ -82,7 +85,7 @@ func (r Reason) WaitsForHolds() bool { return r == InUse || r == TooManyHolds }
 // HasWait reports whether RetryAfter tells when to try again. It is false for a denial that lasts until
 // something else changes, such as a block without an end.
 func (v *Verdict) HasWait() bool {
-	return v.Reason == NoReason || v.Reason == Blocked && v.RetryAfter > 0
+	return v.Reason == NoReason || v.Reason == TurnTooLate || v.Reason == Blocked && v.RetryAfter > 0
 }
 
 // Source identifies which node decided a check.

@@ -105,7 +105,7 @@ func (l *Limiter) CheckExplained(ctx context.Context, req limit.Request) (limit.
 // a concurrency limit, so for a slot it waits until another goroutine settles a hold.
 func (l *Limiter) Wait(ctx context.Context, req limit.Request) error {
 	var freed <-chan struct{} // nil: the latest answer was no refusal for a slot
-	ask := func(req limit.Request) (limit.Verdict, error) {
+	ask := func(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 		freed = l.nextSettle()
 		v, err := l.Check(ctx, req)
 		if v.Reason != limit.InUse || v.Rule.Algorithm != limit.Concurrency {
@@ -113,10 +113,9 @@ func (l *Limiter) Wait(ctx context.Context, req limit.Request) error {
 		}
 		return v, err
 	}
-	peek := req
-	peek.Peek = true
 	return wait.Caller{
-		Check: func() (limit.Verdict, error) { return ask(req) },
+		Request: req,
+		Check:   ask,
 		Sleep: func(d time.Duration) error {
 			if freed == nil {
 				return l.Sleep(ctx, d)
@@ -127,7 +126,7 @@ func (l *Limiter) Wait(ctx context.Context, req limit.Request) error {
 			}
 			return ctx.Err()
 		},
-	}.Admitted(ctx, func() (limit.Verdict, error) { return ask(peek) })
+	}.Admitted(ctx)
 }
 
 // Refund refunds req.Cost, as ringlimit.Node.Refund does.

@@ -177,7 +177,7 @@ func (e *Engine) askWithBlocks(ctx context.Context, s *scratch, limits []limit.V
 		Ask: func(winners []rules.Winner, refused bool, limits []limit.Verdict) error {
 			blockCtx = context.WithoutCancel(ctx) // a client must not escape its block by hanging up
 			terms := s.terms
-			terms.Refused = refused
+			terms.Refused = terms.Refused || refused
 			return e.askCounters(ctx, s, winners, &terms, limits)
 		},
 	}.Decide(s.matches.Winners, s.terms.Mode, limits)

@@ -87,7 +87,7 @@ func (b *batch) add(i int) {
 	case len(winners) == 0:
 		b.verdict = Combine(nil, nil)
 		b.reply(i, &b.verdict, nil)
-	case needsOneCall(winners) && !mayHold(req, winners[0].Rule) && !b.engine.nameUnknown(req):
+	case needsOneCall(winners) && !mayHold(req, winners[0].Rule) && !mayBeLate(req, winners[0].Rule) && !b.engine.nameUnknown(req):
 		b.addCall(i, &winners[0])
 	default:
 		b.separate = append(b.separate, i)
@@ -98,6 +98,11 @@ func (b *batch) add(i int) {
 // most rules hold nothing.
 func mayHold(req *limit.Request, rule *limit.Rule) bool {
 	return req.Holds != nil && (rule.Holds() || req.Resume)
+}
+
+// mayBeLate reports whether a check has to look at the rule's queue before it takes a turn.
+func mayBeLate(req *limit.Request, rule *limit.Rule) bool {
+	return req.MaxDelay != 0 && delaysRequests(rule)
 }
 
 func (b *batch) addCall(i int, w *rules.Winner) {

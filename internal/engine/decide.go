@@ -20,6 +20,7 @@ type scratch struct {
 	calls   []owner.Call     // for a request with several limits
 	limits  []limit.Verdict  // spare capacity for the verdicts of several limits
 	verdict [1]limit.Verdict // the result
+	late    []lateTurn       // see askInTime
 	hop     hop
 	stripe  int // for Metrics.Decided; a pool tends to keep a value on one CPU
 
@@ -43,6 +44,11 @@ func (e *Engine) release(s *scratch) {
 		clear(s.calls)
 		s.calls = s.calls[:0]
 	}
+	if len(s.late) > 0 {
+		clear(s.late)
+		s.late = s.late[:0]
+		s.terms.Refused = false
+	}
 	s.terms.Reservation = nil
 	s.hold = nil
 	s.matches.Forget()
@@ -63,7 +69,13 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 	if e.nameUnknown(req) {
 		ctx = localonly.Context(ctx)
 	}
-	if err := e.ask(ctx, s); err != nil {
+	var err error
+	if req.MaxDelay == 0 || req.Resume || s.terms.Mode == limit.Refund {
+		err = e.ask(ctx, s)
+	} else {
+		err = e.askInTime(ctx, s, max(req.MaxDelay, 0))
+	}
+	if err != nil {
 		return err
 	}
 	e.cfg.Metrics.Decided(&s.verdict[0], s.stripe)
@@ -91,7 +103,7 @@ func (e *Engine) match(set *rules.Set, req *limit.Request, m *rules.Matches) err
 // forwarded check adds about 1% to its cost.
 func (e *Engine) ask(ctx context.Context, s *scratch) error {
 	s.hop.begin(e.cfg.Tracer)
-	if !needsOneCall(s.matches.Winners) {
+	if !needsOneCall(s.matches.Winners) || s.terms.Refused {
 		err := e.askAll(ctx, s)
 		s.hop.end(ctx, spanName(s.terms.Mode))
 		return err
@@ -130,6 +142,7 @@ func (e *Engine) askAll(ctx context.Context, s *scratch) error {
 	if err != nil {
 		return err
 	}
+	denyLateTurns(limits, s.late)
 	for i := range limits {
 		showWholeLimit(&limits[i])
 	}
@@ -142,7 +155,7 @@ func (e *Engine) askAll(ctx context.Context, s *scratch) error {
 			e.record(w.Counter, s.terms.Mode, tightestName(winners, limits, i))
 		}
 	}
-	if s.terms.Mode == limit.Take && s.hold == nil && hasSeveralNames(winners) {
+	if s.terms.Mode == limit.Take && s.hold == nil && !s.terms.Refused && hasSeveralNames(winners) {
 		e.levelBuckets(ctx, winners, limits)
 	}
 	s.verdict[0] = Combine(limits, winners)

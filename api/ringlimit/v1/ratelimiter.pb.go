@@ -85,7 +85,7 @@ func (Source) EnumDescriptor() ([]byte, []int) {
 	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{0}
 }
 
-// Reason explains a denial for which no wait is known to help.
+// Reason explains a denial whose cause is not an exhausted quota.
 type Reason int32
 
 const (
@@ -103,6 +103,9 @@ const (
 	Reason_REASON_TOO_MANY_HOLDS Reason = 5
 	// The client is blocked. If the block has an end, retry_after is the time until then.
 	Reason_REASON_BLOCKED Reason = 6
+	// The request's turn would come after max_delay_ns. retry_after is the time until the
+	// queue is short enough.
+	Reason_REASON_TURN_TOO_LATE Reason = 7
 )
 
 // Enum value maps for Reason.
@@ -115,6 +118,7 @@ var (
 		4: "REASON_IN_USE",
 		5: "REASON_TOO_MANY_HOLDS",
 		6: "REASON_BLOCKED",
+		7: "REASON_TURN_TOO_LATE",
 	}
 	Reason_value = map[string]int32{
 		"REASON_UNSPECIFIED":        0,
@@ -124,6 +128,7 @@ var (
 		"REASON_IN_USE":             4,
 		"REASON_TOO_MANY_HOLDS":     5,
 		"REASON_BLOCKED":            6,
+		"REASON_TURN_TOO_LATE":      7,
 	}
 )
 
@@ -411,7 +416,12 @@ type CheckRequest struct {
 	// A limit that applies in place of the rules.
 	Limit *CallerLimit `protobuf:"bytes,14,opt,name=limit,proto3" json:"limit,omitempty"`
 	// For GetUsage: do not read the key as an IP address. A check never does.
-	Literal       bool `protobuf:"varint,15,opt,name=literal,proto3" json:"literal,omitempty"`
+	Literal bool `protobuf:"varint,15,opt,name=literal,proto3" json:"literal,omitempty"`
+	// The longest that the caller will wait for its turn under a leaky_bucket rule, in
+	// nanoseconds. If the turn would come later, the request is denied with
+	// REASON_TURN_TOO_LATE. Zero accepts any delay, and a negative value accepts none. Nodes of
+	// version 0.4.0 and earlier ignore this field.
+	MaxDelayNs    int64 `protobuf:"varint,19,opt,name=max_delay_ns,json=maxDelayNs,proto3" json:"max_delay_ns,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -535,6 +545,13 @@ func (x *CheckRequest) GetLiteral() bool {
 		return x.Literal
 	}
 	return false
+}
+
+func (x *CheckRequest) GetMaxDelayNs() int64 {
+	if x != nil {
+		return x.MaxDelayNs
+	}
+	return 0
 }
 
 // CallerLimit is a limit that a request brings along. Its fields mean the same as those of
@@ -837,6 +854,7 @@ type ReserveRequest struct {
 	// amount is charged. The default is 60 seconds, and the maximum is one day.
 	Ttl           *durationpb.Duration `protobuf:"bytes,13,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	Limit         *CallerLimit         `protobuf:"bytes,14,opt,name=limit,proto3" json:"limit,omitempty"`
+	MaxDelayNs    int64                `protobuf:"varint,19,opt,name=max_delay_ns,json=maxDelayNs,proto3" json:"max_delay_ns,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -967,6 +985,13 @@ func (x *ReserveRequest) GetLimit() *CallerLimit {
 		return x.Limit
 	}
 	return nil
+}
+
+func (x *ReserveRequest) GetMaxDelayNs() int64 {
+	if x != nil {
+		return x.MaxDelayNs
+	}
+	return 0
 }
 
 type SettleRequest struct {
@@ -2637,7 +2662,7 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\fregion_share\x18\t \x01(\x03H\x00R\vregionShare\x88\x01\x01\x12\x12\n" +
 	"\x04tier\x18\n" +
 	" \x01(\tR\x04tierB\x0f\n" +
-	"\r_region_share\"\xcb\x03\n" +
+	"\r_region_share\"\xed\x03\n" +
 	"\fCheckRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x17\n" +
@@ -2653,7 +2678,9 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\aclaimed\x18\t \x01(\bR\aclaimed\x12\x16\n" +
 	"\x06secret\x18\v \x01(\bR\x06secret\x12/\n" +
 	"\x05limit\x18\x0e \x01(\v2\x19.ringlimit.v1.CallerLimitR\x05limit\x12\x18\n" +
-	"\aliteral\x18\x0f \x01(\bR\aliteral\x1a=\n" +
+	"\aliteral\x18\x0f \x01(\bR\aliteral\x12 \n" +
+	"\fmax_delay_ns\x18\x13 \x01(\x03R\n" +
+	"maxDelayNs\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
@@ -2694,7 +2721,7 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_cost\"\x90\x04\n" +
+	"\x05_cost\"\xb2\x04\n" +
 	"\x0eReserveRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x17\n" +
@@ -2711,7 +2738,9 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x06secret\x18\v \x01(\bR\x06secret\x12\x1f\n" +
 	"\bestimate\x18\f \x01(\x03H\x01R\bestimate\x88\x01\x01\x12+\n" +
 	"\x03ttl\x18\r \x01(\v2\x19.google.protobuf.DurationR\x03ttl\x12/\n" +
-	"\x05limit\x18\x0e \x01(\v2\x19.ringlimit.v1.CallerLimitR\x05limit\x1a=\n" +
+	"\x05limit\x18\x0e \x01(\v2\x19.ringlimit.v1.CallerLimitR\x05limit\x12 \n" +
+	"\fmax_delay_ns\x18\x13 \x01(\x03R\n" +
+	"maxDelayNs\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
@@ -2850,7 +2879,7 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x12SOURCE_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fSOURCE_OWNER\x10\x01\x12\x15\n" +
 	"\x11SOURCE_DENY_CACHE\x10\x02\x12\x13\n" +
-	"\x0fSOURCE_FALLBACK\x10\x03*\xb7\x01\n" +
+	"\x0fSOURCE_FALLBACK\x10\x03*\xd1\x01\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x1d\n" +
 	"\x19REASON_COST_EXCEEDS_LIMIT\x10\x01\x12\x1c\n" +
@@ -2858,7 +2887,8 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x12REASON_UNAVAILABLE\x10\x03\x12\x11\n" +
 	"\rREASON_IN_USE\x10\x04\x12\x19\n" +
 	"\x15REASON_TOO_MANY_HOLDS\x10\x05\x12\x12\n" +
-	"\x0eREASON_BLOCKED\x10\x062\xb0\x02\n" +
+	"\x0eREASON_BLOCKED\x10\x06\x12\x18\n" +
+	"\x14REASON_TURN_TOO_LATE\x10\a2\xb0\x02\n" +
 	"\vRateLimiter\x12:\n" +
 	"\x05Check\x12\x1a.ringlimit.v1.CheckRequest\x1a\x15.ringlimit.v1.Verdict\x12O\n" +
 	"\n" +

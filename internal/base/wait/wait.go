@@ -11,7 +11,8 @@ import (
 
 // Caller is the way in which one request is checked and waited for.
 type Caller struct {
-	Check   func() (limit.Verdict, error)
+	Request limit.Request
+	Check   func(context.Context, limit.Request) (limit.Verdict, error)
 	Sleep   func(time.Duration) error // says what has ended it too soon
 	Retries Budget                    // nil: there may be any number
 }
@@ -28,12 +29,13 @@ func (unbounded) Spend() bool { return true }
 func (unbounded) GiveBack()   {}
 
 // Wait checks until the request is admitted and its turn has come. It returns a denial, without an
-// error, as soon as waiting is of no use. With an error the verdict is the last one.
+// error, as soon as waiting is of no use. With an error the verdict is the last one. If the turn
+// would come too late, the error is context.DeadlineExceeded.
 func (c Caller) Wait(ctx context.Context) (limit.Verdict, error) {
 	if c.Retries == nil {
 		c.Retries = unbounded{}
 	}
-	v, err := c.Check()
+	v, err := c.checkInTime(ctx)
 	for denials := 0; err == nil && !v.Allowed; denials++ {
 		pause, helps := untilRetry(ctx, &v, denials)
 		if !helps || !c.Retries.Spend() {
@@ -43,7 +45,7 @@ func (c Caller) Wait(ctx context.Context) (limit.Verdict, error) {
 			c.Retries.GiveBack()
 			return v, err
 		}
-		if v, err = c.Check(); v.Allowed {
+		if v, err = c.checkInTime(ctx); v.Allowed {
 			c.Retries.GiveBack()
 		}
 	}
@@ -53,23 +55,23 @@ func (c Caller) Wait(ctx context.Context) (limit.Verdict, error) {
 	return v, err
 }
 
+// checkInTime checks the request without taking a turn that comes too late. Waiting would not bring that turn
+// any closer.
+func (c Caller) checkInTime(ctx context.Context) (limit.Verdict, error) {
+	LimitDelay(ctx, &c.Request)
+	v, err := c.Check(ctx, c.Request)
+	if err == nil && v.Reason == limit.TurnTooLate {
+		return v, context.DeadlineExceeded
+	}
+	return v, err
+}
+
 // Admitted is Wait for a caller that only wants to know whether it may go on. A denial is a
 // *limit.DeniedError.
-//
-// A turn in a queue cannot be given back: the next caller would get one that somebody has. So a caller with a
-// deadline looks by peek how long the queue is, and takes no turn that comes too late.
-func (c Caller) Admitted(ctx context.Context, peek func() (limit.Verdict, error)) error {
+func (c Caller) Admitted(ctx context.Context) error {
 	check := c.Check
-	c.Check = func() (limit.Verdict, error) {
-		if untilEnd(ctx) < forever {
-			switch v, err := peek(); {
-			case err != nil || !v.Allowed:
-				return v, err
-			case v.Delay > untilEnd(ctx):
-				return v, context.DeadlineExceeded
-			}
-		}
-		v, err := check()
+	c.Check = func(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+		v, err := check(ctx, req)
 		if err == nil && untilEnd(ctx) <= 0 { // on_failure has answered, for want of time
 			err = context.DeadlineExceeded
 		}

@@ -1,6 +1,7 @@
 package wait
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
@@ -11,7 +12,7 @@ import (
 func TestWhatIsInUseIsAskedForAgain(t *testing.T) {
 	var pauses []time.Duration
 	v, err := Caller{
-		Check: func() (limit.Verdict, error) {
+		Check: func(context.Context, limit.Request) (limit.Verdict, error) {
 			if len(pauses) == 6 {
 				return limit.Verdict{Allowed: true}, nil
 			}

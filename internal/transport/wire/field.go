@@ -40,6 +40,7 @@ const (
 	n16   = 16 << 3
 	n17   = 17 << 3
 	n18   = 18 << 3
+	n19   = 19 << 3
 )
 
 // field is one field as it came: a number or bytes, as its tag says.

@@ -48,13 +48,14 @@ func TestRequestsAsGenerated(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		req := requests.Draw(t, "request")
 		req.FullIP = req.IP
+		req.MaxDelay = time.Duration(rapid.Int64().Draw(t, "max delay"))
 		var got ringlimitv1.CheckRequest
 		if err := proto.Unmarshal(AppendCheck(nil, &req), &got); err != nil {
 			t.Fatal(err)
 		}
 		want := &ringlimitv1.CheckRequest{
 			Key: req.Key, Route: req.Route, Tier: req.Tier, Ip: address(&req), Attributes: req.Attributes, Peek: req.Peek,
-			Claimed: req.Claimed, Secret: req.Secret, FullIp: address(&req),
+			Claimed: req.Claimed, Secret: req.Secret, FullIp: address(&req), MaxDelayNs: int64(req.MaxDelay),
 		}
 		if req.Cost != 0 {
 			want.Cost = proto.Int64(req.Cost)
@@ -86,7 +87,7 @@ type tester interface {
 
 func sameCheck(t tester, got *Check, want *limit.Request) {
 	t.Helper()
-	if got.Key != want.Key || got.Route != want.Route || got.Tier != want.Tier || got.Cost != want.Cost ||
+	if got.Key != want.Key || got.Route != want.Route || got.Tier != want.Tier || got.Cost != want.Cost || got.MaxDelay != want.MaxDelay ||
 		got.Peek != want.Peek || got.Claimed != want.Claimed || got.Secret != want.Secret || got.IP != address(want) || !maps.Equal(got.Attributes, want.Attributes) {
 		t.Fatalf("read %+v, want %+v", got, want)
 	}

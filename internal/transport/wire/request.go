@@ -2,6 +2,7 @@ package wire
 
 import (
 	"fmt"
+	"time"
 	"unicode/utf8"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -22,6 +23,7 @@ type Check struct {
 // written out; an absent one and 1 are the same.
 func AppendCheck(b []byte, req *limit.Request) []byte {
 	b = AppendRefund(b, req)
+	b = appendNumber(b, n19, uint64(req.MaxDelay))
 	return appendBool(b, seven, req.Peek)
 }
 
@@ -82,6 +84,7 @@ func ReadCheck(s string, c *Check) error {
 func ReadRefund(s string, c *Check) error {
 	err := ReadCheck(s, c)
 	c.Peek, c.Explain = false, false
+	c.MaxDelay = 0
 	if err == nil {
 		err = c.readOnly(s)
 	}
@@ -157,6 +160,8 @@ func (c *Check) field(f *field) (err error) {
 		c.Claimed = f.number != 0
 	case n11 | kindVarint:
 		c.Secret = f.number != 0
+	case n19 | kindVarint:
+		c.MaxDelay = time.Duration(f.number)
 	case n14 | kindBytes:
 		err = c.addLimit(f.bytes)
 	}

@@ -56,7 +56,7 @@ func AppendRefundCall(b []byte, req *limit.Request, only []*limit.Rule) []byte {
 
 // MaxCallSize bounds what AppendCall appends of a call that is for all limits.
 func MaxCallSize(req *limit.Request) int {
-	n := 160 + len(req.Key) + len(req.Route) + len(req.Tier) + maxLimitSize(req.Limit)
+	n := 172 + len(req.Key) + len(req.Route) + len(req.Tier) + maxLimitSize(req.Limit)
 	for name, value := range req.Attributes {
 		n += 20 + len(name) + len(value)
 	}
