@@ -7,13 +7,14 @@
 // /package.Service/Method", and its metadata are the headers. Rules and identity settings therefore
 // mean the same here as in a gateway. A stream counts as one call, however many messages it has.
 //
-// An allowed call gets the rate limit headers as header metadata, such as ratelimit-remaining. A
-// denied call ends with RESOURCE_EXHAUSTED and a google.rpc.RetryInfo, and gets the headers in its
-// trailer.
+// An allowed call gets the rate limit headers as header metadata, such as ratelimit-remaining. They
+// are in the trailer instead if the call ends without a message or other header metadata, so that
+// clients can still retry it, or if the handler sends the header early with [grpc.SendHeader]. A denied
+// call ends with RESOURCE_EXHAUSTED and a google.rpc.RetryInfo, and gets the headers in its trailer.
 //
 // If a handler sets metadata with the same names on its stream, that metadata is dropped. gRPC cannot
 // replace metadata, so with chained interceptors the headers of the first interceptor win, and values
-// from [grpc.SetHeader] are appended after the interceptor's values.
+// from [grpc.SetHeader] are sent in addition to the interceptor's values.
 //
 // A call holds its concurrency limits, and its limits with an estimate, until its handler returns or
 // panics. Its cost is then the value passed to [Spent]. Without such a value, the cost is the number
@@ -62,7 +63,7 @@ type Config struct {
 func Unary(cfg Config) grpc.UnaryServerInterceptor {
 	l, costs := cfg.limiter(), cfg.costs()
 	return func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
-		hold, _, err := admit(ctx, l, info.FullMethod)
+		hold, header, err := admit(ctx, l, info.FullMethod)
 		if err != nil {
 			return nil, err
 		}
@@ -71,7 +72,16 @@ func Unary(cfg Config) grpc.UnaryServerInterceptor {
 			ctx, settle = costs.holding(ctx, hold)
 			defer settle()
 		}
-		return handler(ctx, req)
+		ctx, headers := holdBack(ctx, header)
+		if headers == nil {
+			return handler(ctx, req)
+		}
+		defer headers.endCall()
+		response, err := handler(ctx, req)
+		if err == nil {
+			headers.beginResponse()
+		}
+		return response, err
 	}
 }
 
@@ -80,7 +90,7 @@ func Unary(cfg Config) grpc.UnaryServerInterceptor {
 func Stream(cfg Config) grpc.StreamServerInterceptor {
 	l, costs := cfg.limiter(), cfg.costs()
 	return func(server any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
-		hold, limited, err := admit(stream.Context(), l, info.FullMethod)
+		hold, header, err := admit(stream.Context(), l, info.FullMethod)
 		if err != nil {
 			return err
 		}
@@ -89,8 +99,9 @@ func Stream(cfg Config) grpc.StreamServerInterceptor {
 			defer settle()
 			stream = streamWith{stream, ctx}
 		}
-		if limited {
-			stream = limitedStream{stream}
+		if ctx, headers := holdBack(stream.Context(), header); headers != nil {
+			defer headers.endCall()
+			stream = limitedStream{streamWith{stream, ctx}, headers}
 		}
 		return handler(server, stream)
 	}
@@ -104,25 +115,24 @@ func (c Config) limiter() *httpfront.Limiter {
 	return httpfront.NewLimiter(cfg)
 }
 
-// admit returns no error if the call may continue. Metadata cannot be set for a call that has ended, or that a
-// test makes without a server; neither is a reason to refuse it. limited reports whether a limit has set headers.
-func admit(ctx context.Context, l *httpfront.Limiter, method string) (hold *limit.Hold, limited bool, err error) {
+// admit returns no error if the call may continue. It then returns what the call holds, and its rate limit
+// headers.
+func admit(ctx context.Context, l *httpfront.Limiter, method string) (*limit.Hold, http.Header, error) {
 	headers := http.Header{}
-	hold, err = l.Reserve(headers, requestOf(withoutDeadline{ctx}, method))
+	hold, err := l.Reserve(headers, requestOf(withoutDeadline{ctx}, method))
 	if ctx.Err() != nil { // whatever has answered then
 		hold.Settle(0)
-		return nil, false, status.FromContextError(ctx.Err()).Err()
+		return nil, nil, status.FromContextError(ctx.Err()).Err()
 	}
 	if err == nil {
-		setHeaderOnce(ctx, metadataOf(headers))
-		return hold, len(headers) > 0, nil
+		return hold, headers, nil
 	}
 	p, ok := errors.AsType[*front.Problem](err)
 	if !ok {
-		return nil, false, err
+		return nil, nil, err
 	}
 	_ = grpc.SetTrailer(ctx, metadataOf(headers))
-	return nil, false, status.ErrorProto(grpcstatus.Of(p, headers))
+	return nil, nil, status.ErrorProto(grpcstatus.Of(p, headers))
 }
 
 // withoutDeadline ends with the call, but does not say when. The limited client chooses the deadline: with a

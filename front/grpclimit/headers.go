@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"strings"
+	"sync"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
@@ -20,29 +21,91 @@ func metadataOf(h http.Header) metadata.MD {
 	return md
 }
 
-// setHeaderOnce sets the headers of the limits, unless an earlier interceptor has. gRPC would send both.
-func setHeaderOnce(ctx context.Context, md metadata.MD) {
-	stream, ok := grpc.ServerTransportStreamFromContext(ctx).(outgoing)
-	if ok {
-		earlier, _ := stream.Header()
-		if len(earlier["ratelimit-policy"]) > 0 {
-			return
-		}
-		maps.DeleteFunc(md, func(key string, _ []string) bool { return len(earlier[key]) > 0 })
-	}
-	_ = grpc.SetHeader(ctx, md)
+// limitHeaders holds the rate limit headers of an allowed call until its response begins.
+//
+// They cannot be set earlier. A client does not retry a call once it has received header metadata, and gRPC
+// sends any such metadata that is set, even if the call fails before its first message. Nor can the interceptor
+// wrap the stream behind [grpc.SendHeader], because [grpc.SetSendCompressor] accepts only the server's own.
+type limitHeaders struct {
+	ctx  context.Context
+	md   metadata.MD
+	once sync.Once
 }
 
-// limitedStream drops header metadata that would repeat the headers of the limits, such as a backend's that a proxy
-// passes on.
-type limitedStream struct{ grpc.ServerStream }
+type limitHeadersKey struct{}
+
+// holdBack returns the context for the handler, and the headers to set later. The headers are nil if there
+// are none, or if an earlier interceptor has its own. gRPC would send both.
+func holdBack(ctx context.Context, h http.Header) (context.Context, *limitHeaders) {
+	if len(h) == 0 || ctx.Value(limitHeadersKey{}) != nil {
+		return ctx, nil
+	}
+	headers := &limitHeaders{ctx: ctx, md: metadataOf(h)}
+	return context.WithValue(ctx, limitHeadersKey{}, headers), headers
+}
+
+// beginResponse sets the headers for a call that is about to send header metadata.
+func (h *limitHeaders) beginResponse() { h.once.Do(h.setHeader) }
+
+// endCall sets the headers if the response has not begun. It adds no header metadata to a call that has none.
+func (h *limitHeaders) endCall() {
+	h.once.Do(func() {
+		if hasHeader(h.ctx) {
+			h.setHeader()
+		} else {
+			h.setTrailer()
+		}
+	})
+}
+
+// setHeader uses the trailer if the handler has already sent the header with [grpc.SendHeader].
+func (h *limitHeaders) setHeader() {
+	if err := grpc.SetHeader(h.ctx, h.md); err != nil {
+		h.setTrailer()
+	}
+}
+
+// setTrailer leaves the trailer alone if it describes another limit, such as one that has denied the call.
+func (h *limitHeaders) setTrailer() {
+	stream, ok := grpc.ServerTransportStreamFromContext(h.ctx).(outgoing)
+	if ok && len(stream.Trailer()["ratelimit-policy"]) > 0 {
+		return
+	}
+	_ = grpc.SetTrailer(h.ctx, h.md) // fails only if the call has ended
+}
+
+func hasHeader(ctx context.Context) bool {
+	stream, ok := grpc.ServerTransportStreamFromContext(ctx).(outgoing)
+	if !ok {
+		return false
+	}
+	header, _ := stream.Header()
+	return len(header) > 0
+}
+
+// limitedStream adds the rate limit headers when the response begins. It drops header metadata that would
+// repeat them, such as a backend's that a proxy passes on.
+type limitedStream struct {
+	grpc.ServerStream
+	headers *limitHeaders
+}
 
 func (s limitedStream) SetHeader(md metadata.MD) error {
-	return s.ServerStream.SetHeader(withoutLimitHeaders(md))
+	err := s.ServerStream.SetHeader(withoutLimitHeaders(md))
+	if err == nil && len(md) > 0 {
+		s.headers.beginResponse()
+	}
+	return err
 }
 
 func (s limitedStream) SendHeader(md metadata.MD) error {
+	s.headers.beginResponse()
 	return s.ServerStream.SendHeader(withoutLimitHeaders(md))
+}
+
+func (s limitedStream) SendMsg(m any) error {
+	s.headers.beginResponse()
+	return s.ServerStream.SendMsg(m)
 }
 
 func withoutLimitHeaders(md metadata.MD) metadata.MD {

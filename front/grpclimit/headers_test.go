@@ -21,7 +21,7 @@ type proxy struct {
 }
 
 func (proxy) Check(ctx context.Context, _ *healthpb.HealthCheckRequest) (*healthpb.HealthCheckResponse, error) {
-	return new(healthpb.HealthCheckResponse), grpc.SendHeader(ctx, metadata.Pairs("backend", "yes"))
+	return new(healthpb.HealthCheckResponse), grpc.SetHeader(ctx, metadata.Pairs("backend", "yes"))
 }
 
 func (proxy) Watch(_ *healthpb.HealthCheckRequest, stream healthpb.Health_WatchServer) error {
