@@ -202,7 +202,7 @@ func holdIfAllowed(holds *limit.Holds, v *limit.Verdict, err error) *limit.Hold 
 
 // waitTurn waits until it is the request's turn, and makes v the verdict of that moment.
 func (g *gate) waitTurn(w http.ResponseWriter, r *http.Request, v *limit.Verdict) error {
-	if err := extendWriteDeadline(w, r, v.Delay); err != nil {
+	if err := extendDeadlines(w, r, v.Delay); err != nil {
 		return err
 	}
 	if err := g.clock().Sleep(r.Context(), v.Delay); err != nil {
@@ -210,18 +210,4 @@ func (g *gate) waitTurn(w http.ResponseWriter, r *http.Request, v *limit.Verdict
 	}
 	wait.Advance(v, v.Delay)
 	return nil
-}
-
-// extendWriteDeadline moves the write deadline of the server, so that our wait does not use it
-// up. Otherwise the client could get an empty response.
-func extendWriteDeadline(w http.ResponseWriter, r *http.Request, d time.Duration) error {
-	server, ok := r.Context().Value(http.ServerContextKey).(*http.Server)
-	if !ok || server.WriteTimeout <= 0 {
-		return nil // the server has no deadline
-	}
-	err := http.NewResponseController(w).SetWriteDeadline(time.Now().Add(d + server.WriteTimeout))
-	if errors.Is(err, http.ErrNotSupported) {
-		return nil
-	}
-	return err
 }

@@ -1,12 +1,9 @@
 package httpfront
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"io"
 	"net/http"
-	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/limit"
@@ -98,6 +95,7 @@ func (l *Limiter) TryServe(w http.ResponseWriter, r *http.Request, next http.Han
 
 func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handler, a *admission) *front.Problem {
 	a.settles = true
+	ctx := r.Context()
 	var refund bool
 	switch err := l.gate.admit(w, r, l.via, r.URL.EscapedPath(), a); {
 	case err != nil && isGRPC(r.Header):
@@ -111,42 +109,45 @@ func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handle
 		refund = l.run(w, r, next)
 	}
 	if refund {
-		l.refund(context.WithoutCancel(r.Context()), a)
+		l.refund(context.WithoutCancel(ctx), a)
 	}
 	return nil
 }
 
-// run calls the handler, and reports whether RefundIf wants a refund. There is none for a client that has made the
-// request fail: by hanging up, or by a body that cannot be read. A reverse proxy answers both with 502, after its
-// backend has begun the work.
+// run calls the handler of a request that holds nothing, and reports whether to refund the request.
 func (l *Limiter) run(w http.ResponseWriter, r *http.Request, next http.Handler) (refund bool) {
+	if l.gate.RefundIf != nil && hasBody(r) {
+		return l.runOnCopy(w, newRequestCopy(r), next)
+	}
+	return l.handle(newResponseWriter(w), r, next)
+}
+
+// runOnCopy is like run, but gives the handler a copy of the request.
+func (l *Limiter) runOnCopy(w http.ResponseWriter, copied *requestCopy, next http.Handler) (refund bool) {
+	if l.gate.RefundIf != nil || copied.mayGainTrailer() {
+		copied.watchBody()
+	}
 	response := newResponseWriter(w)
-	defer response.restoreHeaders() // for a response that is written after the handler has returned or panicked
-	if l.gate.RefundIf == nil {
-		next.ServeHTTP(response.withOptionalInterfaces(), r)
+	response.copied = copied
+	return l.handle(response, copied.handOut(), next)
+}
+
+// handle calls the handler, and reports whether RefundIf wants a refund. There is none for a client that has
+// made the request fail, by hanging up or by sending a body that cannot be read. A reverse proxy answers both
+// with 502, after its backend has begun the work.
+func (l *Limiter) handle(response *responseWriter, r *http.Request, next http.Handler) (refund bool) {
+	ctx := r.Context()
+	response.request = r
+	defer response.prepare() // for a response that is written after the handler has returned or panicked
+	next.ServeHTTP(response.withOptionalInterfaces(), r)
+	if l.gate.RefundIf == nil || ctx.Err() != nil {
 		return false
 	}
-	body := &watchedBody{ReadCloser: r.Body}
-	if r.Body != nil && r.Body != http.NoBody {
-		watched := *r
-		r, watched.Body = &watched, body
+	if response.copied != nil && response.copied.watched.broken.Load() {
+		return false
 	}
-	next.ServeHTTP(response.withOptionalInterfaces(), r)
-	status := cmp.Or(response.status, http.StatusOK)
-	return r.Context().Err() == nil && !body.broken.Load() && l.gate.RefundIf(status)
-}
-
-type watchedBody struct {
-	io.ReadCloser
-	broken atomic.Bool
-}
-
-func (b *watchedBody) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p)
-	if err != nil && err != io.EOF && err != http.ErrBodyReadAfterClose {
-		b.broken.Store(true)
-	}
-	return n, err
+	status, known := response.outcome()
+	return known && l.gate.RefundIf(status)
 }
 
 func (l *Limiter) refuse(w http.ResponseWriter, r *http.Request, p *front.Problem, v limit.Verdict) {

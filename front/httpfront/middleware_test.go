@@ -233,3 +233,41 @@ func TestAuthorizeKeepsItsRouteHeadersWhenItSharesAnIdentity(t *testing.T) {
 		t.Errorf("asked %+v, want the route POST /login", c.asked)
 	}
 }
+
+func TestAnUnseenOutcomeIsNotASuccess(t *testing.T) {
+	rpc := func(contentType, field, value string) func(http.ResponseWriter) {
+		return func(w http.ResponseWriter) {
+			w.Header().Set("Content-Type", contentType)
+			io.WriteString(w, "a message")
+			w.Header().Set(field, value)
+		}
+	}
+	hijack := func(w http.ResponseWriter) { http.NewResponseController(w).Hijack() }
+	for name, test := range map[string]struct {
+		respond  func(http.ResponseWriter)
+		refunded bool
+	}{
+		"a status":                 {responseStarts["WriteHeader"], true},
+		"a body":                   {responseStarts["Write"], true},
+		"a flush":                  {responseStarts["Flush"], true},
+		"nothing":                  {responseStarts["nothing"], false},
+		"only early hints":         {headerChanges["early hints"], false},
+		"a panic":                  {responseStarts["panic"], false},
+		"a panic after the status": {func(w http.ResponseWriter) { w.WriteHeader(200); panic("bug") }, false},
+		"a hijack":                 {hijack, false},
+		"a status after a hijack":  {func(w http.ResponseWriter) { hijack(w); w.WriteHeader(200) }, false},
+		"a successful gRPC call":   {rpc("application/grpc", http.TrailerPrefix+"grpc-status", "0"), true},
+		"a failed gRPC call":       {rpc("application/grpc+proto", "Grpc-Status", "16"), false},
+		"a gRPC-Web call":          {rpc("application/grpc-web", "Other", "0"), false},
+		"a streaming Connect call": {rpc("application/connect+json", "Other", "0"), false},
+	} {
+		succeeded := func(status int) bool { return status < 400 }
+		handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { test.respond(w) })
+		limiter := Middleware(Config{Checker: limited(t, 1), RefundIf: succeeded})
+		recovering(limiter(handler)).ServeHTTP(&capable{nowhere{header: http.Header{}}}, from("192.0.2.1:1", "POST", "/"))
+		next := do(limiter(responds(204)), from("192.0.2.1:1", "POST", "/"))
+		if refunded := next.Code == 204; refunded != test.refunded {
+			t.Errorf("%s: refunded is %v, want %v", name, refunded, test.refunded)
+		}
+	}
+}

@@ -125,6 +125,10 @@ type Config struct {
 	// Middleware refunds the request's charge, and the request's hold costs 0 unless the handler
 	// reported a cost. See [ServerError]. There is no refund if the client has already disconnected or
 	// its body cannot be read, because a client could otherwise make every request fail on purpose.
+	//
+	// RefundIf is not called if the middleware does not see how the request ends: if the handler panics,
+	// hijacks the connection or writes nothing, or if a gRPC or streaming Connect call has status 200
+	// without the trailer Grpc-Status: 0.
 	RefundIf func(status int) bool
 	// CostHeader is the name of a response header or trailer in which the handler, or the backend
 	// behind it, reports the request's cost; see [Middleware]. If a request holds quota, a request

@@ -17,15 +17,13 @@ func Spent(r *http.Request, n int64) { spent.Tell(r.Context(), n) }
 // serveHolding is run for a request that holds something. It settles that, also after a panic.
 func (l *Limiter) serveHolding(w http.ResponseWriter, r *http.Request, next http.Handler, hold *limit.Hold) (refund bool) {
 	ctx, told := spent.With(r.Context())
-	r = r.WithContext(ctx)
 	name, response := l.gate.CostHeader, w.Header()
-	delete(response, name) // only what the handler says counts
-	if r.Header[name] != nil {
-		r.Header = r.Header.Clone()
-		delete(r.Header, name)
-	}
+	copied := newRequestCopy(r)
+	copied.setContext(ctx)
+	copied.hideHeader(name) // a handler might echo it
+	earlier := headerOrTrailer(response, name)
 	defer func() {
-		cost, usable := told.Units(headerOrTrailer(response, name))
+		cost, usable := told.Units(unlessSame(headerOrTrailer(response, name), earlier))
 		if cost == limit.AsHeld && refund {
 			cost = 0
 		}
@@ -34,7 +32,16 @@ func (l *Limiter) serveHolding(w http.ResponseWriter, r *http.Request, next http
 			l.warnOfCost()
 		}
 	}()
-	return l.run(w, r, next)
+	return l.runOnCopy(w, copied, next)
+}
+
+// unlessSame returns nil if values is the slice earlier, and values otherwise. A cost counts only if the
+// handler has set it. Setting a header replaces its slice, even with an equal value.
+func unlessSame(values, earlier []string) []string {
+	if len(values) > 0 && len(values) == len(earlier) && &values[0] == &earlier[0] {
+		return nil
+	}
+	return values
 }
 
 // headerOrTrailer returns the values of a field of a response that has ended. A trailer that was announced stands

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
@@ -19,6 +20,9 @@ type responseWriter struct {
 	defaultStatus int // for a handler that writes no status; 0: that of inner
 	status        int // 0 until a final status or a body is written
 	hijacked      bool
+
+	request *http.Request // the handler's; nil for a denial
+	copied  *requestCopy  // nil if the handler has the original request
 }
 
 func newResponseWriter(w http.ResponseWriter) *responseWriter {
@@ -26,6 +30,29 @@ func newResponseWriter(w http.ResponseWriter) *responseWriter {
 }
 
 func (w *responseWriter) restoreHeaders() { w.pinned.Restore(w.inner.Header()) }
+
+// prepare is called before the code around the middleware gets control: when the response begins, and when the
+// handler ends.
+func (w *responseWriter) prepare() {
+	w.restoreHeaders()
+	if w.copied != nil {
+		w.copied.publish()
+	}
+}
+
+// outcome returns the status of the response, if that status tells how the request has ended.
+//
+// A handler that has written nothing has not necessarily succeeded. Frameworks write the response after the
+// middleware has returned, or to another writer. After a hijack, the client gets no status from w.
+func (w *responseWriter) outcome() (status int, known bool) {
+	if w.status == 0 || w.hijacked {
+		return 0, false
+	}
+	if w.status == http.StatusOK && mayBeFailedRPC(w.inner.Header()) {
+		return 0, false
+	}
+	return w.status, true
+}
 
 // Header restores the headers after a hijack, because nothing else is called before the handler writes them to the
 // connection. That is how httputil.ReverseProxy sends a 101.
@@ -39,12 +66,26 @@ func (w *responseWriter) Header() http.Header {
 func (w *responseWriter) WriteHeader(status int) {
 	final := status >= http.StatusOK
 	if w.status == 0 && (final || status == http.StatusSwitchingProtocols) {
-		w.restoreHeaders()
+		w.prepare()
+	}
+	if w.status == 0 && status == http.StatusRequestEntityTooLarge {
+		w.reportOversizedBody()
 	}
 	if w.status == 0 && final {
 		w.status = status
 	}
 	w.inner.WriteHeader(status)
+}
+
+// reportOversizedBody tells the server to close the connection instead of reading the rest of the body, if the
+// handler has limited that body. [http.MaxBytesReader] does this through an unexported method of the server's
+// writer, which no wrapper can have.
+func (w *responseWriter) reportOversizedBody() {
+	if w.request == nil || !isMaxBytesReader(w.request.Body) {
+		return
+	}
+	oversized := http.MaxBytesReader(w.inner, io.NopCloser(strings.NewReader("x")), 0)
+	_, _ = oversized.Read(make([]byte, 1)) // it always fails, and tells inner
 }
 
 // beginBody is called before anything that makes inner send the headers. It leaves an implicit 200 to inner, which may
@@ -55,7 +96,7 @@ func (w *responseWriter) beginBody() {
 	case w.defaultStatus != 0:
 		w.WriteHeader(w.defaultStatus)
 	default:
-		w.restoreHeaders()
+		w.prepare()
 	}
 }
 
@@ -102,7 +143,7 @@ func (w *responseWriter) FlushError() error {
 }
 
 func (w *responseWriter) hijack() (net.Conn, *bufio.ReadWriter, error) {
-	w.restoreHeaders()
+	w.prepare()
 	conn, buffered, err := http.NewResponseController(w.inner).Hijack()
 	if err == nil {
 		w.hijacked = true
