@@ -141,6 +141,9 @@ type withoutDeadline struct{ context.Context }
 
 func (withoutDeadline) Deadline() (time.Time, bool) { return time.Time{}, false }
 
+// WithHiddenDeadline lets httpfront deny a call whose turn would come after its deadline.
+func (c withoutDeadline) WithHiddenDeadline() context.Context { return c.Context }
+
 // requestOf returns the HTTP request that carries a call.
 func requestOf(ctx context.Context, method string) *http.Request {
 	md, _ := metadata.FromIncomingContext(ctx)

@@ -150,3 +150,20 @@ func TestTheAuthorityIsTheHost(t *testing.T) {
 		}
 	}
 }
+
+func TestACallTakesNoTurnAfterItsDeadline(t *testing.T) {
+	l := limiter(rules.Paced("calls", 1, time.Hour, 10))
+	began := l.Now()
+	c, stop := serve(grpclimit.Config{Checker: l})
+	defer stop()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	for _, want := range []codes.Code{codes.OK, codes.ResourceExhausted} {
+		if _, err := c.Check(ctx, &healthpb.HealthCheckRequest{}); status.Code(err) != want {
+			t.Errorf("%v, want %v", err, want)
+		}
+	}
+	if code := call(t, c); code != codes.OK || l.Now().Sub(began) != time.Hour {
+		t.Errorf("a call without a deadline: %v after %v, want the turn after an hour", code, l.Now().Sub(began))
+	}
+}

@@ -1,11 +1,25 @@
 package httpfront
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"reflect"
 	"time"
 )
+
+// deadlineHider is a context that hides its deadline from the Checker, as that of the gRPC interceptors does.
+type deadlineHider interface {
+	WithHiddenDeadline() context.Context
+}
+
+// withCallersDeadline returns a context that tells how long the caller will wait.
+func withCallersDeadline(ctx context.Context) context.Context {
+	if hider, ok := ctx.(deadlineHider); ok {
+		return hider.WithHiddenDeadline()
+	}
+	return ctx
+}
 
 // extendDeadlines moves the server's deadlines for a request that is about to wait for d, so that the wait
 // does not use them up. Otherwise the handler could fail to read the body, or the client could get an empty

@@ -76,6 +76,7 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 		g.warnOfUnknownProxy(req)
 	}
 	ctx := r.Context()
+	wait.LimitDelay(withCallersDeadline(ctx), &req.Request)
 	if via == viaAuthorize {
 		ctx = queuing.FromGatewayRequest(r)
 	}

@@ -172,3 +172,19 @@ func TestAnUpgradedConnectionKeepsItsSlot(t *testing.T) {
 		t.Errorf("%s are used afterwards", used(l))
 	}
 }
+
+func TestARequestTakesNoTurnAfterItsDeadline(t *testing.T) {
+	l := ringlimittest.New(rules.MustNew(rules.Tier("default", rules.Paced("pace", 1, time.Hour, 10))))
+	began := l.Now()
+	hurried, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	var got []int
+	for _, ctx := range []context.Context{hurried, hurried, t.Context()} {
+		w := httptest.NewRecorder()
+		l.Middleware(http.NotFoundHandler()).ServeHTTP(w, ofK().WithContext(ctx))
+		got = append(got, w.Code)
+	}
+	if waited := l.Now().Sub(began); fmt.Sprint(got) != "[404 429 404]" || waited != time.Hour {
+		t.Errorf("%v after %v, want only the second denied, and its turn left to the third", got, waited)
+	}
+}
