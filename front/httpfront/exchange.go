@@ -1,0 +1,196 @@
+package httpfront
+
+import (
+	"context"
+	"net/http"
+	"sync"
+
+	"google.golang.org/genproto/googleapis/rpc/status"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/front/internal/grpcstatus"
+	"github.com/ringlimit/ringlimit/front/internal/spent"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// StatusUnknown tells [Exchange.End] that the response's status is not known, for example after a panic.
+// Such a request is never refunded.
+const StatusUnknown = 0
+
+// An Exchange limits one request in a framework that has its own handlers and responses. It does the work
+// of [Middleware] in steps. An adapter for the framework
+//
+//  1. calls [Limiter.Begin], and then Request;
+//  2. calls Deny and stops, if Err is not nil;
+//  3. runs the handler, and calls RestoreHeaders before the response begins;
+//  4. calls Returned when the handler has returned or panicked;
+//  5. calls End when it knows the final status.
+type Exchange struct {
+	limiter   *Limiter
+	admission admission
+	err       error
+	checked   *http.Request // the argument of Begin, until Request has allowed the handler to run
+	header    http.Header   // of the response
+	pinned    front.PinnedHeaders
+
+	// Request sets these.
+	ctx               context.Context
+	copied            *requestCopy // nil if the handler gets the original request
+	cost              *spent.Cost  // nil if nothing is held
+	earlierCostHeader []string
+
+	// Returned sets these.
+	costHeader []string
+	refundable bool
+	isRPC      bool // status 200 does not mean that the request has succeeded
+
+	settled sync.Once
+	ended   sync.Once
+}
+
+// Begin checks a request, waits for any delay, and sets the rate limit headers of w. It writes no response.
+// path is the percent-encoded path by which the framework chooses the handler. Rules are matched against
+// path instead of r.URL.
+//
+// If an earlier Exchange or middleware has set rate limit headers in w, the most restrictive ones remain.
+func (l *Limiter) Begin(w http.ResponseWriter, r *http.Request, path string) *Exchange {
+	x := &Exchange{limiter: l, checked: r, header: w.Header()}
+	x.admission.settles = true
+	earlier := front.PinHeaders(x.header)
+	x.err = l.gate.admit(w, r, l.via, path, &x.admission)
+	earlier.Restore(x.header)
+	x.pinned = front.PinHeaders(x.header)
+	return x
+}
+
+// Request returns the request that the handler must get in place of r. That is r itself, unless the
+// request holds something or may be refunded.
+//
+// Begin may have been given a copy of r, so that [Config].Request finds the framework's own values in its
+// context. If Config.Request has read the copy's form or replaced its body, r gets that form and body too.
+func (x *Exchange) Request(r *http.Request) *http.Request {
+	if x.checked != r {
+		r.Body = x.checked.Body
+		r.Form, r.PostForm, r.MultipartForm = x.checked.Form, x.checked.PostForm, x.checked.MultipartForm
+	}
+	if x.err != nil {
+		return r
+	}
+	x.checked = nil
+	x.ctx = r.Context()
+	watchesBody := x.mayRefund() && hasBody(r)
+	if !x.Holds() && !watchesBody {
+		return r
+	}
+	x.copied = newRequestCopy(r)
+	if x.Holds() {
+		x.prepareForCost()
+	}
+	if watchesBody || x.copied.mayGainTrailer() {
+		x.copied.watchBody()
+	}
+	return x.copied.handOut()
+}
+
+// prepareForCost lets the handler, and nobody else, report the request's cost.
+func (x *Exchange) prepareForCost() {
+	ctx, cost := spent.With(x.ctx)
+	x.cost = cost
+	x.copied.setContext(ctx)
+	x.copied.hideHeader(x.limiter.gate.CostHeader)
+	x.earlierCostHeader = headerOrTrailer(x.header, x.limiter.gate.CostHeader)
+}
+
+// Err returns nil if the request may continue. Otherwise it returns the error from [Config].Request, or a
+// *[front.Problem].
+func (x *Exchange) Err() error { return x.err }
+
+// Holds reports whether the request holds a concurrency limit or an estimate.
+func (x *Exchange) Holds() bool { return x.admission.hold != nil }
+
+func (x *Exchange) mayRefund() bool {
+	return x.limiter.gate.RefundIf != nil && (x.Holds() || len(x.admission.verdict.Charged()) > 0)
+}
+
+// Deny answers a request that may not continue, as [Middleware] does. w must have the same header map as
+// the writer that Begin got.
+func (x *Exchange) Deny(w http.ResponseWriter) {
+	problem := x.limiter.gate.problem(x.err)
+	if isGRPC(x.checked.Header) {
+		writeGRPC(w, x.checked, problem)
+		return
+	}
+	w.Header().Set("Cache-Control", "no-store")
+	x.limiter.refuse(w, x.checked, problem, x.admission.verdict)
+}
+
+// DenialStatus is an alternative to Deny for RPC frameworks. It returns the denial as a gRPC status.
+func (x *Exchange) DenialStatus() *status.Status {
+	return grpcstatus.Of(x.limiter.gate.problem(x.err), x.header)
+}
+
+// RestoreHeaders undoes the handler's changes to the rate limit headers.
+func (x *Exchange) RestoreHeaders() { x.pinned.Restore(x.header) }
+
+// Returned records that the handler has returned or panicked. It reads [Config].CostHeader from the
+// response's headers, and restores the rate limit headers.
+func (x *Exchange) Returned() {
+	x.RestoreHeaders()
+	clientFailed := x.ctx.Err() != nil // a client must not earn a refund by making its request fail
+	if x.copied != nil {
+		x.copied.publish()
+		clientFailed = clientFailed || x.copied.watched.broken.Load()
+	}
+	if x.Holds() {
+		x.costHeader = unlessSame(headerOrTrailer(x.header, x.limiter.gate.CostHeader), x.earlierCostHeader)
+	}
+	x.refundable = x.mayRefund() && !clientFailed
+	x.isRPC = x.refundable && mayBeFailedRPC(x.header)
+}
+
+// NeedsStatus reports whether the status matters to End. Call it after Returned.
+func (x *Exchange) NeedsStatus() bool { return x.refundable }
+
+// MayNotEnd is for a caller that waits for the status after Returned, but may never learn it. The hold is
+// then settled when the request's context ends, or at once if that context cannot end. A later call of End
+// still refunds the request's charge.
+func (x *Exchange) MayNotEnd() {
+	switch {
+	case !x.Holds():
+	case x.ctx.Done() == nil:
+		x.settle(false)
+	default:
+		context.AfterFunc(x.ctx, func() { x.settle(false) })
+	}
+}
+
+// End settles the request's hold, and refunds the request if [Config].RefundIf accepts the status. There is no
+// refund without an earlier call of Returned. End may be called from any goroutine, and only the first call
+// has an effect.
+func (x *Exchange) End(status int) {
+	x.ended.Do(func() {
+		defer x.settle(false) // if RefundIf panics
+		known := status != StatusUnknown && (status != http.StatusOK || !x.isRPC)
+		if !x.refundable || !known || !x.limiter.gate.RefundIf(status) {
+			return
+		}
+		x.settle(true)
+		x.limiter.refund(context.WithoutCancel(x.ctx), &x.admission)
+	})
+}
+
+func (x *Exchange) settle(refund bool) {
+	if !x.Holds() {
+		return
+	}
+	x.settled.Do(func() {
+		cost, usable := x.cost.Units(x.costHeader)
+		if cost == limit.AsHeld && refund {
+			cost = 0
+		}
+		x.admission.hold.Settle(cost)
+		if !usable {
+			x.limiter.warnOfCost()
+		}
+	})
+}
