@@ -56,6 +56,9 @@ type Config struct {
 	// come from Peer and Gossip. If it is empty, the hosts of Peer and Gossip are used, and they must
 	// not be wildcard addresses.
 	Advertise string
+	// NoPorts makes the node run alone, without listening on any port. It ignores Peer and Gossip, and
+	// cannot be combined with Join, Expect, Forwarder or Region.
+	NoPorts bool
 	// HTTP is an HTTP address that other nodes show for this node in their member lists. The node does
 	// not listen on it.
 	HTTP string
@@ -228,12 +231,21 @@ func (c Config) valid() (Config, error) {
 		c.validAddress("peer", c.Peer),
 		c.validAddress("gossip", c.Gossip),
 		wrongIf("join", joinErr),
+		c.validNoPorts(),
 		c.validSecrets(),
 		c.validPeerTLS(),
 		wrongIf("names", check.Names(c.Names, len(c.secrets()) > 0)),
 		c.validRules(),
 		c.validRegion(check),
 	)
+}
+
+func (c *Config) validNoPorts() error {
+	needsPorts := len(c.Join) > 0 || c.Expect > 1 || c.Forwarder || c.Region != nil
+	if c.NoPorts && needsPorts {
+		return wrong("no ports", "is set, but Join, Expect, Forwarder or Region needs other nodes")
+	}
+	return nil
 }
 
 // internal is the Config in the form that package node takes.
@@ -251,6 +263,7 @@ func (c *Config) internal() node.Config {
 		Peer:             c.Peer,
 		Gossip:           c.Gossip,
 		Advertise:        c.Advertise,
+		NoPorts:          c.NoPorts,
 		HTTP:             c.HTTP,
 		Join:             c.Join,
 		Lookup:           c.Lookup,

@@ -44,6 +44,9 @@ func (n *Node) showValue(value string) string {
 	if n.namer != nil {
 		return n.namer.Hash(value)
 	}
+	if n.cfg.NoPorts {
+		return value
+	}
 	peer, _ := netip.ParseAddrPort(n.peer.Addr().String())
 	if len(n.cfg.Secrets) == 0 && !peer.Addr().IsLoopback() {
 		return rules.NewNamer(rules.HashedNames, [16]byte{}).Hash(value)
