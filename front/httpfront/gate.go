@@ -13,6 +13,9 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
+// ErrSkip can be returned by [Config].Request to let a request pass without checking or counting it.
+var ErrSkip = errors.New("the request is not limited")
+
 // gate limits requests that have no JSON body. /v1/authorize and the middleware share it.
 type gate struct {
 	Config
@@ -46,6 +49,8 @@ func (g *gate) admit(w http.ResponseWriter, r *http.Request, via entrypoint, pat
 		a.headerRequest, err = g.Identity.readCompleted(r, via, path, g.Request)
 	}
 	switch {
+	case errors.Is(err, ErrSkip):
+		return nil
 	case err != nil:
 		return g.refuseUnusable(err)
 	case a.Key != "":
