@@ -1,11 +1,9 @@
 // Package admin serves the admin API for a node that is embedded in a program. The API is the same as
 // that of the ringlimit command: the dashboard, rule changes, metrics, profiles, and the endpoints
-// that "ringlimit status", "top" and "rules" use.
+// that all commands use. Pass its address as --admin, or as --server to "ringlimit check", "reset" and
+// "usage KEY".
 //
 //	go http.ListenAndServe("127.0.0.1:7704", admin.Handler(node, admin.Config{}))
-//
-// The package imports net/http/pprof, which registers its profiles on http.DefaultServeMux. Do not
-// expose that mux to clients.
 package admin
 
 import (
@@ -16,11 +14,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/ringlimit/ringlimit"
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 )
 
@@ -52,20 +48,8 @@ func Handler(node *ringlimit.Node, cfg Config) http.Handler {
 	cfg.Logger = logqueue.WrapUnflushed(cfg.Logger)
 	api := adminfront.Config{Metrics: promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{}), IgnorePathCase: cfg.IgnorePathCase}
 	editor := admin.NewEditor(func() (*ringlimit.Node, error) { return node, nil }, cfg.Logger, cfg.Logger)
-	if len(cfg.Token) == 0 {
-		return onlyLocal(admin.Handler(api, editor, cfg.Identity))
+	if len(cfg.Token) > 0 {
+		api.Token = cfg.Token
 	}
-	api.Token, api.Private = cfg.Token, true
-	return admin.Handler(api, editor, cfg.Identity)
-}
-
-// onlyLocal is needed because a handler, unlike the command, cannot refuse to listen off loopback.
-func onlyLocal(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if from, ok := address.Parse(r.RemoteAddr); !ok || !from.IsLoopback() {
-			front.NewProblem(http.StatusForbidden, "", "without a token the admin API answers only callers on its own machine, at a loopback address").Write(w)
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
+	return admin.Embedded(api, editor, cfg.Identity, node)
 }

@@ -103,6 +103,9 @@ type Config struct {
 	Cluster Cluster
 	Rules   Rules
 	Metrics http.Handler // serves /metrics
+	// Checks, if not nil, serves /v1/check, /v1/reset and /v1/usage to callers that may change rules. It is for a
+	// node that has no other HTTP port, so that the commands check, reset and usage can reach it.
+	Checks http.Handler
 	// Begin has a node that waits for others serve without them, and returns when it does. The
 	// error is a problem with status 409 if that is not to be done, and 503 if ctx ends first. If
 	// Begin is nil, there is no /v1/begin.
@@ -152,6 +155,11 @@ func New(cfg Config) http.Handler {
 	}
 	if cfg.Begin != nil {
 		s.mux.HandleFunc("/v1/begin", s.begin)
+	}
+	if cfg.Checks != nil {
+		for _, path := range []string{"/v1/check", "/v1/reset", "/v1/usage"} {
+			s.mux.HandleFunc(path, s.checks)
+		}
 	}
 	if finder, ok := cfg.Cluster.(ClientFinder); ok {
 		s.mux.HandleFunc(lookupPath, lookUp(finder))
@@ -203,6 +211,14 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	default:
 		s.mux.ServeHTTP(w, r)
 	}
+}
+
+func (s *server) checks(w http.ResponseWriter, r *http.Request) {
+	if _, err := s.guard.checkWrite(r); err != nil {
+		refuse(w, err)
+		return
+	}
+	s.Checks.ServeHTTP(w, r)
 }
 
 // get refuses all methods but GET and HEAD.

@@ -1,0 +1,41 @@
+package admin
+
+import (
+	"net/http"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/address"
+)
+
+// A Checker answers the commands check, reset and usage. A *ringlimit.Node is a Checker.
+type Checker interface {
+	front.Checker
+	front.Resetter
+	front.UsageReporter
+	httpfront.Explainer
+}
+
+// Embedded is [Handler] for a node inside another program. Such a node has no HTTP port, so the handler also
+// serves the commands that use that port. If cfg has a token, every request needs it. Otherwise only callers
+// on this machine are served.
+func Embedded(cfg adminfront.Config, e *Editor, identity *httpfront.Identity, checker Checker) http.Handler {
+	cfg.Checks = httpfront.New(httpfront.Config{Checker: checker, Explainer: checker, Identity: identity, Logger: e.log})
+	cfg.Private = cfg.Token != nil || cfg.Tokens != nil
+	if cfg.Private {
+		return Handler(cfg, e, identity)
+	}
+	return onlyLocal(Handler(cfg, e, identity))
+}
+
+// onlyLocal is needed because a handler, unlike the command, cannot refuse to listen off loopback.
+func onlyLocal(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if from, ok := address.Parse(r.RemoteAddr); !ok || !from.IsLoopback() {
+			front.NewProblem(http.StatusForbidden, "", "without a token the admin API answers only callers on its own machine, at a loopback address").Write(w)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
