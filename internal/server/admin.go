@@ -10,7 +10,6 @@ import (
 	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/base/buildinfo"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 )
 
@@ -18,24 +17,12 @@ import (
 func newRegistry(in *nodeconfig.Inputs) *prometheus.Registry {
 	r := prometheus.NewRegistry()
 	r.MustRegister(
-		buildMetric(),
 		collectors.NewBuildInfoCollector(),
 		collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 	)
-	r.MustRegister(in.Credentials.Metrics()...)
-	if in.RuleFile != nil {
-		r.MustRegister(in.RuleFile.Metric())
-	}
+	r.MustRegister(in.Metrics()...)
 	return r
-}
-
-func buildMetric() prometheus.Collector {
-	b := buildinfo.Read()
-	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "ringlimit_build_info", Help: "Always 1. The labels give the version of the program.",
-		ConstLabels: prometheus.Labels{"version": b.Version, "revision": b.Revision, "goversion": b.Go},
-	}, func() float64 { return 1 })
 }
 
 func (s *Server) adminHandler() http.Handler {

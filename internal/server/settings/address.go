@@ -12,11 +12,22 @@ import (
 type hostPort struct{ setting, address string }
 
 func (s *Settings) addresses() []hostPort {
-	return append(s.clientAddresses(), hostPort{"peer", s.Peer}, hostPort{"gossip", s.Gossip}, hostPort{"admin", s.Admin})
+	all := append(s.clientAddresses(), hostPort{"peer", s.Peer}, hostPort{"gossip", s.Gossip})
+	return append(all, s.adminAddresses()...)
+}
+
+func (s *Settings) adminAddresses() []hostPort {
+	if s.embedded {
+		return nil
+	}
+	return []hostPort{{"admin", s.Admin}}
 }
 
 // clientAddresses returns the addresses at which clients send checks.
 func (s *Settings) clientAddresses() []hostPort {
+	if s.embedded {
+		return nil
+	}
 	all := []hostPort{{"http", s.HTTP}, {"grpc", s.GRPC}}
 	if s.SPOE != "" {
 		all = append(all, hostPort{"spoe", s.SPOE})

@@ -77,6 +77,8 @@ type Settings struct {
 	// Spell returns how errors write a setting that has no origin, given the name of its flag. If it is nil they write
 	// the flag, such as "--data-dir".
 	Spell func(setting string) string
+
+	embedded bool // the node opens only its ports for other nodes
 }
 
 // Default returns the settings that apply when none are given.

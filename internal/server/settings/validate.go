@@ -98,7 +98,7 @@ func (v *validation) ports() {
 		err = v.check.HostWithoutSecret(v.Advertise)
 	}
 	v.add("advertise", err)
-	if v.AdminTokenFile == "" && len(v.AdminNames) == 0 {
+	if v.AdminTokenFile == "" && len(v.AdminNames) == 0 && !v.embedded {
 		v.add("admin", v.check.AdminWithoutToken(v.Admin))
 	}
 }
@@ -167,7 +167,7 @@ func (s *Settings) Warnings() (all []error) {
 			}
 		}
 	}
-	for _, a := range append(s.clientAddresses(), hostPort{"admin", s.Admin}) {
+	for _, a := range append(s.clientAddresses(), s.adminAddresses()...) {
 		if s.TLSCert == "" && !address.Loopback(a.address) && !s.TrustedNetwork {
 			all = append(all, s.Errorf(a.setting, "%s is not encrypted, so keys and tokens can be read on the network; set --tls-cert to encrypt it", a.address))
 		}

@@ -1,0 +1,47 @@
+package settings
+
+import (
+	"strings"
+)
+
+// LoadEmbedded is [Settings.Load] for a node inside another program, which has no flags. environ lists all variables,
+// as os.Environ does. Errors and warnings name settings by their variables.
+func (s *Settings) LoadEmbedded(environ []string) (warnings []error, err error) {
+	s.Spell = Variable
+	s.embedded = true
+	if err := s.Load(nil, lookupIn(environ), ""); err != nil {
+		return nil, err
+	}
+	warnings = append(UnknownVariables(environ), s.Warnings()...)
+	for _, setting := range serverSettings() {
+		if s.Origins[setting] != "" {
+			warnings = append(warnings, s.Errorf(setting, "has no effect, because an embedded node leaves its ports for clients and operators to the program"))
+		}
+	}
+	return warnings, nil
+}
+
+// serverSettings returns the settings for ports that only the server opens.
+func serverSettings() []string {
+	return []string{
+		"http", "grpc", "spoe", "admin", "admin-names", "tls-cert", "tls-key", "client-ca", "client-certs", "token-file",
+		"envoy-deadline", "shutdown-delay",
+	}
+}
+
+func lookupIn(environ []string) Env {
+	return func(name string) (string, bool) {
+		for _, variable := range environ {
+			if value, found := strings.CutPrefix(variable, name+"="); found {
+				return value, true
+			}
+		}
+		return "", false
+	}
+}
+
+// AsksForCluster reports whether any setting implies that there are other nodes, or that other nodes may join.
+func (s *Settings) AsksForCluster() bool {
+	hasAddress := s.Origins["peer"] != "" || s.Origins["gossip"] != "" || s.Advertise != ""
+	return hasAddress || len(s.Join) > 0 || s.Expect > 1 || !s.Owner || s.Region != ""
+}

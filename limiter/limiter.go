@@ -1,0 +1,131 @@
+package limiter
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"net/http"
+	"time"
+
+	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// AtOnce can be passed in place of a duration, to limit how many requests run at the same time:
+//
+//	rl.Limit("exports", 3, limiter.AtOnce)
+const AtOnce time.Duration = math.MinInt64
+
+// A Limiter applies limits that the program defines in its code. Each limit has a name. Limits with
+// the same name and algorithm share their counters, so a client keeps its usage when a release
+// changes the limit's number. A Limiter is safe for concurrent use.
+type Limiter struct {
+	checker  front.Checker
+	defaults options
+	declared declaredLimits
+	embedded *embeddedNode // nil unless the Limiter comes from Open
+}
+
+// New returns a Limiter that counts through a node, the Go client, or the limiter of package
+// ringlimittest. The options are the defaults for all its limits.
+func New(checker front.Checker, defaults ...Option) *Limiter {
+	return &Limiter{checker: checker, defaults: options{}.with(defaults)}
+}
+
+// Limit returns a middleware that allows each client n requests in the given time, and answers
+// further requests with status 429. A client is an IP address, unless an option such as [By]
+// identifies it. The middleware applies only this limit, and the lists blocked and exempt.
+//
+// Limit panics if the limit is invalid, as registering an invalid route does.
+func (l *Limiter) Limit(name string, n int64, per time.Duration, opts ...Option) func(next http.Handler) http.Handler {
+	return httpfront.Middleware(l.Config(name, n, per, opts...))
+}
+
+// Config returns the configuration of the middleware that [Limiter.Limit] would return. It is for
+// adapters to other frameworks, and for settings that have no [Option].
+func (l *Limiter) Config(name string, n int64, per time.Duration, opts ...Option) httpfront.Config {
+	o := l.defaults.with(opts)
+	callerLimit := o.callerLimit(name, n, per)
+	l.mustDeclare(callerLimit)
+	addresses := httpfront.IdentityConfig{TrustedProxies: o.identity.TrustedProxies, IPv6Prefix: o.identity.IPv6Prefix}
+	cfg := l.middlewareConfig(&o, addresses)
+	cfg.Request = func(r *http.Request, q *limit.Request) error {
+		if o.skips(r) {
+			return httpfront.ErrSkip
+		}
+		q.Limit = &callerLimit
+		q.Claimed = false
+		q.Route = q.Route[:min(len(q.Route), limit.MaxRouteBytes)] // only the lists read it
+		o.describe(r, q)
+		return nil
+	}
+	return cfg
+}
+
+// Rules returns the configuration of a middleware that applies the rules of the cluster, such as
+// those in the file that RINGLIMIT_RULES names. It identifies clients as the server does.
+//
+//	r.Use(httpfront.Middleware(rl.Rules()))
+func (l *Limiter) Rules() httpfront.Config {
+	return l.middlewareConfig(&l.defaults, l.defaults.identity)
+}
+
+func (l *Limiter) middlewareConfig(o *options, clients httpfront.IdentityConfig) httpfront.Config {
+	identity, err := httpfront.NewIdentity(clients)
+	if err != nil {
+		panic("limiter: " + err.Error())
+	}
+	return httpfront.Config{
+		Checker:      l.checker,
+		Identity:     identity,
+		Logger:       o.log(),
+		FailOpen:     o.limit.OnFailure == limit.FailAllow,
+		Denied:       o.denied,
+		RefundIf:     o.refundIf,
+		MaxRetryWait: o.maxRetryWait,
+	}
+}
+
+// Allow counts one request of the client with the given key, and reports whether the client is
+// within n requests in the given time. A denial is not an error, so test the verdict's Allowed.
+// With a leaky bucket, wait for the verdict's Delay. Options that refer to HTTP have no effect.
+//
+//	verdict, err := rl.Allow(ctx, "sms", 2, time.Hour, userID)
+func (l *Limiter) Allow(ctx context.Context, name string, n int64, per time.Duration, key string, opts ...Option) (limit.Verdict, error) {
+	if per == AtOnce {
+		return limit.Verdict{}, fmt.Errorf("limiter: the limit %q: %s", name, onlyMiddlewareHolds)
+	}
+	o := l.defaults.with(opts)
+	callerLimit := o.callerLimit(name, n, per)
+	req := limit.Request{Key: key, Limit: &callerLimit}
+	wait.LimitDelay(ctx, &req)
+	verdict, err := l.checker.Check(ctx, req)
+	if err != nil {
+		return verdict, err
+	}
+	l.declared.add(callerLimit)
+	return verdict, nil
+}
+
+const onlyMiddlewareHolds = "AtOnce works only in a middleware, which knows when a request ends"
+
+// Node returns the node that [Open] has started, or nil if the Limiter comes from [New].
+func (l *Limiter) Node() *ringlimit.Node {
+	if l.embedded == nil {
+		return nil
+	}
+	return l.embedded.node
+}
+
+// Close hands the counters over to the other replicas, or writes them to RINGLIMIT_DATA_DIR, and
+// stops the node. Shut your server down first, because later requests fail. Close takes at most
+// RINGLIMIT_DRAIN_TIMEOUT, by default 15 seconds. It does nothing if the Limiter comes from [New].
+func (l *Limiter) Close() error {
+	if l.embedded == nil {
+		return nil
+	}
+	return l.embedded.close()
+}

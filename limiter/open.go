@@ -1,0 +1,126 @@
+package limiter
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/admin"
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
+	"github.com/ringlimit/ringlimit/internal/files/watch"
+	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
+	"github.com/ringlimit/ringlimit/internal/server/settings"
+)
+
+// Open starts a node inside the program, and returns a Limiter that counts through it. The options
+// are the defaults for all its limits. The context bounds only the start; call [Limiter.Close] to stop
+// the node.
+//
+// Open reads the same RINGLIMIT_ variables as "ringlimit serve", and refuses the same mistakes; see
+// docs/configuration.md. Without any variables, the node runs alone and opens no port. These make it
+// a member of a cluster:
+//
+//	RINGLIMIT_JOIN=app-peers                  # a DNS name or the addresses of the replicas
+//	RINGLIMIT_PEER=10.0.0.1:7702              # this replica's own addresses
+//	RINGLIMIT_GOSSIP=10.0.0.1:7703
+//	RINGLIMIT_SECRET_FILE=/run/secrets/ringlimit
+//
+// Open waits up to 10 seconds for the other replicas. If there are too few by then, it returns, and
+// the node allows only its share of each limit until they have joined.
+func Open(ctx context.Context, defaults ...Option) (*Limiter, error) {
+	return open(ctx, os.Environ(), defaults)
+}
+
+func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, error) {
+	o := options{}.with(defaults)
+	o.logger = logqueue.Wrap(o.log())
+	defer logqueue.Flush(o.logger)
+
+	s := settings.Default()
+	s.Identity.TrustedProxies = o.identity.TrustedProxies
+	warnings, err := s.LoadEmbedded(environ)
+	if err != nil {
+		return nil, err
+	}
+	for _, warning := range warnings {
+		o.logger.Warn(warning.Error())
+	}
+	if !s.CallerLimits {
+		return nil, s.Errorf("caller-limits", "is false, but the limits in this program's code are callers' limits; remove the setting")
+	}
+	embedded, err := startNode(ctx, s, o.logger)
+	if err != nil {
+		return nil, err
+	}
+	o.identity = s.Identity
+	o.maxRetryWait = s.MaxRetryWait
+	return &Limiter{checker: embedded.node, defaults: o, embedded: embedded}, nil
+}
+
+// An embeddedNode is a node together with the files that its settings name.
+type embeddedNode struct {
+	node     *ringlimit.Node
+	inputs   *nodeconfig.Inputs
+	identity *httpfront.Identity
+	metrics  *prometheus.Registry
+	editor   *admin.Editor
+
+	stopWatching context.CancelFunc
+	watching     sync.WaitGroup
+}
+
+func startNode(ctx context.Context, s *settings.Settings, log *slog.Logger) (*embeddedNode, error) {
+	inputs, err := nodeconfig.Read(s, nodeconfig.Options{}, log)
+	if err != nil {
+		return nil, err
+	}
+	identity, err := httpfront.NewIdentity(s.Identity)
+	if err != nil {
+		return nil, err
+	}
+	e := &embeddedNode{inputs: inputs, identity: identity, metrics: prometheus.NewRegistry()}
+	e.metrics.MustRegister(inputs.Metrics()...)
+
+	cfg := inputs.Config()
+	cfg.Identity = identity
+	cfg.Registerer = e.metrics
+	cfg.NoPorts = !s.AsksForCluster()
+	e.node, err = ringlimit.Start(ctx, cfg)
+	if err != nil {
+		return nil, s.LocateNodeError(err)
+	}
+	e.editor = admin.NewEditor(func() (*ringlimit.Node, error) { return e.node, nil }, inputs.Log, inputs.Log)
+	e.watchFiles(context.WithoutCancel(ctx))
+	return e, nil
+}
+
+// watchFiles applies changes to the rule file, the secrets, the tokens and the certificates.
+func (e *embeddedNode) watchFiles(ctx context.Context) {
+	ctx, e.stopWatching = context.WithCancel(ctx)
+	in := e.inputs
+	e.watching.Go(func() { in.Credentials.Watch(ctx) })
+	e.watching.Go(func() { in.Credentials.WatchSecrets(ctx, in.Secrets, e.node.UseSecrets) })
+	if in.RuleFile != nil {
+		log := in.Log.With("setting", "rules")
+		e.watching.Go(func() { watch.Run(ctx, log, func() { in.RuleFile.Poll(e.editor) }) })
+	}
+}
+
+func (e *embeddedNode) close() error {
+	e.stopWatching()
+	e.watching.Wait()
+	s := e.inputs.Settings
+	ctx, cancel := context.WithTimeout(context.Background(), s.DrainTimeout)
+	defer cancel()
+	err := e.node.Leave(ctx)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return s.Locate("drain-timeout", err)
+	}
+	return err
+}

@@ -1,0 +1,159 @@
+package limiter
+
+import (
+	"cmp"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// An Option changes one limit. If it is passed to [Open] or [New], it changes all limits.
+type Option func(*options)
+
+type options struct {
+	limit limit.CallerLimit // without the name, the number and the window
+
+	key         func(*http.Request) string
+	keyIsSecret bool
+	skip        []func(*http.Request) bool
+	cost        func(*http.Request) int64
+
+	identity     httpfront.IdentityConfig
+	denied       func(http.ResponseWriter, *http.Request, *limit.Verdict)
+	refundIf     func(status int) bool
+	maxRetryWait time.Duration
+	logger       *slog.Logger
+}
+
+func (o options) with(opts []Option) options {
+	for _, apply := range opts {
+		apply(&o)
+	}
+	return o
+}
+
+func (o *options) log() *slog.Logger { return cmp.Or(o.logger, slog.Default()) }
+
+func (o *options) callerLimit(name string, n int64, per time.Duration) limit.CallerLimit {
+	l := o.limit
+	l.Name = name
+	l.Limit = n
+	if per == AtOnce {
+		l.Algorithm = limit.Concurrency
+		return l
+	}
+	l.Algorithm = cmp.Or(l.Algorithm, limit.SlidingWindowCounter)
+	l.Window = per
+	if l.Algorithm == limit.LeakyBucket {
+		l.Burst = cmp.Or(l.Burst, n)
+	}
+	return l
+}
+
+func (o *options) skips(r *http.Request) bool {
+	for _, skip := range o.skip {
+		if skip(r) {
+			return true
+		}
+	}
+	return false
+}
+
+// describe sets the key and the cost of q, as far as the options define them.
+func (o *options) describe(r *http.Request, q *limit.Request) {
+	if o.key != nil {
+		q.Key = o.key(r)
+		q.Secret = o.keyIsSecret && q.Key != ""
+	}
+	if o.cost != nil {
+		q.Cost = o.cost(r)
+	}
+}
+
+// By counts requests by the key that the function returns, such as the ID of the user. If the key is
+// empty, the request counts by its IP address. A constant key makes one limit for all clients.
+func By(key func(r *http.Request) string) Option {
+	return func(o *options) {
+		o.key = key
+		o.keyIsSecret = false
+	}
+}
+
+// ByPath counts requests by a parameter of the route, such as "id" in "/users/{id}". It reads
+// [http.Request.PathValue], so the middleware has to run after the router has matched the route.
+func ByPath(name string) Option {
+	return By(func(r *http.Request) string { return r.PathValue(name) })
+}
+
+// ByHeader counts requests by a header, such as X-API-Key. The value is treated as a secret, so it is
+// hashed if RINGLIMIT_NAMES says so. A client gets a fresh quota for each value that it sends, so
+// authenticate the request first.
+func ByHeader(name string) Option {
+	return func(o *options) {
+		o.key = func(r *http.Request) string { return r.Header.Get(name) }
+		o.keyIsSecret = true
+	}
+}
+
+// Skip lets the requests for which the function returns true pass, without counting them. If there
+// are several such options, any of them can skip a request.
+func Skip(skip func(r *http.Request) bool) Option {
+	return func(o *options) { o.skip = append([]func(*http.Request) bool{skip}, o.skip...) }
+}
+
+// Cost makes a request count as the number of units that the function returns. Zero means 1.
+func Cost(cost func(r *http.Request) int64) Option {
+	return func(o *options) { o.cost = cost }
+}
+
+// Estimate makes a request hold the given number of units while it runs. The handler reports the
+// actual cost with [httpfront.Spent].
+func Estimate(units int64) Option {
+	return func(o *options) { o.limit.Estimate = units }
+}
+
+// RefundIf refunds a request if the function returns true for the status of its response. For
+// example, to count only failed logins, refund each status below 400.
+func RefundIf(refund func(status int) bool) Option {
+	return func(o *options) { o.refundIf = refund }
+}
+
+// Denied replaces the body of the response to a denied request; see [httpfront.Config].Denied.
+func Denied(write func(w http.ResponseWriter, r *http.Request, v *limit.Verdict)) Option {
+	return func(o *options) { o.denied = write }
+}
+
+// Algorithm selects how requests are counted. The default is [limit.SlidingWindowCounter], or
+// [limit.LeakyBucket] for [Limiter.Transport]. Changing the algorithm resets the limit's usage.
+func Algorithm(algorithm limit.Algorithm) Option {
+	return func(o *options) { o.limit.Algorithm = algorithm }
+}
+
+// Burst sets the size of a token bucket, or the length of a leaky bucket's queue. The default is the
+// limit's number.
+func Burst(n int64) Option {
+	return func(o *options) { o.limit.Burst = n }
+}
+
+// OnFailure selects what happens if the owner of a counter does not answer. The default is
+// [limit.FailLocal]. With [limit.FailAllow], a middleware also allows requests while the Go client
+// cannot reach its cluster.
+func OnFailure(onFailure limit.OnFailure) Option {
+	return func(o *options) { o.limit.OnFailure = onFailure }
+}
+
+// TrustedProxies lists the IP addresses and CIDR ranges of your load balancers. The address of a
+// client is then taken from their X-Forwarded-For header. With [Open], RINGLIMIT_TRUSTED_PROXIES
+// replaces a list that was passed to Open.
+func TrustedProxies(proxies ...string) Option {
+	return func(o *options) { o.identity.TrustedProxies = proxies }
+}
+
+// Logger sets where warnings go. If it is passed to [Open], the node logs there too. The default is
+// [slog.Default].
+func Logger(logger *slog.Logger) Option {
+	return func(o *options) { o.logger = logger }
+}

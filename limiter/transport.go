@@ -1,0 +1,84 @@
+package limiter
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Transport returns a RoundTripper that sends at most n requests in the given time to each host,
+// evenly spaced, and counted across all replicas. If base is nil, [http.DefaultTransport] is used.
+//
+//	client := &http.Client{Transport: rl.Transport(nil, "payments", 50, time.Second)}
+//
+// A request waits for its turn. If that turn would come after the request's deadline, the request
+// fails at once and is not sent. [By] replaces the host as the key, and [Skip] and [Cost] apply too.
+// Transport panics if the limit is invalid.
+func (l *Limiter) Transport(base http.RoundTripper, name string, n int64, per time.Duration, opts ...Option) http.RoundTripper {
+	if per == AtOnce {
+		panic(fmt.Sprintf("limiter: the limit %q is invalid: %s", name, onlyMiddlewareHolds))
+	}
+	// The defaults of the Limiter describe incoming requests, except for what to do in an outage.
+	defaults := options{limit: limit.CallerLimit{Algorithm: limit.LeakyBucket, OnFailure: l.defaults.limit.OnFailure}}
+	t := &transport{base: base, checker: l.checker, options: defaults.with(opts)}
+	t.limit = t.options.callerLimit(name, n, per)
+	l.mustDeclare(t.limit)
+	return t
+}
+
+type transport struct {
+	base    http.RoundTripper // nil means http.DefaultTransport, which tests may replace at any time
+	checker front.Checker
+	options options
+	limit   limit.CallerLimit
+}
+
+func (t *transport) next() http.RoundTripper {
+	if t.base == nil {
+		return http.DefaultTransport
+	}
+	return t.base
+}
+
+func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if t.options.skips(r) {
+		return t.next().RoundTrip(r)
+	}
+	req := limit.Request{Limit: &t.limit}
+	t.options.describe(r, &req)
+	req.Key = cmp.Or(req.Key, strings.ToLower(r.URL.Host))
+	if err := awaitTurn(r.Context(), t.checker, req); err != nil {
+		if r.Body != nil {
+			_ = r.Body.Close() // a RoundTripper must always close the body
+		}
+		return nil, err
+	}
+	return t.next().RoundTrip(r)
+}
+
+// CloseIdleConnections is called by [http.Client.CloseIdleConnections].
+func (t *transport) CloseIdleConnections() {
+	if base, ok := t.next().(interface{ CloseIdleConnections() }); ok {
+		base.CloseIdleConnections()
+	}
+}
+
+// A waiter is a node, or the limiter of package ringlimittest, which waits by its own clock.
+type waiter interface {
+	Wait(ctx context.Context, req limit.Request) error
+}
+
+func awaitTurn(ctx context.Context, checker front.Checker, req limit.Request) error {
+	if w, ok := checker.(waiter); ok {
+		return w.Wait(ctx, req)
+	}
+	sleep := func(d time.Duration) error { return wait.Sleep(ctx, d) }
+	return wait.Caller{Request: req, Check: checker.Check, Sleep: sleep}.Admitted(ctx)
+}
