@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -12,7 +14,9 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/grpcfront"
+	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
@@ -62,6 +66,22 @@ func pacedWays(t *testing.T, n *Node, c *client.Client) map[string]pacedWay {
 			v, err := c.Wait(ctx, limit.Request{Key: key})
 			return hasTurn(err) && v.Allowed
 		},
+		"middleware":               throughMiddleware(t, n),
+		"middleware with a client": throughMiddleware(t, c),
+	}
+}
+
+func throughMiddleware(t *testing.T, checker front.Checker) pacedWay {
+	handler := httpfront.Middleware(httpfront.Config{Checker: checker})(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	return func(ctx context.Context, key string) bool {
+		r := httptest.NewRequestWithContext(ctx, http.MethodGet, "/", nil)
+		r.Header.Set("X-API-Key", key)
+		w := httptest.NewRecorder()
+		handler.ServeHTTP(w, r)
+		if w.Code != http.StatusOK && (w.Code != http.StatusTooManyRequests || w.Header().Get("Retry-After") != "1") {
+			t.Errorf("%s: %d %v", key, w.Code, w.Header())
+		}
+		return w.Code == http.StatusOK
 	}
 }
 
