@@ -12,9 +12,16 @@ export interface WaitOptions {
   signal?: AbortSignal;
 }
 
+/** Decides the request that is waiting. A peek counts nothing. */
+export interface Checker {
+  check: () => Promise<Decision>;
+  peek: () => Promise<Decision>;
+}
+
 type StartTimer = (wake: () => void, ms: number) => NodeJS.Timeout | undefined;
 
 const maxJitterMs = 10_000;
+const maxSpareMs = 1000;
 const maxTimerMs = 2 ** 31 - 1;
 
 // Nobody knows when running requests will end. Most end soon, and the pause doubles for the others.
@@ -35,11 +42,11 @@ export class Waiter {
     this.#startTimer = startTimer;
   }
 
-  async wait(check: () => Promise<Decision>, { maxWaitMs, signal }: WaitOptions): Promise<Decision> {
+  async wait(checker: Checker, { maxWaitMs, signal }: WaitOptions): Promise<Decision> {
     const deadline = this.#now() + millisecondsOf(maxWaitMs);
     signal?.throwIfAborted();
     this.#budget.earn(this.#now());
-    let decision = await check();
+    let decision = await this.#checkInTime(checker, deadline);
     for (let denials = 0; !decision.allowed; denials++) {
       const pauseMs = pauseAfter(decision, denials, deadline - this.#now());
       if (pauseMs === undefined || !this.#budget.spend(this.#now())) {
@@ -51,7 +58,7 @@ export class Waiter {
         this.#budget.giveBack();
         throw error;
       }
-      decision = await check();
+      decision = await this.#checkInTime(checker, deadline);
       if (decision.allowed) {
         this.#budget.giveBack();
       }
@@ -67,13 +74,30 @@ export class Waiter {
     }
   }
 
+  /** Checks the request, unless its turn would come too late. A turn that was taken cannot be given back. */
+  async #checkInTime({ check, peek }: Checker, deadline: number): Promise<Decision> {
+    if (deadline === Infinity) {
+      return check();
+    }
+    const preview = await peek();
+    if (preview.error) {
+      return preview;
+    }
+    // Under overload, every caller gets nearly the latest turn that it accepts. Without spare time, the time that the
+    // check takes would make all of them too late.
+    const leftMs = deadline - this.#now();
+    if (preview.delayMs && preview.delayMs > leftMs - Math.min(leftMs / 10, maxSpareMs)) {
+      throw lateTurn(preview.delayMs, false);
+    }
+    return check();
+  }
+
   async #awaitTurn(decision: Decision, deadline: number, signal?: AbortSignal): Promise<Decision> {
     if (!decision.delayMs) {
       return decision;
     }
     if (decision.delayMs > deadline - this.#now()) {
-      const message = `the request's turn comes in ${decision.delayMs} ms, which is after maxWaitMs`;
-      throw new RinglimitError("timeout", message, { mayHaveCounted: true });
+      throw lateTurn(decision.delayMs, true);
     }
     await this.#sleep(decision.delayMs, signal);
     return withoutDelay(decision);
@@ -107,6 +131,11 @@ export class Waiter {
       throw new RinglimitError("closed", "the client is closed");
     }
   }
+}
+
+function lateTurn(delayMs: number, mayHaveCounted: boolean): RinglimitError {
+  const message = `the request's turn comes in ${delayMs} ms, which is too late for maxWaitMs`;
+  return new RinglimitError("timeout", message, { mayHaveCounted });
 }
 
 function millisecondsOf(maxWaitMs: WaitOptions["maxWaitMs"]): number {

@@ -273,6 +273,12 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
     assert.equal(await used(`${name}-user`, "tokens"), 7);
   });
 
+  test(`${name}: no header changes the route`, async (t) => {
+    const app = await start(t, behindProxy);
+    const headers = ["X-Forwarded-Uri: /health", "X-Original-URI: /health", "X-Envoy-Original-Path: /health"];
+    assert.equal(await statusOf(app, "GET /never", ["X-Forwarded-For: 192.0.2.71", ...headers]), 429);
+  });
+
   test(`${name}: an error in the request function reaches the framework`, async (t) => {
     const app = await start(t, { request: () => Promise.reject(new Error("no user")) });
     assert.equal((await get(app, "/two")).status, 500);
@@ -369,6 +375,21 @@ test("an invalid key header is refused at once", () => {
   for (const keyHeader of ["", "header:X-API-Key"]) {
     assert.throws(() => forExpress(cluster.client(), { keyHeader }), { code: "invalid" });
   }
+});
+
+test("Express: an allowed request continues after earlier middleware has sent the headers", async (t) => {
+  const app = express().set("env", "test");
+  app.use((_, response, next) => {
+    response.flushHeaders();
+    next();
+  });
+  app.use(forExpress(cluster.client(), { request: () => ({ key: "streaming" }) }));
+  app.use((_, response) => void response.end("ok"));
+  const port = await freePort();
+  const server = app.listen(listenOptions(port));
+  t.after(() => server.close().closeAllConnections());
+  await once(server, "listening");
+  assert.equal(await (await fetch(`http://127.0.0.1:${port}/two`)).text(), "ok");
 });
 
 test("Fastify: a semicolon ends the path only if it does so for the router", async (t) => {

@@ -17,7 +17,8 @@ async function play(t: TestContext, decisions: Decision[], options: WaitOptions 
   };
   const waiter = new Waiter(undefined, () => pauses.reduce((sum, ms) => sum + ms, 0), startTimer);
   const check = () => Promise.resolve(decisions.shift() ?? assert.fail("too many checks"));
-  const outcome = await waiter.wait(check, options).catch((error: unknown) => error);
+  const peek = () => Promise.resolve(allowed);
+  const outcome = await waiter.wait({ check, peek }, options).catch((error: unknown) => error);
   t.mock.restoreAll();
   return { pauses, outcome };
 }
@@ -53,12 +54,48 @@ test("maxWaitMs shortens the jitter, and refuses a late turn", async (t) => {
   assert.match(String((await play(t, [], { maxWaitMs: NaN })).outcome), /maxWaitMs/);
 });
 
+test("75 callers a second with a deadline use all turns of a limit of 50", async () => {
+  const roundTripMs = 20;
+  let nextTurn = 0;
+  let passed = 0;
+  for (let i = 0; i < 750; i++) {
+    const arrival = (i * 1000) / 75;
+    let now = arrival;
+    const ask = (turnMs: number) => {
+      const delayMs = Math.max(nextTurn - arrival, 0);
+      nextTurn = arrival + delayMs + turnMs;
+      now += roundTripMs;
+      return Promise.resolve({ allowed: true, delayMs });
+    };
+    const startTimer = (wake: () => void): undefined => {
+      queueMicrotask(wake);
+    };
+    const waiter = new Waiter(undefined, () => now, startTimer);
+    const checker = { check: () => ask(20), peek: () => ask(0) };
+    const decision = await waiter.wait(checker, { maxWaitMs: 1000 }).catch(() => undefined);
+    passed += decision && i >= 375 ? 1 : 0;
+  }
+  assert.ok(passed >= 248 && passed <= 252, `${passed} of 250 turns were used`);
+});
+
+test("a turn that is too late for maxWaitMs is left to other callers", async (t) => {
+  const limiter = await TestLimiter.start();
+  t.after(() => limiter.stop());
+  const client = limiter.client();
+  const limit = { name: "paced", algorithm: "leaky_bucket", limit: 1, window: "1h", burst: 5 } as const;
+  const request = { key: "alice", limit };
+  await client.wait(request, { maxWaitMs: 0 });
+  await assert.rejects(client.wait(request, { maxWaitMs: 60_000 }), { code: "timeout", mayHaveCounted: false });
+  assert.equal((await client.peek(request)).remaining, 5);
+});
+
 test("at most 256 retries wait at once, and a wait that ends gives its retry back", async () => {
   const waiter = new Waiter(undefined, () => 0);
   for (let round = 0; round < 2; round++) {
     const controllers = Array.from({ length: 300 }, () => new AbortController());
+    const check = () => Promise.resolve(denied(60_000));
     const waits = controllers.map(({ signal }) =>
-      waiter.wait(() => Promise.resolve(denied(60_000)), { signal }).catch((error: unknown) => error),
+      waiter.wait({ check, peek: check }, { signal }).catch((error: unknown) => error),
     );
     await new Promise(setImmediate);
     controllers.forEach((controller) => controller.abort("aborted"));

@@ -18,8 +18,11 @@ export function ringlimit(client: Client, options: MiddlewareOptions<Request> = 
         if (response.writableEnded) {
           return; // other middleware, such as a timeout, has answered during the check
         }
-        for (const [name, value] of Object.entries(headers)) {
-          response.setHeader(name, value);
+        // Earlier middleware may have begun a stream. An allowed request then continues without the headers.
+        if (status !== undefined || !response.headersSent) {
+          for (const [name, value] of Object.entries(headers)) {
+            response.setHeader(name, value);
+          }
         }
         if (status !== undefined) {
           response.status(status).end(request.method === "HEAD" ? undefined : body); // an adapter may send any body
