@@ -1,4 +1,5 @@
 import time
+from contextlib import suppress
 
 import pytest
 from blocking import Connect
@@ -58,6 +59,31 @@ def test_polls_while_the_quota_is_held() -> None:
 def test_turn_after_the_timeout_is_a_denial() -> None:
     with pytest.raises(DeniedError):
         Wait(RetryBudget(), 1, now=0).time_until_turn(Decision(allowed=True, delay=2), now=0)
+
+
+def test_late_turn_is_left_to_other_callers(connect: Connect, addresses: list[str], key: str) -> None:
+    client = connect(addresses)
+    limit = Limit(name="paced", algorithm="leaky_bucket", limit=1, window="1h", burst=5)
+    client.wait(key, limit=limit, timeout=0)
+    with pytest.raises(DeniedError):
+        client.wait(key, limit=limit, timeout=60)
+    assert client.peek(key, limit=limit).remaining == 5
+
+
+def test_75_callers_a_second_use_all_turns_of_a_limit_of_50() -> None:
+    round_trip = 0.02
+    next_turn = 0.0
+    passed = 0
+    for i in range(750):
+        arrival = i / 75
+        wait = Wait(RetryBudget(), 1, arrival)
+        turn = Decision(allowed=True, delay=max(next_turn - arrival, 0))
+        with suppress(DeniedError):
+            wait.refuse_late_turn(turn, arrival + round_trip)
+            next_turn = arrival + turn.delay + 1 / 50
+            wait.time_until_turn(turn, arrival + 2 * round_trip)
+            passed += i >= 375
+    assert 248 <= passed <= 252
 
 
 def test_failed_retries_use_up_the_budget() -> None:

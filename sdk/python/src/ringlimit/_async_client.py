@@ -36,7 +36,7 @@ class AsyncClient(BaseClient):
         It raises DeniedError as soon as waiting cannot help, or would take longer than timeout seconds.
         """
         wait = Wait(self._retry_budget, timeout, _clock.now())
-        while not (decision := await self.check(key, **fields)):
+        while not (decision := await self._check_in_time(wait, key, fields)):
             for pause in wait.pauses_after(decision, _clock.now):
                 await asyncio.sleep(pause)
         if delay := wait.time_until_turn(decision, _clock.now()):
@@ -111,6 +111,15 @@ class AsyncClient(BaseClient):
         for loop in list(self._batchers):
             if loop.is_closed():
                 self._batchers.pop(loop, None)
+
+    async def _check_in_time(self, wait: Wait, key: str, fields: Fields) -> Decision:
+        """Check a request, unless its turn would come too late. A turn that was taken cannot be given back."""
+        if wait.has_timeout:
+            preview = await self.peek(key, **fields)
+            if preview.error:
+                return preview
+            wait.refuse_late_turn(preview, _clock.now())
+        return await self.check(key, **fields)
 
     async def _check(self, request: Json) -> Decision:
         try:

@@ -33,7 +33,7 @@ class Client(BaseClient):
         It raises DeniedError as soon as waiting cannot help, or would take longer than timeout seconds.
         """
         wait = Wait(self._retry_budget, timeout, _clock.now())
-        while not (decision := self.check(key, **fields)):
+        while not (decision := self._check_in_time(wait, key, fields)):
             for pause in wait.pauses_after(decision, _clock.now):
                 time.sleep(pause)
         if delay := wait.time_until_turn(decision, _clock.now()):
@@ -96,6 +96,15 @@ class Client(BaseClient):
     def _init_connections(self) -> None:
         super()._init_connections()
         self._batcher = Batcher(self._transport, self._release)
+
+    def _check_in_time(self, wait: Wait, key: str, fields: Fields) -> Decision:
+        """Check a request, unless its turn would come too late. A turn that was taken cannot be given back."""
+        if wait.has_timeout:
+            preview = self.peek(key, **fields)
+            if preview.error:
+                return preview
+            wait.refuse_late_turn(preview, _clock.now())
+        return self.check(key, **fields)
 
     def _check(self, request: Json) -> Decision:
         self._notice_fork()

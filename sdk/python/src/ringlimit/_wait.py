@@ -9,6 +9,7 @@ from ._types import Decision
 
 _MIN_PAUSE = 0.001
 _MAX_JITTER = 10.0
+_MAX_SPARE_TIME = 1.0
 
 # Nobody knows when running requests will end. Most end soon, so the pause starts short and then doubles.
 _REASONS_OF_HOLDS = ("in_use", "too_many_holds")
@@ -58,6 +59,20 @@ class Wait:
         self._denials = 0
         budget.earn()
 
+    @property
+    def has_timeout(self) -> bool:
+        return self._end < math.inf
+
+    def refuse_late_turn(self, preview: Decision, now: float) -> None:
+        """Raise DeniedError if a peek shows a turn that leaves no spare time before the timeout.
+
+        Under overload, every caller gets nearly the latest turn that it accepts. Without spare time, the time that the
+        check takes would make all of them too late.
+        """
+        left = self._end - now
+        if preview.delay and preview.delay > left - min(left / 10, _MAX_SPARE_TIME):
+            raise _late_turn(preview)
+
     def pauses_after(self, denial: Decision, clock: Callable[[], float]) -> Iterator[float]:
         """Yield the times to sleep until the next check is due, and the budget permits it."""
         yield self.pause_after(denial, clock())
@@ -86,7 +101,7 @@ class Wait:
         if self._denials:
             self._budget.give_back()
         if decision.delay and now + decision.delay > self._end:
-            raise DeniedError(Decision(allowed=False, retry_after=decision.delay, rule=decision.rule))
+            raise _late_turn(decision)
         return decision.delay
 
     def _with_jitter(self, denial: Decision, pause: float, jitter: float, now: float) -> float:
@@ -97,3 +112,7 @@ class Wait:
 
     def _doubled(self, seconds: float) -> float:
         return math.ldexp(seconds, min(self._denials, 32))
+
+
+def _late_turn(decision: Decision) -> DeniedError:
+    return DeniedError(Decision(allowed=False, retry_after=decision.delay, rule=decision.rule))
