@@ -1,8 +1,22 @@
 """WSGI response bodies that end their request's hold."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sized
+from contextlib import suppress
+from typing import cast
 
 from ._client import Hold
+
+
+def settle_on_close(body: Iterable[bytes], hold: Hold, file_wrapper: object) -> Iterable[bytes]:
+    """Return a body that settles the hold when it is closed, and that the server sends as it would send body."""
+    if isinstance(file_wrapper, type) and isinstance(body, file_wrapper):
+        # A server recognizes its own wrapper by the type, and then uses sendfile or sets Content-Length.
+        with suppress(AttributeError):  # a wrapper that is written in C cannot be changed
+            body.__dict__["close"] = HeldBody(body, hold).close
+            return body
+    if isinstance(body, Sized):
+        return _SizedBody(body, hold)
+    return HeldBody(body, hold)
 
 
 class HeldBody:
@@ -10,6 +24,7 @@ class HeldBody:
 
     def __init__(self, body: Iterable[bytes], hold: Hold) -> None:
         self._body = body
+        self._close_body = getattr(body, "close", None)
         self._hold = hold
         self._closed = False
 
@@ -21,10 +36,17 @@ class HeldBody:
             return
         self._closed = True
         try:
-            if hasattr(self._body, "close"):
-                self._body.close()
+            if self._close_body:
+                self._close_body()
         finally:
             self._hold.settle()
+
+
+class _SizedBody(HeldBody):
+    """Servers set Content-Length for a body that has exactly one chunk."""
+
+    def __len__(self) -> int:
+        return len(cast(Sized, self._body))
 
 
 class SelfClosingBody(HeldBody):
@@ -36,17 +58,17 @@ class SelfClosingBody(HeldBody):
 
     def __iter__(self) -> Iterator[bytes]:
         produced = 0
+        last_chunks: list[bytes] = []
         try:
-            for chunk in self._body:
+            chunks = iter(self._body)
+            for chunk in chunks:
                 produced += len(chunk)
                 if produced == self._length:
+                    last_chunks = [chunk, *chunks]  # a generator may have work to do after its last chunk
                     break
                 yield chunk
-            else:
-                chunk = b""
         except Exception:
             self.close()
             raise
         self.close()
-        if chunk:
-            yield chunk
+        yield from last_chunks

@@ -11,7 +11,7 @@ from ._addresses import parse_address
 from ._client import Client, Hold
 from ._errors import InputError
 from ._gate import HOLD_KEY, Gate, Headers, OwnKey, Refusal
-from ._held_body import HeldBody, SelfClosingBody
+from ._held_body import SelfClosingBody, settle_on_close
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
 from ._options import check_function
@@ -67,7 +67,7 @@ class RateLimitMiddleware:
         if not hold.decision.hold_id:
             return body
         if _is_from_server(environ):
-            return HeldBody(body, hold)
+            return settle_on_close(body, hold, environ.get("wsgi.file_wrapper"))
         return SelfClosingBody(body, hold, starter.length)
 
     def _admit(self, environ: WSGIEnvironment) -> tuple[Hold, Headers]:
@@ -125,4 +125,6 @@ class _Starter:
         for name, value in kept:
             if name.lower() == "content-length" and str(value).isdecimal():
                 self.length = int(value)
+        if exc_info is None:  # the start_response of other middleware may take only two arguments
+            return self._start_response(status, kept + self._added)
         return self._start_response(status, kept + self._added, exc_info)
