@@ -1,0 +1,193 @@
+package conformance
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/ringlimit/ringlimit/adapters/connectlimit"
+	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/limiter"
+	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+type textClient = connect.Client[text, text]
+
+// listenConnect serves a handler over HTTP/2, and returns a client with the API key "k".
+func listenConnect(t *testing.T, h http.Handler, options ...connect.ClientOption) *textClient {
+	var protocols http.Protocols
+	protocols.SetUnencryptedHTTP2(true)
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.Header.Set("X-Api-Key", "k")
+		h.ServeHTTP(w, r)
+	}))
+	server.Config.Protocols = &protocols
+	server.Start()
+	t.Cleanup(server.Close)
+	client := &http.Client{Transport: &http.Transport{Protocols: &protocols}}
+	t.Cleanup(client.CloseIdleConnections)
+	return connect.NewClient[text, text](client, server.URL+route, options...)
+}
+
+func echoUnary(_ context.Context, r *connect.Request[text]) (*connect.Response[text], error) {
+	response := connect.NewResponse(r.Msg)
+	response.Header().Set("RateLimit-Remaining", "555")
+	return response, nil
+}
+
+func echoStream(_ context.Context, stream *connect.BidiStream[text, text]) error {
+	stream.ResponseHeader().Set("RateLimit-Remaining", "555")
+	for {
+		message, err := stream.Receive()
+		if errors.Is(err, io.EOF) {
+			stream.ResponseTrailer().Set("X-Cost", "7")
+			return nil
+		}
+		if err != nil {
+			return connect.NewError(connect.CodeInternal, err)
+		}
+		if err := stream.Send(message); err != nil {
+			return err
+		}
+	}
+}
+
+func callUnary(ctx context.Context, client *textClient) (http.Header, error) {
+	response, err := client.CallUnary(ctx, connect.NewRequest(wrapperspb.String("hello")))
+	if err != nil {
+		return nil, err
+	}
+	return response.Header(), nil
+}
+
+func callStream(ctx context.Context, client *textClient) (http.Header, error) {
+	stream := client.CallBidiStream(ctx)
+	defer stream.CloseResponse()
+	stream.Send(wrapperspb.String("hello")) // Receive reports any error
+	stream.Send(wrapperspb.String("again"))
+	stream.CloseRequest()
+	for {
+		if _, err := stream.Receive(); errors.Is(err, io.EOF) {
+			return stream.ResponseHeader(), nil
+		} else if err != nil {
+			return nil, err
+		}
+	}
+}
+
+func TestConnectProtocols(t *testing.T) {
+	for protocol, options := range map[string][]connect.ClientOption{"connect": nil, "grpc": {connect.WithGRPC()}, "grpc-web": {connect.WithGRPCWeb()}} {
+		for _, kind := range []string{"unary", "stream"} {
+			t.Run(protocol+"/"+kind, func(t *testing.T) {
+				rl := limiter.New(ringlimittest.New(nil))
+				limits := connect.WithInterceptors(connectlimit.Limit(rl, "wide", 9, time.Hour), connectlimit.Limit(rl, "narrow", 1, time.Hour))
+				h, call := connect.NewUnaryHandler(route, echoUnary, limits), callUnary
+				if kind == "stream" {
+					h, call = connect.NewBidiStreamHandler(route, echoStream, limits), callStream
+				}
+				client := listenConnect(t, h, options...)
+
+				header, err := call(t.Context(), client)
+				expect(t, "the first error", err, nil)
+				expect(t, "remaining", header["Ratelimit-Remaining"], []string{"0"})
+
+				_, err = call(t.Context(), client)
+				denial, ok := errors.AsType[*connect.Error](err)
+				if !ok || denial.Code() != connect.CodeResourceExhausted || len(denial.Details()) != 1 {
+					t.Fatalf("got %v, want resource_exhausted with one detail", err)
+				}
+				expect(t, "detail", denial.Details()[0].Type(), "google.rpc.RetryInfo")
+				expect(t, "values of Retry-After", len(denial.Meta()["Retry-After"]), 1)
+				expect(t, "limit", denial.Meta()["Ratelimit-Limit"], []string{"1"})
+			})
+		}
+	}
+}
+
+func TestAConnectStreamKeepsItsHold(t *testing.T) {
+	l := holding()
+	limits := connect.WithInterceptors(connectlimit.Interceptor(httpfront.Config{Checker: l, CostHeader: "X-Cost"}))
+	stream := listenConnect(t, connect.NewBidiStreamHandler(route, echoStream, limits)).CallBidiStream(t.Context())
+	defer stream.CloseResponse()
+	stream.Send(wrapperspb.String("hello"))
+	if _, err := stream.Receive(); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, "during the stream", usage(l), "100 1 1")
+	stream.CloseRequest()
+	expectUsage(t, l, "7 0 1")
+}
+
+func TestAConnectClientCannotEarnARefund(t *testing.T) {
+	t.Run("by a broken stream", func(t *testing.T) {
+		l := holding()
+		limits := connect.WithInterceptors(connectlimit.Interceptor(httpfront.Config{Checker: l, RefundIf: httpfront.ServerError}))
+		h := connect.NewBidiStreamHandler(route, echoStream, limits, connect.WithReadMaxBytes(1))
+		_, err := callStream(t.Context(), listenConnect(t, h))
+		expect(t, "code", connect.CodeOf(err), connect.CodeInternal)
+		expectUsage(t, l, "100 0 1")
+	})
+	t.Run("by a deadline", func(t *testing.T) {
+		l := holding()
+		limits := connect.WithInterceptors(connectlimit.Interceptor(httpfront.Config{Checker: l, RefundIf: httpfront.ServerError}))
+		h := connect.NewUnaryHandler(route, func(context.Context, *connect.Request[text]) (*connect.Response[text], error) {
+			return nil, connect.NewError(connect.CodeDeadlineExceeded, errors.New("too little time is left"))
+		}, limits)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		callUnary(ctx, listenConnect(t, h))
+		expectUsage(t, l, "100 0 1")
+	})
+}
+
+func TestAConnectGetMatchesTheRuleForPost(t *testing.T) {
+	cfg := httpfront.Config{Checker: limiterWith(rules.PerHour("calls", 1).For("POST " + route))}
+	safe := connect.WithIdempotency(connect.IdempotencyNoSideEffects)
+	h := connect.NewUnaryHandler(route, echoUnary, safe, connect.WithInterceptors(connectlimit.Interceptor(cfg)))
+	client := listenConnect(t, h, safe, connect.WithHTTPGet())
+	callUnary(t.Context(), client)
+	_, err := callUnary(t.Context(), client)
+	expect(t, "code", connect.CodeOf(err), connect.CodeResourceExhausted)
+}
+
+func TestAConnectClientIsNotLimited(t *testing.T) {
+	l := holding()
+	l.Fail(errors.New("must not be called"))
+	limits := connect.WithInterceptors(connectlimit.Interceptor(httpfront.Config{Checker: l}))
+	_, err := callUnary(t.Context(), listenConnect(t, connect.NewUnaryHandler(route, echoUnary), limits))
+	expect(t, "error", err, nil)
+}
+
+// A gRPC-Web client retries only a call that has failed with nothing but trailers.
+func TestAFailedGRPCWebCallStaysTrailersOnly(t *testing.T) {
+	limits := connect.WithInterceptors(connectlimit.Interceptor(httpfront.Config{Checker: holding()}))
+	h := connect.NewUnaryHandler(route, func(context.Context, *connect.Request[text]) (*connect.Response[text], error) {
+		return nil, connect.NewError(connect.CodeUnavailable, errors.New("try again"))
+	}, limits)
+	r := httptest.NewRequest("POST", route, strings.NewReader("\x00\x00\x00\x00\x00"))
+	r.Header.Set("Content-Type", "application/grpc-web+proto")
+	w := httptest.NewRecorder()
+	h.ServeHTTP(w, r)
+	expect(t, "status and body", []any{w.Header()["Grpc-Status"], w.Body.Len()}, "[[14] 0]")
+	expect(t, "policies", len(w.Header()["Ratelimit-Policy"]), 1)
+}
+
+func TestAConnectCallTakesNoTurnAfterItsDeadline(t *testing.T) {
+	cfg := httpfront.Config{Checker: limiterWith(rules.Paced("calls", 1, time.Hour, 5))}
+	client := listenConnect(t, connect.NewUnaryHandler(route, echoUnary, connect.WithInterceptors(connectlimit.Interceptor(cfg))))
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	_, err := callUnary(ctx, client)
+	expect(t, "the first error", err, nil)
+	_, err = callUnary(ctx, client)
+	expect(t, "the second code", connect.CodeOf(err), connect.CodeResourceExhausted)
+}

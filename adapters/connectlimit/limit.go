@@ -1,0 +1,28 @@
+package connectlimit
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/ringlimit/ringlimit/limiter"
+)
+
+// Limit returns an interceptor that allows each client n calls per period, and applies no other limit.
+// The arguments mean the same as in [limiter.Limiter.Limit].
+func Limit(rl *limiter.Limiter, name string, n int64, per time.Duration, options ...limiter.Option) connect.Interceptor {
+	return Interceptor(rl.Config(name, n, per, options...))
+}
+
+// By counts calls by the key that the function returns, like [limiter.By]. The function's context has the
+// values that earlier interceptors added.
+func By(key func(context.Context, Call) string) limiter.Option {
+	return limiter.By(func(r *http.Request) string { return key(r.Context(), CallOf(r)) })
+}
+
+// Skip exempts the calls for which the function returns true, like [limiter.Skip].
+func Skip(skip func(context.Context, Call) bool) limiter.Option {
+	return limiter.Skip(func(r *http.Request) bool { return skip(r.Context(), CallOf(r)) })
+}

@@ -1,0 +1,76 @@
+// Package ginlimit limits the requests to a Gin application:
+//
+//	r.Use(ginlimit.Limit(rl, "ip", 100, time.Minute))
+//	r.POST("/sms", auth, ginlimit.Limit(rl, "sms", 2, time.Hour, ginlimit.By(userID)), send)
+//
+// The options of package limiter work too, but use this package's [ByPath].
+package ginlimit
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/ringlimit/ringlimit/front/httpfront"
+)
+
+// Middleware is [httpfront.Middleware] for Gin. It aborts a denied request.
+//
+// If a handler reports an error with [gin.Context.Error] and writes nothing, RefundIf gets the status that
+// an outer middleware then writes.
+func Middleware(cfg httpfront.Config) gin.HandlerFunc {
+	l := httpfront.NewLimiter(cfg)
+	return func(c *gin.Context) {
+		r := c.Request
+		c.Request = r.WithContext(context.WithValue(r.Context(), contextKey{}, c))
+		x := l.Begin(c.Writer, c.Request, r.URL.EscapedPath())
+		c.Request = x.Request(r)
+		if x.Err() != nil {
+			c.Abort()
+			x.Deny(c.Writer)
+			c.Writer.WriteHeaderNow() // so that no outer middleware answers too
+			return
+		}
+		serve(c, x)
+	}
+}
+
+// serve runs the remaining handlers, and ends the exchange.
+func serve(c *gin.Context, x *httpfront.Exchange) {
+	w := &writer{ResponseWriter: c.Writer, exchange: x}
+	c.Writer = w
+	panicked := true
+	defer func() {
+		x.Returned()
+		switch {
+		case panicked:
+			x.End(httpfront.StatusUnknown)
+		case len(c.Errors) == 0 || w.Written():
+			x.End(w.chosenStatus())
+		case x.NeedsStatus():
+			w.endsExchange = true
+			x.MayNotEnd()
+			return
+		default:
+			x.End(httpfront.StatusUnknown)
+		}
+		if c.Writer == gin.ResponseWriter(w) {
+			c.Writer = w.ResponseWriter
+		}
+	}()
+	c.Next()
+	panicked = false
+}
+
+type contextKey struct{}
+
+// Context returns the Gin context of a request that was passed to a function in [httpfront.Config], such
+// as Request or Denied. For any other request, it returns nil.
+func Context(r *http.Request) *gin.Context {
+	c, _ := r.Context().Value(contextKey{}).(*gin.Context)
+	return c
+}
+
+// Spent reports that the total cost of a request is n, like [httpfront.Spent].
+func Spent(c *gin.Context, n int64) { httpfront.Spent(c.Request, n) }
