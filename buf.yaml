@@ -7,7 +7,6 @@ modules:
 lint:
   use: [STANDARD]
   except:
-    - PACKAGE_DIRECTORY_MATCH # the file lies next to the code that is made from it
     - RPC_REQUEST_RESPONSE_UNIQUE # a frame is a frame in both directions, a verdict a verdict
     - RPC_REQUEST_STANDARD_NAME
     - RPC_RESPONSE_STANDARD_NAME

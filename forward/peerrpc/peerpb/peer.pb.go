@@ -46,7 +46,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: peer.proto
+// source: ringlimit/peer/v1/peer.proto
 
 package peerpb
 
@@ -76,7 +76,7 @@ type ForgetRequest struct {
 
 func (x *ForgetRequest) Reset() {
 	*x = ForgetRequest{}
-	mi := &file_peer_proto_msgTypes[0]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -88,7 +88,7 @@ func (x *ForgetRequest) String() string {
 func (*ForgetRequest) ProtoMessage() {}
 
 func (x *ForgetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[0]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -101,7 +101,7 @@ func (x *ForgetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRequest.ProtoReflect.Descriptor instead.
 func (*ForgetRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ForgetRequest) GetHigh() []uint64 {
@@ -126,7 +126,7 @@ type ForgetResponse struct {
 
 func (x *ForgetResponse) Reset() {
 	*x = ForgetResponse{}
-	mi := &file_peer_proto_msgTypes[1]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -138,7 +138,7 @@ func (x *ForgetResponse) String() string {
 func (*ForgetResponse) ProtoMessage() {}
 
 func (x *ForgetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[1]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -151,7 +151,7 @@ func (x *ForgetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetResponse.ProtoReflect.Descriptor instead.
 func (*ForgetResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{1}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{1}
 }
 
 type RecentResetsRequest struct {
@@ -163,7 +163,7 @@ type RecentResetsRequest struct {
 
 func (x *RecentResetsRequest) Reset() {
 	*x = RecentResetsRequest{}
-	mi := &file_peer_proto_msgTypes[2]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -175,7 +175,7 @@ func (x *RecentResetsRequest) String() string {
 func (*RecentResetsRequest) ProtoMessage() {}
 
 func (x *RecentResetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[2]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -188,7 +188,7 @@ func (x *RecentResetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecentResetsRequest.ProtoReflect.Descriptor instead.
 func (*RecentResetsRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{2}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RecentResetsRequest) GetMaxAge() int64 {
@@ -210,7 +210,7 @@ type RecentResetsResponse struct {
 
 func (x *RecentResetsResponse) Reset() {
 	*x = RecentResetsResponse{}
-	mi := &file_peer_proto_msgTypes[3]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -222,7 +222,7 @@ func (x *RecentResetsResponse) String() string {
 func (*RecentResetsResponse) ProtoMessage() {}
 
 func (x *RecentResetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[3]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -235,7 +235,7 @@ func (x *RecentResetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecentResetsResponse.ProtoReflect.Descriptor instead.
 func (*RecentResetsResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{3}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RecentResetsResponse) GetHigh() []uint64 {
@@ -267,7 +267,7 @@ type FlushRequest struct {
 
 func (x *FlushRequest) Reset() {
 	*x = FlushRequest{}
-	mi := &file_peer_proto_msgTypes[4]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -279,7 +279,7 @@ func (x *FlushRequest) String() string {
 func (*FlushRequest) ProtoMessage() {}
 
 func (x *FlushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[4]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -292,7 +292,7 @@ func (x *FlushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlushRequest.ProtoReflect.Descriptor instead.
 func (*FlushRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{4}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{4}
 }
 
 type FlushResponse struct {
@@ -303,7 +303,7 @@ type FlushResponse struct {
 
 func (x *FlushResponse) Reset() {
 	*x = FlushResponse{}
-	mi := &file_peer_proto_msgTypes[5]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -315,7 +315,7 @@ func (x *FlushResponse) String() string {
 func (*FlushResponse) ProtoMessage() {}
 
 func (x *FlushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[5]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -328,7 +328,7 @@ func (x *FlushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlushResponse.ProtoReflect.Descriptor instead.
 func (*FlushResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{5}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{5}
 }
 
 type ReceiptsRequest struct {
@@ -341,7 +341,7 @@ type ReceiptsRequest struct {
 
 func (x *ReceiptsRequest) Reset() {
 	*x = ReceiptsRequest{}
-	mi := &file_peer_proto_msgTypes[6]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -353,7 +353,7 @@ func (x *ReceiptsRequest) String() string {
 func (*ReceiptsRequest) ProtoMessage() {}
 
 func (x *ReceiptsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[6]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -366,7 +366,7 @@ func (x *ReceiptsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiptsRequest.ProtoReflect.Descriptor instead.
 func (*ReceiptsRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{6}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReceiptsRequest) GetStream() string {
@@ -392,7 +392,7 @@ type ReceiptsResponse struct {
 
 func (x *ReceiptsResponse) Reset() {
 	*x = ReceiptsResponse{}
-	mi := &file_peer_proto_msgTypes[7]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -404,7 +404,7 @@ func (x *ReceiptsResponse) String() string {
 func (*ReceiptsResponse) ProtoMessage() {}
 
 func (x *ReceiptsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[7]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -417,7 +417,7 @@ func (x *ReceiptsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiptsResponse.ProtoReflect.Descriptor instead.
 func (*ReceiptsResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{7}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReceiptsResponse) GetCounted() []uint64 {
@@ -437,7 +437,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_peer_proto_msgTypes[8]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -449,7 +449,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[8]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -462,7 +462,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{8}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RestoreRequest) GetBlock() []byte {
@@ -488,7 +488,7 @@ type RestoreResponse struct {
 
 func (x *RestoreResponse) Reset() {
 	*x = RestoreResponse{}
-	mi := &file_peer_proto_msgTypes[9]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -500,7 +500,7 @@ func (x *RestoreResponse) String() string {
 func (*RestoreResponse) ProtoMessage() {}
 
 func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[9]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -513,7 +513,7 @@ func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
 func (*RestoreResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{9}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RestoreResponse) GetFull() bool {
@@ -534,7 +534,7 @@ type CountersRequest struct {
 
 func (x *CountersRequest) Reset() {
 	*x = CountersRequest{}
-	mi := &file_peer_proto_msgTypes[10]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -546,7 +546,7 @@ func (x *CountersRequest) String() string {
 func (*CountersRequest) ProtoMessage() {}
 
 func (x *CountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[10]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -559,7 +559,7 @@ func (x *CountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRequest.ProtoReflect.Descriptor instead.
 func (*CountersRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{10}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CountersRequest) GetSeed() uint64 {
@@ -600,7 +600,7 @@ type CountersResponse struct {
 
 func (x *CountersResponse) Reset() {
 	*x = CountersResponse{}
-	mi := &file_peer_proto_msgTypes[11]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -612,7 +612,7 @@ func (x *CountersResponse) String() string {
 func (*CountersResponse) ProtoMessage() {}
 
 func (x *CountersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[11]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -625,7 +625,7 @@ func (x *CountersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersResponse.ProtoReflect.Descriptor instead.
 func (*CountersResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{11}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CountersResponse) GetPage() *Chunks {
@@ -689,7 +689,7 @@ type Holds struct {
 
 func (x *Holds) Reset() {
 	*x = Holds{}
-	mi := &file_peer_proto_msgTypes[12]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -701,7 +701,7 @@ func (x *Holds) String() string {
 func (*Holds) ProtoMessage() {}
 
 func (x *Holds) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[12]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -714,7 +714,7 @@ func (x *Holds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Holds.ProtoReflect.Descriptor instead.
 func (*Holds) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{12}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Holds) GetRules() [][]byte {
@@ -792,7 +792,7 @@ type HoldReport struct {
 
 func (x *HoldReport) Reset() {
 	*x = HoldReport{}
-	mi := &file_peer_proto_msgTypes[13]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -804,7 +804,7 @@ func (x *HoldReport) String() string {
 func (*HoldReport) ProtoMessage() {}
 
 func (x *HoldReport) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[13]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -817,7 +817,7 @@ func (x *HoldReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport.ProtoReflect.Descriptor instead.
 func (*HoldReport) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{13}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *HoldReport) GetHolder() uint64 {
@@ -850,7 +850,7 @@ type HoldDifferences struct {
 
 func (x *HoldDifferences) Reset() {
 	*x = HoldDifferences{}
-	mi := &file_peer_proto_msgTypes[14]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -862,7 +862,7 @@ func (x *HoldDifferences) String() string {
 func (*HoldDifferences) ProtoMessage() {}
 
 func (x *HoldDifferences) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[14]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -875,7 +875,7 @@ func (x *HoldDifferences) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldDifferences.ProtoReflect.Descriptor instead.
 func (*HoldDifferences) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{14}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *HoldDifferences) GetPartitions() []uint32 {
@@ -897,7 +897,7 @@ type KeptRequest struct {
 
 func (x *KeptRequest) Reset() {
 	*x = KeptRequest{}
-	mi := &file_peer_proto_msgTypes[15]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -909,7 +909,7 @@ func (x *KeptRequest) String() string {
 func (*KeptRequest) ProtoMessage() {}
 
 func (x *KeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[15]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -922,7 +922,7 @@ func (x *KeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptRequest.ProtoReflect.Descriptor instead.
 func (*KeptRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{15}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *KeptRequest) GetIds() []string {
@@ -955,7 +955,7 @@ type KeptResponse struct {
 
 func (x *KeptResponse) Reset() {
 	*x = KeptResponse{}
-	mi := &file_peer_proto_msgTypes[16]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -967,7 +967,7 @@ func (x *KeptResponse) String() string {
 func (*KeptResponse) ProtoMessage() {}
 
 func (x *KeptResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[16]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -980,7 +980,7 @@ func (x *KeptResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptResponse.ProtoReflect.Descriptor instead.
 func (*KeptResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{16}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *KeptResponse) GetUnknown() []string {
@@ -1003,7 +1003,7 @@ type UpdateHoldsRequest struct {
 
 func (x *UpdateHoldsRequest) Reset() {
 	*x = UpdateHoldsRequest{}
-	mi := &file_peer_proto_msgTypes[17]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1015,7 +1015,7 @@ func (x *UpdateHoldsRequest) String() string {
 func (*UpdateHoldsRequest) ProtoMessage() {}
 
 func (x *UpdateHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[17]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1028,7 +1028,7 @@ func (x *UpdateHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateHoldsRequest.ProtoReflect.Descriptor instead.
 func (*UpdateHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{17}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *UpdateHoldsRequest) GetIds() []string {
@@ -1070,7 +1070,7 @@ type UpdateHoldsResponse struct {
 
 func (x *UpdateHoldsResponse) Reset() {
 	*x = UpdateHoldsResponse{}
-	mi := &file_peer_proto_msgTypes[18]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1082,7 +1082,7 @@ func (x *UpdateHoldsResponse) String() string {
 func (*UpdateHoldsResponse) ProtoMessage() {}
 
 func (x *UpdateHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[18]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1095,7 +1095,7 @@ func (x *UpdateHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateHoldsResponse.ProtoReflect.Descriptor instead.
 func (*UpdateHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{18}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *UpdateHoldsResponse) GetEnded() []string {
@@ -1132,7 +1132,7 @@ type HoldHandoff struct {
 
 func (x *HoldHandoff) Reset() {
 	*x = HoldHandoff{}
-	mi := &file_peer_proto_msgTypes[19]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1144,7 +1144,7 @@ func (x *HoldHandoff) String() string {
 func (*HoldHandoff) ProtoMessage() {}
 
 func (x *HoldHandoff) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[19]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1157,7 +1157,7 @@ func (x *HoldHandoff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff.ProtoReflect.Descriptor instead.
 func (*HoldHandoff) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{19}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *HoldHandoff) GetHolder() uint64 {
@@ -1197,7 +1197,7 @@ type AdoptHoldsResponse struct {
 
 func (x *AdoptHoldsResponse) Reset() {
 	*x = AdoptHoldsResponse{}
-	mi := &file_peer_proto_msgTypes[20]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1209,7 +1209,7 @@ func (x *AdoptHoldsResponse) String() string {
 func (*AdoptHoldsResponse) ProtoMessage() {}
 
 func (x *AdoptHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[20]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1222,7 +1222,7 @@ func (x *AdoptHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptHoldsResponse.ProtoReflect.Descriptor instead.
 func (*AdoptHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{20}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AdoptHoldsResponse) GetAdopted() bool {
@@ -1240,7 +1240,7 @@ type FindHoldsRequest struct {
 
 func (x *FindHoldsRequest) Reset() {
 	*x = FindHoldsRequest{}
-	mi := &file_peer_proto_msgTypes[21]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1252,7 +1252,7 @@ func (x *FindHoldsRequest) String() string {
 func (*FindHoldsRequest) ProtoMessage() {}
 
 func (x *FindHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[21]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1265,7 +1265,7 @@ func (x *FindHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsRequest.ProtoReflect.Descriptor instead.
 func (*FindHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{21}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{21}
 }
 
 type FindHoldsResponse struct {
@@ -1277,7 +1277,7 @@ type FindHoldsResponse struct {
 
 func (x *FindHoldsResponse) Reset() {
 	*x = FindHoldsResponse{}
-	mi := &file_peer_proto_msgTypes[22]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1289,7 +1289,7 @@ func (x *FindHoldsResponse) String() string {
 func (*FindHoldsResponse) ProtoMessage() {}
 
 func (x *FindHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[22]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1302,7 +1302,7 @@ func (x *FindHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsResponse.ProtoReflect.Descriptor instead.
 func (*FindHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{22}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FindHoldsResponse) GetRuns() []*FindHoldsResponse_Run {
@@ -1321,7 +1321,7 @@ type HoldersRequest struct {
 
 func (x *HoldersRequest) Reset() {
 	*x = HoldersRequest{}
-	mi := &file_peer_proto_msgTypes[23]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1333,7 +1333,7 @@ func (x *HoldersRequest) String() string {
 func (*HoldersRequest) ProtoMessage() {}
 
 func (x *HoldersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[23]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1346,7 +1346,7 @@ func (x *HoldersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersRequest.ProtoReflect.Descriptor instead.
 func (*HoldersRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{23}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HoldersRequest) GetCounter() []byte {
@@ -1365,7 +1365,7 @@ type HoldersResponse struct {
 
 func (x *HoldersResponse) Reset() {
 	*x = HoldersResponse{}
-	mi := &file_peer_proto_msgTypes[24]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1377,7 +1377,7 @@ func (x *HoldersResponse) String() string {
 func (*HoldersResponse) ProtoMessage() {}
 
 func (x *HoldersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[24]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1390,7 +1390,7 @@ func (x *HoldersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersResponse.ProtoReflect.Descriptor instead.
 func (*HoldersResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{24}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HoldersResponse) GetHolders() []*HoldersResponse_Holder {
@@ -1409,7 +1409,7 @@ type ResetCountersRequest struct {
 
 func (x *ResetCountersRequest) Reset() {
 	*x = ResetCountersRequest{}
-	mi := &file_peer_proto_msgTypes[25]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1421,7 +1421,7 @@ func (x *ResetCountersRequest) String() string {
 func (*ResetCountersRequest) ProtoMessage() {}
 
 func (x *ResetCountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[25]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1434,7 +1434,7 @@ func (x *ResetCountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersRequest.ProtoReflect.Descriptor instead.
 func (*ResetCountersRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{25}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ResetCountersRequest) GetCounters() []*ResetCountersRequest_Counter {
@@ -1452,7 +1452,7 @@ type ResetCountersResponse struct {
 
 func (x *ResetCountersResponse) Reset() {
 	*x = ResetCountersResponse{}
-	mi := &file_peer_proto_msgTypes[26]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1464,7 +1464,7 @@ func (x *ResetCountersResponse) String() string {
 func (*ResetCountersResponse) ProtoMessage() {}
 
 func (x *ResetCountersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[26]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1477,7 +1477,7 @@ func (x *ResetCountersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersResponse.ProtoReflect.Descriptor instead.
 func (*ResetCountersResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{26}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{26}
 }
 
 type HelloRequest struct {
@@ -1491,7 +1491,7 @@ type HelloRequest struct {
 
 func (x *HelloRequest) Reset() {
 	*x = HelloRequest{}
-	mi := &file_peer_proto_msgTypes[27]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1503,7 +1503,7 @@ func (x *HelloRequest) String() string {
 func (*HelloRequest) ProtoMessage() {}
 
 func (x *HelloRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[27]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1516,7 +1516,7 @@ func (x *HelloRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloRequest.ProtoReflect.Descriptor instead.
 func (*HelloRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{27}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *HelloRequest) GetBucketDigests() []byte {
@@ -1541,7 +1541,7 @@ type HelloResponse struct {
 
 func (x *HelloResponse) Reset() {
 	*x = HelloResponse{}
-	mi := &file_peer_proto_msgTypes[28]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1553,7 +1553,7 @@ func (x *HelloResponse) String() string {
 func (*HelloResponse) ProtoMessage() {}
 
 func (x *HelloResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[28]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1566,7 +1566,7 @@ func (x *HelloResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloResponse.ProtoReflect.Descriptor instead.
 func (*HelloResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{28}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HelloResponse) GetHistory() []byte {
@@ -1625,7 +1625,7 @@ type GlobalLimit struct {
 
 func (x *GlobalLimit) Reset() {
 	*x = GlobalLimit{}
-	mi := &file_peer_proto_msgTypes[29]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1637,7 +1637,7 @@ func (x *GlobalLimit) String() string {
 func (*GlobalLimit) ProtoMessage() {}
 
 func (x *GlobalLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[29]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1650,7 +1650,7 @@ func (x *GlobalLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GlobalLimit.ProtoReflect.Descriptor instead.
 func (*GlobalLimit) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{29}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GlobalLimit) GetKey() uint64 {
@@ -1698,7 +1698,7 @@ type LeaseRequests struct {
 
 func (x *LeaseRequests) Reset() {
 	*x = LeaseRequests{}
-	mi := &file_peer_proto_msgTypes[30]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1710,7 +1710,7 @@ func (x *LeaseRequests) String() string {
 func (*LeaseRequests) ProtoMessage() {}
 
 func (x *LeaseRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[30]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1723,7 +1723,7 @@ func (x *LeaseRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequests.ProtoReflect.Descriptor instead.
 func (*LeaseRequests) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{30}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *LeaseRequests) GetRequests() []*LeaseRequests_Request {
@@ -1743,7 +1743,7 @@ type LeaseReplies struct {
 
 func (x *LeaseReplies) Reset() {
 	*x = LeaseReplies{}
-	mi := &file_peer_proto_msgTypes[31]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1755,7 +1755,7 @@ func (x *LeaseReplies) String() string {
 func (*LeaseReplies) ProtoMessage() {}
 
 func (x *LeaseReplies) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[31]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1768,7 +1768,7 @@ func (x *LeaseReplies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseReplies.ProtoReflect.Descriptor instead.
 func (*LeaseReplies) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{31}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LeaseReplies) GetReplies() []*LeaseReplies_Reply {
@@ -1864,7 +1864,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_peer_proto_msgTypes[32]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1876,7 +1876,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[32]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1889,7 +1889,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{32}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Frame) GetId() uint64 {
@@ -1929,7 +1929,7 @@ type Goaway struct {
 
 func (x *Goaway) Reset() {
 	*x = Goaway{}
-	mi := &file_peer_proto_msgTypes[33]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1941,7 +1941,7 @@ func (x *Goaway) String() string {
 func (*Goaway) ProtoMessage() {}
 
 func (x *Goaway) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[33]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1954,7 +1954,7 @@ func (x *Goaway) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Goaway.ProtoReflect.Descriptor instead.
 func (*Goaway) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{33}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{33}
 }
 
 // TransferMessage is one message of package owner/transfer. What a node makes of each of them, in
@@ -2000,7 +2000,7 @@ type TransferMessage struct {
 
 func (x *TransferMessage) Reset() {
 	*x = TransferMessage{}
-	mi := &file_peer_proto_msgTypes[34]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2012,7 +2012,7 @@ func (x *TransferMessage) String() string {
 func (*TransferMessage) ProtoMessage() {}
 
 func (x *TransferMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[34]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2025,7 +2025,7 @@ func (x *TransferMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMessage.ProtoReflect.Descriptor instead.
 func (*TransferMessage) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{34}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *TransferMessage) GetMessage() isTransferMessage_Message {
@@ -2298,7 +2298,7 @@ type Records struct {
 
 func (x *Records) Reset() {
 	*x = Records{}
-	mi := &file_peer_proto_msgTypes[35]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2310,7 +2310,7 @@ func (x *Records) String() string {
 func (*Records) ProtoMessage() {}
 
 func (x *Records) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[35]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2323,7 +2323,7 @@ func (x *Records) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Records.ProtoReflect.Descriptor instead.
 func (*Records) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{35}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Records) GetNodes() [][]byte {
@@ -2398,7 +2398,7 @@ type Links struct {
 
 func (x *Links) Reset() {
 	*x = Links{}
-	mi := &file_peer_proto_msgTypes[36]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2410,7 +2410,7 @@ func (x *Links) String() string {
 func (*Links) ProtoMessage() {}
 
 func (x *Links) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[36]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2423,7 +2423,7 @@ func (x *Links) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Links.ProtoReflect.Descriptor instead.
 func (*Links) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{36}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Links) GetNames() [][]byte {
@@ -2506,7 +2506,7 @@ type Chunks struct {
 
 func (x *Chunks) Reset() {
 	*x = Chunks{}
-	mi := &file_peer_proto_msgTypes[37]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2518,7 +2518,7 @@ func (x *Chunks) String() string {
 func (*Chunks) ProtoMessage() {}
 
 func (x *Chunks) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[37]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2531,7 +2531,7 @@ func (x *Chunks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chunks.ProtoReflect.Descriptor instead.
 func (*Chunks) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{37}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Chunks) GetCounters() []byte {
@@ -2619,7 +2619,7 @@ type Fallbacks struct {
 
 func (x *Fallbacks) Reset() {
 	*x = Fallbacks{}
-	mi := &file_peer_proto_msgTypes[38]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +2631,7 @@ func (x *Fallbacks) String() string {
 func (*Fallbacks) ProtoMessage() {}
 
 func (x *Fallbacks) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[38]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2644,7 +2644,7 @@ func (x *Fallbacks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fallbacks.ProtoReflect.Descriptor instead.
 func (*Fallbacks) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{38}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Fallbacks) GetPlace() uint32 {
@@ -2696,7 +2696,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_peer_proto_msgTypes[39]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2708,7 +2708,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[39]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2721,7 +2721,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{39}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Marks) GetMarks() []*Mark {
@@ -2761,7 +2761,7 @@ type Mark struct {
 
 func (x *Mark) Reset() {
 	*x = Mark{}
-	mi := &file_peer_proto_msgTypes[40]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2773,7 +2773,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[40]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2786,7 +2786,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{40}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Mark) GetPlace() uint32 {
@@ -2854,7 +2854,7 @@ type Members struct {
 
 func (x *Members) Reset() {
 	*x = Members{}
-	mi := &file_peer_proto_msgTypes[41]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2866,7 +2866,7 @@ func (x *Members) String() string {
 func (*Members) ProtoMessage() {}
 
 func (x *Members) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[41]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2879,7 +2879,7 @@ func (x *Members) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Members.ProtoReflect.Descriptor instead.
 func (*Members) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{41}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Members) GetRecords() *Records {
@@ -2920,7 +2920,7 @@ type Acquire struct {
 
 func (x *Acquire) Reset() {
 	*x = Acquire{}
-	mi := &file_peer_proto_msgTypes[42]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2932,7 +2932,7 @@ func (x *Acquire) String() string {
 func (*Acquire) ProtoMessage() {}
 
 func (x *Acquire) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[42]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2945,7 +2945,7 @@ func (x *Acquire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquire.ProtoReflect.Descriptor instead.
 func (*Acquire) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{42}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Acquire) GetRecords() *Records {
@@ -3025,7 +3025,7 @@ type AcquireReply struct {
 
 func (x *AcquireReply) Reset() {
 	*x = AcquireReply{}
-	mi := &file_peer_proto_msgTypes[43]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3037,7 +3037,7 @@ func (x *AcquireReply) String() string {
 func (*AcquireReply) ProtoMessage() {}
 
 func (x *AcquireReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[43]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3050,7 +3050,7 @@ func (x *AcquireReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcquireReply.ProtoReflect.Descriptor instead.
 func (*AcquireReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{43}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *AcquireReply) GetRecords() *Records {
@@ -3144,7 +3144,7 @@ type Releases struct {
 
 func (x *Releases) Reset() {
 	*x = Releases{}
-	mi := &file_peer_proto_msgTypes[44]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3156,7 +3156,7 @@ func (x *Releases) String() string {
 func (*Releases) ProtoMessage() {}
 
 func (x *Releases) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[44]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3169,7 +3169,7 @@ func (x *Releases) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Releases.ProtoReflect.Descriptor instead.
 func (*Releases) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{44}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Releases) GetPartitions() []uint32 {
@@ -3214,7 +3214,7 @@ type Offer struct {
 
 func (x *Offer) Reset() {
 	*x = Offer{}
-	mi := &file_peer_proto_msgTypes[45]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3226,7 +3226,7 @@ func (x *Offer) String() string {
 func (*Offer) ProtoMessage() {}
 
 func (x *Offer) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[45]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3239,7 +3239,7 @@ func (x *Offer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offer.ProtoReflect.Descriptor instead.
 func (*Offer) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{45}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Offer) GetRecords() *Records {
@@ -3302,7 +3302,7 @@ type Replicate struct {
 
 func (x *Replicate) Reset() {
 	*x = Replicate{}
-	mi := &file_peer_proto_msgTypes[46]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3314,7 +3314,7 @@ func (x *Replicate) String() string {
 func (*Replicate) ProtoMessage() {}
 
 func (x *Replicate) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[46]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3327,7 +3327,7 @@ func (x *Replicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicate.ProtoReflect.Descriptor instead.
 func (*Replicate) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{46}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Replicate) GetPartitions() []uint32 {
@@ -3386,7 +3386,7 @@ type ReplicateReply struct {
 
 func (x *ReplicateReply) Reset() {
 	*x = ReplicateReply{}
-	mi := &file_peer_proto_msgTypes[47]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3398,7 +3398,7 @@ func (x *ReplicateReply) String() string {
 func (*ReplicateReply) ProtoMessage() {}
 
 func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[47]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3411,7 +3411,7 @@ func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicateReply.ProtoReflect.Descriptor instead.
 func (*ReplicateReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{47}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReplicateReply) GetPartitions() []uint32 {
@@ -3456,7 +3456,7 @@ type Drop struct {
 
 func (x *Drop) Reset() {
 	*x = Drop{}
-	mi := &file_peer_proto_msgTypes[48]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3468,7 +3468,7 @@ func (x *Drop) String() string {
 func (*Drop) ProtoMessage() {}
 
 func (x *Drop) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[48]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3481,7 +3481,7 @@ func (x *Drop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drop.ProtoReflect.Descriptor instead.
 func (*Drop) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{48}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Drop) GetPartitions() []uint32 {
@@ -3511,7 +3511,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_peer_proto_msgTypes[49]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3523,7 +3523,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[49]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3536,7 +3536,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{49}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Heartbeat) GetAt() int64 {
@@ -3565,7 +3565,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_peer_proto_msgTypes[50]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3577,7 +3577,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[50]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3590,7 +3590,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{50}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *HeartbeatReply) GetAt() int64 {
@@ -3626,7 +3626,7 @@ type RulesRequest struct {
 
 func (x *RulesRequest) Reset() {
 	*x = RulesRequest{}
-	mi := &file_peer_proto_msgTypes[51]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3638,7 +3638,7 @@ func (x *RulesRequest) String() string {
 func (*RulesRequest) ProtoMessage() {}
 
 func (x *RulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[51]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3651,7 +3651,7 @@ func (x *RulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesRequest.ProtoReflect.Descriptor instead.
 func (*RulesRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{51}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RulesRequest) GetDigest() uint64 {
@@ -3711,7 +3711,7 @@ type RulesResponse struct {
 
 func (x *RulesResponse) Reset() {
 	*x = RulesResponse{}
-	mi := &file_peer_proto_msgTypes[52]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3723,7 +3723,7 @@ func (x *RulesResponse) String() string {
 func (*RulesResponse) ProtoMessage() {}
 
 func (x *RulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[52]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3736,7 +3736,7 @@ func (x *RulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesResponse.ProtoReflect.Descriptor instead.
 func (*RulesResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{52}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RulesResponse) GetUnknown() bool {
@@ -3774,7 +3774,7 @@ type RulesEntry struct {
 
 func (x *RulesEntry) Reset() {
 	*x = RulesEntry{}
-	mi := &file_peer_proto_msgTypes[53]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3786,7 +3786,7 @@ func (x *RulesEntry) String() string {
 func (*RulesEntry) ProtoMessage() {}
 
 func (x *RulesEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[53]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3799,7 +3799,7 @@ func (x *RulesEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesEntry.ProtoReflect.Descriptor instead.
 func (*RulesEntry) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{53}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RulesEntry) GetKind() []byte {
@@ -3845,7 +3845,7 @@ type StoreRulesRequest struct {
 
 func (x *StoreRulesRequest) Reset() {
 	*x = StoreRulesRequest{}
-	mi := &file_peer_proto_msgTypes[54]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3857,7 +3857,7 @@ func (x *StoreRulesRequest) String() string {
 func (*StoreRulesRequest) ProtoMessage() {}
 
 func (x *StoreRulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[54]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3870,7 +3870,7 @@ func (x *StoreRulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRulesRequest.ProtoReflect.Descriptor instead.
 func (*StoreRulesRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{54}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{54}
 }
 
 type StoreRulesResponse struct {
@@ -3881,7 +3881,7 @@ type StoreRulesResponse struct {
 
 func (x *StoreRulesResponse) Reset() {
 	*x = StoreRulesResponse{}
-	mi := &file_peer_proto_msgTypes[55]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3893,7 +3893,7 @@ func (x *StoreRulesResponse) String() string {
 func (*StoreRulesResponse) ProtoMessage() {}
 
 func (x *StoreRulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[55]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3906,7 +3906,7 @@ func (x *StoreRulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRulesResponse.ProtoReflect.Descriptor instead.
 func (*StoreRulesResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{55}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{55}
 }
 
 // ListRequest asks for a list.
@@ -3918,7 +3918,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_peer_proto_msgTypes[56]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3930,7 +3930,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[56]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3943,7 +3943,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{56}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{56}
 }
 
 // ListResponse is the members that owned counters when the node last knew. It is empty when it
@@ -3959,7 +3959,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_peer_proto_msgTypes[57]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3971,7 +3971,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[57]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3984,7 +3984,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{57}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ListResponse) GetCount() uint64 {
@@ -4017,7 +4017,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_peer_proto_msgTypes[58]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4029,7 +4029,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[58]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4042,7 +4042,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{58}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{58}
 }
 
 // ReachResponse says what came of it.
@@ -4055,7 +4055,7 @@ type ReachResponse struct {
 
 func (x *ReachResponse) Reset() {
 	*x = ReachResponse{}
-	mi := &file_peer_proto_msgTypes[59]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4067,7 +4067,7 @@ func (x *ReachResponse) String() string {
 func (*ReachResponse) ProtoMessage() {}
 
 func (x *ReachResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[59]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4080,7 +4080,7 @@ func (x *ReachResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachResponse.ProtoReflect.Descriptor instead.
 func (*ReachResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{59}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ReachResponse) GetError() string {
@@ -4098,7 +4098,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_peer_proto_msgTypes[60]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4110,7 +4110,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[60]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4123,7 +4123,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{60}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{60}
 }
 
 type ReportResponse struct {
@@ -4136,7 +4136,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_peer_proto_msgTypes[61]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4148,7 +4148,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[61]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4161,7 +4161,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{61}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ReportResponse) GetJson() []byte {
@@ -4183,7 +4183,7 @@ type HoldReport_Sum struct {
 
 func (x *HoldReport_Sum) Reset() {
 	*x = HoldReport_Sum{}
-	mi := &file_peer_proto_msgTypes[64]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4195,7 +4195,7 @@ func (x *HoldReport_Sum) String() string {
 func (*HoldReport_Sum) ProtoMessage() {}
 
 func (x *HoldReport_Sum) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[64]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4208,7 +4208,7 @@ func (x *HoldReport_Sum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport_Sum.ProtoReflect.Descriptor instead.
 func (*HoldReport_Sum) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{13, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{13, 0}
 }
 
 func (x *HoldReport_Sum) GetPartition() uint32 {
@@ -4250,7 +4250,7 @@ type HoldReport_List struct {
 
 func (x *HoldReport_List) Reset() {
 	*x = HoldReport_List{}
-	mi := &file_peer_proto_msgTypes[65]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4262,7 +4262,7 @@ func (x *HoldReport_List) String() string {
 func (*HoldReport_List) ProtoMessage() {}
 
 func (x *HoldReport_List) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[65]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4275,7 +4275,7 @@ func (x *HoldReport_List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport_List.ProtoReflect.Descriptor instead.
 func (*HoldReport_List) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{13, 1}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{13, 1}
 }
 
 func (x *HoldReport_List) GetPartition() uint32 {
@@ -4310,7 +4310,7 @@ type HoldHandoff_Rule struct {
 
 func (x *HoldHandoff_Rule) Reset() {
 	*x = HoldHandoff_Rule{}
-	mi := &file_peer_proto_msgTypes[66]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4322,7 +4322,7 @@ func (x *HoldHandoff_Rule) String() string {
 func (*HoldHandoff_Rule) ProtoMessage() {}
 
 func (x *HoldHandoff_Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[66]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4335,7 +4335,7 @@ func (x *HoldHandoff_Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Rule.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Rule) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{19, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{19, 0}
 }
 
 func (x *HoldHandoff_Rule) GetSpec() []byte {
@@ -4376,7 +4376,7 @@ type HoldHandoff_Part struct {
 
 func (x *HoldHandoff_Part) Reset() {
 	*x = HoldHandoff_Part{}
-	mi := &file_peer_proto_msgTypes[67]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4388,7 +4388,7 @@ func (x *HoldHandoff_Part) String() string {
 func (*HoldHandoff_Part) ProtoMessage() {}
 
 func (x *HoldHandoff_Part) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[67]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4401,7 +4401,7 @@ func (x *HoldHandoff_Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Part.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Part) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{19, 1}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{19, 1}
 }
 
 func (x *HoldHandoff_Part) GetSerial() uint64 {
@@ -4479,7 +4479,7 @@ type HoldHandoff_Hold struct {
 
 func (x *HoldHandoff_Hold) Reset() {
 	*x = HoldHandoff_Hold{}
-	mi := &file_peer_proto_msgTypes[68]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4491,7 +4491,7 @@ func (x *HoldHandoff_Hold) String() string {
 func (*HoldHandoff_Hold) ProtoMessage() {}
 
 func (x *HoldHandoff_Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[68]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4504,7 +4504,7 @@ func (x *HoldHandoff_Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Hold.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Hold) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{19, 2}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{19, 2}
 }
 
 func (x *HoldHandoff_Hold) GetId() []byte {
@@ -4545,7 +4545,7 @@ type FindHoldsResponse_Run struct {
 
 func (x *FindHoldsResponse_Run) Reset() {
 	*x = FindHoldsResponse_Run{}
-	mi := &file_peer_proto_msgTypes[69]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4557,7 +4557,7 @@ func (x *FindHoldsResponse_Run) String() string {
 func (*FindHoldsResponse_Run) ProtoMessage() {}
 
 func (x *FindHoldsResponse_Run) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[69]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4570,7 +4570,7 @@ func (x *FindHoldsResponse_Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsResponse_Run.ProtoReflect.Descriptor instead.
 func (*FindHoldsResponse_Run) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{22, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{22, 0}
 }
 
 func (x *FindHoldsResponse_Run) GetTag() string {
@@ -4599,7 +4599,7 @@ type HoldersResponse_Holder struct {
 
 func (x *HoldersResponse_Holder) Reset() {
 	*x = HoldersResponse_Holder{}
-	mi := &file_peer_proto_msgTypes[70]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4611,7 +4611,7 @@ func (x *HoldersResponse_Holder) String() string {
 func (*HoldersResponse_Holder) ProtoMessage() {}
 
 func (x *HoldersResponse_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[70]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4624,7 +4624,7 @@ func (x *HoldersResponse_Holder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersResponse_Holder.ProtoReflect.Descriptor instead.
 func (*HoldersResponse_Holder) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{24, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{24, 0}
 }
 
 func (x *HoldersResponse_Holder) GetNode() []byte {
@@ -4665,7 +4665,7 @@ type ResetCountersRequest_Counter struct {
 
 func (x *ResetCountersRequest_Counter) Reset() {
 	*x = ResetCountersRequest_Counter{}
-	mi := &file_peer_proto_msgTypes[71]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4677,7 +4677,7 @@ func (x *ResetCountersRequest_Counter) String() string {
 func (*ResetCountersRequest_Counter) ProtoMessage() {}
 
 func (x *ResetCountersRequest_Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[71]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4690,7 +4690,7 @@ func (x *ResetCountersRequest_Counter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersRequest_Counter.ProtoReflect.Descriptor instead.
 func (*ResetCountersRequest_Counter) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{25, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{25, 0}
 }
 
 func (x *ResetCountersRequest_Counter) GetName() []byte {
@@ -4725,7 +4725,7 @@ type LeaseRequests_Request struct {
 
 func (x *LeaseRequests_Request) Reset() {
 	*x = LeaseRequests_Request{}
-	mi := &file_peer_proto_msgTypes[72]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4737,7 +4737,7 @@ func (x *LeaseRequests_Request) String() string {
 func (*LeaseRequests_Request) ProtoMessage() {}
 
 func (x *LeaseRequests_Request) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[72]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4750,7 +4750,7 @@ func (x *LeaseRequests_Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequests_Request.ProtoReflect.Descriptor instead.
 func (*LeaseRequests_Request) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{30, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{30, 0}
 }
 
 func (x *LeaseRequests_Request) GetCounter() []byte {
@@ -4837,7 +4837,7 @@ type LeaseReplies_Reply struct {
 
 func (x *LeaseReplies_Reply) Reset() {
 	*x = LeaseReplies_Reply{}
-	mi := &file_peer_proto_msgTypes[73]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4849,7 +4849,7 @@ func (x *LeaseReplies_Reply) String() string {
 func (*LeaseReplies_Reply) ProtoMessage() {}
 
 func (x *LeaseReplies_Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[73]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4862,7 +4862,7 @@ func (x *LeaseReplies_Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseReplies_Reply.ProtoReflect.Descriptor instead.
 func (*LeaseReplies_Reply) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{31, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{31, 0}
 }
 
 func (x *LeaseReplies_Reply) GetDecided() bool {
@@ -4907,12 +4907,11 @@ func (x *LeaseReplies_Reply) GetRetryAfter() int64 {
 	return 0
 }
 
-var File_peer_proto protoreflect.FileDescriptor
+var File_ringlimit_peer_v1_peer_proto protoreflect.FileDescriptor
 
-const file_peer_proto_rawDesc = "" +
+const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
-	"\n" +
-	"peer.proto\x12\x11ringlimit.peer.v1\"5\n" +
+	"\x1cringlimit/peer/v1/peer.proto\x12\x11ringlimit.peer.v1\"5\n" +
 	"\rForgetRequest\x12\x12\n" +
 	"\x04high\x18\x01 \x03(\x06R\x04high\x12\x10\n" +
 	"\x03low\x18\x02 \x03(\x06R\x03low\"\x10\n" +
@@ -5300,19 +5299,19 @@ const file_peer_proto_rawDesc = "" +
 	"\rResetCounters\x12'.ringlimit.peer.v1.ResetCountersRequest\x1a(.ringlimit.peer.v1.ResetCountersResponseB7Z5github.com/ringlimit/ringlimit/forward/peerrpc/peerpbb\x06proto3"
 
 var (
-	file_peer_proto_rawDescOnce sync.Once
-	file_peer_proto_rawDescData []byte
+	file_ringlimit_peer_v1_peer_proto_rawDescOnce sync.Once
+	file_ringlimit_peer_v1_peer_proto_rawDescData []byte
 )
 
-func file_peer_proto_rawDescGZIP() []byte {
-	file_peer_proto_rawDescOnce.Do(func() {
-		file_peer_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_peer_proto_rawDesc), len(file_peer_proto_rawDesc)))
+func file_ringlimit_peer_v1_peer_proto_rawDescGZIP() []byte {
+	file_ringlimit_peer_v1_peer_proto_rawDescOnce.Do(func() {
+		file_ringlimit_peer_v1_peer_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_ringlimit_peer_v1_peer_proto_rawDesc), len(file_ringlimit_peer_v1_peer_proto_rawDesc)))
 	})
-	return file_peer_proto_rawDescData
+	return file_ringlimit_peer_v1_peer_proto_rawDescData
 }
 
-var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
-var file_peer_proto_goTypes = []any{
+var file_ringlimit_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
+var file_ringlimit_peer_v1_peer_proto_goTypes = []any{
 	(*ForgetRequest)(nil),                // 0: ringlimit.peer.v1.ForgetRequest
 	(*ForgetResponse)(nil),               // 1: ringlimit.peer.v1.ForgetResponse
 	(*RecentResetsRequest)(nil),          // 2: ringlimit.peer.v1.RecentResetsRequest
@@ -5390,7 +5389,7 @@ var file_peer_proto_goTypes = []any{
 	nil,                                  // 74: ringlimit.peer.v1.Chunks.HeldEntry
 	nil,                                  // 75: ringlimit.peer.v1.Chunks.HoldsEntry
 }
-var file_peer_proto_depIdxs = []int32{
+var file_ringlimit_peer_v1_peer_proto_depIdxs = []int32{
 	37, // 0: ringlimit.peer.v1.CountersResponse.page:type_name -> ringlimit.peer.v1.Chunks
 	62, // 1: ringlimit.peer.v1.CountersResponse.in_use:type_name -> ringlimit.peer.v1.CountersResponse.InUseEntry
 	63, // 2: ringlimit.peer.v1.CountersResponse.borrowed:type_name -> ringlimit.peer.v1.CountersResponse.BorrowedEntry
@@ -5486,13 +5485,13 @@ var file_peer_proto_depIdxs = []int32{
 	0,  // [0:42] is the sub-list for field type_name
 }
 
-func init() { file_peer_proto_init() }
-func file_peer_proto_init() {
-	if File_peer_proto != nil {
+func init() { file_ringlimit_peer_v1_peer_proto_init() }
+func file_ringlimit_peer_v1_peer_proto_init() {
+	if File_ringlimit_peer_v1_peer_proto != nil {
 		return
 	}
-	file_peer_proto_msgTypes[28].OneofWrappers = []any{}
-	file_peer_proto_msgTypes[34].OneofWrappers = []any{
+	file_ringlimit_peer_v1_peer_proto_msgTypes[28].OneofWrappers = []any{}
+	file_ringlimit_peer_v1_peer_proto_msgTypes[34].OneofWrappers = []any{
 		(*TransferMessage_Members)(nil),
 		(*TransferMessage_Acquire)(nil),
 		(*TransferMessage_AcquireReply)(nil),
@@ -5508,22 +5507,22 @@ func file_peer_proto_init() {
 		(*TransferMessage_ProbeReply)(nil),
 		(*TransferMessage_Links)(nil),
 	}
-	file_peer_proto_msgTypes[40].OneofWrappers = []any{}
+	file_ringlimit_peer_v1_peer_proto_msgTypes[40].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peer_proto_rawDesc), len(file_peer_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringlimit_peer_v1_peer_proto_rawDesc), len(file_ringlimit_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   76,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
-		GoTypes:           file_peer_proto_goTypes,
-		DependencyIndexes: file_peer_proto_depIdxs,
-		MessageInfos:      file_peer_proto_msgTypes,
+		GoTypes:           file_ringlimit_peer_v1_peer_proto_goTypes,
+		DependencyIndexes: file_ringlimit_peer_v1_peer_proto_depIdxs,
+		MessageInfos:      file_ringlimit_peer_v1_peer_proto_msgTypes,
 	}.Build()
-	File_peer_proto = out.File
-	file_peer_proto_goTypes = nil
-	file_peer_proto_depIdxs = nil
+	File_ringlimit_peer_v1_peer_proto = out.File
+	file_ringlimit_peer_v1_peer_proto_goTypes = nil
+	file_ringlimit_peer_v1_peer_proto_depIdxs = nil
 }

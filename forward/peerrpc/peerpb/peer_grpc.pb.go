@@ -46,7 +46,7 @@
 // versions:
 // - protoc-gen-go-grpc v1.6.2
 // - protoc             (unknown)
-// source: peer.proto
+// source: ringlimit/peer/v1/peer.proto
 
 package peerpb
 
@@ -939,7 +939,7 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 			ClientStreams: true,
 		},
 	},
-	Metadata: "peer.proto",
+	Metadata: "ringlimit/peer/v1/peer.proto",
 }
 
 const (
@@ -1131,5 +1131,5 @@ var Region_ServiceDesc = grpc.ServiceDesc{
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
-	Metadata: "peer.proto",
+	Metadata: "ringlimit/peer/v1/peer.proto",
 }
