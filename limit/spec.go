@@ -137,18 +137,7 @@ func (s Spec) checkTimezone() *SpecError {
 	if s.Calendar == NoCalendar {
 		return &SpecError{"timezone", "needs a fixed_window with window: day or month"}
 	}
-	// "Local" could be different zones on different nodes.
-	if len(s.Timezone) > maxTimezoneLen || s.Timezone == "Local" {
-		return s.unknownTimezone()
-	}
-	if _, err := time.LoadLocation(s.Timezone); err != nil {
-		return s.unknownTimezone()
-	}
-	return nil
-}
-
-func (s Spec) unknownTimezone() *SpecError {
-	return &SpecError{"timezone", fmt.Sprintf("%.64q is an unknown time zone; use an IANA time zone name, such as Europe/Berlin", s.Timezone)}
+	return checkTimezoneName(s.Timezone, time.LoadLocation)
 }
 
 func (s Spec) checkBurst() *SpecError {
