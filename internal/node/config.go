@@ -64,6 +64,9 @@ type Config struct {
 	// NoPorts makes the node run alone. It opens no peer port and no gossip port, and serves at once, even if
 	// its data directory lists other members. Peer, Gossip, Advertise, Join, Expect and Forwarder are ignored.
 	NoPorts bool
+	// SecretOptional says that other machines may reach the node although it has no secret. The node then does not
+	// warn about that.
+	SecretOptional bool
 
 	// Boot tells the runs of a node apart. Default: the time of the start.
 	Boot membership.BootID

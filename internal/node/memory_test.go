@@ -69,6 +69,7 @@ func (m *memory) config(t *testing.T, i int, set *rules.Set) Config {
 			g.Transport = transport
 		},
 	}
+	cfg.SecretOptional = true // for the tests that remove the secret
 	if i > 0 {
 		cfg.Join = []string{host(0) + ":7703"}
 	}

@@ -11,10 +11,13 @@ import (
 	"github.com/ringlimit/ringlimit/membership/gossip"
 )
 
-// Warnings lists what an operator should correct although the node is ready: other processes
-// that run under its name, and that it does not serve yet.
+// Warnings lists what an operator should correct although the node is ready, such as a missing secret,
+// other processes that run under its name, and that it does not serve yet.
 func (n *Node) Warnings() []string {
 	var warnings []string
+	if warning := n.exposureWarning(); warning != "" {
+		warnings = append(warnings, warning)
+	}
 	for _, m := range n.namesakes() {
 		warnings = append(warnings, fmt.Sprintf("another process is using the node name %s (member %s: gossip %s, peer %s, http %s); rename one of the two",
 			n.cfg.Name, m.ID, m.Gossip, m.Peer, m.HTTP))

@@ -66,6 +66,7 @@ func begin(ctx context.Context, cfg Config) (*Node, error) {
 		_ = n.close(ctx) // the caller needs to know why the node cannot start
 		return nil, err
 	}
+	n.logExposure()
 	n.run()
 	if err := n.joiner.await(ctx, cfg.JoinTimeout); err != nil {
 		// Others may have this node in their ring already, and must not wait for a dead one.

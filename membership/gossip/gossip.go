@@ -123,6 +123,9 @@ func (g *Gossip) Addr() string {
 	return g.addr.String()
 }
 
+// ListenAddr returns the IP address on which this node listens, with the port at which others reach it.
+func (g *Gossip) ListenAddr() netip.AddrPort { return netip.AddrPortFrom(g.bindAddr, g.addr.Port()) }
+
 // Announce announces this node's state. seq orders announcements: one with a lower sequence
 // than the last is too late, and is dropped. Announce waits up to a second until the
 // announcement is sent; if that takes longer, it still spreads.

@@ -1,0 +1,43 @@
+package node
+
+import (
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"strings"
+)
+
+// exposureWarning returns a warning if other machines can reach the ports of a node that has no secret, or else "".
+func (n *Node) exposureWarning() string {
+	if n.cfg.NoPorts || n.cfg.SecretOptional || len(n.cfg.Secrets) > 0 {
+		return ""
+	}
+	var exposed []string
+	peer, err := netip.ParseAddrPort(n.peer.Addr().String())
+	if err == nil && !peer.Addr().IsLoopback() {
+		exposed = append(exposed, "peer "+peer.String())
+	}
+	gossip := n.gossip.Load().ListenAddr()
+	if !gossip.Addr().IsLoopback() {
+		exposed = append(exposed, "gossip "+gossip.String())
+	}
+	if len(exposed) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("this node has no secret, so anyone who can reach its ports (%s) can read client keys and change counters and rules; give all nodes the same secret (Config.Secret)",
+		strings.Join(exposed, ", "))
+}
+
+// logExposure logs the exposureWarning. If the node has no logger, it uses the program's default logger, because
+// nothing else would tell the developer.
+func (n *Node) logExposure() {
+	warning := n.exposureWarning()
+	if warning == "" {
+		return
+	}
+	logger := n.cfg.Logger
+	if logger.Handler() == slog.DiscardHandler {
+		logger = slog.Default()
+	}
+	logger.Warn("ringlimit: " + warning)
+}
