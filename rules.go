@@ -26,6 +26,9 @@ var ErrNoRules = live.ErrNoRules
 
 // Rules returns the rules that this node enforces. The Set is immutable; a rule change creates a new
 // Set.
+//
+// During a deploy, the Set also has the tiers and rules that Config.Rules adds to the cluster's rules.
+// The methods that return rules as JSON or change them see only the cluster's rules.
 func (n *Node) Rules() *rules.Set { return n.node.Rules() }
 
 // CountedAttributes implements httpfront.AttributeLister for the active rules.
@@ -35,10 +38,10 @@ func (n *Node) CountedAttributes() map[string]string { return n.node.CountedAttr
 // same rules.
 func (n *Node) RulesSummary() membership.RulesSummary { return n.node.RulesSummary() }
 
-// RulesETag returns an entity tag for the whole rule set, including the quotes.
+// RulesETag returns an entity tag for [Node.LimitsJSON], including the quotes.
 func (n *Node) RulesETag() string { return n.node.RulesETag() }
 
-// LimitsJSON returns the active rules in the format of GET /v1/limits.
+// LimitsJSON returns the cluster's rules in the format of GET /v1/limits.
 func (n *Node) LimitsJSON() []byte { return n.node.LimitsJSON() }
 
 // TierJSON returns the rules of one tier in the format of GET /v1/limits/{tier}. It returns false if

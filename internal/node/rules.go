@@ -36,14 +36,14 @@ func (n *Node) RulesSummary() membership.RulesSummary { return n.rules.Summary()
 // applied, waiting, broken, or nothing if there are none; and which nodes they wait for.
 func (n *Node) RulesFile() (state string, waitsFor []string) { return n.rules.FileState() }
 
-// RulesETag is an entity tag of all that Rules has, quotes included.
+// RulesETag is an entity tag of all that LimitsJSON has, quotes included.
 func (n *Node) RulesETag() string { return n.rules.ETag() }
 
-// LimitsJSON is the rules in force, as GET /v1/limits shows them.
-func (n *Node) LimitsJSON() []byte { return n.Rules().LimitsJSON() }
+// LimitsJSON is the cluster's rules, as GET /v1/limits shows them.
+func (n *Node) LimitsJSON() []byte { return n.rules.Shared().LimitsJSON() }
 
 // TierJSON is the rules of one tier; false when there is no such tier.
-func (n *Node) TierJSON(tier string) ([]byte, bool) { return n.Rules().TierJSON(tier) }
+func (n *Node) TierJSON(tier string) ([]byte, bool) { return n.rules.Shared().TierJSON(tier) }
 
 // Limits is a tier's rules as they were written, and their entity tag; false when there
 // is no such tier.

@@ -32,4 +32,5 @@
 //	votes.go       whether all nodes have the same
 //	follow.go      when the changes are written: at once if a file changes under its node, and
 //	               else once all nodes have the same, so that an old one takes nothing back
+//	additions.go   which new tiers and rules a node enforces by itself until then
 package live

@@ -66,6 +66,7 @@ type attempt struct {
 func newFollower(store *Store, initial *rules.Set, v *votes, log *slog.Logger) *follower {
 	f := &follower{store: store, log: log, votes: v}
 	f.take(newConfigured(initial))
+	store.startAdditions(f.rules)
 	return f
 }
 
@@ -123,6 +124,8 @@ func (f *follower) configure(set *rules.Set) ([]rules.Change, error) {
 	f.take(next)
 	if err != nil {
 		f.refusals.setPending(err)
+	} else {
+		f.store.editAdditions(next)
 	}
 	f.refusals.setDropped(nil)
 	return made, err
@@ -150,6 +153,7 @@ func (f *follower) replace(set *rules.Set) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.take(newConfigured(set))
+	f.store.startAdditions(f.rules)
 	f.refusals.setDropped(nil)
 }
 

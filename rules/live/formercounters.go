@@ -75,5 +75,5 @@ func (s *Store) expireFormerCounters(now time.Time) {
 			due = append(due, s.entries.get(record).Entry)
 		}
 	}
-	s.rules.Store(s.withCounterRecords(s.Rules(), due, now))
+	s.setRules(s.withCounterRecords(s.Rules(), due, now))
 }

@@ -74,7 +74,7 @@ type Rules struct {
 func New(cfg Config) *Rules {
 	store := NewStore(cfg.Node)
 	store.peers = cfg.Peers
-	store.rules.Store(cfg.Empty) // what comes later has its options
+	store.setRules(cfg.Empty) // what comes later has its options
 	r := &Rules{
 		cfg: cfg, store: store,
 		follower: newFollower(store, cfg.Initial, newVotes(time.Now(), cfg.Remembered), cfg.Logger),
@@ -105,15 +105,23 @@ func (r *Rules) Summary() membership.RulesSummary {
 	return membership.RulesSummary{Version: is.Version, Digest: is.Digest, File: r.follower.file.Load()}
 }
 
-// Set is what this node enforces.
+// Set returns what this node enforces: the shared rules, and the tiers and rules that its configured rules add to them.
 func (r *Rules) Set() *rules.Set {
 	if s := r.provisional.Load(); s != nil {
 		return withoutEndedOverrides(s)
 	}
-	return withoutEndedOverrides(r.store.rules.Load())
+	return withoutEndedOverrides(r.store.enforced.Load())
 }
 
-// ETag is an entity tag of all that Set has, quotes included.
+// Shared returns the rules that changes apply to: those of the cluster, or provisional ones until this node has them.
+func (r *Rules) Shared() *rules.Set {
+	if s := r.provisional.Load(); s != nil {
+		return withoutEndedOverrides(s)
+	}
+	return withoutEndedOverrides(r.store.Rules())
+}
+
+// ETag is an entity tag of all that Shared has, quotes included.
 func (r *Rules) ETag() string {
 	if s := r.provisional.Load(); s != nil { // the summary is of the store
 		sum := sha256.Sum256(s.LimitsJSON())
@@ -123,7 +131,7 @@ func (r *Rules) ETag() string {
 	return fmt.Sprintf(`"%d-%016x"`, is.Version, is.Digest)
 }
 
-// Entity is a tier or client of Set as it was written, and its entity tag.
+// Entity is a tier or client of Shared as it was written, and its entity tag.
 func (r *Rules) Entity(name rules.EntityName) (body []byte, etag string, ok bool) {
 	if s := r.provisional.Load(); s != nil {
 		if body, ok = s.Entity(name); !ok {
@@ -289,6 +297,9 @@ func (r *Rules) initialize() {
 	}
 	r.provisional.Store(nil)
 	r.follower.begin()
+	if tiers := r.store.tiersWithAdditions(); len(tiers) > 0 {
+		r.cfg.Logger.Info("the configured rules add tiers or rules that the cluster does not have yet; this node enforces them now", "tiers", tiers)
+	}
 	r.begun.Store(true)
 	r.store.keepHistory(time.Now)
 	signal(r.roster.changed)

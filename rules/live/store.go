@@ -30,6 +30,8 @@ type Store struct {
 	writes  atomic.Uint64  // how many entries this node has written
 	disk    hungdisk.Guard // limits how long keep holds mu
 
+	enforced atomic.Pointer[rules.Set] // rules, with this node's additions
+
 	regionHistory atomic.Pointer[[]byte] // the body of regionRecord; checks read it, and must not wait for mu
 
 	mu      sync.Mutex
@@ -55,6 +57,9 @@ type Store struct {
 	tables       map[rules.EntityKind]*listtable.Table // as stored, with their hidden rows
 	unchecked    map[rules.EntityName]struct{}         // list entries; see repairs
 	ownFile      *rules.Set                            // this node's configured rules; may be nil
+
+	additions  additions
+	addedTiers map[rules.EntityName][]byte // the latest result of additions.bodies
 }
 
 // NewStore makes an empty store for the node of this name.
@@ -65,7 +70,7 @@ func NewStore(node string) *Store {
 	s.fingerprints.batches = map[rules.EntityName]Entry{}
 	s.tables = map[rules.EntityKind]*listtable.Table{}
 	s.unchecked = map[rules.EntityName]struct{}{}
-	s.rules.Store(new(rules.Set))
+	s.setRules(new(rules.Set))
 	s.summary.Store(new(Summary))
 	s.regionHistory.Store(new([]byte))
 	return s
@@ -95,7 +100,7 @@ func (s *Store) keepIn(dir string) (warnings []string, err error) {
 	return append(warnings, more...), nil
 }
 
-// Rules is what is in force. It is one atomic load.
+// Rules returns the cluster's rules. It is one atomic load.
 func (s *Store) Rules() *rules.Set { return s.rules.Load() }
 
 // Summary is what others are told of the store. It is one atomic load.
@@ -238,6 +243,10 @@ func (s *Store) install(changed []Entry, set *rules.Set) {
 	s.journal.note(was.Digest, names)
 	s.history.note(changed, s.Rules(), set)
 	s.rules.Store(s.withCounterRecords(set, changed, time.Now()))
+	if slices.ContainsFunc(changed, affectsAdditions) {
+		s.addedTiers = s.additions.bodies(&s.entries)
+	}
+	s.enforce()
 	s.publish(now)
 }
 

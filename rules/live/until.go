@@ -19,5 +19,5 @@ func withoutEndedOverrides(set *rules.Set) *rules.Set {
 func (s *Store) endOverrides(now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.rules.Store(s.Rules().At(now))
+	s.setRules(s.Rules().At(now))
 }
