@@ -37,10 +37,9 @@ func SetHeaders(h http.Header, v *limit.Verdict, now time.Time) {
 	if v.Rule == nil {
 		return
 	}
-	only := [1]limit.Verdict{*v}
 	limits := v.Limits()
 	if limits == nil {
-		limits = only[:]
+		limits = []limit.Verdict{*v}
 	}
 	var f fields
 	f.text.Grow(textBytes)
@@ -162,13 +161,20 @@ func effectiveWindow(l, v *limit.Verdict, now time.Time) (seconds int64, told bo
 }
 
 func (f *fields) triples(v *limit.Verdict, now time.Time) {
-	for range 2 {
-		f.integer(v.Limit)
-		f.integer(v.Remaining)
-	}
+	f.integer(v.Limit)
+	f.integer(v.Remaining)
+	f.repeat(2)
 	if in, at, helps := reset(v, now); helps {
 		f.integer(wholeSeconds(in))
 		f.integer(unixCeil(at))
+	}
+}
+
+// repeat adds the last n values once more, which is faster than formatting them again.
+func (f *fields) repeat(n int) {
+	for range n {
+		f.text.WriteString(f.text.String()[f.ends[f.n-n-1]:f.ends[f.n-n]])
+		f.end()
 	}
 }
 

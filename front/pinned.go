@@ -12,10 +12,33 @@ func IsLimitHeader(name string) bool { return fieldOf(name) >= 0 }
 
 // fieldOf returns the index of a header in names, ignoring case, or -1.
 func fieldOf(name string) int {
-	for i, known := range names {
+	for i, known := range &names {
 		if len(name) == len(known) && strings.EqualFold(name, known) {
 			return i
 		}
+	}
+	return -1
+}
+
+// canonicalFieldOf is like fieldOf for a name in canonical form. It is much faster.
+func canonicalFieldOf(name string) int {
+	switch name {
+	case "Ratelimit-Policy":
+		return 0
+	case "Ratelimit":
+		return 1
+	case "Ratelimit-Limit":
+		return 2
+	case "Ratelimit-Remaining":
+		return 3
+	case "X-Ratelimit-Limit":
+		return 4
+	case "X-Ratelimit-Remaining":
+		return 5
+	case "Ratelimit-Reset":
+		return 6
+	case "X-Ratelimit-Reset":
+		return 7
 	}
 	return -1
 }
@@ -31,8 +54,9 @@ const (
 // The mark is in the spare capacity of the slice of RateLimit-Policy. It is never sent, and it disappears when the
 // header is set or added to. The header map is the only thing that nested limiters are sure to share: a handler calls
 // [WriteDenial] without a request, and other middlewares hide the writer.
-func markOf(h http.Header) string {
-	policy := h[names[policyField]]
+func markOf(h http.Header) string { return markIn(h[names[policyField]]) }
+
+func markIn(policy []string) string {
 	if len(policy) != 1 || cap(policy) != 2 {
 		return ""
 	}
@@ -53,13 +77,14 @@ type PinnedHeaders struct {
 
 // PinHeaders saves the headers that [SetHeaders] has set in h, if any.
 func PinHeaders(h http.Header) PinnedHeaders {
-	p := PinnedHeaders{mark: markOf(h)}
+	policy := h[names[policyField]]
+	p := PinnedHeaders{mark: markIn(policy)}
 	if p.mark == "" {
 		return p
 	}
-	p.policy = &h[names[policyField]][0]
-	for i, name := range names {
-		if values := h[name]; len(values) > 0 {
+	p.policy = &policy[0]
+	for name, values := range h {
+		if i := canonicalFieldOf(name); i >= 0 && len(values) > 0 {
 			p.values[i] = values[0]
 		}
 	}
@@ -73,7 +98,7 @@ func PinHeaders(h http.Header) PinnedHeaders {
 // verdict that matters more to the client: a denial, or otherwise the verdict with the least remaining
 // quota.
 func (p *PinnedHeaders) Restore(h http.Header) {
-	if p.mark == "" {
+	if p.mark == "" || p.areIntactIn(h) {
 		return
 	}
 	p.adoptStricter(h)
@@ -94,6 +119,31 @@ func (p *PinnedHeaders) Restore(h http.Header) {
 			h[names[i]] = []string{value}
 		}
 	}
+}
+
+// areIntactIn reports whether h has exactly the pinned headers, as it does for nearly all responses.
+func (p *PinnedHeaders) areIntactIn(h http.Header) bool {
+	missing := 0
+	for _, value := range &p.values {
+		if value != "" {
+			missing++
+		}
+	}
+	for name, values := range h {
+		i := canonicalFieldOf(name)
+		switch {
+		case i < 0 && IsLimitHeader(name):
+			return false
+		case i < 0:
+		case len(values) != 1 || values[0] == "" || values[0] != p.values[i]:
+			return false
+		case i == policyField && (&values[0] != p.policy || cap(values) != 2):
+			return false
+		default:
+			missing--
+		}
+	}
+	return missing == 0
 }
 
 // adoptStricter pins the headers in h if they belong to a later verdict that is at least as strict.

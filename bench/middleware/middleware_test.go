@@ -43,14 +43,20 @@ func measure(b *testing.B, middleware func(http.Handler) http.Handler) {
 	r := httptest.NewRequest(http.MethodGet, "/v1/orders", nil)
 	r.Header.Set("Accept", "application/json")
 	r.Header.Set("User-Agent", "benchmark")
-	b.ReportAllocs()
-	for i := 0; b.Loop(); i++ {
-		r.RemoteAddr = addresses[i%clients]
+	send := func(address string) {
+		r.RemoteAddr = address
 		w := &response{header: http.Header{}}
 		handler.ServeHTTP(w, r)
 		if w.status != http.StatusNoContent {
 			b.Fatalf("the status is %d", w.status)
 		}
+	}
+	for _, address := range addresses { // creates the counters
+		send(address)
+	}
+	b.ReportAllocs()
+	for i := 0; b.Loop(); i++ {
+		send(addresses[i%clients])
 	}
 }
 

@@ -50,7 +50,10 @@ func (id *Identity) key(h http.Header, sources []keySource, addr netip.Addr) (ke
 
 // addressKeyOf returns the key of a client that is known by its address. addr is a result of
 // Network.
-func addressKeyOf(addr netip.Addr) string { return address.KeyPrefix + addr.String() }
+func addressKeyOf(addr netip.Addr) string {
+	var room [len(address.KeyPrefix) + maxAddressBytes]byte
+	return string(addr.AppendTo(append(room[:0], address.KeyPrefix...)))
+}
 
 // headerKey returns the key in a header.
 func (id *Identity) headerKey(h http.Header, name string) (key, error) {
