@@ -6,7 +6,7 @@ import (
 	"go/token"
 )
 
-// badEnvironment finds code outside of cmd that reads environment variables.
+// badEnvironment finds code that reads environment variables although the table does not allow it.
 func badEnvironment(set *token.FileSet, s source) []string {
 	if covers(environment, s.folder) || s.test {
 		return nil

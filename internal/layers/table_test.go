@@ -196,7 +196,7 @@ var layers = map[string]layer{
 		"nodes and clients wait alike"},
 	"ringlimittest": {[]string{"front/httpfront", "hold", "internal/engine", "internal/base/wait", "limit", "owner", "rules"},
 		"the real rules and counters, without what needs a network or a clock"},
-	"internal/admin": {[]string{"internal/backup", "internal/base/clientname", root, "front", "front/adminfront", "front/httpfront", "limit", "membership", "rules", "status"},
+	"internal/admin": {[]string{"internal/backup", "internal/base/address", "internal/base/clientname", root, "front", "front/adminfront", "front/httpfront", "limit", "membership", "rules", "status"},
 		"the command and programs that embed a node have one admin API"},
 	"internal/admin/apiclient": {[]string{"status", "front", "front/adminfront", "internal/admin", "internal/base/address", "internal/files/textfile", "limit", "rules"},
 		"sends requests; it knows no flags and prints nothing"},
@@ -234,8 +234,10 @@ var layers = map[string]layer{
 		"secrets, certificates and tokens, for the server and for Caddy"},
 	"internal/server/rulefile": {[]string{"internal/files/textfile", "internal/files/watch", "rules"},
 		"reads rule files; it does not know the node that applies them"},
-	"internal/server/nodeconfig": {[]string{root, "internal/files/textfile", "internal/server/credentials", "internal/server/rulefile", "internal/server/settings", "owner/disk", "rules"},
-		"Caddy imports it, so it must not import the protocols of the server"},
+	"internal/server/nodeconfig": {[]string{root, "internal/base/buildinfo", "internal/files/textfile", "internal/server/credentials", "internal/server/rulefile", "internal/server/settings", "owner/disk", "rules"},
+		"Caddy and limiter import it, so it must not import the protocols of the server"},
+	"limiter": {[]string{root, "front", "front/adminfront", "front/httpfront", "internal/admin", "internal/base/logqueue", "internal/base/wait", "internal/files/watch", "internal/server/nodeconfig", "internal/server/settings", "limit", "rules"},
+		"it reads the server's settings, but programs that embed it must not link the server's protocols and exporters"},
 	"internal/server/tracing": {[]string{"internal/base/buildinfo", "internal/server/settings"},
 		"exports spans; it does not know which packages create them"},
 	"internal/server/dev": {[]string{"examples", "front/httpfront", "internal/server", "internal/server/credentials", "internal/server/nodeconfig", "internal/server/rulefile", "internal/server/settings", "membership", "rules"},
@@ -335,7 +337,7 @@ var dependencies = map[string]layer{
 		"finds the networks of blocked and exempt that contain an address"},
 	"github.com/zeebo/xxh3": {[]string{"internal/plan", "owner"},
 		"the 128-bit hash of counters"},
-	"google.golang.org/genproto/googleapis/rpc": {[]string{"front/grpcfront", "front/internal/grpcstatus"},
+	"google.golang.org/genproto/googleapis/rpc": {[]string{"front/grpcfront", "front/httpfront", "front/internal/grpcstatus"},
 		"what a status says of the fields that are wrong, and of when to come back"},
 	"google.golang.org/grpc": {[]string{"cmd/ringlimit", "api/ringlimit/v1", "chaos/overload", "client", "internal/server/tracing", "region", "forward/peerrpc", "forward/peerrpc/leaserpc", "forward/peerrpc/peerpb", "forward/peerrpc/rulesrpc", "forward/peerrpc/transferrpc", "front/envoyfront", "front/grpcfront", "front/grpclimit", "internal/transport/dataconn", "internal/transport/grpcguard", "internal/server/envoy/replicas", "internal/transport/socket", "internal/transport/wire", "internal/server/envoy/xds"},
 		"policy and HTTP servers stay testable without a network"},
@@ -359,7 +361,7 @@ var dependencies = map[string]layer{
 		"reads the mappings that users of Envoy's service have"},
 	"github.com/go-json-experiment/json": {[]string{"front/internal/limitjson", "internal/files/syntax", "front/...", "internal/admin/apiclient", "cmd/ringlimit"},
 		"strict JSON bodies, and fast streams of them"},
-	"github.com/prometheus/client_golang": {[]string{root, "admin", "front/envoyfront/stats", "internal/observe/metrics", "internal/node", "internal/server", "internal/server/credentials", "internal/server/envoy", "internal/server/rulefile"},
+	"github.com/prometheus/client_golang": {[]string{root, "admin", "front/envoyfront/stats", "internal/observe/metrics", "internal/node", "internal/server", "internal/server/credentials", "internal/server/envoy", "internal/server/nodeconfig", "internal/server/rulefile", "limiter"},
 		"the packages below report through interfaces"},
 	"github.com/dropmorepackets/haproxy-go": {[]string{"front/spoefront"},
 		"the values of HAProxy's protocol"},
@@ -419,6 +421,8 @@ var testImports = map[string]layer{
 		"its tests and examples have real rules answer"},
 	"front/spoefront": {[]string{"ringlimittest", "rules"},
 		"its tests have real rules answer"},
+	"limiter": {[]string{"ringlimittest"},
+		"its tests and examples need no cluster"},
 	"ringlimittest": {[]string{root},
 		"it is held against a real node"},
 	"examples/gogateway": {[]string{"ringlimittest"},
@@ -473,5 +477,6 @@ var standardOnly = map[string]string{
 }
 
 // environment lists who may read environment variables. A library that does
-// changes its behaviour behind its caller's back.
-var environment = []string{"cmd/..."}
+// changes its behaviour behind its caller's back. limiter.Open is the exception,
+// because reading them is what its caller asks for.
+var environment = []string{"cmd/...", "limiter"}
