@@ -11,6 +11,9 @@ export GOFLAGS="${GOFLAGS:-} -vet=off -trimpath -gcflags=all=-dwarf=false -ldfla
 # The compiler, the linker and vet save a fifth of their time if they collect no garbage. Tests are not affected.
 GOFLAGS+=" '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'"
 
+# This tag leaves out Gin's MessagePack codec, which takes longer to compile than all four frameworks of the adapters.
+GOFLAGS+=" -tags=nomsgpack"
+
 # These large libraries do little work in the tests, and compile a quarter faster without inlining.
 large_libraries=(
   cel.dev cloud.google.com go.etcd.io go.opentelemetry.io go.step.sm google.golang.org/api k8s.io sigs.k8s.io
@@ -58,14 +61,26 @@ source_files() {
 # quickly COMMAND... is for the go command and linters, which otherwise spend a quarter of their time collecting garbage.
 quickly() { GOGC=400 "$@"; }
 
-# in_each_module COMMAND... runs the command in every Go module, even if it fails in one of them.
+# in_each_module COMMAND... runs the command in every Go module, even if it fails in one of them. The module
+# adapters/conformance stands for the adapters, because it has all their dependencies.
 in_each_module() {
   local file status=0
-  for file in $(source_files go.mod '*/go.mod'); do
+  for file in $(source_files go.mod '*/go.mod' ':!adapters/*limit/go.mod'); do
     echo "module $(dirname "$file")"
     (cd "$(dirname "$file")" && set_library_flags go.mod && "$@") || status=1
   done
   return $status
+}
+
+# on_all_packages COMMAND... runs the command in each module, with the module's packages as its last arguments.
+on_all_packages() { in_each_module with_packages "$@"; }
+
+with_packages() {
+  if [[ $PWD == */adapters/conformance ]]; then
+    "$@" ./... ../*limit
+  else
+    "$@" ./...
+  fi
 }
 
 # play SCENARIO... runs chaos scenarios on real processes; see docs/internals/chaos.md. It prints only the verdicts,
