@@ -1,5 +1,16 @@
-// Package ringlimit is a distributed rate limiter that needs no shared store. This example embeds a
-// node in an HTTP server:
+// Package ringlimit is a distributed rate limiter that needs no shared store. Most Go services should
+// start with package limiter, which puts limits beside their routes:
+//
+//	rl, err := limiter.Open(ctx) // alone, or a member of a cluster, as the RINGLIMIT_ variables say
+//	if err != nil {
+//		return err
+//	}
+//	defer rl.Close()
+//
+//	r.Use(rl.Limit("ip", 100, time.Minute))
+//	r.With(auth, rl.Limit("sms", 2, time.Hour, limiter.By(userID))).Post("/sms", send)
+//
+// This package has the node underneath. Use it to configure a node and its rules in code:
 //
 //	set := rules.MustNew(rules.Tier("default", rules.PerMinute("all", 100))) // or rules.Parse of a file
 //	node, err := ringlimit.Start(ctx, ringlimit.Config{Name: "gateway-1", Rules: set})

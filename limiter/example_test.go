@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/limiter"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 )
@@ -35,6 +36,28 @@ func ExampleNew() {
 	// Output:
 	// 200 200 429
 	// 200
+}
+
+func ExampleLimiter_Transport() {
+	rl := limiter.New(ringlimittest.New(nil))
+	client := &http.Client{Transport: rl.Transport(nil, "payments", 50, time.Second)}
+	defer client.CloseIdleConnections()
+}
+
+func ExampleLimiter_Admin() {
+	rl, err := limiter.Open(context.Background())
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer rl.Close()
+	go func() { log.Print(http.ListenAndServe("127.0.0.1:7704", rl.Admin())) }()
+}
+
+func ExampleLimiter_Rules() {
+	rl := limiter.New(ringlimittest.New(nil))
+	handler := routes(rl)
+	handler = httpfront.Middleware(rl.Rules())(handler)
+	log.Print(http.ListenAndServe("127.0.0.1:8080", handler))
 }
 
 func ExampleLimiter_Allow() {
