@@ -2,7 +2,11 @@ package httpfront
 
 import (
 	"context"
+	"io"
+	"mime/multipart"
 	"net/http"
+	"net/url"
+	"reflect"
 	"sync"
 
 	"google.golang.org/genproto/googleapis/rpc/status"
@@ -69,10 +73,7 @@ func (l *Limiter) Begin(w http.ResponseWriter, r *http.Request, path string) *Ex
 // Begin may have been given a copy of r, so that [Config].Request finds the framework's own values in its
 // context. If Config.Request has read the copy's form or replaced its body, r gets that form and body too.
 func (x *Exchange) Request(r *http.Request) *http.Request {
-	if x.checked != r {
-		r.Body = x.checked.Body
-		r.Form, r.PostForm, r.MultipartForm = x.checked.Form, x.checked.PostForm, x.checked.MultipartForm
-	}
+	adoptBodyAndForms(r, x.checked)
 	if x.err != nil {
 		return r
 	}
@@ -90,6 +91,22 @@ func (x *Exchange) Request(r *http.Request) *http.Request {
 		x.copied.watchBody()
 	}
 	return x.copied.handOut()
+}
+
+// adoptBodyAndForms gives r the body and the forms of its copy. It writes to r only if they differ, so that
+// callers can share a request among goroutines.
+func adoptBodyAndForms(r, copied *http.Request) {
+	type content struct {
+		body           io.ReadCloser
+		form, postForm url.Values
+		multipartForm  *multipart.Form
+	}
+	contentOf := func(r *http.Request) reflect.Value {
+		return reflect.ValueOf(content{r.Body, r.Form, r.PostForm, r.MultipartForm})
+	}
+	if !sameValue(contentOf(r), contentOf(copied)) {
+		r.Body, r.Form, r.PostForm, r.MultipartForm = copied.Body, copied.Form, copied.PostForm, copied.MultipartForm
+	}
 }
 
 // prepareForCost lets the handler, and nobody else, report the request's cost.
