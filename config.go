@@ -30,9 +30,9 @@ type Config struct {
 	// Rules are the initial rules of a new cluster. If there are no rules, every request is allowed.
 	//
 	// A cluster may already have rules, from other nodes or from a data directory. In that case, a
-	// change to Rules takes effect once every node has been started with the same Rules. Changes made
-	// at run time, for example with PutLimits, are kept unless the same tier or client also changed in
-	// Rules.
+	// change to Rules takes effect once every node has been started with the same Rules. Only new tiers
+	// and rules apply on this node at once. Changes made at run time, for example with PutLimits, are
+	// kept unless the same tier or client also changed in Rules.
 	Rules *rules.Set
 	// IgnorePathCase makes rules match paths case-insensitively. Set it if your application treats
 	// /V1/Charges as /v1/charges. It must be the same on every node.
@@ -48,6 +48,9 @@ type Config struct {
 
 	// Peer is the TCP address (host:port) on which the node listens for checks from other nodes. The
 	// default is 127.0.0.1:7702. Port 0 picks a free port.
+	//
+	// If the default ports are busy, and neither the Config nor DataDir implies other nodes, the node
+	// runs alone without ports.
 	Peer string
 	// Gossip is the TCP and UDP address (host:port) on which the node listens for gossip. The default
 	// is 127.0.0.1:7703. Port 0 picks a free port.
@@ -103,6 +106,9 @@ type Config struct {
 	// first. The node accepts all of them, and uses the first secret that every live member accepts.
 	// See [Node.UseSecrets].
 	Secrets [][]byte
+	// SecretOptional turns off the warning that other machines can reach a node without a Secret. Set
+	// it only if a firewall protects the node's ports.
+	SecretOptional bool
 	// RequirePeerTLS rejects other nodes that connect without TLS, as nodes of version 0.1.0 do. Nodes
 	// with a Secret use TLS with each other even if it is false.
 	RequirePeerTLS bool
@@ -155,7 +161,8 @@ type Config struct {
 	// Registerer is where the node registers its metrics. Leave unregisters them. If it is nil, no
 	// metrics are registered.
 	Registerer prometheus.Registerer
-	// Logger receives the node's logs. If it is nil, nothing is logged.
+	// Logger receives the node's logs. If it is nil, nothing is logged, except that a warning about a
+	// missing Secret goes to [slog.Default].
 	//
 	// The node writes its lines in the background, and drops lines if the logger cannot keep up. Start and
 	// Leave wait up to a second for the remaining lines. The handler's Enabled method must not block.
@@ -273,6 +280,7 @@ func (c *Config) internal() node.Config {
 		Cluster:          c.Cluster,
 		Zone:             c.Zone,
 		Secrets:          c.secrets(),
+		SecretOptional:   c.SecretOptional,
 		RequirePeerTLS:   c.RequirePeerTLS || c.PeerCertificates != nil && c.PeerCertificates.Only,
 		PeerCertificates: (*trust.Certificates)(c.PeerCertificates),
 		Forwarder:        c.Forwarder,

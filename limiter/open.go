@@ -16,7 +16,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // Open starts a node inside the program, and returns a Limiter that counts through it. The options
@@ -109,17 +108,8 @@ func (e *embeddedNode) watchFiles(ctx context.Context) {
 	e.watching.Go(func() { in.Credentials.WatchSecrets(ctx, in.Secrets, e.node.UseSecrets) })
 	if in.RuleFile != nil {
 		log := in.Log.With("setting", "rules")
-		applier := applyFunc(e.editor.Apply)
-		e.watching.Go(func() { watch.Run(ctx, log, func() { in.RuleFile.Poll(applier) }) })
+		e.watching.Go(func() { watch.Run(ctx, log, func() { in.RuleFile.Poll(e.editor) }) })
 	}
-}
-
-// applyFunc passes on only one method of the editor. Putting the editor itself into an interface would
-// link its other methods, and much of the admin API, into programs that never call [Limiter.Admin].
-type applyFunc func(set *rules.Set, by string, everything bool) error
-
-func (f applyFunc) Apply(set *rules.Set, by string, everything bool) error {
-	return f(set, by, everything)
 }
 
 func (e *embeddedNode) close() error {

@@ -54,7 +54,7 @@ func (e *Editor) All() (adminfront.Document, error) {
 		return adminfront.Document{}, err
 	}
 	tag := n.RulesETag()
-	return adminfront.Document{ETag: tag, Body: n.Rules().LimitsJSON()}, nil
+	return adminfront.Document{ETag: tag, Body: n.LimitsJSON()}, nil
 }
 
 // Get implements adminfront.Rules.

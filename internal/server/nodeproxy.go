@@ -245,7 +245,14 @@ func (p *NodeProxy) rules() *rules.Set {
 type currentRules struct{ node *NodeProxy }
 
 // LimitsJSON implements httpfront.Limits.
-func (f currentRules) LimitsJSON() []byte { return f.node.rules().LimitsJSON() }
+func (f currentRules) LimitsJSON() []byte { return f.source().LimitsJSON() }
 
 // TierJSON implements httpfront.Limits.
-func (f currentRules) TierJSON(tier string) ([]byte, bool) { return f.node.rules().TierJSON(tier) }
+func (f currentRules) TierJSON(tier string) ([]byte, bool) { return f.source().TierJSON(tier) }
+
+func (f currentRules) source() httpfront.Limits {
+	if n := f.node.current.Load(); n != nil {
+		return n
+	}
+	return f.node.initial
+}

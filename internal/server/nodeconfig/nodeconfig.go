@@ -112,6 +112,7 @@ func (in *Inputs) Config() ringlimit.Config {
 		Cluster:          s.Cluster,
 		Zone:             s.Zone,
 		Secrets:          in.Secrets.Current(),
+		SecretOptional:   s.SecretOptional,
 		RequirePeerTLS:   s.PeerTLS == "require",
 		PeerCertificates: in.Credentials.Peers,
 		Rules:            in.Rules,
