@@ -12,7 +12,7 @@ func IsLimitHeader(name string) bool { return fieldOf(name) >= 0 }
 
 // fieldOf returns the index of a header in names, ignoring case, or -1.
 func fieldOf(name string) int {
-	for i, known := range &names {
+	for i, known := range names[:] {
 		if len(name) == len(known) && strings.EqualFold(name, known) {
 			return i
 		}
