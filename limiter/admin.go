@@ -2,6 +2,7 @@ package limiter
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 
@@ -21,8 +22,10 @@ import (
 //	go http.ListenAndServe("127.0.0.1:7704", rl.Admin())
 //
 // Unless RINGLIMIT_ADMIN_TOKEN_FILE is set, the handler answers only callers on this machine.
-// /metrics also has the metrics in Prometheus's default registry. If the Limiter comes from [New],
-// the handler answers with status 501.
+// If it is set, every caller needs a token, except for /metrics and the dashboard's static files.
+// /metrics includes the program's own metrics in Prometheus's default registry.
+//
+// If the Limiter comes from [New], the handler answers with status 501.
 func (l *Limiter) Admin() http.Handler {
 	e := l.embedded
 	if e == nil {
@@ -70,16 +73,16 @@ func (c commands) Usage(ctx context.Context, req limit.Request) (limit.Usage, er
 	return usage, nil
 }
 
-func (c commands) Reset(ctx context.Context, req limit.Request, rule string) (result limit.ResetResult, err error) {
+func (c commands) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
 	limits := c.limitsFor(&req)
 	if rule != "" {
 		limits = slices.DeleteFunc(limits, func(l limit.CallerLimit) bool { return l.Name != rule })
 	}
-	if rule == "" || len(limits) == 0 {
-		result, err = c.Node.Reset(ctx, req, rule)
-		if err != nil {
-			return result, err
-		}
+	result, err := c.Node.Reset(ctx, req, rule)
+	invalid, _ := errors.AsType[*limit.InputError](err)
+	onlyInCode := invalid != nil && invalid.Field == "rule" && len(limits) > 0
+	if err != nil && !onlyInCode {
+		return result, err
 	}
 	for _, callerLimit := range limits {
 		req.Limit = &callerLimit

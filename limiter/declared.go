@@ -28,11 +28,16 @@ type counterName struct {
 	algorithm limit.Algorithm
 }
 
-func (d *declaredLimits) add(l limit.CallerLimit) {
-	name := counterName{l.Name, l.Algorithm}
+// find returns the latest limit that shares its counters with l.
+func (d *declaredLimits) find(l limit.CallerLimit) (latest limit.CallerLimit, known bool) {
 	d.mu.RLock()
-	latest, known := d.limits[name]
-	d.mu.RUnlock()
+	defer d.mu.RUnlock()
+	latest, known = d.limits[counterName{l.Name, l.Algorithm}]
+	return latest, known
+}
+
+func (d *declaredLimits) add(l limit.CallerLimit) {
+	latest, known := d.find(l)
 	if known && latest == l {
 		return
 	}
@@ -43,7 +48,7 @@ func (d *declaredLimits) add(l limit.CallerLimit) {
 		d.limits = map[counterName]limit.CallerLimit{}
 	}
 	if known || len(d.limits) < mostDeclared {
-		d.limits[name] = l
+		d.limits[counterName{l.Name, l.Algorithm}] = l
 	}
 }
 
@@ -60,6 +65,11 @@ func (d *declaredLimits) all() []limit.CallerLimit {
 func (l *Limiter) mustDeclare(callerLimit limit.CallerLimit) {
 	if _, err := rules.CompileCallerLimit(callerLimit); err != nil {
 		panic(fmt.Sprintf("limiter: the limit %q is invalid: %v", callerLimit.Name, err))
+	}
+	other, exists := l.declared.find(callerLimit)
+	if exists && other.Window != callerLimit.Window {
+		panic(fmt.Sprintf("limiter: two limits are named %q, one per %v and one per %v; they would share a counter, so rename one of them",
+			callerLimit.Name, other.Window, callerLimit.Window))
 	}
 	l.declared.add(callerLimit)
 }

@@ -39,7 +39,8 @@ func New(checker front.Checker, defaults ...Option) *Limiter {
 // further requests with status 429. A client is an IP address, unless an option such as [By]
 // identifies it. The middleware applies only this limit, and the lists blocked and exempt.
 //
-// Limit panics if the limit is invalid, as registering an invalid route does.
+// Limit panics if the limit is invalid, as registering an invalid route does. It also panics if the
+// program already has a limit with the same name and algorithm, but another duration.
 func (l *Limiter) Limit(name string, n int64, per time.Duration, opts ...Option) func(next http.Handler) http.Handler {
 	return httpfront.Middleware(l.Config(name, n, per, opts...))
 }
@@ -58,7 +59,6 @@ func (l *Limiter) Config(name string, n int64, per time.Duration, opts ...Option
 		}
 		q.Limit = &callerLimit
 		q.Claimed = false
-		q.Route = q.Route[:min(len(q.Route), limit.MaxRouteBytes)] // only the lists read it
 		o.describe(r, q)
 		return nil
 	}

@@ -80,6 +80,28 @@ func TestAClientCannotChooseItsAddress(t *testing.T) {
 	}
 }
 
+func TestAPreflightCounts(t *testing.T) {
+	h := New(ringlimittest.New(nil)).Limit("ip", 1, time.Hour)(ok())
+	for _, want := range []int{http.StatusOK, http.StatusTooManyRequests} {
+		got := call(h, remote, http.MethodOptions, "/", "", "Origin", "https://a.example", "Access-Control-Request-Method", "GET", "Via", "1.1 a")
+		expect(t, "the status", got.Code, want)
+	}
+}
+
+func TestEverySpellingOfAPathParameterHasOneKey(t *testing.T) {
+	for _, test := range []struct{ target, fromRouter, want string }{
+		{"/users/%61nn", "%61nn", "ann"}, // as in chi
+		{"/users/%61nn", "ann", "ann"},   // as in ServeMux
+		{"/users/%2561nn", "%61nn", "%61nn"},
+		{"/%75sers/%2561nn", "%61nn", "%61nn"},
+		{"/%75sers/%2561nn", "%2561nn", "%61nn"},
+	} {
+		r := httptest.NewRequest(http.MethodGet, test.target, nil)
+		r.SetPathValue("id", test.fromRouter)
+		expect(t, test.target, decodedPathValue(r, "id"), test.want)
+	}
+}
+
 func TestOptions(t *testing.T) {
 	isHealth := func(r *http.Request) bool { return r.URL.Path == "/healthz" }
 	isAdmin := func(r *http.Request) bool { return userOf(r) == "admin" }
@@ -91,7 +113,6 @@ func TestOptions(t *testing.T) {
 		"a key":           {[]Option{By(userOf)}, []string{"/?user=a", "/?user=b", "/?user=a"}, "[4 4 0]"},
 		"no key":          {[]Option{By(userOf)}, []string{"/a", "/b", "/?user=a"}, "[4 0 4]"},
 		"a long key":      {[]Option{By(userOf)}, []string{"/?user=" + strings.Repeat("a", 999), "/?user=a"}, "[4 4]"},
-		"a long path":     {nil, []string{"/" + strings.Repeat("a", 2*limit.MaxRouteBytes), "/"}, "[4 0]"},
 		"a path":          {[]Option{ByPath("id")}, []string{"/users/1", "/users/2", "/users/1"}, "[4 4 0]"},
 		"a header":        {[]Option{ByHeader("x-api-key")}, []string{"/", "/"}, "[4 0]"},
 		"skipping":        {[]Option{Skip(isHealth), Skip(isAdmin)}, []string{"/healthz", "/", "/?user=admin"}, "[10 4 10]"},
@@ -190,7 +211,11 @@ func TestAnInvalidLimitPanicsAtOnce(t *testing.T) {
 		"limit.limit":   func() { rl.Limit("a", -1, time.Hour) },
 		"window":        func() { rl.Limit("a", 1, 60) },
 		"not a network": func() { rl.Limit("a", 1, time.Hour, TrustedProxies("lb")) },
-		"AtOnce":        func() { rl.Transport(nil, "a", 1, AtOnce) },
+		"rename one": func() {
+			rl.Limit("b", 10, time.Second)
+			rl.Limit("b", 1000, time.Hour)
+		},
+		"AtOnce": func() { rl.Transport(nil, "a", 1, AtOnce) },
 	} {
 		func() {
 			defer func() {

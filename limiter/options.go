@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"log/slog"
 	"net/http"
+	"net/url"
+	"strings"
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
@@ -85,7 +87,21 @@ func By(key func(r *http.Request) string) Option {
 // ByPath counts requests by a parameter of the route, such as "id" in "/users/{id}". It reads
 // [http.Request.PathValue], so the middleware has to run after the router has matched the route.
 func ByPath(name string) Option {
-	return By(func(r *http.Request) string { return r.PathValue(name) })
+	return By(func(r *http.Request) string { return decodedPathValue(r, name) })
+}
+
+// decodedPathValue returns the same value for alice and %61lice. ServeMux decodes its values, but chi
+// takes them from RawPath if the client has chosen an unusual encoding.
+func decodedPathValue(r *http.Request, name string) string {
+	value := r.PathValue(name)
+	if !strings.Contains(r.URL.RawPath, value) {
+		return value
+	}
+	decoded, err := url.PathUnescape(value)
+	if err != nil {
+		return value
+	}
+	return decoded
 }
 
 // ByHeader counts requests by a header, such as X-API-Key. The value is treated as a secret, so it is

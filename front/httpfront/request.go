@@ -80,7 +80,10 @@ func (id *Identity) readKey(r *http.Request, client *clientAddress, path string,
 	if err != nil {
 		return err
 	}
-	if key.text == "" || key.kind == requestAddress && client.viaUnknownProxy { // all clients may have this address
+	// All clients of an unknown proxy have one address, so their preflights are free. A program that
+	// names its own limit decides for itself what to skip.
+	sharesAddress := key.kind == requestAddress && client.viaUnknownProxy && req.Limit == nil
+	if key.text == "" || sharesAddress {
 		route, err := id.route(r, client.believed, path)
 		if req.preflight = err == nil && isPreflight(route, r.Header); req.preflight || key.text == "" {
 			return nil

@@ -18,8 +18,8 @@ type Checker interface {
 }
 
 // Embedded is [Handler] for a node inside another program. Such a node has no HTTP port, so the handler also
-// serves the commands that use that port. If cfg has a token, every request needs it. Otherwise only callers
-// on this machine are served.
+// serves the commands that use that port. If cfg has a token, everything but /metrics and the dashboard's
+// files needs it. Otherwise only callers on this machine are served.
 func Embedded(cfg adminfront.Config, e *Editor, identity *httpfront.Identity, checker Checker) http.Handler {
 	cfg.Checks = httpfront.New(httpfront.Config{Checker: checker, Explainer: checker, Identity: identity, Logger: e.log})
 	cfg.Private = cfg.Token != nil || cfg.Tokens != nil
