@@ -14,7 +14,9 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringlimit/ringlimit/adapters/connectlimit"
+	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/limiter"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 	"github.com/ringlimit/ringlimit/rules"
@@ -147,6 +149,29 @@ func TestAConnectClientCannotEarnARefund(t *testing.T) {
 		callUnary(ctx, listenConnect(t, h))
 		expectUsage(t, l, "100 0 1")
 	})
+}
+
+// lateChecker allows every request, but only after its caller has given up.
+type lateChecker struct{ front.Checker }
+
+func (lateChecker) Check(ctx context.Context, _ limit.Request) (limit.Verdict, error) {
+	<-ctx.Done()
+	return limit.Verdict{Allowed: true}, nil
+}
+
+func TestAConnectCallDoesNotRunAfterItsDeadline(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+	defer cancel()
+	limited := connectlimit.Interceptor(httpfront.Config{Checker: lateChecker{}, Request: func(_ *http.Request, q *limit.Request) error {
+		q.Key = "ann"
+		return nil
+	}})
+	_, err := limited.WrapUnary(func(context.Context, connect.AnyRequest) (connect.AnyResponse, error) {
+		return nil, errors.New("the handler has run")
+	})(ctx, connect.NewRequest(new(text)))
+	if !errors.Is(err, context.DeadlineExceeded) {
+		t.Error(err)
+	}
 }
 
 func TestAConnectGetMatchesTheRuleForPost(t *testing.T) {

@@ -105,6 +105,11 @@ func (i *interceptor) begin(ctx context.Context, call Call, headers *limitHeader
 	if x.Err() != nil {
 		return nil, nil, denial(ctx, x)
 	}
+	if ctx.Err() != nil { // the client's deadline may have made on_failure answer
+		httpfront.Spent(r, 0)
+		x.End(httpfront.StatusUnknown)
+		return nil, nil, ctx.Err()
+	}
 	if x.Holds() {
 		delete(call.Header, i.costHeader) // so that a handler cannot echo a cost from the client
 	}
