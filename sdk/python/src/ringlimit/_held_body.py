@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Sized
 from contextlib import suppress
+from itertools import islice
 from typing import cast
 
 from ._client import Hold
@@ -10,6 +11,8 @@ from ._client import Hold
 def settle_on_close(body: Iterable[bytes], hold: Hold, file_wrapper: object) -> Iterable[bytes]:
     """Return a body that settles the hold when it is closed, and that the server sends as it would send body."""
     if isinstance(file_wrapper, type) and isinstance(body, file_wrapper):
+        if file_wrapper.__module__.startswith("waitress"):
+            return HeldBody(body, hold)  # waitress closes its wrapper in its I/O loop, which a settle would block
         # A server recognizes its own wrapper by the type, and then uses sendfile or sets Content-Length.
         with suppress(AttributeError):  # a wrapper that is written in C cannot be changed
             body.__dict__["close"] = HeldBody(body, hold).close
@@ -64,7 +67,7 @@ class SelfClosingBody(HeldBody):
             for chunk in chunks:
                 produced += len(chunk)
                 if produced == self._length:
-                    last_chunks = [chunk, *chunks]  # a generator may have work to do after its last chunk
+                    last_chunks = [chunk, *islice(chunks, 1)]  # a generator may have work to do after its last chunk
                     break
                 yield chunk
         except Exception:
