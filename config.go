@@ -161,8 +161,8 @@ type Config struct {
 	// Registerer is where the node registers its metrics. Leave unregisters them. If it is nil, no
 	// metrics are registered.
 	Registerer prometheus.Registerer
-	// Logger receives the node's logs. If it is nil, nothing is logged, except that a warning about a
-	// missing Secret goes to [slog.Default].
+	// Logger receives the node's logs. If it is nil, nothing is logged, except that warnings about a
+	// missing Secret or about busy default ports go to [slog.Default].
 	//
 	// The node writes its lines in the background, and drops lines if the logger cannot keep up. Start and
 	// Leave wait up to a second for the remaining lines. The handler's Enabled method must not block.

@@ -86,7 +86,7 @@ func TestEveryNodeSettingIsAnOption(t *testing.T) {
 // A setting outside of settings.Node is not offered in Caddy. This list keeps a new setting of the node from being added
 // there by mistake.
 func TestOtherSettingsAreForTheClientPorts(t *testing.T) {
-	known := strings.Fields(`Node Origins Spell SecretOptional
+	known := strings.Fields(`Node Origins Spell SecretOptional embedded
 		HTTP GRPC SPOE TLSCert TLSKey ClientCA ClientCerts TokenFile AdminNames TrustedNetwork EnvoyDeadline ShutdownDelay Identity
 		IdentityAttributes TrustedProxies MaxRetryWait`)
 	for field := range reflect.TypeFor[settings.Settings]().Fields() {

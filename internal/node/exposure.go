@@ -28,16 +28,17 @@ func (n *Node) exposureWarning() string {
 		strings.Join(exposed, ", "))
 }
 
-// logExposure logs the exposureWarning. If the node has no logger, it uses the program's default logger, because
-// nothing else would tell the developer.
 func (n *Node) logExposure() {
-	warning := n.exposureWarning()
-	if warning == "" {
-		return
+	if warning := n.exposureWarning(); warning != "" {
+		n.cfg.warnLoudly(warning)
 	}
-	logger := n.cfg.Logger
+}
+
+// warnLoudly uses the program's default logger if the node has none, because nothing else would tell the developer.
+func (c *Config) warnLoudly(warning string, args ...any) {
+	logger := c.Logger
 	if logger.Handler() == slog.DiscardHandler {
 		logger = slog.Default()
 	}
-	logger.Warn("ringlimit: " + warning)
+	logger.Warn("ringlimit: "+warning, args...)
 }

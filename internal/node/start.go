@@ -42,7 +42,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	}
 	n, err := begin(ctx, cfg)
 	if isPortError(err) && !needsPorts && len(cfg.formerMembers()) == 0 {
-		cfg.Logger.Warn("the default ports are not available, so this node runs alone and no other node can join it; to form a cluster, set its peer and gossip addresses",
+		cfg.warnLoudly("the default ports are not available, so this node runs alone and no other node can join it; to form a cluster, set its peer and gossip addresses",
 			"error", err)
 		cfg.NoPorts = true
 		return begin(ctx, cfg)

@@ -60,7 +60,8 @@ func (c Caller) Wait(ctx context.Context) (limit.Verdict, error) {
 func (c Caller) checkInTime(ctx context.Context) (limit.Verdict, error) {
 	LimitDelay(ctx, &c.Request)
 	v, err := c.Check(ctx, c.Request)
-	if err == nil && v.Reason == limit.TurnTooLate {
+	_, hasDeadline := ctx.Deadline()
+	if err == nil && v.Reason == limit.TurnTooLate && hasDeadline {
 		return v, context.DeadlineExceeded
 	}
 	return v, err
