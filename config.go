@@ -154,6 +154,9 @@ type Config struct {
 	Leases bool
 	// NoCallerLimits makes the node refuse requests that have their own Limit (caller_limits: false).
 	NoCallerLimits bool
+	// LimitsInCode says that the program's requests have their own Limit. [Node.Status] then does not
+	// warn that there are no rules.
+	LimitsInCode bool
 	// Region makes the cluster one of several regions that share the limits with scope: global; see
 	// docs/regions.md. If the rules list regions, every node that owns counters must set Region.
 	Region *Region
@@ -291,6 +294,7 @@ func (c *Config) internal() node.Config {
 		SplitWait:        c.SplitWait,
 		Leases:           c.Leases,
 		NoCallerLimits:   c.NoCallerLimits,
+		LimitsInCode:     c.LimitsInCode,
 		Region:           region,
 		Registerer:       c.Registerer,
 		Logger:           c.Logger,

@@ -80,8 +80,11 @@ func (c commands) Reset(ctx context.Context, req limit.Request, rule string) (li
 	}
 	result, err := c.Node.Reset(ctx, req, rule)
 	invalid, _ := errors.AsType[*limit.InputError](err)
-	onlyInCode := invalid != nil && invalid.Field == "rule" && len(limits) > 0
-	if err != nil && !onlyInCode {
+	isNoRule := invalid != nil && invalid.Field == "rule"
+	switch {
+	case isNoRule && len(limits) == 0:
+		return result, &limit.InputError{Field: "rule", Problem: invalid.Problem + "; the limits in this program's code are: " + c.declared.names()}
+	case err != nil && !isNoRule:
 		return result, err
 	}
 	for _, callerLimit := range limits {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -61,15 +62,32 @@ func (d *declaredLimits) all() []limit.CallerLimit {
 	})
 }
 
+// names lists the limits for an error message.
+func (d *declaredLimits) names() string {
+	var names []string
+	for _, l := range d.all() {
+		names = append(names, l.Name)
+	}
+	return cmp.Or(strings.Join(slices.Compact(names), ", "), "none")
+}
+
 // mustDeclare records a limit, and panics if it is invalid.
 func (l *Limiter) mustDeclare(callerLimit limit.CallerLimit) {
 	if _, err := rules.CompileCallerLimit(callerLimit); err != nil {
 		panic(fmt.Sprintf("limiter: the limit %q is invalid: %v", callerLimit.Name, err))
 	}
-	other, exists := l.declared.find(callerLimit)
-	if exists && other.Window != callerLimit.Window {
-		panic(fmt.Sprintf("limiter: two limits are named %q, one per %v and one per %v; they would share a counter, so rename one of them",
-			callerLimit.Name, other.Window, callerLimit.Window))
+	if err := l.declared.checkDuration(callerLimit); err != nil {
+		panic(err.Error())
 	}
 	l.declared.add(callerLimit)
+}
+
+// checkDuration returns an error if l would share its counters with a limit that has another duration.
+func (d *declaredLimits) checkDuration(l limit.CallerLimit) error {
+	other, exists := d.find(l)
+	if !exists || other.Window == l.Window {
+		return nil
+	}
+	return fmt.Errorf("limiter: two limits are named %q, one per %v and one per %v; they would share a counter, so rename one of them",
+		l.Name, other.Window, l.Window)
 }

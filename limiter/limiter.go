@@ -100,6 +100,9 @@ func (l *Limiter) Allow(ctx context.Context, name string, n int64, per time.Dura
 	}
 	o := l.defaults.with(opts)
 	callerLimit := o.callerLimit(name, n, per)
+	if err := l.declared.checkDuration(callerLimit); err != nil {
+		return limit.Verdict{}, err
+	}
 	req := limit.Request{Key: key, Limit: &callerLimit}
 	wait.LimitDelay(ctx, &req)
 	verdict, err := l.checker.Check(ctx, req)

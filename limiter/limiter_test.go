@@ -180,6 +180,9 @@ func TestAllowSharesTheCounterOfTheMiddleware(t *testing.T) {
 	if err != nil || v.Allowed || v.RetryAfter <= 0 {
 		t.Error(v, err)
 	}
+	if _, err := rl.Allow(t.Context(), "sms", 2, time.Minute, "ann"); err == nil {
+		t.Error("limits with different durations share a counter")
+	}
 	if _, err := rl.Allow(t.Context(), "sms", 2, AtOnce, "ann"); err == nil {
 		t.Error("Allow has taken a slot that nobody can give back")
 	}

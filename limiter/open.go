@@ -90,6 +90,7 @@ func startNode(ctx context.Context, s *settings.Settings, log *slog.Logger) (*em
 	cfg := inputs.Config()
 	cfg.Identity = identity
 	cfg.Registerer = e.metrics
+	cfg.LimitsInCode = true
 	cfg.NoPorts = !s.AsksForCluster()
 	e.node, err = ringlimit.Start(ctx, cfg)
 	if err != nil {

@@ -48,6 +48,9 @@ func TestProgramsWithoutVariablesCountAlone(t *testing.T) {
 	for range 2 {
 		rl := mustOpen(t)
 		expect(t, "allowed", passed(rl.Limit("ip", 3, time.Hour)(ok()), "/"), 3)
+		for _, problem := range rl.Node().Status(t.Context()).Problems {
+			expect(t, fmt.Sprint(problem), strings.Contains(fmt.Sprint(problem), "no limits"), false)
+		}
 		expect(t, "the peer address", rl.Node().PeerAddr(), "")
 	}
 }
@@ -177,7 +180,7 @@ func TestCommandsCoverTheLimitsInTheCode(t *testing.T) {
 		{"POST", "/v1/reset", `{"key":"ann","rule":"sms"}`, `"cleared":[{"rule":"sms"}]`, "2 0 0"},
 		{"POST", "/v1/reset", `{"key":"ann"}`, `"cleared":[{"rule":"mail"},{"rule":"sms"}]`, "2 3 0"},
 		{"POST", "/v1/reset", `{"key":"192.0.2.1","ip":"192.0.2.1"}`, `"cleared":[{"rule":"ip"}]`, "0 0 4"},
-		{"POST", "/v1/reset", `{"key":"ann","rule":"fax"}`, `"status":400`, "0 0 0"},
+		{"POST", "/v1/reset", `{"key":"ann","rule":"fax"}`, "code are: ip, mail, sms", "0 0 0"},
 		{"GET", "/metrics", "", "ringlimit_checks_total", "0 0 0"},
 		{"GET", "/", "", "<html", "0 0 0"},
 	} {

@@ -53,6 +53,7 @@ type Config struct {
 	SplitWait        time.Duration
 	Leases           bool
 	NoCallerLimits   bool
+	LimitsInCode     bool
 	Region           Region
 	Registerer       prometheus.Registerer
 	Logger           *slog.Logger

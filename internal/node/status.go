@@ -37,7 +37,7 @@ func (n *Node) Status(ctx context.Context) status.Cluster {
 	sample, _ := sampleOf(n.Rules())
 	survey := watch.Survey{
 		Cluster: n.cfg.Cluster, Node: n.Name(), Time: time.Now(), Expect: n.cfg.Expect,
-		Rules: sample, HasBlocks: n.Rules().HasBlocks(), Answers: answers,
+		Rules: sample, HasBlocks: n.Rules().HasBlocks(), LimitsInCode: n.cfg.LimitsInCode, Answers: answers,
 	}
 	cluster := survey.Status()
 	n.nameClients(cluster.Rules)

@@ -2,6 +2,7 @@ package wait
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -26,6 +27,33 @@ func TestLimitDelay(t *testing.T) {
 			cancel()
 			if req.MaxDelay != test.want {
 				t.Errorf("%+v: got %v", test, req.MaxDelay)
+			}
+		}
+	})
+}
+
+func TestALateTurnEndsTheWaitAtOnce(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		inAnHour, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		for _, test := range []struct {
+			ctx      context.Context
+			maxDelay time.Duration
+			want     error
+		}{
+			{t.Context(), time.Second, nil},
+			{inAnHour, time.Second, nil},
+			{inAnHour, 0, context.DeadlineExceeded},
+		} {
+			v, err := Caller{
+				Request: limit.Request{MaxDelay: test.maxDelay},
+				Check: func(context.Context, limit.Request) (limit.Verdict, error) {
+					return limit.Verdict{Reason: limit.TurnTooLate, RetryAfter: time.Second}, nil
+				},
+				Sleep: func(time.Duration) error { return errors.New("the caller has slept") },
+			}.Wait(test.ctx)
+			if v.Reason != limit.TurnTooLate || !errors.Is(err, test.want) {
+				t.Errorf("with a MaxDelay of %v: %+v, %v", test.maxDelay, v, err)
 			}
 		}
 	})

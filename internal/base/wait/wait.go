@@ -30,7 +30,7 @@ func (unbounded) GiveBack()   {}
 
 // Wait checks until the request is admitted and its turn has come. It returns a denial, without an
 // error, as soon as waiting is of no use. With an error the verdict is the last one. If the turn
-// would come too late, the error is context.DeadlineExceeded.
+// would come too late for the deadline of ctx, the error is context.DeadlineExceeded.
 func (c Caller) Wait(ctx context.Context) (limit.Verdict, error) {
 	if c.Retries == nil {
 		c.Retries = unbounded{}
@@ -58,10 +58,11 @@ func (c Caller) Wait(ctx context.Context) (limit.Verdict, error) {
 // checkInTime checks the request without taking a turn that comes too late. Waiting would not bring that turn
 // any closer.
 func (c Caller) checkInTime(ctx context.Context) (limit.Verdict, error) {
-	LimitDelay(ctx, &c.Request)
-	v, err := c.Check(ctx, c.Request)
-	_, hasDeadline := ctx.Deadline()
-	if err == nil && v.Reason == limit.TurnTooLate && hasDeadline {
+	req := c.Request
+	LimitDelay(ctx, &req)
+	v, err := c.Check(ctx, req)
+	boundByDeadline := req.MaxDelay != c.Request.MaxDelay
+	if err == nil && v.Reason == limit.TurnTooLate && boundByDeadline {
 		return v, context.DeadlineExceeded
 	}
 	return v, err
@@ -102,6 +103,8 @@ func untilRetry(ctx context.Context, v *limit.Verdict, denials int) (time.Durati
 	base := max(v.RetryAfter, minPause)
 	most := spread(base, denials)
 	switch {
+	case v.Reason == limit.TurnTooLate: // the caller has said how long it is willing to wait
+		return 0, false
 	case v.HasWait():
 	case v.Reason.WaitsForHolds():
 		base = min(spread(firstInUsePause, denials), lastInUsePause)

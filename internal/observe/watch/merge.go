@@ -19,6 +19,7 @@ type Survey struct {
 	Time          time.Time
 	Expect        int           // how many nodes should own counters; 0: unknown
 	Rules         []*limit.Rule // in force; the first, if there are very many
+	LimitsInCode  bool          // the program brings its own limits, so it needs no rules
 	HasBlocks     bool          // the list blocked has entries
 	Answers       []Answer      // one for each member
 }

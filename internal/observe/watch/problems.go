@@ -34,7 +34,7 @@ func (s *Survey) problems(c *status.Cluster) []status.Problem {
 	f.ofCallers()
 	f.ofRegion()
 	f.ofTraffic()
-	if len(s.Rules) == 0 {
+	if len(s.Rules) == 0 && !s.LimitsInCode {
 		text := "There are no limits: every request is allowed"
 		if s.HasBlocks {
 			text += " unless it is blocked"

@@ -39,6 +39,10 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 			s.Rules = nil
 			s.HasBlocks = true
 		}},
+		{"", func(s *Survey, _ *Report) {
+			s.Rules = nil
+			s.LimitsInCode = true
+		}},
 		{"critical: No checks are being decided on n0", func(_ *Survey, r *Report) { r.Health.Fenced = true }},
 		{"warning: Counter memory is over 80% full on n0", func(_ *Survey, r *Report) { r.Health.Bytes, r.Health.MaxBytes = 81, 100 }},
 		{"warning: Counters cannot be written to disk on n0", func(_ *Survey, r *Report) { r.Health.DiskFailing = true }},
