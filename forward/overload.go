@@ -53,21 +53,20 @@ func (r *round) isLateFromOverload(k int, t *routes) bool {
 		return false
 	}
 	heardAt, known := t.lastHeardFromCopies(r.calls[k].Partition)
-	if !known {
+	if !known || time.Duration(r.now-heardAt) >= stalledAfter {
 		return false
 	}
-	// A node that freezes has answered shortly after the calls that were in flight then.
-	if heardAt < r.began+int64(r.router.cfg.Deadline)/4 {
-		// A frozen node must not start an overload. But an overloaded node pauses too, as for a garbage collection.
-		isBriefPause := time.Duration(r.now-heardAt) < stalledAfter
-		if !isBriefPause || !r.router.lateCalls.overloaded(r.now) {
-			return false
-		}
-	}
+	late := &r.router.lateCalls
 	if admission.IsOnBusyNode(r.ctx) {
-		return r.router.lateCalls.add(r.now, mostLateCallsWhenBusy)
+		return late.add(r.now, mostLateCallsWhenBusy)
 	}
-	return r.router.lateCalls.add(r.now, mostLateCalls)
+	// A frozen node must not start an overload, although it has answered shortly after the calls that were in flight.
+	// But an overloaded node pauses too, as for a garbage collection.
+	keepsAnswering := heardAt >= r.began+int64(r.router.cfg.Deadline)/4
+	if !keepsAnswering && !late.overloaded(r.now) {
+		return false
+	}
+	return late.add(r.now, mostLateCalls)
 }
 
 // lastHeardFromCopies returns the earlier of the times at which the owner and the standby of a partition last answered
