@@ -32,6 +32,8 @@ func TestEveryRouteIsDescribed(t *testing.T) {
 		httpPort:  {"front/httpfront"},
 		adminPort: {"front/adminfront", "internal/admin", "internal/server"},
 	}
+	// An embedded node has no HTTP port, so its admin handler passes these paths to the HTTP port's handler.
+	borrowed := []string{"/v1/check", "/v1/reset", "/v1/usage"}
 	for on, dirs := range packages {
 		var paths []string
 		for _, dir := range dirs {
@@ -39,7 +41,11 @@ func TestEveryRouteIsDescribed(t *testing.T) {
 		}
 		described := operations(doc, on)
 		for _, path := range paths {
-			if !slices.ContainsFunc(described, func(r *routers.Route) bool { return describes(r.Path, path) }) {
+			routes := described
+			if slices.Contains(borrowed, path) {
+				routes = operations(doc, httpPort)
+			}
+			if !slices.ContainsFunc(routes, func(r *routers.Route) bool { return describes(r.Path, path) }) {
 				t.Errorf("the code has the path %s, which is not described for %s", path, on)
 			}
 		}
