@@ -62,6 +62,8 @@ def node(addresses: list[str]) -> Iterator[httpx.Client]:
 def without_times(response: httpx.Response) -> tuple[int, dict[str, str], str]:
     """Return the status, headers and body, with N for each number that depends on the clock or on jitter."""
     headers = {name: re.sub(r";t=\d+", ";t=N", value) for name, value in response.headers.items()}
+    if "ratelimit" in headers:  # here w is the same time as t, unlike in RateLimit-Policy
+        headers["ratelimit"] = re.sub(r";w=\d+", ";w=N", headers["ratelimit"])
     for name in ("ratelimit-reset", "x-ratelimit-reset", "retry-after", "retry-after-ms"):
         if name in headers:
             headers[name] = re.sub(r"\d+", "N", headers[name])
