@@ -119,6 +119,9 @@ func TestReplicasAllowExactlyTheLimitThroughARollingDeploy(t *testing.T) {
 		started++
 		rl := mustOpen(t, fmt.Sprint("RINGLIMIT_NAME=app-", started), "RINGLIMIT_JOIN="+seed, "RINGLIMIT_SECRET_FILE="+secretFile,
 			"RINGLIMIT_PEER=127.0.0.1:0", "RINGLIMIT_GOSSIP=127.0.0.1:0", "RINGLIMIT_DEADLINE=30s", "RINGLIMIT_DRAIN_TIMEOUT=1m")
+		for rl.Node().Serving() != nil { // on a busy machine, Open may return before the node serves
+			time.Sleep(10 * time.Millisecond)
+		}
 		seed = rl.Node().GossipAddr()
 		return rl
 	}
