@@ -6,6 +6,7 @@ package middleware
 import (
 	"fmt"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -30,7 +31,13 @@ func BenchmarkRinglimit(b *testing.B) {
 	measure(b, rl.Limit("ip", plenty, time.Minute))
 }
 
-func BenchmarkHttprate(b *testing.B) { measure(b, httprate.LimitByIP(plenty, time.Minute)) }
+func BenchmarkHttprate(b *testing.B) { measure(b, httprate.LimitBy(plenty, time.Minute, remoteIP)) }
+
+// remoteIP returns the key of a client that connects directly.
+func remoteIP(r *http.Request) (string, error) {
+	ip, _, err := net.SplitHostPort(r.RemoteAddr)
+	return httprate.CanonicalizeIP(ip), err
+}
 
 // measure sends allowed requests from many addresses. As in net/http, each response has a new header map.
 func measure(b *testing.B, middleware func(http.Handler) http.Handler) {
