@@ -2205,7 +2205,7 @@ components:
         burst: {description: The size of a bucket., type: integer, format: int64, minimum: 0, nullable: true}
         estimate: {description: What a reservation without an amount holds., type: integer, format: int64, minimum: 1, nullable: true}
         on_failure: {description: What happens if the owner does not answer., type: string, enum: [local, allow, deny, null], nullable: true}
-        durability: {description: How many charges a failure may lose., type: string, enum: [auto, sync, disk, none, null], nullable: true}
+        durability: {description: How many charges a failure may lose., type: string, enum: [auto, async, sync, disk, none, null], nullable: true}
 
     Peek:
       description: Returns the decision without counting or holding anything.
@@ -3098,7 +3098,7 @@ components:
     Durability:
       description: How much of a count a crash may lose. See docs/guarantees.md.
       type: string
-      enum: [auto, sync, disk, none]
+      enum: [auto, async, sync, disk, none]
       default: auto
 
     Rule:

@@ -1,6 +1,7 @@
 package limit
 
 import (
+	"math"
 	"strconv"
 )
 
@@ -129,10 +130,11 @@ func ParseOnFailure(name string) (OnFailure, error) {
 type Durability uint8
 
 const (
-	DurabilityAuto Durability = iota // at most 1% of the limit, rounded down
-	DurabilitySync                   // none: a reply waits until its charge is replicated
-	DurabilityNone                   // all: the counter is not replicated
-	DurabilityDisk                   // none, even if all nodes fail: a reply also waits until the charge is on disk
+	DurabilityAuto  Durability = iota // at most 1% of the limit, rounded down
+	DurabilitySync                    // none: a reply waits until its charge is replicated
+	DurabilityNone                    // all: the counter is not replicated
+	DurabilityDisk                    // none, even if all nodes fail: a reply also waits until the charge is on disk
+	DurabilityAsync                   // those of the last moments: the counter is replicated, but no check waits for that
 )
 
 // String returns the value as written in rule files.
@@ -146,18 +148,20 @@ func (d Durability) String() string {
 		return "none"
 	case DurabilityDisk:
 		return "disk"
+	case DurabilityAsync:
+		return "async"
 	}
 	return ""
 }
 
 // ParseDurability parses a value as written in rule files. The error is a *[SpecError].
 func ParseDurability(name string) (Durability, error) {
-	for d := DurabilityAuto; d <= DurabilityDisk; d++ {
+	for d := DurabilityAuto; d <= DurabilityAsync; d++ {
 		if d.String() == name {
 			return d, nil
 		}
 	}
-	return 0, &SpecError{"durability", strconv.Quote(name) + " is unknown; use auto, sync, disk or none"}
+	return 0, &SpecError{"durability", strconv.Quote(name) + " is unknown; use auto, async, sync, disk or none"}
 }
 
 // MarshalText returns the name.
@@ -170,7 +174,7 @@ func (d *Durability) UnmarshalText(text []byte) (err error) {
 }
 
 // Slack returns how many charged units of a counter may still be unreplicated when their replies are
-// sent. A negative result means that the counter is not replicated.
+// sent. A negative result means that the counter is not replicated, and math.MaxInt64 that there is no bound.
 func (s Spec) Slack() int64 {
 	if s.Algorithm == Concurrency {
 		return -1
@@ -180,6 +184,8 @@ func (s Spec) Slack() int64 {
 		return 0
 	case DurabilityNone:
 		return -1
+	case DurabilityAsync:
+		return math.MaxInt64
 	}
 	return (s.Limit - s.Elsewhere.Limit) / 100
 }

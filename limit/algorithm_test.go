@@ -2,13 +2,14 @@ package limit
 
 import (
 	"errors"
+	"math"
 	"strings"
 	"testing"
 	"time"
 )
 
 func TestDurabilityNames(t *testing.T) {
-	for name, d := range map[string]Durability{"auto": DurabilityAuto, "sync": DurabilitySync, "none": DurabilityNone, "disk": DurabilityDisk} {
+	for name, d := range map[string]Durability{"auto": DurabilityAuto, "sync": DurabilitySync, "none": DurabilityNone, "disk": DurabilityDisk, "async": DurabilityAsync} {
 		if got, err := ParseDurability(name); got != d || err != nil || d.String() != name {
 			t.Errorf("%q became %d, %v and %q", name, got, err, d)
 		}
@@ -16,7 +17,7 @@ func TestDurabilityNames(t *testing.T) {
 	for _, name := range []string{"", "Sync", "always", "auto "} {
 		_, err := ParseDurability(name)
 		var bad *SpecError
-		if !errors.As(err, &bad) || bad.Field != "durability" || !strings.Contains(bad.Problem, "auto, sync, disk or none") {
+		if !errors.As(err, &bad) || bad.Field != "durability" || !strings.Contains(bad.Problem, "auto, async, sync, disk or none") {
 			t.Errorf("%q: error %v", name, err)
 		}
 	}
@@ -24,10 +25,11 @@ func TestDurabilityNames(t *testing.T) {
 
 func TestSlack(t *testing.T) {
 	for d, want := range map[Durability]map[int64]int64{
-		DurabilityAuto: {0: 0, 1: 0, 99: 0, 100: 1, 199: 1, 200: 2, 1_000_000: 10_000, MaxLimit: MaxLimit / 100},
-		DurabilitySync: {0: 0, 99: 0, 100: 0, 1_000_000: 0, MaxLimit: 0},
-		DurabilityNone: {0: -1, 99: -1, 100: -1, 1_000_000: -1, MaxLimit: -1},
-		DurabilityDisk: {0: 0, 99: 0, 100: 0, 1_000_000: 0, MaxLimit: 0},
+		DurabilityAuto:  {0: 0, 1: 0, 99: 0, 100: 1, 199: 1, 200: 2, 1_000_000: 10_000, MaxLimit: MaxLimit / 100},
+		DurabilitySync:  {0: 0, 99: 0, 100: 0, 1_000_000: 0, MaxLimit: 0},
+		DurabilityAsync: {0: math.MaxInt64, 100: math.MaxInt64},
+		DurabilityNone:  {0: -1, 99: -1, 100: -1, 1_000_000: -1, MaxLimit: -1},
+		DurabilityDisk:  {0: 0, 99: 0, 100: 0, 1_000_000: 0, MaxLimit: 0},
 	} {
 		for limit, slack := range want {
 			if got := (Spec{Limit: limit, Durability: d}).Slack(); got != slack {
@@ -80,5 +82,26 @@ func TestTheLongestSpecFits(t *testing.T) {
 	}
 	if got, err := ParseSpec(longest.Encode()); err != nil || got != longest {
 		t.Errorf("got %+v, %v", got, err)
+	}
+}
+
+// Messages, data directories and backups name a rule by its encoding and its ID. Version 0.4.0 must know both.
+func TestAsyncIsStoredAsAuto(t *testing.T) {
+	spec := Spec{Algorithm: TokenBucket, Limit: 100, Window: time.Second, Scope: ScopeGlobal}
+	auto, _ := NewRule(spec)
+	spec.Durability = DurabilityAsync
+	async, err := NewRule(spec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if string(async.Encode()) != string(auto.Encode()) || async.ID() != auto.ID() {
+		t.Errorf("it is encoded as %s, want %s", async.Encode(), auto.Encode())
+	}
+	if stored := async.Stored(); stored.Spec != auto.Spec || async.Durability != DurabilityAsync {
+		t.Errorf("%+v is stored as %+v", async.Spec, stored.Spec)
+	}
+	share := Part{Limit: 50, Capacity: 50}
+	if part := async.WithPart(share); part.ID() != auto.WithPart(share).ID() || part.WholeID() != auto.ID() {
+		t.Error("a region's share has another ID than with auto")
 	}
 }

@@ -48,8 +48,12 @@ type SpecError struct {
 
 func (e *SpecError) Error() string { return e.Field + ": " + e.Problem }
 
-// Encode returns the Spec as JSON. Equal Specs produce equal bytes.
+// Encode returns the Spec as JSON. Equal Specs produce equal bytes. [DurabilityAsync] is encoded as [DurabilityAuto];
+// see [Rule.Stored].
 func (s Spec) Encode() []byte {
+	if s.Durability == DurabilityAsync {
+		s.Durability = DurabilityAuto
+	}
 	data, _ := json.Marshal(s) // cannot fail: it has only numbers, strings and names of constants
 	return data
 }
@@ -92,7 +96,7 @@ func (s Spec) validate() error {
 		_, err := ParseAlgorithm(s.Algorithm.String())
 		return err
 	}
-	if s.Durability > DurabilityDisk {
+	if s.Durability > DurabilityAsync {
 		_, err := ParseDurability(s.Durability.String())
 		return err
 	}

@@ -46,7 +46,7 @@ func TestNewRuleRefuses(t *testing.T) {
 		{Spec{Algorithm: LeakyBucket, Limit: 1, Window: MaxWindow, Burst: 1}, "burst", "smaller"},
 		{Spec{Algorithm: TokenBucket, Limit: 1, Window: time.Hour, Burst: MaxLimit - 1}, "burst", "smaller"},
 		{Spec{Algorithm: TokenBucket, Limit: 1, Window: minute, Police: true}, "delay", "leaky_bucket"},
-		{Spec{Algorithm: TokenBucket, Limit: 1, Window: minute, Durability: 4}, "durability", "auto, sync, disk or none"},
+		{Spec{Algorithm: TokenBucket, Limit: 1, Window: minute, Durability: 5}, "durability", "auto, async, sync, disk or none"},
 	}
 	for _, c := range cases {
 		_, err := NewRule(c.spec)

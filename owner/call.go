@@ -27,6 +27,8 @@ type Call struct {
 	// FailsClosed says that the caller denies the request if no answer comes in time. The Rule cannot say so, because
 	// its OnFailure is not sent to the owner.
 	FailsClosed bool
+	// Async says that another node's rule for this call has limit.DurabilityAsync. The Rule is then its stored form.
+	Async bool
 	// Older says that the caller is of a version that knows no holds, and can be told of none.
 	Older bool
 	// InUseOnly says that the caller does not know the reason TooManyHolds, and is told InUse instead.

@@ -124,7 +124,7 @@ func (g *registry) add(rules ...*limit.Rule) *ruleset {
 			g.bound = max(unusedRules, 2*next.numbers.Len())
 		}
 		n := next.unused()
-		next.entries[n] = &entry{rule: r}
+		next.entries[n] = &entry{rule: r.Stored()} // other nodes' calls get this rule, and may want to wait
 		cowmap.Put(&next.numbers, edit, r.ID(), n)
 	}
 	g.current.Store(&next)

@@ -97,7 +97,7 @@ func TestParseProblems(t *testing.T) {
 		{"pattern a number", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, route_pattern: 5}"), []string{"rules.yaml:4:79: tiers.free[1].route_pattern: is 5; it must be text"}},
 		{"window empty", rule("{name: b, algorithm: token_bucket, limit: 1, window: ''}"), []string{`rules.yaml:4:60: tiers.free[1].window: is ""; it must be a duration`}},
 		{"on_failure", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, on_failure: open}"), []string{`rules.yaml:4:76: tiers.free[1].on_failure: "open" is unknown; use local, allow or deny`}},
-		{"durability", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, durability: always}"), []string{`rules.yaml:4:76: tiers.free[1].durability: "always" is unknown; use auto, sync, disk or none`}},
+		{"durability", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, durability: always}"), []string{`rules.yaml:4:76: tiers.free[1].durability: "always" is unknown; use auto, async, sync, disk or none`}},
 		{"durability a number", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, durability: 1}"), []string{"rules.yaml:4:76: tiers.free[1].durability: is 1; it must be text, like auto"}},
 		{"on_missing", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, on_missing: ignore}"), []string{`rules.yaml:4:76: tiers.free[1].on_missing: is "ignore"; it must be skip or deny`}},
 		{"retry_jitter", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, retry_jitter: true}"), []string{"rules.yaml:4:78: tiers.free[1].retry_jitter: is true; it must be text, like full"}},

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	nodelevel "github.com/ringlimit/ringlimit/internal/level"
 )
 
 // Versions that do not know a value leave out the whole tier that has it, and answer each request
@@ -59,7 +61,9 @@ type lostRule struct {
 }
 
 // PackEntity is like [Pack], but version 0.2.0 can also read the result if the entity has a [NewField].
+// Versions that do not support `durability: async` read it as auto.
 func PackEntity(name EntityName, body []byte) []byte {
+	body = nodelevel.DisguiseAsync(body) // first, because the remainder may have it too
 	older, rest := splitOlder(name, body)
 	if rest == nil {
 		return Pack(body)
@@ -69,6 +73,11 @@ func PackEntity(name EntityName, body []byte) []byte {
 
 // UnpackEntity reverses [PackEntity]. It ignores white space that PackEntity did not write.
 func UnpackEntity(name EntityName, packed []byte) []byte {
+	return nodelevel.RevealAsync(joinPacked(name, packed))
+}
+
+// joinPacked is all that version 0.4.0 does to unpack an entity.
+func joinPacked(name EntityName, packed []byte) []byte {
 	body := Unpack(packed)
 	older := bytes.TrimRight(body, blanks)
 	if len(older) == len(body) {

@@ -3,6 +3,7 @@ package rules
 import (
 	"bytes"
 	"fmt"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -39,4 +40,40 @@ func TestLawPack(t *testing.T) {
 			t.Fatalf("%s\ntravels as %s", body, packed)
 		}
 	})
+}
+
+// Version 0.4.0 unpacks an entity with joinPacked, must read it as auto, and passes it on unchanged.
+func TestAsyncTravelsAsAuto(t *testing.T) {
+	const file = `
+tiers:
+  plain: [{name: a, algorithm: token_bucket, limit: 5, window: 1s, durability: DURABILITY}]
+  packed:
+    - {name: a, algorithm: token_bucket, limit: 5, window: 1s, durability: DURABILITY, always: true}
+    - {name: b, algorithm: token_bucket, limit: 5, window: 1s, durability: disk}
+    - {name: c, algorithm: token_bucket, limit: 5, window: 1s, by: [account]}
+clients:
+  alice: {tier: packed, overrides: {b: {durability: DURABILITY}}}
+accounts:
+  acme: {tier: packed, overrides: {c: {durability: DURABILITY}}}
+`
+	async := parse(t, strings.ReplaceAll(file, "DURABILITY", "async"))
+	auto := parse(t, strings.ReplaceAll(file, "DURABILITY", "auto"))
+	for name, body := range async.Entities() {
+		packed := PackEntity(name, body)
+		if back := UnpackEntity(name, packed); !bytes.Equal(back, body) {
+			t.Errorf("%s became %s", body, back)
+		}
+		older := joinPacked(name, packed)
+		if !bytes.Equal(PackEntity(name, older), packed) {
+			t.Errorf("version 0.4.0 passes %s on in another form", older)
+		}
+		read, err := auto.With(map[EntityName][]byte{name: older})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, _ := read.Entity(name)
+		if want, _ := auto.Entity(name); !bytes.Equal(got, want) {
+			t.Errorf("version 0.4.0 reads %s as %s, want %s", older, got, want)
+		}
+	}
 }

@@ -243,7 +243,7 @@ func (d *frameDecider) add(r *record) error {
 	c := &d.calls[len(d.calls)-1]
 	c.ID, c.Partition, c.Joined, c.Shadow = id, d.cfg.Partition(id.Hi), r.joined, r.shadow
 	c.Counter, c.Rule, c.Cost, c.Mode, c.Age = r.name, rule, r.cost, r.mode, r.age
-	c.Hold, c.Window = r.hold, r.window
+	c.Hold, c.Window, c.Async = r.hold, r.window, r.async
 	if r.isLook() {
 		c.Look = true
 		c.Step = owner.TallyStep(r.age & stepMask)

@@ -38,6 +38,10 @@ const (
 	withWindow = 0b10000000
 )
 
+// asyncPrefix comes before the record of an async call. As a record's first byte, it would be a Settle in a group,
+// which no caller sends.
+const asyncPrefix = 0xff
+
 var errBadFrame = errors.New("a frame is truncated, too long or malformed")
 
 // record is a call as it travels. Name and body alias the frame that they were read from.
@@ -52,7 +56,7 @@ type record struct {
 
 	window time.Duration // see limit.Charge
 
-	joined, shadow bool // see owner.Call
+	joined, shadow, async bool // see owner.Call
 }
 
 // valid says whether the record states a call that can be decided. A record
@@ -82,7 +86,7 @@ func (r *record) failsClosed() bool { return r.mode == limit.Take && r.age == fa
 
 // maxSize bounds what appendRecord adds, for a frame to have room.
 func (r *record) maxSize() int {
-	size := 1 + 8 + 5*binary.MaxVarintLen64 + len(r.name) + len(r.body)
+	size := 2 + 8 + 5*binary.MaxVarintLen64 + len(r.name) + len(r.body)
 	if r.hold.Kind != limit.NoHold {
 		size += holdBytes
 	}
@@ -93,6 +97,9 @@ func (r *record) maxSize() int {
 const holdBytes = 1 + 8 + 8
 
 func appendRecord(b []byte, r *record) []byte {
+	if r.async {
+		b = append(b, asyncPrefix)
+	}
 	head := byte(r.mode)
 	if r.body != nil {
 		head |= withBody
@@ -137,13 +144,17 @@ func appendRecord(b []byte, r *record) []byte {
 // cutRecord reads the first record of b and returns the rest. It allocates
 // nothing, whatever the lengths in b say.
 func cutRecord(b []byte, r *record) (rest []byte, err error) {
+	async := len(b) > 0 && b[0] == asyncPrefix
+	if async {
+		b = b[1:]
+	}
 	if len(b) < 9 {
 		return nil, errBadFrame
 	}
 	head := b[0]
 	*r = record{
 		mode: limit.Mode(head & modeMask), rule: limit.RuleID(binary.LittleEndian.Uint64(b[1:])),
-		joined: head&joined != 0, shadow: head&shadow != 0,
+		joined: head&joined != 0, shadow: head&shadow != 0, async: async,
 	}
 	cost, b, err := cutUvarint(b[9:])
 	if err != nil {

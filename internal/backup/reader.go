@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"io"
 
+	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"
 )
@@ -78,7 +79,7 @@ func (c *Contents) addRule(content []byte) error {
 	if !hasKind || !hasName || len(body) == 0 {
 		return damaged("a rule is cut short")
 	}
-	c.Rules[rules.EntityName{Kind: rules.EntityKind(kind), Name: string(name)}] = body
+	c.Rules[rules.EntityName{Kind: rules.EntityKind(kind), Name: string(name)}] = level.RevealAsync(body)
 	return nil
 }
 

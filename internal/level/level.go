@@ -27,6 +27,7 @@ const (
 	ResetMarks  = 7 // keeps the time of a reset in the counter's mark
 	ManyCalls   = 7 // accepts thousands of concurrent calls on one peer connection, instead of 32
 	SplitWait   = 7 // waits during a network partition, and relays messages around broken links
+	AsyncCalls  = 7 // accepts calls that are marked as async; see async.go
 )
 
 // releases has the first release that announces each level.

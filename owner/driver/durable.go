@@ -35,6 +35,9 @@ func (d *Driver) guarded(c *owner.Call) bool {
 	return d.core.Guarded(c.Partition) || c.Rule.Durability == limit.DurabilityDisk
 }
 
+// isAsync reports whether the call's rule has durability: async, on this node or on the node that asks.
+func isAsync(c *owner.Call) bool { return c.Async || c.Rule.Durability == limit.DurabilityAsync }
+
 // charge enters what a verdict has taken or refunded, and says whether its answer has to wait.
 // It comes after the decision, never before: a replica made in between has it.
 func (d *Driver) charge(c *owner.Call, v *limit.Verdict, s slot) (waits bool, due transfer.Due) {
@@ -42,6 +45,12 @@ func (d *Driver) charge(c *owner.Call, v *limit.Verdict, s slot) (waits bool, du
 	charged := c.Mode == limit.Take && c.Hold.Kind == limit.NoHold || c.Mode == limit.Settle && c.Cost > 0 || c.Mode == limit.Refund
 	if !charged || !v.Allowed || slack < 0 {
 		return false, transfer.NotDue
+	}
+	if isAsync(c) {
+		if c.Mode != limit.Refund || c.Cost != limit.MaxCost {
+			return false, d.core.ChargeAsync(c.Partition, c.ID)
+		}
+		slack = 0 // a confirmed reset must survive a crash
 	}
 	cost := c.Cost
 	if c.Mode == limit.Refund { // more than the slack is enough to wait, as a reset always does

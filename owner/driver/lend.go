@@ -14,6 +14,7 @@ func (d *Driver) Lend(now int64, c *owner.Call, r *borrow.Request) (reply borrow
 	}
 	lent, done := *c, make(closer)
 	lent.Mode, lent.Cost = limit.Take, reply.Right-r.Spent
+	lent.Rule = c.Rule.Stored() // even with durability: async, because a loan is spent long after it is made
 	waits, due := d.charge(&lent, &limit.Verdict{Allowed: true}, slot{to: done})
 	if d.replicate(due); !waits {
 		return reply, nil, nil

@@ -24,6 +24,8 @@ func TestRefundsWaitForTheStandby(t *testing.T) {
 		"absent counter":  {limit.DurabilityAuto, limit.MaxCost, trip, true},
 		"absent on disk":  {limit.DurabilityDisk, limit.MaxCost, write, true},
 		"reset on disk":   {limit.DurabilityDisk, limit.MaxCost, write, false},
+		"async refund":    {limit.DurabilityAsync, 500, 0, false},
+		"async reset":     {limit.DurabilityAsync, limit.MaxCost, trip, false},
 		"without replica": {limit.DurabilityNone, limit.MaxCost, 0, false},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -59,17 +59,23 @@ type wait struct {
 // charge enters a charge and returns how much of the counter's charges the standby lacks
 // now. If that is more than the slack, the reply waits.
 func (l *backlog) charge(id owner.ID, cost, slack int64, r Reply) (missing int64) {
-	counter, ok := l.index[id]
-	if !ok {
-		counter = l.add(id)
-	}
-	l.markDirty(counter)
+	counter := l.touch(id)
 	p := &l.progress[counter]
 	p.charged += cost
 	if p.charged-p.acked > slack {
 		l.waits = append(l.waits, wait{r, counter, p.charged - slack})
 	}
 	return p.charged - p.acked
+}
+
+// touch puts a counter into the next batch, and returns its index.
+func (l *backlog) touch(id owner.ID) (counter int) {
+	counter, ok := l.index[id]
+	if !ok {
+		counter = l.add(id)
+	}
+	l.markDirty(counter)
+	return counter
 }
 
 // missing returns how much of a counter's charges has not been confirmed.

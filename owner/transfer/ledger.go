@@ -64,6 +64,8 @@ type ledger struct {
 	crowded bool // it has had crowdedAt changed counters since it was put there
 	urgent  bool // somebody was told Now, or an acknowledgement has to come first
 
+	onlyAsync bool // all changes since the last flush came from ChargeAsync
+
 	_ [64]byte // keeps the next ledger's lock off the same cache line
 }
 
@@ -121,6 +123,7 @@ func (c *Core) Charge(p int, id owner.ID, cost, slack int64, r Reply) (waits boo
 	if l.strict {
 		slack = 0
 	}
+	l.onlyAsync = false
 	missing := l.charge(id, cost, slack, r)
 	if !l.pending {
 		l.pending = true
@@ -195,7 +198,7 @@ func (c *Core) sendPending() {
 
 func (l *ledger) unlist() {
 	l.mu.Lock()
-	l.pending, l.crowded = false, false
+	l.pending, l.crowded, l.onlyAsync = false, false, false
 	l.mu.Unlock()
 }
 
@@ -252,7 +255,7 @@ func (l *ledger) next() uint64 {
 func (l *ledger) batch(now int64) (b batch, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if ok = len(l.dirty) > 0 && len(l.sent) < batchesAhead; ok {
+	if ok = len(l.dirty) > 0 && len(l.sent) < batchesAhead && !l.awaitsFlush(); ok {
 		b = l.backlog.batch(batchMost, now)
 	}
 	l.urgent = len(l.sent) >= batchesAhead

@@ -577,7 +577,7 @@ type CallerLimit struct {
 	Estimate int64  `protobuf:"varint,9,opt,name=estimate,proto3" json:"estimate,omitempty"`
 	// "local" (the default), "allow" or "deny".
 	OnFailure string `protobuf:"bytes,10,opt,name=on_failure,json=onFailure,proto3" json:"on_failure,omitempty"`
-	// "auto" (the default), "sync", "disk" or "none".
+	// "auto" (the default), "async", "sync", "disk" or "none".
 	Durability string `protobuf:"bytes,11,opt,name=durability,proto3" json:"durability,omitempty"`
 	// Replaces the key of the request. A node of version 0.2.0 ignores the limit and applies
 	// its rules. If you send the key only here, such a node refuses the request instead.

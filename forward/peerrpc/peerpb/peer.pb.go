@@ -1820,6 +1820,8 @@ type Frame struct {
 	//	uvarint  the length of the counter's name, and the name
 	//	uvarint  only with bit 2: the length of the rule, and the rule in JSON
 	//
+	// To a node of level 7, the byte 255 may come before a call. The answer then does not wait for the replica.
+	//
 	// Of a group all calls are counted or none. The rule itself is sent only to an owner that has
 	// answered that it does not know it.
 	//

@@ -12,7 +12,7 @@ export interface Limit {
   starts?: "clock" | "first_request";
   timezone?: string;
   estimate?: number;
-  durability?: "auto" | "sync" | "disk" | "none";
+  durability?: "auto" | "async" | "sync" | "disk" | "none";
   onFailure?: "local" | "allow" | "deny";
 }
 

@@ -30,7 +30,7 @@ class Limit(TypedDict, total=False):
     starts: Literal["clock", "first_request"]
     timezone: str
     estimate: int
-    durability: Literal["auto", "sync", "disk", "none"]
+    durability: Literal["auto", "async", "sync", "disk", "none"]
     on_failure: Literal["local", "allow", "deny"]
 
 

@@ -1,0 +1,31 @@
+package transfer
+
+import "github.com/ringlimit/ringlimit/owner"
+
+// ChargeAsync is like [Core.Charge], for a charge whose reply never waits. The counter leaves with the next flush,
+// or with an earlier batch of its partition. It uses none of the slack of other charges.
+func (c *Core) ChargeAsync(p int, id owner.ID) Due {
+	l := &c.ledgers[p]
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.guarded.Load() {
+		return NotDue
+	}
+	if len(l.dirty) == 0 {
+		l.onlyAsync = true
+	}
+	l.touch(id)
+	if !l.pending {
+		l.pending = true
+		c.pending.add(p)
+	}
+	if len(l.dirty) >= crowdedAt && !l.crowded {
+		l.crowded = true
+		return c.pending.hurry()
+	}
+	return NotDue
+}
+
+// awaitsFlush reports whether the changed counters are to be left for the next flush. Otherwise each confirmation
+// would send a busy async counter again, at the cost of two messages per round trip. The caller holds mu.
+func (l *ledger) awaitsFlush() bool { return l.onlyAsync && len(l.waits) == 0 }
