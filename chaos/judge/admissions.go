@@ -111,7 +111,7 @@ func (c *Case) endings() string {
 
 // promised is how much a key of the class may be admitted beyond A.
 func (c *Case) promised(class *scenario.Class) int64 {
-	return c.Bounds.Extra.Of(class.Limit) + int64(c.Bounds.Slack)*class.Slack()
+	return c.Bounds.Extra.Of(class.Limit) + int64(c.Bounds.Slack)*class.Slack() + c.unflushed(class)
 }
 
 func (c *Case) classLines(class *scenario.Class, s *sums) []Line {

@@ -191,7 +191,7 @@ func (c *compiler) class(path string, k *counter) Class {
 		Window:     c.window(path, k),
 		Burst:      k.Burst,
 		OnFailure:  c.word(path+".on_failure", k.OnFailure, "local", "allow", "deny"),
-		Durability: c.word(path+".durability", k.Durability, "auto", "sync", "disk", "none"),
+		Durability: c.word(path+".durability", k.Durability, "auto", Async, "sync", "disk", "none"),
 		Scope:      c.word(path+".scope", k.Scope, "region", Global),
 		Keys:       c.number(path+".keys", k.Keys, 1, maxKeys),
 		Once:       k.Once,

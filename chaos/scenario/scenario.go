@@ -88,6 +88,9 @@ type Client struct {
 // OnDisk is the durability of rules whose charges are on disk before they are answered.
 const OnDisk = "disk"
 
+// Async is the durability of rules whose answers never wait for the replica. A crash loses their latest charges.
+const Async = "async"
+
 // Class is a rule of the run and how many keys it limits. Times and limits are
 // as in a rule file.
 type Class struct {
@@ -106,9 +109,9 @@ type Class struct {
 }
 
 // Slack is U, what a crash of the owner may let through beyond the limit: what
-// the rule allows to be admitted before the standby has a copy.
+// the rule allows to be admitted before the standby has a copy. The loss of an Async rule is bounded by time instead.
 func (c *Class) Slack() int64 {
-	if c.Durability == "sync" || c.Durability == OnDisk {
+	if c.Durability == "sync" || c.Durability == OnDisk || c.Durability == Async {
 		return 0
 	}
 	return c.Limit / 100

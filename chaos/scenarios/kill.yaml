@@ -6,6 +6,7 @@ counters:
   - {name: hundred, algorithm: token_bucket, limit: 100, window: 7200h, keys: 100}
   - {name: thousand, algorithm: fixed_window, limit: 1000, window: 7200h, keys: 20}
   - {name: thousand_log, algorithm: sliding_window_log, limit: 1000, window: 30m, keys: 20}
+  - {name: async, algorithm: fixed_window, limit: 100, window: 7200h, keys: 20, durability: async}
 steps:
   - repeat:
       times: 20

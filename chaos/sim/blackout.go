@@ -144,7 +144,7 @@ func CrashBoth(w *world) {
 		switch h, s := w.holder(k.partition), w.standby(k.partition); {
 		case h != a && h != b:
 		case s != a && s != b && k.slack >= 0:
-			k.excused += k.slack
+			k.excused += w.unreplicated(k)
 		default:
 			keys = append(keys, k)
 		}

@@ -128,7 +128,7 @@ func (o *oracle) missing(k *key, disks []*node) int64 {
 			switch {
 			case !pg.whole || pg.replica && k.slack < 0:
 			case pg.replica: // what was just on its way to it nobody has been told yet
-				least = min(least, k.slack+k.charged.after(pg.wrote+start-patience))
+				least = min(least, o.unreplicatedAt(k, pg.wrote)+k.charged.after(pg.wrote+start-patience))
 			default:
 				least = min(least, k.charged.after(pg.wrote+start))
 			}
@@ -144,12 +144,25 @@ func (o *oracle) excuse(p int, guarded bool) {
 	}
 	for _, k := range o.of(p) {
 		if guarded && k.slack >= 0 {
-			k.excused += k.slack
+			k.excused += o.unreplicated(k)
 		} else {
 			k.excused += o.limit(k)
 		}
 	}
 }
+
+// unreplicated returns how many confirmed charges of a key its replica may lack now.
+func (o *oracle) unreplicated(k *key) int64 { return o.unreplicatedAt(k, o.w.now) }
+
+// unreplicatedAt returns how many confirmed charges of a key its replica may have lacked at a time.
+func (o *oracle) unreplicatedAt(k *key, at int64) int64 {
+	if !k.isAsync() {
+		return k.slack
+	}
+	return k.charged.after(at+start-o.w.cfg.AsyncLag) - k.charged.after(at+start+1)
+}
+
+func (k *key) isAsync() bool { return k.old.Durability == limit.DurabilityAsync }
 
 // limit is the key's limit, or the larger of two when the rules have changed.
 func (o *oracle) limit(k *key) int64 {

@@ -203,7 +203,7 @@ func (h *history) sureRoom(now, doubtful int64) int64 {
 // judgeRefunds checks that refunds are as durable as charges: a fault may undo only as many units as it may lose.
 // It also lists the key if more was undone than a standby may lack.
 func (o *oracle) judgeRefunds(k *key) {
-	if !o.w.cfg.Refunds || o.changed || o.turned || k.slack < 0 {
+	if !o.w.cfg.Refunds || o.changed || o.turned || k.slack < 0 || k.isAsync() {
 		return
 	}
 	undone := k.undone()

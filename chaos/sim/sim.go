@@ -26,6 +26,7 @@ type Config struct {
 	Quotas      bool                             // those counters have small limits and on_failure: local
 	Limits      []int64                          // that keys take turns at; nil for small ones
 	Sync        bool                             // every second key's replies wait for all of it
+	AsyncLag    int64                            // if not 0, every third key is async, and a failure may lose its charges of so many nanoseconds
 	Faults      []Fault                          // one after the other or together, as they draw their times
 	Delay       int64                            // that a message takes at most, nanoseconds; 0 means 1 ms
 	Calm        bool                             // the network loses, doubles and holds up nothing
@@ -154,6 +155,8 @@ func (w *world) makeKeys() {
 			spec.Burst, spec.Police = spec.Limit-1, true
 		}
 		switch {
+		case w.cfg.AsyncLag > 0 && i%3 == 0:
+			spec.Durability = limit.DurabilityAsync
 		case w.cfg.Sync && i%2 == 0:
 			spec.Durability = limit.DurabilitySync
 		case i%8 == 7:
