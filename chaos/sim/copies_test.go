@@ -12,6 +12,16 @@ import (
 
 func TestStalls(t *testing.T) { guarded(t, faults(t, Stall, Stall, Stall, Stall, Crash)) }
 
+// Most partitions are larger than a chunk here, so the other faults come in the middle of slow handoffs.
+func TestPacedHandoffsAmongMixedFaults(t *testing.T) {
+	each(t, max(1, *seeds/10), func(seed uint64) Config {
+		cfg := mixedWithStalls(seed)
+		cfg.Partitions, cfg.Keys, cfg.Rate, cfg.Pace = 11, 50, 600, 20*ms
+		cfg.Faults = append(cfg.Faults, Join)
+		return cfg
+	})
+}
+
 func TestZoneCrashes(t *testing.T)    { guarded(t, inZones(t, Stall, Join, CrashZone)) }
 func TestZoneLosesPower(t *testing.T) { guarded(t, inZones(t, Stall, Join, PowerOffZone)) }
 

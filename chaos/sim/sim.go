@@ -27,6 +27,7 @@ type Config struct {
 	Limits      []int64                          // that keys take turns at; nil for small ones
 	Sync        bool                             // every second key's replies wait for all of it
 	AsyncLag    int64                            // if not 0, every third key is async, and a failure may lose its charges of so many nanoseconds
+	Pace        int64                            // see transfer.Config
 	Faults      []Fault                          // one after the other or together, as they draw their times
 	Delay       int64                            // that a message takes at most, nanoseconds; 0 means 1 ms
 	Calm        bool                             // the network loses, doubles and holds up nothing

@@ -101,6 +101,7 @@ func New(cfg Config) *Driver {
 		Store:      newStore(d, now),
 		Registry:   cfg.Registry,
 		Chunk:      chunk,
+		Pace:       int64(pace),
 		SplitWait:  int64(cfg.SplitWait),
 	}, now)
 	return d
@@ -108,6 +109,9 @@ func New(cfg Config) *Driver {
 
 // chunk is how many counters travel in one message: some ten kilobytes.
 const chunk = 512
+
+// pace makes a node that joins pull 200,000 counters a second.
+const pace = 5 * time.Microsecond
 
 // event lets the core make one step, and carries out what it wants.
 func (d *Driver) event(step func(now int64)) {

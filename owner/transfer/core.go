@@ -18,6 +18,8 @@ type Config struct {
 	Store    Store
 	Registry Registry // nil: the requests of this node hold nothing
 	Chunk    int      // counters in a message
+	// Pace is how many nanoseconds a node allows for each counter of a large copy that can wait. With 0, no copy waits.
+	Pace int64
 	// SplitWait is how many nanoseconds this node takes over nothing without a handoff after two members or
 	// zones have gone silent. It is at most MaxSplitWait. With 0, each side of a network partition takes over.
 	SplitWait int64
@@ -48,6 +50,7 @@ type Core struct {
 	laterAt  int64  // when the others spoke of it last
 	departed bool   // see Depart
 	standIn  standIn
+	draining bool // see anyDraining
 	upgraded bool // all members have level.SplitWait
 	links    *links.Table
 	split    splitWait
@@ -69,6 +72,9 @@ type Core struct {
 	// of the records or of a phase, counters from the disk, and a node that pulls them.
 	inPlace bool
 
+	pullPacer pacer
+	pulledAt  int64 // when a pull last brought anything
+
 	ringAt     int64      // when the ring last changed
 	formerRing *ring.Ring // the ring before the latest series of changes, or nil
 
@@ -89,6 +95,7 @@ type replication struct {
 	waiting       []int                     // partitions whose snapshot waits for its turn
 	freed         bool                      // which may have come
 	snapshots     map[membership.NodeID]int // how many a node is being sent
+	snapshotPacer pacer
 }
 
 // Action is one thing for the shell to do, in order.
@@ -184,6 +191,7 @@ func (c *Core) Tick(now int64) {
 	c.settle()
 	c.advance()
 	c.retransmit()
+	c.freed = c.freed || len(c.waiting) > 0 // the pacer may be due
 	if now >= c.flushAt {
 		c.sendPending()
 	}
@@ -291,6 +299,7 @@ func (c *Core) settle() {
 			c.offerSoon()
 		}
 		c.fence.witnesses = c.chooseWitnesses()
+		c.draining = c.anyDraining()
 		c.reviewSplit()
 		if c.joined {
 			c.renewRounds()

@@ -3,8 +3,8 @@
 // A [Core] is a state machine without goroutines, clock, network or chance: a
 // shell feeds it events (what gossip shows, messages, ticks, refused connections)
 // and carries out its actions. A run can therefore be replayed step by step;
-// package chaos/sim does. Only [Core.Charge], [Core.Guarded] and [Core.Blocked] are for many goroutines:
-// they touch nothing but one partition's ledger, which has a lock. DESIGN.md in the
+// package chaos/sim does. Only [Core.Charge], [Core.ChargeAsync], [Core.Guarded] and [Core.Blocked] are for many
+// goroutines: they touch nothing but one partition's ledger, which has a lock. DESIGN.md in the
 // folder above says why it is as it is.
 //
 //	core       events in, actions out
@@ -27,12 +27,14 @@
 //	partition  the phases of a partition
 //	acquire    a new owner asks everybody and collects what they have
 //	release    the holder gives its counters away, once
+//	bulk       large copies that can wait are spaced out
 //	offer      a holder that is not the owner offers the partition to it
 //	route      what to do with a check
 //	notmine    the refusal of a check that another node should decide
 //
 //	backlog    the charges that a standby lacks, and the replies that wait for it
 //	ledger     a backlog with its lock, where deciding goroutines enter charges
+//	async      charges that nobody waits for
 //	placement  which node gets a partition's replica, and which node substitutes for it
 //	replicate  the holder's side: batches and their receipts
 //	stall      nodes that do not confirm batches

@@ -103,7 +103,10 @@ func (c *Core) handleOffer(from membership.NodeID, boot membership.BootID, m *Of
 		case pt.phase == owner.Holding && c.owns(r.Partition):
 			c.merge(r.Partition, from)
 		case pt.phase == owner.Acquiring:
-			pt.holder = from // it is among the sources
+			pt.holder = from
+			if s := pt.round.find(from); s != nil {
+				s.released = r.Number != 0
+			}
 			if pt.round.postponed && r.Number == 0 {
 				c.renewRound(r.Partition) // it can hand the partition off after all
 			}

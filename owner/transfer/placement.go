@@ -112,7 +112,9 @@ func (c *Core) appoint(p int) {
 	case next == nil:
 		c.retire(p)
 	case next.ID != r.to || next.Boot != r.boot:
+		former := c.formerStandby(p)
 		c.endStream(p)
+		r.snapshot.former = former
 		c.streams++
 		r.to, r.boot, r.stream = next.ID, next.Boot, c.streams
 		c.ledgers[p].open()

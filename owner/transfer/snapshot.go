@@ -14,6 +14,8 @@ type snapshot struct {
 	part   uint64 // the number of the part in transit; 0 if it has yet to be sent
 	left   int64  // when that part was sent
 
+	former formerStandby
+
 	copied bool         // the standby has received every counter once
 	from   owner.Cursor // until then, where the part in transit begins
 	rest   Chunk        // and where the next part begins
@@ -58,9 +60,8 @@ func (c *Core) advanceSnapshot(p int) {
 	case r.snapshot.step == sent:
 	case !c.standbyAvailable(p):
 		c.suspendSnapshot(p)
-	case r.snapshot.step == pending && c.snapshots[r.to] < pullsAtOnce:
-		r.snapshot.step = sending
-		c.snapshots[r.to]++
+	case r.snapshot.step == pending && c.snapshotMayStart(r):
+		c.startSnapshot(r)
 	case r.snapshot.step == pending && !r.snapshot.queued:
 		r.snapshot.queued = true
 		c.waiting = append(c.waiting, p)
@@ -147,7 +148,7 @@ func (c *Core) nextSnapshots() {
 	c.freed = false
 	c.waiting = slices.DeleteFunc(c.waiting, func(p int) bool {
 		r := &c.parts[p].replica
-		if r.to != "" && r.snapshot.step == pending && c.snapshots[r.to] >= pullsAtOnce {
+		if r.to != "" && r.snapshot.step == pending && !c.snapshotMayStart(r) {
 			return false
 		}
 		r.snapshot.queued = false

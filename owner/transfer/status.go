@@ -67,6 +67,9 @@ func (c *Core) Awaited() (ids []membership.NodeID) {
 	return ids
 }
 
+// Progressed returns when an acquisition last received counters. It lies in the future during a planned pause.
+func (c *Core) Progressed() int64 { return max(c.pulledAt, c.pullPacer.next) }
+
 // Unguarded counts the partitions that this node holds and whose standby has no complete replica.
 func (c *Core) Unguarded() (n int) {
 	for p := range c.parts {

@@ -50,7 +50,7 @@ type Chunk struct {
 	Next    owner.Cursor // where the next chunk begins
 	More    bool         // there is one
 	// With the first chunk, about how many counters all chunks bring and of how
-	// many bytes their names are; else 0.
+	// many bytes their names are; else 0. The answer to a question has only Counters.
 	Counters, Names int
 	// With the last chunk for a new owner, the holds that the sender knows of: its own, and as an owner those of all.
 	Holds []owner.Hold

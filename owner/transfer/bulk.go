@@ -1,0 +1,119 @@
+package transfer
+
+import "github.com/ringlimit/ringlimit/membership"
+
+// Copying partitions as fast as possible takes all the CPU time that a node has. Checks then wait for the CPU, and
+// so does each partition that has been released, for which nobody decides. So a node makes the copies that can
+// wait one at a time, with pauses. It never delays a copy that ends a failover, replaces a lost replica, or lets a node leave.
+
+// A pacer spaces out the starts of copies, by their sizes.
+type pacer struct {
+	next int64 // when the next copy may start
+}
+
+// start records a copy that is given so many nanoseconds before the next one starts.
+func (p *pacer) start(now, gets int64) { p.next = max(p.next, now) + gets }
+
+// isDue reports whether the pacer lets a copy start. If not, it asks for a tick at that time.
+func (c *Core) isDue(p *pacer) bool {
+	if c.now < p.next {
+		c.arm(p.next)
+		return false
+	}
+	return true
+}
+
+// paces reports whether a copy of so many counters is spaced out, provided that it can wait.
+func (c *Core) paces(counters int) bool { return c.cfg.Pace > 0 && counters > c.cfg.Chunk }
+
+// canWait reports whether an acquisition is in no hurry, because the old holder still decides.
+func (r *round) canWait() bool {
+	holder := r.find(r.deciding())
+	return !r.merging && holder != nil && !holder.released
+}
+
+// startPull reports whether a source may begin to send its counters, and records that it does.
+func (c *Core) startPull(r *round, s *source) bool {
+	switch {
+	case c.pulling[s.node] >= pullsAtOnce:
+		return false
+	case c.draining || !r.canWait():
+	case c.fenceAtRisk() && c.isCopying():
+		return false
+	case c.paces(s.counters):
+		if len(c.pulling) > 0 || !c.isDue(&c.pullPacer) {
+			return false
+		}
+		c.pullPacer.start(c.now, int64(s.counters)*c.cfg.Pace)
+	}
+	c.pulling[s.node]++
+	return true
+}
+
+// fenceAtRisk reports whether heartbeats or ticks are so late that half of the fence's time is gone. If the fence
+// closed, this node would stop deciding, and have to acquire all its partitions again.
+func (c *Core) fenceAtRisk() bool { return c.DecideUntil()-c.now < FenceAfter/2 }
+
+// isCopying reports whether this node is pulling a partition or sending a snapshot.
+func (c *Core) isCopying() bool {
+	for _, n := range c.snapshots {
+		if n > 0 {
+			return true
+		}
+	}
+	return len(c.pulling) > 0
+}
+
+// A formerStandby keeps its complete replica until the new standby has one, so the snapshot can wait.
+type formerStandby struct {
+	id       membership.NodeID // empty if there is none
+	boot     membership.BootID
+	counters int // in the partition, when the standby changed
+}
+
+// formerStandby returns the node that will have a complete replica of a partition after its standby has changed.
+func (c *Core) formerStandby(p int) formerStandby {
+	r := &c.parts[p].replica
+	if !c.seeded(p) || !c.standbyAvailable(p) {
+		return r.snapshot.former
+	}
+	counters, _ := c.cfg.Store.Size(p)
+	return formerStandby{r.to, r.boot, counters}
+}
+
+// pacesSnapshot reports whether a snapshot is large, and can wait.
+func (c *Core) pacesSnapshot(s *snapshot) bool {
+	if c.draining || s.copied || !c.paces(s.former.counters) {
+		return false
+	}
+	m := c.view.find(s.former.id)
+	return m != nil && m.Boot == s.former.boot && !m.gone(c.now)
+}
+
+// snapshotMayStart reports whether it is the turn of a pending snapshot.
+func (c *Core) snapshotMayStart(r *replica) bool {
+	if c.pacesSnapshot(&r.snapshot) {
+		return c.snapshots[r.to] == 0 && c.isDue(&c.snapshotPacer)
+	}
+	return c.snapshots[r.to] < pullsAtOnce
+}
+
+// startSnapshot gives a snapshot its turn.
+func (c *Core) startSnapshot(r *replica) {
+	if c.pacesSnapshot(&r.snapshot) {
+		senders := int64(max(1, len(c.view.owners)-1)) // they all send to a node that joins
+		c.snapshotPacer.start(c.now, int64(r.snapshot.former.counters)*c.cfg.Pace*senders)
+	}
+	r.snapshot.step = sending
+	c.snapshots[r.to]++
+}
+
+// anyDraining reports whether this node or another is leaving. It must be done within its time.
+func (c *Core) anyDraining() bool {
+	for i := range c.view.members {
+		if m := &c.view.members[i]; m.State == membership.Draining && !m.gone(c.now) {
+			return true
+		}
+	}
+	return false
+}
