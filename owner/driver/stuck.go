@@ -8,9 +8,8 @@ const (
 	stuckLook  = time.Second // it looks at all partitions
 )
 
-// stuck notices that partitions do not come. Silence is no denial, so one member
-// whose peer port cannot be reached keeps them away for as long as gossip sees it
-// alive, and the operator has to be told which.
+// stuck notices that partitions are missing and no counters arrive. A member whose peer port cannot be
+// reached holds up handoffs for as long as gossip shows it, so the operator must be told which member it is.
 type stuck struct {
 	look  int64 // when to look next
 	since int64 // when it first looked and some were missing; 0: none are
@@ -29,7 +28,7 @@ func (s *stuck) note(d *Driver, now int64) {
 		s.since = 0
 	case s.since == 0:
 		s.since = now
-	case now-s.since >= int64(stuckAfter) && (s.told == 0 || now-s.told >= int64(stuckAgain)):
+	case now-max(s.since, d.core.Progressed()) >= int64(stuckAfter) && (s.told == 0 || now-s.told >= int64(stuckAgain)):
 		s.told = now
 		d.cfg.Logger.Warn("partition handoff is stuck because some members have not answered in full; check that this node can reach their peer ports",
 			"partitions", missing, "members", d.core.Awaited())

@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
 // A member that says nothing keeps partitions away. Its name is logged after some
@@ -57,6 +58,41 @@ func TestWhoKeepsPartitionsAwayIsNamed(t *testing.T) {
 		time.Sleep(65 * time.Second)
 		if n := len(told()); n != 2 {
 			t.Errorf("logged %d times when all have answered", n)
+		}
+	})
+}
+
+// However long a handoff takes, it is not stuck while counters arrive.
+func TestASlowHandoffIsNotStuck(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		m := newMesh(t)
+		defer m.stop()
+		a := m.join("a")
+		b := m.add("b")
+		var log bytes.Buffer // written under b.mu
+		b.mu.Lock()
+		b.cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
+		b.mu.Unlock()
+		a.mu.Lock()
+		send := a.cfg.Send
+		a.cfg.Send = func(to membership.NodeID, msg transfer.Message) {
+			delay := time.Duration(0)
+			if _, ok := msg.(*transfer.AcquireReply); ok {
+				delay = 150 * time.Millisecond
+			}
+			time.AfterFunc(delay, func() { send(to, msg) })
+		}
+		a.mu.Unlock()
+		m.gossip()
+		b.become(membership.Serving)
+		time.Sleep(stuckAfter + 2*stuckLook)
+		if b.Serving() || b.table.Stats().Holding == 0 {
+			t.Fatal("the handoff is not in progress")
+		}
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		if strings.Contains(log.String(), "stuck") {
+			t.Errorf("logged: %s", &log)
 		}
 	})
 }
