@@ -28,7 +28,7 @@ func (c copies) take(t *Table, p int, which Changes) (n int) {
 func TestChangesAreComplete(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		tab := holding(Config{Partitions: 2})
-		tab.large = 8
+		tab.layout.large = 8
 		var rules []*limit.Rule
 		for i, a := range algorithms {
 			s := per(20+int64(i), time.Hour, a)

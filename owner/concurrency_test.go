@@ -131,7 +131,7 @@ func TestChurnWithConcurrentSweep(t *testing.T) {
 func TestExactWhileSegmentsComeAndGo(t *testing.T) {
 	const most, counters = 40, 50
 	tab := holding(Config{Partitions: 2})
-	tab.large = 32
+	tab.layout.large = 32
 	long, brief := mustRule(t, per(most, 1000*time.Hour, limit.SlidingWindowLog)), mustRule(t, per(5, time.Millisecond, limit.FixedWindow))
 	var clock, admitted atomic.Int64
 	clock.Store(start)

@@ -44,8 +44,8 @@ func (cr *countedReports) has(id ID, holder, serial uint64) bool {
 
 // add remembers a report, and returns whether it is new. It returns false if memory is short, because new counters
 // need the room more.
-func (cr *countedReports) add(m *memory, now int64, id ID, report CountedReport) bool {
-	if cr.has(id, report.Holder, report.Serial) || m.tight() {
+func (cr *countedReports) add(m *footprint, now int64, id ID, report CountedReport) bool {
+	if cr.has(id, report.Holder, report.Serial) || m.table.tight() {
 		return false
 	}
 	list := cr.byCounter[id]
@@ -75,7 +75,7 @@ func oldestOf(list []rememberedReport, holder uint64) (count, oldest int) {
 	return count, oldest
 }
 
-func (cr *countedReports) set(m *memory, id ID, list []rememberedReport) {
+func (cr *countedReports) set(m *footprint, id ID, list []rememberedReport) {
 	m.add(countedReportBytes * int64(len(list)-len(cr.byCounter[id])))
 	if len(list) == 0 {
 		delete(cr.byCounter, id)
@@ -98,7 +98,7 @@ func (cr *countedReports) renew(now int64) {
 	}
 }
 
-func (cr *countedReports) clear(m *memory) {
+func (cr *countedReports) clear(m *footprint) {
 	for _, list := range cr.byCounter {
 		m.add(-countedReportBytes * int64(len(list)))
 	}
@@ -106,13 +106,13 @@ func (cr *countedReports) clear(m *memory) {
 }
 
 // expireReports forgets a counter's old reports.
-func (p *partition) expireReports(m *memory, now int64, id ID) {
+func (p *partition) expireReports(now int64, id ID) {
 	list := p.reports.byCounter[id]
 	if len(list) == 0 || p.phase == Acquiring || p.phase == Released {
 		return
 	}
 	isOld := func(r rememberedReport) bool { return now-r.since > int64(rememberReportsFor) }
-	p.reports.set(m, id, slices.DeleteFunc(list, isOld))
+	p.reports.set(&p.memory, id, slices.DeleteFunc(list, isOld))
 }
 
 // exportReports returns the reports that travel with a copy of a counter. A holder leaves out the reports whose senders

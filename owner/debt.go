@@ -187,7 +187,7 @@ func (t *Table) auditStep(p *partition, now int64, from uint64) (next uint64, do
 	}
 	seen := 0
 	return p.walk(from, func(seg *segment, s *slot) bool {
-		t.audit(p, max(now, p.floor), s, seg.names.at(s.name))
+		t.audit(p, max(now, p.floor), s, t.prefixes.nameOf(seg, s))
 		seen++
 		return seen < auditSlots
 	})

@@ -7,11 +7,13 @@
 //
 //	partition the lock and the phase, and which segment a counter belongs to
 //	segment   up to about 4,000 counters and their names, built anew as a whole
+//	layout    when segments are built, split and merged
 //	slots     where a counter's state lies: a sorted array with gaps, no pointers
 //	names     what the counters are called: bytes in a row, off the hot path
+//	prefixes  the beginnings that many names share, stored once
 //	logs      the stamps of sliding_window_log, in blocks
 //	registry  the rules that counters are counted under, each by a small number
-//	memory    the bound on all of that but the rules
+//	memory    the bound on all of that but rules and prefixes, and the room kept for a failure
 //	lease     what is lent of a counter, to nodes and to other regions
 //	marks     what was refunded, and origin which copies it may be taken out of
 //	holds     what requests hold of a counter while they run

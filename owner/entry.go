@@ -10,7 +10,7 @@ import (
 // Entry is a counter on its way to another node, or to a disk.
 type Entry struct {
 	ID    ID          // follows from the name; it does not travel
-	Name  []byte      // read-only: an exported one lies in the table, where names are never overwritten
+	Name  []byte      // read-only: an exported name shares its memory with other names
 	Rule  *limit.Rule // that it was counted under
 	State limit.Shipped
 	// Held is how much of what State has as used is lent, and may be spent later. AppendEntry leaves it out.

@@ -84,7 +84,7 @@ func (t *Table) export(p *partition, now int64, seg *segment, s *slot) (e Entry,
 	if rule.FreshAt(state) <= now && mark.Gone(now) && tallied == 0 {
 		return Entry{}, false
 	}
-	e = Entry{ID: s.id, Name: seg.names.at(s.name), Rule: rule, Held: held, Mark: mark.Shift(-now), Origin: p.origin(s)}
+	e = Entry{ID: s.id, Name: t.prefixes.nameOf(seg, s), Rule: rule, Held: held, Mark: mark.Shift(-now), Origin: p.origin(s)}
 	e.State = rule.Ship(state, now)
 	e.Reports = p.exportReports(now, s.id)
 	e.Tallied = tallied
@@ -103,5 +103,5 @@ func (t *Table) exportWithEnded(p *partition, now int64, seg *segment, s *slot) 
 	if !ok {
 		return e, used
 	}
-	return Entry{ID: s.id, Name: seg.names.at(s.name), Rule: rule, State: ended, Mark: e.Mark, Origin: p.origin(s)}, true
+	return Entry{ID: s.id, Name: t.prefixes.nameOf(seg, s), Rule: rule, State: ended, Mark: e.Mark, Origin: p.origin(s)}, true
 }

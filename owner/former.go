@@ -19,14 +19,17 @@ func (t *Table) Detach() *Former {
 		from.mu.Lock()
 		TalliesOf(t).changePhase(from, None)
 		to.phase, from.phase = from.phase, None
+		from.memory.setPhase(None)
 		to.marks, from.marks = from.marks, nil
 		to.tombstoneBytes, from.tombstoneBytes = from.tombstoneBytes, 0
 		t.dropAllPastLoans(from)
 		t.dropHolds(from)
-		from.reports.clear(&t.memory)
+		from.reports.clear(&from.memory)
 		to.dir.Store(from.dir.Load())
 		to.used, to.logs, to.loans = from.used, from.logs, from.loans
 		from.clear()
+		to.memory = from.memory
+		from.memory.bytes = 0
 		from.floor, from.fullUntil = 0, 0
 		from.mu.Unlock()
 	}

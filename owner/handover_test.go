@@ -479,7 +479,7 @@ func TestExpectOfABoaster(t *testing.T) {
 // An entry that cannot be used is refused by itself, and said so.
 func TestImportRefusesEntries(t *testing.T) {
 	tab := holding(Config{Partitions: 1})
-	tab.maxText = 40
+	tab.layout.maxText = 40
 	rule := mustRule(t, per(5, time.Hour, limit.FixedWindow))
 	used := limit.Shipped{A: 1, B: int64(time.Hour), C: 2}
 	entry := func(name string) Entry {

@@ -1,6 +1,7 @@
 package owner
 
 import (
+	"encoding/binary"
 	"fmt"
 	"testing"
 	"time"
@@ -47,7 +48,10 @@ func answer(t *Table, now int64, c *Call) (v limit.Verdict, err error) {
 	return v, err
 }
 
-func key(i int) string { return fmt.Sprintf("client-%d", i) }
+// key returns the name of a counter. Three in four names have one of three prefixes.
+func key(i int) string {
+	return fmt.Sprintf("%sclient-%d", [...]string{"", "one\x00", "two\x00", "three\x00"}[i&3], i)
+}
 
 // eachSlots is how many counters each visits before it begins a new walk.
 const eachSlots = 512
@@ -62,7 +66,7 @@ func each(t *Table, p int, fn func(name []byte, rule *limit.Rule, s limit.State)
 		pt.mu.Lock()
 		from, done = pt.walk(from, func(seg *segment, s *slot) bool {
 			rule := t.rules.at(s.rule.number())
-			goOn = goOn && fn(seg.names.at(s.name), rule, pt.state(s, rule))
+			goOn = goOn && fn(t.prefixes.nameOf(seg, s), rule, pt.state(s, rule))
 			visited++
 			return goOn && visited < eachSlots
 		})
@@ -80,7 +84,8 @@ type fataler interface {
 // equals what is there.
 func check(t fataler, tab *Table) {
 	t.Helper()
-	var bytes, tombstones int64
+	var bytes, sampled, samples, tombstones int64
+	prefixNames := map[uint64]int{}
 	refs := map[uint32]int64{}
 	for i := range tab.partitions {
 		p := &tab.partitions[i]
@@ -88,25 +93,38 @@ func check(t fataler, tab *Table) {
 		checkDirectory(t, p)
 		for seg := range p.directory().all() {
 			checkSlots(t, &seg.slots)
-			checkNames(t, seg)
+			checkNames(t, tab, seg, prefixNames)
 			for k := range seg.slots.at {
 				if n := seg.slots.at[k].rule.number(); n != 0 {
 					refs[n]++
 				}
 				if s := &seg.slots.at[k]; s.rule&tombstone != 0 {
-					tombstones += tombstoneBytes(seg.names.at(s.name))
+					tombstones += tombstoneBytes(tab.prefixes.nameOf(seg, s))
 				}
 			}
 		}
 		checkLogs(t, tab, p)
-		bytes += p.bytes() + markBytes*int64(len(p.marks)) + pastLoanBytes*int64(len(p.pastLoans))
+		own := p.bytes() + markBytes*int64(len(p.marks)) + pastLoanBytes*int64(len(p.pastLoans))
 		for _, y := range p.tallies {
 			bytes += y.bytes()
 		}
 		for _, reports := range p.reports.byCounter {
-			bytes += countedReportBytes * int64(len(reports))
+			own += countedReportBytes * int64(len(reports))
+		}
+		bytes += own
+		if p.phase == Holding {
+			sampled += own
+			samples++
 		}
 		p.mu.Unlock()
+	}
+	if m := &tab.memory; m.sampled.Load() != sampled || m.samples.Load() != samples {
+		t.Fatalf("the sample is %d bytes in %d partitions, want %d in %d", m.sampled.Load(), m.samples.Load(), sampled, samples)
+	}
+	for i, e := range tab.prefixes.entries {
+		if want := prefixNames[uint64(i+1)]; e.names != want || (e.text == "") != (want == 0) {
+			t.Fatalf("prefix %q counts %d names, want %d", e.text, e.names, want)
+		}
 	}
 	if used := tab.memory.used.Load(); used != bytes {
 		t.Fatalf("%d bytes are accounted for, there are %d", used, bytes)
@@ -180,16 +198,19 @@ func checkDirectory(t fataler, p *partition) {
 	}
 }
 
-func checkNames(t fataler, seg *segment) {
+func checkNames(t fataler, tab *Table, seg *segment, prefixNames map[uint64]int) {
 	t.Helper()
 	live := 0
 	for i := range seg.slots.at {
 		if s := &seg.slots.at[i]; s.rule != 0 {
-			name := seg.names.at(s.name)
+			name := tab.prefixes.nameOf(seg, s)
 			if id := Seed(7).ID(name); id != s.id {
 				t.Fatalf("the counter at %d has the name of another, %q", i, name)
 			}
-			live += nameSize(name)
+			stored := seg.names.at(s.name)
+			live += nameSize(stored)
+			number, _ := binary.Uvarint(stored)
+			prefixNames[number]++
 		}
 	}
 	if got := seg.names.live(); got != live {

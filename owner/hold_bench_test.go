@@ -25,8 +25,8 @@ func BenchmarkHold(b *testing.B) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	plain := median(func() { runtime.KeepAlive(slices.Clone(s.slots.at)); runtime.KeepAlive(slices.Clone(s.names.text)) })
-	rebuild := median(func() { tab.rebuild(p, s, 1, 27, beyondBound); p.directory().put(s) })
-	split := median(func() { tab.split(p, p.segment(0), beyondBound); p.directory().put(s) })
+	rebuild := median(func() { tab.layout.rebuild(p, s, 1, 27, beyondBound); p.directory().put(s) })
+	split := median(func() { tab.layout.split(p, p.segment(0), beyondBound); p.directory().put(s) })
 	var from uint64
 	drop := median(func() {
 		if p.used == 0 {

@@ -39,7 +39,7 @@ func (t *Table) exportHolds(p *partition, now int64) (all []Hold) {
 		for serial, h := range by.running {
 			at, _ := p.find(h.id)
 			s := at.slot()
-			all = append(all, Hold{id, serial, h.state, h.id, at.seg.names.at(s.name), t.rules.at(s.rule.number()), h.Units, time.Duration(max(0, now-h.At))})
+			all = append(all, Hold{id, serial, h.state, h.id, t.prefixes.nameOf(at.seg, s), t.rules.at(s.rule.number()), h.Units, time.Duration(max(0, now-h.At))})
 		}
 	}
 	for id, by := range p.holds.holders { // last, for a message that has no room for all

@@ -52,12 +52,12 @@ func (t *Table) HasRoomForHold(holds, size int64) bool {
 	return (4*holds+1)*size <= t.memory.freeForHolds()
 }
 
-// freeForHolds returns how many more bytes holds may take. They get at most half of the memory. They may exceed
-// the bound by a sixteenth, so that a flood of new counters does not deny every hold.
+// freeForHolds returns how many more bytes holds may take. They get at most half of the memory. They may use
+// the margin, so that a flood of new counters does not deny every hold.
 func (m *memory) freeForHolds() int64 {
 	held := m.held.Load()
-	counters := m.used.Load() - held
-	return min(m.max/2, max(0, m.max-counters)+m.max/16) - held
+	counters := m.committed() - held
+	return min(m.max/2, max(0, m.max-counters)+m.max/marginShare) - held
 }
 
 func (t *Table) admitsHold(p *partition, id ID) bool {

@@ -34,9 +34,7 @@ func (t *Table) Import(p int, now int64, entries []Entry) error {
 // A nil skip leaves out nothing.
 func (t *Table) ImportExcept(p int, now int64, entries []Entry, skip func(ID) bool) error {
 	var unusable []error
-	if len(entries) > importEntries {
-		t.prepare(&t.partitions[p], entries)
-	}
+	t.layout.prepare(&t.partitions[p], entries)
 	for from := 0; from < len(entries); from += importEntries {
 		batch := entries[from:min(from+importEntries, len(entries))]
 		if !t.importBatch(&t.partitions[p], now, batch, skip, func(i int, err error) {
@@ -59,50 +57,19 @@ func (t *Table) Expect(p int, counters, names int) {
 	if !pt.phase.receives() || pt.used > 0 || counters <= 0 {
 		return
 	}
-	t.empty(pt)
+	pt.empty()
 	counters, names = min(counters, mostExpected), min(max(names, 0), mostExpectedNames)
-	depth := uint8(bits.Len(uint(max(counters/t.large, names/segmentText))))
+	depth := uint8(bits.Len(uint(max(counters/t.layout.large, names/segmentText))))
 	d := divided(depth)
+	if depth > 0 { // some segments get more than the average
+		counters = counters>>depth*17/16 + 1
+	}
 	for i := range d {
-		// Not all get the same: a few more than the average fit.
-		d[i].Load().expected = int32(counters>>depth*17/16 + 1)
+		d[i].Load().expected = int32(counters)
 		d[i].Load().text = int32(names>>depth*17/16 + 1)
 	}
 	pt.dir.Store(&d)
-	t.memory.add(d.bytes())
-}
-
-// prepare makes room for many counters at once, segment by segment as far as they come in order.
-// If it grew with each, they would crowd one end of it.
-func (t *Table) prepare(p *partition, entries []Entry) {
-	for len(entries) > 0 {
-		entries = entries[t.prepareSegment(p, entries):]
-	}
-}
-
-// prepareSegment returns how many of the entries have been seen to.
-func (t *Table) prepareSegment(p *partition, entries []Entry) (seen int) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.segment(entries[0].ID.Lo)
-	if s == nil || !p.phase.receives() {
-		return len(entries)
-	}
-	more, names := 0, 0
-	for ; seen < len(entries) && p.segment(entries[seen].ID.Lo) == s; seen++ {
-		if _, found := s.slots.find(entries[seen].ID); !found {
-			more++
-			names += nameSize(entries[seen].Name)
-		}
-	}
-	switch {
-	case more == 0 || (s.slots.used+more)*20 <= s.slots.homes*17:
-	case s.slots.used+more > t.large && t.divisible(p, s) && t.split(p, s, beyondBound):
-		return 0
-	default:
-		t.rebuild(p, s, min(more, t.large), names, beyondBound)
-	}
-	return seen
+	pt.memory.add(d.bytes())
 }
 
 // importBatch reports false when the partition receives nothing.
@@ -144,13 +111,13 @@ func (t *Table) receive(p *partition, now int64, e *Entry) error {
 	if at, found := p.find(e.ID); found {
 		held, until = t.chargeInherited(p, at.slot(), now)
 		t.mergeCopy(p, now, at.slot(), &theirs, e)
-	} else if t.makeRoom(p, e.ID, e.Name, state.Log, beyondBound) {
+	} else if t.layout.makeRoom(p, e.ID, e.Name, state.Log, beyondBound) {
 		t.insertCopy(p, now, e, &theirs)
 	} else {
 		return ErrFull // of names: a slot could not point at this one
 	}
 	for _, report := range e.Reports {
-		if p.reports.add(&t.memory, now, e.ID, report) {
+		if p.reports.add(&p.memory, now, e.ID, report) {
 			TalliesOf(t).confirm(p, e.ID, report.Cost)
 		}
 	}
@@ -178,7 +145,7 @@ func (t *Table) mergeState(p *partition, now int64, s *slot, theirs *limit.Rule,
 			rule = theirs
 			t.relabel(p, s, now, rule)
 		}
-		t.keep(p, s, log, rule, &merged)
+		p.keep(s, log, rule, &merged)
 		return
 	}
 	if outlasts(theirs, state, ours, own, now) {
@@ -188,7 +155,8 @@ func (t *Table) mergeState(p *partition, now int64, s *slot, theirs *limit.Rule,
 		state = ours.Carry(theirs, state, now)
 	}
 	merged := rule.Merge(own, state, now)
-	t.keep(p, s, log, rule, &merged)
+	p.limitLog(rule, &merged, max(log.length(), len(state.Log))) // the sender has limited its own log
+	p.store(s, log, rule, &merged)
 }
 
 // outlasts says whether a, counted under ra, rather than b is to keep its rule. It says

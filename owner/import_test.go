@@ -20,7 +20,7 @@ func TestImportOfMany(t *testing.T) {
 			t.Fatal(err)
 		}
 		from, to := holding(Config{Partitions: 1}), holding(Config{Partitions: 1})
-		from.large, to.large = 128, 128
+		from.layout.large, to.layout.large = 128, 128
 		for range rapid.IntRange(1, 4).Draw(t, "times") {
 			first, n := rapid.IntRange(0, 2000).Draw(t, "first"), rapid.IntRange(1, 2000).Draw(t, "n")
 			for i := first; i < first+n; i++ {

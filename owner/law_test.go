@@ -221,12 +221,23 @@ func (m *model) copy(t *rapid.T, tab *Table, now int64, c *copying) *copying {
 // verdicts are those of a map that drops nothing.
 func TestTableEqualsMap(t *testing.T) {
 	longtest.Checks(t, 20)
-	rules := rulesFor(t)
+	allRules := rulesFor(t)
+	// A full table coarsens longer logs; see TestLogsStayWithinTheMargin.
+	shortLogs := slices.Clone(allRules)
+	for i, rules := range shortLogs {
+		if a := rules[0].Algorithm; a == limit.SlidingWindowLog {
+			shortLogs[i] = []*limit.Rule{mustRule(t, per(minStamps, time.Second, a)), mustRule(t, per(3, 2*time.Second, a))}
+		}
+	}
 	forever := mustRule(t, per(5, 10_000*time.Hour, limit.FixedWindow))
 	rapid.Check(t, func(t *rapid.T) {
 		memory := rapid.SampledFrom([]int64{6 << 10, 20 << 10, 1 << 30}).Draw(t, "memory")
+		rules := allRules
+		if memory < 1<<30 {
+			rules = shortLogs
+		}
 		tab := holding(Config{Partitions: 2, Memory: memory})
-		tab.large = rapid.SampledFrom([]int{32, 64, segmentCounters}).Draw(t, "large")
+		tab.layout.large = rapid.SampledFrom([]int{32, 64, segmentCounters}).Draw(t, "large")
 		m := &model{phase: []Phase{Holding, Holding}, state: map[string]modelled{}}
 		now := start
 		var copied *copying

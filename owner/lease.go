@@ -118,7 +118,7 @@ func (t *Table) carry(p *partition, s *slot, now int64, to *limit.Rule) {
 	if old := t.rules.at(s.rule.number()); old.ID() != to.ID() {
 		state, log := to.Carry(old, p.state(s, old), now), logOf(s, old)
 		t.relabel(p, s, now, to)
-		t.keep(p, s, log, to, &state)
+		p.keep(s, log, to, &state)
 	}
 }
 
@@ -202,7 +202,7 @@ func (t *Table) settle(p *partition, s *slot, now, units int64) {
 	before := t.quotaUsed(p, s, now)
 	state := p.state(s, rule)
 	rule.Settle(&state, now, units)
-	t.keep(p, s, logOf(s, rule), rule, &state)
+	p.keep(s, logOf(s, rule), rule, &state)
 	t.noteSpending(p, s, now, before)
 }
 
@@ -245,7 +245,7 @@ func (t *Table) chargeInherited(p *partition, s *slot, now int64) (held, until i
 func (t *Table) inherit(p *partition, s *slot, now, held, until int64) {
 	rule := t.rules.at(s.rule.number())
 	state, _ := rule.Refund(p.state(s, rule), now, held)
-	t.keep(p, s, logOf(s, rule), rule, &state)
+	p.keep(s, logOf(s, rule), rule, &state)
 	p.setLoans(s.id, append(p.loans[s.id], loan{lease: inherited, right: held, until: until, region: rule.Scope == limit.ScopeGlobal}))
 }
 

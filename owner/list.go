@@ -56,7 +56,7 @@ func (t *Table) addToPage(page *Page, p *partition, now int64, seg *segment, s *
 	}
 	if !used {
 		rule := t.rules.at(s.rule.number())
-		e = Entry{ID: s.id, Name: seg.names.at(s.name), Rule: rule, State: rule.Ship(p.state(s, rule), now), Origin: p.origin(s)}
+		e = Entry{ID: s.id, Name: t.prefixes.nameOf(seg, s), Rule: rule, State: rule.Ship(p.state(s, rule), now), Origin: p.origin(s)}
 	}
 	index := len(page.Entries)
 	page.Entries = append(page.Entries, e)

@@ -34,6 +34,8 @@ type block uint64
 const (
 	stampSize  = int64(unsafe.Sizeof(limit.Stamp{}))
 	ownerSize  = int64(unsafe.Sizeof(ID{}))
+	chunkSize  = int64(unsafe.Sizeof(chunk{}))
+	minStamps  = 4 // in a block, so that a coarsened log stays useful
 	chunkClass = 7 // blocks of 2^7 stamps (2 KiB) or more have a chunk each
 )
 
@@ -43,13 +45,16 @@ func (b block) length() int { return int(uint32(b)) }
 func (b block) index() int  { return int(b >> 32) }
 func (b block) class() int  { return classOf(b.length()) }
 
-// classOf is the class for logs of that length, which is at least 1.
-func classOf(length int) int { return bits.Len(uint(length - 1)) }
+// classOf is the class for logs of that length.
+func classOf(length int) int { return bits.Len(uint(max(length, minStamps) - 1)) }
+
+// blockStamps returns how many stamps fit into the block for a log of that length.
+func blockStamps(length int) int { return 1 << classOf(length) }
 
 // shared is how many blocks of class k share a chunk, as a power of two.
 func shared(k int) int { return max(0, chunkClass-k) }
 
-func chunkBytes(k int) int64 { return (stampSize<<k + ownerSize) << shared(k) }
+func chunkBytes(k int) int64 { return chunkSize + (stampSize<<k+ownerSize)<<shared(k) }
 
 // place is the whole block.
 func (c *class) place(k, index int) []limit.Stamp {

@@ -72,7 +72,7 @@ func TestLogsEqualMap(t *testing.T) {
 					if got := l.at(h.b); !slices.Equal(got, h.log) || cap(got) != len(got) {
 						t.Fatalf("the log of %v is %v with capacity %d; want %v", id, got, cap(got), h.log)
 					}
-					useful += stampSize<<h.b.class() + ownerSize
+					useful += chunkBytes(h.b.class())>>shared(h.b.class()) + 1
 				}
 				var spare int64
 				for k := range l.classes {
@@ -90,7 +90,7 @@ func TestLogsEqualMap(t *testing.T) {
 // like any counter that does not fit, and do not wrap around.
 func TestNamesBeyondThePointer(t *testing.T) {
 	tab := holding(Config{Partitions: 1})
-	tab.maxText = 1000
+	tab.layout.maxText = 1000
 	rule := mustRule(t, per(5, 1e9, limit.FixedWindow))
 	full := 0
 	for i := range 20 {

@@ -11,7 +11,10 @@ import (
 
 const (
 	markBytes = 144 // an entry of partition.marks, in a map that has just grown
-	markShare = 8   // marks get at most this part of the memory
+	markShare = 8   // the marks of refunds get at most this part of the memory
+
+	// resetShare divides the memory. While marks take less than this part, a reset gets its mark even if the table is full.
+	resetShare = 64
 )
 
 // marking is what the marks of all partitions share.
@@ -42,7 +45,7 @@ func (t *Table) setMark(p *partition, id ID, m limit.Mark) {
 	before := len(p.marks)
 	p.marks[id] = m
 	p.mostMarks = max(p.mostMarks, len(p.marks))
-	t.countMarks(len(p.marks) - before)
+	t.countMarks(p, len(p.marks)-before)
 }
 
 func (t *Table) dropMark(p *partition, at place) {
@@ -53,19 +56,19 @@ func (t *Table) dropMark(p *partition, at place) {
 	t.releaseTombstone(p, at)
 	delete(p.marks, id)
 	p.marks = shrunk(p.marks, &p.mostMarks)
-	t.countMarks(-1)
+	t.countMarks(p, -1)
 }
 
 func (t *Table) dropMarks(p *partition) {
-	t.countMarks(-len(p.marks))
+	t.countMarks(p, -len(p.marks))
 	t.countTombstoneBytes(p, -p.tombstoneBytes)
 	p.marks, p.mostMarks = nil, 0
 }
 
-func (t *Table) countMarks(more int) {
+func (t *Table) countMarks(p *partition, more int) {
 	if more != 0 {
 		t.marking.count.Add(int64(more))
-		t.memory.add(int64(more) * markBytes)
+		p.memory.add(int64(more) * markBytes)
 	}
 }
 
@@ -79,7 +82,15 @@ func (t *Table) mayMark(p *partition, c *Call) bool {
 	if c.Age > 0 { // it undoes a denied request, and any client can cause many of those
 		room /= 2
 	}
-	return (t.marking.count.Load()+1)*markBytes <= room && t.memory.used.Load()+markBytes <= t.memory.max
+	return (t.marking.count.Load()+1)*markBytes <= room && p.memory.fits(markBytes, withinBound)
+}
+
+// hasRoomForReset reports whether there is room for the mark of a reset.
+func (m *marking) hasRoomForReset(p *partition, s *slot) bool {
+	if _, marked := p.marks[s.id]; marked || s.rule&tombstone != 0 {
+		return true
+	}
+	return m.count.Load()*markBytes < p.memory.table.max/resetShare || p.memory.fits(markBytes, withinMargin)
 }
 
 // refund answers a Refund of a counter of which so many units are lent, and records it in the counter's mark.
@@ -89,12 +100,12 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 	used := rule.Counted(state, now)
 	excess, freshAt := p.highestCopy(s.id, rule, state, now, lent)
 	if c.resets() {
-		t.keep(p, s, logOf(s, rule), rule, &limit.State{})
+		p.keep(s, logOf(s, rule), rule, &limit.State{})
 	}
 	t.decideSlot(p, now, s, c, v)
 	returned := used - rule.Counted(p.state(s, rule), now)
 	switch {
-	case t.marksReset(c):
+	case t.marksReset(c) && t.marking.hasRoomForReset(p, s):
 		// Another copy may have charges that never reached this node, so the mark covers a full counter. That is
 		// twice the capacity, because a sliding counter has two windows.
 		units := max(1, used+excess, 2*rule.Capacity(), 2*c.Rule.Capacity())

@@ -2,47 +2,142 @@ package owner
 
 import "sync/atomic"
 
-// memory counts the bytes of all partitions' arrays, and of holds, against a bound.
+// marginShare divides the bound on memory. Clients that have a counter or a hold may exceed the bound by this part,
+// so that a flood of new counters does not harm them.
+const marginShare = 16
+
+// admission says how much memory something may take.
+type admission uint8
+
+const (
+	withinBound  admission = iota // a new counter, which can be refused
+	withinMargin                  // usage that has been allowed already, such as another stamp in a log
+	beyondBound                   // a counter that another node has counted, and that a refusal would lose
+)
+
+// memory counts the bytes of a table against a bound.
+//
+// A table cannot refuse the counters that it takes over from a failed node. So the bound applies to what the table
+// would need then. Names are hashed evenly, so the partitions that the table holds are a sample of all others.
 type memory struct {
 	max  int64
 	used atomic.Int64
-	held atomic.Int64 // the part of used that holds take
 
-	tallied atomic.Int64 // the part of used that tallies take
+	// These are parts of used.
+	held    atomic.Int64 // holds
+	tallied atomic.Int64 // tallies
+	sampled atomic.Int64 // the partitions in phase Holding, without their holds and tallies
+
+	samples atomic.Int64 // how many partitions are in phase Holding
+	reserve atomic.Pointer[Reserve]
 }
 
-// reserve takes n bytes, unless that would exceed the bound, for a counter that
-// may not.
-func (m *memory) reserve(n int64, may admission) bool {
-	for {
-		used := m.used.Load()
-		if n > 0 && used+n > m.max && may != beyondBound {
-			return false
-		}
-		if m.used.CompareAndSwap(used, used+n) {
-			return true
-		}
+// A Reserve says for how many partitions a table has to keep room. The zero Reserve keeps no room.
+type Reserve struct {
+	Owned int // about how many partitions the table holds when no handoff is under way
+	Most  int // how many partitions it may have after a failure, including replicas
+}
+
+// SetReserve makes the table refuse new counters that would not fit if it had r.Most partitions.
+func (t *Table) SetReserve(r Reserve) { t.memory.reserve.Store(&r) }
+
+// Overfull reports whether counters from elsewhere have taken the table beyond its memory limit.
+func (t *Table) Overfull() bool { return t.memory.committed() > t.memory.limit(withinMargin) }
+
+// afterFailure returns how many bytes the table would need after a failure, if the partitions that it holds had so
+// many bytes more.
+func (m *memory) afterFailure(more int64) int64 {
+	r := m.reserve.Load()
+	if r == nil {
+		return 0
 	}
+	// Early in a handoff the sample is so small that a single long log would make the table look full.
+	samples := max(m.samples.Load(), int64(r.Owned)/4, 1)
+	return (m.sampled.Load()+more)*int64(r.Most)/samples + m.held.Load() + m.tallied.Load()
 }
 
-// tight says that less than an eighth is left.
-func (m *memory) tight() bool { return m.used.Load() > m.max-m.max/8 }
+// committed returns how many bytes are used, or are kept free for a failure.
+func (m *memory) committed() int64 { return max(m.used.Load(), m.afterFailure(0)) }
 
-// admission says whether the bound on memory holds for a counter.
-type admission bool
+// limit returns how many bytes may be committed with withinBound or withinMargin.
+func (m *memory) limit(may admission) int64 {
+	if may == withinMargin {
+		return m.max + m.max/marginShare
+	}
+	return m.max
+}
 
-const (
-	withinBound admission = false // a new one: there it can be refused
-	beyondBound admission = true  // one that another node has counted: to refuse it would forget
-)
+// tight reports whether less than an eighth of the memory is left.
+func (m *memory) tight() bool { return m.committed() > m.max-m.max/8 }
 
-// add counts bytes that are taken, or with a negative n given back, come what
-// may: a counter that exists is never refused.
+// usage returns how many bytes are used, and how many will be used when the table is full.
+func (m *memory) usage() (used, full int64) {
+	used = m.used.Load()
+	needed := m.afterFailure(0)
+	if needed <= used {
+		return used, m.max
+	}
+	return used, int64(float64(m.max) * float64(used) / float64(needed))
+}
+
+// add counts n bytes whatever the bound is, or gives them back if n is negative.
 func (m *memory) add(n int64) {
 	if n != 0 {
 		m.used.Add(n)
 	}
 }
 
-// Overfull reports whether counters from elsewhere have taken the table beyond its memory limit.
-func (t *Table) Overfull() bool { return t.memory.used.Load() > t.memory.max }
+// A footprint is one partition's part of a table's memory. It is guarded by the partition's lock.
+type footprint struct {
+	table   *memory
+	bytes   int64
+	sampled bool // the partition is in phase Holding
+}
+
+// setPhase adds the partition to the table's sample, or takes it out. The order of the steps keeps other goroutines
+// from seeing too many bytes for each partition.
+func (f *footprint) setPhase(ph Phase) {
+	switch {
+	case ph == Holding && !f.sampled:
+		f.table.samples.Add(1)
+		f.table.sampled.Add(f.bytes)
+	case ph != Holding && f.sampled:
+		f.table.sampled.Add(-f.bytes)
+		f.table.samples.Add(-1)
+	}
+	f.sampled = ph == Holding
+}
+
+// add counts n bytes whatever the bound is, or gives them back if n is negative.
+func (f *footprint) add(n int64) {
+	if n == 0 {
+		return
+	}
+	f.bytes += n
+	f.table.used.Add(n)
+	if f.sampled {
+		f.table.sampled.Add(n)
+	}
+}
+
+// fits reports whether the partition may take n more bytes.
+func (f *footprint) fits(n int64, may admission) bool {
+	if n <= 0 || may == beyondBound {
+		return true
+	}
+	limit := f.table.limit(may)
+	return f.table.used.Load()+n <= limit && (!f.sampled || f.table.afterFailure(n) <= limit)
+}
+
+// reserve takes n bytes if they fit.
+func (f *footprint) reserve(n int64, may admission) bool {
+	if !f.fits(n, may) {
+		return false
+	}
+	f.add(n)
+	if n > 0 && may != beyondBound && f.table.used.Load() > f.table.limit(may) { // another partition was faster
+		f.add(-n)
+		return false
+	}
+	return true
+}

@@ -1,7 +1,9 @@
 package owner
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -84,28 +86,138 @@ func TestFullSearchesNowAndThen(t *testing.T) {
 	}
 }
 
-// A counter's log may outgrow the bound: to refuse would deny a client that is
-// within its limit. It is accounted for, and gone with the counter.
-func TestExistingLogsGrowBeyondTheBound(t *testing.T) {
-	tab := holding(Config{Partitions: 1, Memory: 8 << 10})
-	rule := mustRule(t, per(1000, time.Minute, limit.SlidingWindowLog))
-	c, now := on(tab, "a", rule), start
-	for range 1000 {
-		now++
-		if v := decide(t, tab, now, c); !v.Allowed {
-			t.Fatalf("%+v", v)
+// A log that finds no room keeps its exact count, and is gone with its counter.
+func TestLogsStayWithinTheMargin(t *testing.T) {
+	const memory, clients, requests = 32 << 10, 20, 1000
+	tab := holding(Config{Partitions: 1, Memory: memory})
+	replica := NewTable(Config{Partitions: 1, Memory: memory})
+	replica.SetPhase(0, Replica)
+	rule := mustRule(t, per(requests, time.Minute, limit.SlidingWindowLog))
+	now := start
+	for request := range int64(requests + 1) {
+		now += int64(50 * time.Millisecond)
+		for i := range clients {
+			if v := decide(t, tab, now, on(tab, key(i), rule)); v.Allowed != (request < requests) || v.Remaining != max(0, requests-1-request) {
+				t.Fatalf("request %d of client %d: %+v", request, i, v)
+			}
+		}
+		if request%50 == 0 {
+			imported(t, replica, 0, now+1000-request, exported(t, tab, 0, now, clients)) // the delay varies
+		}
+		if used := max(tab.Stats().Bytes, replica.Stats().Bytes); used > memory+memory/marginShare {
+			t.Fatalf("%d bytes after %d requests", used, request)
 		}
 	}
 	check(t, tab)
-	if s := tab.Stats(); s.Bytes < 16_000 {
-		t.Errorf("%d bytes for a log of 1,000 stamps", s.Bytes)
-	}
-	if _, err := answer(tab, now, on(tab, "b", rule)); err != ErrFull {
-		t.Errorf("a new counter beyond the bound: %v", err)
+	check(t, replica)
+	for i := range clients {
+		if !replica.Refuses(now, on(tab, key(i), rule), new(limit.Verdict)) {
+			t.Errorf("the replica allows client %d", i)
+		}
 	}
 	tab.Sweep(now+int64(time.Minute), 1)
-	if s := tab.Stats(); s.Counters != 0 || s.Bytes != 0 || s.Dropped != 1 {
+	if s := tab.Stats(); s.Counters != 0 || s.Bytes != 0 {
 		t.Errorf("after the sweep: %+v", s)
+	}
+}
+
+// Data from a version that did not limit its logs arrives whole, however full the table is.
+func TestImportedLogsAreNotCoarsened(t *testing.T) {
+	from, to := holding(Config{Partitions: 1}), holding(Config{Partitions: 1, Memory: 1})
+	rule := mustRule(t, per(100, time.Minute, limit.SlidingWindowLog))
+	for i := range int64(100) {
+		decide(t, from, start+i, on(from, "a", rule))
+		imported(t, to, 0, start+i, exported(t, from, 0, start+i, 1))
+	}
+	got, want := exported(t, to, 0, start+100, 1), exported(t, from, 0, start+100, 1)
+	if !slices.Equal(got[0].State.Log, want[0].State.Log) {
+		t.Errorf("got %v, want %v", got[0].State.Log, want[0].State.Log)
+	}
+}
+
+// fillUp creates counters until the table refuses a hundred in a row.
+func fillUp(t *testing.T, tab *Table, name string, rule *limit.Rule) {
+	t.Helper()
+	for i, refused := 0, 0; refused < 100; i++ {
+		_, err := answer(tab, start, on(tab, key(i)+name, rule))
+		switch {
+		case err == nil:
+			refused = 0
+		case errors.Is(err, ErrFull):
+			refused++
+		}
+	}
+}
+
+// Three tables are filled, and one takes over from the others, again and again while new counters keep coming.
+func TestFullTableCanTakeOver(t *testing.T) {
+	const partitions = 6
+	for _, algorithm := range []limit.Algorithm{limit.TokenBucket, limit.SlidingWindowLog} {
+		for memory := int64(100 << 10); memory < 400<<10; memory += memory / 2 {
+			rule := mustRule(t, per(5, time.Hour, algorithm))
+			all := holding(Config{Partitions: partitions})
+			for round := range 3 {
+				survivor := holding(Config{Partitions: partitions, Memory: memory})
+				for node := range 3 {
+					tab := NewTable(Config{Partitions: partitions, Memory: memory})
+					tab.SetReserve(Reserve{Owned: partitions / 3, Most: partitions})
+					for p := node; p < partitions; p += 3 {
+						tab.SetPhase(p, Holding)
+						moveCounters(t, all, tab, p)
+					}
+					fillUp(t, tab, fmt.Sprint("/", round), rule)
+					check(t, tab)
+					if s := tab.Stats(); s.Bytes > s.MaxBytes+s.MaxBytes/marginShare || s.Bytes < s.MaxBytes*4/5 || s.MaxBytes > memory/3 {
+						t.Fatalf("%v, %d bytes: a full table has %+v", algorithm, memory, s)
+					}
+					for p := node; p < partitions; p += 3 {
+						moveCounters(t, tab, survivor, p)
+					}
+				}
+				if used := survivor.Stats().Bytes; used > memory+memory/marginShare {
+					t.Fatalf("%v, round %d: the survivor needs %d bytes of %d", algorithm, round, used, memory)
+				}
+				all = survivor
+			}
+		}
+	}
+}
+
+// moveCounters copies a partition as a handoff does.
+func moveCounters(t *testing.T, from, to *Table, p int) {
+	t.Helper()
+	counters, names := from.Size(p)
+	to.Expect(p, counters, names)
+	for entries := range slices.Chunk(exported(t, from, p, start, 512), 512) {
+		imported(t, to, p, start, entries)
+	}
+}
+
+// Neither resets nor the holds that on_failure has allowed can grow a full table without limit.
+func TestFullTableLimitsResetsAndLateCosts(t *testing.T) {
+	const memory = 64 << 10
+	rule := mustRule(t, per(5, time.Hour, limit.FixedWindow))
+	for name, call := range map[string]func(*Table, int) *Call{
+		"resets": func(tab *Table, i int) *Call { return with(on(tab, key(i), rule), limit.Refund, limit.MaxCost) },
+		"costs": func(tab *Table, i int) *Call {
+			c := with(on(tab, "late"+key(i), rule), limit.Settle, 1)
+			c.Hold.Holder, c.Hold.Serial = 1, uint64(i+1)
+			return c
+		},
+	} {
+		tab := holding(Config{Partitions: 4, Memory: memory})
+		fillUp(t, tab, "", rule)
+		before := tab.Stats()
+		for i := range 2000 {
+			decide(t, tab, start, call(tab, i))
+		}
+		after := tab.Stats()
+		if counters := after.Bytes - tab.memory.held.Load(); counters > memory+memory/marginShare {
+			t.Errorf("%s: %d bytes of %d are used", name, counters, memory)
+		}
+		if after.Marks+after.Counters == before.Counters {
+			t.Errorf("%s: the margin was not used", name)
+		}
 	}
 }
 
@@ -173,11 +285,11 @@ func TestSweepKeepsTheBound(t *testing.T) {
 	rule := mustRule(t, per(5, time.Hour, limit.FixedWindow))
 	for counters := 260; counters < segmentCounters/4; counters += 7 {
 		tab := holding(Config{Partitions: 1})
-		tab.large = 256
+		tab.layout.large = 256
 		for i := range counters {
 			decide(t, tab, start, on(tab, key(i), rule))
 		}
-		tab.large = segmentCounters // all of them would fit into one
+		tab.layout.large = segmentCounters // all of them would fit into one
 		tab.memory.max = tab.Stats().Bytes
 		tab.Sweep(start, 1)
 		if s := tab.Stats(); s.Bytes > tab.memory.max || s.Counters != int64(counters) {

@@ -94,7 +94,7 @@ func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, e *
 		if ours.mark.Last > voidUntil {
 			theirs.catchUp(&ours, now, 0)
 		}
-		t.keep(p, s, logOf(s, rule), rule, &ours.state)
+		p.keep(s, logOf(s, rule), rule, &ours.state)
 		t.setMark(p, s.id, mark.Merge(theirs.mark, now))
 	}
 	// A trimmed copy could pass for an earlier state of this counter, so it is trimmed only after it has caught up.

@@ -43,11 +43,8 @@ func (t *Table) noteLoans(p *partition, id ID, rule *limit.Rule, now, lent int64
 		return
 	}
 	past, found := p.pastLoans[id]
-	if !found {
-		if t.memory.used.Load()+pastLoanBytes > t.memory.max {
-			return
-		}
-		t.memory.add(pastLoanBytes)
+	if !found && !p.memory.reserve(pastLoanBytes, withinBound) {
+		return
 	}
 	if p.pastLoans == nil {
 		p.pastLoans = map[ID]pastLoans{}
@@ -71,10 +68,10 @@ func (t *Table) dropPastLoans(p *partition, id ID) {
 	}
 	delete(p.pastLoans, id)
 	p.pastLoans = shrunk(p.pastLoans, &p.mostPastLoans)
-	t.memory.add(-pastLoanBytes)
+	p.memory.add(-pastLoanBytes)
 }
 
 func (t *Table) dropAllPastLoans(p *partition) {
-	t.memory.add(-pastLoanBytes * int64(len(p.pastLoans)))
+	p.memory.add(-pastLoanBytes * int64(len(p.pastLoans)))
 	p.pastLoans, p.mostPastLoans = nil, 0
 }

@@ -163,7 +163,7 @@ func (t *Table) noteCrossing(p *partition, now int64, id ID, rule *limit.Rule, u
 			t.lostQuotaEvents.Add(1)
 			return nil
 		}
-		note.event.Counter = slices.Clone(at.seg.names.at(at.slot().name))
+		note.event.Counter = slices.Clone(t.prefixes.nameOf(at.seg, at.slot()))
 		notes.queue = append(notes.queue, note)
 	}
 	if note.waiting == 0 {

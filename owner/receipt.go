@@ -84,6 +84,6 @@ func (t *Table) trimReceipt(p *partition, now int64, c *Call) {
 	if surplus > 0 {
 		rule := t.rules.at(s.rule.number())
 		state, _ := rule.Refund(p.state(s, rule), now, surplus)
-		t.keep(p, s, logOf(s, rule), rule, &state)
+		p.keep(s, logOf(s, rule), rule, &state)
 	}
 }

@@ -49,7 +49,7 @@ func (t *Table) rehashStep(p *partition, from uint64, seed Seed, wasReset func(I
 	outdated := make([]ID, 0, rehashSlots)
 	looked := 0
 	next, done = p.walk(from, func(seg *segment, s *slot) bool {
-		if s.id != seed.ID(seg.names.at(s.name)) && !p.isHeld(s.id) {
+		if s.id != seed.ID(t.prefixes.nameOf(seg, s)) && !p.isHeld(s.id) {
 			outdated = append(outdated, s.id)
 		}
 		looked++

@@ -11,8 +11,8 @@ import (
 
 func (c *Call) isReport() bool { return c.Mode == limit.Settle && c.Age > 0 }
 
-// chargeReport answers a fallback report. Like any Settle, a report that arrives twice is charged once. Unlike
-// the cost of a hold, a report is dropped if the memory has no room for its counter, because a flood can cause any
+// chargeReport answers a fallback report. Like any Settle, a report that arrives twice is charged once. A
+// report is dropped if the memory has no room for its counter, because a flood can cause any
 // number of reports.
 func (t *Table) chargeReport(p *partition, now int64, c *Call, v *limit.Verdict) error {
 	by := t.holder(p, now, c.Hold.Holder)
@@ -23,7 +23,7 @@ func (t *Table) chargeReport(p *partition, now int64, c *Call, v *limit.Verdict)
 		switch {
 		case err == nil:
 			t.spendAt(p, s, now, allowedAt, c)
-			p.reports.add(&t.memory, now, c.ID, CountedReport{Holder: c.Hold.Holder, Serial: c.Hold.Serial, Cost: c.Cost})
+			p.reports.add(&p.memory, now, c.ID, CountedReport{Holder: c.Hold.Holder, Serial: c.Hold.Serial, Cost: c.Cost})
 		case !errors.Is(err, ErrFull):
 			return err
 		}
@@ -62,7 +62,7 @@ func (t *Table) spendAt(p *partition, s *slot, now, at int64, c *Call) {
 	before := t.quotaUsed(p, s, now)
 	state := rule.Open(p.state(s, rule), at, c.Window)
 	state = rule.SpendAt(state, now, at, c.Cost)
-	t.keep(p, s, logOf(s, rule), rule, &state)
+	p.keep(s, logOf(s, rule), rule, &state)
 	t.noteSpending(p, s, now, before)
 }
 

@@ -21,64 +21,27 @@ func (t *Table) create(p *partition, now int64, c *Call, state *limit.State) boo
 
 // roomNow is makeRoom, if need be in place of counters that equal fresh ones.
 func (t *Table) roomNow(p *partition, now int64, c *Call, state *limit.State) bool {
-	if now < p.fullUntil && !p.fits(c.ID, nameSize(c.Counter)) {
+	if now < p.fullUntil && !p.fits(c.ID, maxStoredSize(c.Counter)) {
 		return false
 	}
-	if t.makeRoom(p, c.ID, c.Counter, state.Log, withinBound) {
+	if t.layout.makeRoom(p, c.ID, c.Counter, state.Log, withinBound) {
 		return true
 	}
-	return t.reclaim(p, c.ID, now) && t.makeRoom(p, c.ID, c.Counter, state.Log, withinBound)
+	return t.reclaim(p, c.ID, now) && t.layout.makeRoom(p, c.ID, c.Counter, state.Log, withinBound)
 }
 
 // insert adds a counter for which there is room.
 func (t *Table) insert(p *partition, id ID, name []byte, rule *limit.Rule, state *limit.State) {
 	s := p.segment(id.Lo)
-	c := slot{id: id, rule: changedLabel(t.rules.acquire(rule)), name: s.names.add(name)}
+	c := slot{id: id, rule: changedLabel(t.rules.acquire(rule)), name: t.prefixes.store(&s.names, name)}
 	c.write(state, rule, p.logs.put(id, state.Log))
 	s.slots.insert(c)
 	p.used++
 }
 
-// makeRoom sees to it that a counter with that name and log fits.
-func (t *Table) makeRoom(p *partition, id ID, name []byte, log []limit.Stamp, may admission) bool {
-	return t.roomInSegment(p, id, nameSize(name), may) && t.memory.reserve(p.logs.need(len(log)), may)
-}
-
-func (t *Table) roomInSegment(p *partition, id ID, name int, may admission) bool {
-	for {
-		s := p.segment(id.Lo)
-		switch {
-		case s == nil:
-			if !t.begin(p, may) {
-				return false
-			}
-		case s.fits(name):
-			return true
-		case t.divisible(p, s):
-			if !t.split(p, s, may) {
-				return false
-			}
-		case s.expected > 0 && t.rebuild(p, s, int(s.expected), max(name, int(s.text)), may):
-			return true
-		default:
-			return t.rebuild(p, s, 1, name, may)
-		}
-	}
-}
-
 func (p *partition) fits(id ID, name int) bool {
 	s := p.segment(id.Lo)
 	return s != nil && s.fits(name)
-}
-
-// begin gives the partition a segment for everything.
-func (t *Table) begin(p *partition, may admission) bool {
-	d := divided(0)
-	if !t.memory.reserve(d.bytes(), may) {
-		return false
-	}
-	p.dir.Store(&d)
-	return true
 }
 
 // reclaim tries to make room by dropping counters that equal fresh ones from the
@@ -98,6 +61,6 @@ func (t *Table) reclaim(p *partition, id ID, now int64) bool {
 	if dropped == 0 {
 		p.fullUntil = now + reclaimPause
 	}
-	t.compact(p, s)
+	t.layout.compact(p, s)
 	return dropped > 0
 }

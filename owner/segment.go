@@ -30,7 +30,14 @@ const (
 
 // fits says that another counter with so many bytes of name has room.
 func (s *segment) fits(name int) bool {
-	return len(s.slots.at) > 0 && !s.slots.full() && len(s.names.text)+name <= cap(s.names.text)
+	return len(s.slots.at) > 0 && !s.slots.full() && name <= s.names.free()
+}
+
+// expectedText estimates how many bytes the names of the expected counters take, from a sample of so many names
+// of so many bytes. The announced figure is too high if it comes from version 0.4.0, which stores whole names.
+func (s *segment) expectedText(sample, bytes int) int {
+	estimate := int64(s.expected) * int64(bytes) / int64(sample)
+	return int(min(int64(s.text), estimate*17/16))
 }
 
 // wasteful says that the segment, built anew, would need an n-th part less of room.
@@ -61,27 +68,47 @@ type draft struct {
 	places int // in the array of slots
 	text   int // bytes for names: enough if those to come are as long as these
 	from   [2]source
+
+	leastText int // bytes for the names that are known
 }
 
 // planned is a segment of that range for the counters of one or two sources, the
-// lower first, and for more of them, with names of so many bytes in all.
+// lower first, and for more of them, with names of so many bytes in all. It has room to grow.
 func planned(low uint64, depth uint8, more, names int, from ...source) draft {
-	d := draft{low: low, slots: slots{depth: depth}}
+	d := drafted(low, depth, names, from...)
+	if counters := d.slots.used + more; counters > 0 {
+		d.setHomes(roomy(counters))
+		d.text = inPages(d.leastText * max(capacityOf(d.slots.homes), counters) / counters)
+	}
+	return d
+}
+
+// plannedExactly is a segment for the counters of s and for more of them, without room to grow.
+func plannedExactly(s *segment, more, names int) draft {
+	d := drafted(s.low, s.slots.depth, names, s.source())
+	d.setHomes(snug(d.slots.used + more))
+	d.text = inPages(d.leastText)
+	return d
+}
+
+// drafted is a draft that has counted its sources, but has no size yet.
+func drafted(low uint64, depth uint8, names int, from ...source) draft {
+	d := draft{low: low, slots: slots{depth: depth}, leastText: names}
 	copy(d.from[:], from)
 	for _, f := range from {
 		for i := range f.counters {
 			if c := &f.counters[i]; c.rule != 0 {
 				d.slots.used++
-				names += nameSize(f.names.at(c.name))
+				d.leastText += nameSize(f.names.at(c.name))
 			}
 		}
 	}
-	if d.slots.used+more > 0 {
-		d.slots.homes = roomy(d.slots.used + more)
-		d.places = max(d.slots.homes, d.lay(nil)) + tail
-		d.text = inPages(names * max(d.slots.homes*17/20, d.slots.used+more) / (d.slots.used + more))
-	}
 	return d
+}
+
+func (d *draft) setHomes(homes int) {
+	d.slots.homes = homes
+	d.places = max(homes, d.lay(nil)) + tail
 }
 
 // halves are the segments of the lower and the upper half of the range.

@@ -12,7 +12,7 @@ import (
 func divide(t *testing.T, counters int) *Table {
 	t.Helper()
 	tab := holding(Config{Partitions: 1})
-	tab.large = 32
+	tab.layout.large = 32
 	rule := mustRule(t, per(5, time.Hour, limit.FixedWindow))
 	for i := range counters {
 		decide(t, tab, start, on(tab, key(i), rule))
@@ -59,7 +59,7 @@ func TestSweepFromSegmentToSegment(t *testing.T) {
 	p, steps, later := &tab.partitions[0], 0, start+int64(time.Hour)
 	for from, more := uint64(0), true; more; steps++ {
 		var n int
-		if n, from, more = tab.sweepStep(p, later, from); n > 2*tab.large {
+		if n, from, more = tab.sweepStep(p, later, from); n > 2*tab.layout.large {
 			t.Fatalf("%d counters were dropped in one step", n)
 		}
 	}
@@ -79,7 +79,7 @@ func TestSweepFromSegmentToSegment(t *testing.T) {
 // use: such a segment grows instead.
 func TestCrowdIsNotSplit(t *testing.T) {
 	tab := holding(Config{Partitions: 1})
-	tab.large = 32
+	tab.layout.large = 32
 	rule := mustRule(t, per(5, time.Hour, limit.FixedWindow))
 	for i := range uint64(500) {
 		c := on(tab, key(int(i)), rule)

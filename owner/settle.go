@@ -2,6 +2,7 @@ package owner
 
 import (
 	"cmp"
+	"errors"
 	"math"
 	"slices"
 	"time"
@@ -10,27 +11,20 @@ import (
 )
 
 // endHold answers a Settle. One of a hold that this node does not know is charged all the same: its holder was
-// taken for dead, or has admitted it by on_failure.
+// taken for dead, or has admitted it by on_failure. But its cost is dropped if not even the margin has room for
+// its counter, because a flood can cause any number of such holds.
 func (t *Table) endHold(p *partition, now int64, c *Call, v *limit.Verdict) error {
 	by := t.holder(p, now, c.Hold.Holder)
 	h, known := by.running[c.Hold.Serial]
 	first := known || !by.hasSettled(c.Hold.Serial)
 	if first && c.Cost > 0 && c.Rule.Algorithm != limit.Concurrency {
-		s, err := t.slotFor(p, now, c, beyondBound)
-		if err != nil {
+		s, err := t.slotFor(p, now, c, withinMargin)
+		switch {
+		case err == nil:
+			t.chargeHold(p, s, now, c, &h, known)
+		case !errors.Is(err, ErrFull):
 			return err
 		}
-		if known {
-			h.Held = p.holds.sums[h.id].carried(t.rules.at(s.rule.number()), h.Held)
-		}
-		held, cost := h.Held, c.Cost
-		if h.state == Lapsed {
-			held, cost = limit.Held{}, max(0, cost-h.Units)
-		}
-		if c.Rule.IsPart() {
-			cost -= t.settleBorrowed(p, s, now, c, &h, cost)
-		}
-		t.spend(p, s, now, held, cost)
 	}
 	if known {
 		t.strike(p, by, c.Hold.Serial, &h)
@@ -45,12 +39,27 @@ func (t *Table) endHold(p *partition, now int64, c *Call, v *limit.Verdict) erro
 	return nil
 }
 
+// chargeHold charges what a Settle has cost. If the hold is not known, h is zero.
+func (t *Table) chargeHold(p *partition, s *slot, now int64, c *Call, h *hold, known bool) {
+	if known {
+		h.Held = p.holds.sums[h.id].carried(t.rules.at(s.rule.number()), h.Held)
+	}
+	held, cost := h.Held, c.Cost
+	if h.state == Lapsed {
+		held, cost = limit.Held{}, max(0, cost-h.Units)
+	}
+	if c.Rule.IsPart() {
+		cost -= t.settleBorrowed(p, s, now, c, h, cost)
+	}
+	t.spend(p, s, now, held, cost)
+}
+
 // spend charges the cost of a hold, under the counter's own rule.
 func (t *Table) spend(p *partition, s *slot, now int64, h limit.Held, cost int64) {
 	rule := t.rules.at(s.rule.number())
 	before := t.quotaUsed(p, s, now)
 	state := rule.Spend(p.state(s, rule), now, h, cost)
-	t.keep(p, s, logOf(s, rule), rule, &state)
+	p.keep(s, logOf(s, rule), rule, &state)
 	t.noteSpending(p, s, now, before)
 }
 

@@ -78,18 +78,26 @@ func (s *slots) remove(i int) {
 // full says that there must be more room before the next insert: the homes are
 // filled to 85 %, or the last place is taken, so that no counter can be pushed on.
 func (s *slots) full() bool {
-	return (s.used+1)*20 > s.homes*17 || s.at[len(s.at)-1].rule != 0
+	return s.used >= capacityOf(s.homes) || s.at[len(s.at)-1].rule != 0
 }
 
 // sparse says that at least an n-th part of the homes could be spared.
 func (s *slots) sparse(part int) bool { return (s.homes-roomy(s.used))*part >= max(1, s.homes) }
 
 // roomy is a number of homes that so many counters fill to 75 %: an eighth more
-// of them can come before there must be more room. With the places behind them
-// they fill the pages that the allocator gives.
-func roomy(used int) int {
-	homes := max(minHomes, used*4/3)
-	return inPages((homes+tail)*int(slotSize))/int(slotSize) - tail
+// of them can come before there must be more room.
+func roomy(used int) int { return wholeHomes(used * 4 / 3) }
+
+// snug returns the least number of homes that has room for so many counters.
+func snug(used int) int { return wholeHomes((used*20 + 16) / 17) }
+
+// capacityOf returns how many counters so many homes have room for.
+func capacityOf(homes int) int { return homes * 17 / 20 }
+
+// wholeHomes rounds a number of homes up, so that they and the places behind them fill the pages that the
+// allocator gives.
+func wholeHomes(homes int) int {
+	return inPages((max(minHomes, homes)+tail)*int(slotSize))/int(slotSize) - tail
 }
 
 // from is the place of the first counter with such a Lo or a larger one.

@@ -39,6 +39,39 @@ func logOf(s *slot, rule *limit.Rule) block {
 	return block(s.words[2])
 }
 
+// keep writes a state back into a slot whose log is in block b.
+func (p *partition) keep(s *slot, b block, rule *limit.Rule, state *limit.State) {
+	if len(state.Log) > b.length() {
+		p.limitLog(rule, state, b.length())
+	}
+	p.store(s, b, rule, state)
+}
+
+// limitLog coarsens a log if it has outgrown the block for a log of the given length, and if there is no room for a
+// larger block. The count stays exact, but some of it expires later.
+func (p *partition) limitLog(rule *limit.Rule, state *limit.State, length int) {
+	stamps := blockStamps(length)
+	if len(state.Log) > stamps && !p.memory.fits(p.logs.need(len(state.Log)), withinMargin) {
+		*state = rule.Coarsen(*state, stamps)
+	}
+}
+
+// store is like keep, but gives a log the memory that it needs, whatever the bound is.
+func (p *partition) store(s *slot, b block, rule *limit.Rule, state *limit.State) {
+	if (b != 0 || state.Log != nil) && !same(p.logs.at(b), state.Log) {
+		var grown int64
+		b, grown = p.replaceLog(s.id, b, state.Log)
+		p.memory.add(grown)
+	}
+	s.write(state, rule, b)
+	s.rule |= changed
+}
+
+// same reports whether two logs are the same slice.
+func same(a, b []limit.Stamp) bool {
+	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0])
+}
+
 // replaceLog moves a log out of the block it has outgrown, or that no longer
 // fits its rule. It returns the new block and by how many bytes the arena grew.
 func (p *partition) replaceLog(id ID, old block, log []limit.Stamp) (b block, grown int64) {

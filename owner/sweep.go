@@ -116,7 +116,7 @@ func (t *Table) sweepStep(p *partition, now int64, from uint64) (dropped int, ne
 		return dropped, next, true
 	}
 	next, more = s.end()
-	t.tidy(p, s)
+	t.layout.tidy(p, s)
 	return dropped, next, more
 }
 
@@ -149,7 +149,7 @@ func (t *Table) dropFresh(p *partition, seg *segment, now int64, from uint64, bu
 // A window that has only just ended stays until the next round.
 func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
 	s := at.slot()
-	p.expireReports(&t.memory, now, s.id)
+	p.expireReports(now, s.id)
 	if p.loans != nil && t.current(p, s, now) != nil || p.isHeld(s.id) {
 		return false
 	}
@@ -185,43 +185,12 @@ func (t *Table) drop(p *partition, at place) {
 	s := at.slot()
 	t.dropMark(p, at)
 	t.dropPastLoans(p, s.id)
-	p.reports.set(&t.memory, s.id, nil)
+	p.reports.set(&p.memory, s.id, nil)
 	TalliesOf(t).drop(p, s.id)
-	t.memory.add(-p.freeLog(logOf(s, t.rules.at(s.rule.number()))))
+	p.memory.add(-p.freeLog(logOf(s, t.rules.at(s.rule.number()))))
+	t.prefixes.release(at.seg.names.at(s.name))
 	at.seg.names.drop(s.name)
 	t.rules.release(s.rule.number())
 	at.seg.slots.remove(at.i)
 	p.used--
-}
-
-// tidy gives back memory that a segment, and with it perhaps the partition, no
-// longer needs.
-func (t *Table) tidy(p *partition, s *segment) {
-	if p.used == 0 {
-		t.empty(p)
-		return
-	}
-	for n := t.merge(p, s); n != nil; n = t.merge(p, s) {
-		s = n
-	}
-	part := usualWaste
-	if t.memory.tight() {
-		part = tightWaste
-	}
-	if s.wasteful(part) {
-		t.rebuild(p, s, 0, 0, withinBound)
-	}
-}
-
-// empty gives back the arrays of a partition without counters.
-func (t *Table) empty(p *partition) {
-	t.memory.add(-p.bytes())
-	p.clear()
-}
-
-// compact drops the garbage among the names of a segment, if it is worth it.
-func (t *Table) compact(p *partition, s *segment) {
-	if s.names.littered(tightWaste) {
-		t.rebuild(p, s, 0, 0, withinBound)
-	}
 }

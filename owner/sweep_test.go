@@ -27,7 +27,7 @@ func TestRevivedCounterIsNotLost(t *testing.T) {
 		if i := seg.slots.from(from); i < len(seg.slots.at) {
 			revived = &seg.slots.at[i]
 		}
-		c := on(tab, string(seg.names.at(revived.name)), rule)
+		c := on(tab, string(tab.prefixes.nameOf(seg, revived)), rule)
 		if v := decide(t, tab, now, c); !v.Allowed {
 			t.Fatalf("%+v", v)
 		}

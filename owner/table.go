@@ -26,7 +26,7 @@ type Config struct {
 	ResetsWanted func()
 }
 
-// DefaultMemory is room for about ten million counters with short names.
+// DefaultMemory is room for over ten million counters with short names.
 const DefaultMemory = 1 << 30
 
 // Table is the counters of this node. It is safe for concurrent use.
@@ -38,12 +38,12 @@ type Table struct {
 
 	_ [64]byte // keeps what changes often off their cache line
 
-	rules   registry
-	memory  memory
-	now     func() int64
-	place   *Place // may be nil
-	large   int    // counters in a segment that is split, rather than given more room
-	maxText int    // bytes of names in a segment: slots have 32 bits to point at them
+	rules    registry
+	prefixes prefixes
+	memory   memory
+	layout   layout
+	now      func() int64
+	place    *Place // may be nil
 
 	sweeping sync.Mutex // guards cursor
 	cursor   int        // the partition to sweep next
@@ -67,8 +67,7 @@ func NewTable(cfg Config) *Table {
 		memory:     memory{max: cfg.Memory},
 		now:        cfg.Now,
 		place:      cfg.Place,
-		large:      segmentCounters,
-		maxText:    min(math.MaxUint32, math.MaxInt),
+		layout:     layout{large: segmentCounters, maxText: min(math.MaxUint32, math.MaxInt)},
 		pressed:    make(chan struct{}, 1),
 	}
 	if t.memory.max <= 0 {
@@ -76,6 +75,9 @@ func NewTable(cfg Config) *Table {
 	}
 	if t.now == nil {
 		t.now = limit.NewClock().Now
+	}
+	for i := range t.partitions {
+		t.partitions[i].memory.table = &t.memory
 	}
 	t.marking.off = cfg.NoCopies
 	t.borrowing.sooner = make(chan struct{}, 1)
@@ -124,6 +126,7 @@ func (t *Table) SetPhase(p int, ph Phase) {
 		pt.reports.renew(t.now())
 	}
 	pt.phase = ph
+	pt.memory.setPhase(ph)
 	pt.audited = false
 	if ph == None || ph == Replica {
 		t.dropHolds(pt)
@@ -131,8 +134,9 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	if ph == None {
 		t.dropMarks(pt)
 		t.dropAllPastLoans(pt)
-		pt.reports.clear(&t.memory)
+		pt.reports.clear(&pt.memory)
 		gone, stamps = pt.clear()
+		pt.memory.bytes = 0 // forget gives them back
 		pt.floor, pt.fullUntil = 0, 0
 	}
 	pt.mu.Unlock()
@@ -144,8 +148,9 @@ func (t *Table) forget(gone directory, stamps logs) {
 	t.memory.add(-gone.bytes() - stamps.bytes())
 	for s := range gone.all() {
 		for i := range s.slots.at {
-			if n := s.slots.at[i].rule.number(); n != 0 {
-				t.rules.release(n)
+			if c := &s.slots.at[i]; c.rule.number() != 0 {
+				t.rules.release(c.rule.number())
+				t.prefixes.release(s.names.at(c.name))
 			}
 		}
 	}
@@ -162,6 +167,7 @@ func (t *Table) Learn(rules ...*limit.Rule) { t.rules.learn(rules...) }
 type Stats struct {
 	Counters int64 // counters there are
 	Bytes    int64 // memory they take, including names, holds and room to grow
+	MaxBytes int64 // the value of Bytes at which new counters are refused; see [Table.SetReserve]
 	Holding  int   // partitions in phase Holding
 	Dropped  int64 // counters dropped because they equalled fresh ones, ever
 	Refused  int64 // new counters refused with ErrFull, ever
@@ -175,7 +181,8 @@ type Stats struct {
 
 // Stats takes each partition's lock for a moment.
 func (t *Table) Stats() Stats {
-	s := Stats{Bytes: t.memory.used.Load(), Dropped: t.dropped.Load(), Refused: t.refused.Load(), Struck: t.struck.Load(), Abandoned: t.abandoned.Load()}
+	s := Stats{Dropped: t.dropped.Load(), Refused: t.refused.Load(), Struck: t.struck.Load(), Abandoned: t.abandoned.Load()}
+	s.Bytes, s.MaxBytes = t.memory.usage()
 	s.Marks = t.marking.count.Load()
 	for i := range t.partitions {
 		p := &t.partitions[i]

@@ -44,12 +44,16 @@ func (ts Tallies) Forget(partition int, id ID) {
 // The methods below require the partition's lock.
 
 func (ts Tallies) hasRoom() bool {
-	return ts.table.memory.tallied.Load() < ts.table.memory.max/tallyShare
+	m := &ts.table.memory
+	return m.tallied.Load() < m.max/tallyShare && m.used.Load() < m.limit(withinMargin)
 }
 
 // store replaces the tally of a counter that exists. It drops a tally that has no missing units.
 func (ts Tallies) store(p *partition, id ID, y *tally) {
 	old := p.tallies[id]
+	if stamps := max(minStamps, cap(old.state.Log)); cap(y.state.Log) > stamps && !ts.hasRoom() {
+		y.state = y.rule.Coarsen(y.state, stamps)
+	}
 	grown := y.bytes() - old.bytes()
 	ts.table.memory.add(grown)
 	ts.table.memory.tallied.Add(grown)

@@ -49,7 +49,7 @@ func (t *Table) releaseTombstone(p *partition, at place) {
 	s := at.slot()
 	if s.rule&tombstone != 0 {
 		s.rule &^= tombstone
-		t.countTombstoneBytes(p, -tombstoneBytes(at.seg.names.at(s.name)))
+		t.countTombstoneBytes(p, -tombstoneBytes(t.prefixes.nameOf(at.seg, s)))
 	}
 }
 

@@ -1,0 +1,136 @@
+package owner
+
+import (
+	"bytes"
+	"encoding/binary"
+	"sync"
+)
+
+const (
+	// A prefix is shared if it has from minPrefix to maxPrefix bytes, and if the table has fewer than
+	// maxPrefixes others. So the prefixes of a table take at most about 300 KiB.
+	minPrefix   = 4
+	maxPrefix   = 256
+	maxPrefixes = 1024
+
+	// nameBufferSize is how many bytes are allocated at a time for whole names.
+	nameBufferSize = 4 << 10
+)
+
+// prefixes stores the common beginnings of a table's counter names once. A prefix reaches to the name's first
+// zero byte, which package rules puts after the tier, the rule, the algorithm and the labels.
+//
+// The stored form of a name is the number of its prefix as a uvarint, followed by the rest of the name. Number 0
+// means that the whole name follows. The zero value is ready to use. Its lock is taken last.
+type prefixes struct {
+	mu      sync.Mutex
+	numbers map[string]int
+	entries []prefix // at index number-1
+	unused  []int    // numbers whose prefixes were dropped
+	buffer  []byte   // the part that nameOf has not given out yet
+}
+
+type prefix struct {
+	text  string
+	names int // how many stored names have it
+}
+
+// prefixLength returns the length of a name's prefix, or 0 if it has none that could be shared.
+func prefixLength(name []byte) int {
+	length := bytes.IndexByte(name[:min(len(name), maxPrefix)], 0) + 1
+	if length < minPrefix {
+		return 0
+	}
+	return length
+}
+
+// maxStoredSize returns how many bytes of a segment a name takes if its prefix is not shared.
+func maxStoredSize(name []byte) int { return withLength(1 + len(name)) }
+
+// usualStoredSize returns how many bytes of a segment a name takes if its prefix is among the first 127.
+func usualStoredSize(name []byte) int { return withLength(1 + len(name) - prefixLength(name)) }
+
+// store adds a name to a segment's names and returns where it lies. The caller has made room for maxStoredSize,
+// and calls release when it drops the name.
+func (ps *prefixes) store(to *names, name []byte) uint32 {
+	length := prefixLength(name)
+	number := ps.acquire(name[:length])
+	if number == 0 {
+		length = 0
+	}
+	var room [binary.MaxVarintLen16]byte
+	return to.addParts(binary.AppendUvarint(room[:0], uint64(number)), name[length:])
+}
+
+// acquire returns the number of a prefix and counts another name with it. It returns 0 if the prefix is not shared.
+func (ps *prefixes) acquire(text []byte) int {
+	if len(text) == 0 {
+		return 0
+	}
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	number, known := ps.numbers[string(text)]
+	if !known {
+		if len(ps.numbers) == maxPrefixes {
+			return 0
+		}
+		number = ps.add(string(text))
+	}
+	ps.entries[number-1].names++
+	return number
+}
+
+// add gives a prefix a number. The caller holds mu.
+func (ps *prefixes) add(text string) (number int) {
+	if last := len(ps.unused) - 1; last >= 0 {
+		number = ps.unused[last]
+		ps.unused = ps.unused[:last]
+	} else {
+		ps.entries = append(ps.entries, prefix{})
+		number = len(ps.entries)
+	}
+	if ps.numbers == nil {
+		ps.numbers = map[string]int{}
+	}
+	ps.numbers[text] = number
+	ps.entries[number-1].text = text
+	return number
+}
+
+// release records that a stored name was dropped. A prefix goes with its last name.
+func (ps *prefixes) release(stored []byte) {
+	number, _ := binary.Uvarint(stored)
+	if number == 0 {
+		return
+	}
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	entry := &ps.entries[number-1]
+	entry.names--
+	if entry.names == 0 {
+		delete(ps.numbers, entry.text)
+		*entry = prefix{}
+		ps.unused = append(ps.unused, int(number))
+	}
+}
+
+// nameOf returns the whole name of a counter. The result is read-only, and stays valid. Many names share one
+// allocation, because every replicated charge needs its counter's name.
+func (ps *prefixes) nameOf(seg *segment, s *slot) []byte {
+	stored := seg.names.at(s.name)
+	number, size := binary.Uvarint(stored)
+	rest := stored[size:]
+	if number == 0 {
+		return rest
+	}
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	text := ps.entries[number-1].text
+	length := len(text) + len(rest)
+	if length > len(ps.buffer) {
+		ps.buffer = make([]byte, max(length, nameBufferSize))
+	}
+	name := append(ps.buffer[:0:length], text...)
+	ps.buffer = ps.buffer[length:]
+	return append(name, rest...)
+}
