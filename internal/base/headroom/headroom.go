@@ -1,8 +1,11 @@
-// Package headroom makes the garbage collector run less often while a node is short of CPU time.
+// Package headroom decides how far a node's heap may grow between garbage collections.
 //
-// By default, Go collects whenever the heap has doubled. A node with few counters has a small heap, so
-// under overload it collects about twice a second. Each collection scans the stacks of all queued
-// requests, and on a slow CPU it takes long enough for forwarded checks to time out.
+// By default, Go collects whenever the heap has doubled. That suits neither a large nor a small node:
+//
+//   - A large heap consists mostly of counters. They have no pointers, so they add almost nothing to the cost of a
+//     collection, and doubling them would only waste memory.
+//   - A node with few counters has a small heap, so under overload it collects about twice a second. Each collection
+//     scans the stacks of all queued requests, and on a slow CPU it takes long enough for forwarded checks to time out.
 //
 // The memory limit of the process (GOMEMLIMIT) still applies.
 package headroom
@@ -15,29 +18,34 @@ import (
 )
 
 const (
-	// busyHeadroom is how much a busy node may allocate between collections. GOGC is clamped between
-	// defaultPercent and maxPercent, so a large heap gets more headroom, and a very small heap gets less.
+	// A node may allocate as much between collections as the collector has to scan, but at least
+	// idleHeadroom, or busyHeadroom while it is busy.
+	idleHeadroom = 12 << 20
 	busyHeadroom = 64 << 20
 
+	// GOGC is at least minPercent, so a large heap gets more headroom. It is at most defaultPercent, or
+	// maxPercent while the node is busy, so a very small heap gets less.
+	minPercent     = 10
 	defaultPercent = 100
 	maxPercent     = 400
+	// GOGC is a multiple of percentStep, so that it does not change with every collection.
+	percentStep = 5
 
 	interval = time.Second
 	// busyFor is how long a node counts as busy after a request had to wait.
 	busyFor = 10 * time.Second
 )
 
-// Tune raises GOGC for the whole process while requests are being queued, and for 10 seconds afterward.
-// The queued callback returns how many requests have had to wait so far. When ctx ends, Tune restores the
-// default and returns.
+// Tune adjusts GOGC for the whole process, so only a program that is nothing but a node may call it. The queued
+// callback returns how many requests have had to wait so far. When ctx ends, Tune restores the default and returns.
 func Tune(ctx context.Context, queued func() uint64) {
-	t := tuner{queued: queued, liveBytes: liveBytes, setPercent: debug.SetGCPercent}
+	t := tuner{queued: queued, heap: measureHeap, setPercent: debug.SetGCPercent}
 	t.run(ctx)
 }
 
 type tuner struct {
 	queued     func() uint64
-	liveBytes  func() uint64
+	heap       func() heap
 	setPercent func(int) int
 
 	percent    int
@@ -66,11 +74,14 @@ func (t *tuner) choose(now time.Time) int {
 		t.lastQueued = queued
 		t.busyUntil = now.Add(busyFor)
 	}
-	if !now.Before(t.busyUntil) {
-		return defaultPercent
+	headroom, most := uint64(idleHeadroom), uint64(defaultPercent)
+	if now.Before(t.busyUntil) {
+		headroom, most = busyHeadroom, maxPercent
 	}
-	percent := 100 * busyHeadroom / max(1, t.liveBytes())
-	return int(min(max(percent, defaultPercent), maxPercent))
+	h := t.heap()
+	percent := 100 * max(headroom, h.scanned) / max(1, h.live)
+	percent -= percent % percentStep
+	return int(min(max(percent, minPercent), most))
 }
 
 // apply skips a value that is already set, because setting it stops all goroutines for a moment.
@@ -81,17 +92,23 @@ func (t *tuner) apply(percent int) {
 	}
 }
 
-// liveBytes returns the size of the live heap, the stacks and the globals at the last collection.
-// GOGC is a percentage of this sum.
-func liveBytes() (total uint64) {
+// heap has the sizes of the heap, in bytes. Both include the stacks and the globals.
+type heap struct {
+	live    uint64 // at the last collection; GOGC is a percentage of it
+	scanned uint64 // what may contain pointers, including the garbage since then
+}
+
+func measureHeap() heap {
 	samples := []metrics.Sample{
+		{Name: "/gc/scan/total:bytes"},
 		{Name: "/gc/heap/live:bytes"},
 		{Name: "/gc/scan/stack:bytes"},
 		{Name: "/gc/scan/globals:bytes"},
 	}
 	metrics.Read(samples)
-	for _, sample := range samples {
-		total += sample.Value.Uint64()
+	h := heap{scanned: samples[0].Value.Uint64()}
+	for _, sample := range samples[1:] {
+		h.live += sample.Value.Uint64()
 	}
-	return total
+	return h
 }

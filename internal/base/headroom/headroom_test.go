@@ -18,19 +18,30 @@ func TestPercentFollowsQueueAndHeap(t *testing.T) {
 		began := time.Now()
 		second := func() int { return int(time.Since(began).Seconds()) }
 		queuedAt := map[int]uint64{5: 1, 8: 100, 30: 1}
-		heapFrom := map[int]uint64{6: 1 << 20, 7: 32 << 20, 31: 1 << 30, 32: 20 << 20}
-		var queued, heap uint64
+		heapFrom := map[int]heap{
+			6:  {1 << 20, 1 << 20},
+			7:  {32 << 20, 32 << 20},
+			20: {48 << 20, 8 << 20},
+			21: {46 << 20, 8 << 20},
+			22: {1 << 30, 8 << 20},
+			23: {1 << 30, 512 << 20},
+			30: {32 << 20, 8 << 20},
+			31: {1 << 30, 1 << 30},
+			32: {20 << 20, 8 << 20},
+		}
+		var queued uint64
+		var current heap
 		var changes []change
 		tuning := tuner{
 			queued: func() uint64 {
 				queued += queuedAt[second()]
 				return queued
 			},
-			liveBytes: func() uint64 {
+			heap: func() heap {
 				if size, ok := heapFrom[second()]; ok {
-					heap = size
+					current = size
 				}
-				return heap
+				return current
 			},
 			setPercent: func(percent int) int {
 				changes = append(changes, change{second(), percent})
@@ -44,8 +55,11 @@ func TestPercentFollowsQueueAndHeap(t *testing.T) {
 			{5, 400},  // the first request has waited
 			{7, 200},  // the heap has grown
 			{18, 100}, // no request has waited for 10 s
+			{20, 25},  // counters have come, and the next second differs too little
+			{22, 10},  // many counters
+			{23, 50},  // half of the heap has pointers
 			{30, 200}, // another request has waited
-			{31, 100}, // a large heap keeps the default
+			{31, 100}, // a large heap of pointers keeps the default
 			{32, 320}, // the heap has shrunk
 			{35, 100}, // the node stops
 		}
@@ -58,17 +72,27 @@ func TestPercentFollowsQueueAndHeap(t *testing.T) {
 func TestRuntimeLeavesIntendedHeadroom(t *testing.T) {
 	live := make([]byte, 24<<20)
 	runtime.GC()
-	tuning := tuner{queued: func() uint64 { return 1 }, liveBytes: liveBytes}
+	tuning := tuner{queued: func() uint64 { return 1 }, heap: measureHeap}
 	previous := debug.SetGCPercent(tuning.choose(time.Now()))
 	defer debug.SetGCPercent(previous)
 
 	samples := []metrics.Sample{{Name: "/gc/heap/goal:bytes"}, {Name: "/gc/heap/live:bytes"}}
 	metrics.Read(samples)
 	got := samples[0].Value.Uint64() - samples[1].Value.Uint64()
-	if got > busyHeadroom || got < busyHeadroom-1<<20 {
+	if got > busyHeadroom || got < busyHeadroom-samples[1].Value.Uint64()*percentStep/100-1<<20 {
 		t.Errorf("the heap may grow by %d bytes, want %d", got, busyHeadroom)
 	}
 	runtime.KeepAlive(live)
+}
+
+func TestMemoryWithoutPointersIsNotDoubled(t *testing.T) {
+	counters := make([]byte, 256<<20)
+	runtime.GC()
+	tuning := tuner{queued: func() uint64 { return 0 }, heap: measureHeap}
+	if got := tuning.choose(time.Now()); got != minPercent {
+		t.Errorf("GOGC is %d, want %d", got, minPercent)
+	}
+	runtime.KeepAlive(counters)
 }
 
 func TestTuneChangesAndRestoresGOGC(t *testing.T) {
