@@ -124,10 +124,13 @@ type Config struct {
 	// they survive a restart of all nodes. Each node needs its own directory, which is created if it
 	// does not exist. If DataDir is empty, usage and rule changes are lost when all nodes stop.
 	DataDir string
-	// Memory is the number of bytes that counters, replicas and holds may use. The default is 1 GiB.
-	// When this memory is full, the rule's on_failure setting decides requests that need a new counter.
-	// Existing counters keep working, and a sliding_window_log counter can still grow to its limit, by
-	// 16 bytes per allowed request.
+	// Memory is the number of bytes that counters, replicas, holds and the state of on_failure may use.
+	// The default is 1 GiB. Give all nodes the same value. A node keeps part of it free, so that it can take
+	// over from a failed node or zone. When the rest is full, the rule's on_failure setting decides requests
+	// that need a new counter. Existing counters keep working.
+	//
+	// The node does not change the program's garbage collector. By default, Go lets the heap grow to
+	// twice the memory in use; set GOMEMLIMIT to prevent that.
 	Memory int64
 	// Deadline is how long a check may wait for another node, for its counter, or for replication.
 	// After that time, the rule's on_failure setting decides the check. The default is 50 ms. A longer

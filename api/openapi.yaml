@@ -3889,7 +3889,7 @@ components:
           type: integer
           format: int64
         max_bytes:
-          description: The memory limit for counters, replicas and holds.
+          description: The value of `bytes` at which the node refuses new counters. It is below the `memory` setting, because the node keeps room to take over from a failed node or zone.
           type: integer
           format: int64
         acquiring:

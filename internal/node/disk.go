@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 
+	"github.com/ringlimit/ringlimit/internal/node/budget"
 	"github.com/ringlimit/ringlimit/owner/disk"
 )
 
@@ -18,6 +19,7 @@ func (n *Node) openDisk() {
 		Clusters:   n.rules.Clusters,
 		Table:      n.table,
 		Fallback:   n.fallback,
+		CopyMemory: budget.Divide(n.cfg.Memory).DiskCopies,
 		Partitions: n.params.Partitions,
 		Partition:  n.nobody.Partition, // the same in every ring
 		Place:      n.place,

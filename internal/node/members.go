@@ -64,6 +64,22 @@ func (n *Node) publish(r *ring.Ring) {
 		}
 		return n.pool.Peer(id)
 	})
+	n.planner.SetOwners(zonesOf(r, n.view.Load()))
+}
+
+// zonesOf returns the zones of a ring's members. It leaves out the members that gossip does not show, because
+// their zones are unknown.
+func zonesOf(r *ring.Ring, v *membership.View) []string {
+	if v == nil {
+		return nil
+	}
+	var zones []string
+	for _, m := range v.Members {
+		if r.Index(m.ID) >= 0 {
+			zones = append(zones, m.Zone)
+		}
+	}
+	return zones
 }
 
 // hintedPeer returns the peer for a node that is not on the ring but is named in a hint. It returns nil if that node

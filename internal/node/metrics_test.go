@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/node/budget"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules/live"
 )
@@ -157,7 +158,7 @@ func TestSeriesBeginAtZero(t *testing.T) {
 		}
 		for series, want := range map[string]float64{
 			"ringlimit_forward_errors_total timeout": 0, "ringlimit_forward_errors_total full": 0, "ringlimit_forward_errors_total refund": 0,
-			"ringlimit_counters_refused_total": 0, "ringlimit_counter_bytes_max": float64(n.cfg.Memory),
+			"ringlimit_counters_refused_total": 0, "ringlimit_counter_bytes_max": float64(budget.Divide(n.cfg.Memory).Table),
 			"ringlimit_rule_changes_total made": 1, "ringlimit_rule_changes_total refused": 1,
 			"ringlimit_handoff_partitions_total out": 0,
 		} {

@@ -19,6 +19,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/files/hungdisk"
 	"github.com/ringlimit/ringlimit/internal/holds"
 	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/internal/node/budget"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
@@ -50,7 +51,8 @@ type Node struct {
 	nobody     *ring.Ring // of no members
 
 	table      *owner.Table
-	fallback   *owner.Table // counts for on_failure
+	fallback   *owner.Table    // counts for on_failure
+	planner    *budget.Planner // tells table how much room to keep for a failure
 	driver     *driver.Driver
 	faults     *networkFaults
 	disk       *disk.Disk // nil without a data directory

@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/holds"
 	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/internal/node/budget"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/reports"
@@ -104,17 +105,19 @@ func newNode(cfg Config) (*Node, error) {
 	n.namer = n.newNamer()
 	n.configured = cfg.Rules
 	n.rules = n.newRules()
+	bytes := budget.Divide(cfg.Memory)
 	n.table = owner.NewTable(owner.Config{
 		Partitions: n.params.Partitions,
-		Memory:     cfg.Memory,
+		Memory:     bytes.Table,
 		Now:        n.clock.Now,
 		Place:      n.place,
 		QuotaShare: cfg.LogQuotas,
 	})
+	n.planner = budget.NewPlanner(n.params.Partitions, n.table.SetReserve)
 	n.life.OnStop(func(context.Context) { n.releasePartitions() })
 	n.regions = n.newRegions()
-	n.fallback = newFallbackTable(cfg.Memory, n.clock.Now)
-	n.reports = reports.NewQueue(reports.Config{Partitions: n.params.Partitions})
+	n.fallback = newFallbackTable(bytes.Fallback, n.clock.Now)
+	n.reports = reports.NewQueue(reports.Config{Partitions: n.params.Partitions, Memory: bytes.Reports})
 	n.metrics = metrics.New(metrics.Node{
 		Members:    n.Members,
 		Namesakes:  n.namesakes,
@@ -122,7 +125,6 @@ func newNode(cfg Config) (*Node, error) {
 		RulesFile:  n.rules.FileState,
 		Counters:   n.table.Stats,
 		Partitions: func() driver.Stats { return n.driver.Stats() },
-		Memory:     cfg.Memory,
 		Expect:     cfg.Expect,
 		Borrows:    cfg.Leases,
 		Leases:     func() int { return n.router.Leases() },
@@ -146,12 +148,8 @@ func newNode(cfg Config) (*Node, error) {
 	return n, nil
 }
 
-// fallbackShare divides the bound on memory: the counters of on_failure, which exist only
-// while owners cannot be asked, may take this part of it in addition.
-const fallbackShare = 16
-
 func newFallbackTable(memory int64, now func() int64) *owner.Table {
-	t := owner.NewTable(owner.Config{Partitions: 1, Memory: max(memory/fallbackShare, 1<<20), Now: now, NoCopies: true})
+	t := owner.NewTable(owner.Config{Partitions: 1, Memory: memory, Now: now, NoCopies: true})
 	t.SetPhase(0, owner.Holding)
 	return t
 }
@@ -352,6 +350,7 @@ func (n *Node) run() {
 	n.adopt(<-n.gossip.Load().Views()) // there is one at once
 	n.background.Go(func() { n.table.Run(ctx) })
 	n.background.Go(func() { n.fallback.Run(ctx) })
+	n.background.Go(func() { n.planner.Run(ctx) })
 	n.background.Go(func() { n.driver.Run(ctx) })
 	n.background.Go(func() { n.followMembers(ctx) })
 	n.background.Go(func() { n.renewConnections(ctx) })

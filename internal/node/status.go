@@ -70,7 +70,7 @@ func (n *Node) report() *watch.Report {
 		Rules:       fmt.Sprintf("%016x", n.RulesSummary().Digest),
 		Counters:    int64(counters.Counters),
 		Bytes:       int64(counters.Bytes),
-		MaxBytes:    n.cfg.Memory,
+		MaxBytes:    counters.MaxBytes,
 		Acquiring:   partitions.Acquiring,
 		Unguarded:   partitions.Unguarded,
 		Fenced:      partitions.Fenced,

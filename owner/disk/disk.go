@@ -31,6 +31,9 @@ type Config struct {
 	// Fallback has the counters of on_failure: local, in a single partition. They are read
 	// with the other counters, but only Finish saves them to disk.
 	Fallback *owner.Table
+	// CopyMemory limits the bytes of handed-off counters that wait for the next round; see [Disk.HandedOff].
+	// It is at most 32 MiB, which is also the default.
+	CopyMemory int64
 	// Keep takes counters that were read, as they were at that moment of Now. The names in
 	// entries are good until it returns. It is called from several goroutines, also with counters
 	// that were hashed a moment before Place has changed.
@@ -109,6 +112,7 @@ func New(cfg Config) *Disk {
 	}
 	d.log = log{dir: d.dir, create: create, head: d.head, latest: &d.latest}
 	d.syncer = syncer{disk: d, log: d.log, wake: make(chan struct{}, 1), started: make(chan struct{})}
+	d.round.copies.limit = int(min(cfg.CopyMemory, maxQueued))
 	return d
 }
 

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -76,6 +77,8 @@ const maxQueued = 32 << 20
 
 // blockQueue holds sealed blocks until they are on disk. Any goroutine may push, but only one may write.
 type blockQueue struct {
+	limit int // in bytes; 0 means maxQueued
+
 	mu     sync.Mutex
 	blocks [][]byte
 	bytes  int
@@ -84,7 +87,7 @@ type blockQueue struct {
 func (q *blockQueue) full() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.bytes >= maxQueued
+	return q.bytes >= cmp.Or(q.limit, maxQueued)
 }
 
 func (q *blockQueue) push(block []byte) {

@@ -28,7 +28,7 @@ readyWithoutQuorum: false
 # Settings for each node (docs/configuration.md). The chart sets node names and addresses itself.
 # A change restarts the pods.
 settings:
-  memory: 512MiB # memory for counters; keep it below resources.limits.memory
+  memory: 512MiB # change resources with it
   # split_wait: 60s # how long to wait before taking over from two or more silent pods; 0s turns it off
 
 # Lets a pod borrow quota from the owner of a busy counter, and allow requests without a network hop (docs/leases.md).
@@ -59,6 +59,7 @@ persistence:
   storageClass: ""
 
 # Do not set a CPU limit. The other pods can mistake a throttled pod for a dead one.
+# The memory limit must be at least (settings.memory + 32Mi + 2Ki per customer + 100Ki per concurrent request) / 0.9.
 resources:
   requests: {cpu: 500m, memory: 700Mi}
   limits: {memory: 700Mi}

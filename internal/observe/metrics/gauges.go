@@ -27,7 +27,6 @@ type Node struct {
 	RulesFile  func() (state string, waitsFor []string)
 	Counters   func() owner.Stats
 	Partitions func() driver.Stats
-	Memory     int64 // the bound on that of new counters
 	Expect     int
 	LogDropped func() int64
 }
@@ -71,8 +70,8 @@ func (n *Node) collectors() []prometheus.Collector {
 			func() float64 { return float64(n.Counters().Counters) }),
 		gauge("ringlimit_counter_bytes", "Memory used by counters and holds, in bytes.",
 			func() float64 { return float64(n.Counters().Bytes) }),
-		gauge("ringlimit_counter_bytes_max", "Maximum memory for counters and holds, in bytes. Once this memory is full, the node creates no more counters.",
-			func() float64 { return float64(n.Memory) }),
+		gauge("ringlimit_counter_bytes_max", "The value of ringlimit_counter_bytes at which the node creates no more counters. It is below the memory setting, because the node keeps room to take over from a failed node or zone.",
+			func() float64 { return float64(n.Counters().MaxBytes) }),
 		gauge("ringlimit_partitions_acquiring", "Ring partitions that are assigned to this node but have not been handed off to it yet.",
 			func() float64 { return float64(n.Partitions().Acquiring) }),
 		gauge("ringlimit_partitions_unguarded", "Ring partitions on this node that have no complete replica, or whose replica is in this node's zone although there is another zone.",

@@ -77,7 +77,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Counter memory is over 80% full on {{ $labels.instance }}"
-          runbook: "When it is full, on_failure decides for new clients. Raise the memory setting or add nodes. Run ringlimit top to look for an IP address that rotates keys."
+          runbook: "When it is full, on_failure decides for new clients. Raise the memory setting on all nodes, or add nodes; up to three nodes hold no more counters than one. Run ringlimit top to look for an IP address that rotates keys."
       - alert: RinglimitDiskFailing
         expr: ringlimit_disk_failing == 1
         for: 5m

@@ -1,0 +1,24 @@
+// Package budget divides a node's memory setting among the parts of the node that grow, and works out how much
+// room the counter table has to keep for taking over from failed nodes.
+package budget
+
+// A Budget has the bytes that each part of a node may use.
+type Budget struct {
+	Table      int64 // counters, replicas and holds; existing counters may exceed it by a sixteenth
+	Fallback   int64 // the counters of on_failure: local
+	Reports    int64 // reports of requests that on_failure has allowed
+	DiskCopies int64 // counters that were handed off before they were written
+}
+
+// minPart keeps the small parts useful in a node with very little memory.
+const minPart = 1 << 20
+
+// Divide divides the memory setting.
+func Divide(memory int64) Budget {
+	return Budget{
+		Table:      memory - memory/6,
+		Fallback:   max(memory/16, minPart),
+		Reports:    max(memory/32, minPart),
+		DiskCopies: max(memory/32, minPart),
+	}
+}
