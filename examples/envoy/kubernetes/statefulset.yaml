@@ -64,6 +64,7 @@ spec:
             - {name: RINGLIMIT_JOIN, value: "ratelimit-members:7703,ratelimit-join:7703"}
             - {name: RINGLIMIT_EXPECT, value: "3"} # the number of replicas
             - {name: RINGLIMIT_ENVOY_DEADLINE, value: 50ms} # keep it below the gateway's timeout
+            - {name: RINGLIMIT_MEMORY, value: 192MiB} # fits the memory request below
             - {name: RINGLIMIT_DATA_DIR, value: /var/lib/ringlimit}
             - {name: RINGLIMIT_SECRET_FILE, value: /etc/ringlimit/secret}
           ports: [{name: http, containerPort: 8080}, {name: grpc, containerPort: 8081}]
