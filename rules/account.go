@@ -24,7 +24,15 @@ func (p *plan) countsByAccount() bool {
 // AccountOf returns the request's account: the one in its client's entry, or else the one in its attributes. It
 // returns "" if there is none.
 func (s *Set) AccountOf(req *limit.Request) string {
-	return accountOf(req, s.findClient(req, s.hashed(req)))
+	return accountOfEntry(req, s.findClient(req, s.hashed(req)))
+}
+
+// accountOfEntry is like accountOf, for a result of findClient.
+func accountOfEntry(req *limit.Request, client *customerEntry) string {
+	if client != nil && client.Account != "" {
+		return client.Account
+	}
+	return accountOf(req, nil)
 }
 
 // accountOf is AccountOf for a client whose entry is known. The entry is nil if there is none.
@@ -75,8 +83,8 @@ func (s *Set) stepsFor(req *limit.Request, account string, client, tier, default
 // tierOfAccount returns the tier of an account's entry, or else the tier that the request names. It copies the
 // tier to own. It returns nil for the default tier.
 func (s *Set) tierOfAccount(req *limit.Request, account string, own *entity) *entity {
-	if entry := s.accounts.Find(account); entry != nil && entry.tierName() != "" {
-		*own = s.tiersByHandle[entry.tier]
+	if entry := s.accounts.table.Find(account); entry != nil && entry.Tier != "" {
+		*own = s.tiersByHandle[entry.Rules.tier]
 	} else {
 		*own = s.tiers[req.Tier]
 	}
@@ -133,8 +141,8 @@ func (s *Set) searchWithAccount(q *search, client, tier, defaultTier *entity) er
 			return err
 		}
 	}
-	if entry := s.accounts.Find(q.account); entry != nil && entry.hasTerms {
-		s.applyTerms(entry.terms, q.m.Winners)
+	if t := s.accounts.termsOf(q.account); t != nil {
+		s.applyTerms(t, q.m.Winners)
 	}
 	return nil
 }

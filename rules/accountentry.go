@@ -29,15 +29,14 @@ func ParseAccountBody(name string, body []byte) (canonical []byte, err error) {
 }
 
 // AccountsOf yields the names of the accounts in the tier, in no particular order.
-func (s *Set) AccountsOf(tier string) iter.Seq[string] {
-	members := s.index.accounts.Get(tier)
-	return members.Keys()
-}
+func (s *Set) AccountsOf(tier string) iter.Seq[string] { return s.accounts.inTier(tier) }
 
 // Accounts returns the number of accounts whose entries name the tier.
 func (s *Set) Accounts(tier string) int {
-	members := s.index.accounts.Get(tier)
-	return members.Len()
+	if tier == "" {
+		return 0
+	}
+	return s.accounts.table.InTier(tier)
 }
 
 // readAccount reads an account, which looks the same in a file and in a request body.
@@ -98,7 +97,7 @@ type accountJSON struct {
 
 // accountWarnings warns of an account whose tier does not exist, which two concurrent changes can cause.
 func (s *Set) accountWarnings(name string) []string {
-	e := s.accounts.Get(name)
+	e := s.accounts.get(name)
 	if !e.exists() || e.tierName() == "" || s.tiers[e.tierName()].exists() {
 		return nil
 	}
@@ -113,7 +112,7 @@ func (s *Set) skippedAccountRule(client entity) []string {
 		return nil
 	}
 	tier := s.tiers[client.tierName()]
-	account := s.accounts.Get(client.account)
+	account := s.accounts.get(client.account)
 	if !tier.exists() || tier.accountDims == 0 || account.exists() && account.tierName() != "" {
 		return nil
 	}

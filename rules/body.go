@@ -69,7 +69,7 @@ func canonicalBody(e entity, problems []Problem) (canonical []byte, err error) {
 	if len(problems) > 0 {
 		return nil, newError(problems)
 	}
-	return e.body, nil
+	return e.body(), nil
 }
 
 // compileBody compiles the body of a tier or client. See Set.IgnoringPathCase for ignoreCase.
@@ -101,17 +101,17 @@ func (r *reader) finish(ed *entityDraft) (entity, []Problem) {
 		return entity{}, r.problems
 	}
 	e := r.compile(ed)
-	r.checkBodySize(ed, e)
+	r.checkBodySize(ed, e.body())
 	return e, r.problems
 }
 
 // checkBodySize limits the size of a body, which is replicated as a whole.
-func (r *reader) checkBodySize(ed *entityDraft, e entity) {
-	if len(e.body) > ed.name.maxBytes() {
-		r.report(ed.at, ed.path, "is %d bytes long as JSON; at most %d are allowed", len(e.body), ed.name.maxBytes())
+func (r *reader) checkBodySize(ed *entityDraft, body []byte) {
+	if len(body) > ed.name.maxBytes() {
+		r.report(ed.at, ed.path, "is %d bytes long as JSON; at most %d are allowed", len(body), ed.name.maxBytes())
 		return
 	}
-	if err := document.CheckJSONSize(e.body, maxValuesOf(ed.name.Kind)); err != nil { // other nodes could not read it
+	if err := document.CheckJSONSize(body, maxValuesOf(ed.name.Kind)); err != nil { // other nodes could not read it
 		r.report(ed.at, ed.path, "is too large once its defaults are filled in: it %s", document.AsError(err).Text)
 	}
 }

@@ -14,9 +14,10 @@ import (
 // of a tier that still has clients. The error is an *[Error] that lists every problem by entity and
 // field.
 func (s *Set) With(changes map[EntityName][]byte) (*Set, error) {
-	next, problems := s.apply(changes)
+	names := sortedNames(changes)
+	next, problems := s.apply(names, changes)
 	if len(problems) == 0 { // otherwise a tier with problems would also be reported as missing
-		problems = slices.Concat(next.checkTiers(s, changes), next.checkNetworks(s, changes), next.checkOverrides(s, changes),
+		problems = slices.Concat(next.checkTiers(s, names, changes), next.checkNetworks(s, names), next.checkOverrides(s, changes),
 			next.checkSize(s), next.checkListSizes(s))
 	}
 	if len(problems) > 0 {
@@ -30,12 +31,13 @@ func (s *Set) With(changes map[EntityName][]byte) (*Set, error) {
 // or client whose body this version cannot read is ignored. The warnings report these cases, and
 // explain how patterns in another gateway's syntax are interpreted.
 func (s *Set) WithLenient(changes map[EntityName][]byte) (next *Set, warnings []string) {
-	next, problems := s.apply(changes)
+	names := sortedNames(changes)
+	next, problems := s.apply(names, changes)
 	for _, p := range problems {
 		p.Text += "; ignored"
 		warnings = append(warnings, p.String())
 	}
-	for _, name := range sortedNames(changes) {
+	for _, name := range names {
 		e := next.get(name)
 		if e.exists() && e.origin != s.get(name).origin {
 			for _, m := range e.foreignPatterns {
@@ -47,11 +49,10 @@ func (s *Set) WithLenient(changes map[EntityName][]byte) (next *Set, warnings []
 	return next, append(warnings, next.newLinkWarnings(s, changes)...)
 }
 
-// apply makes the changes, and leaves out the entities that it cannot read.
-func (s *Set) apply(changes map[EntityName][]byte) (next *Set, problems []Problem) {
+// apply makes the changes, and leaves out the entities that it cannot read. names are their sortedNames.
+func (s *Set) apply(names []EntityName, changes map[EntityName][]byte) (next *Set, problems []Problem) {
 	next = s.clone()
 	next.removeRows(changes)
-	names := sortedNames(changes)
 	// Of several entries for one network the first wins. Removing it searches the others, so it goes last.
 	for _, name := range slices.Backward(names) {
 		if changes[name] == nil {
@@ -61,7 +62,7 @@ func (s *Set) apply(changes map[EntityName][]byte) (next *Set, problems []Proble
 	for _, name := range names {
 		old := next.get(name)
 		switch body := changes[name]; {
-		case body == nil, old.exists() && bytes.Equal(body, old.body):
+		case body == nil, old.exists() && bytes.Equal(body, old.body()):
 		default:
 			e, bad := next.compile(name, body)
 			if len(bad) > 0 {
@@ -76,27 +77,31 @@ func (s *Set) apply(changes map[EntityName][]byte) (next *Set, problems []Proble
 	return next, problems
 }
 
-// compile compiles a body, unless another client has the same body.
+// compile compiles a body, unless a customer has the same rules.
 func (s *Set) compile(name EntityName, body []byte) (entity, []Problem) {
-	if name.Kind == ClientEntity && name.problem() == "" {
-		same := s.interned.bodies.Find(string(body))
-		if same != nil {
-			return *same.value, nil
+	if name.Kind.IsCustomer() && name.problem() == "" {
+		if e, ok := s.customers(name.Kind).compiled(body); ok {
+			return e, nil
 		}
 	}
 	return compileBody(name, body, s.ignoreCase)
 }
 
 func sortedNames(changes map[EntityName][]byte) []EntityName {
-	return slices.SortedFunc(maps.Keys(changes), func(a, b EntityName) int {
-		return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Name, b.Name)) // tiers first
+	names := slices.AppendSeq(make([]EntityName, 0, len(changes)), maps.Keys(changes))
+	slices.SortFunc(names, func(a, b EntityName) int {
+		if a.Kind != b.Kind {
+			return cmp.Compare(b.Kind, a.Kind) // tiers first
+		}
+		return cmp.Compare(a.Name, b.Name)
 	})
+	return names
 }
 
 // checkNetworks refuses a new entry for a network if it would have no effect, or would
 // take the effect from another one.
-func (s *Set) checkNetworks(before *Set, changes map[EntityName][]byte) (problems []Problem) {
-	for _, name := range sortedNames(changes) {
+func (s *Set) checkNetworks(before *Set, names []EntityName) (problems []Problem) {
+	for _, name := range names {
 		if name.Kind != ClientEntity || !s.get(name).exists() || before.get(name).exists() {
 			continue
 		}
@@ -107,7 +112,7 @@ func (s *Set) checkNetworks(before *Set, changes map[EntityName][]byte) (problem
 		}
 		for _, id := range s.networks.displaced(&before.networks, name.Name) {
 			loser, _ := s.networks.unused(id)
-			if loser.winner == name.Name && before.clients.Get(id).exists() {
+			if loser.winner == name.Name && before.clients.has(id) {
 				problems = append(problems, newUnusedEntry(name.Name, id, loser.network).Problem)
 			}
 		}
@@ -117,8 +122,8 @@ func (s *Set) checkNetworks(before *Set, changes map[EntityName][]byte) (problem
 
 // checkTiers refuses changes that leave a client without its tier, unless the tier was
 // missing before.
-func (s *Set) checkTiers(before *Set, changes map[EntityName][]byte) (problems []Problem) {
-	for _, name := range sortedNames(changes) {
+func (s *Set) checkTiers(before *Set, names []EntityName, changes map[EntityName][]byte) (problems []Problem) {
+	for _, name := range names {
 		e := s.get(name)
 		switch {
 		case name.Kind.IsCustomer() && e.exists() && e.tierName() != "" && !s.tiers[e.tierName()].exists():

@@ -5,30 +5,31 @@ import (
 	"slices"
 	"unique"
 
+	"github.com/ringlimit/ringlimit/internal/rules/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // entity is a compiled tier, client or domain. It is immutable; the zero entity stands for none.
-// The Set's maps hold entities by value, so that a search reads only the map and the plan:
-// with thousands of clients, each further pointer is a cache miss.
+// Entities are stored by value, and have all that a search reads besides the plan: with thousands
+// of clients, each further pointer is a cache miss.
 type entity struct {
 	*plan
-	limits []limit.Rule          // of plan.rules; the zero Rule for an unlimited one
-	tier   unique.Handle[string] // the tier's own name, or the name of the client's tier, "" for none
+	limits  []limit.Rule          // of plan.rules; the zero Rule for an unlimited one
+	tier    unique.Handle[string] // the tier's own name, or the name of the client's tier, "" for none
+	terms   *terms                // of a client or account; nil if it has none
+	account string                // that a client's key belongs to
 	*origin
 }
 
-// origin is the part of an entity that a search seldom reads. Two entities are the same if
-// their origins are.
+// origin is the part of an entity that a search seldom reads. Two tiers are the same if
+// their origins are. Customers with equal rules share an origin.
 type origin struct {
-	body            []byte             // canonical JSON
+	template        []byte             // the canonical body, but with an empty account; see entity.body
 	secret          bool               // for a client: to be kept under a hash; see HashingNames
 	counterPrefixes []string           // for a tier: start of each rule's counter names, up to the values
 	byAddress       []*addressLimit    // for a tier: the limit beside each rule; nil if there are none
-	terms           *terms             // for a client or account; nil if it has none
-	account         string             // for a client: the account that its key belongs to
 	domain          *descriptor.Domain // nil for a tier or client
 	regions         []Region           // of their list
 	listed          *listEntry         // of an entry of blocked or exempt
@@ -37,6 +38,9 @@ type origin struct {
 }
 
 func (e entity) exists() bool { return e.plan != nil }
+
+// body returns the canonical JSON. Do not change it.
+func (e entity) body() []byte { return customer.WithAccount(e.template, e.account) }
 
 func (e entity) tierName() string { return e.tier.Value() }
 
@@ -69,8 +73,8 @@ type plan struct {
 	client bool    // of a client, not a tier
 	single bool    // there is one rule, and it has no pattern
 
-	hasTerms   bool // origin.terms is set; a search reads the plan anyway, but not the origin
-	hasAccount bool // origin.account is set
+	hasTerms   bool // entity.terms is set
+	hasAccount bool // entity.account is set
 
 	accountDims dimensionMask // of the account rules
 }
@@ -165,7 +169,7 @@ func (r *reader) compile(ed *entityDraft) entity {
 	if ed.name.Kind == TierEntity {
 		tier = ed.name.Name
 	}
-	e := entity{plan: ed.plan(), limits: make([]limit.Rule, len(ed.rules)), tier: unique.Make(tier), origin: &origin{body: ed.render(), secret: ed.secret}}
+	e := entity{plan: ed.plan(), limits: make([]limit.Rule, len(ed.rules)), tier: unique.Make(tier), origin: &origin{template: ed.render(), secret: ed.secret}}
 	e.counterPrefixes, e.byAddress = counterPrefixes(ed.name, e.rules), ed.addressLimits()
 	e.terms = ed.terms()
 	e.account = ed.account

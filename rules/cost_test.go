@@ -114,5 +114,5 @@ func indexesOf(s *Set) string {
 		entries = append(entries, s.clientEntry(&limit.Request{Key: key}, nil))
 	}
 	return fmt.Sprint(sample, entries, s.linkWarnings(), s.networks.lengths, s.Clients(""), slices.Sorted(s.ClientsOf("pro")),
-		s.index.global.Len(), s.interned.bodies.Len(), s.interned.plans.Len())
+		s.index.global.Len(), sharedProfiles(s), s.plans.byKey.Len())
 }

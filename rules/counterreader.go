@@ -31,7 +31,7 @@ func (s *Set) CounterReader() *CounterReader {
 	if s.namer == nil {
 		return r
 	}
-	for id := range s.clients.All() {
+	for id := range s.clients.table.Names() {
 		r.learnKey(id)
 	}
 	for entry := range s.blocked.all {

@@ -129,7 +129,7 @@ func (s *Set) AsEarlier() *Set {
 func (s *Set) entryOfCounter(counter []byte, idsByHash map[string]string) entity {
 	client := clientOfCounter(counter)
 	if client == "" {
-		return s.accounts.Get(accountOfCounter(counter))
+		return s.accounts.get(accountOfCounter(counter))
 	}
 	return s.clientNamed(client, idsByHash)
 }
@@ -263,7 +263,7 @@ func (s *Set) IDsByHash() map[string]string {
 	}
 	isGlobal := func(r limit.Rule) bool { return r.Scope == limit.ScopeGlobal }
 	ids := map[string]string{}
-	for id, e := range s.clients.All() {
+	for id, e := range s.clients.all {
 		needed := e.hasTerms || s.sharing && e.tierName() != "" || slices.ContainsFunc(e.limits, isGlobal)
 		if needed && !strings.HasPrefix(id, HashedPrefix) {
 			ids[s.namer.Hash(id)] = id

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/rules/customer"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
@@ -76,9 +76,8 @@ func Changed(from, to *Set) iter.Seq[EntityName] {
 				}
 			}
 		}
-		same := func(a, b entity) bool { return a.origin == b.origin }
 		for _, kind := range customerKinds {
-			for id := range cowmap.Changed(from.customers(kind), to.customers(kind), same) {
+			for id := range customer.Changed(&from.customers(kind).table, &to.customers(kind).table) {
 				if !yield(EntityName{kind, id}) {
 					return
 				}

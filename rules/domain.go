@@ -162,7 +162,7 @@ func (r *reader) scalar(v *document.Value, path string) string {
 // compileDomain makes an entity whose plan has no rules: no check of a client ever meets it.
 func (ed *entityDraft) compileDomain() entity {
 	return entity{plan: new(plan), origin: &origin{
-		body:     encode(map[string]any{"descriptors": append([]*descriptor.Entry{}, ed.entries...)}),
+		template: encode(map[string]any{"descriptors": append([]*descriptor.Entry{}, ed.entries...)}),
 		domain:   descriptor.NewDomain(ed.name.Name, ed.entries),
 		warnings: ed.warnings,
 	}}

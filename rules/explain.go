@@ -107,9 +107,7 @@ func (x *explainer) addAccount(s *Set) {
 	if tier := s.tierOfAccount(x.q.req, x.Account, new(entity)); tier != nil {
 		x.AccountTier = tier.tierName()
 	}
-	if entry := s.accounts.Find(x.Account); entry != nil {
-		x.accountTerms = entry.terms
-	}
+	x.accountTerms = s.accounts.termsOf(x.Account)
 }
 
 func (x *explainer) isHidden(r *rule) bool { return x.hidden&(1<<r.dim) != 0 }

@@ -11,11 +11,11 @@ import (
 // of a large file is never in memory as a whole.
 type fileReader struct {
 	*reader
-	set     *Set
-	keys    map[EntityName]document.Position // where each entity is defined
-	tiers   []string
-	clients []*entityDraft // and accounts, without their rules
-	bytes   int            // of the packed bodies
+	set       *Set
+	keys      map[EntityKind]map[string]document.Position // where each entity is defined
+	tiers     []string
+	unchecked []uncheckedCustomer
+	bytes     int // of the packed bodies
 
 	listItems map[EntityKind]int             // how many entries of blocked and exempt have been read
 	listRows  map[EntityKind][]listtable.Row // those that are added to the Set at the end
@@ -23,9 +23,17 @@ type fileReader struct {
 	allowEmpty bool // the file says plainly that there are no rules
 }
 
+// uncheckedCustomer is what has to be checked of a client or account once all tiers are known.
+type uncheckedCustomer struct {
+	path      string
+	tier      string
+	tierAt    document.Position
+	overrides []override
+}
+
 func newFileReader(r *reader) *fileReader {
 	return &fileReader{
-		reader: r, set: new(Set).clone(), keys: map[EntityName]document.Position{},
+		reader: r, set: new(Set).clone(), keys: map[EntityKind]map[string]document.Position{},
 		listItems: map[EntityKind]int{}, listRows: map[EntityKind][]listtable.Row{},
 	}
 }
@@ -93,10 +101,13 @@ func (f *fileReader) TakeMember(sectionKey string, m document.Member) (taken boo
 	if s.kind == ClientEntity && saysSecret(m.Value) {
 		ed.path = secretPath
 	}
-	if first, twice := f.keys[ed.name]; twice {
+	if f.keys[s.kind] == nil {
+		f.keys[s.kind] = map[string]document.Position{}
+	}
+	if first, twice := f.keys[s.kind][m.Key]; twice {
 		f.reportDuplicate(m.At, ed.path, first)
 	} else {
-		f.keys[ed.name] = m.At
+		f.keys[s.kind][m.Key] = m.At
 		f.define(ed, m.Value)
 	}
 	if f.gaveUp() || f.bytes > MaxSourceBytes {
@@ -121,11 +132,19 @@ func (f *fileReader) define(ed *entityDraft, v *document.Value) {
 		f.tiers = append(f.tiers, ed.name.Name)
 	case ClientEntity, AccountEntity:
 		f.readEntity(ed, v)
-		f.clients = append(f.clients, &entityDraft{name: ed.name, at: ed.at, path: ed.path, tier: ed.tier, tierAt: ed.tierAt, overrides: ed.overrides})
+		if f.lacksTier(ed.tier) || len(ed.overrides) > 0 {
+			f.unchecked = append(f.unchecked, uncheckedCustomer{ed.path, ed.tier, ed.tierAt, ed.overrides})
+		}
 	default:
 		f.readDomain(ed, v)
 	}
 	f.add(ed)
+}
+
+// lacksTier reports whether a customer names a tier that the file has not defined so far.
+func (f *fileReader) lacksTier(tier string) bool {
+	_, exists := f.keys[TierEntity][tier]
+	return tier != "" && !exists
 }
 
 // rulesOfTier returns the items of a tier: a list, or {"rules":[…]} as the admin API has it.
@@ -144,9 +163,10 @@ func (f *fileReader) add(ed *entityDraft) {
 	}
 	e := f.compile(ed)
 	f.warnings = nil // the entity has them
-	f.checkBodySize(ed, e)
-	packed := PackEntity(ed.name, e.body)
-	if problem := packedProblem(ed.name, e.body, packed); problem != "" && f.found == 0 {
+	body := e.body()
+	f.checkBodySize(ed, body)
+	packed := PackEntity(ed.name, body)
+	if problem := packedProblem(ed.name, body, packed); problem != "" && f.found == 0 {
 		f.report(ed.at, ed.path, "%s", problem)
 	}
 	f.set.put(ed.name, e)
@@ -206,7 +226,7 @@ func (f *fileReader) readSection(m document.Member) {
 // have no tiers, and "ringlimit rules get" then writes JSON with both tiers and clients.
 func (f *fileReader) checkWithoutTiers(root *document.Value) {
 	tiers, clients := root.Member("tiers"), root.Member("clients")
-	hasOthers := len(f.keys) > len(f.clients) || len(f.listItems) > 0
+	hasOthers := len(f.keys[DomainEntity]) > 0 || len(f.listItems) > 0
 	switch {
 	case tiers == nil && !hasOthers:
 		f.report(document.Position{}, "tiers", "is missing; a rule file looks like %s", fileExample)
@@ -220,8 +240,8 @@ func (f *fileReader) checkWithoutTiers(root *document.Value) {
 // checkTiersOfClients reports clients whose tier is not in the file.
 func (f *fileReader) checkTiersOfClients() {
 	known := knownTiers(f.tiers)
-	for _, c := range f.clients {
-		if _, exists := f.keys[EntityName{TierEntity, c.tier}]; c.tier != "" && !exists {
+	for _, c := range f.unchecked {
+		if f.lacksTier(c.tier) {
 			f.report(c.tierAt, document.Join(c.path, "tier"), "%q is unknown; %s", clip(c.tier, maxNameBytes), known)
 		}
 	}
@@ -240,6 +260,6 @@ func (f *fileReader) link() (*Set, error) {
 	if f.found > 0 {
 		return nil, f.err()
 	}
-	f.placeUnused(f.set, f.clients)
+	f.placeUnused()
 	return f.set, nil
 }

@@ -50,7 +50,7 @@ func (s *Set) GlobalLimits() iter.Seq[GlobalLimit] {
 				return
 			}
 		}
-		for id, e := range s.clients.All() {
+		for id, e := range s.clients.all {
 			if !e.globalLimits(EntityName{ClientEntity, id}, yield) {
 				return
 			}

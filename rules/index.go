@@ -10,13 +10,11 @@ import (
 // index answers questions about a Set that would otherwise need a visit to every client. It is
 // updated with each entity that is added or removed.
 type index struct {
-	members cowmap.Map[string, cowmap.Map[string, struct{}]] // ids of clients, by the name of their tier
-	own     cowmap.Map[ruleKind, shared[limit.RuleID, *limit.Rule]]
-	global  shared[globalKey, *limit.Rule]
-	terms   cowmap.Map[termKind, termSum]
+	own    cowmap.Map[ruleKind, shared[limit.RuleID, *limit.Rule]]
+	global shared[globalKey, *limit.Rule]
+	terms  termIndex
 
-	accounts          cowmap.Map[string, cowmap.Map[string, struct{}]] // names of accounts, by the name of their tier
-	countingByAccount int                                              // how many tiers and clients have a rule that counts by account
+	countingByAccount int // how many tiers and clients have a rule that counts by account
 
 	sharedRules int                                              // how many rules have `counter`
 	withRule    cowmap.Map[string, cowmap.Map[string, struct{}]] // ids of clients, by the names of their own rules
@@ -41,15 +39,9 @@ type globalKey struct {
 }
 
 func (x *index) add(edit *cowmap.Edit, name EntityName, e entity) {
-	x.countTerms(edit, name, e, 1)
+	x.terms.add(edit, name, e)
 	if e.countsByAccount() {
 		x.countingByAccount++
-	}
-	if name.Kind == AccountEntity && e.tierName() != "" {
-		addMember(edit, &x.accounts, e.tierName(), name.Name)
-	}
-	if e.client && e.tierName() != "" {
-		addMember(edit, &x.members, e.tierName(), name.Name)
 	}
 	for counter, r := range e.sharedRules {
 		x.sharedRules++
@@ -73,15 +65,9 @@ func (x *index) add(edit *cowmap.Edit, name EntityName, e entity) {
 }
 
 func (x *index) remove(edit *cowmap.Edit, name EntityName, e entity) {
-	x.countTerms(edit, name, e, -1)
+	x.terms.remove(edit, name, e)
 	if e.countsByAccount() {
 		x.countingByAccount--
-	}
-	if name.Kind == AccountEntity && e.tierName() != "" {
-		removeMember(edit, &x.accounts, e.tierName(), name.Name)
-	}
-	if e.client && e.tierName() != "" {
-		removeMember(edit, &x.members, e.tierName(), name.Name)
 	}
 	for counter, r := range e.sharedRules {
 		x.sharedRules--
@@ -123,23 +109,10 @@ func removeMember(edit *cowmap.Edit, groups *cowmap.Map[string, cowmap.Map[strin
 }
 
 // Clients returns the number of clients in the tier.
-func (s *Set) Clients(tier string) int {
-	if tier != "" {
-		members := s.index.members.Get(tier)
-		return members.Len()
-	}
-	without := s.clients.Len()
-	for _, members := range s.index.members.All() {
-		without -= members.Len()
-	}
-	return without
-}
+func (s *Set) Clients(tier string) int { return s.clients.table.InTier(tier) }
 
 // ClientsOf yields the ids of the clients in the tier, in no particular order.
-func (s *Set) ClientsOf(tier string) iter.Seq[string] {
-	members := s.index.members.Get(tier)
-	return members.Keys()
-}
+func (s *Set) ClientsOf(tier string) iter.Seq[string] { return s.clients.inTier(tier) }
 
 // GlobalRule returns the rule with scope: global that has this Tier, Name and ID, or nil.
 func (s *Set) GlobalRule(tier, name string, id limit.RuleID) *limit.Rule {

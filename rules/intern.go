@@ -36,30 +36,16 @@ func release[K comparable, V any](s *shared[K, V], edit *cowmap.Edit, key K) {
 	}
 }
 
-// internTable keeps one copy of equal entities and plans, by content, so that ten thousand
-// clients with a few kinds of rules fit into the CPU's caches.
-type internTable struct {
-	bodies shared[string, *entity] // clients, by body
-	plans  shared[string, *plan]   // by plan.key
+// planTable keeps one copy of equal plans, so that the plans of many clients with limits of their own fit
+// into the CPU's caches.
+type planTable struct {
+	byKey shared[string, *plan]
 }
 
-// acquire returns the shared entity of clients with the same body, or else e with a shared plan.
-func (t *internTable) acquire(edit *cowmap.Edit, e entity) entity {
-	e.plan = acquire(&t.plans, edit, string(e.key()), e.plan)
-	if !e.sharable() {
-		return e
-	}
-	return *acquire(&t.bodies, edit, string(e.body), &e)
+// acquire returns the shared plan that equals p.
+func (t *planTable) acquire(edit *cowmap.Edit, p *plan) *plan {
+	return acquire(&t.byKey, edit, string(p.key()), p)
 }
 
 // release undoes acquire.
-func (t *internTable) release(edit *cowmap.Edit, e entity) {
-	release(&t.plans, edit, string(e.key()))
-	if e.sharable() {
-		release(&t.bodies, edit, string(e.body))
-	}
-}
-
-// sharable reports whether clients with the same body may share the entity. Warnings name
-// their client, so an entity with warnings is not shared.
-func (e *entity) sharable() bool { return e.client && len(e.warnings) == 0 }
+func (t *planTable) release(edit *cowmap.Edit, p *plan) { release(&t.byKey, edit, string(p.key())) }

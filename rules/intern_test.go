@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -49,7 +50,7 @@ func TestPlansAreShared(t *testing.T) {
 func TestPlansOfTheDefaultTier(t *testing.T) {
 	body := []byte(`{"rules":[{"name":"r",` + countTen + `}]}`)
 	s := changed(t, new(Set), map[EntityName][]byte{tierName(DefaultTier): body, tierName("free"): body, clientName("c"): body})
-	if a, b, c := s.defaultTier.plan, s.tiers["free"].plan, s.clients.Get("c").plan; a == b || b == c || a == c {
+	if a, b, c := s.defaultTier.plan, s.tiers["free"].plan, s.clients.get("c").plan; a == b || b == c || a == c {
 		t.Error("different levels have one plan")
 	}
 }
@@ -74,8 +75,8 @@ func TestSharedPlansKeepLimitsApart(t *testing.T) {
 		changes[tierName(fmt.Sprint("t", i))], changes[clientName(fmt.Sprint("c", i))] = body, body
 	}
 	s := changed(t, new(Set), changes)
-	if s.interned.plans.Len() != 2 {
-		t.Fatalf("%d plans of tiers and clients", s.interned.plans.Len())
+	if s.plans.byKey.Len() != 2 {
+		t.Fatalf("%d plans of tiers and clients", s.plans.byKey.Len())
 	}
 	for i := range 5 {
 		for of, req := range map[EntityName]limit.Request{
@@ -96,6 +97,8 @@ func TestSharedPlansKeepLimitsApart(t *testing.T) {
 	}
 }
 
+func sharedProfiles(s *Set) int { return len(slices.Collect(s.clients.table.SharedKeys())) }
+
 // Bodies and plans that no entity uses any more do not pile up.
 func TestWhatIsSharedIsForgotten(t *testing.T) {
 	for _, name := range []func(string) EntityName{tierName, clientName} {
@@ -104,8 +107,8 @@ func TestWhatIsSharedIsForgotten(t *testing.T) {
 		for i := range 20 {
 			s = changed(t, s, map[EntityName][]byte{name("b"): body(i)})
 		}
-		if s.interned.bodies.Len() > 6 || s.interned.plans.Len() > 6 {
-			t.Errorf("%d bodies and %d plans of two entities", s.interned.bodies.Len(), s.interned.plans.Len())
+		if sharedProfiles(s) > 6 || s.plans.byKey.Len() > 6 {
+			t.Errorf("%d bodies and %d plans of two entities", sharedProfiles(s), s.plans.byKey.Len())
 		}
 		s = changed(t, s, map[EntityName][]byte{name("c"): body(100)})
 		if s.get(name("c")).plan != s.get(name("a")).plan || name("").Kind == ClientEntity && s.get(name("c")).origin != s.get(name("a")).origin {
@@ -133,10 +136,10 @@ func TestWhatIsSharedIsBoundedInBytes(t *testing.T) {
 			bytes += len(body)
 		}
 		kept := 0
-		for body := range s.interned.bodies.Keys() {
-			kept += len(body)
+		for key := range s.clients.table.SharedKeys() {
+			kept += len(key)
 		}
-		for key := range s.interned.plans.Keys() {
+		for key := range s.plans.byKey.Keys() {
 			kept += len(key)
 		}
 		if kept > 5*bytes {

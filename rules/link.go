@@ -11,10 +11,10 @@ func (s *Set) linkWarnings() (warnings []string) {
 	for name := range s.tiers {
 		warnings = append(warnings, s.tierWarnings(name)...)
 	}
-	for id := range s.clients.Keys() {
+	for id := range s.clients.table.Names() {
 		warnings = append(warnings, s.clientWarnings(id)...)
 	}
-	for name := range s.accounts.Keys() {
+	for name := range s.accounts.table.Names() {
 		warnings = append(warnings, s.accountWarnings(name)...)
 	}
 	slices.Sort(warnings)
@@ -41,7 +41,7 @@ func (s *Set) newLinkWarnings(before *Set, changes map[EntityName][]byte) (warni
 	for _, name := range s.affectedAccounts(changes) {
 		compare(before.accountWarnings(name), s.accountWarnings(name))
 	}
-	affected := s.clients.Keys()
+	affected := s.clients.table.Names()
 	if !regionsChanged {
 		affected = slices.Values(s.affectedClients(before, changes))
 	}
@@ -63,10 +63,10 @@ func (s *Set) affectedClients(before *Set, changes map[EntityName][]byte) (ids [
 			ids = append(ids, s.networks.displaced(&before.networks, name.Name)...)
 		}
 	}
-	for tier, members := range s.index.members.All() {
+	for tier := range s.clients.table.Tiers() {
 		state := s.stateOf(tier)
 		if state != tierLimits && state != before.stateOf(tier) {
-			ids = slices.AppendSeq(ids, members.Keys())
+			ids = slices.AppendSeq(ids, s.ClientsOf(tier))
 		}
 	}
 	slices.Sort(ids)
@@ -123,7 +123,7 @@ func (s *Set) tierWarnings(name string) []string {
 // clientWarnings warns of global rules without fitting regions, of an entry that applies to no
 // request, and of a tier that does not exist or limits nothing.
 func (s *Set) clientWarnings(id string) []string {
-	at, e := EntityName{ClientEntity, id}, s.clients.Get(id)
+	at, e := EntityName{ClientEntity, id}, s.clients.get(id)
 	if !e.exists() {
 		return nil
 	}

@@ -259,7 +259,7 @@ func (s *Set) ListJSON(kind EntityKind) []byte {
 func (s *Set) listBodies(kind EntityKind) []json.RawMessage {
 	all := []json.RawMessage{}
 	for _, e := range s.entities(kind) {
-		all = append(all, e.body)
+		all = append(all, e.body())
 	}
 	return all
 }

@@ -124,5 +124,5 @@ func (e ListEntry) body() []byte {
 
 // entity returns the entry as an entity. Lists do not keep this form, which is several times as large.
 func (e *listEntry) entity() entity {
-	return entity{plan: new(plan), origin: &origin{body: e.body(), listed: e}}
+	return entity{plan: new(plan), origin: &origin{template: e.body(), listed: e}}
 }

@@ -233,7 +233,7 @@ func (q *listSearch) matchesAccount(account string) bool {
 
 // findAccount returns the request's account, or "".
 func (q *listSearch) findAccount() string {
-	return accountOf(q.req, q.set.findClient(q.req, q.hashedKey()))
+	return accountOfEntry(q.req, q.set.findClient(q.req, q.hashedKey()))
 }
 
 // hashedKey returns the hashed name of the request's client, or nil if it has none.

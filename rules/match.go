@@ -112,7 +112,7 @@ func (s *Set) Match(req *limit.Request, m *Matches) error {
 // by its key. Such requests need no search.
 func (s *Set) hasOneLimitPerKey() bool {
 	p := s.defaultTier.plan
-	if p == nil || !p.single || s.sharing || s.clients.Len() > 0 {
+	if p == nil || !p.single || s.sharing || s.clients.table.Len() > 0 {
 		return false
 	}
 	return p.rules[0].onlyByClient && !p.rules[0].unlimited && p.rules[0].costs == nil
@@ -405,15 +405,15 @@ func (s *Set) lookup(req *limit.Request, hashed []byte, own *[2]entity) (client,
 	if s.defaultTier.exists() {
 		defaultTier = &s.defaultTier
 	}
-	var found *entity
+	var found *customerEntry
 	if hashed == nil && len(s.networks.lengths) == 0 { // saves a call in most checks
-		found = s.clients.Find(req.Key)
+		found = s.clients.table.Find(req.Key)
 	} else {
 		found = s.findClient(req, hashed)
 	}
 	if found != nil {
-		own[0] = *found
 		client = &own[0]
+		s.clients.load(client, found)
 	}
 	var e entity
 	switch {
@@ -434,26 +434,26 @@ func (s *Set) lookup(req *limit.Request, hashed []byte, own *[2]entity) (client,
 }
 
 // findClient returns the entry of the request's client, or nil.
-func (s *Set) findClient(req *limit.Request, hashed []byte) (found *entity) {
+func (s *Set) findClient(req *limit.Request, hashed []byte) (found *customerEntry) {
 	if hashed != nil { // it comes first: the entry is meant for those who say that the key is a secret
-		found = s.clients.Find(string(hashed))
+		found = s.clients.table.Find(string(hashed))
 	}
 	if found == nil {
-		found = s.clients.Find(req.Key)
+		found = s.clients.table.Find(req.Key)
 	}
 	if found == nil && len(s.networks.lengths) > 0 {
 		id, _ := s.networks.find(req)
-		found = s.clients.Find(id)
+		found = s.clients.table.Find(id)
 	}
 	return found
 }
 
 // clientEntry returns the id of the client's entry that applies to the request, or "".
 func (s *Set) clientEntry(req *limit.Request, hashed []byte) string {
-	if hashed != nil && s.clients.Find(string(hashed)) != nil {
+	if hashed != nil && s.clients.has(string(hashed)) {
 		return string(hashed)
 	}
-	if s.clients.Find(req.Key) != nil {
+	if s.clients.has(req.Key) {
 		return req.Key
 	}
 	id, _ := s.networks.find(req)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -71,7 +72,7 @@ func (s *Set) WithIPv6Prefix(bits int) *Set {
 	}
 	next := s.clone()
 	next.networks = networks{ipv6Bits: bits}
-	for id := range s.clients.Keys() {
+	for id := range s.clients.table.Names() {
 		next.networks.add(next.edit, id)
 	}
 	next.reindexLists()
@@ -312,18 +313,20 @@ func inQuotes(id string) bool {
 }
 
 // placeUnused adds the places in the file to the problems of unused entries.
-func (r *reader) placeUnused(s *Set, drafts []*entityDraft) {
+func (f *fileReader) placeUnused() {
 	placed := map[string]Problem{}
-	for _, ed := range drafts {
-		if ed.name.Kind != ClientEntity {
+	for id, at := range f.keys[ClientEntity] {
+		entry, unused := f.set.networks.unused(id)
+		if !unused {
 			continue
 		}
-		entry, unused := s.networks.unused(ed.name.Name)
-		if unused {
-			placed[ed.name.Name] = r.problem(ed.at, ed.path, "%s", entry.Text)
+		path := document.Join("clients", id)
+		if f.set.clients.get(id).secret {
+			path = secretPath
 		}
+		placed[id] = f.problem(at, path, "%s", entry.Text)
 	}
-	s.networks.placed = placed
+	f.set.networks.placed = placed
 }
 
 // unusedProblems returns the problems of the unused entries among names, or of all if there are

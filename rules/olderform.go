@@ -96,15 +96,17 @@ func (o jsonObject) without(keys []string) jsonObject {
 }
 
 // splitBody returns the fields and the rules of a tier or client. It returns false for other entities,
-// and for a body that certainly has no new field.
-func splitBody(name EntityName, body []byte) (fields jsonObject, rules []jsonObject, ok bool) {
+// and for a body that certainly has no new field. Then it does not allocate.
+func splitBody(name EntityName, body []byte) (jsonObject, []jsonObject, bool) {
 	if name.Kind != TierEntity && name.Kind != ClientEntity {
 		return nil, nil, false
 	}
 	if !slices.ContainsFunc(packedFieldMarks, func(mark []byte) bool { return bytes.Contains(body, mark) }) {
 		return nil, nil, false
 	}
-	ok = json.Unmarshal(body, &fields) == nil && json.Unmarshal([]byte(fields.get("rules")), &rules) == nil
+	var fields jsonObject
+	var rules []jsonObject
+	ok := json.Unmarshal(body, &fields) == nil && json.Unmarshal([]byte(fields.get("rules")), &rules) == nil
 	return fields, rules, ok
 }
 

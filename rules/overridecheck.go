@@ -105,7 +105,7 @@ func (s *Set) overridableRules(tier string, ofAccount bool) string {
 
 // checkOverridesOfClients reports the overrides in a file that can have no effect.
 func (f *fileReader) checkOverridesOfClients() {
-	for _, c := range f.clients {
+	for _, c := range f.unchecked {
 		for i := range c.overrides {
 			o := &c.overrides[i]
 			if m := f.set.misfitOf(o, c.tier); m != nil && !m.harmless {
@@ -127,11 +127,10 @@ func (s *Set) checkOverrides(before *Set, changes map[EntityName][]byte) (proble
 			continue
 		}
 		old, _ := before.Entity(name)
-		if bytes.Equal(old, e.body) || e.tierName() != "" && !s.tiers[e.tierName()].exists() {
+		if bytes.Equal(old, e.body()) || e.tierName() != "" && !s.tiers[e.tierName()].exists() {
 			continue
 		}
-		for i := range e.terms.overrides {
-			o := &e.terms.overrides[i]
+		for o := range e.terms.activeOverrides {
 			if m := s.misfitOf(o, e.tierName()); m != nil && !m.harmless {
 				problems = append(problems, Problem{File: name.label(), Line: 1, Column: 1, Field: m.path("", o), Text: m.text})
 			}
@@ -145,8 +144,7 @@ func (s *Set) idleOverrides(client entity) (texts []string) {
 	if !client.hasTerms {
 		return nil
 	}
-	for i := range client.terms.overrides {
-		o := &client.terms.overrides[i]
+	for o := range client.terms.activeOverrides {
 		if m := s.misfitOf(o, client.tierName()); m != nil {
 			texts = append(texts, m.path("", o)+": is ignored: "+m.text)
 		}
@@ -172,7 +170,7 @@ func (s *Set) newOverrideWarnings(before *Set, changes map[EntityName][]byte) []
 }
 
 func (s *Set) reshapesOverriddenRule(was, is entity) bool {
-	for kind := range s.index.terms.Keys() {
+	for kind := range s.index.terms.remaining(s.endings.passed) {
 		old, now := was.ruleNamed(kind.rule), is.ruleNamed(kind.rule)
 		if old == nil {
 			continue

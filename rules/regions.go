@@ -133,7 +133,7 @@ func (ed *entityDraft) compileRegions() entity {
 	for _, region := range ed.regions {
 		byName[region.Name] = region
 	}
-	return entity{plan: new(plan), origin: &origin{body: encode(byName), regions: ed.regions}}
+	return entity{plan: new(plan), origin: &origin{template: encode(byName), regions: ed.regions}}
 }
 
 // Weights returns the weights of the regions that have a share, keyed by region name.

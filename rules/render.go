@@ -3,6 +3,7 @@ package rules
 import (
 	"bytes"
 	"encoding/json"
+	"iter"
 	"maps"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -46,9 +47,9 @@ type limitJSON struct {
 
 // entityJSON is the canonical body of a tier or a client.
 type entityJSON struct {
-	Tier    string `json:"tier,omitempty"`
-	Account string `json:"account,omitempty"`
-	Secret  bool   `json:"secret,omitempty"`
+	Tier    string  `json:"tier,omitempty"`
+	Account *string `json:"account,omitempty"`
+	Secret  bool    `json:"secret,omitempty"`
 
 	BillingDay uint8                   `json:"billing_day,omitempty"`
 	Overrides  map[string]overrideJSON `json:"overrides,omitempty"`
@@ -56,13 +57,14 @@ type entityJSON struct {
 	Rules []ruleJSON `json:"rules"`
 }
 
-// render returns the canonical body.
+// render returns the canonical body. The account of a client is left empty; see [customer.WithAccount].
 func (ed *entityDraft) render() []byte {
 	if ed.name.Kind == AccountEntity {
 		return encode(accountJSON{Tier: ed.tier, BillingDay: ed.billingDay, Overrides: ed.renderOverrides()})
 	}
-	body := entityJSON{
-		Tier: ed.tier, Account: ed.account, Secret: ed.secret, BillingDay: ed.billingDay, Overrides: ed.renderOverrides(), Rules: []ruleJSON{},
+	body := entityJSON{Tier: ed.tier, Secret: ed.secret, BillingDay: ed.billingDay, Overrides: ed.renderOverrides(), Rules: []ruleJSON{}}
+	if ed.account != "" {
+		body.Account = new("")
 	}
 	for _, d := range ed.rules {
 		body.Rules = append(body.Rules, d.render())
@@ -138,18 +140,18 @@ func (s *Set) LimitsJSON() []byte {
 			Blocked  []json.RawMessage          `json:"blocked,omitempty"`
 			Exempt   []json.RawMessage          `json:"exempt,omitempty"`
 		}{
-			bodies(s.tiers), bodies(maps.Collect(s.accounts.All())), bodies(maps.Collect(s.clients.All())), bodies(s.domains),
-			bodies(s.regions)[RegionList], s.listBodies(BlockedEntity), s.listBodies(ExemptEntity),
+			bodies(maps.All(s.tiers)), bodies(s.accounts.all), bodies(s.clients.all), bodies(maps.All(s.domains)),
+			bodies(maps.All(s.regions))[RegionList], s.listBodies(BlockedEntity), s.listBodies(ExemptEntity),
 		}
 		s.limitsJSON = encode(all)
 	})
 	return s.limitsJSON
 }
 
-func bodies(entities map[string]entity) map[string]json.RawMessage {
-	all := make(map[string]json.RawMessage, len(entities))
+func bodies(entities iter.Seq2[string, entity]) map[string]json.RawMessage {
+	all := map[string]json.RawMessage{}
 	for name, e := range entities {
-		all[name] = e.body
+		all[name] = e.body()
 	}
 	return all
 }

@@ -17,10 +17,10 @@ func (s *Set) HashingNames(namer *Namer) *Set {
 	}
 	next := s.clone()
 	next.namer = namer
-	for id, e := range s.clients.All() {
+	for id, e := range s.clients.all {
 		if e.secret && namer != nil {
 			hashed := EntityName{ClientEntity, namer.Hash(id)}
-			body, _ := cutSecret(e.body)
+			body, _ := cutSecret(e.body())
 			again, _ := next.compile(hashed, body) // no problems: it was compiled before
 			next.remove(EntityName{ClientEntity, id})
 			next.put(hashed, again)
@@ -65,7 +65,7 @@ func (s *Set) WithoutSecretClients() *Set {
 	if len(gone) == 0 {
 		return s
 	}
-	next, _ := s.apply(gone)
+	next, _ := s.apply(sortedNames(gone), gone)
 	return next
 }
 
@@ -73,7 +73,7 @@ func (s *Set) WithoutSecretClients() *Set {
 // have no such clients, because their ids have been replaced with hashes.
 func (s *Set) SecretClients() []string {
 	var ids []string
-	for id, e := range s.clients.All() {
+	for id, e := range s.clients.all {
 		if e.secret {
 			ids = append(ids, id)
 		}
@@ -106,7 +106,7 @@ func errSecret(text string) error {
 // the key itself if the hash has no entry.
 func (s *Set) EntryOf(key string) EntityName {
 	if s.namer != nil {
-		if hashed := s.namer.Hash(key); s.clients.Get(hashed).exists() {
+		if hashed := s.namer.Hash(key); s.clients.has(hashed) {
 			return EntityName{ClientEntity, hashed}
 		}
 	}
@@ -127,7 +127,7 @@ func (s *Set) PlaceClient(key string, body []byte) (EntityName, []byte, error) {
 		return s.EntryOf(key), canonical, nil
 	case s.namer == nil:
 		return EntityName{}, nil, errSecret("requires nodes that hash names; start them with names: hashed")
-	case s.EntryOf(key).Name == key && s.clients.Get(key).exists():
+	case s.EntryOf(key).Name == key && s.clients.has(key):
 		return EntityName{}, nil, errSecret("cannot be set because the client already has an entry that is not secret; delete that entry first")
 	}
 	return EntityName{ClientEntity, s.namer.Hash(key)}, canonical, nil

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"unique"
 
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
@@ -25,7 +26,7 @@ const DefaultTier = "default"
 // how many clients there are.
 type Set struct {
 	tiers         map[string]entity
-	clients       cowmap.Map[string, entity]
+	clients       customers
 	domains       map[string]entity
 	regions       map[string]entity                // one at most
 	tiersByHandle map[unique.Handle[string]]entity // the tiers, by entity.tier of their clients
@@ -38,9 +39,10 @@ type Set struct {
 	namer         *Namer                           // see HashingNames
 	hasLists      bool                             // blocked or exempt has entries
 	usesAccounts  bool                             // there are accounts, or rules that count by account
-	accounts      cowmap.Map[string, entity]
+	hasOverrides  bool                             // see HasOverrides
+	accounts      customers
 	endings       endings
-	interned      internTable
+	plans         planTable
 	index         index
 	former        formerCounters
 	termsDigest   uint64       // see globalTermsDigest
@@ -50,7 +52,7 @@ type Set struct {
 
 	syntaxWarnings []string // about the file that the rules were parsed from
 
-	later laterSet
+	later atomic.Pointer[Set] // the latest result of At
 
 	jsonOnce   sync.Once // guards limitsJSON
 	limitsJSON []byte
@@ -64,7 +66,7 @@ func (s *Set) clone() *Set {
 	next := &Set{
 		tiers: cloneMap(s.tiers), clients: s.clients, domains: cloneMap(s.domains), regions: cloneMap(s.regions),
 		networks: s.networks, ignoreCase: s.ignoreCase, namer: s.namer,
-		interned: s.interned, index: s.index, edit: new(cowmap.Edit),
+		plans: s.plans, index: s.index, edit: new(cowmap.Edit),
 		blocked: s.blocked, exempt: s.exempt, accounts: s.accounts, endings: s.endings,
 	}
 	next.networks.placed = nil
@@ -90,7 +92,7 @@ func (s *Set) IgnoringPathCase() *Set {
 	next.ignoreCase, next.namer, next.networks.ipv6Bits = true, s.namer, s.networks.ipv6Bits
 	next.syntaxWarnings = s.syntaxWarnings
 	for name, e := range s.WithListTablesOf(new(Set)).entities() {
-		again, _ := compileBody(name, e.body, true) // no problems: it was compiled before
+		again, _ := compileBody(name, e.body(), true) // no problems: it was compiled before
 		again.warnings, again.foreignPatterns = e.warnings, e.foreignPatterns
 		next.put(name, again)
 	}
@@ -108,14 +110,13 @@ func (s *Set) put(name EntityName, e entity) {
 	if old.exists() {
 		s.release(name, old)
 	}
-	e = s.interned.acquire(s.edit, e.withoutEnded(s.endings.passed))
-	s.index.add(s.edit, name, e)
-	s.endings.add(s.edit, name, e)
-	if !name.Kind.IsCustomer() {
+	e.plan = s.plans.acquire(s.edit, e.plan)
+	if name.Kind.IsCustomer() {
+		e = s.customers(name.Kind).put(s.edit, name.Name, e)
+	} else {
 		s.of(name.Kind)[name.Name] = e
-		return
 	}
-	cowmap.Put(s.customers(name.Kind), s.edit, name.Name, e)
+	s.index.add(s.edit, name, e)
 	if name.Kind == ClientEntity && !old.exists() {
 		s.networks.add(s.edit, name.Name)
 	}
@@ -136,23 +137,22 @@ func (s *Set) remove(name EntityName) {
 		delete(s.of(name.Kind), name.Name)
 		return
 	}
-	cowmap.Delete(s.customers(name.Kind), s.edit, name.Name)
+	s.customers(name.Kind).remove(s.edit, name.Name)
 	if name.Kind == ClientEntity {
 		s.networks.remove(s.edit, name.Name)
 	}
 }
 
 func (s *Set) release(name EntityName, e entity) {
-	s.interned.release(s.edit, e)
+	s.plans.release(s.edit, e.plan)
 	s.index.remove(s.edit, name, e)
-	s.endings.remove(s.edit, name)
 }
 
 // get returns an entity, or the zero entity.
 func (s *Set) get(name EntityName) entity {
 	switch {
 	case name.Kind.IsCustomer():
-		return s.customers(name.Kind).Get(name.Name)
+		return s.customers(name.Kind).get(name.Name)
 	case name.Kind.IsList():
 		if e, ok := s.list(name.Kind).find(name.Name); ok {
 			return e.entity()
@@ -166,7 +166,7 @@ func (s *Set) get(name EntityName) entity {
 func (s *Set) count(kind EntityKind) int {
 	switch {
 	case kind.IsCustomer():
-		return s.customers(kind).Len()
+		return s.customers(kind).table.Len()
 	case kind.IsList():
 		return s.list(kind).len()
 	}
@@ -177,7 +177,7 @@ func (s *Set) count(kind EntityKind) int {
 func (s *Set) entityNames(kind EntityKind) iter.Seq[string] {
 	switch {
 	case kind.IsCustomer():
-		return s.customers(kind).Keys()
+		return s.customers(kind).table.Names()
 	case kind.IsList():
 		return s.list(kind).names
 	}
@@ -185,7 +185,7 @@ func (s *Set) entityNames(kind EntityKind) iter.Seq[string] {
 }
 
 // customers returns the clients or the accounts.
-func (s *Set) customers(kind EntityKind) *cowmap.Map[string, entity] {
+func (s *Set) customers(kind EntityKind) *customers {
 	if kind == AccountEntity {
 		return &s.accounts
 	}
@@ -206,13 +206,16 @@ func (s *Set) of(kind EntityKind) map[string]entity {
 // link completes the Set once it has all its entities.
 func (s *Set) link() {
 	s.defaultTier, s.tiersByHandle = s.tiers[DefaultTier], make(map[unique.Handle[string]]entity, len(s.tiers))
-	s.usesAccounts = s.accounts.Len()+s.index.countingByAccount > 0
+	s.usesAccounts = s.accounts.table.Len()+s.index.countingByAccount > 0
 	for _, e := range s.tiers {
 		s.tiersByHandle[e.tier] = e
 	}
 	s.hasLists = s.count(BlockedEntity)+s.count(ExemptEntity) > 0
 	s.sharing = s.index.sharedRules+len(s.former.ofTiers)+s.former.clients.Len() > 0
 	s.tierNames = slices.Sorted(maps.Keys(s.tiers))
+	s.clients.passed, s.accounts.passed = s.endings.passed, s.endings.passed
+	s.endings.next = s.index.terms.around(s.endings.passed).next
+	s.hasOverrides = s.index.terms.anyRemaining(s.endings.passed)
 	s.termsDigest = s.globalTermsDigest()
 	s.tierList = knownTiers(slices.Collect(maps.Keys(s.tiers)))
 }
@@ -234,7 +237,9 @@ func (s *Set) entities(kinds ...EntityKind) iter.Seq2[EntityName, entity] {
 	}
 	return func(yield func(EntityName, entity) bool) {
 		for _, kind := range kinds {
-			for _, text := range slices.Sorted(s.entityNames(kind)) {
+			texts := slices.AppendSeq(make([]string, 0, s.count(kind)), s.entityNames(kind))
+			slices.Sort(texts)
+			for _, text := range texts {
 				name := EntityName{kind, text}
 				if !yield(name, s.get(name)) {
 					return
@@ -250,7 +255,7 @@ func (s *Set) entities(kinds ...EntityKind) iter.Seq2[EntityName, entity] {
 func (s *Set) Entities() iter.Seq2[EntityName, []byte] {
 	return func(yield func(EntityName, []byte) bool) {
 		for name, e := range s.entities() {
-			if !yield(name, e.body) {
+			if !yield(name, e.body()) {
 				return
 			}
 		}
@@ -264,7 +269,7 @@ func (s *Set) Entity(n EntityName) (body []byte, ok bool) {
 	if !e.exists() {
 		return nil, false
 	}
-	return e.body, true
+	return e.body(), true
 }
 
 // Rules yields all rules that count requests, which excludes unlimited rules. They are in the order of
@@ -315,7 +320,7 @@ func (s *Set) Warnings() []string {
 func (s *Set) SyntaxWarnings() []string { return slices.Clone(s.syntaxWarnings) }
 
 // Empty reports whether the Set has no tier, client or domain.
-func (s *Set) Empty() bool { return len(s.tiers)+s.clients.Len()+len(s.domains) == 0 }
+func (s *Set) Empty() bool { return len(s.tiers)+s.clients.table.Len()+len(s.domains) == 0 }
 
 // maxKnownTiers is how many tiers an error names at most.
 const maxKnownTiers = 10

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -17,7 +18,10 @@ import (
 type terms struct {
 	ofAccount  bool
 	billingDay uint8      // 0: not set
-	overrides  []override // sorted by name
+	overrides  []override // sorted by name, including those that have ended
+
+	passed time.Time // the terms ignore the overrides that have ended at this time
+	later  []*terms  // see afterEachEnd
 
 	mu       sync.Mutex                    // serializes changes of versions
 	versions atomic.Pointer[[]ruleVersion] // the newest first
@@ -34,15 +38,17 @@ func (ed *entityDraft) terms() *terms {
 	if !ed.hasTerms() {
 		return nil
 	}
-	return &terms{ofAccount: ed.name.Kind == AccountEntity, billingDay: ed.billingDay, overrides: ed.overrides}
+	t := &terms{ofAccount: ed.name.Kind == AccountEntity, billingDay: ed.billingDay, overrides: ed.overrides}
+	t.later = t.afterEachEnd()
+	return t
 }
 
 func (ed *entityDraft) hasTerms() bool { return ed.billingDay > 1 || len(ed.overrides) > 0 }
 
-// overrideOf returns the override of the rule with this name, or nil.
+// overrideOf returns the override of the rule with this name. It returns nil if there is none, or if it has ended.
 func (t *terms) overrideOf(name string) *override {
 	i := sort.Search(len(t.overrides), func(i int) bool { return t.overrides[i].name >= name })
-	if i == len(t.overrides) || t.overrides[i].name != name {
+	if i == len(t.overrides) || t.overrides[i].name != name || hasEnded(t.overrides[i].Until, t.passed) {
 		return nil
 	}
 	return &t.overrides[i]
@@ -147,4 +153,4 @@ func (r *rule) takesTerms(ofAccount bool) bool {
 
 // HasOverrides reports whether any client or account has overrides or a billing day. [Set.Match] may then return
 // rules that [Set.Rules] does not list.
-func (s *Set) HasOverrides() bool { return s.index.terms.Len() > 0 }
+func (s *Set) HasOverrides() bool { return s.hasOverrides }

@@ -122,7 +122,7 @@ func TestOverridesFollowTheirTier(t *testing.T) {
 			t.Fatalf("got %+v", r.Spec)
 		}
 	}
-	if kept := len(*set.clients.Get("acme").terms.versions.Load()); kept > 2 {
+	if kept := len(*set.clients.get("acme").terms.versions.Load()); kept > 2 {
 		t.Errorf("%d versions are kept", kept)
 	}
 	renamed, err := set.With(body("renamed", 1))

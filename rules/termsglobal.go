@@ -52,7 +52,7 @@ func (s *Set) clientNamed(name string, idsByHash map[string]string) entity {
 	if entry == "" {
 		entry = idsByHash[name]
 	}
-	return s.clients.Get(entry)
+	return s.clients.get(entry)
 }
 
 // clientOfCounter returns the value of `client` in a counter's name, or "".

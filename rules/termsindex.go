@@ -4,8 +4,10 @@ import (
 	"encoding/binary"
 	"iter"
 	"slices"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/rules/timeline"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -17,16 +19,17 @@ type termKind struct {
 	ofAccount bool
 }
 
-// termSum sums up the terms of one kind.
-type termSum struct {
-	clients int
-	digest  uint64
+// term is an override or a billing day of a client or account.
+type term struct {
+	kind  termKind
+	until time.Time // zero if it never ends
+	// GlobalLimit lacks its Rule. The hashes do not depend on the tier's rules, so a change of a tier visits no client.
+	GlobalLimit
 }
 
-// termsOf yields each override and the billing day of a client, as a GlobalLimit without its Rule. The
-// hashes do not depend on the tier's rules, so a change of a tier visits no client.
-func termsOf(client EntityName, e entity) iter.Seq2[termKind, GlobalLimit] {
-	return func(yield func(termKind, GlobalLimit) bool) {
+// termsOf yields the billing day and each override of a client, including the overrides that have ended.
+func termsOf(client EntityName, e entity) iter.Seq[term] {
+	return func(yield func(term) bool) {
 		if !e.hasTerms {
 			return
 		}
@@ -34,17 +37,18 @@ func termsOf(client EntityName, e entity) iter.Seq2[termKind, GlobalLimit] {
 		if e.terms.ofAccount {
 			label = "account terms"
 		}
-		term := func(rule string, value []byte) bool {
+		newTerm := func(rule string, value []byte, until time.Time) term {
 			text := appendPart(appendPart(appendPart(nil, label), client.Name), rule)
 			key := shortHash(text)>>1 | 1<<63
-			return yield(termKind{e.tierName(), rule, e.terms.ofAccount}, GlobalLimit{Of: client, Key: key, Digest: shortHash(append(text, value...))})
+			hashes := GlobalLimit{Of: client, Key: key, Digest: shortHash(append(text, value...))}
+			return term{termKind{e.tierName(), rule, e.terms.ofAccount}, until, hashes}
 		}
-		if e.terms.billingDay > 1 && !term("", []byte{e.terms.billingDay}) {
+		if e.terms.billingDay > 1 && !yield(newTerm("", []byte{e.terms.billingDay}, time.Time{})) {
 			return
 		}
 		for i := range e.terms.overrides {
 			o := &e.terms.overrides[i]
-			if !term(o.name, o.appendSpec(nil)) {
+			if !yield(newTerm(o.name, o.appendSpec(nil), o.Until)) {
 				return
 			}
 		}
@@ -64,18 +68,58 @@ func (o *override) appendSpec(dst []byte) []byte {
 	return dst
 }
 
-// countTerms adds a client's terms to the index if sign is 1, and removes them if it is -1.
-func (x *index) countTerms(edit *cowmap.Edit, name EntityName, e entity, sign int) {
-	for kind, term := range termsOf(name, e) {
-		sum := x.terms.Get(kind)
-		sum.clients += sign
-		sum.digest += uint64(sign) * term.Digest
-		if sum.clients == 0 {
-			cowmap.Delete(&x.terms, edit, kind)
+// termIndex sums up the terms of all customers, by kind and by the time at which they end.
+type termIndex struct {
+	byKind cowmap.Map[termKind, timeline.Timeline]
+}
+
+func (x *termIndex) add(edit *cowmap.Edit, name EntityName, e entity) {
+	for t := range termsOf(name, e) {
+		cowmap.Put(&x.byKind, edit, t.kind, x.byKind.Get(t.kind).Add(t.until, t.Digest))
+	}
+}
+
+func (x *termIndex) remove(edit *cowmap.Edit, name EntityName, e entity) {
+	for t := range termsOf(name, e) {
+		rest := x.byKind.Get(t.kind).Remove(t.until, t.Digest)
+		if rest.Empty() {
+			cowmap.Delete(&x.byKind, edit, t.kind)
 		} else {
-			cowmap.Put(&x.terms, edit, kind, sum)
+			cowmap.Put(&x.byKind, edit, t.kind, rest)
 		}
 	}
+}
+
+// remaining yields the kinds of the terms that have not ended at the given time.
+func (x *termIndex) remaining(now time.Time) iter.Seq[termKind] {
+	return func(yield func(termKind) bool) {
+		for kind, line := range x.byKind.All() {
+			if line.Remaining(now).Count > 0 && !yield(kind) {
+				return
+			}
+		}
+	}
+}
+
+func (x *termIndex) anyRemaining(now time.Time) bool {
+	for range x.remaining(now) {
+		return true
+	}
+	return false
+}
+
+// around returns the period between two ends of overrides that has the given time.
+func (x *termIndex) around(now time.Time) (period endings) {
+	for _, line := range x.byKind.All() {
+		passed, next := line.Around(now)
+		if passed.After(period.passed) {
+			period.passed = passed
+		}
+		if !next.IsZero() && (period.next.IsZero() || next.Before(period.next)) {
+			period.next = next
+		}
+	}
+	return period
 }
 
 // tiersFor yields the tiers whose rules may apply to a client of the tier: that tier, the default tier,
@@ -102,7 +146,7 @@ func (s *Set) globalTargets() map[termKind]*limit.Rule {
 		return nil
 	}
 	targets := map[termKind]*limit.Rule{}
-	for kind := range s.index.terms.Keys() {
+	for kind := range s.index.terms.remaining(s.endings.passed) {
 		if target := s.globalTarget(kind); target != nil {
 			targets[kind] = target
 		}
@@ -132,7 +176,7 @@ func (s *Set) globalTarget(kind termKind) *limit.Rule {
 // globalTermsDigest returns the sum of the digests of globalTerms.
 func (s *Set) globalTermsDigest() (digest uint64) {
 	for kind := range s.globalTargets() {
-		digest += s.index.terms.Get(kind).digest
+		digest += s.index.terms.byKind.Get(kind).Remaining(s.endings.passed).Digest
 	}
 	return digest
 }
@@ -144,12 +188,12 @@ func (s *Set) globalTerms(yield func(GlobalLimit) bool) {
 		return
 	}
 	for name, e := range s.allCustomers {
-		for kind, term := range termsOf(name, e) {
-			if targets[kind] == nil {
+		for t := range termsOf(name, e) {
+			if targets[t.kind] == nil || hasEnded(t.until, s.endings.passed) {
 				continue
 			}
-			term.Rule = s.versionOf(e.terms, targets[kind])
-			if !yield(term) {
+			t.Rule = s.versionOf(e.terms, targets[t.kind])
+			if !yield(t.GlobalLimit) {
 				return
 			}
 		}
@@ -159,7 +203,7 @@ func (s *Set) globalTerms(yield func(GlobalLimit) bool) {
 // allCustomers yields the clients and the accounts, in no particular order.
 func (s *Set) allCustomers(yield func(EntityName, entity) bool) {
 	for _, kind := range customerKinds {
-		for name, e := range s.customers(kind).All() {
+		for name, e := range s.customers(kind).all {
 			if !yield(EntityName{kind, name}, e) {
 				return
 			}

@@ -54,7 +54,7 @@ func (s *Set) trapWarnings() (warnings []string) {
 		warnings = append(warnings, s.tierTraps(name, e)...)
 	}
 	warnings = append(warnings, s.counterTraps("")...)
-	warnings = append(warnings, groupWarnings(ClientEntity, s.clients.All(), s.skippedAccountRule)...)
+	warnings = append(warnings, groupWarnings(ClientEntity, s.clients.all, s.skippedAccountRule)...)
 	return append(warnings, s.customerWarnings(s.clientTraps)...)
 }
 
@@ -178,7 +178,7 @@ func (e entity) replacesEverywhere(dim dimension) bool {
 // customerWarnings is groupWarnings for all clients and accounts.
 func (s *Set) customerWarnings(describe func(entity) []string) (warnings []string) {
 	for _, kind := range customerKinds {
-		warnings = append(warnings, groupWarnings(kind, s.customers(kind).All(), describe)...)
+		warnings = append(warnings, groupWarnings(kind, s.customers(kind).all, describe)...)
 	}
 	return warnings
 }
