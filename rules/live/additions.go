@@ -24,19 +24,18 @@ type additions map[rules.EntityName]*configuredTier
 // newAdditions starts with all tiers of c. The first call of bodies drops those that add nothing.
 func newAdditions(c *configured) additions {
 	a := additions{}
-	for name, sum := range c.said {
-		if name.Kind == rules.TierEntity {
-			body, _ := c.set.Entity(name)
-			all := splitTier(body)
-			a[name] = &configuredTier{sum: sum, all: all, added: slices.Clone(all)}
-		}
+	for _, tier := range c.set.Tiers() {
+		name := rules.EntityName{Kind: rules.TierEntity, Name: tier}
+		body, _ := c.set.Entity(name)
+		all := splitTier(body)
+		a[name] = &configuredTier{sum: c.said(name), all: all, added: slices.Clone(all)}
 	}
 	return a
 }
 
 // dropEdited drops the tiers that differ in c. A running node writes such an edit to the cluster at once.
 func (a additions) dropEdited(c *configured) {
-	maps.DeleteFunc(a, func(name rules.EntityName, t *configuredTier) bool { return !bytes.Equal(t.sum, c.said[name]) })
+	maps.DeleteFunc(a, func(name rules.EntityName, t *configuredTier) bool { return !bytes.Equal(t.sum, c.said(name)) })
 }
 
 // bodies returns the tiers that this node enforces in place of those among the entries. It drops the tiers that

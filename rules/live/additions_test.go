@@ -82,7 +82,7 @@ func (c *canary) do(step string) {
 	if c.store == nil {
 		return
 	}
-	if _, _, err := c.store.Merge(c.cluster.all(nil)); err != nil {
+	if _, _, err := c.store.Merge(allEntries(c.cluster)); err != nil {
 		c.t.Fatal(err)
 	}
 }

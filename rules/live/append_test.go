@@ -65,7 +65,7 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 			older := NewStore("a")
 			copyAll(t, older, s)
 			remove(t, older, client("cust_2"))
-			if err := FileIn(dir).Save(encode(older.all(nil))); err != nil {
+			if err := FileIn(dir).Save(encode(allEntries(older))); err != nil {
 				t.Fatal(err)
 			}
 			s, _ = keptIn(t, dir)

@@ -37,7 +37,7 @@ var (
 // Check says what no store would have written. Entries of others are checked
 // before they are merged.
 func (e Entry) Check() error {
-	if err := e.Stamp().Check(); err != nil {
+	if err := (Stamp{Name: e.Name, Version: e.Version}).Check(); err != nil {
 		return err
 	}
 	if len(e.Body) > MaxBody {

@@ -14,40 +14,67 @@ import (
 
 // configured is the rules that a node was configured with, by a rule file or by a program.
 type configured struct {
-	set  *rules.Set
-	file uint64                      // for membership.RulesSummary
-	said map[rules.EntityName][]byte // the body of each entity's fileRecord, once they are applied
+	set     *rules.Set
+	file    uint64                      // for membership.RulesSummary
+	rest    *rules.Set                  // set without its tables
+	tables  map[rules.EntityName][]byte // see tableTexts
+	records int                         // how many file records the rules have
 }
 
 func newConfigured(set *rules.Set) *configured {
 	set = withStorableTables(set)
-	c := &configured{set: set, file: membership.NoRuleFile, said: textSums(withoutTables(set))}
-	maps.Copy(c.said, tableTexts(set))
+	c := &configured{set: set, file: membership.NoRuleFile, rest: withoutTables(set), tables: tableTexts(set)}
+	c.records = len(c.tables) + c.rest.ListLen(rules.BlockedEntity) + c.rest.ListLen(rules.ExemptEntity)
 	all := sha256.New()
+	var text []byte
 	for name, body := range set.WithWideHosts().Entities() { // so that all versions get the same sum
-		sum := c.said[name]
-		if name.Kind.IsList() {
-			sum = textSum(body)
+		if !name.Kind.IsList() {
+			c.records++
 		}
-		all.Write(binary.AppendUvarint([]byte(name.Kind), uint64(len(name.Name))))
-		all.Write(append([]byte(name.Name), sum...))
+		text = append(text[:0], name.Kind...)
+		text = binary.AppendUvarint(text, uint64(len(name.Name)))
+		text = append(text, name.Name...)
+		text = append(text, textSum(body)...)
+		all.Write(text)
 	}
-	if len(c.said) > 0 {
+	if !c.none() {
 		c.file = max(binary.LittleEndian.Uint64(all.Sum(nil)), membership.FirstFileSum)
 	}
 	return c
 }
 
-func textSums(set *rules.Set) map[rules.EntityName][]byte {
-	sums := map[rules.EntityName][]byte{}
-	for name, body := range set.Entities() {
-		sums[name] = textSum(body)
+// said returns the body that an entity's file record has once the rules are applied, or nil. It is computed on
+// each call, because a map of all would be as large as the rules.
+func (c *configured) said(name rules.EntityName) []byte {
+	if text, isTable := c.tables[name]; isTable {
+		return text
 	}
-	return sums
+	if body, ok := c.rest.Entity(name); ok {
+		return textSum(body)
+	}
+	return nil
+}
+
+// allSaid yields each entity for which said returns a body, and that body.
+func (c *configured) allSaid(yield func(rules.EntityName, []byte) bool) {
+	for name, body := range c.rest.Entities() {
+		if !yield(name, textSum(body)) {
+			return
+		}
+	}
+	maps.All(c.tables)(yield)
 }
 
 func (c *configured) equal(other *configured) bool {
-	return maps.EqualFunc(c.said, other.said, bytes.Equal)
+	if c.records != other.records {
+		return false
+	}
+	for name, said := range c.allSaid {
+		if !bytes.Equal(said, other.said(name)) {
+			return false
+		}
+	}
+	return true
 }
 
 // setOwnFile tells the store which rules its node is configured with; see fileBody.
@@ -58,20 +85,23 @@ func (s *Store) setOwnFile(set *rules.Set) {
 }
 
 // none says whether the node has no rules of its own. That is no wish to have all deleted.
-func (c *configured) none() bool { return len(c.said) == 0 }
+func (c *configured) none() bool { return c.records == 0 }
 
 // onlyDomains says whether the rules are those of a folder or a control plane. Their users expect in force
 // what those say, as Envoy's service has it: the last domain goes like any other.
-func (c *configured) onlyDomains() bool { return len(c.set.Domains()) == len(c.said) }
+func (c *configured) onlyDomains() bool { return len(c.set.Domains()) == c.records }
 
 // applied says whether all that c has was applied already, as far as it can be. If not, it may be
 // in force all the same, and only the records are missing. The digest is that of the records.
 func (s *Store) applied(c *configured) (all, inForce bool, records uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	// The first three returns are shortcuts, because there may be many clients and list entries.
+	if s.entries.count == 0 && !c.none() {
+		return false, false, s.records
+	}
 	_, tracked := s.entries.find(trackedRecord)
 	names := s.unappliedOf(c)
-	// These are shortcuts, because there may be many clients and list entries.
 	differs := func(name rules.EntityName) bool { return !s.isActive(c, name) }
 	if slices.ContainsFunc(names, func(name rules.EntityName) bool { return name.Kind.IsCustomer() && differs(name) }) {
 		return false, false, s.records
@@ -101,14 +131,14 @@ func (s *Store) unappliedOf(c *configured) []rules.EntityName {
 		return s.unapplied.names
 	}
 	var names []rules.EntityName
-	for name, said := range c.said {
+	for name, said := range c.allSaid {
 		if !bytes.Equal(s.entries.get(fileRecord(name)).Body, said) {
 			names = append(names, name)
 		}
 	}
 	for record, e := range s.entries.all {
 		name, isFileRecord := recorded(record)
-		if isFileRecord && e.Body != nil && c.said[name] == nil && !s.isLiftedRow(c, name) {
+		if isFileRecord && e.Body != nil && c.said(name) == nil && !s.isLiftedRow(c, name) {
 			names = append(names, name)
 		}
 	}
@@ -150,8 +180,8 @@ func (s *Store) changedBy(c, was *configured) map[rules.EntityName][]byte {
 	changes := map[rules.EntityName][]byte{}
 	converted := s.convertedLists(c, was)
 	for _, name := range s.unappliedOf(c) {
-		said := c.said[name] // nil means to delete the entity
-		if was != nil && bytes.Equal(was.said[name], said) && sameListEntry(name, was.set, c.set) && !converted[name.Kind] {
+		said := c.said(name) // nil means to delete the entity
+		if was != nil && bytes.Equal(was.said(name), said) && sameListEntry(name, was.set, c.set) && !converted[name.Kind] {
 			continue
 		}
 		if name.Kind.IsList() {
@@ -181,7 +211,7 @@ func (s *Store) addTiersNeeded(c *configured, changes map[rules.EntityName][]byt
 		}
 		tier := rules.EntityName{Kind: rules.TierEntity, Name: client.Tier}
 		if text, ok := c.set.Entity(tier); ok && s.entries.get(tier).Body == nil {
-			changes[tier], changes[fileRecord(tier)] = text, c.said[tier]
+			changes[tier], changes[fileRecord(tier)] = text, c.said(tier)
 		}
 	}
 }
@@ -219,7 +249,7 @@ func (s *Store) track(c *configured) error {
 		return nil
 	}
 	records := []Entry{initialEntry(trackedRecord, asJSON(true))}
-	for name, said := range c.said {
+	for name, said := range c.allSaid {
 		if _, known := s.entries.find(fileRecord(name)); !known {
 			records = append(records, initialEntry(fileRecord(name), said))
 		}

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
@@ -68,6 +69,23 @@ func (e Entry) packed() Entry { return Entry{e.Name, e.Version, rules.PackEntity
 
 // unpacked is the entry of which packed made e.
 func (e Entry) unpacked() Entry { return Entry{e.Name, e.Version, rules.UnpackEntity(e.Name, e.Body)} }
+
+// sharingWith returns the entry with the memory of another entry wherever the two are equal, so that one copy is freed.
+func (e Entry) sharingWith(other Entry) Entry {
+	if e.Name.Kind == other.Name.Kind {
+		e.Name.Kind = other.Name.Kind
+	}
+	if e.Name.Name == other.Name.Name {
+		e.Name.Name = other.Name.Name
+	}
+	if e.Version.Node == other.Version.Node {
+		e.Version.Node = other.Version.Node
+	}
+	if len(e.Body) > 0 && bytes.Equal(e.Body, other.Body) {
+		e.Body = other.Body
+	}
+	return e
+}
 
 // sum is the same for e and e.packed, so that all versions have the same. It is never 0 for a
 // body: a tombstone differs from it.

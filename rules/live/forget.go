@@ -195,9 +195,9 @@ func (s *Store) drop(names []rules.EntityName) {
 		e := s.entries.get(name)
 		s.entries.remove(name)
 		s.bytes -= e.size()
-		next.Digest -= e.hash
+		next.Digest -= e.hash()
 		if _, isFileRecord := recorded(name); isFileRecord {
-			s.records -= e.hash
+			s.records -= e.hash()
 		}
 	}
 	if len(names) > s.entries.count {

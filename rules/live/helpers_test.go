@@ -1,7 +1,9 @@
 package live
 
 import (
+	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -61,6 +63,19 @@ func shown(set *rules.Set) string {
 		fmt.Fprintf(&b, "%s %s\n", name, body)
 	}
 	return b.String()
+}
+
+// allEntries returns the entries of a store, as it sends and stores them.
+func allEntries(s *Store) []Entry {
+	entries, _ := s.All()
+	return slices.Collect(entries)
+}
+
+// encode returns the content of a file with these entries.
+func encode(entries []Entry) []byte {
+	var content bytes.Buffer
+	_ = encodeTo(&content, slices.Values(entries))
+	return content.Bytes()
 }
 
 // copyAll brings to what it lacks, as nodes do.

@@ -2,6 +2,7 @@ package live
 
 import (
 	"errors"
+	"io"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -17,10 +18,10 @@ type slowFile struct {
 	delay time.Duration
 }
 
-func (f *slowFile) Save(content []byte) error {
+func (f *slowFile) Save(write func(io.Writer) error) error {
 	time.Sleep(f.delay)
 	f.delay = 0
-	return f.growingFile.Save(content)
+	return f.growingFile.Save(write)
 }
 
 func TestRulesKeepArrivingWhileTheDiskHangs(t *testing.T) {
@@ -57,10 +58,10 @@ type alwaysSlowFile struct {
 	saves atomic.Int32
 }
 
-func (f *alwaysSlowFile) Save(content []byte) error {
+func (f *alwaysSlowFile) Save(write func(io.Writer) error) error {
 	f.saves.Add(1)
 	time.Sleep(2 * hungdisk.Timeout)
-	return f.growingFile.Save(content)
+	return f.growingFile.Save(write)
 }
 
 func TestASlowDiskIsNotRewrittenForever(t *testing.T) {

@@ -25,6 +25,19 @@ const (
 	maxChanged = 32_768 // names, unless the newest change alone has more
 )
 
+// noteChange notes the entries that have changed a store with this digest. A store with the digest 0 had no entries, and
+// a node with that digest lacks them all, so their names are not needed.
+func (j *journal) noteChange(digest uint64, changed []Entry) {
+	var names []rules.EntityName
+	if digest != 0 {
+		names = make([]rules.EntityName, len(changed))
+		for i, e := range changed {
+			names[i] = e.Name
+		}
+	}
+	j.note(digest, names)
+}
+
 func (j *journal) note(digest uint64, names []rules.EntityName) {
 	if j.places == nil {
 		j.places = map[uint64]int{}

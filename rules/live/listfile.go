@@ -13,8 +13,8 @@ import (
 func (s *Store) addConfiguredEntry(changes map[rules.EntityName][]byte, c *configured, name rules.EntityName) {
 	switch {
 	case isTable(name):
-		changes[fileRecord(name)] = c.said[name]
-	case c.said[name] == nil: // it is gone, or has moved into the table
+		changes[fileRecord(name)] = c.said(name)
+	case c.said(name) == nil: // it is gone, or has moved into the table
 		s.addFileEntry(changes, name, nil)
 	default:
 		body, _ := c.set.Entity(name)
@@ -37,7 +37,7 @@ func (s *Store) isLiftedRow(c *configured, name rules.EntityName) bool {
 func (s *Store) convertedLists(c, was *configured) map[rules.EntityKind]bool {
 	converted := map[rules.EntityKind]bool{}
 	for _, kind := range listKinds {
-		changesForm := (s.tables[kind] == nil) != (c.said[tableOf(kind)] == nil)
+		changesForm := (s.tables[kind] == nil) != (c.said(tableOf(kind)) == nil)
 		converted[kind] = changesForm && was != nil && was.set.ListTable(kind).Text() != c.set.ListTable(kind).Text()
 	}
 	return converted
@@ -60,7 +60,7 @@ func (s *Store) keepOtherRows(changes map[rules.EntityName][]byte, from, to *rul
 
 // addRestoredLists adds the changes that restore all list entries of c, as SIGHUP does. s.mu is held.
 func (s *Store) addRestoredLists(changes map[rules.EntityName][]byte, c *configured) {
-	for name, said := range c.said {
+	for name, said := range c.allSaid {
 		if !name.Kind.IsList() {
 			continue
 		}
@@ -76,7 +76,7 @@ func (s *Store) addRestoredLists(changes map[rules.EntityName][]byte, c *configu
 	s.keepOtherRows(changes, new(rules.Set), c.set)
 	for record, e := range s.entries.all {
 		name, isFileRecord := recorded(record)
-		if !isFileRecord || e.Body == nil || c.said[name] != nil {
+		if !isFileRecord || e.Body == nil || c.said(name) != nil {
 			continue
 		}
 		if _, hidesRow := c.set.ListEntry(name); hidesRow {

@@ -1,8 +1,12 @@
 package live
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
+	"iter"
+	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/rules"
@@ -16,13 +20,18 @@ var errTooMuch = errors.New("there are too many entries, or they are too large i
 // say so. An error means that an entry is none, or has a made-up count, or that all
 // together are too much: then nothing has changed. Names may occur more than once.
 func (s *Store) Merge(entries []Entry) (changed int, warnings []string, err error) {
+	return s.merge(slices.Clone(entries))
+}
+
+// merge is Merge, but overwrites the list, so that there is only one list of all rules in memory.
+func (s *Store) merge(entries []Entry) (changed int, warnings []string, err error) {
+	s.mu.Lock() // first, so that the next large transfer waits; see Collect
+	defer s.mu.Unlock()
 	for _, e := range entries {
 		if err := e.Check(); err != nil {
 			return 0, nil, fmt.Errorf("invalid entry: %w", err)
 		}
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	later := s.later(entries)
 	if len(later) == 0 {
 		return 0, nil, nil
@@ -34,13 +43,7 @@ func (s *Store) Merge(entries []Entry) (changed int, warnings []string, err erro
 	if !s.fits(later, s.room) {
 		return 0, nil, errTooMuch
 	}
-	bodies := make(map[rules.EntityName][]byte, len(later))
-	for _, e := range later {
-		if isRules(e.Name) { // else it is a record, perhaps of a later version
-			bodies[e.Name] = e.Body
-		}
-	}
-	set, warnings := withoutTables(s.Rules()).WithLenient(bodies)
+	set, warnings := s.rulesAfter(later)
 	warnings = append(warnings, tableWarnings(later)...)
 	if err := s.save(later); err != nil { // the others have it: no reason to be without
 		warnings = append(warnings, fmt.Sprintf("the rules received from other nodes will be lost when this node restarts: %v", err))
@@ -48,6 +51,44 @@ func (s *Store) Merge(entries []Entry) (changed int, warnings []string, err erro
 	s.install(later, set)
 	return len(later), warnings, nil
 }
+
+// rulesAfter returns the rules, without tables, that a result of later leads to. s.mu is held.
+func (s *Store) rulesAfter(later []Entry) (set *rules.Set, warnings []string) {
+	if s.entries.count == 0 && s.ownFile != nil && len(later) > largeTransfer {
+		return derivedFrom(withoutTables(s.ownFile), later)
+	}
+	bodies := map[rules.EntityName][]byte{}
+	for _, e := range later {
+		if isRules(e.Name) { // else it is a record, perhaps of a later version
+			bodies[e.Name] = e.Body
+		}
+	}
+	return withoutTables(s.Rules()).WithLenient(bodies)
+}
+
+// derivedFrom returns the rules that have exactly the entities among the entries, which are sorted by name. They
+// share their memory with the configured rules, which usually have the same customers.
+func derivedFrom(configured *rules.Set, entries []Entry) (set *rules.Set, warnings []string) {
+	changes := map[rules.EntityName][]byte{}
+	for name := range namesIn(configured) {
+		_, found := slices.BinarySearchFunc(entries, name, func(e Entry, name rules.EntityName) int { return compareNames(e.Name, name) })
+		if !found {
+			changes[name] = nil
+		}
+	}
+	for _, e := range entries {
+		if !isRules(e.Name) {
+			continue
+		}
+		if body, _ := configured.Entity(e.Name); !bytes.Equal(body, e.Body) {
+			changes[e.Name] = e.Body
+		}
+	}
+	return configured.WithLenient(changes)
+}
+
+// namesIn yields the names of all entities. It is much faster than [rules.Set.Entities], because it does not sort.
+func namesIn(set *rules.Set) iter.Seq[rules.EntityName] { return rules.Changed(new(rules.Set), set) }
 
 // follows says which entry has a count that no writes can have led to. A store
 // without entries cannot know: it takes what its cluster has. s.mu is held.
@@ -64,28 +105,39 @@ func (s *Store) follows(entries []Entry) error {
 	return nil
 }
 
-// later picks the latest entry of each name, if it is later than the store's.
-// s.mu is held.
+// later returns the latest entry of each name, if it is later than the store's, unpacked and sorted by name. It
+// overwrites the list. s.mu is held.
 func (s *Store) later(entries []Entry) []Entry {
-	var picked []Entry
-	at := map[rules.EntityName]int{}
-	for _, e := range entries {
-		i, again := at[e.Name]
-		switch {
-		case again && e.Stamp().Compare(picked[i].Stamp()) > 0:
-			picked[i] = e.unpacked()
-		case !again && s.lacks(e.Stamp()):
-			at[e.Name] = len(picked)
-			picked = append(picked, e.unpacked())
-		}
+	entries = slices.DeleteFunc(entries, s.has)
+	slices.SortFunc(entries, byNameLatestFirst)
+	entries = slices.CompactFunc(entries, func(a, b Entry) bool { return a.Name == b.Name })
+	var previous Entry
+	for i, e := range entries {
+		entries[i] = e.unpacked().sharingWith(previous)
+		previous = entries[i]
 	}
-	return picked
+	return entries
 }
 
-// lacks says whether a stamp is later than the store's entry. s.mu is held.
-func (s *Store) lacks(t Stamp) bool {
-	ours, ok := s.entries.find(t.Name)
-	return !ok || t.Compare(ours.stamp()) > 0
+// compareNames sorts an entity next to its records.
+func compareNames(a, b rules.EntityName) int {
+	if order := cmp.Compare(a.Name, b.Name); order != 0 {
+		return order
+	}
+	return cmp.Compare(a.Kind, b.Kind)
+}
+
+func byNameLatestFirst(a, b Entry) int {
+	if order := compareNames(a.Name, b.Name); order != 0 {
+		return order
+	}
+	return b.Stamp().Compare(a.Stamp())
+}
+
+// has reports whether the store has the entry or a later one. s.mu is held.
+func (s *Store) has(e Entry) bool {
+	ours, exists := s.entries.find(e.Name)
+	return exists && e.Stamp().Compare(ours.stamp()) <= 0
 }
 
 // Digest is the stamps of all entries, for [Store.Newer] elsewhere.
@@ -102,14 +154,19 @@ func (s *Store) Digest() []Stamp {
 // Newer is what a store with these stamps lacks, and the digest that it then
 // includes. The bodies are shared; do not change them.
 func (s *Store) Newer(than []Stamp) (entries []Entry, digest uint64) {
-	theirs := make(map[rules.EntityName]Stamp, len(than))
-	for _, t := range than {
-		theirs[t.Name] = t
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	upToDate := map[rules.EntityKind]map[string]struct{}{}
+	for kind := range s.entries.kinds {
+		upToDate[kind] = map[string]struct{}{}
+	}
+	for _, t := range than {
+		if ours, exists := s.entries.find(t.Name); exists && t.Compare(ours.stamp()) >= 0 {
+			upToDate[t.Name.Kind][t.Name.Name] = struct{}{}
+		}
+	}
 	for name, e := range s.entries.all {
-		if t, ok := theirs[name]; !ok || e.stamp().Compare(t) > 0 {
+		if _, has := upToDate[name.Kind][name.Name]; !has {
 			entries = append(entries, e.packed())
 		}
 	}
@@ -128,6 +185,9 @@ func (s *Store) Since(theirs uint64) (entries []Entry, digest uint64, ok bool) {
 	i := s.journal.find(theirs)
 	if i < 0 {
 		return nil, digest, false
+	}
+	if theirs == 0 { // the journal has no names for that; see noteChange
+		return slices.Collect(s.entries.snapshot(nil).all), digest, true
 	}
 	for name := range s.journal.since(i) {
 		if e, exists := s.entries.find(name); exists { // see forgetTombstones

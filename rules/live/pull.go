@@ -190,7 +190,8 @@ func (p *puller) pull(ctx context.Context, m membership.Member) {
 // received, or a transfer that takes too long would never finish. Any goroutine may call it.
 func (p *puller) fetch(ctx context.Context, m membership.Member) (digest uint64, err error) {
 	entries, digest, err := p.others.Rules(ctx, m, p.store)
-	_, warnings, bad := p.store.Merge(entries)
+	merged, warnings, bad := p.store.merge(entries)
+	freeLists(merged)
 	warn(p.log, warnings)
 	if err := cmp.Or(err, bad); err != nil {
 		return 0, err

@@ -49,7 +49,9 @@ func recorded(n rules.EntityName) (rules.EntityName, bool) {
 // textSum is the body of a file record, for an entity's canonical body.
 func textSum(body []byte) []byte {
 	sum := sha256.Sum256(body)
-	return []byte(`"` + hex.EncodeToString(sum[:8]) + `"`)
+	text := append(make([]byte, 0, len(`""`)+hex.EncodedLen(8)), '"')
+	text = hex.AppendEncode(text, sum[:8])
+	return append(text, '"')
 }
 
 func asJSON(v any) []byte {

@@ -24,7 +24,7 @@ type Peers interface {
 	Others() []membership.Member
 	// Rules asks a member for the rules that have lacks. Once they are merged, have
 	// includes all that the member has, whose digest it returns. What comes with an
-	// error can be merged, too, but is not all.
+	// error can be merged, too, but is not all. The caller may change the list.
 	Rules(ctx context.Context, from membership.Member, have *Store) (entries []Entry, digest uint64, err error)
 }
 
@@ -292,8 +292,12 @@ func (r *Rules) beginLate(ctx context.Context) {
 func (r *Rules) initialize() {
 	r.beginning.Lock()
 	defer r.beginning.Unlock()
-	if _, err := r.store.Initialize(r.follower.configured(), r.cfg.Birth()); err != nil {
+	began, err := r.store.Initialize(r.follower.configured(), r.cfg.Birth())
+	if err != nil {
 		r.cfg.Logger.Error("the rules are active, but will be lost when this node restarts", "error", err)
+	}
+	if began {
+		freeLists(r.store.size())
 	}
 	r.provisional.Store(nil)
 	r.follower.begin()

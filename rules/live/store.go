@@ -1,12 +1,10 @@
 package live
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -31,6 +29,8 @@ type Store struct {
 	disk    hungdisk.Guard // limits how long keep holds mu
 
 	enforced atomic.Pointer[rules.Set] // rules, with this node's additions
+
+	transferTurn chan struct{} // holds a value during a large transfer; see Collect
 
 	regionHistory atomic.Pointer[[]byte] // the body of regionRecord; checks read it, and must not wait for mu
 
@@ -66,6 +66,7 @@ type Store struct {
 func NewStore(node string) *Store {
 	s := &Store{node: node, changed: make(chan struct{}, 1), room: room{MaxEntries, MaxBytes}, entries: newEntryMap()}
 	s.clusterIDs, s.included = map[string]bool{}, map[membership.NodeID]memberDigests{}
+	s.transferTurn = make(chan struct{}, 1)
 	s.counterExpiry = map[rules.EntityName]time.Time{}
 	s.fingerprints.batches = map[rules.EntityName]Entry{}
 	s.tables = map[rules.EntityKind]*listtable.Table{}
@@ -89,7 +90,8 @@ func (s *Store) keepIn(dir string) (warnings []string, err error) {
 	if err != nil {
 		return warnings, err
 	}
-	merged, more, err := s.Merge(entries)
+	merged, more, err := s.merge(entries)
+	freeLists(merged)
 	if err != nil {
 		return warnings, fmt.Errorf("%s: %w", FileIn(dir).Path(), err)
 	}
@@ -117,31 +119,19 @@ func (s *Store) Empty() bool {
 	return s.held == 0
 }
 
+// size returns the number of entries.
+func (s *Store) size() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.entries.count
+}
+
 // Get is the entry of an entity that exists.
 func (s *Store) Get(name rules.EntityName) (Entry, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := s.current(name)
 	return e, e.Body != nil
-}
-
-// all is every entry as it is kept, with changed in the place of what was, by name. s.mu is held.
-func (s *Store) all(changed []Entry) []Entry {
-	all := make([]Entry, 0, s.entries.count+len(changed))
-	replaced := make(map[rules.EntityName]bool, len(changed))
-	for _, e := range changed {
-		all = append(all, e.packed())
-		replaced[e.Name] = true
-	}
-	for name, e := range s.entries.all {
-		if !replaced[name] {
-			all = append(all, e.packed())
-		}
-	}
-	slices.SortFunc(all, func(a, b Entry) int {
-		return cmp.Or(strings.Compare(string(a.Name.Kind), string(b.Name.Kind)), strings.Compare(a.Name.Name, b.Name.Name))
-	})
-	return all
 }
 
 // save writes what is to come. s.mu is held.
@@ -207,25 +197,21 @@ func (e Entry) size() int { return len(e.Name.Name) + len(e.packed().Body) }
 func (s *Store) install(changed []Entry, set *rules.Set) {
 	was := s.Summary()
 	now := was
-	names := make([]rules.EntityName, 0, len(changed))
+	var contents recentContents
 	for _, e := range changed {
-		old := s.entries.get(e.Name) // its zero value takes nothing away
-		packed := e.packed()         // only once: it has the same stamp and size as e
-		stamp := packed.Stamp()
-		next := stored{e, stamp.Sum, stamp.hash(), packed.Body}
+		next := newStored(e)
+		hashChange := next.hash()
 		about, isFileRecord := recorded(e.Name)
-		if isTable(about) && e.Body != nil {
-			next.hash = ^next.hash // as in version 0.4.0, because members with the same entries must have the same digest
-		}
-		s.entries.put(next)
-		if old.hash != 0 {
+		if old, exists := s.entries.find(e.Name); exists {
 			s.bytes -= old.size()
+			hashChange -= old.hash()
 		} else if isRules(e.Name) || isTable(about) {
 			s.held++
 		}
-		s.bytes += packed.size()
+		s.entries.put(e.Name, contents.of(next))
+		s.bytes += next.size()
 		if isFileRecord {
-			s.records += next.hash - old.hash
+			s.records += hashChange
 		}
 		if e.Name == regionRecord() {
 			s.regionHistory.Store(new(e.Body))
@@ -233,14 +219,13 @@ func (s *Store) install(changed []Entry, set *rules.Set) {
 		if e.Name.Kind == clusterRecord {
 			s.clusterIDs[e.Name.Name] = true
 		}
-		now.Digest += next.hash - old.hash
+		now.Digest += hashChange
 		now.Version = max(now.Version, e.Version.Count)
-		names = append(names, e.Name)
 	}
 	s.noteTombstones(changed)
 	s.noteListChanges(changed)
 	set = s.withStoredTables(set, changed)
-	s.journal.note(was.Digest, names)
+	s.journal.noteChange(was.Digest, changed)
 	s.history.note(changed, s.Rules(), set)
 	s.rules.Store(s.withCounterRecords(set, changed, time.Now()))
 	if slices.ContainsFunc(changed, affectsAdditions) {

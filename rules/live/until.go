@@ -14,8 +14,8 @@ func withoutEndedOverrides(set *rules.Set) *rules.Set {
 	return set
 }
 
-// endOverrides makes later changes start from rules without the overrides that have ended. Otherwise each change
-// would have to end them all again.
+// endOverrides makes later changes start from rules without the overrides that have ended. So the changes are not
+// checked against those overrides, and checks stop reading the clock once the last one has ended.
 func (s *Store) endOverrides(now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

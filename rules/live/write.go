@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/rules"
@@ -96,8 +97,8 @@ func (s *Store) Apply(set *rules.Set, c *configured) ([]rules.Change, error) {
 		if name.Kind.IsList() {
 			continue
 		}
-		if !bytes.Equal(s.entries.get(fileRecord(name)).Body, c.said[name]) {
-			changes[fileRecord(name)] = c.said[name]
+		if !bytes.Equal(s.entries.get(fileRecord(name)).Body, c.said(name)) {
+			changes[fileRecord(name)] = c.said(name)
 			changes[name] = body
 		} else if !bytes.Equal(s.entries.get(name).Body, body) {
 			changes[name] = body
@@ -186,11 +187,7 @@ func (s *Store) Initialize(set *rules.Set, b Birth) (bool, error) {
 		if _, tracked := s.entries.find(trackedRecord); !tracked {
 			initial = append(initial, initialEntry(trackedRecord, asJSON(true)))
 		}
-		for name, body := range set.Entities() {
-			e := initialEntry(name, body)
-			// Of one version: where nodes begin with different rules, both are of the same node.
-			initial = append(initial, e, Entry{fileRecord(name), e.Version, textSum(body)})
-		}
+		initial = appendInitial(initial, set)
 	}
 	if len(initial) == 0 {
 		return began, nil
@@ -198,6 +195,23 @@ func (s *Store) Initialize(set *rules.Set, b Birth) (bool, error) {
 	err := s.save(initial)
 	s.install(initial, inForce)
 	return began, err
+}
+
+// appendInitial appends the entry and the file record of each entity of the initial rules.
+func appendInitial(entries []Entry, set *rules.Set) []Entry {
+	count := 0
+	for range namesIn(set) {
+		count++
+	}
+	entries = slices.Grow(entries, 2*count)
+	var record Entry
+	for name, body := range set.Entities() {
+		e := initialEntry(name, body)
+		// Both have one version, so if nodes begin with different rules, both come from the same node.
+		record = Entry{fileRecord(name), e.Version, textSum(body)}.sharingWith(record)
+		entries = append(entries, e, record)
+	}
+	return entries
 }
 
 // onlyRules is changes without those of records.

@@ -2,6 +2,7 @@ package rulesrpc
 
 import (
 	"errors"
+	"iter"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/rules"
@@ -42,8 +43,9 @@ func sendStamps(stamps []live.Stamp, send func(*peerpb.RulesRequest) error) erro
 // stamps is those that have come, within the bounds of what a store holds.
 type stamps struct {
 	list  []live.Stamp
-	bytes int               // of names
-	words map[string]string // kinds and nodes, of which there are few
+	bytes int // of names
+
+	kinds, nodes words
 }
 
 // add refuses a message that no store would have sent.
@@ -59,8 +61,8 @@ func (s *stamps) add(m *peerpb.RulesRequest) error {
 		if s.bytes += len(m.Names[i]); s.bytes > live.MaxBytes {
 			return errTooManyRules
 		}
-		name := rules.EntityName{Kind: rules.EntityKind(s.word(m.Kinds[i])), Name: string(m.Names[i])}
-		t := live.Stamp{Name: name, Version: live.Version{Count: m.Counts[i], Node: s.word(m.Nodes[i])}, Sum: m.Sums[i]}
+		name := rules.EntityName{Kind: rules.EntityKind(s.kinds.of(m.Kinds[i])), Name: string(m.Names[i])}
+		t := live.Stamp{Name: name, Version: live.Version{Count: m.Counts[i], Node: s.nodes.of(m.Nodes[i])}, Sum: m.Sums[i]}
 		if err := t.Check(); err != nil {
 			return err
 		}
@@ -69,71 +71,74 @@ func (s *stamps) add(m *peerpb.RulesRequest) error {
 	return nil
 }
 
-// word is one string for all that are equal.
-func (s *stamps) word(b []byte) string {
-	if w, ok := s.words[string(b)]; ok {
+// words has one string for all that are equal.
+type words map[string]string
+
+func (all *words) of(b []byte) string {
+	if w, ok := (*all)[string(b)]; ok {
 		return w
 	}
-	if s.words == nil {
-		s.words = map[string]string{}
-	}
 	w := string(b)
-	s.words[w] = w
+	if *all == nil {
+		*all = words{}
+	}
+	if len(*all) < maxWords {
+		(*all)[w] = w
+	}
 	return w
 }
 
-var errTooManyRules = errors.New("too many rules")
+// maxWords bounds words, because each entity of a rule file may have another hash in the place of a node.
+const maxWords = 1_000
 
-func entityName(kind, name []byte) rules.EntityName {
-	return rules.EntityName{Kind: rules.EntityKind(kind), Name: string(name)}
-}
+var errTooManyRules = errors.New("too many rules")
 
 // sendEntries hands all entries to send, in messages: at least one, with the
 // digest.
-func sendEntries(entries []live.Entry, digest uint64, send func(*peerpb.RulesResponse) error) error {
-	for m := (&peerpb.RulesResponse{Digest: digest}); m != nil; {
-		for size := 0; len(entries) > 0 && size < batchBytes; entries = entries[1:] {
-			e := entries[0]
-			if size += perItem + len(e.Name.Name) + len(e.Version.Node) + len(e.Body); size > batchBytes && len(m.Entries) > 0 {
-				break // it goes alone, if it is large
+func sendEntries(entries iter.Seq[live.Entry], digest uint64, send func(*peerpb.RulesResponse) error) error {
+	m, size := &peerpb.RulesResponse{Digest: digest}, 0
+	for e := range entries {
+		entrySize := perItem + len(e.Name.Name) + len(e.Version.Node) + len(e.Body)
+		if size+entrySize > batchBytes && len(m.Entries) > 0 { // so a large entry goes alone
+			if err := send(m); err != nil {
+				return err
 			}
-			m.Entries = append(m.Entries, &peerpb.RulesEntry{
-				Kind: []byte(e.Name.Kind), Name: []byte(e.Name.Name), Count: e.Version.Count, Node: []byte(e.Version.Node), Body: e.Body,
-			})
+			m, size = new(peerpb.RulesResponse), 0
 		}
-		if err := send(m); err != nil {
-			return err
-		}
-		if m = nil; len(entries) > 0 {
-			m = new(peerpb.RulesResponse)
-		}
+		m.Entries = append(m.Entries, &peerpb.RulesEntry{
+			Kind: []byte(e.Name.Kind), Name: []byte(e.Name.Name), Count: e.Version.Count, Node: []byte(e.Version.Node), Body: e.Body,
+		})
+		size += entrySize
 	}
-	return nil
+	return send(m)
 }
 
-// received is the entries that have come, within the bounds of what a store
-// holds.
+// received keeps the entries that come within the bounds of what a store holds.
 type received struct {
-	entries []live.Entry
+	entries int
 	bytes   int
+	kinds   words
 }
 
-func (r *received) add(m *peerpb.RulesResponse) error {
-	if len(m.Entries) > live.MaxEntries-len(r.entries) {
-		return errTooManyRules
+// read returns the entries of a message.
+func (r *received) read(m *peerpb.RulesResponse) ([]live.Entry, error) {
+	if r.entries += len(m.Entries); r.entries > live.MaxEntries {
+		return nil, errTooManyRules
 	}
+	entries := make([]live.Entry, 0, len(m.Entries))
 	for _, g := range m.Entries {
-		e := live.Entry{Name: entityName(g.Kind, g.Name), Version: live.Version{Count: g.Count, Node: string(g.Node)}}
+		name := rules.EntityName{Kind: rules.EntityKind(r.kinds.of(g.Kind)), Name: string(g.Name)}
+		e := live.Entry{Name: name, Version: live.Version{Count: g.Count, Node: string(g.Node)}}
 		if len(g.Body) > 0 {
 			e.Body = g.Body
 		}
 		if err := e.Check(); err != nil {
-			return err
+			return nil, err
 		}
 		if r.bytes += len(g.Name) + len(g.Body); r.bytes > live.MaxBytes {
-			return errTooManyRules
+			return nil, errTooManyRules
 		}
-		r.entries = append(r.entries, e)
+		entries = append(entries, e)
 	}
-	return nil
+	return entries, nil
 }

@@ -11,9 +11,12 @@
 package rulesrpc
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
+	"iter"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc"
@@ -37,6 +40,10 @@ func Give(stream grpc.BidiStreamingServer[peerpb.RulesRequest, peerpb.RulesRespo
 	if err != nil {
 		return err
 	}
+	if store, ok := from.(bulk); ok && asked.Digest == 0 {
+		entries, digest := store.All()
+		return sendEntries(entries, digest, stream.Send)
+	}
 	entries, digest, ok := from.Since(sharedDigest(from, asked))
 	if !ok {
 		if err := stream.Send(&peerpb.RulesResponse{Unknown: true}); err != nil {
@@ -48,7 +55,13 @@ func Give(stream grpc.BidiStreamingServer[peerpb.RulesRequest, peerpb.RulesRespo
 		}
 		entries, digest = from.Newer(stamps)
 	}
-	return sendEntries(entries, digest, stream.Send)
+	return sendEntries(slices.Values(entries), digest, stream.Send)
+}
+
+// bulk is a Giver or Caller that can transfer many entries with little memory, as a *live.Store can.
+type bulk interface {
+	All() (entries iter.Seq[live.Entry], digest uint64)
+	Collect(ctx context.Context, batches iter.Seq[[]live.Entry]) ([]live.Entry, error)
 }
 
 // history is a Giver or Caller that remembers earlier digests, as a *live.Store does.
@@ -109,7 +122,7 @@ func Ask(ctx context.Context, member grpc.ClientConnInterface, have Caller) (ent
 	defer stalled.Stop()
 	stream, err := peerpb.NewPeerClient(member).Rules(ctx, grpc.MaxCallRecvMsgSize(maxResponse))
 	if err == nil {
-		entries, digest, err = ask(watched{stream, stalled}, have)
+		entries, digest, err = ask(ctx, watched{stream, stalled}, have)
 	}
 	if err != nil && context.Cause(ctx) == errStalled {
 		err = errStalled
@@ -117,7 +130,7 @@ func Ask(ctx context.Context, member grpc.ClientConnInterface, have Caller) (ent
 	return entries, digest, err
 }
 
-// watched is a stream that puts a timer off whenever something comes or goes.
+// watched is a stream whose timer runs while it waits for the member. The caller's own work does not count.
 type watched struct {
 	grpc.BidiStreamingClient[peerpb.RulesRequest, peerpb.RulesResponse]
 	stalled *time.Timer
@@ -125,13 +138,14 @@ type watched struct {
 
 func (w watched) Send(m *peerpb.RulesRequest) error {
 	w.stalled.Reset(pause)
+	defer w.stalled.Stop()
 	return w.BidiStreamingClient.Send(m)
 }
 
 func (w watched) RecvMsg(m any) error {
-	err := w.BidiStreamingClient.RecvMsg(m)
 	w.stalled.Reset(pause)
-	return err
+	defer w.stalled.Stop()
+	return w.BidiStreamingClient.RecvMsg(m)
 }
 
 // firstRequest has the included digests in Sums.
@@ -145,7 +159,7 @@ func firstRequest(have Caller) *peerpb.RulesRequest {
 }
 
 // ask returns the errors of Recv: they say why Send failed.
-func ask(stream grpc.BidiStreamingClient[peerpb.RulesRequest, peerpb.RulesResponse], have Caller) ([]live.Entry, uint64, error) {
+func ask(ctx context.Context, stream grpc.BidiStreamingClient[peerpb.RulesRequest, peerpb.RulesResponse], have Caller) ([]live.Entry, uint64, error) {
 	_ = stream.Send(firstRequest(have))
 	first, err := receiveResponse(stream)
 	if err == nil && first.Unknown {
@@ -156,17 +170,52 @@ func ask(stream grpc.BidiStreamingClient[peerpb.RulesRequest, peerpb.RulesRespon
 	if err != nil {
 		return nil, 0, err
 	}
+	answer := answer{stream: stream, first: first}
+	entries, err := collect(ctx, have, answer.batches)
+	if answer.invalid != nil {
+		return nil, 0, answer.invalid
+	}
+	if err := cmp.Or(err, answer.broken); err != nil {
+		return entries, 0, err
+	}
+	return entries, first.Digest, nil
+}
+
+func collect(ctx context.Context, have Caller, batches iter.Seq[[]live.Entry]) ([]live.Entry, error) {
+	if store, ok := have.(bulk); ok {
+		return store.Collect(ctx, batches)
+	}
+	return slices.Concat(slices.Collect(batches)...), nil
+}
+
+// answer is the messages with which a member sends its entries.
+type answer struct {
+	stream receiver
+	first  *peerpb.RulesResponse
+
+	invalid error // no store would have sent this answer
+	broken  error // the stream has failed
+}
+
+// batches yields the entries of each message, until the stream ends or there is an error.
+func (a *answer) batches(yield func([]live.Entry) bool) {
 	var all received
-	for m := first; ; {
-		if err := all.add(m); err != nil {
-			return nil, 0, err
+	for m := a.first; ; {
+		batch, err := all.read(m)
+		if err != nil {
+			a.invalid = err
+			return
 		}
-		m, err = receiveResponse(stream)
-		switch {
-		case err == io.EOF:
-			return all.entries, first.Digest, nil
-		case err != nil:
-			return all.entries, 0, err
+		if !yield(batch) {
+			return
+		}
+		m, err = receiveResponse(a.stream)
+		if err == io.EOF {
+			return
+		}
+		if err != nil {
+			a.broken = err
+			return
 		}
 	}
 }

@@ -68,16 +68,16 @@ func TestBadRulesMessagesAreRefused(t *testing.T) {
 		return &peerpb.RulesEntry{Kind: kind, Name: name, Count: 1, Node: node, Body: []byte("{}")}
 	}
 	full := received{bytes: live.MaxBytes}
-	if err := full.add(&peerpb.RulesResponse{Entries: []*peerpb.RulesEntry{entry()}}); err == nil {
+	if _, err := full.read(&peerpb.RulesResponse{Entries: []*peerpb.RulesEntry{entry()}}); err == nil {
 		t.Error("more bytes than a store has were accepted")
 	}
-	many := received{entries: make([]live.Entry, live.MaxEntries)}
-	if err := many.add(&peerpb.RulesResponse{Entries: []*peerpb.RulesEntry{entry()}}); err == nil {
+	many := received{entries: live.MaxEntries}
+	if _, err := many.read(&peerpb.RulesResponse{Entries: []*peerpb.RulesEntry{entry()}}); err == nil {
 		t.Error("more entries than a store has were accepted")
 	}
 	bad := entry()
 	bad.Node = nil
-	if err := new(received).add(&peerpb.RulesResponse{Entries: []*peerpb.RulesEntry{bad}}); err == nil {
+	if _, err := new(received).read(&peerpb.RulesResponse{Entries: []*peerpb.RulesEntry{bad}}); err == nil {
 		t.Error("an entry of nobody was accepted")
 	}
 }
@@ -114,11 +114,11 @@ func TestRulesThatStopInTheMiddleAreKept(t *testing.T) {
 	giver, caller := written(t, 3000), live.NewStore("caller")
 	entries, digest := giver.Newer(nil)
 	var member scene
-	if err := sendEntries(entries, digest, func(m *peerpb.RulesResponse) error { member.given = append(member.given, m); return nil }); err != nil || len(member.given) < 3 {
+	if err := sendEntries(slices.Values(entries), digest, func(m *peerpb.RulesResponse) error { member.given = append(member.given, m); return nil }); err != nil || len(member.given) < 3 {
 		t.Fatal(len(member.given), err)
 	}
 	member.given = member.given[:2]
-	got, _, err := ask(&member, caller)
+	got, _, err := ask(t.Context(), &member, caller)
 	if err != context.DeadlineExceeded || len(got) == 0 {
 		t.Fatalf("%d entries, %v", len(got), err)
 	}
@@ -139,23 +139,25 @@ func TestRulesMessagesFit(t *testing.T) {
 	for _, size := range []int{10, batchBytes - 100, 10, live.MaxBody, 10, 10, batchBytes / 2, batchBytes / 2} {
 		entries = append(entries, entry(size))
 	}
-	var got received
-	err := sendEntries(entries, 7, func(m *peerpb.RulesResponse) error {
+	var got []live.Entry
+	err := sendEntries(slices.Values(entries), 7, func(m *peerpb.RulesResponse) error {
 		if n := proto.Size(m); n > maxResponse {
 			t.Errorf("a message of %d bytes; the caller takes %d", n, maxResponse)
 		}
-		return got.add(m)
+		batch, err := new(received).read(m)
+		got = append(got, batch...)
+		return err
 	})
-	if err != nil || len(got.entries) != len(entries) {
-		t.Fatalf("%d of %d, %v", len(got.entries), len(entries), err)
+	if err != nil || len(got) != len(entries) {
+		t.Fatalf("%d of %d, %v", len(got), len(entries), err)
 	}
 	for i, e := range entries {
-		if got.entries[i].Stamp() != e.Stamp() {
+		if got[i].Stamp() != e.Stamp() {
 			t.Errorf("entry %d differs", i)
 		}
 	}
 	messages := 0
-	if err := sendEntries(nil, 7, func(m *peerpb.RulesResponse) error { messages++; return nil }); err != nil || messages != 1 {
+	if err := sendEntries(slices.Values(entries[:0]), 7, func(m *peerpb.RulesResponse) error { messages++; return nil }); err != nil || messages != 1 {
 		t.Errorf("%d messages for nothing, want the one with the digest", messages)
 	}
 }
@@ -176,9 +178,11 @@ func FuzzRulesMessages(f *testing.F) {
 			}
 		}
 		var g peerpb.RulesResponse
-		var r received
-		if proto.Unmarshal(b, &g) == nil && r.add(&g) == nil {
-			if _, _, err := live.NewStore("a").Merge(r.entries); err != nil {
+		if proto.Unmarshal(b, &g) != nil {
+			return
+		}
+		if entries, err := new(received).read(&g); err == nil {
+			if _, _, err := live.NewStore("a").Merge(entries); err != nil {
 				t.Fatalf("received, and not merged: %v", err)
 			}
 		}
@@ -213,12 +217,11 @@ func TestWireFormat(t *testing.T) {
 		}
 		return nil
 	})
-	_ = sendEntries(entries, 9, func(m *peerpb.RulesResponse) error {
+	_ = sendEntries(slices.Values(entries), 9, func(m *peerpb.RulesResponse) error {
 		var came peerpb.RulesResponse
 		expect("entries", m, &came, "1109000000000000001a160a047469657212046672656518ac022201612a027b7d1a120a06636c69656e741203626f621801220162")
-		var read received
-		if err := read.add(&came); err != nil || !reflect.DeepEqual(read.entries, entries) {
-			t.Errorf("entries: %+v, %v", read.entries, err)
+		if read, err := new(received).read(&came); err != nil || !reflect.DeepEqual(read, entries) {
+			t.Errorf("entries: %+v, %v", read, err)
 		}
 		return nil
 	})

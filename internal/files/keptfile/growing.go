@@ -1,11 +1,13 @@
 package keptfile
 
 import (
+	"bufio"
 	"bytes"
 	"crypto/sha256"
 	"encoding"
 	"errors"
 	"hash"
+	"io"
 	"io/fs"
 	"os"
 	"slices"
@@ -13,6 +15,9 @@ import (
 
 // minGrowing is the size from which appending is worth a spare copy.
 const minGrowing = 16 << 10
+
+// bufferBytes is how much Save writes at once.
+const bufferBytes = 32 << 10
 
 // ErrCannotAppend means that Append has not changed the content, which has to be saved whole.
 var ErrCannotAppend = errors.New("the file must be rewritten in full")
@@ -58,42 +63,73 @@ func (g *Growing) Load(parse func(content []byte) error) (warnings []string, err
 		return parse(content)
 	})
 	if err == nil && statErr == nil && len(warnings) == 0 {
-		g.prepare(info, g.file.header(loaded), loaded)
+		g.prepare(info, g.file.header(loaded), io.NewSectionReader(bytes.NewReader(loaded), 0, int64(len(loaded))))
 	}
 	return warnings, err
 }
 
-// Save is [File.Save].
-func (g *Growing) Save(content []byte) error {
+// Save is like [File.Save], but takes the content from write, so that it never has to be in memory.
+func (g *Growing) Save(write func(io.Writer) error) error {
 	g.sum = nil
 	_ = os.Remove(g.file.Path() + spareSuffix) // its room may be needed
-	header := g.file.header(content)
-	info, err := writeSynced(g.file.Path()+newSuffix, header, content)
+	header, info, err := g.file.writeNew(write)
 	if err != nil {
 		return err
 	}
 	if err := g.file.install(); err != nil {
 		return err
 	}
-	g.prepare(info, header, content)
+	if saved, err := os.Open(g.file.Path()); err == nil { // otherwise the next change is saved whole
+		defer saved.Close()
+		start := int64(len(header))
+		g.prepare(info, header, io.NewSectionReader(saved, start, info.Size()-start))
+	}
 	return nil
 }
 
+// writeNew writes the new file, with the content from write.
+func (f File) writeNew(write func(io.Writer) error) (header []byte, info fs.FileInfo, err error) {
+	info, err = createSynced(f.Path()+newSuffix, func(file *os.File) error {
+		sum := sha256.New()
+		afterHeader := io.NewOffsetWriter(file, int64(len(f.header(nil))))
+		content := bufio.NewWriterSize(io.MultiWriter(afterHeader, sum), bufferBytes)
+		if err := write(content); err != nil {
+			return err
+		}
+		if err := content.Flush(); err != nil {
+			return err
+		}
+		header = f.headerOf(sum.Sum(nil))
+		_, err := file.WriteAt(header, 0)
+		return err
+	})
+	return header, info, err
+}
+
 // prepare makes the spare copy. If that fails, the next change is saved whole.
-func (g *Growing) prepare(current fs.FileInfo, header, content []byte) {
-	body, extendable := bytes.CutSuffix(content, g.trailer)
-	if !extendable || len(content) < minGrowing {
+func (g *Growing) prepare(current fs.FileInfo, header []byte, content *io.SectionReader) {
+	if content.Size() < minGrowing || !endsWith(content, g.trailer) {
 		return
 	}
+	sum := sha256.New()
+	body := io.NewSectionReader(content, 0, content.Size()-int64(len(g.trailer)))
 	path := g.file.Path() + spareSuffix
-	info, err := writeSynced(path, header, content)
+	info, err := createSynced(path, func(file *os.File) error {
+		whole := io.MultiReader(bytes.NewReader(header), io.TeeReader(body, sum), bytes.NewReader(g.trailer))
+		_, err := io.Copy(file, whole)
+		return err
+	})
 	if err != nil {
 		_ = os.Remove(path)
 		return
 	}
-	g.current, g.spare = current, spare{path: path, info: info}
-	g.sum = sha256.New()
-	g.sum.Write(body)
+	g.sum, g.current, g.spare = sum, current, spare{path: path, info: info}
+}
+
+func endsWith(content *io.SectionReader, trailer []byte) bool {
+	end := make([]byte, len(trailer))
+	n, _ := content.ReadAt(end, content.Size()-int64(len(end))) // n is smaller after an error
+	return bytes.Equal(end[:n], trailer)
 }
 
 // Append inserts more in front of the trailer, with the guarantees of Save. After an error, only a

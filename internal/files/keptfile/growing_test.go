@@ -4,6 +4,7 @@ package keptfile
 
 import (
 	"errors"
+	"io"
 	"os"
 	"strings"
 	"testing"
@@ -17,7 +18,7 @@ func largeIn(dir string) File { return In(dir, "kept", format, 2*minGrowing) }
 func grown(t *testing.T, additions ...string) *Growing {
 	t.Helper()
 	g := largeIn(t.TempDir()).Growing("]")
-	if err := g.Save([]byte(filling + "]")); err != nil {
+	if err := g.Save(writing(filling + "]")); err != nil {
 		t.Fatal(err)
 	}
 	for _, more := range additions {
@@ -65,7 +66,7 @@ func TestAppendLeavesTheFilesThatSaveWould(t *testing.T) {
 func TestACrashKeepsAllAcknowledgedAdditions(t *testing.T) {
 	for name, change := range map[string]func(*Growing) error{
 		"append": func(g *Growing) error { return g.Append([]byte("c")) },
-		"save":   func(g *Growing) error { return g.Save([]byte(filling + "abc]")) },
+		"save":   func(g *Growing) error { return g.Save(writing(filling + "abc]")) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := grown(t, "a", "b")
@@ -109,7 +110,7 @@ func checkRecovery(t *testing.T, original string, torn bool) {
 	}
 	err = g.Append([]byte("d"))
 	if errors.Is(err, ErrCannotAppend) {
-		err = g.Save([]byte(filling + got + "d]"))
+		err = g.Save(writing(filling + got + "d]"))
 	}
 	if err != nil || additionsIn(t, dir) != got+"d]" {
 		t.Fatalf("the next change: %v", err)
@@ -163,5 +164,21 @@ func TestAppendExtendsOnlyAFileThatIsItsOwn(t *testing.T) {
 func TestAppendStaysWithinTheLimit(t *testing.T) {
 	if err := grown(t).Append([]byte(filling)); !errors.Is(err, ErrCannotAppend) {
 		t.Error(err)
+	}
+}
+
+// writing returns an argument for Growing.Save.
+func writing(content string) func(io.Writer) error {
+	return func(w io.Writer) error {
+		_, err := io.WriteString(w, content)
+		return err
+	}
+}
+
+func TestASaveWhoseContentFailsChangesNothing(t *testing.T) {
+	g := grown(t, "a")
+	err := g.Save(func(w io.Writer) error { return errors.Join(writing(filling+filling+filling)(w), errDisk) })
+	if got := additionsIn(t, g.file.dir); !errors.Is(err, errDisk) || got != "a]" {
+		t.Errorf("the file has %q after the error %v", got, err)
 	}
 }

@@ -58,7 +58,14 @@ func (f File) Path() string { return filepath.Join(f.dir, f.name) }
 // Save replaces the content. An error means that a restart finds what was there before, or says
 // that it may not.
 func (f File) Save(content []byte) error {
-	if _, err := writeSynced(f.Path()+newSuffix, f.header(content), content); err != nil {
+	_, err := createSynced(f.Path()+newSuffix, func(file *os.File) error {
+		if _, err := file.Write(f.header(content)); err != nil {
+			return err
+		}
+		_, err := file.Write(content)
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	return f.install()
@@ -95,18 +102,14 @@ func (f File) undo(replaced bool) (err error) {
 	return errors.Join(err, f.disk.sync(f.dir))
 }
 
-// writeSynced creates a file. It does not overwrite an old one, which another process may be reading.
-func writeSynced(path string, header, content []byte) (fs.FileInfo, error) {
+// createSynced creates and fills a file. It does not overwrite an old one, which another process may be reading.
+func createSynced(path string, fill func(*os.File) error) (fs.FileInfo, error) {
 	_ = syscall.Unlink(path) // if that matters, the next step fails
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	_, err = file.Write(header)
-	if err == nil {
-		_, err = file.Write(content)
-	}
-	return finish(file, err)
+	return finish(file, fill(file))
 }
 
 // finish syncs and closes a file whose writes returned writeErr.

@@ -1,0 +1,79 @@
+package live
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/bubble"
+)
+
+const batchSize = 100
+
+// inBatches yields copies of the entries, and then waits for end to be closed.
+func inBatches(entries []Entry, end <-chan struct{}) func(yield func([]Entry) bool) {
+	return func(yield func([]Entry) bool) {
+		for batch := range slices.Chunk(entries, batchSize) {
+			if !yield(slices.Clone(batch)) {
+				return
+			}
+		}
+		<-end
+	}
+}
+
+func TestLargeTransfersTakeTurns(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		entries := make([]Entry, largeTransfer+3*batchSize)
+		for i := range entries {
+			entries[i] = Entry{Name: client(time.Duration(i).String()), Version: Version{1, "a"}}
+		}
+		s := NewStore("b")
+		firstEnds, ended := make(chan struct{}), make(chan struct{})
+		close(ended)
+		var first, second []Entry
+		go func() { first, _ = s.Collect(t.Context(), inBatches(entries, firstEnds)) }()
+		synctest.Wait()
+		go func() { second, _ = s.Collect(t.Context(), inBatches(entries, ended)) }()
+
+		if small, err := s.Collect(t.Context(), inBatches(entries[:largeTransfer], ended)); len(small) != largeTransfer || err != nil {
+			t.Errorf("a small transfer has %d entries, %v", len(small), err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if part, err := s.Collect(ctx, inBatches(entries, ended)); len(part) != largeTransfer || !errors.Is(err, ctx.Err()) || err == nil {
+			t.Errorf("a transfer that never got its turn has %d entries, %v", len(part), err)
+		}
+
+		if _, _, err := s.Merge(entries[:len(entries)-1]); err != nil {
+			t.Fatal(err)
+		}
+		close(firstEnds)
+		synctest.Wait()
+		if len(first) != len(entries) || len(second) != largeTransfer+1 || second[largeTransfer].Name != entries[len(entries)-1].Name {
+			t.Errorf("the transfers have %d and %d of %d entries", len(first), len(second), len(entries))
+		}
+	})
+}
+
+func TestAStoreWithoutEntriesLacksAll(t *testing.T) {
+	giver := storeWith(t, "a", "x", "y")
+	remove(t, giver, tier("x"))
+	since, _, ok := giver.Since(0)
+	for _, entries := range [][]Entry{since, allEntries(giver)} {
+		s := NewStore("b")
+		if _, _, err := s.Merge(entries); err != nil || !ok || s.Summary() != giver.Summary() {
+			t.Errorf("got %+v, want %+v; %v", s.Summary(), giver.Summary(), err)
+		}
+	}
+}
+
+func TestMergeLeavesItsArgumentAlone(t *testing.T) {
+	entries := []Entry{{tier("b"), Version{1, "z"}, limits(1)}, {tier("a"), Version{1, "z"}, limits(1)}}
+	if _, _, err := NewStore("a").Merge(entries); err != nil || entries[0].Name != tier("b") {
+		t.Errorf("got %v, %v", entries, err)
+	}
+}
