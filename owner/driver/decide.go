@@ -147,7 +147,7 @@ func (d *Driver) wake(p int) {
 	}
 	switch due {
 	case transfer.Now:
-		d.core.Replicate(now)
+		d.core.ReplicateUrgent(now)
 	case transfer.Later:
 		signal(d.charged)
 	}
@@ -182,7 +182,7 @@ func (d *Driver) Epoch() uint64 { return d.epoch.Load() }
 func (d *Driver) replicate(due transfer.Due) {
 	switch due {
 	case transfer.Now:
-		d.event(d.core.Replicate)
+		d.event(d.core.ReplicateUrgent)
 	case transfer.Later:
 		signal(d.charged)
 	}

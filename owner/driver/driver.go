@@ -69,6 +69,7 @@ type Driver struct {
 	pauses  pauseWatch
 
 	mu         sync.Mutex
+	actions    []transfer.Action // the buffer of perform
 	rings      rings
 	parked     parking
 	published  *ring.Ring
@@ -121,7 +122,8 @@ func (d *Driver) event(step func(now int64)) {
 	d.perform()
 }
 
-// Receive is the event that a message came from a run of another node.
+// Receive is the event that a message came from a run of another node. It keeps no part of a
+// [transfer.Replicate] or a [transfer.ReplicateReply].
 func (d *Driver) Receive(from membership.NodeID, boot membership.BootID, m transfer.Message) {
 	d.event(func(now int64) { d.core.Receive(now, from, boot, m) })
 }
@@ -157,12 +159,16 @@ func (d *Driver) Keep(partition int, at int64, entries []owner.Entry) {
 // perform carries out what the core wants, also what it wants because of that. The
 // caller holds mu.
 func (d *Driver) perform() {
-	d.bound()
-	for actions := d.core.Actions(); len(actions) > 0; actions = d.core.Actions() {
-		for _, a := range actions {
+	for {
+		d.bound()
+		d.actions = d.core.AppendActions(d.actions[:0])
+		if len(d.actions) == 0 {
+			break
+		}
+		for _, a := range d.actions {
 			d.act(a)
 		}
-		d.bound()
+		clear(d.actions)
 	}
 	d.watchStandIn()
 	if r := d.core.Ring(); r != d.published {

@@ -86,7 +86,7 @@ type replication struct {
 	ledgers        []ledger // by partition: what deciding goroutines reach
 	pending        pendingList
 	flushAt        int64 // when Tick sends the pending charges
-	taken          []int // the buffer of sendPending
+	taken          []int // the buffer for what is taken from pending
 	unacked        []int // partitions whose standby has not acknowledged everything
 	retransmitting []int // the buffer of retransmit
 
@@ -147,10 +147,14 @@ func New(cfg Config, now int64) *Core {
 }
 
 // Actions hands over what there is to do.
-func (c *Core) Actions() []Action {
-	a := c.actions
-	c.actions = nil
-	return a
+func (c *Core) Actions() []Action { return c.AppendActions(nil) }
+
+// AppendActions is like Actions, but uses the caller's buffer.
+func (c *Core) AppendActions(actions []Action) []Action {
+	actions = append(actions, c.actions...)
+	clear(c.actions)
+	c.actions = c.actions[:0]
+	return actions
 }
 
 // Next is when Tick should be called next. A later call does no harm but delay.

@@ -167,9 +167,9 @@ func (c *Core) offerDisks() {
 			out.add(to, p)
 		}
 	}
-	for _, l := range out.take() {
-		c.send(l.to, &Offer{Records: c.view.list(c.now), Disks: l.items})
-	}
+	out.drain(func(to membership.NodeID, partitions []int) {
+		c.send(to, &Offer{Records: c.view.list(c.now), Disks: partitions})
+	})
 }
 
 // sends takes note that a node is sent a part of the replica. Counters that are read from

@@ -35,6 +35,7 @@
 //	backlog    the charges that a standby lacks, and the replies that wait for it
 //	ledger     a backlog with its lock, where deciding goroutines enter charges
 //	async      charges that nobody waits for
+//	pending    the partitions whose ledgers have something to send
 //	placement  which node gets a partition's replica, and which node substitutes for it
 //	replicate  the holder's side: batches and their receipts
 //	stall      nodes that do not confirm batches

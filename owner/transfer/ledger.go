@@ -25,7 +25,7 @@ type Due uint8
 const (
 	NotDue Due = iota // Tick will send them, or another call of Charge was told
 	Later             // call Replicate within ReplicateEvery
-	Now               // call Replicate at once
+	Now               // call ReplicateUrgent at once
 )
 
 // ledger is the backlog of a partition and its lock. Everything else in a Core belongs to
@@ -69,39 +69,6 @@ type ledger struct {
 	_ [64]byte // keeps the next ledger's lock off the same cache line
 }
 
-// pendingList is the partitions with charges that were entered since the last Replicate.
-type pendingList struct {
-	mu      sync.Mutex
-	list    []int
-	hurried bool // somebody was told Later
-}
-
-func (o *pendingList) add(p int) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.list = append(o.list, p)
-}
-
-// hurry returns Later to its first caller since take.
-func (o *pendingList) hurry() Due {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.hurried {
-		return NotDue
-	}
-	o.hurried = true
-	return Later
-}
-
-// take empties the list into a buffer of the caller.
-func (o *pendingList) take(into []int) []int {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	into, o.list = append(into[:0], o.list...), o.list[:0]
-	o.hurried = false
-	return into
-}
-
 // Charge says that a counter was charged so much, in units of cost. It is the
 // one method that is safe for concurrent use with all others, and is to be called
 // right after the table has decided. Slack is what the rule says, and not
@@ -133,6 +100,7 @@ func (c *Core) Charge(p int, id owner.ID, cost, slack int64, r Reply) (waits boo
 	case l.urgent:
 	case isUrgent(missing, cost, slack):
 		l.urgent = true
+		c.pending.addUrgent(p)
 		due = Now
 	case len(l.dirty) >= crowdedAt && !l.crowded:
 		l.crowded = true
@@ -184,6 +152,23 @@ func (c *Core) Guarded(p int) bool { return c.ledgers[p].guarded.Load() }
 func (c *Core) Replicate(now int64) {
 	c.at(now)
 	c.sendPending()
+	c.settle()
+}
+
+// ReplicateUrgent is like Replicate, but sends only the partitions for which Charge has returned Now. If
+// the other charges went along, a limit that always waits would cost every request a message to each standby.
+//
+// It sends everything if Charge has also returned Later, so a caller may act on the most urgent of several results.
+func (c *Core) ReplicateUrgent(now int64) {
+	c.at(now)
+	var hurried bool
+	c.taken, hurried = c.pending.takeUrgent(c.taken)
+	for _, p := range c.taken {
+		c.pump(p)
+	}
+	if hurried {
+		c.sendPending()
+	}
 	c.settle()
 }
 

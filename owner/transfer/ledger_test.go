@@ -332,3 +332,50 @@ func TestChargeRacesWithTheCore(t *testing.T) {
 		t.Errorf("%d replies went, %d waited", len(went), all)
 	}
 }
+
+// sentPartitions lists the partitions of the batches that were sent to b.
+func (p *peer) sentPartitions() (list []int) {
+	p.drain()
+	for _, b := range p.confirm("b") {
+		list = append(list, b.Partition)
+	}
+	return list
+}
+
+func TestAnUrgentChargeLeavesTheOthersForTheFlush(t *testing.T) {
+	p, mine := settled(t)
+	p.Replicate(p.now)
+	charge(p, mine[0], 1, 1, 100, "daily")
+	charge(p, mine[1], 2, 1, 0, "rate")
+	p.ReplicateUrgent(p.now)
+	if sent := p.sentPartitions(); !slices.Equal(sent, mine[1:2]) {
+		t.Errorf("sent at once: %v, want %v", sent, mine[1:2])
+	}
+	if replies := p.replied(); !slices.Equal(replies, []Reply{"rate"}) {
+		t.Errorf("replies: %v", replies)
+	}
+
+	// Urgent charges must not put off the flush.
+	var sent []int
+	for range flushEvery / (10 * ms) {
+		p.ReplicateUrgent(p.now)
+		p.pass(10 * time.Millisecond)
+		sent = append(sent, p.sentPartitions()...)
+	}
+	if !slices.Equal(sent, mine[:1]) {
+		t.Errorf("sent by the flush: %v, want %v", sent, mine[:1])
+	}
+}
+
+// A driver that gets Later and Now for the calls of one frame acts only on Now.
+func TestAnUrgentChargeTakesACrowdedPartitionAlong(t *testing.T) {
+	p, mine := settled(t)
+	for counter := range uint64(crowdedAt) {
+		charge(p, mine[0], counter, 1, 100, nil)
+	}
+	charge(p, mine[1], 2, 1, 0, "rate")
+	p.ReplicateUrgent(p.now)
+	if sent := p.sentPartitions(); !slices.Contains(sent, mine[0]) || len(sent) != 2 {
+		t.Errorf("sent %v, want %v", sent, mine[:2])
+	}
+}

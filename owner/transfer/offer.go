@@ -47,9 +47,9 @@ func (c *Core) offerHeld() {
 			out.add(to, Release{p, c.cfg.Self.Boot, c.parts[p].release.number})
 		}
 	}
-	for _, l := range out.take() {
-		c.send(l.to, &Offer{Records: c.view.list(c.now), Releases: l.items})
-	}
+	out.drain(func(to membership.NodeID, releases []Release) {
+		c.send(to, &Offer{Records: c.view.list(c.now), Releases: releases})
+	})
 }
 
 // offerTo is the node to which a partition is to be offered; empty when there is none.
@@ -82,9 +82,9 @@ func (c *Core) offerReplicas() {
 			out.add(to, p)
 		}
 	}
-	for _, l := range out.take() {
-		c.send(l.to, &Offer{Records: c.view.list(c.now), Replicas: l.items, At: c.now})
-	}
+	out.drain(func(to membership.NodeID, partitions []int) {
+		c.send(to, &Offer{Records: c.view.list(c.now), Replicas: partitions, At: c.now})
+	})
 }
 
 // handleOffer hears of a node that has partitions of this one. The records that came along

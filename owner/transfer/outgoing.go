@@ -24,27 +24,23 @@ func (o *outgoing[T]) add(to membership.NodeID, item T) {
 	(*o)[i].items = append((*o)[i].items, item)
 }
 
-// take empties it.
-func (o *outgoing[T]) take() []envelope[T] {
-	all := *o
-	*o = nil
-	return all
+// drain passes each node's items to send, which may keep them but must not add any.
+func (o *outgoing[T]) drain(send func(to membership.NodeID, items []T)) {
+	for _, l := range *o {
+		send(l.to, l.items)
+	}
+	clear(*o)
+	*o = (*o)[:0]
 }
 
 // flush sends what was collected.
 func (c *Core) flush() {
-	for _, l := range c.acks.take() {
-		c.send(l.to, &Ack{l.items})
-	}
-	for _, l := range c.nacks.take() {
-		c.send(l.to, &Nack{l.items})
-	}
-	for _, l := range c.batches.take() {
-		c.sendBatches(l.to, l.items)
-	}
-	for _, l := range c.asks.take() {
-		c.send(l.to, &Acquire{c.view.list(c.now), c.refusing(), l.items})
-	}
+	c.acks.drain(func(to membership.NodeID, releases []Release) { c.send(to, &Ack{releases}) })
+	c.nacks.drain(func(to membership.NodeID, releases []Release) { c.send(to, &Nack{releases}) })
+	c.batches.drain(c.sendBatches)
+	c.asks.drain(func(to membership.NodeID, asks []Ask) {
+		c.send(to, &Acquire{c.view.list(c.now), c.refusing(), asks})
+	})
 }
 
 // replicateMost is roughly how many counters share a Replicate message. It keeps the usual message below
