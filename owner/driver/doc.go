@@ -5,6 +5,7 @@
 // done is done under the same lock, so that it happens in order; nothing of it blocks.
 //
 //	driver   events in, actions out
+//	shell    carries out the actions
 //	run      the timer
 //	decide   checks: decided, or parked until their partition is held
 //	durable  the answer to an admission goes when the charge has a replica, and is on disk if its

@@ -69,7 +69,6 @@ type Driver struct {
 	pauses  pauseWatch
 
 	mu         sync.Mutex
-	actions    []transfer.Action // the buffer of perform
 	rings      rings
 	parked     parking
 	published  *ring.Ring
@@ -159,16 +158,9 @@ func (d *Driver) Keep(partition int, at int64, entries []owner.Entry) {
 // perform carries out what the core wants, also what it wants because of that. The
 // caller holds mu.
 func (d *Driver) perform() {
-	for {
+	d.bound()
+	for d.core.Perform(shell{d}) {
 		d.bound()
-		d.actions = d.core.AppendActions(d.actions[:0])
-		if len(d.actions) == 0 {
-			break
-		}
-		for _, a := range d.actions {
-			d.act(a)
-		}
-		clear(d.actions)
 	}
 	d.watchStandIn()
 	if r := d.core.Ring(); r != d.published {
@@ -181,29 +173,6 @@ func (d *Driver) perform() {
 	if d.changed != nil {
 		close(d.changed)
 		d.changed = nil
-	}
-}
-
-func (d *Driver) act(action transfer.Action) {
-	switch a := action.(type) {
-	case transfer.Send:
-		d.cfg.Send(a.To, a.Message)
-	case transfer.SendReplies:
-		for _, r := range a.Replies {
-			if restore, ok := r.(*restoring); ok {
-				restore.waiting--
-				continue
-			}
-			d.late.give(r.(*lateAnswer))
-		}
-	case transfer.Wake:
-		d.wake(a.Partition)
-	case transfer.Dial:
-		d.cfg.Dial(a.Node)
-	case transfer.Announce:
-		d.cfg.Announce(a.Record.State, a.Record.Seq)
-	case transfer.Complain:
-		d.complain(a)
 	}
 }
 

@@ -158,12 +158,11 @@ func (l *backlog) next() uint64 {
 	return l.number
 }
 
-// acked takes note that a batch has arrived, and returns the replies that may
-// go now.
-func (l *backlog) acked(number uint64) []Reply {
+// acked records that a batch has arrived, and calls release for each reply that may go now.
+func (l *backlog) acked(number uint64, release func(Reply)) {
 	i := slices.IndexFunc(l.sent, func(b batch) bool { return b.number == number })
 	if i < 0 {
-		return nil // it was acknowledged before
+		return // it was acknowledged before
 	}
 	b := l.sent[i]
 	l.sent = slices.Delete(l.sent, i, i+1)
@@ -171,7 +170,7 @@ func (l *backlog) acked(number uint64) []Reply {
 		l.match(t)
 	}
 	l.spare = append(l.spare, b)
-	return l.due()
+	l.releaseDue(release)
 }
 
 // match takes note that a batch with so much of a counter's charges has arrived.
@@ -185,17 +184,16 @@ func (l *backlog) match(t total) {
 	}
 }
 
-// due takes out the replies that may go. It follows every match, so that no reply still
+// releaseDue takes out the replies that may go. It follows every match, so that no reply still
 // refers to an element of progress when that is reused.
-func (l *backlog) due() (replies []Reply) {
+func (l *backlog) releaseDue(release func(Reply)) {
 	l.waits = slices.DeleteFunc(l.waits, func(w wait) bool {
 		if l.progress[w.counter].acked < w.acked {
 			return false
 		}
-		replies = append(replies, w.reply)
+		release(w.reply)
 		return true
 	})
-	return replies
 }
 
 // clear ends the wait of all replies: there is nobody who could acknowledge.

@@ -67,7 +67,7 @@ func TestLawBacklog(t *testing.T) {
 					safe[id] = max(safe[id], n)
 				}
 				delete(carried, number)
-				check(k.acked(number))
+				check(k.released(number))
 			}
 		}
 		for len(k.dirty) > 0 {
@@ -75,14 +75,14 @@ func TestLawBacklog(t *testing.T) {
 			for _, id := range b.ids {
 				safe[id] = charged[id]
 			}
-			check(k.acked(b.number))
+			check(k.released(b.number))
 		}
 		for len(k.sent) > 0 {
 			b := k.sent[0]
 			for id, n := range carried[b.number] {
 				safe[id] = max(safe[id], n)
 			}
-			check(k.acked(b.number))
+			check(k.released(b.number))
 		}
 		if len(waiting) > 0 || len(k.index) > 0 || len(k.free) != len(k.progress) {
 			t.Fatalf("all has arrived; %d wait, the standby lacks %d", len(waiting), len(k.index))
@@ -99,4 +99,10 @@ func TestClearedRepliesGo(t *testing.T) {
 	if replied := k.clear(); len(replied) != 0 {
 		t.Errorf("%v may go twice", replied)
 	}
+}
+
+// released returns the replies that a receipt lets go.
+func (l *backlog) released(number uint64) (replies []Reply) {
+	l.acked(number, func(r Reply) { replies = append(replies, r) })
+	return replies
 }

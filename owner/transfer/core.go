@@ -27,7 +27,7 @@ type Config struct {
 
 // Core is the state machine of one node. But for Charge it is not safe for
 // concurrent use. Every method that is told the time is an event; after it,
-// Actions says what to do and Next when to call Tick. Time is in nanoseconds and
+// Perform or Actions says what to do, and Next when to call Tick. Time is in nanoseconds and
 // never runs back.
 type Core struct {
 	cfg     Config
@@ -56,7 +56,7 @@ type Core struct {
 	split    splitWait
 
 	// What the event wants to be done.
-	actions []Action
+	agenda  agenda
 	asks    outgoing[Ask]
 	acks    outgoing[Release]
 	nacks   outgoing[Release]
@@ -146,17 +146,6 @@ func New(cfg Config, now int64) *Core {
 	return c
 }
 
-// Actions hands over what there is to do.
-func (c *Core) Actions() []Action { return c.AppendActions(nil) }
-
-// AppendActions is like Actions, but uses the caller's buffer.
-func (c *Core) AppendActions(actions []Action) []Action {
-	actions = append(actions, c.actions...)
-	clear(c.actions)
-	c.actions = c.actions[:0]
-	return actions
-}
-
 // Next is when Tick should be called next. A later call does no harm but delay.
 func (c *Core) Next() int64 { return c.wake }
 
@@ -214,7 +203,7 @@ func (c *Core) Receive(now int64, from membership.NodeID, boot membership.BootID
 	c.at(now)
 	c.receive(from, boot, m, nil)
 	if c.links.Heard(now, from) {
-		c.do(Send{from, &Probe{}})
+		c.sendDirectly(from, &Probe{})
 	}
 	c.settle()
 }
@@ -325,7 +314,6 @@ const ringSettles = 10_000 * ms
 
 func (c *Core) ringIsNew() bool { return c.now-c.ringAt < ringSettles }
 
-func (c *Core) do(a Action)  { c.actions = append(c.actions, a) }
 func (c *Core) arm(at int64) { c.wake = min(c.wake, max(at, c.now)) }
 
 // rearm finds out what the next tick is for.

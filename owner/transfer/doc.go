@@ -8,6 +8,7 @@
 // folder above says why it is as it is.
 //
 //	core       events in, actions out
+//	actions    how the shell gets them
 //	message    what nodes say to each other
 //	outgoing   messages of one event, collected for each node
 //	transit    how long a message with counters was held up

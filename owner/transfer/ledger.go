@@ -253,8 +253,8 @@ func (l *ledger) cut(number uint64, n int) {
 	l.backlog.cut(number, n)
 }
 
-func (l *ledger) acked(number uint64) []Reply {
+func (l *ledger) acked(number uint64, release func(Reply)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.backlog.acked(number)
+	l.backlog.acked(number, release)
 }

@@ -284,6 +284,6 @@ func (c *Core) returned() bool {
 // without end.
 func (c *Core) outdated(from membership.NodeID, m Message) {
 	if _, told := m.(*Members); !told {
-		c.do(Send{from, &Members{Records: c.view.list(c.now)}}) // the table of links is about the later run
+		c.sendDirectly(from, &Members{Records: c.view.list(c.now)}) // the table of links is about the later run
 	}
 }

@@ -25,12 +25,12 @@ func (c *Core) send(to membership.NodeID, m Message) {
 	case route != nil:
 		c.sendAlong(route, m)
 	default:
-		c.do(Send{to, m})
+		c.sendDirectly(to, m)
 	}
 }
 
 func (c *Core) sendAlong(route []membership.NodeID, m Message) {
-	c.do(Send{route[1], &Relay{Route: route, Boot: c.cfg.Self.Boot, Message: m}})
+	c.sendDirectly(route[1], &Relay{Route: route, Boot: c.cfg.Self.Boot, Message: m})
 }
 
 // handleRelay passes a message on, or receives it if this node is at the end of its route.
@@ -42,7 +42,7 @@ func (c *Core) handleRelay(from membership.NodeID, m *Relay) {
 		c.receive(m.Route[0], m.Boot, m.Message, m.Route)
 	default:
 		next := m.Route[position+1]
-		c.do(Send{next, m})
+		c.sendDirectly(next, m)
 		if _, isProbe := m.Message.(*Probe); isProbe {
 			c.verifyLink(next)
 		}
@@ -52,7 +52,7 @@ func (c *Core) handleRelay(from membership.NodeID, m *Relay) {
 // handleProbe answers along the route by which the probe came. The route is nil if it came directly.
 func (c *Core) handleProbe(from membership.NodeID, route []membership.NodeID) {
 	if route == nil {
-		c.do(Send{from, &ProbeReply{}})
+		c.sendDirectly(from, &ProbeReply{})
 		return
 	}
 	back := slices.Clone(route)
@@ -153,7 +153,7 @@ func (c *Core) watchLinks() {
 	patience := int(waitsPerProbe * c.Starvation() / heartbeatEvery)
 	plan := c.links.Beat(c.now, c.linkMember(c.me()), members, patience)
 	for _, id := range plan.Probes {
-		c.do(Send{id, &Probe{}})
+		c.sendDirectly(id, &Probe{})
 	}
 	for _, id := range plan.RelayedProbes {
 		route := c.links.Route(id)
@@ -161,7 +161,7 @@ func (c *Core) watchLinks() {
 		c.verifyLink(route[1])
 	}
 	for _, id := range plan.Recipients {
-		c.do(Send{id, &Links{Reports: plan.Reports}})
+		c.sendDirectly(id, &Links{Reports: plan.Reports})
 	}
 	c.followLinks(wasWithdrawn)
 }

@@ -65,7 +65,9 @@ func (c *Core) retire(p int) {
 	if c.Guarded(p) {
 		c.endStream(p)
 		c.setBlocked(p, false)
-		c.sendReplies(c.ledgers[p].close())
+		for _, reply := range c.ledgers[p].close() {
+			c.sendReply(reply)
+		}
 	}
 }
 
@@ -74,12 +76,6 @@ func (c *Core) endStream(p int) {
 	c.suspendSnapshot(p)
 	r := &c.parts[p].replica
 	*r = replica{listed: r.listed, snapshot: snapshot{queued: r.snapshot.queued}}
-}
-
-func (c *Core) sendReplies(replies []Reply) {
-	if len(replies) > 0 {
-		c.do(SendReplies{replies})
-	}
 }
 
 // pump sends the partition's next batches, and the next part of its snapshot.
@@ -248,11 +244,11 @@ func (c *Core) takeReceipt(from *member, receipt Receipt) {
 		c.takeRefusal(p, from.ID)
 	case from.ID != r.to || from.Boot != r.boot:
 		r.snapshot.addMissed(k.counters(receipt.Number))
-		c.sendReplies(k.acked(receipt.Number))
+		k.acked(receipt.Number, c.sendReply)
 	case r.snapshot.part != 0 && receipt.Number == r.snapshot.part:
 		c.snapshotAcked(p)
 	default:
-		c.sendReplies(k.acked(receipt.Number))
+		k.acked(receipt.Number, c.sendReply)
 	}
 	c.pump(p)
 }
