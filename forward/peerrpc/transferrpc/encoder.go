@@ -103,6 +103,12 @@ func (e *encoder) introduce(entries []owner.Entry) {
 	}
 }
 
+// hasCarried reports whether an earlier message has introduced the rule.
+func (e *encoder) hasCarried(rule *limit.Rule) bool {
+	_, known := e.rules[rule.ForOlderNodes().ID()]
+	return known
+}
+
 // forget takes back the rules of a message that is not sent.
 func (e *encoder) forget() {
 	for _, rule := range e.fresh {

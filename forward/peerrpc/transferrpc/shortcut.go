@@ -1,6 +1,7 @@
 package transferrpc
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 
@@ -73,13 +74,8 @@ func (w *shortcutWriter) post(m transfer.Message) bool {
 	if w.to == nil || !w.to.Ready() {
 		return false
 	}
-	message, err := w.encoder.encode(m)
+	encoded, err := w.encode(m)
 	if err != nil {
-		return false
-	}
-	encoded, err := proto.MarshalOptions{}.MarshalAppend(w.encoded[:0], message)
-	if err != nil || len(encoded) > maxShortcutMessage {
-		w.encoder.forget()
 		return false
 	}
 	w.encoded = encoded
@@ -87,9 +83,28 @@ func (w *shortcutWriter) post(m transfer.Message) bool {
 	return true
 }
 
+// encode returns the bytes of a message that is small enough for a Shortcut.
+func (w *shortcutWriter) encode(m transfer.Message) ([]byte, error) {
+	encoded, plain := appendPlain(w.encoded[:0], m, w.encoder)
+	if plain && len(encoded) <= maxShortcutMessage {
+		return encoded, nil
+	}
+	message, err := w.encoder.encode(m)
+	if err != nil {
+		return nil, err
+	}
+	encoded, err = proto.MarshalOptions{}.MarshalAppend(w.encoded[:0], message)
+	if err != nil || len(encoded) > maxShortcutMessage {
+		w.encoder.forget()
+		return nil, cmp.Or(err, errTooLarge)
+	}
+	return encoded, nil
+}
+
 // A ShortcutReader decodes the messages of one Shortcut, in their order.
 type ShortcutReader struct {
 	decoder *decoder
+	plain   plainReader
 }
 
 // NewShortcutReader returns a reader for a new connection.
@@ -97,9 +112,14 @@ func NewShortcutReader(known *Counters) *ShortcutReader {
 	return &ShortcutReader{decoder: newDecoder(known)}
 }
 
-// Decode returns the message in b, and keeps no reference to b. The message is nil if only a later
-// version knows its kind. After an error, the connection must be closed.
+// Decode returns the message in b, or nil if only a later version knows its kind. After an error, the
+// connection must be closed.
+//
+// A Replicate or a ReplicateReply is valid only until b changes or Decode is called again.
 func (r *ShortcutReader) Decode(b []byte) (transfer.Message, error) {
+	if m := r.plain.read(b, r.decoder); m != nil {
+		return m, nil
+	}
 	in := &peerpb.TransferMessage{}
 	if err := proto.Unmarshal(b, in); err != nil {
 		return nil, fmt.Errorf("transferrpc: %w", err)
