@@ -116,7 +116,8 @@ func violatedPolicies(v *limit.Verdict) []string {
 		return []string{v.Rule.Name}
 	}
 	var violated []string
-	for i, name := range policyNames(nil, limits) {
+	var few [4]string
+	for i, name := range policyNames(few[:0], limits) {
 		l := &limits[i]
 		if about := (l.Reason == limit.Unavailable) == (v.Reason == limit.Unavailable); about && !l.Allowed && !l.Rule.Shadow {
 			violated = append(violated, name)

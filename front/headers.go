@@ -42,7 +42,7 @@ func SetHeaders(h http.Header, v *limit.Verdict, now time.Time) {
 		limits = []limit.Verdict{*v}
 	}
 	var f fields
-	f.text.Grow(textBytes)
+	f.text.Grow(textBytes + textBytesPerLimit*len(limits))
 	var few [4]string
 	names := policyNames(few[:0], limits)
 	f.policies(limits, names, now)
@@ -83,8 +83,11 @@ func reset(v *limit.Verdict, now time.Time) (in time.Duration, at time.Time, hel
 	return in, now.Add(in).Round(time.Millisecond), helps
 }
 
-// textBytes is enough for the usual values together.
-const textBytes = 192
+// The usual values fit into textBytes, plus textBytesPerLimit for each limit.
+const (
+	textBytes         = 96
+	textBytesPerLimit = 96
+)
 
 // fields builds the header values in one text. All values together then cost two allocations: the
 // text, and the slice that holds them.

@@ -68,12 +68,12 @@ type unavailable interface {
 //   - 503 if the context ended, or if the error has an Unavailable method that returns true
 //   - 500 for any other error, without its text, which may contain internal details
 func ProblemOf(err error) *Problem {
-	var problem *Problem
+	if problem, ok := errors.AsType[*Problem](err); ok {
+		return problem
+	}
 	var input *limit.InputError
 	var refund *limit.RefundError
 	switch {
-	case errors.As(err, &problem):
-		return problem
 	case errors.As(err, &input):
 		return NewProblem(http.StatusBadRequest, input.Field, input.Error())
 	case errors.Is(err, limit.ErrNoHold):
