@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -82,11 +83,13 @@ func (r *round) alarm(at int64) <-chan time.Time {
 
 // receive takes the answers that have come.
 func (r *round) receive() {
-	r.now = r.router.cfg.Now()
+	now := r.router.cfg.Now()
 	arrived := r.inbox.Take(r.arrived)
 	for i := range arrived {
+		r.now = cmp.Or(arrived[i].At, now) // a slow owner must not make the others look slow
 		r.take(arrived[i].Index, &arrived[i].Answer)
 	}
+	r.now = now
 	clear(arrived)
 	r.arrived = arrived[:0]
 }

@@ -110,6 +110,7 @@ func (r *round) release() {
 func (r *round) run() {
 	r.ask()
 	for r.joined && r.awaited > 0 {
+		r.inbox.Gather(r.awaited, r.router.cfg.Now)
 		r.wait(never)
 	}
 	for r.open > 0 {

@@ -27,6 +27,8 @@ type answerer struct {
 	poster    dataconn.Poster // for the same messages as frames; nil if gRPC carries them
 	lateFrame peerpb.Frame    // postLate's buffers
 	lateBytes []byte
+
+	delaysGroups bool // the caller has level.GroupDelay
 }
 
 // newAnswerer is called before the caller can send anything.
@@ -49,7 +51,7 @@ func (a *answerer) run() error {
 			return a.receiveTransfer(a.in.Records)
 		}
 		err := a.answer()
-		if len(a.errs) > 1 {
+		if a.groups > 1 {
 			runtime.Gosched() // to the callers that were woken, as conn.serve does
 		}
 		return err
@@ -58,6 +60,7 @@ func (a *answerer) run() error {
 
 // answer replies to the frame that came.
 func (a *answerer) answer() (err error) {
+	defer func() { clear(a.calls) }() // they alias the frame
 	late := 0
 	a.reply.Id, a.reply.Epoch = a.in.Id, a.cfg.Decider.Epoch()
 	if a.reply.Records, late, err = a.decide(&a.in, a.reply.Records[:0]); err != nil {
@@ -72,17 +75,33 @@ func (a *answerer) answer() (err error) {
 	return err
 }
 
-// delayReply keeps a reply that only says "later", if the late answer is sure to follow. The two then share
+// delayReply keeps the reply to a lone request that has to wait for one late answer anyway. The two then share
 // a write, and the caller's node wakes up once. At most one reply is delayed, so the caller can always
 // send another frame, whose reply takes the delayed reply along.
 func (a *answerer) delayReply(late int) bool {
-	if a.poster == nil || late != 1 || len(a.errs) != 1 || !a.results[0].Taken {
+	if a.poster == nil || late != 1 || a.groups != 1 || len(a.calls) > 1 && !a.delaysGroups {
 		return false
+	}
+	for i := range a.calls {
+		if !canDelay(&a.calls[i], &a.results[i]) {
+			return false
+		}
 	}
 	a.sending.Lock()
 	defer a.sending.Unlock()
 	a.frames.out = appendFrame(a.frames.out[:0], &a.reply)
 	return a.poster.Delay(a.frames.out)
+}
+
+// canDelay reports whether a result may wait for the late answer of its group.
+//
+// A call that is counted is sure to get its late answer, but perhaps after the deadline. A verdict may share that risk only if
+// on_failure would come to the same result. With on_failure: local, the caller's look fetches the verdict in time.
+func canDelay(c *owner.Call, r *owner.Result) bool {
+	if r.Err != nil {
+		return r.Taken
+	}
+	return r.Taken && !c.FailsClosed && c.Hold.Kind == limit.NoHold && c.Rule.Slack() >= 0
 }
 
 // postLate sends a late answer without waking sendLate, and reports whether it could. It is called under
@@ -138,6 +157,7 @@ type frameDecider struct {
 	calls      []owner.Call // what the Decider is asked
 	results    []owner.Result
 	errs       []error                      // one a record: why it is not among calls; nil: it is the next of them
+	groups     int                          // how many of the records are not joined with the one before
 	brought    map[limit.RuleID]*limit.Rule // those that came with the stream
 	bodies     allowance                    // of rules to read
 	lookBodies allowance                    // the same for looks, which must not use up what checks need
@@ -163,7 +183,6 @@ const maxTimeout = time.Minute
 // decide decides a frame of calls and appends the answers, of which so many are late. It
 // finds all that is wrong with the frame before any of it is counted.
 func (d *frameDecider) decide(frame *peerpb.Frame, answers []byte) (_ []byte, late int, err error) {
-	defer func() { clear(d.calls) }() // they alias the frame
 	if err := d.read(frame); err != nil {
 		return nil, 0, err
 	}
@@ -177,7 +196,7 @@ func (d *frameDecider) decide(frame *peerpb.Frame, answers []byte) (_ []byte, la
 }
 
 func (d *frameDecider) read(frame *peerpb.Frame) error {
-	d.calls, d.errs = d.calls[:0], d.errs[:0]
+	d.calls, d.errs, d.groups = d.calls[:0], d.errs[:0], 0
 	records := frame.Records
 	if frame.Id == goawayID || frame.Id == lateID || len(records) == 0 || len(records) > maxFrame {
 		return errBadFrame
@@ -193,6 +212,7 @@ func (d *frameDecider) read(frame *peerpb.Frame) error {
 			return errBadFrame
 		}
 		if !r.joined {
+			d.groups++
 			firstErr, firstCall = len(d.errs), len(d.calls)
 		}
 		d.errs = append(d.errs, d.add(&r))

@@ -238,8 +238,8 @@ func (c *conn) failChecksIfSlow(ctx context.Context) (stop func()) {
 	}
 }
 
-// serve sends checks on a stream until it ends. After a frame of several answers it yields to the callers
-// that it has woken: they ask again before the reader goes to sleep. With the owner in the same
+// serve sends checks on a stream until it ends. After a frame with answers for several callers it yields to
+// them: they ask again before the reader goes to sleep. With the owner in the same
 // process, the one thread then does what would else take two that wake each other.
 func (c *conn) serve(opened *dataconn.Stream) error {
 	s := newStream(opened)
@@ -251,7 +251,7 @@ func (c *conn) serve(opened *dataconn.Stream) error {
 	c.stood.Do(func() { close(c.stands) })
 	return s.serve(c.calls, func() {
 		c.keeper.Heard()
-		if len(s.replies) > 1 {
+		if batch.HaveSeveralCallers(s.replies) {
 			runtime.Gosched()
 		}
 	})

@@ -55,8 +55,9 @@ func printable(id membership.NodeID) string { return strconv.QuoteToASCII(string
 
 // caller is the node that has opened a stream.
 type caller struct {
-	id   membership.NodeID
-	boot membership.BootID
+	id    membership.NodeID
+	boot  membership.BootID
+	level uint8
 }
 
 // identify returns the node that has opened a stream, or an error if it is not allowed to. The
@@ -93,7 +94,7 @@ func callerOf(md metadata.MD) (caller, error) {
 	if err != nil {
 		return caller{}, fmt.Errorf("%s: want a hexadecimal number of 64 bits", bootKey)
 	}
-	return caller{id: membership.NodeID(id), boot: membership.BootID(boot)}, nil
+	return caller{id: membership.NodeID(id), boot: membership.BootID(boot), level: callerLevel(md)}, nil
 }
 
 // welcome is the header that the other node answers with.

@@ -24,12 +24,12 @@ type lateAnswers struct {
 	post func(*lateResult) bool
 
 	mu      sync.Mutex
-	current owedFrame             // the frame that is being decided
-	frames  map[uint64]*owedFrame // the others that are owed answers, by id
-	owed    int                   // answers, to all of them
-	due     int64                 // no deadline in frames is before it
-	early   []lateResult          // to the current frame, whose other answers have to be sent first
-	ready   []lateResult          // to be sent
+	current owedFrame            // the frame that is being decided
+	frames  map[uint64]owedFrame // the others that are owed answers, by id
+	owed    int                  // answers, to all of them
+	due     int64                // no deadline in frames is before it
+	early   []lateResult         // to the current frame, whose other answers have to be sent first
+	ready   []lateResult         // to be sent
 }
 
 // owedFrame is a frame of calls to which some answers are yet to come.
@@ -47,7 +47,7 @@ type lateResult struct {
 }
 
 func newLateAnswers() *lateAnswers {
-	return &lateAnswers{wake: make(chan struct{}, 1), frames: map[uint64]*owedFrame{}, due: math.MaxInt64}
+	return &lateAnswers{wake: make(chan struct{}, 1), frames: map[uint64]owedFrame{}, due: math.MaxInt64}
 }
 
 // begin is called before the calls of a frame are decided. It says no when the stream may not
@@ -101,10 +101,8 @@ func (l *lateAnswers) owe(late int) {
 	if f.left += late; f.left == 0 {
 		return // all have come already
 	}
-	if old := l.frames[f.id]; old != nil {
-		l.owed -= old.left // the caller has used its id again
-	}
-	l.frames[f.id] = &f
+	l.owed -= l.frames[f.id].left // in case the caller has used the id again
+	l.frames[f.id] = f
 	l.due = min(l.due, f.deadline)
 }
 
@@ -112,19 +110,25 @@ func (l *lateAnswers) owe(late int) {
 func (l *lateAnswers) Answer(frame uint64, index int, r owner.Result) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	f, to := l.frames[frame], &l.ready
 	if frame == l.current.id {
-		f, to = &l.current, &l.early
+		l.early = append(l.early, lateResult{frame, index, r})
+		l.current.left--
+		l.owed--
+		return
 	}
-	if f == nil {
+	f, ok := l.frames[frame]
+	if !ok {
 		return // its caller has given up, or the stream has ended
 	}
-	*to = append(*to, lateResult{frame, index, r})
+	l.ready = append(l.ready, lateResult{frame, index, r})
 	l.owed--
-	if f.left--; f.left == 0 {
+	f.left--
+	if f.left == 0 {
 		delete(l.frames, frame)
+	} else {
+		l.frames[frame] = f
 	}
-	if f != &l.current && !l.postLone() {
+	if !l.postLone() {
 		l.signal()
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/rulesrpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
+	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/internal/transport/grpcguard"
 	"github.com/ringlimit/ringlimit/limit"
@@ -66,7 +67,8 @@ type ServerConfig struct {
 	Keeper Keeper
 	// Receive takes a peer's message about counters that change hands. It is
 	// called from three goroutines for each peer, and what the peer sends next on the same
-	// stream waits until it returns. It may call Pool.Send.
+	// stream waits until it returns. It may call Pool.Send. It must not keep any part of a
+	// Replicate or a ReplicateReply, whose memory is used again.
 	Receive func(from membership.NodeID, boot membership.BootID, m transfer.Message)
 	// Rules gives rules to peers that lack them. Nil: there are none to give.
 	Rules rulesrpc.Giver
@@ -184,6 +186,7 @@ func (s *Server) Checks(stream grpc.BidiStreamingServer[peerpb.Frame, peerpb.Fra
 	}
 	a := newAnswerer(&s.cfg)
 	defer s.offerReceipts(stream.Context(), a.receipts)()
+	a.delaysGroups = level.Has(from.level, level.GroupDelay)
 	a.receiveTransfer = s.transferReceiver(from)
 	return s.ended(stream, s.data.Serve(stream, welcome(), func(m dataconn.Messages) error { return s.answer(a, m) }))
 }

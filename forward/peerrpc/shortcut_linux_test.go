@@ -48,8 +48,26 @@ func newTCPPair(t *testing.T, server ServerConfig) *tcpPair {
 	return p
 }
 
+// receiveInto copies each Replicate, because the server uses its memory again. The copies have no counter names.
 func receiveInto(messages chan<- transfer.Message) func(membership.NodeID, membership.BootID, transfer.Message) {
-	return func(_ membership.NodeID, _ membership.BootID, m transfer.Message) { messages <- m }
+	return func(_ membership.NodeID, _ membership.BootID, m transfer.Message) {
+		if original, ok := m.(*transfer.Replicate); ok {
+			m = cloneWithoutNames(original)
+		}
+		messages <- m
+	}
+}
+
+func cloneWithoutNames(m *transfer.Replicate) *transfer.Replicate {
+	clone := &transfer.Replicate{At: m.At}
+	for _, b := range m.Batches {
+		b.Chunk.Entries = slices.Clone(b.Chunk.Entries)
+		for i := range b.Chunk.Entries {
+			b.Chunk.Entries[i].Name = nil
+		}
+		clone.Batches = append(clone.Batches, b)
+	}
+	return clone
 }
 
 func nextOf[T any](t *testing.T, c <-chan T) T {
@@ -205,6 +223,44 @@ func TestChecksThatWaitForTheReplicaDoNotHoldUpOthers(t *testing.T) {
 				t.Errorf("check %d of %d was released, but check %d returned", i+1, waiting, cost)
 			}
 		}
+	}
+}
+
+// firstWaits is like waitingForReplica, but holds back only the answer to the first call of a group.
+type firstWaits struct{ waitingForReplica }
+
+func (d *firstWaits) DecideFrame(now, _ int64, calls []owner.Call, results []owner.Result, late owner.Late, frame uint64) {
+	d.table.DecideFrame(now, calls, results)
+	if len(calls) > 1 {
+		result := results[0]
+		results[0] = owner.Result{Err: owner.ErrLater, Taken: true}
+		results[1].Taken = true
+		d.releases <- func() { late.Answer(frame, 0, result) }
+	}
+}
+
+// While the owner delays its reply to a group, the caller must still send a frame with fewer calls.
+func TestAGroupThatWaitsForTheReplicaDoesNotHoldUpACheck(t *testing.T) {
+	rule := tokens(t, 50)
+	decider := &firstWaits{waitingForReplica{table: knowing(rule), releases: make(chan func(), 1)}}
+	cfg := serverConfig("owner", decider.table)
+	cfg.Decider = decider
+	p := newTCPPair(t, cfg)
+	calls, results := joinedCalls(callOf(rule, "rate", 1), callOf(rule, "daily", 2))
+	decided := make(chan struct{})
+	go func() {
+		defer close(decided)
+		decide(t.Context(), p.peer, calls, results, within(testPatience))
+	}()
+	release := nextOf(t, decider.releases)
+
+	if _, err := check(t.Context(), p.peer, callOf(rule, "other", 1), within(testPatience)); err != nil {
+		t.Error(err)
+	}
+	release()
+	nextOf(t, decided)
+	if results[0].Verdict.Remaining != 1 || results[1].Verdict.Remaining != 2 { // the table echoes the cost
+		t.Errorf("%+v", results)
 	}
 }
 

@@ -28,6 +28,7 @@ const (
 	ManyCalls   = 7 // accepts thousands of concurrent calls on one peer connection, instead of 32
 	SplitWait   = 7 // waits during a network partition, and relays messages around broken links
 	AsyncCalls  = 7 // accepts calls that are marked as async; see async.go
+	GroupDelay  = 7 // keeps sending checks while the owner delays its reply to a group of calls
 )
 
 // releases has the first release that announces each level.

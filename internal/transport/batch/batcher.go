@@ -8,7 +8,7 @@
 //	3  Batcher.Receive  the stream's reader hands out the answers, which
 //	                    it names by their frame and place there           answers.go
 //	4  Inbox            each caller wakes once for those that came
-//	                    together                                          answers.go
+//	                    together                                          inbox.go
 //
 // Answers come in any order. A call has exactly one, at the latest by its deadline: overdue
 // calls are looked for by a timer, and what has not been sent by then is cut out of its frame.
@@ -92,7 +92,7 @@ type Batcher struct {
 	silentSince atomic.Int64
 	// heardAt is when the other side last sent anything.
 	heardAt atomic.Int64
-	// crowded says that the latest frame had more than one call.
+	// crowded says that other callers are likely to join the frame that leaves next.
 	crowded atomic.Bool
 
 	sending sync.Mutex // held to use the stream: frames leave in the order of their calls. It comes before mu.
@@ -106,7 +106,7 @@ type Batcher struct {
 	flying  map[uint64]*callers // of the frames that are sent, by their ids
 	sent    uint64              // the stream's latest frame
 	read    uint64              // the latest one that the other side has read
-	sizes   [MaxUnread]int      // calls of those in between, by id
+	sizes   [MaxUnread]int      // how many groups those in between have, by id
 	sentAt  [MaxUnread]int64    // when they were sent
 	pending int                 // calls that are not answered
 	queued  int                 // bytes that are not sent
@@ -153,6 +153,7 @@ func (b *Batcher) claimLead() bool {
 		return false
 	}
 	b.leading = true
+	b.crowded.Store(b.pending > len(b.queue[0].slots) || b.queue[0].groups > 1 || b.sizes[b.sent%MaxUnread] > 1)
 	return true
 }
 
@@ -160,15 +161,15 @@ func (b *Batcher) isWorthIt() bool {
 	if !b.cfg.Prompt || len(b.queue) > 1 || b.sent == b.read {
 		return true
 	}
-	return len(b.queue[0].slots) >= b.sizes[b.sent%MaxUnread]
+	return b.queue[0].groups >= b.sizes[b.sent%MaxUnread]
 }
 
 // lead sends frames for as long as one may leave. The yield lets callers that are about to
 // add a call do it: without it the frames stay small, and the throughput falls to a third.
-// A lone call does not yield, because yielding wakes an idle thread.
+// A lone caller does not yield, because yielding wakes an idle thread.
 func (b *Batcher) lead() {
 	for more := true; more; {
-		if b.Load() > 1 || b.crowded.Load() {
+		if b.crowded.Load() {
 			runtime.Gosched()
 		}
 		more = b.send()
@@ -201,9 +202,8 @@ func (b *Batcher) take() (f *Frame, s Stream, more bool) {
 	c := b.queue[0]
 	b.queue = slices.Delete(b.queue, 0, 1)
 	b.sent++
-	b.sizes[b.sent%MaxUnread] = len(c.slots)
+	b.sizes[b.sent%MaxUnread] = c.groups
 	b.sentAt[b.sent%MaxUnread] = now
-	b.crowded.Store(len(c.slots) > 1)
 	f, c.frame = c.frame, nil
 	f.ID, f.Patience = b.sent, time.Duration(max(0, c.latest-now))
 	b.queued -= len(f.Bytes)
@@ -339,8 +339,8 @@ func (b *Batcher) Enter(deadline int64) Entry {
 	return Entry{b: b, deadline: deadline, due: deadline}
 }
 
-// Reserve makes room in one frame for so many calls, of at most so many bytes together. They
-// are to be added next. After an error of the Config, NotSent or Overloaded, they must not be.
+// Reserve makes room in one frame for a group of calls, of at most so many bytes together. The caller
+// must add them next, unless there is an error, which is the Config's NotSent or Overloaded.
 func (e *Entry) Reserve(calls, bytes int) error {
 	b := e.b
 	switch {
@@ -351,10 +351,11 @@ func (e *Entry) Reserve(calls, bytes int) error {
 	}
 	if n := len(b.queue); n > 0 && b.queue[n-1].hasRoom(calls, bytes) {
 		e.open = b.queue[n-1]
-		return nil
+	} else {
+		e.open = b.pool.get()
+		b.queue = append(b.queue, e.open)
 	}
-	e.open = b.pool.get()
-	b.queue = append(b.queue, e.open)
+	e.open.groups++
 	return nil
 }
 

@@ -60,7 +60,8 @@ func (s *slot) due() int64 {
 type callers struct {
 	frame    *Frame // until it is sent: the sender has it then
 	slots    []slot // in the order of the calls
-	left     int    // how many of them have no answer
+	groups   int    // how many times calls were added together; see Entry.Reserve
+	left     int    // how many slots have no answer
 	earliest int64  // no slot is due before it
 	latest   int64  // no deadline is after it
 }
@@ -126,7 +127,7 @@ func (c *callers) fail(why func(i int) error) (n int) {
 func (s *slot) remindIfDue(now int64) {
 	if s.remindAt != 0 && s.remindAt <= now {
 		s.remindAt = 0
-		s.inbox.Ring()
+		s.inbox.wake()
 	}
 }
 
@@ -150,6 +151,7 @@ func (c *callers) cut() (bytes int) {
 	}
 	clear(c.slots[len(slots):])
 	c.slots, f.ends, f.Bytes = slots, ends, packed
+	c.groups = min(c.groups, len(slots))
 	return was - len(packed)
 }
 
