@@ -195,8 +195,11 @@ func TestCrashAtEveryStepFindsPlantedFaults(t *testing.T) {
 		"replies wait only for a complete copy": {change: change{nodes: 3, begin: stallOfStandby(300 * ms)}, flaw: hastyReplies},
 		"a replica can be in the holder's zone": {change: change{nodes: 6, zones: 2, begin: Join}, flaw: ignoredZones},
 	} {
-		c.seed = 1
-		if loss, _ := c.firstLoss(3); loss == "" {
+		var loss string
+		for c.seed = 1; c.seed <= 3 && loss == ""; c.seed++ { // a crash must meet the right charges, which depends on the seed
+			loss, _ = c.firstLoss(3)
+		}
+		if loss == "" {
 			t.Errorf("nothing is lost although %s", name)
 		}
 	}
