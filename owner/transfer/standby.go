@@ -1,6 +1,8 @@
 package transfer
 
 import (
+	"slices"
+
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -13,7 +15,7 @@ func (c *Core) handleReplicate(from membership.NodeID, boot membership.BootID, m
 		return
 	}
 	delay := c.observeDelay(from, boot, m.At)
-	back := &ReplicateReply{Receipts: make([]Receipt, 0, len(m.Batches))}
+	back := newReplicateReply(len(m.Batches))
 	for _, b := range m.Batches {
 		if b.Partition < 0 || b.Partition >= len(c.parts) {
 			continue
@@ -26,6 +28,16 @@ func (c *Core) handleReplicate(from membership.NodeID, boot membership.BootID, m
 		back.Receipts = append(back.Receipts, e)
 	}
 	c.send(from, back)
+}
+
+// newReplicateReply returns a reply with room for n receipts. The usual reply has one, and takes one allocation.
+func newReplicateReply(n int) *ReplicateReply {
+	both := new(struct {
+		reply ReplicateReply
+		room  [1]Receipt
+	})
+	both.reply.Receipts = slices.Grow(both.room[:0], n)
+	return &both.reply
 }
 
 func (c *Core) keep(from membership.NodeID, boot membership.BootID, b *Batch) {
