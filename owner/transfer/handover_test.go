@@ -79,7 +79,7 @@ func TestWhatTravels(t *testing.T) {
 	entries = 0
 	for n, part := range p.pull("c", i) {
 		entries += len(part.Chunk.Entries)
-		if want := map[bool][2]int{true: {8, 8 * (1 + len("key-0"))}}[n == 0]; [2]int{part.Chunk.Counters, part.Chunk.Names} != want {
+		if want := map[bool][2]int{true: {8, 8 * (2 + len("key-0"))}}[n == 0]; [2]int{part.Chunk.Counters, part.Chunk.Names} != want {
 			t.Errorf("chunk %d says that %d counters, %d bytes follow", n, part.Chunk.Counters, part.Chunk.Names)
 		}
 	}
@@ -125,7 +125,7 @@ func TestTheReceiverMakesRoom(t *testing.T) {
 	for n, c := range chunks {
 		p.hear("b", &Replicate{Batches: []Batch{{Partition: theirs, Stream: 1, Number: uint64(n + 1), Chunk: c}}})
 	}
-	want := []string{"expect 4, 24 bytes", "import 2", "import 2"}
+	want := []string{"expect 4, 28 bytes", "import 2", "import 2"}
 	if !slices.Equal(store.told, want) {
 		t.Errorf("a copy: %q", store.told)
 	}
