@@ -3,6 +3,7 @@ package limit
 import (
 	"math"
 	"sort"
+	"sync/atomic"
 	"time"
 )
 
@@ -22,7 +23,13 @@ type fixedWindow struct {
 
 	unaligned bool  // a window starts at the first request
 	longest   int64 // the length of an unaligned window; otherwise no bound
+
+	// latest is the calendar window that was looked up last. A lookup takes longer than the rest of merging a
+	// counter, and a handoff needs the same window for millions of counters.
+	latest atomic.Pointer[calendarWindow]
 }
+
+type calendarWindow struct{ start, end int64 }
 
 // newFixedWindow requires a Spec whose time zone was checked.
 func newFixedWindow(s Spec) *fixedWindow {
@@ -44,13 +51,23 @@ func (f *fixedWindow) windowAt(now int64) (start, end int64) {
 		return now, now + f.window
 	}
 	if f.calendar != NoCalendar {
-		if f.day != 0 {
-			return billingMonthAt(now, f.day, f.zone)
-		}
-		return f.calendar.windowAt(now, f.zone)
+		return f.calendarWindowAt(now)
 	}
 	start = now - now%f.window
 	return start, start + f.window
+}
+
+func (f *fixedWindow) calendarWindowAt(now int64) (start, end int64) {
+	if w := f.latest.Load(); w != nil && w.start <= now && now < w.end {
+		return w.start, w.end
+	}
+	if f.day != 0 {
+		start, end = billingMonthAt(now, f.day, f.zone)
+	} else {
+		start, end = f.calendar.windowAt(now, f.zone)
+	}
+	f.latest.Store(&calendarWindow{start, end})
+	return start, end
 }
 
 // WindowEnd returns when the window that contains now ends. It returns false unless the rule is a fixed
