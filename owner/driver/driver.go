@@ -110,8 +110,9 @@ func New(cfg Config) *Driver {
 // chunk is how many counters travel in one message: some ten kilobytes.
 const chunk = 512
 
-// pace makes a node that joins pull 200,000 counters a second.
-const pace = 5 * time.Microsecond
+// pace makes a node that joins pull 100,000 counters a second. On a slow machine, copying a counter takes
+// its sender and its receiver about 4 µs together.
+const pace = 10 * time.Microsecond
 
 // event lets the core make one step, and carries out what it wants.
 func (d *Driver) event(step func(now int64)) {

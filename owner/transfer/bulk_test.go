@@ -16,8 +16,8 @@ import (
 const (
 	machinePartitions = 64
 	machineChunk      = 4
-	machinePace       = 512 * 5_000 / machineChunk
-	chunkTime         = ms * 6 / 10
+	machinePace       = 512 * 10_000 / machineChunk
+	chunkTime         = 1 * ms
 )
 
 // A machine runs cores on one CPU, in virtual time. Ticks and messages wait for it in one queue, and only counters take time.
@@ -184,9 +184,8 @@ func countersOf(message Message) (n int) {
 	return n
 }
 
-// Twenty chunks in a partition are ten million counters in a real cluster.
-func TestALargeJoinKeepsTheDeadline(t *testing.T) {
-	const deadline = 50 * ms
+// Twenty chunks in a partition are ten million counters in a real cluster. There, one partition gets 0.1% of the checks.
+func TestALargeJoinHoldsUpFewChecks(t *testing.T) {
 	join := func(pace int64) *machine {
 		m := newMachine(t, pace, 20)
 		m.join("d")
@@ -195,11 +194,15 @@ func TestALargeJoinKeepsTheDeadline(t *testing.T) {
 			pace, took, m.mostUndecided, time.Duration(m.longestGap), time.Duration(m.longestWait))
 		return m
 	}
-	if m := join(machinePace); m.mostUndecided > 1 || m.longestGap+m.longestWait > deadline {
-		t.Error("checks would miss their deadline")
+	paced, unpaced := join(machinePace), join(0)
+	if paced.mostUndecided > 1 {
+		t.Error("several partitions were undecided at once")
 	}
-	if m := join(0); m.longestGap <= deadline {
-		t.Error("the join is too small to need a pace")
+	if paced.longestWait > 5*chunkTime {
+		t.Error("a message waited for more than one pull and one snapshot from each node")
+	}
+	if paced.longestGap > unpaced.longestGap/3 {
+		t.Error("a partition is undecided for almost as long as without a pace")
 	}
 }
 
@@ -241,15 +244,20 @@ func TestOnlyALargeJoinIsPaced(t *testing.T) {
 
 // If a node's fence closed, it would give up the partitions that it has acquired.
 func TestAJoinOnAStarvedMachineClosesNoFence(t *testing.T) {
-	m := newMachine(t, machinePace, 2)
-	m.chunkTime = 50 * ms
-	m.join("d")
-	took := m.settle()
-	t.Logf("took %v; a message waited %v", took, time.Duration(m.longestWait))
-	for _, p := range m.nodes {
-		if p.Closings() > 0 {
-			t.Errorf("the fence of %s closed %d times", p.Self().ID, p.Closings())
+	closings := func(pace int64) (n int) {
+		m := newMachine(t, pace, 2)
+		m.chunkTime = 50 * ms
+		m.join("d")
+		for end := m.now + 10_000*ms; m.now < end; {
+			m.step()
 		}
+		for _, p := range m.nodes {
+			n += p.Closings()
+		}
+		return n
+	}
+	if paced, unpaced := closings(machinePace), closings(0); paced > 0 || unpaced == 0 {
+		t.Errorf("fences closed %d times, and %d times without a pace", paced, unpaced)
 	}
 }
 

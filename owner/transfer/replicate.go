@@ -186,7 +186,11 @@ func (c *Core) resend(p int) {
 		return c.quiet(r.recipient, due, batchAgain, 3*batchAgain)
 	}
 	c.repeatBatches(p, late)
-	if r.snapshot.step == sending && c.quiet(r.to, r.snapshot.left+trip, batchAgain, bulkAgain) {
+	silence := batchAgain
+	if c.pacesSnapshot(&r.snapshot) {
+		silence = bulkAgain // the standby is more likely busy than the part lost
+	}
+	if r.snapshot.step == sending && c.quiet(r.to, r.snapshot.left+trip, silence, bulkAgain) {
 		r.snapshot.part = 0
 	}
 }
