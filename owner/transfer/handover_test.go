@@ -43,9 +43,8 @@ func (p *peer) pull(from membership.NodeID, partition int) (parts []Answer) {
 	return parts
 }
 
-// The first chunk says how much there is (a name takes a byte more in a table),
-// the others do not, and a copy leaves
-// out what wants none.
+// Only the first chunk says how much there is. In a table, a name takes two more bytes, for its length and its prefix.
+// A snapshot leaves out the counters that have no replica.
 func TestWhatTravels(t *testing.T) {
 	p, i := holder(t)
 	p.cfg.Chunk = 4
