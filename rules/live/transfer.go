@@ -5,6 +5,8 @@ import (
 	"iter"
 	"runtime"
 	"slices"
+	"sync"
+	"time"
 )
 
 // A node that joins asks all members for all rules at once, so that it never waits for a member that hangs. This file
@@ -12,6 +14,9 @@ import (
 
 // largeTransfer is the number of entries from which a transfer has to wait for its turn.
 const largeTransfer = 5_000
+
+// maxTurn is how long a large transfer can keep the others waiting. A slower one continues beside the next.
+const maxTurn = 5 * time.Second
 
 // All returns what a store without entries lacks, and the digest that it then includes. It needs far less memory than
 // [Store.Newer]. The bodies are shared; do not change them.
@@ -29,13 +34,12 @@ func (s *Store) Collect(ctx context.Context, batches iter.Seq[[]Entry]) ([]Entry
 	count, hasTurn := 0, false
 	for batch := range batches {
 		if count >= largeTransfer && !hasTurn {
-			select {
-			case s.transferTurn <- struct{}{}:
-				hasTurn = true
-				defer func() { <-s.transferTurn }()
-			case <-ctx.Done():
-				return slices.Concat(kept...), ctx.Err()
+			endTurn, err := s.takeTurn(ctx)
+			if err != nil {
+				return slices.Concat(kept...), err
 			}
+			defer endTurn()
+			hasTurn = true
 		}
 		if hasTurn {
 			batch = s.lacking(batch)
@@ -47,6 +51,21 @@ func (s *Store) Collect(ctx context.Context, batches iter.Seq[[]Entry]) ([]Entry
 		count += len(batch)
 	}
 	return slices.Concat(kept...), nil
+}
+
+// takeTurn waits until a large transfer may continue. The turn lasts until end is called, or for maxTurn at most.
+func (s *Store) takeTurn(ctx context.Context) (end func(), err error) {
+	select {
+	case s.transferTurn <- struct{}{}:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	release := sync.OnceFunc(func() { <-s.transferTurn })
+	timeout := time.AfterFunc(maxTurn, release)
+	return func() {
+		timeout.Stop()
+		release()
+	}, nil
 }
 
 // lacking returns the entries that are later than the store's. It waits for a merge that is running.

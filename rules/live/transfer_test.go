@@ -25,12 +25,17 @@ func inBatches(entries []Entry, end <-chan struct{}) func(yield func([]Entry) bo
 	}
 }
 
+func entriesOfLargeTransfer() []Entry {
+	entries := make([]Entry, largeTransfer+3*batchSize)
+	for i := range entries {
+		entries[i] = Entry{Name: client(time.Duration(i).String()), Version: Version{1, "a"}}
+	}
+	return entries
+}
+
 func TestLargeTransfersTakeTurns(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		entries := make([]Entry, largeTransfer+3*batchSize)
-		for i := range entries {
-			entries[i] = Entry{Name: client(time.Duration(i).String()), Version: Version{1, "a"}}
-		}
+		entries := entriesOfLargeTransfer()
 		s := NewStore("b")
 		firstEnds, ended := make(chan struct{}), make(chan struct{})
 		close(ended)
@@ -55,6 +60,32 @@ func TestLargeTransfersTakeTurns(t *testing.T) {
 		synctest.Wait()
 		if len(first) != len(entries) || len(second) != largeTransfer+1 || second[largeTransfer].Name != entries[len(entries)-1].Name {
 			t.Errorf("the transfers have %d and %d of %d entries", len(first), len(second), len(entries))
+		}
+	})
+}
+
+func TestASlowTransferLosesItsTurn(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		entries := entriesOfLargeTransfer()
+		s := NewStore("b")
+		slowEnds, ended := make(chan struct{}), make(chan struct{})
+		close(ended)
+		var slow []Entry
+		go func() { slow, _ = s.Collect(t.Context(), inBatches(entries, slowEnds)) }()
+		synctest.Wait()
+
+		start := time.Now()
+		ctx, cancel := context.WithTimeout(t.Context(), pullTimeout)
+		defer cancel()
+		fast, err := s.Collect(ctx, inBatches(entries, ended))
+		if waited := time.Since(start); err != nil || len(fast) != len(entries) || waited != maxTurn {
+			t.Errorf("after %v, the fast transfer has %d of %d entries, %v", waited, len(fast), len(entries), err)
+		}
+
+		close(slowEnds)
+		synctest.Wait()
+		if len(slow) != len(entries) {
+			t.Errorf("the slow transfer has %d of %d entries", len(slow), len(entries))
 		}
 	})
 }
