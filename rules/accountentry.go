@@ -28,7 +28,7 @@ func ParseAccountBody(name string, body []byte) (canonical []byte, err error) {
 	return canonicalBody(compileBody(EntityName{AccountEntity, name}, body, false))
 }
 
-// AccountsOf yields the names of the accounts in the tier, in no particular order.
+// AccountsOf yields the names of the accounts in the tier, in no particular order. It may visit every account.
 func (s *Set) AccountsOf(tier string) iter.Seq[string] { return s.accounts.inTier(tier) }
 
 // Accounts returns the number of accounts whose entries name the tier.

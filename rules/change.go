@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 )
@@ -123,23 +122,30 @@ func (s *Set) checkNetworks(before *Set, names []EntityName) (problems []Problem
 // checkTiers refuses changes that leave a client without its tier, unless the tier was
 // missing before.
 func (s *Set) checkTiers(before *Set, names []EntityName, changes map[EntityName][]byte) (problems []Problem) {
+	var deleted []string
+	for _, name := range names {
+		if name.Kind == TierEntity && !s.get(name).exists() && before.get(name).exists() {
+			deleted = append(deleted, name.Name)
+		}
+	}
+	clients, accounts := s.clients.table.NamesByTier(deleted), s.accounts.table.NamesByTier(deleted)
 	for _, name := range names {
 		e := s.get(name)
 		switch {
 		case name.Kind.IsCustomer() && e.exists() && e.tierName() != "" && !s.tiers[e.tierName()].exists():
 			problems = append(problems, Problem{File: name.label(), Line: 1, Column: 1, Field: "tier",
 				Text: fmt.Sprintf("%q is unknown; %s", e.tierName(), s.tierList)})
-		case name.Kind == TierEntity && !e.exists() && before.get(name).exists():
-			problems = append(problems, leftInTier(name, ClientEntity, s.ClientsOf(name.Name), changes)...)
-			problems = append(problems, leftInTier(name, AccountEntity, s.AccountsOf(name.Name), changes)...)
+		case name.Kind == TierEntity:
+			problems = append(problems, leftInTier(name, ClientEntity, clients[name.Name], changes)...)
+			problems = append(problems, leftInTier(name, AccountEntity, accounts[name.Name], changes)...)
 		}
 	}
 	return problems
 }
 
-// leftInTier returns a problem if a deleted tier has members that the changes leave alone.
-func leftInTier(tier EntityName, kind EntityKind, members iter.Seq[string], changes map[EntityName][]byte) []Problem {
-	left := slices.DeleteFunc(slices.Collect(members), func(name string) bool { return changes[EntityName{kind, name}] != nil })
+// leftInTier returns a problem if a deleted tier has members that the changes leave alone. It overwrites members.
+func leftInTier(tier EntityName, kind EntityKind, members []string, changes map[EntityName][]byte) []Problem {
+	left := slices.DeleteFunc(members, func(name string) bool { return changes[EntityName{kind, name}] != nil })
 	if len(left) == 0 {
 		return nil
 	}

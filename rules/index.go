@@ -111,7 +111,7 @@ func removeMember(edit *cowmap.Edit, groups *cowmap.Map[string, cowmap.Map[strin
 // Clients returns the number of clients in the tier.
 func (s *Set) Clients(tier string) int { return s.clients.table.InTier(tier) }
 
-// ClientsOf yields the ids of the clients in the tier, in no particular order.
+// ClientsOf yields the ids of the clients in the tier, in no particular order. It may visit every client.
 func (s *Set) ClientsOf(tier string) iter.Seq[string] { return s.clients.inTier(tier) }
 
 // GlobalRule returns the rule with scope: global that has this Tier, Name and ID, or nil.

@@ -63,11 +63,15 @@ func (s *Set) affectedClients(before *Set, changes map[EntityName][]byte) (ids [
 			ids = append(ids, s.networks.displaced(&before.networks, name.Name)...)
 		}
 	}
+	var tiers []string
 	for tier := range s.clients.table.Tiers() {
 		state := s.stateOf(tier)
-		if state != tierLimits && state != before.stateOf(tier) {
-			ids = slices.AppendSeq(ids, s.ClientsOf(tier))
+		if tier != "" && state != tierLimits && state != before.stateOf(tier) {
+			tiers = append(tiers, tier)
 		}
+	}
+	for _, members := range s.clients.table.NamesByTier(tiers) {
+		ids = append(ids, members...)
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)
@@ -75,12 +79,16 @@ func (s *Set) affectedClients(before *Set, changes map[EntityName][]byte) (ids [
 
 // affectedAccounts returns the accounts that have changed, or whose tier was deleted.
 func (s *Set) affectedAccounts(changes map[EntityName][]byte) (names []string) {
+	var deleted []string
 	for name := range changes {
 		if name.Kind == AccountEntity {
 			names = append(names, name.Name)
 		} else if name.Kind == TierEntity && !s.get(name).exists() {
-			names = slices.AppendSeq(names, s.AccountsOf(name.Name))
+			deleted = append(deleted, name.Name)
 		}
+	}
+	for _, members := range s.accounts.table.NamesByTier(deleted) {
+		names = append(names, members...)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

@@ -46,6 +46,14 @@ func checkAgainstMap(t *rapid.T, table *Table[string], model map[string]Entry[st
 			t.Fatalf("the tier %q has %d customers, %q; want %q", tier, table.InTier(tier), got, tiers[tier])
 		}
 	}
+	byTier := table.NamesByTier([]string{"pro", "free", "unused"})
+	for _, names := range byTier {
+		slices.Sort(names)
+	}
+	delete(tiers, "")
+	if !maps.EqualFunc(byTier, tiers, slices.Equal) {
+		t.Fatalf("the names by tier are %q, want %q", byTier, tiers)
+	}
 }
 
 // A Table answers like a map, keeps only the profiles in use, and a change leaves the original alone.

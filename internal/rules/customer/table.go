@@ -84,6 +84,26 @@ func (t *Table[R]) NamesInTier(tier string) iter.Seq[string] {
 	}
 }
 
+// NamesByTier returns the names of the customers in each of the tiers, in no particular order. It visits each customer
+// once at most, however many tiers there are.
+func (t *Table[R]) NamesByTier(tiers []string) map[string][]string {
+	byTier := map[string][]string{}
+	for _, tier := range tiers {
+		if count := t.InTier(tier); count > 0 {
+			byTier[tier] = make([]string, 0, count)
+		}
+	}
+	if len(byTier) == 0 {
+		return nil
+	}
+	for name, e := range t.All() {
+		if names, wanted := byTier[e.Tier]; wanted {
+			byTier[e.Tier] = append(names, name)
+		}
+	}
+	return byTier
+}
+
 // Put adds or replaces a customer. If the table has a profile with the same key, the customer gets that profile.
 func Put[R any](t *Table[R], edit *cowmap.Edit, name string, e Entry[R]) {
 	if old := t.Find(name); old != nil {
