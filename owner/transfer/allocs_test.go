@@ -27,7 +27,7 @@ func (s *standbyShell) Send(_ membership.NodeID, m Message) {
 func (s *standbyShell) Reply(Reply) { s.replies++ }
 func (*standbyShell) Do(Action)     {}
 
-// A shell may keep a message, so each one needs new memory: the Replicate, its batches and its counters.
+// A shell may keep a message, so each one needs new memory: one allocation for the Replicate, and one for its counters.
 func TestAChargeThatWaitsAllocatesOnlyItsMessage(t *testing.T) {
 	p, mine := settled(t)
 	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 10, Window: time.Hour})
@@ -48,7 +48,7 @@ func TestAChargeThatWaitsAllocatesOnlyItsMessage(t *testing.T) {
 		p.Receive(p.now, "b", 1, &shell.confirmation)
 		p.Perform(shell)
 	})
-	if allocations > 3 || shell.replies != runs+1 {
-		t.Errorf("%v allocations for each of %d replies; want 3 for each of %d", allocations, shell.replies, runs+1)
+	if allocations > 2 || shell.replies != runs+1 {
+		t.Errorf("%v allocations for each of %d replies; want 2 for each of %d", allocations, shell.replies, runs+1)
 	}
 }

@@ -19,7 +19,8 @@ func (o *outgoing[T]) add(to membership.NodeID, item T) {
 	i := slices.IndexFunc(*o, func(l envelope[T]) bool { return l.to == to })
 	if i < 0 {
 		i = len(*o)
-		*o = append(*o, envelope[T]{to: to})
+		*o = slices.Grow(*o, 1)[:i+1] // with the buffer that lend has left there, if any
+		(*o)[i].to = to
 	}
 	(*o)[i].items = append((*o)[i].items, item)
 }
@@ -33,11 +34,21 @@ func (o *outgoing[T]) drain(send func(to membership.NodeID, items []T)) {
 	*o = (*o)[:0]
 }
 
+// lend is like drain, but uses the items' memory again, so send must copy what it keeps.
+func (o *outgoing[T]) lend(send func(to membership.NodeID, items []T)) {
+	for i, l := range *o {
+		send(l.to, l.items)
+		clear(l.items)
+		(*o)[i].items = l.items[:0]
+	}
+	*o = (*o)[:0]
+}
+
 // flush sends what was collected.
 func (c *Core) flush() {
 	c.acks.drain(func(to membership.NodeID, releases []Release) { c.send(to, &Ack{releases}) })
 	c.nacks.drain(func(to membership.NodeID, releases []Release) { c.send(to, &Nack{releases}) })
-	c.batches.drain(c.sendBatches)
+	c.batches.lend(c.sendBatches)
 	c.asks.drain(func(to membership.NodeID, asks []Ask) {
 		c.send(to, &Acquire{c.view.list(c.now), c.refusing(), asks})
 	})
@@ -53,8 +64,18 @@ func (c *Core) sendBatches(to membership.NodeID, batches []Batch) {
 		m.replicated = c.now
 	}
 	fill(batches, min(c.cfg.Chunk, replicateMost), func(b *Batch) int { return weight(b.Chunk.Entries) }, func(some []Batch) {
-		c.send(to, &Replicate{some, c.now})
+		c.send(to, newReplicate(some, c.now))
 	})
+}
+
+// newReplicate returns a message with a copy of the batches. The usual message has one, and takes one allocation.
+func newReplicate(batches []Batch, now int64) *Replicate {
+	both := new(struct {
+		message Replicate
+		room    [1]Batch
+	})
+	both.message = Replicate{Batches: append(both.room[:0], batches...), At: now}
+	return &both.message
 }
 
 func (c *Core) sendAnswers(to membership.NodeID, answers []Answer) {
