@@ -80,13 +80,22 @@ func denyStatus(r *http.Request) int {
 	if r.URL.Path != authorizePath || !strings.Contains(r.URL.RawQuery, "deny_status") {
 		return 0
 	}
-	switch r.URL.Query().Get("deny_status") {
+	switch queryOption(r, "deny_status") {
 	case "403":
 		return http.StatusForbidden
 	case "429":
 		return http.StatusTooManyRequests
 	}
 	return 0
+}
+
+// queryOption is like r.URL.Query().Get, but does not allocate if the option is a number and the only one.
+func queryOption(r *http.Request, name string) string {
+	first, value, _ := strings.Cut(r.URL.RawQuery, "=")
+	if first == name && strings.Trim(value, "0123456789") == "" {
+		return value
+	}
+	return r.URL.Query().Get(name)
 }
 
 // mayHaveBody reports whether the request may have a body. Some proxies pass the client's
