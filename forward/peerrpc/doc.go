@@ -18,7 +18,8 @@
 // An answer that has to wait, for a counter that is changing hands or for a replica, holds
 // up no other. In 4 it becomes "later", with which its frame counts as answered. When it is
 // there, the owner sends it with others (lateanswers.go), and the caller's node hands it out
-// like any other.
+// like any other. If a frame has only one request, and that must wait for its replica, the reply
+// waits too, and shares a write with the late answer (answerer.go).
 //
 // A check is sent once. The exception is an owner that lacks the rule: it says so, has not
 // counted, and is sent the check again with the rule. It keeps the rule with the first
