@@ -24,9 +24,9 @@ type fixedWindow struct {
 	unaligned bool  // a window starts at the first request
 	longest   int64 // the length of an unaligned window; otherwise no bound
 
-	// latest is the calendar window that was looked up last. A lookup takes longer than the rest of merging a
-	// counter, and a handoff needs the same window for millions of counters.
-	latest atomic.Pointer[calendarWindow]
+	// latest has the calendar windows that were looked up last. A lookup takes longer than the rest of merging a
+	// counter. There are three, because a start or end that has traveled may fall just outside the current window.
+	latest atomic.Pointer[[3]calendarWindow]
 }
 
 type calendarWindow struct{ start, end int64 }
@@ -58,15 +58,21 @@ func (f *fixedWindow) windowAt(now int64) (start, end int64) {
 }
 
 func (f *fixedWindow) calendarWindowAt(now int64) (start, end int64) {
-	if w := f.latest.Load(); w != nil && w.start <= now && now < w.end {
-		return w.start, w.end
+	var known [3]calendarWindow
+	if latest := f.latest.Load(); latest != nil {
+		known = *latest
+	}
+	for _, w := range known {
+		if w.start <= now && now < w.end {
+			return w.start, w.end
+		}
 	}
 	if f.day != 0 {
 		start, end = billingMonthAt(now, f.day, f.zone)
 	} else {
 		start, end = f.calendar.windowAt(now, f.zone)
 	}
-	f.latest.Store(&calendarWindow{start, end})
+	f.latest.Store(&[3]calendarWindow{{start, end}, known[0], known[1]})
 	return start, end
 }
 
