@@ -96,13 +96,14 @@ func (s *side) runGateway(ctx context.Context, w *workload, address string, args
 		return err
 	}
 	s.gateways = append(s.gateways, gateway.PID())
+	s.hidesFallbacks = len(s.nodes) > 0
 	s.addCallers(w, func() checker { return gatewayChecker(s.newConn(address)) })
 	return gateway.await(ctx, func() error {
 		if _, err := s.checkers[0]("probe"); err != nil {
 			return err
 		}
-		checked, err := s.allowedBehindGateway(ctx)
-		if err == nil && s.hidesFallbacks() && checked == 0 {
+		checked, err := s.allowedInMetrics(ctx)
+		if err == nil && s.hidesFallbacks && checked == 0 {
 			return fmt.Errorf("%s does not call the nodes", s.needs.name)
 		}
 		return err
@@ -114,14 +115,9 @@ func gatewayChecker(c *conn) checker {
 	const format = "GET /user HTTP/1.1\r\nHost: 127.0.0.1\r\nX-API-Key: %[1]s\r\nX-User: %[1]s\r\n\r\n"
 	return func(key string) (outcome, error) {
 		r, err := c.roundTrip(fmt.Appendf(nil, format, key))
-		switch {
-		case err != nil:
+		if err != nil {
 			return 0, err
-		case r.status == http.StatusOK:
-			return allowed, nil
-		case r.status == http.StatusTooManyRequests:
-			return denied, nil
 		}
-		return 0, fmt.Errorf("the gateway answered with status %d", r.status)
+		return readAuthorization(r)
 	}
 }

@@ -24,6 +24,7 @@ func measure(ctx context.Context, opts *options, dir string, w *workload, sides 
 	for _, s := range sides {
 		defer s.stop()
 		s.tls = opts.tls
+		s.roundTrip = w.roundTrip
 		if s.dir, err = os.MkdirTemp(dir, s.name); err != nil {
 			return err
 		}
@@ -83,7 +84,7 @@ func (s *side) warm(ctx context.Context, w *workload, keys keyRange) {
 }
 
 func (s *side) takeTurn(ctx context.Context, opts *options, t turn) error {
-	before, err := s.allowedBehindGateway(ctx)
+	before, err := s.allowedInMetrics(ctx)
 	if err != nil {
 		return err
 	}
@@ -93,11 +94,11 @@ func (s *side) takeTurn(ctx context.Context, opts *options, t turn) error {
 	if err != nil {
 		return err
 	}
-	after, err := s.allowedBehindGateway(ctx)
+	after, err := s.allowedInMetrics(ctx)
 	if err != nil {
 		return err
 	}
-	if s.hidesFallbacks() {
+	if s.hidesFallbacks {
 		tally.confirm(after - before)
 	}
 	s.samples = append(s.samples, sample)
@@ -105,13 +106,9 @@ func (s *side) takeTurn(ctx context.Context, opts *options, t turn) error {
 	return profileErr
 }
 
-// hidesFallbacks reports whether callers cannot tell who allowed a request. A gateway also answers 200
-// if on_failure decided, or if no node answered.
-func (s *side) hidesFallbacks() bool { return len(s.gateways) > 0 && len(s.nodes) > 0 }
-
-// allowedBehindGateway returns how many requests the owners have allowed, if the side hides fallbacks.
-func (s *side) allowedBehindGateway(ctx context.Context) (sum int64, err error) {
-	if !s.hidesFallbacks() {
+// allowedInMetrics returns how many requests the owners have allowed, if the side hides fallbacks.
+func (s *side) allowedInMetrics(ctx context.Context) (sum int64, err error) {
+	if !s.hidesFallbacks {
 		return 0, nil
 	}
 	for _, n := range s.nodes {

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -59,11 +60,11 @@ func (s *side) startCluster(ctx context.Context, env []string, args ...string) e
 	command := slices.Concat([]string{s.version.binary}, args, []string{"--output", "json"}, s.version.flags)
 	for i := range nodeCount {
 		name := fmt.Sprint("node-", i+1)
-		nodeEnv := slices.Concat(env, []string{"RINGLIMIT_NAME=" + name}, s.version.env)
-		if i > 0 {
-			nodeEnv = append(nodeEnv, "RINGLIMIT_JOIN="+s.nodes[0].Gossip)
+		own, err := s.nodeVariables(name)
+		if err != nil {
+			return err
 		}
-		c, err := s.spawn(name, nodeEnv, command...)
+		c, err := s.spawn(name, slices.Concat(env, own, s.version.env), command...)
 		if err != nil {
 			return err
 		}
@@ -80,6 +81,28 @@ func (s *side) startCluster(ctx context.Context, env []string, args ...string) e
 		}
 	}
 	return nil
+}
+
+// nodeVariables returns the environment variables in which the next node differs from the others.
+func (s *side) nodeVariables(name string) ([]string, error) {
+	env := []string{"RINGLIMIT_NAME=" + name}
+	if len(s.nodes) > 0 {
+		env = append(env, "RINGLIMIT_JOIN="+s.nodes[0].Gossip)
+	}
+	if s.dataDirs {
+		env = append(env, "RINGLIMIT_DATA_DIR="+filepath.Join(s.dir, name))
+	}
+	if s.roundTrip == 0 {
+		return env, nil
+	}
+
+	// The other nodes reach the peer port through a delay, and the gossip port directly.
+	peer, err := freeAddresses(1)
+	if err != nil {
+		return nil, err
+	}
+	env = append(env, "RINGLIMIT_PEER="+peer[0], "RINGLIMIT_GOSSIP="+farHost+":0", "RINGLIMIT_ADVERTISE="+farHost)
+	return env, s.delayConnections(peer[0])
 }
 
 func (n *node) readAddresses() error {

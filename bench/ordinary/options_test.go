@@ -47,7 +47,7 @@ func TestSelection(t *testing.T) {
 
 func TestInvalidOptions(t *testing.T) {
 	for args, want := range map[string]string{
-		"--only htp":         `"htp" is not one of http, `,
+		"--only htp":         `"htp" is not one of production, `,
 		"--redis cluster":    `"cluster" is not one of alone, `,
 		"--rounds 0":         "--rounds must be",
 		"--slice 0s":         "--slice must be",

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -38,7 +39,14 @@ func startRedisWaiting(ctx context.Context, s *side, w *workload) error {
 	if err != nil {
 		return err
 	}
-	replica, _, err := s.spawnRedis("replica", "--replicaof", "127.0.0.1", portOf(primary.address))
+	host := "127.0.0.1"
+	if s.roundTrip > 0 {
+		host = farHost
+		if err := s.delayConnections(primary.address); err != nil {
+			return err
+		}
+	}
+	replica, _, err := s.spawnRedis("replica", "--replicaof", host, portOf(primary.address))
 	if err != nil {
 		return err
 	}
@@ -66,11 +74,20 @@ func (s *side) spawnRedis(name string, args ...string) (c *child, address string
 	return c, free[0], nil
 }
 
-// A redisPrimary is a server that has loaded the token bucket script.
+// A redisPrimary is a server that has loaded the workload's script.
 type redisPrimary struct {
-	address        string
-	hash           string // of the script
-	window, refill string // the script's arguments
+	address string
+	hash    string   // of the script
+	args    []string // the script's arguments after the keys
+	quotas  bool
+}
+
+// keys returns the Redis keys of a check.
+func (p *redisPrimary) keys(key string) []string {
+	if p.quotas {
+		return []string{key, "day:" + key, "month:" + accountOf(key)}
+	}
+	return []string{key}
 }
 
 // startPrimary also sets the side's filler to a pipelining client.
@@ -79,11 +96,16 @@ func (s *side) startPrimary(ctx context.Context, w *workload) (*redisPrimary, er
 	if err != nil {
 		return nil, err
 	}
-	p := &redisPrimary{address: address}
-	p.window, p.refill = luabucket.Args(w.limit, w.window)
+	window, refill := luabucket.Args(w.limit, w.window)
+	p := &redisPrimary{address: address, args: []string{window, refill}, quotas: w.kind == production}
+	script := luabucket.Script
+	if p.quotas {
+		script = luabucket.WithQuotas
+		p.args = append(p.args, strconv.Itoa(dailyQuota), strconv.Itoa(monthlyQuota))
+	}
 	c := s.newConn(address)
 	err = server.await(ctx, func() error {
-		return c.exchange(appendCommand(nil, "SCRIPT", "LOAD", luabucket.Script), func() (err error) {
+		return c.exchange(appendCommand(nil, "SCRIPT", "LOAD", script), func() (err error) {
 			p.hash, err = readReply(c.in)
 			return err
 		})
@@ -101,7 +123,9 @@ func (s *side) startPrimary(ctx context.Context, w *workload) (*redisPrimary, er
 func (p *redisPrimary) checker(c *conn, wait bool) checker {
 	var request []byte
 	return func(key string) (result outcome, err error) {
-		request = appendCommand(request[:0], "EVALSHA", p.hash, "1", key, p.window, p.refill)
+		keys := p.keys(key)
+		command := slices.Concat([]string{"EVALSHA", p.hash, strconv.Itoa(len(keys))}, keys, p.args)
+		request = appendCommand(request[:0], command...)
 		if wait {
 			request = appendCommand(request, "WAIT", "1", "0")
 		}
@@ -126,7 +150,7 @@ func (p *redisPrimary) pipelinedChecker(library *redis.Client) (checker, error) 
 		return nil, err
 	}
 	return func(key string) (outcome, error) {
-		reply, err := pipeline.EvalSha(context.Background(), p.hash, []string{key}, p.window, p.refill).Int64Slice()
+		reply, err := pipeline.EvalSha(context.Background(), p.hash, p.keys(key), p.args).Int64Slice()
 		if err != nil {
 			return 0, err
 		}

@@ -19,7 +19,7 @@ func withCosts(s setup, costs ...time.Duration) *side {
 }
 
 func exampleResults() (*results, *side) {
-	w := workloads()[0]
+	w := firstWorkload(direct)
 	cluster := withCosts(w.rows[0], 100, 200, 90)
 	cluster.nodes = make([]node, nodeCount)
 	cluster.baseline = withCosts(w.rows[0], 200, 400, 180)

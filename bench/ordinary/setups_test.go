@@ -16,20 +16,33 @@ func TestSetups(t *testing.T) {
 		t.Fatal(err)
 	}
 	patient := &version{binary: binary, env: []string{"RINGLIMIT_DEADLINE=1s", "RINGLIMIT_ENVOY_DEADLINE=1s"}}
-	steady := workloads()[0]
-	gateways := workloads()[slices.IndexFunc(workloads(), func(w *workload) bool { return w.kind == behindGateway })]
+	steady := firstWorkload(direct)
+	gateways := firstWorkload(behindGateway)
 	for _, setup := range slices.Concat(steady.rows, gateways.rows) {
-		testSetup(t, &side{setup: setup, version: patient, tls: setup.name == "go"}, true)
+		testSetup(t, &side{setup: setup, version: patient, tls: setup.name == "go"}, direct, true)
 	}
 	for _, setup := range steady.references {
-		testSetup(t, &side{setup: setup}, true)
+		testSetup(t, &side{setup: setup}, direct, true)
 	}
 	for _, setup := range gateways.references {
-		testSetup(t, &side{setup: setup}, false)
+		testSetup(t, &side{setup: setup}, behindGateway, false)
+	}
+	quotas := firstWorkload(production)
+	for _, setup := range slices.Concat(quotas.rows, quotas.references) {
+		s := &side{setup: setup, version: patient}
+		if setup.name == "production-async" || setup.name == "wait" {
+			s.roundTrip = time.Millisecond
+		}
+		testSetup(t, s, production, true)
 	}
 }
 
-func testSetup(t *testing.T, s *side, limited bool) {
+func firstWorkload(k kind) *workload {
+	all := workloads()
+	return all[slices.IndexFunc(all, func(w *workload) bool { return w.kind == k })]
+}
+
+func testSetup(t *testing.T, s *side, k kind, limited bool) {
 	t.Run(s.name, func(t *testing.T) {
 		if _, err := exec.LookPath(s.needs.name); s.needs.name != "" && err != nil {
 			t.Skip(err)
@@ -37,10 +50,10 @@ func testSetup(t *testing.T, s *side, limited bool) {
 		t.Parallel()
 		s.dir = t.TempDir()
 		defer s.stop()
-		if err := s.start(t.Context(), s, &workload{limit: 3, window: 24 * time.Hour, callers: 1}); err != nil {
+		if err := s.start(t.Context(), s, &workload{kind: k, limit: 3, window: 24 * time.Hour, callers: 1}); err != nil {
 			t.Fatal(err)
 		}
-		before, err := s.allowedBehindGateway(t.Context())
+		before, err := s.allowedInMetrics(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -51,8 +64,8 @@ func testSetup(t *testing.T, s *side, limited bool) {
 		if got.allowed < 3 || got.allowed+got.denied != 7 || (got.denied > 0) != limited {
 			t.Errorf("with a limit of 3: %v", got)
 		}
-		after, err := s.allowedBehindGateway(t.Context())
-		if err != nil || s.hidesFallbacks() && after-before != got.allowed {
+		after, err := s.allowedInMetrics(t.Context())
+		if err != nil || s.hidesFallbacks && after-before != got.allowed {
 			t.Errorf("the nodes' metrics count %d of %d allowed requests, %v", after-before, got.allowed, err)
 		}
 		if used, err := s.usage(); err != nil || used.server+used.gateway <= 0 {

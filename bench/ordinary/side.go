@@ -19,8 +19,11 @@ type side struct {
 	setup
 	version  *version // nil if the side has no ringlimit nodes
 	baseline *side    // the same setup with the other version, if there is one
-	tls      bool
-	dir      string // for logs and configuration files
+	dir      string   // for logs and configuration files
+
+	tls       bool          // between the nodes
+	dataDirs  bool          // the nodes keep their counters on disk
+	roundTrip time.Duration // added between the servers
 
 	group    process.Group
 	servers  []int // the process IDs of the nodes or of Redis
@@ -29,6 +32,10 @@ type side struct {
 	checkers []checker // one for each caller
 	filler   checker   // creates counters quickly; safe for concurrent use
 	cleanups []func()
+
+	// hidesFallbacks says that callers cannot tell who allowed a request. /v1/authorize and gateways also answer 200
+	// if on_failure decided, and gateways if no node answered.
+	hidesFallbacks bool
 
 	samples []sample // one for each round
 	warmUp  tally    // the checks that preceded the turns

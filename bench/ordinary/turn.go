@@ -25,12 +25,17 @@ type turn struct {
 	rate      int    // checks per second; 0 means as many as the callers can make
 	slice     time.Duration
 	maxChecks int64 // ends the turn early
+	evenly    bool  // every key gets a check before any key gets another
 }
 
 type keyRange struct{ first, count int }
 
 // key returns the key of the turn's nth check.
 func (t turn) key(n int64) string {
+	if t.evenly {
+		const stride = 7919 // a prime, so that the steps reach every key
+		return load.Name(t.keys.first + int(n*stride%int64(t.keys.count)))
+	}
 	var random rand.PCG
 	random.Seed(t.seed, uint64(n))
 	return load.Name(t.keys.first + int(random.Uint64()%uint64(t.keys.count)))

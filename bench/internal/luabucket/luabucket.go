@@ -28,3 +28,24 @@ func Args(limit int64, window time.Duration) (windowArg, refillArg string) {
 	micros := float64(window.Microseconds())
 	return strconv.FormatFloat(micros, 'f', -1, 64), strconv.FormatFloat(micros/float64(limit), 'f', -1, 64)
 }
+
+// WithQuotas takes one token from the bucket KEYS[1] as Script does, and counts the request in the quotas KEYS[2]
+// and KEYS[3]. It changes all three or none. After the arguments of Script come the limits of the quotas, which
+// last for a day and for 30 days from their first request.
+const WithQuotas = `
+local t = redis.call('TIME')
+local now = t[1] * 1000000 + t[2]
+local full = math.max(now, tonumber(redis.call('GET', KEYS[1]) or now))
+local window, each = tonumber(ARGV[1]), tonumber(ARGV[2])
+local after = full + each
+if after - now > window then
+  return {0, 0, math.ceil(after - now - window)}
+end
+for i = 2, 3 do
+  if tonumber(redis.call('GET', KEYS[i]) or 0) >= tonumber(ARGV[i + 1]) then return {0, 0, 0} end
+end
+if redis.call('INCR', KEYS[2]) == 1 then redis.call('EXPIRE', KEYS[2], 86400) end
+if redis.call('INCR', KEYS[3]) == 1 then redis.call('EXPIRE', KEYS[3], 2592000) end
+redis.call('SET', KEYS[1], string.format('%.3f', after), 'PX', math.ceil((after - now) / 1000) + 1)
+return {1, math.floor((window - (after - now)) / each), 0}
+`

@@ -1,0 +1,95 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	mathrand "math/rand/v2"
+	"net/http"
+)
+
+// The quotas of the production workload. No client reaches them.
+const (
+	dailyQuota   = 10_000    // of a key
+	monthlyQuota = 1_000_000 // of an account
+)
+
+// productionRules needs the token bucket's limit, window and other fields, and the two quotas.
+const productionRules = `tiers:
+  default:
+    - {name: rate, algorithm: token_bucket, limit: %d, window: %.0fs%s}
+    - {name: daily, algorithm: fixed_window, limit: %d, window: day}
+    - {name: monthly, by: [account], algorithm: fixed_window, limit: %d, window: month}
+`
+
+const productionSettings = `identity:
+  key: ["header:X-API-Key"]
+  attributes: {account: "header:X-Account"}
+  trusted_proxies: [127.0.0.1]
+  address_limit: "off"
+`
+
+// accountOf returns the account of a key. Ten keys share an account.
+func accountOf(key string) string { return key[:len(key)-1] }
+
+func startProduction(ctx context.Context, s *side, w *workload) error {
+	return s.startProductionNodes(ctx, w, "")
+}
+
+func startProductionAsync(ctx context.Context, s *side, w *workload) error {
+	return s.startProductionNodes(ctx, w, ", durability: async")
+}
+
+// startProductionNodes starts nodes with TLS between them, an API token and data directories. The callers send each
+// check to /v1/authorize on a random node, as a gateway would.
+func (s *side) startProductionNodes(ctx context.Context, w *workload, rateFields string) error {
+	rules, err := s.writeFile("rules.yaml", fmt.Sprintf(productionRules, w.limit, w.window.Seconds(), rateFields, dailyQuota, monthlyQuota))
+	if err != nil {
+		return err
+	}
+	settings, err := s.writeFile("settings.yaml", productionSettings)
+	if err != nil {
+		return err
+	}
+	token := rand.Text() + rand.Text()
+	tokens, err := s.writeFile("tokens", token+" check\n")
+	if err != nil {
+		return err
+	}
+	s.tls = true
+	s.dataDirs = true
+	s.hidesFallbacks = true
+	env := []string{"RINGLIMIT_TOKEN_FILE=" + tokens}
+	if err := s.startCluster(ctx, env, "serve", "--config", settings, "--rules", rules, "--http", anyPort, "--grpc", anyPort); err != nil {
+		return err
+	}
+	s.addCallers(w, func() checker {
+		conns := s.connectToNodes()
+		return func(key string) (outcome, error) {
+			r, err := conns[mathrand.N(len(conns))].roundTrip(authorizeRequest(token, key))
+			if err != nil {
+				return 0, err
+			}
+			return readAuthorization(r)
+		}
+	})
+	return nil
+}
+
+func authorizeRequest(token, key string) []byte {
+	const format = "GET /v1/authorize?deny_status=429 HTTP/1.1\r\nHost: 127.0.0.1\r\nRinglimit-Token: %s\r\n" +
+		"X-Forwarded-For: 192.0.2.1\r\nX-Original-Method: GET\r\nX-Original-URI: /orders/7\r\n" +
+		"X-API-Key: %s\r\nX-Account: %s\r\nUser-Agent: benchmark\r\nAccept: */*\r\n\r\n"
+	return fmt.Appendf(nil, format, token, key, accountOf(key))
+}
+
+// readAuthorization cannot tell whether an owner or on_failure allowed the request. The nodes' metrics can.
+func readAuthorization(r response) (outcome, error) {
+	switch r.status {
+	case http.StatusOK:
+		return allowed, nil
+	case http.StatusTooManyRequests:
+		return denied, nil
+	}
+	return 0, fmt.Errorf("unexpected answer with status %d: %.200s", r.status, r.body)
+}
