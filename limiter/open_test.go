@@ -72,6 +72,7 @@ func TestOpenRefusesWhatTheServerRefuses(t *testing.T) {
 		"RINGLIMIT_SECRET_FILE=missing":   "RINGLIMIT_SECRET_FILE",
 		"RINGLIMIT_CALLER_LIMITS=false":   "RINGLIMIT_CALLER_LIMITS",
 		"RINGLIMIT_ZONE=not;a;valid;zone": "RINGLIMIT_ZONE",
+		"RINGLIMIT_CONFIG=ringlimit.yaml": "RINGLIMIT_CONFIG: an embedded node reads no settings file",
 	} {
 		if _, err := open(t.Context(), []string{variable}, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: the error is %v, and should mention %s", variable, err, want)

@@ -1,15 +1,23 @@
 package settings
 
 import (
+	"errors"
 	"strings"
 )
 
-// LoadEmbedded is [Settings.Load] for a node inside another program, which has no flags. environ lists all variables,
-// as os.Environ does. Errors and warnings name settings by their variables.
+// LoadEmbedded is [Settings.Load] for a node inside another program, which has no flags. It reads no settings file
+// either, so that the program need not link a YAML decoder for it. environ lists all variables, as os.Environ does.
+// Errors and warnings name settings by their variables.
 func (s *Settings) LoadEmbedded(environ []string) (warnings []error, err error) {
 	s.Spell = Variable
 	s.embedded = true
-	if err := s.Load(nil, lookupIn(environ), ""); err != nil {
+	env := lookupIn(environ)
+	if file, _ := env(Variable("config")); strings.TrimSpace(file) != "" {
+		return nil, errors.New("RINGLIMIT_CONFIG: an embedded node reads no settings file; set a RINGLIMIT_ variable for each setting")
+	}
+	err = newLoader(s).fromEnvironment(env)
+	s.applyDefaultZone(env)
+	if err := errors.Join(err, s.Validate()); err != nil {
 		return nil, err
 	}
 	warnings = append(UnknownVariables(environ), s.Warnings()...)
