@@ -156,6 +156,9 @@ func allowedByOwners(metrics string) (sum int64) {
 		if strings.Contains(labels, `source="fallback"`) || strings.Contains(labels, `source=""`) {
 			continue
 		}
+		if strings.Contains(labels, `rule="default/daily"`) || strings.Contains(labels, `rule="default/monthly"`) {
+			continue // the metric counts a check of the production rules three times
+		}
 		if count, err := strconv.ParseFloat(value, 64); err == nil {
 			sum += int64(count)
 		}
