@@ -96,12 +96,16 @@ func (a *answerer) delayReply(late int) bool {
 // canDelay reports whether a result may wait for the late answer of its group.
 //
 // A call that is counted is sure to get its late answer, but perhaps after the deadline. A verdict may share that risk only if
-// on_failure would come to the same result. With on_failure: local, the caller's look fetches the verdict in time.
+// on_failure would come to the same result. With on_failure: local, the caller's look fetches the verdict in time,
+// unless the caller's own copy denies first. That can happen only if the counter is nearly used up.
 func canDelay(c *owner.Call, r *owner.Result) bool {
 	if r.Err != nil {
 		return r.Taken
 	}
-	return r.Taken && !c.FailsClosed && c.Hold.Kind == limit.NoHold && c.Rule.Slack() >= 0
+	slack := c.Rule.Slack()
+	hasCopies := slack >= 0
+	hasRoom := r.Verdict.Remaining > max(c.Cost, slack)
+	return r.Taken && !c.FailsClosed && c.Hold.Kind == limit.NoHold && hasCopies && hasRoom
 }
 
 // postLate sends a late answer without waking sendLate, and reports whether it could. It is called under

@@ -34,12 +34,13 @@ func TestWhichRepliesWaitForTheLateAnswer(t *testing.T) {
 		{"the other call fails closed", func(a *answerer) { a.calls[1].FailsClosed = true }, false},
 		{"the other call has no copies", func(a *answerer) { a.calls[1].Rule = unreplicated }, false},
 		{"the other call holds units", func(a *answerer) { a.calls[1].Hold.Kind = limit.Resumed }, false},
+		{"the other call takes the last unit", func(a *answerer) { a.results[1].Verdict.Remaining = 0 }, false},
 		{"the other call is denied", func(a *answerer) { a.results[1] = owner.Result{} }, false},
 	} {
 		a := &answerer{poster: delayer{}, delaysGroups: true}
 		a.groups = 1
 		a.calls, _ = joinedCalls(callOf(tokens(t, 5), "rate", 1), callOf(tokens(t, 5000), "daily", 1))
-		a.results = []owner.Result{{Err: owner.ErrLater, Taken: true}, {Verdict: limit.Verdict{Allowed: true}, Taken: true}}
+		a.results = []owner.Result{{Err: owner.ErrLater, Taken: true}, {Verdict: limit.Verdict{Allowed: true, Remaining: 4000}, Taken: true}}
 		c.change(a)
 		if got := a.delayReply(1); got != c.want {
 			t.Errorf("%s: delayed: %t", c.name, got)
