@@ -151,7 +151,9 @@ func (c *callers) cut() (bytes int) {
 	}
 	clear(c.slots[len(slots):])
 	c.slots, f.ends, f.Bytes = slots, ends, packed
-	c.groups = min(c.groups, len(slots))
+	if len(packed) < was {
+		c.groups = min(1, len(slots)) // the true number is unknown, and a number that is too low only sends a frame earlier
+	}
 	return was - len(packed)
 }
 
