@@ -12,9 +12,6 @@ import (
 const (
 	markBytes = 144 // an entry of partition.marks, in a map that has just grown
 	markShare = 8   // the marks of refunds get at most this part of the memory
-
-	// resetShare divides the memory. While marks take less than this part, a reset gets its mark even if the table is full.
-	resetShare = 64
 )
 
 // marking is what the marks of all partitions share.
@@ -85,14 +82,6 @@ func (t *Table) mayMark(p *partition, c *Call) bool {
 	return (t.marking.count.Load()+1)*markBytes <= room && p.memory.fits(markBytes, withinBound)
 }
 
-// hasRoomForReset reports whether there is room for the mark of a reset.
-func (m *marking) hasRoomForReset(p *partition, s *slot) bool {
-	if _, marked := p.marks[s.id]; marked || s.rule&tombstone != 0 {
-		return true
-	}
-	return m.count.Load()*markBytes < p.memory.table.max/resetShare || p.memory.fits(markBytes, withinMargin)
-}
-
 // refund answers a Refund of a counter of which so many units are lent, and records it in the counter's mark.
 func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v *limit.Verdict) {
 	rule := t.rules.at(s.rule.number())
@@ -105,7 +94,7 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 	t.decideSlot(p, now, s, c, v)
 	returned := used - rule.Counted(p.state(s, rule), now)
 	switch {
-	case t.marksReset(c) && t.marking.hasRoomForReset(p, s):
+	case t.marksReset(c):
 		// Another copy may have charges that never reached this node, so the mark covers a full counter. That is
 		// twice the capacity, because a sliding counter has two windows.
 		units := max(1, used+excess, 2*rule.Capacity(), 2*c.Rule.Capacity())

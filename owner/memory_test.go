@@ -193,31 +193,28 @@ func moveCounters(t *testing.T, from, to *Table, p int) {
 	}
 }
 
-// Neither resets nor the holds that on_failure has allowed can grow a full table without limit.
-func TestFullTableLimitsResetsAndLateCosts(t *testing.T) {
+// The holds that on_failure has allowed cannot grow a full table without limit, but every reset is recorded.
+func TestFullTableDropsLateCostsButNoReset(t *testing.T) {
 	const memory = 64 << 10
 	rule := mustRule(t, per(5, time.Hour, limit.FixedWindow))
-	for name, call := range map[string]func(*Table, int) *Call{
-		"resets": func(tab *Table, i int) *Call { return with(on(tab, key(i), rule), limit.Refund, limit.MaxCost) },
-		"costs": func(tab *Table, i int) *Call {
-			c := with(on(tab, "late"+key(i), rule), limit.Settle, 1)
-			c.Hold.Holder, c.Hold.Serial = 1, uint64(i+1)
-			return c
-		},
-	} {
-		tab := holding(Config{Partitions: 4, Memory: memory})
-		fillUp(t, tab, "", rule)
-		before := tab.Stats()
-		for i := range 2000 {
-			decide(t, tab, start, call(tab, i))
-		}
-		after := tab.Stats()
-		if counters := after.Bytes - tab.memory.held.Load(); counters > memory+memory/marginShare {
-			t.Errorf("%s: %d bytes of %d are used", name, counters, memory)
-		}
-		if after.Marks+after.Counters == before.Counters {
-			t.Errorf("%s: the margin was not used", name)
-		}
+	tab := holding(Config{Partitions: 4, Memory: memory})
+	fillUp(t, tab, "", rule)
+	before := tab.Stats()
+	for i := range 2000 {
+		c := with(on(tab, "late"+key(i), rule), limit.Settle, 1)
+		c.Hold.Holder, c.Hold.Serial = 1, uint64(i+1)
+		decide(t, tab, start, c)
+	}
+	after := tab.Stats()
+	if bytes := after.Bytes - tab.memory.held.Load(); bytes > tab.memory.limit(withinMargin) || after.Counters < before.Counters {
+		t.Errorf("%d counters take %d bytes of %d", after.Counters, bytes, memory)
+	}
+	const resets = 200
+	for i := range resets {
+		decide(t, tab, start, with(on(tab, key(i), rule), limit.Refund, limit.MaxCost))
+	}
+	if marks := tab.Stats().Marks; marks != resets {
+		t.Errorf("%d of %d resets are recorded", marks, resets)
 	}
 }
 
