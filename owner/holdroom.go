@@ -57,7 +57,11 @@ func (t *Table) HasRoomForHold(holds, size int64) bool {
 func (m *memory) freeForHolds() int64 {
 	held := m.held.Load()
 	counters := m.committed() - held
-	return min(m.max/2, max(0, m.max-counters)+m.max/marginShare) - held
+	margin := m.max / marginShare
+	if counters > m.max+margin { // counters from other nodes have broken the bound already
+		return margin - held
+	}
+	return min(m.max/2, max(margin/2, m.max+margin-counters)) - held
 }
 
 func (t *Table) admitsHold(p *partition, id ID) bool {

@@ -133,3 +133,11 @@ func TestHoldsAreCountedAtTheirRealSize(t *testing.T) {
 		compare("scattered serials settled")
 	}
 }
+
+func TestHoldsAndCountersShareTheMargin(t *testing.T) {
+	m := memory{max: 1 << 20}
+	m.add(m.limit(withinMargin))
+	if free, want := m.freeForHolds(), m.max+m.max/marginShare-m.used.Load(); free != want || free <= 0 {
+		t.Errorf("%d bytes are free for holds, want %d", free, want)
+	}
+}

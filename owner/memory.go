@@ -3,7 +3,7 @@ package owner
 import "sync/atomic"
 
 // marginShare divides the bound on memory. Clients that have a counter or a hold may exceed the bound by this part,
-// so that a flood of new counters does not harm them.
+// so that a flood of new counters does not harm them. Half of the margin is only for holds.
 const marginShare = 16
 
 // admission says how much memory something may take.
@@ -62,7 +62,7 @@ func (m *memory) committed() int64 { return max(m.used.Load(), m.afterFailure(0)
 // limit returns how many bytes may be committed with withinBound or withinMargin.
 func (m *memory) limit(may admission) int64 {
 	if may == withinMargin {
-		return m.max + m.max/marginShare
+		return m.max + m.max/marginShare/2
 	}
 	return m.max
 }
