@@ -106,6 +106,9 @@ func newNode(cfg Config) (*Node, error) {
 	n.configured = cfg.Rules
 	n.rules = n.newRules()
 	bytes := budget.Divide(cfg.Memory)
+	if cfg.Forwarder {
+		bytes = bytes.ForForwarder()
+	}
 	n.table = owner.NewTable(owner.Config{
 		Partitions: n.params.Partitions,
 		Memory:     bytes.Table,

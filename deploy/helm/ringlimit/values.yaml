@@ -59,7 +59,7 @@ persistence:
   storageClass: ""
 
 # Do not set a CPU limit. The other pods can mistake a throttled pod for a dead one.
-# The memory limit must be at least (settings.memory + 32Mi + 2Ki per customer + 100Ki per concurrent request) / 0.9.
+# The memory limit must be at least (settings.memory + 32Mi + 2.5Ki per customer + 100Ki per concurrent request) / 0.9.
 resources:
   requests: {cpu: 500m, memory: 700Mi}
   limits: {memory: 700Mi}

@@ -22,3 +22,10 @@ func Divide(memory int64) Budget {
 		DiskCopies: max(memory/32, minPart),
 	}
 }
+
+// ForForwarder returns the budget of a node that owns no counters. Its table has only holds, which take at most half
+// of it, so reports get the rest, up to 32 MiB.
+func (b Budget) ForForwarder() Budget {
+	b.Reports = max(b.Reports, min(b.Reports+b.Table/2, 32<<20))
+	return b
+}

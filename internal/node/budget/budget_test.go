@@ -25,11 +25,19 @@ func zonesOf(letters string) []string {
 	return zones
 }
 
-// The manual has these figures.
+func TestForwarderHasMoreRoomForReports(t *testing.T) {
+	for memory, want := range map[int64]int64{16 << 20: 8 << 20, 128 << 20: 32 << 20, 1 << 30: 32 << 20, 2 << 30: 64 << 20} {
+		if got := Divide(memory).ForForwarder().Reports; got < want*9/10 || got > want {
+			t.Errorf("with %d bytes, reports get %d, want about %d", memory, got, want)
+		}
+	}
+}
+
+// The manual's table follows from these figures.
 func TestPartitionsAfterFailure(t *testing.T) {
 	for letters, want := range map[string]int{
 		"": 100, ".": 100, "..": 100, "...": 100, "abc": 100, "aabb": 100, "aaaaab": 100,
-		"....": 82, "aaaa": 82, "......": 50, "..........": 29, strings.Repeat(".", 20): 15,
+		"....": 82, "aaaa": 82, "......": 50, "aaaaa.": 50, "..........": 29, strings.Repeat(".", 20): 15,
 		"aabbcc": 62, "aaabbbccc": 43, "aaabbb": 82,
 	} {
 		const partitions = 1024

@@ -5,16 +5,20 @@ import (
 	"slices"
 )
 
-// A shape has the number of owners in each zone. An owner without a zone is a zone of its own.
+// A shape has the number of owners in each zone. Without zones, each owner is a zone of its own.
 type shape []int
 
-// shapeOf returns the shape of owners with these zones.
+// shapeOf returns the shape of owners with these zones. It ignores the zones while only some owners have one. Otherwise
+// the last node to get its zone would count as a tiny zone, and the cluster could be full in the middle of an upgrade.
 func shapeOf(zones []string) shape {
+	if slices.Contains(zones, "") {
+		return slices.Repeat(shape{1}, len(zones))
+	}
 	var s shape
 	index := map[string]int{}
 	for _, zone := range zones {
 		i, known := index[zone]
-		if !known || zone == "" {
+		if !known {
 			i = len(s)
 			index[zone] = i
 			s = append(s, 0)
