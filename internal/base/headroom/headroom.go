@@ -48,6 +48,7 @@ type tuner struct {
 	heap       func() heap
 	setPercent func(int) int
 
+	latest     heap // as measured after the latest collection
 	percent    int
 	lastQueued uint64
 	busyUntil  time.Time
@@ -78,7 +79,11 @@ func (t *tuner) choose(now time.Time) int {
 	if now.Before(t.busyUntil) {
 		headroom, most = busyHeadroom, maxPercent
 	}
-	h := t.heap()
+	// The scanned size grows with the garbage. Reading it at every tick would move the next collection ever further away.
+	if h := t.heap(); h.collections != t.latest.collections {
+		t.latest = h
+	}
+	h := t.latest
 	percent := 100 * max(headroom, h.scanned) / max(1, h.live)
 	percent -= percent % percentStep
 	return int(min(max(percent, minPercent), most))
@@ -96,18 +101,21 @@ func (t *tuner) apply(percent int) {
 type heap struct {
 	live    uint64 // at the last collection; GOGC is a percentage of it
 	scanned uint64 // what may contain pointers, including the garbage since then
+
+	collections uint64 // so far
 }
 
 func measureHeap() heap {
 	samples := []metrics.Sample{
+		{Name: "/gc/cycles/total:gc-cycles"},
 		{Name: "/gc/scan/total:bytes"},
 		{Name: "/gc/heap/live:bytes"},
 		{Name: "/gc/scan/stack:bytes"},
 		{Name: "/gc/scan/globals:bytes"},
 	}
 	metrics.Read(samples)
-	h := heap{scanned: samples[0].Value.Uint64()}
-	for _, sample := range samples[1:] {
+	h := heap{collections: samples[0].Value.Uint64(), scanned: samples[1].Value.Uint64()}
+	for _, sample := range samples[2:] {
 		h.live += sample.Value.Uint64()
 	}
 	return h
