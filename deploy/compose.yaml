@@ -32,7 +32,7 @@ x-node: &node
   healthcheck:
     test: [CMD, ringlimit, status]
     interval: 5s
-    start_period: 60s
+    start_period: 3m # a node may wait a minute for the others, and another for its counters
   stop_grace_period: 30s
   restart: unless-stopped
 

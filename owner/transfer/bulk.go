@@ -6,13 +6,35 @@ import "github.com/ringlimit/ringlimit/membership"
 // so does each partition that has been released, for which nobody decides. So a node makes the copies that can
 // wait one at a time, with pauses. It never delays a copy that ends a failover, replaces a lost replica, or lets a node leave.
 
+// LongestPacing is how many nanoseconds after its first copy a handoff stops making pauses. A handoff that would
+// take longer gets shorter pauses, so that no timeout depends on the pace.
+const LongestPacing = 60_000 * ms
+
 // A pacer spaces out the starts of copies, by their sizes.
 type pacer struct {
 	next int64 // when the next copy may start
+	end  int64 // when the pauses of the current handoff end; 0 between handoffs
 }
 
-// start records a copy that is given so many nanoseconds before the next one starts.
-func (p *pacer) start(now, gets int64) { p.next = max(p.next, now) + gets }
+// start records a copy of some of the counters that are left to copy. It allows pace nanoseconds for each of them,
+// or less if the handoff would not end in time.
+func (p *pacer) start(now, pace int64, counters, left int) {
+	if p.end == 0 {
+		p.end = now + LongestPacing
+	}
+	timeLeft := max(0, p.end-now)
+	p.next = now + int64(counters)*min(pace, timeLeft/int64(left))
+}
+
+// resetIdlePacers gives the next handoff its full time.
+func (c *Core) resetIdlePacers() {
+	if len(c.rounds) == 0 {
+		c.pullPacer.end = 0
+	}
+	if len(c.waiting) == 0 {
+		c.snapshotPacer.end = 0
+	}
+}
 
 // isDue reports whether the pacer lets a copy start. If not, it asks for a tick at that time.
 func (c *Core) isDue(p *pacer) bool {
@@ -44,10 +66,26 @@ func (c *Core) startPull(r *round, s *source) bool {
 		if len(c.pulling) > 0 || !c.isDue(&c.pullPacer) {
 			return false
 		}
-		c.pullPacer.start(c.now, int64(s.counters)*c.cfg.Pace)
+		c.pullPacer.start(c.now, c.cfg.Pace, s.counters, c.countersToPull())
 	}
 	c.pulling[s.node]++
 	return true
+}
+
+// countersToPull returns the size of the paced pulls that have not started.
+func (c *Core) countersToPull() (counters int) {
+	for _, p := range c.rounds {
+		r := c.parts[p].round
+		if !r.canWait() {
+			continue
+		}
+		for i := range r.sources {
+			if s := &r.sources[i]; s.step == queued && c.paces(s.counters) {
+				counters += s.counters
+			}
+		}
+	}
+	return counters
 }
 
 // fenceAtRisk reports whether heartbeats or ticks are so late that half of the fence's time is gone. If the fence
@@ -74,7 +112,10 @@ type formerStandby struct {
 // formerStandby returns the node that will have a complete replica of a partition after its standby has changed.
 func (c *Core) formerStandby(p int) formerStandby {
 	r := &c.parts[p].replica
-	if !c.seeded(p) || !c.standbyAvailable(p) {
+	if !c.standbyAvailable(p) {
+		return formerStandby{} // the latest charges have lost their replica
+	}
+	if !c.seeded(p) {
 		return r.snapshot.former
 	}
 	counters, _ := c.cfg.Store.Size(p)
@@ -102,10 +143,22 @@ func (c *Core) snapshotMayStart(r *replica) bool {
 func (c *Core) startSnapshot(r *replica) {
 	if c.pacesSnapshot(&r.snapshot) {
 		senders := int64(max(1, len(c.view.owners)-1)) // they all send to a node that joins
-		c.snapshotPacer.start(c.now, int64(r.snapshot.former.counters)*c.cfg.Pace*senders)
+		c.snapshotPacer.start(c.now, c.cfg.Pace*senders, r.snapshot.former.counters, c.countersToSend(r))
 	}
 	r.snapshot.step = sending
 	c.snapshots[r.to]++
+}
+
+// countersToSend returns the size of the snapshot that is starting, and of the paced snapshots that wait.
+func (c *Core) countersToSend(starting *replica) int {
+	counters := starting.snapshot.former.counters
+	for p := range c.parts {
+		r := &c.parts[p].replica
+		if r != starting && r.snapshot.step == pending && c.pacesSnapshot(&r.snapshot) {
+			counters += r.snapshot.former.counters
+		}
+	}
+	return counters
 }
 
 // anyDraining reports whether this node or another is leaving. It must be done within its time.

@@ -222,6 +222,13 @@ func TestOnlyALargeJoinIsPaced(t *testing.T) {
 				p.Refused(m.now, "c")
 			}
 		}},
+		"the joiner crashes": {4, func(m *machine) {
+			m.join("d")
+			m.nodes, m.queue = m.nodes[:3], nil
+			for _, p := range m.nodes {
+				p.Refused(m.now, "d")
+			}
+		}},
 		"leave during a join": {4, func(m *machine) {
 			m.join("d")
 			m.nodes[2].Drain(m.now)
@@ -239,6 +246,59 @@ func TestOnlyALargeJoinIsPaced(t *testing.T) {
 				t.Errorf("it takes %v, and %v without a pace", paced, unpaced)
 			}
 		})
+	}
+}
+
+// At this pace, each of the joins would take many minutes.
+func TestAHugeJoinSpreadsItsPausesOverTheLongestPacing(t *testing.T) {
+	const longest = time.Duration(LongestPacing)
+	m := newMachine(t, 500*machinePace, 2)
+	for _, id := range []membership.NodeID{"d", "e"} {
+		joiner := m.join(id)
+		all := joiner.Acquiring()
+		for end := m.now + LongestPacing/2; m.now < end; {
+			m.step()
+		}
+		if left := joiner.Acquiring(); left < all/4 || left > all*3/4 {
+			t.Errorf("after half of the time, %s lacks %d of %d partitions", id, left, all)
+		}
+		if took := longest/2 + m.settle(); took > longest+time.Second {
+			t.Errorf("the join of %s took %v", id, took)
+		}
+		for end := m.now + 1000*ms; m.now < end; {
+			m.step()
+		}
+	}
+}
+
+// The old holder would end the holds if it heard nothing from their node. A second change of the ring must not hide it.
+func TestTheOldHolderOfAHoldGetsHeartbeatsThroughoutAJoin(t *testing.T) {
+	m := newMachine(t, 500*machinePace, 2)
+	a := m.nodes[0]
+	for end := m.now + ringSettles; m.now < end; {
+		m.step()
+	}
+	for _, id := range []membership.NodeID{"d", "e"} {
+		m.join(id)
+		for end := m.now + 2*ringSettles; m.now < end; {
+			m.step()
+		}
+	}
+	waiting := 0
+	for p := range machinePartitions {
+		a.cfg.Registry = holdsIn(p)
+		for _, n := range m.nodes[1:3] {
+			if n.Phase(p) != owner.Holding || n.owns(p) {
+				continue
+			}
+			waiting++
+			if !a.ownersOfHolds()[n.Self().ID] {
+				t.Errorf("%s decides for partition %d, and does not get every heartbeat", n.Self().ID, p)
+			}
+		}
+	}
+	if waiting == 0 {
+		t.Error("the joins are over")
 	}
 }
 

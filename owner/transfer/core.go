@@ -75,8 +75,8 @@ type Core struct {
 	pullPacer pacer
 	pulledAt  int64 // when a pull last brought anything
 
-	ringAt     int64      // when the ring last changed
-	formerRing *ring.Ring // the ring before the latest series of changes, or nil
+	ringAt      int64 // when the ring last changed
+	formerRings formerRings
 
 	replication
 }
@@ -184,6 +184,7 @@ func (c *Core) Tick(now int64) {
 	c.settle()
 	c.advance()
 	c.retransmit()
+	c.resetIdlePacers()
 	c.freed = c.freed || len(c.waiting) > 0 // the pacer may be due
 	if now >= c.flushAt {
 		c.sendPending()
@@ -284,9 +285,7 @@ func (c *Core) settle() {
 		changed := c.view.rebuild(c.cfg.Ring, c.now)
 		c.view.ring = c.view.ring.WithZones(c.zoneOf)
 		if changed {
-			if !c.ringIsNew() {
-				c.formerRing = before
-			}
+			c.formerRings.add(before, c.now, c.ringIsNew())
 			c.ringAt = c.now
 			c.replicaOffers.soon()
 			c.offerSoon()
@@ -309,7 +308,7 @@ func (c *Core) settle() {
 	c.flush()
 }
 
-// ringSettles is how long handoffs and further changes are likely after the ring has changed.
+// ringSettles is how long unpaced handoffs and further changes are likely after the ring has changed.
 const ringSettles = 10_000 * ms
 
 func (c *Core) ringIsNew() bool { return c.now-c.ringAt < ringSettles }

@@ -174,8 +174,10 @@ func (c *Core) ownersOfHolds() map[membership.NodeID]bool {
 			continue
 		}
 		owners[c.view.owner(p)] = true
-		if c.formerRing != nil && c.ringIsNew() {
-			owners[ownerIn(c.formerRing, p)] = true // it decides until the handoff
+		for _, former := range c.formerRings {
+			if c.now < former.until {
+				owners[ownerIn(former.ring, p)] = true // it decides until the handoff
+			}
 		}
 		if c.owns(p) {
 			owners[c.successor(p)] = true

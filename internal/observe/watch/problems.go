@@ -121,7 +121,7 @@ func (f *findings) ofNodes(owners int) {
 	f.at(status.Warning, "The cost of some holds may not have been counted on", "The holds could not be settled because no owner answered for a minute. Check that this node can reach the other nodes' peer ports.",
 		func(n *status.Node) bool { return !n.SettleLost.IsZero() && f.Time.Sub(n.SettleLost) < recently })
 	f.ofRuleFiles()
-	f.at(status.Notice, "Counters are moving or have no replica yet on", "This takes a few seconds after a node joins or leaves.",
+	f.at(status.Notice, "Counters are moving or have no replica yet on", "This takes a few seconds after a node leaves, and up to about a minute after one joins.",
 		func(n *status.Node) bool {
 			return owners > 1 && n.Acquiring+n.Unguarded > 0 && n.Network.WaitSeconds == 0
 		})
