@@ -2,6 +2,8 @@ package peerrpc
 
 import (
 	"context"
+	"errors"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -13,10 +15,11 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/borrow"
+	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
 // Lender lends units of the counters that this node holds: an *owner/driver.Driver. If replicated is not nil,
-// the reply may leave when it is closed.
+// the reply may leave when it is closed. A *transfer.NotMine with a hint names the node that still lends them.
 type Lender interface {
 	Lend(now int64, c *owner.Call, r *borrow.Request) (reply borrow.Reply, replicated <-chan struct{}, err error)
 }
@@ -32,7 +35,7 @@ func (s *Server) Lease(ctx context.Context, in *peerpb.LeaseRequests) (*peerpb.L
 	return leaserpc.Serve(ctx, in, s.Lend)
 }
 
-// Lend is a leaserpc.Lend for the counters of this node. It waits for standbys and disks for half of the time
+// Lend is a leaserpc.Lend for the counters that this node owns. It waits for other nodes and disks for half of the time
 // that ctx has left, so that a slow counter does not cost the others their replies.
 func (s *Server) Lend(ctx context.Context, requests []borrow.Request) []*borrow.Reply {
 	patience := limit.LongestLease
@@ -42,15 +45,42 @@ func (s *Server) Lend(ctx context.Context, requests []borrow.Request) []*borrow.
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	replies, waits := make([]*borrow.Reply, len(requests)), make([]<-chan struct{}, len(requests))
+	elsewhere := map[membership.NodeID][]int{}
 	for i := range requests {
-		replies[i], waits[i] = s.lend(&requests[i])
+		var holder membership.NodeID
+		replies[i], waits[i], holder = s.lend(&requests[i])
+		if holder != "" && s.cfg.Borrow != nil {
+			elsewhere[holder] = append(elsewhere[holder], i)
+		}
 	}
+	var passing sync.WaitGroup
+	for holder, indexes := range elsewhere {
+		passing.Go(func() { s.passOn(ctx, holder, indexes, requests, replies) })
+	}
+	passing.Wait()
 	for i, replicated := range waits {
 		if replicated != nil && !closedInTime(ctx, replicated) {
 			replies[i] = nil
 		}
 	}
 	return replies
+}
+
+// passOn has the old holder answer the requests at the given indexes, because a handoff can take longer than a loan
+// lasts. Only a node that is acquiring a partition passes requests on. If two nodes took each other for the holder,
+// the time would halve with each hop, and soon run out.
+func (s *Server) passOn(ctx context.Context, holder membership.NodeID, indexes []int, requests []borrow.Request, replies []*borrow.Reply) {
+	passed := make([]borrow.Request, len(indexes))
+	for k, i := range indexes {
+		passed[k] = requests[i]
+	}
+	answers, err := s.cfg.Borrow(ctx, holder, passed)
+	if err != nil {
+		return // the borrower asks again
+	}
+	for k, i := range indexes {
+		replies[i] = answers[k]
+	}
 }
 
 func closedInTime(ctx context.Context, c <-chan struct{}) bool {
@@ -66,7 +96,8 @@ func closedInTime(ctx context.Context, c <-chan struct{}) bool {
 	}
 }
 
-func (s *Server) lend(r *borrow.Request) (_ *borrow.Reply, replicated <-chan struct{}) {
+// lend answers a request from this node's table, or names the old holder that has to answer it.
+func (s *Server) lend(r *borrow.Request) (_ *borrow.Reply, replicated <-chan struct{}, holder membership.NodeID) {
 	c := owner.Call{ID: s.cfg.Place.ID(r.Counter), Charge: limit.Charge{Counter: r.Counter}}
 	if r.Region {
 		c.Rule = s.cfg.Part(r.Counter, r.Rule)
@@ -74,14 +105,17 @@ func (s *Server) lend(r *borrow.Request) (_ *borrow.Reply, replicated <-chan str
 		c.Rule = rule
 	}
 	if c.Rule == nil {
-		return nil, nil
+		return nil, nil, ""
 	}
 	c.Partition = s.cfg.Partition(c.ID.Hi)
 	reply, replicated, err := s.cfg.Lender.Lend(s.cfg.Now(), &c, r)
-	if err != nil {
-		return nil, nil
+	if notMine, ok := errors.AsType[*transfer.NotMine](err); ok {
+		return nil, nil, notMine.Hint
 	}
-	return &reply, replicated
+	if err != nil {
+		return nil, nil, ""
+	}
+	return &reply, replicated, ""
 }
 
 // Borrow is a forward.Borrow.

@@ -25,6 +25,7 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/borrow"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
@@ -43,12 +44,14 @@ type Decider interface {
 	NotMine() error
 }
 
-// ServerConfig is what a Server needs. All fields but Lender, Part, Forget, RecentResets, Flush, Restore, Counters, Holds, Rules, StoreRules, List, Reach, Report and those of TLS are required.
+// ServerConfig is what a Server needs. All fields but Lender, Borrow, Part, Forget, RecentResets, Flush, Restore, Counters, Holds, Rules, StoreRules, List, Reach, Report and those of TLS are required.
 type ServerConfig struct {
 	Self    membership.NodeID
 	Admits  func(token string) bool // whether who shows it belongs to the cluster
 	Decider Decider
 	Lender  Lender
+	// Borrow is [Pool.Borrow]. Nil: requests for a counter that has yet to arrive here get no reply.
+	Borrow func(ctx context.Context, from membership.NodeID, requests []borrow.Request) ([]*borrow.Reply, error)
 	// Part returns this region's part of the global rule that has this counter and this ID, or nil. A Lender needs it.
 	Part func(counter []byte, whole limit.RuleID) *limit.Rule
 	// Forget drops what this node remembers of counters that were reset.

@@ -289,6 +289,7 @@ func (n *Node) newServer() *peerrpc.Server {
 		RequireTLS:   n.cfg.RequirePeerTLS,
 		Decider:      n.driver,
 		Lender:       n.driver,
+		Borrow:       n.pool.Borrow,
 		Holds:        n.holds.Owner,
 		Keeper:       n.holds.Keeper,
 		Forget:       n.forget,

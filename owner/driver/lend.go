@@ -1,6 +1,8 @@
 package driver
 
 import (
+	"errors"
+
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/borrow"
@@ -8,8 +10,13 @@ import (
 
 // Lend answers a borrower as owner.Table's does, and never waits for a partition. For the standby, to lend
 // units or to renew their lease is to charge them: if replicated is not nil, the reply may leave when it is closed.
+// If this node is acquiring the partition and its old holder still decides, the error is a *transfer.NotMine that names it.
 func (d *Driver) Lend(now int64, c *owner.Call, r *borrow.Request) (reply borrow.Reply, replicated <-chan struct{}, err error) {
-	if reply, err = d.cfg.Table.Lend(now, c, r); err != nil || reply.Right <= r.Spent || !d.guarded(c) {
+	reply, err = d.cfg.Table.Lend(now, c, r)
+	if errors.Is(err, owner.ErrNotHolder) {
+		return reply, nil, d.nameOldHolder(c.Partition)
+	}
+	if err != nil || reply.Right <= r.Spent || !d.guarded(c) {
 		return reply, nil, err
 	}
 	lent, done := *c, make(closer)
@@ -20,6 +27,17 @@ func (d *Driver) Lend(now int64, c *owner.Call, r *borrow.Request) (reply borrow
 		return reply, nil, nil
 	}
 	return reply, done, nil
+}
+
+// nameOldHolder returns a refusal that has a hint only while this node waits for its turn to pull the partition.
+func (d *Driver) nameOldHolder(partition int) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.core.Phase(partition) != owner.Acquiring {
+		return d.notMine("")
+	}
+	_, holder := d.core.Route(partition)
+	return d.notMine(holder)
 }
 
 // closer is an owner.Late that only tells when the answer may be given.
