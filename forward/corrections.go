@@ -151,7 +151,8 @@ func (cs *corrections) correct(now int64, q *inquiry) (done bool) {
 // heir returns the owner of a partition if it may have just taken over, because it has then inherited the tallies.
 func (cs *corrections) heir(now int64, partition int) (_ copyNode, ok bool) {
 	t := cs.router.routes.Load()
-	if len(t.peers) == 0 || now-t.changed >= int64(copies.TakeoverTime) {
+	ringIsNew := now-t.changed < int64(copies.TakeoverTime)
+	if len(t.peers) == 0 || !ringIsNew && !t.isChangingHands(partition, now) {
 		return copyNode{}, false
 	}
 	i := t.ring.Owner(partition)

@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
 // slowPeer answers every call, looks included, after a delay.
@@ -52,6 +53,62 @@ func TestLookAfterAFailureHoldsUpNoOtherCall(t *testing.T) {
 			t.Error(got)
 		}
 	})
+}
+
+// Long after the ring has changed, a joiner still redirects to the old holder. The replica is where the old ring put it.
+func TestLooksFindTheReplicaDuringASlowJoin(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		joiner, p := joinerThatTakesFrom(t, other, third)
+		f := newFixture(t, nil)
+		unreachable := slowPeer{0, batch.Answer{Err: ErrUnreachable}}
+		peers := map[membership.NodeID]Peer{
+			other: unreachable,
+			third: slowPeer{0, batch.Answer{Verdict: limit.Verdict{Limit: 10, RetryAfter: time.Hour}}},
+		}
+		f.publish(t, peers)
+		peers[joiner] = slowPeer{0, batch.Answer{Err: &transfer.NotMine{Hint: other}}}
+		f.publish(t, peers)
+		time.Sleep(6 * copies.TakeoverTime)
+
+		if v := f.take(t, f.nameIn(p), daily(t, 10), 1); v.Allowed {
+			t.Errorf("after the old holder failed: %+v", v)
+		}
+		if _, ok := f.corrections.heir(f.cfg.Now(), p); !ok {
+			t.Error("the joiner gets no corrections, although it is about to inherit the tallies")
+		}
+		time.Sleep(copies.TakeoverTime)
+		if f.routes.Load().isChangingHands(p, f.cfg.Now()) {
+			t.Error("a redirect is remembered for too long")
+		}
+	})
+}
+
+// joinerThatTakesFrom returns a fourth node, and a partition that it takes over from a holder with the given standby.
+// In the new ring, the partition has another standby.
+func joinerThatTakesFrom(t *testing.T, holder, standby membership.NodeID) (joiner membership.NodeID, partition int) {
+	before := ringOf(t, self, holder, standby)
+	for i := range 100 {
+		joiner = membership.NodeID(fmt.Sprint("joiner-", i))
+		after := ringOf(t, self, holder, standby, joiner)
+		for p := range before.Partitions() {
+			wasThere := before.Owner(p) == before.Index(holder) && before.Standby(p) == before.Index(standby)
+			if wasThere && after.Owner(p) == after.Index(joiner) && after.Standby(p) != after.Index(standby) {
+				return joiner, p
+			}
+		}
+	}
+	t.Fatal("no such partition moves")
+	return "", 0
+}
+
+// nameIn returns a counter of a partition.
+func (f *fixture) nameIn(partition int) []byte {
+	for i := 0; ; i++ {
+		name := fmt.Appendf(nil, "counter-%d", i)
+		if p, _, _ := f.Locate(name); p == partition {
+			return name
+		}
+	}
 }
 
 // The node is stalled until after the deadline of a check. It still asks the standby, instead of using its share.

@@ -53,6 +53,11 @@ func (r *round) isLateFromOverload(k int, t *routes) bool {
 		return false
 	}
 	heardAt, known := t.lastHeardFromCopies(r.calls[k].Partition)
+	if k < len(r.states) && r.states[k].hinted { // the old holder has the call, and may be the node that has failed
+		if holder, isConnected := r.states[k].peer.(connectedPeer); isConnected {
+			heardAt = min(heardAt, holder.HeardAt())
+		}
+	}
 	if !known || time.Duration(r.now-heardAt) >= stalledAfter {
 		return false
 	}
@@ -69,6 +74,9 @@ func (r *round) isLateFromOverload(k int, t *routes) bool {
 	return late.add(r.now, mostLateCalls)
 }
 
+// A connectedPeer knows when its node last answered anything.
+type connectedPeer interface{ HeardAt() int64 }
+
 // lastHeardFromCopies returns the earlier of the times at which the owner and the standby of a partition last answered
 // anything. The standby matters too, because an owner's answers wait for it.
 func (t *routes) lastHeardFromCopies(partition int) (heardAt int64, known bool) {
@@ -77,7 +85,7 @@ func (t *routes) lastHeardFromCopies(partition int) (heardAt int64, known bool) 
 		if i == none || i == t.self {
 			continue
 		}
-		peer, isConnected := t.peers[i].(interface{ HeardAt() int64 })
+		peer, isConnected := t.peers[i].(connectedPeer)
 		if !isConnected {
 			return 0, false
 		}

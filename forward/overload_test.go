@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
 func TestASteadyRateOfLateCallsIsNoOverload(t *testing.T) {
@@ -118,6 +119,26 @@ func TestAFrozenStandbyIsNoOverload(t *testing.T) {
 		}
 		if f.OwnersAreOverloaded(wall()) {
 			t.Error("the calls that wait for the standby count as an overload")
+		}
+	})
+}
+
+// joiningPeer is healthy, and redirects every call.
+type joiningPeer struct{ slowPeer }
+
+func (joiningPeer) HeardAt() int64 { return wall() + int64(DefaultDeadline) }
+
+func TestAFrozenOldHolderIsNoOverload(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		joiner := joiningPeer{slowPeer{answer: batch.Answer{Err: &transfer.NotMine{Hint: third}}}}
+		f := newFixture(t, nil)
+		f.publish(t, map[membership.NodeID]Peer{other: joiner, third: new(latePeer)})
+		name := f.nameWithStandby(t, other, self)
+		for range 2 * mostLateCalls {
+			f.take(t, name, daily(t, 1_000_000), 1)
+		}
+		if f.OwnersAreOverloaded(wall()) {
+			t.Error("the calls that wait for the old holder count as an overload")
 		}
 	})
 }

@@ -135,7 +135,7 @@ func (c *check) askCopies(call *owner.Call) (opinion copies.Opinion) {
 // copyNodes returns the gateway and the other nodes that get a look.
 func (c *check) copyNodes() []*node {
 	n, r := c.from, c.from.core.Ring()
-	indexes := n.fallback.rings.With(r, n.clock()).Nodes(c.key.partition, n.clock(), c.unowned)
+	indexes := n.fallback.rings.With(r, n.clock()).Nodes(c.key.partition, n.clock(), c.unowned || c.hinted)
 	if ownerIndex := r.Owner(c.key.partition); ownerIndex >= 0 && !c.away {
 		indexes = append(indexes, ownerIndex)
 	}

@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// TakeoverTime is how long a new owner may need to collect a partition, unless it waits for a split to end.
+	// TakeoverTime is how long a new owner may need to collect a partition, unless the handoff is paced or waits for
+	// a split to end.
 	TakeoverTime = 5 * time.Second
 
 	// keptRings is enough for a split in which the silent members leave the ring one by one.
@@ -41,8 +42,8 @@ func (h History) With(r *ring.Ring, now int64) History {
 }
 
 // Nodes returns the nodes that may have a copy of a partition, as indexes into the current ring. The owner is among
-// them only if it may still be taking over. Unowned says that the takeover may have been delayed for any length of time.
-func (h History) Nodes(partition int, now int64, unowned bool) (nodes []int) {
+// them only if it may still be taking over. Delayed says that the takeover may still be going on, however old the ring is.
+func (h History) Nodes(partition int, now int64, delayed bool) (nodes []int) {
 	if h.current == nil || len(h.current.Nodes()) == 0 {
 		return nil
 	}
@@ -54,7 +55,7 @@ func (h History) Nodes(partition int, now int64, unowned bool) (nodes []int) {
 	owner := h.current.Owner(partition)
 	add(h.current.Standby(partition))
 	for _, r := range h.earlier {
-		if !unowned && now-r.replacedAt >= int64(TakeoverTime) {
+		if !delayed && now-r.replacedAt >= int64(TakeoverTime) {
 			continue
 		}
 		formerOwner := h.indexOf(r.Ring, r.Owner(partition))
