@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
 const (
@@ -17,9 +18,12 @@ const (
 	restoreBatch = 1 << 20
 	// restoreCallTime is how long an owner may take to merge and replicate one block.
 	restoreCallTime = 5 * time.Second
-	// restorePatience is how long a batch is tried again while its owners change or do not answer.
-	restorePatience = 30 * time.Second
-	restorePause    = 100 * time.Millisecond
+	// restorePatience is how long a batch is tried again while its owners change or do not answer. A node that
+	// joins refuses its batch until it has all the partitions.
+	restorePatience = time.Duration(transfer.LongestPacing) + 30*time.Second
+	// The pause between two tries doubles, because each try makes the owner merge counters again.
+	firstRestorePause   = 100 * time.Millisecond
+	longestRestorePause = time.Second
 	// restoreFlushTime is how long the members may take to write the restored counters to disk.
 	restoreFlushTime = 2 * time.Minute
 )
@@ -66,14 +70,14 @@ func sizeOf(entries []owner.Entry) (size int) {
 // deliverBatch sends counters to their owners, and tries again until all of them are merged.
 func (n *Node) deliverBatch(ctx context.Context, batch backup.Block, repeated bool) error {
 	deadline := time.Now().Add(restorePatience)
-	for {
+	for pause := firstRestorePause; ; pause = min(2*pause, longestRestorePause) {
 		var err error
 		batch.Entries, err = n.sendToOwners(ctx, batch, repeated)
 		if err == nil || errors.Is(err, owner.ErrFull) || time.Now().After(deadline) {
 			return err
 		}
 		select {
-		case <-time.After(restorePause):
+		case <-time.After(pause):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
