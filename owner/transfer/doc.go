@@ -29,6 +29,7 @@
 //	acquire    a new owner asks everybody and collects what they have
 //	release    the holder gives its counters away, once
 //	bulk       large copies that can wait are spaced out
+//	former     the earlier rings whose owners may still decide
 //	offer      a holder that is not the owner offers the partition to it
 //	route      what to do with a check
 //	notmine    the refusal of a check that another node should decide
