@@ -152,7 +152,7 @@ func (cs *corrections) correct(now int64, q *inquiry) (done bool) {
 func (cs *corrections) heir(now int64, partition int) (_ copyNode, ok bool) {
 	t := cs.router.routes.Load()
 	ringIsNew := now-t.changed < int64(copies.TakeoverTime)
-	if len(t.peers) == 0 || !ringIsNew && !t.isChangingHands(partition, now) {
+	if len(t.peers) == 0 || !ringIsNew && !t.redirects.recent(partition, now) {
 		return copyNode{}, false
 	}
 	i := t.ring.Owner(partition)

@@ -149,7 +149,7 @@ func (r *round) lookAtPeers(k int, q *inquiry, t *routes) {
 	if !awaited {
 		err = r.results[k].Err
 	}
-	delayed := errors.Is(err, errUnowned) || t.isChangingHands(q.look.Partition, r.now)
+	delayed := errors.Is(err, errUnowned) || t.redirects.recent(q.look.Partition, r.now)
 	nodes := t.history.Nodes(q.look.Partition, r.now, delayed)
 	for _, i := range nodes {
 		r.sendLook(q, t.copyNode(i), q.look.Step)

@@ -76,8 +76,11 @@ func TestLooksFindTheReplicaDuringASlowJoin(t *testing.T) {
 		if _, ok := f.corrections.heir(f.cfg.Now(), p); !ok {
 			t.Error("the joiner gets no corrections, although it is about to inherit the tallies")
 		}
+		if holder, _ := f.RedirectedTo(p); holder != other {
+			t.Errorf("the calls were redirected to %q", holder)
+		}
 		time.Sleep(copies.TakeoverTime)
-		if f.routes.Load().isChangingHands(p, f.cfg.Now()) {
+		if _, ok := f.RedirectedTo(p); ok {
 			t.Error("a redirect is remembered for too long")
 		}
 	})

@@ -1,8 +1,6 @@
 package forward
 
 import (
-	"sync/atomic"
-
 	"github.com/ringlimit/ringlimit/internal/copies"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -13,7 +11,7 @@ import (
 // none is the index of no node.
 const none = -1
 
-// routes is a ring and the ways to its nodes. It is immutable, except for the times in redirectedAt.
+// routes is a ring and the ways to its nodes. It is immutable, except for the contents of redirects.
 type routes struct {
 	ring    *ring.Ring        // nil before the first one is published
 	id      membership.NodeID // this node's, in the ring or not
@@ -24,12 +22,12 @@ type routes struct {
 	empty   int64 // since when nobody has owned anything; 0: somebody does
 	history copies.History
 
-	redirectedAt []atomic.Int64 // by partition: when a call last followed a hint, or 0
+	redirects redirects
 }
 
 func newRoutes(rg *ring.Ring, self membership.NodeID, peer func(membership.NodeID) Peer) *routes {
 	t := &routes{ring: rg, id: self, self: rg.Index(self), peers: make([]Peer, len(rg.Nodes())), peer: peer}
-	t.redirectedAt = make([]atomic.Int64, rg.Partitions())
+	t.redirects = make(redirects, rg.Partitions())
 	for i, id := range rg.Nodes() {
 		if i != t.self {
 			t.peers[i] = peer(id)
@@ -45,23 +43,6 @@ func (t *routes) locate(hash uint64) (partition, to int) {
 	}
 	partition = t.ring.Partition(hash)
 	return partition, t.ring.Owner(partition)
-}
-
-// noteRedirect records that a call for a partition has followed a hint.
-func (t *routes) noteRedirect(partition int, now int64) {
-	if partition < len(t.redirectedAt) {
-		t.redirectedAt[partition].Store(now)
-	}
-}
-
-// isChangingHands reports whether calls for a partition have been redirected lately. That is how a node can tell
-// that a paced handoff is still going on.
-func (t *routes) isChangingHands(partition int, now int64) bool {
-	if partition >= len(t.redirectedAt) {
-		return false
-	}
-	at := t.redirectedAt[partition].Load()
-	return at != 0 && now-at < int64(copies.TakeoverTime)
 }
 
 // peerOf is the node that a hint names. It need not be in the ring: a node that is

@@ -69,7 +69,7 @@ func (r *round) lookElsewhere(k int, why error) bool {
 		return false
 	}
 	if hinted {
-		r.router.routes.Load().noteRedirect(r.calls[k].Partition, r.now)
+		r.router.routes.Load().noteRedirect(r.calls[k].Partition, elsewhere.Hint, r.now)
 		s.hinted, s.node = true, elsewhere.Hint
 		s.here, s.peer = s.node == s.routes.id, s.routes.peerOf(s.node)
 	} else {

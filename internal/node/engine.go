@@ -68,7 +68,11 @@ func (n *Node) locationOf(ctx context.Context, name string, counter []byte, v li
 	}
 	at.Partition, at.Owner, _ = n.router.Locate(counter)
 	if v.InUse > 0 {
-		at.Holding = &hold.Holding{Shares: n.holds.Owner.HoldingAt(ctx, at.Owner, counter)}
+		shares := n.holds.Owner.HoldingAt(ctx, at.Owner, counter)
+		if holder, ok := n.router.RedirectedTo(at.Partition); ok && len(shares) == 0 { // the owner is still joining
+			shares = n.holds.Owner.HoldingAt(ctx, holder, counter)
+		}
+		at.Holding = &hold.Holding{Shares: shares}
 	}
 	return at
 }
