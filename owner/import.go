@@ -3,7 +3,6 @@ package owner
 import (
 	"errors"
 	"fmt"
-	"math/bits"
 
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -46,30 +45,21 @@ func (t *Table) ImportExcept(p int, now int64, entries []Entry, skip func(ID) bo
 	return errors.Join(unusable...)
 }
 
-// Expect prepares an empty partition for so many counters, with names of so many
-// bytes in all, that Import is about to bring. Without it Import is slower, for
+// Expect prepares a partition for so many more counters, with names of so many
+// bytes in all, that Import is about to bring. Without it Import takes quadratic time, for
 // counters come in order and meet in one corner of a small table. Little is made
 // before they come, and it goes with the next sweep if they do not.
+//
+// Expect does nothing if the partition already has more than a few counters. A new replica does have
+// a few: those that were charged while its snapshot waited for its turn.
 func (t *Table) Expect(p int, counters, names int) {
 	pt := &t.partitions[p]
 	pt.mu.Lock()
 	defer pt.mu.Unlock()
-	if !pt.phase.receives() || pt.used > 0 || counters <= 0 {
-		return
+	hasFew := pt.used < t.layout.large && pt.used <= counters/2
+	if pt.phase.receives() && counters > 0 && hasFew {
+		t.layout.expect(pt, min(counters, mostExpected), min(max(names, 0), mostExpectedNames))
 	}
-	pt.empty()
-	counters, names = min(counters, mostExpected), min(max(names, 0), mostExpectedNames)
-	depth := uint8(bits.Len(uint(max(counters/t.layout.large, names/segmentText))))
-	d := divided(depth)
-	if depth > 0 { // some segments get more than the average
-		counters = counters>>depth*17/16 + 1
-	}
-	for i := range d {
-		d[i].Load().expected = int32(counters)
-		d[i].Load().text = int32(names>>depth*17/16 + 1)
-	}
-	pt.dir.Store(&d)
-	pt.memory.add(d.bytes())
 }
 
 // importBatch reports false when the partition receives nothing.

@@ -1,5 +1,7 @@
 package owner
 
+import "math/bits"
+
 // manyCounters is the number of new counters for which a segment is built in one step. Fewer are added one by one.
 const manyCounters = 32
 
@@ -46,4 +48,28 @@ func (l layout) prepareSegment(p *partition, entries []Entry) (seen int) {
 	}
 	l.replace(p, s, plannedExactly(s, min(more, 2*l.large), names+spare), beyondBound)
 	return seen
+}
+
+// expect divides a partition into enough segments for so many more counters, and tells each segment its share.
+func (l layout) expect(p *partition, counters, names int) {
+	depth := uint8(bits.Len(uint(max((p.used+counters)/l.large, names/segmentText))))
+	if p.used == 0 {
+		p.empty()
+		d := divided(depth)
+		p.dir.Store(&d)
+		p.memory.add(d.bytes())
+	}
+	for lo, more := uint64(0), true; more; {
+		s := p.segment(lo)
+		if s.slots.depth < depth && l.split(p, s, beyondBound) {
+			continue
+		}
+		share := counters
+		if s.slots.depth > 0 { // some segments get more than the average
+			share = counters>>s.slots.depth*17/16 + 1
+		}
+		s.expected = int32(share)
+		s.text = int32(names>>s.slots.depth*17/16 + 1)
+		lo, more = s.end()
+	}
 }
