@@ -104,8 +104,11 @@ func TestLogsStayWithinTheMargin(t *testing.T) {
 		if request%50 == 0 {
 			imported(t, replica, 0, now+1000-request, exported(t, tab, 0, now, clients)) // the delay varies
 		}
-		if used := max(tab.Stats().Bytes, replica.Stats().Bytes); used > memory+memory/marginShare {
+		if used := tab.Stats().Bytes; used > tab.memory.limit(withinMargin) {
 			t.Fatalf("%d bytes after %d requests", used, request)
+		}
+		if used := replica.Stats().Bytes; used > memory+memory/marginShare {
+			t.Fatalf("the replica has %d bytes after %d requests", used, request)
 		}
 	}
 	check(t, tab)
@@ -195,9 +198,9 @@ func moveCounters(t *testing.T, from, to *Table, p int) {
 
 // The holds that on_failure has allowed cannot grow a full table without limit, but every reset is recorded.
 func TestFullTableDropsLateCostsButNoReset(t *testing.T) {
-	const memory = 64 << 10
+	const memory = 256 << 10
 	rule := mustRule(t, per(5, time.Hour, limit.FixedWindow))
-	tab := holding(Config{Partitions: 4, Memory: memory})
+	tab := holding(Config{Partitions: 32, Memory: memory})
 	fillUp(t, tab, "", rule)
 	before := tab.Stats()
 	for i := range 2000 {
@@ -206,7 +209,7 @@ func TestFullTableDropsLateCostsButNoReset(t *testing.T) {
 		decide(t, tab, start, c)
 	}
 	after := tab.Stats()
-	if bytes := after.Bytes - tab.memory.held.Load(); bytes > tab.memory.limit(withinMargin) || after.Counters < before.Counters {
+	if bytes := after.Bytes - tab.memory.held.Load(); bytes > tab.memory.limit(withinMargin) || after.Counters <= before.Counters {
 		t.Errorf("%d counters take %d bytes of %d", after.Counters, bytes, memory)
 	}
 	const resets = 200
