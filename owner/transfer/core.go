@@ -285,7 +285,7 @@ func (c *Core) settle() {
 		changed := c.view.rebuild(c.cfg.Ring, c.now)
 		c.view.ring = c.view.ring.WithZones(c.zoneOf)
 		if changed {
-			c.formerRings.add(before, c.now, c.ringIsNew())
+			c.formerRings.add(before, c.now)
 			c.ringAt = c.now
 			c.replicaOffers.soon()
 			c.offerSoon()
