@@ -115,6 +115,8 @@ func entries(m transfer.Message) (all []*owner.Entry) {
 		}
 	}
 	switch m := m.(type) {
+	case *transfer.Relay:
+		return entries(m.Message)
 	case *transfer.AcquireReply:
 		for i := range m.Answers {
 			add(&m.Answers[i].Chunk)
