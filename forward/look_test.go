@@ -79,6 +79,11 @@ func TestLooksFindTheReplicaDuringASlowJoin(t *testing.T) {
 		if holder, _ := f.RedirectedTo(p); holder != other {
 			t.Errorf("the calls were redirected to %q", holder)
 		}
+		peers["another"] = unreachable
+		f.publish(t, peers)
+		if holder, _ := f.RedirectedTo(p); holder != other {
+			t.Errorf("after another change of the ring, the calls were redirected to %q", holder)
+		}
 		time.Sleep(copies.TakeoverTime)
 		if _, ok := f.RedirectedTo(p); ok {
 			t.Error("a redirect is remembered for too long")

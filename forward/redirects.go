@@ -23,6 +23,23 @@ func (t *routes) noteRedirect(partition int, to membership.NodeID, now int64) {
 	}
 }
 
+// inheritRedirects copies the redirects of the previous ring. If the ring has changed because the old holder
+// failed, they are the only sign of where its replicas are.
+func (t *routes) inheritRedirects(previous *routes) {
+	for partition := range min(len(t.redirects), len(previous.redirects)) {
+		old := &previous.redirects[partition]
+		at := old.at.Load()
+		if at == 0 {
+			continue
+		}
+		var to membership.NodeID
+		if i := old.to.Load(); i != none {
+			to = previous.ring.Nodes()[i]
+		}
+		t.noteRedirect(partition, to, at)
+	}
+}
+
 // recent reports whether calls for a partition have been redirected lately.
 func (rs redirects) recent(partition int, now int64) bool {
 	if partition >= len(rs) {
