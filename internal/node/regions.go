@@ -121,11 +121,7 @@ func (n *Node) lendAt(ctx context.Context, id membership.NodeID, requests []borr
 	if id == n.id() {
 		return n.server.Lend(ctx, requests)
 	}
-	var replies []*borrow.Reply
-	n.overdue.ask(ctx, id, func(ctx context.Context) (err error) {
-		replies, err = n.pool.Borrow(ctx, id, requests)
-		return err
-	})
+	replies, _ := n.overdue.limit(n.pool.Borrow)(ctx, id, requests)
 	return replies
 }
 

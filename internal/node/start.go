@@ -289,7 +289,7 @@ func (n *Node) newServer() *peerrpc.Server {
 		RequireTLS:   n.cfg.RequirePeerTLS,
 		Decider:      n.driver,
 		Lender:       n.driver,
-		Borrow:       n.pool.Borrow,
+		Borrow:       n.overdue.limit(n.pool.Borrow),
 		Holds:        n.holds.Owner,
 		Keeper:       n.holds.Keeper,
 		Forget:       n.forget,
