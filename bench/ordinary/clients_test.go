@@ -33,8 +33,14 @@ ringlimit_checks_total{rule="default/api",source="forwarded",verdict="allowed"} 
 ringlimit_checks_total{rule="default/api",source="fallback",verdict="allowed"} 300
 ringlimit_checks_total{rule="default/api",source="owner",verdict="denied"} 4000
 `
-	if got := allowedByOwners(metrics); got != 1_000_020 {
+	counts := checkCounts{}
+	counts.add(metrics)
+	if got := counts.since(nil); got != 1_000_020 {
 		t.Errorf("got %d; want 1000020", got)
+	}
+	counts.add(`ringlimit_checks_total{rule="default/monthly",source="owner",verdict="allowed"} 7`)
+	if got := counts.since(checkCounts{"default/monthly": 2}); got != 5 {
+		t.Errorf("with a second rule that has fewer: got %d; want 5", got)
 	}
 }
 

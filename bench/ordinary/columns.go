@@ -22,6 +22,9 @@ func (w *workload) columns() []column {
 	p50 := column{"p50", median(func(s sample) float64 { return micros(s.p50) }, formatMillis)}
 	p99 := column{"p99", median(func(s sample) float64 { return micros(s.p99) }, formatMillis)}
 	switches := column{"Context switches per check", median(switchesPerCheck, report.Number)}
+	if w.roundTrip > 0 { // the callers' CPU time would include the relay's
+		return []column{server, throughput, p50, p99, switches}
+	}
 	switch w.kind {
 	case manyKeys:
 		return []column{server, throughput, p50, p99, switches, {"Resident memory", residentMemory}}

@@ -44,7 +44,7 @@ func (o *options) describe() string {
 	if changes := slices.Concat(o.subject.env, o.subject.flags); len(changes) > 0 {
 		settings = "`" + strings.Join(changes, " ") + "`"
 	}
-	transport := "without TLS"
+	transport := "without TLS except for the production rules"
 	if o.tls {
 		transport = "with TLS between them"
 	}

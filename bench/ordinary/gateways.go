@@ -103,7 +103,7 @@ func (s *side) runGateway(ctx context.Context, w *workload, address string, args
 			return err
 		}
 		checked, err := s.allowedInMetrics(ctx)
-		if err == nil && s.hidesFallbacks && checked == 0 {
+		if err == nil && s.hidesFallbacks && checked.since(nil) == 0 {
 			return fmt.Errorf("%s does not call the nodes", s.needs.name)
 		}
 		return err

@@ -99,26 +99,27 @@ func (s *side) takeTurn(ctx context.Context, opts *options, t turn) error {
 		return err
 	}
 	if s.hidesFallbacks {
-		tally.confirm(after - before)
+		tally.confirm(after.since(before))
 	}
 	s.samples = append(s.samples, sample)
 	s.tally.add(tally)
 	return profileErr
 }
 
-// allowedInMetrics returns how many requests the owners have allowed, if the side hides fallbacks.
-func (s *side) allowedInMetrics(ctx context.Context) (sum int64, err error) {
+// allowedInMetrics returns the checks that the owners have allowed, if the side hides fallbacks.
+func (s *side) allowedInMetrics(ctx context.Context) (checkCounts, error) {
+	counts := checkCounts{}
 	if !s.hidesFallbacks {
-		return 0, nil
+		return counts, nil
 	}
 	for _, n := range s.nodes {
 		metrics, err := n.metrics(ctx)
 		if err != nil {
-			return 0, err
+			return nil, err
 		}
-		sum += allowedByOwners(metrics)
+		counts.add(metrics)
 	}
-	return sum, nil
+	return counts, nil
 }
 
 // measureIdle takes one long sample. A median of short ones would leave out work that is done rarely.

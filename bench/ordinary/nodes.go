@@ -146,22 +146,36 @@ func (n *node) metrics(ctx context.Context) (string, error) {
 	return string(text), err
 }
 
-// allowedByOwners returns how many of the checks that a node received were allowed by an owner.
-func allowedByOwners(metrics string) (sum int64) {
+// checkCounts has, for each rule, how many checks an owner allowed.
+type checkCounts map[string]int64
+
+// add adds the checks that a node received.
+func (c checkCounts) add(metrics string) {
 	for line := range strings.Lines(metrics) {
 		labels, value, _ := strings.Cut(strings.TrimSpace(line), "} ")
-		if !strings.HasPrefix(labels, "ringlimit_checks_total{") || !strings.Contains(labels, `verdict="allowed"`) {
+		labels, isCheck := strings.CutPrefix(labels, `ringlimit_checks_total{rule="`)
+		if !isCheck || !strings.Contains(labels, `verdict="allowed"`) {
 			continue
 		}
 		if strings.Contains(labels, `source="fallback"`) || strings.Contains(labels, `source=""`) {
 			continue
 		}
-		if strings.Contains(labels, `rule="default/daily"`) || strings.Contains(labels, `rule="default/monthly"`) {
-			continue // the metric counts a check of the production rules three times
-		}
+		rule, _, _ := strings.Cut(labels, `"`)
 		if count, err := strconv.ParseFloat(value, 64); err == nil {
-			sum += int64(count)
+			c[rule] += int64(count)
 		}
 	}
-	return sum
+}
+
+// since returns how many requests the owners have allowed since an earlier count. Every rule applies to every
+// request, so that is the number for the rule with the fewest.
+func (c checkCounts) since(before checkCounts) int64 {
+	var added []int64
+	for rule, count := range c {
+		added = append(added, count-before[rule])
+	}
+	if len(added) == 0 {
+		return 0
+	}
+	return slices.Min(added)
 }

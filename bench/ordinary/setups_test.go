@@ -65,8 +65,8 @@ func testSetup(t *testing.T, s *side, k kind, limited bool) {
 			t.Errorf("with a limit of 3: %v", got)
 		}
 		after, err := s.allowedInMetrics(t.Context())
-		if err != nil || s.hidesFallbacks && after-before != got.allowed {
-			t.Errorf("the nodes' metrics count %d of %d allowed requests, %v", after-before, got.allowed, err)
+		if err != nil || s.hidesFallbacks && after.since(before) != got.allowed {
+			t.Errorf("the nodes' metrics count %d of %d allowed requests, %v", after.since(before), got.allowed, err)
 		}
 		if used, err := s.usage(); err != nil || used.server+used.gateway <= 0 {
 			t.Errorf("the processes have used %+v, %v", used, err)
