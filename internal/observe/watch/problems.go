@@ -114,7 +114,7 @@ func (f *findings) ofMembers(owners, expect int) {
 func (f *findings) ofNodes(owners int) {
 	f.at(status.Critical, "No checks are being decided on", "The node stalled or lost contact with the cluster, and is waiting to hear from other nodes. Check its CPU and network.",
 		func(n *status.Node) bool { return n.Fenced })
-	f.at(status.Warning, "Counter memory is over 80% full on", "When it is full, on_failure decides for new clients. Raise the memory setting on all nodes.",
+	f.at(status.Warning, "Counter memory is over 80% full on", "From about 99%, new counters are refused, and on_failure decides for new clients. Raise the memory setting on all nodes.",
 		func(n *status.Node) bool { return n.Bytes > n.MaxBytes/5*4 })
 	f.at(status.Warning, "Counters cannot be written to disk on", "See the node's log for the cause. The node still answers checks.",
 		func(n *status.Node) bool { return n.DiskFailing })
@@ -184,7 +184,7 @@ func (f *findings) differing(text string, value func(*status.Node) string) {
 }
 
 func (f *findings) ofTraffic() {
-	const advice = "Owners did not answer in time or were out of capacity. See ringlimit_forward_errors_total for the reasons."
+	const advice = "Owners did not answer in time, were overloaded, or had no memory for new counters. See ringlimit_forward_errors_total for the reasons."
 	now, window := latest(f.Traffic, 1), latest(f.Traffic, steps)
 	switch all := now.Allowed + now.Denied + now.ShadowDenied; {
 	case all > 0 && now.Fallback*100 >= all:
