@@ -42,6 +42,10 @@ ringlimit_checks_total{rule="default/api",source="owner",verdict="denied"} 4000
 	if got := counts.since(checkCounts{"default/monthly": 2}); got != 5 {
 		t.Errorf("with a second rule that has fewer: got %d; want 5", got)
 	}
+	counts.add(`ringlimit_checks_total{rule="default/daily",source="fallback",verdict="allowed"} 7`)
+	if got := counts.since(nil); got != 0 {
+		t.Errorf("with a rule that has only fallen back: got %d; want 0", got)
+	}
 }
 
 // Only a key's first check may be forwarded. The fake nodes also close each connection after one response.

@@ -157,13 +157,15 @@ func (c checkCounts) add(metrics string) {
 		if !isCheck || !strings.Contains(labels, `verdict="allowed"`) {
 			continue
 		}
-		if strings.Contains(labels, `source="fallback"`) || strings.Contains(labels, `source=""`) {
+		count, err := strconv.ParseFloat(value, 64)
+		if err != nil || strings.Contains(labels, `source=""`) {
 			continue
 		}
-		rule, _, _ := strings.Cut(labels, `"`)
-		if count, err := strconv.ParseFloat(value, 64); err == nil {
-			c[rule] += int64(count)
+		if strings.Contains(labels, `source="fallback"`) {
+			count = 0 // a rule that has only fallen back still needs its entry
 		}
+		rule, _, _ := strings.Cut(labels, `"`)
+		c[rule] += int64(count)
 	}
 }
 
