@@ -107,12 +107,12 @@ func (t *Table) evict(p *partition, id ID, name []byte, log []limit.Stamp) bool 
 		}
 		s.next = s.slots.at[i].id.Lo + 1
 		t.drop(p, place{s, i})
-		t.compact(p, s)
-		if t.makeRoom(p, id, name, log, withinBound) {
+		t.layout.compact(p, s)
+		if t.layout.makeRoom(p, id, name, log, withinBound) {
 			return true
 		}
 	}
-	return t.makeRoom(p, id, name, log, beyondBound)
+	return t.layout.makeRoom(p, id, name, log, beyondBound)
 }
 
 // create makes a counter.`,
