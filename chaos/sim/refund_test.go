@@ -59,7 +59,7 @@ func TestRefundsLoseNoCharges(t *testing.T) {
 func TestRefundsConvict(t *testing.T) {
 	longtest.Skip(t)
 	t.Parallel()
-	for seed := range uint64(30) {
+	for seed := range uint64(100) { // about one seed in ten notices
 		sound := refunding(0, Pause)(seed + 1)
 		sound.Keys = 30
 		sound.Limits = []int64{100}
