@@ -33,7 +33,8 @@ func TestLawCoarseLogExpiresLateButNotMuch(t *testing.T) {
 			if got.Remaining > most.Remaining || got.Remaining < least.Remaining {
 				t.Fatalf("%d remain, want from %d to %d", got.Remaining, least.Remaining, most.Remaining)
 			}
-			if coarse = rule.Coarsen(coarse, stamps); len(coarse.Log) != stamps || coarse.C > int64(stamps) {
+			coarse = rule.Coarsen(coarse, stamps)
+			if len(coarse.Log) != stamps || coarse.C > int64(stamps) {
 				t.Fatalf("%d stamps in a log of %d, want at most %d", coarse.C, len(coarse.Log), stamps)
 			}
 		}

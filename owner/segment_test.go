@@ -59,7 +59,8 @@ func TestSweepFromSegmentToSegment(t *testing.T) {
 	p, steps, later := &tab.partitions[0], 0, start+int64(time.Hour)
 	for from, more := uint64(0), true; more; steps++ {
 		var n int
-		if n, from, more = tab.sweepStep(p, later, from); n > 2*tab.layout.large {
+		n, from, more = tab.sweepStep(p, later, from)
+		if n > 2*tab.layout.large {
 			t.Fatalf("%d counters were dropped in one step", n)
 		}
 	}

@@ -240,7 +240,8 @@ func (l *ledger) next() uint64 {
 func (l *ledger) batch(now int64) (b batch, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if ok = len(l.dirty) > 0 && len(l.sent) < batchesAhead && !l.awaitsFlush(); ok {
+	ok = len(l.dirty) > 0 && len(l.sent) < batchesAhead && !l.awaitsFlush()
+	if ok {
 		b = l.backlog.batch(batchMost, now)
 	}
 	l.urgent = len(l.sent) >= batchesAhead
