@@ -136,6 +136,22 @@ func (s *Store) rowBody(name rules.EntityName) []byte {
 	return body
 }
 
+// visibleRow returns the body of a table's own row, whatever separate entry has the same name.
+func (s *Store) visibleRow(name rules.EntityName) (body []byte, ok bool) {
+	if !name.Kind.IsList() {
+		return nil, false
+	}
+	row, ok := s.Rules().ListTable(name.Kind).Find(name.Name)
+	if !ok {
+		return nil, false
+	}
+	entry, _ := s.Rules().ListEntry(name)
+	entry.Until = row.Until
+	entry.Reason = ""
+	_, body = entry.Entity(name.Kind)
+	return body, true
+}
+
 // current returns an entity as the admin API shows it, which may be a row of a table. s.mu is held.
 func (s *Store) current(name rules.EntityName) Entry {
 	e, exists := s.entries.find(name)

@@ -13,6 +13,9 @@ type Precondition struct {
 	// Abandoned is closed when the caller stops waiting, like the Done channel of a context. A change that has not
 	// been made by then fails with ErrAbandoned, so that it cannot undo a later one. The channel may be nil.
 	Abandoned <-chan struct{}
+
+	// DryRun makes all the checks of the change and returns its result, but changes nothing.
+	DryRun bool
 }
 
 // check is ErrPrecondition unless p holds. A deleted entity is not there.

@@ -27,10 +27,28 @@ func (s *Store) Put(name rules.EntityName, body []byte, p Precondition) (was, is
 	}
 	changes := map[rules.EntityName][]byte{}
 	s.addPut(changes, name, canonical)
-	if err := s.write(changes); err != nil {
+	is, err = s.writeEntity(name, changes, p.DryRun)
+	if err != nil {
 		return Entry{}, Entry{}, err
 	}
-	return was, s.current(name), nil
+	return was, is, nil
+}
+
+// writeEntity writes the changes of one entity, unless this is a dry run, and returns the resulting entry. s.mu is held.
+func (s *Store) writeEntity(name rules.EntityName, changes map[rules.EntityName][]byte, dryRun bool) (Entry, error) {
+	if !dryRun {
+		err := s.write(changes)
+		return s.current(name), err
+	}
+	if _, _, err := s.prepareWrite(changes); err != nil {
+		return Entry{}, err
+	}
+	body := changes[name]
+	_, hidesRow := changes[fileRecord(name)]
+	if row, isRow := s.visibleRow(name); isRow && !hidesRow {
+		body = endingLater(body, row)
+	}
+	return Entry{name, Version{s.nextCount(), s.node}, body}, nil
 }
 
 // parse reads a body. A single rule goes into what the tier has now.
@@ -72,10 +90,11 @@ func (s *Store) Delete(name rules.EntityName, p Precondition) (was, is Entry, er
 	if err := p.check(was); err != nil { // last; see RFC 9110, section 13.2.1
 		return Entry{}, Entry{}, err
 	}
-	if err := s.write(s.deletionOf(name, time.Now())); err != nil {
+	is, err = s.writeEntity(name, s.deletionOf(name, time.Now()), p.DryRun)
+	if err != nil {
 		return Entry{}, Entry{}, err
 	}
-	return was, s.current(name), nil
+	return was, is, nil
 }
 
 // hasMembers reports whether any client or account is in the tier.
@@ -127,19 +146,33 @@ func (s *Store) differing(set *rules.Set) map[rules.EntityName][]byte {
 
 // write stamps changes as one, all or none; records may be among them. s.mu is held.
 func (s *Store) write(changes map[rules.EntityName][]byte) error {
+	written, set, err := s.prepareWrite(changes)
+	if err != nil {
+		return err
+	}
+	if err := s.save(written); err != nil {
+		return err
+	}
+	s.install(written, set)
+	s.writes.Add(uint64(len(written)))
+	return nil
+}
+
+// prepareWrite checks changes, and returns their entries and the rules that they lead to. s.mu is held.
+func (s *Store) prepareWrite(changes map[rules.EntityName][]byte) ([]Entry, *rules.Set, error) {
 	set, err := withoutTables(s.Rules()).With(onlyRules(changes))
 	if err == nil {
 		err = s.checkListSizes(set, changes)
 	}
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
 	version := Version{s.nextCount(), s.node}
 	now := time.Now()
 	all := s.counterRecords(changes, set, now)
 	maps.Copy(all, changes)
 	if err := s.checkSupported(changes); err != nil {
-		return err
+		return nil, nil, err
 	}
 	written := make([]Entry, 0, len(all))
 	for name, body := range all {
@@ -148,22 +181,17 @@ func (s *Store) write(changes map[rules.EntityName][]byte) error {
 			e = withDeletionDate(e, now)
 		}
 		if err := e.Check(); err != nil {
-			return err
+			return nil, nil, err
 		}
 		if err := rules.CheckPacked(name, body); err != nil {
-			return err
+			return nil, nil, err
 		}
 		written = append(written, e)
 	}
 	if version.Count > maxCount || !s.fits(written, s.room.half()) && !s.makeRoom(written, now) {
-		return ErrFull
+		return nil, nil, ErrFull
 	}
-	if err := s.save(written); err != nil {
-		return err
-	}
-	s.install(written, set)
-	s.writes.Add(uint64(len(written)))
-	return nil
+	return written, set, nil
 }
 
 // Initialize makes set the rules of a store that has never held any, and reports whether
