@@ -21,6 +21,10 @@ type Override struct {
 	Durability *limit.Durability
 
 	Until time.Time // when the override ends; the zero Time means never
+
+	// Temporary changes fields of a permanent override until its own Until, which is required. The permanent
+	// override then applies again.
+	Temporary *Override
 }
 
 // WithOverride returns a copy of a client's or account's entry that changes some fields of the tier's rule with the
@@ -55,6 +59,9 @@ func (o *Override) fields() object {
 	}
 	if !o.Until.IsZero() {
 		fields["until"] = o.Until
+	}
+	if o.Temporary != nil {
+		fields[temporaryField] = o.Temporary.fields()
 	}
 	return fields
 }

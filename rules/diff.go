@@ -146,7 +146,7 @@ func diffTerms(n EntityName, a, b decodedBody) (changes []Change) {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(a.Overrides)), maps.Keys(b.Overrides))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		for _, field := range slices.Concat(overridable, []string{"until"}) {
+		for _, field := range slices.Concat(overridable, []string{"until", temporaryField}) {
 			if was, is := string(a.Overrides[name][field]), string(b.Overrides[name][field]); was != is {
 				changes = append(changes, Change{n, "", "overrides." + name + "." + field, was, is})
 			}

@@ -227,7 +227,9 @@ func (t *terms) explain(e *entity, r *rule) (text string) {
 		if m := o.misfitWith(*e, r); m != nil {
 			text = "; the " + string(who) + "'s override does not fit it, and is ignored"
 		} else {
-			text = "; the " + string(who) + " overrides " + string(encode(o.overrideJSON))
+			active := o.overrideJSON
+			active.Temporary = nil // it has ended
+			text = "; the " + string(who) + " overrides " + string(encode(active))
 		}
 	}
 	if !e.client && r.takesTerms(t.ofAccount) {

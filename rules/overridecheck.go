@@ -22,6 +22,9 @@ type misfit struct {
 
 func (m *misfit) path(client string, o *override) string {
 	path := document.Join(document.Join(client, "overrides"), o.name)
+	if o.overPermanent {
+		path = document.Join(path, temporaryField)
+	}
 	if m.field == "" {
 		return path
 	}

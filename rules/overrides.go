@@ -18,6 +18,8 @@ type override struct {
 	ofAccount bool
 	overrideJSON
 
+	overPermanent bool // the override is temporary, and the rule has a permanent override too
+
 	// The values of the fields that overrideJSON has as text.
 	spec      limit.Spec
 	onFailure limit.OnFailure
@@ -34,6 +36,8 @@ type overrideJSON struct {
 	Durability string `json:"durability,omitempty"`
 
 	Until time.Time `json:"until,omitzero"` // when the override ends; the zero Time means never
+
+	Temporary *overrideJSON `json:"temporary,omitempty"` // only in a permanent override; package level expects it last
 }
 
 // overridable lists the fields of a rule that overrideJSON has. Other fields name the counter or decide which rules apply.
@@ -59,11 +63,12 @@ func (r *reader) readOverrides(ed *entityDraft, v *document.Value, path string) 
 		return
 	}
 	for _, e := range r.atMost(entries, MaxRules, "overrides") {
-		o := r.readOverride(e, document.Join(path, e.Key))
-		o.ofAccount = ed.name.Kind == AccountEntity
-		ed.overrides = append(ed.overrides, o)
+		for _, o := range r.readOverridesOfRule(e, document.Join(path, e.Key)) {
+			o.ofAccount = ed.name.Kind == AccountEntity
+			ed.overrides = append(ed.overrides, o)
+		}
 	}
-	slices.SortFunc(ed.overrides, func(a, b override) int { return cmp.Compare(a.name, b.name) })
+	slices.SortStableFunc(ed.overrides, func(a, b override) int { return cmp.Compare(a.name, b.name) })
 }
 
 // isOverrideField reports whether a member of overrides is a field of an override, rather than a rule that is named like a field.
@@ -72,13 +77,9 @@ func (r *reader) isOverrideField(e document.Member) bool {
 	return (known || e.Key == "until") && e.Value.Kind != document.Mapping
 }
 
-func (r *reader) readOverride(e document.Member, path string) override {
-	if problem := nameProblem(e.Key); problem != "" {
-		r.report(e.At, path, "the rule's name %s", problem)
-	}
+func (r *reader) readOverride(e document.Member, fields []document.Member, path string) override {
 	d := &ruleDraft{reader: r, path: path, start: e.At, at: map[string]document.Position{}, empty: map[string]document.Position{}}
 	before := r.found
-	fields, _ := r.entries(e.Value, path, overrideExample)
 	var until time.Time
 	for _, f := range fields {
 		_, known := r.fieldOf(f.Key)
@@ -91,7 +92,7 @@ func (r *reader) readOverride(e document.Member, path string) override {
 		case known:
 			r.report(f.At, document.Join(path, f.Key), "cannot be overridden; override only %s, or give the client another tier", strings.Join(overridable, ", "))
 		default:
-			r.reportUnknown(f, path, "expected one of: "+strings.Join(overridable, ", ")+", until")
+			r.reportUnknown(f, path, "expected one of: "+strings.Join(overridable, ", ")+", until, temporary")
 		}
 	}
 	switch {
@@ -130,7 +131,7 @@ func (ed *entityDraft) renderOverrides() map[string]overrideJSON {
 		return nil
 	}
 	all := make(map[string]overrideJSON, len(ed.overrides))
-	for i := range ed.overrides {
+	for i := range ed.overrides { // a permanent override comes after the temporary one, and contains it
 		all[ed.overrides[i].name] = ed.overrides[i].overrideJSON
 	}
 	return all

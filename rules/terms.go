@@ -18,7 +18,7 @@ import (
 type terms struct {
 	ofAccount  bool
 	billingDay uint8      // 0: not set
-	overrides  []override // sorted by name, including those that have ended
+	overrides  []override // sorted by name, including those that have ended; see temporary.go
 
 	passed time.Time // the terms ignore the overrides that have ended at this time
 	later  []*terms  // see afterEachEnd
@@ -48,10 +48,12 @@ func (ed *entityDraft) hasTerms() bool { return ed.billingDay > 1 || len(ed.over
 // overrideOf returns the override of the rule with this name. It returns nil if there is none, or if it has ended.
 func (t *terms) overrideOf(name string) *override {
 	i := sort.Search(len(t.overrides), func(i int) bool { return t.overrides[i].name >= name })
-	if i == len(t.overrides) || t.overrides[i].name != name || hasEnded(t.overrides[i].Until, t.passed) {
-		return nil
+	for ; i < len(t.overrides) && t.overrides[i].name == name; i++ {
+		if !hasEnded(t.overrides[i].Until, t.passed) {
+			return &t.overrides[i]
+		}
 	}
-	return &t.overrides[i]
+	return nil
 }
 
 // applyTerms replaces the tiers' rules among the winners with the client's versions. The counters stay.

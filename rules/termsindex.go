@@ -48,7 +48,11 @@ func termsOf(client EntityName, e entity) iter.Seq[term] {
 		}
 		for i := range e.terms.overrides {
 			o := &e.terms.overrides[i]
-			if !yield(newTerm(o.name, o.appendSpec(nil), o.Until)) {
+			t := newTerm(o.name, o.appendSpec(nil), o.Until)
+			if o.overPermanent {
+				t.Key ^= 1 // the permanent override has the rule's key
+			}
+			if !yield(t) {
 				return
 			}
 		}

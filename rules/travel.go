@@ -61,9 +61,11 @@ type lostRule struct {
 }
 
 // PackEntity is like [Pack], but version 0.2.0 can also read the result if the entity has a [NewField].
-// Versions that do not support `durability: async` read it as auto.
+// Versions that do not support `durability: async` read it as auto, and version 0.4.0 ignores a temporary
+// override inside a permanent one.
 func PackEntity(name EntityName, body []byte) []byte {
 	body = nodelevel.DisguiseAsync(body) // first, because the remainder may have it too
+	body = nodelevel.DisguiseTemporary(string(name.Kind), body)
 	older, rest := splitOlder(name, body)
 	if rest == nil {
 		return Pack(body)
@@ -73,7 +75,8 @@ func PackEntity(name EntityName, body []byte) []byte {
 
 // UnpackEntity reverses [PackEntity]. It ignores white space that PackEntity did not write.
 func UnpackEntity(name EntityName, packed []byte) []byte {
-	return nodelevel.RevealAsync(joinPacked(name, packed))
+	body := nodelevel.RevealAsync(joinPacked(name, packed))
+	return nodelevel.RevealTemporary(string(name.Kind), body)
 }
 
 // joinPacked is all that version 0.4.0 does to unpack an entity.

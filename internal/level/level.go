@@ -29,6 +29,9 @@ const (
 	SplitWait   = 7 // waits during a network partition, and relays messages around broken links
 	AsyncCalls  = 7 // accepts calls that are marked as async; see async.go
 	GroupDelay  = 7 // keeps sending checks while the owner delays its reply to a group of calls
+
+	TemporaryOverrides = 7 // a temporary override inside a permanent one; see temporary.go
+	Horizons           = 7 // applies the records that replace the tombstones of clients and accounts
 )
 
 // releases has the first release that announces each level.

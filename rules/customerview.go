@@ -1,0 +1,70 @@
+package rules
+
+import (
+	"iter"
+	"time"
+)
+
+// Customer describes the entry of a client or an account.
+type Customer struct {
+	Name    string
+	Tier    string // empty if the entry names no tier
+	Account string // the account that a client belongs to, or ""
+	Secret  bool   // the entry has secret: true, so Name must not be shown
+	// Profile is equal for entries that differ only in their names and in the names of their accounts.
+	Profile string
+
+	terms *terms
+}
+
+// CustomerOverride describes one override of a [Customer].
+type CustomerOverride struct {
+	Rule  string
+	Until time.Time // zero for a permanent override
+}
+
+// Customers yields the clients or the accounts of a Set, in no particular order.
+func Customers(set *Set, kind EntityKind) iter.Seq[Customer] {
+	return func(yield func(Customer) bool) {
+		all := set.customers(kind)
+		for name, entry := range all.table.All() {
+			if !yield(all.describe(name, &entry)) {
+				return
+			}
+		}
+	}
+}
+
+// CustomerOf returns the client or account with this name. It returns false if the Set has no such entry.
+func CustomerOf(set *Set, name EntityName) (Customer, bool) {
+	all := set.customers(name.Kind)
+	entry := all.table.Find(name.Name)
+	if entry == nil || !name.Kind.IsCustomer() {
+		return Customer{}, false
+	}
+	return all.describe(name.Name, entry), true
+}
+
+func (c *customers) describe(name string, entry *customerEntry) Customer {
+	described := Customer{Name: name, Tier: entry.Tier, Account: entry.Account, Secret: entry.Rules.secret, Profile: entry.Key}
+	if described.Profile == "" {
+		described.Profile = string(entry.Rules.template)
+	}
+	if entry.Rules.hasTerms {
+		described.terms = entry.Rules.terms.at(c.passed)
+	}
+	return described
+}
+
+// Overrides returns the overrides that have not ended (see [Set.At]), sorted by rule. A rule's temporary override
+// comes before its permanent override.
+func (c Customer) Overrides() []CustomerOverride {
+	if c.terms == nil {
+		return nil
+	}
+	var all []CustomerOverride
+	for o := range c.terms.activeOverrides {
+		all = append(all, CustomerOverride{Rule: o.name, Until: o.Until})
+	}
+	return all
+}
