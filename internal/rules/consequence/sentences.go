@@ -1,0 +1,105 @@
+package consequence
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+const (
+	maxLines     = 20
+	maxNameBytes = 80
+)
+
+// subject is the entity that a sentence is about.
+type subject struct {
+	rules.EntityName
+	secret bool
+}
+
+// String returns a name that is safe to log and to print.
+func (s subject) String() string {
+	if s.secret {
+		return string(s.Kind) + "/(secret)"
+	}
+	name := clip(s.Name)
+	if strings.ContainsFunc(name, func(c rune) bool { return !strconv.IsPrint(c) }) {
+		name = strconv.Quote(name)
+	}
+	return string(s.Kind) + "/" + name
+}
+
+func clip(name string) string {
+	if len(name) <= maxNameBytes {
+		return name
+	}
+	return strings.ToValidUTF8(name[:maxNameBytes], "") + "…"
+}
+
+// sentences collects sentences, and combines those that differ only in the name of their subject.
+type sentences struct{ groups map[predicate]*group }
+
+type predicate struct {
+	kind rules.EntityKind
+	text string
+}
+
+type group struct {
+	predicate
+	first subject // by name
+	size  int64
+}
+
+func (s *sentences) add(about subject, text string) {
+	if s.groups == nil {
+		s.groups = map[predicate]*group{}
+	}
+	key := predicate{about.Kind, text}
+	g := s.groups[key]
+	if g == nil {
+		g = &group{predicate: key, first: about}
+		s.groups[key] = g
+	}
+	g.size++
+	if about.Name < g.first.Name {
+		g.first = about
+	}
+}
+
+// kindOrder puts the entities that affect most customers first, so that their lines are never left out.
+var kindOrder = []rules.EntityKind{rules.TierEntity, rules.AccountEntity, rules.ClientEntity, rules.BlockedEntity, rules.ExemptEntity}
+
+func compareGroups(a, b *group) int {
+	return cmp.Or(
+		cmp.Compare(slices.Index(kindOrder, a.kind), slices.Index(kindOrder, b.kind)),
+		cmp.Compare(b.size, a.size),
+		cmp.Compare(a.first.Name, b.first.Name),
+		cmp.Compare(a.text, b.text),
+	)
+}
+
+func (s *sentences) lines() []string {
+	var groups []*group
+	for _, g := range s.groups {
+		groups = append(groups, g)
+	}
+	slices.SortFunc(groups, compareGroups)
+	var lines []string
+	for _, g := range groups[:min(len(groups), maxLines)] {
+		who := g.first.String()
+		if g.size > 1 {
+			who += " and " + humanize.Comma(g.size-1) + " more"
+		}
+		lines = append(lines, who+": "+g.text)
+	}
+	if more := len(groups) - maxLines; more > 0 {
+		lines = append(lines, fmt.Sprintf("%s more like these are not shown", humanize.Comma(int64(more))))
+	}
+	return lines
+}
