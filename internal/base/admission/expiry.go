@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// maxWait also keeps a process that was suspended from charging checks whose callers are long gone.
+	// After maxWait, a request is overdue even if its caller has a longer timeout. This also keeps a process that was
+	// suspended from charging checks whose callers are long gone.
 	maxWait = time.Second
 	// gatewayTimeout is the shortest timeout in the example configurations. Gateways do not send theirs.
 	gatewayTimeout = 500 * time.Millisecond

@@ -28,6 +28,12 @@ const (
 
 	// pollInterval is how often the queue looks for an idle CPU while requests are waiting.
 	pollInterval = time.Millisecond
+
+	// shedsPerPoll is how many patient requests are rejected at a time, as long as their callers keep waiting.
+	// A rejection costs almost as much as a decision. After a stall, hundreds of requests are overdue at once. If all
+	// were rejected, they and their successors would delay the admitted checks beyond their deadline, the next
+	// hundreds would become overdue meanwhile, and the node would never catch up.
+	shedsPerPoll = 2
 )
 
 // ErrOverloaded means that the queue was full, or that a request waited for too long.
@@ -93,7 +99,9 @@ func (q *Queue) Enter(ctx context.Context, checks int) (Ticket, error) {
 	defer q.mu.Unlock()
 	if errors.Is(err, ErrOverloaded) {
 		q.backlog.add(w.since, now)
-		if q.backlog.isBrief() && w.callerWaits(ctx, now) {
+		hasRoom := ticket.weight > 0
+		mayStart := q.backlog.isBrief() || hasRoom && w.isPatient()
+		if mayStart && ctx.Err() == nil && w.callerWaits(now) {
 			return q.startOverdue(w, ticket), nil
 		}
 	}
@@ -193,11 +201,14 @@ func (q *Queue) dropExpired(now time.Time) {
 		return
 	}
 	q.nextExpiry = now.Add(maxWait)
+	shed := 0
 	q.waiting = slices.DeleteFunc(q.waiting, func(w *waiter) bool {
-		if now.Before(w.expiry) {
+		postponed := shed >= shedsPerPoll && w.isPatient() && w.callerWaits(now)
+		if postponed || now.Before(w.expiry) {
 			q.noteExpiry(w)
 			return false
 		}
+		shed++
 		w.turn <- Ticket{} // it will find that it has expired
 		return true
 	})
@@ -240,7 +251,10 @@ func (w *waiter) expired(ctx context.Context, now time.Time) error {
 
 // callerWaits reports whether an overdue request has a quarter of its caller's timeout left. With less, the answer
 // would probably be late, and the caller could fail open.
-func (w *waiter) callerWaits(ctx context.Context, now time.Time) bool {
+func (w *waiter) callerWaits(now time.Time) bool {
 	half := w.expiry.Sub(w.since)
-	return ctx.Err() == nil && now.Before(w.expiry.Add(half/2))
+	return now.Before(w.expiry.Add(half / 2))
 }
+
+// isPatient reports whether the caller has a long timeout, or none that the node knows of.
+func (w *waiter) isPatient() bool { return w.expiry.Sub(w.since) >= maxWait }

@@ -148,9 +148,50 @@ func TestSuspendedProcessStartsNoOldRequest(t *testing.T) {
 		q, batch, _ := fullQueue(t)
 		q.polling.Store(true) // no timer fires in a suspended process
 		old := enter(t.Context(), q)
-		time.Sleep(maxWait)
+		time.Sleep(maxWait * 3 / 2)
 		q.Leave(batch)
 		expect(t, old, ErrOverloaded, 0)
+	})
+}
+
+// enqueue adds n requests that arrive at the same time. Each one leaves as soon as it is admitted.
+func enqueue(ctx context.Context, q *Queue, n int) {
+	for range n {
+		go func() {
+			if ticket, err := q.Enter(ctx, 1); err == nil {
+				q.Leave(ticket)
+			}
+		}()
+	}
+	synctest.Wait()
+}
+
+func expectRejectedAfter(t *testing.T, q *Queue, d time.Duration, want uint64) {
+	t.Helper()
+	time.Sleep(d)
+	synctest.Wait()
+	if got := q.Stats().Rejected; got != want {
+		t.Errorf("%d requests are rejected, want %d", got, want)
+	}
+}
+
+func TestNodeCatchesUpWithPatientRequestsAfterAStall(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		q, batch, _ := fullQueue(t)
+		enqueue(t.Context(), q, 100)
+		expectRejectedAfter(t, q, maxWait+9*pollInterval, 10*shedsPerPoll)
+		q.Leave(batch)
+		expectRejectedAfter(t, q, maxWait, 10*shedsPerPoll)
+	})
+}
+
+func TestLargeBacklogIsRejectedBeforeItsCallersGiveUp(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		q, _, _ := fullQueue(t)
+		enqueue(FromGateway(t.Context()), q, 100)
+		enqueue(t.Context(), q, 1100)
+		expectRejectedAfter(t, q, gatewayTimeout/2, 100)
+		expectRejectedAfter(t, q, maxWait*3/2-gatewayTimeout/2, 1200)
 	})
 }
 
