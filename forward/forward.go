@@ -90,6 +90,13 @@ type Peer interface {
 	Ask(calls []owner.Call, rules bool, deadline int64, to *batch.Inbox, first int)
 }
 
+// A Cork keeps this node's replication back from Insert until Remove, so that a request's replicas and its
+// calls to the same peer share one write. Its methods must be safe for concurrent use, and must not wait.
+type Cork interface {
+	Insert()
+	Remove()
+}
+
 // Observer is told what goes wrong, and how long a hop takes. Its methods must
 // be safe for concurrent use and quick.
 type Observer interface {

@@ -119,8 +119,7 @@ func (r *round) run() {
 	}
 }
 
-// ask hands over the calls that are due: in one go those that lie side by side and have
-// one owner.
+// ask hands the calls that are due to their owners.
 func (r *round) ask() {
 	if len(r.due) == 0 {
 		return
@@ -139,6 +138,24 @@ func (r *round) ask() {
 			ready = append(ready, k)
 		}
 	}
+	own := len(ready)
+	for own > 0 && r.states[ready[own-1]].here {
+		own--
+	}
+	cork := r.router.cfg.Cork
+	if !r.joined || cork == nil || own == 0 || own == len(ready) {
+		r.sendAll(ready)
+		return
+	}
+	// A request has few calls, so charging them first hardly delays the others.
+	cork.Insert()
+	defer cork.Remove()
+	r.sendAll(ready[own:])
+	r.sendAll(ready[:own])
+}
+
+// sendAll sends the calls that have these indexes. Adjacent calls with the same owner go together.
+func (r *round) sendAll(ready []int) {
 	for from, end := 0, 0; from < len(ready); from = end {
 		first := ready[from]
 		for end = from + 1; end < len(ready) && ready[end] == first+end-from && r.alike(first, ready[end]); end++ {

@@ -14,6 +14,7 @@ type delayer struct{}
 func (delayer) Ready() bool       { return true }
 func (delayer) Post([]byte)       {}
 func (delayer) Delay([]byte) bool { return true }
+func (delayer) Flush()            {}
 
 func TestWhichRepliesWaitForTheLateAnswer(t *testing.T) {
 	unreplicated, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 5, Window: time.Hour, Durability: limit.DurabilityNone})

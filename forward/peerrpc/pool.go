@@ -40,6 +40,8 @@ type PoolConfig struct {
 	// goroutines of the pool, and may call all methods of the Pool but Close.
 	Refused func(membership.NodeID)
 	Logger  *slog.Logger
+
+	cork *dataconn.Cork // set by NewPool
 }
 
 // Pool connects this node to the others. It is told who is in the cluster, and finds a node
@@ -93,6 +95,7 @@ func NewPool(cfg PoolConfig) *Pool {
 	if cfg.Patience == nil {
 		cfg.Patience = func() time.Duration { return 0 }
 	}
+	cfg.cork = new(dataconn.Cork)
 	p := &Pool{cfg: &cfg, conns: map[membership.NodeID]*conn{}, probed: map[membership.NodeID]struct{}{}}
 	p.turns.patience = cfg.Patience
 	p.ctx, p.cancel = context.WithCancel(context.Background())
@@ -170,6 +173,13 @@ func (p *Pool) Send(to membership.NodeID, msg transfer.Message) {
 	if m, ok := p.addresses.find(to); ok {
 		p.send(m, msg)
 	}
+}
+
+// Cork returns the cork for the messages that are passed to Send.
+func (p *Pool) Cork() forward.Cork {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.cfg.cork
 }
 
 // Probe finds out in the background whether a node's process refuses connections, and calls

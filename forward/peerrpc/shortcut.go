@@ -13,6 +13,7 @@ import (
 // costs about as much as a forwarded check, and needs no connection of its own.
 type transferFrames struct {
 	poster dataconn.Poster
+	cork   *dataconn.Cork
 	frame  peerpb.Frame
 	out    []byte
 }
@@ -22,14 +23,14 @@ func (t *transferFrames) Ready() bool { return t.poster.Ready() }
 func (t *transferFrames) Post(message []byte) {
 	t.frame.Id, t.frame.Records = transferID, message
 	t.out = appendFrame(t.out[:0], &t.frame)
-	t.poster.Post(t.out)
+	t.cork.Post(t.poster, t.out)
 }
 
 // useShortcut sends the frequent transfer messages on a stream of checks, if the stream allows it.
 func (c *conn) useShortcut(checks *dataconn.Stream) {
 	poster := dataconn.PosterOf(checks)
 	if poster != nil {
-		c.transfer.UseShortcut(&transferFrames{poster: poster})
+		c.transfer.UseShortcut(&transferFrames{poster: poster, cork: c.cfg.cork})
 	}
 }
 

@@ -249,6 +249,7 @@ func (n *Node) newRouter() *forward.Router {
 	}
 	return forward.NewRouter(forward.Config{
 		Borrow:           borrow,
+		Cork:             n.pool.Cork(),
 		Reports:          n.reports,
 		Self:             n.id(),
 		Local:            n.driver,

@@ -104,6 +104,11 @@ func (c *Conn) write(message []byte) error {
 	c.writing.Lock()
 	defer c.writing.Unlock()
 	c.out = appendMessage(c.out, message)
+	return c.flush()
+}
+
+// flush writes c.out. The caller holds c.writing.
+func (c *Conn) flush() error {
 	_, err := c.socket.Write(c.out)
 	c.out = c.out[:0]
 	if cap(c.out) > buffer { // a long message, once, is not to stay

@@ -15,6 +15,8 @@ type Poster interface {
 	// Delay keeps a message until the next one is sent, so that the two share a write. It returns
 	// false, and does nothing, if it already keeps a message.
 	Delay(message []byte) bool
+	// Flush sends the message that Delay has kept, if any.
+	Flush()
 }
 
 // PosterOf returns a Poster for m, or nil if m cannot be written without waiting, as when gRPC carries
@@ -44,4 +46,13 @@ func (p poster) Delay(message []byte) bool {
 	}
 	c.out = appendMessage(c.out, message)
 	return true
+}
+
+func (p poster) Flush() {
+	c := p.conn
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	if len(c.out) > 0 {
+		_ = c.flush()
+	}
 }
