@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/front/access"
 	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
@@ -22,9 +23,13 @@ import (
 
 // Config configures [Handler]. All fields are optional.
 type Config struct {
-	// Token is the bearer token that every endpoint requires, except /metrics and the dashboard's
-	// static files. Use a long, random value. If it is empty, only callers on this machine are served.
+	// Token is a bearer token with the role full. Use a long, random value.
+	//
+	// If Token or Tokens is set, every endpoint requires a token, except /metrics and the dashboard's
+	// static files. Otherwise only callers on this machine are served.
 	Token []byte
+	// Tokens are more bearer tokens, each with a role and a name. A token without a role may do nothing.
+	Tokens []access.AdminToken
 	// Gatherer provides the data for /metrics. Set it to the registry that is the node's Registerer.
 	// The default is Prometheus's default gatherer.
 	Gatherer prometheus.Gatherer
@@ -50,6 +55,9 @@ func Handler(node *ringlimit.Node, cfg Config) http.Handler {
 	editor := admin.NewEditor(func() (*ringlimit.Node, error) { return node, nil }, cfg.Logger, cfg.Logger)
 	if len(cfg.Token) > 0 {
 		api.Token = cfg.Token
+	}
+	if len(cfg.Tokens) > 0 {
+		api.NamedTokens = func() []access.AdminToken { return cfg.Tokens }
 	}
 	return admin.Embedded(api, editor, cfg.Identity, node)
 }

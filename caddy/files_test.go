@@ -19,7 +19,7 @@ func TestOversizedFilesAreRefused(t *testing.T) {
 	}{
 		{"rules", "ringlimit {\nrules " + file + "\n}", "ringlimit", rules.MaxSourceBytes},
 		{"secret_file", s.embedded(1, "secret_file "+file), "ringlimit", 4096},
-		{"admin_token_file", s.embedded(1, "admin_token_file "+file), "ringlimit", 4096},
+		{"admin_token_file", s.embedded(1, "admin_token_file "+file), "ringlimit", 64 << 10},
 		{"token_file", "", remote("token_file " + file), 4096},
 		{"tls: ca", "", remote("tls {\nca " + file + "\n}"), 1 << 20},
 		{"tls: cert", "", remote("tls {\ncert " + file + "\n}"), 1 << 20},

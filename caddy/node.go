@@ -151,7 +151,7 @@ func (n *node) useCredentials(in *nodeconfig.Inputs) {
 func (n *node) setAdminAPI(in *nodeconfig.Inputs) {
 	cfg := adminfront.Config{Metrics: promhttp.HandlerFor(n.metrics, promhttp.HandlerOpts{}), IgnorePathCase: in.Settings.IgnorePathCase}
 	if in.Settings.AdminTokenFile != "" { // without tokens, validation allows only a loopback address
-		cfg.Tokens = in.Credentials.AdminTokens
+		cfg.NamedTokens = in.Credentials.AdminTokens
 		cfg.Private = true
 	}
 	identity, _ := httpfront.NewIdentity(httpfront.IdentityConfig{}) // the default is valid

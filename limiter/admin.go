@@ -37,7 +37,7 @@ func (l *Limiter) Admin() http.Handler {
 	metrics := prometheus.Gatherers{e.metrics, prometheus.DefaultGatherer}
 	cfg := adminfront.Config{Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), IgnorePathCase: s.IgnorePathCase}
 	if s.AdminTokenFile != "" {
-		cfg.Tokens = e.inputs.Credentials.AdminTokens
+		cfg.NamedTokens = e.inputs.Credentials.AdminTokens
 	}
 	return admin.Embedded(cfg, e.editor, e.identity, commands{e.node, &l.declared})
 }

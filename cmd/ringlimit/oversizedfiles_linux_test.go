@@ -39,6 +39,7 @@ func TestFilesRefuseOversizedInput(t *testing.T) {
 		maxSettingsKeys  = 1000
 		maxSettingsDepth = 32
 		maxSecret        = 4096
+		maxAdminTokens   = 64 << 10
 		maxSecretFiles   = 100
 		maxTokens        = mib
 	)
@@ -72,7 +73,7 @@ func TestFilesRefuseOversizedInput(t *testing.T) {
 
 		{"secret size", serve + "--secret-file input", "larger than 4096 bytes", sparseFile(10 * maxSecret)},
 		{"secret files", serve + "--secret-file input", "more than 100 entries", linksToOneFile(10 * maxSecretFiles)},
-		{"admin token size", serve + "--admin-token-file input", "larger than 4096 bytes", sparseFile(10 * maxSecret)},
+		{"admin token size", serve + "--admin-token-file input", "larger than 65536 bytes", sparseFile(10 * maxAdminTokens)},
 		{"tokens size", serve + "--token-file input", "larger than 1048576 bytes", sparseFile(10 * maxTokens)},
 		{"certificate size", serve + "--tls-cert input --tls-key KEY", "longer than 1048576 bytes", sparseFile(10 * mib)},
 		{"private key size", serve + "--tls-cert CERT --tls-key input", "longer than 1048576 bytes", sparseFile(10 * mib)},

@@ -41,4 +41,17 @@ func TestLoopbackPortsRefuseReboundPages(t *testing.T) {
 			}
 		}
 	}
+
+	// Envoy's /json accepts the Content-Type of a form, which any page can send without rebinding.
+	r, _ := http.NewRequest(http.MethodPost, "http://"+envoy.HTTP+"/json", strings.NewReader(`{"domain":"web","descriptors":[{}]}`))
+	r.Close = true
+	r.Header.Set("Origin", "http://page.example")
+	response, err := http.DefaultClient.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	response.Body.Close()
+	if response.StatusCode != http.StatusForbidden {
+		t.Errorf("/json from another site: %s", response.Status)
+	}
 }

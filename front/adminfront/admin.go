@@ -5,6 +5,7 @@ package adminfront
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -15,7 +16,9 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/front/access"
 	"github.com/ringlimit/ringlimit/front/adminfront/dashboard"
+	"github.com/ringlimit/ringlimit/internal/base/author"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/status"
@@ -96,15 +99,19 @@ const IgnorePathCaseHeader = "Ringlimit-Ignore-Path-Case"
 // key.
 const IPv6PrefixHeader = "Ringlimit-Ipv6-Prefix"
 
-const keysPath = "/v1/keys/"
+const (
+	keysPath  = "/v1/keys/"
+	checkPath = "/v1/check"
+	resetPath = "/v1/reset"
+	usagePath = "/v1/usage"
+)
 
 // Config configures [New]. Only Cluster, Rules and Metrics are required.
 type Config struct {
 	Cluster Cluster
 	Rules   Rules
 	Metrics http.Handler // serves /metrics
-	// Checks, if not nil, serves /v1/check, /v1/reset and /v1/usage to callers that may change rules. It is for a
-	// node that has no other HTTP port, so that the commands check, reset and usage can reach it.
+	// Checks, if not nil, serves /v1/check, /v1/reset and /v1/usage to callers with the roles full, support and read.
 	Checks http.Handler
 	// Begin has a node that waits for others serve without them, and returns when it does. The
 	// error is a problem with status 409 if that is not to be done, and 503 if ctx ends first. If
@@ -112,13 +119,15 @@ type Config struct {
 	Begin func(ctx context.Context, by Author) (Begun, error)
 	// Status asks all members how they are. If it is nil, there is no /v1/status, /v1/top, /v1/history or dashboard.
 	Status func(ctx context.Context) (status.Cluster, error)
-	// Token is the bearer token that changes of rules require. If it is nil, everybody who can
-	// connect may change rules, so the server should listen on a loopback address only.
+	// Token is a bearer token with the role full. Without any tokens, everybody who can connect may
+	// change rules, so the server should listen on a loopback address only.
 	Token []byte
 	// Tokens takes the place of Token where there are several, or where they change.
 	Tokens func() [][]byte
+	// NamedTokens, if not nil, returns more tokens, each with a role and a name. It is called for each request.
+	NamedTokens func() []access.AdminToken
 	// Names are DNS names. A client certificate that TLS has verified, and that has one of them, is as
-	// good as a token. With Names, changes require one of the two.
+	// good as a token with the role full. With Names, changes require one of the two.
 	Names []string
 	// Private requires the token for everything but /metrics and the dashboard's files. Use it if other machines can
 	// connect: profiles and keys are not for everybody. Otherwise requests without a token are
@@ -157,7 +166,7 @@ func New(cfg Config) http.Handler {
 		s.mux.HandleFunc("/v1/begin", s.begin)
 	}
 	if cfg.Checks != nil {
-		for _, path := range []string{"/v1/check", "/v1/reset", "/v1/usage"} {
+		for _, path := range []string{checkPath, resetPath, usagePath} {
 			s.mux.HandleFunc(path, s.checks)
 		}
 	}
@@ -195,15 +204,19 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if s.IPv6Prefix != 0 {
 		w.Header().Set(IPv6PrefixHeader, strconv.Itoa(s.IPv6Prefix))
 	}
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	if s.Status != nil && dashboard.Has(r.URL.Path) { // the same for everybody, and it has the sign-in
+		get(dashboard.Serve)(w, r)
+		return
+	}
+	c := s.guard.identify(r)
+	if !s.admit(w, r, c) {
+		return
+	}
+	r = r.WithContext(author.With(r.Context(), c.String()))
 	e, isEntity := entityOf(r.URL.Path)
 	key, isKey := strings.CutPrefix(r.URL.Path, keysPath)
-	switch err := s.guard.checkRead(r); {
-	case s.Status != nil && dashboard.Has(r.URL.Path): // the same for everybody, and it has the sign-in
-		get(dashboard.Serve)(w, r)
-	case err != nil && isEntity && !isRead(r):
-		s.refuseWrite(w, r, e, err)
-	case err != nil:
-		refuse(w, err)
+	switch {
 	case isEntity:
 		s.entity(w, r, e)
 	case isKey:
@@ -213,11 +226,35 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *server) checks(w http.ResponseWriter, r *http.Request) {
-	if _, err := s.guard.checkWrite(r); err != nil {
-		refuse(w, err)
-		return
+// admit reports whether the caller may make the request, and answers it if not. It logs rejected changes, and cuts
+// the texts that the caller chose.
+func (s *server) admit(w http.ResponseWriter, r *http.Request, c caller) bool {
+	needed := permissionFor(r, s.IPv6Prefix)
+	err := s.guard.authorize(r, c, needed)
+	if err == nil {
+		return true
 	}
+	if !isRead(r) && needed.role != access.RoleRead {
+		s.Logger.Warn("a rule change was rejected", "address", r.RemoteAddr, "by", c.String(),
+			"method", fmt.Sprintf("%.16s", r.Method), "entity", describeTarget(r.URL.Path), "why", front.ProblemOf(err).Detail)
+	}
+	refuse(w, err)
+	return false
+}
+
+// describeTarget names what a path refers to, for the log.
+func describeTarget(path string) string {
+	if e, ok := entityOf(path); ok {
+		return fmt.Sprintf("%s/%.256s", e.Kind, e.Name)
+	}
+	return fmt.Sprintf("%.256s", path)
+}
+
+// checks passes a request on without its Origin. The guard has checked that already, and the check API would take
+// the dashboard for a foreign page, because it serves no pages itself.
+func (s *server) checks(w http.ResponseWriter, r *http.Request) {
+	r = r.Clone(r.Context())
+	r.Header.Del("Origin")
 	s.Checks.ServeHTTP(w, r)
 }
 

@@ -3,38 +3,138 @@ package adminfront
 import (
 	"crypto/sha256"
 	"crypto/subtle"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/front/access"
 	"github.com/ringlimit/ringlimit/internal/transport/localhost"
 )
 
 // metricsPath needs no token: scrapers often have none, and no label contains a key.
 const metricsPath = "/metrics"
 
-// guard decides who may read and who may write.
+// guard decides who may make a request. The server asks it before any handler runs.
 type guard struct {
-	tokens  func() [][]byte
-	names   []string // of certificates that are as good as a token
-	private bool     // reading requires the token too
+	tokens  func() []access.AdminToken
+	names   []string // of certificates that are as good as a token with the role full
+	private bool     // reading requires a token too
 	open    bool     // not even writing does
 	origin  *http.CrossOriginProtection
 }
 
 func newGuard(cfg *Config) *guard {
-	g := &guard{tokens: cfg.Tokens, names: cfg.Names, private: cfg.Private, origin: http.NewCrossOriginProtection()}
-	g.open = cfg.Token == nil && cfg.Tokens == nil && len(cfg.Names) == 0 && !cfg.Private
-	if g.tokens == nil {
-		g.tokens = func() [][]byte { return [][]byte{cfg.Token} }
+	hasTokens := cfg.Token != nil || cfg.Tokens != nil || cfg.NamedTokens != nil
+	return &guard{
+		tokens:  cfg.allTokens,
+		names:   cfg.Names,
+		private: cfg.Private,
+		open:    !hasTokens && len(cfg.Names) == 0 && !cfg.Private,
+		origin:  http.NewCrossOriginProtection(),
 	}
-	return g
 }
 
-// certified returns the name by which the client's certificate lets it in, or "". A wildcard stands for
-// no other name: gateways often have one.
-func (g *guard) certified(r *http.Request) string {
+// allTokens returns the tokens that the server accepts now.
+func (c *Config) allTokens() []access.AdminToken {
+	secrets := [][]byte{c.Token}
+	if c.Tokens != nil {
+		secrets = c.Tokens()
+	}
+	var tokens []access.AdminToken
+	if c.NamedTokens != nil {
+		tokens = append(tokens, c.NamedTokens()...)
+	}
+	for _, secret := range secrets {
+		tokens = append(tokens, access.AdminToken{Secret: secret, Role: access.RoleFull})
+	}
+	return slices.DeleteFunc(tokens, func(t access.AdminToken) bool { return len(t.Secret) == 0 })
+}
+
+// caller is the sender of a request, as far as it is known.
+type caller struct {
+	Author
+	role    access.Role // empty if it has no valid credentials
+	session bool        // it has sent a session instead of the token itself
+}
+
+// identify examines the credentials of a request.
+func (g *guard) identify(r *http.Request) caller {
+	c := caller{Author: Author{Address: r.RemoteAddr, Name: g.certifiedName(r)}}
+	// Without tokens, everybody who can connect is trusted. But a browser on this machine can connect on behalf of a
+	// page whose name resolves to this machine (DNS rebinding). The request's Host reveals that.
+	if c.Name != "" || g.open && localhost.NamedExactly(r) {
+		c.role = access.RoleFull
+		return c
+	}
+	shown := bearer(r)
+	if shown == "" {
+		return c
+	}
+	tokens := g.tokens()
+	token, ok := findToken(tokens, shown)
+	if !ok {
+		token, ok = findSession(tokens, shown, time.Now())
+		c.session = ok
+	}
+	c.Name, c.Token, c.role = token.Name, ok, token.Role
+	return c
+}
+
+// authorize returns why the caller must not make a request that needs the permission p, or nil.
+func (g *guard) authorize(r *http.Request, c caller, p permission) error {
+	isLocal := !g.private && localhost.NamedExactly(r)
+	hasCredentials := c.role != "" && (!c.session || p.dashboard)
+	switch {
+	case g.isCrossSite(r, p):
+		return front.NewProblem(http.StatusForbidden, "Origin", "Origin: cross-site requests may not make changes or read data")
+	case g.private && r.URL.Path == metricsPath, isLocal && p.local:
+		return nil
+	case hasCredentials && c.role.Includes(p.role):
+		return nil
+	case hasCredentials:
+		return forbidden(c, p.role)
+	case isLocal, g.private, !g.open && len(r.Header["Authorization"]) > 0:
+		return unauthorized(r)
+	}
+	return front.NewProblem(http.StatusForbidden, "Host", "Host: must be localhost or this server's address, as in http://127.0.0.1:7704, unless the request has a token; to use another host name, start the node with --admin-token-file and send Authorization: Bearer TOKEN")
+}
+
+// isCrossSite reports whether a page of another site has made the browser send the request. Such a page may only
+// link to what a local caller can read. A browser may hold a client certificate, so credentials make no difference.
+func (g *guard) isCrossSite(r *http.Request, p permission) bool {
+	if site := r.Header.Get("Sec-Fetch-Site"); site == "cross-site" || site == "same-site" {
+		isLink := isRead(r) && r.Header.Get("Sec-Fetch-Dest") == "document"
+		return !isLink || !p.local
+	}
+	// Older browsers, and all browsers without TLS, send only an Origin. Behind a proxy that changes the Host, it
+	// looks foreign even for our own page, which must still be able to read.
+	return p.role != access.RoleRead && g.origin.Check(r) != nil
+}
+
+// checkWrite returns the author of a request that the server has authorized.
+func (g *guard) checkWrite(r *http.Request) (Author, error) {
+	c := g.identify(r)
+	if c.role == "" {
+		return Author{}, unauthorized(r)
+	}
+	return c.Author, nil
+}
+
+// require returns an error unless the caller has the role. It is for a handler whose role depends on the body.
+func (g *guard) require(r *http.Request, role access.Role) error {
+	c := g.identify(r)
+	if !c.role.Includes(role) {
+		return forbidden(c, role)
+	}
+	return nil
+}
+
+// certifiedName returns the name by which the client's certificate lets it in, or "". A wildcard matches no other
+// name, because gateways often have one.
+func (g *guard) certifiedName(r *http.Request) string {
 	if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
 		return ""
 	}
@@ -46,51 +146,19 @@ func (g *guard) certified(r *http.Request) string {
 	return ""
 }
 
-// checkRead returns why the request must not be answered, or nil.
-//
-// Without a token, everybody who can connect is trusted. A browser on this machine can connect
-// on behalf of any page. If an attacker makes the name of a page resolve to this machine (DNS
-// rebinding), the page could read everything. The request's Host reveals that.
-func (g *guard) checkRead(r *http.Request) error {
-	switch {
-	case g.private && r.URL.Path == metricsPath, !g.private && localhost.NamedExactly(r), g.certified(r) != "", sessionMayRead(r.URL.Path) && g.hasSession(r):
-		return nil
-	case g.private, !g.open && len(r.Header["Authorization"]) > 0:
-		return g.checkToken(r)
+// findToken compares hashes, so that the time it takes reveals neither a token nor its length.
+func findToken(tokens []access.AdminToken, shown string) (access.AdminToken, bool) {
+	sum := sha256.Sum256([]byte(shown))
+	for _, token := range tokens {
+		want := sha256.Sum256(token.Secret)
+		if subtle.ConstantTimeCompare(sum[:], want[:]) == 1 {
+			return token, true
+		}
 	}
-	return front.NewProblem(http.StatusForbidden, "Host", "Host: must be localhost or this server's address, as in http://127.0.0.1:7704, unless the request has a token; to use another host name, start the node with --admin-token-file and send Authorization: Bearer TOKEN")
+	return access.AdminToken{}, false
 }
 
-// checkWrite returns who changes something, or why nothing must be changed. The request must have
-// passed checkRead. Pages of other sites may never change anything, whatever their Host.
-func (g *guard) checkWrite(r *http.Request) (Author, error) {
-	if g.origin.Check(r) != nil {
-		return Author{}, front.NewProblem(http.StatusForbidden, "Origin", "Origin: cross-site requests may not make changes")
-	}
-	if name := g.certified(r); name != "" || g.open {
-		return Author{Address: r.RemoteAddr, Name: name}, nil
-	}
-	return Author{Address: r.RemoteAddr, Token: true}, g.checkToken(r)
-}
-
-// checkToken checks the token. It compares hashes, so that the time it takes reveals neither
-// the token nor its length.
-func (g *guard) checkToken(r *http.Request) error {
-	if len(r.Header["Authorization"]) == 0 {
-		return unauthorized("")
-	}
-	sum := sha256.Sum256([]byte(bearer(r)))
-	known := slices.ContainsFunc(g.tokens(), func(token []byte) bool {
-		want := sha256.Sum256(token)
-		return len(token) > 0 && subtle.ConstantTimeCompare(sum[:], want[:]) == 1
-	})
-	if !known {
-		return unauthorized(`, error="invalid_token"`)
-	}
-	return nil
-}
-
-// bearer is the one token that the request shows, or "".
+// bearer returns the request's only bearer token, or "".
 func bearer(r *http.Request) string {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	if len(r.Header["Authorization"]) != 1 || !strings.EqualFold(scheme, "Bearer") {
@@ -99,9 +167,25 @@ func bearer(r *http.Request) string {
 	return strings.TrimLeft(token, " ")
 }
 
-func unauthorized(parameters string) error {
+func unauthorized(r *http.Request) error {
+	challenge := `Bearer realm="ringlimit admin"`
+	if len(r.Header["Authorization"]) > 0 {
+		challenge += `, error="invalid_token"`
+	}
 	return &Refusal{
 		Problem:      front.NewProblem(http.StatusUnauthorized, "Authorization", "Authorization: must be Bearer followed by a token from this node's --admin-token-file"),
-		authenticate: `Bearer realm="ringlimit admin"` + parameters,
+		authenticate: challenge,
+	}
+}
+
+func forbidden(c caller, needed access.Role) error {
+	credential := "token"
+	if c.session {
+		credential = "session"
+	}
+	detail := fmt.Sprintf("Authorization: this %s has the role %s, but the request needs the role %s", credential, c.role, needed)
+	return &Refusal{
+		Problem:      front.NewProblem(http.StatusForbidden, "Authorization", detail),
+		authenticate: `Bearer realm="ringlimit admin", error="insufficient_scope"`,
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/front/access"
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/status"
 )
@@ -49,5 +50,42 @@ func TestSessionReadsTheStatusAlone(t *testing.T) {
 		expect(200, "GET", "/v1/status", first)
 		time.Sleep(sessionTime)
 		expect(401, "GET", "/v1/status", first)
+	})
+}
+
+func TestSupportSessionEndsWithItsTimeOrItsRole(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		tokens := []access.AdminToken{{Secret: []byte(token), Role: access.RoleFull, Name: "fay"}}
+		cfg := withRoles(&store{})
+		cfg.Private = true
+		cfg.NamedTokens = func() []access.AdminToken { return tokens }
+		h := New(cfg)
+		ask := func(method, shown string) (response sessionResponse) {
+			w := call(h, method, sessionPath, "", "Authorization: Bearer "+shown)
+			_ = json.Unmarshal(w.Body.Bytes(), &response)
+			return response
+		}
+		expect := func(shown string, want sessionResponse) {
+			t.Helper()
+			if got := ask("GET", shown); got != want {
+				t.Errorf("got %+v, want %+v", got, want)
+			}
+		}
+		sessions := ask("POST", token)
+		reader := sessionResponse{Name: "fay", Role: access.RoleRead, SignedIn: true}
+		helper := sessionResponse{Name: "fay", Role: access.RoleSupport, SignedIn: true}
+		expect(sessions.SupportSession, helper)
+
+		tokens[0].Role = access.RoleRead
+		expect(sessions.SupportSession, sessionResponse{})
+		if got := ask("POST", token); got.Session == "" || got.SupportSession != "" {
+			t.Errorf("a read token got %+v", got)
+		}
+
+		tokens[0].Role = access.RoleSupport
+		expect(sessions.SupportSession, helper)
+		time.Sleep(supportSessionTime)
+		expect(sessions.SupportSession, sessionResponse{})
+		expect(sessions.Session, reader)
 	})
 }

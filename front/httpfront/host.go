@@ -9,12 +9,16 @@ import (
 	"github.com/ringlimit/ringlimit/internal/transport/localhost"
 )
 
-// refuseHost returns the response to a request that may come from a web page by DNS rebinding, or nil.
+// refuseHost returns the response to a request that may come from a web page, or nil.
 //
-// Rules contain the keys of clients, so they are never shown to an unknown Host. Checks and refunds are
+// No page may refund or reset, on whatever address the server listens. The rest guards loopback ports against DNS
+// rebinding. Rules contain the keys of clients, so they are never shown to an unknown Host. Checks are
 // refused only if they come from a browser, because programs may call the node by any name. Gateways pass
 // the client's Host and Origin on to /v1/authorize, so those headers prove nothing there.
 func (s *server) refuseHost(r *http.Request, needed access.Right) *front.Problem {
+	if needed == access.Refund && localhost.FromWebPage(r) {
+		return front.NewProblem(http.StatusForbidden, "Origin", localhost.NoPagesAdvice)
+	}
 	if !s.Loopback || r.TLS != nil || !s.Access.Open() || strings.HasPrefix(r.URL.Path, authorizePath) {
 		return nil
 	}

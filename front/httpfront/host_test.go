@@ -60,3 +60,29 @@ func TestAnyHostReadsRulesOffLoopback(t *testing.T) {
 		t.Errorf("%d %s", status, body)
 	}
 }
+
+func TestWebPagesCannotRefundOrReset(t *testing.T) {
+	for _, c := range []struct {
+		host, origin, site, contentType string
+		status                          int
+	}{
+		{"10.0.0.1:7700", "http://page.example", "", "application/json", 403},
+		{"127.0.0.1:7700", "http://127.0.0.1:8080", "same-site", "application/json", 403},
+		{"page.example:7700", "http://page.example:7700", "", "application/json", 403},
+		{"10.0.0.1:7700", "", "", "text/plain", 400}, // a form in a browser that sends no Origin
+	} {
+		for _, path := range []string{"/v1/refund", "/v1/reset"} {
+			r := httptest.NewRequest("POST", "http://"+c.host+path, strings.NewReader(`{"key":"a"}`))
+			r.Header.Set("Content-Type", c.contentType)
+			if c.origin != "" {
+				r.Header.Set("Origin", c.origin)
+				r.Header.Set("Sec-Fetch-Site", c.site)
+			}
+			server := &net.TCPAddr{IP: net.IPv4(10, 0, 0, 1), Port: 7700}
+			r = r.WithContext(context.WithValue(r.Context(), http.LocalAddrContextKey, server))
+			if status, body := answer(do(New(config(limited(t, 10))), r)); status != c.status {
+				t.Errorf("%s %+v: %d %s", path, c, status, body)
+			}
+		}
+	}
+}

@@ -22,7 +22,7 @@ type Checker interface {
 // files needs it. Otherwise only callers on this machine are served.
 func Embedded(cfg adminfront.Config, e *Editor, identity *httpfront.Identity, checker Checker) http.Handler {
 	cfg.Checks = httpfront.New(httpfront.Config{Checker: checker, Explainer: checker, Identity: identity, Logger: e.log})
-	cfg.Private = cfg.Token != nil || cfg.Tokens != nil
+	cfg.Private = cfg.Token != nil || cfg.Tokens != nil || cfg.NamedTokens != nil
 	if cfg.Private {
 		return Handler(cfg, e, identity)
 	}

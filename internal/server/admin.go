@@ -33,7 +33,7 @@ func (s *Server) adminHandler() http.Handler {
 		IgnorePathCase: s.settings.IgnorePathCase,
 	}
 	if s.settings.AdminTokenFile != "" {
-		cfg.Tokens = s.inputs.Credentials.AdminTokens
+		cfg.NamedTokens = s.inputs.Credentials.AdminTokens
 	}
 	return admin.Handler(cfg, s.editor, s.identity)
 }

@@ -30,7 +30,7 @@ type Store struct {
 
 	certificates *tlsfile.Files // for the client and admin ports; nil if they use plain text
 	tokens       *access.Tokens // the tokens in Gate; nil if it requires none
-	adminTokens  atomic.Pointer[[][]byte]
+	adminTokens  atomic.Pointer[[]access.AdminToken]
 	usingTokens  sync.Mutex // held to change either kind of token, because they must not overlap
 
 	files   map[string]pollFunc // by the name of the setting
@@ -117,8 +117,8 @@ func Open(s *settings.Settings, log *slog.Logger) (*Store, error) {
 		certificates = certificateRights[s.ClientCerts]
 	}
 	c.Gate = access.NewGate(certificates, nil)
-	c.adminTokens.Store(new([][]byte))
-	if err := c.openTokens("admin_token_file", s.AdminTokenFile, maxSecret, c.useAdminTokens); err != nil {
+	c.adminTokens.Store(new([]access.AdminToken))
+	if err := c.openTokens("admin_token_file", s.AdminTokenFile, maxAdminTokens, c.useAdminTokens); err != nil {
 		return nil, s.Locate("admin-token-file", err)
 	}
 	if err := c.openTokens("token_file", s.TokenFile, maxTokens, c.useTokens); err != nil {
@@ -131,7 +131,7 @@ func Open(s *settings.Settings, log *slog.Logger) (*Store, error) {
 func (c *Store) Metrics() []prometheus.Collector { return []prometheus.Collector{c.refused, c.expiry} }
 
 // AdminTokens returns the tokens that the admin API currently accepts.
-func (c *Store) AdminTokens() [][]byte { return *c.adminTokens.Load() }
+func (c *Store) AdminTokens() []access.AdminToken { return *c.adminTokens.Load() }
 
 // TLS returns the configuration for a client or admin port, or nil if those ports use plain text.
 func (c *Store) TLS(protocols ...string) *tls.Config {

@@ -26,7 +26,7 @@ func parseSecret(file string, data []byte, log *slog.Logger) ([]byte, error) {
 	if unseen := hiddenPart(secret); unseen != "" {
 		log.Warn("the secret file contains characters that are easy to miss; every node must have the same file, byte for byte", "file", file, "holds", unseen)
 	}
-	return secret, checkLength(file, "secret", secret)
+	return secret, checkLength(file, secret)
 }
 
 // hiddenPart describes what an editor may have added to the text of a secret, or returns "".
@@ -46,52 +46,9 @@ func hiddenPart(secret []byte) string {
 	return ""
 }
 
-// ReadToken returns the first token in a file, for a client to send. It returns nil if the name is empty.
-func ReadToken(file string) ([]byte, error) {
-	if file == "" {
-		return nil, nil
-	}
-	data, err := textfile.ReadFile(file, maxSecret)
-	if err != nil {
-		return nil, err
-	}
-	tokens, err := parseTokens(file, data)
-	if err != nil {
-		return nil, err
-	}
-	return tokens[0], nil
-}
-
-// parseTokens reads one token from each line of a file, in any usual encoding. They are sent in a
-// header, so they may only have the characters of a bearer token (RFC 6750, section 2.1).
-func parseTokens(file string, data []byte) (tokens [][]byte, err error) {
-	text, err := textfile.Decode(data)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
-	lines := bytes.Split(bytes.TrimSpace(text), []byte("\n"))
-	for _, line := range lines {
-		token := bytes.TrimSpace(line)
-		if len(lines) > 1 && (len(token) == 0 || token[0] == '#') { // a file's only line is a token, as in 0.1.0
-			continue
-		}
-		if bytes.ContainsFunc(token, func(c rune) bool { return c <= ' ' || c > '~' }) {
-			return nil, fmt.Errorf("%s: the token must be one line of printable ASCII without spaces (openssl rand -hex 32 makes one)", file)
-		}
-		if err := checkLength(file, "token", token); err != nil {
-			return nil, err
-		}
-		tokens = append(tokens, token)
-	}
-	if len(tokens) == 0 {
-		return nil, fmt.Errorf("%s: has only comments; the token is missing", file)
-	}
-	return tokens, nil
-}
-
-func checkLength(file, what string, value []byte) error {
-	if len(value) < minSecret {
-		return fmt.Errorf("%s: the %s is %d bytes long; at least %d are needed (openssl rand -hex 32 makes one)", file, what, len(value), minSecret)
+func checkLength(file string, secret []byte) error {
+	if len(secret) < minSecret {
+		return fmt.Errorf("%s: the secret is %d bytes long; at least %d are needed (openssl rand -hex 32 makes one)", file, len(secret), minSecret)
 	}
 	return nil
 }

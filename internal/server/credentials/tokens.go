@@ -30,7 +30,7 @@ func (c *Store) useTokens(name string, data []byte) error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("%s: %w", name, err)
-	case slices.ContainsFunc(*c.adminTokens.Load(), tokens.Has):
+	case overlap(c.AdminTokens(), tokens):
 		return errSharedToken
 	}
 	c.tokens = tokens
@@ -39,15 +39,20 @@ func (c *Store) useTokens(name string, data []byte) error {
 }
 
 func (c *Store) useAdminTokens(name string, data []byte) error {
-	tokens, err := parseTokens(name, data)
+	tokens, err := parseAdminTokens(data)
 	switch {
 	case err != nil:
-		return err
-	case c.tokens != nil && slices.ContainsFunc(tokens, c.tokens.Has):
+		return fmt.Errorf("%s: %w", name, err)
+	case c.tokens != nil && overlap(tokens, c.tokens):
 		return errSharedToken
 	}
 	c.adminTokens.Store(&tokens)
 	return nil
+}
+
+// overlap reports whether an admin token is also a token of the check ports.
+func overlap(admin []access.AdminToken, check *access.Tokens) bool {
+	return slices.ContainsFunc(admin, func(t access.AdminToken) bool { return check.Has(t.Secret) })
 }
 
 // maxTokens is the size limit of a token file. It has room for ten thousand gateways.

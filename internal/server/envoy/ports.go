@@ -159,9 +159,8 @@ func (m *mode) httpHandler(service *envoyfront.Service) http.Handler {
 	mux := http.NewServeMux()
 	calls := service.JSON(gate)
 	resets := httpfront.New(httpfront.Config{Checker: m.parts.Node, Access: gate})
-	if gate == nil && address.Loopback(m.parts.Listeners.HTTP.Addr().String()) {
-		calls = localhost.NoReboundPages(calls)
-		resets = localhost.NoReboundPages(resets)
+	if gate == nil { // a call can refund, and may have any Content-Type, so even a form could send it
+		calls = localhost.NoWebPages(calls)
 	}
 	mux.Handle("/json", m.parts.Node.CloseWhenDraining(calls))
 	mux.Handle("/v1/reset", m.parts.Node.CloseWhenDraining(resets))

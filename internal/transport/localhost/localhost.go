@@ -48,6 +48,15 @@ func FromReboundPage(r *http.Request) bool {
 	return port == strconv.Itoa(int(serverAddress(r).Port()))
 }
 
+// FromWebPage reports whether a POST request comes from a web page, for a server that has no pages of its own. The
+// page either has another origin, or is [FromReboundPage].
+func FromWebPage(r *http.Request) bool {
+	return new(http.CrossOriginProtection).Check(r) != nil || FromReboundPage(r)
+}
+
+// NoPagesAdvice is the reason to give a client whose request is [FromWebPage].
+const NoPagesAdvice = "Origin: web pages may not send this request to a port that needs no token"
+
 // Advice is the reason to give a client whose Host is refused.
 const Advice = "Host: must be localhost or an IP address, because this port listens on loopback and needs no token"
 
@@ -62,11 +71,11 @@ func Only(next http.Handler) http.Handler {
 	})
 }
 
-// NoReboundPages returns a handler that responds with status 403 if the request is [FromReboundPage].
-func NoReboundPages(next http.Handler) http.Handler {
+// NoWebPages returns a handler that responds with status 403 if the request is [FromWebPage].
+func NoWebPages(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if FromReboundPage(r) {
-			http.Error(w, Advice, http.StatusForbidden)
+		if FromWebPage(r) {
+			http.Error(w, NoPagesAdvice, http.StatusForbidden)
 			return
 		}
 		next.ServeHTTP(w, r)
