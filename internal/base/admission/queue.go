@@ -256,5 +256,6 @@ func (w *waiter) callerWaits(now time.Time) bool {
 	return now.Before(w.expiry.Add(half / 2))
 }
 
-// isPatient reports whether the caller has a long timeout, or none that the node knows of.
-func (w *waiter) isPatient() bool { return w.expiry.Sub(w.since) >= maxWait }
+// isPatient reports whether the caller's timeout is at least a second, as far as the node knows. Even after three
+// quarters of it, a rejection has as much time to arrive as that of a gateway's request.
+func (w *waiter) isPatient() bool { return w.expiry.Sub(w.since) >= gatewayTimeout }

@@ -178,10 +178,10 @@ func expectRejectedAfter(t *testing.T, q *Queue, d time.Duration, want uint64) {
 func TestNodeCatchesUpWithPatientRequestsAfterAStall(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		q, batch, _ := fullQueue(t)
-		enqueue(t.Context(), q, 100)
-		expectRejectedAfter(t, q, maxWait+9*pollInterval, 10*shedsPerPoll)
+		enqueue(AnswerBy(t.Context(), time.Now().Add(time.Second)), q, 100)
+		expectRejectedAfter(t, q, time.Second/2+9*pollInterval, 10*shedsPerPoll)
 		q.Leave(batch)
-		expectRejectedAfter(t, q, maxWait, 10*shedsPerPoll)
+		expectRejectedAfter(t, q, time.Second, 10*shedsPerPoll)
 	})
 }
 
