@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -402,7 +403,7 @@ func (r *Registry) Due(now int64) (again []owner.Call, lost int) {
 			}
 		}
 	})
-	slices.SortFunc(again, func(a, b owner.Call) int { return cmp.Compare(a.Hold.Serial, b.Hold.Serial) }) // so that a seed replays it
+	sorting.Sort(again, func(a, b owner.Call) int { return cmp.Compare(a.Hold.Serial, b.Hold.Serial) }) // so that a seed replays it
 	return again, lost
 }
 

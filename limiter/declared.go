@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -57,7 +58,7 @@ func (d *declaredLimits) add(l limit.CallerLimit) {
 func (d *declaredLimits) all() []limit.CallerLimit {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	return slices.SortedFunc(maps.Values(d.limits), func(a, b limit.CallerLimit) int {
+	return sorting.Sorted(maps.Values(d.limits), func(a, b limit.CallerLimit) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Algorithm, b.Algorithm))
 	})
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 )
 
 // keptResets is the least number of counters whose latest reset a table remembers. It remembers at most twice as many.
@@ -87,6 +89,6 @@ func (t *Table) ResetSince(id ID, at int64) bool { return t.resets.since(id, at)
 // RecentResets returns the resets that are at most maxAge old, oldest first. Only 0.4.0 nodes ask for them.
 func (t *Table) RecentResets(now int64, maxAge time.Duration) []Reset {
 	resets := t.resets.within(now, maxAge)
-	slices.SortFunc(resets, func(a, b Reset) int { return cmp.Compare(b.Age, a.Age) })
+	sorting.Sort(resets, func(a, b Reset) int { return cmp.Compare(b.Age, a.Age) })
 	return resets
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 )
 
 // With returns a copy of the Set with some tiers and clients changed. Each value in changes is a new
@@ -88,7 +90,7 @@ func (s *Set) compile(name EntityName, body []byte) (entity, []Problem) {
 
 func sortedNames(changes map[EntityName][]byte) []EntityName {
 	names := slices.AppendSeq(make([]EntityName, 0, len(changes)), maps.Keys(changes))
-	slices.SortFunc(names, func(a, b EntityName) int {
+	sorting.Sort(names, func(a, b EntityName) int {
 		if a.Kind != b.Kind {
 			return cmp.Compare(b.Kind, a.Kind) // tiers first
 		}

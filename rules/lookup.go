@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -26,7 +27,7 @@ func (s *Set) BlocksOf(req *limit.Request, now time.Time) []ListEntry {
 			blocks = append(blocks, e)
 		}
 	}
-	slices.SortFunc(blocks, func(a, b ListEntry) int { return strings.Compare(a.Name(), b.Name()) })
+	sorting.Sort(blocks, func(a, b ListEntry) int { return strings.Compare(a.Name(), b.Name()) })
 	return blocks
 }
 

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -75,7 +76,7 @@ func (r *reader) readRegions(ed *entityDraft, v *document.Value) {
 		}
 		ed.regions = append(ed.regions, r.readRegion(e, path))
 	}
-	slices.SortFunc(ed.regions, func(a, b Region) int { return cmp.Compare(a.Name, b.Name) })
+	sorting.Sort(ed.regions, func(a, b Region) int { return cmp.Compare(a.Name, b.Name) })
 	if r.found == before && len(Weights(ed.regions)) == 0 {
 		r.report(v.At, ed.path, "has no region with a weight; add at least one, like eu: %s", regionExample)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -61,7 +62,7 @@ func (l List) Equal(m List) bool {
 }
 
 func (l List) sort() {
-	slices.SortStableFunc(l.Members, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
+	sorting.Stable(l.Members, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
 }
 
 // Has reports whether the node is on the list.

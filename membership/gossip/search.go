@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 )
 
 // Search is how the search for members goes. It is about the addresses in Config.Join and
@@ -110,10 +112,10 @@ func (s *search) aim(next targets, members map[string]bool, now time.Time) []net
 	s.tried = tried
 	s.judge(now)
 
-	slices.SortFunc(addrs, netip.AddrPort.Compare)
+	sorting.Sort(addrs, netip.AddrPort.Compare)
 	addrs = slices.Compact(addrs)
 	rand.Shuffle(len(addrs), func(i, j int) { addrs[i], addrs[j] = addrs[j], addrs[i] })
-	slices.SortStableFunc(addrs, func(a, b netip.AddrPort) int {
+	sorting.Stable(addrs, func(a, b netip.AddrPort) int {
 		return tried[a.String()].at.Compare(tried[b.String()].at)
 	})
 	addrs = addrs[:min(len(addrs), dialsAtOnce)]

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -167,7 +168,7 @@ func (m *entryMap) snapshot(changed []Entry) snapshot {
 // sort sorts the entries of each kind by name.
 func (s snapshot) sort() {
 	for _, list := range s {
-		slices.SortFunc(list, func(a, b namedContent) int { return cmp.Compare(a.name, b.name) })
+		sorting.Sort(list, func(a, b namedContent) int { return cmp.Compare(a.name, b.name) })
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
 )
@@ -50,7 +51,7 @@ func (h *history) note(changed []Entry, from, to *rules.Set) {
 			written[v] = append(written[v], about)
 		}
 	}
-	versions := slices.SortedFunc(maps.Keys(written), Version.Compare)
+	versions := sorting.Sorted(maps.Keys(written), Version.Compare)
 	for _, v := range versions[max(0, len(versions)-mostChanges):] {
 		if lines := linesOf(written[v], from, to); len(lines) > 0 {
 			h.changes = append(h.changes, status.Change{Time: h.now(), Version: v.Count, Node: v.Node, Lines: lines})
@@ -61,7 +62,7 @@ func (h *history) note(changed []Entry, from, to *rules.Set) {
 
 // linesOf begins with tiers, which concern most clients.
 func linesOf(names []rules.EntityName, from, to *rules.Set) (lines []string) {
-	slices.SortFunc(names, func(a, b rules.EntityName) int {
+	sorting.Sort(names, func(a, b rules.EntityName) int {
 		return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Name, b.Name))
 	})
 	reported := map[rules.EntityKind]bool{} // a table sorts before the other entries of its list

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -143,7 +143,7 @@ func (p *puller) differing(members []membership.Member) (differ []membership.Mem
 			delete(p.peers, id)
 		}
 	}
-	slices.SortStableFunc(differ, func(a, b membership.Member) int { return p.source(a.ID).retry.Compare(p.source(b.ID).retry) })
+	sorting.Stable(differ, func(a, b membership.Member) int { return p.source(a.ID).retry.Compare(p.source(b.ID).retry) })
 	return differ
 }
 

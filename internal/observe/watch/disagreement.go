@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/status"
 )
 
@@ -22,7 +23,7 @@ func mergeDisagreements(nodes []status.Node) []status.Disagreement {
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b status.Disagreement) int { return cmp.Compare(a.Region, b.Region) })
+	sorting.Stable(all, func(a, b status.Disagreement) int { return cmp.Compare(a.Region, b.Region) })
 	return all
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/status"
 )
 
@@ -22,7 +23,7 @@ func (f *findings) links(reported func(*status.Network) []string) []link {
 			all = append(all, linkBetween(n.ID, other))
 		}
 	}
-	slices.SortFunc(all, func(a, b link) int { return slices.Compare(a[:], b[:]) })
+	sorting.Sort(all, func(a, b link) int { return slices.Compare(a[:], b[:]) })
 	return slices.Compact(all)
 }
 

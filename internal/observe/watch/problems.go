@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/status"
 )
@@ -43,7 +44,7 @@ func (s *Survey) problems(c *status.Cluster) []status.Problem {
 	}
 	f.ofRules()
 	order := []status.Severity{status.Critical, status.Warning, status.Notice}
-	slices.SortStableFunc(f.found, func(a, b status.Problem) int {
+	sorting.Stable(f.found, func(a, b status.Problem) int {
 		return cmp.Compare(slices.Index(order, a.Severity), slices.Index(order, b.Severity))
 	})
 	return f.found
