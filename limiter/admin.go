@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
@@ -35,7 +34,7 @@ func (l *Limiter) Admin() http.Handler {
 	}
 	s := e.inputs.Settings
 	metrics := prometheus.Gatherers{e.metrics, prometheus.DefaultGatherer}
-	cfg := adminfront.Config{Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), IgnorePathCase: s.IgnorePathCase}
+	cfg := adminfront.Config{Metrics: metricsHandler(metrics), IgnorePathCase: s.IgnorePathCase}
 	if s.AdminTokenFile != "" {
 		cfg.NamedTokens = e.inputs.Credentials.AdminTokens
 	}
