@@ -3,6 +3,7 @@ package ringlimit
 import (
 	"context"
 
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/status"
 )
@@ -29,7 +30,15 @@ func (n *Node) Lookup(ctx context.Context, req Request) (status.Lookup, error) {
 // particular order. Each counter appears once, even while nodes join or leave. done is the part of the work that
 // is complete, from 0 to 1. visit may get no counters, and must not keep the slice.
 //
-// AllUsage stops at the first error of visit. It also fails if a part of the cluster cannot be read.
+// AllUsage stops at the first error of visit. If counters may be missing, for example because two nodes are down, it
+// fails with a *[status.IncompleteError]. With filter.Partial, it first lists the counters that are there.
 func (n *Node) AllUsage(ctx context.Context, filter status.CounterFilter, visit func(counters []status.Counter, done float64) error) error {
-	return n.node.ListUsage(ctx, n.node.ListCounters, filter, visit)
+	if !filter.Partial {
+		return n.node.ListUsage(ctx, n.node.ListCounters, filter, visit)
+	}
+	partial := node.PartialListing(n.node)
+	if err := n.node.ListUsage(ctx, partial.List, filter, visit); err != nil {
+		return err
+	}
+	return partial.Missing()
 }

@@ -53,6 +53,9 @@ type CounterFilter struct {
 	Above float64
 	// Blocked selects the counters whose clients are denied now, because they are blocked or have nothing left.
 	Blocked bool
+	// Partial lists the counters that can be read, even if others may be missing. Such a listing goes on to its end, and
+	// only then returns an *[IncompleteError].
+	Partial bool
 }
 
 // MatchesRule reports whether the filter can select counters of a rule.

@@ -1,30 +1,34 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"io"
-	"os"
-	"time"
 
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 
-	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/backup"
 )
 
 // savedBackup is the output of `ringlimit backup`.
 type savedBackup struct {
-	File  string `json:"file"`
-	Bytes int64  `json:"bytes"`
+	File    string `json:"file"`
+	Bytes   int64  `json:"bytes"`
+	Partial string `json:"partial,omitempty"`
 }
 
 func (c *command) backup() *cobra.Command {
 	var admin adminFlags
+	var partial bool
 	cmd := &cobra.Command{
-		Use:     "backup FILE",
-		Short:   "Save the cluster's rules, bans and counters",
-		Long:    "Save the cluster's rules, bans and counters. The file contains secrets.",
+		Use:   "backup FILE",
+		Short: "Save the cluster's rules, bans and counters",
+		Long: `Save the cluster's rules, bans and counters. The file contains secrets.
+
+If counters may be missing, for example because two nodes are down, the command
+fails and leaves an existing file as it is.`,
 		Example: "  ringlimit backup prod.backup --admin-token-file admin.token",
 		Args:    exactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -32,72 +36,30 @@ func (c *command) backup() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			download, err := node.DownloadBackup(cmd.Context())
+			saved, err := downloadBackup(cmd.Context(), node, args[0], partial)
 			if err != nil {
-				return err
+				return fmt.Errorf("%s was not written: %w", args[0], suggestPartial(err))
 			}
-			defer download.Close()
-			size, err := backup.Save(args[0], download)
-			if err != nil {
-				return fmt.Errorf("%s was not written: %w", args[0], err)
+			note := ""
+			if saved.Partial != "" {
+				note = ", partial"
+				fmt.Fprintln(c.stderr, "warning: counters may be missing:", printableLine(saved.Partial))
 			}
-			return c.out.print(savedBackup{args[0], size}, func(w io.Writer) {
-				fmt.Fprintf(w, "saved %s (%s)\n", printable(args[0]), humanize.Bytes(uint64(size)))
+			return c.out.print(savedBackup{args[0], saved.Bytes, saved.Partial}, func(w io.Writer) {
+				fmt.Fprintf(w, "saved %s (%s%s)\n", printable(args[0]), humanize.Bytes(uint64(saved.Bytes)), note)
 			})
 		},
 	}
+	cmd.Flags().BoolVar(&partial, "partial", false, "if counters may be missing, save the others and mark the file as partial")
 	admin.bind(cmd.Flags(), c.env)
 	return cmd
 }
 
-func (c *command) restore() *cobra.Command {
-	var admin adminFlags
-	cmd := &cobra.Command{
-		Use:     "restore FILE",
-		Short:   "Merge a backup into the cluster",
-		Long:    "Merge a backup into the cluster. This deletes nothing and lowers no counter.",
-		Example: "  ringlimit restore prod.backup --admin-token-file admin.token",
-		Args:    exactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			node, err := admin.client()
-			if err != nil {
-				return err
-			}
-			file, err := os.Open(args[0])
-			if err != nil {
-				return err
-			}
-			defer file.Close()
-			if err := checkBackup(file); err != nil {
-				return fmt.Errorf("%s: %w", args[0], err)
-			}
-			body, err := node.UploadBackup(cmd.Context(), file)
-			if err != nil {
-				return err
-			}
-			var r adminfront.Restored
-			return c.out.show(node, body, &r, func(w io.Writer) {
-				fmt.Fprintf(w, "restored the backup of %s: %s, %s, %d expired\n",
-					r.Created.Format(time.RFC3339), plural(r.RuleChanges, "rule change"), plural(r.Counters, "counter"), r.Expired)
-			})
-		},
-	}
-	admin.bind(cmd.Flags(), c.env)
-	return cmd
-}
-
-// checkBackup avoids uploading a damaged file. A pipe can be read only once, so it is checked by the node alone.
-func checkBackup(file *os.File) error {
-	info, err := file.Stat()
+func downloadBackup(ctx context.Context, node *apiclient.Client, path string, partial bool) (backup.Saved, error) {
+	download, err := node.DownloadBackup(ctx, partial)
 	if err != nil {
-		return err
+		return backup.Saved{}, err
 	}
-	if info.Mode()&os.ModeNamedPipe != 0 {
-		return nil
-	}
-	if err := backup.CheckSum(file); err != nil {
-		return err
-	}
-	_, err = file.Seek(0, io.SeekStart)
-	return err
+	defer download.Close()
+	return backup.Save(path, download)
 }

@@ -20,7 +20,7 @@ import (
 
 // The flags of usage that need --all, and those that also work without it.
 var (
-	onlyAllUsageFlags = []string{"rule", "above", "blocked", "admin", "admin-token-file"}
+	onlyAllUsageFlags = []string{"rule", "above", "blocked", "partial", "admin", "admin-token-file"}
 	sharedUsageFlags  = []string{"all", "tier", "output", "ca", "cert", "key-file"}
 )
 
@@ -34,6 +34,7 @@ func (c *command) addAllUsage(cmd *cobra.Command, tier *string, secured *tlsFlag
 	f.StringVar(&filter.Rule, "rule", "", "with --all: only this rule")
 	f.Var((*percentage)(&filter.Above), "above", "with --all: only counters that have used at least this share, such as 80%")
 	f.BoolVar(&filter.Blocked, "blocked", false, "with --all: only clients that are blocked or have nothing left")
+	f.BoolVar(&filter.Partial, "partial", false, "with --all: if counters may be missing, list the others and end with a line that says so")
 	f.Var(tableFormat{&c.out.format}, "output", "output format: text or json; with --all also csv")
 	admin.bindAddress(f, c.env)
 	describeValue(f.Lookup("above"), "a percentage from 0% to 100%; write it like 80%")
@@ -102,10 +103,22 @@ func (c *command) listUsage(ctx context.Context, admin *adminFlags, filter statu
 		}
 		return err
 	})
-	if err == nil {
-		err = rows.end()
+	incomplete, isPartial := errors.AsType[*status.IncompleteError](err)
+	if err != nil && !isPartial {
+		_ = out.Flush() // the listing's error matters more
+		return suggestPartial(err)
 	}
-	return cmp.Or(err, out.Flush())
+	if err := rows.end(); err != nil {
+		return err
+	}
+	if isPartial {
+		bar.clear()
+		fmt.Fprintln(c.stderr, "warning:", printableLine(incomplete.Error()))
+		if err := markPartial(c.out.format, out, incomplete.Reason); err != nil {
+			return err
+		}
+	}
+	return out.Flush()
 }
 
 // sharing returns a writer to w that first removes the bar, if w is a terminal too.

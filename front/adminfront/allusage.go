@@ -34,11 +34,13 @@ type UsageLister interface {
 	AllUsage(ctx context.Context, filter status.CounterFilter, visit func(counters []status.Counter, done float64) error) error
 }
 
-// UsageLine is one line of the response. It has one of its fields. The last line has Done or Error.
+// UsageLine is one line of the response. It has one of its fields. The last line has Done or Error, and Done may come
+// with Partial.
 type UsageLine struct {
 	Counter  *status.Counter `json:"counter,omitzero"`
 	Progress *float64        `json:"progress,omitzero"` // from 0 to 1
 	Done     bool            `json:"done,omitzero"`
+	Partial  string          `json:"partial,omitzero"` // why counters may be missing
 	Error    string          `json:"error,omitzero"`
 }
 
@@ -54,7 +56,7 @@ func (s *server) allUsage(cluster UsageLister) http.HandlerFunc {
 			refuse(w, err)
 			return
 		}
-		stream := &usageStream{response: w}
+		stream := &usageStream{response: w, allowsPartial: filter.Partial}
 		stream.end(cluster.AllUsage(r.Context(), filter, stream.send))
 	}
 }
@@ -81,8 +83,12 @@ func readCounterFilter(u *url.URL) (filter status.CounterFilter, err error) {
 			if filter.Blocked, err = strconv.ParseBool(value); err != nil {
 				return filter, &limit.InputError{Field: name, Problem: "must be true or false"}
 			}
+		case name == "partial":
+			if filter.Partial, err = strconv.ParseBool(value); err != nil {
+				return filter, &limit.InputError{Field: name, Problem: "must be true or false"}
+			}
 		default:
-			return filter, &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: "unknown parameter; expected one of: tier, rule, above, blocked"}
+			return filter, &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: "unknown parameter; expected one of: tier, rule, above, blocked, partial"}
 		}
 	}
 	return filter, nil
@@ -94,6 +100,8 @@ type usageStream struct {
 	buffer   *bufio.Writer // nil until the response has begun
 	encoder  *jsontext.Encoder
 	flushed  time.Time
+
+	allowsPartial bool
 }
 
 func (s *usageStream) begin() {
@@ -135,7 +143,10 @@ func (s *usageStream) sendNow(line *UsageLine) error {
 // the last line cannot take the response for complete.
 func (s *usageStream) end(err error) {
 	_, isInput := errors.AsType[*limit.InputError](err)
+	incomplete, isIncomplete := errors.AsType[*status.IncompleteError](err)
 	switch {
+	case isIncomplete && s.allowsPartial:
+		s.finish(incomplete.Reason)
 	case s.buffer == nil && isInput:
 		refuse(s.response, err)
 	case s.buffer == nil && err != nil:
@@ -144,7 +155,12 @@ func (s *usageStream) end(err error) {
 		_ = s.sendNow(&UsageLine{Error: err.Error()}) // the client may be gone
 		panic(http.ErrAbortHandler)
 	default:
-		_ = s.send(nil, 1) // begins the response, if no page has
-		_ = s.sendNow(&UsageLine{Done: true})
+		s.finish("")
 	}
+}
+
+// finish ends a listing that has run to its end.
+func (s *usageStream) finish(partial string) {
+	_ = s.send(nil, 1) // begins the response, if no page has
+	_ = s.sendNow(&UsageLine{Done: true, Partial: partial})
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/ringlimit/ringlimit/front"
 )
@@ -30,7 +31,7 @@ type Backuper interface {
 	Restore(ctx context.Context, by Author, from io.Reader) (Restored, error)
 }
 
-// Restored is the body of the response to a POST to [RestorePath].
+// Restored is the result of a restore. A [RestoreReport] has more.
 type Restored struct {
 	Created     time.Time `json:"created"`      // when the backup was taken
 	RuleChanges int       `json:"rule_changes"` // how many changes of the rules were made
@@ -64,7 +65,7 @@ func (s *server) backup(b Backuper) http.HandlerFunc {
 		w.Header().Set("Content-Type", BackupType)
 		w.Header().Set("Cache-Control", "no-store")
 		body := &download{w: w}
-		if err := b.Backup(r.Context(), author, body); err != nil && !body.begun {
+		if err := takeBackup(r.Context(), b, r.URL, author, body); err != nil && !body.begun {
 			refuse(w, err)
 		}
 	}
@@ -78,11 +79,11 @@ func (s *server) restore(b Backuper) http.HandlerFunc {
 		}
 		control := http.NewResponseController(w)
 		_ = control.SetWriteDeadline(time.Time{}) // fails only in a server that has no deadlines
-		restored, err := b.Restore(r.Context(), author, upload{r.Body, control})
+		restored, err := restoreBackup(r.Context(), b, r.URL, author, upload{r.Body, control})
 		_ = control.SetWriteDeadline(time.Now().Add(backupIdleTime))
 		var body []byte
 		if err == nil {
-			body, err = json.Marshal(restored)
+			body, err = json.Marshal(restored, jsontext.AllowInvalidUTF8(true))
 		}
 		if err != nil {
 			refuse(w, err)

@@ -58,6 +58,48 @@ func TestBackupsNeedTheToken(t *testing.T) {
 	}
 }
 
+// optionsBackuper remembers the options of its latest restore.
+type optionsBackuper struct {
+	backuper
+	options RestoreOptions
+}
+
+func (b *optionsBackuper) PartialBackup(context.Context, Author, io.Writer) error { return nil }
+
+func (b *optionsBackuper) RestoreWith(_ context.Context, _ Author, _ io.Reader, options RestoreOptions) (RestoreReport, error) {
+	b.calls++
+	b.options = options
+	return RestoreReport{}, nil
+}
+
+func TestRestoreOptionsAreNeverIgnored(t *testing.T) {
+	post := func(cluster Cluster, target string) int {
+		server := New(Config{Cluster: cluster, Rules: &store{}, Metrics: metrics, Token: []byte(token)})
+		return call(server, "POST", target, "", "Authorization: Bearer "+token).Code
+	}
+	for target, want := range map[string]RestoreOptions{
+		RestorePath + "?dry_run=true":        {DryRun: true},
+		RestorePath + "?rules=keep":          {Rules: KeepRules},
+		DryRunRestorePath + "?dry_run=false": {DryRun: true},
+		DryRunRestorePath + "?rules=replace": {DryRun: true, Rules: ReplaceRules},
+	} {
+		b := new(optionsBackuper)
+		if status := post(b, target); status != 200 || b.options != want {
+			t.Errorf("%s: status %d with %+v", target, status, b.options)
+		}
+		plain := new(backuper)
+		if status := post(plain, target); status != 400 || plain.calls > 0 {
+			t.Errorf("%s: a cluster without options got %d calls, and the status is %d", target, plain.calls, status)
+		}
+	}
+	for _, query := range []string{"dry-run=true", "dry_run", "dry_run=false&dry_run=true", "rules=", "rules=all", "%"} {
+		b := new(optionsBackuper)
+		if status := post(b, RestorePath+"?"+query); status != 400 || b.calls > 0 {
+			t.Errorf("%s: status %d after %d calls", query, status, b.calls)
+		}
+	}
+}
+
 func TestFailedBackup(t *testing.T) {
 	for text, status := range map[string]int{"": 503, "a backup that says that it failed": 200} {
 		b := &backuper{text: text, err: front.NewProblem(http.StatusServiceUnavailable, "", "node b is silent")}

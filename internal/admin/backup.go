@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 
@@ -27,20 +28,93 @@ func (a cluster) Backup(ctx context.Context, by adminfront.Author, to io.Writer)
 	return nil
 }
 
-// Restore implements adminfront.Backuper.
-func (a cluster) Restore(ctx context.Context, by adminfront.Author, from io.Reader) (adminfront.Restored, error) {
+// PartialBackup implements adminfront.BackuperWithOptions.
+func (a cluster) PartialBackup(ctx context.Context, by adminfront.Author, to io.Writer) error {
 	n, err := a.get()
 	if err != nil {
-		return adminfront.Restored{}, err
+		return err
 	}
-	r, err := n.Restore(ctx, from)
-	rules.LogChanges(a.audit, by.String(), n.Rules().ForLog(r.Changes))
+	reason, err := n.PartialBackup(ctx, to)
+	switch {
+	case err != nil:
+		a.audit.Warn("a backup failed", "by", by.String(), "error", err)
+		return backupProblem(err)
+	case reason != "":
+		a.audit.Warn("a partial backup was taken", "by", by.String(), "reason", reason)
+	default:
+		a.audit.Info("a backup was taken", "by", by.String())
+	}
+	return nil
+}
+
+// Restore implements adminfront.Backuper.
+func (a cluster) Restore(ctx context.Context, by adminfront.Author, from io.Reader) (adminfront.Restored, error) {
+	report, err := a.RestoreWith(ctx, by, from, adminfront.RestoreOptions{})
+	return report.Restored, err
+}
+
+// RestoreWith implements adminfront.BackuperWithOptions.
+func (a cluster) RestoreWith(ctx context.Context, by adminfront.Author, from io.Reader, options adminfront.RestoreOptions) (adminfront.RestoreReport, error) {
+	n, err := a.get()
 	if err != nil {
-		a.audit.Warn("a restore failed", "by", by.String(), "error", err)
-		return adminfront.Restored{}, backupProblem(err)
+		return adminfront.RestoreReport{}, err
 	}
-	a.audit.Info("a backup was restored", "by", by.String(), "created", r.Created, "counters", r.Counters)
-	return adminfront.Restored{Created: r.Created, RuleChanges: len(r.Changes), Counters: r.Counters, Expired: r.Expired}, nil
+	r, err := n.RestoreWith(ctx, from, ringlimit.RestoreOptions{
+		DryRun:       options.DryRun,
+		ReplaceRules: options.Rules == adminfront.ReplaceRules,
+		KeepRules:    options.Rules == adminfront.KeepRules,
+	})
+	if !options.DryRun {
+		rules.LogChanges(a.audit, by.String(), n.Rules().ForLog(r.Changes))
+		a.logRestore(by, &r, err)
+		err = withReplaced(err, r.Replaced)
+	}
+	if err != nil {
+		return adminfront.RestoreReport{}, backupProblem(err)
+	}
+	return adminfront.RestoreReport{
+		Restored: adminfront.Restored{Created: r.Created, RuleChanges: len(r.Changes), Counters: r.Counters, Expired: r.Expired},
+		DryRun:   options.DryRun,
+		Partial:  r.Partial,
+		Repeated: r.Repeated,
+		Added:    len(r.Added),
+		Replaced: itemNames(r.Replaced),
+		Skipped:  itemNames(r.Skipped),
+		Effects:  r.Effects,
+		Warnings: r.Warnings,
+	}, nil
+}
+
+func (a cluster) logRestore(by adminfront.Author, r *ringlimit.Restored, err error) {
+	switch {
+	case err != nil:
+		a.audit.Warn("a restore failed", "by", by.String(), "error", err)
+	case r.Partial != "":
+		a.audit.Warn("a partial backup was restored", "by", by.String(), "created", r.Created, "counters", r.Counters, "reason", r.Partial)
+	default:
+		a.audit.Info("a backup was restored", "by", by.String(), "created", r.Created, "counters", r.Counters)
+	}
+}
+
+// withReplaced adds the replaced items to the error of a restore, because the next attempt will not find them different.
+func withReplaced(err error, replaced []rules.EntityName) error {
+	const mostNames = 20
+	if err == nil || len(replaced) == 0 {
+		return err
+	}
+	names := fmt.Sprintf("%q", itemNames(replaced[:min(len(replaced), mostNames)]))
+	if len(replaced) > mostNames {
+		names += fmt.Sprintf(" and %d more, which the node's log lists", len(replaced)-mostNames)
+	}
+	return fmt.Errorf("%w; the restore has already replaced %s", err, names)
+}
+
+func itemNames(items []rules.EntityName) []string {
+	names := make([]string, len(items))
+	for i, item := range items {
+		names[i] = item.String()
+	}
+	return names
 }
 
 func backupProblem(err error) error {

@@ -57,7 +57,7 @@ func TestRoundTrip(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer u.Close()
-	want := &Contents{sampleHeader, map[rules.EntityName][]byte{sampleTier: []byte(`{"rules":[]}`)}, counters}
+	want := &Contents{Header: sampleHeader, Rules: map[rules.EntityName][]byte{sampleTier: []byte(`{"rules":[]}`)}, Counters: counters}
 	if !reflect.DeepEqual(u.Contents, want) {
 		t.Errorf("read %+v, want %+v", u.Contents, want)
 	}
@@ -80,7 +80,8 @@ func TestRoundTrip(t *testing.T) {
 func refusal(t *testing.T, file []byte) string {
 	t.Helper()
 	_, err := Read(bytes.NewReader(file))
-	for _, err := range []error{err, CheckSum(bytes.NewReader(file))} {
+	_, sumErr := CheckSum(bytes.NewReader(file))
+	for _, err := range []error{err, sumErr} {
 		if _, ok := errors.AsType[*FileError](err); !ok {
 			t.Fatalf("%q: got %v, want a FileError", file, err)
 		}
@@ -102,6 +103,7 @@ func TestRefusalsNameTheCause(t *testing.T) {
 	file := sample(t, 2)
 	var failed bytes.Buffer
 	w, _ := NewWriter(&failed, sampleHeader)
+	w.Counters(usedUp(t, 5000)) // more than the writer buffers
 	w.Fail(errors.New("node b is silent"))
 	for want, bad := range map[string][]byte{
 		"not a backup":        []byte("tiers: {}\n"),
@@ -114,6 +116,48 @@ func TestRefusalsNameTheCause(t *testing.T) {
 		if got := refusal(t, bad); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+// zeros is an endless run of zeros that counts how much of it is read.
+type zeros struct{ read int }
+
+func (z *zeros) Read(b []byte) (int, error) {
+	if z.read > 1<<20 {
+		return 0, errors.New("more than a MiB of zeros was read")
+	}
+	clear(b)
+	z.read += len(b)
+	return len(b), nil
+}
+
+func TestZerosAreRefusedAtOnce(t *testing.T) {
+	file := sample(t, 2)
+	for end := range len(file) + 1 {
+		_, sumErr := CheckSum(io.MultiReader(bytes.NewReader(file[:end]), new(zeros)))
+		_, readErr := Read(io.MultiReader(bytes.NewReader(file[:end]), new(zeros)))
+		for _, err := range []error{sumErr, readErr} {
+			if _, refused := errors.AsType[*FileError](err); !refused {
+				t.Fatalf("zeros after %d of %d bytes: got %v, want a FileError", end, len(file), err)
+			}
+		}
+	}
+}
+
+func TestPartialBackupSaysWhy(t *testing.T) {
+	const reason = "two nodes are down"
+	var file bytes.Buffer
+	w, _ := NewWriter(&file, sampleHeader)
+	if err := errors.Join(w.Counters(usedUp(t, 2)), w.MarkPartial(reason), w.Finish()); err != nil {
+		t.Fatal(err)
+	}
+	contents, err := Read(bytes.NewReader(file.Bytes()))
+	if err != nil || contents.Partial != reason || contents.Counters != 2 {
+		t.Errorf("Read() = %+v, %v", contents, err)
+	}
+	saved, err := Save(filepath.Join(t.TempDir(), "backup"), &file)
+	if err != nil || saved.Partial != reason {
+		t.Errorf("Save() = %+v, %v", saved, err)
 	}
 }
 
@@ -143,9 +187,9 @@ func TestSaveReplacesOnlyWithACompleteBackup(t *testing.T) {
 	if kept, _ := os.ReadFile(path); err == nil || string(kept) != "earlier" {
 		t.Errorf("a truncated backup left %q, with the error %v", kept, err)
 	}
-	size, err := Save(path, bytes.NewReader(file))
-	if saved, _ := os.ReadFile(path); err != nil || size != int64(len(file)) || !bytes.Equal(saved, file) {
-		t.Errorf("saved %d of %d bytes, with the error %v", size, len(file), err)
+	result, err := Save(path, bytes.NewReader(file))
+	if saved, _ := os.ReadFile(path); err != nil || result != (Saved{Bytes: int64(len(file))}) || !bytes.Equal(saved, file) {
+		t.Errorf("saved %d of %d bytes, with the error %v", result.Bytes, len(file), err)
 	}
 	if info, _ := os.Stat(path); info.Mode() != 0o600 && runtime.GOOS != "windows" {
 		t.Errorf("the mode is %v", info.Mode())
@@ -165,7 +209,8 @@ func FuzzRead(f *testing.F) {
 		if _, refused := errors.AsType[*FileError](err); err != nil && !refused {
 			t.Fatalf("unexpected error: %v", err)
 		}
-		if err == nil && CheckSum(bytes.NewReader(file)) != nil {
+		_, sumErr := CheckSum(bytes.NewReader(file))
+		if err == nil && sumErr != nil {
 			t.Fatal("accepted a wrong checksum")
 		}
 		// Blocks are decoded before the checksum is read, so this reaches them in changed files too.

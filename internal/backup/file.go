@@ -9,27 +9,33 @@ import (
 	"runtime"
 )
 
-// Save writes a backup to a file that only its owner can read, and returns its size. It replaces an existing file
-// only if the backup is complete and on disk.
-func Save(path string, from io.Reader) (size int64, err error) {
-	path, err = replaceable(path)
+// Saved describes a file that [Save] has written.
+type Saved struct {
+	Bytes   int64
+	Partial string // why counters may be missing; empty if the backup is complete
+}
+
+// Save writes a backup to a file that only its owner can read. It replaces an existing file only if the whole backup
+// has arrived and is on disk.
+func Save(path string, from io.Reader) (Saved, error) {
+	path, err := replaceable(path)
 	if err != nil {
-		return 0, err
+		return Saved{}, err
 	}
 	dir := filepath.Dir(path)
 	file, err := os.CreateTemp(dir, ".ringlimit-backup-*") // with mode 0600
 	if err != nil {
-		return 0, err
+		return Saved{}, err
 	}
 	defer os.Remove(file.Name())
-	size, err = copyChecked(file, from)
+	saved, err := copyChecked(file, from)
 	if err := errors.Join(err, file.Close()); err != nil {
-		return 0, err
+		return Saved{}, err
 	}
 	if err := os.Rename(file.Name(), path); err != nil {
-		return 0, err
+		return Saved{}, err
 	}
-	return size, syncDir(dir)
+	return saved, syncDir(dir)
 }
 
 // replaceable returns the file that path leads to. It refuses a directory or a device, such as /dev/stdout.
@@ -47,14 +53,16 @@ func replaceable(path string) (string, error) {
 	return filepath.EvalSymlinks(path)
 }
 
-func copyChecked(file *os.File, from io.Reader) (size int64, err error) {
-	if err := CheckSum(io.TeeReader(from, file)); err != nil {
-		return 0, err
+func copyChecked(file *os.File, from io.Reader) (Saved, error) {
+	partial, err := CheckSum(io.TeeReader(from, file))
+	if err != nil {
+		return Saved{}, err
 	}
 	if err := file.Sync(); err != nil {
-		return 0, err
+		return Saved{}, err
 	}
-	return file.Seek(0, io.SeekCurrent)
+	size, err := file.Seek(0, io.SeekCurrent)
+	return Saved{Bytes: size, Partial: partial}, err
 }
 
 func syncDir(dir string) error {

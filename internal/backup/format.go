@@ -20,6 +20,7 @@ const (
 	headerFrame   = 'H' // the Header in JSON; exactly one
 	ruleFrame     = 'R' // the kind and the name of an item of the rules, each after its length, and then its body
 	countersFrame = 'C' // a Block
+	partialFrame  = 'P' // why counters may be missing; only in a partial backup, which version 0.4.0 therefore refuses
 	endFrame      = 'Z' // the SHA-256 of all bytes before this frame; exactly one
 	failureFrame  = 'F' // in place of any other frame: why the node could not finish the backup
 )
@@ -27,6 +28,7 @@ const (
 const (
 	frameHead = 1 + 4
 	maxFrame  = 32 << 20 // one counter with a full log has 10 MB
+	maxReason = 1 << 10  // of a partial backup
 )
 
 // Header describes the cluster that a backup was taken from.

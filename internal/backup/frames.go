@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"strings"
 )
 
 // frameReader splits a backup into frames, and checks its first line and its checksum.
@@ -41,8 +42,12 @@ func (r *frameReader) next() (kind byte, content []byte, err error) {
 	if _, err := io.ReadFull(r.from, head[:]); err != nil {
 		return 0, nil, readError(err)
 	}
+	// Without these checks, a run of zeros would be read as millions of empty frames.
+	if head[0] < 'A' || head[0] > 'Z' {
+		return 0, nil, damaged("it has a part of an unknown kind")
+	}
 	size := binary.LittleEndian.Uint32(head[1:])
-	if size > maxFrame {
+	if size == 0 || size > maxFrame {
 		return 0, nil, damaged("one of its parts has an invalid length")
 	}
 	content = make([]byte, size)
@@ -78,14 +83,27 @@ func readError(err error) error {
 }
 
 // CheckSum reads a backup to its end, and checks its format and its checksum. It does not look at rules or counters,
-// so it also accepts those that only a later version knows.
-func CheckSum(from io.Reader) error {
+// so it also accepts those that only a later version knows. If the backup is partial, it returns the reason.
+func CheckSum(from io.Reader) (partial string, err error) {
 	r, err := newFrameReader(from)
-	for err == nil {
-		_, _, err = r.next()
+	if err != nil {
+		return "", err
 	}
-	if err == io.EOF {
-		return nil
+	for {
+		kind, content, err := r.next()
+		if err == io.EOF {
+			return partial, nil
+		}
+		if err != nil {
+			return "", err
+		}
+		if kind == partialFrame {
+			partial = reasonIn(content)
+		}
 	}
-	return err
+}
+
+// reasonIn returns the content of a partialFrame as text of a bounded length.
+func reasonIn(content []byte) string {
+	return strings.ToValidUTF8(string(content[:min(len(content), maxReason)]), "?")
 }

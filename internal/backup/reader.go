@@ -16,7 +16,8 @@ const maxID = 64
 type Contents struct {
 	Header
 	Rules    map[rules.EntityName][]byte
-	Counters int // how many there are
+	Counters int    // how many there are
+	Partial  string // why counters may be missing; empty if the backup is complete
 }
 
 // Read reads and checks a whole backup. It keeps no counters, so its memory does not grow with their number. Unless
@@ -45,6 +46,8 @@ func Read(from io.Reader) (*Contents, error) {
 			err = c.addRule(content)
 		case countersFrame:
 			err = c.addCounters(content)
+		case partialFrame:
+			c.Partial = reasonIn(content)
 		default:
 			err = damaged("it has a part of an unknown kind")
 		}

@@ -14,8 +14,9 @@ import (
 
 // Writer writes a backup. Call Rule for all rules, then Counters for all counters, and then Finish or Fail.
 type Writer struct {
-	to  *bufio.Writer // keeps the first error, and returns it from all later calls
-	sum hash.Hash
+	to      *bufio.Writer // keeps the first error, and returns it from all later calls
+	sum     hash.Hash
+	written int
 }
 
 // NewWriter begins a backup.
@@ -48,6 +49,9 @@ func (w *Writer) Counters(b Block) error {
 	return nil
 }
 
+// MarkPartial records that counters may be missing, and why. Call it just before Finish.
+func (w *Writer) MarkPartial(reason string) error { return w.frame(partialFrame, []byte(reason)) }
+
 // Finish completes the backup.
 func (w *Writer) Finish() error {
 	if err := w.frame(endFrame, w.sum.Sum(nil)); err != nil {
@@ -57,7 +61,11 @@ func (w *Writer) Finish() error {
 }
 
 // Fail ends the backup so that a reader refuses it and reports the reason.
+// If nothing has left the buffer yet, it writes nothing, so that the caller can still report the reason in its own way.
 func (w *Writer) Fail(reason error) {
+	if w.to.Buffered() == w.written {
+		return
+	}
 	if w.frame(failureFrame, []byte(reason.Error())) == nil {
 		_ = w.to.Flush() // without this frame the backup is truncated, and is refused too
 	}
@@ -73,6 +81,7 @@ func (w *Writer) frame(kind byte, content []byte) error {
 
 func (w *Writer) write(b []byte) error {
 	w.sum.Write(b)
+	w.written += len(b)
 	_, err := w.to.Write(b)
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 // staleRing is a cluster of two partitions whose ring names the node "a", while "b" decides.
@@ -19,6 +20,8 @@ type staleRing struct{ silent bool }
 func (staleRing) Partitions() int             { return 2 }
 func (staleRing) Owner(int) membership.NodeID { return "a" }
 func (staleRing) Check() error                { return nil }
+
+func (staleRing) Census(context.Context) (*Census, error) { return new(Census), nil }
 
 func (c staleRing) Read(ctx context.Context, node membership.NodeID, partition int, from owner.Cursor) (owner.Page, error) {
 	switch {
@@ -66,5 +69,60 @@ func TestListStopsWithItsCaller(t *testing.T) {
 	})
 	if !errors.Is(err, context.Canceled) || pages != 1 {
 		t.Errorf("after %d pages, the error is %v", pages, err)
+	}
+}
+
+// halfSilent is a cluster whose even partitions are on a node that never answers.
+type halfSilent struct{ staleRing }
+
+func (halfSilent) Partitions() int { return 100 }
+
+func (halfSilent) Owner(partition int) membership.NodeID {
+	return []membership.NodeID{"silent", "b"}[partition%2]
+}
+
+func (halfSilent) Read(ctx context.Context, node membership.NodeID, _ int, _ owner.Cursor) (owner.Page, error) {
+	if node == "silent" {
+		<-ctx.Done()
+		return owner.Page{}, ctx.Err()
+	}
+	return owner.Page{Entries: make([]owner.Entry, 1)}, nil
+}
+
+func TestPartialListingWaitsOnlyOnce(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		began, counters := time.Now(), 0
+		partial := NewPartial(halfSilent{})
+		err := partial.List(t.Context(), func(page *Page) error {
+			counters += len(page.Entries)
+			return nil
+		})
+		if waited := time.Since(began); err != nil || counters != 50 || waited > Patience+3*askTime {
+			t.Errorf("listed %d counters in %v, with the error %v", counters, waited, err)
+		}
+		if missing, ok := errors.AsType[*status.IncompleteError](partial.Missing()); !ok || !strings.Contains(missing.Reason, "node silent") {
+			t.Errorf("Missing() = %v", partial.Missing())
+		}
+	})
+}
+
+// losesOnTheWay is a cluster that reports a loss from its second census on.
+type losesOnTheWay struct {
+	staleRing
+	censuses int
+}
+
+func (c *losesOnTheWay) Census(context.Context) (*Census, error) {
+	c.censuses++
+	if c.censuses == 1 {
+		return new(Census), nil
+	}
+	return censusAfterLoss(), nil
+}
+
+func TestListNoticesALossWhileItRuns(t *testing.T) {
+	err := List(t.Context(), new(losesOnTheWay), func(*Page) error { return nil })
+	if !isIncomplete(err) {
+		t.Errorf("the error is %v", err)
 	}
 }

@@ -55,7 +55,7 @@ func TestNodeWithoutPorts(t *testing.T) {
 		}
 		check(t, n, bob)
 		var backup bytes.Buffer
-		if err := n.Backup(t.Context(), &backup); err != nil {
+		if err := BackupsOf(n).Take(t.Context(), &backup); err != nil {
 			t.Error(err)
 		}
 		time.Sleep(2 * time.Minute)
@@ -73,7 +73,7 @@ func TestNodeWithoutPorts(t *testing.T) {
 		wantLeft(t, n, bob, "all 4+0; ")
 		cfg.DataDir = ""
 		restored := start(t, cfg)
-		if _, err := restored.Restore(t.Context(), &backup); err != nil {
+		if _, err := BackupsOf(restored).Restore(t.Context(), &backup, RestoreOptions{}); err != nil {
 			t.Error(err)
 		}
 		wantLeft(t, restored, bob, "all 4+0; ")

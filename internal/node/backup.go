@@ -13,13 +13,43 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 var errNamesChanged = errors.New("the cluster changed how it hashes names during the backup; try again")
 
-// Backup writes the cluster's rules and counters. After an error, what was written cannot be restored.
-func (n *Node) Backup(ctx context.Context, to io.Writer) error {
-	if err := n.Serving(); err != nil {
+// Backups takes and restores the backups of a node's cluster.
+type Backups struct{ node *Node }
+
+// BackupsOf returns the Backups of a node.
+func BackupsOf(n *Node) Backups { return Backups{n} }
+
+// Take writes the cluster's rules and counters. If counters may be missing, the error is a *status.IncompleteError.
+// After an error, what was written cannot be restored.
+func (b Backups) Take(ctx context.Context, to io.Writer) error {
+	return b.write(to, func(w *backup.Writer) error { return b.node.ListCounters(ctx, pageWriter(w)) })
+}
+
+// TakePartial is like Take, but if counters may be missing, it marks the backup as partial and returns the reason.
+func (b Backups) TakePartial(ctx context.Context, to io.Writer) (reason string, err error) {
+	err = b.write(to, func(w *backup.Writer) error {
+		partial := PartialListing(b.node)
+		if err := partial.List(ctx, pageWriter(w)); err != nil {
+			return err
+		}
+		incomplete, isPartial := errors.AsType[*status.IncompleteError](partial.Missing())
+		if !isPartial {
+			return nil
+		}
+		reason = incomplete.Reason
+		return w.MarkPartial(reason)
+	})
+	return reason, err
+}
+
+func (b Backups) write(to io.Writer, writeCounters func(*backup.Writer) error) error {
+	n := b.node
+	if err := n.Serving(); err != nil && !errors.Is(err, ErrPartitioned) { // the listing reports a network partition
 		return err
 	}
 	key, known := n.namingKey()
@@ -30,7 +60,14 @@ func (n *Node) Backup(ctx context.Context, to io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if err := n.writeBackup(ctx, w, key); err != nil {
+	err = n.rules.Backup(w.Rule)
+	if err == nil {
+		err = writeCounters(w)
+	}
+	if keyNow, _ := n.namingKey(); err == nil && keyNow != key {
+		err = errNamesChanged
+	}
+	if err != nil {
 		w.Fail(err)
 		return err
 	}
@@ -58,20 +95,11 @@ func (n *Node) ipv6Prefix() int {
 	return n.cfg.Identity.IPv6Prefix()
 }
 
-func (n *Node) writeBackup(ctx context.Context, w *backup.Writer, key [16]byte) error {
-	if err := n.rules.Backup(w.Rule); err != nil {
-		return err
-	}
-	err := n.ListCounters(ctx, func(page *listing.Page) error {
+// pageWriter returns a function that writes the pages of a listing to a backup.
+func pageWriter(w *backup.Writer) func(*listing.Page) error {
+	return func(page *listing.Page) error {
 		return w.Counters(backup.Block{At: time.Now(), Entries: slices.DeleteFunc(page.Entries, isUnused)})
-	})
-	if err != nil {
-		return err
 	}
-	if now, _ := n.namingKey(); now != key {
-		return errNamesChanged
-	}
-	return nil
 }
 
 // isUnused reports whether a counter is listed only because of its holds or its refund mark.

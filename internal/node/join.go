@@ -61,6 +61,7 @@ type joiner struct {
 	list       func() *bootstrap.List
 	pool       *peerrpc.Pool
 	driver     *driver.Driver
+	losses     *losses
 	background *sync.WaitGroup
 	logger     *slog.Logger
 
@@ -97,6 +98,7 @@ func (n *Node) newJoiner() *joiner {
 		list:       n.list.Load,
 		pool:       n.pool,
 		driver:     n.driver,
+		losses:     &n.losses,
 		background: &n.background,
 		logger:     n.cfg.Logger,
 		noPorts:    n.cfg.NoPorts,

@@ -51,6 +51,9 @@ func (j *joiner) decide(ctx context.Context) (bootstrap.Decision, []bootstrap.No
 		j.setProgress(j.unreached(err, s.Parts()))
 		return bootstrap.Decision{}, s.Others
 	}
+	if !slices.ContainsFunc(s.Others, bootstrap.Node.Owns) {
+		j.losses.beginWithout(s.Missing())
+	}
 	j.setProgress(progress{state: acquiring, reason: "joining"})
 	return decision, s.Others
 }

@@ -9,22 +9,24 @@ import (
 	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 // ListCounters calls visit with every counter of the cluster, each exactly once; see package listing. It
 // stops at the first error of visit, and returns it.
 func (n *Node) ListCounters(ctx context.Context, visit func(*listing.Page) error) error {
-	if err := n.Serving(); err != nil {
-		return fmt.Errorf("this node does not serve: %w", err)
-	}
-	cluster := &listedCluster{node: n, known: transferrpc.Counters{
-		Partitions: n.params.Partitions,
-		Place:      owner.NewPlace(n.place.Seed()),
-		Partition:  n.nobody.Partition,
-		Rule:       n.table.Rule,
-	}}
-	return listing.List(ctx, cluster, visit)
+	return listing.List(ctx, newListedCluster(n), visit)
 }
+
+// HeldCounters returns a function like [Node.ListCounters] that also succeeds after the cluster has lost counters.
+func HeldCounters(n *Node) func(context.Context, func(*listing.Page) error) error {
+	return func(ctx context.Context, visit func(*listing.Page) error) error {
+		return listing.ListHeld(ctx, newListedCluster(n), visit)
+	}
+}
+
+// PartialListing returns a listing of those counters of a node's cluster that can be read.
+func PartialListing(n *Node) *listing.Partial { return listing.NewPartial(newListedCluster(n)) }
 
 // ownPage returns a page of this node's counters to a listing that places counters by the given seed.
 func (n *Node) ownPage(seed owner.Seed, partition int, from owner.Cursor) (owner.Page, error) {
@@ -41,6 +43,15 @@ func (n *Node) ownPage(seed owner.Seed, partition int, from owner.Cursor) (owner
 type listedCluster struct {
 	node  *Node
 	known transferrpc.Counters // has the seed with which the listing began
+}
+
+func newListedCluster(n *Node) *listedCluster {
+	return &listedCluster{node: n, known: transferrpc.Counters{
+		Partitions: n.params.Partitions,
+		Place:      owner.NewPlace(n.place.Seed()),
+		Partition:  n.nobody.Partition,
+		Rule:       n.table.Rule,
+	}}
 }
 
 func (c *listedCluster) Partitions() int { return c.known.Partitions }
@@ -70,6 +81,9 @@ func (c *listedCluster) Check() error {
 	if n.life.State().Leaving() {
 		return errors.New("this node is stopping; ask another node")
 	}
+	if err := n.Serving(); err != nil && !errors.Is(err, ErrPartitioned) {
+		return fmt.Errorf("this node does not serve: %w", err)
+	}
 	owners := 0
 	for _, m := range n.faults.withUnseen(n.Members()) {
 		switch {
@@ -81,7 +95,14 @@ func (c *listedCluster) Check() error {
 	}
 	// Replicas make up for one missing node. A minority that lacks more may be cut off from the rest.
 	if missing := n.cfg.Expect - owners; missing > 1 && missing >= owners {
-		return fmt.Errorf("only %d of %d expected nodes can be reached, so counters would be missing", owners, n.cfg.Expect)
+		return listing.TooFewNodes(owners, n.cfg.Expect)
 	}
 	return nil
+}
+
+func (c *listedCluster) Census(ctx context.Context) (*listing.Census, error) {
+	if err := c.node.Serving(); errors.Is(err, ErrPartitioned) {
+		return nil, &status.IncompleteError{Reason: err.Error()}
+	}
+	return takeCensus(ctx, c.node)
 }

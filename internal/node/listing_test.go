@@ -119,7 +119,7 @@ func TestListingFailsOnANodeThatIsCutOff(t *testing.T) {
 			m.isolate(2)
 			return nil
 		})
-		expectListingError(t, err, "counters would be missing")
+		expectListingError(t, err, "counters may be missing")
 		m.heal(2)
 		settle(t, nodes...)
 	})

@@ -39,6 +39,7 @@ func (n *Node) adopt(v membership.View) {
 	n.pool.SetMembers(v.Members)
 	n.view.Store(&v)
 	n.updateSharers()
+	n.losses.SawMembers(v.Members)
 	n.recorder.Members(n.id(), v) // while the driver still knows whether a missing member was draining
 	n.showMembers()
 	n.pool.Prune()

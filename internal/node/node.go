@@ -73,6 +73,7 @@ type Node struct {
 	metrics    *metrics.Metrics
 	recorder   *watch.Recorder
 	garbage    listing.Collector
+	losses     losses
 	overdue    overdueOwners
 	smallFiles hungdisk.Guard // writes the member list, the cluster record and the name
 

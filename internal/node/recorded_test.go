@@ -113,7 +113,7 @@ func TestRecordedBackupRestoresWhole(t *testing.T) {
 	withEachRecording(t, func(t *testing.T, r recording, cfg Config) {
 		n := start(t, cfg)
 		defer stop(t, n)
-		_, err := n.Restore(t.Context(), bytes.NewReader(r.read(t, ".backup")))
+		_, err := BackupsOf(n).Restore(t.Context(), bytes.NewReader(r.read(t, ".backup")), RestoreOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -16,6 +16,9 @@ func (n *Node) loadList() {
 		n.cfg.Logger.Warn("the member list in the data directory is damaged", "error", err)
 	}
 	n.list.Store(&list)
+	if list.Count > 0 {
+		n.losses.SawOldDisk()
+	}
 }
 
 // rememberEvery is the time between two changes of the list, and the moment after which the others

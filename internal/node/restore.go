@@ -2,49 +2,107 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// Restored is the result of [Node.Restore].
+// RestoreOptions change what [Backups.Restore] does. The root package describes the fields.
+type RestoreOptions struct {
+	DryRun       bool
+	ReplaceRules bool
+	KeepRules    bool
+}
+
+// Restored is the result of [Backups.Restore]. The root package describes the fields.
 type Restored struct {
-	Created  time.Time      // when the backup was taken
-	Changes  []rules.Change // of the rules
-	Counters int            // that were merged
-	Expired  int            // counters that have ended since the backup
+	Created  time.Time
+	Changes  []rules.Change
+	Counters int
+	Expired  int
+
+	Partial  string
+	Repeated bool
+	Added    []rules.EntityName
+	Replaced []rules.EntityName
+	Skipped  []rules.EntityName
+	Effects  []string
+	Warnings []string
+}
+
+// restore is the state of one call of [Backups.Restore].
+type restore struct {
+	node    *Node
+	options RestoreOptions
+	upload  *backup.Upload
+	result  Restored
 }
 
 // Restore merges a backup into the cluster. It changes nothing until it has checked the whole backup. If it fails
 // later, the result says what has changed, and Restore can be called again.
-func (n *Node) Restore(ctx context.Context, from io.Reader) (r Restored, err error) {
+func (b Backups) Restore(ctx context.Context, from io.Reader, options RestoreOptions) (Restored, error) {
+	n := b.node
+	if options.ReplaceRules && options.KeepRules {
+		return Restored{}, errors.New("a restore cannot both replace and keep the rules")
+	}
 	if err := n.checkRestorable(); err != nil {
-		return r, err
+		return Restored{}, err
 	}
 	upload, err := backup.Receive(n.cfg.DataDir, from)
 	if err != nil {
-		return r, err
+		return Restored{}, err
 	}
 	defer upload.Close()
 	if err := n.checkSettings(&upload.Header); err != nil {
-		return r, err
+		return Restored{}, err
 	}
-	r.Created = upload.Created
-	r.Changes, err = n.restoreRules(ctx, upload.Contents)
+	r := &restore{node: n, options: options, upload: upload, result: Restored{Created: upload.Created, Partial: upload.Partial}}
+	if options.DryRun {
+		err = r.preview(ctx)
+	} else {
+		err = r.run(ctx)
+	}
+	return r.result, err
+}
+
+func (r *restore) run(ctx context.Context) error {
+	n := r.node
+	if err := r.restoreRules(ctx); err != nil {
+		return err
+	}
+	sender := counterSender{node: n, repeated: n.rules.WasRestored(r.upload.ID)}
+	merged, err := sender.sendAll(ctx, r.upload)
+	r.result.Counters = merged
 	if err != nil {
-		return r, err
+		return fmt.Errorf("the counters are only partly restored, and it is safe to try again: %w", err)
 	}
-	r.Counters, err = n.restoreCounters(ctx, upload)
+	r.result.Expired = r.upload.Counters - merged
+	_, err = n.commit(nil, func() error { return n.rules.NoteRestored(r.upload.ID) })
+	return err
+}
+
+// preview fills in the result without changing anything.
+func (r *restore) preview(ctx context.Context) error {
+	own, _ := r.node.namingKey()
+	// A commit that writes nothing still fetches the latest rules.
+	_, err := r.node.commit(ctx.Done(), func() error {
+		_, err := r.planRules(namingChange{from: own, to: r.upload.Naming})
+		return err
+	})
 	if err != nil {
-		return r, fmt.Errorf("the counters are only partly restored, and it is safe to try again: %w", err)
+		return err
 	}
-	r.Expired = upload.Counters - r.Counters
-	_, err = n.commit(nil, func() error { return n.rules.NoteRestored(upload.ID) })
-	return r, err
+	err = r.upload.ReadCounters(func(b backup.Block) error {
+		b.Advance(time.Now())
+		r.result.Counters += len(b.Entries)
+		return ctx.Err()
+	})
+	r.result.Expired = r.upload.Counters - r.result.Counters
+	return err
 }
 
 func conflict(format string, args ...any) error {
@@ -77,38 +135,4 @@ func (n *Node) checkSettings(h *backup.Header) error {
 		}
 	}
 	return nil
-}
-
-// restoreRules writes the backup's rules and naming key, and returns when all members use them.
-func (n *Node) restoreRules(ctx context.Context, saved *backup.Contents) (made []rules.Change, err error) {
-	change, err := n.planNaming(ctx, saved.Naming)
-	if err != nil {
-		return nil, err
-	}
-	confirmation, err := n.commit(ctx.Done(), func() error {
-		set, err := n.rules.CheckRestore(saved.Rules, time.Now())
-		if err != nil {
-			return err
-		}
-		if err := n.checkListed(set); err != nil {
-			return err
-		}
-		made, err = n.adoptNaming(change, saved.Rules)
-		if err != nil {
-			return err
-		}
-		more, err := n.rules.Restore(saved.Rules, time.Now())
-		made = append(made, more...)
-		return err
-	})
-	if err != nil || len(made) > 0 {
-		n.metrics.RuleChange(err)
-	}
-	if err != nil {
-		return made, err
-	}
-	if unreached := confirmation.UnreachedNodes; len(unreached) > 0 {
-		return made, fmt.Errorf("no counters were restored, because the rules have not reached %s; try again", strings.Join(unreached, ", "))
-	}
-	return made, n.prolongReplacedKey(ctx, change)
 }

@@ -73,7 +73,7 @@ func (s *site) stop() { stop(s.t, s.nodes...) }
 func (s *site) backup() []byte {
 	s.t.Helper()
 	var file bytes.Buffer
-	if err := s.nodes[0].Backup(s.t.Context(), &file); err != nil {
+	if err := BackupsOf(s.nodes[0]).Take(s.t.Context(), &file); err != nil {
 		s.t.Fatal(err)
 	}
 	return file.Bytes()
@@ -81,7 +81,7 @@ func (s *site) backup() []byte {
 
 func (s *site) restore(file []byte) Restored {
 	s.t.Helper()
-	r, err := s.nodes[len(s.nodes)-1].Restore(s.t.Context(), bytes.NewReader(file))
+	r, err := BackupsOf(s.nodes[len(s.nodes)-1]).Restore(s.t.Context(), bytes.NewReader(file), RestoreOptions{})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -318,7 +318,7 @@ func TestRefusedRestoreChangesNothing(t *testing.T) {
 			defer target.stop()
 			n := target.nodes[0]
 			before := n.RulesETag()
-			_, err := n.Restore(t.Context(), bytes.NewReader(file))
+			_, err := BackupsOf(n).Restore(t.Context(), bytes.NewReader(file), RestoreOptions{})
 			_, isBadFile := errors.AsType[*backup.FileError](err)
 			_, isConflict := errors.AsType[*backup.ConflictError](err)
 			if !isBadFile && !isConflict || !strings.Contains(err.Error(), want) {

@@ -30,10 +30,15 @@ const (
 
 var errNoOwner = errors.New("no node owns the counters")
 
-// restoreCounters merges the counters of a backup at their owners, and returns how many of them have not expired. When
-// it returns, they are replicated and on disk.
-func (n *Node) restoreCounters(ctx context.Context, upload *backup.Upload) (restored int, err error) {
-	repeated := n.rules.WasRestored(upload.ID)
+// counterSender sends the counters of a backup to their owners.
+type counterSender struct {
+	node     *Node
+	repeated bool // the cluster has restored this backup before; see mergeRestored
+}
+
+// sendAll merges the counters of a backup at their owners, and returns how many of them have not expired. When it
+// returns, they are replicated and on disk.
+func (s counterSender) sendAll(ctx context.Context, upload *backup.Upload) (restored int, err error) {
 	var batch backup.Block
 	size := 0
 	err = upload.ReadCounters(func(b backup.Block) error {
@@ -45,7 +50,7 @@ func (n *Node) restoreCounters(ctx context.Context, upload *backup.Upload) (rest
 		if size < restoreBatch {
 			return ctx.Err()
 		}
-		err := n.deliverBatch(ctx, batch, repeated)
+		err := s.deliverBatch(ctx, batch)
 		batch.Entries = batch.Entries[:0]
 		size = 0
 		return err
@@ -53,10 +58,10 @@ func (n *Node) restoreCounters(ctx context.Context, upload *backup.Upload) (rest
 	if err != nil {
 		return restored, err
 	}
-	if err := n.deliverBatch(ctx, batch, repeated); err != nil {
+	if err := s.deliverBatch(ctx, batch); err != nil {
 		return restored, err
 	}
-	return restored, n.flushCluster(ctx)
+	return restored, s.node.flushCluster(ctx)
 }
 
 // sizeOf estimates the bytes that counters take in a block.
@@ -68,11 +73,11 @@ func sizeOf(entries []owner.Entry) (size int) {
 }
 
 // deliverBatch sends counters to their owners, and tries again until all of them are merged.
-func (n *Node) deliverBatch(ctx context.Context, batch backup.Block, repeated bool) error {
+func (s counterSender) deliverBatch(ctx context.Context, batch backup.Block) error {
 	deadline := time.Now().Add(restorePatience)
 	for pause := firstRestorePause; ; pause = min(2*pause, longestRestorePause) {
 		var err error
-		batch.Entries, err = n.sendToOwners(ctx, batch, repeated)
+		batch.Entries, err = s.sendToOwners(ctx, batch)
 		if err == nil || errors.Is(err, owner.ErrFull) || time.Now().After(deadline) {
 			return err
 		}
@@ -85,17 +90,17 @@ func (n *Node) deliverBatch(ctx context.Context, batch backup.Block, repeated bo
 }
 
 // sendToOwners calls all owners at once, and returns the counters of the calls that failed.
-func (n *Node) sendToOwners(ctx context.Context, batch backup.Block, repeated bool) (failed []owner.Entry, err error) {
+func (s counterSender) sendToOwners(ctx context.Context, batch backup.Block) (failed []owner.Entry, err error) {
 	byOwner := map[membership.NodeID][]owner.Entry{}
 	for _, e := range batch.Entries {
-		_, id, _ := n.router.Locate(e.Name)
+		_, id, _ := s.node.router.Locate(e.Name)
 		byOwner[id] = append(byOwner[id], e)
 	}
 	var mu sync.Mutex
 	var calls sync.WaitGroup
 	for id, entries := range byOwner {
 		calls.Go(func() {
-			failure := n.sendToOwner(ctx, id, backup.Block{At: batch.At, Entries: entries}, repeated)
+			failure := s.sendToOwner(ctx, id, backup.Block{At: batch.At, Entries: entries})
 			if failure == nil {
 				return
 			}
@@ -109,26 +114,27 @@ func (n *Node) sendToOwners(ctx context.Context, batch backup.Block, repeated bo
 	return failed, err
 }
 
-func (n *Node) sendToOwner(ctx context.Context, id membership.NodeID, block backup.Block, repeated bool) error {
-	member, known := n.view.Load().Find(id)
+func (s counterSender) sendToOwner(ctx context.Context, id membership.NodeID, block backup.Block) error {
+	member, known := s.node.view.Load().Find(id)
 	if !known {
 		return errNoOwner
 	}
 	for encoded := range block.Encode() {
-		if err := n.sendBlock(ctx, member, encoded, repeated); err != nil {
+		if err := s.sendBlock(ctx, member, encoded); err != nil {
 			return fmt.Errorf("node %s: %w", member.Name(), err)
 		}
 	}
 	return nil
 }
 
-func (n *Node) sendBlock(ctx context.Context, to membership.Member, encoded []byte, repeated bool) error {
+func (s counterSender) sendBlock(ctx context.Context, to membership.Member, encoded []byte) error {
+	n := s.node
 	ctx, cancel := context.WithTimeout(ctx, restoreCallTime+n.driver.Patience())
 	defer cancel()
 	if to.ID == n.id() {
-		return n.mergeRestored(ctx, encoded, repeated)
+		return n.mergeRestored(ctx, encoded, s.repeated)
 	}
-	return n.pool.Restore(ctx, to, encoded, repeated)
+	return n.pool.Restore(ctx, to, encoded, s.repeated)
 }
 
 // mergeRestored merges a block of a backup into the counters that this node holds.

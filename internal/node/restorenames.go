@@ -42,7 +42,7 @@ func (n *Node) planNaming(ctx context.Context, saved *live.Naming) (namingChange
 // time is in the past.
 func (n *Node) hashedCountersEnd(ctx context.Context) (time.Time, error) {
 	var end int64
-	err := n.ListCounters(ctx, func(page *listing.Page) error {
+	err := HeldCounters(n)(ctx, func(page *listing.Page) error {
 		now := n.clock.Now()
 		for i := range page.Entries {
 			end = max(end, hashedUntil(&page.Entries[i], now))
@@ -53,7 +53,7 @@ func (n *Node) hashedCountersEnd(ctx context.Context) (time.Time, error) {
 }
 
 // adoptNaming makes the change on this node, and hashes the secret keys of the rule file anew. It runs within a commit.
-func (n *Node) adoptNaming(change namingChange, saved map[rules.EntityName][]byte) ([]rules.Change, error) {
+func (n *Node) adoptNaming(change namingChange) ([]rules.Change, error) {
 	if change.to == nil {
 		return nil, nil
 	}
@@ -63,9 +63,6 @@ func (n *Node) adoptNaming(change namingChange, saved map[rules.EntityName][]byt
 	if !change.replacesKey() {
 		err := n.rules.AdoptNaming(seed, *change.to, time.Now())
 		n.shareFormerNames(change.to.Key)
-		return nil, err
-	}
-	if err := n.checkHashedEntries(saved); err != nil {
 		return nil, err
 	}
 	if err := n.rules.AdoptNaming(seed, *change.to, time.Now()); err != nil {
@@ -122,7 +119,7 @@ func (n *Node) prolongReplacedKey(ctx context.Context, change namingChange) erro
 	change.to = &live.Naming{Key: change.to.Key, Former: []live.FormerKey{{Key: change.from, Until: until}}}
 	change.from = change.to.Key
 	_, err = n.commit(nil, func() error {
-		_, err := n.adoptNaming(change, nil)
+		_, err := n.adoptNaming(change)
 		return err
 	})
 	return err

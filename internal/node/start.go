@@ -368,6 +368,7 @@ func (n *Node) run() {
 	n.background.Go(func() { n.stepDownIfDiskFails(ctx) })
 	n.background.Go(func() { n.remember(ctx) })
 	n.background.Go(func() { n.runRecorder(ctx) })
+	n.background.Go(func() { n.losses.run(ctx, n) })
 	n.background.Go(func() { n.runQuotaLog(ctx) })
 	n.background.Go(func() {
 		n.faults.run(ctx, func() {

@@ -157,13 +157,7 @@ func (s *Situation) begin(here []Node) Decision {
 	if !slices.ContainsFunc(here, func(n Node) bool { return n.List.Count > 0 }) {
 		return s.beginNew(len(here))
 	}
-	wanted := latest(here)
-	var missing []string
-	for _, id := range wanted {
-		if !isHere(here, id) && !slices.Contains(s.SameDisk, id) {
-			missing = append(missing, string(id))
-		}
-	}
+	wanted, missing := latest(here), s.Missing()
 	found := len(wanted) - len(missing)
 	count := fmt.Sprintf("%d of %d are here", found, len(wanted))
 	switch waiting := fmt.Sprintf("waiting for %s (%s)", some(missing), count); {
@@ -176,6 +170,17 @@ func (s *Situation) begin(here []Node) Decision {
 	default:
 		return s.after(max(waitForSeveral, s.SplitWait), waiting)
 	}
+}
+
+// Missing returns the names of the remembered members whose counters a cluster would lack if it began now.
+func (s *Situation) Missing() (names []string) {
+	here := s.here()
+	for _, id := range latest(here) {
+		if !isHere(here, id) && !slices.Contains(s.SameDisk, id) {
+			names = append(names, string(id))
+		}
+	}
+	return names
 }
 
 // beginNew decides about a cluster that nobody remembers.

@@ -57,3 +57,17 @@ func (d *Driver) Life(now int64, id membership.NodeID) transfer.Life {
 	defer d.mu.Unlock()
 	return d.core.Life(now, id)
 }
+
+// TakeGaps returns the takeovers without counters that have occurred since the previous call.
+func (d *Driver) TakeGaps() []transfer.Gap {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.core.TakeGaps()
+}
+
+// InPlace reports whether this node holds all partitions that it owns, and has no counters that another owner lacks.
+func (d *Driver) InPlace() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.core.InPlace()
+}

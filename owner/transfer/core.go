@@ -72,6 +72,8 @@ type Core struct {
 	// of the records or of a phase, counters from the disk, and a node that pulls them.
 	inPlace bool
 
+	gaps []Gap // see TakeGaps
+
 	pullPacer pacer
 	pulledAt  int64 // when a pull last brought anything
 

@@ -22,6 +22,7 @@ type partition struct {
 	replica     replica           // from Holding until the Ack, or the Drop at the latest; see handleAck
 	keptAt      int64             // when this node last added counters to its replica that the holder relies on
 	disk        disk              // in Replica, and in Acquiring after that
+	complete    bool              // this node has held the partition or received a whole replica, and still has the counters
 	wanted      bool              // checks wait for it
 	holder      membership.NodeID // who has it, as far as this node has heard
 	pulledAt    int64             // when an owner last pulled counters from this node
@@ -76,6 +77,7 @@ func (c *Core) setPhase(p int, ph owner.Phase) {
 	c.cfg.Store.SetPhase(p, ph)
 	if ph == owner.None || ph == owner.Holding {
 		c.parts[p].disk = disk{later: c.parts[p].disk.later}
+		c.parts[p].complete = ph == owner.Holding
 	}
 	c.wakeChecks(p)
 }

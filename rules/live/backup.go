@@ -2,7 +2,7 @@ package live
 
 import (
 	"bytes"
-	"encoding/json"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -48,7 +48,7 @@ func isCounterRecord(name rules.EntityName) bool {
 }
 
 // CheckRestore returns the rules that [Rules.Restore] would lead to, and changes nothing. The error is a
-// *[rules.Error] or ErrNoRules.
+// *[rules.Error], ErrFull or ErrNoRules.
 func (r *Rules) CheckRestore(saved map[rules.EntityName][]byte, now time.Time) (*rules.Set, error) {
 	if !r.begun.Load() {
 		return nil, ErrNoRules
@@ -63,14 +63,14 @@ func (r *Rules) CheckRestore(saved map[rules.EntityName][]byte, now time.Time) (
 		}
 	}
 	changes := s.restoredEntities(saved, now)
-	set, err := withoutTables(s.Rules()).With(onlyRules(changes))
+	if len(changes) == 0 {
+		return s.Rules(), nil
+	}
+	_, set, err := s.prepareWrite(changes)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.checkListSizes(set, changes); err != nil {
-		return nil, err
-	}
-	return set, s.checkSupported(changes)
+	return set.WithListTablesOf(s.Rules()), nil
 }
 
 // Restore writes those results of [Rules.Backup] that differ from the active rules, and deletes nothing. It leaves
@@ -88,12 +88,41 @@ func (r *Rules) Restore(saved map[rules.EntityName][]byte, now time.Time) ([]rul
 	return made, err
 }
 
+// Differences returns the sorted names of the entities that [Rules.Restore] would add, and of those that it would replace.
+func (r *Rules) Differences(saved map[rules.EntityName][]byte, now time.Time) (added, replaced []rules.EntityName) {
+	s := r.store
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for name, body := range saved {
+		switch {
+		case !s.wouldRestore(name, body, now):
+		case s.current(name).Body == nil:
+			added = append(added, name)
+		default:
+			replaced = append(replaced, name)
+		}
+	}
+	slices.SortFunc(added, tiersFirst)
+	slices.SortFunc(replaced, tiersFirst)
+	return added, replaced
+}
+
+// tiersFirst orders names so that the entities which concern the most clients come first.
+func tiersFirst(a, b rules.EntityName) int {
+	return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Name, b.Name))
+}
+
+// wouldRestore reports whether a restore writes a saved item as an entity. s.mu is held.
+func (s *Store) wouldRestore(name rules.EntityName, body []byte, now time.Time) bool {
+	current := s.current(name).Body
+	return isRules(name) && !bytes.Equal(current, body) && !isOutdated(name, body, current, now)
+}
+
 // restoredEntities returns the changes that restore the entities. s.mu is held.
 func (s *Store) restoredEntities(saved map[rules.EntityName][]byte, now time.Time) map[rules.EntityName][]byte {
 	changes := map[rules.EntityName][]byte{}
 	for name, body := range saved {
-		current := s.current(name).Body
-		if isRules(name) && !bytes.Equal(current, body) && !isOutdated(name, body, current, now) {
+		if s.wouldRestore(name, body, now) {
 			s.addPut(changes, name, body)
 		}
 	}
@@ -132,37 +161,6 @@ func covers(list []rules.FormerCounter, f rules.FormerCounter) bool {
 	return slices.ContainsFunc(list, func(has rules.FormerCounter) bool {
 		return bytes.Equal(has.From, f.From) && bytes.Equal(has.To, f.To) && !has.Until.Before(f.Until)
 	})
-}
-
-// restoredRecord lists the ids of the latest backups that were restored completely.
-func restoredRecord() rules.EntityName { return rules.EntityName{Kind: "restored", Name: "backups"} }
-
-// maxRestored is how many ids that record has at most.
-const maxRestored = 100
-
-// restoredIDs reads that record. s.mu is held.
-func (s *Store) restoredIDs() (ids []string) {
-	_ = json.Unmarshal(s.entries.get(restoredRecord()).Body, &ids) // a missing record lists nothing
-	return ids
-}
-
-// WasRestored reports whether [Rules.NoteRestored] was called for the backup with this id, on any node.
-func (r *Rules) WasRestored(id string) bool {
-	r.store.mu.Lock()
-	defer r.store.mu.Unlock()
-	return slices.Contains(r.store.restoredIDs(), id)
-}
-
-// NoteRestored records that the cluster has all counters of the backup with this id.
-func (r *Rules) NoteRestored(id string) error {
-	s := r.store
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	ids := s.restoredIDs()
-	if !slices.Contains(ids, id) {
-		ids = append(ids, id)
-	}
-	return s.writeRecord(restoredRecord(), asJSON(ids[max(0, len(ids)-maxRestored):]))
 }
 
 // writeRecord writes a record, unless it already has this body. s.mu is held.

@@ -27,7 +27,7 @@ const (
 var errSilent = fmt.Errorf("it sent nothing for %v", streamSilence)
 
 // AllUsage calls visit with each line of counters or progress. It returns an error unless the node has
-// confirmed that the listing is complete.
+// confirmed that the listing is complete. At the end of a partial listing, the error is a *[status.IncompleteError].
 func (c *Client) AllUsage(ctx context.Context, filter status.CounterFilter, visit func(*adminfront.UsageLine) error) error {
 	defer c.http.CloseIdleConnections()
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -49,6 +49,9 @@ func (c *Client) AllUsage(ctx context.Context, filter status.CounterFilter, visi
 		}
 		if line.Error != "" {
 			return fmt.Errorf("the list is incomplete: %s", line.Error)
+		}
+		if line.Partial != "" {
+			return &status.IncompleteError{Reason: line.Partial}
 		}
 		if line.Done {
 			return nil
@@ -77,6 +80,9 @@ func filterQuery(filter status.CounterFilter) url.Values {
 	}
 	if filter.Blocked {
 		query.Set("blocked", "true")
+	}
+	if filter.Partial {
+		query.Set("partial", "true")
 	}
 	return query
 }

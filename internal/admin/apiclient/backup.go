@@ -2,6 +2,7 @@ package apiclient
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,18 +16,46 @@ import (
 const backupTimeout = time.Hour
 
 // DownloadBackup returns a backup as the node sends it. The caller must check and close it.
-func (c *Client) DownloadBackup(ctx context.Context) (io.ReadCloser, error) {
-	return c.transferBackup(ctx, http.MethodGet, adminfront.BackupPath, nil)
+func (c *Client) DownloadBackup(ctx context.Context, partial bool) (io.ReadCloser, error) {
+	path := adminfront.BackupPath
+	if partial {
+		path += "?partial=true"
+	}
+	return c.transferBackup(ctx, http.MethodGet, path, nil)
 }
 
-// UploadBackup restores a backup, and returns the node's response, which is an [adminfront.Restored].
-func (c *Client) UploadBackup(ctx context.Context, backup io.Reader) ([]byte, error) {
-	body, err := c.transferBackup(ctx, http.MethodPost, adminfront.RestorePath, backup)
+// UploadBackup restores a backup, and returns the node's response, which is an [adminfront.RestoreReport].
+func (c *Client) UploadBackup(ctx context.Context, backup io.Reader, options adminfront.RestoreOptions) ([]byte, error) {
+	path := adminfront.RestorePath
+	if options.DryRun {
+		path = adminfront.DryRunRestorePath
+	}
+	if options.Rules != "" {
+		path += "?rules=" + options.Rules
+	}
+	if options.Rules == adminfront.KeepRules {
+		if err := c.checkRestoreOptions(ctx); err != nil {
+			return nil, err
+		}
+	}
+	body, err := c.transferBackup(ctx, http.MethodPost, path, backup)
 	if err != nil {
 		return nil, err
 	}
 	defer body.Close()
-	return textfile.ReadAll(body, c.Base+adminfront.RestorePath, maxResponseBytes)
+	return textfile.ReadAll(body, c.Base+path, maxResponseBytes)
+}
+
+// checkRestoreOptions returns an error if the node would ignore the options of a restore, as version 0.4.0 does.
+func (c *Client) checkRestoreOptions(ctx context.Context) error {
+	body, err := c.transferBackup(ctx, http.MethodPost, adminfront.DryRunRestorePath, nil)
+	if err == nil {
+		return body.Close()
+	}
+	if refusal, ok := errors.AsType[*Error](err); ok && refusal.Status == http.StatusBadRequest {
+		return nil // the node knows dry runs, and has refused the empty backup
+	}
+	return err
 }
 
 // transferBackup sends a request without holding either body in memory, and returns the body of a successful response.

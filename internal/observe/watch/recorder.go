@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/status"
@@ -165,9 +166,10 @@ type Report struct {
 	Near       Hitters                  `json:"near"`
 	Departures []status.Departure       `json:"departures"`
 	History    []status.Change          `json:"history"`
+	Listing    *listing.Report          `json:"listing,omitempty"` // nil from version 0.4.0
 }
 
-// Report is what was recorded. The caller adds Health and History.
+// Report is what was recorded. The caller adds Health, History and Listing.
 func (r *Recorder) Report() *Report {
 	report := &Report{Refused: r.refused.report(), Near: r.near.report()}
 	report.Refused.Estimated = report.Refused.Estimated || len(report.Refused.Clients) > mostListed

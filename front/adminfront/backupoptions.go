@@ -1,0 +1,139 @@
+package adminfront
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// DryRunRestorePath is like [RestorePath] with dry_run=true. Version 0.4.0 ignores that parameter and would restore the
+// backup, but it does not have this path.
+const DryRunRestorePath = "/v1/dry-run/restore"
+
+// The values of the parameter rules of a restore.
+const (
+	ReplaceRules = "replace" // write the backup's rules, even if the backup was restored before
+	KeepRules    = "keep"    // restore only the counters
+)
+
+// BackuperWithOptions is an optional interface of a [Backuper]. Without it, backups and restores take no parameters.
+type BackuperWithOptions interface {
+	// PartialBackup is like Backup, but marks the backup as partial instead of failing if counters may be missing.
+	PartialBackup(ctx context.Context, by Author, to io.Writer) error
+	// RestoreWith is like Restore, but takes options and reports more.
+	RestoreWith(ctx context.Context, by Author, from io.Reader, options RestoreOptions) (RestoreReport, error)
+}
+
+// RestoreOptions are the parameters of a POST to [RestorePath].
+type RestoreOptions struct {
+	DryRun bool
+	Rules  string // ReplaceRules, KeepRules, or empty to write the rules only at the first restore of a backup
+}
+
+// RestoreReport is the body of the response to a POST to [RestorePath]. Items of the rules have names like "tier/free".
+type RestoreReport struct {
+	Restored
+	DryRun   bool     `json:"dry_run,omitzero"`
+	Partial  string   `json:"partial,omitempty"`  // why the backup may lack counters
+	Repeated bool     `json:"repeated,omitzero"`  // the cluster has restored this backup before
+	Added    int      `json:"added,omitzero"`     // how many items of the rules the cluster did not have
+	Replaced []string `json:"replaced,omitempty"` // the items that the cluster had in another form
+	Skipped  []string `json:"skipped,omitempty"`  // the items that differ from the backup, but were left alone
+	Effects  []string `json:"effects,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// readRestoreOptions reads the path and the query of a restore.
+func readRestoreOptions(u *url.URL) (RestoreOptions, error) {
+	query, err := readBackupQuery(u, "dry_run", "rules")
+	if err != nil {
+		return RestoreOptions{}, err
+	}
+	dryRun, err := readBackupFlag(query, "dry_run")
+	if err != nil {
+		return RestoreOptions{}, err
+	}
+	options := RestoreOptions{DryRun: dryRun || u.Path == DryRunRestorePath, Rules: query.Get("rules")}
+	if query.Has("rules") && options.Rules != ReplaceRules && options.Rules != KeepRules {
+		return RestoreOptions{}, &limit.InputError{Field: "rules", Problem: "must be replace or keep"}
+	}
+	return options, nil
+}
+
+// readPartial reads the query of a backup.
+func readPartial(u *url.URL) (bool, error) {
+	query, err := readBackupQuery(u, "partial")
+	if err != nil {
+		return false, err
+	}
+	return readBackupFlag(query, "partial")
+}
+
+// readBackupQuery refuses unknown parameters, because a misspelled dry_run would restore the backup.
+func readBackupQuery(u *url.URL, known ...string) (url.Values, error) {
+	query, err := url.ParseQuery(u.RawQuery)
+	if err != nil {
+		return nil, &limit.InputError{Field: "query", Problem: "cannot be parsed; write it like ?" + known[0] + "=true"}
+	}
+	for name, values := range query {
+		if !slices.Contains(known, name) {
+			problem := "unknown parameter; expected one of: " + strings.Join(known, ", ")
+			return nil, &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: problem}
+		}
+		if len(values) > 1 {
+			return nil, &limit.InputError{Field: name, Problem: "is given more than once"}
+		}
+	}
+	return query, nil
+}
+
+func readBackupFlag(query url.Values, name string) (bool, error) {
+	if !query.Has(name) {
+		return false, nil
+	}
+	value, err := strconv.ParseBool(query.Get(name))
+	if err != nil {
+		return false, &limit.InputError{Field: name, Problem: "must be true or false"}
+	}
+	return value, nil
+}
+
+var errNoBackupOptions = &limit.InputError{Field: "query", Problem: "this node takes no options for backups and restores"}
+
+// takeBackup writes the backup that a URL asks for.
+func takeBackup(ctx context.Context, b Backuper, u *url.URL, by Author, to io.Writer) error {
+	partial, err := readPartial(u)
+	if err != nil {
+		return err
+	}
+	if !partial {
+		return b.Backup(ctx, by, to)
+	}
+	withOptions, ok := b.(BackuperWithOptions)
+	if !ok {
+		return errNoBackupOptions
+	}
+	return withOptions.PartialBackup(ctx, by, to)
+}
+
+// restoreBackup restores a backup with the options in a URL.
+func restoreBackup(ctx context.Context, b Backuper, u *url.URL, by Author, from io.Reader) (RestoreReport, error) {
+	options, err := readRestoreOptions(u)
+	if err != nil {
+		return RestoreReport{}, err
+	}
+	if withOptions, ok := b.(BackuperWithOptions); ok {
+		return withOptions.RestoreWith(ctx, by, from, options)
+	}
+	if options != (RestoreOptions{}) {
+		return RestoreReport{}, errNoBackupOptions
+	}
+	restored, err := b.Restore(ctx, by, from)
+	return RestoreReport{Restored: restored}, err
+}

@@ -1,0 +1,103 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+)
+
+// restoreRules writes the backup's rules and naming key, and returns when all members use them.
+func (r *restore) restoreRules(ctx context.Context) error {
+	n := r.node
+	naming, err := n.planNaming(ctx, r.upload.Naming)
+	if err != nil {
+		return err
+	}
+	confirmation, err := n.commit(ctx.Done(), func() error { return r.writeRules(naming) })
+	if err != nil || len(r.result.Changes) > 0 {
+		n.metrics.RuleChange(err)
+	}
+	if err != nil {
+		return err
+	}
+	if err := r.awaitMembers(ctx, confirmation.UnreachedNodes); err != nil {
+		return err
+	}
+	return n.prolongReplacedKey(ctx, naming)
+}
+
+// planRules checks what the restore would do to the rules, and describes that in the result. It reports whether the
+// backup's rules are to be written.
+func (r *restore) planRules(naming namingChange) (writes bool, err error) {
+	n, saved, now := r.node, r.upload.Rules, time.Now()
+	r.result.Repeated = n.rules.WereRulesRestored(r.upload.ID)
+	writes = r.options.ReplaceRules || !r.options.KeepRules && !r.result.Repeated
+	if naming.replacesKey() {
+		if err := n.checkHashedEntries(saved); err != nil {
+			return false, err
+		}
+	}
+	added, replaced := n.rules.Differences(saved, now)
+	if !writes {
+		r.result.Skipped = slices.Concat(replaced, added)
+		return false, nil
+	}
+	before := n.rules.Store().Rules()
+	after, err := n.rules.CheckRestore(saved, now)
+	if err != nil {
+		return false, err
+	}
+	if err := n.checkListed(after); err != nil {
+		return false, err
+	}
+	report := consequence.Of(before, after, now)
+	r.result.Effects, r.result.Warnings = report.Effects, report.Warnings
+	r.result.Added, r.result.Replaced = added, replaced
+	return true, nil
+}
+
+// writeRules runs within a commit, so that two restores of one backup cannot both count as the first.
+func (r *restore) writeRules(naming namingChange) error {
+	n := r.node
+	writes, err := r.planRules(naming)
+	if err != nil {
+		return err
+	}
+	r.result.Replaced = nil // nothing has been replaced yet
+	r.result.Changes, err = n.adoptNaming(naming)
+	if err != nil || !writes {
+		return err
+	}
+	// The rule file's secret entries may have new hashes now, so the plan can be out of date.
+	added, replaced := n.rules.Differences(r.upload.Rules, time.Now())
+	made, err := n.rules.Restore(r.upload.Rules, time.Now())
+	r.result.Changes = append(r.result.Changes, made...)
+	if err == nil || len(made) > 0 {
+		r.result.Added, r.result.Replaced = added, replaced
+	}
+	if err != nil {
+		return err
+	}
+	return n.rules.NoteRulesRestored(r.upload.ID)
+}
+
+// awaitMembers waits for the members that have not confirmed the rules yet. A commit waits only briefly, and a busy
+// member needs longer than that to fetch and store a hundred thousand entries.
+func (r *restore) awaitMembers(ctx context.Context, unreached []string) error {
+	deadline := time.Now().Add(restorePatience)
+	for len(unreached) > 0 {
+		if time.Now().After(deadline) {
+			return fmt.Errorf("no counters were restored, because the rules have not reached %s; try again", strings.Join(unreached, ", "))
+		}
+		if err := wait.Sleep(ctx, longestRestorePause); err != nil {
+			return err
+		}
+		unreached = r.node.rules.Confirm().UnreachedNodes
+	}
+	return nil
+}
