@@ -1496,8 +1496,12 @@ paths:
       operationId: getBackup
       tags: [Cluster]
       summary: Back up the rules, bans and counters
-      description: A node without an admin token refuses. A late failure leaves a file that cannot be restored.
+      description: |
+        A node without an admin token refuses. The backup fails if counters may be missing. A late failure leaves a file
+        that cannot be restored.
       security: [{adminToken: []}]
+      parameters:
+        - {name: partial, in: query, description: 'If counters may be missing, mark the backup as partial instead of failing.', schema: {type: boolean}}
       responses:
         '200':
           description: The backup.
@@ -1506,6 +1510,7 @@ paths:
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
+        '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -1518,6 +1523,12 @@ paths:
       summary: Merge a backup into the cluster
       description: After a 503, a part may be restored, and it is safe to retry.
       security: [{adminToken: []}]
+      parameters:
+        - name: rules
+          in: query
+          description: By default, only the first restore of a backup writes its rules. `replace` always does, and `keep` never does.
+          schema: {type: string, enum: [replace, keep]}
+        - {name: dry_run, in: query, description: 'Change nothing. Version 0.4.0 ignores this, so prefer `/v1/dry-run/restore`.', schema: {type: boolean}}
       requestBody:
         required: true
         content:
@@ -1526,6 +1537,42 @@ paths:
       responses:
         '200':
           description: The backup is restored.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Restored'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409':
+          description: The backup does not fit the cluster's settings, rules or version.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/dry-run/restore:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    post:
+      operationId: previewRestore
+      tags: [Cluster]
+      summary: Show what a restore would do
+      description: Makes the checks of a restore, and changes nothing.
+      security: [{adminToken: []}]
+      parameters:
+        - name: rules
+          in: query
+          description: By default, only the first restore of a backup writes its rules. `replace` always does, and `keep` never does.
+          schema: {type: string, enum: [replace, keep]}
+      requestBody:
+        required: true
+        content:
+          application/octet-stream:
+            schema: {type: string, format: binary}
+      responses:
+        '200':
+          description: The backup can be restored.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Restored'}
@@ -1578,13 +1625,14 @@ paths:
       operationId: listUsage
       tags: [Cluster]
       summary: Stream every counter of the cluster
-      description: Needs the same permission as a change. The list is complete only if the last line has `done`.
+      description: Needs the same permission as a change. The list is complete only if the last line has `done` and no `partial`.
       security: [{}, {adminToken: []}]
       parameters:
         - {name: tier, in: query, description: Only rules of this tier., schema: {type: string}}
         - {name: rule, in: query, description: Only this rule., schema: {type: string}}
         - {name: above, in: query, description: The least used share., schema: {type: number, minimum: 0, maximum: 1}}
         - {name: blocked, in: query, description: Only clients that are denied now., schema: {type: boolean}}
+        - {name: partial, in: query, description: 'If counters may be missing, list the others instead of failing.', schema: {type: boolean}}
       responses:
         '200':
           description: JSON lines.
@@ -2376,6 +2424,7 @@ components:
         counter: {$ref: '#/components/schemas/Counter'}
         progress: {type: number, minimum: 0, maximum: 1}
         done: {type: boolean}
+        partial: {type: string, description: 'Comes with `done`, and says why counters may be missing.'}
         error: {type: string}
 
     Counter:
@@ -3536,6 +3585,14 @@ components:
         expired:
           description: The number of counters that have ended since.
           type: integer
+        dry_run: {type: boolean, description: 'Nothing was changed, so `rule_changes` is 0.'}
+        partial: {type: string, description: Why the backup may lack counters.}
+        repeated: {type: boolean, description: The cluster has restored this backup before.}
+        added: {type: integer, description: The number of items of the rules that the cluster did not have.}
+        replaced: {type: array, items: {type: string}, description: 'The items that the cluster had in another form, such as `tier/free`.'}
+        skipped: {type: array, items: {type: string}, description: 'The items that differ from the backup, but were left alone.'}
+        effects: {type: array, items: {type: string}, description: What the change of the rules means for clients.}
+        warnings: {type: array, items: {type: string}, description: The effects that are probably not intended.}
 
     Begun:
       description: The cluster that has started.

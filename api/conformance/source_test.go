@@ -138,7 +138,7 @@ func TestSchemasHaveTheFieldsOfTheirGoTypes(t *testing.T) {
 	for name, value := range map[string]any{
 		"AdminProblem":    adminfront.Refusal{},
 		"Begun":           adminfront.Begun{},
-		"Restored":        adminfront.Restored{},
+		"Restored":        adminfront.RestoreReport{},
 		"Change":          status.Change{},
 		"ClientBlock":     status.Block{},
 		"ClientLimit":     status.ClientLimit{},

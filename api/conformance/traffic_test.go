@@ -293,16 +293,24 @@ func (c *checker) backups() {
 	restore := func(file []byte) request {
 		return withToken(admin("POST", "/v1/restore", string(file))).with("Content-Type", "application/octet-stream")
 	}
+	preview := func(file []byte) request {
+		return withToken(admin("POST", "/v1/dry-run/restore?rules=replace", string(file))).with("Content-Type", "application/octet-stream")
+	}
 	n := startNode(c.t, func(s *settings.Settings) { s.AdminTokenFile = tempFile(c.t, token) })
 	c.expect(n, 200, api("POST", "/v1/check", `{"key":"alice"}`))
+	c.expect(n, 200, withToken(admin("GET", "/v1/backup?partial=true", "")))
+	c.expect(n, 400, withToken(admin("GET", "/v1/backup?partial=maybe", "")))
 	file := c.expect(n, 200, withToken(admin("GET", "/v1/backup", ""))).body
 	c.expect(n, 200, restore(file))
+	c.expectText(n, 200, preview(file), `"dry_run":true`)
+	c.expectText(n, 400, preview(file[:len(file)-1]), "truncated")
 	c.expectText(n, 400, restore(file[:len(file)-1]), "truncated")
 	other := startNode(c.t, func(s *settings.Settings) {
 		s.AdminTokenFile = tempFile(c.t, token)
 		s.IgnorePathCase = true
 	})
 	c.expectText(other, 409, restore(file), "ignore_path_case")
+	c.expectText(other, 409, preview(file), "ignore_path_case")
 }
 
 // authentication repeats a request to each endpoint on a node that requires tokens.
@@ -428,7 +436,7 @@ func notProvoked(o outcome) bool {
 	case 500, 501, 507: // these need a failing disk, another checker, or a full rule set
 		return true
 	case 503: // these need a node that is starting, a second node that is silent, or a caller that has hung up
-		return strings.HasPrefix(o.operationID, "get") || slices.Contains([]string{"begin", "restoreBackup", "confirmRules", "settle", "renew", "checkBatch"}, o.operationID)
+		return strings.HasPrefix(o.operationID, "get") || slices.Contains([]string{"begin", "restoreBackup", "previewRestore", "confirmRules", "settle", "renew", "checkBatch"}, o.operationID)
 	}
 	return false
 }
