@@ -52,3 +52,12 @@ func TestAllUsageBreaksTheResponseAfterAnError(t *testing.T) {
 		t.Errorf("status %d, error %v, body:\n%s", resp.StatusCode, err, body)
 	}
 }
+
+func TestPartialUsageEndsWithItsReason(t *testing.T) {
+	c := new(listingCluster)
+	c.err = &status.IncompleteError{Reason: "d and e are down"}
+	w := call(New(Config{Cluster: c, Metrics: metrics}), "GET", AllUsagePath+"?partial=true", "")
+	if body := w.Body.String(); !strings.Contains(body, "alice") || !strings.HasSuffix(body, `{"done":true,"partial":"d and e are down"}`+"\n") {
+		t.Errorf("status %d, body:\n%s", w.Code, body)
+	}
+}

@@ -16,7 +16,7 @@ import (
 type Writer struct {
 	to      *bufio.Writer // keeps the first error, and returns it from all later calls
 	sum     hash.Hash
-	written int
+	written int // how many bytes were passed to the buffer
 }
 
 // NewWriter begins a backup.
@@ -60,8 +60,8 @@ func (w *Writer) Finish() error {
 	return w.to.Flush()
 }
 
-// Fail ends the backup so that a reader refuses it and reports the reason.
-// If nothing has left the buffer yet, it writes nothing, so that the caller can still report the reason in its own way.
+// Fail ends the backup so that a reader refuses it and reports the reason. If nothing has left the buffer yet, it
+// writes nothing, so that the caller can still answer with an error.
 func (w *Writer) Fail(reason error) {
 	if w.to.Buffered() == w.written {
 		return

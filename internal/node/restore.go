@@ -89,7 +89,7 @@ func (r *restore) run(ctx context.Context) error {
 func (r *restore) preview(ctx context.Context) error {
 	own, _ := r.node.namingKey()
 	// A commit that writes nothing still fetches the latest rules.
-	_, err := r.node.commit(ctx.Done(), func() error {
+	_, err := r.node.rules.CommitIfChanged(func() error {
 		_, err := r.planRules(namingChange{from: own, to: r.upload.Naming})
 		return err
 	})

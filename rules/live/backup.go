@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -102,8 +103,8 @@ func (r *Rules) Differences(saved map[rules.EntityName][]byte, now time.Time) (a
 			replaced = append(replaced, name)
 		}
 	}
-	slices.SortFunc(added, tiersFirst)
-	slices.SortFunc(replaced, tiersFirst)
+	sorting.Sort(added, tiersFirst)
+	sorting.Sort(replaced, tiersFirst)
 	return added, replaced
 }
 

@@ -16,6 +16,7 @@ func TestAllUsageFailsUnlessTheListIsComplete(t *testing.T) {
 	const counter = `{"counter":{"client":"alice"}}` + "\n"
 	for body, want := range map[string]string{
 		counter + `{"later":1}` + "\n" + `{"done":true}`: "<nil>",
+		counter + `{"done":true,"partial":"b is down"}`:  "counters may be missing: b is down",
 		counter + `{"error":"node b is silent"}`:         "the list is incomplete: node b is silent",
 		counter:                                          "broke off: unexpected EOF",
 		counter + `{"counter":{"cli`:                     "broke off",
