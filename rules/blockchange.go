@@ -8,13 +8,19 @@ import (
 )
 
 // A BlockChange blocks or unblocks many addresses and networks at once. It is the body of PATCH /v1/blocked.
+//
+// The Reason names a published list, and the change adds and removes only that list's bans. Without a Reason, it
+// removes a ban that has no reason, or else the only ban that commands have put on the address.
 type BlockChange struct {
 	Add    []string  `json:"add,omitempty"`
 	Remove []string  `json:"remove,omitempty"`
-	Until  time.Time `json:"until,omitzero"`   // of the added entries
-	Reason string    `json:"reason,omitempty"` // of the added entries
-	// Replace also removes the addresses and networks that have this Reason and are not in Add.
+	Until  time.Time `json:"until,omitzero"` // of the added entries
+	Reason string    `json:"reason,omitempty"`
+	// Replace also removes the list's addresses and networks that are not in Add. If Add is empty, it also removes
+	// those that were blocked by hand with this Reason.
 	Replace bool `json:"replace,omitempty"`
+	// DryRun reports what the change would do, but changes nothing.
+	DryRun bool `json:"dry_run,omitempty"`
 }
 
 // BlockCounts says how many entries a [BlockChange] has affected.
@@ -22,7 +28,16 @@ type BlockCounts struct {
 	Added     int `json:"added"`
 	Updated   int `json:"updated"`
 	Unchanged int `json:"unchanged"`
-	Removed   int `json:"removed"`
+	Removed   int `json:"removed"` // no command blocks them any more
+	// StillBlocked counts the entries that have lost a ban, but have another from a command or the rule file.
+	StillBlocked int `json:"still_blocked,omitempty"`
+}
+
+// BlockExamples has the first few addresses behind [BlockCounts].
+type BlockExamples struct {
+	Added        []string `json:"added,omitempty"`
+	Removed      []string `json:"removed,omitempty"`
+	StillBlocked []string `json:"still_blocked,omitempty"`
 }
 
 // ParseBlockChange reads the JSON form of a BlockChange that is made at the given time. In the result, the addresses
@@ -52,8 +67,8 @@ func ParseBlockChange(body []byte, now time.Time) (BlockChange, error) {
 
 func (r *reader) readBlockChangeField(c *BlockChange, f document.Member) {
 	switch {
-	case !slices.Contains([]string{"add", "remove", "until", "reason", "replace"}, f.Key):
-		r.report(f.At, f.Key, "unknown field; expected one of: add, remove, until, reason, replace")
+	case !slices.Contains([]string{"add", "remove", "until", "reason", "replace", "dry_run"}, f.Key):
+		r.report(f.At, f.Key, "unknown field; expected one of: add, remove, until, reason, replace, dry_run")
 	case f.Value.Kind == document.Null || f.Value.IsBlank():
 	case f.Key == "add":
 		c.Add = r.readNetworks(f.Value, f.Key)
@@ -63,6 +78,8 @@ func (r *reader) readBlockChangeField(c *BlockChange, f document.Member) {
 		c.Until = r.readTime(f.Value, f.Key)
 	case f.Key == "reason":
 		c.Reason = r.readReason(f.Value, f.Key)
+	case f.Key == "dry_run":
+		c.DryRun, _ = r.boolean(f.Value, f.Key)
 	default:
 		c.Replace, _ = r.boolean(f.Value, f.Key)
 	}

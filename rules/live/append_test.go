@@ -57,7 +57,7 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 			remove(t, s, client("cust_1"))
 			put(t, s, client("cust_2"), limits(2))
 			found, entries := readAsReleased(t, dir)
-			if found != s.Summary().Digest || entries != s.entries.count+2 {
+			if found != s.Summary().Digest || entries != s.entries.count+3 { // two clients and the writer record are there twice
 				t.Fatalf("the released version finds digest %x in %d entries", found, entries)
 			}
 
@@ -169,9 +169,9 @@ func TestAFileOverALimitIsRefusedWithLittleMemory(t *testing.T) {
 		}
 	}
 	for reason, write := range map[string]func(dir string) error{
-		"more than 1815412736 bytes": grow(10 * maxFileBytes),
+		"more than 2634612736 bytes": grow(10 * maxFileBytes),
 		"SHA-256":                    grow(20 << 20),
-		"more than 1600000 entries":  save("[" + strings.Repeat("{},", maxFileEntries) + "{}]"),
+		"more than 8000000 entries":  save("[" + strings.Repeat("{},", maxFileEntries) + "{}]"),
 		"a string of more than":      save(`[{"body":"` + strings.Repeat("x", MaxBody+1<<20) + `"}]`),
 		"nested":                     save(strings.Repeat("[", 2<<20)),
 	} {

@@ -7,10 +7,11 @@ import (
 )
 
 // Bounds on what a store holds. What is written here stays below half of the
-// latter two, so that the two sides of a partition still fit together.
+// latter two, so that the two sides of a partition still fit together. Half of MaxEntries is enough
+// for the most entities of every kind at once, with their records and the tombstones that are kept.
 const (
 	MaxBody    = 16 << 20  // of one entity; package rules bounds what may be written far lower
-	MaxEntries = 800_000   // tombstones and records included
+	MaxEntries = 4_000_000 // tombstones and records included
 	MaxBytes   = 256 << 20 // of all names and bodies
 	maxName    = 512
 	maxKind    = 32
@@ -30,8 +31,8 @@ var (
 	ErrNotFound = errors.New("no entry has this name")
 	// ErrInUse means that clients or accounts are in the tier.
 	ErrInUse = errors.New("the tier still has clients; move them to another tier first")
-	// ErrFull means that there are too many entities, deleted ones included.
-	ErrFull = errors.New("there are too many tiers, clients and entries of blocked and exempt, including deleted ones")
+	// ErrFull means that the entities are too large in total, or too many together with the deleted ones that are kept.
+	ErrFull = errors.New("there are too many tiers, clients and entries of blocked and exempt, or they are too large in total")
 )
 
 // Check says what no store would have written. Entries of others are checked
@@ -65,11 +66,6 @@ func (s Stamp) Check() error {
 	}
 	return nil
 }
-
-// room is how much a store may hold.
-type room struct{ entries, bytes int }
-
-func (r room) half() room { return room{r.entries / 2, r.bytes / 2} }
 
 func isWord(s string) bool {
 	for _, c := range []byte(s) {

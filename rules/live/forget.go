@@ -57,7 +57,7 @@ func isForgettable(name rules.EntityName, changes map[rules.EntityName][]byte) b
 	if listed.Kind == rules.ExemptEntity {
 		return name == commandRecord(listed) || changes[fileRecord(tableOf(listed.Kind))] != nil
 	}
-	return listed.Kind == rules.BlockedEntity
+	return isAboutBlocks(name)
 }
 
 // withDeletionDate adds the date to a new tombstone.
@@ -166,27 +166,6 @@ func (s *Store) leads() bool {
 	return !slices.ContainsFunc(s.otherMembers(), func(m membership.Member) bool { return string(m.Name()) < s.node })
 }
 
-// makeRoom reports whether a write that is too large fits without its tombstones of blocks. If so, it backdates them,
-// so that all members drop them soon. Fingerprints then take their place. s.mu is held.
-func (s *Store) makeRoom(written []Entry, now time.Time) bool {
-	larger := s.room.half()
-	for _, e := range written {
-		if tombstoneDate(e) != "" {
-			larger.entries++
-		}
-	}
-	if !s.fits(written, larger) || !s.fits(written, s.room) {
-		return false
-	}
-	for i, e := range written {
-		if tombstoneDate(e) != "" {
-			e.Version = withoutDeletionDate(e.Version)
-			written[i] = withDeletionDate(e, overdueTime(now))
-		}
-	}
-	return true
-}
-
 // drop removes entries without a trace. s.mu is held.
 func (s *Store) drop(names []rules.EntityName) {
 	was := s.Summary()
@@ -195,6 +174,7 @@ func (s *Store) drop(names []rules.EntityName) {
 		e := s.entries.get(name)
 		s.entries.remove(name)
 		s.bytes -= e.size()
+		s.deleted.remove(e.Entry)
 		next.Digest -= e.hash()
 		if _, isFileRecord := recorded(name); isFileRecord {
 			s.records -= e.hash()

@@ -27,14 +27,13 @@ func expiredBlocks(t *testing.T, node string, n int) *Store {
 func TestExpiredBlocksMakeRoom(t *testing.T) {
 	s := expiredBlocks(t, "a", 9)
 	s.room.entries = 2 * s.entries.count
-	name, body := rules.ListEntry{Client: "new"}.Entity(rules.BlockedEntity)
 	s.forgetTombstones(blockEnd.Add(keepTombstonesFor))
-	if _, _, err := s.Put(name, body, Precondition{}); !errors.Is(err, ErrFull) {
+	if _, _, err := s.Put(tier("new"), limits(1), Precondition{}); !errors.Is(err, ErrFull) {
 		t.Fatalf("with recent tombstones, the error is %v", err)
 	}
 	s.forgetTombstones(blockEnd.Add(longAfter))
-	putBlock(t, s, rules.ListEntry{Client: "new"})
-	wantBlocks(t, s, `{"client":"forever"},{"client":"new"}`)
+	put(t, s, tier("new"), limits(1))
+	wantBlocks(t, s, `{"client":"forever"}`)
 }
 
 func TestNodesAgreeAfterForgettingExpiredBlocks(t *testing.T) {

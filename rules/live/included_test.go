@@ -18,14 +18,14 @@ func TestAMemberIsAskedForWhatFollowsTheLastPull(t *testing.T) {
 			p.join("member", member.Summary(), func(context.Context) ([]Entry, uint64, error) {
 				latest, _ := member.Latest(p.store.Included())
 				entries, digest, ok := member.Since(latest)
-				if !ok || len(entries) != 1 {
+				if !ok || len(entries) != 2 { // the client and the writer record
 					t.Errorf("pull %d brings %d entries, %v", i, len(entries), ok)
 				}
 				return entries, digest, nil
 			})
 			synctest.Wait()
 		}
-		if len(p.store.Digest()) != 4*recentDigests {
+		if len(p.store.Digest()) != 4*recentDigests+2 {
 			t.Errorf("the store has %d entries", len(p.store.Digest()))
 		}
 	})

@@ -33,6 +33,8 @@ type commandJSON struct {
 	File  string `json:"file,omitempty"`  // the body in the rule file, of which the file record has only a hash
 	// Lifted is the count at which a command deleted the file's entry. A later file record restores the entry.
 	Lifted uint64 `json:"lifted,omitempty"`
+	// Bans is empty if Entry says it all; see bans.go. Version 0.4.0 ignores it.
+	Bans []commandBan `json:"bans,omitempty"`
 }
 
 // listSources is what the sources say about one entry. It does not include the rows of a table.
@@ -41,6 +43,8 @@ type listSources struct {
 	file    []byte // nil if there is none, or if this node does not know the body
 	inFile  bool
 	lifted  uint64 // see commandJSON; 0 if the file's entry applies
+
+	bans []commandBan // see commandJSON
 }
 
 // body returns what the entity should hold.
@@ -56,7 +60,11 @@ func (src listSources) record() []byte {
 	if src.command == nil && !src.inFile {
 		return nil
 	}
-	return asJSON(commandJSON{Entry: string(src.command), File: string(src.file), Lifted: src.lifted})
+	record := commandJSON{Entry: string(src.command), File: string(src.file), Lifted: src.lifted}
+	if src.command != nil {
+		record.Bans = src.bans
+	}
+	return asJSON(record)
 }
 
 func listEntryOf(body []byte) (e rules.ListEntry) {
@@ -124,6 +132,9 @@ func (s *Store) sourcesOf(name rules.EntityName) (src listSources) {
 		record.Lifted = max(record.Lifted, file.Version.Count, 1)
 	default:
 		src.command = entity.Body
+	}
+	if string(src.command) == record.Entry {
+		src.bans = record.Bans
 	}
 	if file.Body == nil {
 		return src
@@ -201,11 +212,13 @@ const maxRecordedEntries = 20_000
 
 // wantsRecord reports whether a command for this entry should have a record. s.mu is held.
 func (s *Store) wantsRecord(name rules.EntityName, src listSources) bool {
+	return s.needsRecord(name, src) || src.command != nil && s.entries.count < maxRecordedEntries
+}
+
+// needsRecord reports whether a command for this entry must have a record, even in a large store. s.mu is held.
+func (s *Store) needsRecord(name rules.EntityName, src listSources) bool {
 	hasRecord := s.entries.get(commandRecord(name)).Body != nil
-	if hasRecord || src.inFile {
-		return true
-	}
-	return src.command != nil && s.entries.count < maxRecordedEntries
+	return hasRecord || src.inFile || len(src.bans) > 0
 }
 
 // addCommand adds the changes by which a command sets the sources of an entry. s.mu is held.
@@ -216,42 +229,42 @@ func (s *Store) addCommand(changes map[rules.EntityName][]byte, name rules.Entit
 	}
 }
 
-// addPut adds the changes by which a command writes an entity of any kind. s.mu is held.
+// addPut adds the changes by which a command copies an entity of any kind, as from a backup. s.mu is held.
 func (s *Store) addPut(changes map[rules.EntityName][]byte, name rules.EntityName, body []byte) {
 	if !name.Kind.IsList() {
 		changes[name] = body
 		return
 	}
-	src := s.sourcesOf(name)
-	src.command = body
-	s.addCommand(changes, name, src)
+	s.addCommand(changes, name, s.withCommand(name, body, false))
 }
 
 // deletionOf returns the changes by which a command deletes an existing entity of any kind. In a list, it deletes
-// the entry that a command has written. Only if there is none does it lift the rule file's entry. s.mu is held.
+// the entry that was written by hand. Only if there is none does it lift the rule file's entry. The bans of published
+// lists stay. s.mu is held.
 func (s *Store) deletionOf(name rules.EntityName, now time.Time) map[rules.EntityName][]byte {
 	changes := map[rules.EntityName][]byte{name: nil}
 	if !name.Kind.IsList() {
 		return changes
 	}
 	src := s.sourcesOf(name)
-	if src.command == nil || listEntryOf(src.command).Expired(now) {
+	fromLists, byHand := s.splitBans(name.Kind, src, now)
+	if len(byHand) == 0 {
 		src.lifted = s.nextCount()
-		if row := s.rowBody(name); row != nil {
+		if row, isRow := s.visibleRow(name); isRow {
 			changes[fileRecord(name)] = textSum(row) // which hides the row
 			src.file = row
 			src.inFile = true
 		}
 	}
-	src.command = nil
-	s.addCommand(changes, name, src)
+	s.addCommand(changes, name, src.withBans(listEntryOf(src.command).IP, fromLists))
 	return changes
 }
 
 // addFileEntry adds the changes by which the rule file sets an entry of a list, or deletes it if body is nil.
 // s.mu is held.
 func (s *Store) addFileEntry(changes map[rules.EntityName][]byte, name rules.EntityName, body []byte) {
-	src := listSources{command: s.sourcesOf(name).command, file: body, inFile: body != nil}
+	old := s.sourcesOf(name)
+	src := listSources{command: old.command, bans: old.bans, file: body, inFile: body != nil}
 	changes[name] = src.body()
 	changes[fileRecord(name)] = nil
 	if src.inFile {

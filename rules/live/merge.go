@@ -39,7 +39,10 @@ func (s *Store) merge(entries []Entry) (changed int, warnings []string, err erro
 	if err := s.follows(later); err != nil {
 		return 0, nil, err
 	}
-	later = s.applyFingerprints(later, time.Now())
+	later = s.applyHorizons(s.applyFingerprints(later, time.Now()))
+	if len(later) == 0 {
+		return 0, nil, nil
+	}
 	if !s.fits(later, s.room) {
 		return 0, nil, errTooMuch
 	}

@@ -230,7 +230,7 @@ func TestRoomIsBounded(t *testing.T) {
 	if _, _, err := s.Merge([]Entry{big}); err == nil {
 		t.Error("too many bytes were merged")
 	}
-	if n, _, err := s.Merge(tombstones(10)); n != 5 || err != nil {
+	if n, _, err := s.Merge(tombstones(9)); n != 4 || err != nil { // the writer record is the tenth entry
 		t.Error(n, err)
 	}
 	if e := remove(t, s, client("0")); e.Version.Count != 3 { // a full one can be made smaller

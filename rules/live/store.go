@@ -54,6 +54,8 @@ type Store struct {
 
 	tombstones   tombstones
 	fingerprints fingerprints
+	deleted      deletedCustomers
+	horizons     horizons
 	tables       map[rules.EntityKind]*listtable.Table // as stored, with their hidden rows
 	unchecked    map[rules.EntityName]struct{}         // list entries; see repairs
 	ownFile      *rules.Set                            // this node's configured rules; may be nil
@@ -66,6 +68,7 @@ type Store struct {
 func NewStore(node string) *Store {
 	s := &Store{node: node, changed: make(chan struct{}, 1), room: room{MaxEntries, MaxBytes}, entries: newEntryMap()}
 	s.clusterIDs, s.included = map[string]bool{}, map[membership.NodeID]memberDigests{}
+	s.deleted.keep = keptTombstones
 	s.transferTurn = make(chan struct{}, 1)
 	s.counterExpiry = map[rules.EntityName]time.Time{}
 	s.fingerprints.batches = map[rules.EntityName]Entry{}
@@ -173,22 +176,6 @@ func (s *Store) ensureSaved() error {
 	return s.save(nil)
 }
 
-// fits says whether there is room for changed too. What makes the store no larger
-// always fits: else nobody could shrink one that merges have filled. s.mu is held.
-func (s *Store) fits(changed []Entry, r room) bool {
-	n, size := s.entries.count, s.bytes
-	for _, e := range changed {
-		old, exists := s.entries.find(e.Name)
-		size += e.size()
-		if exists {
-			size -= old.size()
-		} else {
-			n++
-		}
-	}
-	return n <= s.entries.count && size <= s.bytes || n <= r.entries && size <= r.bytes
-}
-
 // size counts the packed body, because that is what the bounds on files and transfers apply to.
 func (e Entry) size() int { return len(e.Name.Name) + len(e.packed().Body) }
 
@@ -205,11 +192,13 @@ func (s *Store) install(changed []Entry, set *rules.Set) {
 		if old, exists := s.entries.find(e.Name); exists {
 			s.bytes -= old.size()
 			hashChange -= old.hash()
+			s.deleted.remove(old.Entry)
 		} else if isRules(e.Name) || isTable(about) {
 			s.held++
 		}
 		s.entries.put(e.Name, contents.of(next))
 		s.bytes += next.size()
+		s.deleted.add(e)
 		if isFileRecord {
 			s.records += hashChange
 		}
@@ -223,6 +212,7 @@ func (s *Store) install(changed []Entry, set *rules.Set) {
 		now.Version = max(now.Version, e.Version.Count)
 	}
 	s.noteTombstones(changed)
+	s.noteHorizons(changed)
 	s.noteListChanges(changed)
 	set = s.withStoredTables(set, changed)
 	s.journal.noteChange(was.Digest, changed)

@@ -26,7 +26,11 @@ func (s *Store) Put(name rules.EntityName, body []byte, p Precondition) (was, is
 		return Entry{}, Entry{}, err
 	}
 	changes := map[rules.EntityName][]byte{}
-	s.addPut(changes, name, canonical)
+	if name.Kind.IsList() {
+		s.addCommand(changes, name, s.withCommand(name, canonical, true))
+	} else {
+		changes[name] = canonical
+	}
 	is, err = s.writeEntity(name, changes, p.DryRun)
 	if err != nil {
 		return Entry{}, Entry{}, err
@@ -72,7 +76,7 @@ func parse(name rules.EntityName, body, current []byte) ([]byte, error) {
 
 // Delete deletes an entity, and returns what was there and the tombstone. If a list still has
 // the entry from the rule file, it returns that entry in place of the tombstone. Deleting that one
-// next takes its entity tag; see [Store.IsCommandDeleted]. The error is ErrNotFound,
+// next takes its entity tag; see [Store.IsCommandDeleted]. The bans of published lists stay. The error is ErrNotFound,
 // ErrPrecondition, ErrInUse or that of the file; then nothing has changed.
 func (s *Store) Delete(name rules.EntityName, p Precondition) (was, is Entry, err error) {
 	s.mu.Lock()
@@ -81,7 +85,7 @@ func (s *Store) Delete(name rules.EntityName, p Precondition) (was, is Entry, er
 	if was.Body == nil {
 		return Entry{}, Entry{}, ErrNotFound
 	}
-	if !p.NamesVersion() && s.isCommandDeleted(name) {
+	if !p.NamesVersion() && s.isCommandDeleted(name) || s.isLeftToLists(name, p, time.Now()) {
 		return Entry{}, Entry{}, ErrNotFound
 	}
 	if name.Kind == rules.TierEntity && hasMembers(s.Rules(), name.Name) {
@@ -174,7 +178,7 @@ func (s *Store) prepareWrite(changes map[rules.EntityName][]byte) ([]Entry, *rul
 	if err := s.checkSupported(changes); err != nil {
 		return nil, nil, err
 	}
-	written := make([]Entry, 0, len(all))
+	written := make([]Entry, 0, len(all)+1)
 	for name, body := range all {
 		e := Entry{name, version, body}
 		if body == nil && isForgettable(name, changes) {
@@ -188,10 +192,11 @@ func (s *Store) prepareWrite(changes map[rules.EntityName][]byte) ([]Entry, *rul
 		}
 		written = append(written, e)
 	}
-	if version.Count > maxCount || !s.fits(written, s.room.half()) && !s.makeRoom(written, now) {
+	if version.Count > maxCount || !s.hasRoomFor(written, now) {
 		return nil, nil, ErrFull
 	}
-	return written, set, nil
+	// The writer record comes last, so that it never keeps a full store from getting smaller.
+	return s.withWriterRecord(written, version), set, nil
 }
 
 // Initialize makes set the rules of a store that has never held any, and reports whether

@@ -70,7 +70,7 @@ func TestConcurrentChangesNeedNoStamps(t *testing.T) {
 		}
 	}
 	entries, _, ok := giver.Since(sharedDigest(giver, firstRequest(caller)))
-	if !ok || len(entries) != 2 {
-		t.Errorf("%d entries, %v; want the giver's two changes", len(entries), ok)
+	if !ok || len(entries) != 3 {
+		t.Errorf("%d entries, %v; want the giver's two changes and its writer record", len(entries), ok)
 	}
 }

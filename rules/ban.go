@@ -1,0 +1,20 @@
+package rules
+
+import "time"
+
+// BanSource says who has made a [Ban], and so who can end it.
+type BanSource string
+
+// The sources of bans.
+const (
+	ManualBan   BanSource = "manual"    // from ringlimit block, or a PUT of the entry
+	ListBan     BanSource = "list"      // from a published list; see [BlockChange]
+	RuleFileBan BanSource = "rule_file" // from the configured rules
+)
+
+// A Ban is one source's reason to have an entry in the list blocked. The entry lasts until the last of its bans ends.
+type Ban struct {
+	Source BanSource `json:"source"`
+	Reason string    `json:"reason,omitempty"` // of a ListBan, it is the name of the list
+	Until  time.Time `json:"until,omitzero"`   // the zero Time means never
+}

@@ -1,0 +1,79 @@
+package live
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// olderMaxEntries is MaxEntries on a node without level.Horizons.
+const olderMaxEntries = 800_000
+
+// room is how much a store may hold.
+type room struct{ entries, bytes int }
+
+func (r room) half() room { return room{r.entries / 2, r.bytes / 2} }
+
+// sharedRoom returns how much every member can hold. s.mu is held.
+func (s *Store) sharedRoom() room {
+	lowest, found := s.lowestMember()
+	if found && !level.Has(lowest.Level, level.Horizons) {
+		return room{min(s.room.entries, olderMaxEntries), s.room.bytes}
+	}
+	return s.room
+}
+
+// hasRoomFor reports whether a write may be stored. Most writes may fill only half of the room. Blocks may use the
+// rest, so that a full store does not keep an operator from stopping an attack. s.mu is held.
+func (s *Store) hasRoomFor(written []Entry, now time.Time) bool {
+	shared := s.sharedRoom()
+	if s.fits(written, shared.half()) || s.makeRoom(written, shared, now) {
+		return true
+	}
+	onlyBlocks := !slices.ContainsFunc(written, func(e Entry) bool { return !isAboutBlocks(e.Name) })
+	return onlyBlocks && s.fits(written, shared)
+}
+
+func isAboutBlocks(name rules.EntityName) bool {
+	listed, _ := listedName(name)
+	return listed.Kind == rules.BlockedEntity || name.Kind == listRecord
+}
+
+// fits says whether there is room for changed too. What makes the store no larger
+// always fits: else nobody could shrink one that merges have filled. s.mu is held.
+func (s *Store) fits(changed []Entry, r room) bool {
+	n, size := s.entries.count, s.bytes
+	for _, e := range changed {
+		old, exists := s.entries.find(e.Name)
+		size += e.size()
+		if exists {
+			size -= old.size()
+		} else {
+			n++
+		}
+	}
+	return n <= s.entries.count && size <= s.bytes || n <= r.entries && size <= r.bytes
+}
+
+// makeRoom reports whether a write that is too large fits without its tombstones of blocks. If so, it backdates them,
+// so that all members drop them soon. Fingerprints then take their place. s.mu is held.
+func (s *Store) makeRoom(written []Entry, all room, now time.Time) bool {
+	larger := all.half()
+	for _, e := range written {
+		if tombstoneDate(e) != "" {
+			larger.entries++
+		}
+	}
+	if !s.fits(written, larger) || !s.fits(written, all) {
+		return false
+	}
+	for i, e := range written {
+		if tombstoneDate(e) != "" {
+			e.Version = withoutDeletionDate(e.Version)
+			written[i] = withDeletionDate(e, overdueTime(now))
+		}
+	}
+	return true
+}
