@@ -16,6 +16,10 @@ func (n *Node) ListEntry(name rules.EntityName) (body []byte, etag string, ok bo
 	return n.node.ListEntry(name)
 }
 
+// Bans returns the active bans of an entry of blocked: the one that was made by hand, one for each published list that
+// has the entry, and that of the configured rules. See [Node.ListEntry] for the name.
+func (n *Node) Bans(name rules.EntityName) []rules.Ban { return n.node.Bans(name) }
+
 // PutListEntry adds or replaces an entry of blocked or exempt. The body is {} or has the fields until, reason and
 // secret. See [Node.ListEntry] for the name, and [Node.PutLimits] for when the change takes effect.
 func (n *Node) PutListEntry(name rules.EntityName, body []byte, p Precondition) (Written, error) {
@@ -25,7 +29,8 @@ func (n *Node) PutListEntry(name rules.EntityName, body []byte, p Precondition) 
 
 // DeleteListEntry deletes an entry of blocked or exempt; see [Node.PutListEntry]. If both PutListEntry and the
 // configured rules have written the entry, the configured one remains, and the result has it in Is. A repeated
-// call then returns [ErrNotFound], unless p.IfMatch has the entity tag of the configured entry.
+// call then returns [ErrNotFound], unless p.IfMatch has the entity tag of the configured entry. The bans of published
+// lists always remain; see [Node.ChangeBlocks].
 func (n *Node) DeleteListEntry(name rules.EntityName, p Precondition) (Written, error) {
 	w, err := n.node.DeleteListEntry(name, p)
 	return Written(w), err
@@ -35,6 +40,10 @@ func (n *Node) DeleteListEntry(name rules.EntityName, p Precondition) (Written, 
 type ChangedBlocks struct {
 	Counts rules.BlockCounts
 	Reason string // of the change
+
+	DryRun   bool
+	Examples rules.BlockExamples // only in a dry run
+	Lockouts []rules.Lockout     // the added networks that may deny the operator's own traffic
 
 	Confirmation
 }

@@ -248,6 +248,9 @@ func (s *Set) ListEntry(name EntityName) (e ListEntry, ok bool) {
 // ListLen returns the number of entries in blocked or exempt that count towards [MaxListEntries].
 func (s *Set) ListLen(kind EntityKind) int { return s.list(kind).len() }
 
+// ListEntries yields the entries of blocked or exempt, in no particular order.
+func ListEntries(s *Set, kind EntityKind) iter.Seq[ListEntry] { return s.list(kind).all }
+
 // HasBlocks reports whether the list blocked has entries.
 func (s *Set) HasBlocks() bool { return s.count(BlockedEntity) > 0 }
 
@@ -315,7 +318,7 @@ func (s *Set) listWarnings() (warnings []string) {
 				"to match requests from that network, write ip in place of client", kind, network))
 		}
 	}
-	return warnings
+	return append(warnings, s.lockoutWarnings()...)
 }
 
 // firstNetworkAsClient returns the first client, in sorted order, that is written like a network, a

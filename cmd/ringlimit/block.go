@@ -21,7 +21,7 @@ import (
 func (c *command) block() *cobra.Command {
 	var admin adminFlags
 	var duration time.Duration
-	var secret, literal, replace bool
+	var secret, literal, replace, dryRun, force bool
 	var from, reason string
 	cmd := &cobra.Command{
 		Use:   "block {IP-OR-KEY | --account NAME}",
@@ -30,8 +30,13 @@ func (c *command) block() *cobra.Command {
 address are denied whatever key they carry. An IPv6 address stands for its whole /64, unless
 you add /128. The argument may be a line of a published list, with a comment after # or ;.
 
-Blocking the same address, network or key again replaces the end time and the reason. A block
-in the rule file is independent: requests are denied as long as either block lasts.
+Blocking the same address, network or key again replaces the end time and the reason. Blocks
+from the rule file and from published lists are independent: requests are denied as long as
+any block lasts.
+
+--from loads a published list, and --reason names that list. The file has one address or
+network on each line, or is in Spamhaus's JSON form. Networks that are huge, or that include
+loopback, private, reserved or exempt addresses, are skipped with a warning.
 
 The block survives restarts and changes to the rule file. It has no effect when Envoy sends
 descriptors, because only the limits in their domain apply to those requests.`,
@@ -45,10 +50,13 @@ descriptors, because only the limits in their domain apply to those requests.`,
 				return err
 			}
 			if cmd.Flags().Changed("from") {
-				return c.blockFile(cmd, &admin, from, rules.BlockChange{Until: until, Reason: reason, Replace: replace})
+				change := rules.BlockChange{Until: until, Reason: reason, Replace: replace, DryRun: dryRun}
+				return c.blockFile(cmd, &admin, from, change, force)
 			}
-			if replace {
-				return errors.New("--replace: needs --from")
+			for _, flag := range []string{"replace", "dry-run", "force"} {
+				if isSet, _ := cmd.Flags().GetBool(flag); isSet {
+					return fmt.Errorf("--%s: needs --from", flag)
+				}
 			}
 			entry, err := selectedBlock(cmd, args, literal)
 			if err != nil {
@@ -72,8 +80,10 @@ descriptors, because only the limits in their domain apply to those requests.`,
 	cmd.Flags().BoolVar(&secret, "secret", false, "store only the hash of the key; key hashing must be on")
 	cmd.Flags().BoolVar(&literal, "literal", false, literalBlockUsage)
 	cmd.Flags().StringVar(&reason, "reason", "", "a note for operators, which the client never sees")
-	cmd.Flags().StringVar(&from, "from", "", "block the addresses and networks in this `file`, one per line; - is stdin")
-	cmd.Flags().BoolVar(&replace, "replace", false, "with --from, unblock other addresses that have this --reason")
+	cmd.Flags().StringVar(&from, "from", "", "block the addresses and networks in this `file`; - is stdin")
+	cmd.Flags().BoolVar(&replace, "replace", false, "with --from, end the bans of this list that are no longer in the file")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "with --from, print what would change, and change nothing")
+	cmd.Flags().BoolVar(&force, "force", false, "with --from, also block huge, private and exempt networks")
 	cmd.MarkFlagsMutuallyExclusive("from", "secret")
 	cmd.MarkFlagsMutuallyExclusive("from", "literal")
 	cmd.MarkFlagsMutuallyExclusive("from", "account")
@@ -131,10 +141,31 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 	result := state{Entity: blockName(stored).String(), ETag: a.ETag, Created: &created, Body: a.Body, Confirmation: node.Confirmation()}
 	return c.out.print(result, func(w io.Writer) {
 		fmt.Fprintf(w, "blocked %s until %s\n", subjectOf(stored), endOf(entry, "it is unblocked"))
-		if stored.Outlasts(entry) {
-			fmt.Fprintln(w, "it is also blocked by", ruleFileUntil(endOf(stored, adminfront.Forever)))
+		if !stored.Outlasts(entry) {
+			return
 		}
+		causes := otherSources(node.OwnBans(cmd.Context(), stored))
+		if len(causes) == 0 { // the node runs version 0.4.0
+			causes = []string{ruleFileUntil(endOf(stored, adminfront.Forever))}
+		}
+		fmt.Fprintln(w, "it is also blocked by", strings.Join(causes, " and "))
 	})
+}
+
+// otherSources names the sources of the bans that were not made by hand.
+func otherSources(bans []adminfront.Ban) (sources []string) {
+	for _, ban := range bans {
+		end := endOf(rules.ListEntry{Until: ban.Until}, adminfront.Forever)
+		switch {
+		case ban.Source == adminfront.RuleFileBan:
+			sources = append(sources, ruleFileUntil(end))
+		case ban.Source == adminfront.ListBan && ban.Until.IsZero():
+			sources = append(sources, fmt.Sprintf("the published list %q", ban.Reason))
+		case ban.Source == adminfront.ListBan:
+			sources = append(sources, fmt.Sprintf("the published list %q until %s", ban.Reason, end))
+		}
+	}
+	return sources
 }
 
 func (c *command) warnIfOnlyDomains(cmd *cobra.Command, node *apiclient.Client) {
@@ -168,115 +199,6 @@ func ruleFileUntil(end string) string {
 		return "the rule file"
 	}
 	return "the rule file until " + end
-}
-
-func (c *command) unblock() *cobra.Command {
-	var admin adminFlags
-	var literal, liftFile bool
-	var from, reason string
-	cmd := &cobra.Command{
-		Use:   "unblock {IP-OR-KEY | --account NAME}",
-		Short: "End the block of an IP address, a network or a client",
-		Long: `Remove an address, network or key from the "blocked" list. The argument must match the entry
-exactly: unblocking one address does not lift a block on its network. The output names any
-block that remains.
-
-If both "ringlimit block" and the rule file have blocked the entry, the rule file's block
-remains, even if you repeat this command. Add --rule-file to lift it too. If only the rule
-file has blocked the entry, you do not need that flag. The next SIGHUP restores a lifted
-block, so also remove it from the file.
-
-To delete an entry with several fields, use "ringlimit rules delete --blocked". To lift a
-block that a rule's block_for has started, use "ringlimit reset".`,
-		Example: "  ringlimit unblock 192.0.2.0/24",
-		Args:    orAccount(oneArgumentUnless("from", "reason")),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if cmd.Flags().Changed("from") {
-				return c.unblockFile(cmd, &admin, from)
-			}
-			if cmd.Flags().Changed("reason") {
-				return c.changeBlocks(cmd, &admin, rules.BlockChange{Reason: reason, Replace: true})
-			}
-			entry, err := selectedBlock(cmd, args, literal)
-			if err != nil { // such a key may be blocked all the same
-				entry, err = selectedBlock(cmd, args, true)
-			}
-			if err != nil {
-				return err
-			}
-			node, err := admin.client()
-			if err != nil {
-				return err
-			}
-			return c.deleteBlock(cmd, node, entry, liftFile)
-		},
-	}
-	admin.bind(cmd.Flags(), c.env)
-	cmd.Flags().String("account", "", "unblock this account")
-	cmd.Flags().BoolVar(&liftFile, "rule-file", false, "also lift the rule file's block, until the next SIGHUP")
-	cmd.Flags().BoolVar(&literal, "literal", false, literalBlockUsage)
-	cmd.Flags().StringVar(&from, "from", "", "unblock the addresses and networks in this `file`; the rule file's blocks remain")
-	cmd.Flags().StringVar(&reason, "reason", "", "unblock all addresses and networks with this reason; the rule file's blocks remain")
-	cmd.MarkFlagsMutuallyExclusive("from", "reason", "rule-file")
-	cmd.MarkFlagsMutuallyExclusive("from", "reason", "account")
-	return cmd
-}
-
-// unblocking is the result of `unblock` with --output json.
-type unblocking struct {
-	deletion
-	StillBlockedBy []string `json:"still_blocked_by,omitempty"` // networks
-}
-
-func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry, liftFile bool) error {
-	entry, a, err := node.Unblock(cmd.Context(), entry, liftFile)
-	c.warnUnlessStored(node.Confirmation())
-	if errors.Is(err, apiclient.ErrOnlyInRuleFile) {
-		return fmt.Errorf("%s: %w; to lift it, remove it from the file or add --rule-file", subjectOf(entry), err)
-	}
-	if apiclient.IsNotFound(err) && !apiclient.IsUnsupported(err) {
-		return errNotListed(entry)
-	}
-	if err != nil {
-		return err
-	}
-	result := unblocking{deletion: deletion{blockName(entry).String(), true, a.RuleFileUntil, node.Confirmation()}}
-	var causes []string
-	if a.RuleFileUntil != "" {
-		causes = append(causes, ruleFileUntil(a.RuleFileUntil))
-	}
-	if entry.IP != "" {
-		remaining, err := node.BlocksAround(cmd.Context(), entry.IP, time.Now())
-		if err != nil {
-			fmt.Fprintln(c.stderr, "warning: cannot tell whether a wider network is blocked too:", err)
-		}
-		for _, e := range remaining {
-			result.StillBlockedBy = append(result.StillBlockedBy, e.IP)
-			if e.IP != entry.IP {
-				causes = append(causes, e.IP)
-			}
-		}
-	}
-	return c.out.print(result, func(w io.Writer) {
-		if len(causes) == 0 {
-			fmt.Fprintln(w, "unblocked", subjectOf(entry))
-			return
-		}
-		fmt.Fprintf(w, "deleted the block of %s, but it is still blocked by %s\n", subjectOf(entry), strings.Join(causes, " and "))
-	})
-}
-
-// errNotListed explains that unblock found no entry, and names the other blocks that may deny the client.
-func errNotListed(entry rules.ListEntry) error {
-	text := subjectOf(entry) + ` has no entry of its own in the blocked list, which "ringlimit blocks" shows`
-	if strings.Contains(entry.IP, "/") { // a reset takes no network
-		return errors.New(text)
-	}
-	subject := cmp.Or(entry.IP, "KEY")
-	if entry.Account != "" {
-		subject = "--account NAME"
-	}
-	return fmt.Errorf(`%s; to lift a block that a rule's block_for has started, run "ringlimit reset %s"`, text, subject)
 }
 
 // blockForNote follows the output of blocks.

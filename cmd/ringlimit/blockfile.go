@@ -4,16 +4,20 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
+	"github.com/ringlimit/ringlimit/internal/rules/blocklist"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
 // readBlockFile returns the addresses and networks in a published list. The file "-" is stdin.
-func readBlockFile(file string) ([]string, error) {
+func (c *command) readBlockFile(file string) ([]string, error) {
 	if file == "" {
 		return nil, errors.New("--from: is empty; name a file, or - for stdin")
 	}
@@ -21,38 +25,11 @@ func readBlockFile(file string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return parseBlockFile(name, string(text))
-}
-
-// parseBlockFile returns the distinct addresses and networks in a list. A list without any is an error, because it
-// is probably a download that has failed.
-func parseBlockFile(name, text string) (networks []string, err error) {
-	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
-	seen := map[string]bool{}
-	number := 0
-	for line := range strings.Lines(text) {
-		number++
-		line, _, _ = strings.Cut(line, "#")
-		line = strings.TrimSpace(strings.TrimPrefix(line, "\ufeff")) // joined files have a mark each
-		if line == "" || line[0] == ';' {
-			continue
-		}
-		entry, _ := rules.ListEntryFor(line)
-		switch {
-		case entry.IP == "":
-			return nil, fmt.Errorf("%s:%d: %.64q is not an IP address or network; write one per line, like 192.0.2.1 or 2001:db8::/32", name, number, line)
-		case seen[entry.IP]:
-			continue
-		case len(networks) == rules.MaxListEntries:
-			return nil, fmt.Errorf("%s:%d: is one entry too many; at most %d are allowed", name, number, rules.MaxListEntries)
-		}
-		seen[entry.IP] = true
-		networks = append(networks, entry.IP)
+	list, err := blocklist.Parse(name, string(text))
+	for _, warning := range list.Warnings {
+		fmt.Fprintln(c.stderr, "warning:", warning)
 	}
-	if len(networks) == 0 {
-		return nil, fmt.Errorf("%s: has no IP address or network", name)
-	}
-	return networks, nil
+	return list.Networks, err
 }
 
 // oneArgumentUnless requires one argument, or none if one of the flags takes its place.
@@ -71,36 +48,98 @@ func oneArgumentUnless(flags ...string) cobra.PositionalArgs {
 	}
 }
 
-// blockFile adds the addresses in a file to a change, and makes the change.
-func (c *command) blockFile(cmd *cobra.Command, admin *adminFlags, file string, change rules.BlockChange) (err error) {
-	change.Add, err = readBlockFile(file)
+// blockFile adds the addresses in a file to a change, and makes the change. Without force, it skips the networks that
+// could lock out the operator's own traffic.
+func (c *command) blockFile(cmd *cobra.Command, admin *adminFlags, file string, change rules.BlockChange, force bool) error {
+	networks, err := c.readBlockFile(file)
 	if err != nil {
 		return err
 	}
-	return c.changeBlocks(cmd, admin, change)
+	node, err := admin.client()
+	if err != nil {
+		return err
+	}
+	exempt, err := node.List(cmd.Context(), rules.ExemptEntity)
+	if err != nil {
+		return err
+	}
+	lockouts := rules.Lockouts(networks, slices.Values(exempt), time.Now())
+	c.warnOfLockouts(lockouts, force)
+	if force {
+		lockouts = nil
+	}
+	change.Add = withoutLockouts(networks, lockouts)
+	if len(change.Add) == 0 { // with --replace, the change would lift the whole list
+		return errors.New("--from: every network in the list was skipped, so nothing was changed")
+	}
+	return c.changeBlocks(cmd, node, change, lockouts)
 }
 
-// unblockFile unblocks the addresses in a file.
-func (c *command) unblockFile(cmd *cobra.Command, admin *adminFlags, file string) error {
-	networks, err := readBlockFile(file)
+func withoutLockouts(networks []string, lockouts []rules.Lockout) []string {
+	skipped := map[string]bool{}
+	for _, l := range lockouts {
+		skipped[l.Network] = true
+	}
+	return slices.DeleteFunc(networks, func(network string) bool { return skipped[network] })
+}
+
+// maxShownLockouts is how many networks of a list get a warning of their own.
+const maxShownLockouts = 20
+
+func (c *command) warnOfLockouts(lockouts []rules.Lockout, force bool) {
+	action := "skipping"
+	if force {
+		action = "blocking"
+	}
+	for _, l := range lockouts[:min(len(lockouts), maxShownLockouts)] {
+		fmt.Fprintf(c.stderr, "warning: %s %s, which %s\n", action, l.Network, l.Why)
+	}
+	if more := len(lockouts) - maxShownLockouts; more > 0 {
+		fmt.Fprintf(c.stderr, "warning: %s %d more such networks\n", action, more)
+	}
+	if len(lockouts) > 0 && !force {
+		fmt.Fprintln(c.stderr, "note: to block the skipped networks too, add --force")
+	}
+}
+
+// unblockMany ends the bans that the flags of unblock select: those of the addresses in a file, those with a reason,
+// or a published list's ban of one address.
+func (c *command) unblockMany(cmd *cobra.Command, admin *adminFlags, args []string, file, reason string) (err error) {
+	change := rules.BlockChange{Reason: reason}
+	switch {
+	case cmd.Flags().Changed("reason") && strings.TrimSpace(reason) == "":
+		err = errors.New("--reason: is empty; give the reason of the bans that you want to end")
+	case cmd.Flags().Changed("from"):
+		change.Remove, err = c.readBlockFile(file)
+	case len(args) > 0:
+		change.Remove = args
+		if entry, _ := rules.ListEntryFor(args[0]); entry.IP == "" {
+			err = errors.New("--reason: works only with an IP address or network; remove the flag to unblock a key")
+		}
+	default:
+		change.Replace = true
+	}
 	if err != nil {
 		return err
 	}
-	return c.changeBlocks(cmd, admin, rules.BlockChange{Remove: networks})
+	node, err := admin.client()
+	if err != nil {
+		return err
+	}
+	return c.changeBlocks(cmd, node, change, nil)
 }
 
 // changedBlocks is the result of a change of many blocks with --output json.
 type changedBlocks struct {
 	rules.BlockCounts
+	DryRun   bool                `json:"dry_run,omitempty"`
+	Examples rules.BlockExamples `json:"examples,omitzero"`
+	Skipped  []rules.Lockout     `json:"skipped,omitempty"`
 	adminfront.Confirmation
 }
 
-func (c *command) changeBlocks(cmd *cobra.Command, admin *adminFlags, change rules.BlockChange) error {
-	node, err := admin.client()
-	if err != nil {
-		return err
-	}
-	counts, err := node.ChangeBlocks(cmd.Context(), change)
+func (c *command) changeBlocks(cmd *cobra.Command, node *apiclient.Client, change rules.BlockChange, skipped []rules.Lockout) error {
+	changed, err := node.ChangeBlocks(cmd.Context(), change)
 	if err != nil {
 		return err
 	}
@@ -108,7 +147,31 @@ func (c *command) changeBlocks(cmd *cobra.Command, admin *adminFlags, change rul
 		c.warnIfOnlyDomains(cmd, node)
 	}
 	c.warnUnlessStored(node.Confirmation())
-	return c.out.print(changedBlocks{counts, node.Confirmation()}, func(w io.Writer) {
-		fmt.Fprintf(w, "%d added, %d updated, %d unchanged, %d removed\n", counts.Added, counts.Updated, counts.Unchanged, counts.Removed)
-	})
+	result := changedBlocks{changed.BlockCounts, change.DryRun, changed.Examples, skipped, node.Confirmation()}
+	return c.out.print(result, result.text)
+}
+
+func (r changedBlocks) text(w io.Writer) {
+	fmt.Fprintf(w, "%d added, %d updated, %d unchanged, %d removed\n", r.Added, r.Updated, r.Unchanged, r.Removed)
+	if !r.DryRun {
+		if r.StillBlocked > 0 {
+			fmt.Fprintf(w, "%d still blocked by another list, by hand or by the rule file\n", r.StillBlocked)
+		}
+		return
+	}
+	examplesText(w, "would add", r.Examples.Added, r.Added)
+	examplesText(w, "would remove", r.Examples.Removed, r.Removed)
+	examplesText(w, "other bans would still block", r.Examples.StillBlocked, r.StillBlocked)
+	fmt.Fprintln(w, "dry run: nothing was changed")
+}
+
+func examplesText(w io.Writer, what string, examples []string, total int) {
+	if total == 0 {
+		return
+	}
+	text := strings.Join(examples, ", ")
+	if more := total - len(examples); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	fmt.Fprintln(w, what, text)
 }

@@ -158,6 +158,9 @@ func New(cfg Config) http.Handler {
 	if confirmer, ok := cfg.Rules.(Confirmer); ok {
 		s.mux.HandleFunc(ConfirmPath, s.confirm(confirmer))
 	}
+	if previewer, ok := cfg.Rules.(BanPreviewer); ok {
+		s.mux.HandleFunc(BanPreviewPath, previewBan(previewer))
+	}
 	if backuper, ok := cfg.Cluster.(Backuper); ok {
 		s.mux.HandleFunc(BackupPath, s.backup(backuper))
 		s.mux.HandleFunc(RestorePath, s.restore(backuper))

@@ -53,8 +53,12 @@ const RuleFileUntilHeader = "Ringlimit-Rule-File-Until"
 // Forever is the value of [RuleFileUntilHeader] for an entry without an end.
 const Forever = "forever"
 
-// reportRemaining sets RuleFileUntilHeader if a deleted entry is still active.
+// reportRemaining sets the headers that say why a deleted entry is still active, if it is.
 func (s *server) reportRemaining(w http.ResponseWriter, e Entity) {
+	if previewer, ok := s.Rules.(BanPreviewer); ok && e.Kind == Blocked {
+		reportBans(w.Header(), previewer.Bans(e.Name))
+		return
+	}
 	var entry struct{ Until time.Time }
 	remaining, err := s.Rules.Get(e)
 	switch {

@@ -33,6 +33,8 @@ var permissions = map[route]permission{
 	{http.MethodGet, sessionPath}: viewing,
 	{http.MethodPost, lookupPath}: viewing,
 
+	{http.MethodPost, BanPreviewPath}: viewing,
+
 	{http.MethodGet, metricsPath}:       inspecting,
 	{http.MethodGet, "/debug/pprof/"}:   inspecting,
 	{http.MethodGet, "/v1/members"}:     inspecting,

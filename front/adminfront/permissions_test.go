@@ -58,6 +58,8 @@ var allRoutes = map[string]grants{
 	"/v1/reset":     {support: "POST", dashboard: true},
 	"/v1/confirm":   {support: "POST"},
 
+	"/v1/preview/blocked": {local: "POST", dashboard: true},
+
 	"/metrics":                    {local: "GET HEAD"},
 	"/debug/pprof/":               {local: "GET HEAD"},
 	"/debug/pprof/none":           {local: "GET HEAD"},

@@ -2,10 +2,21 @@ package admin
 
 import (
 	"encoding/json"
+	"fmt"
+	"time"
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/rules"
 )
+
+// ChangedBlocks is the body of the response to PATCH /v1/blocked.
+type ChangedBlocks struct {
+	rules.BlockCounts
+	DryRun   bool                `json:"dry_run,omitempty"`
+	Examples rules.BlockExamples `json:"examples,omitzero"` // only in a dry run
+	Warnings []string            `json:"warnings,omitempty"`
+}
 
 // ChangeBlocks implements adminfront.BlockChanger. It logs one line, because a list may have very many entries.
 func (e *Editor) ChangeBlocks(w adminfront.Write, body []byte) (adminfront.Document, error) {
@@ -22,8 +33,31 @@ func (e *Editor) ChangeBlocks(w adminfront.Write, body []byte) (adminfront.Docum
 		return adminfront.Document{}, e.problemOf(n, w.Entity, err)
 	}
 	counts := changed.Counts
-	e.audit.Info("blocks changed", "by", w.Author.String(), "reason", changed.Reason,
-		"added", counts.Added, "updated", counts.Updated, "unchanged", counts.Unchanged, "removed", counts.Removed)
-	result, err := json.Marshal(counts)
+	warnings := describeLockouts(changed.Lockouts)
+	if !changed.DryRun {
+		e.audit.Info("blocks changed", "by", w.Author.String(), "reason", changed.Reason,
+			"added", counts.Added, "updated", counts.Updated, "unchanged", counts.Unchanged, "removed", counts.Removed)
+		if len(warnings) > 0 {
+			e.log.Warn("the blocked networks may lock out your own traffic", "reason", changed.Reason, "networks", warnings)
+		}
+	}
+	result, err := json.Marshal(ChangedBlocks{counts, changed.DryRun, changed.Examples, warnings})
 	return adminfront.Document{Body: result, Confirmation: adminfront.Confirmation(changed.Confirmation)}, err
+}
+
+// maxNamedLockouts is how many networks the warnings about one change name.
+const maxNamedLockouts = 20
+
+func describeLockouts(lockouts []rules.Lockout) (warnings []string) {
+	for _, l := range lockouts[:min(len(lockouts), maxNamedLockouts)] {
+		warnings = append(warnings, l.String())
+	}
+	if more := len(lockouts) - maxNamedLockouts; more > 0 {
+		warnings = append(warnings, fmt.Sprintf("and %d more such networks", more))
+	}
+	return warnings
+}
+
+func lockoutWarnings(set *rules.Set, networks []string, now time.Time) []string {
+	return describeLockouts(rules.Lockouts(networks, rules.ListEntries(set, rules.ExemptEntity), now))
 }

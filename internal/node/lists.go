@@ -16,6 +16,15 @@ func (n *Node) ListEntry(name rules.EntityName) (body []byte, etag string, ok bo
 	return n.rules.Entity(stored)
 }
 
+// Bans returns the active bans of an entry of blocked.
+func (n *Node) Bans(name rules.EntityName) []rules.Ban {
+	stored, err := n.Rules().FindListEntry(name)
+	if err != nil {
+		return nil
+	}
+	return n.rules.Bans(stored, time.Unix(0, n.clock.Now()))
+}
+
 // PutListEntry adds or replaces an entry of blocked or exempt.
 func (n *Node) PutListEntry(name rules.EntityName, body []byte, p live.Precondition) (Written, error) {
 	entry, err := n.Rules().PlaceListEntry(name, body)
@@ -24,7 +33,9 @@ func (n *Node) PutListEntry(name rules.EntityName, body []byte, p live.Precondit
 		err = &rules.Error{Problems: []rules.Problem{{File: string(name.Kind), Line: 1, Column: 1, Field: "until", Text: text}}}
 	}
 	if err != nil {
-		n.metrics.RuleChange(err)
+		if !p.DryRun {
+			n.metrics.RuleChange(err)
+		}
 		return Written{}, err
 	}
 	stored, canonical := entry.Entity(name.Kind)
@@ -37,14 +48,13 @@ func (n *Node) DeleteListEntry(name rules.EntityName, p live.Precondition) (Writ
 	if err != nil {
 		return Written{}, err
 	}
-	return n.write(p, func() (Written, error) { return n.deleteHere(n.entryToDelete(name, stored, p), p) })
+	return n.write(p, func() (Written, error) { return n.deleteHere(entryToDelete(n.rules.Store(), name, stored, p), p) })
 }
 
 // entryToDelete returns the stored name of a list entry, or its name in plain text.
-func (n *Node) entryToDelete(name, stored rules.EntityName, p live.Precondition) rules.EntityName {
+func entryToDelete(store *live.Store, name, stored rules.EntityName, p live.Precondition) rules.EntityName {
 	// A command may have listed a key in plain text, and the rule file its hash.
 	plain, _ := new(rules.Set).FindListEntry(name) // the name is valid
-	store := n.rules.Store()
 	isRetry := !p.NamesVersion() && store.IsCommandDeleted(plain)
 	if (isRetry || store.HasCommand(plain)) && !store.HasCommand(stored) {
 		return plain
@@ -57,6 +67,10 @@ type ChangedBlocks struct {
 	Counts rules.BlockCounts
 	Reason string
 
+	DryRun   bool
+	Examples rules.BlockExamples
+	Lockouts []rules.Lockout
+
 	live.Confirmation
 }
 
@@ -64,13 +78,21 @@ type ChangedBlocks struct {
 func (n *Node) ChangeBlocks(body []byte, abandoned <-chan struct{}) (changed ChangedBlocks, err error) {
 	now := time.Unix(0, n.clock.Now())
 	change, err := rules.ParseBlockChange(body, now)
-	if err == nil {
-		changed.Reason = change.Reason
-		changed.Confirmation, err = n.commit(abandoned, func() (err error) {
-			changed.Counts, err = n.rules.ChangeBlocks(change, now)
-			return err
-		})
+	if err != nil {
+		n.metrics.RuleChange(err)
+		return changed, err
 	}
+	changed.Reason = change.Reason
+	changed.DryRun = change.DryRun
+	changed.Lockouts = rules.Lockouts(change.Add, rules.ListEntries(n.Rules(), rules.ExemptEntity), now)
+	if change.DryRun {
+		changed.Counts, changed.Examples, err = n.rules.PreviewBlocks(change, now)
+		return changed, err
+	}
+	changed.Confirmation, err = n.commit(abandoned, func() (err error) {
+		changed.Counts, err = n.rules.ChangeBlocks(change, now)
+		return err
+	})
 	n.metrics.RuleChange(err)
 	return changed, err
 }

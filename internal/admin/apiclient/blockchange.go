@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -15,19 +18,34 @@ import (
 const blockChangeTime = time.Minute
 
 // ChangeBlocks blocks or unblocks many addresses in one change.
-func (c *Client) ChangeBlocks(ctx context.Context, change rules.BlockChange) (counts rules.BlockCounts, err error) {
+func (c *Client) ChangeBlocks(ctx context.Context, change rules.BlockChange) (changed admin.ChangedBlocks, err error) {
 	body, err := json.Marshal(change)
 	if err != nil {
-		return counts, err
+		return changed, err
 	}
 	c.ExtendTimeout(blockChangeTime)
 	response, err := c.Send(ctx, Request{Method: http.MethodPatch, Path: "/v1/blocked", Body: body})
-	if refused, ok := errors.AsType[*Error](err); ok && refused.Status == http.StatusMethodNotAllowed {
-		return counts, fmt.Errorf("%s cannot change many blocks at once; upgrade that node", c.Base)
+	refused, isRefused := errors.AsType[*Error](err)
+	if isRefused && refused.Field == "dry_run" {
+		return changed, fmt.Errorf("%s does not support --dry-run for this command; upgrade that node", c.Base)
+	}
+	if isRefused && refused.Status == http.StatusMethodNotAllowed {
+		return changed, fmt.Errorf("%s cannot change many blocks at once; upgrade that node", c.Base)
 	}
 	if err != nil {
-		return counts, err
+		return changed, err
 	}
-	err = c.Decode(response.Body, &counts)
-	return counts, err
+	err = c.Decode(response.Body, &changed)
+	return changed, err
+}
+
+// OwnBans returns the active bans of an entry of blocked. It returns none if the node does not know their sources.
+func (c *Client) OwnBans(ctx context.Context, entry rules.ListEntry) (bans []adminfront.Ban) {
+	body, _ := json.Marshal(adminfront.BanRequest{Action: adminfront.UnblockAction, Entry: entry.Name()}) // strings only
+	response, err := c.Send(ctx, Request{Method: http.MethodPost, Path: adminfront.BanPreviewPath, Body: body})
+	var preview adminfront.BanPreview
+	if err != nil || c.Decode(response.Body, &preview) != nil {
+		return nil
+	}
+	return slices.DeleteFunc(preview.Bans, func(ban adminfront.Ban) bool { return ban.Entry != entry.Name() })
 }

@@ -4,12 +4,14 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -35,6 +37,13 @@ func (c *Client) List(ctx context.Context, kind rules.EntityKind) ([]rules.ListE
 
 // ErrOnlyInRuleFile means that a command's block is already deleted, and that the rule file's block remains.
 var ErrOnlyInRuleFile = errors.New("only the rule file's block remains")
+
+// InListError means that an address has no manual ban, and that a published list bans it.
+type InListError struct{ List string }
+
+func (e *InListError) Error() string {
+	return fmt.Sprintf("is blocked by the published list %q", e.List)
+}
 
 // Unblock deletes an entry of blocked, and returns the entry that it has deleted. With liftFile, it also lifts the rule
 // file's entry. If an IPv6 address has no entry, it tries the address with /128, because version 0.3.0 took both for
@@ -63,6 +72,12 @@ func (c *Client) deleteBlock(ctx context.Context, e rules.ListEntry, liftFile bo
 	remaining, err := c.Send(ctx, Request{Method: http.MethodGet, Path: path})
 	if err != nil {
 		return Response{}, err
+	}
+	bans := c.OwnBans(ctx, e)
+	inFile := slices.ContainsFunc(bans, func(ban adminfront.Ban) bool { return ban.Source == adminfront.RuleFileBan })
+	list := slices.IndexFunc(bans, func(ban adminfront.Ban) bool { return ban.Source == adminfront.ListBan })
+	if list >= 0 && (!liftFile || !inFile) {
+		return Response{}, &InListError{bans[list].Reason}
 	}
 	if !liftFile {
 		return Response{}, ErrOnlyInRuleFile

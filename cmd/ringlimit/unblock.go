@@ -1,0 +1,137 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+func (c *command) unblock() *cobra.Command {
+	var admin adminFlags
+	var literal, liftFile bool
+	var from, reason string
+	cmd := &cobra.Command{
+		Use:   "unblock {IP-OR-KEY | --account NAME}",
+		Short: "End the block of an IP address, a network or a client",
+		Long: `Remove an address, network or key from the "blocked" list. The argument must match the entry
+exactly: unblocking one address does not lift a block on its network. The output names any
+block that remains.
+
+If both "ringlimit block" and the rule file have blocked the entry, the rule file's block
+remains, even if you repeat this command. Add --rule-file to lift it too. If only the rule
+file has blocked the entry, you do not need that flag. The next SIGHUP restores a lifted
+block, so also remove it from the file.
+
+A block from a published list also remains. To end it until the list is loaded again, name
+the list with --reason.
+
+To delete an entry with several fields, use "ringlimit rules delete --blocked". To lift a
+block that a rule's block_for has started, use "ringlimit reset".`,
+		Example: "  ringlimit unblock 192.0.2.0/24",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("reason") && len(args) == 0 {
+				return nil
+			}
+			return orAccount(oneArgumentUnless("from"))(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("from") || cmd.Flags().Changed("reason") {
+				return c.unblockMany(cmd, &admin, args, from, reason)
+			}
+			entry, err := selectedBlock(cmd, args, literal)
+			if err != nil { // such a key may be blocked all the same
+				entry, err = selectedBlock(cmd, args, true)
+			}
+			if err != nil {
+				return err
+			}
+			node, err := admin.client()
+			if err != nil {
+				return err
+			}
+			return c.deleteBlock(cmd, node, entry, liftFile)
+		},
+	}
+	admin.bind(cmd.Flags(), c.env)
+	cmd.Flags().String("account", "", "unblock this account")
+	cmd.Flags().BoolVar(&liftFile, "rule-file", false, "also lift the rule file's block, until the next SIGHUP")
+	cmd.Flags().BoolVar(&literal, "literal", false, literalBlockUsage)
+	cmd.Flags().StringVar(&from, "from", "", "unblock the addresses and networks in this `file`; the rule file's blocks remain")
+	cmd.Flags().StringVar(&reason, "reason", "", "the published list whose blocks to end; by itself, it unblocks all addresses and networks with this reason")
+	for _, flag := range []string{"from", "reason"} {
+		cmd.MarkFlagsMutuallyExclusive(flag, "rule-file")
+		cmd.MarkFlagsMutuallyExclusive(flag, "account")
+	}
+	return cmd
+}
+
+// unblocking is the result of `unblock` with --output json.
+type unblocking struct {
+	deletion
+	StillBlockedBy []string `json:"still_blocked_by,omitempty"` // networks
+}
+
+func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry, liftFile bool) error {
+	entry, a, err := node.Unblock(cmd.Context(), entry, liftFile)
+	c.warnUnlessStored(node.Confirmation())
+	if errors.Is(err, apiclient.ErrOnlyInRuleFile) {
+		return fmt.Errorf("%s: %w; to lift it, remove it from the file or add --rule-file", subjectOf(entry), err)
+	}
+	if inList, ok := errors.AsType[*apiclient.InListError](err); ok {
+		return fmt.Errorf("%s: %w; to end that block until the list is loaded again, add --reason %q", entry.IP, err, inList.List)
+	}
+	if apiclient.IsNotFound(err) && !apiclient.IsUnsupported(err) {
+		return errNotListed(entry)
+	}
+	if err != nil {
+		return err
+	}
+	result := unblocking{deletion: deletion{blockName(entry).String(), true, a.RuleFileUntil, node.Confirmation()}}
+	var causes []string
+	if entry.IP != "" {
+		causes = otherSources(node.OwnBans(cmd.Context(), entry))
+	}
+	if a.RuleFileUntil != "" && len(causes) == 0 {
+		causes = append(causes, ruleFileUntil(a.RuleFileUntil))
+	}
+	if entry.IP != "" {
+		remaining, err := node.BlocksAround(cmd.Context(), entry.IP, time.Now())
+		if err != nil {
+			fmt.Fprintln(c.stderr, "warning: cannot tell whether a wider network is blocked too:", err)
+		}
+		for _, e := range remaining {
+			result.StillBlockedBy = append(result.StillBlockedBy, e.IP)
+			if e.IP != entry.IP {
+				causes = append(causes, e.IP)
+			}
+		}
+	}
+	return c.out.print(result, func(w io.Writer) {
+		if len(causes) == 0 {
+			fmt.Fprintln(w, "unblocked", subjectOf(entry))
+			return
+		}
+		fmt.Fprintf(w, "deleted the block of %s, but it is still blocked by %s\n", subjectOf(entry), strings.Join(causes, " and "))
+	})
+}
+
+// errNotListed explains that unblock found no entry, and names the other blocks that may deny the client.
+func errNotListed(entry rules.ListEntry) error {
+	text := subjectOf(entry) + ` has no entry of its own in the blocked list, which "ringlimit blocks" shows`
+	if strings.Contains(entry.IP, "/") { // a reset takes no network
+		return errors.New(text)
+	}
+	subject := cmp.Or(entry.IP, "KEY")
+	if entry.Account != "" {
+		subject = "--account NAME"
+	}
+	return fmt.Errorf(`%s; to lift a block that a rule's block_for has started, run "ringlimit reset %s"`, text, subject)
+}

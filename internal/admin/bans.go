@@ -1,0 +1,193 @@
+package admin
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+func blockedName(entry string) rules.EntityName {
+	return rules.EntityName{Kind: rules.BlockedEntity, Name: entry}
+}
+
+// Bans implements adminfront.BanPreviewer.
+func (e *Editor) Bans(entry string) []adminfront.Ban {
+	n, err := e.get()
+	if err != nil {
+		return nil
+	}
+	return bansOf(n, entry)
+}
+
+func bansOf(n *ringlimit.Node, entry string) (bans []adminfront.Ban) {
+	for _, ban := range n.Bans(blockedName(entry)) {
+		bans = append(bans, adminfront.Ban{Entry: entry, Source: string(ban.Source), Reason: ban.Reason, Until: ban.Until})
+	}
+	return bans
+}
+
+// PreviewBan implements adminfront.BanPreviewer.
+func (e *Editor) PreviewBan(asked adminfront.BanRequest) (adminfront.BanPreview, error) {
+	n, err := e.get()
+	if err != nil {
+		return adminfront.BanPreview{}, err
+	}
+	preview, err := previewBan(n, asked, time.Now())
+	if err != nil {
+		return preview, e.problemOf(n, adminfront.Entity{Kind: adminfront.Blocked, Name: asked.Entry}, err)
+	}
+	return preview, nil
+}
+
+func previewBan(n *ringlimit.Node, asked adminfront.BanRequest, now time.Time) (adminfront.BanPreview, error) {
+	body, _ := json.Marshal(map[string]string{"until": asked.Until}) // strings only
+	name := blockedName(asked.Entry)
+	entry, err := n.Rules().PlaceListEntry(name, body)
+	if err != nil {
+		return adminfront.BanPreview{}, err
+	}
+	p := &banPreview{node: n, entry: entry, now: now}
+	p.Bans = bansOf(n, entry.Name())
+	for _, wider := range entriesAround(n.Rules(), entry, now) {
+		p.Bans = append(p.Bans, bansOf(n, wider.Name())...)
+	}
+	dryRun := ringlimit.Precondition{DryRun: true}
+	if asked.Action == adminfront.BlockAction {
+		_, err = n.PutListEntry(name, body, dryRun)
+		p.describeBlock()
+		return p.BanPreview, err
+	}
+	_, err = n.DeleteListEntry(name, dryRun)
+	if errors.Is(err, ringlimit.ErrNotFound) {
+		p.say("Nothing will change, because there is no ban of %s that was made by hand.", p.subject())
+		p.describeOthers(p.Bans, "Requests are denied by %s.")
+		return p.BanPreview, nil
+	}
+	p.describeUnblock()
+	return p.BanPreview, err
+}
+
+// entriesAround returns the other entries of blocked that deny all the requests that an entry matches.
+func entriesAround(set *rules.Set, entry rules.ListEntry, now time.Time) []rules.ListEntry {
+	network, _ := address.ParsePrefix(entry.IP)
+	req := limit.Request{Key: entry.Client, Secret: true, IP: network.Addr(), FullIP: network.Addr()}
+	if entry.Account != "" {
+		req.Attributes = map[string]string{"account": entry.Account}
+	}
+	return slices.DeleteFunc(set.BlocksOf(&req, now), func(other rules.ListEntry) bool {
+		around, _ := address.ParsePrefix(other.IP)
+		isNarrower := around.Bits() > network.Bits() || other.Route != "" && other.Route != entry.Route
+		return isNarrower || other.Name() == entry.Name()
+	})
+}
+
+// banPreview collects the sentences about a change of one entry.
+type banPreview struct {
+	adminfront.BanPreview
+	node  *ringlimit.Node
+	entry rules.ListEntry
+	now   time.Time
+}
+
+func (p *banPreview) say(format string, args ...any) {
+	p.Effects = append(p.Effects, fmt.Sprintf(format, args...))
+}
+
+func (p *banPreview) subject() string {
+	switch p.entry.Name() {
+	case rules.ListEntry{IP: p.entry.IP}.Name():
+		return p.entry.IP
+	case rules.ListEntry{Client: p.entry.Client}.Name():
+		return fmt.Sprintf("the client %q", p.entry.Client)
+	case rules.ListEntry{Account: p.entry.Account}.Name():
+		return fmt.Sprintf("the account %q", p.entry.Account)
+	}
+	return fmt.Sprintf("the entry %q", p.entry.Name())
+}
+
+// split returns the entry's own bans from one source, and all other bans.
+func (p *banPreview) split(source string) (own, others []adminfront.Ban) {
+	for _, ban := range p.Bans {
+		if ban.Source == source && ban.Entry == p.entry.Name() {
+			own = append(own, ban)
+		} else {
+			others = append(others, ban)
+		}
+	}
+	return own, others
+}
+
+func (p *banPreview) describeBlock() {
+	p.Possible = true
+	p.say("All requests from %s will be denied until %s.", p.subject(), endOr(p.entry.Until, "it is unblocked"))
+	replaced, others := p.split(adminfront.ManualBan)
+	p.describeOthers(replaced, "This replaces %s.")
+	p.describeOthers(others, "Requests are also denied by %s.")
+
+	before := p.node.Rules()
+	name, body := p.entry.Entity(rules.BlockedEntity)
+	after, _ := before.WithLenient(map[rules.EntityName][]byte{name: body})
+	p.Warnings = consequence.Of(before, after, p.now).Warnings
+	if p.subject() == p.entry.IP {
+		p.Warnings = append(p.Warnings, lockoutWarnings(before, []string{p.entry.IP}, p.now)...)
+	}
+}
+
+func (p *banPreview) describeUnblock() {
+	p.Possible = true
+	ended, others := p.split(adminfront.ManualBan)
+	if len(ended) > 0 {
+		p.describeOthers(ended, "This ends %s.")
+	} else {
+		ended, others = p.split(adminfront.RuleFileBan)
+		p.describeOthers(ended, "This lifts %s. The next SIGHUP restores it, unless you remove it from the file.")
+	}
+	p.describeOthers(others, "Requests will still be denied by %s.")
+	if len(others) == 0 {
+		p.say("Requests from %s will no longer be blocked. Their limits still apply.", p.subject())
+	}
+}
+
+// describeOthers adds a sentence for each ban.
+func (p *banPreview) describeOthers(bans []adminfront.Ban, sentence string) {
+	for _, ban := range bans {
+		text := "the manual ban"
+		switch ban.Source {
+		case adminfront.ListBan:
+			text = fmt.Sprintf("the ban from the published list %q", ban.Reason)
+		case adminfront.RuleFileBan:
+			text = "the ban from the rule file"
+		}
+		if ban.Entry != p.entry.Name() {
+			text += " on " + ban.Entry
+		}
+		p.say(sentence, text+", which lasts until "+endOr(ban.Until, "it is removed"))
+	}
+}
+
+func endOr(until time.Time, never string) string {
+	if until.IsZero() {
+		return never
+	}
+	return until.UTC().Format(time.RFC3339)
+}
+
+// whyStillListed explains why a deletion has left an entry of blocked or exempt alone.
+func whyStillListed(n *ringlimit.Node, e adminfront.Entity) string {
+	for _, ban := range n.Bans(nameOf(e)) {
+		if ban.Source == rules.ListBan {
+			return fmt.Sprintf("the entry has no manual ban, but the published list %q has it; "+
+				"to end that ban, send PATCH /v1/blocked with remove and this reason", ban.Reason)
+		}
+	}
+	return onlyInRuleFile
+}
