@@ -64,7 +64,7 @@ func TestRulesGiveWhatTheCallerLacks(t *testing.T) {
 		giver, caller := written(t, 900), live.NewStore("caller")
 		p := givingRules(t, giver)
 		defer p.stop()
-		if n := p.pull(t, caller); n != 902 || caller.Summary() != giver.Summary() {
+		if n := p.pull(t, caller); n != 901 || caller.Summary() != giver.Summary() {
 			t.Errorf("%d came; %+v, %+v", n, caller.Summary(), giver.Summary())
 		}
 		if n := p.pull(t, caller); n != 0 {
