@@ -904,10 +904,11 @@ paths:
               additionalProperties: false
               properties:
                 add: {description: What to block., type: array, items: {type: string}}
-                remove: {description: What to unblock. The rule file's entries remain., type: array, items: {type: string}}
+                remove: {description: What to unblock. The bans of other sources remain., type: array, items: {type: string}}
                 until: {description: When the added entries end., type: string, format: date-time}
-                reason: {description: The reason of the added entries., type: string}
+                reason: {description: The name of the published list whose bans to add and remove., type: string}
                 replace: {description: Also unblock the other addresses with this `reason`., type: boolean}
+                dry_run: {description: 'Report what would change, and change nothing.', type: boolean}
             example: {add: [192.0.2.0/24], reason: drop, replace: true}
       responses:
         '200':
@@ -924,7 +925,17 @@ paths:
                   added: {description: New entries., type: integer}
                   updated: {description: Entries with a new end or reason., type: integer}
                   unchanged: {description: Entries of `add` that stay as they were., type: integer}
-                  removed: {description: Deleted entries., type: integer}
+                  removed: {description: Entries that no command blocks any more., type: integer}
+                  still_blocked: {description: 'Entries that have lost a ban, but have another.', type: integer}
+                  warnings: {description: 'The added networks that are huge, private or exempt.', type: array, items: {type: string}}
+                  dry_run: {description: Nothing was changed., type: boolean}
+                  examples:
+                    description: In a dry run, the first ten addresses behind a count.
+                    type: object
+                    properties:
+                      added: {type: array, items: {type: string}}
+                      removed: {type: array, items: {type: string}}
+                      still_blocked: {type: array, items: {type: string}}
         '400': {$ref: '#/components/responses/InvalidRules'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1031,6 +1042,59 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         '500': {$ref: '#/components/responses/NotSaved'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/preview/blocked:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    post:
+      operationId: previewBan
+      tags: [Rules]
+      summary: Say what blocking or unblocking an entry would do
+      description: Changes nothing. It is a POST so that a key stays out of URLs.
+      security: [{}, {adminToken: []}, {session: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [action, entry]
+              properties:
+                action: {description: '`block` for a PUT of the entry, or `unblock` for a DELETE.', type: string, enum: [block, unblock]}
+                entry: {description: 'The name of the entry, such as `account=acme`.', type: string}
+                until: {description: When the block would end., type: string, format: date-time}
+            example: {action: block, entry: client=alice}
+      responses:
+        '200':
+          description: The consequences, and the bans that are active now.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [possible, effects, warnings, bans]
+                properties:
+                  possible: {description: False if there is no ban that a DELETE would end., type: boolean}
+                  effects: {description: Sentences for people., type: array, items: {type: string}}
+                  warnings: {description: Signs that the change is a mistake., type: array, items: {type: string}}
+                  bans:
+                    description: The bans of the entry, and of a network or account that covers it.
+                    type: array
+                    items:
+                      type: object
+                      required: [entry, source]
+                      properties:
+                        entry: {description: The name of the entry., type: string}
+                        source: {description: Who has made the ban., type: string, enum: [manual, list, rule_file]}
+                        reason: {description: 'The reason, which is the name of a list.', type: string}
+                        until: {description: When the ban ends., type: string, format: date-time}
+        '400': {$ref: '#/components/responses/InvalidRules'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/exempt:
@@ -2037,6 +2101,9 @@ components:
         Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
         Ringlimit-Rule-File-Until:
           description: Present if the same entry remains active from the rule file. Its end time, or `forever`.
+          schema: {type: string}
+        Ringlimit-Published-Lists:
+          description: The published lists that still ban the address, percent-encoded and separated by commas.
           schema: {type: string}
     PartialContent:
       description: The part of the body that `Range` asked for.

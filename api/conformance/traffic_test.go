@@ -194,6 +194,11 @@ func (c *checker) ruleChanges(n *node) {
 	}
 	c.expectText(n, 200, admin("PATCH", "/v1/blocked", `{"add":["198.51.100.0/28"],"reason":"drop"}`), `"added":1`)
 	c.expect(n, 400, admin("PATCH", "/v1/blocked", `{"add":["alice"]}`))
+	c.expectText(n, 200, admin("PATCH", "/v1/blocked", `{"add":["10.0.0.0/8"],"dry_run":true}`), `"examples"`, `includes private addresses`)
+	c.expect(n, 201, admin("PUT", "/v1/blocked/ip=198.51.100.1", `{}`))
+	c.expectText(n, 200, admin("POST", "/v1/preview/blocked", `{"action":"unblock","entry":"ip=198.51.100.1"}`), `"possible":true`, `"source":"list"`)
+	c.expectText(n, 200, admin("POST", "/v1/preview/blocked", `{"action":"unblock","entry":"ip=198.51.100.0/28"}`), `"possible":false`)
+	c.expect(n, 400, admin("POST", "/v1/preview/blocked", `{"action":"block","entry":"alice"}`))
 	c.conditionalReads(n, "/v1/blocked")
 	c.conditionalReads(n, "/v1/exempt")
 	c.expectText(n, 200, admin("GET", "/v1/keys/alice?ip=203.0.113.9", ""), `"reason":"blocked"`)
