@@ -19,7 +19,7 @@ func (c *command) rules() *cobra.Command {
 		Args: subcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(c.getRules(), c.putRules(), c.deleteRules(), c.diffRules(), c.validateRules(), c.explainRules(), c.rulesHistory())
+	cmd.AddCommand(c.getRules(), c.putRules(), c.setRules(), c.deleteRules(), c.diffRules(), c.validateRules(), c.explainRules(), c.rulesHistory())
 	return cmd
 }
 

@@ -5,12 +5,10 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 )
 
 // deletion is the result of `rules delete` and `unblock` with --output json.
@@ -23,10 +21,17 @@ type deletion struct {
 	adminfront.Confirmation
 }
 
+// warnedDeletion is a deletion with the node's warnings about it.
+type warnedDeletion struct {
+	deletion
+
+	Warnings []string `json:"warnings,omitempty"`
+}
+
 func (c *command) deleteRules() *cobra.Command {
 	var admin adminFlags
 	var of target
-	var ifMatch string
+	var change changeFlags
 	cmd := &cobra.Command{
 		Use:   "delete {TIER | --client ID | --account NAME | --domain NAME | --blocked NAME | --exempt NAME}",
 		Short: "Delete a tier, client, domain or list entry in the whole cluster",
@@ -41,20 +46,26 @@ deleted item from the rule file, or the next SIGHUP will restore the item.`,
 			if rest, err := of.take(cmd, args); err != nil || len(rest) > 0 {
 				return errors.Join(err, of.tooMany(rest))
 			}
-			if cmd.Flags().Changed("if-match") && strings.TrimSpace(ifMatch) == "" {
-				return errors.New("--if-match: is empty; give the ETag that rules get printed")
+			ask, err := change.request(cmd, http.MethodDelete, &of)
+			if err != nil {
+				return err
 			}
 			node, err := admin.client()
 			if err != nil {
 				return err
 			}
 			name := of.name()
-			a, err := node.Send(cmd.Context(), apiclient.Request{Method: http.MethodDelete, Path: apiclient.EntityPath(name), IfMatch: tagOf(ifMatch)})
+			a, err := node.Send(cmd.Context(), ask)
 			c.warnUnlessStored(node.Confirmation())
 			if err != nil {
 				return err
 			}
-			return c.out.print(deletion{name.String(), true, a.RuleFileUntil, node.Confirmation()}, func(w io.Writer) {
+			if ask.DryRun {
+				return c.showOutcome(node, a.Body)
+			}
+			c.printWarnings(a.Warnings)
+			result := warnedDeletion{deletion{name.String(), true, a.RuleFileUntil, node.Confirmation()}, a.Warnings}
+			return c.out.print(result, func(w io.Writer) {
 				fmt.Fprintln(w, "deleted", name)
 				if a.RuleFileUntil != "" {
 					fmt.Fprintln(w, "the same entry remains active from", ruleFileUntil(a.RuleFileUntil))
@@ -64,6 +75,6 @@ deleted item from the rule file, or the next SIGHUP will restore the item.`,
 	}
 	admin.bind(cmd.Flags(), c.env)
 	of.bind(cmd)
-	cmd.Flags().StringVar(&ifMatch, "if-match", "", `delete only if the rules still have this ETag, as printed by "ringlimit rules get"`)
+	change.bind(cmd)
 	return cmd
 }

@@ -85,6 +85,8 @@ type state struct {
 	Created *bool           `json:"created,omitempty"`
 	Body    json.RawMessage `json:"body"`
 
+	Warnings []string `json:"warnings,omitempty"`
+
 	adminfront.Confirmation
 }
 

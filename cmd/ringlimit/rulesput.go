@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -19,7 +20,7 @@ import (
 func (c *command) putRules() *cobra.Command {
 	var admin adminFlags
 	var of target
-	var ifMatch string
+	var change changeFlags
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "put {TIER | --client ID | --account NAME | --domain NAME | --all} FILE",
@@ -37,7 +38,8 @@ one of the JSON bodies below. Use - for stdin.
   {} or {"until":…}         adds or replaces the entry named by --blocked or --exempt
 
 If any part of FILE is invalid, nothing changes. To delete a tier, client entry, domain or
-list entry, use "ringlimit rules delete".
+list entry, use "ringlimit rules delete". To change only some fields of a client or account,
+use "ringlimit rules set".
 
 With --all, the command uploads everything in a rule file, such as a backup from
 "ringlimit rules get". It deletes nothing, shortens no block, and skips expired entries. It
@@ -51,7 +53,7 @@ writes one item at a time, so if the node refuses an item, the other changes rem
 			onlyFile := len(args) == 1 && !slices.ContainsFunc(targetFlags, cmd.Flags().Changed)
 			switch {
 			case all && onlyFile:
-				return c.restoreRules(cmd, &admin, args[0])
+				return c.restoreRules(cmd, &admin, args[0], change.dryRun)
 			case all:
 				return errors.New("--all: takes one file and nothing else; " + putOneHint)
 			case onlyFile: // an empty variable in place of the tier must not overwrite all tiers
@@ -64,8 +66,9 @@ writes one item at a time, so if the node refuses an item, the other changes rem
 			if len(rest) != 1 {
 				return fmt.Errorf("%s given; want %s", plural(len(rest), "file"), "ringlimit rules put {TIER | --client ID} FILE")
 			}
-			if cmd.Flags().Changed("if-match") && strings.TrimSpace(ifMatch) == "" {
-				return errors.New("--if-match: is empty; give the ETag that rules get printed")
+			ask, err := change.request(cmd, http.MethodPut, &of)
+			if err != nil {
+				return err
 			}
 			node, err := admin.client()
 			if err != nil {
@@ -75,29 +78,18 @@ writes one item at a time, so if the node refuses an item, the other changes rem
 			if err != nil {
 				return err
 			}
-			return c.put(cmd, node, of.name(), file, apiclient.Request{Method: "PUT", Path: apiclient.EntityPath(of.name()), Body: body, IfMatch: tagOf(ifMatch)})
+			ask.Body = body
+			return c.put(cmd, node, of.name(), file, ask)
 		},
 	}
 	admin.bind(cmd.Flags(), c.env)
 	of.bind(cmd)
 	cmd.Flags().BoolVar(&all, "all", false, "upload everything in the rule file, such as a backup")
-	cmd.Flags().StringVar(&ifMatch, "if-match", "", `make the change only if the rules still have this ETag, as printed by "ringlimit rules get"`)
+	change.bind(cmd)
 	return cmd
 }
 
-// tagOf adds the quotes of an entity tag, which are easily lost in a shell.
-func tagOf(text string) string {
-	if text == "" || text == "*" || strings.Contains(text, `"`) {
-		return text
-	}
-	return `"` + text + `"`
-}
-
 func (c *command) put(cmd *cobra.Command, node *apiclient.Client, n rules.EntityName, file string, ask apiclient.Request) error {
-	var before []byte
-	if n.Kind == rules.TierEntity {
-		before, _ = node.Get(cmd.Context(), ask.Path) // the PUT reports any error that matters
-	}
 	a, err := node.Send(cmd.Context(), ask)
 	if refused, ok := errors.AsType[*apiclient.Error](err); ok && len(refused.Errors) > 0 {
 		return errors.New(strings.Join(refused.Lines(file+":"), "\n"))
@@ -105,12 +97,13 @@ func (c *command) put(cmd *cobra.Command, node *apiclient.Client, n rules.Entity
 	if err != nil {
 		return err
 	}
-	for _, warning := range putWarnings(cmd.Context(), node, n, before, a.Body) {
-		fmt.Fprintln(c.stderr, "warning:", warning)
+	if ask.DryRun {
+		return c.showOutcome(node, a.Body)
 	}
+	c.printWarnings(a.Warnings)
 	c.warnUnlessStored(node.Confirmation())
 	created := a.Status == 201
-	return c.out.print(state{Entity: n.String(), ETag: a.ETag, Created: &created, Body: a.Body, Confirmation: node.Confirmation()}, func(w io.Writer) {
+	return c.out.print(state{Entity: n.String(), ETag: a.ETag, Created: &created, Body: a.Body, Warnings: a.Warnings, Confirmation: node.Confirmation()}, func(w io.Writer) {
 		verb := "changed"
 		if created {
 			verb = "created"

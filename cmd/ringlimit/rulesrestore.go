@@ -19,7 +19,7 @@ import (
 const putOneHint = "to change one tier, run: ringlimit rules put TIER FILE"
 
 // restoreRules is `rules put --all FILE`, which uploads a whole rule file.
-func (c *command) restoreRules(cmd *cobra.Command, admin *adminFlags, file string) error {
+func (c *command) restoreRules(cmd *cobra.Command, admin *adminFlags, file string, dryRun bool) error {
 	if cmd.Flags().Changed("if-match") {
 		return errors.New("--if-match: does not apply to a whole rule file; " + putOneHint)
 	}
@@ -31,7 +31,7 @@ func (c *command) restoreRules(cmd *cobra.Command, admin *adminFlags, file strin
 	if err != nil {
 		return err
 	}
-	result, err := node.Restore(cmd.Context(), set, time.Now())
+	result, err := node.Restore(cmd.Context(), set, time.Now(), dryRun)
 	c.warnUnlessStored(node.Confirmation())
 	if err != nil {
 		return err
@@ -43,6 +43,7 @@ func (c *command) restoreRules(cmd *cobra.Command, admin *adminFlags, file strin
 	for _, warning := range warnings {
 		fmt.Fprintln(c.stderr, "warning:", warning)
 	}
+	c.printWarnings(result.Warnings)
 	return c.out.print(result, func(w io.Writer) { printRestored(w, result) })
 }
 
@@ -83,14 +84,22 @@ func unwrapLimits(data []byte) ([]byte, bool) {
 }
 
 func printRestored(w io.Writer, r apiclient.Restored) {
-	for _, name := range r.Written {
-		fmt.Fprintln(w, "wrote", printable(name))
+	wrote, written := "wrote", "written"
+	if r.DryRun {
+		wrote, written = "would write", "to write"
 	}
-	fmt.Fprintf(w, "%s written, %d unchanged\n", plural(len(r.Written), "item"), r.Unchanged)
+	for _, name := range r.Written {
+		fmt.Fprintln(w, wrote, printable(name))
+	}
+	fmt.Fprintf(w, "%s %s, %d unchanged\n", plural(len(r.Written), "item"), written, r.Unchanged)
 	if r.Skipped > 0 {
 		fmt.Fprintf(w, "%d skipped: expired, or shorter than an active block\n", r.Skipped)
 	}
 	if r.Kept > 0 {
 		fmt.Fprintf(w, "%d not in the file and still active; see ringlimit rules diff\n", r.Kept)
+	}
+	if r.DryRun {
+		printLines(w, r.Effects)
+		fmt.Fprintln(w, dryRunNotice)
 	}
 }

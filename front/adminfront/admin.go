@@ -212,6 +212,7 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		get(dashboard.Serve)(w, r)
 		return
 	}
+	r = withoutDryRunPrefix(r)
 	c := s.guard.identify(r)
 	if !s.admit(w, r, c) {
 		return

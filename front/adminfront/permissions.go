@@ -58,6 +58,10 @@ var permissions = map[route]permission{
 	{http.MethodPost, usagePath}:   reading,
 	{http.MethodPost, sessionPath}: reading,
 
+	// Most patches need the role full; see authorizePatch.
+	{http.MethodPatch, clientsPath}:  helping,
+	{http.MethodPatch, accountsPath}: helping,
+
 	{http.MethodPost, resetPath}:   helping,
 	{http.MethodPost, ConfirmPath}: {role: access.RoleSupport},
 }

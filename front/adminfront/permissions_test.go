@@ -71,8 +71,8 @@ var allRoutes = map[string]grants{
 	"/v1/keys/a":                  {local: "GET HEAD"},
 	"/v1/limits":                  {local: "GET HEAD"},
 	"/v1/limits/free":             {local: "GET HEAD"},
-	"/v1/clients/a":               {local: "GET HEAD"},
-	"/v1/accounts/a":              {local: "GET HEAD"},
+	"/v1/clients/a":               {local: "GET HEAD", support: "PATCH"},
+	"/v1/accounts/a":              {local: "GET HEAD", support: "PATCH"},
 	"/v1/domains/a":               {local: "GET HEAD"},
 	"/v1/regions":                 {local: "GET HEAD"},
 	"/v1/exempt":                  {local: "GET HEAD"},
@@ -97,7 +97,7 @@ func TestEveryRouteAndMethodForEachRole(t *testing.T) {
 			local := has(granted.local)
 			read := local || has(granted.read)
 			support := read || has(granted.support)
-			dashboard := granted.dashboard || path == "/v1/session" && local || path == "/v1/blocked/client=a" && !local
+			dashboard := granted.dashboard || path == "/v1/session" && local || has(granted.support) && path != "/v1/confirm"
 			for shown, may := range map[string]bool{
 				"":           false,
 				token:        false,

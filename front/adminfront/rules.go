@@ -137,12 +137,22 @@ func (s *server) entity(w http.ResponseWriter, r *http.Request, e Entity) {
 	switch r.Method {
 	case http.MethodGet, http.MethodHead:
 		s.serveEntity(w, r, e)
-	case http.MethodPut:
-		s.put(w, r, e)
-	case http.MethodDelete:
-		s.delete(w, r, e)
+	case http.MethodPut, http.MethodDelete:
+		s.change(w, r, e)
 	default:
+		s.patchCustomer(w, r, e)
+	}
+}
+
+// patchCustomer serves PATCH for a client or an account, and refuses any other request.
+func (s *server) patchCustomer(w http.ResponseWriter, r *http.Request, e Entity) {
+	switch {
+	case e.Kind != Client && e.Kind != Account:
 		refuseMethod(w, "GET, HEAD, PUT, DELETE")
+	case r.Method != http.MethodPatch:
+		refuseMethod(w, "GET, HEAD, PUT, PATCH, DELETE")
+	default:
+		s.change(w, r, e)
 	}
 }
 
@@ -167,51 +177,58 @@ func serveDocument(w http.ResponseWriter, r *http.Request, doc Document) {
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(doc.Body))
 }
 
-func (s *server) put(w http.ResponseWriter, r *http.Request, e Entity) {
-	write, err := s.readWrite(r, e)
-	var body []byte
+func (s *server) change(w http.ResponseWriter, r *http.Request, e Entity) {
+	c, err := s.readChange(w, r, e)
+	var outcome Outcome
 	if err == nil {
-		body, err = readBody(w, r, maxBodyOf(e.Kind))
+		outcome, err = s.apply(c)
 	}
-	var now Document
-	var created bool
-	if err == nil {
-		now, created, err = s.Rules.Put(write, body)
-	}
-	if err != nil {
+	outcome.setHeaders(w.Header()) // also for 404, which answers a repeated deletion
+	switch {
+	case err != nil:
 		s.refuseWrite(w, r, e, err)
-		return
+	case c.DryRun, c.Method == http.MethodPatch:
+		writeOutcome(w, outcome)
+	case c.Method == http.MethodPut:
+		answerPut(w, r, c.Body, outcome)
+	default:
+		setWarnings(w.Header(), outcome.Warnings)
+		if e.Kind.IsList() {
+			s.reportRemaining(w, e)
+		}
+		w.WriteHeader(http.StatusNoContent)
 	}
+}
+
+func (s *server) readChange(w http.ResponseWriter, r *http.Request, e Entity) (c Change, err error) {
+	c.Method = r.Method
+	c.Write, err = s.readWrite(r, e)
+	if err == nil {
+		c.DryRun, err = asksForDryRun(r)
+	}
+	if err == nil && r.Method != http.MethodDelete {
+		c.Body, err = readBody(w, r, maxBodyOf(e.Kind))
+	}
+	if err == nil && r.Method == http.MethodPatch {
+		err = s.authorizePatch(r, c)
+	}
+	return c, err
+}
+
+func answerPut(w http.ResponseWriter, r *http.Request, sent []byte, o Outcome) {
 	h := w.Header()
-	if bytes.Equal(body, now.Body) || isGoClient(r) {
-		h.Set("ETag", now.ETag)
+	if bytes.Equal(sent, o.Body) || isGoClient(r) {
+		h.Set("ETag", o.ETag)
 	}
-	h.Set(WrittenETag, now.ETag)
-	now.Confirmation.setHeaders(h)
+	h.Set(WrittenETag, o.ETag)
+	setWarnings(h, o.Warnings)
 	// The body is what is now in force at this path (RFC 9110, section 8.7).
 	h.Set("Content-Location", r.URL.EscapedPath())
 	h.Set("Content-Type", "application/json")
-	if created {
+	if o.Created {
 		w.WriteHeader(http.StatusCreated)
 	}
-	w.Write(now.Body)
-}
-
-func (s *server) delete(w http.ResponseWriter, r *http.Request, e Entity) {
-	write, err := s.readWrite(r, e)
-	var confirmation Confirmation
-	if err == nil {
-		confirmation, err = s.deleteConfirmed(write)
-	}
-	confirmation.setHeaders(w.Header()) // also for 404, which answers a repeated deletion
-	if err != nil {
-		s.refuseWrite(w, r, e, err)
-		return
-	}
-	if e.Kind.IsList() {
-		s.reportRemaining(w, e)
-	}
-	w.WriteHeader(http.StatusNoContent)
+	w.Write(o.Body)
 }
 
 // readWrite returns the change that the request asks for, if its author may make it.
@@ -251,7 +268,7 @@ func maxBodyOf(kind Kind) int64 {
 
 // readBody reads the whole body of a PUT.
 func readBody(w http.ResponseWriter, r *http.Request, maxBytes int64) ([]byte, error) {
-	if err := checkContentType(r.Header); err != nil {
+	if err := checkContentType(r); err != nil {
 		return nil, err
 	}
 	if r.ContentLength > maxBytes {
@@ -277,12 +294,14 @@ func tooLarge(maxBytes int64) error {
 
 // checkContentType requires the media type application/json. A page of another site cannot send
 // it without a CORS preflight, which this server refuses.
-func checkContentType(h http.Header) error {
+func checkContentType(r *http.Request) error {
+	h := r.Header
 	types := h["Content-Type"]
 	media, parameters, err := mime.ParseMediaType(h.Get("Content-Type"))
 	charset := parameters["charset"]
+	isJSON := media == "application/json" || media == "application/merge-patch+json" && r.Method == http.MethodPatch
 	switch {
-	case len(types) != 1 || err != nil || media != "application/json" || charset != "" && !strings.EqualFold(charset, "utf-8"):
+	case len(types) != 1 || err != nil || !isJSON || charset != "" && !strings.EqualFold(charset, "utf-8"):
 		return unsupported("Content-Type", "must be a single application/json header; the only supported charset is utf-8")
 	case h.Get("Content-Encoding") != "":
 		return unsupported("Content-Encoding", "is not supported; send the body uncompressed")

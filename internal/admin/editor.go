@@ -14,6 +14,8 @@ import (
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -86,49 +88,56 @@ func notFound(of adminfront.Entity) error {
 
 // Put implements adminfront.Rules.
 func (e *Editor) Put(w adminfront.Write, body []byte) (now adminfront.Document, created bool, err error) {
-	n, err := e.get()
-	if err != nil {
-		return now, false, err
-	}
-	if !e.lock(w.Abandoned) {
-		return now, false, e.problemOf(n, w.Entity, ringlimit.ErrAbandoned)
-	}
-	defer e.unlock()
-	written, err := put(n, w, body)
-	if err != nil {
-		return now, false, e.problemOf(n, adminfront.Entity{Kind: w.Entity.Kind, Name: cmp.Or(written.Name, w.Entity.Name)}, err)
-	}
-	e.logWrite(n.Rules(), w, written)
-	now = adminfront.Document{Body: written.Is, ETag: written.ETag, Confirmation: adminfront.Confirmation(written.Confirmation)}
-	return now, written.Was == nil, nil
+	o, err := e.Change(adminfront.Change{Write: w, Method: http.MethodPut, Body: body})
+	return adminfront.Document{Body: o.Body, ETag: o.ETag, Confirmation: o.Confirmation}, o.Created, err
 }
 
 // Delete implements adminfront.Rules.
 func (e *Editor) Delete(w adminfront.Write) error {
-	_, err := e.DeleteConfirmed(w)
+	_, err := e.Change(adminfront.Change{Write: w, Method: http.MethodDelete})
 	return err
 }
 
-// DeleteConfirmed implements adminfront.ConfirmedDeleter.
-func (e *Editor) DeleteConfirmed(w adminfront.Write) (c adminfront.Confirmation, err error) {
+// Change implements adminfront.Changer.
+func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
 	n, err := e.get()
 	if err != nil {
-		return c, err
+		return adminfront.Outcome{}, err
 	}
-	if !e.lock(w.Abandoned) {
-		return c, e.problemOf(n, w.Entity, ringlimit.ErrAbandoned)
+	written, err := e.write(n, c)
+	if err != nil {
+		failed := adminfront.Outcome{Confirmation: adminfront.Confirmation(written.Confirmation)}
+		if errors.Is(err, ringlimit.ErrNotFound) && isListed(n, c.Entity) {
+			return failed, front.NewProblem(http.StatusNotFound, string(c.Entity.Kind), onlyInRuleFile)
+		}
+		return failed, e.problemOf(n, adminfront.Entity{Kind: c.Entity.Kind, Name: cmp.Or(written.Name, c.Entity.Name)}, err)
+	}
+	outcome := outcomeOf(n.Rules(), c, written)
+	if !c.DryRun {
+		consequence.LogWarnings(e.log, c.Author.String(), outcome.Warnings)
+	}
+	return outcome, nil
+}
+
+// write makes and logs a change, or tries it.
+func (e *Editor) write(n *ringlimit.Node, c adminfront.Change) (written ringlimit.Written, err error) {
+	if !e.lock(c.Abandoned) {
+		return written, ringlimit.ErrAbandoned
 	}
 	defer e.unlock()
-	written, err := remove(n, w)
-	c = adminfront.Confirmation(written.Confirmation)
-	if errors.Is(err, ringlimit.ErrNotFound) && isListed(n, w.Entity) {
-		return c, front.NewProblem(http.StatusNotFound, string(w.Entity.Kind), onlyInRuleFile)
+	record := func(written ringlimit.Written) { e.logWrite(n.Rules(), c.Write, written) }
+	switch c.Method {
+	case http.MethodPatch:
+		return patch(n, c, record)
+	case http.MethodDelete:
+		written, err = remove(n, c.Entity, preconditionOf(c))
+	default:
+		written, err = put(n, c.Entity, c.Body, preconditionOf(c))
 	}
-	if err != nil {
-		return c, e.problemOf(n, adminfront.Entity{Kind: w.Entity.Kind, Name: cmp.Or(written.Name, w.Entity.Name)}, err)
+	if err == nil && !c.DryRun {
+		record(written)
 	}
-	e.logWrite(n.Rules(), w, written)
-	return c, nil
+	return written, err
 }
 
 // Confirm implements adminfront.Confirmer.
@@ -203,44 +212,50 @@ func document(n *ringlimit.Node, of adminfront.Entity) (adminfront.Document, boo
 	return adminfront.Document{Body: body, ETag: etag}, ok
 }
 
-func put(n *ringlimit.Node, w adminfront.Write, body []byte) (ringlimit.Written, error) {
-	p := ringlimit.Precondition{IfMatch: w.IfMatch, IfNoneMatch: w.IfNoneMatch, Abandoned: w.Abandoned}
-	switch w.Entity.Kind {
+func preconditionOf(c adminfront.Change) ringlimit.Precondition {
+	return ringlimit.Precondition{IfMatch: c.IfMatch, IfNoneMatch: c.IfNoneMatch, Abandoned: c.Abandoned, DryRun: c.DryRun}
+}
+
+func put(n *ringlimit.Node, of adminfront.Entity, body []byte, p ringlimit.Precondition) (ringlimit.Written, error) {
+	switch of.Kind {
 	case adminfront.Blocked, adminfront.Exempt:
-		return n.PutListEntry(nameOf(w.Entity), body, p)
+		return n.PutListEntry(nameOf(of), body, p)
 	case adminfront.Regions:
 		return n.PutRegions(body, p)
 	case adminfront.Domain:
-		return n.PutDomain(w.Entity.Name, body, p)
+		return n.PutDomain(of.Name, body, p)
 	case adminfront.Account:
-		return n.PutAccount(w.Entity.Name, body, p)
+		return n.PutAccount(of.Name, body, p)
 	case adminfront.Client:
-		return n.PutClient(w.Entity.Name, body, p)
+		return n.PutClient(of.Name, body, p)
 	}
-	return n.PutLimits(w.Entity.Name, body, p)
+	return n.PutLimits(of.Name, body, p)
 }
 
-func remove(n *ringlimit.Node, w adminfront.Write) (ringlimit.Written, error) {
-	p := ringlimit.Precondition{IfMatch: w.IfMatch, IfNoneMatch: w.IfNoneMatch, Abandoned: w.Abandoned}
-	switch w.Entity.Kind {
+func remove(n *ringlimit.Node, of adminfront.Entity, p ringlimit.Precondition) (ringlimit.Written, error) {
+	switch of.Kind {
 	case adminfront.Blocked, adminfront.Exempt:
-		return n.DeleteListEntry(nameOf(w.Entity), p)
+		return n.DeleteListEntry(nameOf(of), p)
 	case adminfront.Regions:
 		return n.DeleteRegions(p)
 	case adminfront.Domain:
-		return n.DeleteDomain(w.Entity.Name, p)
+		return n.DeleteDomain(of.Name, p)
 	case adminfront.Account:
-		return n.DeleteAccount(w.Entity.Name, p)
+		return n.DeleteAccount(of.Name, p)
 	case adminfront.Client:
-		return n.DeleteClient(w.Entity.Name, p)
+		return n.DeleteClient(of.Name, p)
 	}
-	return n.DeleteLimits(w.Entity.Name, p)
+	return n.DeleteLimits(of.Name, p)
 }
 
 // problemOf returns the response of the admin API to a change that failed.
 func (e *Editor) problemOf(n *ringlimit.Node, of adminfront.Entity, err error) error {
 	bad, isBad := errors.AsType[*rules.Error](err)
+	_, isInput := errors.AsType[*limit.InputError](err)
+	_, isProblem := errors.AsType[*front.Problem](err)
 	switch {
+	case isInput, isProblem:
+		return err
 	case errors.Is(err, ringlimit.ErrInUse): // first, because this error also is a *rules.Error
 		return inUse(n.Rules(), of.Name)
 	case isBad:

@@ -187,12 +187,15 @@ func (n *Node) warnUnlessStored(c live.Confirmation) {
 
 // write commits the change of one entity.
 func (n *Node) write(p live.Precondition, change func() (Written, error)) (w Written, err error) {
-	c, err := n.commit(p.Abandoned, func() (err error) {
+	c, err := n.rules.Commit(p.Abandoned, n.unlessStopped(func() (err error) {
 		w, err = change()
 		return err
-	})
+	}))
 	w.Confirmation = c
-	n.metrics.RuleChange(err)
+	if !p.DryRun {
+		n.warnUnlessStored(c)
+		n.metrics.RuleChange(err)
+	}
 	return w, err
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -113,6 +114,7 @@ func (f *follower) configure(set *rules.Set) ([]rules.Change, error) {
 		f.refusals.setDropped(nil)
 		return nil, nil
 	}
+	defer f.warnOfChangesSince(f.store.Rules())
 	next, was := newConfigured(set), f.file.Load()
 	f.file.Store(next.file) // first: nobody is to hear of the changes alone; see votes.even
 	made, err := f.store.applyConfigured(next, f.rules)
@@ -179,6 +181,7 @@ func (f *follower) configured() *rules.Set {
 func (f *follower) apply(set *rules.Set) ([]rules.Change, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	defer f.warnOfChangesSince(f.store.Rules())
 	if newConfigured(set).equal(f.rules) {
 		f.done, f.settled = 0, attempt{} // brought anew
 		made, err := f.store.Apply(set, f.rules)
@@ -190,6 +193,13 @@ func (f *follower) apply(set *rules.Set) ([]rules.Change, error) {
 		return made, err
 	}
 	return f.store.Apply(set, nil)
+}
+
+// warnOfChangesSince logs what the author of the configured rules may have overlooked. It ignores long lists, which
+// take seconds to compare.
+func (f *follower) warnOfChangesSince(before *rules.Set) {
+	report := consequence.Of(withoutTables(before), withoutTables(f.store.Rules()), time.Now())
+	consequence.LogWarnings(f.log, "the configured rules", report.Warnings)
 }
 
 // hear takes all members that there are now, this node included.
@@ -273,6 +283,7 @@ func (f *follower) tellWaiting(now time.Time, objections string) {
 
 // applyAgreed applies the rules that all nodes bring. f.mu is held.
 func (f *follower) applyAgreed(at attempt) []rules.Change {
+	defer f.warnOfChangesSince(f.store.Rules())
 	began := f.store.tracks()
 	made, err := f.store.applyConfigured(f.rules, nil)
 	if err != nil {

@@ -76,6 +76,7 @@ type Request struct {
 	Body         []byte // JSON, or nil
 	IfMatch      string // the header If-Match; optional
 	IfAbsent     bool   // send If-None-Match: *
+	DryRun       bool   // only try the change of an entity; the response is an [adminfront.Outcome]
 }
 
 // Response is a successful response.
@@ -86,6 +87,8 @@ type Response struct {
 	Location string // the path of the result, if it differs from the requested path
 
 	RuleFileUntil string // see adminfront.RuleFileUntilHeader
+
+	Warnings []string // about a PUT or DELETE; see adminfront.WarningHeader
 }
 
 // Send sends a request. If the node refuses it with an explanation, the error is an [*Error].
@@ -96,6 +99,9 @@ func (c *Client) Send(ctx context.Context, ask Request) (Response, error) {
 
 // exchange is like Send, but leaves the connection open for the next request.
 func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
+	if ask.DryRun {
+		ask.Path = adminfront.DryRunPrefix + strings.TrimPrefix(ask.Path, "/v1/")
+	}
 	req, err := http.NewRequestWithContext(ctx, ask.Method, c.Base+ask.Path, bytes.NewReader(ask.Body))
 	if err != nil {
 		return Response{}, err
@@ -107,7 +113,7 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
 	resp, err := c.http.Do(req.WithContext(httptrace.WithClientTrace(ctx, trace)))
 	isChange := ask.Method == http.MethodPut || ask.Method == http.MethodPatch || ask.Method == http.MethodDelete
-	if err != nil && isChange && connected.Load() {
+	if err != nil && isChange && !ask.DryRun && connected.Load() {
 		return Response{}, fmt.Errorf("%s did not answer, so the change may have been made, or may still be made: %w", c.Base, withoutURL(err))
 	}
 	if err != nil {
@@ -125,7 +131,14 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 		return Response{}, c.refusal(resp, body)
 	}
 	tag := cmp.Or(resp.Header.Get(adminfront.WrittenETag), resp.Header.Get("ETag")) // earlier versions only have ETag
-	return Response{resp.StatusCode, body, strings.Trim(tag, `"`), resp.Header.Get("Content-Location"), resp.Header.Get(adminfront.RuleFileUntilHeader)}, nil
+	return Response{
+		Status:        resp.StatusCode,
+		Body:          body,
+		ETag:          strings.Trim(tag, `"`),
+		Location:      resp.Header.Get("Content-Location"),
+		RuleFileUntil: resp.Header.Get(adminfront.RuleFileUntilHeader),
+		Warnings:      adminfront.WarningsIn(resp.Header),
+	}, nil
 }
 
 // Confirmation sums up the responses to all changes that the client has made.
@@ -228,7 +241,7 @@ func (c *Client) refusal(resp *http.Response, body []byte) error {
 		return fmt.Errorf("%s %w; pass the token file with %s", c.Base, errNeedsToken, c.TokenFlag)
 	}
 	problem.Status = resp.StatusCode
-	c.adviseUpgrade(problem)
+	c.adviseUpgrade(resp.Request, problem)
 	return problem
 }
 

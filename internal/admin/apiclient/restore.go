@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -22,12 +23,17 @@ type Restored struct {
 	// Kept counts the active entities that the file lacks.
 	Kept int `json:"kept"`
 
+	DryRun bool `json:"dry_run,omitempty"`
+	// Effects and Warnings are those of a [consequence.Report].
+	Effects  []string `json:"effects,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+
 	adminfront.Confirmation
 }
 
 // Restore writes every entity of a rule file that differs from the active rules. It deletes nothing. Each entity is
-// a request of its own, so some may have been written when it fails.
-func (c *Client) Restore(ctx context.Context, file *rules.Set, now time.Time) (Restored, error) {
+// a request of its own, so some may have been written when it fails. A dry run only reads from the node.
+func (c *Client) Restore(ctx context.Context, file *rules.Set, now time.Time, dryRun bool) (Restored, error) {
 	active, err := c.RulesForComparison(ctx, file)
 	if err != nil {
 		return Restored{}, err
@@ -38,6 +44,17 @@ func (c *Client) Restore(ctx context.Context, file *rules.Set, now time.Time) (R
 		if err := file.Check(names...); err != nil {
 			return Restored{}, err
 		}
+	}
+	bodies := map[rules.EntityName][]byte{}
+	for _, name := range names {
+		bodies[name], _ = file.Entity(name)
+	}
+	after, _ := active.WithLenient(bodies)
+	report := consequence.Of(active, after, now)
+	plan.DryRun, plan.Effects, plan.Warnings = dryRun, report.Effects, report.Warnings
+	if dryRun {
+		_, err := active.At(now).With(bodies)
+		return plan, err
 	}
 	written, err := c.putAll(ctx, file, names)
 	if err != nil {

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+
+	"github.com/ringlimit/ringlimit/front/adminfront"
 )
 
 // unknownPathDetails are the details with which nodes refuse a path that has no endpoint.
@@ -27,11 +29,19 @@ func IsUnsupported(err error) bool {
 	return ok && refused.unknownPath
 }
 
+func isCustomerPath(path string) bool {
+	return strings.HasPrefix(path, "/v1/clients/") || strings.HasPrefix(path, "/v1/accounts/")
+}
+
 // adviseUpgrade rewords a refusal that means that the node is too old for the command or for one of its flags.
-func (c *Client) adviseUpgrade(problem *Error) {
+func (c *Client) adviseUpgrade(req *http.Request, problem *Error) {
 	beginsDetail := func(text string) bool { return strings.HasPrefix(problem.Detail, text) }
+	isUnknownPath := problem.Status == http.StatusNotFound && slices.Contains(unknownPathDetails, problem.Detail)
 	switch {
-	case problem.Status == http.StatusNotFound && slices.Contains(unknownPathDetails, problem.Detail):
+	case isUnknownPath && strings.HasPrefix(req.URL.Path, adminfront.DryRunPrefix):
+		problem.unknownPath = true
+		problem.Detail = c.Base + " does not support --dry-run, and has changed nothing; check the port, or upgrade that node"
+	case problem.Status == http.StatusMethodNotAllowed && req.Method == http.MethodPatch && isCustomerPath(req.URL.Path), isUnknownPath:
 		problem.unknownPath = true
 		problem.Detail = c.Base + " does not support this command; check the port, or upgrade that node"
 	case problem.Status == http.StatusBadRequest && slices.ContainsFunc(unknownFlagDetails, beginsDetail):

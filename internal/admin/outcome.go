@@ -1,0 +1,55 @@
+package admin
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// outcomeOf describes a change that has been made or tried. set is the node's rules.
+func outcomeOf(set *rules.Set, c adminfront.Change, written ringlimit.Written) adminfront.Outcome {
+	name := rules.EntityName{Kind: rules.EntityKind(c.Entity.Kind), Name: written.Name}
+	o := adminfront.Outcome{
+		DryRun:       c.DryRun,
+		Entity:       name.String(),
+		Created:      written.Was == nil && written.Is != nil,
+		Body:         written.Is,
+		Confirmation: adminfront.Confirmation(written.Confirmation),
+	}
+	if c.DryRun {
+		o.Confirmation = adminfront.Confirmation{}
+	} else {
+		o.ETag = written.ETag
+	}
+	if c.DryRun || c.Method == http.MethodPatch {
+		for _, change := range changesOf(name, written) {
+			o.Changes = append(o.Changes, change.String())
+		}
+	}
+	if concernsCustomers(name, written) {
+		o.Effects, o.Warnings = consequencesOf(set, name, written)
+	}
+	return o
+}
+
+// concernsCustomers reports whether there can be anything to say about a write. Compiling a domain again, or
+// removing a row from a long list, would be slow for nothing.
+func concernsCustomers(name rules.EntityName, written ringlimit.Written) bool {
+	if name.Kind.IsList() {
+		return written.Was == nil
+	}
+	return name.Kind == rules.TierEntity || name.Kind.IsCustomer()
+}
+
+// consequencesOf compares two sets that differ only in the written entity, so that it does not matter whether set has
+// the write, or has the writes of other nodes too.
+func consequencesOf(set *rules.Set, name rules.EntityName, written ringlimit.Written) (effects, warnings []string) {
+	before, _ := set.WithLenient(map[rules.EntityName][]byte{name: written.Was})
+	after, _ := set.WithLenient(map[rules.EntityName][]byte{name: written.Is})
+	report := consequence.Of(before, after, time.Now())
+	return report.Effects, append(report.Warnings, after.WarningsAbout(name)...)
+}

@@ -1,0 +1,143 @@
+package admin
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/rules/entrypatch"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// maxPatchAttempts is how often a patch starts again because the entry has changed.
+const maxPatchAttempts = 16
+
+// patching applies one patch to a client or account.
+//
+// It reads the entry, and writes the patched entry on the condition that nobody has changed it. That is not enough in
+// a cluster, because two nodes can check their conditions at the same moment, and only one of the writes survives. So
+// after each write it starts again, until it finds that the cluster's entry already has the patch. By then all members
+// have stored the write, so every competing write has either been seen or will fail its own condition.
+type patching struct {
+	node   *ringlimit.Node
+	change adminfront.Change
+	patch  entrypatch.Patch
+	now    time.Time
+}
+
+// patch applies a PATCH, and returns the last write. It passes each write to record.
+func patch(n *ringlimit.Node, c adminfront.Change, record func(ringlimit.Written)) (ringlimit.Written, error) {
+	parsed, err := entrypatch.Parse(c.Body)
+	if err != nil {
+		return ringlimit.Written{}, err
+	}
+	p := patching{node: n, change: c, patch: parsed, now: time.Now()}
+	var last *ringlimit.Written
+	for range maxPatchAttempts {
+		written, err := p.attempt()
+		switch {
+		case errors.Is(err, errEntryChanged):
+			continue
+		case err != nil, c.DryRun:
+			return written, err
+		case bytes.Equal(written.Was, written.Is):
+			return *cmp.Or(last, &written), nil
+		}
+		record(written)
+		if p.isConditional() { // the caller's condition would not hold a second time
+			return written, nil
+		}
+		last = &written
+		p.change.Entity.Name = written.Name // a new entry may be stored under a hash
+		p.patch = p.patch.WithoutSecret()
+	}
+	return ringlimit.Written{}, front.NewProblem(http.StatusConflict, "", "others keep changing the entry, so the change may not have been made; try again")
+}
+
+// errEntryChanged means that the cluster's entry is not the one that was read.
+var errEntryChanged = errors.New("the entry has changed")
+
+func (p *patching) isConditional() bool { return p.change.IfMatch != "" || p.change.IfNoneMatch != "" }
+
+// attempt reads and patches the entry once. It writes the entry only if the patch changes it.
+func (p *patching) attempt() (ringlimit.Written, error) {
+	entity, err := p.target()
+	if err != nil {
+		return ringlimit.Written{}, err
+	}
+	current, _ := document(p.node, entity)
+	body, err := p.patch.Apply(current.Body, p.now)
+	if err == nil && p.isConditional() {
+		_, err = p.check(entity, preconditionOf(p.change))
+	}
+	if err != nil {
+		return ringlimit.Written{}, err
+	}
+	written, err := p.replace(entity, current, body)
+	if errors.Is(err, ringlimit.ErrPrecondition) || errors.Is(err, ringlimit.ErrNotFound) {
+		err = errEntryChanged
+	}
+	return written, err
+}
+
+// replace stores body, or deletes the entry if body is nil, provided that the cluster still has the current entry.
+func (p *patching) replace(entity adminfront.Entity, current adminfront.Document, body []byte) (ringlimit.Written, error) {
+	condition := ringlimit.Precondition{IfMatch: current.ETag, Abandoned: p.change.Abandoned, DryRun: p.change.DryRun}
+	if current.Body == nil {
+		condition.IfMatch, condition.IfNoneMatch = "", "*"
+	}
+	switch {
+	case isSameEntry(entity, current.Body, body):
+		confirmed, err := p.check(entity, condition)
+		confirmed.Was, confirmed.Is, confirmed.ETag = current.Body, current.Body, current.ETag
+		return confirmed, err
+	case body == nil:
+		return remove(p.node, entity, condition)
+	}
+	return put(p.node, entity, body, condition)
+}
+
+func isSameEntry(entity adminfront.Entity, canonical, body []byte) bool {
+	if canonical == nil || body == nil {
+		return canonical == nil && body == nil
+	}
+	parse := rules.ParseClientBody
+	if entity.Kind == adminfront.Account {
+		parse = rules.ParseAccountBody
+	}
+	parsed, _ := parse(entity.Name, body) // the write will report an error
+	return bytes.Equal(parsed, canonical)
+}
+
+// check returns ErrPrecondition unless a condition holds for the cluster's entry. It asks by a dry run, because that
+// first fetches the members' rules. The body of the dry run does not matter, and neither does its refusal.
+func (p *patching) check(entity adminfront.Entity, condition ringlimit.Precondition) (ringlimit.Written, error) {
+	condition.DryRun = true
+	tried, err := put(p.node, entity, []byte(`{"billing_day":1}`), condition)
+	if _, refused := errors.AsType[*rules.Error](err); refused || errors.Is(err, ringlimit.ErrFull) {
+		err = nil
+	}
+	return ringlimit.Written{Name: tried.Name, Confirmation: tried.Confirmation}, err
+}
+
+// target returns the entry to patch. A new entry must not hide another one, because the client would lose its tier.
+func (p *patching) target() (adminfront.Entity, error) {
+	entity := p.change.Entity
+	if _, exists := document(p.node, entity); exists || entity.Kind != adminfront.Client {
+		return entity, nil
+	}
+	hidden, same := rules.HiddenEntry(p.node.Rules(), entity.Name)
+	if hidden != "" && !same {
+		detail := fmt.Sprintf("the client gets its rules from the entry of the network %s, which a new entry would hide; "+
+			"change that entry, or write a whole entry for the client", hidden)
+		return entity, front.NewProblem(http.StatusConflict, "client", detail)
+	}
+	entity.Name = cmp.Or(hidden, entity.Name)
+	return entity, nil
+}
