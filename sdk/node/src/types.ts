@@ -16,6 +16,9 @@ export interface Limit {
   onFailure?: "local" | "allow" | "deny";
 }
 
+/** An integer is sent as its digits, so the accounts `42`, `42n` and `"42"` are the same. */
+export type Attributes = Record<string, string | number | bigint>;
+
 export interface CheckRequest {
   /** Identifies the client. It must be 1 to 512 bytes long. */
   key: string;
@@ -25,7 +28,7 @@ export interface CheckRequest {
   cost?: number;
   tier?: string;
   ip?: string;
-  attributes?: Record<string, string>;
+  attributes?: Attributes;
   /** Marks the key as confidential, so that nodes can hash it. */
   secret?: boolean;
   /** Marks the key as unverified, so that the per-IP backstop applies to `ip`. */
@@ -54,7 +57,7 @@ export interface ResetRequest extends CheckRequest {
 export interface AccountRequest extends Omit<CheckRequest, "key" | "attributes" | "limit"> {
   /** Omit the key. A key that is present but undefined is an error. */
   key?: never;
-  attributes: { account: string } & Record<string, string>;
+  attributes: { account: Attributes[string] } & Attributes;
 }
 
 export type Reason =

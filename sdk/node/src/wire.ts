@@ -1,4 +1,5 @@
 // Converts between this package's types and the JSON of the HTTP API.
+import { attributesAsText } from "./attributes.js";
 import { invalid, type Problem } from "./errors.js";
 import type { CheckRequest, Decision, Limit, LimitUsage, ResetResult, RuleExplanation, Usage } from "./types.js";
 
@@ -81,7 +82,7 @@ export function encodeRequest(request: Partial<CheckRequest>, extra?: ExtraField
   json += encodeField("cost", request.cost);
   json += encodeField("tier", request.tier);
   json += encodeField("ip", request.ip);
-  json += encodeField("attributes", request.attributes);
+  json += encodeField("attributes", request.attributes && attributesAsText(request.attributes));
   json += encodeField("secret", request.secret);
   json += encodeField("claimed", request.claimed);
   if (extra) {

@@ -152,6 +152,17 @@ test("usage and reset take an account without a key", async () => {
   assert.deepEqual(await usedByAccount(), [0]);
 });
 
+test("an account can be a number", async () => {
+  await client.check({ key: "first of 42", attributes: { account: 42 } });
+  await client.check({ key: "second of 42", attributes: { account: 42n } });
+  assert.equal((await client.usage({ attributes: { account: "42" } })).limits[0]?.used, 2);
+  await client.reset({ attributes: { account: 42 } });
+  assert.equal((await client.usage({ attributes: { account: 42n } })).limits[0]?.used, 0);
+  for (const account of [2 ** 53, NaN, 1.5]) {
+    await assert.rejects(client.check({ key: "k", attributes: { account } }), { field: "attributes.account" });
+  }
+});
+
 for (const missing of [undefined, null]) {
   test(`a key that is ${missing} does not mean the account`, async () => {
     const attributes = { account: `account of ${missing}` };

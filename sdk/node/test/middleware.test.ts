@@ -360,6 +360,15 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
     assert.equal(await used(String(index), "two"), 1);
   });
 
+  test(`${name}: an attribute may be a number, even zero`, async (t) => {
+    for (const org of [index, BigInt(index)]) {
+      const app = await start(t, { request: () => ({ key: "member", attributes: { org } }), addressLimit: false });
+      assert.equal((await get(app, "/organization")).status, 200);
+    }
+    const { limits } = await cluster.client().usage({ key: "member", attributes: { org: String(index) } });
+    assert.equal(limits.find((limit) => limit.rule === "organization")?.used, 2);
+  });
+
   test(`${name}: a handler reports the real cost`, async (t) => {
     const app = await start(t, {}, cluster.client(), (hold) => {
       assert.ok(hold);

@@ -7,6 +7,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
+from uuid import uuid4
 
 import pytest
 from blocking import Connect
@@ -52,6 +53,17 @@ def test_usage_and_reset_of_an_account(connect: Connect, addresses: list[str], k
         client.reset("", attributes=account)
     assert client.reset(attributes=account).rules == ["shared"]
     assert client.check(key, attributes=account)
+
+
+@pytest.mark.parametrize("make_id", [uuid4, lambda: uuid4().int])
+def test_account_can_be_an_id(connect: Connect, addresses: list[str], key: str, make_id: Any) -> None:
+    client = connect(addresses)
+    account = make_id()
+    assert client.check(key, attributes={"account": account})
+    assert [limit.used for limit in client.usage(attributes={"account": str(account)}).limits] == [1]
+    assert client.reset(attributes={"account": account}).rules == ["shared"]
+    with pytest.raises(InputError):
+        client.check(key, attributes={"account": True})
 
 
 def test_key_of_none_does_not_mean_the_account(connect: Connect, addresses: list[str], key: str) -> None:

@@ -1,11 +1,12 @@
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
+import { attributesAsText } from "../attributes.js";
 import type { Client, MiddlewareDecision } from "../client.js";
 import { overloadRetryMs, RinglimitError, withoutStatus } from "../errors.js";
 import type { Hold } from "../hold.js";
 import { fitKey } from "../key.js";
 import { functionOption } from "../options.js";
 import { sleep } from "../real-time.js";
-import type { ReserveRequest } from "../types.js";
+import type { Attributes, ReserveRequest } from "../types.js";
 import type { WireResponse } from "../wire.js";
 import { type ClientFields, Identity, type IdentityOptions, isPreflight } from "./identity.js";
 import { routeOf, type Routing } from "./route.js";
@@ -137,9 +138,10 @@ function textOfKey(key: RequestFields["key"]): string {
   return typeof key === "number" || typeof key === "bigint" ? String(key) : (key ?? "");
 }
 
-function usableAttributes(attributes: Record<string, string>): Record<string, string> {
-  const present = Object.entries(attributes).filter(([, value]) => value);
-  return Object.fromEntries(present.map(([name, value]) => [name, fitKey(value)]));
+function usableAttributes(attributes: Attributes): Attributes {
+  const present = Object.entries(attributes).filter(([, value]) => Boolean(value) || value === 0 || value === 0n);
+  const texts = Object.entries(attributesAsText(Object.fromEntries(present)));
+  return Object.fromEntries(texts.map(([name, text]) => [name, fitKey(text)]));
 }
 
 /** A TCP connection that its client has reset has no remote address, and must not pass for a Unix socket. */

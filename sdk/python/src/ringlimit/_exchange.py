@@ -4,6 +4,7 @@ import json
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
 from typing import Generic, Protocol, TypeVar
+from uuid import UUID
 
 from ._errors import DeadlineError, Error, InputError, LostError, UnavailableError, problem_error
 from ._http import Response
@@ -25,6 +26,9 @@ _encode_json = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=
 
 def encode(request: Mapping[str, object]) -> bytes:
     """Return the request as JSON. Refuse any request that would make a node reject a whole batch."""
+    attributes = request.get("attributes")
+    if attributes and isinstance(attributes, Mapping):
+        request = {**request, "attributes": {name: _id_as_text(value) for name, value in attributes.items()}}
     try:
         body = _encode_json(request).encode()
     except (TypeError, ValueError) as error:
@@ -32,6 +36,13 @@ def encode(request: Mapping[str, object]) -> bytes:
     if len(body) > _MAX_REQUEST_BYTES:
         raise InputError(f"the request is larger than {_MAX_REQUEST_BYTES} bytes")
     return body
+
+
+def _id_as_text(value: object) -> object:
+    """Return an integer or a UUID as text, because a node accepts only strings. The node refuses other types."""
+    if isinstance(value, int) and not isinstance(value, bool):
+        return str(int(value))
+    return str(value) if isinstance(value, UUID) else value
 
 
 class Omitted:

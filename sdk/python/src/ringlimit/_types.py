@@ -1,8 +1,10 @@
 """The requests and results of the HTTP API."""
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Literal, Required, TypedDict
+from uuid import UUID
 
 from ._errors import Error
 
@@ -41,7 +43,7 @@ class Fields(TypedDict, total=False):
     cost: int
     tier: str
     ip: str
-    attributes: dict[str, str]
+    attributes: Mapping[str, str | int | UUID]
     secret: bool
     claimed: bool
     limit: Limit

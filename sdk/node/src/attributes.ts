@@ -1,0 +1,15 @@
+import { invalid } from "./errors.js";
+import type { Attributes } from "./types.js";
+
+/** Returns the attributes with their numbers as text, because a node accepts only strings. */
+export function attributesAsText(attributes: Attributes): Record<string, string> {
+  return Object.fromEntries(Object.entries(attributes).map(([name, value]) => [name, textOf(name, value)]));
+}
+
+function textOf(name: string, value: Attributes[string]): string {
+  if (typeof value === "number" && !Number.isSafeInteger(value)) {
+    // Larger numbers are rounded, so two accounts could get the same name.
+    throw invalid(`attributes.${name}`, `is ${value}; pass a safe integer, a bigint or a string`);
+  }
+  return typeof value === "number" || typeof value === "bigint" ? String(value) : value;
+}
