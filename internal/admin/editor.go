@@ -108,7 +108,7 @@ func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
 	if err != nil {
 		failed := adminfront.Outcome{Confirmation: adminfront.Confirmation(written.Confirmation)}
 		if errors.Is(err, ringlimit.ErrNotFound) && isListed(n, c.Entity) {
-			return failed, front.NewProblem(http.StatusNotFound, string(c.Entity.Kind), onlyInRuleFile)
+			return failed, front.NewProblem(http.StatusNotFound, string(c.Entity.Kind), whyStillListed(n, c.Entity))
 		}
 		return failed, e.problemOf(n, adminfront.Entity{Kind: c.Entity.Kind, Name: cmp.Or(written.Name, c.Entity.Name)}, err)
 	}

@@ -185,8 +185,12 @@ func (n *Node) warnUnlessStored(c live.Confirmation) {
 	}
 }
 
-// write commits the change of one entity.
+// write commits the change of one entity. A dry run asks the other members only if it has a condition, so that
+// previews do not hold up real changes.
 func (n *Node) write(p live.Precondition, change func() (Written, error)) (w Written, err error) {
+	if p.DryRun && p.IfMatch == "" && p.IfNoneMatch == "" {
+		return change()
+	}
 	c, err := n.rules.Commit(p.Abandoned, n.unlessStopped(func() (err error) {
 		w, err = change()
 		return err
