@@ -65,6 +65,7 @@ type horizons struct {
 
 // with returns the horizons after the changes, and reports whether a horizon is among the changes.
 func (hs horizons) with(changed []Entry) (next horizons, hasNew bool) {
+	writers := map[string]writeRange{}
 	for _, e := range changed {
 		switch e.Name.Kind {
 		case horizonRecord:
@@ -78,13 +79,16 @@ func (hs horizons) with(changed []Entry) (next horizons, hasNew bool) {
 		case writerRecord:
 			writes := writeRange{last: e.Version.Count}
 			_ = json.Unmarshal(e.Body, &writes.first) // if it cannot be read, all earlier writes count
-			hs.writers = maps.Collect(maps.All(hs.writers))
-			hs.writers[e.Name.Name] = writes
+			writers[e.Name.Name] = writes
 		case clusterRecord:
 			if !slices.Contains(hs.clusters, e.Name.Name) {
 				hs.clusters = append(slices.Clip(hs.clusters), e.Name.Name)
 			}
 		}
+	}
+	if len(writers) > 0 {
+		hs.writers = maps.Collect(maps.All(hs.writers))
+		maps.Copy(hs.writers, writers)
 	}
 	return hs, hasNew
 }
