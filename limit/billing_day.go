@@ -32,3 +32,51 @@ func billingMonthAt(now int64, day int, zone *time.Location) (start, end int64) 
 	}
 	return start, end
 }
+
+// A month that has usage keeps its end when the billing day changes, and the new day applies from then on. An owner
+// learns of the change only with the counter's next request, and cannot tell when it was made. If the usage moved into
+// another month at that point, the time of the renewal would depend on when somebody happened to ask.
+//
+// So a state can have a month that starts on another day than the months of its rule.
+
+const halfDay = int64(12 * time.Hour)
+
+// isOtherDay reports whether two ends of months are further apart than clocks and delays can explain.
+func isOtherDay(a, b int64) bool { return max(a-b, b-a) >= halfDay }
+
+// mergeMonths merges two used states. Months that both run now count as one, even if they started on different days.
+func (f *fixedWindow) mergeMonths(x, y State, now int64) State {
+	switch order := f.monthPhase(x, now) - f.monthPhase(y, now); {
+	case order < 0:
+		return y
+	case order > 0:
+		return x
+	}
+	return State{A: max(x.A, y.A), B: max(x.B, y.B), C: max(x.C, y.C)}
+}
+
+// The phases of a month, in their order. A copy that was delayed, or that comes from a node with another clock, can
+// have a month that is over or has not begun.
+const (
+	pastMonth = iota
+	runningMonth
+	comingMonth
+)
+
+func (f *fixedWindow) monthPhase(s State, now int64) int {
+	if s.A > now {
+		return comingMonth
+	}
+	if s.B-now > 2*halfDay { // saves the calendar
+		return runningMonth
+	}
+	if f.nearestMidnight(s.B)-now > maxClockLag {
+		return runningMonth
+	}
+	return pastMonth
+}
+
+func (f *fixedWindow) nearestMidnight(at int64) int64 {
+	start, _ := CalendarDay.windowAt(at+halfDay, f.zone)
+	return start
+}

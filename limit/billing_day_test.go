@@ -3,6 +3,8 @@ package limit
 import (
 	"testing"
 	"time"
+
+	"pgregory.net/rapid"
 )
 
 func billingRule(t *testing.T, day uint8, zone string) *Rule {
@@ -37,21 +39,69 @@ func TestBillingMonthsFollowTheCalendar(t *testing.T) {
 	}
 }
 
-func TestChangeOfBillingDay(t *testing.T) {
+// After a change of the billing day, the quota renews at the end of the running month, which every verdict announces.
+// It does not matter when the counter is read, charged or moved. The next month ends on the new day.
+func TestLawAMonthKeepsItsEndWhenTheBillingDayChanges(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		zone := rapid.SampledFrom([]string{"", "Europe/Berlin"}).Draw(rt, "zone")
+		days := rapid.Uint8Range(1, MaxBillingDay)
+		stored, current := billingRule(t, days.Draw(rt, "from"), zone), billingRule(t, days.Draw(rt, "to"), zone)
+		now := time.Date(2027, 1, rapid.IntRange(1, 120).Draw(rt, "day"), 7, 0, 0, 0, time.UTC).UnixNano()
+		state, first := stored.Take(State{}, now, 8)
+		end, used := now+int64(first.ResetAfter), int64(8)
+		ask := func(mode Mode) (v Verdict) {
+			if current.ApplyCarried(stored, &Charge{Mode: mode, Cost: 1}, &state, &v, now) {
+				stored = current
+			}
+			return v
+		}
+		for range rapid.IntRange(0, 6).Draw(rt, "steps") {
+			now += rapid.Int64Range(0, end-now-1).Draw(rt, "pause")
+			if rapid.Bool().Draw(rt, "moves") {
+				state = stored.Merge(state, stored.Receive(stored.Ship(state, now), now), now)
+			}
+			mode := rapid.SampledFrom([]Mode{Take, Peek}).Draw(rt, "mode")
+			v := ask(mode)
+			if mode == Take && used < 10 {
+				used++
+			}
+			if v.Remaining != 10-used || now+int64(v.ResetAfter) != end {
+				rt.Fatalf("at %v: %+v; want %d used until %v", time.Unix(0, now), v, used, time.Unix(0, end))
+			}
+		}
+		now = end
+		next, _ := current.WindowLeft(now)
+		if v := ask(Take); v.Remaining != 9 || v.ResetAfter != next {
+			rt.Fatalf("after the renewal: %+v", v)
+		}
+	})
+}
+
+func TestMergeOfMonthsWithDifferentBillingDays(t *testing.T) {
 	date := func(m time.Month, d int) int64 { return time.Date(2027, m, d, 0, 0, 0, 0, time.UTC).UnixNano() }
-	from, to := billingRule(t, 0, ""), billingRule(t, 17, "")
-	for _, c := range []struct{ changed, fresh int64 }{{date(1, 10), date(1, 17)}, {date(1, 30), date(2, 17)}} {
-		for _, mode := range []Mode{Take, Peek} {
-			state, _ := from.Take(State{}, c.changed, 10)
-			var v Verdict
-			carried := to.ApplyCarried(from, &Charge{Mode: mode, Cost: 1}, &state, &v, c.changed)
-			wait := time.Duration(c.fresh - c.changed)
-			if v.Allowed || !carried || v.RetryAfter != wait || v.ResetAfter != wait {
-				t.Fatalf("carried: %t, verdict %+v; want a denial for %v", carried, v, wait)
-			}
-			if to.Peek(state, c.fresh-1, 1).Allowed || !to.Peek(state, c.fresh, 10).Allowed {
-				t.Errorf("the quota does not return at %v", time.Unix(0, c.fresh))
-			}
+	rule := billingRule(t, 17, "")
+	old := State{A: date(1, 1), B: date(2, 1), C: 9}
+	fresh := State{A: date(1, 17), B: date(2, 17), C: 1}
+	if got := rule.Merge(old, fresh, date(1, 20)); got.C != 9 {
+		t.Errorf("a copy that began under the new day has erased the usage: %+v", got)
+	}
+	late := rule.Receive(rule.Ship(old, date(2, 1)-1e6), date(2, 1)+1e6)
+	if got := rule.Merge(late, fresh, date(2, 1)+1e6); got.C != 1 {
+		t.Errorf("a delayed copy has brought back the past month: %+v", got)
+	}
+}
+
+// A denial leaves the counter in its old window, so it must announce the end of that window.
+func TestDenialUnderAnotherWindowAnnouncesTheRealRenewal(t *testing.T) {
+	now := time.Date(2027, 1, 20, 0, 0, 0, 0, time.UTC).UnixNano()
+	from := billingRule(t, 0, "")
+	daily := mustRule(t, Spec{Algorithm: FixedWindow, Limit: 10, Calendar: CalendarDay})
+	for _, to := range []*Rule{billingRule(t, 0, "Pacific/Auckland"), daily} {
+		state, first := from.Take(State{}, now, 10)
+		var v Verdict
+		to.ApplyCarried(from, &Charge{Mode: Peek, Cost: 1}, &state, &v, now)
+		if v.ResetAfter != first.ResetAfter || v.RetryAfter != first.ResetAfter {
+			t.Errorf("under %+v: %+v; want a wait of %v", to.Spec, v, first.ResetAfter)
 		}
 	}
 }

@@ -170,7 +170,7 @@ func (f *fixedWindow) freshAt(s State) int64 {
 	return s.B
 }
 
-// carry keeps the count, in the window that contains now.
+// carry keeps the count, in the window that contains now. A month keeps its end if only the billing day differs.
 func (f *fixedWindow) carry(from strategy, s State, now int64) State {
 	old := from.(*fixedWindow)
 	now = old.advance(&s, now)
@@ -180,7 +180,7 @@ func (f *fixedWindow) carry(from strategy, s State, now int64) State {
 	if f.unaligned {
 		return f.carryUnaligned(old, s, now)
 	}
-	if old.unaligned || f.window != old.window || f.calendar != old.calendar || f.zone != old.zone || f.day != old.day {
+	if old.unaligned || f.window != old.window || f.calendar != old.calendar || f.zone.String() != old.zone.String() {
 		s.A, s.B = f.windowAt(now)
 	}
 	return s

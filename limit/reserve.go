@@ -51,8 +51,7 @@ func (r *Rule) MovesWindow(from *Rule) bool {
 	if r.Algorithm != FixedWindow && r.Algorithm != SlidingWindowCounter {
 		return false
 	}
-	return r.Window != from.Window || r.Calendar != from.Calendar || r.Timezone != from.Timezone ||
-		r.Starts != from.Starts || r.BillingDay != from.BillingDay
+	return r.Window != from.Window || r.Calendar != from.Calendar || r.Timezone != from.Timezone || r.Starts != from.Starts
 }
 
 // CarryHeld returns h for a counter whose usage moved into a new window at the given time; see [Rule.MovesWindow].

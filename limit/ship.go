@@ -94,9 +94,14 @@ func (f *fixedWindow) receive(w Shipped, now int64) State {
 		return f.receiveEnded(w, now)
 	}
 	start, end := f.windowAt(now)
-	start, end = f.nearest(now - clamp(w.A, 0, 2*(end-start)))
+	began := now - clamp(w.A, 0, 2*(end-start))
+	start, end = f.nearest(began)
 	// The nearest window may begin up to half a window from now, and end as much later.
 	left := clamp(w.B, 0, end-start+(end-start)/2)
+	if f.calendar == CalendarMonth && (isOtherDay(began, start) || isOtherDay(now+left, end)) {
+		start = f.nearestMidnight(began) // see billing_day.go
+		end = start + 1
+	}
 	return State{A: start, B: max(end, now+left), C: w.C}
 }
 
@@ -116,6 +121,8 @@ func (f *fixedWindow) merge(x, y State, now int64) State {
 	switch {
 	case f.unaligned:
 		return f.mergeUnaligned(x, y)
+	case f.calendar == CalendarMonth && x.C > 0 && y.C > 0:
+		return f.mergeMonths(x, y, now)
 	case x.C == 0 || y.C > 0 && x.A < y.A:
 		return y
 	case y.C == 0 || y.A < x.A:

@@ -276,6 +276,9 @@ func TestMergeIsTheStricter(t *testing.T) {
 				if !x.aligned() {
 					earlier = merged.B-s.B >= x.window()/2
 				}
+				if f := r.strategy.(*fixedWindow); r.Calendar == CalendarMonth { // months of different billing days overlap
+					earlier = f.monthPhase(s, x.now) < f.monthPhase(merged, x.now)
+				}
 				if earlier || s.B <= x.now { // an earlier window is over
 					parts[i] = State{}
 				}
