@@ -1660,7 +1660,8 @@ paths:
       summary: Get a client's tier, usage and blocks
       description: |
         Changes and charges nothing. It is a POST so that the key stays out of URLs. If the key may be counted under
-        several names, the response is for the name with the most usage.
+        several names, the response is for the name with the most usage. With `search` or `subject`, it reads all counters
+        if the account has a quota for each model or other attribute.
       security: [{}, {adminToken: []}, {session: []}]
       requestBody:
         required: true
@@ -1676,6 +1677,35 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Lookup'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/lookup/reset:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    post:
+      operationId: resetCustomer
+      tags: [Dashboard]
+      summary: Reset a customer's limits, or preview that
+      description: Needs the role support. Resetting a key leaves its account's limits alone, unless `rule` names one.
+      security: [{}, {adminToken: []}, {session: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/CustomerReset'}
+            example: {subject: {kind: account, name: acme}, dry_run: true}
+      responses:
+        '200':
+          description: The limits that were reset, or would be.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/CustomerResetReport'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -2440,6 +2470,9 @@ components:
         incomplete:
           description: An owner did not answer, so usage in another tier or under another name may be missing.
           type: boolean
+        plan_unknown:
+          description: Neither the request nor the rules name a tier, and the client has usage on a counter that tiers share.
+          type: boolean
 
     LimitUsage:
       description: What a client has used of one limit.
@@ -2483,6 +2516,10 @@ components:
         tier:
           description: Present if the limit applies only to requests that name this tier.
           type: string
+        over:
+          description: The units that are used beyond `limit`, for example after a request cost more than was left.
+          type: integer
+          format: int64
 
     UsageLine:
       description: Has one of its fields.
@@ -2504,15 +2541,16 @@ components:
         client: {type: string}
         account: {type: string}
         by: {type: object, additionalProperties: {type: string}, description: The other values that the rule counts by.}
-        used: {type: integer, format: int64, description: 'Can exceed `limit`, except for a global limit, for Envoy, or during `block_for`.'}
+        used: {type: integer, format: int64, description: 'Can exceed `limit`, except for a global limit or for Envoy.'}
         limit: {type: integer, format: int64}
         remaining: {type: integer, format: int64}
         in_use: {type: integer, format: int64}
         region_share: {type: integer, format: int64}
         reset_at: {type: string, format: date-time}
-        state: {type: string, enum: [open, used_up, in_use, blocked]}
+        state: {type: string, enum: [open, used_up, in_use, blocked, inactive]}
         blocked_until: {type: string, format: date-time}
         shadow: {type: boolean}
+        plan_unknown: {type: boolean, description: Tiers share the counter and the rules name none of them. `tier` and `limit` are only likely.}
 
     RefundRequest:
       description: The fields of the earlier check, with the amount to refund as `cost`.
@@ -3687,6 +3725,10 @@ components:
         route: {$ref: '#/components/schemas/Route'}
         attributes: {$ref: '#/components/schemas/Attributes'}
         literal: {$ref: '#/components/schemas/LiteralKey'}
+        search:
+          description: A key, an account or an IP address, in place of `key`.
+          type: string
+        subject: {$ref: '#/components/schemas/Subject'}
 
     Lookup:
       description: What an operator can see of one client.
@@ -3741,6 +3783,99 @@ components:
           description: The names by which the lists of denied clients may refer to the client.
           type: array
           items: {type: string}
+        subject: {$ref: '#/components/schemas/Subject'}
+        known:
+          description: The customer has usage, an entry or a ban.
+          type: boolean
+        also:
+          description: Other customers with the same name.
+          type: array
+          items: {$ref: '#/components/schemas/Subject'}
+        plan_unknown:
+          description: The rules give the customer no tier, and its usage fits several. `limits` has the figures for each.
+          type: boolean
+        state:
+          description: What the next request gets. With `partly_denied`, only some routes, models or tiers are denied.
+          type: string
+          enum: [allowed, denied, partly_denied, unknown]
+        reasons:
+          description: Every known cause of denials.
+          type: array
+          items: {$ref: '#/components/schemas/DenialReason'}
+        billing_day: {type: integer, format: int64}
+        account_billing_day: {type: integer, format: int64}
+        overrides:
+          description: The overrides of the key and of its account that have not ended.
+          type: array
+          items: {$ref: '#/components/schemas/CustomerOverride'}
+        keys:
+          description: The first 100 keys whose entries name the account. Only with `search` or `subject`.
+          type: array
+          items: {$ref: '#/components/schemas/Subject'}
+        key_count: {type: integer, format: int64}
+        denials:
+          description: The customer's denials in the last minute. Only with `search` or `subject`.
+          type: array
+          items: {$ref: '#/components/schemas/TopClient'}
+
+    Subject:
+      description: A customer.
+      type: object
+      additionalProperties: false
+      required: [kind]
+      properties:
+        kind: {type: string, enum: [key, account, address]}
+        name:
+          description: May be the hash of a key. In a list of clients, it is absent if the node's settings hide the key.
+          type: string
+
+    DenialReason:
+      description: One cause for which requests of a customer are denied.
+      type: object
+      required: [kind, text]
+      properties:
+        kind: {type: string, enum: [ban, used_up, in_use, blocked, missing]}
+        text: {type: string, description: Whole sentences.}
+        rule: {type: string}
+        until: {type: string, format: date-time}
+
+    CustomerOverride:
+      description: An override of a key or an account.
+      type: object
+      required: [of, rule, text]
+      properties:
+        of: {$ref: '#/components/schemas/Subject'}
+        rule: {type: string}
+        limit: {type: integer, format: int64}
+        text: {type: string, description: All that the override changes.}
+        until: {type: string, format: date-time, description: Absent if the override is permanent.}
+
+    CustomerReset:
+      description: All limits of a customer, or the one that `rule`, `tier` and `by` select.
+      type: object
+      additionalProperties: false
+      required: [subject]
+      properties:
+        subject: {$ref: '#/components/schemas/Subject'}
+        rule: {type: string, description: The `name` of a limit in the lookup.}
+        tier: {type: string}
+        by: {type: object, additionalProperties: {type: string}}
+        dry_run: {type: boolean, description: Only report what the reset would do.}
+
+    CustomerResetReport:
+      description: What a reset has done, or would do.
+      type: object
+      required: [cleared, notes]
+      properties:
+        dry_run: {type: boolean}
+        cleared:
+          description: The limits that had usage or a block, as they were before.
+          type: array
+          items: {$ref: '#/components/schemas/ClientLimit'}
+        notes:
+          description: Whole sentences, for example that a ban remains.
+          type: array
+          items: {type: string}
 
     ClientBlock:
       description: An entry of `blocked`.
@@ -3762,6 +3897,14 @@ components:
           description: When the block ends.
           type: string
           format: date-time
+        entry:
+          description: The entry's name in `/v1/blocked/{entry}`.
+          type: string
+        reason: {type: string}
+        source:
+          description: '`manual` if any of the bans of the entry was made by hand.'
+          type: string
+          enum: [manual, list, rule_file]
 
     ClientLimit:
       description: One limit of a client.
@@ -3790,9 +3933,11 @@ components:
           description: The counter's name in the lists of denied clients.
           type: string
         state:
-          description: Whether the limit allows a request. With `unavailable`, the owner did not answer and the figures mean nothing.
+          description: |
+            Whether the limit allows a request. With `unavailable`, the owner did not answer and the figures mean nothing.
+            With `inactive`, the customer's plan does not have the limit.
           type: string
-          enum: [open, used_up, in_use, blocked, unavailable]
+          enum: [open, used_up, in_use, blocked, unavailable, inactive]
         limit:
           description: The limit. For a bucket, its size.
           type: integer
@@ -3827,6 +3972,22 @@ components:
         tier:
           description: Present if the limit applies only to requests that name this tier.
           type: string
+        over:
+          description: The units that are used beyond `limit`, for example after a request cost more than was left.
+          type: integer
+          format: int64
+        subject: {$ref: '#/components/schemas/Subject'}
+        by:
+          description: The other values that the rule counts by.
+          type: object
+          additionalProperties: {type: string}
+        terms:
+          description: The rule as text, such as `100 per 1m, token_bucket`.
+          type: string
+        rate:
+          description: The rule's limit, if it is a bucket of another size.
+          type: integer
+          format: int64
 
     OmittedRule:
       description: A rule whose counter the lookup cannot name.
@@ -4145,6 +4306,7 @@ components:
           type: integer
           format: int64
         reason: {$ref: '#/components/schemas/Reason'}
+        subject: {$ref: '#/components/schemas/Subject'}
 
     RuleActivity:
       description: What one rule did in the last minute.

@@ -20,6 +20,9 @@ type Usage struct {
 	// Incomplete reports that an owner did not answer, so usage in another tier or under another name
 	// may be missing.
 	Incomplete bool
+	// PlanUnknown reports that neither the request nor the rules give the client a tier, and that it has usage on a
+	// counter that several tiers share. Limits is then only what a request without a tier gets. See OtherTiers.
+	PlanUnknown bool
 }
 
 // LimitUsage is what a client has used of one limit.
@@ -50,4 +53,7 @@ type LimitUsage struct {
 	// Tier is empty for the limits that a check of the same request would get. Otherwise the limit applies
 	// only to requests that name this tier.
 	Tier string
+	// Over is the number of units that are used beyond Limit, for example because a request cost more than was left,
+	// or because the limit was lowered. It is 0 for a global limit.
+	Over int64
 }

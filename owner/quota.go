@@ -121,7 +121,8 @@ func (t *Table) noteSpending(p *partition, s *slot, now, before int64) {
 // rest is smaller than the cost, or because the limit was lowered.
 //
 // A Peek counts once the share is passed. Nodes peek for a request that another limit denies, and cache the denial,
-// so the owner may never get the next request.
+// so the owner may never get the next request. A Peek under a lower limit than the counter's does not count, because a
+// usage report peeks under every tier that shares the counter.
 func (t *Table) noteDenial(p *partition, now int64, c *Call, v *limit.Verdict) {
 	if c.Look || v.Reason != limit.NoReason || !t.watches(c.Rule) {
 		return
@@ -135,7 +136,8 @@ func (t *Table) noteDenial(p *partition, now int64, c *Call, v *limit.Verdict) {
 	isOnlyLent := used+c.Least() <= c.Rule.Capacity()
 	wasFilled := used >= c.Rule.Capacity() && own.Capacity() <= c.Rule.Capacity()
 	isEarlyPeek := c.Mode != limit.Take && t.reached(c.Rule, used) == 0
-	if isOnlyLent || wasFilled || isEarlyPeek {
+	mayBeReport := c.Mode != limit.Take && c.Rule.Capacity() < own.Capacity()
+	if isOnlyLent || wasFilled || isEarlyPeek || mayBeReport {
 		return
 	}
 	if note := t.noteCrossing(p, now, c.ID, c.Rule, used, usedUp); note != nil {

@@ -3,6 +3,7 @@ package ringlimittest
 import (
 	"context"
 
+	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
@@ -46,4 +47,12 @@ func (c counters) DecideEach(ctx context.Context, calls []owner.Call, answer fun
 		}
 		answer(i, v, err)
 	}
+}
+
+// list is a usage.Lister.
+func (c counters) list(_ context.Context, visit func(*listing.Page) error) error {
+	l := c.limiter
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.table.List(l.now.UnixNano(), visit)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/engine"
+	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
@@ -27,6 +28,7 @@ import (
 // request would have to wait. A Limiter is safe for concurrent use.
 type Limiter struct {
 	engine *engine.Engine
+	view   *usage.View
 	holds  *hold.Registry
 
 	mu      sync.Mutex
@@ -44,6 +46,9 @@ func New(set *rules.Set) *Limiter {
 	l.table = engine.NewTable(owner.Config{Partitions: 1, Now: func() int64 { return l.now.UnixNano() }})
 	l.holds = l.newRegistry()
 	l.engine = engine.New(engine.Config{Rules: fixedRules{set}, Counters: counters{l}, Holds: l.holds, Now: func() int64 { return l.Now().UnixNano() }})
+	view := l.engine.ViewConfig()
+	view.List = counters{l}.list
+	l.view = usage.New(view)
 	return l
 }
 

@@ -3,6 +3,7 @@ package rules
 import (
 	"bytes"
 	"cmp"
+	"iter"
 	"net/netip"
 	"slices"
 	"strings"
@@ -17,14 +18,17 @@ type CounterReader struct {
 	set        *Set
 	keysByHash map[string]string        // of the clients that the rules name
 	sharers    map[string][]*limit.Rule // the tiers' rules with `counter`, by the prefix of their counters
+	contested  map[string]bool          // the prefixes whose rules differ between tiers
 	matches    Matches
 }
 
 // CounterReader returns a reader for the Set. If names are hashed, it visits every client and every block.
 func (s *Set) CounterReader() *CounterReader {
-	r := &CounterReader{set: s, keysByHash: map[string]string{}, sharers: map[string][]*limit.Rule{}}
+	r := &CounterReader{set: s, keysByHash: map[string]string{}, sharers: map[string][]*limit.Rule{}, contested: map[string]bool{}}
 	for _, tier := range s.tierNames {
 		for shared, rule := range s.tiers[tier].sharedRules {
+			differs := func(other *limit.Rule) bool { return other.Tier != rule.Tier && other.ID() != rule.ID() }
+			r.contested[shared.prefix] = r.contested[shared.prefix] || slices.ContainsFunc(r.sharers[shared.prefix], differs)
 			r.sharers[shared.prefix] = append(r.sharers[shared.prefix], rule)
 		}
 	}
@@ -54,6 +58,8 @@ type Counted struct {
 	IsBlock bool
 	// Tier and Name identify the rule.
 	Tier, Name string
+	// Ambiguous reports that tiers with different limits share the counter, so its name does not tell which applies.
+	Ambiguous bool
 	// Client, Account and Others are the values that the rule counts by. Others has them by their names in `by`.
 	Client, Account string
 	Others          map[string]string
@@ -92,6 +98,7 @@ func (r *CounterReader) Read(name []byte, stored *limit.Rule) (Counted, bool) {
 	c.Rule = r.currentRule(c.Counter, &parts, stored)
 	if c.Rule != nil {
 		c.Tier, c.Name = c.Rule.Tier, c.Rule.Name
+		c.Ambiguous = r.contested[string(parts.prefix)] && c.Tier != "" && c.Sharing() == NotShared
 		return c, !c.IsBlock || c.Rule.Block() != nil
 	}
 	// The name does not lead to the entry of a network if only the address of its requests matches that.
@@ -224,6 +231,14 @@ func (r *CounterReader) Blocked(c *Counted, now time.Time) (ListEntry, bool) {
 	if !r.set.HasLists() {
 		return ListEntry{}, false
 	}
+	req := r.Request(c)
+	listing := r.set.MatchLists(&req, now, &r.matches)
+	return listing.Entry, listing.Kind == BlockedEntity
+}
+
+// Request returns a request with the key, the IP address and the account of a counter. If the counter has the hash of a
+// key that the rules name, the request has that key.
+func (r *CounterReader) Request(c *Counted) limit.Request {
 	req := limit.Request{Key: c.Client}
 	if key, known := r.keysByHash[c.Client]; known {
 		req.Key, req.Secret = key, true
@@ -234,6 +249,15 @@ func (r *CounterReader) Blocked(c *Counted, now time.Time) (ListEntry, bool) {
 	if c.Account != "" {
 		req.Attributes = map[string]string{limit.AccountAttribute: c.Account}
 	}
-	listing := r.set.MatchLists(&req, now, &r.matches)
-	return listing.Entry, listing.Kind == BlockedEntity
+	return req
+}
+
+// HasFormerNames reports whether checks also charge counters under names that they had before; see [FormerCounter].
+func (r *CounterReader) HasFormerNames() bool {
+	return len(r.set.former.ofTiers) > 0 || r.set.former.clients.Len() > 0
+}
+
+// NewNames yields the names that have replaced the name of a counter. It yields nothing for a current name.
+func (r *CounterReader) NewNames(counter []byte) iter.Seq[[]byte] {
+	return r.set.former.newNames(counter)
 }

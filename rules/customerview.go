@@ -2,7 +2,10 @@ package rules
 
 import (
 	"iter"
+	"strings"
 	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Customer describes the entry of a client or an account.
@@ -10,7 +13,9 @@ type Customer struct {
 	Name    string
 	Tier    string // empty if the entry names no tier
 	Account string // the account that a client belongs to, or ""
-	Secret  bool   // the entry has secret: true, so Name must not be shown
+	// BillingDay is the day on which the customer's months start. It is 0 for calendar months.
+	BillingDay int
+	Secret     bool // the entry has secret: true, so Name must not be shown
 	// Profile is equal for entries that differ only in their names and in the names of their accounts.
 	Profile string
 
@@ -21,6 +26,8 @@ type Customer struct {
 type CustomerOverride struct {
 	Rule  string
 	Until time.Time // zero for a permanent override
+	Limit *int64    // nil if the override keeps the rule's limit
+	Text  string    // the fields that it changes, such as "limit 2000, burst 50"
 }
 
 // Customers yields the clients or the accounts of a Set, in no particular order.
@@ -45,6 +52,9 @@ func CustomerOf(set *Set, name EntityName) (Customer, bool) {
 	return all.describe(name.Name, entry), true
 }
 
+// ClientEntryOf returns the name of the client's entry that applies to a request, or "" if there is none.
+func ClientEntryOf(set *Set, req *limit.Request) string { return set.clientEntry(req, set.hashed(req)) }
+
 func (c *customers) describe(name string, entry *customerEntry) Customer {
 	described := Customer{Name: name, Tier: entry.Tier, Account: entry.Account, Secret: entry.Rules.secret, Profile: entry.Key}
 	if described.Profile == "" {
@@ -52,6 +62,7 @@ func (c *customers) describe(name string, entry *customerEntry) Customer {
 	}
 	if entry.Rules.hasTerms {
 		described.terms = entry.Rules.terms.at(c.passed)
+		described.BillingDay = int(described.terms.billingDay)
 	}
 	return described
 }
@@ -64,7 +75,21 @@ func (c Customer) Overrides() []CustomerOverride {
 	}
 	var all []CustomerOverride
 	for o := range c.terms.activeOverrides {
-		all = append(all, CustomerOverride{Rule: o.name, Until: o.Until})
+		described := CustomerOverride{Rule: o.name, Until: o.Until, Text: o.text()}
+		if o.Limit != nil {
+			described.Limit = new(*o.Limit)
+		}
+		all = append(all, described)
 	}
 	return all
+}
+
+var overrideWords = strings.NewReplacer(`{`, "", `}`, "", `"`, "", `:`, " ", `,`, ", ")
+
+// text lists the fields that the override changes.
+func (o *override) text() string {
+	fields := o.overrideJSON
+	fields.Until = time.Time{}
+	fields.Temporary = nil
+	return overrideWords.Replace(string(encode(fields)))
 }

@@ -6,8 +6,7 @@ import "time"
 const EnvoyTier = "(envoy)"
 
 // Counter is one counter in a listing of everybody's usage. Its figures mean the same as in limit.LimitUsage, except
-// that Used can exceed Limit, for example after an override has ended. It cannot for a global limit, for Envoy, or
-// during a block of block_for.
+// that Used includes Over, so it can exceed Limit.
 type Counter struct {
 	// Tier is the tier of the rule. It is empty for a client's own rule.
 	Tier string `json:"tier"`
@@ -26,11 +25,14 @@ type Counter struct {
 	RegionShare *int64    `json:"region_share,omitempty"`
 	ResetAt     time.Time `json:"reset_at"`
 
-	// State is LimitOpen, LimitUsedUp, LimitInUse or LimitBlocked. A client is blocked by the rule's
+	// State is LimitOpen, LimitUsedUp, LimitInUse, LimitBlocked or LimitInactive. A client is blocked by the rule's
 	// block_for or by the blocked list. BlockedUntil is zero if the block has no end.
 	State        string    `json:"state"`
 	BlockedUntil time.Time `json:"blocked_until,omitzero"`
 	Shadow       bool      `json:"shadow,omitzero"`
+	// PlanUnknown reports that several tiers share the counter, and that the rules give the customer none of them. Tier
+	// and Limit are then only the most likely ones.
+	PlanUnknown bool `json:"plan_unknown,omitzero"`
 }
 
 // Share returns the used part of the limit, from 0 to 1. For a global limit, it covers only this region.
@@ -66,6 +68,6 @@ func (f *CounterFilter) MatchesRule(tier, rule string) bool {
 // Matches reports whether the filter selects a counter.
 func (f *CounterFilter) Matches(c *Counter) bool {
 	const roundingError = 1e-15 // 0.7 percent is not exactly 7 of 1000
-	denied := c.State != LimitOpen && !c.Shadow
+	denied := c.State != LimitOpen && c.State != LimitInactive && !c.Shadow
 	return f.MatchesRule(c.Tier, c.Rule) && c.Share() >= f.Above-roundingError && (denied || !f.Blocked)
 }

@@ -25,6 +25,29 @@ type Lookup struct {
 	// Incomplete reports that an owner did not answer, so usage in another tier or under another name
 	// may be missing.
 	Incomplete bool `json:"incomplete,omitempty"`
+
+	// Subject is the customer that was found. Known reports whether it has usage, an entry or a ban. Also has other
+	// customers with the same name, such as the account acme in a lookup of the key acme.
+	Subject Subject   `json:"subject,omitzero"`
+	Known   bool      `json:"known"`
+	Also    []Subject `json:"also,omitempty"`
+
+	// PlanUnknown reports that the rules give the customer no tier, and that its usage fits several. Tier is then only
+	// what a request without a tier gets, and Limits has the figures for each of the tiers.
+	PlanUnknown bool `json:"plan_unknown,omitzero"`
+	// State says what the next request gets; see [CustomerAllowed]. Reasons has every known cause of denials.
+	State   string   `json:"state,omitempty"`
+	Reasons []Reason `json:"reasons,omitempty"`
+
+	BillingDay        int        `json:"billing_day,omitzero"`
+	AccountBillingDay int        `json:"account_billing_day,omitzero"`
+	Overrides         []Override `json:"overrides,omitempty"` // those of the key and of its account that have not ended
+
+	// Only a lookup of a Subject has the remaining fields. Keys has the first 100 of the KeyCount keys whose entries name
+	// the account. Denials has the customer's items of [Top].Refused.
+	Keys     []Subject `json:"keys,omitempty"`
+	KeyCount int       `json:"key_count,omitzero"`
+	Denials  []Client  `json:"denials,omitempty"`
 }
 
 // Block is an entry of the list blocked that matches a client, on all routes or on some.
@@ -34,6 +57,10 @@ type Block struct {
 	Account string    `json:"account,omitempty"`
 	Route   string    `json:"route,omitempty"`
 	Until   time.Time `json:"until,omitzero"`
+	Entry   string    `json:"entry,omitempty"` // the entry's name in the admin API
+	Reason  string    `json:"reason,omitempty"`
+	// Source is manual if somebody has made the ban by hand. Otherwise it is list or rule_file.
+	Source string `json:"source,omitempty"`
 }
 
 // Values of [ClientLimit].State.
@@ -43,6 +70,7 @@ const (
 	LimitInUse       = "in_use"      // running requests hold all that remains
 	LimitBlocked     = "blocked"     // the rule's block_for has started a block
 	LimitUnavailable = "unavailable" // the owner did not answer, so there are no figures
+	LimitInactive    = "inactive"    // the plan that the rules give the customer does not have this limit
 )
 
 // ClientLimit is one limit of a client. Its figures are those of limit.LimitUsage.
@@ -57,9 +85,18 @@ type ClientLimit struct {
 	ListedAs     string `json:"listed_as"`            // the counter's name in the lists of denied clients
 	Tier         string `json:"tier,omitempty"`       // set if the limit applies only to requests that name this tier
 
+	// Terms describes the rule as in [Rule].Limit. Rate is the rule's limit if it is a bucket of another size.
+	Terms string `json:"terms,omitempty"`
+	Rate  int64  `json:"rate,omitzero"`
+	// Subject is the customer that the counter belongs to. It is zero for a counter of a group, such as all clients.
+	Subject Subject `json:"subject,omitzero"`
+	// By has the counter's other values, as in [Counter], or is nil. The pointer keeps a ClientLimit comparable.
+	By *map[string]string `json:"by,omitempty"`
+
 	State       string    `json:"state"`
 	Limit       int64     `json:"limit"`
 	Used        int64     `json:"used"`
+	Over        int64     `json:"over,omitzero"`
 	Remaining   int64     `json:"remaining"`
 	InUse       int64     `json:"in_use,omitzero"`
 	RegionShare *int64    `json:"region_share,omitempty"` // nil unless the limit is divided among regions

@@ -175,6 +175,8 @@ type Client struct {
 	Limit     int64     `json:"limit"`
 	Remaining int64     `json:"remaining"`        // the remaining quota at Last
 	Reason    string    `json:"reason,omitempty"` // the verdict's reason for the denial at Last, such as in_use
+	// Subject is the customer that the counter belongs to. It is zero if there is none, as for a rule that all clients share.
+	Subject Subject `json:"subject,omitzero"`
 }
 
 // Rule describes a rule's activity in the last Window.

@@ -62,8 +62,8 @@ func (c *command) reset() *cobra.Command {
 		Long: `Set the usage of the client KEY to zero. If a rule's block_for setting has blocked the
 client, the reset also lifts the block. Identify the client with the same flags as for
 "ringlimit check". Without --route and --tier, the reset covers all routes and all tiers. If
-the client has no key, pass its IP address as KEY. Resetting a key leaves
-its account's quota alone.
+the client has no key, pass its IP address as KEY. Resetting a key leaves its account's quotas
+alone. --account without KEY resets all of them, including those for each model or other attribute.
 
 To reset a rule that counts by IP address or by an attribute, pass --ip or --attribute. If
 KEY is an IP address, --ip defaults to that address. To reset a counter that all clients

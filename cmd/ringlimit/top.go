@@ -41,11 +41,11 @@ func printTop(w io.Writer, top *status.Top, lines int) {
 	ago := func(t time.Time) string { return max(0, top.Time.Sub(t)).Round(time.Second).String() + " ago" }
 	refused := [][]string{{"REFUSED", "RULE", "TIMES", "SINCE", "LAST"}}
 	for _, c := range top.Refused {
-		refused = append(refused, []string{printable(c.Client), ruleOf(&c), fmt.Sprint(c.Count), ago(c.Since), ago(c.Last)})
+		refused = append(refused, []string{clientOf(&c), ruleOf(&c), fmt.Sprint(c.Count), ago(c.Since), ago(c.Last)})
 	}
 	near := [][]string{{"NEAR", "RULE", "LEFT", "LAST"}}
 	for _, c := range top.Near {
-		near = append(near, []string{printable(c.Client), ruleOf(&c), fmt.Sprint(c.Remaining, " of ", c.Limit), ago(c.Last)})
+		near = append(near, []string{clientOf(&c), ruleOf(&c), fmt.Sprint(c.Remaining, " of ", c.Limit), ago(c.Last)})
 	}
 	rules := [][]string{{"RULE", "ALLOWED", "BY-LEASE", "REFUSED", "CLIENTS-REFUSED", "CLIENTS-NEAR", "LIMIT"}}
 	for _, r := range top.Rules {
@@ -75,6 +75,14 @@ func printTop(w io.Writer, top *status.Top, lines int) {
 	if len(top.Missing) > 0 {
 		fmt.Fprintln(w, "\nthese nodes did not report, so their checks are not included:", strings.Join(top.Missing, ", "))
 	}
+}
+
+// clientOf returns the name of a listed client. It marks an account, which would otherwise pass for a key.
+func clientOf(c *status.Client) string {
+	if c.Subject.Kind == status.AccountSubject {
+		return printable(c.Client) + " (account)"
+	}
+	return printable(c.Client)
 }
 
 func ruleOf(c *status.Client) string {

@@ -21,6 +21,7 @@ type usageReport struct {
 	Key          string       `json:"key"`
 	OtherTiers   []limitUsage `json:"other_tiers"`
 	Incomplete   bool         `json:"incomplete"`
+	PlanUnknown  bool         `json:"plan_unknown"`
 }
 
 type limitUsage struct {
@@ -34,6 +35,7 @@ type limitUsage struct {
 	Shared       bool      `json:"shared"`
 	RegionShare  *int64    `json:"region_share"`
 	Tier         string    `json:"tier"`
+	Over         int64     `json:"over"`
 }
 
 func (c *command) usage() *cobra.Command {
@@ -119,6 +121,9 @@ func (r *usageReport) print(w io.Writer) {
 	if r.Incomplete {
 		fmt.Fprintln(w, "warning: a node did not answer, so some usage may be missing")
 	}
+	if r.PlanUnknown {
+		fmt.Fprintln(w, "the plan is unknown, because the rules give this client no tier; pass the tier that its requests name with --tier")
+	}
 	limits := slices.Concat(r.Limits, r.OtherTiers)
 	if len(limits) == 0 {
 		fmt.Fprintln(w, "no rule applies")
@@ -126,13 +131,13 @@ func (r *usageReport) print(w io.Writer) {
 	}
 	rows := [][]string{{"RULE", "USED", "LIMIT", "REMAINING", "RESETS"}}
 	for _, l := range limits {
-		rows = append(rows, []string{limitName(l.Rule, l.Tier), fmt.Sprint(l.Used), fmt.Sprint(l.Limit), fmt.Sprint(l.Remaining), l.resets() + l.notes()})
+		rows = append(rows, []string{limitName(l.Rule, l.Tier), fmt.Sprint(l.Used + l.Over), fmt.Sprint(l.Limit), fmt.Sprint(l.Remaining), l.resets() + l.notes()})
 	}
 	table(w, rows)
 }
 
 func (l *limitUsage) resets() string {
-	if l.Used == l.InUse { // nothing was charged
+	if l.Used+l.Over == l.InUse { // nothing was charged
 		return "-"
 	}
 	return l.ResetAt.Format(time.RFC3339)

@@ -124,6 +124,9 @@ func stateWithNotes(c *status.Counter) string {
 	if c.Shadow {
 		text += ", shadow"
 	}
+	if c.PlanUnknown {
+		text += ", plan unknown"
+	}
 	usage := limitUsage{InUse: c.InUse, RegionShare: c.RegionShare}
 	return text + usage.notes()
 }

@@ -164,6 +164,7 @@ func New(cfg Config) http.Handler {
 	if backuper, ok := cfg.Cluster.(Backuper); ok {
 		s.mux.HandleFunc(BackupPath, s.backup(backuper))
 		s.mux.HandleFunc(RestorePath, s.restore(backuper))
+		s.mux.HandleFunc(DryRunRestorePath, s.restore(backuper))
 	}
 	if cfg.Begin != nil {
 		s.mux.HandleFunc("/v1/begin", s.begin)
@@ -175,6 +176,9 @@ func New(cfg Config) http.Handler {
 	}
 	if finder, ok := cfg.Cluster.(ClientFinder); ok {
 		s.mux.HandleFunc(lookupPath, lookUp(finder))
+	}
+	if finder, ok := cfg.Cluster.(CustomerFinder); ok {
+		s.mux.HandleFunc(lookupResetPath, resetCustomer(finder))
 	}
 	if lister, ok := cfg.Cluster.(UsageLister); ok {
 		s.mux.HandleFunc(AllUsagePath, get(s.allUsage(lister)))

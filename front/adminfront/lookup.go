@@ -6,8 +6,10 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"strings"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/limit"
@@ -16,8 +18,9 @@ import (
 
 // A lookup changes nothing. It is a POST because a key in a URL would end up in access logs.
 const (
-	lookupPath     = "/v1/lookup"
-	maxLookupBytes = 1 << 20
+	lookupPath      = "/v1/lookup"
+	lookupResetPath = "/v1/lookup/reset"
+	maxLookupBytes  = 1 << 20
 )
 
 // ClientFinder is an optional interface of a [Cluster]. Without it, there is no /v1/lookup.
@@ -26,7 +29,19 @@ type ClientFinder interface {
 	Lookup(ctx context.Context, req limit.Request) (status.Lookup, error)
 }
 
+// CustomerFinder is an optional interface of a [ClientFinder]. Without it, a lookup takes only a key, and there is
+// no /v1/lookup/reset.
+type CustomerFinder interface {
+	// FindCustomer is Lookup for a subject. If the subject has no Kind, its name may be a key, an account or an address.
+	FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error)
+	// ResetCustomer resets a customer's limits, or reports what that would do.
+	ResetCustomer(ctx context.Context, req status.ResetRequest) (status.ResetReport, error)
+}
+
 type lookupRequest struct {
+	Search  *string         `json:"search"`
+	Subject *status.Subject `json:"subject"`
+
 	Key        string            `json:"key"`
 	IP         string            `json:"ip"`
 	Tier       string            `json:"tier"`
@@ -36,12 +51,76 @@ type lookupRequest struct {
 }
 
 func lookUp(cluster ClientFinder) http.HandlerFunc {
+	const example = `{"key":"alice"}; it may have search or subject in place of key, and also ip, tier, route, attributes and literal`
+	return postJSON(example, func(r *http.Request, asked *lookupRequest) (any, error) {
+		req, err := asked.request()
+		if err != nil {
+			return nil, err
+		}
+		if asked.Search == nil && asked.Subject == nil {
+			return cluster.Lookup(r.Context(), req)
+		}
+		subject, err := asked.subject()
+		if err != nil {
+			return nil, err
+		}
+		finder, ok := cluster.(CustomerFinder)
+		if !ok {
+			return nil, front.NewProblem(http.StatusNotImplemented, "", "this server looks up only keys")
+		}
+		return finder.FindCustomer(r.Context(), subject, req)
+	})
+}
+
+func (l *lookupRequest) request() (req limit.Request, err error) {
+	req = limit.Request{Key: l.Key, Tier: l.Tier, Route: l.Route, Attributes: l.Attributes, Literal: l.Literal}
+	if l.IP != "" {
+		req.IP, err = front.ParseIP("ip", l.IP)
+	}
+	return req, err
+}
+
+// subject returns the subject of a request that has Search or Subject.
+func (l *lookupRequest) subject() (status.Subject, error) {
+	switch {
+	case l.Key != "" || l.Search != nil && l.Subject != nil:
+		return status.Subject{}, &limit.InputError{Field: "body", Problem: "must have only one of key, search and subject"}
+	case l.Subject != nil && l.Subject.Kind == "":
+		return status.Subject{}, &limit.InputError{Field: "subject", Problem: "has no kind; use key, account or address"}
+	case l.Subject != nil:
+		return *l.Subject, nil
+	case strings.TrimSpace(*l.Search) == "":
+		return status.Subject{}, &limit.InputError{Field: "search", Problem: "is empty; give a key, an account or an IP address"}
+	}
+	return status.Subject{Name: *l.Search}, nil
+}
+
+func resetCustomer(cluster CustomerFinder) http.HandlerFunc {
+	const example = `{"subject":{"kind":"key","name":"alice"}}; it may also have rule, tier, by and dry_run`
+	return postJSON(example, func(r *http.Request, asked *status.ResetRequest) (any, error) {
+		return cluster.ResetCustomer(r.Context(), *asked)
+	})
+}
+
+// postJSON serves a POST whose body is a T in JSON, like the example.
+func postJSON[T any](example string, answer func(*http.Request, *T) (any, error)) http.HandlerFunc {
+	respond := func(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+		var asked T
+		if err := readJSON(w, r, &asked, example); err != nil {
+			return nil, err
+		}
+		response, err := answer(r, &asked)
+		if err != nil {
+			return nil, err
+		}
+		return json.Marshal(response, jsontext.AllowInvalidUTF8(true))
+	}
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPost {
 			refuseMethod(w, http.MethodPost)
 			return
 		}
-		body, err := answerLookup(cluster, w, r)
+		body, err := respond(w, r)
 		if err != nil {
 			front.ProblemOf(err).Write(w)
 			return
@@ -51,33 +130,16 @@ func lookUp(cluster ClientFinder) http.HandlerFunc {
 	}
 }
 
-func answerLookup(cluster ClientFinder, w http.ResponseWriter, r *http.Request) ([]byte, error) {
-	req, err := readLookup(w, r)
-	if err != nil {
-		return nil, err
-	}
-	found, err := cluster.Lookup(r.Context(), req)
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(found)
-}
-
-func readLookup(w http.ResponseWriter, r *http.Request) (req limit.Request, err error) {
+func readJSON(w http.ResponseWriter, r *http.Request, into any, example string) error {
 	if media, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); media != "application/json" {
-		return req, front.NewProblem(http.StatusUnsupportedMediaType, "Content-Type", "Content-Type: must be application/json")
+		return front.NewProblem(http.StatusUnsupportedMediaType, "Content-Type", "Content-Type: must be application/json")
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxLookupBytes))
 	if _, over := errors.AsType[*http.MaxBytesError](err); over {
-		return req, front.NewProblem(http.StatusRequestEntityTooLarge, "body", "body: is too large; at most 1 MiB is allowed")
+		return front.NewProblem(http.StatusRequestEntityTooLarge, "body", "body: is too large; at most 1 MiB is allowed")
 	}
-	var asked lookupRequest
-	if err != nil || json.Unmarshal(body, &asked, json.RejectUnknownMembers(true)) != nil {
-		return req, &limit.InputError{Field: "body", Problem: `must be a JSON object like {"key":"alice"}; it may also have ip, tier, route, attributes and literal`}
+	if err != nil || json.Unmarshal(body, into, json.RejectUnknownMembers(true)) != nil {
+		return &limit.InputError{Field: "body", Problem: "must be a JSON object like " + example}
 	}
-	req = limit.Request{Key: asked.Key, Tier: asked.Tier, Route: asked.Route, Attributes: asked.Attributes, Literal: asked.Literal}
-	if asked.IP != "" {
-		req.IP, err = front.ParseIP("ip", asked.IP)
-	}
-	return req, err
+	return nil
 }

@@ -62,8 +62,9 @@ var permissions = map[route]permission{
 	{http.MethodPatch, clientsPath}:  helping,
 	{http.MethodPatch, accountsPath}: helping,
 
-	{http.MethodPost, resetPath}:   helping,
-	{http.MethodPost, ConfirmPath}: {role: access.RoleSupport},
+	{http.MethodPost, lookupResetPath}: helping,
+	{http.MethodPost, resetPath}:       helping,
+	{http.MethodPost, ConfirmPath}:     {role: access.RoleSupport},
 }
 
 // permissionFor returns the permission that a request needs. One client has an IPv6 network of ipv6Prefix bits.

@@ -50,13 +50,14 @@ type grants struct {
 
 // allRoutes states the permissions independently of the table that the server uses.
 var allRoutes = map[string]grants{
-	"/v1/status":    {local: "GET HEAD", dashboard: true},
-	"/v1/lookup":    {local: "POST", dashboard: true},
-	"/v1/session":   {local: "GET HEAD", read: "POST"},
-	"/v1/usage":     {read: "POST"},
-	"/v1/usage/all": {read: "GET HEAD"},
-	"/v1/reset":     {support: "POST", dashboard: true},
-	"/v1/confirm":   {support: "POST"},
+	"/v1/status":       {local: "GET HEAD", dashboard: true},
+	"/v1/lookup":       {local: "POST", dashboard: true},
+	"/v1/session":      {local: "GET HEAD", read: "POST"},
+	"/v1/usage":        {read: "POST"},
+	"/v1/usage/all":    {read: "GET HEAD"},
+	"/v1/reset":        {support: "POST", dashboard: true},
+	"/v1/lookup/reset": {support: "POST", dashboard: true},
+	"/v1/confirm":      {support: "POST"},
 
 	"/v1/preview/blocked": {local: "POST", dashboard: true},
 

@@ -21,6 +21,7 @@ type usageResponse struct {
 	Key          string       `json:"key,omitzero"`
 	OtherTiers   []limitUsage `json:"other_tiers,omitzero"`
 	Incomplete   bool         `json:"incomplete,omitzero"`
+	PlanUnknown  bool         `json:"plan_unknown,omitzero"`
 }
 
 type limitUsage struct {
@@ -34,6 +35,7 @@ type limitUsage struct {
 	Shared       bool   `json:"shared,omitzero"`
 	RegionShare  *int64 `json:"region_share,omitzero"`
 	Tier         string `json:"tier,omitzero"`
+	Over         int64  `json:"over,omitzero"`
 }
 
 func (s *server) usage(w http.ResponseWriter, r *http.Request) {
@@ -58,7 +60,7 @@ func (s *server) answerUsage(w http.ResponseWriter, r *http.Request) ([]byte, er
 	}
 	response := usageResponse{
 		Exempt: usage.Exempt, Blocked: usage.Blocked, BlockedUntil: timeText(usage.BlockedUntil),
-		Key: usage.Key, Incomplete: usage.Incomplete,
+		Key: usage.Key, Incomplete: usage.Incomplete, PlanUnknown: usage.PlanUnknown,
 	}
 	for _, l := range usage.Limits {
 		response.Limits = append(response.Limits, limitUsageOf(l))
@@ -72,7 +74,7 @@ func (s *server) answerUsage(w http.ResponseWriter, r *http.Request) ([]byte, er
 func limitUsageOf(l limit.LimitUsage) limitUsage {
 	shown := limitUsage{
 		Rule: l.Rule, Limit: l.Limit, Used: l.Used, Remaining: l.Remaining, ResetAt: timeText(l.ResetAt),
-		InUse: l.InUse, BlockedUntil: timeText(l.BlockedUntil), Shared: l.Shared, Tier: l.Tier,
+		InUse: l.InUse, BlockedUntil: timeText(l.BlockedUntil), Shared: l.Shared, Tier: l.Tier, Over: l.Over,
 	}
 	if l.Regional {
 		shown.RegionShare = &l.RegionShare

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
+	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
@@ -27,25 +28,51 @@ func (a cluster) Lookup(ctx context.Context, req limit.Request) (status.Lookup, 
 	if err := clientname.CheckTyped(&req, "mark it as literal"); err != nil && isUnknown(&found) {
 		return status.Lookup{}, err
 	}
-	isHash := reader.Hashing && strings.HasPrefix(req.Key, rules.HashedPrefix)
-	if !isHash { // a reset needs the key
-		req.Key = found.Key
-		req.Secret = found.Hash != ""
-		found.Commands = resetCommands(&req, &found)
-	}
-	found.Commands = append(found.Commands, accountCommands(&req, &found)...)
-	found.Commands = append(found.Commands, unblockCommands(found.Blocks)...)
+	addCommands(&found, req, reader)
 	return found, nil
 }
 
-// isUnknown reports whether the cluster has neither usage nor an entry for a client.
-func isUnknown(found *status.Lookup) bool {
-	used := slices.ContainsFunc(found.Limits, func(l status.ClientLimit) bool {
-		return !l.Shared && (l.Used > 0 || l.State == status.LimitBlocked)
-	})
-	blocked := slices.ContainsFunc(found.Blocks, func(b status.Block) bool { return b.Client != "" })
-	return !used && !blocked && !found.Exempt && !found.Incomplete && found.Entry == ""
+// FindCustomer implements adminfront.CustomerFinder.
+func (a cluster) FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error) {
+	n, err := a.get()
+	if err != nil {
+		return status.Lookup{}, err
+	}
+	req.MaskIP(a.identity.Network(req.IP))
+	found, err := n.FindCustomer(ctx, subject, req)
+	if err != nil {
+		return status.Lookup{}, err
+	}
+	req, err = usage.RequestFor(found.Subject, req)
+	reader := a.nameReader(n)
+	reader.DefaultIP(&req)
+	addCommands(&found, req, reader)
+	return found, err
 }
+
+// ResetCustomer implements adminfront.CustomerFinder.
+func (a cluster) ResetCustomer(ctx context.Context, req status.ResetRequest) (status.ResetReport, error) {
+	n, err := a.get()
+	if err != nil {
+		return status.ResetReport{}, err
+	}
+	return n.ResetCustomer(ctx, req)
+}
+
+// addCommands adds the commands that help the client whom req has found.
+func addCommands(found *status.Lookup, req limit.Request, reader clientname.Reader) {
+	isHash := reader.Hashing && strings.HasPrefix(req.Key, rules.HashedPrefix)
+	if !isHash { // the command needs the key
+		req.Key = found.Key
+		req.Secret = found.Hash != ""
+		found.Commands = resetCommands(&req, found)
+	}
+	found.Commands = append(found.Commands, accountCommands(&req, found)...)
+	found.Commands = append(found.Commands, unblockCommands(found.Blocks)...)
+}
+
+// isUnknown reports whether the cluster is sure that it has nothing about a client.
+func isUnknown(found *status.Lookup) bool { return !found.Known && !found.Incomplete }
 
 // checkKey returns an error if the key looks like a broken address, and the cluster knows no such client.
 func checkKey(ctx context.Context, n *ringlimit.Node, req limit.Request) error {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -100,7 +101,7 @@ func TestCallerLimitsCanBeUnavailable(t *testing.T) {
 	expectRefusal(t, err, "limit", words)
 	_, _, err = e.Reserve(t.Context(), req)
 	expectRefusal(t, err, "limit", words)
-	_, err = e.Reset(t.Context(), req, "")
+	_, err = usage.New(e.ViewConfig()).Reset(t.Context(), req, "")
 	expectRefusal(t, err, "limit", words)
 	_, _, err = e.Inspect(t.Context(), req)
 	expectRefusal(t, err, "limit", words)

@@ -20,6 +20,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
+	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
@@ -78,20 +79,12 @@ type Config struct {
 	// NoCallerLimits refuses requests that have their own limit.
 	NoCallerLimits bool
 
-	// Reset carries out a reset in a cluster, and reports only what it did not reach. If it is nil, a reset
-	// only calls EmptyCounters.
-	Reset func(context.Context, *Reset) (limit.ResetResult, error)
-
 	Metrics Metrics
 	Tracer  trace.Tracer
 
-	// Recorder lists the clients that are refused or near their limits. If it is set, ShowValue must
-	// return the text that the list shows for one value of a client, such as its key.
-	Recorder  *watch.Recorder
-	ShowValue func(string) string
-
-	// HashedOnly says that counters never contain a secret key, so the list shows their values as they are.
-	HashedOnly bool
+	// Recorder lists the clients that are refused or near their limits, under the names that Privacy gives them.
+	Recorder *watch.Recorder
+	Privacy  usage.Privacy
 }
 
 // An Engine decides requests. It is safe for concurrent use.

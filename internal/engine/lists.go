@@ -3,8 +3,10 @@ package engine
 import (
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 // Listing reports whether a request is blocked or exempt now, and by which entry. The request needs no key.
@@ -69,19 +71,21 @@ func (e *Engine) askLists(set *rules.Set, req *limit.Request, terms *Terms, m *r
 // recordBlocked lists a blocked request under its address if the entry has one, because the client can change
 // its key. Otherwise it uses the blocked account, or the key.
 func (e *Engine) recordBlocked(req *limit.Request, entry *rules.ListEntry, v *limit.Verdict) {
-	client := req.Key
-	if req.IP.IsValid() && (entry.IP != "" || client == "") {
-		client = req.IP.String()
+	client := status.Subject{Kind: status.KeySubject, Name: e.cfg.Namer.Name(req)}
+	if req.IP.IsValid() && (entry.IP != "" || req.Key == "") {
+		client = status.Subject{Kind: status.AddressSubject, Name: req.IP.String()}
 	} else if entry.Account != "" && entry.Client == "" {
-		client = entry.Account
-	} else if e.cfg.Namer != nil {
-		client = e.cfg.Namer.Name(req)
+		client = status.Subject{Kind: status.AccountSubject, Name: entry.Account}
 	}
-	e.cfg.Recorder.Note([]byte(v.Rule.FullName()+"/"+client), v, func() string {
-		if e.cfg.Namer != nil {
-			return clip(client)
+	e.cfg.Recorder.Note([]byte(v.Rule.FullName()+"/"+client.Name), v, func() (string, status.Subject) {
+		text := client.Name
+		if e.cfg.Namer == nil {
+			text = e.cfg.Privacy.Show(text)
 		}
-		return clip(e.cfg.ShowValue(client))
+		if client.Kind == status.KeySubject {
+			return usage.Clip(text), e.cfg.Privacy.ListedKey(client.Name, text)
+		}
+		return usage.Clip(text), client
 	})
 }
 

@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -28,6 +29,23 @@ func NewTable(cfg owner.Config) *Table {
 func (t *Table) Locate(counter []byte) (owner.ID, int) {
 	id := owner.Seed(0).ID(counter)
 	return id, int(id.Hi % uint64(t.partitions))
+}
+
+// List calls visit with all counters of the table, as of now.
+func (t *Table) List(now int64, visit func(*listing.Page) error) error {
+	for p := range t.partitions {
+		for page := (owner.Page{More: true}); page.More; {
+			var err error
+			page, err = t.Table.List(p, now, page.Next)
+			if err != nil {
+				return err
+			}
+			if err := visit(&listing.Page{Page: page}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // DecideAll answers the calls of one request, and charges all of them or none.

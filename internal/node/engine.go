@@ -5,9 +5,10 @@ import (
 
 	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/engine"
+	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 // newEngine connects an engine to the cluster.
@@ -22,15 +23,29 @@ func (n *Node) newEngine() *engine.Engine {
 		Namer:       n.namer,
 		NamerReady:  n.hasNamingKey,
 		RegionShare: n.regions.Part,
-		Reset:       n.resetEverywhere,
 		Metrics:     n.metrics,
 		Tracer:      n.cfg.Tracer,
 		Recorder:    n.recorder,
-		ShowValue:   n.showValue,
-		HashedOnly:  n.cfg.Names == rules.HashedNames,
+		Privacy:     usage.Privacy{Names: n.cfg.Names, Hide: n.showValue, LogClients: n.cfg.LogClients},
 
 		NoCallerLimits: n.cfg.NoCallerLimits,
 	})
+}
+
+// newView connects a view of the usage to a node that has its engine.
+func newView(n *Node) *usage.View {
+	cfg := n.ViewConfig()
+	cfg.List = HeldCounters(n)
+	cfg.Bans = n.Bans
+	cfg.Denied = func(ctx context.Context) []status.Client { return n.Status(ctx).Refused }
+	cfg.Cluster = &usage.Cluster{
+		ReceiptOf:    func(counter []byte) []byte { return n.table.ReceiptName(n.place.ID(counter)) },
+		Forget:       n.forgetEverywhere,
+		ResetRegions: n.regions.Reset,
+		Metrics:      n.metrics,
+		Logger:       n.cfg.Logger,
+	}
+	return usage.New(cfg)
 }
 
 // Location says where the counter of a request is, and what is left of it.

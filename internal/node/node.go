@@ -24,6 +24,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/reports"
+	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
@@ -41,6 +42,7 @@ import (
 // is safe for concurrent use.
 type Node struct {
 	*engine.Engine // decides requests
+	*usage.View    // reads and resets usage
 
 	cfg        Config
 	self       membership.Member // name, boot and addresses; its state is the driver's

@@ -35,10 +35,12 @@ func (n *Node) newRegions() *region.Regions {
 		Naming:       n.naming,
 		Table:        n.table,
 		Lend:         n.lendToRegion,
-		Reset:        n.resetForRegion,
-		Replicate:    func(c *owner.Call) { n.driver.Replicate(c) }, // the driver is made later
-		Now:          n.clock.Now,
-		Logger:       n.cfg.Logger,
+		Reset: func(ctx context.Context, from string, counters []limit.Charge) error {
+			return n.ResetForRegion(ctx, from, counters) // the view is made later
+		},
+		Replicate: func(c *owner.Call) { n.driver.Replicate(c) }, // the driver is made later
+		Now:       n.clock.Now,
+		Logger:    n.cfg.Logger,
 	})
 }
 

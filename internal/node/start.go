@@ -235,6 +235,7 @@ func (n *Node) assemble() {
 	n.router = n.newRouter()
 	n.holds = n.newHolds(holders)
 	n.Engine = n.newEngine()
+	n.View = newView(n)
 	n.server = n.newServer()
 	n.life.OnStop(n.server.Stop)
 	n.life.OnStop(n.endRequests)
@@ -369,7 +370,9 @@ func (n *Node) run() {
 	n.background.Go(func() { n.remember(ctx) })
 	n.background.Go(func() { n.runRecorder(ctx) })
 	n.background.Go(func() { n.losses.run(ctx, n) })
-	n.background.Go(func() { n.runQuotaLog(ctx) })
+	if n.cfg.LogQuotas != 0 {
+		n.background.Go(func() { n.LogQuotaEvents(ctx, n.table, n.cfg.Logger) })
+	}
 	n.background.Go(func() {
 		n.faults.run(ctx, func() {
 			n.updateSharers()

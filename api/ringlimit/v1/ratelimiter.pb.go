@@ -174,7 +174,10 @@ type UsageResponse struct {
 	// The limits of every other tier in which the client has usage, if the request has no tier.
 	OtherTiers []*LimitUsage `protobuf:"bytes,6,rep,name=other_tiers,json=otherTiers,proto3" json:"other_tiers,omitempty"`
 	// An owner did not answer, so usage in another tier or under another name may be missing.
-	Incomplete    bool `protobuf:"varint,7,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
+	Incomplete bool `protobuf:"varint,7,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
+	// Neither the request nor the rules give the client a tier, and it has usage on a counter
+	// that several tiers share. limits is then only what a request without a tier gets.
+	PlanUnknown   bool `protobuf:"varint,8,opt,name=plan_unknown,json=planUnknown,proto3" json:"plan_unknown,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -258,6 +261,13 @@ func (x *UsageResponse) GetIncomplete() bool {
 	return false
 }
 
+func (x *UsageResponse) GetPlanUnknown() bool {
+	if x != nil {
+		return x.PlanUnknown
+	}
+	return false
+}
+
 type LimitUsage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Rule  string                 `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`
@@ -277,7 +287,9 @@ type LimitUsage struct {
 	// This region's part of a global limit. If present, used and remaining cover only this part.
 	RegionShare *int64 `protobuf:"varint,9,opt,name=region_share,json=regionShare,proto3,oneof" json:"region_share,omitempty"`
 	// Set if the limit applies only to requests that name this tier.
-	Tier          string `protobuf:"bytes,10,opt,name=tier,proto3" json:"tier,omitempty"`
+	Tier string `protobuf:"bytes,10,opt,name=tier,proto3" json:"tier,omitempty"`
+	// The units that are used beyond limit, for example after a request cost more than was left.
+	Over          int64 `protobuf:"varint,11,opt,name=over,proto3" json:"over,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -380,6 +392,13 @@ func (x *LimitUsage) GetTier() string {
 		return x.Tier
 	}
 	return ""
+}
+
+func (x *LimitUsage) GetOver() int64 {
+	if x != nil {
+		return x.Over
+	}
+	return 0
 }
 
 // CheckRequest describes the request to decide.
@@ -2637,7 +2656,7 @@ var File_ringlimit_v1_ratelimiter_proto protoreflect.FileDescriptor
 
 const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\n" +
-	"\x1eringlimit/v1/ratelimiter.proto\x12\fringlimit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa1\x02\n" +
+	"\x1eringlimit/v1/ratelimiter.proto\x12\fringlimit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc4\x02\n" +
 	"\rUsageResponse\x120\n" +
 	"\x06limits\x18\x01 \x03(\v2\x18.ringlimit.v1.LimitUsageR\x06limits\x12\x16\n" +
 	"\x06exempt\x18\x02 \x01(\bR\x06exempt\x12\x18\n" +
@@ -2648,7 +2667,8 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"otherTiers\x12\x1e\n" +
 	"\n" +
 	"incomplete\x18\a \x01(\bR\n" +
-	"incomplete\"\xdc\x02\n" +
+	"incomplete\x12!\n" +
+	"\fplan_unknown\x18\b \x01(\bR\vplanUnknown\"\xf0\x02\n" +
 	"\n" +
 	"LimitUsage\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x14\n" +
@@ -2661,7 +2681,8 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x06shared\x18\b \x01(\bR\x06shared\x12&\n" +
 	"\fregion_share\x18\t \x01(\x03H\x00R\vregionShare\x88\x01\x01\x12\x12\n" +
 	"\x04tier\x18\n" +
-	" \x01(\tR\x04tierB\x0f\n" +
+	" \x01(\tR\x04tier\x12\x12\n" +
+	"\x04over\x18\v \x01(\x03R\x04overB\x0f\n" +
 	"\r_region_share\"\xed\x03\n" +
 	"\fCheckRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

@@ -61,7 +61,7 @@ func (h *hitters) draw() int64 {
 	return int64(skip) + 1
 }
 
-func (h *hitters) note(now time.Time, weight int64, counter []byte, v *limit.Verdict, name func() string) {
+func (h *hitters) note(now time.Time, weight int64, counter []byte, v *limit.Verdict, name func() (string, status.Subject)) {
 	id := int64(xxhash.Sum64(counter))
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -73,7 +73,8 @@ func (h *hitters) note(now time.Time, weight int64, counter []byte, v *limit.Ver
 	c := s.clients[id]
 	if c == nil {
 		if c = h.earlier(id); c == nil {
-			c = &status.Client{Client: name(), Rule: v.Rule.FullName(), Since: now}
+			c = &status.Client{Rule: v.Rule.FullName(), Since: now}
+			c.Client, c.Subject = name()
 		}
 		s.add(id, c, v.Rule.ForMetrics())
 	}

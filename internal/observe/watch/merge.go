@@ -115,6 +115,7 @@ func rank(refused, near []status.Client) (_, _ []status.Client) {
 			a, b = b, a
 		}
 		a.Count, a.Since = a.Count+b.Count, earlier(a.Since, b.Since)
+		a.Subject = cmp.Or(a.Subject, b.Subject) // version 0.4.0 reports none
 		return a
 	}
 	over, under := fold(refused, key, both), fold(near, key, both)
@@ -158,7 +159,7 @@ func mergeHistory(all []status.Change) []status.Change {
 func (s *Survey) rules() []status.Rule {
 	all := map[string]status.Rule{}
 	for _, r := range s.Rules {
-		rule := status.Rule{Rule: r.FullName(), Limit: describe(r)}
+		rule := status.Rule{Rule: r.FullName(), Limit: Describe(r)}
 		if other, ok := all[rule.Rule]; ok && other != rule { // clients' own rules may share a name
 			rule.Limit = ""
 		}
@@ -190,7 +191,8 @@ func appendTo(all map[string][][]byte, more map[string][]byte) {
 	}
 }
 
-func describe(r *limit.Rule) string {
+// Describe returns a rule as text, such as "100 per 1m, token_bucket".
+func Describe(r *limit.Rule) string {
 	per := "per " + short(r.Window)
 	switch {
 	case r.Algorithm == limit.Concurrency:

@@ -55,7 +55,7 @@ func NewRecorder(cfg Config) *Recorder { return &Recorder{cfg: cfg} }
 func Remarkable(v *limit.Verdict) bool { return !v.Allowed || v.Near() }
 
 // Note takes a remarkable verdict of one limit. name is seldom called, and says whose the counter is.
-func (r *Recorder) Note(counter []byte, v *limit.Verdict, name func() string) {
+func (r *Recorder) Note(counter []byte, v *limit.Verdict, name func() (string, status.Subject)) {
 	list := &r.refused
 	if v.Allowed {
 		list = &r.near

@@ -45,7 +45,7 @@ func (n *node) decide(client string, allowed bool) {
 		one = status.Counts{Allowed: 1}
 	}
 	n.totals["free/all"] = sum(n.totals["free/all"], one)
-	n.Note([]byte(client), &limit.Verdict{Allowed: allowed, Rule: theRule, Limit: 100}, func() string { return client })
+	n.Note([]byte(client), &limit.Verdict{Allowed: allowed, Rule: theRule, Limit: 100}, func() (string, status.Subject) { return client, status.Subject{} })
 }
 
 func (n *node) step() {

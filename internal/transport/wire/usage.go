@@ -32,7 +32,8 @@ func AppendUsage(b []byte, usage *limit.Usage) []byte {
 	b = appendOptionalTime(b, four, usage.BlockedUntil)
 	b = appendString(b, five, usage.Key)
 	b = appendLimitUsages(b, six, usage.OtherTiers)
-	return appendBool(b, seven, usage.Incomplete)
+	b = appendBool(b, seven, usage.Incomplete)
+	return appendBool(b, eight, usage.PlanUnknown)
 }
 
 func appendLimitUsages(b []byte, tag uint64, limits []limit.LimitUsage) []byte {
@@ -56,7 +57,8 @@ func appendLimitUsage(b []byte, l *limit.LimitUsage) []byte {
 	if l.Regional {
 		b = appendPresent(b, nine, uint64(l.RegionShare))
 	}
-	return appendString(b, ten, l.Tier)
+	b = appendString(b, ten, l.Tier)
+	return appendNumber(b, n11, uint64(l.Over))
 }
 
 func appendOptionalTime(b []byte, tag uint64, t time.Time) []byte {
@@ -89,6 +91,8 @@ func ReadUsage(s string) (limit.Usage, error) {
 			usage.OtherTiers = append(usage.OtherTiers, l)
 		case seven | kindVarint:
 			usage.Incomplete = f.number != 0
+		case eight | kindVarint:
+			usage.PlanUnknown = f.number != 0
 		}
 		return err
 	})
@@ -119,6 +123,8 @@ func readLimitUsage(s string, l *limit.LimitUsage) error {
 			l.RegionShare = int64(f.number)
 		case ten | kindBytes:
 			l.Tier = f.bytes
+		case n11 | kindVarint:
+			l.Over = int64(f.number)
 		}
 		return err
 	})

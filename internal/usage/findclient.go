@@ -1,20 +1,18 @@
-package engine
+package usage
 
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
 // namesOf returns the requests that the client described by req may have sent. The first is req itself.
-func (e *Engine) namesOf(set *rules.Set, req limit.Request) []limit.Request {
-	hashing := e.cfg.Namer != nil && e.cfg.NamerReady()
+func (v *View) namesOf(set *rules.Set, req limit.Request) []limit.Request {
+	hashing := v.cfg.Namer != nil && v.cfg.NamerReady()
 	return clientname.Reader{IPv6Prefix: set.IPv6Prefix(), Hashing: hashing}.Read(req)
 }
 
@@ -33,28 +31,27 @@ func withBackstops(names []limit.Request) []limit.Request {
 // clientState is what the cluster knows about a client under one of its names.
 type clientState struct {
 	req      limit.Request
+	plan     plan
 	listing  rules.Listing
-	exempt   bool // on all routes; there are no gauges then
+	exempt   bool // on all routes; there are no rows then
 	hasEntry bool // the hash of its key has an entry under clients
-	gauges   []gauge
+	rows     []row
 
 	incomplete bool // an owner did not answer, so usage under another name or in another tier may be missing
 }
 
-// shadows says whether a report includes shadow rules.
-type shadows bool
-
-const (
-	withShadows    shadows = true
-	withoutShadows shadows = false
-)
+// A scope says which limits a report includes, beside those that the client's request leads to.
+type scope struct {
+	shadows  bool            // shadow rules
+	variants []limit.Request // the limits of these requests for the client's account; see findVariants
+}
 
 // findClient returns the state under the name that limits the client most, or else under the first name.
-func (e *Engine) findClient(ctx context.Context, set *rules.Set, names []limit.Request, include shadows) (*clientState, error) {
+func (v *View) findClient(ctx context.Context, set *rules.Set, names []limit.Request, include scope) (*clientState, error) {
 	var best *clientState
 	incomplete := false
 	for _, req := range names {
-		state, err := e.readClient(ctx, set, req, include)
+		state, err := v.readClient(ctx, set, req, include)
 		if err != nil {
 			return nil, err
 		}
@@ -68,35 +65,47 @@ func (e *Engine) findClient(ctx context.Context, set *rules.Set, names []limit.R
 }
 
 // readClient reads the limits of req on all routes, and those of the other tiers that its client has used.
-func (e *Engine) readClient(ctx context.Context, set *rules.Set, req limit.Request, include shadows) (*clientState, error) {
-	winners, err := e.matchAllRoutes(set, &req)
+func (v *View) readClient(ctx context.Context, set *rules.Set, req limit.Request, include scope) (*clientState, error) {
+	winners, err := v.matchAllRoutes(set, &req)
 	if err != nil {
 		return nil, err
 	}
-	state := &clientState{req: req, listing: set.Listing(&req, e.now())}
+	state := &clientState{req: req, plan: planOf(set, &req), listing: set.Listing(&req, v.cfg.Now())}
 	state.hasEntry = req.Secret && set.EntryOf(req.Key).Name != req.Key
-	state.exempt = state.listing.Kind != rules.BlockedEntity && e.exemptOnAllRoutes(set, req)
+	state.exempt = state.listing.Kind != rules.BlockedEntity && v.exemptOnAllRoutes(set, req)
 	if state.exempt {
 		return state, nil
 	}
 
 	var found limitSet
 	found.add(winners, "")
-	found.addOtherTiers(set, req, e.matchAllRoutes)
-	limits := slices.DeleteFunc(found.limits, func(l tierLimit) bool { return l.Rule.Shadow && include != withShadows })
-	gauges, err := e.readGauges(ctx, limits)
+	found.addVariants(set, include.variants, v.matchAllRoutes)
+	for _, each := range append([]limit.Request{req}, include.variants...) {
+		found.addOtherTiers(set, each, v.matchAllRoutes)
+	}
+	limits := slices.DeleteFunc(found.limits, func(l tierLimit) bool { return l.Rule.Shadow && !include.shadows })
+	rows, err := v.readRows(ctx, limits)
 	if err != nil {
 		return nil, err
 	}
-	gauges = onePerRule(gauges)
-	used := usedTiers(gauges)
-	for _, g := range gauges {
-		state.incomplete = state.incomplete || g.unanswered
-		if used[g.Tier] {
-			state.gauges = append(state.gauges, g)
+	if err := v.readOverdrafts(ctx, rows); err != nil {
+		return nil, err
+	}
+	state.plan.markPlan(rows)
+	rows = onePerLimit(rows)
+	used := usedTiers(rows)
+	for _, r := range rows {
+		state.incomplete = state.incomplete || r.unanswered
+		if used[r.Tier] || r.planUnknown {
+			state.rows = append(state.rows, r)
 		}
 	}
 	return state, nil
+}
+
+// planUnknown reports whether the client's usage fits several tiers.
+func (s *clientState) planUnknown() bool {
+	return slices.ContainsFunc(s.rows, func(r row) bool { return r.planUnknown })
 }
 
 // evidence is what suggests that a client uses a name.
@@ -121,32 +130,32 @@ func (s *clientState) evidence() evidence {
 	if s.hasEntry {
 		v.entries++
 	}
-	for _, g := range s.gauges {
-		if g.Shared || !g.isUsed() {
+	for _, r := range s.rows {
+		if r.Shared || !r.isUsed() {
 			continue
 		}
-		if g.Remaining == 0 && !g.winner.Rule.Shadow {
+		if r.denies() {
 			v.denials++
 		}
-		v.usage += float64(g.Used) / float64(max(g.Limit, 1))
+		v.usage += float64(r.Used) / float64(max(r.Limit, 1))
 	}
 	return v
 }
 
 // matchAllRoutes validates req and finds its limits on all routes.
-func (e *Engine) matchAllRoutes(set *rules.Set, req *limit.Request) ([]rules.Winner, error) {
-	if err := cmp.Or(e.failed(), req.ValidateQuery()); err != nil {
+func (v *View) matchAllRoutes(set *rules.Set, req *limit.Request) ([]rules.Winner, error) {
+	if err := cmp.Or(v.cfg.Failed(), req.ValidateQuery()); err != nil {
 		return nil, err
 	}
-	if e.nameUnknown(req) {
-		return nil, front.NewProblem(http.StatusServiceUnavailable, "", "the node cannot hash keys yet; try again, or try another node")
+	if err := v.checkNamer(req); err != nil {
+		return nil, err
 	}
-	m := e.newMatches()
+	m := v.cfg.NewMatches()
 	err := set.MatchAll(req, &m)
 	return m.Winners, err
 }
 
-func (e *Engine) exemptOnAllRoutes(set *rules.Set, req limit.Request) bool {
+func (v *View) exemptOnAllRoutes(set *rules.Set, req limit.Request) bool {
 	req.Route = ""
-	return set.Listing(&req, e.now()).Kind == rules.ExemptEntity
+	return set.Listing(&req, v.cfg.Now()).Kind == rules.ExemptEntity
 }

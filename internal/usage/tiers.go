@@ -1,4 +1,4 @@
-package engine
+package usage
 
 import (
 	"github.com/ringlimit/ringlimit/limit"
@@ -36,6 +36,15 @@ func (s *limitSet) add(winners []rules.Winner, tier string) {
 // matchFunc finds the limits of a request.
 type matchFunc func(*rules.Set, *limit.Request) ([]rules.Winner, error)
 
+// addVariants adds the limits of the results of findVariants.
+func (s *limitSet) addVariants(set *rules.Set, variants []limit.Request, match matchFunc) {
+	for _, req := range variants {
+		if winners, err := match(set, &req); err == nil { // a route's pattern need not be a valid route
+			s.add(winners, "")
+		}
+	}
+}
+
 // addOtherTiers adds the limits that req would get by naming a tier, unless it has a tier or its own limit.
 func (s *limitSet) addOtherTiers(set *rules.Set, req limit.Request, match matchFunc) {
 	if req.Tier != "" || req.Limit != nil {
@@ -52,29 +61,29 @@ func (s *limitSet) addOtherTiers(set *rules.Set, req limit.Request, match matchF
 }
 
 // usedTiers returns the tiers in which the client has usage, and "" for the request's own tier.
-func usedTiers(gauges []gauge) map[string]bool {
+func usedTiers(rows []row) map[string]bool {
 	inOwnTier := map[string]bool{}   // by counter
 	hasPersonal := map[string]bool{} // by tier
 	isActive := false
-	for _, g := range gauges {
-		if g.Tier == "" {
-			inOwnTier[string(g.winner.Counter)] = true
+	for _, r := range rows {
+		if r.Tier == "" {
+			inOwnTier[string(r.winner.Counter)] = true
 		}
-		if g.winner.IsPersonal() {
-			hasPersonal[g.Tier] = true
-			isActive = isActive || g.isUsed()
+		if r.winner.IsPersonal() {
+			hasPersonal[r.Tier] = true
+			isActive = isActive || r.isUsed()
 		}
 	}
 	used := map[string]bool{"": true}
-	for _, g := range gauges {
+	for _, r := range rows {
 		switch {
-		case !g.isUsed() || g.Shared:
-		case inOwnTier[string(g.winner.Counter)] && g.BlockedUntil.IsZero():
+		case !r.isUsed() || r.Shared:
+		case inOwnTier[string(r.winner.Counter)] && r.BlockedUntil.IsZero():
 			// The tiers share this counter, so its usage says nothing about the tier.
-		case !g.winner.IsPersonal() && hasPersonal[g.Tier] && isActive:
+		case !r.winner.IsPersonal() && hasPersonal[r.Tier] && isActive:
 			// Others in the client's group may have used this counter. The personal counters tell.
 		default:
-			used[g.Tier] = true
+			used[r.Tier] = true
 		}
 	}
 	return used

@@ -1,4 +1,4 @@
-package engine
+package usage
 
 import (
 	"context"
@@ -12,8 +12,8 @@ import (
 )
 
 // ResetDescriptors empties the counters of Envoy's descriptors, each written like plan=free,user=ann.
-func (e *Engine) ResetDescriptors(ctx context.Context, domain string, descriptors ...string) (limit.ResetResult, error) {
-	counters, err := e.countersOf(domain, descriptors)
+func (v *View) ResetDescriptors(ctx context.Context, domain string, descriptors ...string) (limit.ResetResult, error) {
+	counters, err := v.descriptorCounters(domain, descriptors)
 	if err != nil {
 		return limit.ResetResult{}, err
 	}
@@ -23,42 +23,42 @@ func (e *Engine) ResetDescriptors(ctx context.Context, domain string, descriptor
 			limits = append(limits, tierLimit{Winner: rules.Winner{Counter: c.Counter, Rule: c.Rule}})
 		}
 	}
-	gauges, err := e.readGauges(ctx, limits)
+	rows, err := v.readRows(ctx, limits)
 	if err != nil {
 		return limit.ResetResult{}, err
 	}
-	return e.reset(ctx, &Reset{Client: strings.Join(descriptors, " ")}, resetTargets{active: gauges})
+	return v.reset(ctx, resetTargets{active: rows}, v.loggedClient(strings.Join(descriptors, " "), false))
 }
 
-// InspectDescriptor is Inspect for one of Envoy's descriptors. Of the two counters of a monthly limit,
+// InspectDescriptor peeks at the counter of one of Envoy's descriptors, and also returns its name. Of the two counters of a monthly limit,
 // it returns the one that has less left.
-func (e *Engine) InspectDescriptor(ctx context.Context, domain, text string) (v limit.Verdict, counter []byte, err error) {
-	counters, err := e.countersOf(domain, []string{text})
+func (v *View) InspectDescriptor(ctx context.Context, domain, text string) (least limit.Verdict, counter []byte, err error) {
+	counters, err := v.descriptorCounters(domain, []string{text})
 	if err != nil {
-		return v, nil, err
+		return least, nil, err
 	}
-	v.Allowed = true
+	least.Allowed = true
 	for _, c := range counters {
 		c.Mode = limit.Peek
 		c.Cost = 1
 		var peeked limit.Verdict
-		if err := e.cfg.Counters.Decide(ctx, &owner.Call{Charge: c}, &peeked); err != nil {
+		if err := v.cfg.Counters.Decide(ctx, &owner.Call{Charge: c}, &peeked); err != nil {
 			return limit.Verdict{}, nil, err
 		}
-		if counter == nil || peeked.Remaining < v.Remaining {
-			v = peeked
+		if counter == nil || peeked.Remaining < least.Remaining {
+			least = peeked
 			counter = c.Counter
 		}
 	}
-	return v, counter, nil
+	return least, counter, nil
 }
 
-// countersOf returns the counters of descriptors that are written as text.
-func (e *Engine) countersOf(name string, descriptors []string) ([]limit.Charge, error) {
-	if err := e.failed(); err != nil {
+// descriptorCounters returns the counters of descriptors that are written as text.
+func (v *View) descriptorCounters(name string, descriptors []string) ([]limit.Charge, error) {
+	if err := v.cfg.Failed(); err != nil {
 		return nil, err
 	}
-	set := e.cfg.Rules.Set()
+	set := v.cfg.Rules()
 	domain := set.Domain(name)
 	if domain == nil {
 		return nil, &limit.InputError{Field: "domain", Problem: fmt.Sprintf("%.64q is unknown; known domains: %q", name, set.Domains())}

@@ -1,0 +1,22 @@
+package ringlimit
+
+import (
+	"context"
+
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// FindCustomer is [Node.Lookup] for a key, an account or an IP address. It also has the account's keys, the recent
+// denials, and the account's counters for each model or other attribute. To find those, it reads all counters of the
+// cluster. req may have a tier, a route, an IP address and attributes.
+//
+// If the subject has no Kind, the result is for the key or address with that name, or else for the account.
+func (n *Node) FindCustomer(ctx context.Context, subject status.Subject, req Request) (status.Lookup, error) {
+	return n.node.FindCustomer(ctx, subject, req)
+}
+
+// ResetCustomer is [Node.Reset] for the subject of a lookup, or for one of its limits. It reports the limits that it
+// clears. With DryRun, it changes nothing.
+func (n *Node) ResetCustomer(ctx context.Context, req status.ResetRequest) (status.ResetReport, error) {
+	return n.node.ResetCustomer(ctx, req)
+}

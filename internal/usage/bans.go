@@ -1,0 +1,65 @@
+package usage
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// addBans adds the entries of blocked that match the client under any of its names, and a reason for each of their bans.
+func (v *View) addBans(found *status.Lookup, set *rules.Set, names []limit.Request) {
+	var entries []rules.ListEntry
+	for _, req := range names {
+		for _, e := range set.BlocksOf(&req, v.cfg.Now()) {
+			entries = appendNew(entries, e)
+		}
+	}
+	for _, e := range entries {
+		bans := v.bansOf(set, &e)
+		byHand := slices.IndexFunc(bans, func(b rules.Ban) bool { return b.Source == rules.ManualBan })
+		found.Blocks = append(found.Blocks, status.Block{
+			IP: e.IP, Client: e.Client, Account: e.Account, Route: e.Route, Until: e.Until,
+			Entry: e.Name(), Reason: e.Reason, Source: string(bans[max(0, byHand)].Source),
+		})
+		for _, ban := range bans {
+			found.Reasons = append(found.Reasons, banReason(&e, &ban))
+		}
+	}
+}
+
+// bansOf returns at least one ban. If the sources of the entry are unknown, that ban has none.
+func (v *View) bansOf(set *rules.Set, e *rules.ListEntry) (bans []rules.Ban) {
+	name, err := set.FindListEntry(rules.EntityName{Kind: rules.BlockedEntity, Name: e.Name()})
+	if err == nil && v.cfg.Bans != nil {
+		bans = v.cfg.Bans(name)
+	}
+	if len(bans) == 0 {
+		return []rules.Ban{{Reason: e.Reason, Until: e.Until}}
+	}
+	return bans
+}
+
+func banReason(e *rules.ListEntry, ban *rules.Ban) status.Reason {
+	var parts []string
+	for _, part := range [][2]string{{"the address", e.IP}, {"the key", e.Client}, {"the account", e.Account}, {"the route", e.Route}} {
+		if part[1] != "" {
+			parts = append(parts, fmt.Sprintf("%s %q", part[0], part[1]))
+		}
+	}
+	banned := strings.Join(parts, " with ") + untilText(ban.Until)
+	text := "There is a ban on " + banned + "."
+	switch ban.Source {
+	case rules.ListBan:
+		text = fmt.Sprintf("The published list %q bans %s.", ban.Reason, banned)
+	case rules.RuleFileBan:
+		text = "The rule file bans " + banned + "."
+	}
+	if ban.Reason != "" && ban.Source != rules.ListBan {
+		text += fmt.Sprintf(" The reason is %q.", ban.Reason)
+	}
+	return status.Reason{Kind: status.ReasonBan, Text: text, Until: ban.Until}
+}

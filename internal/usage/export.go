@@ -1,0 +1,181 @@
+package usage
+
+import (
+	"context"
+	"fmt"
+	"hash/maphash"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// ListUsage calls visit with the usage of all counters that list yields and the filter selects, some at a time.
+// done grows to 1. visit may get no counters, and must not keep the slice.
+func (v *View) ListUsage(ctx context.Context, list Lister, filter status.CounterFilter, visit func(counters []status.Counter, done float64) error) error {
+	set := v.cfg.Rules()
+	if err := checkFilter(set, &filter); err != nil {
+		return err
+	}
+	x := &export{rowMaker: v.newRowMaker(set), filter: filter, seed: maphash.MakeSeed(), listed: map[uint64]struct{}{}}
+
+	// A limit can have several counters in different partitions: one under each of its names, and their blocks.
+	// A first pass lists such limits, and the second pass lists the rest.
+	passes := []func(context.Context, *listing.Page) error{x.addScattered, x.addRest}
+	if !hasBlockFor(set) && !x.hasSeveralNames() {
+		passes = passes[1:]
+	}
+	for i, add := range passes {
+		err := list(ctx, func(page *listing.Page) error {
+			x.counters = x.counters[:0]
+			if err := add(ctx, page); err != nil {
+				return err
+			}
+			return visit(x.counters, (float64(i)+page.Done)/float64(len(passes)))
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func hasBlockFor(set *rules.Set) bool {
+	for rule := range set.Rules() {
+		if rule.Block() != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// checkFilter refuses a filter that would select nothing because of a mistake.
+func checkFilter(set *rules.Set, filter *status.CounterFilter) error {
+	tiers := append(set.Tiers(), limit.CallerTier, status.EnvoyTier)
+	if filter.Tier != "" && !slices.Contains(tiers, filter.Tier) {
+		return &limit.InputError{Field: "tier", Problem: fmt.Sprintf("%.64q is unknown; known tiers: %.500s", filter.Tier, fmt.Sprintf("%q", tiers))}
+	}
+	if valid := filter.Above >= 0 && filter.Above <= 1; !valid {
+		return &limit.InputError{Field: "above", Problem: fmt.Sprintf("is %v; it must be from 0 to 1", filter.Above)}
+	}
+	return nil
+}
+
+// export is the state of one call of ListUsage.
+type export struct {
+	*rowMaker
+	filter   status.CounterFilter
+	counters []status.Counter // of the current page
+
+	seed   maphash.Seed
+	listed map[uint64]struct{} // hashes of the counters that the first pass has covered
+}
+
+// addScattered adds the limits that have several counters, if one of them is in the page.
+func (x *export) addScattered(ctx context.Context, page *listing.Page) error {
+	var found []placement
+	var limits []tierLimit
+	for i := range page.Entries {
+		at, ok := x.scattered(&page.Entries[i])
+		if !ok {
+			continue
+		}
+		for _, w := range at.names {
+			x.listed[maphash.Bytes(x.seed, w.Counter)] = struct{}{}
+			limits = append(limits, tierLimit{Winner: w})
+		}
+		found = append(found, at)
+	}
+	rows, err := x.awaitRows(ctx, limits)
+	if err != nil {
+		return err
+	}
+	for _, at := range found {
+		for i := 1; i < len(at.names); i++ {
+			rows[0].merge(&rows[i])
+		}
+		x.add(&at, &rows[0], x.view.cfg.Now())
+		rows = rows[len(at.names):]
+	}
+	return nil
+}
+
+// scattered returns the placement of a counter, with all its names, if its limit has other counters and is not listed yet.
+func (x *export) scattered(entry *owner.Entry) (placement, bool) {
+	mayBeBlock := entry.Rule.Algorithm == limit.SlidingWindowLog && entry.Rule.Limit == 1
+	if !mayBeBlock && !x.hasSeveralNames() {
+		return placement{}, false
+	}
+	c, ok := x.reader.Read(entry.Name, entry.Rule)
+	if !ok || x.isListed(c.Counter) {
+		return placement{}, false
+	}
+	at := x.place(&c, entry.Rule)
+	// A hash does not lead to its key, so with names: both, a limit is listed where its plain key is found.
+	isOnlyHash := x.set.Names() == rules.BothNames && strings.HasPrefix(at.Client, rules.HashedPrefix)
+	if isOnlyHash {
+		return placement{}, false
+	}
+	if len(at.names) == 0 && c.IsBlock {
+		at.names = []rules.Winner{at.Winner}
+	}
+	return at, len(at.names) > 0 && x.filter.MatchesRule(at.Tier, at.Name)
+}
+
+func (x *export) isListed(counter []byte) bool {
+	_, listed := x.listed[maphash.Bytes(x.seed, counter)]
+	return listed
+}
+
+// addRest adds the counters of the page that addScattered has not covered.
+func (x *export) addRest(_ context.Context, page *listing.Page) error {
+	now := x.view.cfg.Now()
+	for i := range page.Entries {
+		at, ok := x.identify(&page.Entries[i], now)
+		if ok && !x.isListed(page.Entries[i].Name) && x.filter.MatchesRule(at.Tier, at.Name) {
+			r := x.rowOf(&at, page, i, now)
+			x.add(&at, &r, now)
+		}
+	}
+	return nil
+}
+
+func (x *export) add(at *placement, r *row, now time.Time) {
+	if !r.isUsed() || at.IsBackstop() && r.Remaining > 0 { // as in a verdict, a backstop appears only if it denies
+		return
+	}
+	if c := x.counter(at, r, now); x.filter.Matches(&c) {
+		x.counters = append(x.counters, c)
+	}
+}
+
+// awaitRows reads the rows of the limits. It asks again until all owners have answered, unless the export may be partial.
+func (x *export) awaitRows(ctx context.Context, limits []tierLimit) ([]row, error) {
+	const retryPause = 100 * time.Millisecond
+	if len(limits) == 0 {
+		return nil, nil
+	}
+	v := x.view
+	for deadline := v.cfg.Now().Add(listing.Patience); ; {
+		rows, err := v.readRows(ctx, limits)
+		if err != nil {
+			return nil, err
+		}
+		missing := slices.IndexFunc(rows, func(r row) bool { return r.unanswered })
+		if missing < 0 || x.filter.Partial {
+			return rows, v.readOverdrafts(ctx, rows)
+		}
+		if v.cfg.Now().After(deadline) {
+			return nil, fmt.Errorf("the owner of a counter of the rule %s did not answer for %v", rows[missing].Rule, listing.Patience)
+		}
+		if err := wait.Sleep(ctx, retryPause); err != nil {
+			return nil, err
+		}
+	}
+}

@@ -1,0 +1,176 @@
+package usage
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/observe/watch"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// Lookup is Usage for an operator. It also shows the plan, the bans, shadow rules and the reasons for a denial. It
+// accepts a hashed name as the key, and marks a limit whose owner does not answer instead of failing.
+func (v *View) Lookup(ctx context.Context, req limit.Request) (status.Lookup, error) {
+	return v.lookUp(ctx, v.cfg.Rules(), req, nil)
+}
+
+// lookUp is Lookup with the results of findVariants.
+func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, variants []limit.Request) (status.Lookup, error) {
+	names := v.namesOf(set, req)
+	client, err := v.findClient(ctx, set, withBackstops(names), scope{shadows: true, variants: variants})
+	if err != nil {
+		return status.Lookup{}, err
+	}
+	req = client.req
+	x, err := set.Explain(&req)
+	if err != nil {
+		return status.Lookup{}, err
+	}
+	found := status.Lookup{
+		Time: reportedTime(v.cfg.Now()), Subject: subjectOf(&req), Key: req.Key, Tier: x.Tier, Entry: x.Client,
+		Account: x.Account, AccountTier: x.AccountTier, PlanUnknown: client.planUnknown(), Exempt: client.exempt,
+		ListedAs: v.listedNames(names), Incomplete: client.incomplete,
+	}
+	if req.Secret && v.cfg.Namer != nil {
+		found.Hash = v.cfg.Namer.Name(&req)
+	}
+	v.addBans(&found, set, names)
+	addTerms(&found, &client.plan)
+	if !client.exempt {
+		found.Omitted = omittedRules(req, &x)
+	}
+	found.Limits = v.clientLimits(set, req, client.rows)
+	v.addDecision(&found, set, client)
+	found.Known = isKnown(&found, &client.plan)
+	if _, isAccount := rules.CustomerOf(set, rules.EntityName{Kind: rules.AccountEntity, Name: req.Key}); isAccount {
+		found.Also = []status.Subject{{Kind: status.AccountSubject, Name: req.Key}}
+	}
+	return found, nil
+}
+
+// isKnown reports whether the cluster has usage, an entry or a ban for the subject.
+func isKnown(found *status.Lookup, p *plan) bool {
+	used := slices.ContainsFunc(found.Limits, func(l status.ClientLimit) bool {
+		return !l.Shared && (l.Used > 0 || l.State == status.LimitBlocked)
+	})
+	banned := slices.ContainsFunc(found.Blocks, func(b status.Block) bool {
+		return b.Client != "" || b.Account != "" || b.IP != "" && isAddress(found.Key)
+	})
+	return used || banned || found.Exempt || p.hasEntry()
+}
+
+// omittedRules returns the rules that count by something that req lacks.
+func omittedRules(req limit.Request, x *rules.Explanation) (all []status.OmittedRule) {
+	if x.Account != "" {
+		req = withAttribute(req, limit.AccountAttribute, x.Account)
+	}
+	for _, c := range x.Rules {
+		if needs := c.Lacks(&req); needs != "" && !c.Unlimited {
+			all = appendNew(all, status.OmittedRule{Name: c.Name, Needs: needs})
+		}
+	}
+	return all
+}
+
+// addTerms adds the billing days and the overrides of the key and of its account.
+func addTerms(found *status.Lookup, p *plan) {
+	found.BillingDay = p.client.BillingDay
+	found.AccountBillingDay = p.account.BillingDay
+	add := func(of status.Subject, customer *rules.Customer) {
+		for _, o := range customer.Overrides() {
+			found.Overrides = append(found.Overrides, status.Override{Of: of, Rule: o.Rule, Limit: o.Limit, Text: o.Text, Until: o.Until})
+		}
+	}
+	add(status.Subject{Kind: status.KeySubject, Name: p.client.Name}, &p.client)
+	add(status.Subject{Kind: status.AccountSubject, Name: p.account.Name}, &p.account)
+}
+
+// listedNames returns the names by which the lists of denied clients may refer to the client.
+func (v *View) listedNames(names []limit.Request) []string {
+	var listed []string
+	for _, req := range names {
+		if req.IsForAccount() {
+			account := req.Attributes[limit.AccountAttribute]
+			return appendNew([]string{account}, v.cfg.Privacy.Show(account))
+		}
+		listed = appendNew(listed, req.Key)
+		listed = appendNew(listed, v.cfg.Privacy.Show(req.Key))
+		listed = appendNew(listed, v.cfg.Namer.Name(&req))
+		if req.IP.IsValid() {
+			listed = appendNew(listed, req.IP.String())
+		}
+	}
+	return listed
+}
+
+// isHash reports whether a key is the hashed name of a client.
+func (v *View) isHash(key string) bool {
+	return v.cfg.Namer != nil && strings.HasPrefix(key, rules.HashedPrefix)
+}
+
+// clientLimits returns the rows of the client that req describes, as an operator sees them.
+func (v *View) clientLimits(set *rules.Set, req limit.Request, rows []row) (limits []status.ClientLimit) {
+	explanations := map[string]*rules.Explanation{} // by tier
+	for _, r := range rows {
+		if explanations[r.Tier] == nil {
+			inTier := req
+			if r.Tier != "" {
+				inTier.Tier = r.Tier
+			}
+			x, _ := set.Explain(&inTier) // no error: the request was matched in this tier
+			explanations[r.Tier] = &x
+		}
+		limits = append(limits, v.clientLimit(&r, explanations[r.Tier]))
+	}
+	return limits
+}
+
+func (v *View) clientLimit(r *row, x *rules.Explanation) status.ClientLimit {
+	rule := r.winner.Rule
+	counted := valuesOf(r.winner.Counter)
+	l := status.ClientLimit{
+		Rule: rule.FullName(), Name: rule.Name, Own: rule.Tier == "", RoutePattern: patternOf(&r.winner, x),
+		Shadow: rule.Shadow, Shared: r.Shared, State: r.state(), Limit: r.Limit, Tier: r.Tier, OfAccount: r.winner.OfAccount(),
+		Subject: counted.subject(), Terms: watch.Describe(rule),
+	}
+	if rule.Limit != rule.Capacity() {
+		l.Rate = rule.Limit
+	}
+	l.ListedAs, _ = v.cfg.Privacy.ListedAs(r.winner.Counter)
+	if l.RoutePattern != "" {
+		delete(counted.others, byRoute)
+	}
+	if len(counted.others) > 0 {
+		l.By = &counted.others
+	}
+	if r.unanswered {
+		return l
+	}
+	l.Used = r.Used
+	l.Over = r.Over
+	l.Remaining = r.Remaining
+	l.InUse = r.InUse
+	l.ResetAt = r.ResetAt
+	l.RetryAt = r.deniedUntil()
+	if r.Regional {
+		l.RegionShare = new(r.RegionShare)
+	}
+	return l
+}
+
+// patternOf returns the route_pattern of the winner's rule.
+func patternOf(w *rules.Winner, x *rules.Explanation) string {
+	of := rules.EntityName{Kind: rules.TierEntity, Name: w.Rule.Tier}
+	if w.Rule.Tier == "" {
+		of = rules.EntityName{Kind: rules.ClientEntity, Name: x.Client}
+	}
+	for _, c := range x.Rules {
+		if c.Name == w.WrittenName() && c.Of == of.String() {
+			return c.RoutePattern
+		}
+	}
+	return ""
+}

@@ -1,0 +1,156 @@
+package usage
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// A placer works back from counters to the limits that apply to their customers today. It is not safe for
+// concurrent use.
+type placer struct {
+	set     *rules.Set
+	reader  *rules.CounterReader
+	matches rules.Matches
+}
+
+func newPlacer(set *rules.Set) *placer { return &placer{set: set, reader: set.CounterReader()} }
+
+// A placement is a counter's place in its customer's plan.
+type placement struct {
+	rules.Counted
+	// names has the limit under each name that a check charges, if there are several. The current name comes first.
+	names       []rules.Winner
+	account     string // of the counter, or else of its key
+	inactive    bool   // see row
+	planUnknown bool
+}
+
+// hasSeveralNames reports whether a check may charge one limit under several names.
+func (p *placer) hasSeveralNames() bool {
+	return p.set.Names() == rules.BothNames || p.reader.HasFormerNames()
+}
+
+// place matches the request that a counter's name describes. The counter was last charged under the rule stored.
+func (p *placer) place(c *rules.Counted, stored *limit.Rule) placement {
+	at := placement{Counted: *c, account: c.Account, planUnknown: c.Ambiguous}
+	if c.IsBackstop() || c.Tier == limit.CallerTier {
+		return at
+	}
+	req := p.requestOf(c)
+	var customer plan
+	if c.Client != "" || c.Account != "" {
+		customer = planOf(p.set, &req)
+	}
+	if !customer.hasEntry() && !p.hasSeveralNames() {
+		return at
+	}
+	if at.account == "" {
+		at.account = customer.account.Name
+	}
+	if customer.hasTier(c.Client == "") {
+		at.planUnknown = false
+	} else {
+		req.Tier = c.Rule.Tier
+	}
+	names, ok := p.namesOfLimit(req, c)
+	if len(names) > 1 && req.Tier != "" && p.reader.HasFormerNames() {
+		names, at.planUnknown = p.namesInLastTier(req, c, stored)
+	}
+	if len(names) == 0 {
+		at.inactive = ok && customer.hasEntry()
+		names = p.namesOutsidePlan(req, c)
+	}
+	at.Winner = names[0]
+	at.Tier = at.Rule.Tier
+	at.Name = at.Rule.Name
+	if len(names) > 1 {
+		at.names = names
+	}
+	return at
+}
+
+// requestOf returns a request of the customer whose counter this is.
+func (p *placer) requestOf(c *rules.Counted) limit.Request {
+	req := p.reader.Request(c)
+	isPlain := c.Client != "" && !strings.HasPrefix(c.Client, rules.HashedPrefix)
+	if isPlain && p.set.Names() == rules.BothNames {
+		req.Secret = true
+	}
+	if req.Key == "" && c.Account == "" {
+		req.Key = absentKey
+	}
+	return req
+}
+
+// namesOfLimit returns the winners of the limit that charges c. The result is empty if req gets no such limit on any
+// route, and ok is false if that is not certain.
+func (p *placer) namesOfLimit(req limit.Request, c *rules.Counted) (names []rules.Winner, ok bool) {
+	ok = c.Others[byRoute] == "" // a route in its canonical form need not lead to the same counter again
+	for _, variant := range routeVariants(req, c.Others) {
+		for _, match := range []func(*limit.Request, *rules.Matches) error{p.set.Match, p.set.MatchAll} {
+			if match(&variant, &p.matches) != nil {
+				return nil, false
+			}
+			if names = sameLimit(p.matches.Winners, c.Counter); names != nil {
+				return names, true
+			}
+		}
+	}
+	return nil, ok
+}
+
+// namesInLastTier is namesOfLimit for a customer whose gateway may name any tier. Several tiers may charge a former
+// name, so it chooses the tier whose limit is closest to that of the last charge, and reports whether it had to.
+func (p *placer) namesInLastTier(req limit.Request, c *rules.Counted, stored *limit.Rule) (best []rules.Winner, guessed bool) {
+	distance := func(names []rules.Winner) int64 {
+		return max(names[0].Rule.Limit-stored.Limit, stored.Limit-names[0].Rule.Limit)
+	}
+	for _, req.Tier = range p.set.Tiers() {
+		names, _ := p.namesOfLimit(req, c)
+		if names == nil {
+			continue
+		}
+		guessed = guessed || best != nil && best[0].Rule.ID() != names[0].Rule.ID()
+		if best == nil || distance(names) < distance(best) {
+			best = names
+		}
+	}
+	return best, guessed && c.Sharing() == rules.NotShared
+}
+
+// namesOutsidePlan is namesOfLimit for a limit that the customer's plan does not have. The result is never empty.
+func (p *placer) namesOutsidePlan(req limit.Request, c *rules.Counted) (names []rules.Winner) {
+	if !p.hasSeveralNames() {
+		return []rules.Winner{c.Winner}
+	}
+	req.Tier = c.Rule.Tier
+	if names, _ = p.namesOfLimit(req, c); names != nil {
+		return names
+	}
+	// No request leads to the counter, for example because the account has another tier.
+	for renamed := range p.reader.NewNames(c.Counter) {
+		if current, ok := p.reader.Read(renamed, c.Rule); ok && current.Tier == c.Tier {
+			names = append(names, current.Winner)
+		}
+	}
+	return append(names, c.Winner)
+}
+
+// sameLimit returns copies of the winners that have the same rule as the winner with the given counter.
+func sameLimit(winners []rules.Winner, counter []byte) (names []rules.Winner) {
+	i := slices.IndexFunc(winners, func(w rules.Winner) bool { return bytes.Equal(w.Counter, counter) })
+	if i < 0 {
+		return nil
+	}
+	for _, w := range winners {
+		if w.Rule.Tier == winners[i].Rule.Tier && w.Rule.Name == winners[i].Rule.Name && w.Counter != nil {
+			w.Counter = slices.Clone(w.Counter)
+			names = append(names, w)
+		}
+	}
+	return names
+}

@@ -1,0 +1,58 @@
+package usage
+
+import (
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// A plan is what the rules say about a customer. If they give it no tier, a gateway may name one with each request.
+type plan struct {
+	client     rules.Customer // the zero Customer if the key has no entry
+	account    rules.Customer // it has at least a Name if there is an account
+	hasAccount bool           // the account has an entry
+}
+
+func planOf(set *rules.Set, req *limit.Request) (p plan) {
+	if req.Key != "" {
+		p.client, _ = rules.CustomerOf(set, rules.EntityName{Kind: rules.ClientEntity, Name: rules.ClientEntryOf(set, req)})
+	}
+	if name := set.AccountOf(req); name != "" {
+		p.account, p.hasAccount = rules.CustomerOf(set, rules.EntityName{Kind: rules.AccountEntity, Name: name})
+		p.account.Name = name
+	}
+	return p
+}
+
+// hasEntry reports whether the rules mention the key or the account.
+func (p *plan) hasEntry() bool { return p.client.Name != "" || p.hasAccount }
+
+// hasTier reports whether the rules name the tier of the account's limits, or else that of the key's limits.
+func (p *plan) hasTier(ofAccount bool) bool {
+	return p.account.Tier != "" || !ofAccount && p.client.Tier != ""
+}
+
+// markPlan marks the rows that the plan does not have, and the rows for which the plan is not known.
+func (p *plan) markPlan(rows []row) {
+	first := map[string]limit.RuleID{} // by counter
+	contested := map[string]bool{}
+	for _, r := range rows {
+		counter := string(r.winner.Counter)
+		if id, found := first[counter]; !found {
+			first[counter] = r.winner.Rule.ID()
+		} else if id != r.winner.Rule.ID() {
+			contested[counter] = true
+		}
+	}
+	for i := range rows {
+		r := &rows[i]
+		known := p.hasTier(r.winner.OfAccount())
+		r.inactive = known && r.Tier != "" && isCustomers(r)
+		r.planUnknown = !known && contested[string(r.winner.Counter)] && r.isUsed() && !r.Shared
+	}
+}
+
+// isCustomers reports whether the counter belongs to a key or an account. Only those have plans.
+func isCustomers(r *row) bool {
+	counted := valuesOf(r.winner.Counter)
+	return counted.key != "" || counted.account != ""
+}

@@ -1,0 +1,79 @@
+package usage
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// Privacy says how customers are named in the lists of denied clients and in logs. Any value that a client sends may
+// be a secret. The name of an account never is.
+type Privacy struct {
+	Names rules.Names
+	// Hide returns a value or its hash. If it is nil, values are shown as they are.
+	Hide func(string) string
+	// LogClients allows logs to have values that are not hashes.
+	LogClients bool
+}
+
+// Show returns the text that stands for a value of a request, such as its key.
+func (p *Privacy) Show(value string) string {
+	if p.Hide == nil {
+		return value
+	}
+	return p.Hide(value)
+}
+
+// showCounted is Show for a value in the name of a counter, where a secret key may already be hashed.
+func (p *Privacy) showCounted(value string) string {
+	if p.Names == rules.HashedNames {
+		return value
+	}
+	return p.Show(value)
+}
+
+// ListedAs returns how the lists of denied clients name a counter, and the customer that the counter belongs to.
+func (p *Privacy) ListedAs(counter []byte) (text string, subject status.Subject) {
+	name, _ := rules.DescribeCounter(counter) // cannot fail: the rules have just made the name
+	if name.Of.Kind == rules.ClientEntity && !slices.Contains(name.Values, name.Of.Name) {
+		name.Values = slices.Insert(name.Values, 0, name.Of.Name)
+	}
+	for i, value := range name.Values {
+		name.Values[i] = p.showCounted(value)
+	}
+	subject = valuesOf(counter).subject()
+	if subject.Kind == status.KeySubject {
+		subject = p.ListedKey(subject.Name, p.showCounted(subject.Name))
+	}
+	return Clip(strings.Join(name.Values, ", ")), subject
+}
+
+// ListedKey returns the subject of a key that is listed as the given text. The subject has no name if a lookup could
+// not find the key by that text.
+func (p *Privacy) ListedKey(key, text string) status.Subject {
+	subject := subjectOfKey(key)
+	switch {
+	case subject.Kind != status.KeySubject:
+	case text != key && p.Names == rules.PlainNames:
+		subject.Name = ""
+	default:
+		subject.Name = text
+	}
+	return subject
+}
+
+// logged returns a value of a counter as a log may show it, or false if the log must leave it out.
+func (p *Privacy) logged(value string) (string, bool) {
+	value = p.showCounted(value)
+	isHash := p.Names != rules.PlainNames && strings.HasPrefix(value, rules.HashedPrefix)
+	return value, isHash || p.LogClients
+}
+
+// Clip returns a name as valid UTF-8 that is no longer than a key.
+func Clip(name string) string {
+	return strings.ToValidUTF8(fmt.Sprintf("%.*s", limit.MaxKeyBytes, name), "\uFFFD")
+}

@@ -1,0 +1,114 @@
+package usage
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// countersOf returns the counters of the rows, and their blocks.
+func countersOf(rows []row) (counters []limit.Charge) {
+	for _, r := range rows {
+		counters = append(counters, limit.Charge{Counter: r.winner.Counter, Rule: r.winner.Rule})
+	}
+	// Blocks come last. A request that found no block and a full counter would start a new block.
+	for _, r := range rows {
+		if block, ok := r.winner.Block(); ok {
+			counters = append(counters, limit.Charge{Counter: block.Counter, Rule: block.Rule})
+		}
+	}
+	return counters
+}
+
+// Reset empties the counters of the client that req describes, under all its names: those of req.Route, or
+// of all routes if it is empty, and those of req.Tier, or of all tiers. If rule is not empty, it empties only
+// the counters of that rule, and needs no key unless the rule counts by client.
+//
+// The counters of an account are emptied only if req has no key, or if rule names their rule. They include the
+// counters for every value of an attribute that req lacks, such as each model.
+func (v *View) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
+	if req.Peek {
+		return limit.ResetResult{}, &limit.InputError{Field: "peek", Problem: "is not supported by a reset; leave it out"}
+	}
+	if err := v.cfg.Namer.Check(&req); err != nil {
+		return limit.ResetResult{}, err
+	}
+	set := v.cfg.Rules()
+	targets, err := v.findTargets(ctx, set, req, rule)
+	if err != nil {
+		return limit.ResetResult{}, err
+	}
+	result, err := v.reset(ctx, targets, v.loggedSubject(&req))
+	if err != nil {
+		return limit.ResetResult{}, err
+	}
+	result.Blocked = v.isBanned(set, req)
+	return result, nil
+}
+
+// isBanned reports whether the list blocked denies the client under any of its names.
+func (v *View) isBanned(set *rules.Set, req limit.Request) bool {
+	return slices.ContainsFunc(v.namesOf(set, req), func(name limit.Request) bool {
+		return set.Listing(&name, v.cfg.Now()).Kind == rules.BlockedEntity
+	})
+}
+
+// reset empties the counters of the targets, and reports what their rows showed before. The fields go into the log.
+func (v *View) reset(ctx context.Context, targets resetTargets, fields []any) (result limit.ResetResult, err error) {
+	// A reset stops at the first failure, so it starts with the owners that have just answered.
+	answered := slices.DeleteFunc(slices.Clone(targets.active), func(r row) bool { return r.unanswered })
+	unanswered := slices.DeleteFunc(slices.Clone(targets.active), func(r row) bool { return !r.unanswered })
+	counters := slices.Concat(countersOf(answered), countersOf(unanswered))
+	idle := countersOf(targets.idle)
+	if v.cfg.Cluster != nil {
+		result, err = v.resetEverywhere(ctx, counters, idle, fields)
+	} else {
+		err = v.EmptyCounters(ctx, slices.Concat(counters, idle))
+	}
+	if err := cmp.Or(err, targets.missed); err != nil {
+		return limit.ResetResult{}, err
+	}
+	describeReset(&result, targets.active)
+	return result, nil
+}
+
+// describeReset adds the rules of the rows to result. A counter that several tiers share is cleared only once.
+func describeReset(result *limit.ResetResult, rows []row) {
+	cleared := map[string]bool{}
+	for _, r := range rows {
+		name := r.winner.WrittenName()
+		result.Rules = appendNew(result.Rules, name)
+		result.Global = result.Global || r.Regional
+		if r.needsReset() && !cleared[string(r.winner.Counter)] {
+			cleared[string(r.winner.Counter)] = true
+			result.Cleared = appendNew(result.Cleared, limit.ClearedLimit{Rule: name, Tier: r.Tier})
+		}
+	}
+}
+
+// needsReset reports whether the counter has charges or a block, or may have them.
+func (r *row) needsReset() bool {
+	return r.unanswered || r.Used > r.InUse || !r.BlockedUntil.IsZero()
+}
+
+// EmptyCounters has the owners empty the counters. It stops at the first failure.
+func (v *View) EmptyCounters(ctx context.Context, counters []limit.Charge) error {
+	for _, c := range counters {
+		call := owner.Call{Charge: limit.Charge{Counter: c.Counter, Rule: c.Rule, Mode: limit.Refund, Cost: limit.MaxCost}}
+		v.useRegionShare(&call)
+		if v.cfg.Counters.Decide(ctx, &call, new(limit.Verdict)) == nil {
+			continue
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		return front.NewProblem(http.StatusServiceUnavailable, "", "the owner of a counter did not confirm the reset; it is safe to retry")
+	}
+	return nil
+}

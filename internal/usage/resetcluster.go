@@ -1,0 +1,120 @@
+package usage
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/base/author"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Cluster has the parts of a node that a reset needs beside the owners of its counters.
+type Cluster struct {
+	// ReceiptOf returns the name of the receipt of a global limit's counter.
+	ReceiptOf func(counter []byte) []byte
+	// Forget has all members forget their denials of the counters. It returns the members that did not confirm it.
+	Forget func(context.Context, []limit.Charge) (unreached []string)
+	// ResetRegions resets the counters in the other regions. It returns the regions that did not confirm it.
+	ResetRegions func(context.Context, []limit.Charge) (unreached []string)
+
+	Metrics interface {
+		Reset(error)
+		RuleLabel(fullName string) string
+	}
+	Logger *slog.Logger
+}
+
+// resetEverywhere resets counters in this cluster, and those of global limits also in the other regions.
+func (v *View) resetEverywhere(ctx context.Context, counters, idle []limit.Charge, fields []any) (result limit.ResetResult, err error) {
+	if by := author.Of(ctx); by != "" {
+		fields = append(fields, "by", by)
+	}
+	result.UnreachedNodes, err = v.resetInCluster(ctx, counters, idle, fields)
+	if err != nil {
+		return result, err
+	}
+	if global := globalCounters(counters); len(global) > 0 {
+		result.UnreachedRegions = v.cfg.Cluster.ResetRegions(ctx, global)
+	}
+	if len(result.UnreachedRegions) > 0 {
+		v.cfg.Cluster.Logger.Warn("other regions did not confirm a reset", "regions", result.UnreachedRegions)
+	}
+	return result, nil
+}
+
+// ResetForRegion carries out the reset of another region in this cluster.
+func (v *View) ResetForRegion(ctx context.Context, from string, counters []limit.Charge) error {
+	_, err := v.resetInCluster(ctx, counters, nil, []any{"from_region", from})
+	return err
+}
+
+// resetInCluster empties counters at their owners, and returns the members that may still deny them. The idle
+// counters are emptied last, and are not logged.
+func (v *View) resetInCluster(ctx context.Context, counters, idle []limit.Charge, fields []any) (unreached []string, err error) {
+	cluster := v.cfg.Cluster
+	defer func() { cluster.Metrics.Reset(err) }()
+	all := slices.Concat(counters, idle)
+	if len(all) == 0 {
+		return nil, nil
+	}
+	err = v.EmptyCounters(ctx, slices.Concat(counters, cluster.receiptsOf(counters), idle))
+	unreached = cluster.Forget(ctx, all) // after an error too: some counters may be empty
+	fields = append(fields, "rules", cluster.ruleLabels(counters))
+	if err != nil {
+		cluster.Logger.Warn("a reset failed", append(fields, "error", err)...)
+		return nil, err
+	}
+	if len(unreached) > 0 {
+		fields = append(fields, "unreached_nodes", unreached)
+	}
+	cluster.Logger.Info("a client was reset", fields...)
+	return unreached, nil
+}
+
+func globalCounters(counters []limit.Charge) []limit.Charge {
+	return slices.DeleteFunc(slices.Clone(counters), func(c limit.Charge) bool { return c.Rule.Scope != limit.ScopeGlobal })
+}
+
+// receiptsOf returns the receipts of the global counters. A receipt that outlived a reset would cover a
+// later excess, which no other region counts.
+func (c *Cluster) receiptsOf(counters []limit.Charge) []limit.Charge {
+	receipts := globalCounters(counters)
+	for i := range receipts {
+		receipts[i].Counter = c.ReceiptOf(receipts[i].Counter)
+	}
+	return receipts
+}
+
+// ruleLabels returns the names that the counters' rules have in metrics.
+func (c *Cluster) ruleLabels(counters []limit.Charge) []string {
+	labels := make([]string, len(counters))
+	for i, counter := range counters {
+		labels[i] = c.Metrics.RuleLabel(counter.Rule.FullName())
+	}
+	slices.Sort(labels)
+	return slices.Compact(labels)
+}
+
+// loggedSubject returns the log fields that say whose counters a reset empties.
+func (v *View) loggedSubject(req *limit.Request) []any {
+	if !req.IsForAccount() {
+		return v.loggedClient(req.Key, req.Secret)
+	}
+	account := req.Attributes[limit.AccountAttribute]
+	return append(v.loggedClient(account, false), "account", account)
+}
+
+// loggedClient returns the log field that names a client. Any key may be an API key, so it is logged as it is only if
+// the node logs the names of denied clients too, and never if it is marked secret.
+func (v *View) loggedClient(name string, secret bool) []any {
+	switch {
+	case v.isHash(name) && !secret:
+		return []any{"client", name}
+	case v.cfg.Privacy.LogClients && !secret:
+		return []any{"client", v.cfg.Privacy.Show(name)}
+	case v.cfg.Namer != nil:
+		return []any{"client", v.cfg.Namer.Hash(name)}
+	}
+	return nil
+}

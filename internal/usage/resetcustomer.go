@@ -1,0 +1,95 @@
+package usage
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// ResetCustomer is Reset for an operator. It accepts a hashed name as the key, reports the limits with their figures,
+// and can show what it would do.
+func (v *View) ResetCustomer(ctx context.Context, asked status.ResetRequest) (status.ResetReport, error) {
+	set := v.cfg.Rules()
+	req, err := v.resetRequest(set, &asked)
+	if err != nil {
+		return status.ResetReport{}, err
+	}
+	targets, err := v.findTargets(ctx, set, req, asked.Rule)
+	if err != nil {
+		return status.ResetReport{}, err
+	}
+	if err := v.readOverdrafts(ctx, targets.active); err != nil {
+		return status.ResetReport{}, err
+	}
+	var result limit.ResetResult
+	if asked.DryRun {
+		describeReset(&result, targets.active)
+		err = targets.missed
+	} else {
+		result, err = v.reset(ctx, targets, v.loggedSubject(&req))
+	}
+	if err != nil {
+		return status.ResetReport{}, err
+	}
+	result.Blocked = v.isBanned(set, req)
+	cleared := clearedRows(targets.active)
+	report := status.ResetReport{DryRun: asked.DryRun, Cleared: v.clientLimits(set, req, cleared), Notes: resetNotes(&result, cleared)}
+	if account := set.AccountOf(&req); account != "" && req.Key != "" && asked.Rule == "" {
+		report.Notes = append(report.Notes, fmt.Sprintf("The limits of the account %q stay as they are.", account))
+	}
+	return report, nil
+}
+
+// resetRequest returns the request that describes the counters to reset.
+func (v *View) resetRequest(set *rules.Set, asked *status.ResetRequest) (limit.Request, error) {
+	req := withValues(limit.Request{Tier: asked.Tier, Route: asked.By[byRoute]}, asked.By)
+	for label := range asked.By {
+		isValidIP := (label == byIP || label == byBackstop) && withValues(limit.Request{}, asked.By).IP.IsValid()
+		if !isValidIP && label != byRoute && !strings.HasPrefix(label, byAttribute) { // ignoring it would reset more than was meant
+			return req, &limit.InputError{Field: "by", Problem: fmt.Sprintf("has an invalid entry %.64q; copy the field from a limit of the lookup", label)}
+		}
+	}
+	req, err := v.requestOf(set, asked.Subject, req)
+	if err == nil && v.isHash(req.Key) && set.Names() == rules.BothNames {
+		err = &limit.InputError{Field: "subject", Problem: "is a hash, but with names: both a reset needs the key itself"}
+	}
+	return req, err
+}
+
+// clearedRows returns one row for each limit whose usage a reset removes.
+func clearedRows(rows []row) []row {
+	seen := map[string]bool{}
+	return onePerLimit(slices.DeleteFunc(slices.Clone(rows), func(r row) bool {
+		skip := !r.needsReset() || seen[string(r.winner.Counter)]
+		seen[string(r.winner.Counter)] = seen[string(r.winner.Counter)] || !skip
+		return skip
+	}))
+}
+
+// resetNotes returns what an operator should know about a reset, beside the limits that it clears.
+func resetNotes(result *limit.ResetResult, cleared []row) (notes []string) {
+	if result.Blocked {
+		notes = append(notes, "A ban still denies the customer. A reset does not lift it.")
+	}
+	if slices.ContainsFunc(cleared, func(r row) bool { return r.InUse > 0 }) {
+		notes = append(notes, "Running requests keep what they hold.")
+	}
+	if slices.ContainsFunc(cleared, func(r row) bool { return r.Shared }) {
+		notes = append(notes, "All clients share this limit, so the reset affects all of them.")
+	}
+	if result.Global {
+		notes = append(notes, "Global limits are reset in all regions. The figures cover only this region.")
+	}
+	if len(result.UnreachedNodes) > 0 {
+		notes = append(notes, "These nodes did not answer, and may deny the customer for 5 more seconds: "+strings.Join(result.UnreachedNodes, ", ")+".")
+	}
+	if len(result.UnreachedRegions) > 0 {
+		notes = append(notes, "These regions did not confirm the reset, so repeat it: "+strings.Join(result.UnreachedRegions, ", ")+".")
+	}
+	return notes
+}

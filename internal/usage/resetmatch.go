@@ -1,0 +1,175 @@
+package usage
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// findTargets returns the rows of the counters that a reset empties.
+func (v *View) findTargets(ctx context.Context, set *rules.Set, req limit.Request, rule string) (resetTargets, error) {
+	if err := v.checkResettable(req, rule); err != nil {
+		return resetTargets{}, err
+	}
+	var variants []limit.Request
+	var missed error
+	account, hasAccount := accountRequest(set, req)
+	var open []string
+	if hasAccount {
+		open = openRules(set, account)
+	}
+	isOpenRule := slices.Contains(open, rule)
+	if isOpenRule || len(open) > 0 && rule == "" && req.Key == "" {
+		variants, missed = v.findVariants(ctx, set, account)
+	}
+	var targets resetTargets
+	var err error
+	switch {
+	case isOpenRule && len(variants) == 0: // the account has not used the rule
+	case req.Key == "" && rule != "":
+		targets, err = v.findKeylessCounters(ctx, set, req, variants, rule)
+	default:
+		targets, err = v.findClientCounters(ctx, set, req, variants, rule)
+	}
+	if missed != nil {
+		targets.missed = front.NewProblem(http.StatusServiceUnavailable, "", fmt.Sprintf(
+			"some of the account's counters of %s may not have been reset; it is safe to retry: %v", strings.Join(open, ", "), missed))
+	}
+	return targets, err
+}
+
+// checkResettable refuses an invalid request before it can cause a listing.
+func (v *View) checkResettable(req limit.Request, rule string) error {
+	if req.Key == "" && rule != "" {
+		req.Key = absentKey
+	}
+	return cmp.Or(v.cfg.Failed(), req.ValidateQuery())
+}
+
+// findClientCounters is findTargets for a key, or for all rules of an account.
+func (v *View) findClientCounters(ctx context.Context, set *rules.Set, req limit.Request, variants []limit.Request, rule string) (resetTargets, error) {
+	all, err := v.readResettable(ctx, set, withBackstops(v.namesOf(set, req)), variants)
+	if err != nil {
+		return resetTargets{}, err
+	}
+	used := usedTiers(all)
+	rows := slices.Clone(all)
+	if rule == "" {
+		rows = withoutShared(rows, req.Route != "")
+		// Resetting a key must not give its whole account a new quota.
+		rows = slices.DeleteFunc(rows, func(r row) bool { return r.winner.OfAccount() && req.Key != "" })
+	} else if rows, err = onlyRule(rows, rule); err != nil {
+		return resetTargets{}, err
+	}
+	hadActive := slices.ContainsFunc(rows, func(r row) bool { return !r.isIdleInOtherTier() })
+	rows = slices.DeleteFunc(rows, func(r row) bool { return !r.winner.IsPersonal() && !used[r.Tier] })
+	targets := splitIdle(rows, all)
+	if rule != "" && hadActive && len(targets.active) == 0 {
+		return resetTargets{}, &limit.InputError{Field: "tier", Problem: fmt.Sprintf("is missing; the client has no usage in a tier with the rule %.64q", rule)}
+	}
+	return targets, nil
+}
+
+// absentKey takes the place of the key in a reset without one, so that the rules can be matched.
+const absentKey = "\x00 a reset without a key \x00"
+
+// findKeylessCounters returns the rows of a rule that does not count by client.
+func (v *View) findKeylessCounters(ctx context.Context, set *rules.Set, req limit.Request, variants []limit.Request, rule string) (resetTargets, error) {
+	req.Key = absentKey
+	req.Secret = false
+	req.Claimed = false
+	all, err := v.readResettable(ctx, set, []limit.Request{req}, variants)
+	if err != nil {
+		return resetTargets{}, err
+	}
+	rows, err := onlyRule(all, rule)
+	if err != nil {
+		return resetTargets{}, err
+	}
+	rows = slices.DeleteFunc(rows, func(r row) bool { return bytes.Contains(r.winner.Counter, []byte(absentKey)) })
+	if len(rows) == 0 {
+		return resetTargets{}, &limit.InputError{Field: "key", Problem: fmt.Sprintf("is missing; the rule %.64q counts each client separately", rule)}
+	}
+	return splitIdle(rows, all), nil
+}
+
+// readResettable returns the rows of the requests' counters that can be reset, in all tiers.
+func (v *View) readResettable(ctx context.Context, set *rules.Set, names, variants []limit.Request) ([]row, error) {
+	var found limitSet
+	for _, req := range names {
+		winners, err := v.matchCounters(set, &req)
+		if err != nil {
+			return nil, err
+		}
+		if err := v.checkNamer(&req); err != nil {
+			return nil, err
+		}
+		found.add(winners, "")
+	}
+	found.addVariants(set, variants, v.matchCounters)
+	for _, req := range slices.Concat(names, variants) {
+		found.addOtherTiers(set, req, v.matchCounters)
+	}
+	return v.readRows(ctx, found.limits)
+}
+
+// matchCounters returns the limits of req.Route, or of all routes if it is empty, whose counters can be reset.
+func (v *View) matchCounters(set *rules.Set, req *limit.Request) ([]rules.Winner, error) {
+	if err := req.ValidateQuery(); err != nil {
+		return nil, err
+	}
+	match := set.Match
+	if req.Route == "" {
+		match = set.MatchAll
+	}
+	m := v.cfg.NewMatches()
+	if err := match(req, &m); err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(m.Winners, func(w rules.Winner) bool { return w.Counter == nil || !resettable(w.Rule) }), nil
+}
+
+// resettable reports whether a rule's counters have charges. A concurrency limit has only holds, which
+// a reset leaves alone because their requests are still running.
+func resettable(rule *limit.Rule) bool { return rule.Algorithm != limit.Concurrency }
+
+// onlyRule returns the limits of the named rule, or an error if there are none.
+func onlyRule(rows []row, rule string) ([]row, error) {
+	var named []row
+	var known []string
+	for _, r := range rows {
+		if r.winner.WrittenName() == rule || r.winner.Rule.Name == rule {
+			named = append(named, r)
+		}
+		known = appendNew(known, r.winner.WrittenName())
+	}
+	if len(named) > 0 {
+		return named, nil
+	}
+	choice := "it has none"
+	if len(known) > 0 {
+		choice = "its rules are " + strings.Join(known, ", ")
+	}
+	return nil, &limit.InputError{Field: "rule", Problem: fmt.Sprintf(
+		"%.64q is not a rule that can be reset for this client; %s; other rules may need another tier, or the ip, route or attributes", rule, choice)}
+}
+
+// withoutShared drops the rules whose counters belong to other clients too, unless the request names
+// what they count by.
+func withoutShared(rows []row, hasRoute bool) []row {
+	shared := map[string]bool{}
+	for _, r := range rows {
+		if s := r.winner.Sharing(); s == rules.SharedByEveryone || s == rules.SharedByRoute && !hasRoute {
+			shared[r.winner.Rule.FullName()] = true
+		}
+	}
+	return slices.DeleteFunc(rows, func(r row) bool { return shared[r.winner.Rule.FullName()] })
+}

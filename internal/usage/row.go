@@ -1,0 +1,151 @@
+package usage
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// A row is one limit of a customer, with the figures that the owners report.
+type row struct {
+	limit.LimitUsage
+	winner     rules.Winner // under the client's first name
+	retryAt    time.Time    // when a used-up limit allows a request again; zero if that is unknown
+	unanswered bool         // an owner did not answer, so the figures mean nothing
+
+	inactive    bool // the plan that the rules give the customer does not have this limit
+	planUnknown bool // the counter has different limits in several tiers, and the rules do not say which applies
+}
+
+func newRow(w rules.Winner, v *limit.Verdict, now time.Time) row {
+	capacity := v.Rule.Capacity() // of this region's share, if the limit is global
+	r := row{winner: w, unanswered: !isFromOwner(v), LimitUsage: limit.LimitUsage{
+		Rule:      w.Rule.Name,
+		Limit:     w.Rule.Capacity(),
+		Used:      max(0, capacity-v.Remaining), // with borrowed units, more than the share may remain
+		Remaining: v.Remaining,
+		ResetAt:   reportedTime(time.Unix(0, v.ResetAt(now.UnixNano()))),
+		Shared:    w.Sharing() != rules.NotShared,
+	}}
+	r.InUse = min(v.InUse, r.Used)
+	if end, ok := w.Rule.WindowEnd(now); ok && v.ResetAfter == 0 {
+		r.ResetAt = reportedTime(end)
+	}
+	if v.Rule.IsPart() {
+		r.Regional = true
+		r.RegionShare = capacity
+	}
+	if v.RetryAfter > 0 {
+		r.retryAt = reportedTime(now.Add(v.RetryAfter))
+	}
+	return r
+}
+
+// isFromOwner reports whether v is current. A verdict from a lease may be a tick old.
+func isFromOwner(v *limit.Verdict) bool {
+	return v.Source == limit.SourceOwner || v.Source == limit.SourceForwarded
+}
+
+func reportedTime(t time.Time) time.Time { return t.Round(time.Millisecond).UTC() }
+
+// total returns all that is used, even above the limit.
+func (r *row) total() int64 { return r.Used + r.Over }
+
+// isUsed reports whether the counter is known to have charges, holds or a block.
+func (r *row) isUsed() bool { return !r.unanswered && (r.total() > 0 || !r.BlockedUntil.IsZero()) }
+
+// denies reports whether the limit is known to deny the requests that it applies to.
+func (r *row) denies() bool { return !r.unanswered && r.Remaining == 0 && !r.winner.Rule.Shadow }
+
+// state returns one of the states in package status.
+func (r *row) state() string {
+	if r.inactive && !r.unanswered {
+		return status.LimitInactive
+	}
+	return r.counterState()
+}
+
+// counterState is the state for a request that the limit applies to.
+func (r *row) counterState() string {
+	switch {
+	case r.unanswered:
+		return status.LimitUnavailable
+	case !r.BlockedUntil.IsZero():
+		return status.LimitBlocked
+	case r.Remaining > 0:
+		return status.LimitOpen
+	case r.InUse > 0 && r.retryAt.IsZero():
+		return status.LimitInUse
+	}
+	return status.LimitUsedUp
+}
+
+// deniedUntil returns when a denial ends, or the zero Time if that is unknown.
+func (r *row) deniedUntil() time.Time {
+	if r.BlockedUntil.After(r.retryAt) {
+		return r.BlockedUntil
+	}
+	return r.retryAt
+}
+
+// addBlock adds the verdict of the counter that records the rule's block. A cached denial is as good as
+// the owner's answer, because it has the end of the block, and a reset clears it.
+func (r *row) addBlock(v *limit.Verdict, now time.Time) {
+	if !isFromOwner(v) && v.Source != limit.SourceDenyCache {
+		r.unanswered = true
+	}
+	if v.RetryAfter > 0 {
+		r.blockUntil(reportedTime(now.Add(v.RetryAfter)))
+	}
+}
+
+func (r *row) blockUntil(end time.Time) {
+	if end.After(r.BlockedUntil) {
+		r.BlockedUntil = end
+		r.Remaining = 0
+	}
+}
+
+// onePerLimit merges the rows of a client's several names. The result shows the counter with the least left, which
+// is the counter that decides. As in a verdict, a per-IP backstop appears only if it denies.
+func onePerLimit(all []row) []row {
+	var rows []row
+	index := map[[3]string]int{}
+	for _, r := range all {
+		id := [3]string{r.Tier, r.winner.Rule.FullName(), fmt.Sprintf("%q", valuesOf(r.winner.Counter).others)}
+		if i, found := index[id]; found {
+			rows[i].merge(&r)
+			continue
+		}
+		index[id] = len(rows)
+		rows = append(rows, r)
+	}
+	return slices.DeleteFunc(rows, func(r row) bool { return r.winner.Rule.Quiet && (r.unanswered || r.Remaining > 0) })
+}
+
+// merge adds the row of the same limit under another name of the client.
+func (r *row) merge(other *row) {
+	first := *r
+	if other.isFullerThan(r) {
+		r.LimitUsage = other.LimitUsage
+		r.retryAt = other.retryAt
+	}
+	r.blockUntil(first.BlockedUntil)
+	r.blockUntil(other.BlockedUntil)
+	r.unanswered = first.unanswered || other.unanswered
+	r.planUnknown = first.planUnknown || other.planUnknown
+}
+
+func (r *row) isFullerThan(other *row) bool {
+	switch {
+	case r.total() != other.total():
+		return r.total() > other.total()
+	case r.Regional && r.Remaining != other.Remaining: // they have borrowed different amounts
+		return r.Remaining < other.Remaining
+	}
+	return r.ResetAt.After(other.ResetAt)
+}

@@ -1,0 +1,141 @@
+package usage
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/netip"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// Names of values in the field `by` of a rule.
+const (
+	byClient    = "client"
+	byAccount   = "account"
+	byIP        = "ip"
+	byRoute     = "route"
+	byEveryone  = "everyone"
+	byBackstop  = "address" // the IP address of a per-IP backstop
+	byAttribute = "attribute "
+)
+
+// values are what a counter counts by.
+type values struct {
+	key     string // or its hash
+	account string
+	others  map[string]string // by their names in `by`
+}
+
+// valuesOf returns the values in a counter's name. There are none if it is not the name of a rule's counter.
+func valuesOf(counter []byte) (found values) {
+	name, err := rules.DescribeCounter(counter)
+	if err != nil {
+		return values{}
+	}
+	if name.Of.Kind == rules.ClientEntity {
+		found.key = name.Of.Name
+	}
+	for i, label := range rules.CounterLabels(counter) {
+		switch value := name.Values[i]; {
+		case label == byClient:
+			found.key = value
+		case label == byAccount:
+			found.account = value
+		case label == byEveryone:
+		case found.others == nil:
+			found.others = map[string]string{label: value}
+		default:
+			found.others[label] = value
+		}
+	}
+	return found
+}
+
+// subject returns the customer that the values belong to, or the zero Subject.
+func (c values) subject() status.Subject {
+	ip := cmp.Or(c.others[byIP], c.others[byBackstop])
+	switch {
+	case c.key != "":
+		return subjectOfKey(c.key)
+	case c.account != "":
+		return status.Subject{Kind: status.AccountSubject, Name: c.account}
+	case ip != "":
+		return status.Subject{Kind: status.AddressSubject, Name: ip}
+	}
+	return status.Subject{}
+}
+
+// subjectOfKey returns an address for the key that servers give to a client without a key, such as ip:192.0.2.1.
+func subjectOfKey(key string) status.Subject {
+	text, hasPrefix := strings.CutPrefix(key, address.KeyPrefix)
+	if _, err := netip.ParseAddr(text); hasPrefix && err == nil {
+		return status.Subject{Kind: status.AddressSubject, Name: text}
+	}
+	return status.Subject{Kind: status.KeySubject, Name: key}
+}
+
+// subjectOf returns the customer that a request describes.
+func subjectOf(req *limit.Request) status.Subject {
+	return values{key: req.Key, account: req.Attributes[limit.AccountAttribute]}.subject()
+}
+
+// RequestFor returns a copy of req that describes the subject. The error is a *[limit.InputError].
+func RequestFor(subject status.Subject, req limit.Request) (limit.Request, error) {
+	if subject.Name == "" {
+		return req, &limit.InputError{Field: "subject", Problem: "has no name"}
+	}
+	req.Key = subject.Name
+	switch subject.Kind {
+	case status.KeySubject:
+		_, isAddress := address.ParsePrefix(address.CutKeyPrefix(req.Key))
+		req.Literal = isAddress || address.LooksBroken(req.Key)
+	case status.AccountSubject:
+		req.Key = ""
+		req = withAttribute(req, limit.AccountAttribute, subject.Name)
+	case status.AddressSubject:
+		if _, ok := address.ParsePrefix(address.CutKeyPrefix(req.Key)); !ok {
+			return req, &limit.InputError{Field: "subject", Problem: fmt.Sprintf("%.64q is not an IP address", subject.Name)}
+		}
+	default:
+		return req, &limit.InputError{Field: "subject", Problem: fmt.Sprintf("has the kind %.64q; use key, account or address", subject.Kind)}
+	}
+	return req, nil
+}
+
+// withAttribute returns a copy of req that has the attribute.
+func withAttribute(req limit.Request, name, value string) limit.Request {
+	attributes := map[string]string{}
+	maps.Copy(attributes, req.Attributes)
+	attributes[name] = value
+	req.Attributes = attributes
+	return req
+}
+
+// withValues returns a copy of req with the attributes and the IP address among the other values of a counter. It
+// ignores a route, because that may be a rule's pattern; see [routeVariants].
+func withValues(req limit.Request, others map[string]string) limit.Request {
+	for label, value := range others {
+		if name, ok := strings.CutPrefix(label, byAttribute); ok {
+			req = withAttribute(req, name, value)
+		}
+		if ip, err := netip.ParseAddr(value); err == nil && (label == byIP || label == byBackstop) {
+			req.IP = ip
+		}
+	}
+	return req
+}
+
+// routeVariants returns the requests that lead to a counter with the given values, one of which may be a route.
+func routeVariants(req limit.Request, others map[string]string) []limit.Request {
+	all := []limit.Request{withValues(req, others)}
+	if route := others[byRoute]; route != "" && req.Route == "" {
+		all = append(all, all[0])
+		all[1].Route = route
+	}
+	return all
+}

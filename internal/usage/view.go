@@ -1,0 +1,86 @@
+// Package usage is the one view of what customers have used. Usage reports, lookups, the export, resets and quota
+// events all get their figures here, so they agree with each other and with the next check.
+//
+// A customer is a key, an account or an IP address; see [status.Subject]. A row is one limit of a customer, with the
+// figures that the owner of its counter reports. There are two ways to a row:
+//
+//   - From a customer to its counters. The rules are matched as for a check, but on all routes, in all tiers that the
+//     customer may have used, and under all its names. Reports, lookups and resets do this.
+//   - From a counter to its customer. The counter's name becomes a request, which is matched to find the limit that
+//     applies today. The export and quota events do this.
+//
+// Nothing but a reset changes a counter.
+package usage
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// Counters asks the owners of counters. The methods are documented at forward.Router.
+type Counters interface {
+	Decide(ctx context.Context, call *owner.Call, v *limit.Verdict) error
+	DecideEach(ctx context.Context, calls []owner.Call, answer func(i int, v *limit.Verdict, err error))
+}
+
+// A Lister calls visit with every counter of a cluster; see package listing.
+type Lister func(ctx context.Context, visit func(*listing.Page) error) error
+
+// Config holds the parts that a View uses. The first group must be those that checks use, so an engine provides it.
+type Config struct {
+	Rules       func() *rules.Set // returns the rules that apply now
+	NewMatches  func() rules.Matches
+	Counters    Counters
+	Now         func() time.Time
+	Failed      func() error // returns the error that all requests get, or nil
+	Namer       *rules.Namer // nil if clients are counted by their keys
+	NamerReady  func() bool
+	RegionShare func(*limit.Rule) *limit.Rule // nil if the whole of a global limit applies
+	Privacy     Privacy
+
+	// List is needed to find an account's counters of rules that also count by something else, such as a model.
+	List Lister
+	// Cluster is nil if one table has all counters.
+	Cluster *Cluster
+	// Bans returns the bans behind an entry of the list blocked. It may be nil.
+	Bans func(rules.EntityName) []rules.Ban
+	// Denied returns the cluster's recent denials. It may be nil.
+	Denied func(context.Context) []status.Client
+}
+
+// A View reads and resets the usage of customers. It is safe for concurrent use.
+type View struct{ cfg Config }
+
+// New returns a View.
+func New(cfg Config) *View { return &View{cfg: cfg} }
+
+// checkNamer returns an error if the client is counted under a hash that cannot be computed yet.
+func (v *View) checkNamer(req *limit.Request) error {
+	if v.cfg.Namer != nil && req.Secret && !v.cfg.NamerReady() {
+		return front.NewProblem(http.StatusServiceUnavailable, "", "the node cannot hash keys yet; try again, or try another node")
+	}
+	return nil
+}
+
+// useRegionShare replaces a global limit by this region's share of it.
+func (v *View) useRegionShare(call *owner.Call) {
+	if call.Rule.Scope == limit.ScopeGlobal && v.cfg.RegionShare != nil {
+		call.Rule = v.cfg.RegionShare(call.Rule)
+	}
+}
+
+func appendNew[T comparable](list []T, item T) []T {
+	if slices.Contains(list, item) {
+		return list
+	}
+	return append(list, item)
+}

@@ -1,0 +1,171 @@
+package usage_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"log/slog"
+	"time"
+
+	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/engine"
+	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/internal/usage"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+type tester interface {
+	Helper()
+	Fatalf(format string, args ...any)
+	Context() context.Context
+}
+
+// A world is an engine and a view on one table, with a clock and rules that a test changes.
+type world struct {
+	*usage.View
+	t       tester
+	engine  *engine.Engine
+	table   *engine.Table
+	namer   *rules.Namer
+	now     time.Time
+	set     *rules.Set
+	former  map[rules.EntityName][]rules.FormerCounter
+	listErr error
+}
+
+func newWorld(t tester, names rules.Names, file string) *world {
+	w := &world{t: t, now: time.Date(2027, 1, 10, 7, 0, 0, 0, time.UTC), former: map[rules.EntityName][]rules.FormerCounter{}}
+	privacy := usage.Privacy{Names: names}
+	if names != rules.PlainNames {
+		w.namer = rules.NewNamer(names, [16]byte{1})
+		privacy.Hide = w.namer.Hash
+	}
+	clock := func() int64 { return w.now.UnixNano() }
+	w.table = engine.NewTable(owner.Config{Partitions: 4, Now: clock, QuotaShare: 80})
+	holds := hold.NewRegistry(hold.Config{Holder: 1, Partitions: 4, Locate: w.table.Locate, Now: clock, Send: func(owner.Call, bool) {}})
+	w.engine = engine.New(engine.Config{
+		Rules: w, Counters: w, Holds: holds, Now: clock, Namer: w.namer, NamerReady: func() bool { return true }, Privacy: privacy,
+	})
+	cfg := w.engine.ViewConfig()
+	cfg.List = w.list
+	w.View = usage.New(cfg)
+	w.configure(file)
+	return w
+}
+
+// configure replaces the rules. Like a node, it remembers the former names of counters.
+func (w *world) configure(file string) {
+	next, err := rules.Parse("rules.yaml", []byte(file))
+	w.must(err)
+	next = next.HashingNames(w.namer)
+	for _, tier := range next.Tiers() {
+		name := rules.EntityName{Kind: rules.TierEntity, Name: tier}
+		if w.set == nil {
+			break
+		}
+		if list, changed := w.set.FormerCountersAfter(name, next, w.now); changed {
+			w.former[name] = list
+		}
+	}
+	w.set = next.WithFormerCounters(w.former)
+}
+
+func (w *world) must(err error) {
+	w.t.Helper()
+	if err != nil {
+		w.t.Fatalf("%v", err)
+	}
+}
+
+func (w *world) Set() *rules.Set { return w.set }
+
+func (w *world) DecideAll(_ context.Context, calls []owner.Call, verdicts []limit.Verdict) error {
+	return w.table.DecideAll(w.now.UnixNano(), calls, verdicts)
+}
+
+func (w *world) ViewAll(_ context.Context, calls []owner.Call, verdicts []limit.Verdict) error {
+	return w.table.ViewAll(w.now.UnixNano(), calls, verdicts)
+}
+
+func (w *world) Decide(ctx context.Context, call *owner.Call, v *limit.Verdict) error {
+	verdicts := make([]limit.Verdict, 1)
+	err := w.DecideAll(ctx, []owner.Call{*call}, verdicts)
+	*v = verdicts[0]
+	return err
+}
+
+func (w *world) DecideEach(ctx context.Context, calls []owner.Call, answer func(int, *limit.Verdict, error)) {
+	for i := range calls {
+		var v limit.Verdict
+		err := w.Decide(ctx, &calls[i], &v)
+		answer(i, &v, err)
+	}
+}
+
+func (w *world) list(_ context.Context, visit func(*listing.Page) error) error {
+	if w.listErr != nil {
+		return w.listErr
+	}
+	return w.table.List(w.now.UnixNano(), visit)
+}
+
+func (w *world) check(req limit.Request) limit.Verdict {
+	w.t.Helper()
+	v, err := w.engine.Check(w.t.Context(), req)
+	w.must(err)
+	return v
+}
+
+func (w *world) export(filter status.CounterFilter) (all []status.Counter) {
+	w.t.Helper()
+	w.must(w.ListUsage(w.t.Context(), w.list, filter, func(counters []status.Counter, _ float64) error {
+		all = append(all, counters...)
+		return nil
+	}))
+	return all
+}
+
+func (w *world) find(subject status.Subject, req limit.Request) status.Lookup {
+	w.t.Helper()
+	found, err := w.FindCustomer(w.t.Context(), subject, req)
+	w.must(err)
+	return found
+}
+
+func (w *world) reset(req status.ResetRequest) status.ResetReport {
+	w.t.Helper()
+	report, err := w.ResetCustomer(w.t.Context(), req)
+	w.must(err)
+	return report
+}
+
+// An event is a line of the log of quota events.
+type event struct {
+	Msg, Tier, Rule, Counter, Client, Account, Hidden string
+	Used, Limit                                       int64
+}
+
+// events returns the quota events since the last call.
+func (w *world) events() (all []event) {
+	var log bytes.Buffer
+	ended, cancel := context.WithCancel(w.t.Context())
+	cancel()
+	w.LogQuotaEvents(ended, w.table, slog.New(slog.NewJSONHandler(&log, nil)))
+	for line := range bytes.Lines(log.Bytes()) {
+		var e event
+		w.must(json.Unmarshal(line, &e))
+		all = append(all, e)
+	}
+	return all
+}
+
+func key(name string) status.Subject { return status.Subject{Kind: status.KeySubject, Name: name} }
+
+func account(name string) status.Subject {
+	return status.Subject{Kind: status.AccountSubject, Name: name}
+}
+
+func model(name string) map[string]string { return map[string]string{"model": name} }
