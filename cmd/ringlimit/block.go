@@ -135,10 +135,11 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 	if err := node.Decode(a.Body, &stored); err != nil {
 		return err
 	}
+	c.printWarnings(a.Warnings)
 	c.warnIfOnlyDomains(cmd, node)
 	c.warnUnlessStored(node.Confirmation())
 	created := a.Status == http.StatusCreated
-	result := state{Entity: blockName(stored).String(), ETag: a.ETag, Created: &created, Body: a.Body, Confirmation: node.Confirmation()}
+	result := state{Entity: blockName(stored).String(), ETag: a.ETag, Created: &created, Body: a.Body, Warnings: a.Warnings, Confirmation: node.Confirmation()}
 	return c.out.print(result, func(w io.Writer) {
 		fmt.Fprintf(w, "blocked %s until %s\n", subjectOf(stored), endOf(entry, "it is unblocked"))
 		if !stored.Outlasts(entry) {

@@ -26,9 +26,7 @@ func (c *command) readBlockFile(file string) ([]string, error) {
 		return nil, err
 	}
 	list, err := blocklist.Parse(name, string(text))
-	for _, warning := range list.Warnings {
-		fmt.Fprintln(c.stderr, "warning:", warning)
-	}
+	c.printWarnings(list.Warnings)
 	return list.Networks, err
 }
 
