@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"unicode/utf8"
 
-	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -96,8 +95,38 @@ func ProblemOf(err error) *Problem {
 // JSON returns the body of the response. Invalid UTF-8 is replaced, because the texts may quote the
 // client.
 func (p *Problem) JSON() []byte {
-	body, _ := json.Marshal(p, jsontext.AllowInvalidUTF8(true))
-	return body
+	// json.Marshal gives the same result, but would add its encoder to every program that uses the middleware.
+	b := make([]byte, 0, 256)
+	b = appendQuoted(b, `{"type":`, p.Type)
+	b = appendQuoted(b, `,"title":`, p.Title)
+	b = appendInt(b, `,"status":`, int64(p.Status))
+	if len(p.Policies) > 0 {
+		b = appendQuoted(b, `,"violated-policies":[`, p.Policies[0])
+		for _, policy := range p.Policies[1:] {
+			b = appendQuoted(b, ",", policy)
+		}
+		b = append(b, ']')
+	}
+	if p.Limit != nil {
+		b = appendInt(b, `,"limit":`, *p.Limit)
+	}
+	b = appendText(b, `,"window":`, p.Window)
+	if p.RetryAfter != 0 {
+		b = appendInt(b, `,"retry_after":`, p.RetryAfter)
+	}
+	b = appendText(b, `,"detail":`, p.Detail)
+	b = appendText(b, `,"field":`, p.Field)
+	if p.Overloaded {
+		b = append(b, `,"overloaded":true`...)
+	}
+	return append(b, '}')
+}
+
+// appendQuoted appends the prefix, and then the text as a JSON string. Invalid UTF-8 is replaced.
+func appendQuoted(b []byte, prefix, text string) []byte {
+	b = append(b, prefix...)
+	b, _ = jsontext.AppendQuote(b, text)
+	return b
 }
 
 // Write writes the response. It forbids caching, as RFC 6585 requires for a 429, because the next
