@@ -34,23 +34,20 @@ const maxInteger = 999_999_999_999_999
 // A verdict with a rule replaces all headers of an earlier verdict, including those that it does not
 // set.
 func SetHeaders(h http.Header, v *limit.Verdict, now time.Time) {
+	SetPinnedHeaders(h, v, now)
+}
+
+// SetPinnedHeaders calls [SetHeaders] and then [PinHeaders], but need not read the headers back from h.
+func SetPinnedHeaders(h http.Header, v *limit.Verdict, now time.Time) PinnedHeaders {
 	if v.Rule == nil {
-		return
+		return PinHeaders(h)
 	}
-	limits := v.Limits()
-	if limits == nil {
-		limits = []limit.Verdict{*v}
+	p := PinnedHeaders{values: formatHeaders(v, now), mark: refusedMark}
+	if v.Allowed {
+		p.mark = admittedMark
 	}
-	var f fields
-	f.text.Grow(textBytes + textBytesPerLimit*len(limits))
-	var few [4]string
-	names := policyNames(few[:0], limits)
-	f.policies(limits, names, now)
-	f.standings(limits, names, v, now)
-	if counted(v) {
-		f.triples(v, now)
-	}
-	f.copyTo(h, v.Allowed)
+	p.copyTo(h)
+	return p
 }
 
 // counted reports whether the verdict's figures come from a counter.
@@ -66,7 +63,8 @@ func waitOf(v *limit.Verdict) (time.Duration, bool) {
 
 // resetAt returns when the whole budget is available again, to the nearest millisecond.
 func resetAt(v *limit.Verdict, now time.Time) time.Time {
-	return time.Unix(0, v.ResetAt(now.UnixNano())).Round(time.Millisecond)
+	sinceEpoch := time.Duration(v.ResetAt(now.UnixNano()))
+	return time.Unix(0, int64(sinceEpoch.Round(time.Millisecond))) // faster than Time.Round
 }
 
 // reset returns the values of the Reset headers: how long a refused client has to wait, or when the
@@ -83,25 +81,11 @@ func reset(v *limit.Verdict, now time.Time) (in time.Duration, at time.Time, hel
 	return in, now.Add(in).Round(time.Millisecond), helps
 }
 
-// The usual values fit into textBytes, plus textBytesPerLimit for each limit.
-const (
-	textBytes         = 96
-	textBytesPerLimit = 96
-)
-
-// fields builds the header values in one text. All values together then cost two allocations: the
-// text, and the slice that holds them.
-type fields struct {
-	text strings.Builder
-	ends [len(names)]int
-	n    int
-}
-
-// names are the headers in the order in which fields builds them, in Go's canonical form.
+// names lists the headers, in Go's canonical form.
 var names = [...]string{
 	"Ratelimit-Policy", "Ratelimit",
 	"Ratelimit-Limit", "Ratelimit-Remaining", "X-Ratelimit-Limit", "X-Ratelimit-Remaining",
-	"Ratelimit-Reset", "X-Ratelimit-Reset", // last, because they may be absent
+	"Ratelimit-Reset", "X-Ratelimit-Reset",
 }
 
 // Indexes into names.
@@ -110,43 +94,83 @@ const (
 	remainingField = 3
 )
 
-// policies adds RateLimit-Policy, which describes the limits.
-func (f *fields) policies(limits []limit.Verdict, names []string, now time.Time) {
+// formatHeaders returns a value for each of the names, or "" if the header is absent. The values are parts of one
+// string, so that they cost one allocation.
+func formatHeaders(v *limit.Verdict, now time.Time) [len(names)]string {
+	limits := v.Limits()
+	if limits == nil {
+		limits = []limit.Verdict{*v}
+	}
+	var few [4]string
+	policies := policyNames(few[:0], limits)
+
+	b := make([]byte, 0, 512)
+	b = appendPolicies(b, limits, policies, now)
+	policyEnd := len(b)
+	b = appendStandings(b, limits, policies, v, now)
+	standingEnd := len(b)
+	if !counted(v) {
+		text := string(b)
+		return [len(names)]string{text[:policyEnd], text[policyEnd:]}
+	}
+	b = appendInteger(b, v.Limit)
+	limitEnd := len(b)
+	b = appendInteger(b, v.Remaining)
+	remainingEnd := len(b)
+	resetEnd := len(b)
+	if in, at, helps := reset(v, now); helps {
+		b = appendInteger(b, wholeSeconds(in))
+		resetEnd = len(b)
+		b = appendInteger(b, unixCeil(at))
+	}
+
+	text := string(b)
+	quota := text[standingEnd:limitEnd]
+	remaining := text[limitEnd:remainingEnd]
+	return [len(names)]string{
+		text[:policyEnd], text[policyEnd:standingEnd],
+		quota, remaining, quota, remaining,
+		text[remainingEnd:resetEnd], text[resetEnd:],
+	}
+}
+
+// appendPolicies appends the value of RateLimit-Policy, which describes the limits.
+func appendPolicies(b []byte, limits []limit.Verdict, names []string, now time.Time) []byte {
+	start := len(b)
 	for i := range limits {
 		rule := limits[i].Rule
 		if rule.Shadow {
 			continue
 		}
-		f.member(names[i])
-		f.param(";q=", rule.Limit)
+		b = appendMember(b, start, names[i])
+		b = appendParam(b, ";q=", rule.Limit)
 		if rule.Algorithm == limit.Concurrency {
-			f.text.WriteString(`;qu="concurrent-requests"`)
+			b = append(b, `;qu="concurrent-requests"`...)
 		} else if w := rule.WindowSeconds(now.UnixNano()); w > 0 {
-			f.param(";w=", w)
+			b = appendParam(b, ";w=", w)
 		}
 	}
-	f.end()
+	return b
 }
 
-// standings adds RateLimit: what remains of each limit that has a counter.
-func (f *fields) standings(limits []limit.Verdict, names []string, v *limit.Verdict, now time.Time) {
+// appendStandings appends the value of RateLimit, which tells what remains of each limit that has a counter.
+func appendStandings(b []byte, limits []limit.Verdict, names []string, v *limit.Verdict, now time.Time) []byte {
+	start := len(b)
 	for i := range limits {
 		l := &limits[i]
 		if l.Rule.Shadow || !counted(l) {
 			continue
 		}
 		window, told := effectiveWindow(l, v, now)
-		f.member(names[i])
+		b = appendMember(b, start, names[i])
 		for _, keys := range [...]struct{ available, window string }{{";a=", ";w="}, {";r=", ";t="}} {
-			f.param(keys.available, l.Remaining)
+			b = appendParam(b, keys.available, l.Remaining)
 			if told {
-				f.param(keys.window, window)
+				b = appendParam(b, keys.window, window)
 			}
 		}
 	}
-	if f.text.Len() > f.start() { // an empty list must be left out: RFC 9651, section 4.1
-		f.end()
-	}
+	return b
 }
 
 // effectiveWindow returns for how many seconds the client should make do with what remains of
@@ -163,94 +187,34 @@ func effectiveWindow(l, v *limit.Verdict, now time.Time) (seconds int64, told bo
 	return wholeSeconds(wait), some && helps
 }
 
-func (f *fields) triples(v *limit.Verdict, now time.Time) {
-	f.integer(v.Limit)
-	f.integer(v.Remaining)
-	f.repeat(2)
-	if in, at, helps := reset(v, now); helps {
-		f.integer(wholeSeconds(in))
-		f.integer(unixCeil(at))
+// appendMember begins the next member of the list in b[start:], with a policy's name as an RFC 9651 String. Rule
+// names are printable ASCII. Any other character would corrupt the header, and is replaced.
+func appendMember(b []byte, start int, name string) []byte {
+	if len(b) > start {
+		b = append(b, ", "...)
 	}
-}
-
-// repeat adds the last n values once more, which is faster than formatting them again.
-func (f *fields) repeat(n int) {
-	for range n {
-		f.text.WriteString(f.text.String()[f.ends[f.n-n-1]:f.ends[f.n-n]])
-		f.end()
-	}
-}
-
-// member begins the next member of a list.
-func (f *fields) member(policy string) {
-	if f.text.Len() > f.start() {
-		f.text.WriteString(", ")
-	}
-	f.name(policy)
-}
-
-// name appends a policy's name as an RFC 9651 String. Rule names are printable ASCII; any other
-// character would corrupt the header, and is replaced.
-func (f *fields) name(s string) {
-	f.text.WriteByte('"')
-	for i := range len(s) {
-		switch c := s[i]; {
+	b = append(b, '"')
+	for i := range len(name) {
+		switch c := name[i]; {
 		case c == '"' || c == '\\':
-			f.text.WriteByte('\\')
-			f.text.WriteByte(c)
+			b = append(b, '\\', c)
 		case c < ' ' || c > '~':
-			f.text.WriteByte('?')
+			b = append(b, '?')
 		default:
-			f.text.WriteByte(c)
+			b = append(b, c)
 		}
 	}
-	f.text.WriteByte('"')
+	return append(b, '"')
 }
 
-func (f *fields) param(key string, value int64) {
-	f.text.WriteString(key)
-	f.number(value)
+func appendParam(b []byte, key string, value int64) []byte {
+	b = append(b, key...)
+	return appendInteger(b, value)
 }
 
-func (f *fields) integer(value int64) {
-	f.number(value)
-	f.end()
-}
-
-func (f *fields) number(n int64) {
-	var digits [20]byte
-	f.text.Write(strconv.AppendInt(digits[:0], min(max(n, 0), maxInteger), 10))
-}
-
-// start returns the offset of the value that is being written.
-func (f *fields) start() int {
-	if f.n == 0 {
-		return 0
-	}
-	return f.ends[f.n-1]
-}
-
-// end ends a value.
-func (f *fields) end() {
-	f.ends[f.n] = f.text.Len()
-	f.n++
-}
-
-// copyTo sets the headers that were built, and deletes the others. It marks RateLimit-Policy, as [markOf] describes.
-func (f *fields) copyTo(h http.Header, admitted bool) {
-	text, values := f.text.String(), make([]string, f.n+1)
-	values[0], values[1] = text[:f.ends[0]], refusedMark
-	if admitted {
-		values[1] = admittedMark
-	}
-	h[names[policyField]] = values[:1:2]
-	for i := 1; i < f.n; i++ {
-		values[i+1] = text[f.ends[i-1]:f.ends[i]]
-		h[names[i]] = values[i+1 : i+2 : i+2]
-	}
-	for _, name := range names[f.n:] {
-		delete(h, name)
-	}
+// appendInteger appends the nearest number to n that is not negative and fits into a structured field.
+func appendInteger(b []byte, n int64) []byte {
+	return strconv.AppendInt(b, min(max(n, 0), maxInteger), 10)
 }
 
 // wholeSeconds rounds up, so that a client that waits as told does not return too early.

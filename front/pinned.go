@@ -91,6 +91,23 @@ func PinHeaders(h http.Header) PinnedHeaders {
 	return p
 }
 
+// copyTo sets the headers that have a value, and deletes the others. It marks RateLimit-Policy, as [markOf] describes.
+func (p *PinnedHeaders) copyTo(h http.Header) {
+	lines := make([]string, len(names)+1) // one allocation for all headers
+	lines[0] = p.values[policyField]
+	lines[1] = p.mark
+	h[names[policyField]] = lines[:1:2]
+	p.policy = &lines[0]
+	for i := policyField + 1; i < len(names); i++ {
+		if p.values[i] == "" {
+			delete(h, names[i])
+			continue
+		}
+		lines[i+1] = p.values[i]
+		h[names[i]] = lines[i+1 : i+2 : i+2]
+	}
+}
+
 // Restore replaces all rate limit headers in h with the pinned headers. It does nothing if no headers
 // are pinned.
 //

@@ -138,7 +138,7 @@ func (x *Exchange) Deny(w http.ResponseWriter) {
 		return
 	}
 	w.Header().Set("Cache-Control", "no-store")
-	x.limiter.refuse(w, x.checked, problem, x.admission.verdict)
+	x.limiter.refuse(w, x.checked, problem, &x.admission)
 }
 
 // DenialStatus is an alternative to Deny for RPC frameworks. It returns the denial as a gRPC status.

@@ -38,6 +38,16 @@ type admission struct {
 
 	settles bool        // set by a caller that will settle hold; else the request is a plain check
 	hold    *limit.Hold // nil: nothing is held, as after any error
+
+	headers front.PinnedHeaders // zero unless the Checker has allowed the request
+}
+
+// pinnedHeaders returns the rate limit headers that h has after the admission.
+func (a *admission) pinnedHeaders(h http.Header) front.PinnedHeaders {
+	if a.headers == (front.PinnedHeaders{}) {
+		return front.PinHeaders(h)
+	}
+	return a.headers
 }
 
 // admit returns nil if the request may continue. The error is that of Config.Request, or else the
@@ -101,7 +111,7 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 			return g.problem(err)
 		}
 	}
-	front.SetHeaders(w.Header(), v, g.Now())
+	a.headers = front.SetPinnedHeaders(w.Header(), v, g.Now())
 	return nil
 }
 

@@ -81,7 +81,7 @@ func (h headersOnly) Header() http.Header { return h.header }
 func (l *Limiter) Serve(w http.ResponseWriter, r *http.Request, next http.Handler) {
 	var a admission
 	if problem := l.serve(w, r, next, &a); problem != nil {
-		l.refuse(w, r, problem, a.verdict)
+		l.refuse(w, r, problem, &a)
 	}
 }
 
@@ -104,9 +104,9 @@ func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handle
 		w.Header().Set("Cache-Control", "no-store")
 		return l.gate.problem(err)
 	case a.hold != nil:
-		refund = l.serveHolding(w, r, next, a.hold)
+		refund = l.serveHolding(newResponseWriter(w, a), r, next, a.hold)
 	default:
-		refund = l.run(w, r, next)
+		refund = l.run(newResponseWriter(w, a), r, next)
 	}
 	if refund {
 		l.refund(context.WithoutCancel(ctx), a)
@@ -115,21 +115,20 @@ func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handle
 }
 
 // run calls the handler of a request that holds nothing, and reports whether to refund the request.
-func (l *Limiter) run(w http.ResponseWriter, r *http.Request, next http.Handler) (refund bool) {
+func (l *Limiter) run(w *responseWriter, r *http.Request, next http.Handler) (refund bool) {
 	if l.gate.RefundIf != nil && hasBody(r) {
 		return l.runOnCopy(w, newRequestCopy(r), next)
 	}
-	return l.handle(newResponseWriter(w), r, next)
+	return l.handle(w, r, next)
 }
 
 // runOnCopy is like run, but gives the handler a copy of the request.
-func (l *Limiter) runOnCopy(w http.ResponseWriter, copied *requestCopy, next http.Handler) (refund bool) {
+func (l *Limiter) runOnCopy(w *responseWriter, copied *requestCopy, next http.Handler) (refund bool) {
 	if l.gate.RefundIf != nil || copied.mayGainTrailer() {
 		copied.watchBody()
 	}
-	response := newResponseWriter(w)
-	response.copied = copied
-	return l.handle(response, copied.handOut(), next)
+	w.copied = copied
+	return l.handle(w, copied.handOut(), next)
 }
 
 // handle calls the handler, and reports whether RefundIf wants a refund. There is none for a client that has
@@ -150,12 +149,13 @@ func (l *Limiter) handle(response *responseWriter, r *http.Request, next http.Ha
 	return known && l.gate.RefundIf(status)
 }
 
-func (l *Limiter) refuse(w http.ResponseWriter, r *http.Request, p *front.Problem, v limit.Verdict) {
+func (l *Limiter) refuse(w http.ResponseWriter, r *http.Request, p *front.Problem, a *admission) {
+	v := a.verdict
 	if l.gate.Denied == nil || v.Allowed || v.Rule == nil {
 		p.Write(w)
 		return
 	}
-	response := newResponseWriter(w)
+	response := newResponseWriter(w, a)
 	response.defaultStatus = p.Status // a client would take 200 for a success
 	defer response.restoreHeaders()
 	l.gate.Denied(response.withOptionalInterfaces(), r, &v)

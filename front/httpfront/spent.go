@@ -15,7 +15,7 @@ import (
 func Spent(r *http.Request, n int64) { spent.Tell(r.Context(), n) }
 
 // serveHolding is run for a request that holds something. It settles that, also after a panic.
-func (l *Limiter) serveHolding(w http.ResponseWriter, r *http.Request, next http.Handler, hold *limit.Hold) (refund bool) {
+func (l *Limiter) serveHolding(w *responseWriter, r *http.Request, next http.Handler, hold *limit.Hold) (refund bool) {
 	ctx, told := spent.With(r.Context())
 	name, response := l.gate.CostHeader, w.Header()
 	copied := newRequestCopy(r)

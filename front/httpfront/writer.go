@@ -25,8 +25,8 @@ type responseWriter struct {
 	copied  *requestCopy  // nil if the handler has the original request
 }
 
-func newResponseWriter(w http.ResponseWriter) *responseWriter {
-	return &responseWriter{inner: w, pinned: front.PinHeaders(w.Header())}
+func newResponseWriter(w http.ResponseWriter, a *admission) *responseWriter {
+	return &responseWriter{inner: w, pinned: a.pinnedHeaders(w.Header())}
 }
 
 func (w *responseWriter) restoreHeaders() { w.pinned.Restore(w.inner.Header()) }

@@ -283,7 +283,7 @@ func capabilitiesOf(w http.ResponseWriter) (has capabilities) {
 func TestTheWriterKeepsItsCapabilities(t *testing.T) {
 	all := new(capable)
 	for want := range notifies << 1 {
-		if got := capabilitiesOf(newResponseWriter(all).with(want, all, all)); got != want {
+		if got := capabilitiesOf(newResponseWriter(all, &admission{}).with(want, all, all)); got != want {
 			t.Errorf("capabilities %04b, want %04b", got, want)
 		}
 	}
@@ -310,7 +310,7 @@ func TestTheWriterAllocatesTwice(t *testing.T) {
 		t.Fatal(err)
 	}
 	handler := responds(204)
-	if got := testing.AllocsPerRun(100, func() { l.run(w, r, handler) }); got > 2 {
+	if got := testing.AllocsPerRun(100, func() { l.run(newResponseWriter(w, &admission{}), r, handler) }); got > 2 {
 		t.Errorf("%v allocations, want at most 2", got)
 	}
 }
