@@ -22,7 +22,8 @@ large_libraries=(
 common_flags=$GOFLAGS
 
 # set_library_flags [GO.MOD] turns inlining off for those libraries, or only for those that a module requires. The go
-# command matches each pattern slowly: all of them add 20 seconds to loading the main module with its tests.
+# command matches each pattern slowly: all of them add 20 seconds to loading the main module with its tests. So a step
+# starts with the libraries of the main module, and calls this function before it compiles another module.
 set_library_flags() {
   local library
   GOFLAGS=$common_flags
@@ -32,7 +33,7 @@ set_library_flags() {
     fi
   done
 }
-set_library_flags
+set_library_flags go.mod
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -72,8 +73,23 @@ in_each_module() {
   return $status
 }
 
+# in_module DIRECTORY COMMAND... runs the command in a workspace of the module and our other modules that it requires.
+# Outside a workspace, the main module would have a version, which -trimpath records, so all its packages would be
+# compiled and analyzed again. That also happens if the modules require different versions of a library.
+in_module() (
+  local required
+  cd "$1" || exit
+  mapfile -t required < <(sed -n "s|.* => \.\.|$PWD/..|p" go.mod)
+  if [ ${#required[@]} != 0 ]; then
+    GOWORK=$(mktemp -d -p "$work")/go.work
+    export GOWORK
+    go work init "$PWD" "${required[@]}" || exit
+  fi
+  "${@:2}"
+)
+
 # on_all_packages COMMAND... runs the command in each module, with the module's packages as its last arguments.
-on_all_packages() { in_each_module with_packages "$@"; }
+on_all_packages() { in_each_module in_module . with_packages "$@"; }
 
 with_packages() {
   if [[ $PWD == */adapters/conformance ]]; then
