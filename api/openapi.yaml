@@ -486,6 +486,7 @@ paths:
         400.
       security: [{}, {adminToken: []}]
       parameters:
+        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -499,6 +500,7 @@ paths:
           description: Replaced. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
             Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
             Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
@@ -510,6 +512,7 @@ paths:
           description: Created. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
             Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
             Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
@@ -534,6 +537,7 @@ paths:
         Afterwards, a check that names the tier gets status 400.
       security: [{}, {adminToken: []}]
       parameters:
+        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       responses:
@@ -600,6 +604,7 @@ paths:
         The body needs `tier`, `rules` or both.
       security: [{}, {adminToken: []}]
       parameters:
+        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -613,6 +618,7 @@ paths:
           description: Replaced. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
             Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
             Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
@@ -624,6 +630,7 @@ paths:
           description: Created. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
             Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
             Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
@@ -640,6 +647,37 @@ paths:
         '500': {$ref: '#/components/responses/NotSaved'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/TooManyRules'}
+    patch:
+      operationId: patchClient
+      tags: [Rules]
+      summary: Change some fields of a client's entry
+      description: >-
+        Creates the entry if there is none, and deletes it if no field is left. The role `support` is enough for a patch
+        that only sets `limit`, `burst` and `until` under `temporary`, or removes `temporary`.
+      security: [{}, {adminToken: []}]
+      parameters:
+        - $ref: '#/components/parameters/dry_run'
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/If-None-Match'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/EntryPatch'}
+          application/merge-patch+json:
+            schema: {$ref: '#/components/schemas/EntryPatch'}
+      responses:
+        '200': {$ref: '#/components/responses/Outcome'}
+        '400': {$ref: '#/components/responses/InvalidRules'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/PatchConflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '500': {$ref: '#/components/responses/NotSaved'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/TooManyRules'}
     delete:
       operationId: deleteClient
       tags: [Rules]
@@ -648,6 +686,7 @@ paths:
         Afterwards, the client uses the tier that its requests name, or `default`.
       security: [{}, {adminToken: []}]
       parameters:
+        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       responses:
@@ -701,6 +740,7 @@ paths:
       summary: Create or replace an account's entry
       security: [{}, {adminToken: []}]
       parameters:
+        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -714,6 +754,7 @@ paths:
           description: Replaced. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
             Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
             Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
@@ -725,6 +766,7 @@ paths:
           description: Created. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
             Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
             Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
@@ -741,12 +783,44 @@ paths:
         '500': {$ref: '#/components/responses/NotSaved'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/TooManyRules'}
+    patch:
+      operationId: patchAccount
+      tags: [Rules]
+      summary: Change some fields of an account's entry
+      description: >-
+        Creates the entry if there is none, and deletes it if no field is left. The role `support` is enough for a patch
+        that only sets `limit`, `burst` and `until` under `temporary`, or removes `temporary`.
+      security: [{}, {adminToken: []}]
+      parameters:
+        - $ref: '#/components/parameters/dry_run'
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/If-None-Match'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/EntryPatch'}
+          application/merge-patch+json:
+            schema: {$ref: '#/components/schemas/EntryPatch'}
+      responses:
+        '200': {$ref: '#/components/responses/Outcome'}
+        '400': {$ref: '#/components/responses/InvalidRules'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/PatchConflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '500': {$ref: '#/components/responses/NotSaved'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/TooManyRules'}
     delete:
       operationId: deleteAccount
       tags: [Rules]
       summary: Delete an account's entry
       security: [{}, {adminToken: []}]
       parameters:
+        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       responses:
@@ -800,6 +874,7 @@ paths:
       summary: Create or replace an Envoy domain
       security: [{}, {adminToken: []}]
       parameters:
+        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -813,6 +888,7 @@ paths:
           description: Replaced. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
             Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
             Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
@@ -824,6 +900,7 @@ paths:
           description: Created. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
             Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
             Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
@@ -846,6 +923,7 @@ paths:
       summary: Delete an Envoy domain
       security: [{}, {adminToken: []}]
       parameters:
+        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       responses:
@@ -986,6 +1064,7 @@ paths:
       summary: Create or replace an entry of the list blocked
       security: [{}, {adminToken: []}]
       parameters:
+        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -999,6 +1078,7 @@ paths:
           description: Replaced. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
             Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
             Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
@@ -1010,6 +1090,7 @@ paths:
           description: Created. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
             Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
             Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
@@ -1032,6 +1113,7 @@ paths:
       summary: Delete an entry of the list blocked
       security: [{}, {adminToken: []}]
       parameters:
+        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       responses:
@@ -1171,6 +1253,7 @@ paths:
       summary: Create or replace an entry of the list exempt
       security: [{}, {adminToken: []}]
       parameters:
+        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -1184,6 +1267,7 @@ paths:
           description: Replaced. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
             Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
             Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
@@ -1195,6 +1279,7 @@ paths:
           description: Created. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
             Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
             Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
@@ -1217,6 +1302,7 @@ paths:
       summary: Delete an entry of the list exempt
       security: [{}, {adminToken: []}]
       parameters:
+        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       responses:
@@ -1264,6 +1350,7 @@ paths:
       summary: Create or replace the list of regions
       security: [{}, {adminToken: []}]
       parameters:
+        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -1277,6 +1364,7 @@ paths:
           description: Replaced. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
             Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
             Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
@@ -1288,6 +1376,7 @@ paths:
           description: Created. The body is the stored version.
           headers:
             Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
             Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
             Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
             ETag: {$ref: '#/components/headers/ETag'}
@@ -1310,6 +1399,7 @@ paths:
       summary: Delete the list of regions
       security: [{}, {adminToken: []}]
       parameters:
+        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       responses:
@@ -1321,6 +1411,53 @@ paths:
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         '500': {$ref: '#/components/responses/NotSaved'}
         '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/dry-run/{resource}:
+    description: A dry run takes the headers and the body of the real change, needs the same role, and gets the same errors.
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    parameters:
+      - name: resource
+        in: path
+        required: true
+        description: The resource's path after `/v1/`, such as `accounts/acme`. Its slash may be percent-encoded.
+        schema: {type: string}
+    put:
+      operationId: tryPut
+      tags: [Rules]
+      summary: Try a PUT without changing anything
+      security: [{}, {adminToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object}
+      responses:
+        '200': {$ref: '#/components/responses/Outcome'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+    patch:
+      operationId: tryPatch
+      tags: [Rules]
+      summary: Try a PATCH without changing anything
+      security: [{}, {adminToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object}
+      responses:
+        '200': {$ref: '#/components/responses/Outcome'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+    delete:
+      operationId: tryDelete
+      tags: [Rules]
+      summary: Try a DELETE without changing anything
+      security: [{}, {adminToken: []}]
+      responses:
+        '200': {$ref: '#/components/responses/Outcome'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
 
   /v1/keys/{key}:
     servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
@@ -1953,6 +2090,13 @@ components:
       in: header
       description: An alternative to `X-Forwarded-Uri`.
       schema: {type: string}
+    dry_run:
+      name: dry_run
+      in: query
+      description: >-
+        Changes nothing, and answers as `/v1/dry-run/{resource}` does. Prefer that path, because version 0.4.0 ignores
+        this parameter and makes the change.
+      schema: {type: boolean}
     If-Match:
       name: If-Match
       in: header
@@ -2015,6 +2159,9 @@ components:
       schema: {type: string}
     Ringlimit-ETag:
       description: The ETag of the version that the `PUT` stored.
+      schema: {type: string}
+    Ringlimit-Warning:
+      description: A consequence of the change that may be unintended, as a JSON string. There is one header for each.
       schema: {type: string}
     Ringlimit-Unconfirmed:
       description: Present if the cluster has other nodes, but none has stored the change. It may be lost if this node fails.
@@ -2117,9 +2264,26 @@ components:
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
+    Outcome:
+      description: What the change has done, or would do.
+      headers:
+        Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+        Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+        Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/Outcome'}
+    PatchConflict:
+      description: Others keep changing the entry, or a new entry for an address would hide the entry of its network.
+      headers:
+        Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
     Deleted:
       description: Deleted.
       headers:
+        Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
         Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
         Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
     ListEntryDeleted:
@@ -3195,6 +3359,30 @@ components:
           type: object
           additionalProperties: {$ref: '#/components/schemas/Override'}
 
+    EntryPatch:
+      description: >-
+        A JSON merge patch (RFC 7396) for a `Client` or an `Account`. An override with `until` is short for its
+        `temporary`, so it leaves a permanent override alone.
+      type: object
+      minProperties: 1
+      example: {tier: pro}
+
+    Outcome:
+      description: The result of a `PATCH` or a dry run.
+      type: object
+      required: [dry_run, entity, created, changes, effects, warnings]
+      properties:
+        dry_run: {description: Nothing was changed., type: boolean}
+        entity: {description: The resource under its stored name., type: string, example: account/acme}
+        created: {description: The resource did not exist before., type: boolean}
+        etag: {description: The new ETag. Absent after a deletion and for a dry run., type: string}
+        body: {description: The resource after the change. Absent if it is gone., type: object}
+        changes: {description: The fields that differ., type: array, items: {type: string}}
+        effects: {description: How the limits of customers change., type: array, items: {type: string}}
+        warnings: {description: Consequences that may be unintended., type: array, items: {type: string}}
+        unconfirmed: {description: As the header `Ringlimit-Unconfirmed`., type: boolean}
+        unreached_nodes: {description: As the header `Ringlimit-Unreached-Nodes`., type: array, items: {type: string}}
+
     Override:
       description: Changes some fields of a rule for one client or account, which keeps the rule's counter.
       type: object
@@ -3204,6 +3392,9 @@ components:
           description: When the override ends.
           type: string
           format: date-time
+        temporary:
+          description: Another override, which must have `until`. It applies on top of this permanent one until then.
+          type: object
         limit:
           description: The client's limit.
           type: integer

@@ -30,6 +30,7 @@ func TestRealTrafficMatchesTheDescription(t *testing.T) {
 	c.middleware(n)
 	c.gateways(n)
 	c.ruleChanges(n)
+	c.patchesAndDryRuns(n)
 	c.cluster(n)
 	c.diagnostics(n)
 	c.withoutRoomForHolds()
@@ -443,6 +444,8 @@ func notProvoked(o outcome) bool {
 	switch o.status {
 	case 500, 501, 507: // these need a failing disk, another checker, or a full rule set
 		return true
+	case 409: // this needs other callers that keep changing the account
+		return o.operationID == "patchAccount"
 	case 503: // these need a node that is starting, a second node that is silent, or a caller that has hung up
 		return strings.HasPrefix(o.operationID, "get") || slices.Contains([]string{"begin", "restoreBackup", "previewRestore", "confirmRules", "settle", "renew", "checkBatch"}, o.operationID)
 	}

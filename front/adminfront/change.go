@@ -59,7 +59,7 @@ func withoutDryRunPrefix(r *http.Request) *http.Request {
 		return r
 	}
 	path := strings.Replace(r.URL.Path, "dry-run/", "", 1)
-	if _, isEntity := entityOf(path); !isEntity || isRead(r) {
+	if _, isEntity := entityOf(path); !isEntity {
 		return r
 	}
 	r = r.Clone(r.Context())

@@ -136,6 +136,10 @@ func (s *server) limits(w http.ResponseWriter, r *http.Request) {
 func (s *server) entity(w http.ResponseWriter, r *http.Request, e Entity) {
 	switch r.Method {
 	case http.MethodGet, http.MethodHead:
+		if dryRun, _ := asksForDryRun(r); dryRun {
+			refuseMethod(w, "PUT, PATCH, DELETE")
+			return
+		}
 		s.serveEntity(w, r, e)
 	case http.MethodPut, http.MethodDelete:
 		s.change(w, r, e)
