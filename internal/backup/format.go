@@ -43,6 +43,9 @@ type Header struct {
 
 	// Naming is nil unless the cluster hashes names.
 	Naming *live.Naming `json:"naming,omitempty"`
+
+	// BanSources is in the header because version 0.4.0 ignores unknown fields, but refuses unknown kinds of rules.
+	BanSources live.BanSources `json:"ban_sources,omitzero"`
 }
 
 // FileError means that a file is not a complete backup which this version can read.

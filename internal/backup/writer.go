@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
+	"fmt"
 	"hash"
 	"io"
 
@@ -72,6 +73,9 @@ func (w *Writer) Fail(reason error) {
 }
 
 func (w *Writer) frame(kind byte, content []byte) error {
+	if len(content) > maxFrame {
+		return fmt.Errorf("a part of the backup has %d bytes; at most %d are allowed", len(content), maxFrame)
+	}
 	head := binary.LittleEndian.AppendUint32([]byte{kind}, uint32(len(content)))
 	if err := w.write(head); err != nil {
 		return err

@@ -81,6 +81,7 @@ func (n *Node) backupHeader(key [16]byte) backup.Header {
 		Names:          n.cfg.Names.String(),
 		IgnorePathCase: n.cfg.IgnorePathCase,
 		IPv6Prefix:     n.ipv6Prefix(),
+		BanSources:     n.rules.BanSources(),
 	}
 	if n.namer != nil {
 		h.Naming = new(n.rules.Store().Naming(key, time.Now()))

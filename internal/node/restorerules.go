@@ -75,7 +75,7 @@ func (r *restore) writeRules(naming namingChange) error {
 	}
 	// The rule file's secret entries may have new hashes now, so the plan can be out of date.
 	added, replaced := n.rules.Differences(r.upload.Rules, time.Now())
-	made, err := n.rules.Restore(r.upload.Rules, time.Now())
+	made, err := n.rules.RestoreWithSources(r.upload.Rules, r.upload.BanSources, time.Now())
 	r.result.Changes = append(r.result.Changes, made...)
 	if err == nil || len(made) > 0 {
 		r.result.Added, r.result.Replaced = added, replaced

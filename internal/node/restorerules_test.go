@@ -132,6 +132,37 @@ func TestDryRunOfARestoreChangesNothing(t *testing.T) {
 	})
 }
 
+func TestRestoredBansKeepTheirSources(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		both := rules.EntityName{Kind: rules.BlockedEntity, Name: "ip=192.0.2.1"}
+		listed := rules.EntityName{Kind: rules.BlockedEntity, Name: "ip=192.0.2.2"}
+		source := newSite(t, "source", 1, rules.PlainNames, plansOfTheTarget)
+		from := source.nodes[0]
+		for _, list := range []string{"drop", "feed"} {
+			change := rules.BlockChange{Reason: list, Replace: true, Add: []string{"192.0.2.1", "192.0.2.2"}}
+			if _, err := from.rules.ChangeBlocks(change, time.Now()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if _, err := from.PutListEntry(both, []byte(`{"until":"2000-02-01T00:00:00Z"}`), live.Precondition{}); err != nil {
+			t.Fatal(err)
+		}
+		bansOf := func(n *Node) string {
+			return fmt.Sprint(n.rules.Bans(both, time.Now()), n.rules.Bans(listed, time.Now()))
+		}
+		want, file := bansOf(from), source.backup()
+		source.stop()
+
+		target := newSite(t, "target", 1, rules.PlainNames, plansOfTheTarget)
+		defer target.stop()
+		target.restore(file)
+		if got := bansOf(target.nodes[0]); got != want || strings.Count(want, "{") != 5 {
+			t.Errorf("the bans are %s, want %s", got, want)
+		}
+	})
+}
+
 func TestRestoreDuringAPacedJoin(t *testing.T) {
 	longtest.Skip(t)
 	t.Parallel()
