@@ -53,7 +53,8 @@ func expectAgreement(t *testing.T, n *Node, req limit.Request) {
 	const form = "%s: %d of %d, %d left, %d held, resets %v, blocked until %v"
 	var want, got []string
 	for _, l := range slices.Concat(usage.Limits, usage.OtherTiers) {
-		if l.Used > 0 || !l.BlockedUntil.IsZero() {
+		isOtherReading := usage.PlanUnknown && l.Tier != "" // of a shared counter, which is listed once
+		if !isOtherReading && (l.Used > 0 || !l.BlockedUntil.IsZero()) {
 			want = append(want, fmt.Sprintf(form, l.Rule, l.Used, l.Limit, l.Remaining, l.InUse, l.ResetAt, l.BlockedUntil))
 		}
 	}

@@ -86,8 +86,16 @@ func (x *export) addScattered(ctx context.Context, page *listing.Page) error {
 		if !ok {
 			continue
 		}
+		// Limits of several tiers may have the same former name, whose usage must appear only once.
+		isNew := !slices.ContainsFunc(at.names, func(w rules.Winner) bool { return x.isListed(w.Counter) })
+		x.markListed(page.Entries[i].Name)
 		for _, w := range at.names {
-			x.listed[maphash.Bytes(x.seed, w.Counter)] = struct{}{}
+			x.markListed(w.Counter)
+		}
+		if !isNew {
+			continue
+		}
+		for _, w := range at.names {
 			limits = append(limits, tierLimit{Winner: w})
 		}
 		found = append(found, at)
@@ -127,6 +135,8 @@ func (x *export) scattered(entry *owner.Entry) (placement, bool) {
 	}
 	return at, len(at.names) > 0 && x.filter.MatchesRule(at.Tier, at.Name)
 }
+
+func (x *export) markListed(counter []byte) { x.listed[maphash.Bytes(x.seed, counter)] = struct{}{} }
 
 func (x *export) isListed(counter []byte) bool {
 	_, listed := x.listed[maphash.Bytes(x.seed, counter)]

@@ -61,8 +61,12 @@ func (p *placer) place(c *rules.Counted, stored *limit.Rule) placement {
 		names, at.planUnknown = p.namesInLastTier(req, c, stored)
 	}
 	if len(names) == 0 {
-		at.inactive = ok && customer.hasEntry()
 		names = p.namesOutsidePlan(req, c)
+		if inPlan := p.firstInPlan(req, names, c.Others); inPlan != nil {
+			names = inPlan
+		} else {
+			at.inactive = ok && customer.hasEntry()
+		}
 	}
 	at.Winner = names[0]
 	at.Tier = at.Rule.Tier
@@ -109,17 +113,27 @@ func (p *placer) namesInLastTier(req limit.Request, c *rules.Counted, stored *li
 	distance := func(names []rules.Winner) int64 {
 		return max(names[0].Rule.Limit-stored.Limit, stored.Limit-names[0].Rule.Limit)
 	}
-	for _, req.Tier = range p.set.Tiers() {
-		names, _ := p.namesOfLimit(req, c)
-		if names == nil {
-			continue
-		}
-		guessed = guessed || best != nil && best[0].Rule.ID() != names[0].Rule.ID()
+	for _, names := range p.namesInEachTier(req, *c) {
 		if best == nil || distance(names) < distance(best) {
 			best = names
 		}
 	}
+	differs := func(names []rules.Winner) bool { return names[0].Rule.Tier != best[0].Rule.Tier }
+	for _, w := range best {
+		named := rules.Counted{Winner: w, Others: c.Others}
+		guessed = guessed || slices.ContainsFunc(p.namesInEachTier(req, named), differs)
+	}
 	return best, guessed && c.Sharing() == rules.NotShared
+}
+
+// namesInEachTier returns the result of namesOfLimit for each tier that charges c.
+func (p *placer) namesInEachTier(req limit.Request, c rules.Counted) (all [][]rules.Winner) {
+	for _, req.Tier = range p.set.Tiers() {
+		if names, _ := p.namesOfLimit(req, &c); names != nil {
+			all = append(all, names)
+		}
+	}
+	return all
 }
 
 // namesOutsidePlan is namesOfLimit for a limit that the customer's plan does not have. The result is never empty.
@@ -138,6 +152,17 @@ func (p *placer) namesOutsidePlan(req limit.Request, c *rules.Counted) (names []
 		}
 	}
 	return append(names, c.Winner)
+}
+
+// firstInPlan returns the names of the limit of req that charges one of the counters, or nil. A former name can belong
+// to both the old plan and the new plan, and has all the usage of the old plan then.
+func (p *placer) firstInPlan(req limit.Request, counters []rules.Winner, others map[string]string) []rules.Winner {
+	for _, w := range counters[1:] {
+		if names, _ := p.namesOfLimit(req, &rules.Counted{Winner: w, Others: others}); names != nil {
+			return names
+		}
+	}
+	return nil
 }
 
 // sameLimit returns copies of the winners that have the same rule as the winner with the given counter.

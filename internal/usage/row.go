@@ -132,6 +132,8 @@ func (r *row) merge(other *row) {
 	first := *r
 	if other.isFullerThan(r) {
 		r.LimitUsage = other.LimitUsage
+	}
+	if other.retryAt.After(r.retryAt) { // a request waits for the counters of all names
 		r.retryAt = other.retryAt
 	}
 	r.blockUntil(first.BlockedUntil)

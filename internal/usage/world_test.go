@@ -31,6 +31,7 @@ type world struct {
 	table   *engine.Table
 	namer   *rules.Namer
 	now     time.Time
+	file    string
 	set     *rules.Set
 	former  map[rules.EntityName][]rules.FormerCounter
 	listErr error
@@ -58,6 +59,10 @@ func newWorld(t tester, names rules.Names, file string) *world {
 
 // configure replaces the rules. Like a node, it remembers the former names of counters.
 func (w *world) configure(file string) {
+	if file == w.file {
+		return
+	}
+	w.file = file
 	next, err := rules.Parse("rules.yaml", []byte(file))
 	w.must(err)
 	next = next.HashingNames(w.namer)
