@@ -447,7 +447,7 @@ func notProvoked(o outcome) bool {
 	case 409: // this needs other callers that keep changing the account
 		return o.operationID == "patchAccount"
 	case 503: // these need a node that is starting, a second node that is silent, or a caller that has hung up
-		return strings.HasPrefix(o.operationID, "get") || slices.Contains([]string{"begin", "restoreBackup", "previewRestore", "confirmRules", "settle", "renew", "checkBatch"}, o.operationID)
+		return strings.HasPrefix(o.operationID, "get") || slices.Contains([]string{"begin", "restoreBackup", "previewRestore", "previewBan", "confirmRules", "settle", "renew", "checkBatch"}, o.operationID)
 	}
 	return false
 }
