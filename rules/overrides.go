@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -68,7 +69,7 @@ func (r *reader) readOverrides(ed *entityDraft, v *document.Value, path string) 
 			ed.overrides = append(ed.overrides, o)
 		}
 	}
-	slices.SortStableFunc(ed.overrides, func(a, b override) int { return cmp.Compare(a.name, b.name) })
+	sorting.Stable(ed.overrides, func(a, b override) int { return cmp.Compare(a.name, b.name) })
 }
 
 // isOverrideField reports whether a member of overrides is a field of an override, rather than a rule that is named like a field.

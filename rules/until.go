@@ -4,6 +4,8 @@ import (
 	"slices"
 	"sort"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 )
 
 // Nothing is removed or compiled when an override ends, because a check would have to wait for that. A Set only
@@ -58,7 +60,7 @@ func (t *terms) afterEachEnd() (later []*terms) {
 			ends = append(ends, end)
 		}
 	}
-	slices.SortFunc(ends, time.Time.Compare)
+	sorting.Sort(ends, time.Time.Compare)
 	for _, end := range slices.CompactFunc(ends, time.Time.Equal) {
 		later = append(later, &terms{ofAccount: t.ofAccount, billingDay: t.billingDay, overrides: t.overrides, passed: end})
 	}

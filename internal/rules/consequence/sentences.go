@@ -9,6 +9,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -89,7 +90,7 @@ func (s *sentences) lines() []string {
 	for _, g := range s.groups {
 		groups = append(groups, g)
 	}
-	slices.SortFunc(groups, compareGroups)
+	sorting.Sort(groups, compareGroups)
 	var lines []string
 	for _, g := range groups[:min(len(groups), maxLines)] {
 		who := g.first.String()
