@@ -55,7 +55,7 @@ func FromWebPage(r *http.Request) bool {
 }
 
 // NoPagesAdvice is the reason to give a client whose request is [FromWebPage].
-const NoPagesAdvice = "Origin: web pages may not send this request to a port that needs no token"
+const NoPagesAdvice = "Origin: web pages may not send this request without a token"
 
 // Advice is the reason to give a client whose Host is refused.
 const Advice = "Host: must be localhost or an IP address, because this port listens on loopback and needs no token"
