@@ -52,6 +52,11 @@ type ChangedBlocks struct {
 // [rules.BlockChange]. It never lifts an entry of the configured rules. The channel may be nil; see
 // [Precondition].Abandoned.
 func (n *Node) ChangeBlocks(body []byte, abandoned <-chan struct{}) (ChangedBlocks, error) {
-	changed, err := n.node.ChangeBlocks(body, abandoned)
+	return n.ChangeBlocksAs("", body, abandoned)
+}
+
+// ChangeBlocksAs is [Node.ChangeBlocks] with an author for the history; see [Precondition].Author.
+func (n *Node) ChangeBlocksAs(author string, body []byte, abandoned <-chan struct{}) (ChangedBlocks, error) {
+	changed, err := n.node.ChangeBlocks(author, body, abandoned)
 	return ChangedBlocks(changed), err
 }

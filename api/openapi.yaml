@@ -14,8 +14,8 @@ info:
     - Every `GET` operation also accepts `HEAD`. Operations marked `x-any-method` accept all methods.
     - An unknown path gets status 404. An unsupported method gets status 405 and an `Allow` header. Both responses
       have a `Problem` body. Request headers over 64 KiB get status 431.
-    - Every response of the admin API has the header `Ringlimit-Ipv6-Prefix`. It also has `Ringlimit-Ignore-Path-Case`
-      if that setting is on. Both are described under `components.headers`.
+    - Every response of the admin API has the headers `Ringlimit-Ipv6-Prefix` and `X-Content-Type-Options`. It also has
+      `Ringlimit-Ignore-Path-Case` if that setting is on. They are described under `components.headers`.
     - Tokens are required only if the node is configured with them. A node can also accept TLS client certificates.
       See docs/security.md.
 
@@ -1879,13 +1879,28 @@ paths:
 
   /v1/session:
     servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    get:
+      operationId: getSession
+      tags: [Dashboard]
+      summary: Get the caller's name and role
+      security: [{}, {adminToken: []}, {session: []}]
+      responses:
+        '200':
+          description: The caller.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Session'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
     post:
       operationId: createSession
       tags: [Dashboard]
       summary: Exchange an admin token for a session
       description: |
-        A session can use only `/v1/status` and `/v1/lookup`. It is valid for a week on every node that has the token,
-        and ends when the token is removed.
+        A session can use only the operations of the dashboard. It is valid on every node that has the token, and ends
+        when the token is removed.
       security: [{adminToken: []}]
       responses:
         '200':
@@ -2053,7 +2068,8 @@ components:
     adminToken:
       type: http
       scheme: bearer
-      description: A token from the node's `admin_token_file`.
+      description: >-
+        A token from the node's `admin_token_file`. Its role must allow the operation; see docs/security.md.
     session:
       type: http
       scheme: bearer
@@ -4205,12 +4221,25 @@ components:
           type: string
 
     Session:
-      description: A session for the dashboard.
+      description: The caller, and after a `POST` its new sessions. Send a session as a bearer token.
       type: object
-      required: [session]
+      required: [role, signed_in]
       properties:
+        name:
+          description: The name of the token or certificate.
+          type: string
+        role:
+          description: What the caller may do.
+          type: string
+          enum: [read, support, full]
+        signed_in:
+          description: Whether the caller has sent a valid token or session.
+          type: boolean
         session:
-          description: The value to send as a bearer token.
+          description: A session with the role `read`, for a week.
+          type: string
+        support_session:
+          description: A session with the role `support`, for 12 hours. A `read` token gets none.
           type: string
 
     Top:
@@ -4276,6 +4305,10 @@ components:
               description: The last 100 rule changes, newest first.
               type: array
               items: {$ref: '#/components/schemas/Change'}
+            resets:
+              description: The last 100 resets through the admin API, newest first.
+              type: array
+              items: {$ref: '#/components/schemas/Change'}
 
     History:
       description: Recent rule changes.
@@ -4284,6 +4317,10 @@ components:
       properties:
         history:
           description: The last 100 rule changes, newest first.
+          type: array
+          items: {$ref: '#/components/schemas/Change'}
+        resets:
+          description: The last 100 resets through the admin API, newest first.
           type: array
           items: {$ref: '#/components/schemas/Change'}
 
@@ -4612,7 +4649,7 @@ components:
           type: boolean
 
     Change:
-      description: One rule change.
+      description: One rule change or reset.
       type: object
       required: [time, version, node, lines]
       properties:
@@ -4621,12 +4658,19 @@ components:
           type: string
           format: date-time
         version:
-          description: The version of the rules after the change.
+          description: The version of the rules after the change, or 0 for a reset.
           type: integer
           format: int64
         node:
           description: The node on which the change was made.
           type: string
+        by:
+          description: The admin token or certificate that made the change, and the caller's address.
+          type: string
+        subjects:
+          description: The customers that `lines` name.
+          type: array
+          items: {$ref: '#/components/schemas/Subject'}
         lines:
           description: What changed, as text for people.
           type: array

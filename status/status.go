@@ -22,6 +22,8 @@ type Cluster struct {
 	Top
 	Departures []Departure `json:"departures"` // newest first
 	History    []Change    `json:"history"`    // newest first
+	// Resets has the latest resets through the admin API, newest first.
+	Resets []Change `json:"resets,omitempty"`
 }
 
 // Top lists the clients that were denied or near their limit in the last Window, and the links to
@@ -198,10 +200,14 @@ type Departure struct {
 	Lost bool      `json:"lost"` // whether it went away without handing off its counters
 }
 
-// Change is one change to the rules.
+// Change is one change to the rules, or one reset. A reset has no Version.
 type Change struct {
 	Time    time.Time `json:"time"`
 	Version uint64    `json:"version"`
-	Node    string    `json:"node"`  // where the change was made; that node's log names the author
+	Node    string    `json:"node"`  // where the change was made
 	Lines   []string  `json:"lines"` // like "tier/free: charges.limit: 100 -> 200"
+	// By names the admin token or certificate and its address, such as "ann at 10.0.0.7:5555". It is empty if the
+	// change was not made through the admin API, or if Node has stopped since.
+	By       string    `json:"by,omitempty"`
+	Subjects []Subject `json:"subjects,omitempty"` // the customers that Lines name
 }

@@ -255,6 +255,7 @@ func (c *checker) cluster(n *node) {
 	c.expect(n, 200, admin("GET", "/v1/usage/all?tier=default&rule=a&above=0.8&blocked=true", ""))
 	c.expect(n, 400, admin("GET", "/v1/usage/all?above=80", ""))
 	c.expect(n, 200, admin("GET", "/v1/history", ""))
+	c.expect(n, 200, admin("GET", "/v1/session", ""))
 	c.expect(n, 200, admin("GET", "/v1/members", ""))
 	c.expect(n, 200, admin("GET", "/v1/ring", ""))
 	c.expect(n, 409, admin("POST", "/v1/begin", ""))

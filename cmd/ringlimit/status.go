@@ -151,27 +151,44 @@ func (c *command) rulesHistory() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history",
 		Short: "List recent rule changes",
-		Long: `List the last 100 rule changes, collected from all running nodes. To find out who made a
-change, read the log of the node where the change was made.`,
+		Long: `List the last 100 rule changes and the last 100 resets through the admin API, with the token
+that made each. They are collected from all running nodes.`,
 		Example: "  ringlimit rules history",
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var is status.Cluster
-			return c.fetch(cmd.Context(), &admin, "/v1/history", &is, func(w io.Writer) { printHistory(w, is.History) })
+			return c.fetch(cmd.Context(), &admin, "/v1/history", &is, func(w io.Writer) { printHistory(w, is.History, is.Resets) })
 		},
 	}
 	admin.bind(cmd.Flags(), c.env)
 	return cmd
 }
 
-func printHistory(w io.Writer, history []status.Change) {
-	if len(history) == 0 {
+// printHistory prints the changes in their order, with the resets between them. Both lists have the newest first.
+func printHistory(w io.Writer, changes, resets []status.Change) {
+	if len(changes)+len(resets) == 0 {
 		fmt.Fprintln(w, "no changes since the nodes started")
 	}
-	for _, c := range history {
-		fmt.Fprintf(w, "%s  version %d, changed on %s\n", c.Time.Local().Format(time.RFC3339), c.Version, printable(c.Node))
-		for _, line := range c.Lines {
-			fmt.Fprintln(w, " ", printable(line))
+	for len(changes)+len(resets) > 0 {
+		next := &changes
+		if len(changes) == 0 || len(resets) > 0 && resets[0].Time.After(changes[0].Time) {
+			next = &resets
 		}
+		printChange(w, &(*next)[0])
+		*next = (*next)[1:]
+	}
+}
+
+func printChange(w io.Writer, c *status.Change) {
+	what := "reset"
+	if c.Version > 0 {
+		what = fmt.Sprintf("version %d, changed", c.Version)
+	}
+	fmt.Fprintf(w, "%s  %s on %s\n", c.Time.Local().Format(time.RFC3339), what, printable(c.Node))
+	for _, line := range c.Lines {
+		fmt.Fprintln(w, " ", printable(line))
+	}
+	if c.By != "" {
+		fmt.Fprintln(w, "  by", printable(c.By))
 	}
 }

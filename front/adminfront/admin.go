@@ -186,7 +186,7 @@ func New(cfg Config) http.Handler {
 	if cfg.Status != nil {
 		s.mux.HandleFunc(statusPath, get(s.status(func(c *status.Cluster) any { return c })))
 		s.mux.HandleFunc("/v1/top", get(s.status(func(c *status.Cluster) any { return &c.Top })))
-		s.mux.HandleFunc("/v1/history", get(s.status(func(c *status.Cluster) any { return map[string]any{"history": c.History} })))
+		s.mux.HandleFunc("/v1/history", get(s.status(historyOf)))
 		s.mux.HandleFunc(sessionPath, s.session)
 	}
 	s.mux.HandleFunc(limitsPath, get(s.limits))

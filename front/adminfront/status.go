@@ -27,3 +27,10 @@ func (s *server) status(part func(*status.Cluster) any) http.HandlerFunc {
 		writeJSON(w, body)
 	}
 }
+
+func historyOf(c *status.Cluster) any {
+	return struct {
+		History []status.Change `json:"history"`
+		Resets  []status.Change `json:"resets,omitempty"`
+	}{c.History, c.Resets}
+}

@@ -28,7 +28,7 @@ func (e *Editor) ChangeBlocks(w adminfront.Write, body []byte) (adminfront.Docum
 		return adminfront.Document{}, e.problemOf(n, w.Entity, ringlimit.ErrAbandoned)
 	}
 	defer e.unlock()
-	changed, err := n.ChangeBlocks(body, w.Abandoned)
+	changed, err := n.ChangeBlocksAs(w.Author.String(), body, w.Abandoned)
 	if err != nil {
 		return adminfront.Document{}, e.problemOf(n, w.Entity, err)
 	}

@@ -213,7 +213,7 @@ func document(n *ringlimit.Node, of adminfront.Entity) (adminfront.Document, boo
 }
 
 func preconditionOf(c adminfront.Change) ringlimit.Precondition {
-	return ringlimit.Precondition{IfMatch: c.IfMatch, IfNoneMatch: c.IfNoneMatch, Abandoned: c.Abandoned, DryRun: c.DryRun}
+	return ringlimit.Precondition{IfMatch: c.IfMatch, IfNoneMatch: c.IfNoneMatch, Abandoned: c.Abandoned, DryRun: c.DryRun, Author: c.Author.String()}
 }
 
 func put(n *ringlimit.Node, of adminfront.Entity, body []byte, p ringlimit.Precondition) (ringlimit.Written, error) {

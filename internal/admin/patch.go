@@ -88,7 +88,7 @@ func (p *patching) attempt() (ringlimit.Written, error) {
 
 // replace stores body, or deletes the entry if body is nil, provided that the cluster still has the current entry.
 func (p *patching) replace(entity adminfront.Entity, current adminfront.Document, body []byte) (ringlimit.Written, error) {
-	condition := ringlimit.Precondition{IfMatch: current.ETag, Abandoned: p.change.Abandoned, DryRun: p.change.DryRun}
+	condition := ringlimit.Precondition{IfMatch: current.ETag, Abandoned: p.change.Abandoned, DryRun: p.change.DryRun, Author: p.change.Author.String()}
 	if current.Body == nil {
 		condition.IfMatch, condition.IfNoneMatch = "", "*"
 	}

@@ -214,7 +214,7 @@ var layers = map[string]layer{
 		"the command and programs that embed a node have one admin API"},
 	"internal/admin/apiclient": {[]string{"internal/rules/consequence", "status", "front", "front/adminfront", "internal/admin", "internal/base/address", "internal/files/textfile", "limit", "rules"},
 		"sends requests; it knows no flags and prints nothing"},
-	"admin": {[]string{"rules", "internal/base/logqueue", root, "front", "front/access", "front/adminfront", "front/httpfront", "internal/base/address", "internal/admin"},
+	"admin": {[]string{"status", "rules", "internal/base/logqueue", root, "front", "front/access", "front/adminfront", "front/httpfront", "internal/base/address", "internal/admin"},
 		"apart from the root, so that only programs that want them get the dashboard and net/http/pprof"},
 	"examples/gogateway": {[]string{root, "front", "front/httpfront", "limit", "rules"},
 		"a program as users write it: nothing internal"},

@@ -42,6 +42,7 @@ func newView(n *Node) *usage.View {
 		ReceiptOf:    func(counter []byte) []byte { return n.table.ReceiptName(n.place.ID(counter)) },
 		Forget:       n.forgetEverywhere,
 		ResetRegions: n.regions.Reset,
+		NoteReset:    n.recorder.NoteReset,
 		Metrics:      n.metrics,
 		Logger:       n.cfg.Logger,
 	}

@@ -75,7 +75,7 @@ type ChangedBlocks struct {
 }
 
 // ChangeBlocks makes the change in the JSON form of a [rules.BlockChange].
-func (n *Node) ChangeBlocks(body []byte, abandoned <-chan struct{}) (changed ChangedBlocks, err error) {
+func (n *Node) ChangeBlocks(author string, body []byte, abandoned <-chan struct{}) (changed ChangedBlocks, err error) {
 	now := time.Unix(0, n.clock.Now())
 	change, err := rules.ParseBlockChange(body, now)
 	if err != nil {
@@ -89,10 +89,10 @@ func (n *Node) ChangeBlocks(body []byte, abandoned <-chan struct{}) (changed Cha
 		changed.Counts, changed.Examples, err = n.rules.PreviewBlocks(change, now)
 		return changed, err
 	}
-	changed.Confirmation, err = n.commit(abandoned, func() (err error) {
+	changed.Confirmation, err = n.commit(abandoned, n.rules.By(author, func() (err error) {
 		changed.Counts, err = n.rules.ChangeBlocks(change, now)
 		return err
-	})
+	}))
 	n.metrics.RuleChange(err)
 	return changed, err
 }

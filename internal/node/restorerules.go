@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/author"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 )
@@ -18,7 +19,8 @@ func (r *restore) restoreRules(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	confirmation, err := n.commit(ctx.Done(), func() error { return r.writeRules(naming) })
+	write := n.rules.By(author.Of(ctx), func() error { return r.writeRules(naming) })
+	confirmation, err := n.commit(ctx.Done(), write)
 	if err != nil || len(r.result.Changes) > 0 {
 		n.metrics.RuleChange(err)
 	}

@@ -191,10 +191,11 @@ func (n *Node) write(p live.Precondition, change func() (Written, error)) (w Wri
 	if p.DryRun && p.IfMatch == "" && p.IfNoneMatch == "" {
 		return change()
 	}
-	c, err := n.rules.Commit(p.Abandoned, n.unlessStopped(func() (err error) {
+	write := n.rules.By(p.Author, func() (err error) {
 		w, err = change()
 		return err
-	}))
+	})
+	c, err := n.rules.Commit(p.Abandoned, n.unlessStopped(write))
 	w.Confirmation = c
 	if !p.DryRun {
 		n.warnUnlessStored(c)

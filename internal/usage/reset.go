@@ -74,6 +74,7 @@ func (v *View) reset(ctx context.Context, targets resetTargets, fields []any) (r
 	if err := cmp.Or(err, targets.missed); err != nil {
 		return limit.ResetResult{}, err
 	}
+	v.noteReset(ctx, targets.active)
 	describeReset(&result, targets.active)
 	return result, nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/author"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 // Cluster has the parts of a node that a reset needs beside the owners of its counters.
@@ -17,6 +18,8 @@ type Cluster struct {
 	Forget func(context.Context, []limit.Charge) (unreached []string)
 	// ResetRegions resets the counters in the other regions. It returns the regions that did not confirm it.
 	ResetRegions func(context.Context, []limit.Charge) (unreached []string)
+	// NoteReset adds a reset to the history.
+	NoteReset func(status.Change)
 
 	Metrics interface {
 		Reset(error)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -23,6 +24,8 @@ const (
 type history struct {
 	now     func() time.Time // nil: the node still catches up, and what comes is no news
 	changes []status.Change
+
+	author, authorNode string // of the write that is being made; see [Rules.By]
 }
 
 // keepHistory has changes noted from now on.
@@ -53,15 +56,17 @@ func (h *history) note(changed []Entry, from, to *rules.Set) {
 	}
 	versions := sorting.Sorted(maps.Keys(written), Version.Compare)
 	for _, v := range versions[max(0, len(versions)-mostChanges):] {
-		if lines := linesOf(written[v], from, to); len(lines) > 0 {
-			h.changes = append(h.changes, status.Change{Time: h.now(), Version: v.Count, Node: v.Node, Lines: lines})
+		change := status.Change{Time: h.now(), Version: v.Count, Node: v.Node, By: h.authorOf(v)}
+		describe(&change, written[v], from, to)
+		if len(change.Lines) > 0 {
+			h.changes = append(h.changes, change)
 		}
 	}
 	h.changes = slices.Delete(h.changes, 0, max(0, len(h.changes)-mostChanges))
 }
 
-// linesOf begins with tiers, which concern most clients.
-func linesOf(names []rules.EntityName, from, to *rules.Set) (lines []string) {
+// describe sets the lines and the subjects of a change. It begins with tiers, which concern most clients.
+func describe(change *status.Change, names []rules.EntityName, from, to *rules.Set) {
 	sorting.Sort(names, func(a, b rules.EntityName) int {
 		return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Name, b.Name))
 	})
@@ -76,15 +81,42 @@ func linesOf(names []rules.EntityName, from, to *rules.Set) (lines []string) {
 			changes = rules.DiffOf(name, from, to)
 		}
 		for _, c := range changes {
-			if len(lines) == mostLines {
-				return append(lines, "… and more")
+			if len(change.Lines) == mostLines {
+				change.Lines = append(change.Lines, "… and more")
+				return
 			}
 			line := c.String()
 			if start := fmt.Sprintf("%.*s", longestLine, line); start != line {
 				line = start + "…"
 			}
-			lines = append(lines, line)
+			change.Lines = append(change.Lines, line)
+			subject := subjectOf(c.Entity, from, to)
+			if subject.Name != "" && !slices.Contains(change.Subjects, subject) {
+				change.Subjects = append(change.Subjects, subject)
+			}
 		}
 	}
-	return lines
+}
+
+// subjectOf returns the customer that an entity is about, or a Subject without a name.
+func subjectOf(name rules.EntityName, from, to *rules.Set) status.Subject {
+	var about rules.ListEntry
+	switch {
+	case name.Kind == rules.ClientEntity:
+		about.Client = name.Name
+	case name.Kind == rules.AccountEntity:
+		about.Account = name.Name
+	case name.Kind.IsList():
+		added, _ := to.ListEntry(name)
+		removed, _ := from.ListEntry(name)
+		about = cmp.Or(added, removed)
+	}
+	ip, err := netip.ParseAddr(cmp.Or(about.Client, about.IP))
+	switch {
+	case about.Client == "" && about.Account != "":
+		return status.Subject{Kind: status.AccountSubject, Name: about.Account}
+	case err == nil:
+		return status.Subject{Kind: status.AddressSubject, Name: ip.String()}
+	}
+	return status.Subject{Kind: status.KeySubject, Name: about.Client}
 }

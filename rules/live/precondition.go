@@ -16,6 +16,9 @@ type Precondition struct {
 
 	// DryRun makes all the checks of the change and returns its result, but changes nothing.
 	DryRun bool
+
+	// Author is what the history shows as the author of the change. It may be empty.
+	Author string
 }
 
 // check is ErrPrecondition unless p holds. A deleted entity is not there.

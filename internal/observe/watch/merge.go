@@ -50,6 +50,7 @@ func (s *Survey) Status() status.Cluster {
 	}
 	c.Refused, c.Near = rank(refused, near)
 	c.Rules, c.Departures, c.History = s.rules(), mergeDepartures(c.Departures), mergeHistory(c.History)
+	c.Resets = s.mergeResets()
 	c.Region = mergeRegion(c.Nodes)
 	c.Problems = s.problems(&c)
 	return c
@@ -142,11 +143,12 @@ func mergeDepartures(all []status.Departure) []status.Departure {
 	}), mostListed, func(a, b status.Departure) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Node, b.Node)) })
 }
 
-// mergeHistory takes each change from the node that had it first. Others may have got several as one.
+// mergeHistory takes each change from the node that knows its author, or else from the node that had it first.
+// Others may have got several changes as one.
 func mergeHistory(all []status.Change) []status.Change {
 	key := func(c status.Change) string { return fmt.Sprint(c.Version, " ", c.Node) }
 	return first(fold(all, key, func(a, b status.Change) status.Change {
-		if b.Time.Before(a.Time) {
+		if a.By == "" && (b.By != "" || b.Time.Before(a.Time)) {
 			return b
 		}
 		return a

@@ -43,6 +43,7 @@ type Recorder struct {
 	traffic    []status.Counts
 	view       membership.View
 	departures []status.Departure
+	resets     []status.Change
 	settleLost time.Time
 
 	unauthorized windowCount
@@ -166,6 +167,7 @@ type Report struct {
 	Near       Hitters                  `json:"near"`
 	Departures []status.Departure       `json:"departures"`
 	History    []status.Change          `json:"history"`
+	Resets     []status.Change          `json:"resets,omitempty"`
 	Listing    *listing.Report          `json:"listing,omitempty"` // nil from version 0.4.0
 }
 
@@ -177,6 +179,7 @@ func (r *Recorder) Report() *Report {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	report.Traffic, report.Departures = slices.Clone(r.traffic), slices.Clone(r.departures)
+	report.Resets = slices.Clone(r.resets)
 	report.Rules = increase(r.totals, r.cfg.Totals())
 	for _, byRule := range r.rules {
 		addTo(report.Rules, byRule)

@@ -1,0 +1,78 @@
+package admin_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/admin"
+	"github.com/ringlimit/ringlimit/front/access"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+func TestHistoryNamesTheTokenOfEachChange(t *testing.T) {
+	node := start(nil)
+	defer node.Leave(context.Background())
+	h := admin.Handler(node, admin.Config{Tokens: []access.AdminToken{
+		{Secret: []byte("token-of-fay"), Role: access.RoleFull, Name: "fay"},
+		{Secret: []byte("token-of-sam"), Role: access.RoleSupport, Name: "sam"},
+		{Secret: []byte("token-of-ops"), Role: access.RoleFull, Name: "ops"},
+	}})
+	send := func(name, method, path, body string) string {
+		t.Helper()
+		r := httptest.NewRequest(method, path, strings.NewReader(body))
+		r.Header.Set("Authorization", "Bearer token-of-"+name)
+		r.Header.Set("Content-Type", "application/json")
+		w := httptest.NewRecorder()
+		h.ServeHTTP(w, r)
+		if w.Code >= http.StatusBadRequest {
+			t.Fatalf("%s %s: %d %s", method, path, w.Code, w.Body)
+		}
+		return w.Body.String()
+	}
+	use := func(key string) {
+		t.Helper()
+		if _, err := node.Check(t.Context(), ringlimit.Request{Key: key}); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	send("fay", "PUT", "/v1/limits/default", `{"name":"all","algorithm":"sliding_window_log","limit":5,"window_s":3600}`)
+	backup := send("ops", "GET", "/v1/backup", "")
+	send("sam", "PATCH", "/v1/clients/ann", `{"overrides":{"all":{"temporary":{"limit":9,"until":"2099-01-01T00:00:00Z"}}}}`)
+	send("sam", "PUT", "/v1/blocked/ip=192.0.2.1", `{}`)
+	send("fay", "PATCH", "/v1/blocked", `{"add":["198.51.100.0/24"]}`)
+	if _, err := node.PutLimits("default", []byte(oneRule), ringlimit.Precondition{}); err != nil {
+		t.Fatal(err)
+	}
+	send("ops", "POST", "/v1/restore", backup)
+	use("ann")
+	use("bob")
+	use("cat")
+	send("sam", "POST", "/v1/lookup/reset", `{"subject":{"kind":"key","name":"ann"},"dry_run":true}`)
+	send("sam", "POST", "/v1/lookup/reset", `{"subject":{"kind":"key","name":"ann"}}`)
+	send("fay", "POST", "/v1/reset", `{"key":"bob"}`)
+	if _, err := node.Reset(t.Context(), ringlimit.Request{Key: "cat"}, ""); err != nil {
+		t.Fatal(err)
+	}
+
+	var cluster status.Cluster
+	if err := json.Unmarshal([]byte(send("sam", "GET", "/v1/history", "")), &cluster); err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, change := range slices.Concat(cluster.Resets, cluster.History) {
+		name, _, _ := strings.Cut(change.By, " at ")
+		got = append(got, fmt.Sprint(name, change.Subjects))
+	}
+	want := []string{"fay[{key bob}]", "sam[{key ann}]", "ops[]", "[]", "fay[]", "sam[{address 192.0.2.1}]", "sam[{key ann}]", "fay[]"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
