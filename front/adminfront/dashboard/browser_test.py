@@ -1,24 +1,28 @@
-"""Tests the dashboard's client lookup in Chromium, against a real node.
+"""Tests the dashboard in Chromium, against real nodes.
 
 Usage: browser_test.py PROGRAM, where PROGRAM is a build of cmd/ringlimit.
 """
 
 import contextlib
+import datetime
+import http.server
+import json
 import os
 import pathlib
+import re
 import shutil
-import socket
-import subprocess
 import sys
 import tempfile
-import time
-import urllib.request
+import threading
+from collections.abc import Iterator
 
-from playwright.sync_api import Page, expect, sync_playwright
+from browser_node import Node, running_node, send
+from playwright.sync_api import Browser, Locator, Page, expect, sync_playwright
 
-TOKEN = "the-token-of-the-browser-test"
-# A key that would do harm if the page took it for markup, or a shell for code.
-ODD_KEY = "-<img src=x onerror=alert(1)> it's $(echo no) \\ key"
+READ, SUPPORT, FULL = "the-token-that-reads", "the-token-that-helps", "the-token-that-rules"
+TOKENS = f"{READ} read rita\n{SUPPORT} support sam\n{FULL}\n"
+# A text that would do harm if the page took it for markup, or for a part of a URL.
+ODD = "<img src=x onerror=alert(1)> it's 100% a/b?c#d&ip=0.0.0.0/0"
 RULES = """
 exempt: [{client: monitoring}]
 blocked: [{ip: 192.0.2.0/24}]
@@ -26,13 +30,12 @@ tiers:
   default:
     - {name: daily, algorithm: sliding_window_log, limit: 4, window: 24h}
     - {name: logins, route_pattern: POST /login, by: [ip], algorithm: sliding_window_log, limit: 1, window: 1h, block_for: 2h}
-    - {name: seats, by: [client, attribute org], algorithm: sliding_window_log, limit: 1, window: 1h}
   free:
     - {name: hourly, algorithm: sliding_window_log, limit: 1, window: 1h}
   pro:
     - {name: trial, by: [client, route], route_pattern: GET /a, algorithm: sliding_window_log, limit: 7, window: 1h, shadow: true}
   team:
-    - {name: pooled, by: [account], algorithm: sliding_window_log, limit: 9, window: 1h}
+    - {name: pooled, by: [account], algorithm: sliding_window_log, limit: 2, window: 1h}
 accounts:
   globex: {tier: team}
 clients:
@@ -41,191 +44,293 @@ clients:
 """
 
 
-def free_addresses(names):
-    with contextlib.ExitStack() as stack:
-        sockets = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in names]
-        return {name: f"127.0.0.1:{s.getsockname()[1]}" for name, s in zip(names, sockets)}
-
-
-class Node:
-    def __init__(self, program, folder):
-        self.addresses = free_addresses(["http", "grpc", "peer", "gossip", "admin"])
-        self.program = program
-        self.token_file = folder / "token"
-        self.log = folder / "node.log"
-        self.token_file.write_text(TOKEN)
-        (folder / "rules.yaml").write_text(RULES)
-        flags = [f"--{name}={address}" for name, address in self.addresses.items()]
-        flags += [f"--rules={folder}/rules.yaml", f"--admin-token-file={self.token_file}", "--deadline=5s", "--zone=Rack-7"]
-        with self.log.open("w") as log:
-            self.process = subprocess.Popen([program, "serve", *flags], stdout=log, stderr=log)
-
-    def wait_until_serving(self):
-        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        for _ in range(600):
-            with contextlib.suppress(OSError), direct.open(f"http://{self.addresses['http']}/readyz?serving"):
-                return
-            time.sleep(0.1)
-        raise TimeoutError(self.log.read_text())
-
-    def check(self, key, *flags):
-        subprocess.run([self.program, "check", f"--server={self.addresses['http']}", *flags, "--", key], capture_output=True)
-
-    def paste(self, line):
-        """Runs a command from the page in a shell, in which ringlimit talks to this node."""
-        function = """ringlimit() {
-            if [ "$1" = reset ]; then "$PROGRAM" "$1" --server "$HTTP" "${@:2}"
-            else "$PROGRAM" "$1" --admin "$ADMIN" --admin-token-file "$TOKEN_FILE" "${@:2}"; fi
-        }"""
-        env = {"PROGRAM": self.program, "HTTP": self.addresses["http"], "ADMIN": self.addresses["admin"], "TOKEN_FILE": self.token_file}
-        subprocess.run(["bash", "-c", f"{function}\n{line}"], env=os.environ | env, check=True)
-
-
-def look_up(page, key, ip="", account=""):
-    page.get_by_label("Account", exact=True).fill(account)
-    page.get_by_label("Key", exact=True).fill(key)
-    page.get_by_label("IP address").fill(ip)
-    page.get_by_role("button", name="Look up").click()
-    return page.locator("#lookup-result")
-
-
-def test_account(page, node):
-    node.check("member", "--cost=2")
-    result = look_up(page, "member")
-    expect(result).to_contain_text("Its account globex is in the tier team")
-    expect(result.locator(".command code")).to_have_text(["ringlimit reset member", "ringlimit reset --account globex"])
-    result = look_up(page, "", account="globex")
-    expect(result).to_contain_text("The account globex is in the tier team")
-    expect(result.get_by_role("row").filter(has_text="pooled")).to_contain_text("2 of 9")
-    expect(result.locator(".command code")).to_have_text("ringlimit reset --account globex")
-
-
-def test_usage_and_own_rules(page, node):
-    node.check("acme", "--cost=250")
-    result = look_up(page, "acme")
-    expect(result).to_contain_text("acme is in the tier pro")
-    expect(result).to_contain_text("Allowed")
-    row = result.get_by_role("row").filter(has_text="contract")
-    expect(row).to_contain_text("own rule of acme")
-    expect(row).to_contain_text("250 of 1,000")
-    filled, whole = row.locator(".bar rect").bounding_box(), row.locator(".bar").bounding_box()
-    assert abs(filled["width"] / whole["width"] - 0.25) < 0.02, (filled, whole)
-    expect(result.get_by_role("row").filter(has_text="trial")).to_contain_text("shadow mode")
-    expect(result).to_contain_text("logins (needs ip)")
-    expect(result.locator(".command code")).to_have_text("ringlimit reset acme")
-    expect(page.locator("#rules").get_by_role("row").filter(has_text="contract")).to_contain_text("acme")
-
-
-def test_denial_and_reset(page, node):
-    node.check(ODD_KEY, "--cost=4")
-    node.check(ODD_KEY)
-    expect(page.locator("#refused")).to_contain_text(ODD_KEY)
-    result = look_up(page, ODD_KEY)
-    expect(result).to_contain_text(f"{ODD_KEY} is in the tier default")
-    expect(result).to_contain_text("daily is used up until")
-    expect(result).to_contain_text("daily denied it 1 time")
-    expect(page.locator("img")).to_have_count(0)
-    node.paste(result.locator(".command code").inner_text())
-    expect(look_up(page, ODD_KEY)).to_contain_text("0 of 4")
-
-
-def test_blocks(page, node):
-    for _ in range(2):
-        node.check("bob", "--route=POST /login", "--ip=198.51.100.7")
-    result = look_up(page, "bob", "198.51.100.7")
-    expect(result).to_contain_text("it exceeded logins, which blocks it until")
-    node.paste(result.locator(".command code").inner_text())
-    expect(look_up(page, "bob", "198.51.100.7").get_by_role("row").filter(has_text="logins")).to_contain_text("0 of 1")
-    expect(result).not_to_contain_text("Blocked")
-
-    expect(look_up(page, "bob", "192.0.2.9")).to_contain_text("the address 192.0.2.0/24 is on the list blocked")
-    node.paste(result.locator(".command code").filter(has_text="unblock").inner_text())
-    expect(look_up(page, "bob", "192.0.2.9")).to_contain_text("Allowed")
-    expect(look_up(page, "monitoring")).to_contain_text("Exempt")
-
-
-def test_address_in_another_tier(page: Page, node: Node) -> None:
-    node.check("ip:2001:db8:0:1::", "--tier=free")
-    result = look_up(page, "2001:DB8:0:1::5")
-    expect(result).to_contain_text("Denied: hourly (for requests that name the tier free) is used up")
-    node.paste(result.locator(".command code").inner_text())
-    expect(look_up(page, "2001:DB8:0:1::5")).to_contain_text("Allowed")
-
-
-def test_listed_client_is_never_allowed(page: Page, node: Node) -> None:
-    # A lookup of the key alone sees neither cause.
-    for key, flag in [("carol", "--attribute=org=x"), ("dave", "--cost=3")]:
-        result = look_up(page, key)
-        expect(result).to_contain_text("Allowed")
-        node.check(key, flag)
-        node.check(key, flag)
-        expect(page.locator("#refused")).to_contain_text(key)
-        assert "Allowed" not in result.inner_text()
-        expect(look_up(page, key)).to_contain_text("Recently denied")
-    expect(look_up(page, "caro")).to_contain_text("Allowed")
-
-
-def test_broken_address(page: Page, node: Node) -> None:
-    key = "203.0.113.256"
-    result = look_up(page, key)
-    expect(result.get_by_role("alert")).to_contain_text("not a valid IP address")
-    page.get_by_label("Literal").check()
-    expect(look_up(page, key)).to_contain_text("0 of 4")
-    page.get_by_label("Literal").uncheck()
-    node.check(key, "--literal")  # a key with usage needs no mark
-    expect(look_up(page, key)).to_contain_text("1 of 4")
-    node.paste(result.locator(".command code").inner_text())
-
-
-def test_bad_input(page, _):
-    result = look_up(page, "bob", "nonsense")
-    expect(result.get_by_role("alert")).to_contain_text("ip:")
-    expect(result.get_by_role("row")).to_have_count(0)
-
-
-def test_zone(page, node):
-    expect(page.locator("#cluster .node")).to_contain_text("zone rack-7")
-
-
-def run_tests(browser, node):
-    page = browser.new_page()
-    urls, errors = [], []
-    page.on("request", lambda request: urls.append(request.url))
-    page.on("pageerror", errors.append)
-    # Under a name other than localhost, the node asks for a token. So the lookups use a session.
-    page.goto("http://" + node.addresses["admin"].replace("127.0.0.1", "dashboard.test"))
-    page.get_by_label("Admin token").fill(TOKEN)
-    page.get_by_role("button", name="Sign in").click()
-    for test in [
-        test_usage_and_own_rules,
-        test_account,
-        test_denial_and_reset,
-        test_blocks,
-        test_address_in_another_tier,
-        test_listed_client_is_never_allowed,
-        test_broken_address,
-        test_bad_input,
-        test_zone,
-    ]:
-        test(page, node)
-        print("ok", test.__name__)
+@contextlib.contextmanager
+def dashboard(browser: Browser, node: Node, token: str = "") -> Iterator[Page]:
+    """Opens the dashboard, and signs in if there is a token. No key may be sent in a URL that only reads."""
+    urls: list[str] = []
+    errors: list[Exception] = []
+    with browser.new_context(timezone_id="Asia/Tokyo") as context:
+        page = context.new_page()
+        page.on("request", lambda request: urls.append(request.url.split("#")[0]) if request.method in ("GET", "POST") else None)
+        page.on("pageerror", lambda error: errors.append(error))
+        if token:
+            page.goto(node.admin.replace("127.0.0.1", "dashboard.test"))  # under this name, the node asks for a token
+            page.get_by_label("Admin token").fill(token)
+            page.get_by_role("button", name="Sign in").click()
+        else:
+            page.goto(node.admin)
+        expect(page.locator("#overview")).to_be_visible()
+        yield page
+        assert not token or token not in page.evaluate("JSON.stringify(localStorage)")
     assert not errors, errors
-    for text in [*urls, page.url, node.log.read_text()]:
-        assert "onerror" not in text and "bob" not in text, f"a key is in {text}"
+    assert not [url for url in urls if re.search("onerror|member|sk_live", url)], urls
 
 
-def main():
+def find(page: Page, text: str) -> Locator:
+    """Searches for a customer, and returns the summary."""
+    box = page.get_by_role("searchbox")
+    box.fill(text)
+    box.press("Enter")
+    expect(box).to_be_empty()
+    return page.locator("#summary")
+
+
+def row(page: Page, section: str, text: str) -> Locator:
+    return page.locator(section).locator("tr").filter(has_text=text)
+
+
+def start(place: Locator, label: str) -> Locator:
+    """Presses a button, and returns its dialog."""
+    place.get_by_role("button", name=label).click()
+    return place.page.get_by_role("dialog")
+
+
+def confirm(dialog: Locator, label: str) -> None:
+    dialog.get_by_role("button", name=label, exact=True).click()
+    expect(dialog).to_have_count(0)
+
+
+def status_with_session(page: Page, method: str, path: str, body: object = None) -> int:
+    """Sends a request from the page, as its own code would."""
+    script = """([method, path, body]) => import("./api.js")
+        .then(api => api.ask(method, path, body ?? undefined)).then(() => 200, error => error.status)"""
+    return int(page.evaluate(script, [method, path, body]))
+
+
+def test_support_raises_the_limit_of_a_denied_customer(page: Page, node: Node) -> None:
+    assert node.allows("member", cost=2)
+    assert not node.allows("member")
+    page.locator("#refused").get_by_role("link", name="globex").click()
+    expect(page).to_have_url(re.compile("#account/globex$"))
+    expect(page.locator("#summary .badge")).to_have_text("Denied")
+    expect(page.locator("#summary")).to_contain_text("pooled")
+    expect(page.locator("#plan")).to_contain_text("team")
+    expect(page.locator("#denials")).to_contain_text("1 time")
+    expect(row(page, "#usage", "pooled")).to_contain_text("2 of 2")
+
+    dialog = start(row(page, "#usage", "pooled"), "Raise")
+    dialog.get_by_label("New limit").fill("20")
+    expect(dialog).to_contain_text("from 2 to 20 until")
+    assert not node.allows("member"), "the preview has changed the limit"
+    confirm(dialog, "Raise limit")
+    assert node.allows("member")
+    expect(page.locator("#summary .badge")).to_have_text("Allowed")
+    expect(row(page, "#overrides", "pooled")).to_contain_text("20")
+    expect(page.locator("#changes")).to_contain_text("by sam")
+    until = json.loads(send("GET", f"{node.admin}/v1/accounts/globex")[1])["overrides"]["pooled"]["until"]
+    hours = (datetime.datetime.fromisoformat(until) - datetime.datetime.now(datetime.UTC)) / datetime.timedelta(hours=1)
+    assert 23.9 < hours <= 25, until
+
+    page.locator("#plan").get_by_role("link", name="member").click()
+    expect(page.locator("#summary h1")).to_have_text("member")
+    page.reload()
+    confirm(start(row(page, "#overrides", "pooled"), "End now"), "End override")
+    assert not node.allows("member")
+
+
+def test_support_cannot_change_tiers_or_take_a_backup(page: Page, node: Node) -> None:
+    for method, path, body in [
+        ("PUT", "v1/limits/team", {"rules": []}),
+        ("DELETE", "v1/limits/free", None),
+        ("PATCH", "v1/accounts/globex", {"tier": "pro"}),
+        ("PATCH", "v1/accounts/globex", {"overrides": {"pooled": {"limit": 99}}}),
+        ("GET", "v1/backup", None),
+    ]:
+        assert send(method, f"{node.admin}/{path}", body, SUPPORT)[0] == 403, path
+        assert status_with_session(page, method, path, body) in (401, 403), path
+    assert send("GET", f"{node.admin}/v1/backup", token=FULL)[0] == 200
+
+
+def test_usage_and_own_rules(page: Page, node: Node) -> None:
+    node.allows("acme", cost=250)
+    page.get_by_role("link", name="ringlimit").click()
+    row(page, "#rules", "contract").get_by_role("link", name="acme").click()
+    contract = row(page, "#usage", "contract")
+    expect(contract).to_contain_text("own rule")
+    expect(contract).to_contain_text("250 of 1,000")
+    expect(contract.locator(".bar rect")).to_have_attribute("width", "25%")
+    expect(row(page, "#usage", "trial")).to_contain_text("shadow mode")
+    expect(page.locator("#usage")).to_contain_text("logins (counted per ip)")
+    expect(find(page, " monitoring ")).to_contain_text("Exempt")
+    expect(find(page, "nobody")).to_contain_text("Not seen")
+    page.go_back()
+    expect(page.locator("#summary h1")).to_have_text("monitoring")
+
+
+def test_names_and_reasons_stay_text(page: Page, node: Node) -> None:
+    node.allows(ODD, cost=4)
+    assert not node.allows(ODD)
+    page.get_by_role("link", name="ringlimit").click()
+    page.locator("#refused").get_by_role("link", name=ODD).click()
+    expect(page.locator("#summary h1")).to_have_text(ODD)
+    dialog = start(row(page, "#usage", "daily"), "Reset")
+    expect(dialog).to_contain_text("from 4 to 0")
+    assert not node.allows(ODD), "the preview has reset the quota"
+    confirm(dialog, "Reset")
+    expect(row(page, "#changes", "reset")).to_contain_text("by sam")
+    assert re.search('a client was reset.*by="sam at', node.log.read_text())
+    assert "onerror" not in node.log.read_text()
+
+    dialog = start(page.locator("#summary"), "Ban")
+    dialog.get_by_label("Reason").fill(ODD)
+    expect(dialog).to_contain_text("will be denied")
+    assert node.allows(ODD), "the preview has banned the key"
+    confirm(dialog, "Ban")
+    assert not node.allows(ODD)
+    assert node.allows("somebody else", ip="198.51.100.1")
+    expect(page.locator("#bans")).to_contain_text(f"banned by hand: {ODD}")
+    expect(page.locator("img")).to_have_count(0)
+    confirm(start(page.locator("#bans"), "Unban"), "Unban")
+    assert node.allows(ODD)
+
+
+def test_addresses(page: Page, node: Node) -> None:
+    login = {"route": "POST /login", "ip": "198.51.100.7"}
+    assert node.allows("bob", **login)
+    assert not node.allows("bob", **login)
+    expect(find(page, "198.51.100.7")).to_contain_text("logins")
+    confirm(start(page.locator("#summary"), "Reset all"), "Reset")
+    assert node.allows("bob", **login)
+
+    node.allows("ip:2001:db8:0:1::", tier="free")
+    find(page, "2001:DB8:0:1::5")
+    expect(row(page, "#usage", "hourly")).to_contain_text("1 of 1")
+    confirm(start(page.locator("#summary"), "Ban"), "Ban")
+    assert not node.allows("bob", ip="2001:db8:0:1::6"), "an IPv6 client has a whole network"
+
+    assert node.allows("ip:203.0.113.5", cost=4)
+    expect(find(page, "203.0.113.5").locator(".badge")).to_have_text("Denied")
+    confirm(start(row(page, "#usage", "daily"), "Raise"), "Raise limit")
+    assert node.allows("ip:203.0.113.5")
+
+    expect(find(page, "192.0.2.9").locator(".badge")).to_have_text("Denied")
+    dialog = start(row(page, "#bans", "192.0.2.0/24"), "Unban")
+    expect(dialog.get_by_role("alert")).to_contain_text("full")
+    expect(dialog.get_by_role("button", name="Unban")).to_be_disabled()
+    dialog.get_by_role("button", name="Cancel").click()
+
+
+def test_denials_that_a_lookup_cannot_explain(page: Page, node: Node) -> None:
+    assert node.allows("dave", cost=3)
+    assert not node.allows("dave", cost=3)
+    expect(find(page, "dave")).to_contain_text("requests were denied in the last minute")
+
+
+def test_bad_input(page: Page, _: Node) -> None:
+    page.get_by_role("searchbox").fill("  ")
+    page.get_by_role("button", name="Find").click()
+    expect(page.get_by_role("alert")).to_contain_text("is empty")
+    find(page, "dave")
+    dialog = start(row(page, "#usage", "daily"), "Raise")
+    dialog.get_by_label("Until").fill("2020-01-01T00:00")
+    expect(dialog.get_by_role("alert")).to_contain_text("until")
+    expect(dialog.get_by_role("button", name="Raise limit")).to_be_disabled()
+    dialog.get_by_role("button", name="Cancel").click()
+
+
+def test_phone(page: Page, _: Node) -> None:
+    page.set_viewport_size({"width": 360, "height": 740})
+    overflow = "document.documentElement.scrollWidth - innerWidth"
+    find(page, ODD)
+    assert page.evaluate(overflow) <= 0
+    page.get_by_role("link", name="ringlimit").click()
+    expect(page.locator("#cluster .node")).to_contain_text("zone rack-7")
+    assert page.evaluate(overflow) <= 0
+
+
+def test_a_read_token_changes_nothing(page: Page, node: Node) -> None:
+    expect(find(page, "globex").locator(".badge")).to_have_text("Denied")
+    expect(page.locator("#customer")).to_contain_text("You can only read")
+    expect(page.locator("#customer").get_by_role("button")).to_have_count(0)
+    for method, path, body in [
+        ("PATCH", "v1/accounts/globex", {"overrides": {"pooled": {"temporary": {"limit": 20, "until": "2999-01-01T00:00:00Z"}}}}),
+        ("POST", "v1/lookup/reset", {"subject": {"kind": "account", "name": "globex"}}),
+        ("PUT", "v1/blocked/client=dave", {}),
+    ]:
+        assert send(method, f"{node.admin}/{path}", body, READ)[0] == 403, path
+        assert status_with_session(page, method, path, body) == 403, path
+    assert not node.allows("member")
+
+
+def test_a_hashed_key_stays_hidden(page: Page, node: Node) -> None:
+    key = "sk_live_1234"
+    assert node.allows(key, secret=True, cost=4)
+    expect(find(page, key).locator(".badge")).to_have_text("Denied")
+    expect(page).to_have_url(re.compile("#key/~"))
+    confirm(start(row(page, "#usage", "daily"), "Raise"), "Raise limit")
+    assert node.allows(key, secret=True, cost=4)
+    confirm(start(page.locator("#summary"), "Reset all"), "Reset")
+    assert node.allows(key, secret=True)
+    confirm(start(page.locator("#summary"), "Ban"), "Ban")
+    assert not node.allows(key, secret=True)
+    for text in [node.log.read_text(), send("GET", f"{node.admin}/v1/limits")[1], send("GET", f"{node.admin}/v1/status")[1]]:
+        assert key not in text, text
+
+
+class BlankPage(http.server.BaseHTTPRequestHandler):
+    def do_GET(self) -> None:
+        self.send_response(200)
+        self.send_header("Content-Type", "text/html")
+        self.end_headers()
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+
+def test_another_site_cannot_write(page: Page, node: Node) -> None:
+    assert node.allows("erin", cost=4)
+    script = """([method, url, body]) => Promise.allSettled([
+        fetch(url, {method, body, headers: {"Content-Type": "application/json"}}),
+        fetch(url, {method: "POST", body, mode: "no-cors"})])"""
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), BlankPage) as site:
+        threading.Thread(target=site.serve_forever, daemon=True).start()
+        for host in ["127.0.0.1", "dashboard.test"]:  # another port of the same host, and another host
+            page.goto(f"http://{host}:{site.server_port}/")
+            for method, url, body in [
+                ("POST", f"{node.admin}/v1/lookup/reset", {"subject": {"kind": "key", "name": "erin"}}),
+                ("PUT", f"{node.admin}/v1/exempt/client=erin", {}),
+                ("POST", f"{node.http}/v1/reset", {"key": "erin"}),
+                ("POST", f"{node.http}/v1/refund", {"key": "erin"}),
+            ]:
+                page.evaluate(script, [method, url, json.dumps(body)])
+        site.shutdown()
+    assert not node.allows("erin")
+    assert "cross-site requests may not" in node.log.read_text(), "no request has reached the node"
+
+
+def run_tests(browser: Browser, with_tokens: Node, without_tokens: Node) -> None:
+    for node, token, tests in [
+        (with_tokens, SUPPORT, [
+            test_support_raises_the_limit_of_a_denied_customer,
+            test_support_cannot_change_tiers_or_take_a_backup,
+            test_usage_and_own_rules,
+            test_names_and_reasons_stay_text,
+            test_addresses,
+            test_denials_that_a_lookup_cannot_explain,
+            test_bad_input,
+            test_phone,
+        ]),
+        (with_tokens, READ, [test_a_read_token_changes_nothing]),
+        (without_tokens, "", [test_a_hashed_key_stays_hidden, test_another_site_cannot_write]),
+    ]:
+        with dashboard(browser, node, token) as page:
+            for test in tests:
+                test(page, node)
+                print("ok", test.__name__, flush=True)
+
+
+def main() -> None:
     expect.set_options(timeout=30_000)
+    program = os.path.abspath(sys.argv[1])
     chromium = shutil.which("chromium") or sys.exit("chromium is not on the PATH")
-    flags = ["--no-proxy-server", "--disable-quic", "--host-resolver-rules=MAP dashboard.test 127.0.0.1, MAP * ~NOTFOUND"]
-    with tempfile.TemporaryDirectory() as folder, sync_playwright() as playwright:
-        node = Node(os.path.abspath(sys.argv[1]), pathlib.Path(folder))
-        try:
-            node.wait_until_serving()
-            run_tests(playwright.chromium.launch(executable_path=chromium, args=flags), node)
-        finally:
-            node.process.kill()
-            node.process.wait()
+    flags = ["--no-proxy-server", "--disable-quic", "--host-resolver-rules=MAP dashboard.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
+    with (
+        tempfile.TemporaryDirectory() as folder,
+        sync_playwright() as playwright,
+        running_node(program, pathlib.Path(folder, "a"), {"rules": RULES, "admin-token-file": TOKENS}, "--zone=Rack-7") as with_tokens,
+        running_node(program, pathlib.Path(folder, "b"), {"rules": RULES, "secret-file": "s" * 32}, "--names=hashed") as without_tokens,
+    ):
+        run_tests(playwright.chromium.launch(executable_path=chromium, args=flags), with_tokens, without_tokens)
 
 
 if __name__ == "__main__":

@@ -1,31 +1,77 @@
-// Elements and numbers. Text becomes text nodes, and never markup.
+// Builds elements. Text becomes text nodes, and never markup.
+/** @import {Column, Content} from "./types.js" */
 
-function fill(element, attributes, children) {
-  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
-  element.append(...children.flat(Infinity).filter(child => child !== false));
+/**
+ * Flattens content, and drops the booleans and undefined values that conditions leave in it.
+ * @param {Content} content
+ * @returns {(Node | string)[]}
+ */
+function nodesOf(content) {
+  if (Array.isArray(content)) return content.flatMap(nodesOf);
+  if (content === undefined || typeof content === "boolean") return [];
+  return [typeof content === "number" ? String(content) : content];
+}
+
+/**
+ * html("td.number.bad", "12") is <td class="number bad">12</td>.
+ * @param {string} selector
+ * @param {Content[]} children
+ */
+export function html(selector, ...children) {
+  const [tag, ...classes] = selector.split(".");
+  const element = document.createElement(tag);
+  element.className = classes.join(" ");
+  element.append(...nodesOf(children));
   return element;
 }
 
-// html("td.number.bad", "12") is <td class="number bad">12</td>.
-export function html(selector, ...children) {
-  const [tag, ...classes] = selector.split(".");
-  return fill(document.createElement(tag), {class: classes.join(" ")}, children);
+/**
+ * @param {string} tag
+ * @param {Record<string, string | number | boolean>} attributes
+ * @param {Content[]} children
+ */
+export function svg(tag, attributes, ...children) {
+  const element = document.createElementNS("http://www.w3.org/2000/svg", tag);
+  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, String(value));
+  element.append(...nodesOf(children));
+  return element;
 }
 
-export const svg = (tag, attributes, ...children) =>
-  fill(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, children);
-
-// Each column is [title, classes, a function from a row to the cell's content].
-export const table = (columns, rows) => html("table",
+/**
+ * @template Row
+ * @param {Row[]} rows
+ * @param {Column<Row>[]} columns
+ */
+export const table = (rows, columns) => html("table",
   html("tr", columns.map(([title, classes]) => html(`th.${classes}`, title))),
   rows.map(row => html("tr", columns.map(([, classes, cell]) => html(`td.${classes}`, cell(row))))));
 
-export const number = new Intl.NumberFormat("en", {notation: "compact", maximumSignificantDigits: 3}).format;
+/**
+ * @param {string} label
+ * @param {() => void} onclick
+ */
+export const button = (label, onclick) => Object.assign(html("button", label), {type: "button", onclick});
 
-export const plural = (n, noun) => `${n} ${noun}${n === 1 ? "" : "s"}`;
+/** @param {string} text */
+export const alertOf = text => Object.assign(html("p.alert", text), {role: "alert"});
 
-export function age(from, to) {
-  const s = Math.max(0, (new Date(to) - new Date(from)) / 1000);
-  const [unit, length] = s < 100 ? ["s", 1] : s < 6000 ? ["min", 60] : s < 172800 ? ["h", 3600] : ["days", 86400];
-  return `${Math.round(s / length)}\u00a0${unit}`;
+/** @param {string} id */
+export function byId(id) {
+  const element = document.getElementById(id);
+  if (!element) throw new Error(`the page has no element ${id}`);
+  return element;
+}
+
+/**
+ * Replaces the content of an element. The keyboard focus stays at the same position.
+ * @param {string} id
+ * @param {Content[]} content
+ */
+export function show(id, ...content) {
+  const parent = byId(id);
+  const controls = () => [...parent.querySelectorAll("a, button")];
+  const focused = controls().findIndex(control => control === document.activeElement);
+  parent.replaceChildren(...nodesOf(content));
+  const successor = controls()[focused];
+  if (successor instanceof HTMLElement) successor.focus({preventScroll: true});
 }

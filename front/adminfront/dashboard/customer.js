@@ -1,0 +1,197 @@
+// Shows one customer: a key, an account or an address. The node decides whether and why it is denied.
+/** @import {Action, Ban, Change, Content, Customer, Limit, Subject} from "./types.js" */
+import * as actions from "./actions.js";
+import {bar} from "./charts.js";
+import {html, table} from "./elements.js";
+import {age, exact, plural, when, withLocalTimes} from "./format.js";
+import {changeText} from "./history.js";
+import {link} from "./links.js";
+
+/**
+ * Returns a button for an action, or nothing if the user may only read.
+ * @typedef {(label: string, action: Action) => Content} Offer
+ */
+
+/**
+ * @param {string} id
+ * @param {Content} title
+ * @param {Content[]} content
+ */
+const section = (id, title, ...content) => Object.assign(html("section", html("h2", title), content), {id});
+
+/** @param {string} text */
+const note = text => html("p.faint", text);
+
+const states = {
+  allowed: {tone: "good", label: "Allowed"},
+  denied: {tone: "denied", label: "Denied"},
+  partly_denied: {tone: "denied", label: "Partly denied"},
+  unknown: {tone: "warning", label: "Unknown"},
+};
+
+/** @param {Customer} c */
+function stateOf(c) {
+  if (c.state !== "allowed") return {...states[c.state], reasons: c.reasons?.map(reason => withLocalTimes(reason.text)) ?? []};
+  if (c.exempt) return {tone: "good", label: "Exempt", reasons: ["No limit applies."]};
+  // A lookup cannot see every cause of a denial, such as a large cost.
+  if (c.denials?.some(denial => !denial.shadow)) {
+    return {...states.allowed, reasons: ["The limits below allow a request of cost 1 now, but requests were denied in the last minute."]};
+  }
+  if (!c.known) return {tone: "notice", label: "Not seen", reasons: [`This ${c.subject.kind} has no entry, usage or ban. Check the spelling.`]};
+  return {...states.allowed, reasons: ["The limits below allow the next request."]};
+}
+
+/**
+ * @param {Customer} c
+ * @param {Offer} offer
+ */
+function summary(c, offer) {
+  const {tone, label, reasons} = stateOf(c);
+  return Object.assign(html(`div.banner.wide.${tone}`,
+    html("div",
+      html("small.kind", c.subject.kind),
+      html("div.name", html("h1", c.subject.name), html("span.badge", label)),
+      reasons.map(text => html("p", text)),
+      c.also?.map(other => html("p.faint", `There is also the ${other.kind} `, link(other), "."))),
+    html("div.buttons", offer("Reset all…", actions.reset(c.subject)), offer("Ban…", actions.ban(c)))), {id: "summary"});
+}
+
+/** @param {Limit} limit */
+function ruleCell(limit) {
+  const notes = [
+    limit.terms, limit.route_pattern,
+    limit.own && "own rule",
+    limit.tier && `for requests that name the tier ${limit.tier}`,
+    limit.shadow && "shadow mode, not enforced",
+    limit.state === "inactive" && "not in the current plan",
+    limit.shared && "shared by all clients",
+    limit.of_account && "shared by the account's keys",
+    limit.region_share !== undefined && `only this region's share of ${exact(limit.limit)}`,
+  ];
+  return [html("b", actions.labelOf(limit)), html("small", notes.filter(Boolean).join(" · "))];
+}
+
+/** @param {Limit} limit */
+function toneOf(limit) {
+  if (limit.shadow || limit.state === "inactive") return "shadow_denied";
+  if (limit.state !== "open") return "denied";
+  return limit.remaining * 5 < (limit.region_share ?? limit.limit) ? "warning" : "allowed";
+}
+
+/** @param {Limit} limit */
+function usedCell(limit) {
+  if (limit.state === "unavailable") return html("span.faint", "unknown");
+  const whole = limit.region_share ?? limit.limit;
+  const held = limit.in_use ?? 0;
+  const notes = [held > 0 && `${exact(held)} in use`, limit.used > held && limit.reset_at && `resets ${when(limit.reset_at)}`];
+  return [
+    `${exact(limit.used + (limit.over ?? 0))} of ${exact(whole)}`,
+    bar(whole > 0 ? limit.used / whole : 1, toneOf(limit)),
+    html("small", notes.filter(Boolean).join(" · ")),
+  ];
+}
+
+/**
+ * @param {Customer} c
+ * @param {Offer} offer
+ */
+function usage(c, offer) {
+  /** @param {Limit} limit */
+  const buttons = limit => {
+    if (!limit.subject?.name) return undefined;
+    const owner = {kind: limit.subject.kind, name: limit.subject.name};
+    const canRaise = limit.state !== "inactive";
+    return html("div.buttons", canRaise && offer("Raise…", actions.raise(owner, limit)), offer("Reset…", actions.reset(owner, limit)));
+  };
+  const omitted = c.omitted.filter(rule => !c.limits.some(limit => limit.name === rule.name)).map(rule => `${rule.name} (counted per ${rule.needs})`);
+  const element = section("usage", ["Usage ", html("small", `as of ${new Date(c.time).toLocaleTimeString()}`)],
+    c.limits.length === 0 ? note("No limit to show.") : table(c.limits, [
+      ["Limit", "text", ruleCell], ["Used", "number", usedCell], ["", "actions", buttons]]),
+    omitted.length > 0 && note(`Not shown: ${omitted.join(", ")}.`),
+    c.incomplete && note("Not all counters could be read in time, so some usage may be missing."));
+  element.classList.add("wide");
+  return element;
+}
+
+/** @param {Customer} c */
+function plan(c) {
+  const ownAccount = c.subject.kind !== "account" && c.account;
+  const keys = c.keys ?? [];
+  const unlisted = (c.key_count ?? 0) - keys.length;
+  /** @type {[string, Content][]} */
+  const facts = [
+    ["Tier", c.plan_unknown ? "unknown, because the rules assign none and requests name their own" : html("b", c.tier)],
+    ["Billing day", c.subject.kind === "account" ? c.account_billing_day : c.billing_day],
+    ["Counted as", c.hash && c.hash !== c.subject.name && html("code", c.hash)],
+    ["Account", ownAccount && [link({kind: "account", name: ownAccount}), c.account_tier && `, in the tier ${c.account_tier}`]],
+    ["Account's billing day", ownAccount && c.account_billing_day],
+    ["Keys", keys.length > 0 && html("div.keys", keys.map(key => link(key, key.name ?? "(hidden)")), unlisted > 0 && `and ${exact(unlisted)} more`)],
+  ];
+  return section("plan", "Plan", html("dl", facts.map(([name, value]) => Boolean(value) && [html("dt", name), html("dd", value)])));
+}
+
+/** @param {string} [time] */
+const endCell = time => time ? when(time) : html("span.faint", "never");
+
+/**
+ * @param {Customer} c
+ * @param {Offer} offer
+ */
+const overrides = (c, offer) => section("overrides", "Overrides", !c.overrides?.length ? note("No overrides.") : table(c.overrides, [
+  ["Override", "text", o => [html("span", html("b", o.rule), `: ${o.text}`), html("small", `of the ${o.of.kind} `, link(o.of))]],
+  ["Ends", "number", o => endCell(o.until)],
+  ["", "actions", o => Boolean(o.until) && offer("End now…", actions.endOverride(o))]]));
+
+const sources = {manual: "banned by hand", list: "from a published list", rule_file: "from the rule file"};
+
+/** @param {Ban} ban */
+function banCell(ban) {
+  const isNetwork = ban.ip?.includes("/");
+  const parts = [
+    ban.client && ["key ", link({kind: "key", name: ban.client}), " "],
+    ban.account && ["account ", link({kind: "account", name: ban.account}), " "],
+    ban.ip && (isNetwork ? ["network ", html("code", ban.ip), " "] : ["address ", link({kind: "address", name: ban.ip}), " "]),
+    ban.route && ["route ", html("code", ban.route)],
+  ];
+  return [html("span", parts), html("small", [ban.source && sources[ban.source], ban.reason].filter(Boolean).join(": "))];
+}
+
+/**
+ * @param {Customer} c
+ * @param {Offer} offer
+ */
+const bans = (c, offer) => section("bans", "Bans", c.blocks.length === 0 ? note("No bans.") : table(c.blocks, [
+  ["Ban", "text", banCell],
+  ["Ends", "number", ban => endCell(ban.until)],
+  ["", "actions", ban => ban.source !== "list" && offer("Unban…", actions.unban(ban))]]));
+
+/** @param {Customer} c */
+const denials = c => section("denials", ["Recent denials ", html("small", "last minute")], !c.denials?.length ? note("No denials.") : table(c.denials, [
+  ["Rule", "text", d => [
+    html("span", html("b", d.rule), d.shadow && " (shadow mode, not enforced)", d.reason && ` (${d.reason.replace("_", " ")})`),
+    html("small", link(d.subject, d.client))]],
+  ["Denied", "number", d => plural(d.count, "time")],
+  ["Last", "number", d => `${age(d.last, c.time)}\u00a0ago`]]));
+
+/**
+ * @param {Customer} c
+ * @param {Change[]} history
+ */
+function changes(c, history) {
+  /** @param {Subject} s */
+  const isCustomer = s => s.kind === "account" ? s.name === c.account : c.subject.kind !== "account" && [c.subject.name, c.hash].includes(s.name);
+  const own = history.filter(change => change.subjects?.some(isCustomer));
+  if (own.length === 0) return undefined;
+  const element = section("changes", "Recent changes", table(own, [["Change", "text", changeText], ["When", "number", change => when(change.time)]]));
+  element.classList.add("wide");
+  return element;
+}
+
+/**
+ * @param {Customer} c
+ * @param {Change[]} history
+ * @param {Offer} offer
+ * @returns {Content}
+ */
+export const customerView = (c, history, offer) =>
+  [summary(c, offer), usage(c, offer), plan(c), denials(c), overrides(c, offer), bans(c, offer), changes(c, history)];

@@ -1,0 +1,103 @@
+// Keeps the view of a customer in line with the URL and with the node.
+/** @import {Action, Change, Customer, Subject, User} from "./types.js" */
+import {ask, messageOf} from "./api.js";
+import {customerView} from "./customer.js";
+import {openDialog} from "./dialog.js";
+import {alertOf, button, html, show} from "./elements.js";
+import {fragmentOf, subjectOf} from "./links.js";
+
+// A lookup of an account may read all counters of the cluster, so it is repeated less often than the status.
+const lookupInterval = 10000; // milliseconds
+
+/** @param {object} request */
+const lookUp = request => /** @type {Promise<Customer>} */ (ask("POST", "v1/lookup", request));
+
+export class CustomerPage {
+  /** @type {Customer | undefined} */
+  #customer;
+  #error = "";
+  #lookups = 0; // a late answer must not replace a newer one
+  #nextLookup = 0;
+  /** @type {Change[]} */
+  #history = [];
+  #mayChange = false;
+  /** @type {Map<string, Subject>} */
+  #searched = new Map(); // by fragment; with names: both, a reset needs the key that the URL hides
+
+  /** Shows the customer of the URL, after the URL has changed. */
+  async open() {
+    this.#customer = undefined;
+    this.#error = "";
+    this.#render();
+    await this.#load();
+  }
+
+  /**
+   * Goes to the customer that the node finds for a text. The URL of a secret key has only its hash.
+   * @param {string} text
+   */
+  async search(text) {
+    const lookup = ++this.#lookups;
+    const found = await lookUp({search: text});
+    if (lookup !== this.#lookups) return;
+    const fragment = fragmentOf({kind: found.subject.kind, name: found.hash ?? found.subject.name});
+    this.#searched.set(fragment, found.subject);
+    if (fragment !== location.hash) history.pushState(null, "", fragment);
+    this.#customer = found;
+    this.#error = "";
+    this.#nextLookup = Date.now() + lookupInterval;
+    this.#render();
+  }
+
+  /**
+   * @param {User} user
+   * @param {Change[]} changes
+   */
+  update(user, changes) {
+    this.#mayChange = user.role !== "read";
+    this.#history = changes;
+    this.#render();
+    if (Date.now() >= this.#nextLookup) void this.#load();
+  }
+
+  async #load() {
+    const lookup = ++this.#lookups;
+    const subject = this.#searched.get(location.hash) ?? subjectOf(location.hash);
+    if (!subject) return;
+    this.#nextLookup = Infinity;
+    try {
+      const customer = await lookUp({subject});
+      if (lookup !== this.#lookups) return;
+      this.#customer = customer;
+      this.#error = "";
+    } catch (error) {
+      if (lookup !== this.#lookups) return;
+      this.#error = messageOf(error);
+    } finally {
+      this.#nextLookup = Date.now() + lookupInterval;
+    }
+    this.#render();
+  }
+
+  /** @param {Action} action */
+  #start(action) {
+    show("message");
+    openDialog(action, notes => {
+      show("message", html("p.good", [action.done, ...notes].join(" ")));
+      void this.#load();
+    });
+  }
+
+  #render() {
+    /** @type {(label: string, action: Action) => HTMLElement | false} */
+    const offer = (label, action) => this.#mayChange && button(label, () => this.#start(action));
+    if (!this.#customer) {
+      show("customer", this.#error ? alertOf(this.#error) : html("p.faint", "Looking up…"));
+      return;
+    }
+    show("customer",
+      this.#error && alertOf(`The data below is out of date: ${this.#error}`),
+      customerView(this.#customer, this.#history, offer),
+      !this.#mayChange && html("p.faint.wide", "You can only read. To reset, raise or ban, sign in with a support token."));
+  }
+}

@@ -1,0 +1,44 @@
+// Formats numbers and times for people.
+
+const compact = new Intl.NumberFormat("en", {notation: "compact", maximumSignificantDigits: 3});
+
+/** @param {number} n */
+export const number = n => compact.format(n);
+
+/** @param {number} n */
+export const exact = n => n.toLocaleString("en");
+
+/**
+ * @param {number} n
+ * @param {string} noun
+ */
+export const plural = (n, noun) => `${exact(n)} ${noun}${n === 1 ? "" : "s"}`;
+
+/**
+ * @param {string} from
+ * @param {string} to
+ */
+export function age(from, to) {
+  const seconds = Math.max(0, (Date.parse(to) - Date.parse(from)) / 1000);
+  if (seconds < 100) return `${Math.round(seconds)}\u00a0s`;
+  if (seconds < 6000) return `${Math.round(seconds / 60)}\u00a0min`;
+  if (seconds < 172800) return `${Math.round(seconds / 3600)}\u00a0h`;
+  return `${Math.round(seconds / 86400)}\u00a0days`;
+}
+
+/**
+ * Returns a time in the browser's time zone.
+ * @param {string} time
+ */
+export function when(time) {
+  const date = new Date(time);
+  const year = date.getFullYear() === new Date().getFullYear() ? undefined : "numeric";
+  return date.toLocaleString(undefined, {year, month: "short", day: "numeric", hour: "numeric", minute: "2-digit"});
+}
+
+/**
+ * Rewrites the times in one of the node's sentences, such as "until 2027-01-02T00:00:00Z".
+ * @param {string} sentence
+ */
+export const withLocalTimes = sentence =>
+  sentence.replace(/(?<=\b(?:until|at) )\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)/g, when);

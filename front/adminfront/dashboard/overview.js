@@ -1,0 +1,161 @@
+// Shows /v1/status. The node decides what is wrong, so that the command says the same.
+/** @import {ClusterNode, Column, Content, Counts, ListedClient, Problem, Status} from "./types.js" */
+import * as charts from "./charts.js";
+import {button, byId, html, show, table} from "./elements.js";
+import {age, number, plural} from "./format.js";
+import {changesOf, changeText, newestFirst} from "./history.js";
+import {link, withLinks} from "./links.js";
+import {region} from "./region.js";
+
+/** @type {Set<string>} */
+const expanded = new Set(); // the lists that show all their rows
+
+/**
+ * Shows the first rows, and a button for all.
+ * @template Row
+ * @param {string} id
+ * @param {Row[]} rows
+ * @param {string} empty
+ * @param {Column<Row>[]} columns
+ */
+function list(id, rows, empty, columns) {
+  const few = 6, all = expanded.has(id);
+  const more = button(all ? "Show fewer" : `Show ${rows.length - few} more`, () => {
+    if (!expanded.delete(id)) expanded.add(id);
+    list(id, rows, empty, columns);
+  });
+  show(id, rows.length === 0 ? html("p.faint", empty) : table(all ? rows : rows.slice(0, few), columns), rows.length > few && more);
+}
+
+const signs = {good: "✓", notice: "i", warning: "!", critical: "✕"};
+
+/**
+ * @param {Problem[]} problems worst first
+ * @param {ListedClient[]} refused the clients that a problem may name, in quotes
+ */
+export function showVerdict([worst, ...others], refused = []) {
+  /** @type {(text: string) => Content} */
+  const linked = text => withLinks(text, refused.flatMap(c => c.subject && text.startsWith(`"${c.client}"`) ? [c.subject] : []));
+  /** @type {(p: Problem, heading: string) => Content} */
+  const line = (p, heading) => html(`div.problem.${p.severity}`, html("span.sign", signs[p.severity]),
+    html("div", html(heading, linked(p.text)), " ", html("span.faint", p.advice)));
+  byId("verdict").className = `banner ${worst.severity}`;
+  show("verdict", line(worst, "h1"), others.map(p => line(p, "strong")));
+  document.title = `${worst.text} · ringlimit`;
+  byId("icon").setAttribute("href", "data:image/svg+xml," + encodeURIComponent(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="-8 -8 16 16">
+    <circle r="6" fill="none" stroke-width="4" stroke="${getComputedStyle(byId("verdict")).borderLeftColor}"/></svg>`));
+}
+
+/** @param {Status} status */
+function showProblems(status) {
+  const serving = status.nodes.filter(n => n.state === "serving").length;
+  /** @type {Problem} */
+  const well = {severity: "good", text: "The cluster is healthy", advice: `${plural(serving, "node")} serving.`};
+  showVerdict(status.problems.every(p => p.severity === "notice") ? [well, ...status.problems] : status.problems, status.refused);
+}
+
+/** @param {Status} status */
+function showTraffic(status) {
+  const now = status.traffic.at(-1);
+  /** @type {(field: keyof Counts, kind: string, label: string) => Content} */
+  const figure = (field, kind, label) => html(`div.figure.${kind}`, html("b", number((now?.[field] ?? 0) / charts.step)), html("small", label));
+  /** @param {keyof Counts} field */
+  const ever = field => status.traffic.some(c => Boolean(c[field]));
+  show("traffic", html("div.figures", figure("allowed", "allowed", "allowed"),
+    ever("leased") && figure("leased", "allowed", "allowed from leases"), figure("denied", "denied", "denied"),
+    ever("shadow_denied") && figure("shadow_denied", "shadow_denied", "would be denied (shadow)"),
+    ever("fallback") && figure("fallback", "critical", "decided by on_failure")), charts.traffic(status.traffic));
+}
+
+/** @param {Status} status */
+function showClients(status) {
+  /** @type {Column<ListedClient>} */
+  const who = ["Client and rule", "text", c => [link(c.subject, c.client), html("small", c.subject && `${c.subject.kind} · `, c.rule,
+    c.shadow && " (shadow mode, not enforced)", c.reason === "in_use" && " · in use by running requests")]];
+  /** @param {string} time */
+  const ago = time => `${age(time, status.time)}\u00a0ago`;
+  /** @type {Column<ListedClient>} */
+  const last = ["Last seen", "number.extra", c => ago(c.last)];
+  show("refused-note", "last minute", status.estimated && ", estimated", status.missing.length > 0 && `, excluding ${plural(status.missing.length, "node")}`);
+  list("refused", status.refused, "No clients were denied.", [who,
+    ["Denials", "number", c => [number(c.count), charts.bar(c.count / status.refused[0].count, c.shadow ? "shadow_denied" : "denied")]],
+    ["First denied", "number", c => ago(c.since)], last]);
+  list("near", status.near, "No clients are near a limit.", [who,
+    ["Remaining", "number", c => [`${number(c.remaining)} of ${number(c.limit)}`, charts.bar(c.remaining / c.limit, "warning")]], last]);
+}
+
+/** @param {ClusterNode} node */
+function stateOf(node) {
+  if (node.network?.withdrawn) return "withdrawn";
+  if (node.fenced) return "fenced";
+  if (node.waiting) return "joining";
+  return node.network?.wait_seconds && node.state === "serving" ? "waiting" : node.state;
+}
+
+/** @param {ClusterNode} node */
+function brokenLinksOf(node) {
+  const {relayed = [], unreachable = []} = node.network ?? {};
+  const members = [...relayed, ...unreachable];
+  return members.length > 0 ? `no link to ${members.join(", ")}` : "";
+}
+
+/** @param {Status} status */
+function showCluster(status) {
+  /** @param {string} id */
+  const healthOf = id => status.problems.find(p => p.severity !== "notice" && p.nodes?.includes(id))?.severity ?? "good";
+  /** @type {(id: string, state: string, ...lines: string[]) => Content} */
+  const card = (id, state, ...lines) => html(`div.node.${healthOf(id)}`,
+    html("div", html("b", id), html("span.state", `${signs[healthOf(id)]} ${state}`)), lines.map(line => html("small", line)));
+  const gone = new Set(status.problems.flatMap(p => p.nodes ?? []).filter(id => !status.nodes.some(n => n.id === id)));
+  const awaited = new Set(status.nodes.flatMap(n => n.network?.waits_for ?? []));
+  /** @param {string} id */
+  const goneCard = id => awaited.has(id) ? card(id, "silent", "its counters have no owner here") : card(id, "lost", "no longer a member");
+  const mixed = new Set(status.nodes.map(n => n.version)).size > 1;
+  const hasZones = status.nodes.some(n => n.zone);
+  /** @param {ClusterNode} n */
+  const zoneOf = n => n.zone ? `zone ${n.zone}` : hasZones && n.partitions > 0 ? "no zone" : "";
+  const order = new Intl.Collator("en", {numeric: true});
+  const cards = status.nodes.toSorted((a, b) => order.compare(a.zone ?? "", b.zone ?? "") || order.compare(a.id, b.id)).map(n => n.silent
+    ? card(n.id, "silent", zoneOf(n), n.silent)
+    : card(n.id, stateOf(n), zoneOf(n), brokenLinksOf(n),
+      `${number((n.latest.allowed + n.latest.denied + n.latest.shadow_denied) / charts.step)} checks/s · ${number(n.counters)} counters`,
+      `memory ${Math.round(100 * n.bytes / n.max_bytes)}% · up ${age(n.started, status.time)}`,
+      n.leases > 0 ? `${plural(n.leases, "lease")} · ${number((n.latest.leased ?? 0) / charts.step)} checks/s from leases` : "",
+      n.holds + n.held > 0 ? `${plural(n.holds, "hold")} · ${n.held} on this node's counters` : "", mixed ? n.version : ""));
+  show("cluster", charts.ring(status.nodes, healthOf), html("div.nodes", [...gone].map(goneCard), cards));
+}
+
+/** @param {Status} status */
+function showRegion(status) {
+  byId("region-section").hidden = !status.region;
+  if (status.region) show("region", region(status.region));
+}
+
+/** @param {string} clients such as "acme, beta" or "12 clients" */
+const ownersOf = clients => /^\d+ clients$/.test(clients) ? clients : withLinks(clients, clients.split(", ").map(name => ({kind: "key", name})));
+
+/** @param {Status} status */
+function showRules(status) {
+  /** @param {number} n */
+  const orNone = n => n > 0 ? number(n) : html("span.faint", "–");
+  list("rules", status.rules, "There are no rules.", [
+    ["Rule", "text", r => [html("code", r.rule), r.clients && html("small", "own rule of ", ownersOf(r.clients)), html("small", r.limit)]],
+    ["Allowed", "number.extra", r => [orNone(r.allowed), r.leased ? html("small", `${Math.floor(100 * r.leased / r.allowed)}% from leases`) : ""]],
+    ["Denied", "number", r => [orNone(r.denied + r.shadow_denied), r.refused_clients > 0 && html("small", plural(r.refused_clients, "client"))]],
+    ["Near limit", "number", r => r.near_clients > 0 ? plural(r.near_clients, "client") : orNone(0)]]);
+}
+
+/** @param {Status} status */
+function showHistory(status) {
+  const events = [
+    ...changesOf(status).map(c => ({time: c.time, what: changeText(c)})),
+    ...status.departures.map(d => ({time: d.time, what: `${d.node} ${d.lost ? "was lost" : "left gracefully"}`})),
+  ].sort(newestFirst);
+  list("history", events, "Nothing has changed since the nodes started.",
+    [["Event", "text", e => e.what], ["When", "number", e => `${age(e.time, status.time)}\u00a0ago`]]);
+}
+
+/** @param {Status} status */
+export function showOverview(status) {
+  for (const part of [showProblems, showTraffic, showClients, showCluster, showRegion, showRules, showHistory]) part(status);
+}

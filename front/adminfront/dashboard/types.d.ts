@@ -1,0 +1,204 @@
+// The parts of the admin API that the page uses. Package status and api/openapi.yaml describe the fields.
+// Only tsc reads this file.
+
+export type Severity = "good" | "notice" | "warning" | "critical";
+
+export interface Subject {
+  kind: "key" | "account" | "address";
+  name?: string;
+}
+
+export interface User {
+  name?: string;
+  role: "read" | "support" | "full";
+  signed_in: boolean;
+  session?: string;
+  support_session?: string;
+}
+
+export interface Problem {
+  severity: Severity;
+  text: string;
+  advice: string;
+  nodes?: string[];
+}
+
+export interface Counts {
+  allowed: number;
+  denied: number;
+  shadow_denied: number;
+  fallback: number;
+  leased?: number;
+}
+
+export interface ClusterNode {
+  id: string;
+  state: string;
+  version: string;
+  zone?: string;
+  partitions: number;
+  silent?: string;
+  started: string;
+  waiting?: string;
+  fenced: boolean;
+  counters: number;
+  bytes: number;
+  max_bytes: number;
+  leases: number;
+  holds: number;
+  held: number;
+  latest: Counts;
+  network?: {withdrawn?: boolean; wait_seconds?: number; waits_for?: string[]; relayed?: string[]; unreachable?: string[]};
+}
+
+export interface ListedClient {
+  client: string;
+  subject?: Subject;
+  rule: string;
+  shadow?: boolean;
+  count: number;
+  since: string;
+  last: string;
+  limit: number;
+  remaining: number;
+  reason?: string;
+}
+
+export interface Rule extends Counts {
+  rule: string;
+  limit: string;
+  clients?: string;
+  refused_clients: number;
+  near_clients: number;
+}
+
+export interface Change {
+  time: string;
+  node: string;
+  version?: number;
+  by?: string;
+  lines: string[];
+  subjects?: Subject[];
+}
+
+export interface Region {
+  name: string;
+  borrowing: number;
+  links: {region: string; up: boolean; round_trip_ms?: number; problem?: string}[];
+  waits_for?: string[];
+}
+
+export interface Status {
+  cluster: string;
+  node: string;
+  time: string;
+  problems: Problem[];
+  nodes: ClusterNode[];
+  traffic: Counts[];
+  refused: ListedClient[];
+  near: ListedClient[];
+  rules: Rule[];
+  estimated: boolean;
+  missing: string[];
+  region?: Region;
+  departures: {time: string; node: string; lost: boolean}[];
+  history: Change[];
+  resets?: Change[];
+}
+
+export interface Limit {
+  rule: string;
+  name: string;
+  terms?: string;
+  subject?: Subject;
+  by?: Record<string, string>;
+  tier?: string;
+  own?: boolean;
+  route_pattern?: string;
+  shadow?: boolean;
+  shared?: boolean;
+  of_account?: boolean;
+  state: "open" | "used_up" | "in_use" | "blocked" | "unavailable" | "inactive";
+  limit: number;
+  rate?: number;
+  used: number;
+  over?: number;
+  remaining: number;
+  in_use?: number;
+  region_share?: number;
+  reset_at?: string;
+}
+
+export interface Ban {
+  entry: string;
+  ip?: string;
+  client?: string;
+  account?: string;
+  route?: string;
+  until?: string;
+  reason?: string;
+  source?: "manual" | "list" | "rule_file";
+}
+
+export interface Override {
+  of: Subject;
+  rule: string;
+  text: string;
+  until?: string;
+}
+
+export interface Customer {
+  time: string;
+  subject: Required<Subject>;
+  known?: boolean;
+  also?: Subject[];
+  hash?: string;
+  tier: string;
+  plan_unknown?: boolean;
+  billing_day?: number;
+  account?: string;
+  account_tier?: string;
+  account_billing_day?: number;
+  keys?: Subject[];
+  key_count?: number;
+  exempt?: boolean;
+  incomplete?: boolean;
+  state: "allowed" | "denied" | "partly_denied" | "unknown";
+  reasons?: {kind: string; text: string}[];
+  limits: Limit[];
+  omitted: {name: string; needs: string}[];
+  overrides?: Override[];
+  blocks: Ban[];
+  denials?: ListedClient[];
+}
+
+/** What a change will do. */
+export interface Preview {
+  effects: string[];
+  warnings: string[];
+  possible?: boolean;
+}
+
+export interface Field {
+  name: string;
+  label: string;
+  type: "number" | "datetime-local" | "text";
+  value?: string;
+  required?: boolean;
+}
+
+/** A change that the user can preview and then make. Its functions get the values of the fields, by name. */
+export interface Action {
+  title: string;
+  confirm: string;
+  done: string;
+  dangerous?: boolean;
+  fields?: Field[];
+  preview: (values: Record<string, string>) => Promise<Preview>;
+  apply: (values: Record<string, string>) => Promise<unknown>;
+}
+
+export type Content = Node | string | number | boolean | undefined | Content[];
+
+/** A column's title, its classes, and a function that returns the content of a row's cell. */
+export type Column<Row> = [string, string, (row: Row) => Content];
