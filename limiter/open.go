@@ -16,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // Open starts a node inside the program, and returns a Limiter that counts through it. The options
@@ -109,8 +110,16 @@ func (e *embeddedNode) watchFiles(ctx context.Context) {
 	e.watching.Go(func() { in.Credentials.WatchSecrets(ctx, in.Secrets, e.node.UseSecrets) })
 	if in.RuleFile != nil {
 		log := in.Log.With("setting", "rules")
-		e.watching.Go(func() { watch.Run(ctx, log, func() { in.RuleFile.Poll(e.editor) }) })
+		e.watching.Go(func() { watch.Run(ctx, log, func() { in.RuleFile.Poll(applyFunc(e.editor.Apply)) }) })
 	}
+}
+
+// An applyFunc applies a rule file. The editor itself must not be put into an interface, because the linker would then
+// keep all its methods, even in programs that never call [Limiter.Admin].
+type applyFunc func(set *rules.Set, by string, everything bool) error
+
+func (f applyFunc) Apply(set *rules.Set, by string, everything bool) error {
+	return f(set, by, everything)
 }
 
 func (e *embeddedNode) close() error {
