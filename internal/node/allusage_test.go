@@ -211,7 +211,7 @@ func TestAllUsageShowsNoSecretKeyUnderBothNames(t *testing.T) {
 			t.Fatal(err)
 		}
 		row := "default/monthly " + n.namer.Hash("secret") + " 1/3 blocked"
-		expectRows(t, n, status.CounterFilter{}, row, row)
+		expectRows(t, n, status.CounterFilter{}, row)
 	})
 }
 

@@ -87,7 +87,7 @@ func (x *export) addScattered(ctx context.Context, page *listing.Page) error {
 			continue
 		}
 		// Limits of several tiers may have the same former name, whose usage must appear only once.
-		isNew := !slices.ContainsFunc(at.names, func(w rules.Winner) bool { return x.isListed(w.Counter) })
+		isNew := !x.anyListed(at.names)
 		x.markListed(page.Entries[i].Name)
 		for _, w := range at.names {
 			x.markListed(w.Counter)
@@ -143,12 +143,16 @@ func (x *export) isListed(counter []byte) bool {
 	return listed
 }
 
+func (x *export) anyListed(names []rules.Winner) bool {
+	return slices.ContainsFunc(names, func(w rules.Winner) bool { return x.isListed(w.Counter) })
+}
+
 // addRest adds the counters of the page that addScattered has not covered.
 func (x *export) addRest(_ context.Context, page *listing.Page) error {
 	now := x.view.cfg.Now()
 	for i := range page.Entries {
 		at, ok := x.identify(&page.Entries[i], now)
-		if ok && !x.isListed(page.Entries[i].Name) && x.filter.MatchesRule(at.Tier, at.Name) {
+		if ok && !x.isListed(page.Entries[i].Name) && !x.anyListed(at.names) && x.filter.MatchesRule(at.Tier, at.Name) {
 			r := x.rowOf(&at, page, i, now)
 			x.add(&at, &r, now)
 		}

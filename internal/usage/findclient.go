@@ -131,7 +131,7 @@ func (s *clientState) evidence() evidence {
 		v.entries++
 	}
 	for _, r := range s.rows {
-		if r.Shared || !r.isUsed() {
+		if r.Shared || r.winner.OfAccount() || !r.isUsed() { // an account's usage does not tell which name a key has
 			continue
 		}
 		if r.denies() {
