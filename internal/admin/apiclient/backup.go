@@ -52,8 +52,12 @@ func (c *Client) checkRestoreOptions(ctx context.Context) error {
 	if err == nil {
 		return body.Close()
 	}
-	if refusal, ok := errors.AsType[*Error](err); ok && refusal.Status == http.StatusBadRequest {
+	refusal, isRefusal := errors.AsType[*Error](err)
+	switch {
+	case isRefusal && refusal.Status == http.StatusBadRequest:
 		return nil // the node knows dry runs, and has refused the empty backup
+	case isRefusal && refusal.Status == http.StatusNotFound:
+		return fmt.Errorf("%s does not support --keep-rules, and has changed nothing; check the port, or upgrade that node", c.Base)
 	}
 	return err
 }
