@@ -216,7 +216,7 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		get(dashboard.Serve)(w, r)
 		return
 	}
-	r = withoutDryRunPrefix(r)
+	r, dryRun := cutDryRunPrefix(r)
 	c := s.guard.identify(r)
 	if !s.admit(w, r, c) {
 		return
@@ -225,8 +225,10 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	e, isEntity := entityOf(r.URL.Path)
 	key, isKey := strings.CutPrefix(r.URL.Path, keysPath)
 	switch {
+	case !isRead(r) && hasDryRunParameter(r.URL.RawQuery):
+		refuse(w, errDryRunParameter)
 	case isEntity:
-		s.entity(w, r, e)
+		s.entity(w, r, e, dryRun)
 	case isKey:
 		get(func(w http.ResponseWriter, r *http.Request) { s.key(w, r, key) })(w, r)
 	default:

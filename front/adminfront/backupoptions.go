@@ -5,16 +5,13 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// DryRunRestorePath is like [RestorePath] with dry_run=true. Version 0.4.0 ignores that parameter and would restore the
-// backup, but it does not have this path.
-const DryRunRestorePath = "/v1/dry-run/restore"
+// DryRunRestorePath is like [RestorePath], but changes nothing.
+const DryRunRestorePath = DryRunPrefix + "restore"
 
 // The values of the parameter rules of a restore.
 const (
@@ -51,15 +48,11 @@ type RestoreReport struct {
 
 // readRestoreOptions reads the path and the query of a restore.
 func readRestoreOptions(u *url.URL) (RestoreOptions, error) {
-	query, err := readBackupQuery(u, "dry_run", "rules")
+	query, err := readBackupQuery(u, "rules")
 	if err != nil {
 		return RestoreOptions{}, err
 	}
-	dryRun, err := readBackupFlag(query, "dry_run")
-	if err != nil {
-		return RestoreOptions{}, err
-	}
-	options := RestoreOptions{DryRun: dryRun || u.Path == DryRunRestorePath, Rules: query.Get("rules")}
+	options := RestoreOptions{DryRun: u.Path == DryRunRestorePath, Rules: query.Get("rules")}
 	if query.Has("rules") && options.Rules != ReplaceRules && options.Rules != KeepRules {
 		return RestoreOptions{}, &limit.InputError{Field: "rules", Problem: "must be replace or keep"}
 	}
@@ -75,15 +68,15 @@ func readPartial(u *url.URL) (bool, error) {
 	return readBackupFlag(query, "partial")
 }
 
-// readBackupQuery refuses unknown parameters, because a misspelled dry_run would restore the backup.
-func readBackupQuery(u *url.URL, known ...string) (url.Values, error) {
+// readBackupQuery refuses unknown parameters, because a misspelled rules=keep would replace the rules.
+func readBackupQuery(u *url.URL, known string) (url.Values, error) {
 	query, err := url.ParseQuery(u.RawQuery)
 	if err != nil {
-		return nil, &limit.InputError{Field: "query", Problem: "cannot be parsed; write it like ?" + known[0] + "=true"}
+		return nil, &limit.InputError{Field: "query", Problem: "cannot be parsed; write it like ?" + known + "=VALUE"}
 	}
 	for name, values := range query {
-		if !slices.Contains(known, name) {
-			problem := "unknown parameter; expected one of: " + strings.Join(known, ", ")
+		if name != known {
+			problem := "unknown parameter; expected " + known
 			return nil, &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: problem}
 		}
 		if len(values) > 1 {

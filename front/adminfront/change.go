@@ -2,7 +2,6 @@ package adminfront
 
 import (
 	"net/http"
-	"strconv"
 	"strings"
 
 	"github.com/go-json-experiment/json"
@@ -46,45 +45,41 @@ type Outcome struct {
 	Confirmation `json:",inline"`
 }
 
-// DryRunPrefix, in place of /v1/ in the path of an entity, has the effect of the parameter dry_run=true. It is the
-// safer way to ask, because version 0.4.0 ignores the parameter and makes the change, but refuses such a path.
+// DryRunPrefix, in place of /v1/ in the path of an entity, asks for a dry run. It is part of the path because version
+// 0.4.0 would ignore a parameter and make the change.
 const DryRunPrefix = "/v1/dry-run/"
 
-const dryRunParameter = "dry_run"
-
-// withoutDryRunPrefix turns a request for a path with DryRunPrefix into a request with the parameter. It returns
-// other requests as they are. That includes those for endpoints that might ignore the parameter.
-func withoutDryRunPrefix(r *http.Request) *http.Request {
-	if !strings.HasPrefix(r.URL.Path, DryRunPrefix) {
-		return r
+// cutDryRunPrefix turns the dry run of a change to an entity into the request for the real change, which decides what
+// role is needed. It returns other requests as they are.
+func cutDryRunPrefix(r *http.Request) (change *http.Request, dryRun bool) {
+	resource, hasPrefix := strings.CutPrefix(r.URL.Path, DryRunPrefix)
+	if !hasPrefix {
+		return r, false
 	}
-	path := strings.Replace(r.URL.Path, "dry-run/", "", 1)
+	path := "/v1/" + resource
 	if _, isEntity := entityOf(path); !isEntity {
-		return r
+		return r, false
 	}
-	r = r.Clone(r.Context())
-	r.URL.Path = path
-	r.URL.RawPath = ""
-	r.URL.RawQuery = dryRunParameter + "=true"
-	return r
+	change = r.Clone(r.Context())
+	change.URL.Path = path
+	change.URL.RawPath = ""
+	return change, true
 }
 
-// asksForDryRun reads the parameter dry_run. It refuses what looks like a failed attempt to ask for a dry run, such as
-// dry-run=true or dry_run=yes, because making the change would be the worst answer.
-func asksForDryRun(r *http.Request) (dryRun bool, err error) {
-	parameters := strings.FieldsFunc(r.URL.RawQuery, func(c rune) bool { return c == '&' })
-	for _, parameter := range parameters {
-		if !strings.Contains(strings.ToLower(parameter), "dry") {
-			continue
+var errDryRunParameter = &limit.InputError{
+	Field:   "query",
+	Problem: "cannot ask for a dry run, so nothing was changed; remove the parameter, and replace /v1/ in the path with " + DryRunPrefix,
+}
+
+// hasDryRunParameter reports whether a query has a parameter such as dry_run or dryRun. Other APIs take one, and
+// ignoring it would make a change that the caller only wanted to try.
+func hasDryRunParameter(query string) bool {
+	for parameter := range strings.FieldsFuncSeq(query, func(c rune) bool { return c == '&' || c == ';' }) {
+		if strings.HasPrefix(strings.ToLower(parameter), "dry") {
+			return true
 		}
-		value, named := strings.CutPrefix(parameter, dryRunParameter+"=")
-		asked, err := strconv.ParseBool(value)
-		if !named || err != nil {
-			return false, &limit.InputError{Field: dryRunParameter, Problem: "must be written as dry_run=true or dry_run=false"}
-		}
-		dryRun = dryRun || asked
 	}
-	return dryRun, nil
+	return false
 }
 
 // authorizePatch refuses a patch that needs the role full, unless the caller has it. The role support is enough to

@@ -35,19 +35,16 @@ const (
 func TestWaysToAskForADryRun(t *testing.T) {
 	const refused = "refused"
 	for target, want := range map[string]string{
-		"/v1/clients/a%2Fb":                            "made",
-		"/v1/clients/a%2Fb?dry_run=false":              "made",
-		"/v1/clients/a%2Fb?x=1&dry_run=true":           "tried",
-		"/v1/clients/a%2Fb?dry_run=1&dry_run=0":        "tried",
-		"/v1/dry-run/clients/a%2Fb":                    "tried",
-		"/v1/dry-run/clients/a%2Fb?dry_run=false":      "tried",
-		"/v1/clients/a%2Fb?dry_run":                    refused,
-		"/v1/clients/a%2Fb?dry_run=":                   refused,
-		"/v1/clients/a%2Fb?dry_run=yes":                refused,
-		"/v1/clients/a%2Fb?dry-run=true":               refused,
-		"/v1/clients/a%2Fb?dryRun=All":                 refused,
-		"/v1/clients/a%2Fb?x=1;dry_run=true":           refused,
-		"/v1/dry-run/dry-run/clients/a%2Fb?dry_run=no": refused,
+		"/v1/clients/a%2Fb": "made",
+		"/v1/clients/a%2Fb?x=laundry": "made",
+		"/v1/dry-run/clients/a%2Fb": "tried",
+		"/v1/dry-run/clients/a%2Fb?dry_run=false": refused,
+		"/v1/dry-run/dry-run/clients/a%2Fb": refused,
+		"/v1/clients/a%2Fb?x=1&dry_run=true": refused,
+		"/v1/clients/a%2Fb?dry_run": refused,
+		"/v1/clients/a%2Fb?dry-run=true": refused,
+		"/v1/clients/a%2Fb?DryRun=All": refused,
+		"/v1/clients/a%2Fb?x=1;dry_run=true": refused,
 	} {
 		for _, method := range []string{"PUT", "PATCH", "DELETE"} {
 			c := &changer{}
@@ -63,10 +60,19 @@ func TestWaysToAskForADryRun(t *testing.T) {
 	}
 }
 
+func TestNoWriteIgnoresADryRunParameter(t *testing.T) {
+	for path, method := range map[string]string{blockedPath: "PATCH", resetPath: "POST", "/v1/begin": "POST"} {
+		w := call(new(changer).handler(), method, path+"?dry_run=true", `{}`, asFull, asJSON)
+		if w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "cannot ask for a dry run") {
+			t.Errorf("%s %s: status %d, %s", method, path, w.Code, w.Body)
+		}
+	}
+}
+
 func TestRulesThatCannotTryAChangeDoNotMakeIt(t *testing.T) {
 	s := &store{}
 	for _, method := range []string{"PUT", "PATCH", "DELETE"} {
-		w := call(New(withRoles(s)), method, "/v1/accounts/a?dry_run=true", `{"tier":"pro"}`, asFull, asJSON)
+		w := call(New(withRoles(s)), method, "/v1/dry-run/accounts/a", `{"tier":"pro"}`, asFull, asJSON)
 		if w.Code != http.StatusNotImplemented || len(s.done) > 0 {
 			t.Errorf("%s: status %d and %d writes", method, w.Code, len(s.done))
 		}

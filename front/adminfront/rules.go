@@ -133,30 +133,30 @@ func (s *server) limits(w http.ResponseWriter, r *http.Request) {
 	serveDocument(w, r, all)
 }
 
-func (s *server) entity(w http.ResponseWriter, r *http.Request, e Entity) {
+func (s *server) entity(w http.ResponseWriter, r *http.Request, e Entity, dryRun bool) {
 	switch r.Method {
 	case http.MethodGet, http.MethodHead:
-		if dryRun, _ := asksForDryRun(r); dryRun {
+		if dryRun {
 			refuseMethod(w, "PUT, PATCH, DELETE")
 			return
 		}
 		s.serveEntity(w, r, e)
 	case http.MethodPut, http.MethodDelete:
-		s.change(w, r, e)
+		s.change(w, r, e, dryRun)
 	default:
-		s.patchCustomer(w, r, e)
+		s.patchCustomer(w, r, e, dryRun)
 	}
 }
 
 // patchCustomer serves PATCH for a client or an account, and refuses any other request.
-func (s *server) patchCustomer(w http.ResponseWriter, r *http.Request, e Entity) {
+func (s *server) patchCustomer(w http.ResponseWriter, r *http.Request, e Entity, dryRun bool) {
 	switch {
 	case e.Kind != Client && e.Kind != Account:
 		refuseMethod(w, "GET, HEAD, PUT, DELETE")
 	case r.Method != http.MethodPatch:
 		refuseMethod(w, "GET, HEAD, PUT, PATCH, DELETE")
 	default:
-		s.change(w, r, e)
+		s.change(w, r, e, dryRun)
 	}
 }
 
@@ -181,8 +181,9 @@ func serveDocument(w http.ResponseWriter, r *http.Request, doc Document) {
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(doc.Body))
 }
 
-func (s *server) change(w http.ResponseWriter, r *http.Request, e Entity) {
+func (s *server) change(w http.ResponseWriter, r *http.Request, e Entity, dryRun bool) {
 	c, err := s.readChange(w, r, e)
+	c.DryRun = dryRun
 	var outcome Outcome
 	if err == nil {
 		outcome, err = s.apply(c)
@@ -207,9 +208,6 @@ func (s *server) change(w http.ResponseWriter, r *http.Request, e Entity) {
 func (s *server) readChange(w http.ResponseWriter, r *http.Request, e Entity) (c Change, err error) {
 	c.Method = r.Method
 	c.Write, err = s.readWrite(r, e)
-	if err == nil {
-		c.DryRun, err = asksForDryRun(r)
-	}
 	if err == nil && r.Method != http.MethodDelete {
 		c.Body, err = readBody(w, r, maxBodyOf(e.Kind))
 	}

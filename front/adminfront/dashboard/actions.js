@@ -61,8 +61,8 @@ const timeOf = value => value ? new Date(value).toISOString() : undefined;
  * @param {boolean} dryRun
  */
 function patchOverride(subject, rule, temporary, dryRun) {
-  const path = `v1/${subject.kind === "account" ? "accounts" : "clients"}/${encodeURIComponent(subject.name ?? "")}`;
-  const answer = ask("PATCH", dryRun ? `${path}?dry_run=true` : path, {overrides: {[rule]: {temporary}}});
+  const path = `${subject.kind === "account" ? "accounts" : "clients"}/${encodeURIComponent(subject.name ?? "")}`;
+  const answer = ask("PATCH", dryRun ? `v1/dry-run/${path}` : `v1/${path}`, {overrides: {[rule]: {temporary}}});
   return /** @type {Promise<Preview>} */ (answer);
 }
 
@@ -162,7 +162,7 @@ export const unban = ({entry}) => ({
   async preview() {
     const preview = await previewBan({action: "unblock", entry});
     try {
-      if (preview.possible) await ask("DELETE", `${banPath(entry)}?dry_run=true`);
+      if (preview.possible) await ask("DELETE", `v1/dry-run/blocked/${encodeURIComponent(entry)}`);
     } catch (error) {
       if (!needsToken(error)) throw error;
       throw new Error("This ban covers more than one customer. Lift it with ringlimit unblock and a token with the role full.");
