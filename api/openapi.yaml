@@ -486,7 +486,6 @@ paths:
         400.
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -537,7 +536,6 @@ paths:
         Afterwards, a check that names the tier gets status 400.
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       responses:
@@ -604,7 +602,6 @@ paths:
         The body needs `tier`, `rules` or both.
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -656,7 +653,6 @@ paths:
         that only sets `limit`, `burst` and `until` under `temporary`, or removes `temporary`.
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -686,7 +682,6 @@ paths:
         Afterwards, the client uses the tier that its requests name, or `default`.
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       responses:
@@ -740,7 +735,6 @@ paths:
       summary: Create or replace an account's entry
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -792,7 +786,6 @@ paths:
         that only sets `limit`, `burst` and `until` under `temporary`, or removes `temporary`.
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -820,7 +813,6 @@ paths:
       summary: Delete an account's entry
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       responses:
@@ -874,7 +866,6 @@ paths:
       summary: Create or replace an Envoy domain
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -923,7 +914,6 @@ paths:
       summary: Delete an Envoy domain
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       responses:
@@ -1064,7 +1054,6 @@ paths:
       summary: Create or replace an entry of the list blocked
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -1113,7 +1102,6 @@ paths:
       summary: Delete an entry of the list blocked
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       responses:
@@ -1253,7 +1241,6 @@ paths:
       summary: Create or replace an entry of the list exempt
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -1302,7 +1289,6 @@ paths:
       summary: Delete an entry of the list exempt
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       responses:
@@ -1350,7 +1336,6 @@ paths:
       summary: Create or replace the list of regions
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       requestBody:
@@ -1399,7 +1384,6 @@ paths:
       summary: Delete the list of regions
       security: [{}, {adminToken: []}]
       parameters:
-        - $ref: '#/components/parameters/dry_run'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/If-None-Match'
       responses:
@@ -1729,7 +1713,6 @@ paths:
           in: query
           description: By default, only the first restore of a backup writes its rules. `replace` always does, and `keep` never does.
           schema: {type: string, enum: [replace, keep]}
-        - {name: dry_run, in: query, description: 'Change nothing. Version 0.4.0 ignores this, so prefer `/v1/dry-run/restore`.', schema: {type: boolean}}
       requestBody:
         required: true
         content:
@@ -2106,13 +2089,6 @@ components:
       in: header
       description: An alternative to `X-Forwarded-Uri`.
       schema: {type: string}
-    dry_run:
-      name: dry_run
-      in: query
-      description: >-
-        Changes nothing, and answers as `/v1/dry-run/{resource}` does. Prefer that path, because version 0.4.0 ignores
-        this parameter and makes the change.
-      schema: {type: boolean}
     If-Match:
       name: If-Match
       in: header

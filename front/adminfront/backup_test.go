@@ -78,9 +78,8 @@ func TestRestoreOptionsAreNeverIgnored(t *testing.T) {
 		return call(server, "POST", target, "", "Authorization: Bearer "+token).Code
 	}
 	for target, want := range map[string]RestoreOptions{
-		RestorePath + "?dry_run=true":        {DryRun: true},
 		RestorePath + "?rules=keep":          {Rules: KeepRules},
-		DryRunRestorePath + "?dry_run=false": {DryRun: true},
+		DryRunRestorePath:                    {DryRun: true},
 		DryRunRestorePath + "?rules=replace": {DryRun: true, Rules: ReplaceRules},
 	} {
 		b := new(optionsBackuper)
@@ -92,7 +91,7 @@ func TestRestoreOptionsAreNeverIgnored(t *testing.T) {
 			t.Errorf("%s: a cluster without options got %d calls, and the status is %d", target, plain.calls, status)
 		}
 	}
-	for _, query := range []string{"dry-run=true", "dry_run", "dry_run=false&dry_run=true", "rules=", "rules=all", "%"} {
+	for _, query := range []string{"dry-run=true", "dry_run", "dry_run=true", "rules=keep&rules=replace", "rules=", "rules=all", "%"} {
 		b := new(optionsBackuper)
 		if status := post(b, RestorePath+"?"+query); status != 400 || b.calls > 0 {
 			t.Errorf("%s: status %d after %d calls", query, status, b.calls)

@@ -35,16 +35,16 @@ const (
 func TestWaysToAskForADryRun(t *testing.T) {
 	const refused = "refused"
 	for target, want := range map[string]string{
-		"/v1/clients/a%2Fb": "made",
-		"/v1/clients/a%2Fb?x=laundry": "made",
-		"/v1/dry-run/clients/a%2Fb": "tried",
+		"/v1/clients/a%2Fb":                       "made",
+		"/v1/clients/a%2Fb?x=laundry":             "made",
+		"/v1/dry-run/clients/a%2Fb":               "tried",
 		"/v1/dry-run/clients/a%2Fb?dry_run=false": refused,
-		"/v1/dry-run/dry-run/clients/a%2Fb": refused,
-		"/v1/clients/a%2Fb?x=1&dry_run=true": refused,
-		"/v1/clients/a%2Fb?dry_run": refused,
-		"/v1/clients/a%2Fb?dry-run=true": refused,
-		"/v1/clients/a%2Fb?DryRun=All": refused,
-		"/v1/clients/a%2Fb?x=1;dry_run=true": refused,
+		"/v1/dry-run/dry-run/clients/a%2Fb":       refused,
+		"/v1/clients/a%2Fb?x=1&dry_run=true":      refused,
+		"/v1/clients/a%2Fb?dry_run":               refused,
+		"/v1/clients/a%2Fb?dry-run=true":          refused,
+		"/v1/clients/a%2Fb?DryRun=All":            refused,
+		"/v1/clients/a%2Fb?x=1;dry_run=true":      refused,
 	} {
 		for _, method := range []string{"PUT", "PATCH", "DELETE"} {
 			c := &changer{}
