@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/status"
@@ -98,7 +99,7 @@ func fold[T any, K comparable](all []T, key func(T) K, both func(a, b T) T) map[
 
 // first lists the first items by an order.
 func first[T any, K comparable](all map[K]T, most int, order func(a, b T) int) []T {
-	return slices.SortedFunc(maps.Values(all), order)[:min(len(all), most)]
+	return sorting.Sorted(maps.Values(all), order)[:min(len(all), most)]
 }
 
 func earlier(a, b time.Time) time.Time {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -100,7 +101,7 @@ func (r *Recorder) Advance() {
 
 // logRefusals has a line for each of the clients that were refused most, one for a rule.
 func (r *Recorder) logRefusals(refused []status.Client) {
-	slices.SortFunc(refused, mostOften)
+	sorting.Sort(refused, mostOften)
 	logged := map[string]bool{}
 	for _, c := range refused {
 		if logged[c.Rule] || len(logged) == mostLogged {
