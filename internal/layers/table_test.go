@@ -405,6 +405,8 @@ var dependencies = map[string]layer{
 // testImports lists what the tests of a folder may import besides what its code
 // may.
 var testImports = map[string]layer{
+	"internal/usage": {[]string{"hold", "internal/engine"},
+		"its tests compare the view with the checks of a real engine"},
 	root: {[]string{"membership/gossip/memnet", "ring"},
 		"its tests run small clusters in memory"},
 	"internal/node/budget": {[]string{"membership", "ring"},
