@@ -74,14 +74,14 @@ func (r *restore) run(ctx context.Context) error {
 	if err := r.restoreRules(ctx); err != nil {
 		return err
 	}
-	sender := counterSender{node: n, repeated: n.rules.WasRestored(r.upload.ID)}
+	sender := counterSender{node: n, repeated: r.result.Repeated}
 	merged, err := sender.sendAll(ctx, r.upload)
 	r.result.Counters = merged
 	if err != nil {
 		return fmt.Errorf("the counters are only partly restored, and it is safe to try again: %w", err)
 	}
 	r.result.Expired = r.upload.Counters - merged
-	_, err = n.commit(nil, func() error { return n.rules.NoteRestored(r.upload.ID) })
+	_, err = n.commit(nil, n.rules.NoteRestoreEnded)
 	return err
 }
 

@@ -33,7 +33,7 @@ var errNoOwner = errors.New("no node owns the counters")
 // counterSender sends the counters of a backup to their owners.
 type counterSender struct {
 	node     *Node
-	repeated bool // the cluster has restored this backup before; see mergeRestored
+	repeated bool // the cluster has restored some or all of this backup before; see mergeRestored
 }
 
 // sendAll merges the counters of a backup at their owners, and returns how many of them have not expired. When it

@@ -37,7 +37,7 @@ func (r *restore) restoreRules(ctx context.Context) error {
 // backup's rules are to be written.
 func (r *restore) planRules(naming namingChange) (writes bool, err error) {
 	n, saved, now := r.node, r.upload.Rules, time.Now()
-	r.result.Repeated = n.rules.WereRulesRestored(r.upload.ID)
+	r.result.Repeated = n.rules.WasRestored(r.upload.ID)
 	writes = r.options.ReplaceRules || !r.options.KeepRules && !r.result.Repeated
 	if naming.replacesKey() {
 		if err := n.checkHashedEntries(saved); err != nil {
@@ -72,9 +72,21 @@ func (r *restore) writeRules(naming namingChange) error {
 	}
 	r.result.Replaced = nil // nothing has been replaced yet
 	r.result.Changes, err = n.adoptNaming(naming)
-	if err != nil || !writes {
+	if err != nil {
 		return err
 	}
+	if writes {
+		if err := r.writeEntities(); err != nil {
+			return err
+		}
+	}
+	// The id is recorded before the counters are sent. If sending them fails, the retry must not undo a reset or a
+	// change of the rules that was made in between.
+	return n.rules.NoteRestored(r.upload.ID)
+}
+
+func (r *restore) writeEntities() error {
+	n := r.node
 	// The rule file's secret entries may have new hashes now, so the plan can be out of date.
 	added, replaced := n.rules.Differences(r.upload.Rules, time.Now())
 	made, err := n.rules.RestoreWithSources(r.upload.Rules, r.upload.BanSources, time.Now())
@@ -82,10 +94,7 @@ func (r *restore) writeRules(naming namingChange) error {
 	if err == nil || len(made) > 0 {
 		r.result.Added, r.result.Replaced = added, replaced
 	}
-	if err != nil {
-		return err
-	}
-	return n.rules.NoteRulesRestored(r.upload.ID)
+	return err
 }
 
 // awaitMembers waits for the members that have not confirmed the rules yet. A commit waits only briefly, and a busy

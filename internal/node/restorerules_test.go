@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/internal/longtest"
@@ -96,6 +97,32 @@ func TestRetriedRestoreKeepsLaterChanges(t *testing.T) {
 		target.changeCustomers()
 		target.wantRestore(file, RestoreOptions{}, "added [], replaced [], skipped [client/acme client/gone blocked/client=late]")
 		target.wantLeft(0, secretKey("alice"))
+	})
+}
+
+func TestRetriedRestoreKeepsLaterRefunds(t *testing.T) {
+	withPlansBackup(t, func(target *site, file []byte) {
+		// The first attempt ends when it has sent the counters, before its last step.
+		t, n, alice := target.t, target.nodes[0], secretKey("alice")
+		upload, err := backup.Receive("", bytes.NewReader(file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer upload.Close()
+		first := &restore{node: n, upload: upload}
+		if err := first.restoreRules(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := (counterSender{node: n}).sendAll(t.Context(), upload); err != nil {
+			t.Fatal(err)
+		}
+		refund := alice
+		refund.Cost = 2
+		if _, err := n.Refund(t.Context(), refund); err != nil {
+			t.Fatal(err)
+		}
+		target.restore(file)
+		target.wantLeft(2, alice)
 	})
 }
 
