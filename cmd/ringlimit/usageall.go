@@ -15,18 +15,20 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/files/wholefile"
 	"github.com/ringlimit/ringlimit/status"
 )
 
 // The flags of usage that need --all, and those that also work without it.
 var (
-	onlyAllUsageFlags = []string{"rule", "above", "blocked", "partial", "admin", "admin-token-file"}
+	onlyAllUsageFlags = []string{"rule", "above", "blocked", "partial", "file", "admin", "admin-token-file"}
 	sharedUsageFlags  = []string{"all", "tier", "output", "ca", "cert", "key-file"}
 )
 
 // addAllUsage adds --all and its flags to the command usage. tier and secured are the values of its other flags.
 func (c *command) addAllUsage(cmd *cobra.Command, tier *string, secured *tlsFlags) {
 	var all bool
+	var file string
 	var filter status.CounterFilter
 	var admin adminFlags
 	f := cmd.Flags()
@@ -35,6 +37,7 @@ func (c *command) addAllUsage(cmd *cobra.Command, tier *string, secured *tlsFlag
 	f.Var((*percentage)(&filter.Above), "above", "with --all: only counters that have used at least this share, such as 80%")
 	f.BoolVar(&filter.Blocked, "blocked", false, "with --all: only clients that are blocked or have nothing left")
 	f.BoolVar(&filter.Partial, "partial", false, "with --all: if counters may be missing, list the others and end with a line that says so")
+	f.StringVar(&file, "file", "", "with --all: write to this file, which is replaced only if the command succeeds")
 	f.Var(tableFormat{&c.out.format}, "output", "output format: text or json; with --all also csv")
 	admin.bindAddress(f, c.env)
 	describeValue(f.Lookup("above"), "a percentage from 0% to 100%; write it like 80%")
@@ -53,7 +56,14 @@ func (c *command) addAllUsage(cmd *cobra.Command, tier *string, secured *tlsFlag
 		}
 		filter.Tier = *tier
 		admin.tls = *secured
-		return c.listUsage(cmd.Context(), &admin, filter)
+		list := func(to io.Writer) error { return c.listUsage(cmd.Context(), &admin, filter, to) }
+		if file == "" {
+			return list(c.out.w)
+		}
+		if _, err := wholefile.Write(file, list); err != nil {
+			return fmt.Errorf("%s was not written: %w", file, err)
+		}
+		return nil
 	}
 }
 
@@ -82,8 +92,8 @@ func (c *command) checkOneUsage(flags *pflag.FlagSet) error {
 	return nil
 }
 
-// listUsage prints the counters as they arrive.
-func (c *command) listUsage(ctx context.Context, admin *adminFlags, filter status.CounterFilter) error {
+// listUsage writes the counters as they arrive.
+func (c *command) listUsage(ctx context.Context, admin *adminFlags, filter status.CounterFilter, to io.Writer) error {
 	const progressSteps = 1000
 	node, err := admin.client()
 	if err != nil {
@@ -91,7 +101,7 @@ func (c *command) listUsage(ctx context.Context, admin *adminFlags, filter statu
 	}
 	bar := newProgress(c.stderr)
 	defer bar.clear()
-	out := bufio.NewWriterSize(bar.sharing(c.out.w), 64<<10)
+	out := bufio.NewWriterSize(bar.sharing(to), 64<<10)
 	rows := newCounterWriter(c.out.format, out)
 	err = node.AllUsage(ctx, filter, func(line *adminfront.UsageLine) error {
 		if line.Counter != nil {

@@ -1,12 +1,11 @@
 package backup
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
-	"runtime"
+
+	"github.com/ringlimit/ringlimit/internal/files/wholefile"
 )
 
 // Saved describes a file that [Save] has written.
@@ -17,64 +16,12 @@ type Saved struct {
 
 // Save writes a backup to a file that only its owner can read. It replaces an existing file only if the whole backup
 // has arrived and is on disk.
-func Save(path string, from io.Reader) (Saved, error) {
-	path, err := replaceable(path)
-	if err != nil {
-		return Saved{}, err
-	}
-	dir := filepath.Dir(path)
-	file, err := os.CreateTemp(dir, ".ringlimit-backup-*") // with mode 0600
-	if err != nil {
-		return Saved{}, err
-	}
-	defer os.Remove(file.Name())
-	saved, err := copyChecked(file, from)
-	if err := errors.Join(err, file.Close()); err != nil {
-		return Saved{}, err
-	}
-	if err := os.Rename(file.Name(), path); err != nil {
-		return Saved{}, err
-	}
-	return saved, syncDir(dir)
-}
-
-// replaceable returns the file that path leads to. It refuses a directory or a device, such as /dev/stdout.
-func replaceable(path string) (string, error) {
-	info, err := os.Stat(path)
-	if errors.Is(err, os.ErrNotExist) {
-		return path, nil
-	}
-	if err != nil {
-		return "", err
-	}
-	if !info.Mode().IsRegular() {
-		return "", fmt.Errorf("%s is not a regular file", path)
-	}
-	return filepath.EvalSymlinks(path)
-}
-
-func copyChecked(file *os.File, from io.Reader) (Saved, error) {
-	partial, err := CheckSum(io.TeeReader(from, file))
-	if err != nil {
-		return Saved{}, err
-	}
-	if err := file.Sync(); err != nil {
-		return Saved{}, err
-	}
-	size, err := file.Seek(0, io.SeekCurrent)
-	return Saved{Bytes: size, Partial: partial}, err
-}
-
-func syncDir(dir string) error {
-	if runtime.GOOS == "windows" { // which cannot sync a directory
-		return nil
-	}
-	d, err := os.Open(dir)
-	if err != nil {
+func Save(path string, from io.Reader) (saved Saved, err error) {
+	saved.Bytes, err = wholefile.Write(path, func(file io.Writer) (err error) {
+		saved.Partial, err = CheckSum(io.TeeReader(from, file))
 		return err
-	}
-	defer d.Close()
-	return d.Sync()
+	})
+	return saved, err
 }
 
 // Upload is a backup that has been checked and copied to a temporary file, from which its counters can be read.
