@@ -120,6 +120,19 @@ func TestListingFailsUntilALostDiskReturns(t *testing.T) {
 	})
 }
 
+func TestListingFailsIfTwoNodesRestartAtOnceWithoutTheirDisks(t *testing.T) {
+	longtest.Skip(t)
+	withLossyCluster(t, 3, nil, func(c *lossyCluster) {
+		c.crash(1, 2)
+		for _, i := range []int{1, 2} {
+			c.configs[i].DataDir = c.t.TempDir()
+			c.restart(i)
+		}
+		time.Sleep(10 * time.Second)
+		c.wantRefusal("node-1, node-2")
+	})
+}
+
 func TestPartialBackupAndRecovery(t *testing.T) {
 	withLossyCluster(t, 3, nil, func(c *lossyCluster) {
 		t, ctx, backups := c.t, c.t.Context(), BackupsOf(c.nodes[0])
@@ -157,6 +170,19 @@ func TestListingSucceedsIfNothingIsLost(t *testing.T) {
 			c.wantAll()
 			time.Sleep(2 * time.Second)
 			c.crash(2)
+			c.wantAll()
+		})
+	})
+	t.Run("two restart at once, minutes after two others crashed", func(t *testing.T) {
+		withLossyCluster(t, 5, nil, func(c *lossyCluster) {
+			c.crash(4)
+			time.Sleep(5 * time.Second)
+			c.crash(3)
+			time.Sleep(70 * time.Second)
+			c.crash(1, 2)
+			c.restart(1)
+			c.restart(2)
+			time.Sleep(10 * time.Second)
 			c.wantAll()
 		})
 	})

@@ -1,14 +1,20 @@
 package transfer
 
 import (
+	"math"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// maxGaps is how many gaps a core keeps until they are taken.
-const maxGaps = 16
+const (
+	// maxGaps is how many gaps a core keeps until they are taken.
+	maxGaps = 16
+	// recoveryTime is how long the cluster is assumed to need to replace the copies that a departed node had. After
+	// that, the node is not to blame for a gap, so nobody waits for it to return.
+	recoveryTime = 60_000 * ms
+)
 
 // A Gap means that this node took over partitions without their counters, because the members that had them were gone.
 type Gap struct {
@@ -35,7 +41,7 @@ func (c *Core) noteGap(p int, r *round) {
 	if c.foundCounters(p, r) || len(c.gaps) == maxGaps {
 		return
 	}
-	gone := c.goneOwners()
+	gone := c.view.goneOwners(c.now)
 	isKnown := slices.ContainsFunc(c.gaps, func(g Gap) bool { return slices.Equal(g.Gone, gone) })
 	if len(gone) > 0 && !isKnown {
 		c.gaps = append(c.gaps, Gap{c.now, gone})
@@ -54,17 +60,57 @@ func (c *Core) foundCounters(p int, r *round) bool {
 	return slices.ContainsFunc(r.sources, func(s source) bool { return s.whole })
 }
 
-// goneOwners returns the owners that have failed. If none has, it returns those that stopped while they were leaving.
-func (c *Core) goneOwners() []Record {
+// A departure is a process that owned partitions and is gone.
+type departure struct {
+	record   Record
+	at       int64
+	graceful bool // it stopped while it was leaving
+}
+
+// lastOwner returns the latest run of a member that was in the ring, or nil. The current run must be gone.
+func (m *member) lastOwner(now int64) *departure {
+	if !m.hasServed {
+		return m.predecessor
+	}
+	d := &departure{record: m.Record, at: now, graceful: m.wasDraining}
+	if m.State == Dead {
+		d.at = m.died
+	}
+	return d
+}
+
+// departures returns the owners that are gone. That includes a node that has restarted, because it may have come back
+// without its counters.
+func (v *view) departures(now int64) (all []departure) {
+	for i := range v.members {
+		m := &v.members[i]
+		d := m.predecessor
+		if m.gone(now) {
+			d = m.lastOwner(now)
+		}
+		if d != nil && now-d.at < forgetAfter {
+			all = append(all, *d)
+		}
+	}
+	return all
+}
+
+// goneOwners returns the owners that have failed at about the same time as the last one to go. If none has, it returns
+// those that stopped while they were leaving.
+func (v *view) goneOwners(now int64) []Record {
+	departures := v.departures(now)
+	latest := int64(math.MinInt64)
+	for _, d := range departures {
+		latest = max(latest, d.at)
+	}
 	var failed, left []Record
-	for i := range c.view.members {
-		m := &c.view.members[i]
+	for _, d := range departures {
 		switch {
-		case !m.hasServed || !m.gone(c.now):
-		case m.lastState == membership.Draining:
-			left = append(left, m.Record)
+		case latest-d.at >= recoveryTime:
+		case d.graceful:
+			left = append(left, d.record)
 		default:
-			failed = append(failed, m.Record)
+			failed = append(failed, d.record)
 		}
 	}
 	if len(failed) == 0 {

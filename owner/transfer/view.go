@@ -49,6 +49,8 @@ type member struct {
 	cutOff          int64            // since when no route has led to it, or 0; see links.Table.CutOff
 	oldVersion      bool             // it lacks level.SplitWait
 	hasServed       bool             // this node has seen it in the ring
+	wasDraining     bool             // its latest record before its death said that it drains
+	predecessor     *departure       // the latest earlier run that this node has seen in the ring, or nil
 	stateAt         int64            // when this node learned of its current state
 	accused         int64            // when another node said that it refuses connections
 	presumedCrashed bool             // it has refused a connection, and answered no heartbeat since
@@ -126,7 +128,10 @@ func (v *view) put(r Record, now int64) (came bool) {
 	m := &v.members[i]
 	came = r.State != Dead && (!ok || m.State == Dead || m.Boot != r.Boot)
 	if m.Boot != r.Boot {
-		*m = member{} // another process
+		*m = member{predecessor: m.lastOwner(now)} // another process
+	}
+	if r.State != Dead {
+		m.wasDraining = r.State == membership.Draining
 	}
 	if r.State == Dead {
 		m.died = r.died(now)
