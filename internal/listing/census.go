@@ -47,7 +47,8 @@ func (c *Census) Check() error {
 
 // TooFewNodes returns the error for a cluster that has fewer owners than it expects.
 func TooFewNodes(owners, expect int) error {
-	return &status.IncompleteError{Reason: fmt.Sprintf("only %d of %d expected nodes can be reached", owners, expect)}
+	const reason = "only %d of %d expected nodes can be reached; if you have removed the others, lower the expect setting"
+	return &status.IncompleteError{Reason: fmt.Sprintf(reason, owners, expect)}
 }
 
 // lacksSeveral reports whether a cluster with so many owners lacks more than the one that replicas make up for.
@@ -96,5 +97,6 @@ func (c *Census) describe(loss Loss) string {
 		names = append(names[:mostNames], "…")
 	}
 	return fmt.Sprintf("at %s, the cluster went on without counters that only these nodes had: %s; "+
-		"start those nodes with their data directories, or restore a backup", loss.At.UTC().Format(time.RFC3339), strings.Join(names, ", "))
+		"start those nodes with their data directories, or restore a backup with --keep-rules",
+		loss.At.UTC().Format(time.RFC3339), strings.Join(names, ", "))
 }
