@@ -2,6 +2,7 @@ package consequence
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/dustin/go-humanize/english"
@@ -13,6 +14,7 @@ import (
 type accountChecks struct {
 	deleted []string
 	missing []reference
+	created []string // new accounts that may be misspellings
 }
 
 // reference is an entry that names an account.
@@ -41,6 +43,21 @@ func (c *change) checkListEntry(name rules.EntityName) {
 	}
 }
 
+// checkNewEntry looks for a change that was meant for an existing account, but has created another entry.
+func (c *change) checkNewEntry(about subject, is standing) {
+	switch {
+	case about.Kind == rules.ClientEntity && is.Account == "" && c.hasAccount(is.Name):
+		c.warnings.add(about, "this is the name of an account, but the entry applies only to a key with that name; to change the account, name it as an account (--account)")
+	case about.Kind == rules.AccountEntity && is.Tier == "" && c.accountsHadTiers():
+		c.accounts.created = append(c.accounts.created, is.Name)
+	}
+}
+
+// accountsHadTiers reports whether any account had a tier. If none had, it is normal for requests to name their tiers.
+func (c *change) accountsHadTiers() bool {
+	return slices.ContainsFunc(c.before.Tiers(), func(tier string) bool { return c.before.Accounts(tier) > 0 })
+}
+
 func (c *change) hasAccount(name string) bool {
 	_, exists := rules.CustomerOf(c.after, accountName(name))
 	return exists
@@ -60,6 +77,9 @@ func (c *change) checkAccounts() {
 	}
 	if len(c.accounts.missing) > 0 {
 		c.checkMissingAccounts()
+	}
+	if len(c.accounts.created) > 0 {
+		c.checkCreatedAccounts()
 	}
 }
 
@@ -81,23 +101,47 @@ func (c *change) checkDeletedAccounts() {
 }
 
 func (c *change) checkMissingAccounts() {
-	similar := map[string]string{} // existing accounts, by their folded names
+	var names []string
 	for _, r := range c.accounts.missing {
-		similar[fold(r.account)] = ""
+		names = append(names, r.account)
 	}
-	for account := range rules.Customers(c.after, rules.AccountEntity) {
+	similar := similarAccounts(c.after, names)
+	for _, r := range c.accounts.missing {
+		c.warnings.add(r.from, fmt.Sprintf("the account %q has no entry%s", clip(r.account), similar.hint(r.account)))
+	}
+}
+
+func (c *change) checkCreatedAccounts() {
+	similar := similarAccounts(c.before, c.accounts.created)
+	for _, name := range c.accounts.created {
+		c.warnings.add(subject{EntityName: accountName(name)}, "had no entry before, and has no tier"+similar.hint(name))
+	}
+}
+
+// spellings has existing accounts by their folded names.
+type spellings map[string]string
+
+// similarAccounts finds the accounts whose names are easily mistaken for the given ones.
+func similarAccounts(set *rules.Set, names []string) spellings {
+	similar := spellings{}
+	for _, name := range names {
+		similar[fold(name)] = ""
+	}
+	for account := range rules.Customers(set, rules.AccountEntity) {
 		folded := fold(account.Name)
 		if other, wanted := similar[folded]; wanted && (other == "" || account.Name < other) {
 			similar[folded] = account.Name
 		}
 	}
-	for _, r := range c.accounts.missing {
-		text := fmt.Sprintf("the account %q has no entry", clip(r.account))
-		if other := similar[fold(r.account)]; other != "" {
-			text += fmt.Sprintf("; did you mean %q?", clip(other))
-		}
-		c.warnings.add(r.from, text)
+	return similar
+}
+
+// hint returns the end of a sentence about a name that may be misspelled.
+func (s spellings) hint(name string) string {
+	if other := s[fold(name)]; other != "" {
+		return fmt.Sprintf("; did you mean %q?", clip(other))
 	}
+	return ""
 }
 
 // fold removes the differences between two names that people overlook.

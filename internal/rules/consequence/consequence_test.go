@@ -79,6 +79,10 @@ func TestEditsOfARuleFile(t *testing.T) {
 		{"a replaced override", "{limit: 2000}", "{limit: 9000, until: 2027-01-02}", []string{
 			`account/big: the limit of "monthly" changes from 2000 to 9000 until 2027-01-02T00:00:00Z, and then returns to 1000`,
 			`!account/big: the permanent override of "monthly" is removed`}},
+		{"an override for a misspelled account", "accounts:", "accounts:\n  Acme: {overrides: {monthly: {limit: 5}}}",
+			[]string{`!account/Acme: had no entry before, and has no tier; did you mean "acme"?`}},
+		{"an account as a key", "clients:", "clients:\n  acme: {tier: default}", []string{`!client/acme: this is the name of an account`}},
+		{"a key that is named like its account", "clients:", "clients:\n  acme: {account: acme}", []string{`client/acme: gets the quota "monthly"`}},
 		{"blocks", "clients:", "blocked: [{client: acme}, {account: BIG}, {account: big}, {client: key_1}]\nclients:", []string{
 			`!blocked/account=BIG: the account "BIG" has no entry; did you mean "big"?`, `!blocked/client=acme: this is the name of an account`}},
 	} {
@@ -94,6 +98,28 @@ func TestEditsOfARuleFile(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestChangesOfAnAccountWithOverrides(t *testing.T) {
+	const raised = "{tier: pro, overrides: {monthly: {limit: 2000, temporary: {limit: 9000, until: 2027-01-02}}}}"
+	const stays = `account/acme: the limit of "monthly" stays at 9000 until `
+	for _, c := range []struct{ before, from, to, want string }{
+		{raised, "2000", "20000", stays + "2027-01-02T00:00:00Z, and then returns to 20000"},
+		{raised, "01-02", "01-09", stays + "2027-01-09T00:00:00Z, and then returns to 2000"},
+		{raised, "tier: pro", "tier: pro, billing_day: 3", ""},
+		{"{tier: free, overrides: {monthly: {limit: 200}}}", "free", "pro",
+			`account/acme: the quota "monthly" gets a new counter, and the usage so far does not carry over` + "\n" +
+				`!account/acme: keeps its override of "monthly", so its limit is 200, although the tier pro allows 1000`},
+		{"{tier: default}", "}", ", overrides: {speed: {burst: 50, until: 2027-01-02}}}",
+			`account/acme: the burst of "speed" changes from 20 to 50 until 2027-01-02T00:00:00Z, and then returns to 20`},
+	} {
+		const speed = "default: [{name: speed, by: [account], algorithm: token_bucket, limit: 5, burst: 20, window: 1s}, "
+		before := strings.NewReplacer("acme: {tier: pro}", "acme: "+c.before, "default: [", speed).Replace(plans)
+		after := strings.Replace(before, "acme: "+c.before, "acme: "+strings.Replace(c.before, c.from, c.to, 1), 1)
+		if got := text(Of(parse(t, before), parse(t, after), now)); got != c.want {
+			t.Errorf("from %s to %s: got\n%s\nwant\n%s", c.from, c.to, got, c.want)
+		}
 	}
 }
 

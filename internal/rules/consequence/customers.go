@@ -3,7 +3,6 @@ package consequence
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -46,6 +45,9 @@ func (c *change) describeCustomer(name rules.EntityName) {
 	}
 	about := subject{name, was.Secret || is.Secret}
 	c.add(about, found)
+	if was.Name == "" {
+		c.checkNewEntry(about, is)
+	}
 	switch {
 	case name.Kind == rules.AccountEntity && is.Name == "":
 		c.accounts.deleted = append(c.accounts.deleted, name.Name)
@@ -69,12 +71,15 @@ func (c *change) compareCustomer(name rules.EntityName, was, is standing) (found
 	}
 	found.warnings = append(found.warnings, c.skippedQuotas(is, after, quotas.lost)...)
 	found.warnings = append(found.warnings, overrideWarnings(was, is)...)
+	found.warnings = append(found.warnings, c.overridesBelowNewTier(was, is, after)...)
 
 	for _, r := range quotas.replaced {
 		found.effects = append(found.effects, r.String()+", and the usage so far does not carry over")
 	}
-	ending := func(rule string) string { return c.ending(who, is, rule) }
-	found.effects = append(found.effects, describeLimits(before, after, quotas.added, ending)...)
+	later := func(rule string) ending { return c.prober.endingOf(c.after, who, is, rule) }
+	found.effects = append(found.effects, describeLimits(before, after, quotas.added, later)...)
+	earlier := func(rule string) ending { return c.prober.endingOf(c.before, who, was, rule) }
+	found.effects = append(found.effects, describeEndings(before, after, earlier, later)...)
 	return found
 }
 
@@ -104,44 +109,4 @@ func (c *change) skippedQuotas(is standing, actual limits, lost []string) (texts
 		}
 	}
 	return texts
-}
-
-// overrideOf says which overrides a customer has for a rule. until is zero if there is no temporary override.
-func (s standing) overrideOf(rule string) (permanent bool, until time.Time) {
-	for _, o := range s.Overrides() {
-		switch {
-		case o.Rule != rule:
-		case o.Until.IsZero():
-			permanent = true
-		default:
-			until = o.Until
-		}
-	}
-	return permanent, until
-}
-
-// overrideWarnings warns of permanent overrides that are replaced by temporary ones.
-func overrideWarnings(was, is standing) (texts []string) {
-	for _, o := range was.Overrides() {
-		permanent, until := is.overrideOf(o.Rule)
-		if o.Until.IsZero() && !permanent && !until.IsZero() {
-			texts = append(texts, fmt.Sprintf("the permanent override of %q is removed, and does not return when the temporary one ends; "+
-				"to keep both, use ringlimit rules set --until or PATCH", o.Rule))
-		}
-	}
-	return texts
-}
-
-// ending says when a customer's limit ends, and what follows. It returns "" for a limit that does not end.
-func (c *change) ending(who caller, is standing, rule string) string {
-	_, until := is.overrideOf(rule)
-	if until.IsZero() {
-		return ""
-	}
-	text := " until " + until.UTC().Format(time.RFC3339)
-	later := c.prober.limitsOf(c.after.At(until), who).named(rule)
-	if later == nil {
-		return text
-	}
-	return fmt.Sprintf("%s, and then returns to %d", text, later.Limit)
 }

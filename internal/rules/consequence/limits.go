@@ -137,20 +137,20 @@ func (r replacement) String() string {
 	return fmt.Sprintf("the quota %q replaces %q", r.to.Name, r.from.Name)
 }
 
-// describeLimits returns a sentence for each rule whose limit or burst differs, and for each added quota. ending
-// returns the rest of the sentence about a rule.
-func describeLimits(before, after, added limits, ending func(rule string) string) (texts []string) {
+// describeLimits returns a sentence for each rule whose limit or burst differs, and for each added quota. endOf
+// says when a rule's limit ends.
+func describeLimits(before, after, added limits, endOf func(rule string) ending) (texts []string) {
 	for _, w := range added {
-		texts = append(texts, fmt.Sprintf("gets the quota %q, with a limit of %d%s", w.Rule.Name, w.Rule.Limit, ending(w.Rule.Name)))
+		texts = append(texts, fmt.Sprintf("gets the quota %q, with a limit of %d%s", w.Rule.Name, w.Rule.Limit, endOf(w.Rule.Name).ofLimit()))
 	}
 	for _, w := range after {
 		was, is := before.named(w.Rule.Name), w.Rule
 		switch {
 		case was == nil || added.named(is.Name) != nil:
 		case was.Limit != is.Limit:
-			texts = append(texts, fmt.Sprintf("the limit of %q changes from %d to %d%s", is.Name, was.Limit, is.Limit, ending(is.Name)))
+			texts = append(texts, fmt.Sprintf("the limit of %q changes from %d to %d%s", is.Name, was.Limit, is.Limit, endOf(is.Name).ofLimit()))
 		case was.Capacity() != is.Capacity():
-			texts = append(texts, fmt.Sprintf("the burst of %q changes from %d to %d", is.Name, was.Capacity(), is.Capacity()))
+			texts = append(texts, fmt.Sprintf("the burst of %q changes from %d to %d%s", is.Name, was.Capacity(), is.Capacity(), endOf(is.Name).ofBurst()))
 		}
 	}
 	return texts

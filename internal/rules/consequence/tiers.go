@@ -39,6 +39,6 @@ func (c *change) compareTier(name rules.EntityName) (found findings) {
 		found.warnings = append(found.warnings, fmt.Sprintf(
 			"%s, so everybody's usage starts again at zero; usage is kept only while a rule has the same name (or counter), algorithm and by", r))
 	}
-	found.effects = describeLimits(before, after, quotas.added, func(string) string { return "" })
+	found.effects = describeLimits(before, after, quotas.added, func(string) ending { return ending{} })
 	return found
 }
