@@ -44,6 +44,8 @@ func patch(n *ringlimit.Node, c adminfront.Change, record func(ringlimit.Written
 		switch {
 		case errors.Is(err, errEntryChanged):
 			continue
+		case errors.Is(err, ringlimit.ErrAbandoned) && last != nil: // the change has been made, but not verified
+			return *last, nil
 		case err != nil, c.DryRun:
 			return written, err
 		case bytes.Equal(written.Was, written.Is):

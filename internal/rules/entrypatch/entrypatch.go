@@ -138,11 +138,9 @@ func nestTemporary(override object) {
 }
 
 // IsTemporary reports whether the patch does nothing but set or end the limit and the burst of temporary overrides.
-// It may also have secret: true, which only decides under which name a new entry is stored.
 func (p Patch) IsTemporary() bool {
-	secret, hasSecret := p.fields["secret"]
 	all, hasOverrides := p.fields[overrides].(object)
-	if !hasOverrides || !hasOnly(p.fields, overrides, "secret") || hasSecret && secret != true {
+	if !hasOverrides || !hasOnly(p.fields, overrides) {
 		return false
 	}
 	for _, value := range all {

@@ -90,7 +90,7 @@ var isTemporary = map[string]bool{
 	ofRule(`{"limit":9,"until":$T}`):                          true,
 	ofRule(`{"temporary":{"limit":9,"burst":9,"until":$T}}`):  true,
 	ofRule(`{"temporary":null}`):                              true,
-	`{"secret":true,"overrides":{"m":{"temporary":null}}}`:    true,
+	`{"secret":true,"overrides":{"m":{"temporary":null}}}`:    false,
 	ofRule(`{"limit":9}`):                                     false,
 	ofRule(`null`):                                            false,
 	ofRule(`{"window":"1s","until":$T}`):                      false,
