@@ -66,7 +66,7 @@ func (r *reader) readAccount(ed *entityDraft, v *document.Value) {
 }
 
 func (r *reader) readAccountName(v *document.Value, path string) string {
-	name, ok := r.name(v, path, "acme")
+	name, ok := r.id(v, path, "acme")
 	if problem := accountProblem(name); ok && problem != "" {
 		r.report(v.At, path, "%s", problem)
 	}

@@ -115,3 +115,17 @@ func TestSetOneRefusesAmongWhatItCannotRead(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAccountMayBeAnInteger(t *testing.T) {
+	for _, id := range []string{"0", "42", "123456789012345678901234567890"} {
+		got, err := ParseClientBody("k", []byte(`{"account":`+id+`}`))
+		if err != nil || !strings.Contains(string(got), `"account":"`+id+`"`) {
+			t.Errorf("the account %s gives %s, %v", id, got, err)
+		}
+	}
+	for _, id := range []string{"4.2", "1e21", "true"} {
+		if got, err := ParseClientBody("k", []byte(`{"account":`+id+`}`)); err == nil {
+			t.Errorf("the account %s gives %s", id, got)
+		}
+	}
+}

@@ -82,7 +82,7 @@ func (r *reader) readNetwork(v *document.Value, path string) string {
 }
 
 func (r *reader) readClientKey(v *document.Value, path string) string {
-	key, ok := r.name(v, path, "cust_42")
+	key, ok := r.id(v, path, "cust_42")
 	if problem := clientProblem(key); ok && problem != "" {
 		r.report(v.At, path, "%s", problem)
 	}

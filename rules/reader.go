@@ -132,6 +132,14 @@ func (r *reader) name(v *document.Value, field, example string) (string, bool) {
 	return r.text(v, field, example)
 }
 
+// id reads the name of an account or client. Many programs number their customers, so JSON may have an integer too.
+func (r *reader) id(v *document.Value, field, example string) (string, bool) {
+	if v.Kind == document.Int {
+		return v.Text, true
+	}
+	return r.name(v, field, example)
+}
+
 func (r *reader) integer(v *document.Value, field string) (int64, bool) {
 	n, ok := v.AsInt()
 	if !ok {
