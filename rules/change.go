@@ -15,10 +15,21 @@ import (
 // of a tier that still has clients. The error is an *[Error] that lists every problem by entity and
 // field.
 func (s *Set) With(changes map[EntityName][]byte) (*Set, error) {
+	return withChecked(s, changes, changes)
+}
+
+// WithSaved is like [Set.With], for entities from a backup. It accepts overrides that have no effect, because a
+// cluster keeps an override when its rule is removed, and the backup of such a cluster must still be restored.
+func WithSaved(s *Set, changes map[EntityName][]byte) (*Set, error) {
+	return withChecked(s, changes, nil)
+}
+
+// withChecked applies changes. Only the entities in newOverrides are refused for overrides without an effect.
+func withChecked(s *Set, changes, newOverrides map[EntityName][]byte) (*Set, error) {
 	names := sortedNames(changes)
 	next, problems := s.apply(names, changes)
 	if len(problems) == 0 { // otherwise a tier with problems would also be reported as missing
-		problems = slices.Concat(next.checkTiers(s, names, changes), next.checkNetworks(s, names), next.checkOverrides(s, changes),
+		problems = slices.Concat(next.checkTiers(s, names, changes), next.checkNetworks(s, names), next.checkOverrides(s, newOverrides),
 			next.checkSize(s), next.checkListSizes(s))
 	}
 	if len(problems) > 0 {

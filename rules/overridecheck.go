@@ -134,12 +134,27 @@ func (s *Set) checkOverrides(before *Set, changes map[EntityName][]byte) (proble
 			continue
 		}
 		for o := range e.terms.activeOverrides {
-			if m := s.misfitOf(o, e.tierName()); m != nil && !m.harmless {
+			if m := s.misfitOf(o, e.tierName()); m != nil && !m.harmless && !wasIdle(before, name, o) {
 				problems = append(problems, Problem{File: name.label(), Line: 1, Column: 1, Field: m.path("", o), Text: m.text})
 			}
 		}
 	}
 	return problems
+}
+
+// wasIdle reports whether a customer already had this override, and it already had no effect. Such an override must not
+// prevent a change of the customer's other fields.
+func wasIdle(before *Set, name EntityName, o *override) bool {
+	e := before.get(name)
+	if !e.exists() || !e.hasTerms {
+		return false
+	}
+	for old := range e.terms.activeOverrides {
+		if old.name == o.name && bytes.Equal(encode(old.overrideJSON), encode(o.overrideJSON)) {
+			return before.misfitOf(old, e.tierName()) != nil
+		}
+	}
+	return false
 }
 
 // idleOverrides describes the overrides of a client that have no effect in its tier.

@@ -67,7 +67,7 @@ func (r *Rules) CheckRestore(saved map[rules.EntityName][]byte, now time.Time) (
 	if len(changes) == 0 {
 		return s.Rules(), nil
 	}
-	_, set, err := s.prepareWrite(changes)
+	_, set, err := s.prepareRestore(changes)
 	if err != nil {
 		return nil, err
 	}
@@ -80,13 +80,38 @@ func (r *Rules) Restore(saved map[rules.EntityName][]byte, now time.Time) ([]rul
 	s := r.store
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	made, err := s.change(s.restoredEntities(saved, now))
+	made, err := s.restore(s.restoredEntities(saved, now))
 	if err != nil {
 		return nil, err
 	}
 	// The change of the entities may itself have written counter records, so these come second.
 	_, err = s.change(s.restoredCounterRecords(saved, now))
 	return made, err
+}
+
+// prepareRestore is like prepareWrite, for entities from a backup. s.mu is held.
+func (s *Store) prepareRestore(changes map[rules.EntityName][]byte) ([]Entry, *rules.Set, error) {
+	set, err := rules.WithSaved(withoutTables(s.Rules()), onlyRules(changes))
+	if err != nil {
+		return nil, nil, err
+	}
+	return s.prepareEntries(changes, set)
+}
+
+// restore writes entities from a backup, and returns what has changed. s.mu is held.
+func (s *Store) restore(changes map[rules.EntityName][]byte) ([]rules.Change, error) {
+	if len(changes) == 0 {
+		return nil, nil
+	}
+	before := s.Rules()
+	written, set, err := s.prepareRestore(changes)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.commitWrite(written, set); err != nil {
+		return nil, err
+	}
+	return changesBetween(before, s.Rules()), nil
 }
 
 // Differences returns the sorted names of the entities that [Rules.Restore] would add, and of those that it would replace.

@@ -154,6 +154,11 @@ func (s *Store) write(changes map[rules.EntityName][]byte) error {
 	if err != nil {
 		return err
 	}
+	return s.commitWrite(written, set)
+}
+
+// commitWrite stores the results of prepareWrite. s.mu is held.
+func (s *Store) commitWrite(written []Entry, set *rules.Set) error {
 	if err := s.save(written); err != nil {
 		return err
 	}
@@ -165,10 +170,15 @@ func (s *Store) write(changes map[rules.EntityName][]byte) error {
 // prepareWrite checks changes, and returns their entries and the rules that they lead to. s.mu is held.
 func (s *Store) prepareWrite(changes map[rules.EntityName][]byte) ([]Entry, *rules.Set, error) {
 	set, err := withoutTables(s.Rules()).With(onlyRules(changes))
-	if err == nil {
-		err = s.checkListSizes(set, changes)
-	}
 	if err != nil {
+		return nil, nil, err
+	}
+	return s.prepareEntries(changes, set)
+}
+
+// prepareEntries is the part of prepareWrite that follows the checks of package rules. s.mu is held.
+func (s *Store) prepareEntries(changes map[rules.EntityName][]byte, set *rules.Set) ([]Entry, *rules.Set, error) {
+	if err := s.checkListSizes(set, changes); err != nil {
 		return nil, nil, err
 	}
 	version := Version{s.nextCount(), s.node}
