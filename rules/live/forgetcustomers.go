@@ -14,12 +14,23 @@ import (
 // replace as many.
 const keptTombstones = 20_000
 
+// keptForMissingNode is how many tombstones of customers stay while a node is missing. They decide exactly what
+// becomes of that node's writes, and a horizon does not. But the node may never return.
+const keptForMissingNode = 400_000
+
 // deletedCustomers summarizes a store's tombstones of customers.
 type deletedCustomers struct {
-	keep     int  // see keptTombstones
-	count    int  // of the tombstones
-	examined int  // count when there last were too few old tombstones for a horizon
-	replaced bool // a horizon may replace some of them
+	keep           int         // see keptTombstones
+	keepForMissing int         // see keptForMissingNode
+	count          int         // of the tombstones
+	examined       examination // the last one that found too few old tombstones for a horizon
+	replaced       bool        // a horizon may replace some of them
+}
+
+// examination is what a search for old tombstones depends on.
+type examination struct {
+	tombstones   int
+	nodesMissing bool
 }
 
 func (d *deletedCustomers) add(e Entry) {
@@ -68,7 +79,7 @@ func (s *Store) applyHorizons(later []Entry) []Entry {
 	}
 	var tombstones []Entry
 	examine := func(e Entry) {
-		if e.Body != nil && isCustomerEntry(e.Name) && known.covers(e, s.isFromFile(e.Name, later)) {
+		if e.Body != nil && isCustomerEntry(e.Name) && known.covers(e) {
 			// This is the lowest version that follows e, so a new customer with the same name wins.
 			tombstones = append(tombstones, Entry{e.Name, Version{e.Version.Count + 1, fingerprintAuthor}, nil})
 		}
@@ -94,32 +105,20 @@ func (s *Store) applyHorizons(later []Entry) []Entry {
 	})
 }
 
-// isFromFile reports whether an entry is a file record, or has one in the store or among the sorted entries of a
-// merge. s.mu is held.
-func (s *Store) isFromFile(name rules.EntityName, later []Entry) bool {
-	if !isRules(name) {
-		return true
-	}
-	record := fileRecord(name)
-	i, found := slices.BinarySearchFunc(later, record, func(e Entry, name rules.EntityName) int { return compareNames(e.Name, name) })
-	if found {
-		return later[i].Body != nil
-	}
-	return s.entries.get(record).Body != nil
-}
-
-// forgetCustomers drops the tombstones that a horizon replaces, and makes a new horizon if it is time to. The error
-// is that of the file.
-func (s *Store) forgetCustomers() error {
+// forgetCustomers drops the tombstones that a horizon replaces, and makes a new horizon if it is time to. For
+// areAllNodes, see [Rules.areAllNodes]. The error is that of the file.
+func (s *Store) forgetCustomers(areAllNodes func([]membership.Member) bool) error {
 	if !s.allKnowHorizons() {
 		return nil
 	}
-	mayMakeHorizon := s.leads() && s.includesAll()
+	members := s.otherMembers()
+	mayMakeHorizon := s.leads() && s.includesAllOf(members)
+	nodesMissing := !areAllNodes(members)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var records []Entry
 	if mayMakeHorizon {
-		records = s.newHorizonRecords()
+		records = s.newHorizonRecords(members, nodesMissing)
 	}
 	if len(records) == 0 && !s.deleted.replaced {
 		return nil
@@ -139,22 +138,29 @@ func (s *Store) forgetCustomers() error {
 		s.install(records, s.Rules())
 	}
 	s.deleted.replaced = false
-	s.deleted.examined = 0
+	s.deleted.examined = examination{}
 	return err
 }
 
 // newHorizonRecords returns a new horizon and the tombstones of those that it replaces, or nil if none is due.
 // s.mu is held.
-func (s *Store) newHorizonRecords() []Entry {
-	count, isDue := s.horizonCount()
-	if !isDue && s.horizons.allValid() {
+func (s *Store) newHorizonRecords(members []membership.Member, nodesMissing bool) []Entry {
+	count, isDue := s.horizonCount(nodesMissing)
+	needsRenewal := !nodesMissing && !s.horizons.allValid()
+	if !isDue && !needsRenewal {
 		return nil
 	}
-	if slices.ContainsFunc(s.otherMembers(), func(m membership.Member) bool { return m.Rules.Version < count }) {
+	h := s.horizons.successor()
+	h.Count = max(h.Count, count)
+	if slices.ContainsFunc(members, func(m membership.Member) bool { return m.Rules.Version < h.Count }) {
 		return nil // that member's next write could be below the horizon
 	}
+	if !nodesMissing {
+		h.AllSeen = h.Count
+	}
+	h.Survivors = survivorsOf(&s.entries)
 	own := rules.EntityName{Kind: horizonRecord, Name: s.node}
-	records := []Entry{{own, Version{s.Summary().Version + 1, s.node}, asJSON(s.horizons.next(&s.entries, count))}}
+	records := []Entry{{own, Version{s.Summary().Version + 1, s.node}, asJSON(h)}}
 	for node := range s.horizons.byNode {
 		if node != s.node {
 			earlier := s.entries.get(rules.EntityName{Kind: horizonRecord, Name: node})
@@ -165,22 +171,36 @@ func (s *Store) newHorizonRecords() []Entry {
 }
 
 // horizonCount returns the count up to which tombstones can be replaced, and false if they are too few. s.mu is held.
-func (s *Store) horizonCount() (count uint64, isDue bool) {
+func (s *Store) horizonCount(nodesMissing bool) (count uint64, isDue bool) {
 	keep := s.deleted.keep
-	if s.deleted.count < 2*keep || s.deleted.count == s.deleted.examined {
+	this := examination{s.deleted.count, nodesMissing}
+	if s.deleted.count < 2*keep || this == s.deleted.examined || nodesMissing && s.canWaitForNodes() {
 		return 0, false
 	}
+	next := s.horizons.successor()
 	counts := make([]uint64, 0, s.deleted.count)
 	for _, e := range s.entries.all {
-		if isDeletedCustomer(e.Entry) {
+		if !isDeletedCustomer(e.Entry) {
+			continue
+		}
+		if !nodesMissing || !s.horizons.hasMissed(next, e.Version) {
 			counts = append(counts, e.Version.Count)
 		}
 	}
 	slices.Sort(counts)
-	older, _ := slices.BinarySearch(counts, counts[len(counts)-keep])
+	older := 0
+	if len(counts) > keep {
+		older, _ = slices.BinarySearch(counts, counts[len(counts)-keep])
+	}
 	if older < keep {
-		s.deleted.examined = s.deleted.count
+		s.deleted.examined = this
 		return 0, false
 	}
 	return counts[older-1], true
+}
+
+// canWaitForNodes reports whether there is room to keep all tombstones for the nodes that are missing. s.mu is held.
+func (s *Store) canWaitForNodes() bool {
+	writable := s.room.half()
+	return s.deleted.count < s.deleted.keepForMissing && s.bytes < writable.bytes*3/4
 }

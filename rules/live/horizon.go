@@ -16,7 +16,8 @@ import (
 // all their tombstones up to that count, and deletes what a node brings back, however long that node was away.
 //
 // A node that was away may also bring a customer whom nobody else has seen. To tell the two apart, each node keeps a
-// writer record, and a horizon notes how far it has seen the writes of each node.
+// writer record, and a horizon notes how far it has seen the writes of each node. In doubt the customer stays, because
+// losing a customer is far worse than getting a deleted key back.
 const (
 	// A horizon record has the name of the node that made it, so that each side of a partition can have one.
 	horizonRecord rules.EntityKind = "horizon"
@@ -38,7 +39,8 @@ func isDeletedCustomer(e Entry) bool { return e.Body == nil && isCustomerEntry(e
 // horizon is the body of a horizon record.
 type horizon struct {
 	Count     uint64            `json:"count"`
-	Survivors []byte            `json:"survivors"` // sorted hashes of the names of the entries up to Count
+	Survivors []byte            `json:"survivors"` // sorted hashes of the names of the entries that exist
+	AllSeen   uint64            `json:"all_seen"`  // the Count of the latest horizon for which no node was missing
 	Seen      map[string]uint64 `json:"seen"`      // the count of each writer record
 	Clusters  []string          `json:"clusters"`  // the ids of the cluster
 }
@@ -109,24 +111,23 @@ func (hs horizons) allValid() bool {
 	return true
 }
 
-// hasMissed reports whether h was made without knowing of the write with this version.
+// hasMissed reports whether h may have been made without knowing of the write with this version.
 func (hs horizons) hasMissed(h *horizon, v Version) bool {
+	if v.Node == fingerprintAuthor { // an earlier horizon has made this tombstone
+		return false
+	}
 	writes, isRecorded := hs.writers[v.Node]
-	return isRecorded && writes.first <= v.Count && v.Count <= writes.last && v.Count > h.Seen[v.Node]
+	if isRecorded && writes.first <= v.Count && v.Count <= writes.last {
+		return v.Count > h.Seen[v.Node]
+	}
+	return v.Count > h.AllSeen // version 0.4.0 keeps no writer record
 }
 
 // covers reports whether a horizon says that a customer's entry is deleted. If the entry is a tombstone, it is not
 // needed.
-//
-// An entry from a rule file is deleted even if the horizon has missed it. Every node applies its own copy of the
-// file, so the entry is most likely from a version of the file that the cluster has left behind.
-func (hs horizons) covers(e Entry, isFromFile bool) bool {
+func (hs horizons) covers(e Entry) bool {
 	for _, h := range hs.byNode {
-		if e.Version.Count > h.Count || !hs.isValid(h) {
-			continue
-		}
-		isNew := !isFromFile && hs.hasMissed(h, e.Version)
-		if !isNew && !h.hasSurvivor(e.Name) {
+		if e.Version.Count <= h.Count && hs.isValid(h) && !hs.hasMissed(h, e.Version) && !h.hasSurvivor(e.Name) {
 			return true
 		}
 	}
@@ -134,27 +135,41 @@ func (hs horizons) covers(e Entry, isFromFile bool) bool {
 }
 
 // replaces reports whether an entry is a tombstone that a horizon makes unnecessary.
-func (hs horizons) replaces(e Entry) bool { return isDeletedCustomer(e) && hs.covers(e, false) }
+func (hs horizons) replaces(e Entry) bool { return isDeletedCustomer(e) && hs.covers(e) }
 
-// next returns a horizon for the entries that reaches at least to count, and replaces all present horizons.
-func (hs horizons) next(entries *entryMap, count uint64) *horizon {
-	h := &horizon{Count: count, Seen: map[string]uint64{}, Clusters: slices.Sorted(slices.Values(hs.clusters))}
+// successor returns a horizon, still without survivors, that knows all that the present horizons know.
+func (hs horizons) successor() *horizon {
+	h := &horizon{Seen: map[string]uint64{}, Clusters: slices.Sorted(slices.Values(hs.clusters))}
 	for _, earlier := range hs.byNode {
 		h.Count = max(h.Count, earlier.Count)
+		if hs.isValid(earlier) {
+			h.AllSeen = max(h.AllSeen, earlier.AllSeen)
+		}
 	}
 	for node, writes := range hs.writers {
 		h.Seen[node] = writes.last
 	}
+	return h
+}
+
+// survivorsOf returns the Survivors of a horizon for the entries.
+func survivorsOf(entries *entryMap) []byte {
 	var hashes []uint64
 	for name, e := range entries.all {
-		if e.Body != nil && e.Version.Count <= h.Count && isCustomerEntry(name) {
+		if e.Body != nil && isCustomerEntry(name) {
 			hashes = append(hashes, hashOfName(name))
 		}
 	}
 	slices.Sort(hashes)
-	h.Survivors = make([]byte, 0, len(hashes)*hashBytes)
+	survivors := make([]byte, 0, len(hashes)*hashBytes)
 	for _, hash := range hashes {
-		h.Survivors = binary.BigEndian.AppendUint64(h.Survivors, hash)
+		survivors = binary.BigEndian.AppendUint64(survivors, hash)
 	}
-	return h
+	return survivors
+}
+
+// vouchesForOthers reports whether an entry tells a store that it has seen other entries. Such an entry must not be
+// taken from a transfer that broke off.
+func vouchesForOthers(e Entry) bool {
+	return e.Name.Kind == writerRecord || e.Name.Kind == horizonRecord
 }

@@ -1,14 +1,18 @@
 package live
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -24,10 +28,13 @@ func keyFile(t *testing.T, rotation int) *configured {
 	return newConfigured(parsed(t, text))
 }
 
-// forgetful returns a store that keeps few tombstones.
+func noneMissing([]membership.Member) bool { return true }
+func someMissing([]membership.Member) bool { return false }
+
+// forgetful returns a store that keeps few tombstones, even while a node is missing.
 func forgetful(node string) *Store {
 	s := NewStore(node)
-	s.deleted.keep = 2
+	s.deleted = deletedCustomers{keep: 2}
 	return s
 }
 
@@ -36,7 +43,7 @@ func rotate(t *testing.T, s *Store, from, to int) {
 	t.Helper()
 	for rotation := from; rotation <= to; rotation++ {
 		_, err := s.applyConfigured(keyFile(t, rotation), nil)
-		if err = errors.Join(err, s.forgetCustomers()); err != nil {
+		if err = errors.Join(err, s.forgetCustomers(someMissing)); err != nil {
 			t.Fatalf("rotation %d: %v", rotation, err)
 		}
 	}
@@ -58,7 +65,7 @@ func converge(t *testing.T, stores ...*Store) {
 			for _, from := range stores {
 				copyAll(t, to, from)
 			}
-			to.forgetCustomers()
+			to.forgetCustomers(noneMissing)
 		}
 	}
 	for _, s := range stores {
@@ -82,7 +89,7 @@ func wantRules(t *testing.T, s *Store, file *configured, moreKeys ...string) {
 func TestRotatedKeysLeaveNothingBehind(t *testing.T) {
 	dir := t.TempDir()
 	s, _ := keptIn(t, dir)
-	s.deleted.keep = 2
+	s.deleted = deletedCustomers{keep: 2}
 	s.Initialize(keyFile(t, 0).set, Birth{})
 	rotate(t, s, 1, 2)
 	entries := s.entries.count
@@ -99,8 +106,6 @@ func TestANodeThatWasAwayBringsOnlyNewCustomers(t *testing.T) {
 	put(t, away, client("deleted"), []byte(proKey))
 	copyAll(t, a, away)
 	put(t, away, client("unseen"), []byte(proKey))
-	put(t, away, client("key_0_1"), []byte(`{"tier":"pro","billing_day":2}`))
-	rotate(t, away, 1, 1)
 	remove(t, a, client("deleted"))
 	rotate(t, a, 1, 10)
 
@@ -108,6 +113,87 @@ func TestANodeThatWasAwayBringsOnlyNewCustomers(t *testing.T) {
 	wantRules(t, a, keyFile(t, 10), "unseen")
 	converge(t, a, away)
 	wantRules(t, away, keyFile(t, 10), "unseen")
+}
+
+func TestAHorizonSparesWritesThatItHasNotSeen(t *testing.T) {
+	for name, write := range map[string]func(t *testing.T, a, away *Store){
+		"from the rule file": func(t *testing.T, _, away *Store) {
+			file, _ := keyFile(t, 0).set.With(map[rules.EntityName][]byte{client("unseen"): []byte(proKey)})
+			if _, err := away.applyConfigured(newConfigured(file), keyFile(t, 0)); err != nil {
+				t.Fatal(err)
+			}
+		},
+		"without a writer record": func(t *testing.T, _, away *Store) {
+			mergeAll(t, away, []Entry{{client("unseen"), Version{1, away.node}, []byte(proKey)}})
+		},
+		"lost in a broken transfer": func(t *testing.T, a, away *Store) {
+			put(t, away, client("unseen"), []byte(proKey))
+			part := slices.DeleteFunc(allEntries(away), func(e Entry) bool { return e.Name == client("unseen") })
+			if _, err := newPuller(a, brokenPeers{gives: part}, nil, slog.Default()).fetch(t.Context(), membership.Member{}); err == nil {
+				t.Fatal("the transfer has succeeded")
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, away := twoNodes(t)
+			write(t, a, away)
+			rotate(t, a, 1, 5)
+			if len(a.horizons.byNode) == 0 {
+				t.Fatal("there is no horizon")
+			}
+			converge(t, away, a)
+			wantRules(t, a, keyFile(t, 5), "unseen")
+		})
+	}
+}
+
+// brokenPeers break off each transfer after the same entries.
+type brokenPeers struct {
+	Peers
+	gives []Entry
+}
+
+func (p brokenPeers) Rules(context.Context, membership.Member, *Store) ([]Entry, uint64, error) {
+	return p.gives, 0, errors.New("connection reset")
+}
+
+func TestTombstonesWaitForAMissingNode(t *testing.T) {
+	a, _ := twoNodes(t)
+	a.deleted.keepForMissing = 50
+	rotate(t, a, 1, 4)
+	if a.deleted.count != 40 {
+		t.Errorf("while there is room, %d of 40 tombstones are left", a.deleted.count)
+	}
+	rotate(t, a, 5, 5)
+	if a.deleted.count != 10 {
+		t.Errorf("without room, %d tombstones are left, want 10", a.deleted.count)
+	}
+	rotate(t, a, 6, 6)
+	a.forgetCustomers(noneMissing)
+	if a.deleted.count != 10 {
+		t.Errorf("once the node is back, %d tombstones are left, want 10", a.deleted.count)
+	}
+}
+
+// Nobody knows whether such writes are complete until all nodes are there.
+func TestWritesWithoutAWriterRecordAreForgottenLater(t *testing.T) {
+	a, _ := twoNodes(t)
+	var written []Entry
+	for i := range uint64(6) {
+		e := Entry{client(fmt.Sprint("old_", i)), Version{2*i + 1, "older"}, []byte(proKey)}
+		written = append(written, e)
+		mergeAll(t, a, []Entry{{e.Name, Version{2*i + 2, "older"}, nil}})
+	}
+	a.forgetCustomers(someMissing)
+	if len(a.horizons.byNode) > 0 {
+		t.Error("a horizon was made that replaces nothing")
+	}
+	a.forgetCustomers(noneMissing)
+	mergeAll(t, a, written)
+	if a.deleted.count != 2 {
+		t.Errorf("%d tombstones are left, want 2", a.deleted.count)
+	}
+	wantRules(t, a, keyFile(t, 0))
 }
 
 func TestBothSidesOfAPartitionForget(t *testing.T) {
@@ -149,10 +235,10 @@ func TestOlderMembersGetTombstones(t *testing.T) {
 	}
 
 	a.peers = nil
-	a.forgetCustomers()
+	a.forgetCustomers(someMissing)
 	a.peers = leveledPeers{level: level.Minimum}
 	copyAll(t, a, away)
-	a.forgetCustomers()
+	a.forgetCustomers(someMissing)
 	lacking, _ := a.Newer(away.Digest())
 	for _, e := range lacking {
 		if e.Name.Kind != horizonRecord { // which an older member ignores
@@ -192,7 +278,7 @@ func TestLawForgettingChangesNoCustomer(t *testing.T) {
 				rotation = rapid.IntRange(0, 3).Draw(rt, "rotation")
 				rotate(t, writer(rt), rotation, rotation)
 			},
-			"forget":         func(rt *rapid.T) { anyStore(rt).forgetCustomers() },
+			"forget":         func(rt *rapid.T) { anyStore(rt).forgetCustomers(someMissing) },
 			"a node leaves":  func(rt *rapid.T) { copies = append(copies, allEntries(anyStore(rt))) },
 			"a node returns": func(rt *rapid.T) { mergeAll(t, anyStore(rt), rapid.SampledFrom(copies).Draw(rt, "copy")) },
 		})

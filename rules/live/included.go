@@ -76,10 +76,13 @@ func (s *Store) forgetAbsent(present map[membership.NodeID]bool) {
 }
 
 // includesAll reports whether the store has all that the other members have announced.
-func (s *Store) includesAll() bool {
+func (s *Store) includesAll() bool { return s.includesAllOf(s.otherMembers()) }
+
+// includesAllOf reports whether the store has all that these members have announced.
+func (s *Store) includesAllOf(members []membership.Member) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, m := range s.otherMembers() {
+	for _, m := range members {
 		digest := m.Rules.Digest
 		known := s.included[m.ID]
 		isOwn := digest == s.Summary().Digest || s.journal.find(digest) >= 0

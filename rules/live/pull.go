@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -190,6 +191,9 @@ func (p *puller) pull(ctx context.Context, m membership.Member) {
 // received, or a transfer that takes too long would never finish. Any goroutine may call it.
 func (p *puller) fetch(ctx context.Context, m membership.Member) (digest uint64, err error) {
 	entries, digest, err := p.others.Rules(ctx, m, p.store)
+	if err != nil {
+		entries = slices.DeleteFunc(entries, vouchesForOthers)
+	}
 	merged, warnings, bad := p.store.merge(entries)
 	freeLists(merged)
 	warn(p.log, warnings)

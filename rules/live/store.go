@@ -68,7 +68,7 @@ type Store struct {
 func NewStore(node string) *Store {
 	s := &Store{node: node, changed: make(chan struct{}, 1), room: room{MaxEntries, MaxBytes}, entries: newEntryMap()}
 	s.clusterIDs, s.included = map[string]bool{}, map[membership.NodeID]memberDigests{}
-	s.deleted.keep = keptTombstones
+	s.deleted = deletedCustomers{keep: keptTombstones, keepForMissing: keptForMissingNode}
 	s.transferTurn = make(chan struct{}, 1)
 	s.counterExpiry = map[rules.EntityName]time.Time{}
 	s.fingerprints.batches = map[rules.EntityName]Entry{}
