@@ -18,6 +18,8 @@ type deletion struct {
 
 	RuleFileUntil string `json:"rule_file_until,omitempty"` // see adminfront.RuleFileUntilHeader
 
+	PublishedLists []string `json:"published_lists,omitempty"` // those that still ban the address
+
 	adminfront.Confirmation
 }
 
@@ -64,11 +66,14 @@ deleted item from the rule file, or the next SIGHUP will restore the item.`,
 				return c.showOutcome(node, a.Body)
 			}
 			c.printWarnings(a.Warnings)
-			result := warnedDeletion{deletion{name.String(), true, a.RuleFileUntil, node.Confirmation()}, a.Warnings}
+			result := warnedDeletion{deletion{name.String(), true, a.RuleFileUntil, a.PublishedLists, node.Confirmation()}, a.Warnings}
 			return c.out.print(result, func(w io.Writer) {
 				fmt.Fprintln(w, "deleted", name)
 				if a.RuleFileUntil != "" {
 					fmt.Fprintln(w, "the same entry remains active from", ruleFileUntil(a.RuleFileUntil))
+				}
+				for _, list := range a.PublishedLists {
+					fmt.Fprintf(w, "the same entry remains active from the published list %q\n", list)
 				}
 			})
 		},

@@ -94,7 +94,7 @@ func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry 
 	if err != nil {
 		return err
 	}
-	result := unblocking{deletion: deletion{blockName(entry).String(), true, a.RuleFileUntil, node.Confirmation()}}
+	result := unblocking{deletion: deletion{blockName(entry).String(), true, a.RuleFileUntil, a.PublishedLists, node.Confirmation()}}
 	var causes []string
 	if entry.IP != "" {
 		causes = otherSources(node.OwnBans(cmd.Context(), entry))

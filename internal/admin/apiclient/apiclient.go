@@ -86,7 +86,8 @@ type Response struct {
 	ETag     string // without quotes; may be empty
 	Location string // the path of the result, if it differs from the requested path
 
-	RuleFileUntil string // see adminfront.RuleFileUntilHeader
+	RuleFileUntil  string   // see adminfront.RuleFileUntilHeader
+	PublishedLists []string // see adminfront.PublishedListsHeader
 
 	Warnings []string // about a PUT or DELETE; see adminfront.WarningHeader
 }
@@ -132,12 +133,13 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	}
 	tag := cmp.Or(resp.Header.Get(adminfront.WrittenETag), resp.Header.Get("ETag")) // earlier versions only have ETag
 	return Response{
-		Status:        resp.StatusCode,
-		Body:          body,
-		ETag:          strings.Trim(tag, `"`),
-		Location:      resp.Header.Get("Content-Location"),
-		RuleFileUntil: resp.Header.Get(adminfront.RuleFileUntilHeader),
-		Warnings:      adminfront.WarningsIn(resp.Header),
+		Status:         resp.StatusCode,
+		Body:           body,
+		ETag:           strings.Trim(tag, `"`),
+		Location:       resp.Header.Get("Content-Location"),
+		RuleFileUntil:  resp.Header.Get(adminfront.RuleFileUntilHeader),
+		PublishedLists: publishedListsIn(resp.Header),
+		Warnings:       adminfront.WarningsIn(resp.Header),
 	}, nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -33,6 +34,17 @@ func (c *Client) List(ctx context.Context, kind rules.EntityKind) ([]rules.ListE
 	var lists map[rules.EntityKind][]rules.ListEntry
 	err = c.Decode(body, &lists)
 	return lists[kind], err
+}
+
+// publishedListsIn returns the names in [adminfront.PublishedListsHeader].
+func publishedListsIn(h http.Header) (names []string) {
+	for encoded := range strings.SplitSeq(h.Get(adminfront.PublishedListsHeader), ",") {
+		name, _ := url.PathUnescape(encoded)
+		if name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // ErrOnlyInRuleFile means that a command's block is already deleted, and that the rule file's block remains.
