@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
@@ -62,6 +63,7 @@ func oneOf[T any](t *rapid.T, values ...T) T { return rapid.SampledFrom(values).
 // After any sequence of requests and changes of plans, the usage report, the lookup, the export, a reset and the quota
 // events agree with each other and with the next check. A twin that nobody reads decides every check in the same way.
 func TestLawAllViewsAgreeWithTheNextCheck(t *testing.T) {
+	longtest.Checks(t, 25)
 	rapid.Check(t, func(t *rapid.T) {
 		p := plans{counter: rapid.Bool().Draw(t, "counter"), algorithm: oneOf(t,
 			"algorithm: fixed_window, window: month",

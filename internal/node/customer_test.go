@@ -1,0 +1,45 @@
+package node
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+func TestAccountsModelsAreFoundOnAllNodes(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		nodes := cluster(t, newMemory(), 2, parseRules(t, `
+tiers: {default: [{name: tokens, by: [account, attribute model], algorithm: fixed_window, limit: 1, window: month}]}
+clients: {k: {account: acme}}
+`))
+		defer stop(t, nodes...)
+		const models = 20
+		allowed := func() (count int) {
+			for i := range models {
+				if check(t, nodes[i%2], limit.Request{Key: "k", Attributes: map[string]string{"model": fmt.Sprint(i)}}).Allowed {
+					count++
+				}
+			}
+			return count
+		}
+		allowed()
+		allowed() // these are denied
+		acme := status.Subject{Kind: status.AccountSubject, Name: "acme"}
+		found, err := nodes[0].FindCustomer(t.Context(), status.Subject{Name: "acme"}, limit.Request{})
+		isOthers := func(c status.Client) bool { return c.Subject != acme }
+		if err != nil || len(found.Reasons) != models || len(found.Denials) != models || slices.ContainsFunc(found.Denials, isOthers) {
+			t.Errorf("got %+v, %v", found, err)
+		}
+		if _, err := nodes[1].Reset(t.Context(), limit.ForAccount("acme"), ""); err != nil {
+			t.Fatal(err)
+		}
+		if got := allowed(); got != models {
+			t.Errorf("after the reset, %d of %d models are allowed", got, models)
+		}
+	})
+}
