@@ -88,7 +88,7 @@ func (g *guard) authorize(r *http.Request, c caller, p permission) error {
 	isLocal := !g.private && localhost.NamedExactly(r)
 	hasCredentials := c.role != "" && (!c.session || p.dashboard)
 	switch {
-	case g.isCrossSite(r, p):
+	case g.isCrossSite(r, c, p):
 		return front.NewProblem(http.StatusForbidden, "Origin", "Origin: cross-site requests may not make changes or read data")
 	case g.private && r.URL.Path == metricsPath, isLocal && p.local:
 		return nil
@@ -102,16 +102,25 @@ func (g *guard) authorize(r *http.Request, c caller, p permission) error {
 	return front.NewProblem(http.StatusForbidden, "Host", "Host: must be localhost or this server's address, as in http://127.0.0.1:7704, unless the request has a token; to use another host name, start the node with --admin-token-file and send Authorization: Bearer TOKEN")
 }
 
-// isCrossSite reports whether a page of another site has made the browser send the request. Such a page may only
-// link to what a local caller can read. A browser may hold a client certificate, so credentials make no difference.
-func (g *guard) isCrossSite(r *http.Request, p permission) bool {
-	if site := r.Header.Get("Sec-Fetch-Site"); site == "cross-site" || site == "same-site" {
-		isLink := isRead(r) && r.Header.Get("Sec-Fetch-Dest") == "document"
-		return !isLink || !p.local
+// isCrossSite reports whether to refuse a request because a page of another site has made the browser send it.
+//
+// A browser adds a client certificate to the requests of any page, and a proxy may add a token, so neither allows such
+// a page to write. Only the dashboard has a session. It looks foreign behind a proxy that changes the Host.
+func (g *guard) isCrossSite(r *http.Request, c caller, p permission) bool {
+	if c.session {
+		return false
 	}
-	// Older browsers, and all browsers without TLS, send only an Origin. Behind a proxy that changes the Host, it
-	// looks foreign even for our own page, which must still be able to read.
-	return p.role != access.RoleRead && g.origin.Check(r) != nil
+	if !isRead(r) && p.role != access.RoleRead {
+		return g.origin.Check(r) != nil
+	}
+	site := r.Header.Get("Sec-Fetch-Site")
+	if c.Token || site != "cross-site" && site != "same-site" {
+		return false
+	}
+	// A page may link to what a local caller can read. It may also fetch that, but the browser shows it the response
+	// only if a proxy allows it.
+	destination := r.Header.Get("Sec-Fetch-Dest")
+	return !p.local || destination != "document" && destination != "empty"
 }
 
 // checkWrite returns the author of a request that the server has authorized.

@@ -190,6 +190,28 @@ func TestOtherSitesCannotWrite(t *testing.T) {
 	}
 }
 
+func TestProxiesMayPassOnTheHeadersOfBrowsers(t *testing.T) {
+	const fetch = "Origin: http://portal.example\nSec-Fetch-Site: same-site\nSec-Fetch-Dest: empty"
+	session := newSession(supportKey([]byte(supportToken)), time.Now().Add(time.Hour).Unix())
+	for _, c := range []struct {
+		method, path, shown, headers string
+		may                          bool
+	}{
+		{"GET", "/v1/status", "", fetch, true},
+		{"GET", "/v1/usage/all", readToken, fetch, true},
+		{"POST", "/v1/session", readToken, fetch, true},
+		{"PUT", "/v1/blocked/client=a", fullToken, fetch, false},
+		{"PUT", "/v1/blocked/client=a", session, "Origin: http://dashboard.example", true},
+		{"PUT", "/v1/blocked/client=a", session + "0", "Origin: http://dashboard.example", false},
+	} {
+		headers := append(strings.Split(c.headers, "\n"), "Authorization: Bearer "+c.shown)
+		w := call(New(withRoles(&store{})), c.method, c.path, "{}", headers...)
+		if isRefused(w.Code) == c.may {
+			t.Errorf("%+v: %d %s", c, w.Code, w.Body)
+		}
+	}
+}
+
 func TestTokensAreNamed(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		var log strings.Builder

@@ -11,10 +11,10 @@ import (
 
 // refuseHost returns the response to a request that may come from a web page, or nil.
 //
-// No page without a token may refund or reset, on whatever address the server listens. The rest guards loopback ports against DNS
-// rebinding. Rules contain the keys of clients, so they are never shown to an unknown Host. Checks are
-// refused only if they come from a browser, because programs may call the node by any name. Gateways pass
-// the client's Host and Origin on to /v1/authorize, so those headers prove nothing there.
+// No page without a token may refund or reset, on whatever address the server listens. The rest guards loopback
+// ports against DNS rebinding. Rules contain the keys of clients, so they are never shown to an unknown Host.
+// Checks are refused only if they come from a browser, because programs may call the node by any name. Gateways
+// pass the client's Host and Origin on to /v1/authorize, so those headers prove nothing there.
 func (s *server) refuseHost(r *http.Request, needed access.Right) *front.Problem {
 	if needed == access.Refund && localhost.FromWebPage(r) && !s.checksToken(r) {
 		return front.NewProblem(http.StatusForbidden, "Origin", localhost.NoPagesAdvice)

@@ -66,9 +66,12 @@ func TestWebPagesCannotRefundOrReset(t *testing.T) {
 		host, origin, site, contentType string
 		status                          int
 	}{
-		{"10.0.0.1:7700", "http://page.example", "", "application/json", 403},
-		{"127.0.0.1:7700", "http://127.0.0.1:8080", "same-site", "application/json", 403},
+		{"10.0.0.1:7700", "http://page.example", "", "text/plain", 403},
+		{"10.0.0.1:7700", "http://page.example", "", "text/plain; a=application/json", 403},
+		{"10.0.0.1:7700", "http://page.example", "", "application/json, text/plain", 403},
+		{"127.0.0.1:7700", "http://127.0.0.1:8080", "same-site", "", 403},
 		{"page.example:7700", "http://page.example:7700", "", "application/json", 403},
+		{"page.example:7700", "null", "", "application/json", 403},
 		{"10.0.0.1:7700", "", "", "text/plain", 400}, // a form in a browser that sends no Origin
 	} {
 		for _, path := range []string{"/v1/refund", "/v1/reset"} {
@@ -83,6 +86,34 @@ func TestWebPagesCannotRefundOrReset(t *testing.T) {
 			if status, body := answer(do(New(config(limited(t, 10))), r)); status != c.status {
 				t.Errorf("%s %+v: %d %s", path, c, status, body)
 			}
+		}
+	}
+}
+
+func TestGatewaysMayPassOnTheHeadersOfBrowsers(t *testing.T) {
+	for _, host := range []string{"10.0.0.1:7700", "ringlimit.internal:7700", "api.shop.example"} {
+		r := httptest.NewRequest("POST", "http://"+host+"/v1/refund", strings.NewReader(`{"key":"a"}`))
+		r.Header.Set("Content-Type", "application/json")
+		r.Header.Set("Origin", "https://shop.example")
+		r.Header.Set("Sec-Fetch-Site", "same-site")
+		server := &net.TCPAddr{IP: net.IPv4(10, 0, 0, 1), Port: 7700}
+		r = r.WithContext(context.WithValue(r.Context(), http.LocalAddrContextKey, server))
+		if status, body := answer(do(New(config(limited(t, 10))), r)); status != http.StatusOK {
+			t.Errorf("%s: %d %s", host, status, body)
+		}
+	}
+}
+
+// A page could send JSON if the server allowed that in a preflight.
+func TestPreflightsAreRefused(t *testing.T) {
+	for _, path := range []string{"/v1/refund", "/v1/reset"} {
+		r := httptest.NewRequest("OPTIONS", "http://10.0.0.1:7700"+path, nil)
+		r.Header.Set("Origin", "http://page.example")
+		r.Header.Set("Access-Control-Request-Method", "POST")
+		w := httptest.NewRecorder()
+		New(config(limited(t, 10))).ServeHTTP(w, r)
+		if w.Code < http.StatusBadRequest || w.Header().Get("Access-Control-Allow-Origin") != "" {
+			t.Errorf("%s: %d %v", path, w.Code, w.Header())
 		}
 	}
 }

@@ -6,6 +6,7 @@
 package localhost
 
 import (
+	"mime"
 	"net"
 	"net/http"
 	"net/netip"
@@ -48,10 +49,24 @@ func FromReboundPage(r *http.Request) bool {
 	return port == strconv.Itoa(int(serverAddress(r).Port()))
 }
 
-// FromWebPage reports whether a POST request comes from a web page, for a server that has no pages of its own. The
-// page either has another origin, or is [FromReboundPage].
+// FromWebPage reports whether a POST request comes straight from a web page, for a server that has no pages of its own
+// and never allows CORS.
+//
+// A page of another origin cannot send JSON to such a server, because the browser would first ask for permission. So
+// JSON with a foreign Origin comes from a gateway that passes on the headers of its client.
 func FromWebPage(r *http.Request) bool {
-	return new(http.CrossOriginProtection).Check(r) != nil || FromReboundPage(r)
+	origin := r.Header.Get("Origin")
+	isOwnOrigin := origin == "null" || strings.HasSuffix(origin, "://"+r.Host) // a page can hide its origin as null
+	if isOwnOrigin && FromReboundPage(r) {
+		return true
+	}
+	return !hasJSON(r) && new(http.CrossOriginProtection).Check(r) != nil
+}
+
+// hasJSON reports whether the Content-Type is JSON. It refuses a list of types, which a browser may read differently.
+func hasJSON(r *http.Request) bool {
+	media, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	return err == nil && (media == "application/json" || strings.HasSuffix(media, "+json"))
 }
 
 // NoPagesAdvice is the reason to give a client whose request is [FromWebPage].
