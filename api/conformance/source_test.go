@@ -32,7 +32,7 @@ func TestEveryRouteIsDescribed(t *testing.T) {
 		httpPort:  {"front/httpfront"},
 		adminPort: {"front/adminfront", "internal/admin", "internal/server"},
 	}
-	// An embedded node has no HTTP port, so its admin handler passes these paths to the HTTP port's handler.
+	// The admin handler passes these paths to the HTTP port's handler.
 	borrowed := []string{"/v1/check", "/v1/reset", "/v1/usage"}
 	for on, dirs := range packages {
 		var paths []string

@@ -26,7 +26,8 @@ var guides = map[string]string{
 	"ringlimit plan": "In the flags below, FIELD names a log field, a header (`X-API-Key`) or a query parameter (`arg_key` for `?key=`).\n" +
 		"See [Choosing limits from access logs](plan.md).",
 	"ringlimit ratelimit": "See [Replacing Envoy's rate limit service](envoy.md).",
-	"ringlimit reset": "See [Resetting a client](refunds.md#resetting-a-client). The command exits with 2 if a region does not confirm the\n" +
+	"ringlimit reset": "With `--admin` or `--admin-token-file`, the reset goes to the admin port, and the history names the token.\n\n" +
+		"See [Resetting a client](refunds.md#resetting-a-client). The command exits with 2 if a region does not confirm the\n" +
 		"reset, or if there is nothing to reset and KEY looks like a broken address.",
 	"ringlimit serve": "[Startup and quorum](operations.md#startup-and-quorum) explains how a waiting node answers checks, and how to end the wait.\n\n" +
 		"Every setting in [Configuration](configuration.md) except `identity` is also a flag. SIGTERM\n" +

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
@@ -52,6 +53,7 @@ type clearedLimit struct {
 
 func (c *command) reset() *cobra.Command {
 	var server serverFlags
+	var admin adminFlags
 	var envoy descriptorFlags
 	var req resetRequest
 	var rule string
@@ -69,6 +71,9 @@ To reset a rule that counts by IP address or by an attribute, pass --ip or --att
 KEY is an IP address, --ip defaults to that address. To reset a counter that all clients
 share, name its rule with --rule, and leave out KEY. If the rule has one shared counter per
 route, --route resets that route's counter.
+
+With --admin or --admin-token-file, the command sends the reset to the admin port. The log and
+the history then name the token, which needs the role support.
 
 A global limit is reset in every region. If a region does not confirm the reset, the command
 exits with 2. You can safely repeat a reset.
@@ -95,7 +100,11 @@ with 2, unless you add --literal.`,
 			if err := req.complete(args, attributes); err != nil {
 				return err
 			}
-			return c.askReset(cmd, server, &req)
+			node, err := resetClient(cmd.Flags(), &server, &admin)
+			if err != nil {
+				return err
+			}
+			return c.askReset(cmd, node, &req)
 		},
 	}
 	f := cmd.Flags()
@@ -110,8 +119,21 @@ with 2, unless you add --literal.`,
 	bindLimit(f, &req.Limit)
 	envoy.bindInPlaceOf(cmd, "rule", "limit", "route", "tier", "ip", "attribute", "account", "secret", "literal")
 	server.bind(f)
+	admin.bindAddress(f, c.env)
 	settings.AcceptSpellings(f)
 	return cmd
+}
+
+// resetClient returns a client for the admin port if a flag names that port or its token, and otherwise for the HTTP port.
+func resetClient(f *pflag.FlagSet, server *serverFlags, admin *adminFlags) (*apiclient.Client, error) {
+	if !f.Changed("admin") && !f.Changed("admin-token-file") {
+		return server.client()
+	}
+	if f.Changed("server") || f.Changed("token-file") {
+		return nil, errors.New("--server and --token-file cannot be combined with --admin or --admin-token-file; choose one port")
+	}
+	admin.tls = server.tls
+	return admin.client()
 }
 
 // complete adds the key and the attributes, and checks that all texts can be sent as JSON.
@@ -130,11 +152,7 @@ func (r *resetRequest) complete(args, attributes []string) (err error) {
 	})
 }
 
-func (c *command) askReset(cmd *cobra.Command, server serverFlags, req *resetRequest) error {
-	node, err := server.client()
-	if err != nil {
-		return err
-	}
+func (c *command) askReset(cmd *cobra.Command, node *apiclient.Client, req *resetRequest) error {
 	result, err := postReset(cmd.Context(), node, req)
 	if err == nil && result.Cleared == nil {
 		fmt.Fprintln(c.stderr, "warning: this node resets only one tier, and does not say whether the client had usage; upgrade it")

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
@@ -28,6 +29,7 @@ func newRegistry(in *nodeconfig.Inputs) *prometheus.Registry {
 func (s *Server) adminHandler() http.Handler {
 	cfg := adminfront.Config{
 		Metrics:        promhttp.HandlerFor(s.registry, promhttp.HandlerOpts{Registry: s.registry}),
+		Checks:         httpfront.New(httpfront.Config{Checker: s.node, Explainer: s.node, Identity: s.identity, Logger: s.log}),
 		Names:          s.settings.AdminNames,
 		Private:        !address.Loopback(s.settings.Admin),
 		IgnorePathCase: s.settings.IgnorePathCase,
