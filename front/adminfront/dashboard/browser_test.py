@@ -214,6 +214,9 @@ def test_denials_that_a_lookup_cannot_explain(page: Page, node: Node) -> None:
     assert node.allows("dave", cost=3)
     assert not node.allows("dave", cost=3)
     expect(find(page, "dave")).to_contain_text("requests were denied in the last minute")
+    assert node.allows("dave")
+    page.get_by_role("button", name="Refresh").click()
+    expect(page.locator("#summary .badge")).to_have_text("Denied")
 
 
 def test_bad_input(page: Page, _: Node) -> None:
@@ -241,7 +244,7 @@ def test_phone(page: Page, _: Node) -> None:
 def test_a_read_token_changes_nothing(page: Page, node: Node) -> None:
     expect(find(page, "globex").locator(".badge")).to_have_text("Denied")
     expect(page.locator("#customer")).to_contain_text("You can only read")
-    expect(page.locator("#customer").get_by_role("button")).to_have_count(0)
+    expect(page.locator("#customer").get_by_role("button")).to_have_text(["Refresh"])
     for method, path, body in [
         ("PATCH", "v1/accounts/globex", {"overrides": {"pooled": {"temporary": {"limit": 20, "until": "2999-01-01T00:00:00Z"}}}}),
         ("POST", "v1/lookup/reset", {"subject": {"kind": "account", "name": "globex"}}),

@@ -44,8 +44,9 @@ function stateOf(c) {
 /**
  * @param {Customer} c
  * @param {Offer} offer
+ * @param {HTMLElement} refresh
  */
-function summary(c, offer) {
+function summary(c, offer, refresh) {
   const {tone, label, reasons} = stateOf(c);
   return Object.assign(html(`div.banner.wide.${tone}`,
     html("div",
@@ -53,7 +54,7 @@ function summary(c, offer) {
       html("div.name", html("h1", c.subject.name), html("span.badge", label)),
       reasons.map(text => html("p", text)),
       c.also?.map(other => html("p.faint", `There is also the ${other.kind} `, link(other), "."))),
-    html("div.buttons", offer("Reset all…", actions.reset(c.subject)), offer("Ban…", actions.ban(c)))), {id: "summary"});
+    html("div.buttons", refresh, offer("Reset all…", actions.reset(c.subject)), offer("Ban…", actions.ban(c)))), {id: "summary"});
 }
 
 /** @param {Limit} limit */
@@ -191,7 +192,8 @@ function changes(c, history) {
  * @param {Customer} c
  * @param {Change[]} history
  * @param {Offer} offer
+ * @param {HTMLElement} refresh is the button that looks the customer up again.
  * @returns {Content}
  */
-export const customerView = (c, history, offer) =>
-  [summary(c, offer), usage(c, offer), plan(c), denials(c), overrides(c, offer), bans(c, offer), changes(c, history)];
+export const customerView = (c, history, offer, refresh) =>
+  [summary(c, offer, refresh), usage(c, offer), plan(c), denials(c), overrides(c, offer), bans(c, offer), changes(c, history)];

@@ -1,13 +1,11 @@
-// Keeps the view of a customer in line with the URL and with the node.
+// Shows the customer of the URL. A lookup may read all counters of the cluster, so it is repeated only after a
+// change on this page, or when the user asks.
 /** @import {Action, Change, Customer, Subject, User} from "./types.js" */
 import {ask, messageOf} from "./api.js";
 import {customerView} from "./customer.js";
 import {openDialog} from "./dialog.js";
 import {alertOf, button, html, show} from "./elements.js";
 import {fragmentOf, subjectOf} from "./links.js";
-
-// A lookup of an account may read all counters of the cluster, so it is repeated less often than the status.
-const lookupInterval = 10000; // milliseconds
 
 /** @param {object} request */
 const lookUp = request => /** @type {Promise<Customer>} */ (ask("POST", "v1/lookup", request));
@@ -17,7 +15,6 @@ export class CustomerPage {
   #customer;
   #error = "";
   #lookups = 0; // a late answer must not replace a newer one
-  #nextLookup = 0;
   /** @type {Change[]} */
   #history = [];
   #mayChange = false;
@@ -45,7 +42,6 @@ export class CustomerPage {
     if (fragment !== location.hash) history.pushState(null, "", fragment);
     this.#customer = found;
     this.#error = "";
-    this.#nextLookup = Date.now() + lookupInterval;
     this.#render();
   }
 
@@ -57,14 +53,13 @@ export class CustomerPage {
     this.#mayChange = user.role !== "read";
     this.#history = changes;
     this.#render();
-    if (Date.now() >= this.#nextLookup) void this.#load();
+    if (this.#lookups === 0) void this.#load(); // the page was opened with a customer's URL
   }
 
   async #load() {
     const lookup = ++this.#lookups;
     const subject = this.#searched.get(location.hash) ?? subjectOf(location.hash);
     if (!subject) return;
-    this.#nextLookup = Infinity;
     try {
       const customer = await lookUp({subject});
       if (lookup !== this.#lookups) return;
@@ -73,8 +68,6 @@ export class CustomerPage {
     } catch (error) {
       if (lookup !== this.#lookups) return;
       this.#error = messageOf(error);
-    } finally {
-      this.#nextLookup = Date.now() + lookupInterval;
     }
     this.#render();
   }
@@ -91,13 +84,14 @@ export class CustomerPage {
   #render() {
     /** @type {(label: string, action: Action) => HTMLElement | false} */
     const offer = (label, action) => this.#mayChange && button(label, () => this.#start(action));
+    const refresh = button("Refresh", () => void this.#load());
     if (!this.#customer) {
-      show("customer", this.#error ? alertOf(this.#error) : html("p.faint", "Looking up…"));
+      show("customer", this.#error ? html("div.wide", alertOf(this.#error), refresh) : html("p.faint", "Looking up…"));
       return;
     }
     show("customer",
       this.#error && alertOf(`The data below is out of date: ${this.#error}`),
-      customerView(this.#customer, this.#history, offer),
+      customerView(this.#customer, this.#history, offer, refresh),
       !this.#mayChange && html("p.faint.wide", "You can only read. To reset, raise or ban, sign in with a support token."));
   }
 }
