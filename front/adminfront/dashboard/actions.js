@@ -91,6 +91,9 @@ export function raise(subject, limit) {
     async preview(values) {
       const wanted = override(values);
       const {effects, warnings} = await patchOverride(subject, limit.name, wanted, true);
+      if (effects.length === 0) { // the node cannot tell the effect if requests name their own tier
+        effects.push(`The limit of ${limit.name} will be ${exact(wanted.limit)} until ${wanted.until ?? ""}.`);
+      }
       if (wanted.burst) effects.push(`The burst changes from ${exact(limit.limit)} to ${exact(wanted.burst)} for the same time.`);
       if (labelOf(limit) !== limit.name) effects.push(`This applies to all of the ${subject.kind}'s counters of ${limit.name}, not only to ${labelOf(limit)}.`);
       if (wanted.limit < rate) warnings.push("This lowers the limit.");
@@ -109,7 +112,11 @@ export const endOverride = override => ({
   title: `End the override of ${override.rule} for the ${override.of.kind} ${override.of.name ?? ""}`,
   confirm: "End override",
   done: "The override has ended.",
-  preview: () => patchOverride(override.of, override.rule, null, true),
+  async preview() {
+    const preview = await patchOverride(override.of, override.rule, null, true);
+    if (preview.effects.length === 0) preview.effects.push(`The usual limit of ${override.rule} will apply again.`);
+    return preview;
+  },
   apply: () => patchOverride(override.of, override.rule, null, false),
 });
 

@@ -219,6 +219,18 @@ def test_denials_that_a_lookup_cannot_explain(page: Page, node: Node) -> None:
     expect(page.locator("#summary .badge")).to_have_text("Denied")
 
 
+def test_previews_when_requests_name_their_tier(page: Page, node: Node) -> None:
+    assert node.allows("zed", tier="free")
+    find(page, "zed")
+    dialog = start(row(page, "#usage", "hourly"), "Raise")
+    expect(dialog.locator(".outcome")).to_contain_text("2 until")
+    confirm(dialog, "Raise limit")
+    assert node.allows("zed", tier="free")
+    dialog = start(row(page, "#overrides", "hourly"), "End now")
+    expect(dialog.locator(".outcome")).to_contain_text("hourly")
+    confirm(dialog, "End override")
+
+
 def test_bad_input(page: Page, _: Node) -> None:
     page.get_by_role("searchbox").fill("  ")
     page.get_by_role("button", name="Find").click()
@@ -310,6 +322,7 @@ def run_tests(browser: Browser, with_tokens: Node, without_tokens: Node) -> None
             test_names_and_reasons_stay_text,
             test_addresses,
             test_denials_that_a_lookup_cannot_explain,
+            test_previews_when_requests_name_their_tier,
             test_bad_input,
             test_phone,
         ]),
