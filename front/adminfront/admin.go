@@ -236,8 +236,7 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// admit reports whether the caller may make the request, and answers it if not. It logs rejected changes, and cuts
-// the texts that the caller chose.
+// admit reports whether the caller may make the request, and answers it if not. It logs rejected changes.
 func (s *server) admit(w http.ResponseWriter, r *http.Request, c caller) bool {
 	needed := permissionFor(r, s.IPv6Prefix)
 	err := s.guard.authorize(r, c, needed)
@@ -245,11 +244,16 @@ func (s *server) admit(w http.ResponseWriter, r *http.Request, c caller) bool {
 		return true
 	}
 	if !isRead(r) && needed.role != access.RoleRead {
-		s.Logger.Warn("a rule change was rejected", "address", r.RemoteAddr, "by", c.String(),
-			"method", fmt.Sprintf("%.16s", r.Method), "entity", describeTarget(r.URL.Path), "why", front.ProblemOf(err).Detail)
+		s.logRejection(r, err)
 	}
 	refuse(w, err)
 	return false
+}
+
+// logRejection logs a change that its caller may not make. It cuts the texts that the caller chose.
+func (s *server) logRejection(r *http.Request, err error) {
+	s.Logger.Warn("a rule change was rejected", "address", r.RemoteAddr, "method", fmt.Sprintf("%.16s", r.Method),
+		"entity", describeTarget(r.URL.Path), "why", front.ProblemOf(err).Detail, "by", s.guard.identify(r).String())
 }
 
 // describeTarget names what a path refers to, for the log.

@@ -44,7 +44,7 @@ func (s *server) changeBlocks(w http.ResponseWriter, r *http.Request, changer Bl
 		result, err = changer.ChangeBlocks(write, body)
 	}
 	if err != nil {
-		s.refuseWrite(w, r, list, err)
+		s.refuseWrite(w, r, err)
 		return
 	}
 	result.Confirmation.setHeaders(w.Header())

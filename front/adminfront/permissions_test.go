@@ -228,7 +228,8 @@ func TestTokensAreNamed(t *testing.T) {
 		if !strings.Contains(w.Body.String(), "has the role support, but the request needs the role full") {
 			t.Errorf("%d %s", w.Code, w.Body)
 		}
-		if !strings.Contains(log.String(), `by="sam at 127.0.0.1:5555"`) {
+		call(h, "PATCH", "/v1/clients/a", `{"tier":"pro"}`, "Content-Type: application/json", "Authorization: Bearer "+supportToken)
+		if strings.Count(log.String(), `by="sam at 127.0.0.1:5555"`) != 2 {
 			t.Errorf("the log does not name the rejected token: %s", &log)
 		}
 	})

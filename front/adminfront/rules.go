@@ -191,7 +191,7 @@ func (s *server) change(w http.ResponseWriter, r *http.Request, e Entity, dryRun
 	outcome.setHeaders(w.Header()) // also for 404, which answers a repeated deletion
 	switch {
 	case err != nil:
-		s.refuseWrite(w, r, e, err)
+		s.refuseWrite(w, r, err)
 	case c.DryRun, c.Method == http.MethodPatch:
 		writeOutcome(w, outcome)
 	case c.Method == http.MethodPut:
@@ -247,10 +247,10 @@ func (s *server) readWrite(r *http.Request, e Entity) (Write, error) {
 	return Write{Entity: e, IfMatch: match, IfNoneMatch: noneMatch, Author: author, Abandoned: r.Context().Done()}, err
 }
 
-// refuseWrite also logs attempts without permission. It cuts texts that the client chose.
-func (s *server) refuseWrite(w http.ResponseWriter, r *http.Request, e Entity, err error) {
+// refuseWrite also logs attempts without permission.
+func (s *server) refuseWrite(w http.ResponseWriter, r *http.Request, err error) {
 	if p := front.ProblemOf(err); p.Status == http.StatusUnauthorized || p.Status == http.StatusForbidden {
-		s.Logger.Warn("a rule change was rejected", "address", r.RemoteAddr, "method", fmt.Sprintf("%.16s", r.Method), "entity", fmt.Sprintf("%s/%.256s", e.Kind, e.Name), "why", p.Detail)
+		s.logRejection(r, err)
 	}
 	refuse(w, err)
 }
