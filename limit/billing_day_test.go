@@ -91,6 +91,19 @@ func TestMergeOfMonthsWithDifferentBillingDays(t *testing.T) {
 	}
 }
 
+func TestAMonthOfAnotherBillingDayResetsAtMidnight(t *testing.T) {
+	const delay = int64(60 * time.Millisecond)
+	now := time.Date(2027, 1, 20, 7, 0, 0, 0, time.UTC).UnixNano()
+	state, first := billingRule(t, 0, "Europe/Berlin").Take(State{}, now, 1)
+	rule := billingRule(t, 17, "Europe/Berlin")
+	moved := rule.Receive(rule.Ship(state, now), now+delay)
+	v := rule.Peek(moved, now+delay, 1)
+	v.Rule = rule
+	if got, want := v.ResetAt(now+2*delay), now+int64(first.ResetAfter); got != want {
+		t.Errorf("it resets at %v, want %v", time.Unix(0, got), time.Unix(0, want))
+	}
+}
+
 // A denial leaves the counter in its old window, so it must announce the end of that window.
 func TestDenialUnderAnotherWindowAnnouncesTheRealRenewal(t *testing.T) {
 	now := time.Date(2027, 1, 20, 0, 0, 0, 0, time.UTC).UnixNano()

@@ -18,6 +18,9 @@ func (v *Verdict) ResetAt(now int64) int64 {
 	if end-at < at-start {
 		border = end
 	}
+	if f, ok := v.Rule.strategy.(*fixedWindow); ok && f.calendar == CalendarMonth && isOtherDay(at, border) {
+		border = f.nearestMidnight(at) // the month began under another billing day
+	}
 	// A larger difference is no delay: a window may have lost its alignment when its counter
 	// moved to another node.
 	if off := at - border; max(off, -off) <= min((end-start)/4, int64(time.Second)) {
