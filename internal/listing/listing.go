@@ -16,7 +16,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
@@ -34,6 +37,9 @@ const (
 	retryPause = 10 * time.Millisecond
 	// censusPause is longer, because each try asks all owners.
 	censusPause = 250 * time.Millisecond
+	// parallelReads is how many partitions ListHeld reads at a time. There are thousands, and most of the time for a
+	// small partition is the round trip.
+	parallelReads = 32
 )
 
 // A Page is some counters of one partition. It may be empty, and its receiver may keep it.
@@ -66,10 +72,38 @@ func List(ctx context.Context, cluster Cluster, visit func(*Page) error) error {
 }
 
 // ListHeld is like List, but does not ask whether the cluster has lost counters. It is for callers that need only the
-// counters by which the cluster decides now.
+// counters by which the cluster decides now. It reads several partitions at a time, so the cluster must be safe for
+// concurrent use. It calls visit with one page at a time, in no fixed order and from several goroutines.
 func ListHeld(ctx context.Context, cluster Cluster, visit func(*Page) error) error {
-	r := &reader{cluster: cluster}
-	return r.readPages(ctx, visit)
+	partitions := cluster.Partitions()
+	var mu sync.Mutex
+	var complete int
+	var visitErr error
+	visitInTurn := func(page owner.Page) error {
+		mu.Lock()
+		defer mu.Unlock()
+		if !page.More {
+			complete++
+		}
+		if visitErr == nil {
+			visitErr = visit(&Page{Page: page, Done: float64(complete) / float64(partitions)})
+		}
+		return visitErr
+	}
+
+	group, ctx := errgroup.WithContext(ctx)
+	for first := range min(parallelReads, partitions) {
+		group.Go(func() error {
+			r := &reader{cluster: cluster}
+			for partition := first; partition < partitions; partition += parallelReads {
+				if err := r.readPartition(ctx, partition, visitInTurn); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	}
+	return group.Wait()
 }
 
 // A Partial lists the counters that can be read, and remembers why others may be missing.
@@ -128,22 +162,31 @@ func (r *reader) takeCensus(ctx context.Context) error {
 func (r *reader) readPages(ctx context.Context, visit func(*Page) error) error {
 	partitions := r.cluster.Partitions()
 	for partition := range partitions {
-		for from, more := owner.Cursor(0), true; more; {
-			page, err := r.readPage(ctx, partition, from)
-			if err != nil {
-				return err
-			}
-			from, more = page.Next, page.More
+		err := r.readPartition(ctx, partition, func(page owner.Page) error {
 			complete := partition
-			if !more {
+			if !page.More {
 				complete++
 			}
-			if err := visit(&Page{Page: page, Done: float64(complete) / float64(partitions)}); err != nil {
-				return err
-			}
+			return visit(&Page{Page: page, Done: float64(complete) / float64(partitions)})
+		})
+		if err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+func (r *reader) readPartition(ctx context.Context, partition int, visit func(owner.Page) error) error {
+	for from := owner.Cursor(0); ; {
+		page, err := r.readPage(ctx, partition, from)
+		if err != nil {
+			return err
+		}
+		if err := visit(page); err != nil || !page.More {
+			return err
+		}
+		from = page.Next
+	}
 }
 
 // readPage returns a page. If a partial listing cannot read it, the page is empty and ends the partition.

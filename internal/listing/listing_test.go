@@ -126,3 +126,39 @@ func TestListNoticesALossWhileItRuns(t *testing.T) {
 		t.Errorf("the error is %v", err)
 	}
 }
+
+// distant is a cluster with many partitions, each of which has three pages that take a millisecond to read.
+type distant struct{ staleRing }
+
+func (distant) Partitions() int { return 1000 }
+
+func (c distant) Read(ctx context.Context, _ membership.NodeID, partition int, from owner.Cursor) (owner.Page, error) {
+	time.Sleep(time.Millisecond)
+	return c.staleRing.Read(ctx, "b", partition, from)
+}
+
+func TestListHeldReadsSeveralPartitionsAtATime(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		began, counters, done := time.Now(), 0, 0.0
+		err := ListHeld(t.Context(), distant{}, func(page *Page) error {
+			counters += len(page.Entries)
+			done = page.Done
+			return nil
+		})
+		if waited := time.Since(began); err != nil || counters != 3000 || done != 1 || waited > 100*time.Millisecond {
+			t.Errorf("listed %d counters in %v, done %v, error %v", counters, waited, done, err)
+		}
+
+		full, pages := errors.New("full"), 0
+		err = ListHeld(t.Context(), distant{}, func(*Page) error {
+			pages++
+			return full
+		})
+		if !errors.Is(err, full) || pages != 1 {
+			t.Errorf("after %d pages, the error is %v", pages, err)
+		}
+		if err := ListHeld(t.Context(), staleRing{silent: true}, func(*Page) error { return nil }); !isIncomplete(err) {
+			t.Errorf("with a silent node, the error is %v", err)
+		}
+	})
+}
