@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
@@ -18,6 +19,12 @@ const (
 	maxShownVariants = 200
 	// variantsTime is how long a lookup searches for an account's counters. A person is waiting for it.
 	variantsTime = 5 * time.Second
+
+	// An owner has only the deadline of a check to answer, which a busy node can miss. A person can wait longer, so a
+	// lookup asks up to lookupTries times, but starts no try after lookupPatience.
+	lookupTries    = 4
+	lookupPatience = time.Second
+	retryPause     = 100 * time.Millisecond
 )
 
 // FindCustomer is Lookup for a subject. It adds what takes longer to find: the keys of the account, the account's
@@ -28,19 +35,18 @@ const (
 // these that the cluster knows.
 func (v *View) FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error) {
 	set := v.cfg.Rules()
-	var all []status.Lookup
-	for _, candidate := range readingsOf(subject) {
-		found, err := v.findCustomer(ctx, set, candidate, req)
-		if err != nil {
+	var found status.Lookup
+	for i, candidate := range readingsOf(subject) {
+		reading, err := v.findCustomer(ctx, set, candidate, req, !found.Known)
+		switch {
+		case err != nil:
 			return status.Lookup{}, err
-		}
-		all = append(all, found)
-	}
-	best := max(0, slices.IndexFunc(all, func(l status.Lookup) bool { return l.Known }))
-	found := all[best]
-	for _, other := range all[best+1:] {
-		if other.Known {
-			found.Also = appendNew(found.Also, other.Subject)
+		case found.Known && reading.Known:
+			found.Also = appendNew(found.Also, reading.Subject)
+		case i == 0 || reading.Known:
+			found = reading
+		case !found.Known && reading.Incomplete: // the name may be that of an account after all
+			markIncomplete(&found)
 		}
 	}
 	if v.cfg.Denied != nil {
@@ -82,16 +88,17 @@ func (v *View) requestOf(set *rules.Set, subject status.Subject, req limit.Reque
 	return req, req.ValidateQuery()
 }
 
-func (v *View) findCustomer(ctx context.Context, set *rules.Set, subject status.Subject, req limit.Request) (status.Lookup, error) {
+// findCustomer looks up one reading of a name. It lists the cluster's counters only if mayList is true.
+func (v *View) findCustomer(ctx context.Context, set *rules.Set, subject status.Subject, req limit.Request, mayList bool) (status.Lookup, error) {
 	req, err := v.requestOf(set, subject, req)
 	if err != nil {
 		return status.Lookup{}, err
 	}
-	found, err := v.lookUp(ctx, set, req, nil)
+	found, err := v.awaitLookup(ctx, set, req, nil)
 	if err != nil {
 		return status.Lookup{}, err
 	}
-	if found.Account != "" && !found.Exempt {
+	if mayList && found.Account != "" && !found.Exempt {
 		found, err = v.withAccountCounters(ctx, set, req, &found)
 		if err != nil {
 			return status.Lookup{}, err
@@ -115,19 +122,38 @@ func (v *View) withAccountCounters(ctx context.Context, set *rules.Set, req limi
 	searching, cancel := context.WithTimeout(ctx, variantsTime)
 	defer cancel()
 	variants, missed := v.findVariants(searching, set, account)
-	found, err := v.lookUp(ctx, set, req, variants[:min(len(variants), maxShownVariants)])
+	found, err := v.awaitLookup(ctx, set, req, variants[:min(len(variants), maxShownVariants)])
 	if err != nil {
 		return status.Lookup{}, err
 	}
 	if missed != nil || len(variants) > maxShownVariants {
-		found.Incomplete = true
-		if found.State == status.CustomerAllowed {
-			found.State = status.CustomerUnknown
-		}
+		markIncomplete(&found)
 		return found, nil
 	}
 	found.Omitted = slices.DeleteFunc(found.Omitted, func(o status.OmittedRule) bool { return slices.Contains(open, o.Name) })
 	return found, nil
+}
+
+// awaitLookup is lookUp, but asks again if an owner has not answered.
+func (v *View) awaitLookup(ctx context.Context, set *rules.Set, req limit.Request, variants []limit.Request) (status.Lookup, error) {
+	deadline := v.cfg.Now().Add(lookupPatience)
+	for try := 1; ; try++ {
+		found, err := v.lookUp(ctx, set, req, variants)
+		if err != nil || !found.Incomplete || try == lookupTries || v.cfg.Now().After(deadline) {
+			return found, err
+		}
+		if err := wait.Sleep(ctx, retryPause); err != nil {
+			return status.Lookup{}, err
+		}
+	}
+}
+
+// markIncomplete records that counters may be missing, any of which might deny the customer.
+func markIncomplete(found *status.Lookup) {
+	found.Incomplete = true
+	if found.State == status.CustomerAllowed {
+		found.State = status.CustomerUnknown
+	}
 }
 
 // keysOf returns the first keys whose entries name the account, and how many there are.

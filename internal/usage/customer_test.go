@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
 )
@@ -160,12 +161,52 @@ func TestAFailedListingIsNotHidden(t *testing.T) {
 	if found := w.find(account("acme"), limit.Request{}); !found.Incomplete || found.State != status.CustomerUnknown {
 		t.Errorf("got %+v", found)
 	}
+	if found := w.find(status.Subject{Name: "stranger"}, limit.Request{}); !found.Incomplete {
+		t.Errorf("a search claims that there is no such account: %+v", found)
+	}
 	if _, err := w.Reset(t.Context(), limit.ForAccount("acme"), ""); err == nil || !strings.Contains(err.Error(), "tokens, pages may not have been reset") {
 		t.Errorf("got %v", err)
 	}
 	w.listErr = nil
 	if got := usedLimits(w.find(account("acme"), limit.Request{}).Limits); !slices.Equal(got, accountsUsage[1:]) {
 		t.Errorf("%q remain", got)
+	}
+}
+
+func TestASearchListsTheCountersOnlyOnce(t *testing.T) {
+	w := newWorld(t, rules.PlainNames, saas)
+	for _, name := range []string{"k1", "acme", "stranger"} {
+		w.listings = 0
+		w.find(status.Subject{Name: name}, limit.Request{})
+		if w.listings != 1 {
+			t.Errorf("%s: %d listings", name, w.listings)
+		}
+	}
+}
+
+func TestALateOwnerIsAskedAgain(t *testing.T) {
+	const file = "tiers: {default: [{name: r, algorithm: fixed_window, limit: %d, window: day, block_for: 1h}]}"
+	w := newWorld(t, rules.PlainNames, fmt.Sprintf(file, 10))
+	w.check(limit.Request{Key: "alice", Cost: 7})
+	w.configure(fmt.Sprintf(file, 2))
+	w.check(limit.Request{Key: "alice"})
+	for late := range 3 { // the peeks at the counter, at its block and at the usage above the limit
+		peeks := 0
+		w.isLate = func(*owner.Call) bool {
+			peeks++
+			return peeks == late+1
+		}
+		if found := w.find(key("alice"), limit.Request{}); found.Incomplete || found.Limits[0].Over != 5 {
+			t.Errorf("peek %d is late: the lookup has %+v", late, found)
+		}
+		peeks = 0
+		if rows := w.export(status.CounterFilter{}); len(rows) != 1 || rows[0].Used != 7 {
+			t.Errorf("peek %d is late: the export has %+v", late, rows)
+		}
+	}
+	w.isLate = func(*owner.Call) bool { return true }
+	if found := w.find(key("alice"), limit.Request{}); !found.Incomplete || found.State != status.CustomerUnknown {
+		t.Errorf("without answers, the lookup has %+v", found)
 	}
 }
 

@@ -171,7 +171,6 @@ func (x *export) add(at *placement, r *row, now time.Time) {
 
 // awaitRows reads the rows of the limits. It asks again until all owners have answered, unless the export may be partial.
 func (x *export) awaitRows(ctx context.Context, limits []tierLimit) ([]row, error) {
-	const retryPause = 100 * time.Millisecond
 	if len(limits) == 0 {
 		return nil, nil
 	}
@@ -181,9 +180,12 @@ func (x *export) awaitRows(ctx context.Context, limits []tierLimit) ([]row, erro
 		if err != nil {
 			return nil, err
 		}
-		missing := slices.IndexFunc(rows, func(r row) bool { return r.unanswered })
+		if err := v.readOverdrafts(ctx, rows); err != nil {
+			return nil, err
+		}
+		missing := slices.IndexFunc(rows, func(r row) bool { return r.isIncomplete() })
 		if missing < 0 || x.filter.Partial {
-			return rows, v.readOverdrafts(ctx, rows)
+			return rows, nil
 		}
 		if v.cfg.Now().After(deadline) {
 			return nil, fmt.Errorf("the owner of a counter of the rule %s did not answer for %v", rows[missing].Rule, listing.Patience)

@@ -95,7 +95,7 @@ func (v *View) readClient(ctx context.Context, set *rules.Set, req limit.Request
 	rows = onePerLimit(rows)
 	used := usedTiers(rows)
 	for _, r := range rows {
-		state.incomplete = state.incomplete || r.unanswered
+		state.incomplete = state.incomplete || r.isIncomplete()
 		if used[r.Tier] || r.planUnknown {
 			state.rows = append(state.rows, r)
 		}

@@ -123,7 +123,8 @@ func withLargestLimit(rule *limit.Rule) *limit.Rule {
 
 // addOverdraft adds the verdict of a call from overdraftProbes.
 func (r *row) addOverdraft(v *limit.Verdict) {
-	if isFromOwner(v) {
+	r.overUnknown = !isFromOwner(v)
+	if !r.overUnknown {
 		r.Over = max(0, v.Rule.Capacity()-v.Remaining-r.Limit)
 	}
 }

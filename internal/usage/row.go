@@ -16,6 +16,8 @@ type row struct {
 	winner     rules.Winner // under the client's first name
 	retryAt    time.Time    // when a used-up limit allows a request again; zero if that is unknown
 	unanswered bool         // an owner did not answer, so the figures mean nothing
+	// overUnknown means that the counter is full, and that its owner did not say how far it is above the limit.
+	overUnknown bool
 
 	inactive    bool // the plan that the rules give the customer does not have this limit
 	planUnknown bool // the counter has different limits in several tiers, and the rules do not say which applies
@@ -54,6 +56,9 @@ func reportedTime(t time.Time) time.Time { return t.Round(time.Millisecond).UTC(
 
 // total returns all that is used, even above the limit.
 func (r *row) total() int64 { return r.Used + r.Over }
+
+// isIncomplete reports whether an owner's answer is missing from the figures.
+func (r *row) isIncomplete() bool { return r.unanswered || r.overUnknown }
 
 // isUsed reports whether the counter is known to have charges, holds or a block.
 func (r *row) isUsed() bool { return !r.unanswered && (r.total() > 0 || !r.BlockedUntil.IsZero()) }
@@ -139,6 +144,7 @@ func (r *row) merge(other *row) {
 	r.blockUntil(first.BlockedUntil)
 	r.blockUntil(other.BlockedUntil)
 	r.unanswered = first.unanswered || other.unanswered
+	r.overUnknown = first.overUnknown || other.overUnknown
 	r.planUnknown = first.planUnknown || other.planUnknown
 }
 

@@ -35,6 +35,9 @@ type world struct {
 	set     *rules.Set
 	former  map[rules.EntityName][]rules.FormerCounter
 	listErr error
+
+	listings int                    // how often the counters were listed
+	isLate   func(*owner.Call) bool // reports whether the owner misses the deadline of a peek; it may be nil
 }
 
 func newWorld(t tester, names rules.Names, file string) *world {
@@ -105,12 +108,17 @@ func (w *world) Decide(ctx context.Context, call *owner.Call, v *limit.Verdict) 
 func (w *world) DecideEach(ctx context.Context, calls []owner.Call, answer func(int, *limit.Verdict, error)) {
 	for i := range calls {
 		var v limit.Verdict
+		if w.isLate != nil && w.isLate(&calls[i]) {
+			answer(i, &limit.Verdict{Allowed: true, Source: limit.SourceFallback}, nil)
+			continue
+		}
 		err := w.Decide(ctx, &calls[i], &v)
 		answer(i, &v, err)
 	}
 }
 
 func (w *world) list(_ context.Context, visit func(*listing.Page) error) error {
+	w.listings++
 	if w.listErr != nil {
 		return w.listErr
 	}
