@@ -52,11 +52,10 @@ const DryRunPrefix = "/v1/dry-run/"
 // cutDryRunPrefix turns the dry run of a change to an entity into the request for the real change, which decides what
 // role is needed. It returns other requests as they are.
 func cutDryRunPrefix(r *http.Request) (change *http.Request, dryRun bool) {
-	resource, hasPrefix := strings.CutPrefix(r.URL.Path, DryRunPrefix)
-	if !hasPrefix {
+	if !strings.HasPrefix(r.URL.Path, DryRunPrefix) {
 		return r, false
 	}
-	path := "/v1/" + resource
+	path := strings.Replace(r.URL.Path, "dry-run/", "", 1)
 	if _, isEntity := entityOf(path); !isEntity {
 		return r, false
 	}
