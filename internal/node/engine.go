@@ -5,7 +5,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/engine"
-	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -36,9 +35,7 @@ func (n *Node) newEngine() *engine.Engine {
 // newView connects a view of the usage to a node that has its engine.
 func newView(n *Node) *usage.View {
 	cfg := n.ViewConfig()
-	cfg.List = func(ctx context.Context, visit func(*listing.Page) error) error {
-		return listing.Search(ctx, newListedCluster(n), visit)
-	}
+	cfg.List = HeldCounters(n)
 	cfg.Bans = n.Bans
 	cfg.Denied = func(ctx context.Context) []status.Client { return n.Status(ctx).Refused }
 	cfg.Cluster = &usage.Cluster{
