@@ -117,6 +117,8 @@ export interface LimitUsage {
   blockedUntil?: Date;
   shared?: boolean;
   regionShare?: number;
+  /** How many units are used beyond the limit. */
+  over?: number;
 }
 
 export interface Usage {
@@ -124,6 +126,8 @@ export interface Usage {
   blocked: boolean;
   blockedUntil?: Date;
   exempt: boolean;
+  /** The usage fits several tiers. Pass the tier that the client's requests name. */
+  planUnknown?: boolean;
 }
 
 export interface ResetResult {

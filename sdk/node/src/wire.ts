@@ -40,7 +40,7 @@ interface WireExplanation extends Omit<RuleExplanation, "routePattern"> {
   route_pattern?: string;
 }
 
-interface WireLimitUsage extends Pick<LimitUsage, "rule" | "limit" | "used" | "remaining" | "shared"> {
+interface WireLimitUsage extends Pick<LimitUsage, "rule" | "limit" | "used" | "remaining" | "shared" | "over"> {
   reset_at?: string;
   in_use?: number;
   blocked_until?: string;
@@ -52,6 +52,7 @@ export interface WireUsage {
   blocked?: boolean;
   blocked_until?: string;
   exempt?: boolean;
+  plan_unknown?: boolean;
 }
 
 export interface WireReset {
@@ -168,6 +169,7 @@ export function decodeUsage(wire: WireUsage): Usage {
     blocked: wire.blocked ?? false,
     blockedUntil: decodeTime(wire.blocked_until),
     exempt: wire.exempt ?? false,
+    planUnknown: wire.plan_unknown,
   };
 }
 
@@ -182,6 +184,7 @@ function decodeLimitUsage(wire: WireLimitUsage): LimitUsage {
     blockedUntil: decodeTime(wire.blocked_until),
     shared: wire.shared,
     regionShare: wire.region_share,
+    over: wire.over,
   };
 }
 

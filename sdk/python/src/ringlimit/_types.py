@@ -89,6 +89,8 @@ class LimitUsage:
     blocked_until: datetime | None
     shared: bool
     region_share: float | None
+    over: int = 0
+    """How many units are used beyond the limit."""
 
 
 @dataclass(slots=True)
@@ -99,6 +101,8 @@ class Usage:
     exempt: bool
     blocked: bool
     blocked_until: datetime | None
+    plan_unknown: bool = False
+    """The usage fits several tiers. Pass the tier that the client's requests name."""
 
 
 @dataclass(slots=True)
@@ -138,6 +142,7 @@ def parse_usage(body: Json) -> Usage:
         exempt=body.get("exempt", False),
         blocked=body.get("blocked", False),
         blocked_until=_parse_time(body.get("blocked_until")),
+        plan_unknown=body.get("plan_unknown", False),
     )
 
 
@@ -164,6 +169,7 @@ def _parse_limit_usage(body: Json) -> LimitUsage:
         blocked_until=_parse_time(body.get("blocked_until")),
         shared=body.get("shared", False),
         region_share=body.get("region_share"),
+        over=body.get("over", 0),
     )
 
 
