@@ -397,7 +397,7 @@ var dependencies = map[string]layer{
 	"github.com/HdrHistogram/hdrhistogram-go": {[]string{"chaos/judge", "chaos/report"},
 		"percentiles of latencies"},
 	"github.com/schollz/progressbar/v3": {[]string{"chaos", "cmd/ringlimit"}, "shows a run's progress on a terminal"},
-	"golang.org/x/sync":                 {[]string{"internal/server", "internal/server/dev", "front/spoefront", "internal/plan/accesslog", "internal/listing"}, "errgroup runs the servers of a command, and the readers of a log or of partitions; a semaphore bounds the memory of frames"},
+	"golang.org/x/sync":                 {[]string{"internal/server", "internal/server/dev", "front/spoefront", "internal/plan/accesslog"}, "errgroup runs the servers of a command, and the readers of a log; a semaphore bounds the memory of frames"},
 	"github.com/klauspost/compress":     {[]string{"internal/plan/accesslog", "internal/plan/spool"}, "logs in gzip and zstd, and what is sorted on disk"},
 	"github.com/realclientip":           {[]string{"internal/plan"}, "lists the addresses of Cloudflare's proxies"},
 	"github.com/itchyny/timefmt-go":     {[]string{"internal/plan/accesslog"}, "parses timestamps in the strftime formats of servers"},

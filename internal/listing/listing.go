@@ -19,8 +19,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -91,19 +89,29 @@ func ListHeld(ctx context.Context, cluster Cluster, visit func(*Page) error) err
 		return visitErr
 	}
 
-	group, ctx := errgroup.WithContext(ctx)
-	for first := range min(parallelReads, partitions) {
-		group.Go(func() error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	readers := min(parallelReads, partitions)
+	results := make(chan error)
+	for first := range readers {
+		go func() {
+			var err error
 			r := &reader{cluster: cluster}
-			for partition := first; partition < partitions; partition += parallelReads {
-				if err := r.readPartition(ctx, partition, visitInTurn); err != nil {
-					return err
-				}
+			for partition := first; partition < partitions && err == nil; partition += readers {
+				err = r.readPartition(ctx, partition, visitInTurn)
 			}
-			return nil
-		})
+			results <- err
+		}()
 	}
-	return group.Wait()
+	var firstErr error
+	for range readers {
+		err := <-results
+		if err != nil && firstErr == nil {
+			firstErr = err
+			cancel()
+		}
+	}
+	return firstErr
 }
 
 // A Partial lists the counters that can be read, and remembers why others may be missing.
