@@ -118,9 +118,14 @@ func (g *guard) isCrossSite(r *http.Request, c caller, p permission) bool {
 		return false
 	}
 	// A page may link to what a local caller can read. It may also fetch that, but the browser shows it the response
-	// only if a proxy allows it.
-	destination := r.Header.Get("Sec-Fetch-Dest")
-	return !p.local || destination != "document" && destination != "empty"
+	// only if a proxy allows it. Profiles cost CPU time, so a page cannot fetch them unseen.
+	switch r.Header.Get("Sec-Fetch-Dest") {
+	case "document":
+		return !p.local
+	case "empty":
+		return !p.local || strings.HasPrefix(r.URL.Path, "/debug/pprof/")
+	}
+	return true
 }
 
 // checkWrite returns the author of a request that the server has authorized.

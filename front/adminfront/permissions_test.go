@@ -185,6 +185,9 @@ func TestOtherSitesCannotWrite(t *testing.T) {
 			t.Errorf("a link to %s: %d, want %d", path, w.Code, want)
 		}
 	}
+	if w := call(h, "GET", "/debug/pprof/heap", "", "Sec-Fetch-Site: cross-site", "Sec-Fetch-Dest: empty"); w.Code != http.StatusForbidden {
+		t.Errorf("a page that fetches a profile: %d", w.Code)
+	}
 	if policy := call(h, "GET", "/", "").Header().Get("Content-Security-Policy"); !strings.Contains(policy, "frame-ancestors 'none'") {
 		t.Errorf("the dashboard can be framed: %s", policy)
 	}
