@@ -154,7 +154,7 @@ func (r *reader) list(ctx context.Context, visit func(*Page) error) error {
 
 func (r *reader) takeCensus(ctx context.Context) error {
 	if r.missing != nil {
-		return nil
+		return nil //nolint:nilerr // a partial listing goes on, and reports this error at its end
 	}
 	var census *Census
 	err := r.retry(ctx, censusPause, "the members could not be asked", func() (err error) {
