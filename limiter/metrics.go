@@ -16,7 +16,7 @@ func metricsHandler(metrics prometheus.Gatherer) http.HandlerFunc {
 			http.Error(w, "cannot gather the metrics: "+err.Error(), http.StatusInternalServerError)
 			return
 		}
-		format := expfmt.Negotiate(r.Header)
+		format := expfmt.NegotiateAccept(r.Header, expfmt.DefaultAcceptedFormats()...)
 		w.Header().Set("Content-Type", string(format))
 		encoder := expfmt.NewEncoder(w, format)
 		for _, family := range families {
