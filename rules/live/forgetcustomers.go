@@ -16,7 +16,7 @@ const keptTombstones = 20_000
 
 // keptForMissingNode is how many tombstones of customers stay while a node is missing. They decide exactly what
 // becomes of that node's writes, and a horizon does not. But the node may never return.
-const keptForMissingNode = 400_000
+const keptForMissingNode = 200_000
 
 // deletedCustomers summarizes a store's tombstones of customers.
 type deletedCustomers struct {
@@ -202,5 +202,6 @@ func (s *Store) horizonCount(nodesMissing bool) (count uint64, isDue bool) {
 // canWaitForNodes reports whether there is room to keep all tombstones for the nodes that are missing. s.mu is held.
 func (s *Store) canWaitForNodes() bool {
 	writable := s.room.half()
-	return s.deleted.count < s.deleted.keepForMissing && s.bytes < writable.bytes*3/4
+	allowsRollback := s.entries.count < olderMaxEntries/2*3/4 // version 0.4.0 refuses writes once it is half full
+	return s.deleted.count < s.deleted.keepForMissing && allowsRollback && s.bytes < writable.bytes*3/4
 }
