@@ -110,7 +110,10 @@ func TestChangesOfAnAccountWithOverrides(t *testing.T) {
 		{raised, "tier: pro", "tier: pro, billing_day: 3", ""},
 		{"{tier: free, overrides: {monthly: {limit: 200}}}", "free", "pro",
 			`account/acme: the quota "monthly" gets a new counter, and the usage so far does not carry over` + "\n" +
-				`!account/acme: keeps its override of "monthly", so its limit is 200, although the tier pro allows 1000`},
+				`!account/acme: keeps its override of "monthly", so its permanent limit is 200, although the tier pro allows 1000`},
+		{"{tier: free, overrides: {monthly: {limit: 200, temporary: {limit: 9000, until: 2027-01-02}}}}", "free", "pro",
+			`account/acme: the quota "monthly" gets a new counter, and the usage so far does not carry over` + "\n" +
+				`!account/acme: keeps its override of "monthly", so its permanent limit is 200, although the tier pro allows 1000`},
 		{"{tier: default}", "}", ", overrides: {speed: {burst: 50, until: 2027-01-02}}}",
 			`account/acme: the burst of "speed" changes from 20 to 50 until 2027-01-02T00:00:00Z, and then returns to 20`},
 	} {

@@ -71,7 +71,7 @@ func (c *change) compareCustomer(name rules.EntityName, was, is standing) (found
 	}
 	found.warnings = append(found.warnings, c.skippedQuotas(is, after, quotas.lost)...)
 	found.warnings = append(found.warnings, overrideWarnings(was, is)...)
-	found.warnings = append(found.warnings, c.overridesBelowNewTier(was, is, after)...)
+	found.warnings = append(found.warnings, c.overridesBelowNewTier(who, was, is, after)...)
 
 	for _, r := range quotas.replaced {
 		found.effects = append(found.effects, r.String()+", and the usage so far does not carry over")

@@ -35,17 +35,20 @@ func overrideWarnings(was, is standing) (texts []string) {
 
 // overridesBelowNewTier warns of the permanent overrides that a customer takes along to a tier with a higher limit.
 // Such a customer has usually paid for the higher limit.
-func (c *change) overridesBelowNewTier(was, is standing, actual limits) (texts []string) {
+func (c *change) overridesBelowNewTier(who caller, was, is standing, actual limits) (texts []string) {
 	if is.Tier == "" || is.Tier == was.Tier {
 		return nil
 	}
 	usual := c.prober.limitsOf(c.after, caller{key: unlisted, tier: is.Tier, account: unlisted})
 	for _, w := range usual {
 		had, _ := was.overrideOf(w.Rule.Name)
-		has, _ := is.overrideOf(w.Rule.Name)
+		has, until := is.overrideOf(w.Rule.Name)
 		own := actual.named(w.Rule.Name)
+		if !until.IsZero() { // a temporary override hides the permanent one
+			own = c.prober.limitsOf(c.after.At(until), who).named(w.Rule.Name)
+		}
 		if had && has && own != nil && own.Limit < w.Rule.Limit {
-			texts = append(texts, fmt.Sprintf("keeps its override of %q, so its limit is %d, although the tier %s allows %d",
+			texts = append(texts, fmt.Sprintf("keeps its override of %q, so its permanent limit is %d, although the tier %s allows %d",
 				w.Rule.Name, own.Limit, is.Tier, w.Rule.Limit))
 		}
 	}
