@@ -86,7 +86,8 @@ export class CustomerPage {
     const offer = (label, action) => this.#mayChange && button(label, () => this.#start(action));
     const refresh = button("Refresh", () => void this.#load());
     if (!this.#customer) {
-      show("customer", this.#error ? html("div.wide", alertOf(this.#error), refresh) : html("p.faint", "Looking up…"));
+      const state = this.#error ? alertOf(this.#error) : html("p.faint", "Looking up…");
+      show("customer", html("div.wide", state, refresh));
       return;
     }
     show("customer",
