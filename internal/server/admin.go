@@ -27,9 +27,16 @@ func newRegistry(in *nodeconfig.Inputs) *prometheus.Registry {
 }
 
 func (s *Server) adminHandler() http.Handler {
+	checks := httpfront.Config{
+		Checker:      s.node,
+		Explainer:    s.node,
+		Identity:     s.identity,
+		Logger:       s.log,
+		MaxRetryWait: s.settings.MaxRetryWait,
+	}
 	cfg := adminfront.Config{
 		Metrics:        promhttp.HandlerFor(s.registry, promhttp.HandlerOpts{Registry: s.registry}),
-		Checks:         httpfront.New(httpfront.Config{Checker: s.node, Explainer: s.node, Identity: s.identity, Logger: s.log}),
+		Checks:         httpfront.New(checks),
 		Names:          s.settings.AdminNames,
 		Private:        !address.Loopback(s.settings.Admin),
 		IgnorePathCase: s.settings.IgnorePathCase,
