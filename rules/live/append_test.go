@@ -85,7 +85,8 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 func TestTheFileIsCompacted(t *testing.T) {
 	dir := t.TempDir()
 	s, _ := keptIn(t, dir)
-	if _, _, err := s.Merge(withClients(110)); err != nil { // a smaller file is always written whole
+	// Each change appends two entries, the client and the writer record. So the file doubles after about 110 changes.
+	if _, _, err := s.Merge(withClients(220)); err != nil {
 		t.Fatal(err)
 	}
 	rewrites := 0
