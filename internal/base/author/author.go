@@ -1,4 +1,4 @@
-// Package author carries the name of whoever asked for a change, such as "sam at 10.0.0.7:5555", from the admin API
+// Package author passes the author of a change, such as "helpdesk at 10.0.0.7:5555", from the admin API
 // to the log and the history.
 package author
 

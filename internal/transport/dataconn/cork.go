@@ -6,7 +6,7 @@ import "sync"
 const maxCorked = 4 << 10
 
 // A Cork keeps posted messages back while a goroutine is about to send more on the same connections, so that
-// each connection is written only once. The other side then wakes up once, too.
+// each connection is written only once. The peer then needs only one read.
 //
 // A Cork keeps at most one message per connection. That message leaves with the next message of its connection,
 // or with the next call of Remove by any goroutine. The zero value is ready to use, and is safe for concurrent use.
