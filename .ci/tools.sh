@@ -80,10 +80,14 @@ need_llm_sdks() {
 
 have() { type "$@" >/dev/null 2>&1; }
 
-apt_install() {
+# apt_install ARGUMENT... waits for its turn. Steps run at the same time, and apt-get fails while another one is running.
+apt_install() (
   echo "apt-get install $*"
-  apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qqy "$@" >/dev/null
-}
+  mkdir -p "$cache"
+  exec 9>"$cache/apt.lock"
+  flock 9
+  apt-get update -qq 9>&- && DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -qqy "$@" >/dev/null 9>&-
+)
 
 # cached_tool NAME COMMAND... puts the bin directory of a tool on the PATH. Unless the tool is in the cache,
 # it first runs COMMAND with the tool's directory as the last argument.
