@@ -92,7 +92,7 @@ func (s *settings) bind(cmd *cobra.Command) {
 	fs.IntVar(&s.busyLoops, "busy-loops", 0, "how many busy processes compete with the nodes for CPU time")
 	fs.StringArrayVar(&s.serve, "serve", nil, "a flag for every node, such as --serve=--deadline=1s (repeatable)")
 	fs.StringVar(&s.report, "report", "", "file for a report of all scenarios as one HTML page")
-	fs.StringVar(&s.fault, "fault", "", "build the program under test with this fault; docs/internals/chaos.md lists them")
+	fs.StringVar(&s.fault, "fault", "", "build the program under test with this fault; chaos/fault/faults.go lists them")
 	fs.StringVar(&s.binary, "binary", "", "program under test (empty: it is built from this repository)")
 }
 

@@ -4,8 +4,7 @@ package fault
 // build named clock is ahead. The kernel has one wall clock for all processes.
 const ClockVariable = "CHAOS_CLOCK_AHEAD"
 
-// faults are what chaos/convict has scenarios notice, but for the last two. docs/internals/chaos.md has
-// the table of which notices which.
+// faults lists the planted faults. Except for the last two, each has a scenario in chaos/convict that must detect it.
 var faults = []Fault{
 	{"merge", []Edit{{ // what is sent to a new owner is not merged
 		File: "owner/transfer/acquire.go",
