@@ -59,6 +59,18 @@ source_files() {
   done
 }
 
+# new_files PATTERN... lists the source files that version 0.2.0 did not have. The linters leave older files alone.
+new_files() {
+  if has_commit 050f206; then
+    source_files "$@" | grep -vxFf <(git ls-tree -r --name-only 050f206) || true
+  else
+    not_checked "NO LINTER for new scripts in the step ${0##*/}: this clone's history lacks 050f206" >&2
+  fi
+}
+
+# scripts_for INTERPRETER lists the files that start with #! and a program that matches the regular expression.
+scripts_for() { git grep --untracked -nE "^#!.*[/ ]($1)\$" | sed -n 's/:1:#!.*//p'; }
+
 # quickly COMMAND... is for the go command and linters, which otherwise spend a quarter of their time collecting garbage.
 quickly() { GOGC=400 "$@"; }
 

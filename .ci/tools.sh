@@ -20,10 +20,19 @@ need_buf() {
 }
 
 need_c_compiler() { have "${CC:-gcc}" || apt_install gcc libc6-dev; }
-need_npm() { have npm || apt_install --no-install-recommends npm; }
 need_promtool() { have promtool || apt_install --no-install-recommends prometheus; }
+need_redis() { have redis-server openssl || apt_install --no-install-recommends redis-server openssl; }
 need_python_venv() { python3 -c 'import ensurepip, venv' 2>/dev/null || apt_install python3-venv; }
 need_spin() { have spin gcc tcc || apt_install --no-install-recommends spin gcc tcc libc6-dev; }
+
+# The package in sdk/node needs Node.js 20, and Debian 12 has version 18.
+need_node() {
+  local version
+  version=$(node --version 2>/dev/null) || version=none
+  if have npm && [[ $version =~ ^v([0-9]+) ]] && ((BASH_REMATCH[1] >= 20)); then return; fi
+  have micromamba || fail "install npm and Node.js 20 or later (found: $version), or install micromamba, which downloads them"
+  conda_tool node nodejs 20
+}
 
 # Without these programs, or without root, the tests and scenarios that cut the network are skipped and report it.
 need_network_tools() {
@@ -78,31 +87,50 @@ need_llm_sdks() {
   cached_tool "llm-sdks-$(cksum <$file | cut -d ' ' -f 1)" pip_install "--requirement=$file"
 }
 
+# need_python_tools installs ruff, mypy, pytest and the libraries that the tests of sdk/python use.
+need_python_tools() {
+  local file=sdk/python/requirements-test.txt
+  need_python_venv
+  cached_tool "sdk-python-$(cksum <$file | cut -d ' ' -f 1)" uv_install $file
+}
+
 have() { type "$@" >/dev/null 2>&1; }
 
-# apt_install ARGUMENT... waits for its turn. Steps run at the same time, and apt-get fails while another one is running.
-apt_install() (
+# need_background_tools installs what the background steps of .ci/run get from apt and micromamba.
+need_background_tools() {
+  need_golangci_lint
+  need_spin
+}
+
+only_in_foreground() {
+  [ -z "${CI_BACKGROUND:-}" ] || fail "a background step cannot install $*; see need_background_tools in .ci/tools.sh"
+}
+
+apt_install() {
+  only_in_foreground "$@"
   echo "apt-get install $*"
-  mkdir -p "$cache"
-  exec 9>"$cache/apt.lock"
-  flock 9
-  apt-get update -qq 9>&- && DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -qqy "$@" >/dev/null 9>&-
-)
+  apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -qqy "$@" >/dev/null
+}
 
 # cached_tool NAME COMMAND... puts the bin directory of a tool on the PATH. Unless the tool is in the cache,
 # it first runs COMMAND with the tool's directory as the last argument.
 cached_tool() {
+  [ -e "$cache/$1/.installed" ] || install_tool "$@" || fail "cannot install $1"
+  PATH=$cache/$1/bin:$PATH
+}
+
+# install_tool NAME COMMAND... waits while another step or run installs the same tool.
+install_tool() (
   local name=$1 dir=$cache/$1
   shift
-  if [ ! -e "$dir/.installed" ]; then
-    echo "installing $name in $cache"
-    rm -rf "$dir" # left by an interrupted installation
-    mkdir -p "$cache"
-    "$@" "$dir" || fail "cannot install $name"
-    touch "$dir/.installed"
-  fi
-  PATH=$dir/bin:$PATH
-}
+  mkdir -p "$cache"
+  exec 9>"$dir.lock"
+  flock 9
+  [ ! -e "$dir/.installed" ] || return 0
+  echo "installing $name in $cache"
+  rm -rf "$dir" # left by an interrupted installation
+  "$@" "$dir" 9>&- && touch "$dir/.installed"
+)
 
 # go_tool PACKAGE VERSION builds the tool once for each version of Go, since an analyzer must match the compiler.
 go_tool() { cached_tool "${1##*/}-$2-$(go env GOVERSION)" go_install "$1@$2"; }
@@ -119,5 +147,13 @@ conda_tool() {
 }
 
 go_install() { GOBIN=$2/bin quickly go install "$1"; }
-conda_install() { micromamba create -q -y -p "$2" -c conda-forge "$1"; }
+conda_install() { only_in_foreground "$1" && micromamba create -q -y -p "$2" -c conda-forge "$1"; }
 pip_install() { python3 -m venv "$2" && "$2/bin/pip" install -q --disable-pip-version-check "$1"; }
+
+# uv_install REQUIREMENTS DIRECTORY creates an environment with the requirements, several times faster than pip does.
+uv_install() {
+  local version=0.13.15
+  cached_tool "uv-$version" pip_install "uv==$version"
+  uv venv --quiet --python "$(command -v python3)" "$2" &&
+    uv pip install --quiet --no-cache --python "$2" --requirement "$1"
+}
