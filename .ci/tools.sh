@@ -52,8 +52,8 @@ need_compose() {
 need_nginx() { have nginx curl || apt_install nginx-light curl; }
 
 need_debian_gateways() {
-  if have nginx haproxy caddy apache2 && [ -e /usr/share/lua/5.3/socket/http.lua ]; then return; fi
-  apt_install nginx-light haproxy caddy apache2-bin lua-socket
+  if have nginx haproxy caddy apache2 && [ -e /usr/share/lua/5.3/socket/http.lua ] && [ -e /usr/share/lua/5.3/ssl.lua ]; then return; fi
+  apt_install nginx-light haproxy caddy apache2-bin lua-socket lua-sec
 }
 
 # HAProxy 3.1 has a new implementation of SPOE, which reports different errors.
