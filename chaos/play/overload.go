@@ -71,10 +71,11 @@ func (st *stage) dial(n *cluster.Node, o *scenario.Overload) (overload.Client, e
 // runPhases measures the peak, the multiples of it, the recovery, and the peak again.
 func (st *stage) runPhases(ctx context.Context, o *scenario.Overload, load overload.Load) (result judge.Overloaded, err error) {
 	result.Overload = o
-	result.PeakBefore, err = st.measurePeak(ctx, o.Protocol, load)
+	peak, err := st.measurePeak(ctx, o.Protocol, load)
 	if err != nil {
 		return result, err
 	}
+	result.PeakBefore, result.SpeedBefore = peak.Decided, peak.Speed
 	for _, times := range o.Times {
 		phase, err := st.offer(ctx, load, float64(times)*result.PeakBefore, o.For)
 		if err != nil {
@@ -89,18 +90,18 @@ func (st *stage) runPhases(ctx context.Context, o *scenario.Overload, load overl
 	if err != nil {
 		return result, err
 	}
-	result.PeakAfter, err = st.measurePeak(ctx, o.Protocol, load)
+	peak, err = st.measurePeak(ctx, o.Protocol, load)
+	result.PeakAfter, result.SpeedAfter = peak.Decided, peak.Speed
 	return result, err
 }
 
-func (st *stage) measurePeak(ctx context.Context, protocol scenario.Protocol, load overload.Load) (float64, error) {
+func (st *stage) measurePeak(ctx context.Context, protocol scenario.Protocol, load overload.Load) (judge.Rates, error) {
 	load.InFlight = unaryCallers
 	if protocol == scenario.Stream {
 		load.InFlight = streamCallers
 	}
 	load.Saturate(ctx, warmUpTime)
-	rates, err := st.measure(ctx, peakTime, func() overload.Totals { return load.Saturate(ctx, peakTime) })
-	return rates.Decided, err
+	return st.measure(ctx, peakTime, func() overload.Totals { return load.Saturate(ctx, peakTime) })
 }
 
 func (st *stage) offer(ctx context.Context, load overload.Load, rate float64, d time.Duration) (judge.Rates, error) {
@@ -115,7 +116,8 @@ func (st *stage) measure(ctx context.Context, d time.Duration, run func() overlo
 	if err != nil {
 		return judge.Rates{}, err
 	}
-	totals := run()
+	var totals overload.Totals
+	speed := overload.MachineSpeed(func() { totals = run() })
 	all, fallbacks, err := st.verdicts(ctx)
 	if err != nil {
 		return judge.Rates{}, err
@@ -127,6 +129,7 @@ func (st *stage) measure(ctx context.Context, d time.Duration, run func() overlo
 		Sent:     float64(totals.Sent) / seconds,
 		Answered: float64(totals.Answered) / seconds,
 		Decided:  float64(max(0, decided)) / seconds,
+		Speed:    speed,
 	}, nil
 }
 

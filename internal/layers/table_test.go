@@ -365,7 +365,7 @@ var dependencies = map[string]layer{
 		"policy and HTTP servers stay testable without a network"},
 	"google.golang.org/protobuf": {[]string{"api/ringlimit/v1", "forward/peerrpc", "forward/peerrpc/rulesrpc", "forward/peerrpc/transferrpc", "forward/peerrpc/peerpb", "front/envoyfront", "front/httpfront", "front/internal/grpcstatus", "internal/transport/grpcguard", "region", "internal/server/envoy/replicas", "internal/server/envoy/xds"},
 		"the frames between nodes, what clients send, and the status of a refused call"},
-	"golang.org/x/sys": {[]string{"owner/driver", "internal/transport/dataconn", "internal/transport/fastpath", "chaos/netns", "chaos/tap"},
+	"golang.org/x/sys": {[]string{"owner/driver", "internal/transport/dataconn", "internal/transport/fastpath", "chaos/netns", "chaos/overload", "chaos/tap"},
 		"whether the machine has slept; when a connection is given up; whether a client has hung up; which network a thread is in"},
 	"golang.org/x/net": {[]string{"chaos/names", "internal/transport/fastpath"},
 		"the messages of name servers; which headers net/http accepts"},
