@@ -116,6 +116,8 @@ func TestChangesOfAnAccountWithOverrides(t *testing.T) {
 				`!account/acme: keeps its override of "monthly", so its permanent limit is 200, although the tier pro allows 1000`},
 		{"{tier: default}", "}", ", overrides: {speed: {burst: 50, until: 2027-01-02}}}",
 			`account/acme: the burst of "speed" changes from 20 to 50 until 2027-01-02T00:00:00Z, and then returns to 20`},
+		{"{tier: default, overrides: {speed: {burst: 30, temporary: {burst: 50, until: 2027-01-02}}}}", "30", "40",
+			`account/acme: the burst of "speed" stays at 50 until 2027-01-02T00:00:00Z, and then returns to 40`},
 	} {
 		const speed = "default: [{name: speed, by: [account], algorithm: token_bucket, limit: 5, burst: 20, window: 1s}, "
 		before := strings.NewReplacer("acme: {tier: pro}", "acme: "+c.before, "default: [", speed).Replace(plans)

@@ -73,8 +73,6 @@ func (p prober) endingOf(set *rules.Set, who caller, s standing, rule string) (e
 	return e
 }
 
-func (e ending) equal(other ending) bool { return e.until.Equal(other.until) && e.limit == other.limit }
-
 // ofLimit and ofBurst return the end of a sentence about the limit or the burst.
 func (e ending) ofLimit() string { return e.text(e.limit) }
 func (e ending) ofBurst() string { return e.text(e.burst) }
@@ -97,9 +95,13 @@ func describeEndings(before, after limits, oldEnd, newEnd func(rule string) endi
 		if was == nil || was.Limit != is.Limit || was.Capacity() != is.Capacity() {
 			continue
 		}
-		end := newEnd(is.Name)
-		if !end.until.IsZero() && !end.equal(oldEnd(is.Name)) {
+		old, end := oldEnd(is.Name), newEnd(is.Name)
+		switch {
+		case end.until.IsZero():
+		case !end.until.Equal(old.until) || end.limit != old.limit:
 			texts = append(texts, fmt.Sprintf("the limit of %q stays at %d%s", is.Name, is.Limit, end.ofLimit()))
+		case end.burst != old.burst:
+			texts = append(texts, fmt.Sprintf("the burst of %q stays at %d%s", is.Name, is.Capacity(), end.ofBurst()))
 		}
 	}
 	return texts
