@@ -99,7 +99,8 @@ func (p *placer) namesOfLimit(req limit.Request, c *rules.Counted) (names []rule
 			if match(&variant, &p.matches) != nil {
 				return nil, false
 			}
-			if names = sameLimit(p.matches.Winners, c.Counter); names != nil {
+			names = sameLimit(p.matches.Winners, c.Counter)
+			if names != nil {
 				return names, true
 			}
 		}
@@ -129,7 +130,8 @@ func (p *placer) namesInLastTier(req limit.Request, c *rules.Counted, stored *li
 // namesInEachTier returns the result of namesOfLimit for each tier that charges c.
 func (p *placer) namesInEachTier(req limit.Request, c rules.Counted) (all [][]rules.Winner) {
 	for _, req.Tier = range p.set.Tiers() {
-		if names, _ := p.namesOfLimit(req, &c); names != nil {
+		names, _ := p.namesOfLimit(req, &c)
+		if names != nil {
 			all = append(all, names)
 		}
 	}
@@ -142,7 +144,8 @@ func (p *placer) namesOutsidePlan(req limit.Request, c *rules.Counted) (names []
 		return []rules.Winner{c.Winner}
 	}
 	req.Tier = c.Rule.Tier
-	if names, _ = p.namesOfLimit(req, c); names != nil {
+	names, _ = p.namesOfLimit(req, c)
+	if names != nil {
 		return names
 	}
 	// No request leads to the counter, for example because the account has another tier.
@@ -158,7 +161,8 @@ func (p *placer) namesOutsidePlan(req limit.Request, c *rules.Counted) (names []
 // to both the old plan and the new plan, and has all the usage of the old plan then.
 func (p *placer) firstInPlan(req limit.Request, counters []rules.Winner, others map[string]string) []rules.Winner {
 	for _, w := range counters[1:] {
-		if names, _ := p.namesOfLimit(req, &rules.Counted{Winner: w, Others: others}); names != nil {
+		names, _ := p.namesOfLimit(req, &rules.Counted{Winner: w, Others: others})
+		if names != nil {
 			return names
 		}
 	}
