@@ -15,6 +15,7 @@ func (c *Call) isReport() bool { return c.Mode == limit.Settle && c.Age > 0 }
 // report is dropped if the memory has no room for its counter, because a flood can cause any
 // number of reports.
 func (t *Table) chargeReport(p *partition, now int64, c *Call, v *limit.Verdict) error {
+	TalliesOf(t).ExpectReports(now)
 	by := t.holder(p, now, c.Hold.Holder)
 	allowedAt := now - int64(min(c.Age, 2*limit.MaxWindow))
 	repeated := by.hasSettled(c.Hold.Serial) || p.reports.has(c.ID, c.Hold.Holder, c.Hold.Serial)

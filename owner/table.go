@@ -53,6 +53,7 @@ type Table struct {
 	struck, abandoned atomic.Int64
 	lostQuotaEvents   atomic.Int64
 	withHolds         atomic.Int64 // partitions that TendHolds has to visit
+	reportsExpectedAt atomic.Int64 // see Tallies.ExpectReports
 
 	borrowing borrowing
 	marking   marking

@@ -15,6 +15,10 @@ const (
 	// keepTallyFor is for other copies, and applies only while the holder sends batches.
 	reserveFor   = int64(10 * time.Second)
 	keepTallyFor = int64(10 * time.Minute)
+
+	// reportsEndAfter ends a holder's reservation early. If no report has arrived for this long, although all nodes were
+	// answering, then none is missing. It is longer than a node waits before it repeats a report.
+	reportsEndAfter = int64(3 * time.Second)
 )
 
 // Tallies gives access to a table's tallies, which count what on_failure: local allows from the table's copies of
@@ -32,6 +36,10 @@ func (ts Tallies) MarkComplete(partition int) {
 	defer p.mu.Unlock()
 	p.complete = p.phase != None
 }
+
+// ExpectReports records that more fallback reports may be on their way, because a report has just arrived or a node is
+// not answering.
+func (ts Tallies) ExpectReports(now int64) { ts.table.reportsExpectedAt.Store(now) }
 
 // Forget drops the tally of a counter that was reset.
 func (ts Tallies) Forget(partition int, id ID) {
@@ -82,13 +90,20 @@ func (ts Tallies) find(p *partition, now int64, id ID) (y tally, found bool) {
 	if !found {
 		return tally{}, false
 	}
-	expired := p.phase == Holding && now >= y.expiresAt || p.phase == Replica && p.importedAt >= y.expiresAt
+	expired := p.phase == Holding && now >= ts.reservedUntil(&y) || p.phase == Replica && p.importedAt >= y.expiresAt
 	wasReset := p.mark(id, now).ResetSince(y.takenAt + 1)
 	if expired || wasReset || y.rule.FreshAt(y.state) <= now {
 		ts.drop(p, id)
 		return tally{}, false
 	}
 	return y, true
+}
+
+// reservedUntil returns when a holder stops waiting for the reports of a tally.
+func (ts Tallies) reservedUntil(y *tally) int64 {
+	since := y.expiresAt - reserveFor
+	quietSince := max(since, ts.table.reportsExpectedAt.Load())
+	return min(y.expiresAt, quietSince+reportsEndAfter)
 }
 
 // has reports whether a counter has a tally.

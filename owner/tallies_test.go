@@ -124,6 +124,37 @@ func TestHowATallyEnds(t *testing.T) {
 	}
 }
 
+// The correction for a tally is lost, so the next holder withholds the client's last units for a while.
+func TestHowLongAHolderWaitsForAReport(t *testing.T) {
+	rule := mustRule(t, per(10, 1000*time.Hour, limit.FixedWindow))
+	alice, bob := on(tableIn(None), "alice", rule), on(tableIn(None), "bob", rule)
+	silentMember := func(holder *Table, now int64) { TalliesOf(holder).ExpectReports(now) }
+	otherReport := func(holder *Table, now int64) { answer(holder, now, reportOf(bob, uint64(now), 1)) }
+	for name, test := range map[string]struct {
+		event       func(holder *Table, now int64)
+		lasts, want int64 // seconds
+	}{
+		"all is quiet":             {want: 3},
+		"a member pauses":          {silentMember, 4, 7},
+		"a member stays silent":    {silentMember, 60, 10},
+		"other reports come first": {otherReport, 2, 5},
+	} {
+		table := completeReplica()
+		lookAt(table, start, alice, TallyTake, 10)
+		table.SetPhase(0, Holding)
+		for second := int64(1); second <= test.want; second++ {
+			now := start + second*int64(time.Second)
+			if second <= test.lasts {
+				test.event(table, now)
+			}
+			_, err := answer(table, now, alice)
+			if decides := err == nil; decides != (second == test.want) {
+				t.Errorf("%s: after %d s, the holder decides: %t", name, second, decides)
+			}
+		}
+	}
+}
+
 func TestOnlyACompleteCopyAllows(t *testing.T) {
 	c := on(tableIn(None), "alice", mustRule(t, per(10, time.Hour, limit.FixedWindow)))
 	for _, phase := range []Phase{None, Replica, Acquiring} {

@@ -170,6 +170,9 @@ func (s *store) MarkComplete(p int) {
 	}
 }
 
+// ExpectReports is called by the core while a member does not answer.
+func (s *store) ExpectReports(now int64) { owner.TalliesOf(s.Table).ExpectReports(now) }
+
 // forgetTallies is a planted fault of a node that has taken a partition over.
 func (n *node) forgetTallies(p int) {
 	for _, k := range n.w.of(p) {

@@ -41,3 +41,6 @@ func (s *store) SetPhase(p int, to owner.Phase) {
 
 // MarkComplete is called by the core when a replica has received a whole snapshot.
 func (s *store) MarkComplete(p int) { owner.TalliesOf(s.Table).MarkComplete(p) }
+
+// ExpectReports is called by the core while a member does not answer.
+func (s *store) ExpectReports(now int64) { owner.TalliesOf(s.Table).ExpectReports(now) }

@@ -117,6 +117,7 @@ func (c *Core) beat() {
 	if c.now >= c.heartbeats.next {
 		c.watchLinks()
 		c.sendHeartbeats()
+		c.noteSilentMembers()
 		c.probeStalled()
 		c.retryRefused()
 	}

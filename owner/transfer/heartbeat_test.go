@@ -160,3 +160,38 @@ func TestOnlyAHeartbeatAfterAnAnswerIsRoutine(t *testing.T) {
 		}
 	}
 }
+
+// expectingStore records the latest call of ExpectReports.
+type expectingStore struct {
+	Store
+	at int64
+}
+
+func (s *expectingStore) ExpectReports(now int64) { s.at = now }
+
+func TestReportsAreExpectedOnlyWhileAMemberIsSilent(t *testing.T) {
+	left := Record{ID: "d", Boot: 1, Seq: 1, State: Dead, Owner: true, Stopped: true}
+	p := newPeer(t, record("b", membership.Serving), record("c", membership.Serving), left)
+	store := &expectingStore{Store: p.table}
+	p.cfg.Store = store
+	expectsAfterASecond := func(answering ...membership.NodeID) bool {
+		for range 20 {
+			p.pass(50 * time.Millisecond)
+			for _, id := range answering {
+				for _, beat := range said[*Heartbeat](p, id) {
+					p.hear(id, &HeartbeatReply{At: beat.At})
+				}
+			}
+		}
+		return p.now-store.at <= heartbeatEvery
+	}
+	if expectsAfterASecond("b", "c") {
+		t.Error("reports are expected although all running members answer")
+	}
+	if !expectsAfterASecond("b") {
+		t.Error("no reports are expected from a silent member")
+	}
+	if expectsAfterASecond("b", "c") {
+		t.Error("reports are still expected after the member has answered")
+	}
+}

@@ -80,6 +80,26 @@ type completionStore interface {
 	MarkComplete(partition int)
 }
 
+// reportStore is a Store that waits longer for fallback reports while a member may be unable to deliver them.
+type reportStore interface {
+	ExpectReports(now int64)
+}
+
+// noteSilentMembers tells the store if any member that may still be running does not answer.
+func (c *Core) noteSilentMembers() {
+	store, ok := c.cfg.Store.(reportStore)
+	if !ok {
+		return
+	}
+	for i := range c.view.members {
+		m := &c.view.members[i]
+		if !m.Stopped && (m.missed > 1 || m.State == Dead) {
+			store.ExpectReports(c.now)
+			return
+		}
+	}
+}
+
 // sinceOlder returns Chunk.SinceOlder.
 func (c *Core) sinceOlder() int64 {
 	store, ok := c.cfg.Store.(markStore)
