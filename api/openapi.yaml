@@ -10,6 +10,7 @@ info:
     These rules apply to all operations:
 
     - A request body is JSON with `Content-Type: application/json`. Unknown and duplicate fields are errors.
+      In place of an empty map, such as `attributes`, a request may have `[]`, as PHP writes it.
     - Later versions may add fields to responses, so ignore fields that you do not know.
     - Every `GET` operation also accepts `HEAD`. Operations marked `x-any-method` accept all methods.
     - An unknown path gets status 404. An unsupported method gets status 405 and an `Allow` header. Both responses
@@ -367,6 +368,17 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Liveness'}
+    options:
+      operationId: liveWithOptions
+      tags: [Health]
+      summary: The same as GET, for HAProxy's default health check
+      security: []
+      responses:
+        '200':
+          description: The process is running.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Liveness'}
 
   /readyz:
     get:
@@ -383,6 +395,24 @@ paths:
             and while the node is cut off. With the value `joined`, only the first of these applies. Use that value
             for load balancers, because a split wait affects all nodes at once.
           schema: {type: string}
+      responses:
+        '200':
+          description: The node is ready.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Readiness'}
+        '503':
+          description: The node is not ready. `reason` explains why.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Readiness'}
+    options:
+      operationId: readyWithOptions
+      tags: [Health]
+      summary: The same as GET, for HAProxy's default health check
+      security: []
+      parameters:
+        - {name: serving, in: query, allowEmptyValue: true, description: As for GET., schema: {type: string}}
       responses:
         '200':
           description: The node is ready.

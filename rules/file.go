@@ -230,8 +230,8 @@ func (f *fileReader) checkWithoutTiers(root *document.Value) {
 	switch {
 	case tiers == nil && !hasOthers:
 		f.report(document.Position{}, "tiers", "is missing; a rule file looks like %s", fileExample)
-	case tiers == nil || tiers.Kind != document.Mapping:
-	case f.allowEmpty, hasOthers, len(f.keys) > 0, f.json && clients != nil && clients.Kind == document.Mapping:
+	case tiers == nil || !f.isMapping(tiers):
+	case f.allowEmpty, hasOthers, len(f.keys) > 0, f.json && clients != nil && f.isMapping(clients):
 	default:
 		f.report(tiers.At, "tiers", "is empty; give at least one tier, like default: [%s]", ruleExample)
 	}

@@ -23,7 +23,7 @@ func TestInvalidBlockChanges(t *testing.T) {
 		`{"replace":true}`:              "needs a reason",
 		`{"until":"2001-01-01"}`:        "in the past",
 		`{"ips":[]}`:                    "unknown field",
-		`[]`:                            "must be a mapping",
+		`["a"]`:                         "must be a mapping",
 
 		`{"reason":"` + strings.Repeat("x", 257) + `"}`: "at most 256 bytes",
 	} {

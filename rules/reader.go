@@ -86,7 +86,7 @@ func (r *reader) entries(v *document.Value, field, example string) ([]document.M
 	if r.gaveUp() {
 		return nil, false
 	}
-	if v.Kind != document.Mapping {
+	if !r.isMapping(v) {
 		r.report(v.At, field, "is %s; it must be a mapping, like %s", v.Describe(), example)
 		return nil, false
 	}
@@ -101,6 +101,11 @@ func (r *reader) entries(v *document.Value, field, example string) ([]document.M
 		list = append(list, m)
 	}
 	return list, true
+}
+
+// isMapping reports whether a value is a mapping. In JSON, so is [], because PHP writes an empty map in that way.
+func (r *reader) isMapping(v *document.Value) bool {
+	return v.Kind == document.Mapping || r.json && v.Kind == document.List && len(v.Items) == 0
 }
 
 func (r *reader) reportDuplicate(at document.Position, field string, first document.Position) {

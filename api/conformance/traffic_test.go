@@ -245,6 +245,8 @@ func (c *checker) conditionalReads(n *node, path string) {
 func (c *checker) cluster(n *node) {
 	c.expect(n, 200, api("GET", "/livez", ""))
 	c.expect(n, 200, api("GET", "/readyz", ""))
+	c.expect(n, 200, api("OPTIONS", "/livez", ""))
+	c.expect(n, 200, api("OPTIONS", "/readyz", ""))
 	c.expect(n, 200, api("GET", "/readyz?serving", ""))
 	c.expect(n, 200, admin("GET", "/v1/keys/alice?route=GET+/a&ip=192.0.2.1&attribute=org=acme&attribute=team=a", ""))
 	c.expect(n, 200, admin("GET", "/v1/keys/exempt", ""))
@@ -287,6 +289,7 @@ func (c *checker) diagnostics(n *node) {
 func (c *checker) withoutQuorum() {
 	n := startNode(c.t, func(s *settings.Settings) { s.Expect = 2 })
 	c.expect(n, 503, api("GET", "/readyz?serving", ""))
+	c.expect(n, 503, api("OPTIONS", "/readyz?serving", ""))
 	c.expectText(n, 200, api("POST", "/v1/check", `{"key":"alice"}`), `"source":"fallback"`)
 	c.expectText(n, 200, api("POST", "/v1/check", `{"key":"fail-closed"}`), `"reason":"unavailable"`)
 	c.expectText(n, 503, api("GET", "/v1/authorize", "").with("X-API-Key", "fail-closed"), `"violated-policies"`)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"mime"
 	"net/http"
 	"strings"
 
@@ -12,6 +11,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/files/textfile"
+	"github.com/ringlimit/ringlimit/internal/transport/contenttype"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/status"
 )
@@ -42,12 +43,28 @@ type lookupRequest struct {
 	Search  *string         `json:"search"`
 	Subject *status.Subject `json:"subject"`
 
-	Key        string            `json:"key"`
-	IP         string            `json:"ip"`
-	Tier       string            `json:"tier"`
-	Route      string            `json:"route"`
-	Attributes map[string]string `json:"attributes"`
-	Literal    bool              `json:"literal"`
+	Key        string    `json:"key"`
+	IP         string    `json:"ip"`
+	Tier       string    `json:"tier"`
+	Route      string    `json:"route"`
+	Attributes stringMap `json:"attributes"`
+	Literal    bool      `json:"literal"`
+}
+
+// resetRequest is a [status.ResetRequest] whose field by may be an empty list.
+type resetRequest struct {
+	status.ResetRequest
+	By stringMap `json:"by"`
+}
+
+// stringMap is a JSON object of strings. It also accepts [], which is how PHP writes an empty map.
+type stringMap map[string]string
+
+func (m *stringMap) UnmarshalJSON(data []byte) error {
+	if strings.Join(strings.Fields(string(data)), "") == "[]" {
+		return nil
+	}
+	return json.Unmarshal(data, (*map[string]string)(m))
 }
 
 func lookUp(cluster ClientFinder) http.HandlerFunc {
@@ -97,8 +114,9 @@ func (l *lookupRequest) subject() (status.Subject, error) {
 
 func resetCustomer(cluster CustomerFinder) http.HandlerFunc {
 	const example = `{"subject":{"kind":"key","name":"alice"}}; it may also have rule, tier, by and dry_run`
-	return postJSON(example, func(r *http.Request, asked *status.ResetRequest) (any, error) {
-		return cluster.ResetCustomer(r.Context(), *asked)
+	return postJSON(example, func(r *http.Request, asked *resetRequest) (any, error) {
+		asked.ResetRequest.By = asked.By
+		return cluster.ResetCustomer(r.Context(), asked.ResetRequest)
 	})
 }
 
@@ -131,12 +149,15 @@ func postJSON[T any](example string, answer func(*http.Request, *T) (any, error)
 }
 
 func readJSON(w http.ResponseWriter, r *http.Request, into any, example string) error {
-	if media, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); media != "application/json" {
+	if media, _ := contenttype.Parse(r.Header.Get("Content-Type")); media != contenttype.JSON {
 		return front.NewProblem(http.StatusUnsupportedMediaType, "Content-Type", "Content-Type: must be application/json")
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxLookupBytes))
 	if _, over := errors.AsType[*http.MaxBytesError](err); over {
 		return front.NewProblem(http.StatusRequestEntityTooLarge, "body", "body: is too large; at most 1 MiB is allowed")
+	}
+	if err == nil {
+		body, err = textfile.Decode(body)
 	}
 	if err != nil || json.Unmarshal(body, into, json.RejectUnknownMembers(true)) != nil {
 		return &limit.InputError{Field: "body", Problem: "must be a JSON object like " + example}

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"mime"
 	"net/http"
 	"strings"
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
+	"github.com/ringlimit/ringlimit/internal/transport/contenttype"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -299,11 +299,10 @@ func tooLarge(maxBytes int64) error {
 func checkContentType(r *http.Request) error {
 	h := r.Header
 	types := h["Content-Type"]
-	media, parameters, err := mime.ParseMediaType(h.Get("Content-Type"))
-	charset := parameters["charset"]
-	isJSON := media == "application/json" || media == "application/merge-patch+json" && r.Method == http.MethodPatch
+	media, otherCharset := contenttype.Parse(h.Get("Content-Type"))
+	isJSON := media == contenttype.JSON || media == "application/merge-patch+json" && r.Method == http.MethodPatch
 	switch {
-	case len(types) != 1 || err != nil || !isJSON || charset != "" && !strings.EqualFold(charset, "utf-8"):
+	case len(types) != 1 || !isJSON || otherCharset != "":
 		return unsupported("Content-Type", "must be a single application/json header; the only supported charset is utf-8")
 	case h.Get("Content-Encoding") != "":
 		return unsupported("Content-Encoding", "is not supported; send the body uncompressed")

@@ -63,8 +63,7 @@ func (s *server) readChecks(buf *buffers, w http.ResponseWriter, r *http.Request
 func (s *server) readBatch(buf *buffers) error {
 	list := buf.decoder.json
 	if list.PeekKind() != '[' {
-		_, err := buf.decoder.scalar("checks", '[')
-		return err
+		return buf.decoder.notList("checks")
 	}
 	if _, err := list.ReadToken(); err != nil {
 		return errSyntax(err)

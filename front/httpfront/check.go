@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"mime"
 	"net/http"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/internal/checks"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
+	"github.com/ringlimit/ringlimit/internal/transport/contenttype"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -183,31 +183,19 @@ func tooLarge(bound int64) error {
 // is (RFC 8259, section 8.1). It refuses two Content-Types, because another server might use
 // the other one.
 func checkContentType(lines []string) error {
-	problem := ""
-	switch media, charset := mediaType(lines); {
+	var media, otherCharset, problem string
+	if len(lines) > 0 {
+		media, otherCharset = contenttype.Parse(lines[0])
+	}
+	switch {
 	case len(lines) > 1:
 		problem = "appears more than once; send it once, as application/json"
-	case media != "application/json" && !(strings.HasPrefix(media, "application/") && strings.HasSuffix(media, "+json")):
+	case media != contenttype.JSON && !(strings.HasPrefix(media, "application/") && strings.HasSuffix(media, "+json")):
 		problem = "must be application/json"
-	case charset != "" && !strings.EqualFold(charset, "utf-8"):
-		problem = fmt.Sprintf("has the charset %.40q; it must be application/json with the charset utf-8", charset)
+	case otherCharset != "":
+		problem = fmt.Sprintf("has the charset %.40q; it must be application/json with the charset utf-8", otherCharset)
 	default:
 		return nil
 	}
 	return &limit.InputError{Field: "Content-Type", Problem: problem}
-}
-
-// mediaType parses the first Content-Type; the result is empty if there is none, or an invalid one.
-func mediaType(lines []string) (media, charset string) {
-	if len(lines) == 0 {
-		return "", ""
-	}
-	if lines[0] == "application/json" {
-		return lines[0], "" // the usual case, without an allocation
-	}
-	media, parameters, err := mime.ParseMediaType(lines[0])
-	if err != nil {
-		return "", ""
-	}
-	return media, parameters["charset"]
 }

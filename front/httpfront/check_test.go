@@ -118,7 +118,7 @@ var badChecks = map[string]struct{ body, field, right string }{
 	"ttl_s 0":             {`{"key":"a","response":true,"ttl_s":0}`, "ttl_s", "from 1 to 86400"},
 	"estimate, no ttl_s":  {`{"key":"a","response":true,"estimate":5}`, "estimate", "needs ttl_s"},
 	"peek text":           {`{"key":"a","peek":"true"}`, "peek", "must be true or false"},
-	"attributes list":     {`{"key":"a","attributes":[]}`, "attributes", "must be a JSON object"},
+	"attributes list":     {`{"key":"a","attributes":["a"]}`, "attributes", "must be a JSON object"},
 	"attribute number":    {`{"key":"a","attributes":{"n":1}}`, "attributes.n", "must be a string"},
 	"attribute twice":     {`{"key":"a","attributes":{"n":"1","n":"2"}}`, "attributes.n", "send it only once"},
 	"attribute too long":  {`{"key":"a","attributes":{"n":"` + strings.Repeat("a", 513) + `"}}`, "attributes.n", "at most 512"},
@@ -184,8 +184,8 @@ func TestContentType(t *testing.T) {
 	h := New(config(c))
 	for contentType, want := range map[string]int{
 		"application/json": 200, "application/json; charset=utf-8": 200, "Application/JSON;charset=UTF-8": 200,
-		"application/vnd.acme.check+json": 200,
-		"":                                400, "text/plain": 400, "text/json": 400, "application/x-www-form-urlencoded": 400,
+		"application/vnd.acme.check+json": 200, "application/json; charset=utf8": 200, "application/json; utf-8": 200,
+		"": 400, "text/plain": 400, "text/json": 400, "application/x-www-form-urlencoded": 400,
 		"application/json; charset=iso-8859-1": 400, "application/json; charset=utf-16": 400,
 		"application/jsonp": 400, "image/svg+json": 400, "application/json; charset": 400, "application/json, text/plain": 400,
 	} {
@@ -320,8 +320,8 @@ func TestPaths(t *testing.T) {
 		{"POST", "/v1/../v1/check", 404, ""}, {"GET", "/v1/authorized", 404, ""}, {"GET", "/metrics", 404, ""}, {"GET", "/v1/members", 404, ""},
 		{"GET", "/v1/limits/gold", 404, ""}, {"GET", "/v1/limits/", 404, ""}, {"GET", "/v1/limitsx", 404, ""},
 		{"GET", "/v1/check", 405, "POST"}, {"PUT", "/v1/checks", 405, "POST"}, {"DELETE", "/v1/refund", 405, "POST"},
-		{"PUT", "/v1/limits/free", 405, "GET, HEAD"}, {"DELETE", "/v1/limits/free", 405, "GET, HEAD"}, {"POST", "/livez", 405, "GET, HEAD"},
-		{"OPTIONS", "/readyz", 405, "GET, HEAD"},
+		{"PUT", "/v1/limits/free", 405, "GET, HEAD"}, {"DELETE", "/v1/limits/free", 405, "GET, HEAD"}, {"POST", "/livez", 405, "GET, HEAD, OPTIONS"},
+		{"OPTIONS", "/v1/limits", 405, "GET, HEAD"},
 	} {
 		w := do(h, httptest.NewRequest(test.method, test.path, nil))
 		if w.Code != test.status || w.Header().Get("Allow") != test.allow || w.Header().Get("Content-Type") != "application/problem+json" {
@@ -352,6 +352,10 @@ func TestStatus(t *testing.T) {
 		if code, body := answer(w); code != test.status || body != test.body || w.Header().Get("Content-Type") != "application/json" {
 			t.Errorf("%s: %d %s", test.path, code, body)
 		}
+	}
+	reason = errors.New("joining")
+	if w := do(h, httptest.NewRequest("OPTIONS", "/readyz", nil)); w.Code != http.StatusServiceUnavailable {
+		t.Errorf("OPTIONS at a node that is not ready: %d", w.Code)
 	}
 	reason, cfg.Warnings = nil, func() []string { return []string{"one", "two"} }
 	if code, body := answer(do(New(cfg), httptest.NewRequest("GET", "/readyz", nil))); code != 200 || body != `{"status":"ok","warnings":["one","two"]}` {

@@ -301,6 +301,9 @@ func (d *decoder) object(what string, member func(name []byte) error) error {
 		if err != nil {
 			return errSyntax(err)
 		}
+		if isEmpty(raw) {
+			return nil
+		}
 		return &limit.InputError{Field: what, Problem: fmt.Sprintf("is %s; it must be a JSON object", describe(raw))}
 	}
 	if _, err := d.json.ReadToken(); err != nil {
@@ -322,6 +325,27 @@ func (d *decoder) object(what string, member func(name []byte) error) error {
 		return errSyntax(err)
 	}
 	return nil
+}
+
+// notList reads a value that should have been a list, and returns an error unless the value is empty.
+func (d *decoder) notList(name string) error {
+	raw, err := d.json.ReadValue()
+	switch {
+	case err != nil:
+		return errSyntax(err)
+	case isEmpty(raw):
+		return nil
+	}
+	return errWrongKind(name, raw)
+}
+
+// isEmpty reports whether a value is [] or {}. Either may stand for the other, because PHP writes an empty map
+// as [], and Lua writes an empty list as {}.
+func isEmpty(raw jsontext.Value) bool {
+	if raw.Kind() != jsontext.KindBeginArray && raw.Kind() != jsontext.KindBeginObject {
+		return false
+	}
+	return len(bytes.TrimSpace(raw[1:len(raw)-1])) == 0
 }
 
 // end checks that nothing follows.
@@ -406,13 +430,17 @@ func (d *decoder) scalar(name string, kind jsontext.Kind) (jsontext.Value, error
 	case err != nil:
 		return nil, errSyntax(err)
 	case got != kind:
-		right, ok := expectedValue(name)
-		if !ok {
-			right = "a string"
-		}
-		return nil, &limit.InputError{Field: name, Problem: fmt.Sprintf("is %s; it must be %s", describe(raw), right)}
+		return nil, errWrongKind(name, raw)
 	}
 	return raw, nil
+}
+
+func errWrongKind(name string, raw jsontext.Value) error {
+	right, ok := expectedValue(name)
+	if !ok {
+		right = "a string"
+	}
+	return &limit.InputError{Field: name, Problem: fmt.Sprintf("is %s; it must be %s", describe(raw), right)}
 }
 
 // describe describes a wrong value for an error.

@@ -25,6 +25,7 @@ func FuzzCheck(f *testing.F) {
 	f.Add([]byte(`{"key":"a","explain":true,"peek":false}`))
 	f.Add([]byte(`{"key":"a","cost":null,"attributes":{"org":null}}`))
 	f.Add([]byte(`{"key":null,"ip":"192.0.2.1","response":true,"ttl_s":60,"estimate":5}`))
+	f.Add([]byte(`{"key":"a","attributes":[]}`))
 	d := newDecoder()
 	f.Fuzz(func(t *testing.T, body []byte) {
 		d.reset(body, string(body))
@@ -47,7 +48,7 @@ func sameAsLibrary(t *testing.T, body []byte, got checkRequest) {
 	var want struct {
 		Key, Route, Tier, IP string
 		Cost                 int64
-		Attributes           map[string]*string
+		Attributes           any
 		Peek, Explain        bool
 		Response             bool
 		Estimate             int64
@@ -62,8 +63,12 @@ func sameAsLibrary(t *testing.T, body []byte, got checkRequest) {
 	if got.response != want.Response || got.Estimate != want.Estimate || got.ttl != time.Duration(want.TTL)*time.Second {
 		t.Fatalf("%q: %+v, want %+v", body, got, want)
 	}
-	maps.DeleteFunc(want.Attributes, func(_ string, value *string) bool { return value == nil })
-	if len(got.Attributes) != len(want.Attributes) || got.IP.IsValid() != (want.IP != "") {
+	if list, _ := want.Attributes.([]any); len(list) > 0 {
+		t.Fatalf("%q: the attributes are a list that is not empty", body)
+	}
+	attributes, _ := want.Attributes.(map[string]any)
+	maps.DeleteFunc(attributes, func(_ string, value any) bool { return value == nil })
+	if len(got.Attributes) != len(attributes) || got.IP.IsValid() != (want.IP != "") {
 		t.Fatalf("%q: %+v, want %+v", body, got, want)
 	}
 }
@@ -75,6 +80,7 @@ func FuzzChecks(f *testing.F) {
 	f.Add(`{"checks":[],"checks":[]} `)
 	f.Add(`{"checks":[{"key":"a","explain":true},{"key":"b","explain":false},{"key":"c","explain":1}]}`)
 	f.Add(`{"checks":[{"key":"a"},{"key":"a","response":true,"tier":"gold"},{"response":true},{"key":"b","response":true,"ttl_s":1}]}`)
+	f.Add(`{"checks":{}}`)
 	c := limited(f, 1<<40)
 	h := New(config(c))
 	f.Fuzz(func(t *testing.T, body string) {
@@ -83,11 +89,14 @@ func FuzzChecks(f *testing.F) {
 		switch {
 		case w.Code == 400 && len(c.asked) == 0:
 		case w.Code == 200 && json.Valid(w.Body.Bytes()):
-			var in struct{ Checks []json.RawMessage }
-			if err := json.NewDecoder(strings.NewReader(body)).Decode(&in); err != nil && err != io.EOF {
+			var in struct{ Checks any }
+			decoder := json.NewDecoder(strings.NewReader(body))
+			decoder.UseNumber()
+			if err := decoder.Decode(&in); err != nil && err != io.EOF {
 				t.Fatal(err)
 			}
-			if a := readAnswers(t, w.Body.String()); len(a.Verdicts) != len(in.Checks) {
+			checks, _ := in.Checks.([]any) // {} stands for an empty list
+			if a := readAnswers(t, w.Body.String()); len(a.Verdicts) != len(checks) {
 				t.Fatalf("%q: %s", body, w.Body)
 			}
 		default:

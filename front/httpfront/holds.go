@@ -161,8 +161,7 @@ func (buf *buffers) readFields(w http.ResponseWriter, r *http.Request, bound int
 // strings reads a list with at most that many strings.
 func (d *decoder) strings(name string, most int) (list []string, err error) {
 	if d.json.PeekKind() != '[' {
-		_, err := d.scalar(name, '[')
-		return nil, err
+		return nil, d.notList(name)
 	}
 	if _, err := d.json.ReadToken(); err != nil {
 		return nil, errSyntax(err)

@@ -208,6 +208,7 @@ func New(cfg Config) http.Handler {
 	s.keeper, _ = cfg.Checker.(front.Keeper)
 	s.pool.New = func() any { return s.newBuffers() }
 	post, get := []string{http.MethodPost}, []string{http.MethodGet, http.MethodHead}
+	probe := []string{http.MethodGet, http.MethodHead, http.MethodOptions} // HAProxy probes with OPTIONS by default
 	s.endpoints = map[string]endpoint{
 		"/v1/check":   {post, access.Check, s.check},
 		"/v1/refund":  {post, access.Refund, s.refund},
@@ -217,8 +218,8 @@ func New(cfg Config) http.Handler {
 		"/v1/reserve": {post, access.Check, s.keeping(s.reserve)},
 		"/v1/settle":  {post, access.Check, s.keeping(s.settle)},
 		"/v1/renew":   {post, access.Check, s.keeping(s.renew)},
-		"/livez":      {get, 0, s.livez},
-		"/readyz":     {get, 0, s.readyz},
+		"/livez":      {probe, 0, s.livez},
+		"/readyz":     {probe, 0, s.readyz},
 
 		limitsPath:       {get, access.Read, s.limits},
 		limitsPath + "/": {get, access.Read, s.tier},

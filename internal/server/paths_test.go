@@ -40,6 +40,10 @@ func TestBothPathsGiveSameResponses(t *testing.T) {
 		{request("GET /v1/check", authorized, ""), 405},
 		{request("GET /livez", "", ""), 200},
 		{request("HEAD /readyz", "", ""), 200},
+		{request("OPTIONS /livez", "", ""), 200},
+		{"OPTIONS /readyz HTTP/1.0\r\n\r\n", 200}, // HAProxy's default
+		{request("POST /v1/check", authorized+"Content-Type: application/json; charset=utf8\r\n", `{"key":"d"}`), 200},
+		{request("POST /v1/check", authorized+"Content-Type: application/json; utf-8\r\n", `{"key":"e","attributes":[]}`), 200},
 		{request("GET /v1/limits", authorized, ""), 200},
 		{authorize("HEAD /v1/authorize"), 200},
 		{authorize("PUT /v1/authorize/a%2Fb//c?d"), 200},

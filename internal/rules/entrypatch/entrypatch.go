@@ -51,6 +51,7 @@ func Parse(body []byte) (Patch, error) {
 	if err != nil {
 		return Patch{}, &limit.InputError{Field: "body", Problem: `must be one JSON object, like {"tier":"pro"}: ` + err.Error()}
 	}
+	replaceEmptyLists(fields)
 	if len(fields) == 0 {
 		return Patch{}, &limit.InputError{Field: "body", Problem: `is empty; give the fields to change, like {"tier":"pro"}`}
 	}
@@ -83,6 +84,26 @@ func decode(text []byte) (fields object, err error) {
 		return nil, errors.New("it is another kind of value")
 	}
 	return fields, nil
+}
+
+// replaceEmptyLists turns [] into {} wherever the overrides have an object, because PHP writes an empty map as [].
+// Otherwise the list would replace the existing overrides, whereas an empty object leaves them alone.
+func replaceEmptyLists(entry object) {
+	replaceEmptyList(entry, overrides)
+	all, _ := entry[overrides].(object)
+	for rule := range all {
+		replaceEmptyList(all, rule)
+	}
+	for _, override := range overridesOf(entry) {
+		replaceEmptyList(override, temporary)
+	}
+}
+
+func replaceEmptyList(parent object, name string) {
+	list, isList := parent[name].([]any)
+	if isList && len(list) == 0 {
+		parent[name] = object{}
+	}
 }
 
 // overridesOf returns the members of overrides that are objects. Changing an object changes the entry.

@@ -6,12 +6,13 @@
 package localhost
 
 import (
-	"mime"
 	"net"
 	"net/http"
 	"net/netip"
 	"strconv"
 	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/transport/contenttype"
 )
 
 // Named reports whether the request's Host does not depend on DNS: it is an IP address, localhost, or a
@@ -65,8 +66,8 @@ func FromWebPage(r *http.Request) bool {
 
 // hasJSON reports whether the Content-Type is JSON. It refuses a list of types, which a browser may read differently.
 func hasJSON(r *http.Request) bool {
-	media, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
-	return err == nil && (media == "application/json" || strings.HasSuffix(media, "+json"))
+	media, _ := contenttype.Parse(r.Header.Get("Content-Type"))
+	return media == contenttype.JSON || strings.HasPrefix(media, "application/") && strings.HasSuffix(media, "+json")
 }
 
 // NoPagesAdvice is the reason to give a client whose request is [FromWebPage].

@@ -1,0 +1,66 @@
+// Package contenttype reads the Content-Type header of a request.
+//
+// It is more tolerant than package mime, because many programs send values such as "application/json; utf-8", which
+// the standard does not allow.
+package contenttype
+
+import (
+	"mime"
+	"strings"
+)
+
+// JSON is the media type of JSON.
+const JSON = "application/json"
+
+// Parse returns the media type of a Content-Type in lowercase. If the value names a charset that is not compatible
+// with UTF-8, Parse returns that charset too. A parameter without a name is taken for the charset.
+//
+// The media type of a list such as "application/json; a=b, text/plain" is empty, because a browser or another
+// server might use any entry of the list.
+func Parse(value string) (media, otherCharset string) {
+	if value == JSON {
+		return JSON, "" // the usual case
+	}
+	if isList(value) {
+		return "", ""
+	}
+	media, parameters, _ := strings.Cut(strings.ToLower(value), ";")
+	for parameter := range strings.SplitSeq(parameters, ";") {
+		charset := charsetOf(parameter)
+		if charset != "" && !isUTF8(charset) {
+			otherCharset = charset
+		}
+	}
+	return strings.TrimSpace(media), otherCharset
+}
+
+// isList reports whether a value has a comma that is not part of a quoted parameter.
+func isList(value string) bool {
+	if !strings.Contains(value, ",") {
+		return false
+	}
+	_, _, err := mime.ParseMediaType(value)
+	return err != nil
+}
+
+// charsetOf returns the charset that a parameter names, or "" if the parameter is about something else.
+func charsetOf(parameter string) string {
+	const padding = " \t\"'"
+	name, value, hasName := strings.Cut(parameter, "=")
+	switch {
+	case !hasName:
+		return strings.Trim(parameter, padding)
+	case strings.TrimSpace(name) == "charset":
+		return strings.Trim(value, padding)
+	}
+	return ""
+}
+
+// isUTF8 reports whether every text in a charset is valid UTF-8 with the same meaning.
+func isUTF8(charset string) bool {
+	switch charset {
+	case "utf-8", "utf8", "utf_8", "utf8mb4", "us-ascii", "ascii":
+		return true
+	}
+	return false
+}
