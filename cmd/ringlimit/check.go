@@ -113,7 +113,7 @@ type serverFlags struct {
 }
 
 func (s *serverFlags) bind(f *pflag.FlagSet) {
-	f.StringVar(&s.address, "server", "http://127.0.0.1:7700", "HTTP address of a node")
+	f.StringVar(&s.address, "server", defaultServer, "HTTP address of a node")
 	f.StringVar(&s.tokenFile, "token-file", "", "file with an authentication token, if the node requires one")
 	s.tls.bind(f)
 }

@@ -17,11 +17,17 @@ import (
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile"
 )
 
+// The default addresses have no scheme, so that a TLS flag turns on TLS for them too.
+const (
+	defaultServer = "127.0.0.1:7700"
+	defaultAdmin  = "127.0.0.1:7704"
+)
+
 // tlsFlags are the flags for a node that has TLS.
 type tlsFlags struct{ ca, cert, key string }
 
 func (t *tlsFlags) bind(f *pflag.FlagSet) {
-	f.StringVar(&t.ca, "ca", "", "PEM file with the CA that signed the node's certificate (default: the system's CAs)")
+	f.StringVar(&t.ca, "ca", "", "PEM file with the CA that signed the node's certificate; turns on TLS unless the address starts with http:// (default: the system's CAs)")
 	f.StringVar(&t.cert, "cert", "", "PEM file with a client certificate to present to the node")
 	f.StringVar(&t.key, "key-file", "", "PEM file with the private key for --cert")
 }
@@ -73,13 +79,13 @@ func (a *adminFlags) client() (*apiclient.Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--admin-token-file: %w", err)
 	}
-	if a.tokenFile == "" && a.address == defaultAdmin {
-		file, _ := a.env(settings.Variable("admin-token-file"))
-		token, _ = credentials.ReadToken(file) // the node's own, in its container; it may need none
-	}
 	c, err := newClient("admin", a.address, &a.tls)
 	if err != nil {
 		return nil, err
+	}
+	if a.tokenFile == "" && strings.HasSuffix(c.Base, "://"+defaultAdmin) {
+		file, _ := a.env(settings.Variable("admin-token-file"))
+		token, _ = credentials.ReadToken(file) // the node's own, in its container; it may need none
 	}
 	c.Token = string(token)
 	return c, nil

@@ -14,8 +14,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 )
 
-const defaultAdmin = "http://127.0.0.1:7704"
-
 // memberList is the response to GET /v1/members.
 type memberList struct {
 	Members []listedMember `json:"members"`

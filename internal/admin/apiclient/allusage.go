@@ -98,7 +98,7 @@ func (c *Client) openStream(ctx context.Context, path string) (*http.Response, e
 	}
 	resp, err := (&http.Client{Transport: c.http.Transport}).Do(req)
 	if err != nil {
-		return nil, fmt.Errorf("cannot connect to %s: %w", c.Base, withoutURL(err))
+		return nil, fmt.Errorf("cannot connect to %s: %w", c.Base, connectionError(err))
 	}
 	if resp.StatusCode == http.StatusOK {
 		return resp, nil

@@ -60,6 +60,14 @@ func (c *Client) Get(ctx context.Context, path string) ([]byte, error) {
 	return a.Body, err
 }
 
+// Readiness returns the node's answer to the readiness probe that load balancers use, whether or not it is ready.
+func (c *Client) Readiness(ctx context.Context) ([]byte, error) {
+	a, err := c.Send(ctx, Request{Method: http.MethodGet, Path: readyPath})
+	return a.Body, err
+}
+
+const readyPath = "/readyz?serving=joined"
+
 // Post sends v as JSON, and returns the body of a successful response.
 func (c *Client) Post(ctx context.Context, path string, v any) ([]byte, error) {
 	body, err := json.Marshal(v)
@@ -118,7 +126,7 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 		return Response{}, fmt.Errorf("%s did not answer, so the change may have been made, or may still be made: %w", c.Base, withoutURL(err))
 	}
 	if err != nil {
-		return Response{}, fmt.Errorf("cannot connect to %s: %w", c.Base, withoutURL(err))
+		return Response{}, fmt.Errorf("cannot connect to %s: %w", c.Base, connectionError(err))
 	}
 	defer resp.Body.Close()
 	c.noteConfirmation(adminfront.ConfirmationIn(resp.Header))
@@ -128,7 +136,7 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	switch {
 	case err != nil:
 		return Response{}, err
-	case resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusCreated && !isEmptySuccess(ask, resp):
+	case !isResult(ask, resp.StatusCode):
 		return Response{}, c.refusal(resp, body)
 	}
 	tag := cmp.Or(resp.Header.Get(adminfront.WrittenETag), resp.Header.Get("ETag")) // earlier versions only have ETag
@@ -169,9 +177,17 @@ func (c *Client) noteConfirmation(next adminfront.Confirmation) {
 	}
 }
 
-func isEmptySuccess(ask Request, resp *http.Response) bool {
-	mayBeEmpty := ask.Method == http.MethodDelete || ask.Path == adminfront.ConfirmPath
-	return mayBeEmpty && resp.StatusCode == http.StatusNoContent
+// isResult reports whether a response with this status has the result of the request, and is not a refusal.
+func isResult(ask Request, status int) bool {
+	switch status {
+	case http.StatusOK, http.StatusCreated:
+		return true
+	case http.StatusNoContent:
+		return ask.Method == http.MethodDelete || ask.Path == adminfront.ConfirmPath
+	case http.StatusServiceUnavailable:
+		return ask.Path == readyPath
+	}
+	return false
 }
 
 func (ask *Request) headers(token string) map[string]string {
@@ -237,6 +253,8 @@ func (e *Error) Lines(where string) (all []string) {
 func (c *Client) refusal(resp *http.Response, body []byte) error {
 	problem := &Error{}
 	switch {
+	case resp.TLS == nil && demandsTLS(body):
+		return fmt.Errorf("%s uses TLS; pass its CA with --ca, or give its address with https://", resp.Request.URL.Host)
 	case json.Unmarshal(body, problem) != nil || problem.Detail == "":
 		return fmt.Errorf("%s responded with %s; is it a ringlimit node?", c.Base, resp.Status)
 	case resp.StatusCode == http.StatusUnauthorized:

@@ -80,7 +80,7 @@ func (c *Client) transferBackup(ctx context.Context, method, path string, backup
 	patient.Timeout = backupTimeout
 	resp, err := patient.Do(req)
 	if err != nil {
-		return nil, fmt.Errorf("no answer from %s: %w", c.Base, withoutURL(err))
+		return nil, fmt.Errorf("no answer from %s: %w", c.Base, connectionError(err))
 	}
 	if resp.StatusCode == http.StatusOK {
 		return resp.Body, nil
