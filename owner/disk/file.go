@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+
+	"github.com/ringlimit/ringlimit/internal/files/wholefile"
 )
 
 const (
@@ -78,7 +80,7 @@ func (l *log) sync() error {
 	}
 	err := l.file.Sync()
 	if err == nil && l.synced == 0 {
-		err = syncDir(l.dir)
+		err = wholefile.SyncDir(l.dir)
 	}
 	if err != nil {
 		return l.cut(err)
@@ -150,15 +152,6 @@ func removeBefore(dir string, number uint64) error {
 		}
 	}
 	return err
-}
-
-// syncDir makes the names in a folder last.
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }
 
 // setAside renames the folder of another cluster, and returns its new name.

@@ -4,11 +4,13 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/files/wholefile"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -93,19 +95,12 @@ func (d *Disk) writeVoid() error {
 	if until <= d.voidUntil {
 		return nil
 	}
-	path := filepath.Join(d.dir, voidName)
-	f, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	wall := time.Unix(0, d.wall()-(now-until)).UTC()
+	err := wholefile.Rewrite(filepath.Join(d.dir, voidName), func(file io.Writer) error {
+		_, err := fmt.Fprintln(file, wall.Format(time.RFC3339Nano))
+		return err
+	})
 	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprintln(f, time.Unix(0, d.wall()-(now-until)).UTC().Format(time.RFC3339Nano))
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(f.Name(), path); err != nil {
-		return err
-	}
-	if err := syncDir(d.dir); err != nil {
 		return err
 	}
 	d.voidUntil = until

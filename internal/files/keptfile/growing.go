@@ -11,6 +11,8 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/files/wholefile"
 )
 
 // minGrowing is the size from which appending is worth a spare copy.
@@ -188,7 +190,7 @@ func (g *Growing) extendSpare(header, more []byte) (fs.FileInfo, error) {
 	if err == nil {
 		_, err = file.WriteAt(header, 0)
 	}
-	return finish(file, err)
+	return wholefile.Finish(file, err)
 }
 
 func unchanged(file *os.File, was fs.FileInfo) bool {

@@ -8,6 +8,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/ringlimit/ringlimit/internal/files/wholefile"
 )
 
 var filling = strings.Repeat("x", minGrowing)
@@ -77,7 +79,7 @@ func TestACrashKeepsAllAcknowledgedAdditions(t *testing.T) {
 			}
 			g.file.disk = disk{
 				rename: func(from, to string) error { crash(); return os.Rename(from, to) },
-				sync:   func(dir string) error { crash(); return syncDir(dir) },
+				sync:   func(dir string) error { crash(); return wholefile.SyncDir(dir) },
 			}
 			if err := change(g); err != nil {
 				t.Fatal(err)

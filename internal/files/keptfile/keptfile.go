@@ -12,13 +12,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
+
+	"github.com/ringlimit/ringlimit/internal/files/wholefile"
 )
 
 // The files beside the one itself. The damaged one is kept, to be looked into.
 const (
 	beforeSuffix = ".before"
-	newSuffix    = ".new"
+	newSuffix    = wholefile.NewSuffix
 	spareSuffix  = ".spare" // see Growing
 	badSuffix    = ".damaged"
 )
@@ -42,7 +43,7 @@ type disk struct {
 // line of the file is format, like "ringlimit-rules/1", and the checksum of the content. Load reads
 // no more than most bytes.
 func In(dir, name, format string, most int64) File {
-	return File{dir, name, format, most, disk{os.Rename, syncDir}, func() io.Writer { return io.Discard }}
+	return File{dir, name, format, most, disk{os.Rename, wholefile.SyncDir}, func() io.Writer { return io.Discard }}
 }
 
 // Screened returns the File with a check of the content that Load makes before it reads the content into
@@ -102,30 +103,13 @@ func (f File) undo(replaced bool) (err error) {
 	return errors.Join(err, f.disk.sync(f.dir))
 }
 
-// createSynced creates and fills a file. It does not overwrite an old one, which another process may be reading.
+// createSynced creates a file, fills it and syncs it.
 func createSynced(path string, fill func(*os.File) error) (fs.FileInfo, error) {
-	_ = syscall.Unlink(path) // if that matters, the next step fails
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	file, err := wholefile.Create(path)
 	if err != nil {
 		return nil, err
 	}
-	return finish(file, fill(file))
-}
-
-// finish syncs and closes a file whose writes returned writeErr.
-func finish(file *os.File, writeErr error) (fs.FileInfo, error) {
-	syncErr := file.Sync()
-	info, statErr := file.Stat()
-	return info, errors.Join(writeErr, syncErr, statErr, file.Close())
-}
-
-// syncDir makes renames last.
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return wholefile.Finish(file, fill(file))
 }
 
 // errDamaged means that a file is not what was written.
@@ -163,7 +147,7 @@ func copyFile(from, to string) error {
 		return err
 	}
 	_, err = io.Copy(target, source)
-	_, err = finish(target, err)
+	_, err = wholefile.Finish(target, err)
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"net"
@@ -15,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
+	"github.com/ringlimit/ringlimit/internal/files/wholefile"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/owner/disk"
 )
@@ -109,47 +111,12 @@ func newID(dir, file string) (string, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
 	}
-	if err := writeAtomically(file, []byte(id+"\n")); err != nil {
+	_, err := wholefile.Write(file, func(w io.Writer) error {
+		_, err := fmt.Fprintln(w, id)
+		return err
+	})
+	if err != nil {
 		return "", fmt.Errorf("%w: %w", errNoID, err)
 	}
 	return id, nil
-}
-
-// writeAtomically writes a file atomically: after a crash it has all of the data, or did not
-// change.
-func writeAtomically(file string, data []byte) (err error) {
-	dir := filepath.Dir(file)
-	f, err := os.CreateTemp(dir, filepath.Base(file)+".*")
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			f.Close()
-			os.Remove(f.Name())
-		}
-	}()
-	if _, err = f.Write(data); err != nil {
-		return err
-	}
-	if err = f.Sync(); err != nil {
-		return err
-	}
-	if err = f.Close(); err != nil {
-		return err
-	}
-	if err = os.Rename(f.Name(), file); err != nil {
-		return err
-	}
-	return syncDir(dir)
-}
-
-// syncDir makes sure that a rename in dir survives a power failure.
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer d.Close()
-	return d.Sync()
 }
