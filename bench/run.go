@@ -9,9 +9,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/report"
 	"github.com/ringlimit/ringlimit/bench/rival"
 )
@@ -150,23 +150,9 @@ func find(ctx context.Context, dir, ringlimit string) (programs, error) {
 		p.ringlimit = path
 		return p, err
 	}
-	p.ringlimit = filepath.Join(dir, "ringlimit")
-	return p, build(ctx, p.ringlimit)
-}
-
-// build builds the ringlimit program of the module that this one stands in, with that
-// module's dependencies.
-func build(ctx context.Context, binary string) error {
-	top, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/ringlimit/ringlimit").Output()
-	if err != nil {
-		return fmt.Errorf("run this in the folder bench, or give --ringlimit: %w", err)
-	}
-	cmd := exec.CommandContext(ctx, "go", "build", "-o", binary, "./cmd/ringlimit")
-	cmd.Dir = strings.TrimSpace(string(top))
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("cannot build ringlimit: %w\n%s", err, out)
-	}
-	return nil
+	var err error
+	p.ringlimit, err = testbed.BuildRinglimit(ctx, dir)
+	return p, err
 }
 
 // tell prints the tables.

@@ -9,11 +9,12 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"time"
 
 	"github.com/prometheus/procfs"
+
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 const (
@@ -21,67 +22,42 @@ const (
 	rules     = "tiers: {default: [{name: r, algorithm: fixed_window, limit: 1000, window: 1h}]}\n"
 )
 
-// The ports of a node, as offsets from its first port.
-const (
-	httpPort = iota
-	grpcPort
-	peerPort
-	gossipPort
-	adminPort
-)
-
-func address(node, port int) string { return fmt.Sprintf("127.0.0.1:%d", 20000+10*node+port) }
+// These addresses are fixed, because all nodes start at once and have to find each other.
+func gossipAddress(node int) string { return fmt.Sprint("127.0.0.1:", 20000+2*node) }
+func adminAddress(node int) string  { return fmt.Sprint("127.0.0.1:", 20001+2*node) }
 
 // fleet is the processes of one run.
 type fleet struct {
 	binary, dir string
 	size        int
-	nodes       []*exec.Cmd
+	group       launch.Group
 }
 
 func (f *fleet) file(name string) string { return filepath.Join(f.dir, name) }
 
 func (f *fleet) logFile(node int) string { return f.file(fmt.Sprintf("n%d.log", node)) }
 
-func (f *fleet) start(ctx context.Context) error {
+func (f *fleet) start() error {
 	err := errors.Join(
 		os.WriteFile(f.file("secret"), []byte(rand.Text()+rand.Text()), 0o600),
 		os.WriteFile(f.file("rules.yaml"), []byte(rules), 0o600),
 	)
 	for i := 0; i < f.size && err == nil; i++ {
-		err = f.startNode(ctx, i)
+		err = f.startNode(i)
 	}
 	return err
 }
 
-func (f *fleet) startNode(ctx context.Context, i int) error {
-	node := exec.CommandContext(ctx, f.binary, "serve", "--name", fmt.Sprint("n", i),
+func (f *fleet) startNode(i int) error {
+	command := launch.Serve(f.binary, "--name", fmt.Sprint("n", i),
 		"--rules", f.file("rules.yaml"), "--secret-file", f.file("secret"),
-		"--http", address(i, httpPort), "--grpc", address(i, grpcPort), "--peer", address(i, peerPort),
-		"--gossip", address(i, gossipPort), "--admin", address(i, adminPort))
+		"--gossip", gossipAddress(i), "--admin", adminAddress(i))
 	for seed := range seedNodes {
-		node.Args = append(node.Args, "--join", address(seed, gossipPort))
+		command.Args = append(command.Args, "--join", gossipAddress(seed))
 	}
-	log, err := os.Create(f.logFile(i))
-	if err != nil {
-		return err
-	}
-	defer log.Close()
-	node.Stderr = log
-	if err := node.Start(); err != nil {
-		return err
-	}
-	f.nodes = append(f.nodes, node)
-	return nil
-}
-
-func (f *fleet) stop() {
-	for _, node := range f.nodes {
-		_ = node.Process.Kill() // fails only if the process has ended
-	}
-	for _, node := range f.nodes {
-		_ = node.Wait() // reports the kill
-	}
+	command.Log = f.logFile(i)
+	_, err := f.group.Launch(command.With(os.Environ()...)) //nolint:forbidigo // so that a run can try other settings
+	return err
 }
 
 // settled reports whether every node's ring has all members, and no partition is moving.
@@ -95,20 +71,15 @@ func (f *fleet) settled(ctx context.Context) bool {
 }
 
 func (f *fleet) settledAt(ctx context.Context, node int) bool {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address(node, adminPort)+"/v1/ring", nil)
+	body, err := launch.Get(ctx, "http://"+adminAddress(node)+"/v1/ring", http.StatusOK)
 	if err != nil {
 		return false
 	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return false
-	}
-	defer response.Body.Close()
 	var ring struct {
 		Members            []json.RawMessage
 		Incoming, Outgoing int
 	}
-	err = json.NewDecoder(response.Body).Decode(&ring)
+	err = json.Unmarshal([]byte(body), &ring)
 	return err == nil && len(ring.Members) == f.size && ring.Incoming == 0 && ring.Outgoing == 0
 }
 
@@ -135,8 +106,8 @@ func (f *fleet) sample(ctx context.Context, delay time.Duration) (sample, error)
 		return sample{}, err
 	}
 	s := sample{at: time.Now(), connections: int(*network.ActiveOpens)}
-	for i, node := range f.nodes {
-		process, err := procfs.NewProc(node.Process.Pid)
+	for i, pid := range f.group.PIDs() {
+		process, err := procfs.NewProc(pid)
 		if err != nil {
 			return sample{}, err
 		}

@@ -46,7 +46,7 @@ func run(binary string, size int, timeout time.Duration) error {
 	}
 	f := &fleet{binary: binary, dir: dir, size: size}
 	err = measure(ctx, f)
-	f.stop()
+	f.group.Kill()
 	if err != nil {
 		return fmt.Errorf("%w (the logs are in %s)", err, dir)
 	}
@@ -58,7 +58,7 @@ func measure(ctx context.Context, f *fleet) error {
 	if err != nil {
 		return err
 	}
-	if err := f.start(ctx); err != nil {
+	if err := f.start(); err != nil {
 		return err
 	}
 	for !f.settled(ctx) {

@@ -6,6 +6,8 @@ import (
 	"net/http/httptest"
 	"sync/atomic"
 	"testing"
+
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 func TestReadVerdict(t *testing.T) {
@@ -68,7 +70,7 @@ func TestOwnerMemory(t *testing.T) {
 			}
 		}))
 		defer server.Close()
-		s.nodes = append(s.nodes, node{HTTP: server.Listener.Addr().String()})
+		s.nodes = append(s.nodes, launch.Node{HTTP: server.Listener.Addr().String()})
 	}
 	memory, err := newOwnerMemory(s.connectToNodes())
 	if err != nil {

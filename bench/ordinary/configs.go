@@ -2,14 +2,18 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
+
+	"github.com/ringlimit/ringlimit/bench/internal/testbed"
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // addresses replace those in an example configuration. Without nodes, the gateway has no limiter.
 type addresses struct {
 	gateway, app string
-	nodes        []node
+	nodes        []launch.Node
 }
 
 // An edit replaces every match of a regular expression with literal text.
@@ -21,16 +25,21 @@ func (s *side) writeConfig(name, example string, edits []edit) error {
 	if err != nil {
 		return err
 	}
-	_, err = s.writeFile(name, text)
+	_, err = s.bed().WriteFile(name, text)
 	return err
 }
 
 // editExample fails if an edit does not match, because the example would then be measured in another form.
 func editExample(example string, edits []edit) (string, error) {
-	text, err := readExample(example)
+	root, err := testbed.Checkout()
 	if err != nil {
 		return "", err
 	}
+	file, err := os.ReadFile(filepath.Join(root, "examples", example))
+	if err != nil {
+		return "", err
+	}
+	text := string(file)
 	for _, e := range edits {
 		pattern := regexp.MustCompile(e.pattern)
 		if !pattern.MatchString(text) {
@@ -101,5 +110,5 @@ func envoyRLSEdits(at addresses) []edit {
 }
 
 func envoyAddress(loopback string) string {
-	return "address: 127.0.0.1, port_value: " + portOf(loopback)
+	return "address: 127.0.0.1, port_value: " + launch.Port(loopback)
 }

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // The edits must still fit the examples, and must leave none of the examples' own addresses.
@@ -11,7 +13,7 @@ func TestEditsFitTheExamples(t *testing.T) {
 	alone := addresses{gateway: "127.0.0.1:50000", app: "127.0.0.1:50001"}
 	limited := alone
 	for _, address := range []string{"127.0.0.1:50002", "127.0.0.1:50003", "127.0.0.1:50004"} {
-		limited.nodes = append(limited.nodes, node{HTTP: address, GRPC: address})
+		limited.nodes = append(limited.nodes, launch.Node{HTTP: address, GRPC: address})
 	}
 	port := regexp.MustCompile(`(?m)^[^#\n]*(?:port_value: |listen |server )(?:127\.0\.0\.1:)?(\d+)`)
 	for _, c := range []struct {

@@ -21,8 +21,8 @@ func programVersions(ctx context.Context, tables []table) (versions []string) {
 	var programs []string
 	for _, t := range tables {
 		for _, s := range t.sides {
-			if s.needs.name != "" && !slices.Contains(programs, s.needs.name) {
-				programs = append(programs, s.needs.name)
+			if s.needs.Name != "" && !slices.Contains(programs, s.needs.Name) {
+				programs = append(programs, s.needs.Name)
 			}
 		}
 	}

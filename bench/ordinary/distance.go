@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"net"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // farHost is the loopback address at which servers are far away. See delayConnections.
@@ -12,7 +14,7 @@ const farHost = "127.0.0.2"
 // delayConnections listens on the target's port at farHost, and passes each connection on to the target. Data takes
 // half of the side's round trip in each direction. It needs no privileges, unlike a delay in the kernel.
 func (s *side) delayConnections(target string) error {
-	listener, err := net.Listen("tcp", net.JoinHostPort(farHost, portOf(target)))
+	listener, err := net.Listen("tcp", net.JoinHostPort(farHost, launch.Port(target)))
 	if err != nil {
 		return err
 	}

@@ -5,10 +5,12 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 func TestDelayedConnectionsLoseNothingAndAreNeverEarly(t *testing.T) {
-	echo, err := net.Listen("tcp", anyPort)
+	echo, err := net.Listen("tcp", launch.AnyPort)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +27,7 @@ func TestDelayedConnectionsLoseNothingAndAreNeverEarly(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	c := s.newConn(net.JoinHostPort(farHost, portOf(echo.Addr().String())))
+	c := s.newConn(net.JoinHostPort(farHost, launch.Port(echo.Addr().String())))
 	began := time.Now()
 	var line string
 	err = c.exchange([]byte("hello\n"), func() (err error) {

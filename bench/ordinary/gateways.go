@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"path/filepath"
+
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // startNginx starts nginx as one process, which does the work of one worker.
@@ -20,7 +21,7 @@ func startNginx(ctx context.Context, s *side, w *workload) error {
 	if err := s.writeConfig("nginx.conf", "gateways/nginx/nginx.conf", nginxMainEdits(s.dir)); err != nil {
 		return err
 	}
-	return s.runGateway(ctx, w, at.gateway, "-e", "stderr", "-c", filepath.Join(s.dir, "nginx.conf"))
+	return s.runGateway(ctx, w, at.gateway, "nginx.conf")
 }
 
 // startEnvoy starts an Envoy that calls /v1/authorize.
@@ -32,7 +33,7 @@ func startEnvoy(ctx context.Context, s *side, w *workload) error {
 	if err := s.writeConfig("envoy.yaml", "gateways/envoy/envoy.yaml", envoyEdits(at)); err != nil {
 		return err
 	}
-	return s.runEnvoy(ctx, w, at)
+	return s.runGateway(ctx, w, at.gateway, "envoy.yaml")
 }
 
 // startEnvoyRLS starts an Envoy that uses the nodes as its rate limit service.
@@ -44,12 +45,7 @@ func startEnvoyRLS(ctx context.Context, s *side, w *workload) error {
 	if err := s.writeConfig("envoy.yaml", "envoy/envoy.yaml", envoyRLSEdits(at)); err != nil {
 		return err
 	}
-	return s.runEnvoy(ctx, w, at)
-}
-
-func (s *side) runEnvoy(ctx context.Context, w *workload, at addresses) error {
-	return s.runGateway(ctx, w, at.gateway, "--disable-hot-restart", "--concurrency", "1",
-		"--log-level", "warning", "--config-path", filepath.Join(s.dir, "envoy.yaml"))
+	return s.runGateway(ctx, w, at.gateway, "envoy.yaml")
 }
 
 // prepareGateway starts the application, and the nodes if the side has any.
@@ -63,7 +59,7 @@ func (s *side) prepareGateway(ctx context.Context, w *workload, startNodes func(
 	if err != nil {
 		return at, err
 	}
-	free, err := freeAddresses(1)
+	free, err := launch.FreeAddresses(1)
 	if err != nil {
 		return at, err
 	}
@@ -72,7 +68,7 @@ func (s *side) prepareGateway(ctx context.Context, w *workload, startNodes func(
 
 // startApplication serves empty responses from this process, so that they do not count as the gateway's work.
 func (s *side) startApplication() (address string, err error) {
-	l, err := net.Listen("tcp", anyPort)
+	l, err := net.Listen("tcp", launch.AnyPort)
 	if err != nil {
 		return "", err
 	}
@@ -90,21 +86,21 @@ func (s *side) startApplication() (address string, err error) {
 }
 
 // runGateway returns when requests pass through the gateway, and the nodes (if any) check them.
-func (s *side) runGateway(ctx context.Context, w *workload, address string, args ...string) error {
-	gateway, err := s.spawn("gateway", nil, append([]string{s.needs.name}, args...)...)
+func (s *side) runGateway(ctx context.Context, w *workload, address, config string) error {
+	gateway, err := s.bed().StartGateway(s.needs, config)
 	if err != nil {
 		return err
 	}
 	s.gateways = append(s.gateways, gateway.PID())
 	s.hidesFallbacks = len(s.nodes) > 0
 	s.addCallers(w, func() checker { return gatewayChecker(s.newConn(address)) })
-	return gateway.await(ctx, func() error {
+	return gateway.Await(ctx, func(ctx context.Context) error {
 		if _, err := s.checkers[0]("probe"); err != nil {
 			return err
 		}
 		checked, err := s.allowedInMetrics(ctx)
 		if err == nil && s.hidesFallbacks && checked.since(nil) == 0 {
-			return fmt.Errorf("%s does not call the nodes", s.needs.name)
+			return fmt.Errorf("%s does not call the nodes", s.needs.Name)
 		}
 		return err
 	})

@@ -113,7 +113,7 @@ func (s *side) allowedInMetrics(ctx context.Context) (checkCounts, error) {
 		return counts, nil
 	}
 	for _, n := range s.nodes {
-		metrics, err := n.metrics(ctx)
+		metrics, err := n.Metrics(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -143,7 +143,7 @@ func (s *side) startProfiles(ctx context.Context, dir string, length time.Durati
 	}
 	var sources []profile.Source
 	for _, n := range s.nodes {
-		sources = append(sources, profile.Source{Name: n.name, Addr: n.Admin, Kinds: []string{profile.CPU}})
+		sources = append(sources, profile.Source{Name: n.Name, Addr: n.Admin, Kinds: []string{profile.CPU}})
 	}
 	round := len(s.samples) + 1
 	group.Go(func() error { return profile.Take(ctx, filepath.Join(dir, s.name), round, length, sources) })

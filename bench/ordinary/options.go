@@ -95,12 +95,12 @@ func program(path *string) func(string) error {
 // sides returns the sides that take turns in a workload, and a message for each that lacks its program.
 func (o *options) sides(w *workload) (sides []*side, skipped []string) {
 	available := func(s setup) bool {
-		if s.needs.name == "" {
+		if s.needs.Name == "" {
 			return true
 		}
-		_, err := exec.LookPath(s.needs.name)
+		_, err := s.needs.Find()
 		if err != nil {
-			skipped = append(skipped, fmt.Sprintf("Skipped \"%s\": %s is not in the PATH. Install it with `%s`.", s.title, s.needs.name, s.needs.install))
+			skipped = append(skipped, fmt.Sprintf("Skipped \"%s\": %s is not in the PATH. Install it with `%s`.", s.title, s.needs.Name, s.needs.Install))
 		}
 		return err == nil
 	}
@@ -121,7 +121,7 @@ func (o *options) sides(w *workload) (sides []*side, skipped []string) {
 	for _, reference := range w.references {
 		wanted := slices.ContainsFunc(rows, func(row *side) bool {
 			if w.kind == behindGateway {
-				return row.needs == reference.needs
+				return row.needs.Name == reference.needs.Name
 			}
 			return slices.Contains(o.redis, reference.name)
 		})

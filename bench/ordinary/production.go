@@ -6,6 +6,8 @@ import (
 	"fmt"
 	mathrand "math/rand/v2"
 	"net/http"
+
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // The quotas of the production workload. No client reaches them.
@@ -43,24 +45,24 @@ func startProductionAsync(ctx context.Context, s *side, w *workload) error {
 // startProductionNodes starts nodes with TLS between them, an API token and data directories. The callers send each
 // check to /v1/authorize on a random node, as a gateway would.
 func (s *side) startProductionNodes(ctx context.Context, w *workload, rateFields string) error {
-	rules, err := s.writeFile("rules.yaml", fmt.Sprintf(productionRules, w.limit, w.window.Seconds(), rateFields, dailyQuota, monthlyQuota))
+	rules, err := s.bed().WriteFile("rules.yaml", fmt.Sprintf(productionRules, w.limit, w.window.Seconds(), rateFields, dailyQuota, monthlyQuota))
 	if err != nil {
 		return err
 	}
-	settings, err := s.writeFile("settings.yaml", productionSettings)
+	settings, err := s.bed().WriteFile("settings.yaml", productionSettings)
 	if err != nil {
 		return err
 	}
 	token := rand.Text() + rand.Text()
-	tokens, err := s.writeFile("tokens", token+" check\n")
+	tokens, err := s.bed().WriteFile("tokens", token+" check\n")
 	if err != nil {
 		return err
 	}
 	s.tls = true
 	s.dataDirs = true
 	s.hidesFallbacks = true
-	env := []string{"RINGLIMIT_TOKEN_FILE=" + tokens}
-	if err := s.startCluster(ctx, env, "serve", "--config", settings, "--rules", rules, "--http", anyPort, "--grpc", anyPort); err != nil {
+	command := launch.Serve(s.version.binary, "--config", settings, "--rules", rules, "--token-file", tokens)
+	if err := s.startCluster(ctx, command); err != nil {
 		return err
 	}
 	s.addCallers(w, func() checker {

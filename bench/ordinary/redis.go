@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/ringlimit/ringlimit/bench/internal/luabucket"
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // startRedisAlone gives each caller its own connection, and sends one EVALSHA for each check.
@@ -46,12 +47,12 @@ func startRedisWaiting(ctx context.Context, s *side, w *workload) error {
 			return err
 		}
 	}
-	replica, _, err := s.spawnRedis("replica", "--replicaof", host, portOf(primary.address))
+	replica, _, err := s.startRedis(ctx, "--replicaof", host, launch.Port(primary.address))
 	if err != nil {
 		return err
 	}
 	probe := primary.checker(s.newConn(primary.address), true)
-	err = replica.await(ctx, func() error {
+	err = replica.Await(ctx, func(context.Context) error {
 		_, err := probe("probe")
 		return err
 	})
@@ -59,19 +60,12 @@ func startRedisWaiting(ctx context.Context, s *side, w *workload) error {
 	return err
 }
 
-// spawnRedis starts a server that writes nothing to disk.
-func (s *side) spawnRedis(name string, args ...string) (c *child, address string, err error) {
-	free, err := freeAddresses(1)
-	if err != nil {
-		return nil, "", err
+func (s *side) startRedis(ctx context.Context, flags ...string) (server *launch.Process, address string, err error) {
+	server, address, err = s.bed().StartRedis(ctx, s.needs.Name, flags...)
+	if err == nil {
+		s.servers = append(s.servers, server.PID())
 	}
-	command := []string{s.needs.name, "--bind", "127.0.0.1", "--port", portOf(free[0]), "--save", "",
-		"--dir", s.dir, "--dbfilename", name + ".rdb", "--repl-diskless-sync-delay", "0"}
-	if c, err = s.spawn(name, nil, append(command, args...)...); err != nil {
-		return nil, "", err
-	}
-	s.servers = append(s.servers, c.PID())
-	return c, free[0], nil
+	return server, address, err
 }
 
 // A redisPrimary is a server that has loaded the workload's script.
@@ -92,7 +86,7 @@ func (p *redisPrimary) keys(key string) []string {
 
 // startPrimary also sets the side's filler to a pipelining client.
 func (s *side) startPrimary(ctx context.Context, w *workload) (*redisPrimary, error) {
-	server, address, err := s.spawnRedis("primary")
+	_, address, err := s.startRedis(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -104,11 +98,9 @@ func (s *side) startPrimary(ctx context.Context, w *workload) (*redisPrimary, er
 		p.args = append(p.args, strconv.Itoa(dailyQuota), strconv.Itoa(monthlyQuota))
 	}
 	c := s.newConn(address)
-	err = server.await(ctx, func() error {
-		return c.exchange(appendCommand(nil, "SCRIPT", "LOAD", script), func() (err error) {
-			p.hash, err = readReply(c.in)
-			return err
-		})
+	err = c.exchange(appendCommand(nil, "SCRIPT", "LOAD", script), func() (err error) {
+		p.hash, err = readReply(c.in)
+		return err
 	})
 	if err != nil {
 		return nil, err

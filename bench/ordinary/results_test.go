@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // withCosts returns a side whose rounds took so many microseconds of CPU time per check.
@@ -21,7 +23,7 @@ func withCosts(s setup, costs ...time.Duration) *side {
 func exampleResults() (*results, *side) {
 	w := firstWorkload(direct)
 	cluster := withCosts(w.rows[0], 100, 200, 90)
-	cluster.nodes = make([]node, nodeCount)
+	cluster.nodes = make([]launch.Node, nodeCount)
 	cluster.baseline = withCosts(w.rows[0], 200, 400, 180)
 	redis := withCosts(redisSetups()[2], 50, 40, 30)
 	opts := &options{redis: []string{"wait"}, baseline: version{binary: "old"}}

@@ -6,12 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/load"
 )
 
 // Every setup starts its real processes, and enforces the workload's limit.
 func TestSetups(t *testing.T) {
-	binary, err := buildRinglimit(t.Context(), t.TempDir())
+	binary, err := testbed.BuildRinglimit(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +45,7 @@ func firstWorkload(k kind) *workload {
 
 func testSetup(t *testing.T, s *side, k kind, limited bool) {
 	t.Run(s.name, func(t *testing.T) {
-		if _, err := exec.LookPath(s.needs.name); s.needs.name != "" && err != nil {
+		if _, err := exec.LookPath(s.needs.Name); s.needs.Name != "" && err != nil {
 			t.Skip(err)
 		}
 		t.Parallel()

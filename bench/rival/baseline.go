@@ -10,9 +10,9 @@ import (
 	"google.golang.org/grpc"
 
 	pb "github.com/ringlimit/ringlimit/api/ringlimit/v1"
-
 	"github.com/ringlimit/ringlimit/bench/baseline"
 	"github.com/ringlimit/ringlimit/bench/load"
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // hop is owners behind a wire and nothing else; a key's hash says which of them to ask.
@@ -134,7 +134,7 @@ type mesh struct{ doors []grpcDoor }
 const nodes = 3
 
 func (m *mesh) Start(ctx context.Context, env *Env) error {
-	addresses, err := freeAddresses(nodes)
+	addresses, err := launch.FreeAddresses(nodes)
 	if err != nil {
 		return err
 	}

@@ -3,10 +3,10 @@ package rival
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/bench/load"
+	"github.com/ringlimit/ringlimit/internal/launch"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -37,16 +37,14 @@ func (f *forward) Start(ctx context.Context, env *Env) (err error) {
 func seesAll(ctx context.Context, members int, nodes ...*ringlimit.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	for _, n := range nodes {
-		for len(n.Members()) < members {
-			select {
-			case <-ctx.Done():
+	return launch.Await(ctx, func(context.Context) error {
+		for _, n := range nodes {
+			if len(n.Members()) < members {
 				return errors.New("the nodes do not find each other")
-			case <-time.After(20 * time.Millisecond):
 			}
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 func (f *forward) Caller(int) load.Ask {

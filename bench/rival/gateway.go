@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"os/exec"
-	"path/filepath"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/load"
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // gatewayClient sends requests through a gateway, with their key in the path and in X-API-Key.
@@ -17,10 +17,14 @@ type gatewayClient struct {
 	client http.Client
 }
 
-// await returns when the gateway at that address admits a request.
-func (g *gatewayClient) await(ctx context.Context, gateway *child, address string) error {
+// start starts a gateway, and returns when it allows a request at the address.
+func (g *gatewayClient) start(ctx context.Context, env *Env, program testbed.Program, config, address string) error {
+	gateway, err := env.bed().StartGateway(program, config)
+	if err != nil {
+		return err
+	}
 	g.url, g.client.Transport = "http://"+address+"/", &http.Transport{MaxIdleConnsPerHost: 1024}
-	return gateway.awaitOK(ctx, g.url)
+	return gateway.AwaitStatus(ctx, g.url, http.StatusOK)
 }
 
 func (g *gatewayClient) Caller(int) load.Ask {
@@ -40,13 +44,13 @@ func (g *gatewayClient) Caller(int) load.Ask {
 
 func (g *gatewayClient) Stop() { g.client.CloseIdleConnections() }
 
-// gatewayProgram is a gateway that is its own backend. In its arguments and files DIR stands for the folder of
+// gatewayProgram is a gateway that is its own backend. In its files DIR stands for the folder of
 // the files, FRONT and BACK for two addresses, and HTTP1, GRPC1, SPOE1 and so on for those of three nodes.
 // Nothing passes unasked, and a late answer counts as late.
 type gatewayProgram struct {
-	name, install string
-	args          []string
-	files         map[string]string
+	testbed.Program
+	config string // the name of the main file
+	files  map[string]string
 }
 
 // nginx has one worker, and asks what the upstream names; "": nobody.
@@ -57,7 +61,7 @@ func nginx(upstream string) gatewayProgram {
 	} else {
 		upstream = "server BACK;"
 	}
-	return gatewayProgram{"nginx", "apt-get install nginx-light", []string{"-e", "stderr", "-c", "DIR/nginx.conf"}, map[string]string{"nginx.conf": `
+	return gatewayProgram{testbed.Nginx, "nginx.conf", map[string]string{"nginx.conf": `
 daemon off; master_process off; pid DIR/pid;
 events { worker_connections 4096; }
 http {
@@ -79,7 +83,7 @@ http {
 }
 
 func caddy(global, directive string) gatewayProgram {
-	return gatewayProgram{"caddy-ringlimit", "go build -C caddy -o ~/go/bin/caddy-ringlimit ./cmd/caddy", []string{"run", "--config", "DIR/Caddyfile"}, map[string]string{
+	return gatewayProgram{testbed.Caddy, "Caddyfile", map[string]string{
 		"Caddyfile": "{\nadmin off\nauto_https off\npersist_config off\ndefault_bind 127.0.0.1\nstorage file_system DIR\n" + global + "\n}\n" +
 			"http://FRONT {\n" + directive + "\nreverse_proxy BACK {\nheader_up Host BACK\n}\n}\nhttp://BACK {\nrespond 200\n}\n",
 	}}
@@ -105,7 +109,7 @@ backend ringlimit
 	server c SPOE3
 `
 	}
-	return gatewayProgram{"haproxy", "apt-get install haproxy", []string{"-db", "-f", "DIR/haproxy.cfg"}, map[string]string{"haproxy.cfg": `
+	return gatewayProgram{testbed.HAProxy, "haproxy.cfg", map[string]string{"haproxy.cfg": `
 global
 	nbthread 1
 	maxconn 2000
@@ -143,35 +147,26 @@ type behindGateway struct {
 }
 
 func (b *behindGateway) Start(ctx context.Context, env *Env) error {
-	program, err := exec.LookPath(b.program.name)
-	if err != nil {
-		return fmt.Errorf("%s %w: %s", b.program.name, errNotInstalled, b.program.install)
+	if _, err := b.program.Find(); err != nil {
+		return err
 	}
-	fleet := Fleet{limit: forLoad, spoe: b.program.name == "haproxy"}
+	fleet := Fleet{limit: forLoad, spoe: b.program.Name == testbed.HAProxy.Name}
 	if err := fleet.Start(ctx, env, b.nodes, 0); err != nil {
 		return err
 	}
-	at, err := freeAddresses(2)
+	at, err := launch.FreeAddresses(2)
 	if err != nil {
 		return err
 	}
-	words := []string{"DIR", filepath.Dir(fleet.rules), "FRONT", at[0], "BACK", at[1]}
+	words := []string{"DIR", env.Dir, "FRONT", at[0], "BACK", at[1]}
 	for i, n := range fleet.nodes {
 		words = append(words, fmt.Sprint("HTTP", i+1), n.HTTP, fmt.Sprint("GRPC", i+1), n.GRPC, fmt.Sprint("SPOE", i+1), n.SPOE)
 	}
 	fill := strings.NewReplacer(words...).Replace
 	for name, text := range b.program.files {
-		if _, err := env.write(name, fill(text)); err != nil {
+		if _, err := env.bed().WriteFile(name, fill(text)); err != nil {
 			return err
 		}
 	}
-	args := []string{fill("HOME=DIR"), program} // Caddy writes there
-	for _, arg := range b.program.args {
-		args = append(args, fill(arg))
-	}
-	c, err := env.spawn("env", args...)
-	if err != nil {
-		return err
-	}
-	return b.await(ctx, c, at[0])
+	return b.start(ctx, env, b.program.Program, b.program.config, at[0])
 }

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	pb "github.com/ringlimit/ringlimit/api/ringlimit/v1"
-
 	"github.com/ringlimit/ringlimit/bench/load"
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // grpcService is three real nodes asked by unary gRPC; callers take them in turn.
@@ -88,7 +88,7 @@ func (g *grpcTax) Start(ctx context.Context, env *Env) (err error) {
 }
 
 // door is the first node, or the last.
-func (f *Fleet) door(last bool) fleetNode {
+func (f *Fleet) door(last bool) launch.Node {
 	if last {
 		return f.nodes[len(f.nodes)-1]
 	}

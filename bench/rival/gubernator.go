@@ -10,6 +10,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/ringlimit/ringlimit/bench/load"
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // serveGubernator runs daemons at the addresses, each of which knows all.
@@ -72,7 +73,7 @@ type gubernatorClient struct {
 }
 
 func (g *gubernatorClient) Start(ctx context.Context, env *Env) error {
-	addresses, err := freeAddresses(nodes)
+	addresses, err := launch.FreeAddresses(nodes)
 	if err != nil {
 		return err
 	}

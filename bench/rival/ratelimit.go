@@ -3,22 +3,21 @@ package rival
 import (
 	"context"
 	"fmt"
-	"net"
 	"net/http"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"time"
 
 	common "github.com/envoyproxy/go-control-plane/envoy/extensions/common/ratelimit/v3"
 	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
 
+	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/load"
-	"github.com/ringlimit/ringlimit/bench/profile"
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
-// referenceModule is Envoy's own rate limit service.
-const referenceModule = "github.com/envoyproxy/ratelimit/src/service_cmd@v1.4.1-0.20260122083618-3fb702589d36"
+// reference is Envoy's own rate limit service.
+var reference = testbed.Program{
+	Name:    "service_cmd",
+	Install: "go install github.com/envoyproxy/ratelimit/src/service_cmd@v1.4.1-0.20260122083618-3fb702589d36",
+}
 
 // rateLimitService starts servers of Envoy's rate limit protocol, and returns their addresses.
 type rateLimitService func(ctx context.Context, env *Env) ([]string, error)
@@ -26,80 +25,49 @@ type rateLimitService func(ctx context.Context, env *Env) ([]string, error)
 // domainText is a limit that is never reached. With it ringlimit makes copies, as it does by default.
 const domainText = "{domain: bench, descriptors: [{key: user, rate_limit: {unit: hour, requests_per_unit: 1000000000}}]}"
 
-// spawnService starts a program by the variables of Envoy's service, and returns the address of its gRPC
-// port when it is healthy.
-func spawnService(ctx context.Context, env *Env, command ...string) (*child, string, error) {
-	if err := os.MkdirAll(filepath.Join(env.Dir, "limits", "config"), 0o700); err != nil {
-		return nil, "", err
-	}
-	if _, err := env.write("limits/config/bench.yaml", domainText); err != nil {
-		return nil, "", err
-	}
-	at, err := freeAddresses(3)
-	if err != nil {
-		return nil, "", err
-	}
-	variables := []string{"RUNTIME_ROOT=" + env.Dir, "RUNTIME_SUBDIRECTORY=limits", "USE_STATSD=false"}
-	for i, prefix := range []string{"", "GRPC_", "DEBUG_"} {
-		host, port, _ := net.SplitHostPort(at[i])
-		variables = append(variables, prefix+"HOST="+host, prefix+"PORT="+port)
-	}
-	c, err := env.spawn("env", append(variables, command...)...)
-	if err != nil {
-		return nil, "", err
-	}
-	return c, at[1], c.awaitOK(ctx, "http://"+at[0]+"/healthcheck")
-}
-
-// awaitOK waits until the child answers 200 there.
-func (c *child) awaitOK(ctx context.Context, url string) error {
-	client := http.Client{Timeout: patience}
-	for began := time.Now(); time.Since(began) < patience && ctx.Err() == nil; {
-		if resp, err := client.Get(url); err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK {
-			return nil
-		}
-		select {
-		case <-c.Done():
-			return fmt.Errorf("it has ended: %s", tail(c.log))
-		case <-time.After(50 * time.Millisecond):
-		}
-	}
-	return fmt.Errorf("it is not ready: %s", tail(c.log))
-}
-
 // threeReplicas are processes of `ringlimit ratelimit`.
 func threeReplicas(ctx context.Context, env *Env) ([]string, error) {
+	domain, err := env.bed().WriteDomain(domainText)
+	if err != nil {
+		return nil, err
+	}
+	command := launch.RateLimit(env.Ringlimit, env.Dir).
+		With(domain, "RINGLIMIT_DEADLINE="+deadline.String(), "RINGLIMIT_ENVOY_DEADLINE="+deadline.String())
 	var f Fleet
-	join := ""
 	for range nodes {
-		c, _, err := spawnService(ctx, env, "RINGLIMIT_JOIN="+join, "RINGLIMIT_PEER=127.0.0.1:0", "RINGLIMIT_GOSSIP=127.0.0.1:0", "RINGLIMIT_ADMIN=127.0.0.1:0",
-			"RINGLIMIT_DEADLINE="+deadline.String(), "RINGLIMIT_ENVOY_DEADLINE="+deadline.String(), env.Ringlimit, "ratelimit", "--output", "json")
-		if err != nil {
+		if err := f.add(ctx, env, command, true); err != nil {
 			return nil, err
 		}
-		n := fleetNode{owns: true}
-		if err := c.unmarshalLine(ctx, &n); err != nil {
-			return nil, err
-		}
-		env.sources = append(env.sources, profile.Source{Name: fmt.Sprint("node-", len(f.nodes)), Addr: n.Admin, Kinds: []string{profile.CPU}})
-		f.nodes, join = append(f.nodes, n), n.Gossip
 	}
 	return f.GRPC(), f.Settle(ctx, nodes)
 }
 
 // referenceWithRedis is one process of Envoy's service, at its defaults, and one of Redis.
 func referenceWithRedis(ctx context.Context, env *Env) ([]string, error) {
-	program, err := exec.LookPath("service_cmd")
+	program, err := reference.Find()
 	if err != nil {
-		return nil, fmt.Errorf("service_cmd %w: go install %s", errNotInstalled, referenceModule)
-	}
-	store := redisServer{limit: forLoad, pool: 1}
-	if err := store.Start(ctx, env); err != nil {
 		return nil, err
 	}
-	defer store.Stop()
-	_, address, err := spawnService(ctx, env, "REDIS_SOCKET_TYPE=tcp", "REDIS_URL="+store.client.Options().Addr, program)
-	return []string{address}, err
+	redis, err := env.startRedis(ctx)
+	if err != nil {
+		return nil, err
+	}
+	domain, err := env.bed().WriteDomain(domainText)
+	if err != nil {
+		return nil, err
+	}
+	at, err := launch.FreeAddresses(3)
+	if err != nil {
+		return nil, err
+	}
+	command := launch.Command{Args: []string{program}, Env: launch.ServiceEnv(env.Dir, "127.0.0.1")}.
+		With("PORT="+launch.Port(at[0]), "GRPC_PORT="+launch.Port(at[1]), "DEBUG_PORT="+launch.Port(at[2])).
+		With(domain, "REDIS_SOCKET_TYPE=tcp", "REDIS_URL="+redis)
+	service, err := env.group.Launch(command.With(env.Variables...))
+	if err != nil {
+		return nil, err
+	}
+	return []string{at[1]}, service.AwaitStatus(ctx, "http://"+at[0]+"/healthcheck", http.StatusOK)
 }
 
 // shouldRateLimit asks a service as Envoy does, its servers in turn.

@@ -2,13 +2,11 @@ package rival
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"path/filepath"
 	"runtime"
 	"strconv"
-	"strings"
 	"sync"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -26,45 +24,27 @@ type redisServer struct {
 	args   []any
 }
 
+func (e *Env) startRedis(ctx context.Context) (address string, err error) {
+	if e.Redis == "" {
+		return "", errors.New("redis-server is not installed")
+	}
+	_, address, err = e.bed().StartRedis(ctx, e.Redis)
+	return address, err
+}
+
 func (r *redisServer) Start(ctx context.Context, env *Env) error {
-	if env.Redis == "" {
-		return fmt.Errorf("redis-server %w", errNotInstalled)
-	}
-	at, err := freeAddresses(1)
-	if err != nil {
-		return err
-	}
-	host, port, _ := strings.Cut(at[0], ":")
-	c, err := env.spawn(env.Redis, "--bind", host, "--port", port, "--save", "", "--appendonly", "no",
-		"--dir", env.Dir, "--pidfile", filepath.Join(env.Dir, "redis.pid"))
+	address, err := env.startRedis(ctx)
 	if err != nil {
 		return err
 	}
 	r.client = redis.NewClient(&redis.Options{
-		Addr: at[0], PoolSize: r.pool, MinIdleConns: r.pool, PoolTimeout: timeout,
+		Addr: address, PoolSize: r.pool, MinIdleConns: r.pool, PoolTimeout: timeout,
 		ReadTimeout: timeout, WriteTimeout: timeout, DisableIdentity: true,
 	})
 	r.script = redis.NewScript(luabucket.Script)
 	window, refill := luabucket.Args(r.limit.Count, r.limit.Window)
 	r.args = []any{window, refill}
-	return r.load(ctx, c)
-}
-
-// load loads the script, as soon as the server answers.
-func (r *redisServer) load(ctx context.Context, c *child) (err error) {
-	for range int(patience / (20 * time.Millisecond)) {
-		if _, err = r.script.Load(ctx, r.client).Result(); err == nil {
-			return nil
-		}
-		select {
-		case <-c.Done():
-			return fmt.Errorf("it has ended: %s", tail(c.log))
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
-	return err
+	return r.script.Load(ctx, r.client).Err()
 }
 
 func (r *redisServer) Stop() { _ = r.client.Close() }

@@ -79,7 +79,7 @@ func TestVariables(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := c.line(t.Context(), "")
+	got, err := c.line(t.Context(), "", "")
 	if want := fmt.Sprintf("%d 1 50", c.PID()); got != want || err != nil {
 		t.Errorf("%q, %v; want %q", got, err, want)
 	}

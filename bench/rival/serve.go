@@ -100,17 +100,3 @@ func runMesh(out io.Writer, addresses []string, self int) error {
 	fmt.Fprintln(out, serving+l.Addr().String())
 	return m.Serve(l)
 }
-
-// freeAddresses are n addresses on loopback that are free at the moment.
-func freeAddresses(n int) ([]string, error) {
-	var addresses []string
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
-		defer l.Close() // only when all are found: no two must be the same
-		addresses = append(addresses, l.Addr().String())
-	}
-	return addresses, nil
-}

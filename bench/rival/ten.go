@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"net"
 
-	pb "github.com/ringlimit/ringlimit/api/ringlimit/v1"
-
 	"github.com/ringlimit/ringlimit"
+	pb "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/bench/baseline"
 	"github.com/ringlimit/ringlimit/bench/load"
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // nodesInside is n nodes of ringlimit in the caller's process, each with every n-th
@@ -59,7 +59,7 @@ type meshInside struct {
 }
 
 func (t *meshInside) Start(context.Context, *Env) error {
-	addresses, err := freeAddresses(t.n)
+	addresses, err := launch.FreeAddresses(t.n)
 	if err != nil {
 		return err
 	}

@@ -5,32 +5,14 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"time"
-)
 
-// every is how often a condition is looked at.
-const every = 20 * time.Millisecond
+	"github.com/ringlimit/ringlimit/internal/launch"
+)
 
 // Await waits until holds finds no fault, and says which it found last when ctx
 // ends first.
 func Await(ctx context.Context, holds func(context.Context) error) error {
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	var last error
-	for {
-		err := holds(ctx)
-		switch {
-		case err == nil:
-			return nil
-		case last == nil || ctx.Err() == nil: // else it may be about ctx's end only
-			last = err
-		}
-		select {
-		case <-ctx.Done():
-			return last
-		case <-tick.C:
-		}
-	}
+	return launch.Await(ctx, holds)
 }
 
 // AwaitReady waits until all of the nodes are ready. It does not wait for one

@@ -6,15 +6,17 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // Program is the package of the program that chaos is about.
-const Program = "github.com/ringlimit/ringlimit/cmd/ringlimit"
+const Program = launch.Program
 
 // Build builds the program as the file binary, and returns its path. The working directory
 // must be in the repository.
 func Build(ctx context.Context, binary string, flags ...string) (string, error) {
-	return build(ctx, ".", binary, flags...)
+	return launch.Build(ctx, ".", binary, flags...)
 }
 
 // BuildRevision builds the program as it was at a commit into the folder dir, and
@@ -34,15 +36,5 @@ func BuildRevision(ctx context.Context, dir, revision string) (string, error) {
 			return "", fmt.Errorf("cannot get the source of %s (a shallow clone lacks it: git fetch --unshallow): %w\n%s", revision, err, out)
 		}
 	}
-	return build(ctx, source, filepath.Join(dir, "ringlimit-"+revision))
-}
-
-func build(ctx context.Context, source, binary string, flags ...string) (string, error) {
-	args := append([]string{"build", "-o", binary}, flags...)
-	cmd := exec.CommandContext(ctx, "go", append(args, Program)...)
-	cmd.Dir = source
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("cannot build %s: %w\n%s", Program, err, out)
-	}
-	return binary, nil
+	return launch.Build(ctx, source, filepath.Join(dir, "ringlimit-"+revision))
 }

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,9 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/launch"
 	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/server/dev"
-	"github.com/ringlimit/ringlimit/internal/server/servertest"
 )
 
 // fleet is a cluster of `serve` processes. The ports of node i begin at base + 10·i, like those
@@ -25,9 +24,9 @@ import (
 type fleet struct {
 	t     *testing.T
 	base  int
-	size  int         // how many nodes there are
-	nodes []*exec.Cmd // nil: not running
-	logs  []servertest.Buffer
+	size  int // how many nodes there are
+	group launch.Group
+	nodes []*launch.Process // the latest process of each node
 	// more returns further arguments for a node; nil: there are none.
 	more func(node int) []string
 }
@@ -35,15 +34,8 @@ type fleet struct {
 // newFleet reserves addresses for size nodes, and starts none. Nodes that run are stopped at
 // the end of the test.
 func newFleet(t *testing.T, size int, more func(node int) []string) *fleet {
-	f := &fleet{t: t, base: ports.take(size * dev.PortsPerNode), nodes: make([]*exec.Cmd, size), logs: make([]servertest.Buffer, size), more: more}
-	t.Cleanup(func() {
-		for i := range size {
-			f.end(i, syscall.SIGKILL)
-			if t.Failed() {
-				t.Logf("node-%d:\n%s", i, f.logs[i].String())
-			}
-		}
-	})
+	f := &fleet{t: t, base: ports.take(size * dev.PortsPerNode), nodes: make([]*launch.Process, size), more: more}
+	t.Cleanup(f.group.Kill)
 	return f
 }
 
@@ -70,7 +62,7 @@ func (f *fleet) startAll(size int) {
 
 // start starts one node.
 func (f *fleet) start(node int) {
-	args := []string{"serve", "--name", fmt.Sprint("node-", node), "--deadline", checkDeadline, "--shutdown-delay", "1s"}
+	args := []string{"ringlimit", "serve", "--name", fmt.Sprint("node-", node), "--deadline", checkDeadline, "--shutdown-delay", "1s"}
 	for at, port := range []string{"--http", "--grpc", "--peer", "--gossip", "--admin"} {
 		args = append(args, port, f.address(node, at))
 	}
@@ -80,27 +72,28 @@ func (f *fleet) start(node int) {
 	if f.more != nil {
 		args = append(args, f.more(node)...)
 	}
-	cmd := exec.Command("ringlimit", args...)
-	cmd.Stderr = &f.logs[node]
-	if err := cmd.Start(); err != nil {
+	p, err := f.group.Launch(launch.Command{Args: args, Env: os.Environ()})
+	if err != nil {
 		f.t.Fatal(err)
 	}
-	f.nodes[node] = cmd
+	f.nodes[node] = p
+	f.t.Cleanup(func() {
+		if f.t.Failed() {
+			f.t.Logf("node-%d:\n%s", node, &p.Stderr)
+		}
+	})
 }
 
 func (f *fleet) signal(node int, signal syscall.Signal) {
-	if err := f.nodes[node].Process.Signal(signal); err != nil {
-		f.t.Fatal(err)
+	if err := f.nodes[node].Signal(signal); err != nil {
+		f.t.Error(err)
 	}
 }
 
-// end ends a node by a signal, if it is running.
+// end sends a signal, and waits until the node has ended.
 func (f *fleet) end(node int, by syscall.Signal) {
-	if cmd := f.nodes[node]; cmd != nil {
-		_ = cmd.Process.Signal(by) // it may have ended by itself
-		_ = cmd.Wait()
-		f.nodes[node] = nil
-	}
+	f.signal(node, by)
+	<-f.nodes[node].Done()
 }
 
 func (f *fleet) address(node, port int) string {

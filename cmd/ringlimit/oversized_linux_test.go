@@ -1,11 +1,8 @@
 package main
 
 import (
-	"bufio"
-	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -18,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/ringlimit/ringlimit/internal/server"
+	"github.com/ringlimit/ringlimit/internal/launch"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
 )
@@ -51,11 +48,10 @@ const (
 
 // cappedNode is a node in a process of its own, with all ports open and a cap on its memory.
 type cappedNode struct {
-	server.Addresses
+	launch.Node
 	t         *testing.T
-	pid       int
 	authority *testca.Authority // of regions
-	log       servertest.Buffer
+	log       *launch.Output
 }
 
 // startCappedNode runs command, which is serve or ratelimit, until the test ends.
@@ -65,49 +61,31 @@ func startCappedNode(t *testing.T, command string) *cappedNode {
 	servertest.WriteFile(t, filepath.Join(dir, "secret"), testSecret)
 	servertest.WriteFile(t, filepath.Join(dir, "rules.yaml"), "regions: {eu: {connect: ['127.0.0.1:1']}}\ntiers: {default: [{name: all, algorithm: token_bucket, limit: 9, window: 1s}]}\n")
 	n := &cappedNode{t: t, authority: testca.New()}
-	cmd := exec.Command("ringlimit", command, "--output", "json")
-	cmd.Dir = dir
-	cmd.Stderr = &n.log
-	cmd.Env = []string{"RINGLIMIT_TOKEN_FILE=tokens", "RINGLIMIT_SECRET_FILE=secret", "RINGLIMIT_NAME=a", "RINGLIMIT_DEADLINE=5s", "GOMAXPROCS=2"}
-	ports := []string{"ADMIN", "PEER", "GOSSIP"}
+	node := launch.RateLimit("ringlimit", dir)
 	if command == "serve" {
-		ports = append(ports, "HTTP", "GRPC", "SPOE", "REGION_LISTEN")
 		ca, cert, key := n.authority.Files(t, dir, "eu")
-		cmd.Env = append(cmd.Env, "RINGLIMIT_RULES=rules.yaml", "RINGLIMIT_REGION=eu")
-		cmd.Env = append(cmd.Env, "RINGLIMIT_REGION_CA="+ca, "RINGLIMIT_REGION_CERT="+cert, "RINGLIMIT_REGION_KEY="+key)
+		node = launch.Serve("ringlimit", "--rules", "rules.yaml", "--spoe", launch.AnyPort, "--region", "eu",
+			"--region-listen", launch.AnyPort, "--region-ca", ca, "--region-cert", cert, "--region-key", key)
 	} else {
 		servertest.Mount(t, dir, "5")
-		cmd.Env = append(cmd.Env, "RUNTIME_ROOT="+dir, "USE_STATSD=false", "PORT=0", "GRPC_PORT=0", "DEBUG_PORT=0")
-		cmd.Env = append(cmd.Env, "HOST=127.0.0.1", "GRPC_HOST=127.0.0.1", "DEBUG_HOST=127.0.0.1")
 	}
-	for _, port := range ports {
-		cmd.Env = append(cmd.Env, "RINGLIMIT_"+port+"=127.0.0.1:0")
-	}
-	n.start(cmd)
-	n.capMemory()
-	return n
-}
-
-func (n *cappedNode) start(cmd *exec.Cmd) {
-	stdout, err := cmd.StdoutPipe()
+	node = node.With("RINGLIMIT_TOKEN_FILE=tokens", "RINGLIMIT_SECRET_FILE=secret", "RINGLIMIT_NAME=a", "RINGLIMIT_DEADLINE=5s", "GOMAXPROCS=2")
+	node.Dir = dir
+	var group launch.Group
+	t.Cleanup(group.Kill)
+	var err error
+	n.Node, err = group.StartNode(t.Context(), node)
 	if err != nil {
-		n.t.Fatal(err)
+		t.Fatal(err)
 	}
-	if err := cmd.Start(); err != nil {
-		n.t.Fatal(err)
-	}
-	n.t.Cleanup(func() {
-		cmd.Process.Kill()
-		cmd.Wait()
-		if n.t.Failed() {
-			n.t.Logf("the node's log:\n%.2000s", n.log.String())
+	n.log = &n.Stderr
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("the node's log:\n%.2000s", n.log)
 		}
 	})
-	n.pid = cmd.Process.Pid
-	line, _ := bufio.NewReader(stdout).ReadBytes('\n')
-	if err := json.Unmarshal(line, &n.Addresses); err != nil || n.Admin == "" {
-		n.t.Fatalf("the node did not start: %s", line)
-	}
+	n.capMemory()
+	return n
 }
 
 // capMemory limits the process's data segment, which includes the Go heap. A Go program that
@@ -115,14 +93,14 @@ func (n *cappedNode) start(cmd *exec.Cmd) {
 func (n *cappedNode) capMemory() {
 	const threadStacks = 64 << 20 // with cgo, each new thread reserves 8 MiB
 	limit := uint64(n.memory("VmData") + memoryCap + threadStacks)
-	if err := unix.Prlimit(n.pid, unix.RLIMIT_DATA, &unix.Rlimit{Cur: limit, Max: limit}, nil); err != nil {
+	if err := unix.Prlimit(n.PID(), unix.RLIMIT_DATA, &unix.Rlimit{Cur: limit, Max: limit}, nil); err != nil {
 		n.t.Fatal(err)
 	}
 }
 
 // memory returns a field of /proc/PID/status, in bytes.
 func (n *cappedNode) memory(field string) int {
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.pid))
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.PID()))
 	match := regexp.MustCompile(field + `:\s*(\d+) kB`).FindSubmatch(status)
 	if match == nil {
 		n.t.Fatal("the node has died")
@@ -133,7 +111,7 @@ func (n *cappedNode) memory(field string) int {
 
 // cpuTime returns how long the threads of the process have run.
 func (n *cappedNode) cpuTime() (total time.Duration) {
-	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", n.pid))
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", n.PID()))
 	for _, name := range threads {
 		stat, _ := os.ReadFile(name)
 		first, _, _ := strings.Cut(string(stat), " ")

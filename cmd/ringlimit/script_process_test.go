@@ -1,28 +1,41 @@
 package main
 
 import (
-	"bufio"
-	"errors"
+	"context"
 	"fmt"
-	"io"
-	"os/exec"
 	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/ringlimit/ringlimit/internal/server/servertest"
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // background is a ringlimit process that a script has started.
-type background struct {
-	cmd    *exec.Cmd
-	stdout servertest.Buffer // without the first line
-	stderr servertest.Buffer
-	ended  chan error
+type background struct{ *launch.Process }
+
+// stdout returns the first line that the process has printed, if it is complete, and the rest.
+func (p *background) stdout() (first, rest string) {
+	text := p.Stdout.String()
+	end := strings.IndexByte(text, '\n') + 1
+	return text[:end], text[end:]
+}
+
+// await waits until done returns true, and fails the script if the process ends first.
+func (p *background) await(ts *testscript.TestScript, name, event string, done func() bool) {
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	err := p.Await(ctx, func(context.Context) error {
+		if !done() {
+			return fmt.Errorf("%s has not %s", name, event)
+		}
+		return nil
+	})
+	if err != nil {
+		ts.Fatalf("%v\nThe whole log:\n%s", err, &p.Stderr)
+	}
 }
 
 // processes is the key of the processes in a script's values.
@@ -41,39 +54,22 @@ func start(ts *testscript.TestScript, _ bool, args []string) {
 	if !wait {
 		args = args[1:]
 	}
-	arguments := append([]string{args[1], "--deadline", checkDeadline}, args[2:]...)
-	p := &background{cmd: exec.Command(program, arguments...), ended: make(chan error, 1)}
-	p.cmd.Dir = ts.MkAbs(".")
-	p.cmd.Env = environ(ts)
-	p.cmd.Stderr = &p.stderr
-	pipe, err := p.cmd.StdoutPipe()
+	command := append([]string{program, args[1], "--deadline", checkDeadline}, args[2:]...)
+	var group launch.Group
+	ts.Defer(group.Kill)
+	started, err := group.Launch(launch.Command{Args: command, Env: environ(ts), Dir: ts.MkAbs(".")})
 	ts.Check(err)
-	ts.Check(p.cmd.Start())
-	first := make(chan string, 1)
-	go p.follow(pipe, first)
-	ts.Defer(func() { p.cmd.Process.Kill(); <-p.ended; p.ended <- nil })
+	p := &background{started}
 	remember(ts, args[0], p)
 	if !wait {
 		return
 	}
-	select {
-	case line := <-first:
-		if line == "" {
-			ts.Fatalf("%s ended before it was ready:\n%s", args[0], &p.stderr)
-		}
-		fmt.Fprint(ts.Stdout(), line)
-	case <-time.After(patience):
-		ts.Fatalf("%s is not ready:\n%s", args[0], &p.stderr)
-	}
-}
-
-// follow reads stdout to its end, and waits for the process.
-func (p *background) follow(pipe io.Reader, first chan<- string) {
-	r := bufio.NewReader(pipe)
-	line, _ := r.ReadString('\n')
-	first <- line
-	io.Copy(&p.stdout, r)
-	p.ended <- p.cmd.Wait()
+	var line string
+	p.await(ts, args[0], "printed a line", func() bool {
+		line, _ = p.stdout()
+		return line != ""
+	})
+	fmt.Fprint(ts.Stdout(), line)
 }
 
 // environ returns the script's RINGLIMIT_ variables, and what a process needs. There is no load
@@ -104,53 +100,38 @@ func signalProcess(ts *testscript.TestScript, _ bool, args []string) {
 	signals := map[string]syscall.Signal{
 		"TERM": syscall.SIGTERM, "INT": syscall.SIGINT, "KILL": syscall.SIGKILL, "STOP": syscall.SIGSTOP, "CONT": syscall.SIGCONT, "HUP": syscall.SIGHUP,
 	}
-	ts.Check(find(ts, args[0]).cmd.Process.Signal(signals[args[1]]))
+	p := find(ts, args[0])
+	if p.Ended() {
+		ts.Fatalf("%s has ended:\n%s", args[0], &p.Stderr)
+	}
+	ts.Check(p.Signal(signals[args[1]]))
 }
 
 // logged is `logged NAME PATTERN`. It waits until the log of the process matches.
 func logged(ts *testscript.TestScript, _ bool, args []string) {
-	awaitOutput(ts, &find(ts, args[0]).stderr, args)
+	p, pattern := find(ts, args[0]), regexp.MustCompile(args[1])
+	p.await(ts, args[0], "logged "+args[1], func() bool { return pattern.MatchString(p.Stderr.String()) })
 }
 
 // printed is `printed NAME PATTERN`. It waits until what the process has printed after its first
 // line matches.
 func printed(ts *testscript.TestScript, _ bool, args []string) {
-	awaitOutput(ts, &find(ts, args[0]).stdout, args)
-}
-
-func awaitOutput(ts *testscript.TestScript, b *servertest.Buffer, args []string) {
-	pattern := regexp.MustCompile(args[1])
-	again := time.NewTicker(10 * time.Millisecond)
-	defer again.Stop()
-	for deadline := time.Now().Add(patience); !pattern.MatchString(b.String()); <-again.C {
-		if time.Now().After(deadline) {
-			ts.Fatalf("%s has not said %s:\n%s", args[0], pattern, b)
-		}
-	}
+	p, pattern := find(ts, args[0]), regexp.MustCompile(args[1])
+	p.await(ts, args[0], "printed "+args[1], func() bool {
+		_, rest := p.stdout()
+		return pattern.MatchString(rest)
+	})
 }
 
 // finish is `finish NAME CODE`. It waits for the end of a process, checks its exit code (-1:
 // ended by a signal), and prints its output.
 func finish(ts *testscript.TestScript, _ bool, args []string) {
 	p := find(ts, args[0])
-	var err error
-	select {
-	case err = <-p.ended:
-	case <-time.After(patience):
-		ts.Fatalf("%s does not end:\n%s", args[0], &p.stderr)
+	p.await(ts, args[0], "ended", p.Ended)
+	_, rest := p.stdout()
+	fmt.Fprint(ts.Stdout(), rest)
+	fmt.Fprint(ts.Stderr(), &p.Stderr)
+	if got := strconv.Itoa(p.ExitCode()); got != args[1] {
+		ts.Fatalf("%s ended with %s, want %s\n%s", args[0], got, args[1], &p.Stderr)
 	}
-	p.ended <- nil // for the Defer of start
-	fmt.Fprint(ts.Stdout(), p.stdout.String())
-	fmt.Fprint(ts.Stderr(), p.stderr.String())
-	if got := howEnded(err); got != args[1] {
-		ts.Fatalf("%s ended with %s, want %s\n%s", args[0], got, args[1], &p.stderr)
-	}
-}
-
-func howEnded(err error) string {
-	var exit *exec.ExitError
-	if errors.As(err, &exit) {
-		return strconv.Itoa(exit.ExitCode())
-	}
-	return "0"
 }

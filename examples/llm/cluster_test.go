@@ -7,15 +7,16 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 var realProcesses = flag.Bool("real", false, "run the tests with three processes, which take up to a minute")
@@ -31,41 +32,26 @@ func TestMain(m *testing.M) {
 }
 
 // freeAddresses returns those of three gateways: for customers, for peers, and for gossip.
-func freeAddresses(t *testing.T) (addresses []string) {
+func freeAddresses(t *testing.T) []string {
 	if !*realProcesses {
 		t.Skip("needs -real")
 	}
-	for range 9 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		addresses = append(addresses, l.Addr().String())
-	}
+	addresses, err := launch.FreeAddresses(9)
+	must(t, err)
 	return addresses
 }
 
-func startGateways(t *testing.T, at []string) (gateways []*os.Process) {
+func startGateways(t *testing.T, at []string) (gateways []*launch.Process) {
+	var group launch.Group
+	t.Cleanup(group.Kill)
 	for i := range 3 {
-		cmd := exec.CommandContext(t.Context(), os.Args[0], "gateway", "-listen", at[i], "-peer", at[3+i], "-gossip", at[6+i], "-join", strings.Join(at[6:], ","))
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test kills it
-		gateways = append(gateways, cmd.Process)
+		args := []string{os.Args[0], "gateway", "-listen", at[i], "-peer", at[3+i], "-gossip", at[6+i], "-join", strings.Join(at[6:], ",")}
+		gateway, err := group.Launch(launch.Command{Args: args})
+		must(t, err)
+		gateways = append(gateways, gateway)
 	}
-	for _, address := range at[:3] {
-		for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-			conn, err := net.Dial("tcp", address)
-			if err == nil {
-				conn.Close()
-				break
-			}
-			if time.Now().After(deadline) {
-				t.Fatal(err)
-			}
-		}
+	for i, gateway := range gateways {
+		must(t, gateway.AwaitPort(t.Context(), at[i]))
 	}
 	time.Sleep(time.Second) // the counters move to their owners
 	return gateways
@@ -156,7 +142,7 @@ func TestRealSlotsOfAKilledGatewayAreFree(t *testing.T) {
 			if time.Sleep(time.Second + rand.N(time.Second)); admitted(other) {
 				t.Fatal("a fifth call was admitted")
 			}
-			if err := gateways[victim].Kill(); err != nil {
+			if err := gateways[victim].Signal(syscall.SIGKILL); err != nil {
 				t.Fatal(err)
 			}
 			killed := time.Now()

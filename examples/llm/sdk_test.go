@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/chaos/process"
 	"github.com/ringlimit/ringlimit/examples/llm/fakemodel"
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 var runSDKs = flag.Bool("sdks", false, "run test_sdks.py; needs envoy and the packages of requirements.txt on the PATH")
@@ -114,29 +114,26 @@ func startEnvoy(t *testing.T, model *httptest.Server) (url string, used ledger) 
 		edit(t, filepath.Join(dir, "config/limits.yaml"), "window: month", "window: month, timezone: Asia/Tokyo")
 	}
 
-	program, err := process.Build(t.Context(), filepath.Join(dir, "ratelimit"))
+	program, err := launch.Build(t.Context(), ".", filepath.Join(dir, "ratelimit"))
 	must(t, err)
-	var group process.Group
-	log := filepath.Join(dir, "log")
-	t.Cleanup(func() {
-		group.Kill()
-		if t.Failed() {
-			text, _ := os.ReadFile(log)
-			t.Logf("%s", text)
-		}
-	})
-	_, err = group.Start(log, "env", "HOST="+host, "GRPC_HOST="+host, "DEBUG_HOST="+host, "RUNTIME_ROOT="+dir,
-		"USE_STATSD=false", "RINGLIMIT_SERVICE=none", "RINGLIMIT_MAX_RETRY_WAIT=2m",
-		"RINGLIMIT_DEADLINE=900ms", "RINGLIMIT_ENVOY_DEADLINE=900ms", program)
-	must(t, err)
-	awaitStatus(t, "http://"+host+":8080/healthcheck?serving", http.StatusOK)
-	envoy, err := exec.LookPath("envoy")
-	must(t, err)
-	_, err = group.Start(log, "env", "MODEL_API_KEY="+modelKey,
-		envoy, "--disable-hot-restart", "--concurrency", "1", "-l", "warning", "-c", filepath.Join(dir, "envoy.yaml"))
-	must(t, err)
+	var group launch.Group
+	t.Cleanup(group.Kill)
+	start := func(command launch.Command, url string, status int) {
+		p, err := group.Launch(command)
+		must(t, err)
+		must(t, p.AwaitStatus(t.Context(), url, status))
+		t.Cleanup(func() {
+			if t.Failed() {
+				t.Log(&p.Stderr)
+			}
+		})
+	}
+	node := launch.Command{Args: []string{program}, Env: launch.ServiceEnv(dir, host)}.
+		With("RINGLIMIT_SERVICE=none", "RINGLIMIT_MAX_RETRY_WAIT=2m", "RINGLIMIT_DEADLINE=900ms", "RINGLIMIT_ENVOY_DEADLINE=900ms")
+	start(node, "http://"+host+":8080/healthcheck?serving", http.StatusOK)
+	envoy := []string{"envoy", "--disable-hot-restart", "--concurrency", "1", "-l", "warning", "-c", filepath.Join(dir, "envoy.yaml")}
 	url = "http://" + host + ":10000"
-	awaitStatus(t, url, http.StatusUnauthorized)
+	start(launch.Command{Args: envoy, Env: []string{"MODEL_API_KEY=" + modelKey}}, url, http.StatusUnauthorized)
 	return url, func(_ context.Context, customer string) (int64, error) { return envoyUsage(host, customer) }
 }
 
@@ -159,20 +156,4 @@ func edit(t *testing.T, file string, oldAndNew ...string) {
 	text, err := os.ReadFile(file)
 	must(t, err)
 	must(t, os.WriteFile(file, []byte(strings.NewReplacer(oldAndNew...).Replace(string(text))), 0o600))
-}
-
-func awaitStatus(t *testing.T, url string, status int) {
-	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		response, err := http.Get(url)
-		if err == nil {
-			response.Body.Close()
-			if response.StatusCode == status {
-				return
-			}
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: %v, %v; want status %d", url, response, err, status)
-		}
-	}
 }

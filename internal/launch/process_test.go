@@ -1,4 +1,4 @@
-package process
+package launch
 
 import (
 	"errors"
@@ -53,7 +53,7 @@ func TestLogAndEnvironment(t *testing.T) {
 	t.Setenv("RINGLIMIT_NAME", "somebody")
 	log := filepath.Join(t.TempDir(), "log")
 	for range 2 { // the second is appended
-		p, err := Start(log, "sh", "-c", "echo out; echo problem >&2; echo name=$RINGLIMIT_NAME")
+		p, err := new(Group).Start(log, "sh", "-c", "echo out; echo problem >&2; echo name=$RINGLIMIT_NAME")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -66,8 +66,30 @@ func TestLogAndEnvironment(t *testing.T) {
 }
 
 func TestNoSuchProgram(t *testing.T) {
-	_, err := Start(filepath.Join(t.TempDir(), "log"), "no-such-program-here")
+	_, err := new(Group).Start(filepath.Join(t.TempDir(), "log"), "no-such-program-here")
 	if err == nil || !strings.Contains(err.Error(), "no-such-program-here") {
 		t.Errorf("error is %v", err)
+	}
+}
+
+func script(text string) Command { return Command{Args: []string{"sh", "-c", text}} }
+
+func TestStartNodeJoinsAndReadsTheAddresses(t *testing.T) {
+	var g Group
+	defer g.Kill()
+	c := script(`echo warning >&2; echo "{\"name\":\"$NAME\",\"gossip\":\"$RINGLIMIT_JOIN\"}"; exec sleep 60`)
+	n, err := g.StartNode(t.Context(), c.With("NAME=a").With("NAME=b"), Node{Gossip: "seed:1"})
+	if err != nil || n.Name != "b" || n.Gossip != "seed:1" {
+		t.Errorf("got %+v, %v", n, err)
+	}
+}
+
+func TestAwaitReportsAProcessThatHasEnded(t *testing.T) {
+	var g Group
+	defer g.Kill()
+	_, err := g.StartNode(t.Context(), script("echo the port is taken >&2; exit 2"))
+	const want = "sh has ended with exit code 2: it has not printed its addresses\nthe port is taken"
+	if err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
 	}
 }

@@ -1,0 +1,138 @@
+package launch
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os/exec"
+	"slices"
+	"strings"
+)
+
+// Program is the package of the ringlimit program.
+const Program = "github.com/ringlimit/ringlimit/cmd/ringlimit"
+
+// Build compiles ringlimit from the module that contains the directory source, and returns binary.
+func Build(ctx context.Context, source, binary string, flags ...string) (string, error) {
+	args := append([]string{"build", "-o", binary}, flags...)
+	cmd := exec.CommandContext(ctx, "go", append(args, Program)...)
+	cmd.Dir = source
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("cannot build %s: %w\n%s", Program, err, out)
+	}
+	return binary, nil
+}
+
+// AnyPort is a loopback address whose port the system chooses.
+const AnyPort = "127.0.0.1:0"
+
+// FreeAddresses returns n different loopback addresses on which nothing listens.
+func FreeAddresses(n int) (addresses []string, err error) {
+	for range n {
+		l, err := net.Listen("tcp", AnyPort)
+		if err != nil {
+			return nil, err
+		}
+		defer l.Close() // only at the end, so that no port is chosen twice
+		addresses = append(addresses, l.Addr().String())
+	}
+	return addresses, nil
+}
+
+// Port returns the port of an address.
+func Port(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }
+
+// ServiceEnv returns the variables with which Envoy's rate limit service, or `ringlimit ratelimit`, reads the directory
+// root and listens on the default ports of host.
+func ServiceEnv(root, host string) []string {
+	return []string{"RUNTIME_ROOT=" + root, "USE_STATSD=false", "HOST=" + host, "GRPC_HOST=" + host, "DEBUG_HOST=" + host}
+}
+
+// Serve returns the command for `ringlimit serve` on free loopback ports.
+func Serve(program string, flags ...string) Command {
+	return nodeCommand(program, "serve", flags, []string{"RINGLIMIT_HTTP=" + AnyPort, "RINGLIMIT_GRPC=" + AnyPort})
+}
+
+// RateLimit returns the command for `ringlimit ratelimit` on free loopback ports. See [ServiceEnv] for root.
+func RateLimit(program, root string) Command {
+	env := append(ServiceEnv(root, "127.0.0.1"), "PORT=0", "GRPC_PORT=0", "DEBUG_PORT=0")
+	return nodeCommand(program, "ratelimit", nil, env)
+}
+
+func nodeCommand(program, subcommand string, flags, env []string) Command {
+	return Command{
+		Args: append([]string{program, subcommand, "--output", "json"}, flags...),
+		Env:  append(env, "RINGLIMIT_PEER="+AnyPort, "RINGLIMIT_GOSSIP="+AnyPort, "RINGLIMIT_ADMIN="+AnyPort),
+	}
+}
+
+// With returns a copy of the command that has more variables.
+func (c Command) With(env ...string) Command {
+	c.Env = slices.Concat(c.Env, env)
+	return c
+}
+
+// A Node is a ringlimit process, with the name and the addresses that it prints when it starts.
+type Node struct {
+	*Process `json:"-"`
+
+	Name, HTTP, GRPC, SPOE, Admin, Peer, Gossip, Region string
+}
+
+// StartNode launches a command from [Serve] or [RateLimit], and waits until the node has printed its addresses. The
+// node joins the cluster of the first node in cluster, if there is one.
+func (g *Group) StartNode(ctx context.Context, c Command, cluster ...Node) (Node, error) {
+	if len(cluster) > 0 {
+		c = c.With("RINGLIMIT_JOIN=" + cluster[0].Gossip)
+	}
+	p, err := g.Launch(c)
+	if err != nil {
+		return Node{}, err
+	}
+	n := Node{Process: p}
+	err = p.Await(ctx, func(context.Context) error {
+		line, _, _ := strings.Cut(p.Stdout.String(), "\n")
+		if json.Unmarshal([]byte(line), &n) != nil || n.Gossip == "" {
+			return errors.New("it has not printed its addresses")
+		}
+		return nil
+	})
+	return n, err
+}
+
+// Metrics returns the node's metrics in the text format of Prometheus.
+func (n Node) Metrics(ctx context.Context) (string, error) {
+	return Get(ctx, "http://"+n.Admin+"/metrics", http.StatusOK)
+}
+
+// Settle waits until each node sees the given number of members, and has all of its partitions. With replicas, it
+// also waits until each partition has a replica, for which the cluster needs two owners.
+func Settle(ctx context.Context, nodes []Node, members int, replicas bool) error {
+	wanted := []string{fmt.Sprint("ringlimit_members ", members), "ringlimit_partitions_acquiring 0"}
+	if replicas {
+		wanted = append(wanted, "ringlimit_partitions_unguarded 0")
+	}
+	for _, n := range nodes {
+		err := n.Await(ctx, func(ctx context.Context) error { return n.hasMetrics(ctx, wanted) })
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (n Node) hasMetrics(ctx context.Context, lines []string) error {
+	metrics, err := n.Metrics(ctx)
+	if err != nil {
+		return err
+	}
+	for _, line := range lines {
+		if !strings.Contains(metrics, "\n"+line+"\n") {
+			return fmt.Errorf("the metrics of %s lack %q", n.Name, line)
+		}
+	}
+	return nil
+}
