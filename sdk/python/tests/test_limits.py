@@ -265,7 +265,12 @@ def test_failures_are_raised_unless_failing_open(limiter: Create, strategy: str)
                 limiter(strategy, uri, wrap_exceptions=True, **OPTIONS).hit(item)
             failing_open = limiter(strategy, uri, fail_open=True, **OPTIONS)
             assert failing_open.hit(item)
+            assert failing_open.test(item)
             assert failing_open.get_window_stats(item).remaining == 1
+    uri = f"ringlimit://{free_address()}"
+    limiter(strategy, uri, fail_open=True, **OPTIONS).clear(item)
+    with pytest.raises(ringlimit.UnavailableError):
+        limiter(strategy, uri, **OPTIONS).clear(item)
 
 
 @pytest.mark.parametrize("fail_open", [False, True])

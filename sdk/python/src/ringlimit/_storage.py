@@ -103,8 +103,13 @@ class Operations:
 
     def clear(self, key: str) -> Operation[None]:
         self._used_up.discard(self._key(key))
-        for limit in limits_of(key):
-            yield Step("reset", self._key(key), Fields(limit=self._named(limit), secret=True))
+        try:
+            for limit in limits_of(key):
+                yield Step("reset", self._key(key), Fields(limit=self._named(limit), secret=True))
+        except Error as error:
+            if not self._client._fail_open or isinstance(error, InputError):
+                raise
+            self._client._report(error)  # an application may clear a limit at each login
 
     def check(self) -> Operation[bool]:
         decision: Decision = yield Step("peek", "health", Fields(limit=self._named(counter("health"))))
