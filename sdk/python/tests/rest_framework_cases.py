@@ -1,77 +1,178 @@
 """Run by test_rest_framework.py in its own process, because Django's settings are global."""
 
 import sys
-from types import SimpleNamespace
+import warnings
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import django
 import pytest
 from cluster import free_address
 from django.conf import settings
+from django.core.cache import CacheKeyWarning, cache, caches
 from django.core.exceptions import ImproperlyConfigured
 from django.test import override_settings
-from fake_node import fake_node
+from fake_node import OVERLOADED, Reply, allow_all, fake_node
+
+import ringlimit
+
+MEMORY = "django.core.cache.backends.locmem.LocMemCache"
 
 settings.configure(
     RINGLIMIT={"addresses": sys.argv[1], "deadline": "60"},
     REST_FRAMEWORK={"DEFAULT_THROTTLE_RATES": {"anon": "1/h", "user": "2/h", "up": "1/d", "no": "0/s", "free": None}},
     INSTALLED_APPS=["django.contrib.auth", "django.contrib.contenttypes"],
+    CACHES={"default": {"BACKEND": MEMORY}, "other": {"BACKEND": MEMORY, "LOCATION": "other"}},
 )
 django.setup()
+warnings.simplefilter("ignore", CacheKeyWarning)  # one user has a name that is too long for a key
 
-from rest_framework import response, test, throttling, views  # noqa: E402
+from rest_framework import throttling  # noqa: E402
+from rest_framework_scenarios import SCENARIOS, get, request_of, statuses, with_rate  # noqa: E402
 
 import ringlimit.rest_framework  # noqa: E402
+from ringlimit.rest_framework import UserRateThrottle  # noqa: E402
 
 
-def statuses(throttle: type, user: str | None, scope: str | None = None) -> list[int]:
-    class View(views.APIView):
-        throttle_classes = (throttle,)
-        throttle_scope = scope
+class LoggingThrottle(UserRateThrottle):
+    """Reads the history before it counts a request."""
 
-        def get(self, request: Any) -> Any:
-            return response.Response()
+    def throttle_success(self) -> bool:
+        return super().throttle_success()
 
-    def get() -> int:
-        request = test.APIRequestFactory().get("/")
-        if user:
-            test.force_authenticate(request, SimpleNamespace(pk=user, is_authenticated=True))
-        return int(View.as_view()(request).status_code)
 
-    return [get() for _ in range(3)]
+def clear_caches() -> None:
+    for each in caches.all():
+        each.clear()
 
 
 def check_throttles_decide_like_those_of_the_framework() -> None:
-    cases: list[tuple[str, str | None]] = [("AnonRateThrottle", None), ("UserRateThrottle", None)]
-    cases += [("ScopedRateThrottle", scope) for scope in (None, "up", "no", "free")]
-    for name, scope in cases:
-        for user in (None, "alice", "bob", "long" * 200):
-            expected = statuses(getattr(throttling, name), user, scope)
-            assert statuses(getattr(ringlimit.rest_framework, name), user, scope) == expected, (name, scope, user)
+    for scenario in SCENARIOS:
+        expected = scenario(throttling, scenario.__name__)
+        clear_caches()
+        actual = scenario(ringlimit.rest_framework, scenario.__name__)
+        assert actual == expected, f"{scenario.__name__}: got {actual}, want {expected}"
+
+
+def check_histories_are_not_in_djangos_cache() -> None:
+    for user, throttle in (("ann", UserRateThrottle), ("ben", LoggingThrottle)):
+        assert statuses(2, user, throttle) == [200, 200]
+        clear_caches()
+        assert statuses(1, user, throttle) == [429]
+
+
+def check_concurrent_requests_do_not_exceed_the_rate() -> None:
+    for base, rate in ((UserRateThrottle, 20), (LoggingThrottle, 20), (UserRateThrottle, 101)):
+        throttles = [with_rate(base, f"{rate}/day")] * (rate + 20)
+        requests = [request_of(f"{base.__name__}{rate}") for _ in throttles]
+        with ThreadPoolExecutor(16) as pool:
+            responses = list(pool.map(get, requests, throttles))
+        assert sum(response.status_code == 200 for response in responses) == rate
+
+
+def check_many_rates_need_few_limits() -> None:
+    node = fake_node(allow_all)
+    with node as (address, requests), override_settings(RINGLIMIT={"addresses": address, "deadline": 60}):
+        throttle = with_rate(UserRateThrottle, "1/s")()
+        for rate in range(1001, 1101):
+            throttle.num_requests = rate
+            assert throttle.allow_request(request_of("carl"), None)
+    assert {request["checks"][0]["limit"]["limit"] for request in requests} == {1100}
+
+
+def check_usage_from_version_040_counts() -> None:
+    earlier = ringlimit.Limit(name="drf-5-per-86400000ms", algorithm="sliding_window_log", limit=5, window="86400000ms")
+    with ringlimit.Client(sys.argv[1], deadline=60) as client:
+        for user, base in (("dora", UserRateThrottle), ("dirk", LoggingThrottle)):
+            assert client.check(f":1:throttle_user_{user}", cost=3, limit=earlier, secret=True)
+            throttle = with_rate(base, "5/day")
+            assert statuses(3, user, throttle) == [200, 200, 429]
+            assert 86000 < int(get(request_of(user), throttle)["Retry-After"]) <= 86400
+            throttle().cache.delete(f"throttle_user_{user}")
+            assert statuses(6, user, throttle).count(200) == 5
+
+
+def check_blocked_list_applies() -> None:
+    blocked = fake_node(lambda _: (200, {"verdicts": [{"allowed": False, "reason": "blocked"}]}))
+    with blocked as (address, _), override_settings(RINGLIMIT={"addresses": address, "deadline": 60}):
+        assert statuses(1, "eve", UserRateThrottle) + statuses(1, "eve", LoggingThrottle) == [429, 429]
 
 
 def check_failures() -> None:
-    throttle = ringlimit.rest_framework.UserRateThrottle
-    assert statuses(throttle, "carol") == [200, 200, 429]
-    with override_settings(RINGLIMIT={"addresses": free_address(), "fail_open": "false"}):
-        assert statuses(throttle, "carol") == [503] * 3
-    with override_settings(RINGLIMIT={"addresses": free_address(), "fail_open": "true", "deadline": 60}):
-        assert statuses(throttle, "carol") == [200] * 3
-    stale_token = fake_node(lambda _: (401, {"status": 401}))
-    with stale_token as (address, _), override_settings(RINGLIMIT={"addresses": address}):
-        assert statuses(throttle, "carol") == [503] * 3
+    def both_ways(address: str) -> list[int]:
+        results = []
+        for fail_open in ("false", "true"):
+            errors: list[ringlimit.Error] = []
+            options = {"addresses": address, "fail_open": fail_open, "deadline": 60, "on_error": errors.append}
+            with override_settings(RINGLIMIT=options):
+                results += statuses(1, "fay", UserRateThrottle) + statuses(1, "fay", LoggingThrottle)
+                assert len(errors) == 2, "a request must not wait for a second failure"
+                assert UserRateThrottle.cache.delete("throttle_user_fay") is False
+        return results
+
+    assert both_ways(free_address()) == [503, 503, 200, 200]
+    failures: list[tuple[Reply, int]] = [
+        ((401, {"status": 401}), 200),
+        ((200, {"verdicts": [{"allowed": False, "reason": "unavailable"}]}), 200),
+        ((503, OVERLOADED), 503),
+    ]
+    for reply, status in failures:
+        with fake_node(lambda _, reply=reply: reply) as (address, _):  # type: ignore[misc]
+            assert both_ways(address) == [503, 503, status, status], reply
     with override_settings(RINGLIMIT={"adresses": "a"}), pytest.raises(ImproperlyConfigured, match="adresses"):
-        statuses(throttle, "carol")
+        statuses(1, "fay", UserRateThrottle)
 
 
-def check_key_prefix_separates_sites() -> None:
-    for prefix in ("shop", "blog"):
-        cache = {"BACKEND": "django.core.cache.backends.locmem.LocMemCache", "KEY_PREFIX": prefix}
-        with override_settings(CACHES={"default": cache}):
-            assert statuses(throttling.UserRateThrottle, "dave") == [200, 200, 429]
-            assert statuses(ringlimit.rest_framework.UserRateThrottle, "dave") == [200, 200, 429]
+def check_used_up_key_stays_denied_while_its_owner_is_late() -> None:
+    verdict: dict[str, Any] = {"allowed": False, "limit": 2, "remaining": 0, "retry_after_ms": 60_000}
+    throttle = with_rate(UserRateThrottle, "2/s")
+    node = fake_node(lambda _: (200, {"verdicts": [verdict]}))
+    with node as (address, _), override_settings(RINGLIMIT={"addresses": address, "fail_open": True, "deadline": 60}):
+        assert statuses(1, "gus", throttle) == [429]
+        verdict = {"allowed": False, "reason": "unavailable"}
+        assert statuses(1, "gus", throttle) + statuses(1, "hal", throttle) == [429, 200]
 
 
-check_throttles_decide_like_those_of_the_framework()
-check_failures()
-check_key_prefix_separates_sites()
+def check_subclasses_that_cannot_work_fail_at_their_definition() -> None:
+    def reset(self: Any, request: Any) -> None:
+        key = self.get_cache_key(request, None)
+        cache.delete(key)
+
+    def store(self: Any) -> None:
+        caches["default"].set(self.key, self.history)
+
+    def clear(self: Any) -> None:
+        self.cache.clear()
+
+    def remember_user(self: Any) -> None:
+        self.history.insert(0, self.user.id)
+
+    def block(self: Any) -> None:
+        self.history.insert(0, self.now + 600)
+
+    causes: list[tuple[dict[str, Any], str]] = [
+        ({"reset": reset}, "call self.cache.delete instead"),
+        ({"throttle_success": store}, "call self.cache.set instead"),
+        ({"reset": clear}, "delete each key"),
+        ({"throttle_success": remember_user}, "adds self.user.id to the history"),
+        ({"throttle_failure": block}, "only the times of past requests"),
+        ({"timer": lambda self: -1000}, "not the real clock"),
+        ({"parse_rate": lambda self, rate: (1, 10**10)}, "100 years"),
+    ]
+    for attributes, cause in causes:
+        with pytest.raises(ImproperlyConfigured, match=cause):
+            type("Throttle", (UserRateThrottle,), attributes)
+
+    other = type("Other", (throttling.SimpleRateThrottle,), {"wait": lambda self: 1})
+    type("Throttle", (other, UserRateThrottle), {})
+    with pytest.raises(ImproperlyConfigured, match="Other; list that base class first"):
+        type("Throttle", (UserRateThrottle, other), {})
+
+    throttle = UserRateThrottle()
+    with pytest.raises(ImproperlyConfigured, match="only the times of past requests"):
+        throttle.cache.set(throttle.get_cache_key(request_of("ida"), None), [throttle.timer() + 600])
+
+
+for name, check in list(globals().items()):
+    if name.startswith("check_"):
+        check()

@@ -3,59 +3,103 @@
 The setting RINGLIMIT is a dictionary with the arguments of Client, such as {"addresses": "10.0.0.1:7700"}.
 """
 
-from functools import cache
-from typing import Any
+import inspect
+from collections.abc import Callable
+from typing import Any, Self
 
-from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
-from django.core.signals import setting_changed
-from rest_framework import exceptions, throttling
+from rest_framework import throttling
 
-from ._client import Client
-from ._errors import OVERLOAD_RETRY_SECONDS
-from ._keys import short_key
-from ._types import Limit
+from ._throttle_cache import CacheAttribute, ThrottleCache, wrap
+from ._throttle_history import History, Unavailable
+from ._throttle_subclass import problems
+from ._types import Decision
 
 __all__ = ["AnonRateThrottle", "ScopedRateThrottle", "SimpleRateThrottle", "Unavailable", "UserRateThrottle"]
 
-_MAX_LOG_LIMIT = 1_000_000
-
-
-class Unavailable(exceptions.APIException):
-    """The cluster did not decide. That is not the client's fault, so the status is not 429."""
-
-    status_code = 503
-    default_detail = "The rate limiter is unavailable."
-    default_code = "rate_limiter_unavailable"
-    wait = OVERLOAD_RETRY_SECONDS  # becomes the header Retry-After
-
 
 class SimpleRateThrottle(throttling.SimpleRateThrottle):
-    """Counts in the cluster instead of in Django's cache. A subclass defines get_cache_key, and scope or rate."""
+    """Counts in the cluster instead of in Django's cache. A subclass defines get_cache_key, and scope or rate.
 
-    _retry_after: float | None = None
+    A subclass can use history, now and cache as with the framework's class. Defining a subclass that cannot work
+    raises ImproperlyConfigured.
+    """
+
+    cache: Any = CacheAttribute(throttling.SimpleRateThrottle.cache)
+
+    _denial: Decision | None = None
+    _histories: dict[str, History]
+    _returned_keys: set[str]
+    get_cache_key: Callable[..., Any]
+
+    def __init_subclass__(cls, **options: Any) -> None:
+        super().__init_subclass__(**options)
+        for problem in problems(cls):
+            raise ImproperlyConfigured(f"the throttle {cls.__qualname__} cannot count in ringlimit: {problem}")
+        cache = inspect.getattr_static(cls, "cache")
+        if not isinstance(cache, CacheAttribute):
+            cls.cache = CacheAttribute(cache)
+
+    def __new__(cls, *arguments: Any, **options: Any) -> Self:
+        """Subclasses, such as the framework's ScopedRateThrottle, often skip __init__."""
+        throttle: Self = super().__new__(cls)
+        throttle._histories = {}
+        throttle._returned_keys = set()
+        throttle.get_cache_key = _remembering_keys(throttle.get_cache_key, throttle._returned_keys)
+        return throttle
+
+    def __getattr__(self, name: str) -> Any:
+        """Read the history only if it is used, because that takes further calls."""
+        if name != "history" or getattr(self, "key", None) is None:
+            return object.__getattribute__(self, name)
+        self.history = self.cache.resume(self.key).read(self.now if hasattr(self, "now") else self.timer())
+        return self.history
 
     def allow_request(self, request: Any, view: Any) -> bool:
+        self._denial = None
+        if not isinstance(self.cache, ThrottleCache):  # the class has been given another cache since its definition
+            self.cache = wrap(self.cache, self)
+        if type(self).throttle_success is not SimpleRateThrottle.throttle_success:
+            return bool(super().allow_request(request, view))  # the subclass decides what to count
         if self.rate is None:
             return True
         self.key = self.get_cache_key(request, view)
         if self.key is None:
             return True
-        limit = _limit(self.num_requests, self.duration)
-        key = self.cache.make_key(self.key)  # the cache's KEY_PREFIX or KEY_FUNCTION separates sites and tenants
-        decision = _client().check(short_key(str(key)), limit=limit, secret=True)
-        if decision.allowed:
-            return self.throttle_success()
-        if decision.error or decision.reason == "unavailable":
-            raise Unavailable from decision.error
-        self._retry_after = decision.retry_after
-        return bool(self.throttle_failure())
+        self.now = self.timer()
+        self.__dict__.pop("history", None)
+        return self._conclude(self.cache.begin(self.key).take())
 
     def throttle_success(self) -> bool:
-        return True
+        """Count the request. Unlike the framework, deny it if concurrent requests have used up the rate."""
+        self.history.insert(0, self.now)
+        decision = self.cache.resume(self.key).write(self.history, self.timer(), may_deny=True)
+        if not decision.allowed:
+            self.history.pop(0)
+        return self._conclude(decision)
 
     def wait(self) -> float | None:
-        return self._retry_after
+        if self._denial is not None:
+            return self._denial.retry_after
+        seconds: float | None = super().wait()
+        return seconds
+
+    def _conclude(self, decision: Decision) -> bool:
+        if decision.allowed:
+            return True
+        self._denial = decision
+        return bool(self.throttle_failure())
+
+
+def _remembering_keys(get_cache_key: Callable[..., Any], keys: set[str]) -> Callable[..., Any]:
+    """Collect the keys that have a history, so that the throttle's cache can tell them from other keys."""
+
+    def remember(*arguments: Any, **options: Any) -> Any:
+        key = get_cache_key(*arguments, **options)
+        keys.add(key)
+        return key
+
+    return remember
 
 
 class AnonRateThrottle(throttling.AnonRateThrottle, SimpleRateThrottle):
@@ -68,33 +112,3 @@ class UserRateThrottle(throttling.UserRateThrottle, SimpleRateThrottle):
 
 class ScopedRateThrottle(throttling.ScopedRateThrottle, SimpleRateThrottle):
     """Limits each user to the rate of the view's throttle_scope."""
-
-
-def _limit(requests: int, seconds: float) -> Limit:
-    """The framework keeps a log too. Nodes refuse a very long one, for which an estimate is close enough."""
-    window = f"{round(seconds * 1000)}ms"
-    return Limit(
-        name=f"drf-{requests}-per-{window}",
-        algorithm="sliding_window_log" if requests <= _MAX_LOG_LIMIT else "sliding_window_counter",
-        limit=requests,
-        window=window,
-    )
-
-
-@cache
-def _client() -> Client:
-    if not hasattr(settings, "RINGLIMIT"):
-        raise ImproperlyConfigured('the throttles need a setting such as RINGLIMIT = {"addresses": "10.0.0.1:7700"}')
-    try:
-        return Client(**settings.RINGLIMIT)
-    except (TypeError, ValueError) as error:
-        raise ImproperlyConfigured(f"the setting RINGLIMIT is invalid: {error}") from error
-
-
-def _forget_client(setting: str, **details: object) -> None:
-    """Let tests use override_settings."""
-    if setting == "RINGLIMIT":
-        _client.cache_clear()
-
-
-setting_changed.connect(_forget_client)

@@ -1,0 +1,221 @@
+"""One key's log of requests in the cluster, for throttles whose rate can differ from one request to the next."""
+
+import math
+import time
+from typing import NamedTuple
+
+from ._client import Client
+from ._errors import Error, InputError, UnavailableError
+from ._types import Decision, Limit
+from ._used_up import UsedUpKeys
+
+MAX_WINDOW_SECONDS = 36525 * 86400
+
+_MAX_LOG_LIMIT = 1_000_000
+_MAX_REQUESTS = 10**15
+
+# During a rolling deploy, processes of version 0.4.0 may go on counting for this long after this process has started.
+_DEPLOY_SECONDS = 3600
+# A shorter window is over before a deploy is.
+_MIN_EARLIER_WINDOW_SECONDS = 60
+
+
+class Rate(NamedTuple):
+    requests: int
+    seconds: float
+
+    @classmethod
+    def of(cls, requests: float, seconds: float) -> "Rate":
+        """Accept any numbers, such as an infinite number of requests."""
+        return cls(math.ceil(min(max(requests, 0), _MAX_REQUESTS)), max(float(seconds), 0.001))
+
+    @property
+    def window(self) -> str:
+        return f"{round(self.seconds * 1000)}ms"
+
+
+class _Usage(NamedTuple):
+    """The number of requests in a log, and the ages of the newest and the oldest request in seconds."""
+
+    requests: int = 0
+    newest: float = 0
+    oldest: float = 0
+    is_exact: bool = True
+
+    def ages(self) -> list[float]:
+        """Nodes do not report the other ages, so spread them evenly."""
+        count = min(self.requests, _MAX_LOG_LIMIT)
+        step = (self.oldest - self.newest) / max(count - 1, 1)
+        return [self.newest + step * index for index in range(count)]
+
+
+class Cluster:
+    """A client, and what this process remembers about keys."""
+
+    def __init__(self, client: Client) -> None:
+        self.client = client
+        self.started = time.monotonic()
+        self.used_up = UsedUpKeys()
+        self.without_earlier_usage = UsedUpKeys()
+
+
+class RequestLog:
+    """The limit's name does not depend on the rate, so the nodes keep the log when the rate changes.
+
+    Version 0.4.0 kept a log for each rate. The requests in that earlier log count too, until they expire.
+    """
+
+    def __init__(self, cluster: Cluster, name: str, key: str, rate: Rate) -> None:
+        self._cluster = cluster
+        self._client = cluster.client
+        self._name = name
+        self._key = key
+        self._rate = rate
+        self._key_and_rate = f"{name} {rate.requests} {rate.window} {key}"
+        self.failure: Decision | None = None
+        """The result of a call that the cluster did not decide. Later calls return it instead of waiting again."""
+
+    def take(self, count: int) -> Decision:
+        """Add requests to the log if the rate allows them."""
+        earlier = self._earlier_usage()
+        room = max(self._rate.requests - earlier.requests, 0)
+        decision = self._take(self._log(min(room, _MAX_LOG_LIMIT)), count)
+        if room > _MAX_LOG_LIMIT and not decision.allowed:  # nodes refuse a longer log, so estimate the rest
+            rest = self._log(room - _MAX_LOG_LIMIT)
+            rest["algorithm"] = "sliding_window_counter"
+            decision = self._take(rest, count)
+        if decision.allowed or decision.remaining is None:
+            return decision
+        if earlier.requests:
+            decision.retry_after = self._rate.seconds - earlier.oldest
+        elif decision.retry_after is None:  # the rate is 0
+            decision.retry_after = self._rate.seconds
+        self._cluster.used_up.add(self._key_and_rate, time.monotonic() + decision.retry_after)
+        return decision
+
+    def add(self, count: int) -> Decision:
+        """Add requests to the log, even beyond the rate."""
+        return self._decide(self._longest_log(), count, peek=False)
+
+    def remove(self, count: int) -> None:
+        """Remove the newest requests. A failure goes to on_error."""
+        self._cluster.used_up.discard(self._key_and_rate)
+        try:
+            self._client.refund(self._key, cost=count, limit=self._longest_log(), secret=True)
+        except Error as error:
+            self._client._report(error)
+
+    def clear(self) -> bool:
+        """Remove all requests, and report whether that worked. A failure goes to on_error."""
+        self._cluster.used_up.discard(self._key_and_rate)
+        limits = [self._longest_log()]
+        if self._rate.requests > _MAX_LOG_LIMIT:
+            limits.append({**self._longest_log(), "algorithm": "sliding_window_counter"})
+        if self._earlier_usage().requests:
+            limits.append(self._earlier_log())
+        try:
+            for limit in limits:
+                self._client.reset(self._key, limit=limit, secret=True)
+        except Error as error:
+            self._client._report(error)
+            return False
+        return True
+
+    def ages(self) -> list[float]:
+        """Return the age of each request in seconds, the newest first."""
+        return self._usage(self._longest_log()).ages() + self._earlier_usage().ages()
+
+    def _take(self, limit: Limit, count: int) -> Decision:
+        """Nodes accept only so many different limits, whereas each user may have another rate.
+
+        A limit such as 1,234 is therefore sent as 1,300, and a request must leave the spare 66 unused.
+        """
+        rounded: Limit = {**limit, "limit": _round_up(limit["limit"])}
+        spare = rounded["limit"] - limit["limit"]
+        if spare == 0:
+            return self._decide(limit, count, peek=False)
+        preview = self._decide(rounded, spare + count, peek=True)
+        if not preview.allowed and preview.reason != "unavailable":
+            return preview
+        decision = self._decide(rounded, count, peek=False)
+        if decision.allowed and decision.source == "owner" and (decision.remaining or 0) < spare:
+            self.remove(count)  # a concurrent request has taken the last place
+            return Decision(allowed=False, retry_after=self._decide(rounded, spare + count, peek=True).retry_after)
+        return decision
+
+    def _usage(self, limit: Limit) -> _Usage:
+        decision = self._decide(limit, 1, peek=True)
+        if decision.error:
+            return _Usage(is_exact=False)
+        if decision.limit is None or decision.remaining is None:  # the key is exempt or blocked
+            return _Usage(0 if decision.allowed else self._rate.requests, is_exact=False)
+        requests = decision.limit - decision.remaining
+        if decision.source == "fallback":
+            return _Usage(requests, is_exact=False)
+        if requests == 0:
+            return _Usage()
+        newest = self._age(limit, decision.limit)
+        oldest = newest if requests == 1 else self._age(limit, decision.remaining + 1)
+        return _Usage(requests, newest, max(oldest, newest))
+
+    def _age(self, limit: Limit, cost: int) -> float:
+        """Return the age of the entry that must expire before a request with this cost is allowed."""
+        wait = self._decide(limit, cost, peek=True).retry_after
+        return max(self._rate.seconds - wait, 0) if wait else 0
+
+    def _earlier_usage(self) -> _Usage:
+        now = time.monotonic()
+        known_empty = self._cluster.without_earlier_usage
+        if self._rate.requests == 0 or self._rate.seconds < _MIN_EARLIER_WINDOW_SECONDS:
+            return _Usage()
+        if now > self._cluster.started + _DEPLOY_SECONDS + self._rate.seconds:
+            return _Usage()
+        if known_empty.time_left(self._key_and_rate, now):
+            return _Usage()
+        try:
+            usage = self._usage(self._earlier_log())
+        except InputError:  # the node has no room for another limit
+            usage = _Usage()
+        if usage.requests == 0 and usage.is_exact:
+            known_empty.add(self._key_and_rate, math.inf)
+        return usage
+
+    def _decide(self, limit: Limit, cost: int, *, peek: bool) -> Decision:
+        if self.failure is not None:
+            return self.failure
+        call = self._client.peek if peek else self._client.check
+        decision = call(self._key, cost=cost, limit=limit, secret=True)
+        is_large_peek = peek and cost > 1  # may exceed a node's share of the limit, although a request would fit
+        if decision.reason == "unavailable" and not is_large_peek:
+            decision = self._decide_without_owner()
+        if decision.error:
+            self.failure = decision
+        return decision
+
+    def _decide_without_owner(self) -> Decision:
+        """A flood can make the owner answer too late, so a key that has used up its rate stays denied."""
+        if time_left := self._cluster.used_up.time_left(self._key_and_rate, time.monotonic()):
+            return Decision(allowed=False, retry_after=time_left)
+        return self._client._undecided(UnavailableError("the node that owns the counter did not answer"))
+
+    def _log(self, requests: int) -> Limit:
+        return Limit(name=self._name, algorithm="sliding_window_log", limit=requests, window=self._rate.window)
+
+    def _longest_log(self) -> Limit:
+        """The default durability may lose a share of the limit in a crash, which here would be the whole log."""
+        return {**self._log(_MAX_LOG_LIMIT), "durability": "sync"}
+
+    def _earlier_log(self) -> Limit:
+        requests = self._rate.requests
+        return Limit(
+            name=f"drf-{requests}-per-{self._rate.window}",
+            algorithm="sliding_window_log" if requests <= _MAX_LOG_LIMIT else "sliding_window_counter",
+            limit=requests,
+            window=self._rate.window,
+        )
+
+
+def _round_up(number: int) -> int:
+    """Round up to two significant digits."""
+    step: int = 10 ** max(len(str(number)) - 2, 0)
+    return (number + step - 1) // step * step
