@@ -9,41 +9,32 @@ the nodes use when they are idle.
 import argparse
 import http.client
 import json
-import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Self
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "sdk/python/src"))
+
+from ringlimit._node_process import NodeProcess
 
 SETTLE_SECONDS = 2  # for the work that follows a start or a change
 PUT_SECONDS = 0.1  # between two PUTs
 
 
-class Node:
-    """A running node with a data directory."""
+class Node(NodeProcess):
+    """A node with a data directory."""
 
     def __init__(self, program: str, directory: Path, name: str, *flags: str) -> None:
-        command = [program, "serve", "--name", name, "--output", "json", "--data-dir", str(directory / name)]
-        for port in ("http", "grpc", "peer", "gossip", "admin"):
-            command += [f"--{port}", "127.0.0.1:0"]
-        log = directory / f"{name}.log"
-        with log.open("ab") as errors:
-            self.process = subprocess.Popen([*command, *flags], stdout=subprocess.PIPE, stderr=errors)
-        assert self.process.stdout is not None
-        line = self.process.stdout.readline()
-        if not line:
-            raise RuntimeError(f"{name} did not start: {log.read_text()[-300:]}")
-        self.addresses: dict[str, str] = json.loads(line)
+        super().__init__(program, directory, name, ["--data-dir", str(directory / name), *flags])
+
+    def __enter__(self) -> Self:
+        super().__enter__()
         time.sleep(SETTLE_SECONDS)
-
-    def __enter__(self) -> "Node":
         return self
-
-    def __exit__(self, *_: object) -> None:
-        self.process.kill()
-        self.process.wait()
 
     def cpu(self) -> float:
         """Return the seconds of CPU time that the process has used."""

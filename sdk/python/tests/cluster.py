@@ -6,10 +6,11 @@ import socket
 import ssl
 import subprocess
 import time
-import urllib.request
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
+
+from ringlimit._node_process import PORTS, NodeProcess
 
 RULES = """
 tiers:
@@ -62,69 +63,30 @@ def wait_until(condition: Callable[[], object]) -> None:
     raise TimeoutError(f"{condition} did not become true")
 
 
-class Node:
-    def __init__(self, directory: Path, name: str, flags: Sequence[str]) -> None:
-        self.address = free_address()
-        self.gossip = free_address()
-        self.admin = free_address()
-        self._log = directory / f"{name}.log"
-        rules = directory / "rules.yaml"
-        rules.write_text(RULES)
-        self.command = [
-            os.environ["RINGLIMIT_BIN"],
-            "serve",
-            f"--name={name}",
-            f"--rules={rules}",
-            f"--http={self.address}",
-            f"--gossip={self.gossip}",
-            f"--grpc={free_address()}",
-            f"--peer={free_address()}",
-            f"--admin={self.admin}",
-            "--deadline=50s",
-            "--shutdown-delay=1s",
-            *flags,
-        ]
-
-    def start(self) -> None:
-        environment = {name: value for name, value in os.environ.items() if not name.startswith("RINGLIMIT_")}
-        environment["GOMAXPROCS"] = "1"  # saves CPU time
-        with self._log.open("a") as log:
-            self.process = subprocess.Popen(self.command, stdout=log, stderr=log, env=environment)
-
-    def wait_until_serving(self, tls: ssl.SSLContext | None = None) -> None:
-        url = f"{'https' if tls else 'http'}://{self.address}/readyz?serving"
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=tls))
-
-        def is_serving() -> bool:
-            assert self.process.poll() is None, self._log.read_text()
-            with opener.open(url, timeout=30):
-                return True
-
-        wait_until(is_serving)
-
-    def restart(self) -> None:
-        self.process.terminate()
-        assert self.process.wait() == 0, self._log.read_text()
-        self.start()
-        self.wait_until_serving()
-
-
 @contextmanager
 def run_cluster(
     directory: Path, size: int = 3, flags: Sequence[str] = (), tls: ssl.SSLContext | None = None
-) -> Iterator[list[Node]]:
-    nodes = [Node(directory, f"node{number}", [f"--expect={size}", *flags]) for number in range(size)]
-    for node in nodes:
-        node.command += [f"--join={other.gossip}" for other in nodes if other is not node]
-        node.start()
-    try:
+) -> Iterator[list[NodeProcess]]:
+    all_addresses = [{port: free_address() for port in PORTS} for _ in range(size)]
+    with ExitStack() as running:
+        nodes = []
+        for number, addresses in enumerate(all_addresses):
+            joins = [f"--join={other['gossip']}" for other in all_addresses if other is not addresses]
+            node = NodeProcess(
+                os.environ["RINGLIMIT_BIN"],
+                directory,
+                f"node{number}",
+                [f"--expect={size}", "--deadline=50s", "--shutdown-delay=1s", *flags, *joins],
+                files={"rules": RULES},
+                addresses=addresses,
+                environment={"GOMAXPROCS": "1"},  # saves CPU time
+            )
+            running.callback(node.kill)
+            node.start()
+            nodes.append(node)
         for node in nodes:
             node.wait_until_serving(tls)
         yield nodes
-    finally:
-        for node in nodes:
-            node.process.kill()
-            node.process.wait()
 
 
 @contextmanager

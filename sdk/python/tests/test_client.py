@@ -11,7 +11,7 @@ from uuid import uuid4
 
 import pytest
 from blocking import Connect
-from cluster import Node, free_address, run_cluster, wait_until
+from cluster import free_address, run_cluster, wait_until
 from fake_node import UNAVAILABLE, Reply, Request, allow_all, fake_node, refuse_as_version_020
 
 from ringlimit import (
@@ -27,6 +27,7 @@ from ringlimit import (
     UnavailableError,
 )
 from ringlimit._exchange import Batch, Check, encode
+from ringlimit._node_process import NodeProcess
 
 
 def test_check_peek_refund_usage_and_reset(connect: Connect, addresses: list[str], key: str) -> None:
@@ -187,7 +188,7 @@ def test_reconnects_after_a_restart(connect: Connect, tmp_path: Path) -> None:
 
 
 def test_reconnects_although_the_event_loop_missed_the_restart(tmp_path: Path) -> None:
-    async def run(node: Node) -> None:
+    async def run(node: NodeProcess) -> None:
         async with AsyncClient(node.address, deadline=60) as client:
             assert await client.check("k")
             node.restart()  # blocks the event loop
@@ -263,8 +264,8 @@ def test_refuses_invalid_options(options: dict[str, Any]) -> None:
 
 def test_skips_an_admin_port(connect: Connect, tmp_path: Path) -> None:
     with run_cluster(tmp_path, size=1) as [node]:
-        assert "admin port" in str(connect([node.admin]).check("k").error)
-        assert connect([node.admin, node.address]).check("k").remaining == 2
+        assert "admin port" in str(connect([node.addresses["admin"]]).check("k").error)
+        assert connect([node.addresses["admin"], node.address]).check("k").remaining == 2
 
 
 @pytest.mark.parametrize(("reply", "kind"), [(None, LostError), ((500, {"status": 500}), NodeError)])

@@ -11,32 +11,35 @@ from typing import Any
 
 import pytest
 from blocking import Connect
-from cluster import Node, run_cluster, wait_until
+from cluster import run_cluster, wait_until
 from fake_node import OVERLOADED, UNAVAILABLE, Reply, Request, allow_all, fake_node
 
 from ringlimit import Client, Limit
 from ringlimit._hash_table import HashTable
+from ringlimit._node_process import NodeProcess
 
 
 @pytest.fixture(scope="module")
-def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Node]]:
+def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[NodeProcess]]:
     with run_cluster(tmp_path_factory.mktemp("owners")) as nodes:
         for node in nodes:
             wait_until(lambda node=node: is_settled(node))  # type: ignore[misc]
         yield nodes
 
 
-def metrics_of(node: Node) -> str:
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{node.admin}/metrics") as response:
+def metrics_of(node: NodeProcess) -> str:
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
+        f"http://{node.addresses['admin']}/metrics"
+    ) as response:
         return str(response.read().decode())
 
 
-def is_settled(node: Node) -> bool:
+def is_settled(node: NodeProcess) -> bool:
     metrics = metrics_of(node)
     return "\nringlimit_members 3\n" in metrics and "\nringlimit_partitions_acquiring 0\n" in metrics
 
 
-def count_forwarded(nodes: list[Node], work: Callable[[], object]) -> int:
+def count_forwarded(nodes: list[NodeProcess], work: Callable[[], object]) -> int:
     def total() -> int:
         pattern = r'^ringlimit_checks_total\{.*source="forwarded".*\} (\d+)$'
         return sum(int(count) for node in nodes for count in re.findall(pattern, metrics_of(node), re.MULTILINE))
@@ -64,7 +67,7 @@ def short_warm_up(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("ringlimit._owners._WARM_UP_BATCHES", 0)
 
 
-def test_repeated_keys_go_to_their_owners(connect: Connect, nodes: list[Node], key: str) -> None:
+def test_repeated_keys_go_to_their_owners(connect: Connect, nodes: list[NodeProcess], key: str) -> None:
     client = connect([node.address for node in nodes])
     limit: Limit = {"name": "login", "algorithm": "fixed_window", "limit": 1000, "window": "1h"}
 
@@ -79,7 +82,7 @@ def test_repeated_keys_go_to_their_owners(connect: Connect, nodes: list[Node], k
 
 
 @pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
-def test_forked_child_learns_owners(nodes: list[Node], key: str) -> None:
+def test_forked_child_learns_owners(nodes: list[NodeProcess], key: str) -> None:
     def check_all() -> None:
         for i in range(40):
             assert client.check(f"{key}-{i}", tier="pro")

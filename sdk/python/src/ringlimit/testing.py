@@ -4,18 +4,15 @@ import atexit
 import json
 import os
 import shutil
-import subprocess
 import tempfile
-import threading
 from collections.abc import Mapping
 from functools import partial
 from pathlib import Path
 from typing import Self
 
-__all__ = ["LocalNode"]
+from ._node_process import ANY_PORT, NodeProcess
 
-_ANY_PORT = "127.0.0.1:0"
-_START_SECONDS = 60
+__all__ = ["LocalNode"]
 
 
 class LocalNode:
@@ -36,7 +33,7 @@ class LocalNode:
             raise FileNotFoundError(f"cannot find the program {name}; put ringlimit on the PATH or set RINGLIMIT_BIN")
         self._program = os.path.abspath(program)
         self._rules = None if rules is None else _rule_text(rules)
-        self._address = _ANY_PORT
+        self._address = ANY_PORT
         self._start()
 
     @property
@@ -67,29 +64,18 @@ class LocalNode:
 
     def _start(self) -> None:
         directory = Path(tempfile.mkdtemp(prefix="ringlimit-"))
-        log = directory / "log"
-        # The application's own variables must not make the node join a real cluster.
-        environment = {name: value for name, value in os.environ.items() if not name.startswith("RINGLIMIT_")}
-        with log.open("w") as log_file:
-            command = self._command(directory)
-            process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=log_file, env=environment)
-        self._end = partial(_end, process, directory, os.getpid())
+        files = {} if self._rules is None else {"rules": self._rules}
+        addresses = {"http": self._address}
+        node = NodeProcess(self._program, directory, "test", ["--deadline=10s"], files=files, addresses=addresses)
+        self._end = partial(_end, node, directory, os.getpid())
         atexit.register(self._end)
-        report = _first_line(process)
-        if b'"http"' not in report:
-            cause = report.decode() + log.read_text()
+        try:
+            node.start()
+            node.wait_until_started()
+        except BaseException:
             self.stop()
-            raise RuntimeError(f"the node did not start: {cause.strip()}")
-        self._address = json.loads(report)["http"]
-
-    def _command(self, directory: Path) -> list[str]:
-        command = [self._program, "serve", "--output=json", "--name=test", "--deadline=10s", f"--http={self._address}"]
-        command += [f"--{port}={_ANY_PORT}" for port in ("grpc", "peer", "gossip", "admin")]
-        if self._rules is not None:
-            path = directory / "rules.yaml"
-            path.write_text(self._rules, encoding="utf-8")
-            command.append(f"--rules={path}")
-        return command
+            raise
+        self._address = node.addresses["http"]
 
 
 def _rule_text(rules: str | os.PathLike[str] | Mapping[str, object]) -> str:
@@ -98,19 +84,8 @@ def _rule_text(rules: str | os.PathLike[str] | Mapping[str, object]) -> str:
     return Path(rules).read_text(encoding="utf-8")
 
 
-def _first_line(process: "subprocess.Popen[bytes]") -> bytes:
-    assert process.stdout
-    timer = threading.Timer(_START_SECONDS, process.kill)
-    timer.start()
-    try:
-        return process.stdout.readline()
-    finally:
-        timer.cancel()
-
-
-def _end(process: "subprocess.Popen[bytes]", directory: Path, parent: int) -> None:
+def _end(node: NodeProcess, directory: Path, parent: int) -> None:
     if os.getpid() != parent:  # a forked worker is exiting, and the tests still need the node
         return
-    with process:
-        process.kill()
+    node.kill()
     shutil.rmtree(directory, ignore_errors=True)  # stop may be called twice
