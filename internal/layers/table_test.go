@@ -334,6 +334,8 @@ var layers = map[string]layer{
 		"finds goroutines that the tests of any package have left"},
 	"internal/longtest": {nil,
 		"marks the long tests of any package"},
+	"internal/typecheck": {nil,
+		"a command that checks the types of the source for other platforms"},
 	"internal/doctest": {nil,
 		"only tests, which read the Markdown files"},
 	"internal/layers": {nil,
