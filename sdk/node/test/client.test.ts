@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test, type TestContext } from "node:test";
 import { Client, DeniedError, type Limit } from "../src/index.js";
-import { dailyRule, freeAddress, TestCluster, TestNode } from "./support/cluster.js";
+import { dailyRule, freeAddress, startNode, TestCluster } from "./support/cluster.js";
 import { eventually } from "./support/processes.js";
 import { type Behavior, relay, startProxy } from "./support/proxy.js";
 
@@ -108,12 +108,13 @@ test("the error says if a port does not use TLS", async () => {
 });
 
 test("a node gets checks again once it is ready", async (t) => {
-  const withoutRules = await TestNode.create([]);
-  const recovering = cluster.client({ addresses: [withoutRules.http, cluster.addresses[0] ?? ""] });
+  const withoutRules = await freeAddress();
+  const recovering = cluster.client({ addresses: [withoutRules, cluster.addresses[0] ?? ""] });
   const ruleOfCheck = async () => (await recovering.peek({ key: "recovering" })).rule;
   assert.deepEqual([await ruleOfCheck(), await ruleOfCheck()], ["daily", "daily"]);
-  const program = withoutRules.start();
-  t.after(() => program.stop());
+  const node = startNode({ http: withoutRules });
+  t.after(() => node.stop());
+  await node.ready;
   await eventually("the new node answers", async () => (await ruleOfCheck()) === undefined);
 });
 

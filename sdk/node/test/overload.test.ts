@@ -10,22 +10,23 @@ import fastify from "fastify";
 import { RateLimiterMemory } from "rate-limiter-flexible";
 import { Client, type Decision } from "../src/index.js";
 import { ringlimit } from "../src/middleware/fastify.js";
+import type { NodeProcess } from "../src/node-process.js";
 import { RinglimitStore } from "../src/stores/express-rate-limit.js";
 import { ringlimitStore } from "../src/stores/fastify-rate-limit.js";
 import { RateLimiterRinglimit } from "../src/stores/rate-limiter-flexible.js";
-import { freeAddress, TestNode } from "./support/cluster.js";
+import { freeAddress, startNode } from "./support/cluster.js";
 import { eventually } from "./support/processes.js";
 import { type Behavior, relay, startProxy } from "./support/proxy.js";
 
 const dayMs = 86_400_000;
-let node: TestNode;
+let node: NodeProcess;
+let nodeAddress: string;
 
 before(async () => {
-  node = await TestNode.create([]);
-  node.start();
-  await eventually("the node serves", () => node.isSettled(1));
+  node = startNode();
+  nodeAddress = await node.ready;
 });
-after(() => node.program?.stop());
+after(() => node.stop());
 
 const ignore = () => undefined;
 const passProbe = (response: ServerResponse) => void response.end();
@@ -43,7 +44,7 @@ function failingOpen(addresses: string[], timeoutMs = 60_000): Client {
 }
 
 async function clientOf(t: TestContext, behavior: Behavior): Promise<Client> {
-  const { address } = await startProxy(t, node.http, behavior);
+  const { address } = await startProxy(t, nodeAddress, behavior);
   return failingOpen([address]);
 }
 
@@ -70,7 +71,7 @@ for (const [name, behavior] of Object.entries({
   test(`${name} fails over, but not open`, async (t) => {
     const { address, posts } = await startProxy(t, "", behavior);
     const withDeadNode = failingOpen([address, await freeAddress()]);
-    const withIdleNode = failingOpen([address, node.http]);
+    const withIdleNode = failingOpen([address, nodeAddress]);
     for (let i = 0; i < 3; i++) {
       assertOverloaded(await withDeadNode.check({ key: "shed" }));
       assert.equal((await withIdleNode.check({ key: "shed" })).error, undefined);
@@ -103,9 +104,9 @@ test("a call that a slow node drives to a hung node is no outage", async (t) => 
 });
 
 test("every check of a frozen node fails open, including the first and the queued ones", async (t) => {
-  const client = failingOpen([node.http], 300);
-  node.program?.signal("SIGSTOP");
-  t.after(() => node.program?.signal("SIGCONT"));
+  const client = failingOpen([nodeAddress], 300);
+  node.signal("SIGSTOP");
+  t.after(() => node.signal("SIGCONT"));
   const decisions = await fillQueue(client);
   assert.ok(decisions.every(({ allowed }) => allowed));
   assert.ok(client.failedOpen > 0);
@@ -151,7 +152,7 @@ test("an event loop that is blocked before and after sending fails no check", as
 for (const host of ["127.0.0.1", "localhost"]) {
   test(`a process without descriptors does not fail open for ${host}`, async () => {
     const script = path.join(__dirname, "support/exhausted.js");
-    const command = [process.execPath, script, node.http.replace("127.0.0.1", host)];
+    const command = [process.execPath, script, nodeAddress.replace("127.0.0.1", host)];
     const { stdout } = await promisify(execFile)("sh", ["-c", 'ulimit -n 64 && exec "$@"', "sh", ...command]);
     assert.deepEqual(JSON.parse(stdout), { allowed: false, overloaded: true });
   });

@@ -53,9 +53,7 @@ test("a rolling restart fails no request and allows nothing extra", async (t) =>
   });
   try {
     for (const node of cluster.nodes) {
-      await node.program?.stop("SIGTERM");
-      node.start();
-      await cluster.settle();
+      await cluster.restart(node);
     }
   } finally {
     restarting = false;

@@ -5,19 +5,20 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, before, test } from "node:test";
 import { Client, type ClientOptions } from "../src/index.js";
-import { TestNode } from "./support/cluster.js";
-import { eventually } from "./support/processes.js";
+import type { NodeProcess } from "../src/node-process.js";
+import { startNode } from "./support/cluster.js";
 
 const directory = mkdtempSync(path.join(tmpdir(), "ringlimit-"));
 const { cert, key } = createCertificate("node");
 const application = createCertificate("application");
 const tokens = path.join(directory, "tokens");
 const token = "a-token-that-may-only-check";
-let node: TestNode;
+let node: NodeProcess;
+let address: string;
 
 function connect(options: Partial<ClientOptions> = {}): Client {
   const tls = { ca: readFileSync(cert) };
-  return new Client({ addresses: [node.http], timeoutMs: 60_000, tls, token, onError: () => undefined, ...options });
+  return new Client({ addresses: [address], timeoutMs: 60_000, tls, token, onError: () => undefined, ...options });
 }
 
 /** Creates a self-signed certificate and its key, and returns their paths. */
@@ -36,14 +37,12 @@ function connectWith(files: { cert: string; key: string }): Client {
 
 before(async () => {
   writeFileSync(tokens, `${token} check\n`, { mode: 0o600 });
-  const tlsFlags = [`--tls-cert=${cert}`, `--tls-key=${key}`, `--client-ca=${application.cert}`];
-  node = await TestNode.create([...tlsFlags, `--token-file=${tokens}`]);
-  await node.start().waitFor(node.http);
-  await eventually("the node answers", async () => !(await connect().check({ key: "alice" })).error);
+  node = startNode({ "tls-cert": cert, "tls-key": key, "client-ca": application.cert, "token-file": tokens });
+  address = await node.ready;
 });
 
 after(async () => {
-  await node.program?.stop();
+  await node.stop();
   rmSync(directory, { recursive: true });
 });
 

@@ -170,7 +170,7 @@ test("@fastify/rate-limit fails at start-up with options that the store cannot s
 test("leases distort neither counters nor timers", async (t) => {
   const leasing = new TestCluster();
   t.after(() => leasing.stop());
-  await leasing.start([], {}, ["--leases"]);
+  await leasing.start([], {}, { leases: true });
   const client = leasing.client();
   const counters = new Counters(client, "hot", dayMs);
   const timers = new Timers(client, "hot");
