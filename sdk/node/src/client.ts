@@ -19,7 +19,7 @@ export interface ClientOptions {
   addresses: readonly string[] | string;
   /** The deadline for each call, including failover. The default is 1,000. */
   timeoutMs?: number | string;
-  /** Whether to allow a request if the cluster is down. Overload never fails open. The default is false. */
+  /** Whether to allow a request if the cluster is down, except during overload. A store has its own option. */
   failOpen?: boolean | string;
   /** Receives each failure that is not thrown. By default, failures become process warnings. */
   onError?: (error: Error) => void;
@@ -34,6 +34,9 @@ export interface ClientOptions {
 export interface MiddlewareDecision extends Pick<Reservation, "allowed" | "delayMs" | "hold" | "error"> {
   response?: WireResponse;
 }
+
+/** Marks the request of a store. The client's `failOpen` does not apply, because the store has its own option. */
+export const fromStore = Symbol("fromStore");
 
 const maxTimeoutMs = 2 ** 31 - 1; // the longest timer
 const defaultTtlSeconds = 60;
@@ -63,7 +66,7 @@ export class Client {
     this.#batcher = new Batcher(this.#cluster);
   }
 
-  /** How many requests `failOpen` has allowed without a decision from the cluster. */
+  /** How many requests the `failOpen` of the client or a store has allowed without a decision from the cluster. */
   get failedOpen(): number {
     return this.#failedOpen;
   }
@@ -157,6 +160,11 @@ export class Client {
     }
   }
 
+  /** For this package's stores only. It counts a request that a store's `failOpen` has allowed. */
+  countFailedOpen(): void {
+    this.#failedOpen++;
+  }
+
   /** Passes a failure to `onError`. It is for background work, which has no caller to throw to. */
   readonly report = (error: unknown): void => {
     this.#onError(asError(error));
@@ -179,7 +187,7 @@ export class Client {
         : this.#batcher.check(request, json, this.#deadline());
       return decodeDecision(await call);
     } catch (error) {
-      return this.#decideAfter(error);
+      return this.#decideAfter(error, this.#failOpen && !(fromStore in request));
     }
   }
 
@@ -205,7 +213,7 @@ export class Client {
     return this.#cluster.clock.now() + this.#timeoutMs;
   }
 
-  #decideAfter(error: unknown): Decision {
+  #decideAfter(error: unknown, failOpen = this.#failOpen): Decision {
     // An invalid request must never fail open, because an end user may be able to cause it.
     if (!(error instanceof RinglimitError) || error.code === "invalid") {
       throw error;
@@ -214,7 +222,7 @@ export class Client {
     if (error.overloaded) {
       return { allowed: false, reason: "unavailable", retryAfterMs: overloadRetryMs, error };
     }
-    if (!this.#failOpen) {
+    if (!failOpen) {
       return { allowed: false, reason: "unavailable", error };
     }
     this.#failedOpen++;

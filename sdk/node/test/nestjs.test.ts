@@ -48,6 +48,32 @@ test("concurrent workers allow exactly the limit, and do not lengthen the block"
   }
 });
 
+test("concurrent requests get nothing extra while a short block clears the count", async () => {
+  const work = async () => {
+    const storage = new RinglimitThrottlerStorage(limiter.client());
+    let allowed = 0;
+    for (let i = 0; i < 5; i++) {
+      allowed += (await storage.increment("clearing", 5 * hour, 10, hour)).isBlocked ? 0 : 1;
+    }
+    return allowed;
+  };
+  const counts = await Promise.all(Array.from({ length: 8 }, work));
+  assert.ok(counts.reduce((sum, count) => sum + count) <= 10, String(counts));
+});
+
+test("requests that lose the race for the last place do not count", async () => {
+  const storage = new RinglimitThrottlerStorage(limiter.client());
+  const records = await Promise.all(Array.from({ length: 300 }, () => storage.increment("race", hour, 3, 0)));
+  assert.equal(records.filter(({ isBlocked }) => !isBlocked).length, 3);
+  assert.equal((await storage.increment("race", hour, 4, 0)).totalHits, 4);
+});
+
+test("every user may have another limit and ttl", async () => {
+  const storage = new RinglimitThrottlerStorage(limiter.client());
+  const calls = Array.from({ length: 1100 }, (_, i) => storage.increment(`user-${i}`, hour + 1000 * i, 1 + i, 0));
+  assert.ok((await Promise.all(calls)).every(({ totalHits }) => totalHits === 1));
+});
+
 test("a block outlasts its window, and ends", async () => {
   const long = [{ ttl: 20, limit: 1, blockDuration: hour }];
   await eventually("the client is blocked", async () => {
@@ -127,7 +153,7 @@ test("the store refuses a version that gives ttl in seconds", (t) => {
   assert.throws(() => new store.RinglimitThrottlerStorage(limiter.client()), /5 or later/);
 });
 
-test("a failure is thrown despite failOpen, and overload is a short denial", async (t) => {
+test("a failure is thrown despite the client's failOpen, and overload is a short denial", async (t) => {
   const throttlers = [{ ttl: hour, limit: 1 }];
   const closed = limiter.client({ failOpen: true, onError: () => undefined });
   closed.close();
@@ -135,6 +161,6 @@ test("a failure is thrown despite failOpen, and overload is a short denial", asy
 
   const overloaded = limiter.client();
   const error = new RinglimitError("unavailable", "shed", { overloaded: true });
-  t.mock.method(overloaded, "check", () => Promise.resolve({ allowed: false, reason: "unavailable", error }));
+  t.mock.method(overloaded, "peek", () => Promise.resolve({ allowed: false, reason: "unavailable", error }));
   assert.deepEqual(await send("shed", throttlers, overloaded), { allowed: false, headers: { "Retry-After": 1 } });
 });

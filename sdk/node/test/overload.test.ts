@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import type { ServerResponse } from "node:http";
 import path from "node:path";
+import { json } from "node:stream/consumers";
 import { after, before, test, type TestContext } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { promisify } from "node:util";
@@ -13,6 +14,7 @@ import { ringlimit } from "../src/middleware/fastify.js";
 import type { NodeProcess } from "../src/node-process.js";
 import { RinglimitStore } from "../src/stores/express-rate-limit.js";
 import { ringlimitStore } from "../src/stores/fastify-rate-limit.js";
+import { RinglimitThrottlerStorage } from "../src/stores/nestjs-throttler.js";
 import { RateLimiterRinglimit } from "../src/stores/rate-limiter-flexible.js";
 import { freeAddress, startNode } from "./support/cluster.js";
 import { eventually } from "./support/processes.js";
@@ -167,30 +169,30 @@ test("the middleware answers overload with 503", async (t) => {
 /** Returns a function that reports whether a limit of 1 allows a key, if the library passes requests after errors. */
 type Library = (client: Client) => Promise<(key: string) => Promise<boolean>>;
 
-function expressLibrary(limit: unknown): Library {
+function expressLibrary(limit: unknown, failOpen = false): Library {
   return (client) => {
-    const store = new RinglimitStore({ client });
-    store.init({ windowMs: dayMs, limit, passOnStoreError: true });
+    const store = new RinglimitStore({ client, failOpen });
+    store.init({ windowMs: dayMs, limit, passOnStoreError: !failOpen });
     return Promise.resolve(async (key) => {
       const hits = await store.increment(key).catch(ignore);
-      return !hits || hits.totalHits <= 1;
+      return hits ? hits.totalHits <= 1 : !failOpen;
     });
   };
 }
 
-function fastifyLibrary(continueExceeding: boolean): Library {
+function fastifyLibrary(continueExceeding: boolean, failOpen = false): Library {
   return async (client) => {
     const app = fastify();
     await app.register(fastifyRateLimit, {
-      store: ringlimitStore(client),
+      store: ringlimitStore(client, { failOpen }),
       max: 1,
       timeWindow: dayMs,
-      skipOnError: true,
+      skipOnError: !failOpen,
       continueExceeding,
       keyGenerator: ({ headers }) => String(headers.key),
     });
     app.get("/", () => "ok");
-    return async (key) => (await app.inject({ url: "/", headers: { key } })).statusCode !== 429;
+    return async (key) => (await app.inject({ url: "/", headers: { key } })).statusCode === 200;
   };
 }
 
@@ -210,6 +212,43 @@ function flexibleLibraryPerRequest(storeClient: Client): ReturnType<Library> {
   });
 }
 
+function flexibleLibraryFailingOpen(storeClient: Client): ReturnType<Library> {
+  const limiter = new RateLimiterRinglimit({ points: 1, duration: 86_400, storeClient, failOpen: true });
+  return Promise.resolve(async (key) => (await limiter.consume(key).catch(ignore)) !== undefined);
+}
+
+/** Reads before it consumes, as the library's recipe for logins does. */
+function flexibleLibraryForLogins(storeClient: Client): ReturnType<Library> {
+  const limiter = new RateLimiterRinglimit({ points: 1, duration: 86_400, storeClient, failOpen: true });
+  async function allows(key: string): Promise<boolean> {
+    const result = await limiter.get(key);
+    if (result?.remainingPoints === 0) {
+      return false;
+    }
+    await limiter.consume(key);
+    return true;
+  }
+  return Promise.resolve((key) => allows(key).catch(() => false));
+}
+
+function nestLibrary(version: 5 | 6): Library {
+  return (client) => {
+    const storage = new RinglimitThrottlerStorage(client, { failOpen: true });
+    return Promise.resolve(async (key) => {
+      if (version === 5) {
+        return (await storage.increment(key, dayMs)).totalHits <= 1;
+      }
+      return !(await storage.increment(key, dayMs, 1, dayMs, "default")).isBlocked;
+    });
+  };
+}
+
+/** Answers a batch as a node does if no owner answers in time. */
+const lateOwner: Behavior = async (response) => {
+  const { checks } = (await json(response.req)) as { checks: unknown[] };
+  response.end(JSON.stringify({ verdicts: checks.map(() => ({ allowed: false, reason: "unavailable" })) }));
+};
+
 for (const [name, library] of Object.entries({
   "express-rate-limit": expressLibrary(1),
   "express-rate-limit with a limit function": expressLibrary(() => 1),
@@ -217,6 +256,13 @@ for (const [name, library] of Object.entries({
   "@fastify/rate-limit with continueExceeding": fastifyLibrary(true),
   "rate-limiter-flexible with an insurance limiter": flexibleLibrary,
   "rate-limiter-flexible with a limiter for each request": flexibleLibraryPerRequest,
+  "express-rate-limit with failOpen": expressLibrary(1, true),
+  "@fastify/rate-limit with failOpen": fastifyLibrary(false, true),
+  "@fastify/rate-limit with failOpen and continueExceeding": fastifyLibrary(true, true),
+  "rate-limiter-flexible with failOpen": flexibleLibraryFailingOpen,
+  "rate-limiter-flexible's get with failOpen": flexibleLibraryForLogins,
+  "@nestjs/throttler 5 with failOpen": nestLibrary(5),
+  "@nestjs/throttler 6 with failOpen": nestLibrary(6),
 })) {
   test(`${name} denies during overload`, async (t) => {
     const allows = await library(await clientOf(t, shed));
@@ -227,8 +273,7 @@ for (const [name, library] of Object.entries({
     let behavior = relay;
     const allows = await library(await clientOf(t, (response, forward) => behavior(response, forward)));
     assert.equal(await allows(name), true);
-    const late = { allowed: false, reason: "unavailable" };
-    behavior = answer(200, { verdicts: [late, late] });
+    behavior = lateOwner;
     assert.deepEqual([await allows(name), await allows("other")], [false, true]);
     behavior = (response) => void response.destroy();
     assert.equal(await allows(name), true);
@@ -246,6 +291,55 @@ test("taking back a request that was never counted earns no quota", async (t) =>
     await store.decrement("undo"); // as skipFailedRequests does
     assert.equal((await store.get("undo"))?.totalHits, 1);
   }
+});
+
+test("taking back a request that has failed open earns no quota", async (t) => {
+  let behavior = relay;
+  const client = await clientOf(t, (response, forward) => behavior(response, forward));
+  const store = new RinglimitStore({ client, failOpen: true });
+  store.init({ windowMs: dayMs, limit: 5 });
+  await store.increment("open");
+  behavior = lateOwner;
+  await store.increment("open");
+  behavior = relay;
+  await store.decrement("open");
+  assert.equal((await store.get("open"))?.totalHits, 1);
+});
+
+test("failedOpen counts each request that a store allows, and no failure that a store throws", async () => {
+  const client = failingOpen([await freeAddress()]);
+  await assert.rejects(new RinglimitThrottlerStorage(client).increment("down", dayMs, 1, dayMs), { code: "unavailable" });
+  assert.equal(client.failedOpen, 0);
+  await new RinglimitThrottlerStorage(client, { failOpen: "true" }).increment("down", dayMs, 1, dayMs);
+  assert.equal(client.failedOpen, 1);
+});
+
+test("a failed reset is thrown, or with failOpen reported", async () => {
+  for (const failOpen of [false, true]) {
+    const errors: Error[] = [];
+    const client = new Client({ addresses: [await freeAddress()], onError: (error) => errors.push(error) });
+    const store = new RinglimitStore({ client, failOpen });
+    store.init({ windowMs: dayMs });
+    const resets = [
+      () => store.resetKey("alice"),
+      () => new RinglimitThrottlerStorage(client, { failOpen }).reset("alice"),
+      () => new RateLimiterRinglimit({ points: 1, duration: 1, storeClient: client, failOpen }).delete("alice"),
+    ];
+    for (const reset of resets) {
+      errors.length = 0;
+      if (failOpen) {
+        await reset();
+        assert.notEqual(errors.length, 0);
+      } else {
+        await assert.rejects(reset(), { code: "unavailable" });
+      }
+    }
+  }
+});
+
+test("an invalid call of a store does not fail open", async (t) => {
+  const storage = new RinglimitThrottlerStorage(await clientOf(t, answer(400, { status: 400 })), { failOpen: true });
+  await assert.rejects(storage.increment("invalid", dayMs, 1, dayMs), { code: "invalid" });
 });
 
 test("rate-limiter-flexible denies during overload, and does not use its insurance limiter", async (t) => {
@@ -282,8 +376,7 @@ test("limiters with different points agree on a shared count while its owner is 
   await small.block("unblocked", 600);
   await large.set("unblocked", 0, 600);
 
-  const late = { allowed: false, reason: "unavailable" };
-  behavior = answer(200, { verdicts: [late, late] });
+  behavior = lateOwner;
   await assert.doesNotReject(small.consume("deleted"));
   await assert.doesNotReject(small.consume("rewarded"));
   await assert.doesNotReject(large.consume("used twice"));

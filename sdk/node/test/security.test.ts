@@ -6,6 +6,7 @@ import path from "node:path";
 import { after, before, test } from "node:test";
 import { Client, type ClientOptions } from "../src/index.js";
 import type { NodeProcess } from "../src/node-process.js";
+import { RinglimitThrottlerStorage } from "../src/stores/nestjs-throttler.js";
 import { startNode } from "./support/cluster.js";
 
 const directory = mkdtempSync(path.join(tmpdir(), "ringlimit-"));
@@ -49,6 +50,15 @@ after(async () => {
 test("a token has only its own permissions", async () => {
   assert.equal((await connect().check({ key: "alice" })).allowed, true);
   await assert.rejects(connect().refund({ key: "alice" }), { code: "rejected", status: 403 });
+});
+
+test("the store for NestJS counts and blocks with a token that may only check", async () => {
+  const storage = new RinglimitThrottlerStorage(connect({ onError: assert.ifError }));
+  const blocked = [];
+  for (let i = 0; i < 3; i++) {
+    blocked.push((await storage.increment("alice", 3_600_000, 1, 3_600_000)).isBlocked);
+  }
+  assert.deepEqual(blocked, [false, true, true]);
 });
 
 test("an unknown token fails closed", async () => {

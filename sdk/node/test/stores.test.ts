@@ -440,6 +440,10 @@ test("a store refuses at start-up what would fail or be ignored later", () => {
   assert.throws(() => ringlimitStore(client), /client: must be a Client/);
   assert.throws(() => new RateLimiterRinglimit({ ...options, storeClient: client }), /storeClient: must be a Client/);
   assert.throws(() => new RateLimiterRinglimit(options), /customIncrTtlLuaScript: is not supported/);
+  const insured = { points: 1, duration: 1, insuranceLimiter: new RateLimiterMemory({ points: 1, duration: 1 }) };
+  assert.throws(() => new RateLimiterRinglimit({ ...insured, storeClient: cluster.client(), failOpen: true }), {
+    field: "failOpen",
+  });
 });
 
 for (const status of [400, 401, 403]) {

@@ -2,7 +2,7 @@ import type { Client } from "../client.js";
 import { invalid, isOverload } from "../errors.js";
 import { storeKey } from "../key.js";
 import type { CheckRequest, Decision, Limit } from "../types.js";
-import { OwnerFailure, throwIfFailed, throwWithoutStatus } from "./failure.js";
+import { check, OwnerFailure, peek, throwIfFailed, throwWithoutStatus } from "./failure.js";
 import { RecentCounts } from "./recent.js";
 
 export interface Count {
@@ -59,15 +59,11 @@ export class Counters {
    */
   async add(key: string, amount: number, limit = Infinity, windowMs = this.#windowMs): Promise<Count> {
     const request = this.#request(key, windowMs, amount);
-    const decision = await this.#client.check(request).catch((error: unknown) => {
-      this.#client.report(error); // the library may hide the error and allow the request
-      return throwWithoutStatus(error);
-    });
-    if (decision.reason === "unavailable" && !decision.error) {
-      return this.#addWithoutOwner(request.key, amount);
-    }
-    if (isOverload(decision.error)) {
-      this.#noteUncounted(request.key);
+    let decision: Decision;
+    try {
+      decision = await check(this.#client, request);
+    } catch (error) {
+      return this.#addAfter(error, request.key, amount);
     }
     const count = countOf(decision, amount, windowMs);
     if (count.total >= limit) {
@@ -96,7 +92,7 @@ export class Counters {
   }
 
   async read(key: string, windowMs = this.#windowMs): Promise<Count> {
-    const decision = await this.#client.peek(this.#request(key, windowMs)).catch(throwWithoutStatus);
+    const decision = await peek(this.#client, this.#request(key, windowMs));
     return countOf(decision, 0, windowMs);
   }
 
@@ -111,22 +107,25 @@ export class Counters {
     return amount === 0 ? this.read(key, windowMs) : this.add(key, amount, Infinity, windowMs);
   }
 
-  #addWithoutOwner(key: string, amount: number): Count {
-    const error = new OwnerFailure();
-    this.#client.report(error);
-    const known = this.#usedUp.get(key, Date.now());
+  /** Notes that a request was not counted, so that `undo` does not take back another request. */
+  noteUncounted(key: string): void {
+    const id = storeKey(key);
+    const earlier = this.#uncounted.get(id, Date.now())?.total ?? 0;
+    this.#uncounted.set(id, { total: earlier + 1, leftMs: undoMs }, Date.now());
+  }
+
+  #addAfter(error: unknown, key: string, amount: number): Count {
+    if (isOverload(error)) {
+      this.noteUncounted(key);
+    }
+    const known = error instanceof OwnerFailure && this.#usedUp.get(key, Date.now());
     if (!known) {
       throw error;
     }
     const count = { total: known.total + amount, leftMs: known.leftMs };
     this.#usedUp.set(key, count, Date.now());
-    this.#noteUncounted(key);
+    this.noteUncounted(key);
     return count;
-  }
-
-  #noteUncounted(key: string): void {
-    const earlier = this.#uncounted.get(key, Date.now())?.total ?? 0;
-    this.#uncounted.set(key, { total: earlier + 1, leftMs: undoMs }, Date.now());
   }
 
   #request(key: string, windowMs: number, cost?: number): CheckRequest {

@@ -1,9 +1,10 @@
 import type { Client } from "../client.js";
+import { isOverload } from "../errors.js";
 import { numberOption } from "../options.js";
 import { capacity, type Count, Counters } from "./counters.js";
-import { denyIfOverloaded, requireClient } from "./failure.js";
+import { type FailOpenOption, FailurePolicy, requireClient } from "./failure.js";
 
-export interface RinglimitStoreOptions {
+export interface RinglimitStoreOptions extends FailOpenOption {
   client: Client;
   /** Keeps the counters of different limiters apart. The default is `rl:`. */
   prefix?: string;
@@ -27,19 +28,21 @@ export class RinglimitStore {
   /** The window, once the library has initialized the store. */
   windowMs: number | undefined;
   readonly #client: Client;
+  readonly #failures: FailurePolicy;
   #initialized: Counters | undefined;
   #lowestLimit = Infinity;
 
-  constructor({ client, prefix = "rl:" }: RinglimitStoreOptions) {
+  constructor({ client, prefix = "rl:", failOpen }: RinglimitStoreOptions) {
     requireClient("client", client);
     this.#client = client;
+    this.#failures = new FailurePolicy(client, failOpen);
     this.prefix = prefix;
   }
 
   init({ windowMs, limit, passOnStoreError }: Settings): void {
     this.windowMs = numberOption("windowMs", windowMs) ?? 0;
     this.#initialized = new Counters(this.#client, "express-rate-limit", this.windowMs);
-    if (passOnStoreError) {
+    if (passOnStoreError || this.#failures.failOpen) {
       this.#lowestLimit = typeof limit === "number" ? limit : 0; // a function can return any limit
     }
   }
@@ -53,7 +56,11 @@ export class RinglimitStore {
     try {
       return hitsOf(await this.#counters.add(this.prefix + key, 1, this.#lowestLimit));
     } catch (error) {
-      return hitsOf(denyIfOverloaded(error, capacity));
+      const count = this.#failures.countAfter(error, this.windowMs ?? 0, capacity);
+      if (!isOverload(error)) {
+        this.#counters.noteUncounted(this.prefix + key); // the request has failed open
+      }
+      return hitsOf(count);
     }
   }
 
@@ -63,7 +70,13 @@ export class RinglimitStore {
   }
 
   async resetKey(key: string): Promise<void> {
-    await this.#counters.clear(this.prefix + key);
+    try {
+      await this.#counters.clear(this.prefix + key);
+    } catch (error) {
+      if (!this.#failures.excusesReset(error)) {
+        throw error;
+      }
+    }
   }
 
   get #counters(): Counters {

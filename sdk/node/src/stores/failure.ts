@@ -1,9 +1,88 @@
-import type { Client } from "../client.js";
+import { type Client, fromStore } from "../client.js";
 import { invalid, isOverload, overloadRetryMs, RinglimitError, withoutStatus } from "../errors.js";
-import type { Decision } from "../types.js";
+import { booleanOption } from "../options.js";
+import type { CheckRequest, Decision } from "../types.js";
 import type { Count } from "./counters.js";
 
-/** A store throws after a failure, so that the library's own setting for store errors decides. */
+export interface FailOpenOption {
+  /** Whether to allow a request if the cluster does not decide, except during overload. The default is false. */
+  failOpen?: boolean | string;
+}
+
+/** What a store does with a request if the cluster does not decide. */
+export class FailurePolicy {
+  readonly failOpen: boolean;
+  readonly #client: Client;
+
+  constructor(client: Client, failOpen: unknown) {
+    this.#client = client;
+    this.failOpen = booleanOption("failOpen", failOpen) ?? false;
+  }
+
+  /** Reports whether the request is allowed despite the error, and counts it if so. */
+  allows(error: unknown): boolean {
+    if (!this.#covers(error)) {
+      return false;
+    }
+    this.#client.countFailedOpen();
+    return true;
+  }
+
+  /**
+   * Turns an error into a count that the library allows or denies. Overload is a denial, because the library may allow
+   * a request after an error. Without `failOpen`, other errors are thrown, so that the library's own option decides.
+   */
+  countAfter(error: unknown, windowMs: number, deniedTotal: number): Count {
+    if (isOverload(error)) {
+      return { total: deniedTotal, leftMs: overloadRetryMs };
+    }
+    if (this.allows(error)) {
+      return { total: 1, leftMs: windowMs };
+    }
+    throw error;
+  }
+
+  /** With `failOpen`, a failed reset goes to `onError`, because many applications reset a key at each login. */
+  excusesReset(error: unknown): boolean {
+    if (!this.#covers(error)) {
+      return false;
+    }
+    this.#client.report(error);
+    return true;
+  }
+
+  /** An end user may be able to cause an invalid request or overload, and must not avoid the limit that way. */
+  #covers(error: unknown): boolean {
+    return this.failOpen && error instanceof RinglimitError && error.code !== "invalid" && !error.overloaded;
+  }
+}
+
+/** Returns the cluster's decision. A failure is thrown, and also reported, because a library may hide the error. */
+export function check(client: Client, request: CheckRequest): Promise<Decision> {
+  return requireDecision(client, client.check(marked(request)));
+}
+
+/** Like `check`, but counts nothing. */
+export function peek(client: Client, request: CheckRequest): Promise<Decision> {
+  return requireDecision(client, client.peek(marked(request)));
+}
+
+function marked(request: CheckRequest): CheckRequest & { [fromStore]: true } {
+  return { ...request, [fromStore]: true };
+}
+
+async function requireDecision(client: Client, call: Promise<Decision>): Promise<Decision> {
+  const decision = await call.catch((error: unknown) => {
+    client.report(error);
+    return throwWithoutStatus(error);
+  });
+  if (decision.reason === "unavailable" && !decision.error) {
+    client.report(new OwnerFailure());
+  }
+  throwIfFailed(decision);
+  return decision;
+}
+
 export function throwIfFailed({ error, reason }: Decision): void {
   if (error) {
     throw withoutStatus(error);
@@ -39,12 +118,4 @@ export class OwnerFailure extends RinglimitError {
 /** Reports whether a node has answered a check or a refund, but the counter's owner has not. */
 export function isOwnerFailure(error: unknown): boolean {
   return error instanceof OwnerFailure || statusOf(error) === 424;
-}
-
-/** Turns overload into a count that the library denies, because the library may allow a request after an error. */
-export function denyIfOverloaded(error: unknown, deniedTotal: number): Count {
-  if (!isOverload(error)) {
-    throw error;
-  }
-  return { total: deniedTotal, leftMs: overloadRetryMs };
 }

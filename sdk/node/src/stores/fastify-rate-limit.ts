@@ -2,7 +2,7 @@ import type { Client } from "../client.js";
 import { asError, invalid } from "../errors.js";
 import { booleanOption } from "../options.js";
 import { type Count, Counters } from "./counters.js";
-import { denyIfOverloaded, requireClient } from "./failure.js";
+import { type FailOpenOption, FailurePolicy, requireClient } from "./failure.js";
 import { Timers } from "./timers.js";
 
 type Callback = (error: Error | null, result?: { current: number; ttl: number }) => void;
@@ -24,14 +24,20 @@ export interface Store {
   child(settings: object): Store;
 }
 
+export interface RinglimitStoreOptions extends FailOpenOption {
+  /** Keeps the counters of different applications apart. The default is `fastify-rate-limit-`. */
+  prefix?: string;
+}
+
 class PrefixedStore implements Store {
   readonly #client: Client;
+  readonly #failures: FailurePolicy;
   readonly #prefix: string;
   readonly #penalties: Timers | undefined; // for continueExceeding
   readonly #counters: Counters;
   readonly #settings: Settings;
 
-  constructor(client: Client, prefix: string, settings: Settings) {
+  constructor(client: Client, failures: FailurePolicy, prefix: string, settings: Settings) {
     const continueExceeding = booleanOption("continueExceeding", settings.continueExceeding);
     const exponentialBackoff = booleanOption("exponentialBackoff", settings.exponentialBackoff);
     // Both options need a count that lasts as long as the penalty, but a counter's end cannot be moved.
@@ -42,6 +48,7 @@ class PrefixedStore implements Store {
       throw invalid("ban", "is not supported by the ringlimit store together with continueExceeding");
     }
     this.#client = client;
+    this.#failures = failures;
     this.#prefix = prefix;
     this.#settings = settings;
     const fixedWindow = typeof settings.timeWindow === "number" ? settings.timeWindow : undefined;
@@ -51,11 +58,11 @@ class PrefixedStore implements Store {
 
   incr(key: string, callback: Callback, first: number, second?: number): void {
     const { timeWindow, max } = limitOf(this.#settings, first, second);
-    answer(callback, orDenial(this.#increment(this.#prefix + key, timeWindow, max), max));
+    answer(callback, this.#orFallback(this.#increment(this.#prefix + key, timeWindow, max), timeWindow, max));
   }
 
   read(key: string, callback: Callback, timeWindow: number, max: number): void {
-    answer(callback, orDenial(this.#read(this.#prefix + key, timeWindow, max), max));
+    answer(callback, this.#orFallback(this.#read(this.#prefix + key, timeWindow, max), timeWindow, max));
   }
 
   decr(key: string, callback: Callback, timeWindow: number, max: number): void {
@@ -64,7 +71,12 @@ class PrefixedStore implements Store {
 
   child(settings: Settings): Store {
     const { method = "", url = "" } = settings.routeInfo ?? {};
-    return new PrefixedStore(this.#client, `${this.#prefix}${String(method)}${url}-`, settings);
+    return new PrefixedStore(this.#client, this.#failures, `${this.#prefix}${String(method)}${url}-`, settings);
+  }
+
+  /** A denial's count is just over the limit, because the plugin bans a client that is far over it. */
+  #orFallback(count: Promise<Count>, timeWindow: number, max: number): Promise<Count> {
+    return count.catch((error: unknown) => this.#failures.countAfter(error, timeWindow, max + 1));
   }
 
   async #increment(key: string, timeWindow: number, max: number): Promise<Count> {
@@ -116,11 +128,6 @@ function penalized({ total }: Count, leftMs: number, max: number): Count {
   return { total: Math.max(total, max + 1), leftMs };
 }
 
-/** The count is just over the limit, because the plugin bans a client that is far over it. */
-function orDenial(count: Promise<Count>, max: number): Promise<Count> {
-  return count.catch((error: unknown) => denyIfOverloaded(error, max + 1));
-}
-
 function answer(callback: Callback, count: Promise<Count>): void {
   count.then(
     ({ total, leftMs }) => callback(null, { current: total, ttl: leftMs }),
@@ -128,15 +135,16 @@ function answer(callback: Callback, count: Promise<Count>): void {
   );
 }
 
-/** Returns a class for the `store` option of @fastify/rate-limit. `prefix` keeps different applications apart. */
+/** Returns a class for the `store` option of @fastify/rate-limit. */
 export function ringlimitStore(
   client: Client,
-  { prefix = "fastify-rate-limit-" } = {},
+  { prefix = "fastify-rate-limit-", failOpen }: RinglimitStoreOptions = {},
 ): new (settings: object) => Store {
   requireClient("client", client);
+  const failures = new FailurePolicy(client, failOpen);
   return class extends PrefixedStore {
     constructor(settings: Settings) {
-      super(client, prefix, settings);
+      super(client, failures, prefix, settings);
     }
   };
 }

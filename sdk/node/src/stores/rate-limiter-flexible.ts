@@ -5,7 +5,7 @@ import { invalid, isOverload, overloadRetryMs, RinglimitError } from "../errors.
 import { booleanOption, numberOption } from "../options.js";
 import { refuseCountdown } from "./countdown.js";
 import { type Count, Counters, maxWindowMs, requireWindow } from "./counters.js";
-import { isOwnerFailure, requireClient, statusOf } from "./failure.js";
+import { type FailOpenOption, FailurePolicy, isOwnerFailure, requireClient, statusOf } from "./failure.js";
 import { RecentCounts } from "./recent.js";
 import { Timers } from "./timers.js";
 
@@ -32,7 +32,7 @@ const BaseStore = Object.getPrototypeOf(RateLimiterRedis) as typeof LibraryStore
 // With shareCounters, a limiter may serve only one request, so the used-up keys must outlive it.
 const sharedUsedUp = new WeakMap<Client, RecentCounts>();
 
-export interface RateLimiterRinglimitOptions extends IRateLimiterStoreOptions {
+export interface RateLimiterRinglimitOptions extends IRateLimiterStoreOptions, FailOpenOption {
   storeClient: Client;
   /** Shares counts and blocks among limiters with this option and the same prefix, whatever their durations. */
   shareCounters?: boolean | string;
@@ -41,6 +41,7 @@ export interface RateLimiterRinglimitOptions extends IRateLimiterStoreOptions {
 /** A limiter for rate-limiter-flexible. A counter's end cannot be moved, so a block is a timer next to the counter. */
 export class RateLimiterRinglimit extends BaseStore {
   readonly #client: Client;
+  readonly #failures: FailurePolicy;
   readonly #counters: Counters;
   readonly #blocks: Timers;
   readonly #usedUp: RecentCounts;
@@ -51,6 +52,10 @@ export class RateLimiterRinglimit extends BaseStore {
     requireClient("storeClient", client);
     if ((options as { customIncrTtlLuaScript?: unknown }).customIncrTtlLuaScript) {
       throw invalid("customIncrTtlLuaScript", "is not supported, because ringlimit runs no scripts");
+    }
+    this.#failures = new FailurePolicy(client, options.failOpen);
+    if (this.#failures.failOpen && options.insuranceLimiter) {
+      throw invalid("failOpen", "cannot be combined with insuranceLimiter, which also decides after a failure");
     }
     // Old versions of the library keep strings as they are.
     this.points = numberOption("points", this.points) ?? this.points;
@@ -117,14 +122,20 @@ export class RateLimiterRinglimit extends BaseStore {
   /** The insurance limiter would hide an invalid call, and would give a client a new quota during overload. */
   protected override _handleError(error: unknown, method: string, resolve: Settle, reject: Settle, ...args: unknown[]) {
     const [key] = args.flat(); // old versions of the library pass the call's arguments one by one
-    const denial = method === "consume" && isOwnerFailure(error) && this.#knownDenial(key as string);
+    const isDecision = method === "consume" || (method === "get" && this.#failures.failOpen);
+    const denial = isDecision && isOwnerFailure(error) && this.#knownDenial(key as string);
     if (error instanceof RinglimitError && error.code === "invalid" && statusOf(error) === undefined) {
       reject(error);
+    } else if (denial && method === "get") {
+      resolve(denial);
     } else if (denial) {
-      this.#client.report(error);
       reject(denial);
     } else if (isOverload(error)) {
       reject(method === "consume" ? new RateLimiterRes(0, overloadRetryMs, this.points + 1) : error);
+    } else if (isDecision && this.#failures.allows(error)) {
+      resolve(method === "get" ? null : new RateLimiterRes(this.points, 0, 0));
+    } else if (method === "delete" && this.#failures.excusesReset(error)) {
+      resolve(false);
     } else {
       super._handleError(error, method, resolve, reject, ...args);
     }
@@ -188,7 +199,8 @@ export class RateLimiterRinglimit extends BaseStore {
       return count.total === 0 && durationMs === 0 ? { total: 0, leftMs: Infinity } : markEndless(count);
     }
     if (amount > 0) {
-      await this.#counters.subtract(key, amount, windowMs);
+      // Throwing would let the insurance limiter or failOpen allow a blocked key.
+      await this.#counters.subtract(key, amount, windowMs).catch(this.#client.report);
     }
     return this.#blockedCount(blockMs, Math.max(amount, 0), count.total);
   }

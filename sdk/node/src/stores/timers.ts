@@ -3,7 +3,7 @@ import { storeKey } from "../key.js";
 import { performance } from "../real-time.js";
 import type { CheckRequest, Decision, Limit } from "../types.js";
 import { capacity } from "./counters.js";
-import { throwIfFailed, throwWithoutStatus } from "./failure.js";
+import { check, peek, throwIfFailed, throwWithoutStatus } from "./failure.js";
 
 const tokensPerMs = 6361; // divides the capacity, so that a bucket refills in a whole number of milliseconds
 const refillMs = capacity / tokensPerMs;
@@ -50,7 +50,7 @@ export class Timers {
     let leftMs = await this.#shorten(key, fromMs, fromMs - wantedMs());
     for (let targetMs = wantedMs(); leftMs < targetMs; targetMs = wantedMs()) {
       const addedMs = targetMs - leftMs;
-      const decision = await this.#client.check(this.#request(key, addedMs)).catch(throwWithoutStatus);
+      const decision = await check(this.#client, this.#request(key, addedMs));
       leftMs = leftMsOf(decision);
       if (!decision.allowed || isListed(decision)) {
         return;
@@ -73,7 +73,7 @@ export class Timers {
   }
 
   async #peek(key: string): Promise<number> {
-    return leftMsOf(await this.#client.peek(this.#request(key)).catch(throwWithoutStatus));
+    return leftMsOf(await peek(this.#client, this.#request(key)));
   }
 
   #request(key: string, ms?: number): CheckRequest {
