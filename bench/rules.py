@@ -66,7 +66,7 @@ def cpu_during(nodes: list[Node], work: Callable[[], None]) -> list[Usage]:
     before = [node.cpu() for node in nodes]
     work()
     time.sleep(SETTLE_SECONDS)
-    return [Usage(node.cpu() - was, time.monotonic() - began) for node, was in zip(nodes, before)]
+    return [Usage(node.cpu() - was, time.monotonic() - began) for node, was in zip(nodes, before, strict=True)]
 
 
 def change(asked: Node, other: Node, puts: int, highest_limit: int | None) -> None:
@@ -97,7 +97,8 @@ def measure(program: str, clients: int, own_rules: bool, puts: int) -> str:
 
         idle = cpu_during([asked, other], lambda: time.sleep(puts * PUT_SECONDS))
         busy = cpu_during([asked, other], lambda: change(asked, other, puts, clients if own_rules else None))
-        at_asked, at_other = ((b.cpu - i.cpu * b.seconds / i.seconds) / puts * 1000 for i, b in zip(idle, busy))
+        pairs = zip(idle, busy, strict=True)
+        at_asked, at_other = ((b.cpu - i.cpu * b.seconds / i.seconds) / puts * 1000 for i, b in pairs)
     return f"| {clients:,} | {start:.2f} s | {restart:.2f} s | {join:.2f} s | {at_asked:.1f} ms | {at_other:.1f} ms |"
 
 

@@ -29,11 +29,13 @@ blocked: [{ip: 192.0.2.0/24}]
 tiers:
   default:
     - {name: daily, algorithm: sliding_window_log, limit: 4, window: 24h}
-    - {name: logins, route_pattern: POST /login, by: [ip], algorithm: sliding_window_log, limit: 1, window: 1h, block_for: 2h}
+    - {name: logins, route_pattern: POST /login, by: [ip],
+       algorithm: sliding_window_log, limit: 1, window: 1h, block_for: 2h}
   free:
     - {name: hourly, algorithm: sliding_window_log, limit: 1, window: 1h}
   pro:
-    - {name: trial, by: [client, route], route_pattern: GET /a, algorithm: sliding_window_log, limit: 7, window: 1h, shadow: true}
+    - {name: trial, by: [client, route], route_pattern: GET /a,
+       algorithm: sliding_window_log, limit: 7, window: 1h, shadow: true}
   team:
     - {name: pooled, by: [account], algorithm: sliding_window_log, limit: 2, window: 1h}
 accounts:
@@ -51,7 +53,10 @@ def dashboard(browser: Browser, node: Node, token: str = "") -> Iterator[Page]:
     errors: list[Exception] = []
     with browser.new_context(timezone_id="Asia/Tokyo") as context:
         page = context.new_page()
-        page.on("request", lambda request: urls.append(request.url.split("#")[0]) if request.method in ("GET", "POST") else None)
+        page.on(
+            "request",
+            lambda request: urls.append(request.url.split("#")[0]) if request.method in ("GET", "POST") else None,
+        )
         page.on("pageerror", lambda error: errors.append(error))
         if token:
             page.goto(node.admin.replace("127.0.0.1", "dashboard.test"))  # under this name, the node asks for a token
@@ -258,7 +263,11 @@ def test_a_read_token_changes_nothing(page: Page, node: Node) -> None:
     expect(page.locator("#customer")).to_contain_text("You can only read")
     expect(page.locator("#customer").get_by_role("button")).to_have_text(["Refresh"])
     for method, path, body in [
-        ("PATCH", "v1/accounts/globex", {"overrides": {"pooled": {"temporary": {"limit": 20, "until": "2999-01-01T00:00:00Z"}}}}),
+        (
+            "PATCH",
+            "v1/accounts/globex",
+            {"overrides": {"pooled": {"temporary": {"limit": 20, "until": "2999-01-01T00:00:00Z"}}}},
+        ),
         ("POST", "v1/lookup/reset", {"subject": {"kind": "account", "name": "globex"}}),
         ("PUT", "v1/blocked/client=dave", {}),
     ]:
@@ -278,7 +287,11 @@ def test_a_hashed_key_stays_hidden(page: Page, node: Node) -> None:
     assert node.allows(key, secret=True)
     confirm(start(page.locator("#summary"), "Ban"), "Ban")
     assert not node.allows(key, secret=True)
-    for text in [node.log.read_text(), send("GET", f"{node.admin}/v1/limits")[1], send("GET", f"{node.admin}/v1/status")[1]]:
+    for text in [
+        node.log.read_text(),
+        send("GET", f"{node.admin}/v1/limits")[1],
+        send("GET", f"{node.admin}/v1/status")[1],
+    ]:
         assert key not in text, text
 
 
@@ -315,17 +328,21 @@ def test_another_site_cannot_write(page: Page, node: Node) -> None:
 
 def run_tests(browser: Browser, with_tokens: Node, without_tokens: Node) -> None:
     for node, token, tests in [
-        (with_tokens, SUPPORT, [
-            test_support_raises_the_limit_of_a_denied_customer,
-            test_support_cannot_change_tiers_or_take_a_backup,
-            test_usage_and_own_rules,
-            test_names_and_reasons_stay_text,
-            test_addresses,
-            test_denials_that_a_lookup_cannot_explain,
-            test_previews_when_requests_name_their_tier,
-            test_bad_input,
-            test_phone,
-        ]),
+        (
+            with_tokens,
+            SUPPORT,
+            [
+                test_support_raises_the_limit_of_a_denied_customer,
+                test_support_cannot_change_tiers_or_take_a_backup,
+                test_usage_and_own_rules,
+                test_names_and_reasons_stay_text,
+                test_addresses,
+                test_denials_that_a_lookup_cannot_explain,
+                test_previews_when_requests_name_their_tier,
+                test_bad_input,
+                test_phone,
+            ],
+        ),
         (with_tokens, READ, [test_a_read_token_changes_nothing]),
         (without_tokens, "", [test_a_hashed_key_stays_hidden, test_another_site_cannot_write]),
     ]:
@@ -339,12 +356,20 @@ def main() -> None:
     expect.set_options(timeout=30_000)
     program = os.path.abspath(sys.argv[1])
     chromium = shutil.which("chromium") or sys.exit("chromium is not on the PATH")
-    flags = ["--no-proxy-server", "--disable-quic", "--host-resolver-rules=MAP dashboard.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
+    flags = [
+        "--no-proxy-server",
+        "--disable-quic",
+        "--host-resolver-rules=MAP dashboard.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+    ]
     with (
         tempfile.TemporaryDirectory() as folder,
         sync_playwright() as playwright,
-        running_node(program, pathlib.Path(folder, "a"), {"rules": RULES, "admin-token-file": TOKENS}, "--zone=Rack-7") as with_tokens,
-        running_node(program, pathlib.Path(folder, "b"), {"rules": RULES, "secret-file": "s" * 32}, "--names=hashed") as without_tokens,
+        running_node(
+            program, pathlib.Path(folder, "a"), {"rules": RULES, "admin-token-file": TOKENS}, "--zone=Rack-7"
+        ) as with_tokens,
+        running_node(
+            program, pathlib.Path(folder, "b"), {"rules": RULES, "secret-file": "s" * 32}, "--names=hashed"
+        ) as without_tokens,
     ):
         run_tests(playwright.chromium.launch(executable_path=chromium, args=flags), with_tokens, without_tokens)
 
