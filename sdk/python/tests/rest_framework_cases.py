@@ -141,6 +141,9 @@ def check_subclasses_that_cannot_work_fail_at_their_definition() -> None:
     def store(self: Any) -> None:
         caches["default"].set(self.key, self.history)
 
+    def count_failure(self: Any) -> None:
+        cache.set(self.key, [self.now, *cache.get(self.key, [])])
+
     def clear(self: Any) -> None:
         self.cache.clear()
 
@@ -153,6 +156,7 @@ def check_subclasses_that_cannot_work_fail_at_their_definition() -> None:
     causes: list[tuple[dict[str, Any], str]] = [
         ({"reset": reset}, "call self.cache.delete instead"),
         ({"throttle_success": store}, "call self.cache.set instead"),
+        ({"count_failure": count_failure}, "call self.cache.get instead"),
         ({"reset": clear}, "delete each key"),
         ({"throttle_success": remember_user}, "adds self.user.id to the history"),
         ({"throttle_failure": block}, "only the times of past requests"),

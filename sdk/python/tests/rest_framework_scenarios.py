@@ -251,6 +251,20 @@ def own_counter_in_the_cache(module: Any, user: str) -> object:
 
 
 @scenario
+def own_counter_in_djangos_cache(module: Any, user: str) -> object:
+    class CountingThrottle(module.UserRateThrottle):
+        def allow_request(self, request: Any, view: Any) -> Any:
+            key = self.get_cache_key(request, view)
+            cache.add(key, 0, self.duration)
+            return cache.incr(key) <= self.num_requests
+
+        def wait(self) -> None:
+            return None
+
+    return statuses(3, user, CountingThrottle)
+
+
+@scenario
 def each_cache_has_its_own_histories(module: Any, user: str) -> object:
     other = with_rate(module.UserRateThrottle, "3/hour", cache=caches["other"])
     by_property = with_rate(module.UserRateThrottle, "4/hour", cache=property(lambda self: caches["other"]))

@@ -2,6 +2,7 @@
 
 import ast
 import inspect
+import re
 import time
 from collections.abc import Iterator
 from types import FunctionType
@@ -12,6 +13,7 @@ from ._throttle_cache import CANNOT_CLEAR
 from ._throttle_history import ONLY_PAST_TIMES
 
 _LIBRARY_MODULES = ("ringlimit.rest_framework", "rest_framework.throttling")
+_DJANGOS_CACHE = re.compile(r"\w*cache|caches\[.*\]")
 _REPLACED = {"allow_request", "cache", "throttle_success", "wait"}
 
 
@@ -25,7 +27,8 @@ def problems(throttle: type) -> Iterator[str]:
         yield f"ringlimit's throttle hides the attributes of {base.__qualname__}; list that base class first"
     methods = list(_methods(throttle))
     direct_calls = {name for method in methods for name in _direct_cache_calls(method)}
-    counts_by_itself = {"get", "set"} <= direct_calls or "incr" in direct_calls
+    has_own_counts = {"get", "set"} <= direct_calls or "incr" in direct_calls
+    counts_by_itself = has_own_counts and _decides_by_itself(methods)
     if direct_calls and not counts_by_itself:
         name = min(direct_calls)
         yield f"it calls {name} on Django's cache, which does not have the history; call self.cache.{name} instead"
@@ -36,6 +39,15 @@ def problems(throttle: type) -> Iterator[str]:
                 yield f"{method.name} clears the cache, but {CANNOT_CLEAR}"
             if function in ("self.history.insert", "self.history.append") and not counts_by_itself:
                 yield from _problems_of_entry(method, call.args[-1])
+
+
+def _decides_by_itself(methods: list[ast.FunctionDef]) -> bool:
+    """Report whether the class has an allow_request that does not ask the cluster."""
+    for method in methods:
+        if method.name == "allow_request":
+            functions = [ast.unparse(call.func) for call in _calls(method)]
+            return not any(function.endswith((".allow_request", "self.cache.get")) for function in functions)
+    return False
 
 
 def _hidden_bases(throttle: type) -> Iterator[type]:
@@ -115,8 +127,7 @@ def _direct_cache_calls(method: ast.FunctionDef) -> Iterator[str]:
         if not isinstance(call.func, ast.Attribute) or not call.args:
             continue
         receiver = ast.unparse(resolve(call.func.value))
-        is_djangos = receiver in ("cache", "default_cache") or receiver.startswith("caches[")
-        if is_djangos and _is_throttle_key(resolve(call.args[0])):
+        if _DJANGOS_CACHE.fullmatch(receiver) and _is_throttle_key(resolve(call.args[0])):
             yield call.func.attr
 
 
