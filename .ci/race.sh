@@ -44,14 +44,42 @@ readonly simulations='chaos/sim|forward/lease'
 # These slow tests of other packages also have a single goroutine.
 readonly sequential=(
   TestLawOneCounterAdmitsAllUses TestARegionHasToWaitForALargerPart TestRegionsRefuseLittle # region
-  TestManyClientsInAFile TestManyBytesOnceDefaultsAreFilledIn TestRefusalsOfTheLargestFilesAreCheap # rules
   TestHowLargeAGuessShouldBe # ringlimittest
-  TestLawRingsHaveNoPast # ring
 )
+
+# These packages run only in their callers' goroutines, and so do most of their tests. There the detector has nothing
+# to find, so the step runs only the tests that concurrent_tests prints.
+readonly passive=(hold owner owner/transfer ring rules)
+
+readonly starts_goroutine='(^[[:space:]]*|[{;] )go [[:alnum:]_.]*[[(]|[.]Go[(]|AfterFunc[(]|Parallel[(]|exec[.]Command'
+
+# concurrent_tests DIRECTORY prints the tests that start a goroutine or a bubble, either themselves or through other
+# functions in the directory. Any mention of a function's name counts as a call.
+concurrent_tests() {
+  awk -v starts="$starts_goroutine|bubble[.]" '
+    /^func / { name = $0; sub(/^func (\([^)]*\) )?/, "", name); sub(/[[(].*/, "", name) }
+    /^(var|const|type) / { name = $2 }
+    /^[ \t]*\/\// { next }
+    $0 ~ starts { concurrent[name] }
+    { words = $0; gsub(/[^[:alnum:]_]+/, " ", words); mentions[name] = mentions[name] " " words " " }
+    END {
+      do {
+        found = 0
+        for (caller in mentions) {
+          if (!(caller in concurrent) && calls_concurrent(caller)) { concurrent[caller]; found = 1 }
+        }
+      } while (found)
+      for (name in concurrent) if (name ~ /^(Test|Fuzz|Example)/) print name
+    }
+    function calls_concurrent(caller, callee) {
+      for (callee in concurrent) if (index(mentions[caller], " " callee " ")) return 1
+      return 0
+    }' "$1"/*.go | sort
+}
 
 # packages_with_goroutines PATHSPEC... prints the import path of each package in which these files can start a goroutine.
 packages_with_goroutines() {
-  git grep --untracked -lE '(^\s*|[{;] )go [[:alnum:]_.]*[[(]|\.Go\(|AfterFunc\(|Parallel\(|exec\.Command' -- "$@" |
+  git grep --untracked -lE "$starts_goroutine" -- "$@" |
     sed "s|^|$module/|; s|/[^/]*$||" | sort -u
 }
 
@@ -71,5 +99,9 @@ concurrent_packages() {
   done
 }
 
-# race_packages prints the packages of the race step. internal/doctest only looks concurrent, because it runs the compiler.
-race_packages() { concurrent_packages | grep -vxE "$module/(internal/doctest|$simulations)"; }
+# race_packages prints the packages that the race step runs whole. internal/doctest and internal/typecheck only look
+# concurrent, because they run the go command.
+race_packages() {
+  local left_out="internal/doctest internal/typecheck $simulations ${passive[*]}"
+  concurrent_packages | grep -vxE "$module/(${left_out// /|})"
+}
