@@ -14,7 +14,7 @@ info:
     - Later versions may add fields to responses, so ignore fields that you do not know.
     - Every `GET` operation also accepts `HEAD`. Operations marked `x-any-method` accept all methods.
     - An unknown path gets status 404. An unsupported method gets status 405 and an `Allow` header. Both responses
-      have a `Problem` body. Request headers over 64 KiB get status 431.
+      have a `Problem` body. Request headers over 256 KiB get status 431.
     - Every response of the admin API has the headers `Ringlimit-Ipv6-Prefix` and `X-Content-Type-Options`. It also has
       `Ringlimit-Ignore-Path-Case` if that setting is on. They are described under `components.headers`.
     - Tokens are required only if the node is configured with them. A node can also accept TLS client certificates.
@@ -303,6 +303,13 @@ paths:
           in: query
           description: The status for denials and other 4xx errors. nginx needs 403. Other values are ignored.
           schema: {type: integer, enum: [403, 429]}
+        - name: unidentified_status
+          in: query
+          description: |
+            The status for a denial whose client is not identified, in place of `deny_status`. That is the case if the
+            key or a required attribute is missing or invalid, or if the client is counted under the address of an
+            untrusted proxy. Other values are ignored.
+          schema: {type: integer, enum: [400]}
         - name: hold
           in: query
           description: Takes a hold that expires after this duration, from `1s` to `24h`.
@@ -4472,6 +4479,13 @@ components:
           description: Requests in the last minute that the node rejected for their token or certificate.
           type: integer
           format: int64
+        caller_mistakes:
+          description: |
+            Connections and requests of misconfigured callers in the last minute. The keys are `plain_to_tls`,
+            `tls_to_plain`, `failed_handshake`, `unused_tls`, `wrong_port`, `wrong_path`, `untrusted_proxy`,
+            `missing_key` and `invalid_header`.
+          type: object
+          additionalProperties: {type: integer, format: int64}
         settle_lost:
           description: When the node last dropped a settled cost because no owner accepted it.
           type: string

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"unicode/utf8"
 
@@ -26,6 +27,9 @@ type Problem struct {
 	Detail     string   `json:"detail,omitempty"`     // what is wrong, and how to fix it
 	Field      string   `json:"field,omitempty"`      // which part of the request is wrong
 	Overloaded bool     `json:"overloaded,omitzero"`  // see [IsOverloaded]
+
+	// Unidentified, if not empty, says that the request was denied because its client is not known, and why.
+	Unidentified string `json:"-"`
 }
 
 // NewProblem returns a problem with the given status, field and detail. Long strings are truncated,
@@ -47,6 +51,17 @@ func clip(text string, most int) string {
 		end--
 	}
 	return text[:end]
+}
+
+// BadRequestIfUnidentified returns p, unless p.Unidentified is set. It then returns a problem with status 400, and removes
+// the headers of the denial from h. A gateway that loses its clients' keys or addresses then does not tell them that
+// their quota is used up.
+func (p *Problem) BadRequestIfUnidentified(h http.Header) *Problem {
+	if p.Unidentified == "" {
+		return p
+	}
+	maps.DeleteFunc(h, func(name string, _ []string) bool { return IsLimitHeader(name) || name == "Retry-After" })
+	return NewProblem(http.StatusBadRequest, "", p.Unidentified)
 }
 
 func (p *Problem) Error() string { return p.Detail }

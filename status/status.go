@@ -97,6 +97,8 @@ type Health struct {
 	RulesFileError string `json:"rules_file_error,omitempty"`
 	// Unauthorized counts the requests in the last Window that were rejected for their token or certificate.
 	Unauthorized uint64 `json:"unauthorized,omitempty"`
+	// CallerMistakes counts the connections and requests of misconfigured callers in the last Window.
+	CallerMistakes map[Mistake]uint64 `json:"caller_mistakes,omitempty"`
 	// Network describes the network faults that the node has noticed.
 	Network Network `json:"network,omitzero"`
 }

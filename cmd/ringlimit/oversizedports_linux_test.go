@@ -46,7 +46,7 @@ func TestPortsRefuseOversizedInput(t *testing.T) {
 		name, command, answer string
 		send                  func(*cappedNode) string
 	}{
-		{"http headers", "serve", "^431", httpPort.post("/v1/check", "X-Long: "+strings.Repeat("a", 640<<10)+"\r\n", "")},
+		{"http headers", "serve", "^431", httpPort.post("/v1/check", "X-Long: "+strings.Repeat("a", 2560<<10)+"\r\n", "")},
 		{"http check", "serve", "^413.*65536 bytes", httpPort.postSpaces("/v1/check", 640<<10)},
 		{"http batch", "serve", "^413.*4194304 bytes", httpPort.postSpaces("/v1/checks", 40*mib)},
 		{"http checks", "serve", "^400.*more than 1000", httpPort.post("/v1/checks", "", `{"checks":[`+strings.Repeat("{},", mib)+"{}]}")},

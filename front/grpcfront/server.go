@@ -67,6 +67,9 @@ type Config struct {
 	Network func(netip.Addr) netip.Addr
 	// TLS, if not nil, makes the server accept only TLS connections.
 	TLS *tls.Config
+	// Inspect, if not nil, gets the first bytes of each connection, or the error of its TLS handshake. Use it to
+	// notice misconfigured callers. It may answer the caller and close the connection.
+	Inspect func(c net.Conn, first []byte, err error)
 	// Now returns the current time. If it is nil, time.Now is used.
 	Now func() time.Time
 	// Logger receives errors that clients do not see. If it is nil, nothing is logged.
@@ -157,8 +160,9 @@ type Server struct {
 func New(cfg Config) *Server {
 	cfg = cfg.withDefaults()
 	dataConns := dataconn.NewAcceptor(dataconn.AcceptorConfig{
-		Bounds: dataconn.Bounds{Longest: wire.MaxBatchBytes, Ahead: replyBytes},
-		TLS:    cfg.TLS,
+		Bounds:  dataconn.Bounds{Longest: wire.MaxBatchBytes, Ahead: replyBytes},
+		TLS:     cfg.TLS,
+		Inspect: cfg.Inspect,
 	})
 	s := &Server{cfg: cfg, dataConns: dataConns, health: health.NewServer()}
 	s.grpc = grpc.NewServer(append([]grpc.ServerOption{grpc.Creds(dataConns)}, s.cfg.options()...)...)

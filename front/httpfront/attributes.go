@@ -94,10 +94,8 @@ func (g *gate) readAttributes(r *http.Request, via entrypoint, req *headerReques
 		switch {
 		case err != nil:
 			return err
-		case len(value) > limit.MaxKeyBytes:
+		case len(value) > limit.MaxKeyBytes, !utf8.ValidString(value):
 			attributes[source.attribute] = hashedKey(value)
-		case !utf8.ValidString(value):
-			return &limit.InputError{Field: source.String(), Problem: "is not valid UTF-8"}
 		case value != "":
 			attributes[source.attribute] = value
 		}

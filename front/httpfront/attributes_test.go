@@ -44,7 +44,7 @@ func TestAttributeValues(t *testing.T) {
 		{"header:X-Org", viaEdge, client, "/", nil, absent},
 		{"header:X-Org", viaEdge, client, "/", []string{"X-Org: "}, absent},
 		{"header:X-Org", viaEdge, client, "/", []string{"X-Org: ", "X-Org: acme"}, refused},
-		{"header:X-Org", viaEdge, client, "/", []string{"X-Org: \xff"}, refused},
+		{"header:X-Org", viaEdge, client, "/", []string{"X-Org: \xff"}, hashedKey("\xff")},
 		{"header:X-Org", viaEdge, client, "/", []string{"X-Org: " + long}, hashedKey(long)},
 
 		{"host", viaAuthorize, proxy, authorizePath, []string{"X-Forwarded-Host: API.Example.:8443"}, "api.example"},
@@ -73,7 +73,7 @@ func TestAttributeValues(t *testing.T) {
 		{"query:org", viaEdge, client, "/?org=", nil, absent},
 		{"query:org", viaEdge, client, "/?org=&org=a", nil, refused},
 		{"query:org", viaEdge, client, "/?org=%zz", nil, refused},
-		{"query:org", viaEdge, client, "/?org=%ff", nil, refused},
+		{"query:org", viaEdge, client, "/?org=%ff", nil, hashedKey("\xff")},
 		{"query:org", viaEdge, client, "/?x=1;org=a", nil, refused},
 		{"query:org", viaAuthorize, proxy, authorizePath, forwarded("/?org=a#1"), refused},
 

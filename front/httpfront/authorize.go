@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -40,12 +41,20 @@ func (s *server) authorize(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusOK)
 		return
 	}
-	p := s.problem(err).ForGateway()
+	withRequestedStatus(s.problem(err).ForGateway(), r, w.Header()).Write(w)
+}
+
+// withRequestedStatus applies the options unidentified_status and deny_status to a refusal with the headers h.
+func withRequestedStatus(p *front.Problem, r *http.Request, h http.Header) *front.Problem {
+	unidentified := p.Unidentified != "" || p.Status == http.StatusBadRequest
+	if unidentified && r.URL.Path == authorizePath && queryOption(r, "unidentified_status") == "400" {
+		return p.BadRequestIfUnidentified(h)
+	}
 	// A limit that refuses because no node could decide is a refusal as well: it has policies.
 	if status := denyStatus(r); status != 0 && (p.Status < http.StatusInternalServerError || p.Policies != nil) {
 		p.Status = status
 	}
-	p.Write(w)
+	return p
 }
 
 // holdHeader names the hold of a request that /v1/authorize has admitted.
@@ -89,9 +98,10 @@ func denyStatus(r *http.Request) int {
 	return 0
 }
 
-// queryOption is like r.URL.Query().Get, but does not allocate if the option is a number and the only one.
+// queryOption is like r.URL.Query().Get, but does not allocate if the option is a number and comes first.
 func queryOption(r *http.Request, name string) string {
-	first, value, _ := strings.Cut(r.URL.RawQuery, "=")
+	option, _, _ := strings.Cut(r.URL.RawQuery, "&")
+	first, value, _ := strings.Cut(option, "=")
 	if first == name && strings.Trim(value, "0123456789") == "" {
 		return value
 	}

@@ -101,7 +101,9 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 	}
 	if !v.Allowed {
 		g.warnOfAddressLimit(req, v)
-		return g.deny(w.Header(), v, g.Now())
+		problem := g.deny(w.Header(), v, g.Now())
+		problem.Unidentified = whyUnidentified(req, v)
+		return problem
 	}
 	g.warnOfExemptProxy(a)
 	if v.Delay > 0 {
@@ -119,6 +121,17 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 func (g *gate) deny(h http.Header, v *limit.Verdict, now time.Time) *front.Problem {
 	front.SetShouldRetry(h, v, g.MaxRetryWait)
 	return front.Deny(h, v, now, g.Rand())
+}
+
+// whyUnidentified returns [front.Problem].Unidentified for a denial.
+func whyUnidentified(req *headerRequest, v *limit.Verdict) string {
+	switch {
+	case v.Reason == limit.MissingDimension:
+		return "the request lacks a value that a limit counts by"
+	case req.byAddress && req.viaUnknownProxy && v.Reason != limit.Blocked && v.Reason != limit.Unavailable:
+		return "the client's IP address is unknown, so it shares a limit with all clients of a proxy; see identity.trusted_proxies"
+	}
+	return ""
 }
 
 // withoutVerdict is admit for an error of the Checker.
@@ -161,7 +174,9 @@ func (g *gate) refuseMissingKey() *front.Problem {
 		needs = missingSources(g.Identity.fallbackKeys)
 	}
 	g.reportUnidentified(missingKey, "denied a request that does not identify its client", "needs", needs)
-	return front.NewProblem(http.StatusTooManyRequests, "", "the request does not identify its client; it needs "+needs)
+	problem := front.NewProblem(http.StatusTooManyRequests, "", "the request does not identify its client; it needs "+needs)
+	problem.Unidentified = problem.Detail
+	return problem
 }
 
 // refuseUnusable returns the response to bad input, and any other error as it is.
@@ -176,8 +191,8 @@ func (g *gate) refuseUnusable(err error) error {
 
 func (g *gate) check(ctx context.Context, a *admission) error {
 	err := g.ask(ctx, a)
-	if dropUnknownTier(&a.Request, err) {
-		return g.ask(ctx, a)
+	for err != nil && (dropUnknownTier(&a.Request, err) || respellRoute(&a.Request, err)) {
+		err = g.ask(ctx, a)
 	}
 	return err
 }

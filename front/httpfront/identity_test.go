@@ -113,13 +113,12 @@ func TestUnusableKeys(t *testing.T) {
 		lines        []string
 		field, right string
 	}{
-		"not UTF-8":              {[]string{"X-API-Key: \xff"}, "X-Api-Key", "not valid UTF-8"},
 		"two keys":               {[]string{"X-API-Key: a", "X-API-Key: b"}, "X-Api-Key", "appears 2 times; send it only once"},
 		"another's address":      {[]string{"X-API-Key: ip:192.0.2.1"}, "X-Api-Key", "must not begin with"},
 		"routes that contradict": {[]string{"X-Forwarded-Method: GET", "X-Forwarded-Uri: /cheap", "X-Original-Method: POST", "X-Original-URI: /dear"}, "X-Original-Uri", "contradicts"},
 		"two routes":             {[]string{"X-Forwarded-Method: GET", "X-Forwarded-Uri: /a", "X-Forwarded-Uri: /b"}, "X-Forwarded-Uri", "once"},
 		"two tiers":              {[]string{"X-Tier: free", "X-Tier: gold"}, "X-Tier", "once"},
-		"a route over the bound": {[]string{"X-Forwarded-Method: GET", "X-Forwarded-Uri: /" + strings.Repeat("a", 9000)}, "route", "at most 8192"},
+		"a route over the bound": {[]string{"X-Forwarded-Method: GET", "X-Forwarded-Uri: /" + strings.Repeat("a/", 4500)}, "route", "at most 8192"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := limited(t, 3)

@@ -74,10 +74,8 @@ func (id *Identity) headerKey(h http.Header, name string) (key, error) {
 // refuse as "key", so that the error names the field that the key came from.
 func usableKey(field, text string) (string, error) {
 	switch {
-	case len(text) > limit.MaxKeyBytes:
+	case len(text) > limit.MaxKeyBytes, !utf8.ValidString(text):
 		return hashedKey(text), nil
-	case !utf8.ValidString(text):
-		return "", &limit.InputError{Field: field, Problem: "is not valid UTF-8"}
 	case strings.HasPrefix(text, address.KeyPrefix):
 		return "", &limit.InputError{Field: field, Problem: `must not begin with "ip:", which is reserved for IP addresses`}
 	}
@@ -125,8 +123,8 @@ func normalizeCredentials(text string) string {
 	return text
 }
 
-// hashedKey returns the key for a value that is too long, such as a signed token. Operators can
-// compute it from the value, to look up the key.
+// hashedKey returns the key for a value that is too long, such as a signed token, or is not UTF-8.
+// Operators can compute it from the value, to look up the key.
 func hashedKey(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return "sha256:" + hex.EncodeToString(sum[:])

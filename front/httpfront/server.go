@@ -72,6 +72,9 @@ type Config struct {
 	Rand func() float64
 	// Logger receives errors that clients do not see. If it is nil, nothing is logged.
 	Logger *slog.Logger
+	// Unrouted, if not nil, is called for each request that gets status 404 or 405 because no endpoint
+	// accepts its path and method. Use it to notice misconfigured gateways.
+	Unrouted func(r *http.Request)
 
 	// Loopback declares that the handler of [New] listens on a loopback address. Unless the server
 	// requires tokens or uses TLS, it then shows rules only to requests whose Host is localhost or an
@@ -148,6 +151,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Warnings == nil {
 		c.Warnings = func() []string { return nil }
+	}
+	if c.Unrouted == nil {
+		c.Unrouted = func(*http.Request) {}
 	}
 	if c.Identity == nil {
 		c.Identity, _ = NewIdentity(IdentityConfig{})
@@ -235,8 +241,10 @@ func New(cfg Config) http.Handler {
 func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch e, ok := s.find(r.URL.Path); {
 	case !ok:
+		s.Unrouted(r)
 		front.NewProblem(http.StatusNotFound, "", "there is nothing at this path").Write(w)
 	case !e.allows(r.Method):
+		s.Unrouted(r)
 		allow := strings.Join(e.methods, ", ")
 		w.Header().Set("Allow", allow)
 		front.NewProblem(http.StatusMethodNotAllowed, "", "this path accepts "+allow).Write(w)

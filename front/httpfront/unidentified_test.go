@@ -33,10 +33,9 @@ func TestUnidentified(t *testing.T) {
 	}{
 		"no key":     {nil, 429, "missing", `needs="the header Authorization"`},
 		"two keys":   {[]string{"Authorization: " + secret, "Authorization: " + secret + "2"}, 400, "unusable", "header=Authorization"},
-		"no text":    {[]string{"Authorization: " + secret + "\xff"}, 400, "unusable", "header=Authorization"},
 		"an address": {[]string{"Authorization: ip:" + secret}, 400, "unusable", "header=Authorization"},
 		"two tiers":  {[]string{"Authorization: a", "X-Tier: " + secret, "X-Tier: b"}, 400, "unusable", "header=X-Tier"},
-		"a route too long": {[]string{"Authorization: a", "X-Original-Method: GET", "X-Original-URI: /" + secret + strings.Repeat("a", 9000)},
+		"a route too long": {[]string{"Authorization: a", "X-Original-Method: GET", "X-Original-URI: /" + secret + strings.Repeat("a/", 4500)},
 			400, "unusable", "header=route"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -211,8 +211,25 @@ func (c *conn) write(f frame) {
 	}
 }
 
+// inspect waits for the first bytes, and shows them to Config.Inspect.
+func (c *conn) inspect() error {
+	if c.server.cfg.Inspect == nil {
+		return nil
+	}
+	if err := c.allowTime(helloTimeout); err != nil {
+		return err
+	}
+	_, err := c.in.Peek(1)
+	first, _ := c.in.Peek(c.in.Buffered())
+	c.server.cfg.Inspect(c.Conn, first, err)
+	return err
+}
+
 // greet answers HAProxy's hello. For a health check, which ends with that, it returns io.EOF.
 func (c *conn) greet() error {
+	if err := c.inspect(); err != nil {
+		return err
+	}
 	f, err := c.read(helloFrame, helloTimeout)
 	if err != nil {
 		return err

@@ -34,6 +34,7 @@ type message struct {
 	method, path, query, tier, token, headers []byte
 	hasSrc, hasPath, hasQuery                 bool // their values may be empty: for a Unix socket, for OPTIONS *, for most URLs
 	wantsRetryCode                            bool
+	wantsBadRequest                           bool // for a client that is not identified
 }
 
 // readMessage finds the arguments of a notify.
@@ -55,6 +56,8 @@ func readMessage(f frame) (*message, error) {
 			m.token = value
 		case "headers":
 			m.headers = value
+		case "unidentified_status":
+			m.wantsBadRequest = arg.ValueInt() == http.StatusBadRequest
 		case "disconnect":
 			m.wantsRetryCode = arg.ValueInt() == codeRetry
 		}
@@ -143,6 +146,9 @@ func (s *Server) decide(ctx context.Context, f frame, m *message, frameSize int)
 	}
 	headers := http.Header{}
 	err = s.limiter.Admit(headers, r)
+	if err != nil && m.wantsBadRequest {
+		err = front.ProblemOf(err).BadRequestIfUnidentified(headers)
+	}
 	return ackOf(f, err, headers, frameSize)
 }
 

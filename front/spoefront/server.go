@@ -2,7 +2,7 @@
 // the agent a message for each request, and receives variables that tell whether the request is
 // allowed:
 //
-//	args src=src method=method path=path headers=req.hdrs_bin disconnect=int(99)   and, if needed, query=query tier=… token=…
+//	args src=src method=method path=path headers=req.hdrs_bin disconnect=int(99)   and, if needed, query=query tier=… token=… unidentified_status=int(400)
 //
 //	status       200; 400, 429 or 503 for a denial; 0 if nothing was decided
 //	body         the response body of a denial
@@ -47,6 +47,9 @@ type Config struct {
 	Logger *slog.Logger // nil: nothing is logged
 	// MaxRetryWait means the same as in [httpfront.Config]. HAProxy gets the variable x_should_retry.
 	MaxRetryWait time.Duration
+	// Inspect, if not nil, gets the first bytes of each connection, or the error that came instead, such as a failed
+	// TLS handshake. Use it to notice misconfigured callers. It may answer the caller and close the connection.
+	Inspect func(c net.Conn, first []byte, err error)
 }
 
 // Server answers HAProxy's messages.

@@ -187,6 +187,22 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
+func TestUnidentifiedStatus(t *testing.T) {
+	_, address := serve(t, Config{Checker: oneAnHour(), Identity: httpfront.IdentityConfig{Key: []string{"header:X-API-Key"}}})
+	h := connect(t, address)
+	if v := h.ask("192.0.2.1", "/"); v["status"] != "429" {
+		t.Errorf("without the argument: %v", v)
+	}
+	f := question(1, "192.0.2.1", "/")
+	w := encoding.NewKVWriter(make([]byte, 64), 0)
+	w.SetInt32("unidentified_status", 400)
+	f.payload = append(f.payload, w.Bytes()...)
+	h.send(f)
+	if v := variablesOf(h.receive(ack)); v["status"] != "400" || !strings.Contains(v["body"], "X-Api-Key") {
+		t.Errorf("with the argument: %v", v)
+	}
+}
+
 func TestMaxRetryWait(t *testing.T) {
 	_, address := serve(t, Config{Checker: oneAnHour(), MaxRetryWait: time.Second})
 	h := connect(t, address)

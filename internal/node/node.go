@@ -181,4 +181,7 @@ func (n *Node) Middleware(next http.Handler) http.Handler {
 }
 
 // Unidentified counts a request whose client an HTTP server could not identify.
-func (n *Node) Unidentified(reason string) { n.metrics.Unidentified(reason) }
+func (n *Node) Unidentified(reason string) {
+	n.metrics.Unidentified(reason)
+	n.recorder.Unidentified(reason)
+}

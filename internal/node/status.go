@@ -85,6 +85,7 @@ func (n *Node) report() *watch.Report {
 	r.Health.RulesFile, _ = n.RulesFile()
 	r.Health.RulesFileError = n.rules.FileError()
 	r.Health.Unauthorized = n.recorder.Unauthorized()
+	r.Health.CallerMistakes = n.recorder.CallerMistakes()
 	r.Health.Network = n.faults.status()
 	err := n.Serving()
 	if err != nil && !errors.Is(err, ErrPartitioned) && !n.life.State().Leaving() {
@@ -93,8 +94,13 @@ func (n *Node) report() *watch.Report {
 	return r
 }
 
-// CallerRejected counts a request that a server rejected for its credentials.
-func (n *Node) CallerRejected() {
+// CallerMistake counts a connection or request that a server turned away. Wrong credentials have a count and a metric
+// of their own.
+func (n *Node) CallerMistake(mistake status.Mistake) {
+	if mistake != status.WrongCredentials {
+		n.recorder.CallerMistake(mistake)
+		return
+	}
 	n.recorder.CallerRejected()
 	n.metrics.CallerRejected()
 }

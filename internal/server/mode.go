@@ -54,10 +54,17 @@ type HTTPPort struct {
 	FastPath bool
 	// AfterStart leaves callers in the listener's queue until the node has started.
 	AfterStart bool
+
+	inspect func(c net.Conn, first []byte, err error) // see fastpath.Server
 }
 
 // AddHTTP adds an HTTP service.
 func (p *Parts) AddHTTP(port HTTPPort) {
+	if port.FastPath { // only the HTTP API has one
+		port.inspect = p.server.mistakes.inspect(speaksHTTP)
+	} else {
+		port.Handler = p.server.mistakes.watchOtherPort(port.Handler)
+	}
 	p.add(newHTTPService(port, p.server.log), port.AfterStart)
 }
 
@@ -79,6 +86,7 @@ func (p *Parts) AddGRPC(port GRPCPort) (*grpcfront.Server, *envoyfront.Service) 
 	api.Access = s.inputs.Credentials.Gate
 	api.Network = s.identity.Network
 	api.Logger = s.log
+	api.Inspect = s.mistakes.inspect(speaksGRPC)
 	api.Number = ring.Number(membership.NodeID(s.Name()))
 	api.HealthNames = []string{envoyfront.HealthName}
 	s.grpc = grpcService{l: listen.LogErrors(s.listeners.GRPC, s.log), Server: grpcfront.New(api)}
@@ -137,6 +145,7 @@ func (nativeMode) Setup(p *Parts) error {
 		Number:    ring.Number(membership.NodeID(s.Name())),
 		Identity:  s.identity,
 		Logger:    s.log,
+		Unrouted:  s.mistakes.unrouted,
 
 		MaxRetryWait: s.settings.MaxRetryWait,
 	})

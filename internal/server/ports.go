@@ -23,7 +23,7 @@ const (
 	writeTimeout   = 30 * time.Second // /v1/authorize extends it by the time that it waits
 	profileTimeout = 6 * time.Minute  // for the admin API: a CPU profile takes up to five minutes
 	idleTimeout    = 2 * time.Minute
-	maxHeaderBytes = 64 << 10
+	maxHeaderBytes = 256 << 10 // a gateway passes on its client's headers, and adds the URI, which it may escape
 )
 
 // Listeners are the ports of a server for clients and operators.
@@ -97,7 +97,9 @@ func newHTTPService(port HTTPPort, log *slog.Logger) httpService {
 	}
 	s := httpService{httpServer: std, l: listen.LogErrors(port.Listener, log), connections: open}
 	if port.FastPath {
-		s.httpServer = fastpath.New(std)
+		fast := fastpath.New(std)
+		fast.Inspect = port.inspect
+		s.httpServer = fast
 	}
 	return s
 }
@@ -190,7 +192,7 @@ func (s *Server) newSPOE() spoeService {
 	store := s.inputs.Credentials
 	agent, _ := spoefront.New(spoefront.Config{ // the identity is valid
 		Checker: s.node, Identity: s.settings.Identity, Access: store.Gate, Ready: s.node.ready, Logger: s.log,
-		MaxRetryWait: s.settings.MaxRetryWait,
+		MaxRetryWait: s.settings.MaxRetryWait, Inspect: s.mistakes.inspect(speaksSPOE),
 	})
 	return spoeService{agent, listen.LogErrors(store.Secure(s.listeners.SPOE), s.log)}
 }

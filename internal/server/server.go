@@ -63,6 +63,7 @@ type Server struct {
 	node     *NodeProxy
 	editor   *admin.Editor
 	registry *prometheus.Registry
+	mistakes *mistakeWatch
 
 	// requestsTimeout is how long a stop waits for open requests.
 	requestsTimeout time.Duration
@@ -105,6 +106,7 @@ func New(s *settings.Settings, opts Options) (*Server, error) {
 		requestsTimeout: requestsTimeout,
 		started:         make(chan struct{}),
 	}
+	srv.mistakes = &mistakeWatch{node: srv.node, log: srv.log}
 	srv.registry.MustRegister(queueMetrics(srv.node.queue)...)
 	srv.markStarted = sync.OnceFunc(func() { close(srv.started) })
 	audit := cmp.Or(opts.AuditLog, opts.Log).With("node", inputs.Name)

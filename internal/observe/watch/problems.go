@@ -33,6 +33,7 @@ func (s *Survey) problems(c *status.Cluster) []status.Problem {
 	f.ofNodes(owners)
 	f.ofZones()
 	f.ofCallers()
+	f.ofMistakes()
 	f.ofRegion()
 	f.ofTraffic()
 	if len(s.Rules) == 0 && !s.LimitsInCode {

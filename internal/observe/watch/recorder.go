@@ -48,6 +48,7 @@ type Recorder struct {
 	settleLost time.Time
 
 	unauthorized windowCount
+	mistakes     mistakeCounts
 }
 
 // NewRecorder makes a Recorder. Its Advance has to be called every status.Step.
@@ -84,6 +85,7 @@ func (r *Recorder) LastSettleLost() time.Time {
 // Advance ends a step.
 func (r *Recorder) Advance() {
 	r.unauthorized.advance()
+	r.mistakes.advance()
 	r.near.advance()
 	if refused := r.refused.advance(); r.cfg.LogRefusals {
 		r.logRefusals(refused)

@@ -41,6 +41,9 @@ type AcceptorConfig struct {
 	Stopping         context.Context // required with HandshakeTimeout
 	// Refused hears of each connection that TLS has refused: gRPC tells nobody. Nil: it is not told.
 	Refused func(from net.Addr, err error)
+	// Inspect, if not nil, gets the first bytes of each connection, or the error of its TLS handshake. It may answer
+	// the caller and close the connection.
+	Inspect func(c net.Conn, first []byte, err error)
 }
 
 // Acceptor takes data connections to the streams that wait for them. It is the credentials of
@@ -172,6 +175,7 @@ func (a *Acceptor) ServerHandshake(tcp net.Conn) (net.Conn, credentials.AuthInfo
 	if err != nil {
 		return nil, nil, err
 	}
+	a.inspect(c, first[:], nil)
 	if string(first[:]) != greeting {
 		return socket.Unread(c, first[:]), info, nil
 	}
@@ -203,6 +207,7 @@ func (a *Acceptor) begin(tcp net.Conn, first []byte) (net.Conn, credentials.Auth
 		return a.TransportCredentials.ServerHandshake(socket.New(tcp))
 	}
 	if first[0] != beginsTLS {
+		a.inspect(tcp, nil, tls.RecordHeaderError{Msg: errPlain.Error(), RecordHeader: [5]byte(first), Conn: tcp})
 		return nil, nil, a.refuse(tcp, errPlain)
 	}
 	if a.HandshakeTimeout > 0 {
@@ -211,6 +216,7 @@ func (a *Acceptor) begin(tcp net.Conn, first []byte) (net.Conn, credentials.Auth
 	}
 	c, err := socket.Server(context.Background(), socket.Unread(tcp, bytes.Clone(first)), a.TLS)
 	if err != nil {
+		a.inspect(tcp, nil, err)
 		return nil, nil, a.refuse(tcp, err)
 	}
 	if a.Lifetime > 0 {
@@ -218,6 +224,12 @@ func (a *Acceptor) begin(tcp net.Conn, first []byte) (net.Conn, credentials.Auth
 	}
 	_, err = io.ReadFull(c, first)
 	return c, socket.Info(c), err
+}
+
+func (a *Acceptor) inspect(c net.Conn, first []byte, err error) {
+	if a.Inspect != nil {
+		a.Inspect(c, first, err)
+	}
 }
 
 func (a *Acceptor) refuse(tcp net.Conn, err error) error {

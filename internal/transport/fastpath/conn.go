@@ -102,8 +102,19 @@ func (c *conn) handshake() (*tls.ConnectionState, bool) {
 	_ = secured.SetDeadline(time.Now().Add(c.server.std.ReadHeaderTimeout))
 	err := secured.HandshakeContext(c.ctx.Context)
 	_ = secured.SetDeadline(time.Time{})
+	if err != nil {
+		c.inspect(err)
+	}
 	state := secured.ConnectionState()
 	return &state, err == nil && state.NegotiatedProtocol != "h2"
+}
+
+// inspect shows Server.Inspect how the connection has begun.
+func (c *conn) inspect(err error) {
+	if c.server.Inspect != nil {
+		first, _ := c.in.Peek(c.in.Buffered())
+		c.server.Inspect(c.socket.Conn, first, err)
+	}
 }
 
 // serveRequest answers the request whose head fasthttp has just parsed, or leaves the fast path.

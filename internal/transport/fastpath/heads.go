@@ -50,6 +50,9 @@ func (c *conn) awaitRequest() bool {
 	c.began = time.Now()
 	c.socket.readBy(c.began.Add(std.ReadHeaderTimeout), 0)
 	_, err := c.in.Peek(1)
+	if !c.answered {
+		c.inspect(err)
+	}
 	return err == nil
 }
 

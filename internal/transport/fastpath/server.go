@@ -27,6 +27,10 @@ import (
 
 // A Server is a fast path in front of an http.Server.
 type Server struct {
+	// Inspect, if set before Serve, is called once for each connection, with its first bytes or with the error that came
+	// instead, such as a failed TLS handshake. It may answer the caller and close the connection.
+	Inspect func(c net.Conn, first []byte, err error)
+
 	std     *http.Server
 	fast    *fasthttp.Server
 	hangups hangupWatcher

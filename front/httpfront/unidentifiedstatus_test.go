@@ -1,0 +1,39 @@
+package httpfront
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+func TestUnidentifiedStatus(t *testing.T) {
+	needsKey := config(limited(t, 0))
+	needsKey.Identity = identity(t, IdentityConfig{Key: []string{"header:X-API-Key"}})
+	needsAttribute := config(limited(t, 0))
+	needsAttribute.Checker = says{limit.Verdict{Rule: perMinute(t, 3), Reason: limit.MissingDimension}}
+	usedUp := config(limited(t, 0))
+	for _, test := range []struct {
+		cfg    Config
+		lines  []string
+		want   int
+		detail string
+	}{
+		{needsKey, nil, 400, "it needs the header X-Api-Key"},
+		{needsAttribute, nil, 400, "lacks a value"},
+		{usedUp, []string{"X-Forwarded-For: 198.51.100.7"}, 400, "trusted_proxies"},
+		{usedUp, []string{"X-API-Key: a", "X-API-Key: b"}, 400, "appears 2 times"},
+		{usedUp, []string{"X-Forwarded-For: 198.51.100.7", "X-API-Key: a"}, 429, "quota-exceeded"},
+		{usedUp, nil, 429, "quota-exceeded"},
+	} {
+		h := New(test.cfg)
+		w := do(h, from("192.0.2.1:1", "GET", "/v1/authorize?deny_status=429&unidentified_status=400", test.lines...))
+		hasQuota := w.Header().Get("RateLimit-Policy") != ""
+		if w.Code != test.want || !strings.Contains(w.Body.String(), test.detail) || hasQuota != (test.want == 429) {
+			t.Errorf("%q: got %d %v %s, want %d and %q", test.lines, w.Code, w.Header(), w.Body, test.want, test.detail)
+		}
+		if w := do(h, from("192.0.2.1:1", "GET", "/v1/authorize?deny_status=429", test.lines...)); w.Code != 429 {
+			t.Errorf("%q without the option: got %d, want 429", test.lines, w.Code)
+		}
+	}
+}

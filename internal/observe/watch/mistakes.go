@@ -1,0 +1,119 @@
+package watch
+
+import (
+	"fmt"
+
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// never is a threshold that no count reaches.
+const never = -1
+
+// mistakes describes each mistake of a caller. A mistake is a warning from warnPercent of the decisions on, and
+// otherwise a notice. The threshold is high for what the clients of a correct gateway can cause too.
+var mistakes = [...]struct {
+	kind         status.Mistake
+	warnPercent  int
+	text, advice string
+}{
+	{
+		status.PlainToTLS, 1, "Callers sent plain text to a TLS port",
+		"Their requests were not checked. Turn on TLS in the gateway or client. The node's log names the caller.",
+	},
+	{
+		status.TLSToPlain, 1, "Callers began TLS on a port without TLS",
+		"Their requests were not checked. Set tls_cert and tls_key on the node, or turn off TLS in the caller. The node's log names the caller.",
+	},
+	{
+		status.FailedHandshake, 1, "TLS handshakes failed",
+		"The caller must trust the CA of tls_cert, and expect a name that the certificate has. The node's log has the caller and the error.",
+	},
+	{
+		status.UnusedTLS, never, "Callers hung up right after the TLS handshake",
+		"Some health checks do this. So do nginx and Apache if they do not accept the certificate; see their error logs.",
+	},
+	{
+		status.WrongPort, 1, "Callers connected to the wrong port",
+		"Their requests were not checked. HTTP, gRPC, SPOE and the admin API each have their own port. The node's log names the caller.",
+	},
+	{
+		status.WrongPath, 1, "Gateways called the wrong path",
+		"Their requests were not checked. A gateway must call /v1/authorize. The node's log names the gateway.",
+	},
+	{
+		status.UntrustedProxy, 1, "Clients shared the limit of their proxy's IP address",
+		"Add the proxy to identity.trusted_proxies, and make it send X-Forwarded-For. The node's log names the proxy.",
+	},
+	{
+		status.MissingKey, 100, "Requests without a key were denied",
+		"If these clients sent a key, make the gateway pass on the header that identity.key names.",
+	},
+	{
+		status.InvalidHeader, 100, "Requests with a repeated or invalid header were denied",
+		"If the gateway sets the header, it must replace the client's value. The node's log names the header.",
+	},
+}
+
+// mistakeCounts has a count for each entry of mistakes.
+type mistakeCounts [len(mistakes)]windowCount
+
+func (c *mistakeCounts) advance() {
+	for i := range c {
+		c[i].advance()
+	}
+}
+
+// CallerMistake counts a connection or request of a misconfigured caller. It ignores unknown mistakes.
+func (r *Recorder) CallerMistake(kind status.Mistake) {
+	for i := range mistakes {
+		if mistakes[i].kind == kind {
+			r.mistakes[i].add()
+		}
+	}
+}
+
+// Unidentified counts a request whose client is unknown. The reasons are those of httpfront.Observer.
+func (r *Recorder) Unidentified(reason string) {
+	switch reason {
+	case "missing":
+		r.CallerMistake(status.MissingKey)
+	case "unusable":
+		r.CallerMistake(status.InvalidHeader)
+	case "shared_address":
+		r.CallerMistake(status.UntrustedProxy)
+	}
+}
+
+// CallerMistakes returns the counts of the last status.Window, or nil if there were no mistakes.
+func (r *Recorder) CallerMistakes() map[status.Mistake]uint64 {
+	var counts map[status.Mistake]uint64
+	for i := range mistakes {
+		n := r.mistakes[i].total()
+		if n == 0 {
+			continue
+		}
+		if counts == nil {
+			counts = map[status.Mistake]uint64{}
+		}
+		counts[mistakes[i].kind] = n
+	}
+	return counts
+}
+
+// ofMistakes reports misconfigured callers.
+func (f *findings) ofMistakes() {
+	traffic := latest(f.Traffic, steps)
+	decided := traffic.Allowed + traffic.Denied
+	for _, m := range mistakes {
+		var count uint64
+		for _, n := range f.Nodes {
+			count += n.CallerMistakes[m.kind]
+		}
+		severity := status.Notice
+		if m.warnPercent != never && count > strayRequests && count*100 >= decided*uint64(m.warnPercent) {
+			severity = status.Warning
+		}
+		text := fmt.Sprintf("%s (%d in the last minute) on", m.text, count)
+		f.at(severity, text, m.advice, func(n *status.Node) bool { return n.CallerMistakes[m.kind] > 0 })
+	}
+}
