@@ -8,7 +8,7 @@
 # 10002  a sample backend that always answers 200
 # 9901   Envoy's admin interface; see /stats?filter=ratelimit
 #
-# The limits are in config/limits.yaml.
+# The limits are in config/limits.yaml. If the replicas use TLS, uncomment the lines marked TLS.
 
 admin:
   address: {socket_address: {address: 127.0.0.1, port_value: 9901}}
@@ -63,7 +63,8 @@ static_resources:
                   - actions:
                     - remote_address: {}
 
-              # Sends (user=<x-user>). Requests without that header are not rate limited.
+              # Sends (user=<x-user>). Requests without that header are not rate limited. Here the client
+              # names itself. In production, let an authentication filter replace the header.
               - match: {prefix: /user}
                 route:
                   cluster: backend
@@ -168,6 +169,15 @@ static_resources:
   - name: ratelimit
     type: STATIC
     connect_timeout: 2s
+    # TLS: transport_socket:
+    # TLS:   name: envoy.transport_sockets.tls
+    # TLS:   typed_config:
+    # TLS:     "@type": type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext
+    # TLS:     common_tls_context:
+    # TLS:       tls_params: {tls_maximum_protocol_version: TLSv1_3}
+    # TLS:       validation_context:
+    # TLS:         trusted_ca: {filename: /etc/envoy/ringlimit-ca.crt}
+    # TLS:         match_typed_subject_alt_names: [{san_type: DNS, matcher: {exact: ringlimit.internal}}]
     typed_extension_protocol_options:
       envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
         "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions

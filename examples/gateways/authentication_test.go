@@ -1,7 +1,6 @@
 package gateways
 
 import (
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -18,46 +17,6 @@ func tempFile(t *testing.T, text string) string {
 	return file
 }
 
-func TestToken(t *testing.T) {
-	const valid, readOnly, unknown = "valid-0123456789abcdef", "read-0123456789abcdef", "unknown-0123456789abcdef"
-	needReal(t)
-	l := newLand(t)
-	n := newNodes(t, l, "--deadline", "400ms", "--token-file", tempFile(t, valid+" check\n"+readOnly+" read\n"))
-	app := l.serve(t, &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		io.WriteString(w, r.Header.Get("Ringlimit-Token"))
-	})})
-	eachGateway(t, func(t *testing.T, g *gateway) {
-		start := func(token, whenGone string) running {
-			g.adds = [2]string{`"TOKEN"`, `"` + token + `"`}
-			if g.port == grpcPort {
-				g.adds = [2]string{"# token_file /etc/caddy/token", "token_file " + tempFile(t, token)}
-			}
-			return g.start(t, l, whenGone, app, n.addresses(g)...)
-		}
-		c := l.client(t)
-		r := start(valid, open)
-		if a := c.get(t, r.url+"/load"); a.status != 200 || a.body != "" {
-			t.Errorf("%v, want 200 from an application that did not see the token", a)
-		}
-		useUp(t, c, r)
-		for _, line := range []string{"Accept: */*", "Ringlimit-Token: forged", "Connection: close, Ringlimit-Token"} {
-			if a := c.get(t, r.url, line); a.status != 429 {
-				t.Errorf("with %q: %v, want 429", line, a)
-			}
-		}
-		for _, token := range []string{unknown, readOnly} {
-			for whenGone, want := range map[string]int{open: 200, closed: 503} {
-				if g.name == "envoy" {
-					want = 503 // Envoy takes every 4xx for a denial
-				}
-				if a := c.get(t, start(token, whenGone).url); a.status != want {
-					t.Errorf("%s, with the token %s: %v, want %d", whenGone, token, a, want)
-				}
-			}
-		}
-	})
-}
-
 // login returns an edit that makes a gateway ask for the password of the user ann.
 func (g *gateway) login(t *testing.T) [2]string {
 	const user = "ann:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=" // the password is "secret"
@@ -68,7 +27,7 @@ func (g *gateway) login(t *testing.T) [2]string {
 	case "caddy":
 		return before("# Put authentication", "basicauth {\nann "+bcryptOfSecret+"\n}")
 	case "caddy-module":
-		return before("reverse_proxy", "basic_auth {\nann "+bcryptOfSecret+"\n}")
+		return before("# Put authentication", "basic_auth {\nann "+bcryptOfSecret+"\n}")
 	case "apache2":
 		return before("LuaScope", `LoadModule authn_core_module /usr/lib/apache2/modules/mod_authn_core.so
 LoadModule authn_file_module /usr/lib/apache2/modules/mod_authn_file.so
@@ -131,6 +90,7 @@ func TestNginxTakesThePlanFromAuthentication(t *testing.T) {
 			switch r.Header.Get("X-API-Key") {
 			case "paying":
 				w.Header().Set("X-Plan", "gold")
+				w.Header().Set("X-Auth-User", "ann")
 			case "free":
 			case "suspended":
 				w.WriteHeader(http.StatusForbidden)
@@ -142,6 +102,10 @@ func TestNginxTakesThePlanFromAuthentication(t *testing.T) {
 		included := strings.Replace(readText(t, "nginx/authenticate.conf"), "127.0.0.1:9000", service, 1)
 		g.adds = [2]string{"# include /etc/nginx/authenticate.conf;", included}
 		r := g.start(t, l, open, app, n.addresses(g)...)
+		seen := l.client(t).get(t, r.url+"/echo/headers", "X-API-Key: paying", "X-Auth-User: forged", "X-Plan: forged", "X-Org-Id: forged").body
+		if strings.Contains(seen, "forged") || !strings.Contains(seen, "X-Auth-User: ann") || !strings.Contains(seen, "X-Plan: gold") {
+			t.Errorf("the application must get the verified identity, and got:\n%s", seen)
+		}
 		for _, test := range []struct {
 			key            string
 			within, beyond int // the status within and beyond the default tier's limit

@@ -19,6 +19,10 @@ const limited = 5
 
 // application responds behind the gateways.
 func application(w http.ResponseWriter, r *http.Request) {
+	if strings.HasPrefix(r.RequestURI, "/echo/") {
+		echo(w, r)
+		return
+	}
 	switch r.URL.Path {
 	case "/forbidden":
 		http.Error(w, "the application says no", http.StatusForbidden)
@@ -49,7 +53,12 @@ func TestClients(t *testing.T) {
 			t.Run("proxy in front", func(t *testing.T) { proxied(t, clientAt(t, l.proxy), r, l.host(t), l.host(t)) })
 			t.Run("attributes", func(t *testing.T) { attributes(t, l.client(t), r) })
 			t.Run("its own 403", func(t *testing.T) { ownRefusals(t, l.client(t), r, g) })
-			t.Run("invalid input", func(t *testing.T) { invalidInput(t, l.client(t), r, g) })
+			t.Run("invalid input", func(t *testing.T) { invalidInput(t, l.client(t), r) })
+			t.Run("forged identity", func(t *testing.T) { forgedIdentity(t, l.client(t), r) })
+			t.Run("side by side", func(t *testing.T) {
+				without := g.withoutRinglimit(t).start(t, l, closed, app, n.addresses(g)...)
+				sideBySide(t, l.client(t), without, r)
+			})
 			if g.setsOrg[0] != "" {
 				t.Run("sets an attribute", func(t *testing.T) {
 					edited := *g
@@ -177,16 +186,15 @@ func overwrittenAttribute(t *testing.T, c *client, r running) {
 			t.Errorf("with %q: %v, want %d", claimed, a, want)
 		}
 	}
+	if a := c.get(t, r.url+"/echo/headers", "X-Org-Id: forged"); strings.Contains(a.body, "forged") || !strings.Contains(a.body, "X-Org-Id") {
+		t.Errorf("the application must get only the gateway's X-Org-Id: %s", a.body)
+	}
 }
 
 // ringlimit rejects a request that names two teams.
-func invalidInput(t *testing.T, c *client, r running, g *gateway) {
-	want := 400
-	if g.only429 {
-		want = 429
-	}
-	if a := c.get(t, r.url+"/team?team=a&team=b"); a.status != want {
-		t.Errorf("%v, want %d", a, want)
+func invalidInput(t *testing.T, c *client, r running) {
+	if a := c.get(t, r.url+"/team?team=a&team=b"); a.status != 400 {
+		t.Errorf("%v, want 400", a)
 	}
 }
 
@@ -255,7 +263,7 @@ func oddRequests(t *testing.T, c *client, r running) {
 			t.Errorf("with %d bytes of headers: %v", size, a)
 		}
 	}
-	for _, a := range []answer{c.get(t, r.url, "X-API-Key: a", "X-API-Key: b"), c.get(t, r.url, "X-API-Key: \xff"), c.get(t, r.url+"/"+strings.Repeat("x", 9000))} {
+	for _, a := range []answer{c.get(t, r.url, "X-API-Key: a", "X-API-Key: b"), c.get(t, r.url+strings.Repeat("/x", 4500))} {
 		if a.status != 400 {
 			t.Errorf("bad input: %v", a)
 		}

@@ -36,12 +36,13 @@ type gateway struct {
 	at      string // the listen address for the test
 	around  string // the program's other settings; FILE stands for the file
 
+	edits   []string  // pairs of a text in the files and its replacement, applied before the addresses are replaced
 	adds    [2]string // a text in the file, and what replaces it
 	setsOrg [2]string // the same, to make the gateway set X-Org-Id to HOST; empty: no single line does that
 	forbids []string  // paths that the gateway itself answers with 403
 
 	silent  bool // cannot add headers to an admitted request's response, nor respond with a gRPC status
-	only429 bool // responds with 429 to every refusal
+	only429 bool // responds with 429 to a denial by on_failure
 	strict  bool // refuses requests that list X-Forwarded-For in Connection
 	noHints bool // takes an application's 103 for the final response
 	repeats bool // Go's HTTP client always repeats a GET if a kept connection breaks
@@ -61,13 +62,15 @@ func all() []gateway {
 		{
 			name: "nginx", command: []string{"nginx", "-c", "DIR/main.yaml"},
 			file: "nginx/ringlimit.conf", listens: "listen 80;", at: "listen HTTP; listen GRPC http2;",
-			adds:    [2]string{"proxy_pass http://app;", "root DIR; if ($uri != /body/) { proxy_pass http://app; } } location /denied/ { deny all; try_files /dev/null @limited;"},
+			adds:    [2]string{"proxy_pass http://app;", "root DIR; if ($uri != /body/) { proxy_pass http://app; }"},
+			edits:   []string{"location / {", "location /denied/ { deny all; try_files /dev/null @limited; } location / { client_max_body_size 4m;"},
 			forbids: []string{"/denied/", "/body/"}, noHints: true, only429: true,
-			setsOrg: [2]string{"# proxy_set_header X-Org-Id ORG;", "proxy_set_header X-Org-Id HOST;"},
+			setsOrg: [2]string{"default $http_x_org_id;", "default HOST;"},
 			around: `daemon off; master_process off; pid DIR/pid; error_log DIR/error.log;
 events { worker_connections 8192; }
 http {
 	access_log off;
+	large_client_header_buffers 4 128k;
 	client_body_temp_path DIR/body; proxy_temp_path DIR/proxy; fastcgi_temp_path DIR/f; uwsgi_temp_path DIR/u; scgi_temp_path DIR/s;
 FILE}
 `,
@@ -75,13 +78,13 @@ FILE}
 		{
 			name: "caddy", repeats: true, command: []string{"env", "HOME=DIR", "PROGRAM", "run", "--adapter", "caddyfile", "--config", "DIR/main.yaml"},
 			file: "caddy/Caddyfile", listens: "api.example.com", at: "http://HTTP, http://GRPC",
-			setsOrg: [2]string{"# header_up X-Org-Id ORG", "header_up X-Org-Id HOST"},
+			setsOrg: [2]string{"# request_header X-Org-Id ORG", "request_header X-Org-Id HOST"},
 			around:  "FILE",
 		},
 		{
 			name: "haproxy", command: []string{"haproxy", "-db", "-f", "DIR/main.yaml"},
 			file: "haproxy/haproxy.cfg", beside: "haproxy/ringlimit.lua", listens: "bind :80", at: "bind HTTP,GRPC", around: "FILE",
-			setsOrg: [2]string{`list(sent["x-org-id"])`, `{ "HOST" }`},
+			setsOrg: [2]string{"# http-request set-header X-Org-Id ORG", "http-request set-header X-Org-Id HOST"},
 		},
 		{
 			name: "caddy-module", program: "caddy-ringlimit", port: grpcPort,
@@ -102,7 +105,7 @@ FILE}
 		{
 			name: "apache2", command: []string{"apache2", "-X", "-f", "DIR/main.yaml"}, needs: "/usr/share/lua/5.3/socket/http.lua",
 			file: "apache/ringlimit.conf", beside: "apache/ringlimit.lua", listens: "<VirtualHost *:80>", at: "<VirtualHost HTTP GRPC>",
-			setsOrg: [2]string{`r.headers_in["X-Org-Id"]`, `"HOST"`},
+			setsOrg: [2]string{"# RequestHeader set X-Org-Id ORG", "RequestHeader set X-Org-Id HOST"},
 			around: `ServerName localhost
 PidFile DIR/pid
 ErrorLog DIR/error.log
@@ -228,7 +231,7 @@ func (g *gateway) start(t *testing.T, l *land, whenGone, app string, nodes ...st
 			"127.0.0.1:7709", inner, "127.0.0.1:7708", net.JoinHostPort(host, "7708"), "127.0.0.1:8080", app, "10.0.0.9", l.proxy,
 			"\tservers {", "admin off\nauto_https off\ndefault_bind "+host+"\nservers {\nprotocols h1 h2c", // Caddy's global options
 			"/etc/haproxy/", dir+"/", "/etc/apache2/", dir+"/", "/etc/traefik/", dir+"/",
-		).Replace(string(text))
+		).Replace(strings.NewReplacer(g.edits...).Replace(string(text)))
 		return mark(replaced, whenGone)
 	}
 	write := func(file, text string) {

@@ -24,6 +24,7 @@ const rules = `tiers:
   default:
     - {name: per-client, algorithm: sliding_window_log, limit: 5, window: 1h}
     - {name: load, route_pattern: /load, algorithm: token_bucket, limit: 100000000, window: 60s}
+    - {name: echo, route_pattern: /echo/, algorithm: token_bucket, limit: 100000000, window: 60s}
     - {name: strict, route_pattern: /strict, algorithm: sliding_window_log, limit: 1, window: 1h, on_failure: deny}
     - {name: flood, route_pattern: /flood, algorithm: sliding_window_log, limit: 6, window: 1h}
     - {name: org, route_pattern: /org, by: [attribute org], algorithm: sliding_window_log, limit: 1, window: 1h}

@@ -69,8 +69,10 @@ func TestPageQuotesTheFiles(t *testing.T) {
 
 func TestCaddyPageShowsTheCaddyfile(t *testing.T) {
 	const caddyPage, file = "../../docs/caddy.md", "caddy-module/Caddyfile"
-	if !strings.Contains(readText(t, caddyPage), "```caddyfile\n"+readText(t, file)+"```\n") {
-		t.Errorf("%s does not show %s: copy the file", caddyPage, file)
+	text := readText(t, file)
+	site := text[strings.Index(text, "api.example.com {"):]
+	if !strings.Contains(readText(t, caddyPage), "```caddyfile\n"+site+"```\n") {
+		t.Errorf("%s does not show the site block of %s: copy it", caddyPage, file)
 	}
 }
 
@@ -131,7 +133,7 @@ func TestMarked(t *testing.T) {
 		const patience = "longer than your leaky_bucket rules let a request wait"
 		const attributes = "the headers of identity.attributes"
 		changes := map[string][]string{
-			"":       {"the nodes' HTTP addresses", "the header of identity.", attributes, patience},
+			"":       {"the nodes' HTTP addresses", "the header of identity.tier", attributes, patience},
 			grpcPort: {"the nodes' gRPC addresses"},
 			spoePort: {"the nodes' SPOE addresses", attributes, patience},
 		}

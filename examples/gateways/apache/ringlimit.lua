@@ -2,15 +2,39 @@
 local nodes = { { "127.0.0.1", 7700 }, { "127.0.0.1", 7710 }, { "127.0.0.1", 7720 } } -- RINGLIMIT: the nodes' HTTP addresses
 local when_gone = "open" -- RINGLIMIT: open or closed, when no node answers
 local token = "TOKEN" -- RINGLIMIT: the token, if the nodes have a token_file
+local tls
+-- TLS: tls = { ca = "/etc/apache2/ringlimit-ca.crt", name = "ringlimit.internal" }
 
 local http, socket, ltn12 = require "socket.http", require "socket", require "ltn12"
 http.TIMEOUT = 0.5 -- seconds; RINGLIMIT: longer than your leaky_bucket rules let a request wait
 
-local connect = socket.protect(function(node) return http.open(node[1], node[2], socket.tcp) end)
+local function has_name(certificate, wanted)
+  local alternative_names = certificate:extensions()["2.5.29.17"] or {}
+  for _, name in ipairs(alternative_names.dNSName or {}) do
+    if name:lower() == wanted:lower() then return true end
+  end
+  return false
+end
+
+-- Begins TLS on a connection. LuaSec verifies the certificate's CA, but not its name.
+local function secure(connection)
+  local ssl, try = require "ssl", connection.try
+  tls.context = tls.context or try(ssl.newcontext{ mode = "client", protocol = "any", verify = "peer", cafile = tls.ca })
+  connection.c = try(ssl.wrap(connection.c, tls.context))
+  connection.c:settimeout(http.TIMEOUT)
+  try(connection.c:dohandshake())
+  try(has_name(connection.c:getpeercertificate(), tls.name), "the certificate is not for " .. tls.name)
+end
+
+local connect = socket.protect(function(node)
+  local connection = http.open(node[1], node[2], socket.tcp)
+  if tls then secure(connection) end
+  return connection
+end)
 
 -- Sends one check. Returns nil if the node does not answer in time.
 local converse = socket.protect(function(connection, headers)
-  connection:sendrequestline("GET", "/v1/authorize")
+  connection:sendrequestline("GET", "/v1/authorize?unidentified_status=400")
   connection:sendheaders(headers)
   local status = connection:receivestatusline()
   if not status or status == 408 then -- LuaSocket reports a timeout as 408
@@ -32,14 +56,15 @@ local away, turn = {}, 0 -- when to try each failed node again; the last node us
 
 -- Retries on another node only if nothing was counted. That is the case after a failed
 -- connection, or after a 503 without RateLimit-Policy (the node is joining or has left).
-local function ask(headers)
+local function ask(r, headers)
   for _ = 1, #nodes do
     turn = turn % #nodes + 1
     if (away[turn] or 0) <= socket.gettime() then
       local connection, problem = connect(nodes[turn])
+      if problem then r:warn("cannot connect to ringlimit: " .. problem) end
       if problem and out_of_sockets(problem) then return { status = 503, headers = {}, body = "" } end
       local answer = connection and converse(connection, headers)
-      if answer and (answer.status == 401 or answer.status == 403) then return nil end -- the node rejected the token
+      if answer and answer.status >= 401 and answer.status <= 405 then return nil end -- the token, the port or the path is wrong
       if answer and (answer.status < 500 or answer.headers["ratelimit-policy"]) then return answer end
       away[turn] = socket.gettime() + 1
       if connection and not (answer and answer.status == 503) then return nil end
@@ -56,6 +81,10 @@ local function question(r)
     ["ringlimit-token"]    = token,
     ["x-api-key"]          = r.headers_in["X-API-Key"], -- RINGLIMIT: the header of identity.key
     ["x-org-id"]           = r.headers_in["X-Org-Id"], -- RINGLIMIT: the headers of identity.attributes
+    -- ringlimit.conf has removed the client's own copies of these three.
+    ["x-tier"]             = r.headers_in["X-Tier"],
+    ["x-account"]          = r.headers_in["X-Account"],
+    ["x-auth-user"]        = r.headers_in["X-Auth-User"],
     ["x-forwarded-host"]   = r.hostname,
     ["x-forwarded-for"]    = (hops and hops .. ", " or "") .. r.useragent_ip,
     ["x-forwarded-method"] = r.method,
@@ -96,7 +125,7 @@ end
 -- Allows a request with DECLINED, so that Apache goes on to your own access control.
 function check(r)
   if not r.is_initial_req then return apache2.DECLINED end
-  local answer = ask(question(r))
+  local answer = ask(r, question(r))
   if not answer then return unanswered(r) end
   if answer.status == 429 then r:ivm_set(last_denial(r), os.time()) end
   for _, name in ipairs{ "RateLimit", "RateLimit-Policy", "Retry-After", "X-Should-Retry", "Cache-Control" } do

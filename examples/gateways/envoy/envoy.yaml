@@ -1,10 +1,19 @@
 # Envoy checks each request with ringlimit, using ext_authz over HTTP. Edit the lines
-# marked RINGLIMIT.
+# marked RINGLIMIT. If the nodes use TLS, uncomment the lines marked TLS.
 
 static_resources:
   clusters:
     - name: ringlimit
       connect_timeout: 2s
+      # TLS: transport_socket:
+      # TLS:   name: envoy.transport_sockets.tls
+      # TLS:   typed_config:
+      # TLS:     "@type": type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext
+      # TLS:     common_tls_context:
+      # TLS:       tls_params: { tls_maximum_protocol_version: TLSv1_3 }
+      # TLS:       validation_context:
+      # TLS:         trusted_ca: { filename: /etc/envoy/ringlimit-ca.crt }
+      # TLS:         match_typed_subject_alt_names: [{ san_type: DNS, matcher: { exact: ringlimit.internal } }]
       # A check that trips a circuit breaker fails open, so the thresholds are out of reach.
       # In a flood, checks wait for one of the 128 connections to each node instead.
       circuit_breakers:
@@ -47,6 +56,7 @@ static_resources:
                 "@type": type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
                 stat_prefix: api
                 use_remote_address: true # appends the client's real IP address to X-Forwarded-For
+                upgrade_configs: [upgrade_type: websocket]
                 route_config:
                   typed_per_filter_config:
                     # A flood can stall Envoy until checks time out although the nodes are up. This script
@@ -83,13 +93,13 @@ static_resources:
                           route: { cluster: app }
                 local_reply_config:
                   mappers:
-                    # If the node rejects the token, answer 503. Only ringlimit's answers have this
-                    # metadata, so a 401 or 403 from your own authentication stays as it is.
+                    # If the token, the port or the path is wrong, answer 503. Only ringlimit's answers have
+                    # this metadata, so a 401 or 403 from your own authentication stays as it is.
                     - filter:
                         and_filter:
                           filters:
                             - status_code_filter: { comparison: { op: GE, value: { default_value: 401, runtime_key: unused } } }
-                            - status_code_filter: { comparison: { op: LE, value: { default_value: 403, runtime_key: unused } } }
+                            - status_code_filter: { comparison: { op: LE, value: { default_value: 405, runtime_key: unused } } }
                             - metadata_filter:
                                 matcher: { filter: envoy.filters.http.ext_authz, path: [key: content-type], value: { present_match: true } }
                                 match_if_key_not_found: false
@@ -105,7 +115,17 @@ static_resources:
                         - header: { key: grpc-status, value: "8" } # RESOURCE_EXHAUSTED
                           append_action: OVERWRITE_IF_EXISTS_OR_ADD
                 http_filters:
-                  # Put authentication here, as a filter of its own.
+                  # Neither ringlimit nor the application may get a client's own copy of these headers.
+                  # PHP and WSGI servers may take an underscore for a hyphen.
+                  - name: remove_forged_headers
+                    typed_config:
+                      "@type": type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
+                      mutations:
+                        request_mutations:
+                          - remove_on_match:
+                              key_matcher: # RINGLIMIT: the header of identity.tier
+                                safe_regex: { regex: "x[-_](tier|account|auth[-_]user|forwarded[-_]host|(forwarded|original)[-_](method|uri))|x_org[-_]id|x-org_id" }
+                  # Put authentication here, as a filter of its own. It may set those headers, and X-Org-Id.
                   - name: flood_guard
                     typed_config: { "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua }
                   - name: envoy.filters.http.ext_authz
@@ -128,7 +148,7 @@ static_resources:
                             base_interval: 0.001s
                             max_interval: 2s # RINGLIMIT: longer than your leaky_bucket rules let a request wait
                         # deny_status turns every denial into a 429, because Envoy fails open after a 503.
-                        path_override: /v1/authorize?deny_status=429
+                        path_override: /v1/authorize?deny_status=429&unidentified_status=400
                         authorization_request:
                           headers_to_add:
                             - { key: ringlimit-token, value: "TOKEN" } # RINGLIMIT: the token, if the nodes have a token_file
@@ -148,6 +168,10 @@ static_resources:
                           - exact: x-api-key # RINGLIMIT: the header of identity.key
                           - exact: x-org-id # RINGLIMIT: the headers of identity.attributes
                           - exact: x-forwarded-for
+                          # remove_forged_headers has removed the client's own copies of these three.
+                          - exact: x-tier
+                          - exact: x-account
+                          - exact: x-auth-user
                           # These headers identify a CORS preflight request, which needs no API key.
                           - exact: origin
                           - exact: access-control-request-method

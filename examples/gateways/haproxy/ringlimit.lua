@@ -22,6 +22,10 @@ local function question(txn)
     ["ringlimit-token"]    = { token },
     ["x-api-key"]          = list(sent["x-api-key"]), -- RINGLIMIT: the header of identity.key
     ["x-org-id"]           = list(sent["x-org-id"]), -- RINGLIMIT: the headers of identity.attributes
+    -- haproxy.cfg has removed the client's own copies of these three.
+    ["x-tier"]             = list(sent["x-tier"]),
+    ["x-account"]          = list(sent["x-account"]),
+    ["x-auth-user"]        = list(sent["x-auth-user"]),
     ["x-forwarded-host"]   = list(sent["host"]),
     ["x-forwarded-for"]    = { table.concat(hops, ", ") },
     ["x-forwarded-method"] = { txn.sf:method() },
@@ -38,9 +42,9 @@ local function ask(headers)
   for _ = 1, 3 do
     local client = core.httpclient() -- for one request
     -- This raises an error if the request is too large to send, and haproxy.cfg then answers 503.
-    local answer = client:get{ url = "http://" .. address .. "/v1/authorize", headers = headers }
+    local answer = client:get{ url = "http://" .. address .. "/v1/authorize?unidentified_status=400", headers = headers }
     if not answer or not answer.headers then return nil end
-    if answer.status == 401 or answer.status == 403 then return nil end -- the node rejected the token
+    if answer.status >= 401 and answer.status <= 405 then return nil end -- the token, the port or the path is wrong
     if answer.status < 500 or answer.headers["ratelimit-policy"] then return answer end
     if answer.status ~= 503 then return nil end
   end

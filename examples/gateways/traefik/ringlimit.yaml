@@ -1,4 +1,5 @@
 # The dynamic configuration that traefik.yaml loads. Edit the lines marked RINGLIMIT.
+# If the nodes use TLS, uncomment the lines marked TLS, and write https in the nodes' addresses.
 
 http:
   services:
@@ -13,7 +14,7 @@ http:
         # takes 5 seconds to read an answer, `open` lets that request pass. `closed` never does.
         fallback: open # RINGLIMIT: open or closed, when no node answers
         errors:
-          status: ["401", "403", "502-504"] # 401 and 403: the node rejected the token
+          status: ["401-405", "502-504"] # 401-405: the token, the port or the path is wrong
     nodes:
       middlewares: [again]
       loadBalancer:
@@ -39,8 +40,18 @@ http:
       forwardAuth:
         # deny_status turns every denial into a 429. A 503 then always means that the node
         # counted nothing, so a retry is safe.
-        address: http://127.0.0.1:7709/v1/authorize?deny_status=429
+        address: http://127.0.0.1:7709/v1/authorize?deny_status=429&unidentified_status=400
         trustForwardHeader: true # the `web` entry point has already checked X-Forwarded-For
+        authRequestHeaders: # Traefik adds the X-Forwarded headers
+          - X-API-Key # RINGLIMIT: the header of identity.key
+          - X-Org-Id
+          # `clear` has removed the client's own copies of these three.
+          - X-Tier
+          - X-Account
+          - X-Auth-User
+          # These headers identify a CORS preflight request, which needs no API key.
+          - Origin
+          - Access-Control-Request-Method
     token: # only for the check, so that the application never sees the token
       headers:
         customRequestHeaders:
@@ -48,7 +59,8 @@ http:
     bounded: # answers 429 if too many checks are waiting, so that a flood cannot slow the nodes down
       inFlightReq:
         amount: 384
-    clear: # removes headers that ringlimit trusts, so that clients cannot forge them
+    # Neither ringlimit nor the application may get a client's own copy of these headers.
+    clear:
       headers:
         customRequestHeaders:
           X-Forwarded-Method: ""
@@ -56,7 +68,18 @@ http:
           X-Original-Method: ""
           X-Original-Uri: ""
           X-Tier: "" # RINGLIMIT: the header of identity.tier
-          # ringlimit gets the client's own X-Org-Id unless you set the header here, or in an
+          X-Account: ""
+          X-Auth-User: ""
+          # PHP and WSGI servers may take an underscore for a hyphen.
+          X_Tier: ""
+          X_Account: ""
+          X_Auth_User: ""
+          X_Auth-User: ""
+          X-Auth_User: ""
+          X_Org_Id: ""
+          X_Org-Id: ""
+          X-Org_Id: ""
+          # The client names its own organization unless you set the header here, or in an
           # authentication middleware before `ringlimit`. Replace ORG with the organization.
           # X-Org-Id: ORG # RINGLIMIT: the headers of identity.attributes
     # Retry only after a failed connection or a 503. After any other error, the request may
@@ -84,6 +107,9 @@ http:
 
   serversTransports:
     quick:
+      # TLS: rootCAs: [/etc/traefik/ringlimit-ca.crt]
+      # TLS: serverName: ringlimit.internal
+      # TLS: disableHTTP2: true
       forwardingTimeouts:
         dialTimeout: 5s
         responseHeaderTimeout: 5s # RINGLIMIT: longer than your leaky_bucket rules let a request wait
