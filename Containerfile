@@ -4,7 +4,7 @@ FROM --platform=$BUILDPLATFORM docker.io/library/golang:1.26 AS build
 ARG TARGETARCH
 WORKDIR /src
 COPY . .
-RUN CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath -ldflags=-s -o /ringlimit ./cmd/ringlimit && deploy/image-files /ringlimit /files
+RUN CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath -ldflags=-s -o /ringlimit ./cmd/ringlimit && sh deploy/image-files /ringlimit /files
 
 FROM scratch
 COPY --from=build /files/root/ /
