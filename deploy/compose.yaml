@@ -30,7 +30,7 @@ x-node: &node
   secrets:
     - {source: cluster, uid: "65534", gid: "65534", mode: 0400}
   healthcheck:
-    test: [CMD, ringlimit, status]
+    test: [CMD, ringlimit, ready]
     interval: 5s
     start_period: 3m # a node may wait a minute for the others, and another for its counters
   stop_grace_period: 30s
