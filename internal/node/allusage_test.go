@@ -88,7 +88,7 @@ tiers:
   strict:
     - {name: login, algorithm: sliding_window_log, limit: 3, window: 1m, block_for: 1h}
 accounts:
-  acme: {billing_day: 9, overrides: {team: {limit: 700, until: 2000-01-01T00:10:00Z}}}
+  acme: {billing_day: 9, overrides: {team: {limit: 700, until: 2000-01-01T00:01:40Z}}}
 clients:
   paying: {tier: pro, billing_day: 17}
   special: {overrides: {log: {limit: 50}}}
@@ -151,7 +151,7 @@ func TestAllUsageAgreesWithUsage(t *testing.T) {
 				t.Fatal(err)
 			}
 			check(t, nodes[0], limit.Request{Key: "heavy", Cost: 596})
-			time.Sleep(10 * time.Minute) // the override ends
+			time.Sleep(40 * time.Second) // the override ends
 			expectRows(t, nodes[1], status.CounterFilter{Rule: "team"}, "default/team acme 600/500 used_up")
 		})
 	}
