@@ -65,12 +65,12 @@ func (m *mistakeWatch) inspect(expected protocol) func(c net.Conn, first []byte,
 		if spoken == expected || spoken == unknownProtocol {
 			return
 		}
-		mistake := status.WrongPort
+		mistake, why := status.WrongPort, "This is not the port of ringlimit's HTTP API."
 		if spoken == speaksTLS {
-			mistake = status.TLSToPlain
+			mistake, why = status.TLSToPlain, "This port does not use TLS."
 		}
 		m.report(mistake, c.RemoteAddr().String(), c.LocalAddr())
-		turnAway(c, spoken, "This is not the port of ringlimit's HTTP API.")
+		turnAway(c, spoken, why)
 	}
 }
 
@@ -111,10 +111,11 @@ func hungUp(err error) bool {
 const farewellTime = time.Second
 
 // turnAway closes a connection. An HTTP caller first gets status 503, which gateways and clients take for a node that
-// cannot answer. They would take a 400 for a denial, and nginx takes bytes that are not HTTP for a success.
+// cannot answer. They would take a 400 for a denial, and nginx takes bytes that are not HTTP for a success. A TLS
+// caller gets the same response, so that its error says that the port speaks plain text.
 func turnAway(c net.Conn, spoken protocol, why string) {
 	defer c.Close()
-	if spoken != speaksHTTP {
+	if spoken != speaksHTTP && spoken != speaksTLS {
 		return
 	}
 	_ = c.SetDeadline(time.Now().Add(farewellTime))
@@ -136,7 +137,9 @@ func (m *mistakeWatch) unrouted(r *http.Request) {
 // watchOtherPort reports the requests to next that were meant for the HTTP API or for gRPC.
 func (m *mistakeWatch) watchOtherPort(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/readyz" || strings.HasPrefix(r.URL.Path, "/v1/authorize") || isGRPC(r) {
+		forHTTPAPI := r.URL.Path == "/readyz" || strings.HasPrefix(r.URL.Path, "/v1/authorize")
+		forGRPC := isGRPC(r) || r.Method == "PRI" // without TLS, net/http takes the preface of HTTP/2 for a request
+		if forHTTPAPI || forGRPC {
 			m.reportRequest(status.WrongPort, r)
 		}
 		next.ServeHTTP(w, r)
@@ -144,7 +147,7 @@ func (m *mistakeWatch) watchOtherPort(next http.Handler) http.Handler {
 }
 
 func isGRPC(r *http.Request) bool {
-	return r.Method == "PRI" || strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc")
+	return strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc")
 }
 
 func (m *mistakeWatch) reportRequest(mistake status.Mistake, r *http.Request) {

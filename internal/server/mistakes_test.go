@@ -3,9 +3,11 @@ package server
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"io"
 	"maps"
 	"net"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -104,6 +106,10 @@ func TestMistakesOnPlainPorts(t *testing.T) {
 		m.send(port, &tls.Config{ServerName: "a"}, httpOpening)
 		m.counted(status.TLSToPlain)
 	}
+	if _, err := new(http.Client).Get("https://" + m.HTTP.Addr().String()); !errors.Is(err, http.ErrSchemeMismatch) { //nolint:bodyclose // there is no response
+		t.Errorf("an HTTPS client gets %v, want %v", err, http.ErrSchemeMismatch)
+	}
+	m.counted(status.TLSToPlain)
 	for _, port := range []net.Listener{m.GRPC, m.SPOE} {
 		m.unavailable(m.send(port, nil, httpOpening))
 		m.counted(status.WrongPort)
