@@ -36,7 +36,7 @@ export interface MiddlewareDecision extends Pick<Reservation, "allowed" | "delay
 }
 
 /** Marks the request of a store. The client's `failOpen` does not apply, because the store has its own option. */
-export const fromStore = Symbol("fromStore");
+export const fromStore: unique symbol = Symbol("fromStore");
 
 const maxTimeoutMs = 2 ** 31 - 1; // the longest timer
 const defaultTtlSeconds = 60;

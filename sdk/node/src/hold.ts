@@ -44,7 +44,7 @@ export class Hold {
    * Ends the hold and counts the real cost. After it has succeeded, further calls do nothing. If the cost is invalid,
    * it ends the hold as if there were no cost, and then throws.
    */
-  async settle(cost = this.cost): Promise<void> {
+  async settle(cost: number | undefined = this.cost): Promise<void> {
     const valid = cost === undefined || (Number.isSafeInteger(cost) && cost >= 0);
     const alreadyEnding = this.#settled !== undefined;
     await this.#end(valid ? cost : undefined);

@@ -5,7 +5,8 @@ import { scheduler } from "node:timers/promises";
 
 export { performance } from "node:perf_hooks";
 
-export const { clearTimeout, setTimeout } = timers;
+export const clearTimeout: typeof timers.clearTimeout = timers.clearTimeout;
+export const setTimeout: typeof timers.setTimeout = timers.setTimeout;
 
 export function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));

@@ -10,7 +10,7 @@ export class RetryBudget {
   readonly #reserveMs: number;
   #fullAt = 0;
 
-  constructor(reserve = defaultReserve) {
+  constructor(reserve: number = defaultReserve) {
     if (!(reserve >= 1)) {
       throw invalid("retryReserve", `is ${reserve}; it must be at least 1`);
     }

@@ -36,7 +36,7 @@ export class Waiter {
   readonly #startTimer: StartTimer;
   #closed = false;
 
-  constructor(retryReserve?: number, now = () => performance.now(), startTimer: StartTimer = setTimeout) {
+  constructor(retryReserve?: number, now = (): number => performance.now(), startTimer: StartTimer = setTimeout) {
     this.#budget = new RetryBudget(retryReserve);
     this.#now = now;
     this.#startTimer = startTimer;

@@ -138,7 +138,7 @@ function encodeLimit(limit: Limit): string {
   return json;
 }
 
-export function decodeDecision(wire: WireDecision, nodeTime = wire.nodeTime ?? Date.now()): Decision {
+export function decodeDecision(wire: WireDecision, nodeTime: number = wire.nodeTime ?? Date.now()): Decision {
   const resetAt = decodeTime(wire.reset_at);
   return {
     allowed: wire.allowed,

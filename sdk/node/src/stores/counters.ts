@@ -15,9 +15,9 @@ export interface Count {
 
 // The libraries compare the count with their own limit, so the node's limit must never be reached. Nodes never lease
 // a limit of exactly this size, which matters because leased units would look like used units.
-export const capacity = Number.MAX_SAFE_INTEGER;
+export const capacity: number = Number.MAX_SAFE_INTEGER;
 
-export const maxWindowMs = 876_600 * 3_600_000;
+export const maxWindowMs: number = 876_600 * 3_600_000;
 
 // A library that takes back the count of a denied request does so as soon as it has sent the response.
 const undoMs = 10_000;
@@ -57,7 +57,7 @@ export class Counters {
    * A flood can make a counter's owner answer too late. A key that is known to have reached `limit` then keeps its
    * count, because the library may allow a request after an error.
    */
-  async add(key: string, amount: number, limit = Infinity, windowMs = this.#windowMs): Promise<Count> {
+  async add(key: string, amount: number, limit: number = Infinity, windowMs: number = this.#windowMs): Promise<Count> {
     const request = this.#request(key, windowMs, amount);
     let decision: Decision;
     try {
@@ -75,13 +75,13 @@ export class Counters {
   }
 
   /** A count never falls below zero. */
-  async subtract(key: string, amount: number, windowMs = this.#windowMs): Promise<Count> {
+  async subtract(key: string, amount: number, windowMs: number = this.#windowMs): Promise<Count> {
     const decision = await this.#client.refund(this.#request(key, windowMs, amount)).catch(throwWithoutStatus);
     return countOf(decision, 0, windowMs);
   }
 
   /** Takes back one request, unless it was never counted. Otherwise each shed request would earn its client quota. */
-  async undo(key: string, windowMs = this.#windowMs): Promise<Count> {
+  async undo(key: string, windowMs: number = this.#windowMs): Promise<Count> {
     const id = storeKey(key);
     const uncounted = this.#uncounted.get(id, Date.now());
     if (!uncounted?.total) {
@@ -91,7 +91,7 @@ export class Counters {
     return this.read(key, windowMs);
   }
 
-  async read(key: string, windowMs = this.#windowMs): Promise<Count> {
+  async read(key: string, windowMs: number = this.#windowMs): Promise<Count> {
     const decision = await peek(this.#client, this.#request(key, windowMs));
     return countOf(decision, 0, windowMs);
   }
@@ -102,7 +102,7 @@ export class Counters {
   }
 
   /** Replaces a count and starts a new window. Concurrent calls may see the count at zero in between. */
-  async replace(key: string, amount: number, windowMs = this.#windowMs): Promise<Count> {
+  async replace(key: string, amount: number, windowMs: number = this.#windowMs): Promise<Count> {
     await this.clear(key);
     return amount === 0 ? this.read(key, windowMs) : this.add(key, amount, Infinity, windowMs);
   }

@@ -20,7 +20,7 @@ declare class LibraryStore extends RateLimiterStoreAbstract {
 }
 
 // The library calls _upsert in the same way for set() and for a block, so set() marks its options.
-const fromSet = Symbol("fromSet");
+const fromSet: unique symbol = Symbol("fromSet");
 
 interface CallOptions {
   [fromSet]?: boolean;
@@ -120,7 +120,13 @@ export class RateLimiterRinglimit extends BaseStore {
   }
 
   /** The insurance limiter would hide an invalid call, and would give a client a new quota during overload. */
-  protected override _handleError(error: unknown, method: string, resolve: Settle, reject: Settle, ...args: unknown[]) {
+  protected override _handleError(
+    error: unknown,
+    method: string,
+    resolve: Settle,
+    reject: Settle,
+    ...args: unknown[]
+  ): void {
     const [key] = args.flat(); // old versions of the library pass the call's arguments one by one
     const isDecision = method === "consume" || (method === "get" && this.#failures.failOpen);
     const denial = isDecision && isOwnerFailure(error) && this.#knownDenial(key as string);
