@@ -28,17 +28,18 @@ const (
 	speaksSPOE
 )
 
-// protocolOf needs four bytes to tell all protocols apart.
+// protocolOf needs five bytes to tell all protocols apart. The method PRI alone does not mean HTTP/2, because some
+// gateways pass on their client's method.
 func protocolOf(first []byte) protocol {
 	const tlsHandshake = 22
 	switch {
-	case len(first) < 4:
+	case len(first) < 5:
 		return unknownProtocol
 	case first[0] == tlsHandshake:
 		return speaksTLS
 	case first[0] == 0 && first[1] == 0: // the length of a small frame
 		return speaksSPOE
-	case first[0] == 0, bytes.HasPrefix(first, []byte("PRI ")): // a data connection, or HTTP/2
+	case first[0] == 0, bytes.HasPrefix(first, []byte("PRI *")): // a data connection, or HTTP/2
 		return speaksGRPC
 	case 'A' <= first[0] && first[0] <= 'Z':
 		return speaksHTTP
@@ -65,13 +66,24 @@ func (m *mistakeWatch) inspect(expected protocol) func(c net.Conn, first []byte,
 		if spoken == expected || spoken == unknownProtocol {
 			return
 		}
-		mistake, why := status.WrongPort, "This is not the port of ringlimit's HTTP API."
+		caller, port := c.RemoteAddr().String(), c.LocalAddr()
 		if spoken == speaksTLS {
-			mistake, why = status.TLSToPlain, "This port does not use TLS."
+			m.report(status.TLSToPlain, caller, port)
+			turnAway(c, spoken, "This port does not use TLS.")
+			return
 		}
-		m.report(mistake, c.RemoteAddr().String(), c.LocalAddr())
-		turnAway(c, spoken, why)
+		if spoken != speaksHTTP || asksForHTTPAPI(first) {
+			m.report(status.WrongPort, caller, port)
+		}
+		turnAway(c, spoken, "This is not the port of ringlimit's HTTP API.")
 	}
+}
+
+// asksForHTTPAPI reports whether an HTTP request that begins like this was meant for the HTTP API. Scanners ask for other
+// paths, and so does Prometheus if it scrapes every port of a pod.
+func asksForHTTPAPI(first []byte) bool {
+	_, target, _ := bytes.Cut(first, []byte(" "))
+	return bytes.HasPrefix(target, []byte("/v1/")) || bytes.HasPrefix(target, []byte("/readyz"))
 }
 
 // inspectFailure looks at a connection that failed before it had sent anything but a TLS handshake.

@@ -110,7 +110,12 @@ func TestMistakesOnPlainPorts(t *testing.T) {
 		t.Errorf("an HTTPS client gets %v, want %v", err, http.ErrSchemeMismatch)
 	}
 	m.counted(status.TLSToPlain)
+	// Envoy passes on its client's method, and would fail open if the node hung up.
+	if answer := m.send(m.HTTP, nil, strings.Replace(httpOpening, "HEAD", "PRI", 1)); answer != "HTTP/1.1 200" {
+		t.Errorf("the method PRI: got %q, want status 200", answer)
+	}
 	for _, port := range []net.Listener{m.GRPC, m.SPOE} {
+		m.unavailable(m.send(port, nil, strings.Replace(httpOpening, "/v1/authorize", "/metrics", 1))) // not from a gateway
 		m.unavailable(m.send(port, nil, httpOpening))
 		m.counted(status.WrongPort)
 	}
