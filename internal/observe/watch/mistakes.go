@@ -6,50 +6,48 @@ import (
 	"github.com/ringlimit/ringlimit/status"
 )
 
-// never is a threshold that no count reaches.
-const never = -1
-
-// mistakes describes each mistake of a caller. A mistake is a warning from warnPercent of the decisions on, and
-// otherwise a notice. The threshold is high for what the clients of a correct gateway can cause too.
+// mistakes describes each mistake of a caller. A mistake has its severity if there is at least one for every hundred
+// decisions, and is otherwise a notice. What health checks or the clients of a correct gateway can cause is always a
+// notice, so that they cannot make a cluster unhealthy.
 var mistakes = [...]struct {
 	kind         status.Mistake
-	warnPercent  int
+	severity     status.Severity
 	text, advice string
 }{
 	{
-		status.PlainToTLS, 1, "Callers sent plain text to a TLS port",
+		status.PlainToTLS, status.Warning, "Callers sent plain text to a TLS port",
 		"Their requests were not checked. Turn on TLS in the gateway or client. The node's log names the caller.",
 	},
 	{
-		status.TLSToPlain, 1, "Callers began TLS on a port without TLS",
+		status.TLSToPlain, status.Warning, "Callers began TLS on a port without TLS",
 		"Their requests were not checked. Set tls_cert and tls_key on the node, or turn off TLS in the caller. The node's log names the caller.",
 	},
 	{
-		status.FailedHandshake, 1, "TLS handshakes failed",
+		status.FailedHandshake, status.Warning, "TLS handshakes failed",
 		"The caller must trust the CA of tls_cert, and expect a name that the certificate has. The node's log has the caller and the error.",
 	},
 	{
-		status.UnusedTLS, never, "Callers hung up right after the TLS handshake",
+		status.UnusedTLS, status.Notice, "Callers hung up right after the TLS handshake",
 		"Some health checks do this. So do nginx and Apache if they do not accept the certificate; see their error logs.",
 	},
 	{
-		status.WrongPort, 1, "Callers connected to the wrong port",
+		status.WrongPort, status.Warning, "Callers connected to the wrong port",
 		"Their requests were not checked. HTTP, gRPC, SPOE and the admin API each have their own port. The node's log names the caller.",
 	},
 	{
-		status.WrongPath, 1, "Gateways called the wrong path",
+		status.WrongPath, status.Warning, "Gateways called the wrong path",
 		"Their requests were not checked. A gateway must call /v1/authorize. The node's log names the gateway.",
 	},
 	{
-		status.UntrustedProxy, 1, "Clients shared the limit of their proxy's IP address",
+		status.UntrustedProxy, status.Warning, "Clients shared the limit of their proxy's IP address",
 		"Add the proxy to identity.trusted_proxies, and make it send X-Forwarded-For. The node's log names the proxy.",
 	},
 	{
-		status.MissingKey, 100, "Requests without a key were denied",
+		status.MissingKey, status.Notice, "Requests without a key were denied",
 		"If these clients sent a key, make the gateway pass on the header that identity.key names.",
 	},
 	{
-		status.InvalidHeader, 100, "Requests with a repeated or invalid header were denied",
+		status.InvalidHeader, status.Notice, "Requests with a repeated or invalid header were denied",
 		"If the gateway sets the header, it must replace the client's value. The node's log names the header.",
 	},
 }
@@ -110,8 +108,8 @@ func (f *findings) ofMistakes() {
 			count += n.CallerMistakes[m.kind]
 		}
 		severity := status.Notice
-		if m.warnPercent != never && count > strayRequests && count*100 >= decided*uint64(m.warnPercent) {
-			severity = status.Warning
+		if count > strayRequests && count*100 >= decided {
+			severity = m.severity
 		}
 		text := fmt.Sprintf("%s (%d in the last minute) on", m.text, count)
 		f.at(severity, text, m.advice, func(n *status.Node) bool { return n.CallerMistakes[m.kind] > 0 })

@@ -30,8 +30,8 @@ func TestSeverityOfMistakes(t *testing.T) {
 		{status.PlainToTLS, 3, 0, status.Warning},
 		{status.PlainToTLS, 9, 1000, status.Notice},
 		{status.PlainToTLS, 10, 1000, status.Warning},
-		{status.MissingKey, 500, 1000, status.Notice},
-		{status.MissingKey, 500, 10, status.Warning},
+		{status.MissingKey, 500, 0, status.Notice}, // a scanner visits a quiet site
+		{status.InvalidHeader, 500, 0, status.Notice},
 		{status.UnusedTLS, 500, 0, status.Notice},
 	} {
 		health := status.Health{CallerMistakes: map[status.Mistake]uint64{test.kind: test.count}}
