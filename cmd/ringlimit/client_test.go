@@ -54,6 +54,7 @@ func TestMistakesWithTLSAreExplained(t *testing.T) {
 	}{
 		{[]string{"status", "--admin", secured.Admin}, "uses TLS; pass its CA with --ca"},
 		{[]string{"check", "k", "--server", secured.HTTP}, "uses TLS; pass its CA with --ca"},
+		{[]string{"ready", "--server", secured.HTTP}, "uses TLS; pass its CA with --ca"},
 		{[]string{"usage", "--all", "--admin", secured.Admin, "--ca", otherCA}, "pass the CA of the node's certificate"},
 		{[]string{"backup", filepath.Join(t.TempDir(), "backup"), "--admin", plain.Admin, "--ca", ca}, "does not use TLS"},
 	} {

@@ -136,7 +136,7 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	switch {
 	case err != nil:
 		return Response{}, err
-	case !isResult(ask, resp.StatusCode):
+	case !isResult(ask, resp):
 		return Response{}, c.refusal(resp, body)
 	}
 	tag := cmp.Or(resp.Header.Get(adminfront.WrittenETag), resp.Header.Get("ETag")) // earlier versions only have ETag
@@ -177,15 +177,15 @@ func (c *Client) noteConfirmation(next adminfront.Confirmation) {
 	}
 }
 
-// isResult reports whether a response with this status has the result of the request, and is not a refusal.
-func isResult(ask Request, status int) bool {
-	switch status {
+// isResult reports whether a response has the result of the request, and is not a refusal.
+func isResult(ask Request, resp *http.Response) bool {
+	switch resp.StatusCode {
 	case http.StatusOK, http.StatusCreated:
 		return true
 	case http.StatusNoContent:
 		return ask.Method == http.MethodDelete || ask.Path == adminfront.ConfirmPath
 	case http.StatusServiceUnavailable:
-		return ask.Path == readyPath
+		return ask.Path == readyPath && resp.Header.Get("Content-Type") == "application/json"
 	}
 	return false
 }
