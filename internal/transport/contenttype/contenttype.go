@@ -5,6 +5,7 @@
 package contenttype
 
 import (
+	"cmp"
 	"mime"
 	"strings"
 )
@@ -21,26 +22,19 @@ func Parse(value string) (media, otherCharset string) {
 	if value == JSON {
 		return JSON, "" // the usual case
 	}
-	if isList(value) {
+	if strings.ContainsAny(value, `,"`) {
+		if media, parameters, err := mime.ParseMediaType(value); err == nil {
+			return media, unlessUTF8(strings.ToLower(parameters["charset"])) // a quoted parameter may contain anything
+		}
+	}
+	if strings.Contains(value, ",") {
 		return "", ""
 	}
 	media, parameters, _ := strings.Cut(strings.ToLower(value), ";")
 	for parameter := range strings.SplitSeq(parameters, ";") {
-		charset := charsetOf(parameter)
-		if charset != "" && !isUTF8(charset) {
-			otherCharset = charset
-		}
+		otherCharset = cmp.Or(otherCharset, unlessUTF8(charsetOf(parameter)))
 	}
 	return strings.TrimSpace(media), otherCharset
-}
-
-// isList reports whether a value has a comma that is not part of a quoted parameter.
-func isList(value string) bool {
-	if !strings.Contains(value, ",") {
-		return false
-	}
-	_, _, err := mime.ParseMediaType(value)
-	return err != nil
 }
 
 // charsetOf returns the charset that a parameter names, or "" if the parameter is about something else.
@@ -56,11 +50,11 @@ func charsetOf(parameter string) string {
 	return ""
 }
 
-// isUTF8 reports whether every text in a charset is valid UTF-8 with the same meaning.
-func isUTF8(charset string) bool {
+// unlessUTF8 returns charset, or "" if every text in it is valid UTF-8 with the same meaning.
+func unlessUTF8(charset string) string {
 	switch charset {
 	case "utf-8", "utf8", "utf_8", "utf8mb4", "us-ascii", "ascii":
-		return true
+		return ""
 	}
-	return false
+	return charset
 }

@@ -19,6 +19,8 @@ func TestParse(t *testing.T) {
 		{"application/json; charset=utf-8; charset=UTF8", JSON, ""},
 		{"application/json; charset=US-ASCII", JSON, ""},
 		{`application/json; profile="a,b"; v=2`, JSON, ""},
+		{`application/json; profile="a;b"`, JSON, ""},
+		{`application/json; charset="Latin1"`, JSON, "latin1"},
 		{"application/json; charset=ISO-8859-1", JSON, "iso-8859-1"},
 		{"application/json; charset=latin1; charset=utf-8", JSON, "latin1"},
 		{"application/json; utf-16", JSON, "utf-16"},
