@@ -13,7 +13,10 @@ import (
 	"time"
 )
 
-var runReal = flag.Bool("real", false, "run the commands in the manual; needs bash, curl, git, nginx, openssl and PyJWT")
+var (
+	runReal  = flag.Bool("real", false, "run the commands in the manual; needs bash, curl, git, ip, nft, nginx, openssl and PyJWT")
+	released = flag.String("released", "", "absolute path of the previous release's program, which the hosts of docs/production.md run until their upgrade")
+)
 
 const (
 	repositoryRoot = "../.."
@@ -49,13 +52,31 @@ func TestCommands(t *testing.T) {
 			if len(steps) == 0 {
 				t.Fatalf("%s has no commands", page)
 			}
-			sh := startShell(t, copyRepository(t))
-			for _, s := range steps {
-				if err := s.run(sh); err != nil {
-					t.Fatalf("%s:%d: %v", page, s.line, err)
-				}
-			}
+			follow(t, page, steps)
 		})
+	}
+}
+
+// follow runs the steps of a page.
+func follow(t *testing.T, page string, steps []step) {
+	sh := startShell(t, copyRepository(t))
+	for _, s := range steps {
+		if s.hosts {
+			if !sh.isolated || os.Getuid() != 0 {
+				t.Skipf("%s:%d: the remaining steps need root and network namespaces", page, s.line)
+			}
+			defer showHostLogs(t, sh)
+		}
+		if err := s.run(sh); err != nil {
+			t.Fatalf("%s:%d: %v", page, s.line, err)
+		}
+	}
+}
+
+func showHostLogs(t *testing.T, sh *shell) {
+	if t.Failed() {
+		logs, _, _ := sh.run("show_logs") // the test has already failed
+		t.Log(logs)
 	}
 }
 
@@ -93,6 +114,22 @@ func TestWrongOutputFails(t *testing.T) {
 	}
 }
 
+func TestFailureInALoopFails(t *testing.T) {
+	if _, err := exec.LookPath("bash"); err != nil {
+		t.Skip("needs bash")
+	}
+	sh := startShell(t, t.TempDir())
+	for values, ok := range map[string]bool{"true true": true, "false true": false} {
+		steps, err := parseSteps("```sh\nfor command in " + values + "; do\n  $command\ndone\n```\n")
+		if err != nil || len(steps) != 1 {
+			t.Fatalf("%s: got %d steps and the error %v", values, len(steps), err)
+		}
+		if err := steps[0].run(sh); (err == nil) != ok {
+			t.Errorf("%s: got the error %v, want success = %t", values, err, ok)
+		}
+	}
+}
+
 // run runs the step, and repeats it until it succeeds if the page asks for that.
 func (s step) run(sh *shell) error {
 	deadline := time.Now().Add(retryTimeout)
@@ -106,7 +143,11 @@ func (s step) run(sh *shell) error {
 }
 
 func (s step) runOnce(sh *shell) error {
-	output, status, err := sh.run(s.command)
+	command := s.command
+	if s.strict {
+		command = "failed=0; trap 'failed=$?' ERR\n" + command + "\ntrap - ERR; (exit $failed)"
+	}
+	output, status, err := sh.run(command)
 	if err != nil {
 		return fmt.Errorf("$ %s\n%w", s.command, err)
 	}

@@ -24,6 +24,7 @@ type shell struct {
 	statuses  *os.File // has one line with the exit status of each command
 	outputDir string
 	commands  int
+	isolated  bool // whether the shell has its own network
 }
 
 // startShell starts a shell in dir. The shell and everything that it starts end with the test.
@@ -38,10 +39,12 @@ func startShell(t *testing.T, dir string) *shell {
 	t.Cleanup(func() { statuses.Close() })
 	sh.statuses = statuses
 
-	args := append(networkNamespace(t), "bash")
+	args := networkNamespace(t)
+	sh.isolated = args != nil
+	args = append(args, "bash")
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Dir = dir
-	cmd.Env = shellEnvironment(t)
+	cmd.Env = append(shellEnvironment(t), "CLONE="+dir, "RELEASED="+*released)
 	cmd.Stdout = stdout
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	sh.input, err = cmd.StdinPipe()
@@ -55,8 +58,8 @@ func startShell(t *testing.T, dir string) *shell {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // fails only if all have exited
 		_ = cmd.Wait()                                      // reports the signal
 	})
-	// If the test itself is killed, the shell's input closes, and the shell ends its process group.
-	if _, _, err := sh.run("trap 'kill -9 0' EXIT"); err != nil {
+	// If the test itself is killed, a watchdog ends the process group. The shell may be busy with a loop.
+	if _, _, err := sh.run("( { while kill -0 $PPID; do sleep 1; done; kill -9 0; } & )"); err != nil {
 		t.Fatal(err)
 	}
 	return sh

@@ -17,6 +17,8 @@ type step struct {
 	compare bool   // whether the output has to match want
 	want    string // the output that the page shows
 	retry   bool   // whether to repeat the command until it succeeds
+	strict  bool   // whether each part of the command has to succeed, such as each command in a loop
+	hosts   bool   // whether this step creates the simulated hosts
 }
 
 var (
@@ -28,7 +30,7 @@ var (
 //
 //   - A block that starts with a comment such as "# rules.yaml" is saved under that name.
 //   - In a console block, each command starts with "$ " and is followed by its output.
-//   - In an sh block, each command has to succeed. Its output is ignored.
+//   - In an sh block, each command has to succeed. Its output is ignored. The body of a loop is indented.
 //
 // A page can add comments, which readers do not see:
 //
@@ -36,6 +38,8 @@ var (
 //	<!-- test: background -->          the next block keeps running, as in another terminal
 //	<!-- test: skip -->                do not run the next block
 //	<!-- test: wait until COMMAND -->  repeat COMMAND until it succeeds
+//	<!-- test: run COMMAND -->         run COMMAND, which has to succeed
+//	<!-- test: hosts -->               create the hosts that testdata/hosts/hosts.sh describes
 func parseSteps(markdown string) ([]step, error) {
 	var steps []step
 	directive := ""
@@ -43,8 +47,8 @@ func parseSteps(markdown string) ([]step, error) {
 	for i := 0; i < len(lines); i++ {
 		lineNumber := i + 1
 		if match := directiveLine.FindStringSubmatch(lines[i]); match != nil {
-			if condition, ok := strings.CutPrefix(match[1], "wait until "); ok {
-				steps = append(steps, step{line: lineNumber, command: condition, retry: true})
+			if hidden, ok := hiddenStep(match[1], lineNumber); ok {
+				steps = append(steps, hidden)
 			} else {
 				directive = match[1]
 			}
@@ -72,6 +76,23 @@ func parseSteps(markdown string) ([]step, error) {
 	return steps, nil
 }
 
+// hiddenStep returns the step that a comment adds, or false if the comment is about the next block.
+func hiddenStep(directive string, line int) (step, bool) {
+	if condition, ok := strings.CutPrefix(directive, "wait until "); ok {
+		return step{line: line, command: condition, retry: true}, true
+	}
+	if command, ok := strings.CutPrefix(directive, "run "); ok {
+		return step{line: line, command: command}, true
+	}
+	if directive == "hosts" {
+		return step{line: line, command: `source "$CLONE/examples/manual/testdata/hosts/hosts.sh"`, hosts: true}, true
+	}
+	return step{}, false
+}
+
+// isInLoop reports whether a line of an sh block belongs to a loop that an earlier line has started.
+func isInLoop(line string) bool { return strings.HasPrefix(line, " ") || line == "done" }
+
 func blockSteps(language string, lines []string, firstLine int) ([]step, error) {
 	if name := fileNameLine.FindStringSubmatch(lines[0]); name != nil {
 		save := fmt.Sprintf("cat > %s <<'END_OF_FILE'\n%s\nEND_OF_FILE", name[1], strings.Join(lines, "\n"))
@@ -84,10 +105,10 @@ func blockSteps(language string, lines []string, firstLine int) ([]step, error) 
 	for i, line := range lines {
 		last := len(steps) - 1
 		switch {
-		case last >= 0 && strings.HasSuffix(steps[last].command, `\`):
+		case last >= 0 && strings.HasSuffix(steps[last].command, `\`), last >= 0 && language == "sh" && isInLoop(line):
 			steps[last].command += "\n" + line
 		case language == "sh":
-			steps = append(steps, step{line: firstLine + i, command: line})
+			steps = append(steps, step{line: firstLine + i, command: line, strict: true})
 		case strings.HasPrefix(line, "$ "):
 			steps = append(steps, step{line: firstLine + i, command: line[2:], compare: true})
 		case last >= 0:
