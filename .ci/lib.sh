@@ -51,6 +51,13 @@ not_checked() { echo "$*" | tee -a "$results/summary"; }
 
 has_commit() { git cat-file -e "$1^{commit}" 2>/dev/null; }
 
+# build_release COMMIT builds the program of an earlier release as $work/released.
+build_release() {
+  mkdir "$work/released-source"
+  git archive "$1" | tar -x -C "$work/released-source"
+  quickly go build -C "$work/released-source" -o "$work/released" ./cmd/ringlimit
+}
+
 # source_files [PATTERN...] lists the files in the work tree that git does not ignore.
 source_files() {
   local file
