@@ -123,6 +123,16 @@ func TestMistakes(t *testing.T) {
 		}
 	})
 
+	t.Run("clients cannot hide their key from Caddy's check", func(t *testing.T) {
+		caddies := slices.DeleteFunc(slices.Clone(gateways), func(g instance) bool { return g.name != "caddy" })
+		m.connect(t, right, caddies, "X-API-Key: hidden")
+		for _, g := range caddies {
+			if a := m.innocent.get(t, g.url+"/strict", "X-API-Key: hidden", "Connection: X-API-Key"); a.status != 429 {
+				t.Errorf("%v: %v, want 429", g, a)
+			}
+		}
+	})
+
 	otherPath := m.land.serve(t, &http.Server{Handler: &httputil.ReverseProxy{Director: func(r *http.Request) {
 		r.URL.Scheme, r.URL.Host, r.URL.Path = "http", right.at(httpPort), strings.TrimPrefix(r.URL.Path, "/v1")
 	}}})
