@@ -1,8 +1,10 @@
 package owner
 
 import (
+	"cmp"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -40,6 +42,19 @@ func (ts Tallies) MarkComplete(partition int) {
 // ExpectReports records that more fallback reports may be on their way, because a report has just arrived or a node is
 // not answering.
 func (ts Tallies) ExpectReports(now int64) { ts.table.reportsExpectedAt.Store(now) }
+
+// Counters returns the counters of a partition that have a tally, in a fixed order.
+func (ts Tallies) Counters(partition int) []ID {
+	p := &ts.table.partitions[partition]
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	ids := make([]ID, 0, len(p.tallies))
+	for id := range p.tallies {
+		ids = append(ids, id)
+	}
+	sorting.Sort(ids, func(a, b ID) int { return cmp.Or(cmp.Compare(a.Hi, b.Hi), cmp.Compare(a.Lo, b.Lo)) })
+	return ids
+}
 
 // Forget drops the tally of a counter that was reset.
 func (ts Tallies) Forget(partition int, id ID) {

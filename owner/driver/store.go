@@ -42,5 +42,8 @@ func (s *store) SetPhase(p int, to owner.Phase) {
 // MarkComplete is called by the core when a replica has received a whole snapshot.
 func (s *store) MarkComplete(p int) { owner.TalliesOf(s.Table).MarkComplete(p) }
 
+// Tallied is called by the core when a holder that has stalled asks for the replica.
+func (s *store) Tallied(p int) []owner.ID { return owner.TalliesOf(s.Table).Counters(p) }
+
 // ExpectReports is called by the core while a member does not answer.
 func (s *store) ExpectReports(now int64) { owner.TalliesOf(s.Table).ExpectReports(now) }

@@ -51,6 +51,7 @@ func (c *Core) Carry(now int64, p int, at int64, entries []owner.Entry) {
 func (c *Core) keepDisk(p int, w written) {
 	c.inPlace = false
 	pt := &c.parts[p]
+	pt.soleSender = soleSender{}
 	switch pt.phase {
 	case owner.None:
 		c.setPhase(p, owner.Replica)

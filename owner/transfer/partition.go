@@ -27,6 +27,8 @@ type partition struct {
 	holder      membership.NodeID // who has it, as far as this node has heard
 	pulledAt    int64             // when an owner last pulled counters from this node
 	interrupted int64             // when the fence released it during a split wait; 0 once it is held or given away
+	tenure      tenure            // from Holding until the Ack
+	soleSender  soleSender
 	// taken is the releases of others that the counters contain, or did when they left
 	// here: a node whose Ack was lost will ask.
 	taken map[membership.NodeID]Release
@@ -78,6 +80,12 @@ func (c *Core) setPhase(p int, ph owner.Phase) {
 	if ph == owner.None || ph == owner.Holding {
 		c.parts[p].disk = disk{later: c.parts[p].disk.later}
 		c.parts[p].complete = ph == owner.Holding
+	}
+	switch ph {
+	case owner.None, owner.Replica:
+		c.parts[p].tenure = tenure{}
+	case owner.Acquiring, owner.Holding:
+		c.parts[p].soleSender = soleSender{}
 	}
 	c.wakeChecks(p)
 }

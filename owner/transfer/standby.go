@@ -43,6 +43,7 @@ func newReplicateReply(n int) *ReplicateReply {
 func (c *Core) keep(from membership.NodeID, boot membership.BootID, b *Batch) {
 	pt := &c.parts[b.Partition]
 	pt.holder, pt.disk.alone, pt.keptAt = from, false, c.now
+	pt.noteBatch(from, boot)
 	if pt.phase == owner.Replica && c.Guarded(b.Partition) && !c.ledgers[b.Partition].repliesWait() {
 		c.retire(b.Partition) // the stream that handleAck may have left open
 	}

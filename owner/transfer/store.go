@@ -141,11 +141,16 @@ func weight(entries []owner.Entry) int {
 	return w
 }
 
-// take merges counters that came. The unusable among them do not keep the others out.
+// take merges counters that the partition's replica node may lack.
 func (c *Core) take(p int, chunk *Chunk) {
 	if r := c.parts[p].round; r != nil && len(chunk.Entries) > 0 {
 		r.came = true
 	}
+	c.importChunk(p, chunk)
+}
+
+// importChunk merges counters. The unusable among them do not keep the others out.
+func (c *Core) importChunk(p int, chunk *Chunk) {
 	if chunk.Counters > 0 {
 		// Mostly they are those that are here already, in a replica.
 		counters, names := c.cfg.Store.Size(p)

@@ -35,13 +35,14 @@ type member struct {
 	unseen  int64 // since when gossip has not shown it, as far as this node looked; 0 while it does
 	trip    int64 // how long a message to it and its answer take; see answered
 
-	latestTrip int64  // the round trip of the latest heartbeat alone
-	measured   int64  // when trip was computed
-	replicated int64  // when this node last sent it counters to keep as a standby
-	gossiped   bool   // gossip has shown it, so this node has learned its address
-	zone       string // as gossip has shown it
-	clock      peerClock
-	stall      stall
+	latestTrip    int64  // the round trip of the latest heartbeat alone
+	measured      int64  // when trip was computed
+	replicated    int64  // when this node last sent it counters to keep as a standby
+	gossiped      bool   // gossip has shown it, so this node has learned its address
+	zone          string // as gossip has shown it
+	clock         peerClock
+	latestAttempt uint64 // the highest in its questions
+	stall         stall
 
 	lastState       membership.State // when it last answered a heartbeat
 	suspected       int64            // when a missed heartbeat last caused a test of its link

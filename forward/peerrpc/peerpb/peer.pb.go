@@ -2914,8 +2914,11 @@ type Acquire struct {
 	Attempts   []uint64               `protobuf:"fixed64,4,rep,packed,name=attempts,proto3" json:"attempts,omitempty"` // the sender's number for this attempt; never left out
 	Pulls      []bool                 `protobuf:"varint,5,rep,packed,name=pulls,proto3" json:"pulls,omitempty"`        // false: only say what you have
 	// Where a pull goes on: in which release, and at which place in it. 0 and 0 at first.
-	Releases      []uint64 `protobuf:"varint,6,rep,packed,name=releases,proto3" json:"releases,omitempty"`
-	Froms         []uint64 `protobuf:"fixed64,7,rep,packed,name=froms,proto3" json:"froms,omitempty"`
+	Releases []uint64 `protobuf:"varint,6,rep,packed,name=releases,proto3" json:"releases,omitempty"`
+	Froms    []uint64 `protobuf:"fixed64,7,rep,packed,name=froms,proto3" json:"froms,omitempty"`
+	// The attempt with which the sender became the holder, if it has kept the counters since then and that attempt did not
+	// skip the receiver; otherwise 0. Version 0.4.0 neither sends nor reads it.
+	HeldSince     []uint64 `protobuf:"varint,8,rep,packed,name=held_since,json=heldSince,proto3" json:"held_since,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2999,6 +3002,13 @@ func (x *Acquire) GetFroms() []uint64 {
 	return nil
 }
 
+func (x *Acquire) GetHeldSince() []uint64 {
+	if x != nil {
+		return x.HeldSince
+	}
+	return nil
+}
+
 // AcquireReply answers Acquire.
 //
 // The new owner merges the counters: of two states of a counter the stricter wins. It pulls on
@@ -3019,8 +3029,11 @@ type AcquireReply struct {
 	Chunks   *Chunks  `protobuf:"bytes,8,opt,name=chunks,proto3" json:"chunks,omitempty"`             // what was pulled
 	// Another node may have decided since the sender released the counters, so refunds may be taken
 	// out of them. Version 0.4.0 neither sends nor reads it.
-	Doubts        []bool `protobuf:"varint,9,rep,packed,name=doubts,proto3" json:"doubts,omitempty"`
-	At            int64  `protobuf:"fixed64,10,opt,name=at,proto3" json:"at,omitempty"` // as in Replicate
+	Doubts []bool `protobuf:"varint,9,rep,packed,name=doubts,proto3" json:"doubts,omitempty"`
+	At     int64  `protobuf:"fixed64,10,opt,name=at,proto3" json:"at,omitempty"` // as in Replicate
+	// The chunk has only the counters with a tally, because the receiver has all of the replica's charges. It is set only
+	// in answer to held_since.
+	OnlyTallied   []bool `protobuf:"varint,11,rep,packed,name=only_tallied,json=onlyTallied,proto3" json:"only_tallied,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3123,6 +3136,13 @@ func (x *AcquireReply) GetAt() int64 {
 		return x.At
 	}
 	return 0
+}
+
+func (x *AcquireReply) GetOnlyTallied() []bool {
+	if x != nil {
+		return x.OnlyTallied
+	}
+	return nil
 }
 
 // Releases names counters as they were when a node stopped deciding with them. It is the content
@@ -5176,7 +5196,7 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\t_reset_at\"[\n" +
 	"\aMembers\x124\n" +
 	"\arecords\x18\x01 \x01(\v2\x1a.ringlimit.peer.v1.RecordsR\arecords\x12\x1a\n" +
-	"\brefusing\x18\x02 \x03(\fR\brefusing\"\xdf\x01\n" +
+	"\brefusing\x18\x02 \x03(\fR\brefusing\"\xfe\x01\n" +
 	"\aAcquire\x124\n" +
 	"\arecords\x18\x01 \x01(\v2\x1a.ringlimit.peer.v1.RecordsR\arecords\x12\x1a\n" +
 	"\brefusing\x18\x02 \x03(\fR\brefusing\x12\x1e\n" +
@@ -5186,7 +5206,9 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\battempts\x18\x04 \x03(\x06R\battempts\x12\x14\n" +
 	"\x05pulls\x18\x05 \x03(\bR\x05pulls\x12\x1a\n" +
 	"\breleases\x18\x06 \x03(\x04R\breleases\x12\x14\n" +
-	"\x05froms\x18\a \x03(\x06R\x05froms\"\xc1\x02\n" +
+	"\x05froms\x18\a \x03(\x06R\x05froms\x12\x1d\n" +
+	"\n" +
+	"held_since\x18\b \x03(\x04R\theldSince\"\xe4\x02\n" +
 	"\fAcquireReply\x124\n" +
 	"\arecords\x18\x01 \x01(\v2\x1a.ringlimit.peer.v1.RecordsR\arecords\x12\x1e\n" +
 	"\n" +
@@ -5200,7 +5222,8 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\x06chunks\x18\b \x01(\v2\x19.ringlimit.peer.v1.ChunksR\x06chunks\x12\x16\n" +
 	"\x06doubts\x18\t \x03(\bR\x06doubts\x12\x0e\n" +
 	"\x02at\x18\n" +
-	" \x01(\x10R\x02at\"Z\n" +
+	" \x01(\x10R\x02at\x12!\n" +
+	"\fonly_tallied\x18\v \x03(\bR\vonlyTallied\"Z\n" +
 	"\bReleases\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\rR\n" +

@@ -112,13 +112,15 @@ func (d drawer) linkReport() transfer.LinkReport {
 func (d drawer) ask() transfer.Ask {
 	return transfer.Ask{
 		Partition: d.partition(), Attempt: d.number(), Pull: d.flag(), Release: d.number(), From: owner.Cursor(d.number()),
+		HeldSince: d.number(),
 	}
 }
 
 func (d drawer) part() transfer.Answer {
 	p := transfer.Answer{
 		Partition: d.partition(), Attempt: d.number(), Release: d.number(), From: owner.Cursor(d.number()), Pulled: d.flag(), Doubt: d.flag(),
-		Status: transfer.Status(rapid.IntRange(0, int(transfer.Busy)).Draw(d.t, "status")),
+		OnlyTallied: d.flag(),
+		Status:      transfer.Status(rapid.IntRange(0, int(transfer.Busy)).Draw(d.t, "status")),
 	}
 	p.Chunk = d.chunk(p.Partition)
 	return p

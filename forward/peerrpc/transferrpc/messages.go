@@ -97,6 +97,7 @@ func encodeAcquire(m *transfer.Acquire) *peerpb.Acquire {
 		Pulls:      column(m.Asks, func(a *transfer.Ask) bool { return a.Pull }),
 		Releases:   column(m.Asks, func(a *transfer.Ask) uint64 { return a.Release }),
 		Froms:      column(m.Asks, func(a *transfer.Ask) uint64 { return uint64(a.From) }),
+		HeldSince:  column(m.Asks, func(a *transfer.Ask) uint64 { return a.HeldSince }),
 	}
 }
 
@@ -106,13 +107,13 @@ func (d *decoder) acquire(m *peerpb.Acquire) transfer.Message {
 
 func (d *decoder) asks(m *peerpb.Acquire) []transfer.Ask {
 	n := len(m.GetAttempts())
-	if !d.about("asks", n, m.GetPartitions(), len(m.GetPulls()), len(m.GetReleases()), len(m.GetFroms())) {
+	if !d.about("asks", n, m.GetPartitions(), len(m.GetPulls()), len(m.GetReleases()), len(m.GetFroms()), len(m.GetHeldSince())) {
 		return nil
 	}
 	return rows(n, func(i int, to *transfer.Ask) bool {
 		*to = transfer.Ask{
 			Partition: int(at(m.GetPartitions(), i)), Attempt: m.GetAttempts()[i], Pull: at(m.GetPulls(), i),
-			Release: at(m.GetReleases(), i), From: owner.Cursor(at(m.GetFroms(), i)),
+			Release: at(m.GetReleases(), i), From: owner.Cursor(at(m.GetFroms(), i)), HeldSince: at(m.GetHeldSince(), i),
 		}
 		return true
 	})
@@ -120,16 +121,17 @@ func (d *decoder) asks(m *peerpb.Acquire) []transfer.Ask {
 
 func (e *encoder) acquireReply(m *transfer.AcquireReply) *peerpb.AcquireReply {
 	return &peerpb.AcquireReply{
-		Records:    encodeRecords(m.Records),
-		Partitions: column(m.Answers, func(a *transfer.Answer) uint32 { return uint32(a.Partition) }),
-		Attempts:   keyColumn(m.Answers, func(a *transfer.Answer) uint64 { return a.Attempt }),
-		Statuses:   column(m.Answers, func(a *transfer.Answer) uint32 { return uint32(a.Status) }),
-		Releases:   column(m.Answers, func(a *transfer.Answer) uint64 { return a.Release }),
-		Froms:      column(m.Answers, func(a *transfer.Answer) uint64 { return uint64(a.From) }),
-		Pulled:     column(m.Answers, func(a *transfer.Answer) bool { return a.Pulled }),
-		Doubts:     column(m.Answers, func(a *transfer.Answer) bool { return a.Doubt }),
-		Chunks:     e.chunks(keyColumn(m.Answers, func(a *transfer.Answer) *transfer.Chunk { return &a.Chunk })),
-		At:         m.At,
+		Records:     encodeRecords(m.Records),
+		Partitions:  column(m.Answers, func(a *transfer.Answer) uint32 { return uint32(a.Partition) }),
+		Attempts:    keyColumn(m.Answers, func(a *transfer.Answer) uint64 { return a.Attempt }),
+		Statuses:    column(m.Answers, func(a *transfer.Answer) uint32 { return uint32(a.Status) }),
+		Releases:    column(m.Answers, func(a *transfer.Answer) uint64 { return a.Release }),
+		Froms:       column(m.Answers, func(a *transfer.Answer) uint64 { return uint64(a.From) }),
+		Pulled:      column(m.Answers, func(a *transfer.Answer) bool { return a.Pulled }),
+		Doubts:      column(m.Answers, func(a *transfer.Answer) bool { return a.Doubt }),
+		OnlyTallied: column(m.Answers, func(a *transfer.Answer) bool { return a.OnlyTallied }),
+		Chunks:      e.chunks(keyColumn(m.Answers, func(a *transfer.Answer) *transfer.Chunk { return &a.Chunk })),
+		At:          m.At,
 	}
 }
 
@@ -137,7 +139,8 @@ func (e *encoder) acquireReply(m *transfer.AcquireReply) *peerpb.AcquireReply {
 // been lost, it is asked for again.
 func (d *decoder) acquireReply(m *peerpb.AcquireReply) transfer.Message {
 	records, n := d.records(m.GetRecords()), len(m.GetAttempts())
-	if !d.about("answers", n, m.GetPartitions(), len(m.GetStatuses()), len(m.GetReleases()), len(m.GetFroms()), len(m.GetPulled()), len(m.GetDoubts())) {
+	if !d.about("answers", n, m.GetPartitions(), len(m.GetStatuses()), len(m.GetReleases()), len(m.GetFroms()), len(m.GetPulled()), len(m.GetDoubts()),
+		len(m.GetOnlyTallied())) {
 		return nil
 	}
 	chunks := d.chunks(m.GetChunks(), n)
@@ -147,7 +150,7 @@ func (d *decoder) acquireReply(m *peerpb.AcquireReply) transfer.Message {
 		*to = transfer.Answer{
 			Partition: int(at(m.GetPartitions(), i)), Attempt: m.GetAttempts()[i], Status: transfer.Status(status),
 			Release: at(m.GetReleases(), i), From: owner.Cursor(at(m.GetFroms(), i)), Pulled: at(m.GetPulled(), i),
-			Doubt: at(m.GetDoubts(), i),
+			Doubt: at(m.GetDoubts(), i), OnlyTallied: at(m.GetOnlyTallied(), i),
 			Chunk: chunks.next(i, at(m.GetPartitions(), i)),
 		}
 		return status <= uint32(transfer.Busy)

@@ -1,0 +1,104 @@
+package transfer
+
+import (
+	"slices"
+
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// A holder whose fence has closed acquires its partitions again. Usually no other node has decided meanwhile, so the
+// replicas have no charge that the holder lacks. Copying them all would keep the nodes so busy that more fences could close,
+// which would cause more copying. So a replica node that can prove that its copy has nothing new sends only its tallies.
+
+// A tenure records how this node became the holder of a partition. It lasts until the counters are handed off.
+type tenure struct {
+	attempt uint64              // of the round; 0 if there is no tenure
+	skipped []membership.NodeID // the members whose copies the round did not get
+}
+
+func (r *round) tenure() tenure {
+	t := tenure{attempt: r.attempt}
+	for i := range r.sources {
+		if s := &r.sources[i]; s.skipped {
+			t.skipped = append(t.skipped, s.node)
+		}
+	}
+	return t
+}
+
+// heldSince returns [Ask].HeldSince for a source of a partition's round.
+func (pt *partition) heldSince(id membership.NodeID) uint64 {
+	if pt.round.merging || slices.Contains(pt.tenure.skipped, id) {
+		return 0
+	}
+	return pt.tenure.attempt
+}
+
+// A soleSender is the only process that has added counters to this node's copy of a partition since one of that
+// process's rounds asked for the copy. The zero value means that there is no such process.
+type soleSender struct {
+	node  membership.NodeID
+	boot  membership.BootID
+	since uint64 // the attempt of that round; 0 if the process has sent the whole copy
+}
+
+func (s *soleSender) is(id membership.NodeID, boot membership.BootID) bool {
+	return s.node == id && s.boot == boot
+}
+
+// noteRounds records that a member's new rounds will collect what this node has so far. It ignores a repeated
+// or overtaken question, because the round of such a question may have ended long ago.
+func (c *Core) noteRounds(from membership.NodeID, boot membership.BootID, asks []Ask) {
+	m := c.view.find(from)
+	if m == nil || m.Boot != boot {
+		return
+	}
+	known := m.latestAttempt
+	for _, a := range asks {
+		if a.Attempt <= known || a.Partition < 0 || a.Partition >= len(c.parts) {
+			continue
+		}
+		m.latestAttempt = max(m.latestAttempt, a.Attempt)
+		pt := &c.parts[a.Partition]
+		if a.From == 0 && pt.phase != owner.Acquiring && !pt.soleSender.is(from, boot) {
+			pt.soleSender = soleSender{from, boot, a.Attempt}
+		}
+	}
+}
+
+// noteBatch records who adds counters to this node's copy.
+func (pt *partition) noteBatch(from membership.NodeID, boot membership.BootID) {
+	switch {
+	case pt.phase == owner.None:
+		pt.soleSender = soleSender{node: from, boot: boot}
+	case !pt.soleSender.is(from, boot):
+		pt.soleSender = soleSender{}
+	}
+}
+
+// hasNothingNew reports whether the asking node already has every charge in this node's replica.
+func (c *Core) hasNothingNew(from membership.NodeID, boot membership.BootID, a Ask) bool {
+	pt := &c.parts[a.Partition]
+	if pt.phase != owner.Replica || a.HeldSince == 0 || a.From != 0 || c.unread(a.Partition) {
+		return false
+	}
+	return pt.soleSender.is(from, boot) && pt.soleSender.since <= a.HeldSince
+}
+
+// tallyStore is a Store that keeps tallies of what on_failure has allowed.
+type tallyStore interface {
+	// Tallied returns the counters of a partition that have a tally.
+	Tallied(partition int) []owner.ID
+}
+
+// exportTallied returns the counters that have a tally. It reports false if they do not fit into one chunk.
+func (c *Core) exportTallied(p int) (_ Chunk, ok bool) {
+	store, ok := c.cfg.Store.(tallyStore)
+	if !ok {
+		return Chunk{}, false
+	}
+	ids := store.Tallied(p)
+	entries, exported := c.exportThese(p, ids)
+	return Chunk{Entries: entries, SinceOlder: c.sinceOlder()}, exported == len(ids)
+}
