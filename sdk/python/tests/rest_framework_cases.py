@@ -1,9 +1,12 @@
 """Run by test_rest_framework.py in its own process, because Django's settings are global."""
 
+import functools
 import sys
+import time
 import warnings
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
+from unittest import TestCase, mock
 
 import django
 import pytest
@@ -17,6 +20,8 @@ from fake_node import OVERLOADED, Reply, allow_all, fake_node
 import ringlimit
 
 MEMORY = "django.core.cache.backends.locmem.LocMemCache"
+
+plan_cache: dict[str, int] = {}
 
 settings.configure(
     RINGLIMIT={"addresses": sys.argv[1], "deadline": "60"},
@@ -175,6 +180,60 @@ def check_subclasses_that_cannot_work_fail_at_their_definition() -> None:
     throttle = UserRateThrottle()
     with pytest.raises(ImproperlyConfigured, match="only the times of past requests"):
         throttle.cache.set(throttle.get_cache_key(request_of("ida"), None), [throttle.timer() + 600])
+
+
+def check_harmless_subclasses_are_accepted() -> None:
+    def read_dictionary(self: Any) -> None:
+        plan_cache.get(self.key)
+
+    def clear_dictionary(self: Any) -> None:
+        cache = plan_cache
+        cache.clear()
+
+    def use_other_cache(self: Any) -> None:
+        caches["other"].set(self.key, True)
+
+    def use_longer_key(self: Any) -> None:
+        key = self.key
+        key += ":blocked"
+        cache.set(key, True)
+
+    def add_start(self: Any) -> None:
+        self.history.insert(0, self.started)
+
+    cases: list[dict[str, Any]] = [
+        {"helper": helper} for helper in (read_dictionary, clear_dictionary, use_other_cache, use_longer_key, add_start)
+    ]
+    cases.append({"helper": eval("lambda self: cache.clear()")})  # has no source
+    cases.append({"timer": lambda self: time.time() - 7200})
+    cases.append({"timer": staticmethod(functools.wraps(time.time)(lambda: time.time()))})
+    for index, attributes in enumerate(cases):
+        throttle = type("Throttle", (UserRateThrottle,), attributes)
+        assert statuses(3, f"jo{index}", throttle) == [200, 200, 429], attributes
+
+    with mock.patch("time.time", return_value=0):
+        type("Throttle", (UserRateThrottle,), {})
+    with pytest.raises(ImproperlyConfigured, match=r"self\.cache\.set"):
+        type("Throttle", (UserRateThrottle,), {"helper": use_other_cache, "cache": caches["other"]})
+
+
+def check_subclass_can_deny_without_a_history() -> None:
+    throttle = type("Throttle", (UserRateThrottle,), {"allow_request": lambda self, request, view: False})
+    assert statuses(1, "kim", throttle) == [429]
+
+
+def check_subclass_that_never_counts_logs_a_warning() -> None:
+    with TestCase().assertLogs("ringlimit") as logs:
+
+        class Counting(LoggingThrottle):
+            pass
+
+        class Silent(UserRateThrottle):
+            def throttle_success(self) -> bool:
+                return True
+
+    assert len(logs.output) == 1
+    assert "Silent counts no requests" in logs.output[0]
 
 
 for name, check in list(globals().items()):

@@ -105,11 +105,15 @@ class CacheAttribute:
         self._cache = cache
         self._limit_name = _limit_name(cache)  # each thread has its own cache objects, so look it up in this thread
 
+    @property
+    def djangos_cache(self) -> Any:
+        return _unwrap(self._cache)
+
     def __get__(self, throttle: Any, owner: type) -> Any:
         if throttle is not None and "cache" in vars(throttle):
             return wrap(vars(throttle)["cache"], throttle)
         if not hasattr(type(self._cache), "__get__"):
-            return ThrottleCache(_unwrap(self._cache), self._limit_name, throttle)
+            return ThrottleCache(self.djangos_cache, self._limit_name, throttle)
         if throttle is None:
             return self._cache
         return wrap(self._cache.__get__(throttle, owner), throttle)  # a property

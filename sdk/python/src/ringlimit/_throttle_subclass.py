@@ -2,19 +2,18 @@
 
 import ast
 import inspect
-import re
 import time
 from collections.abc import Iterator
-from types import FunctionType
 from typing import Any
 
 from ._request_log import MAX_WINDOW_SECONDS
-from ._throttle_cache import CANNOT_CLEAR
+from ._throttle_cache import CANNOT_CLEAR, CacheAttribute
 from ._throttle_history import ONLY_PAST_TIMES
+from ._throttle_source import Method, methods_of
 
 _LIBRARY_MODULES = ("ringlimit.rest_framework", "rest_framework.throttling")
-_DJANGOS_CACHE = re.compile(r"\w*cache|caches\[.*\]")
 _REPLACED = {"allow_request", "cache", "throttle_success", "wait"}
+_DAY = 86400
 
 
 def problems(throttle: type) -> Iterator[str]:
@@ -25,27 +24,52 @@ def problems(throttle: type) -> Iterator[str]:
         yield "the period of its rate is longer than 100 years"
     for base in _hidden_bases(throttle):
         yield f"ringlimit's throttle hides the attributes of {base.__qualname__}; list that base class first"
-    methods = list(_methods(throttle))
-    direct_calls = {name for method in methods for name in _direct_cache_calls(method)}
+    yield from _problems_of_source(_methods(throttle), _djangos_cache(throttle))
+
+
+def never_counts(throttle: type) -> bool:
+    """Report whether the class replaces throttle_success, and no method stores a request instead."""
+    methods = _methods(throttle)
+    if not any(method.name == "throttle_success" and method.has_source for method in methods):
+        return False
+    functions = {function for method in methods for function in method.called_functions()}
+    functions.discard("self.throttle_success")
+    return not any(function.endswith((".throttle_success", ".set", ".incr")) for function in functions)
+
+
+def _problems_of_source(methods: list[Method], cache: Any) -> Iterator[str]:
+    direct_calls = {name for method in methods for name in _direct_cache_calls(method, cache)}
     has_own_counts = {"get", "set"} <= direct_calls or "incr" in direct_calls
-    counts_by_itself = has_own_counts and _decides_by_itself(methods)
-    if direct_calls and not counts_by_itself:
-        name = min(direct_calls)
+    if has_own_counts and _decides_by_itself(methods):
+        return
+    for name in sorted(direct_calls):
         yield f"it calls {name} on Django's cache, which does not have the history; call self.cache.{name} instead"
     for method in methods:
-        for call in _calls(method):
-            function = ast.unparse(call.func)
-            if function in ("cache.clear", "self.cache.clear"):
-                yield f"{method.name} clears the cache, but {CANNOT_CLEAR}"
-            if function in ("self.history.insert", "self.history.append") and not counts_by_itself:
-                yield from _problems_of_entry(method, call.args[-1])
+        if _clears_cache(method, cache):
+            yield f"{method.name} clears the cache, but {CANNOT_CLEAR}"
+        for entry in _history_entries(method):
+            if _is_not_a_past_time(entry):
+                yield f"{method.name} adds {ast.unparse(entry)} to the history, but {ONLY_PAST_TIMES}"
 
 
-def _decides_by_itself(methods: list[ast.FunctionDef]) -> bool:
+def _direct_cache_calls(method: Method, cache: Any) -> Iterator[str]:
+    """Yield the names of the methods that are called on Django's own cache with the throttle's key."""
+    for name, call in method.calls_on(cache):
+        if call.args and method.is_throttle_key(call.args[0]):
+            yield name
+
+
+def _clears_cache(method: Method, cache: Any) -> bool:
+    if "self.cache.clear" in method.called_functions():
+        return True
+    return any(name == "clear" for name, _ in method.calls_on(cache))
+
+
+def _decides_by_itself(methods: list[Method]) -> bool:
     """Report whether the class has an allow_request that does not ask the cluster."""
     for method in methods:
         if method.name == "allow_request":
-            functions = [ast.unparse(call.func) for call in _calls(method)]
+            functions = method.called_functions()
             return not any(function.endswith((".allow_request", "self.cache.get")) for function in functions)
     return False
 
@@ -63,20 +87,31 @@ def _is_base_class(base: type) -> bool:
     return base.__name__ == "SimpleRateThrottle" and base.__module__ in _LIBRARY_MODULES
 
 
-def _problems_of_entry(method: ast.FunctionDef, entry: ast.expr) -> Iterator[str]:
-    text = ast.unparse(entry)
-    is_other_attribute = isinstance(entry, ast.Attribute) and "now" not in entry.attr and "time" not in entry.attr
-    is_sum = isinstance(entry, ast.BinOp) and isinstance(entry.op, ast.Add)
-    if is_other_attribute or is_sum or isinstance(entry, ast.Tuple | ast.Dict | ast.List):
-        yield f"{method.name} adds {text} to the history, but {ONLY_PAST_TIMES}"
+def _history_entries(method: Method) -> Iterator[ast.expr]:
+    for call in method.calls:
+        if call.args and ast.unparse(call.func) in ("self.history.insert", "self.history.append"):
+            yield call.args[-1]
+
+
+def _is_not_a_past_time(entry: ast.expr) -> bool:
+    """Recognize only the clear cases. History.write checks the values themselves."""
+    if isinstance(entry, ast.Attribute):
+        return entry.attr in ("id", "pk", "username", "email")
+    if isinstance(entry, ast.BinOp):
+        return isinstance(entry.op, ast.Add)
+    return isinstance(entry, ast.Tuple | ast.Dict | ast.List)
 
 
 def _has_own_clock(throttle: type) -> bool:
+    """A timer may be in another time zone. A test may have frozen the time while it imports the class."""
+    owner = next(base for base in throttle.__mro__ if "timer" in vars(base))
+    if owner.__module__ in _LIBRARY_MODULES:
+        return False
     try:
         now = float(_blank(throttle).timer())
     except Exception:  # the timer may need state that only a request provides
         return False
-    return all(abs(now - clock()) > 60 for clock in (time.time, time.monotonic))
+    return abs(now - time.time()) > _DAY and abs(now - time.monotonic()) > 60
 
 
 def _period(throttle: type) -> float:
@@ -93,45 +128,13 @@ def _blank(throttle: type) -> Any:
     return object.__new__(throttle)
 
 
-def _methods(throttle: type) -> Iterator[ast.FunctionDef]:
-    """Yield the source of the application's methods, as far as it is available."""
-    for base in throttle.__mro__:
-        if base.__module__ in _LIBRARY_MODULES:
-            continue
-        for member in vars(base).values():
-            function = member.__func__ if isinstance(member, classmethod | staticmethod) else member
-            if isinstance(function, FunctionType):
-                yield from _parse(function)
+def _methods(throttle: type) -> list[Method]:
+    """Return the application's methods."""
+    bases = [base for base in throttle.__mro__ if base.__module__ not in _LIBRARY_MODULES]
+    return [method for base in bases for method in methods_of(base)]
 
 
-def _parse(function: FunctionType) -> Iterator[ast.FunctionDef]:
-    try:
-        tree = ast.parse("if True:\n" + inspect.getsource(function))  # the source is indented
-    except (OSError, SyntaxError):
-        return
-    yield from (node for node in ast.walk(tree) if isinstance(node, ast.FunctionDef))
-
-
-def _calls(method: ast.FunctionDef) -> Iterator[ast.Call]:
-    return (node for node in ast.walk(method) if isinstance(node, ast.Call))
-
-
-def _direct_cache_calls(method: ast.FunctionDef) -> Iterator[str]:
-    """Yield the names of the methods that are called on Django's own cache with the throttle's key."""
-    assigned = {ast.unparse(node.targets[0]): node.value for node in ast.walk(method) if isinstance(node, ast.Assign)}
-
-    def resolve(expression: ast.expr) -> ast.expr:
-        return assigned.get(expression.id, expression) if isinstance(expression, ast.Name) else expression
-
-    for call in _calls(method):
-        if not isinstance(call.func, ast.Attribute) or not call.args:
-            continue
-        receiver = ast.unparse(resolve(call.func.value))
-        if _DJANGOS_CACHE.fullmatch(receiver) and _is_throttle_key(resolve(call.args[0])):
-            yield call.func.attr
-
-
-def _is_throttle_key(expression: ast.expr) -> bool:
-    if isinstance(expression, ast.Call):
-        return ast.unparse(expression.func).endswith(".get_cache_key")
-    return ast.unparse(expression) == "self.key"
+def _djangos_cache(throttle: type) -> Any:
+    """Return the cache in which the framework would keep the history."""
+    attribute: CacheAttribute = inspect.getattr_static(throttle, "cache")
+    return attribute.djangos_cache

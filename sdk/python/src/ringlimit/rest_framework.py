@@ -4,6 +4,7 @@ The setting RINGLIMIT is a dictionary with the arguments of Client, such as {"ad
 """
 
 import inspect
+import logging
 from collections.abc import Callable
 from typing import Any, Self
 
@@ -12,10 +13,12 @@ from rest_framework import throttling
 
 from ._throttle_cache import CacheAttribute, ThrottleCache, wrap
 from ._throttle_history import History, Unavailable
-from ._throttle_subclass import problems
+from ._throttle_subclass import never_counts, problems
 from ._types import Decision
 
 __all__ = ["AnonRateThrottle", "ScopedRateThrottle", "SimpleRateThrottle", "Unavailable", "UserRateThrottle"]
+
+_logger = logging.getLogger("ringlimit")
 
 
 class SimpleRateThrottle(throttling.SimpleRateThrottle):
@@ -34,11 +37,17 @@ class SimpleRateThrottle(throttling.SimpleRateThrottle):
 
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
-        for problem in problems(cls):
-            raise ImproperlyConfigured(f"the throttle {cls.__qualname__} cannot count in ringlimit: {problem}")
         cache = inspect.getattr_static(cls, "cache")
         if not isinstance(cache, CacheAttribute):
             cls.cache = CacheAttribute(cache)
+        problem = next(problems(cls), None)
+        if problem is not None:
+            raise ImproperlyConfigured(f"the throttle {cls.__qualname__} cannot count in ringlimit: {problem}")
+        if never_counts(cls):  # version 0.4.0 counted before it called throttle_success
+            _logger.warning(
+                "the throttle %s counts no requests, because its throttle_success does not call super()",
+                cls.__qualname__,
+            )
 
     def __new__(cls, *arguments: Any, **options: Any) -> Self:
         """Subclasses, such as the framework's ScopedRateThrottle, often skip __init__."""
@@ -81,6 +90,8 @@ class SimpleRateThrottle(throttling.SimpleRateThrottle):
     def wait(self) -> float | None:
         if self._denial is not None:
             return self._denial.retry_after
+        if not hasattr(self, "now"):  # a subclass has denied the request without looking at the history
+            return None
         seconds: float | None = super().wait()
         return seconds
 
