@@ -19,7 +19,7 @@ const (
 	keepTallyFor = int64(10 * time.Minute)
 
 	// reportsEndAfter ends a holder's reservation early. If no report has arrived for this long, although all nodes were
-	// answering, then none is missing. It is longer than a node waits before it repeats a report.
+	// answering, then no node has one left. It is longer than a node waits before it repeats a report.
 	reportsEndAfter = int64(3 * time.Second)
 )
 
@@ -118,7 +118,11 @@ func (ts Tallies) find(p *partition, now int64, id ID) (y tally, found bool) {
 func (ts Tallies) reservedUntil(y *tally) int64 {
 	since := y.expiresAt - reserveFor
 	quietSince := max(since, ts.table.reportsExpectedAt.Load())
-	return min(y.expiresAt, quietSince+reportsEndAfter)
+	earlyEnd := quietSince + reportsEndAfter
+	if earlyEnd > ts.table.until.Load() { // this node has stalled, and could not have received a report
+		return y.expiresAt
+	}
+	return min(y.expiresAt, earlyEnd)
 }
 
 // has reports whether a counter has a tally.

@@ -155,6 +155,16 @@ func TestHowLongAHolderWaitsForAReport(t *testing.T) {
 	}
 }
 
+func TestAHolderThatStallsKeepsItsTallies(t *testing.T) {
+	c := on(tableIn(None), "alice", mustRule(t, per(10, 1000*time.Hour, limit.FixedWindow)))
+	table := tableIn(Holding)
+	lookAt(table, start, c, TallyTake, 10)
+	table.DecideUntil(start + int64(time.Second))
+	if lookAt(table, start+int64(9*time.Second), c, TallyTake, 1) {
+		t.Error("the same units were allowed again after the stall")
+	}
+}
+
 func TestOnlyACompleteCopyAllows(t *testing.T) {
 	c := on(tableIn(None), "alice", mustRule(t, per(10, time.Hour, limit.FixedWindow)))
 	for _, phase := range []Phase{None, Replica, Acquiring} {

@@ -28,7 +28,7 @@ type partition struct {
 	pulledAt    int64             // when an owner last pulled counters from this node
 	interrupted int64             // when the fence released it during a split wait; 0 once it is held or given away
 	tenure      tenure            // from Holding until the Ack
-	soleSender  soleSender
+	soleSender  soleSender        // of the replica; see hasNothingNew
 	// taken is the releases of others that the counters contain, or did when they left
 	// here: a node whose Ack was lost will ask.
 	taken map[membership.NodeID]Release

@@ -13,38 +13,49 @@ import (
 
 // A tenure records how this node became the holder of a partition. It lasts until the counters are handed off.
 type tenure struct {
-	attempt uint64              // of the round; 0 if there is no tenure
-	skipped []membership.NodeID // the members whose copies the round did not get
+	attempt   uint64    // of the round; 0 if there is no tenure
+	collected []process // the members whose copies the round has received in full
+}
+
+// A process is one run of a member.
+type process struct {
+	node membership.NodeID
+	boot membership.BootID
 }
 
 func (r *round) tenure() tenure {
 	t := tenure{attempt: r.attempt}
 	for i := range r.sources {
-		if s := &r.sources[i]; s.skipped {
-			t.skipped = append(t.skipped, s.node)
+		if s := &r.sources[i]; s.whole {
+			t.collected = append(t.collected, process{s.node, s.boot})
 		}
 	}
 	return t
 }
 
-// heldSince returns [Ask].HeldSince for a source of a partition's round.
-func (pt *partition) heldSince(id membership.NodeID) uint64 {
-	if pt.round.merging || slices.Contains(pt.tenure.skipped, id) {
+// firstAttempt is the number of a node's first attempt, so no round comes before it.
+const firstAttempt = 1
+
+// knownBefore returns [Ask].KnownBefore for a source of a partition's round.
+func (pt *partition) knownBefore(s *source) uint64 {
+	switch {
+	case pt.round.merging || pt.tenure.attempt == 0:
 		return 0
+	case slices.Contains(pt.tenure.collected, process{s.node, s.boot}):
+		return pt.tenure.attempt + 1
 	}
-	return pt.tenure.attempt
+	return firstAttempt
 }
 
 // A soleSender is the only process that has added counters to this node's copy of a partition since one of that
 // process's rounds asked for the copy. The zero value means that there is no such process.
 type soleSender struct {
-	node  membership.NodeID
-	boot  membership.BootID
+	process
 	since uint64 // the attempt of that round; 0 if the process has sent the whole copy
 }
 
 func (s *soleSender) is(id membership.NodeID, boot membership.BootID) bool {
-	return s.node == id && s.boot == boot
+	return s.process == process{id, boot}
 }
 
 // noteRounds records that a member's new rounds will collect what this node has so far. It ignores a repeated
@@ -62,7 +73,7 @@ func (c *Core) noteRounds(from membership.NodeID, boot membership.BootID, asks [
 		m.latestAttempt = max(m.latestAttempt, a.Attempt)
 		pt := &c.parts[a.Partition]
 		if a.From == 0 && pt.phase != owner.Acquiring && !pt.soleSender.is(from, boot) {
-			pt.soleSender = soleSender{from, boot, a.Attempt}
+			pt.soleSender = soleSender{process{from, boot}, a.Attempt}
 		}
 	}
 }
@@ -71,7 +82,7 @@ func (c *Core) noteRounds(from membership.NodeID, boot membership.BootID, asks [
 func (pt *partition) noteBatch(from membership.NodeID, boot membership.BootID) {
 	switch {
 	case pt.phase == owner.None:
-		pt.soleSender = soleSender{node: from, boot: boot}
+		pt.soleSender = soleSender{process: process{from, boot}}
 	case !pt.soleSender.is(from, boot):
 		pt.soleSender = soleSender{}
 	}
@@ -80,10 +91,14 @@ func (pt *partition) noteBatch(from membership.NodeID, boot membership.BootID) {
 // hasNothingNew reports whether the asking node already has every charge in this node's replica.
 func (c *Core) hasNothingNew(from membership.NodeID, boot membership.BootID, a Ask) bool {
 	pt := &c.parts[a.Partition]
-	if pt.phase != owner.Replica || a.HeldSince == 0 || a.From != 0 || c.unread(a.Partition) {
+	if pt.phase != owner.Replica || a.From != 0 || c.unread(a.Partition) {
 		return false
 	}
-	return pt.soleSender.is(from, boot) && pt.soleSender.since <= a.HeldSince
+	// The holder may not know that this replica was dropped meanwhile. A full pull makes it send a new snapshot.
+	if !pt.complete && c.isStandby(a.Partition) {
+		return false
+	}
+	return pt.soleSender.is(from, boot) && pt.soleSender.since < a.KnownBefore
 }
 
 // tallyStore is a Store that keeps tallies of what on_failure has allowed.
@@ -100,5 +115,6 @@ func (c *Core) exportTallied(p int) (_ Chunk, ok bool) {
 	}
 	ids := store.Tallied(p)
 	entries, exported := c.exportThese(p, ids)
-	return Chunk{Entries: entries, SinceOlder: c.sinceOlder()}, exported == len(ids)
+	fits := exported == len(ids) && weight(entries) <= c.cfg.Chunk
+	return Chunk{Entries: entries, SinceOlder: c.sinceOlder()}, fits
 }

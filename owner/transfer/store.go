@@ -85,7 +85,7 @@ type reportStore interface {
 	ExpectReports(now int64)
 }
 
-// noteSilentMembers tells the store if any member that may still be running does not answer.
+// noteSilentMembers tells the store if any member that may still be running does not answer directly.
 func (c *Core) noteSilentMembers() {
 	store, ok := c.cfg.Store.(reportStore)
 	if !ok {
@@ -93,7 +93,8 @@ func (c *Core) noteSilentMembers() {
 	}
 	for i := range c.view.members {
 		m := &c.view.members[i]
-		if !m.Stopped && (m.missed > 1 || m.State == Dead) {
+		mayRun := !m.Stopped || m.oldVersion // version 0.4.0 does not say whether it has stopped
+		if mayRun && (m.missed > 1 || m.State == Dead || c.links.Broken(m.ID)) {
 			store.ExpectReports(c.now)
 			return
 		}

@@ -41,7 +41,7 @@ type member struct {
 	gossiped      bool   // gossip has shown it, so this node has learned its address
 	zone          string // as gossip has shown it
 	clock         peerClock
-	latestAttempt uint64 // the highest in its questions
+	latestAttempt uint64 // the highest attempt number in its Acquire messages
 	stall         stall
 
 	lastState       membership.State // when it last answered a heartbeat

@@ -2916,9 +2916,10 @@ type Acquire struct {
 	// Where a pull goes on: in which release, and at which place in it. 0 and 0 at first.
 	Releases []uint64 `protobuf:"varint,6,rep,packed,name=releases,proto3" json:"releases,omitempty"`
 	Froms    []uint64 `protobuf:"fixed64,7,rep,packed,name=froms,proto3" json:"froms,omitempty"`
-	// The attempt with which the sender became the holder, if it has kept the counters since then and that attempt did not
-	// skip the receiver; otherwise 0. Version 0.4.0 neither sends nor reads it.
-	HeldSince     []uint64 `protobuf:"varint,8,rep,packed,name=held_since,json=heldSince,proto3" json:"held_since,omitempty"`
+	// 0 unless the sender was the holder and still has its counters. The sender then has every charge that it has sent to the
+	// receiver, and every charge that the receiver had when an attempt below this number asked. Version 0.4.0 neither sends
+	// nor reads it.
+	KnownBefore   []uint64 `protobuf:"varint,8,rep,packed,name=known_before,json=knownBefore,proto3" json:"known_before,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3002,9 +3003,9 @@ func (x *Acquire) GetFroms() []uint64 {
 	return nil
 }
 
-func (x *Acquire) GetHeldSince() []uint64 {
+func (x *Acquire) GetKnownBefore() []uint64 {
 	if x != nil {
-		return x.HeldSince
+		return x.KnownBefore
 	}
 	return nil
 }
@@ -3032,7 +3033,7 @@ type AcquireReply struct {
 	Doubts []bool `protobuf:"varint,9,rep,packed,name=doubts,proto3" json:"doubts,omitempty"`
 	At     int64  `protobuf:"fixed64,10,opt,name=at,proto3" json:"at,omitempty"` // as in Replicate
 	// The chunk has only the counters with a tally, because the receiver has all of the replica's charges. It is set only
-	// in answer to held_since.
+	// in answer to known_before.
 	OnlyTallied   []bool `protobuf:"varint,11,rep,packed,name=only_tallied,json=onlyTallied,proto3" json:"only_tallied,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5196,7 +5197,7 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\t_reset_at\"[\n" +
 	"\aMembers\x124\n" +
 	"\arecords\x18\x01 \x01(\v2\x1a.ringlimit.peer.v1.RecordsR\arecords\x12\x1a\n" +
-	"\brefusing\x18\x02 \x03(\fR\brefusing\"\xfe\x01\n" +
+	"\brefusing\x18\x02 \x03(\fR\brefusing\"\x82\x02\n" +
 	"\aAcquire\x124\n" +
 	"\arecords\x18\x01 \x01(\v2\x1a.ringlimit.peer.v1.RecordsR\arecords\x12\x1a\n" +
 	"\brefusing\x18\x02 \x03(\fR\brefusing\x12\x1e\n" +
@@ -5206,9 +5207,8 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\battempts\x18\x04 \x03(\x06R\battempts\x12\x14\n" +
 	"\x05pulls\x18\x05 \x03(\bR\x05pulls\x12\x1a\n" +
 	"\breleases\x18\x06 \x03(\x04R\breleases\x12\x14\n" +
-	"\x05froms\x18\a \x03(\x06R\x05froms\x12\x1d\n" +
-	"\n" +
-	"held_since\x18\b \x03(\x04R\theldSince\"\xe4\x02\n" +
+	"\x05froms\x18\a \x03(\x06R\x05froms\x12!\n" +
+	"\fknown_before\x18\b \x03(\x04R\vknownBefore\"\xe4\x02\n" +
 	"\fAcquireReply\x124\n" +
 	"\arecords\x18\x01 \x01(\v2\x1a.ringlimit.peer.v1.RecordsR\arecords\x12\x1e\n" +
 	"\n" +

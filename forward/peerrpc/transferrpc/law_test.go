@@ -112,7 +112,7 @@ func (d drawer) linkReport() transfer.LinkReport {
 func (d drawer) ask() transfer.Ask {
 	return transfer.Ask{
 		Partition: d.partition(), Attempt: d.number(), Pull: d.flag(), Release: d.number(), From: owner.Cursor(d.number()),
-		HeldSince: d.number(),
+		KnownBefore: d.number(),
 	}
 }
 

@@ -90,14 +90,14 @@ func (d *decoder) members(m *peerpb.Members) transfer.Message {
 
 func encodeAcquire(m *transfer.Acquire) *peerpb.Acquire {
 	return &peerpb.Acquire{
-		Records:    encodeRecords(m.Records),
-		Refusing:   encodeNodes(m.Refusing),
-		Partitions: column(m.Asks, func(a *transfer.Ask) uint32 { return uint32(a.Partition) }),
-		Attempts:   keyColumn(m.Asks, func(a *transfer.Ask) uint64 { return a.Attempt }),
-		Pulls:      column(m.Asks, func(a *transfer.Ask) bool { return a.Pull }),
-		Releases:   column(m.Asks, func(a *transfer.Ask) uint64 { return a.Release }),
-		Froms:      column(m.Asks, func(a *transfer.Ask) uint64 { return uint64(a.From) }),
-		HeldSince:  column(m.Asks, func(a *transfer.Ask) uint64 { return a.HeldSince }),
+		Records:     encodeRecords(m.Records),
+		Refusing:    encodeNodes(m.Refusing),
+		Partitions:  column(m.Asks, func(a *transfer.Ask) uint32 { return uint32(a.Partition) }),
+		Attempts:    keyColumn(m.Asks, func(a *transfer.Ask) uint64 { return a.Attempt }),
+		Pulls:       column(m.Asks, func(a *transfer.Ask) bool { return a.Pull }),
+		Releases:    column(m.Asks, func(a *transfer.Ask) uint64 { return a.Release }),
+		Froms:       column(m.Asks, func(a *transfer.Ask) uint64 { return uint64(a.From) }),
+		KnownBefore: column(m.Asks, func(a *transfer.Ask) uint64 { return a.KnownBefore }),
 	}
 }
 
@@ -107,13 +107,13 @@ func (d *decoder) acquire(m *peerpb.Acquire) transfer.Message {
 
 func (d *decoder) asks(m *peerpb.Acquire) []transfer.Ask {
 	n := len(m.GetAttempts())
-	if !d.about("asks", n, m.GetPartitions(), len(m.GetPulls()), len(m.GetReleases()), len(m.GetFroms()), len(m.GetHeldSince())) {
+	if !d.about("asks", n, m.GetPartitions(), len(m.GetPulls()), len(m.GetReleases()), len(m.GetFroms()), len(m.GetKnownBefore())) {
 		return nil
 	}
 	return rows(n, func(i int, to *transfer.Ask) bool {
 		*to = transfer.Ask{
 			Partition: int(at(m.GetPartitions(), i)), Attempt: m.GetAttempts()[i], Pull: at(m.GetPulls(), i),
-			Release: at(m.GetReleases(), i), From: owner.Cursor(at(m.GetFroms(), i)), HeldSince: at(m.GetHeldSince(), i),
+			Release: at(m.GetReleases(), i), From: owner.Cursor(at(m.GetFroms(), i)), KnownBefore: at(m.GetKnownBefore(), i),
 		}
 		return true
 	})
