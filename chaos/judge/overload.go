@@ -16,6 +16,10 @@ const (
 	maxMemoryMiB   = 256 // resident, for each node
 )
 
+// slowestExcused is the lowest relative speed of the machine that the judge allows for. If the machine seems even
+// slower, the nodes may be the cause.
+const slowestExcused = 0.5
+
 // Rates describes a period of load, in checks a second.
 type Rates struct {
 	Offered  float64 // arrived at the clients
@@ -48,7 +52,7 @@ func (o *Overloaded) relativeSpeed(speed float64) float64 {
 	if speed == 0 || o.SpeedBefore == 0 {
 		return 1
 	}
-	return speed / o.SpeedBefore
+	return max(speed/o.SpeedBefore, slowestExcused)
 }
 
 // lines compares each phase with the lower of the two peaks. All rates are first converted to the machine's speed

@@ -16,6 +16,7 @@ func TestOverloadBounds(t *testing.T) {
 		{"the machine slowed down", func(o *Overloaded) { o.PeakAfter, o.Phases[0].Decided = 600, 550 }, false},
 		{"the machine was slow during one phase", func(o *Overloaded) { o.Phases[0].Speed, o.Phases[0].Decided = 50, 450 }, false},
 		{"a loss on a slow machine", func(o *Overloaded) { o.Phases[0].Speed, o.Phases[0].Decided = 50, 340 }, true},
+		{"too slow to be the machine", func(o *Overloaded) { o.Phases[0].Speed, o.Phases[0].Decided = 20, 200 }, true},
 		{"a faster machine hides no loss", func(o *Overloaded) { o.Phases[0].Speed = 150 }, true},
 		{"the machine was slow afterward", func(o *Overloaded) { o.SpeedAfter, o.PeakAfter = 45, 450 }, false},
 		{"a slow second peak hides no loss", func(o *Overloaded) { o.SpeedAfter, o.PeakAfter, o.Phases[0].Decided = 60, 600, 550 }, true},
