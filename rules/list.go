@@ -195,16 +195,23 @@ func (s *Set) reindexLists() {
 
 // prefixLookup is a *bart.Table. With a field of that type in Set, every package that uses a Set would compile
 // the table's several hundred generic methods again.
-type prefixLookup[V any] interface {
+type prefixLookup interface {
 	Contains(netip.Addr) bool
-	LookupPrefixLPM(netip.Prefix) (netip.Prefix, V, bool)
+	LookupPrefixLPM(netip.Prefix) (netip.Prefix, networkValue, bool)
+}
+
+// networkValue is what is listed for one network. A networkTable uses entries, and a tableIndex uses row. They share
+// this type, because a second kind of bart.Table would put another copy of all its methods into every program.
+type networkValue struct {
+	entries []*listEntry
+	row     int
 }
 
 // networkTable finds entries by network. A copy can be changed without affecting the original.
 type networkTable struct {
-	table   prefixLookup[[]*listEntry] // nil if there never were entries
-	edit    *cowmap.Edit               // that made the latest change
-	changes int                        // made by that edit
+	table   prefixLookup // nil if there never were entries
+	edit    *cowmap.Edit // that made the latest change
+	changes int          // made by that edit
 }
 
 // fewChanges is the number of changes for which an edit copies one path of the table each. For more, it is
@@ -212,17 +219,17 @@ type networkTable struct {
 const fewChanges = 1_000
 
 func (t *networkTable) change(edit *cowmap.Edit, network netip.Prefix, change func([]*listEntry) []*listEntry) {
-	table, ok := t.table.(*bart.Table[[]*listEntry])
+	table, ok := t.table.(*bart.Table[networkValue])
 	if !ok {
-		table = new(bart.Table[[]*listEntry])
+		table = new(bart.Table[networkValue])
 	}
 	if t.edit != edit {
 		t.edit = edit
 		t.changes = 0
 	}
-	modify := func(entries []*listEntry, _ bool) (_ []*listEntry, remove bool) {
-		entries = change(entries)
-		return entries, len(entries) == 0
+	modify := func(listed networkValue, _ bool) (_ networkValue, remove bool) {
+		listed.entries = change(listed.entries)
+		return listed, len(listed.entries) == 0
 	}
 	t.changes++
 	if t.changes < fewChanges {

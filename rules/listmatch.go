@@ -146,11 +146,11 @@ func (q *listSearch) tryAddress(l *list, n *networks, addr netip.Addr) {
 	}
 	if t := l.byNetwork.table; t != nil && t.Contains(addr) {
 		for bits := longest; bits >= 0; {
-			network, entries, ok := t.LookupPrefixLPM(netip.PrefixFrom(addr, bits))
+			network, listed, ok := t.LookupPrefixLPM(netip.PrefixFrom(addr, bits))
 			if !ok {
 				break
 			}
-			q.try(l, entries)
+			q.try(l, listed.entries)
 			bits = network.Bits() - 1
 		}
 	}
@@ -179,11 +179,11 @@ func (q *listSearch) tryNetworkRows(l *list, addr netip.Addr, longest int) {
 		return
 	}
 	for bits := longest; bits >= 0; {
-		network, row, ok := t.LookupPrefixLPM(netip.PrefixFrom(addr, bits))
+		network, listed, ok := t.LookupPrefixLPM(netip.PrefixFrom(addr, bits))
 		if !ok {
 			return
 		}
-		q.tryRow(l, row)
+		q.tryRow(l, listed.row)
 		bits = network.Bits() - 1
 	}
 }

@@ -21,7 +21,7 @@ type listTable struct {
 
 // tableIndex has the numbers of a table's rows.
 type tableIndex struct {
-	byNetwork prefixLookup[int] // of several rows for one network, the one that ends last
+	byNetwork prefixLookup      // of several rows for one network, the one that ends last
 	byIPv4    map[[4]byte]int32 // single addresses, which would take several times the memory in byNetwork
 	byClient  map[string]int
 }
@@ -44,7 +44,7 @@ func (s *Set) setTable(kind EntityKind, rows *listtable.Table) {
 }
 
 func newTableIndex(kind EntityKind, rows *listtable.Table, n *networks) *tableIndex {
-	byNetwork := new(bart.Table[int])
+	byNetwork := new(bart.Table[networkValue])
 	index := &tableIndex{byNetwork: byNetwork, byIPv4: map[[4]byte]int32{}, byClient: map[string]int{}}
 	for i := range rows.Len() {
 		e := entryOfRow(rows.Row(i))
@@ -58,8 +58,8 @@ func newTableIndex(kind EntityKind, rows *listtable.Table, n *networks) *tableIn
 				continue
 			}
 			other, taken := byNetwork.Get(network)
-			if !taken || e.Outlasts(entryOfRow(rows.Row(other))) {
-				byNetwork.Insert(network, i)
+			if !taken || e.Outlasts(entryOfRow(rows.Row(other.row))) {
+				byNetwork.Insert(network, networkValue{row: i})
 			}
 		}
 	}
