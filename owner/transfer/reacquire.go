@@ -15,6 +15,7 @@ import (
 type tenure struct {
 	attempt   uint64    // of the round; 0 if there is no tenure
 	collected []process // the members whose copies the round has received in full
+	skipped   []process // the members that the round has given up on
 }
 
 // A process is one run of a member.
@@ -26,7 +27,11 @@ type process struct {
 func (r *round) tenure() tenure {
 	t := tenure{attempt: r.attempt}
 	for i := range r.sources {
-		if s := &r.sources[i]; s.whole {
+		s := &r.sources[i]
+		switch {
+		case s.skipped:
+			t.skipped = append(t.skipped, process{s.node, s.boot})
+		case s.whole:
 			t.collected = append(t.collected, process{s.node, s.boot})
 		}
 	}
@@ -38,10 +43,11 @@ const firstAttempt = 1
 
 // knownBefore returns [Ask].KnownBefore for a source of a partition's round.
 func (pt *partition) knownBefore(s *source) uint64 {
+	asked := process{s.node, s.boot}
 	switch {
-	case pt.round.merging || pt.tenure.attempt == 0:
+	case pt.round.merging, pt.tenure.attempt == 0, slices.Contains(pt.tenure.skipped, asked):
 		return 0
-	case slices.Contains(pt.tenure.collected, process{s.node, s.boot}):
+	case slices.Contains(pt.tenure.collected, asked):
 		return pt.tenure.attempt + 1
 	}
 	return firstAttempt

@@ -123,3 +123,20 @@ func TestWhatAHolderSaysThatItKnows(t *testing.T) {
 		t.Errorf("asked b %+v after reading the disk", ofB)
 	}
 }
+
+func TestASkippedMemberIsAskedForEverything(t *testing.T) {
+	p := newPeer(t, record("b", membership.Serving), record("c", membership.Serving))
+	partition := owned(t, "a", "b", "c")[0]
+	p.Learn(p.now, []Record{{ID: "c", Boot: 1, Seq: 1, State: Dead, Owner: true, Stopped: true}})
+	for range 10 {
+		p.pass(20 * time.Millisecond)
+		p.deny("b")
+	}
+	p.want(owner.Holding, partition)
+
+	p.Learn(p.now, []Record{{ID: "c", Boot: 1, Seq: 2, State: membership.Serving, Owner: true}})
+	ofB, ofC := p.reacquire(partition)
+	if ofB.KnownBefore == 0 || ofC.Attempt == 0 || ofC.KnownBefore != 0 {
+		t.Errorf("asked b %+v, and c %+v", ofB, ofC)
+	}
+}
