@@ -46,7 +46,8 @@ func forgedIdentity(t *testing.T, c *client, r running) {
 	t.Helper()
 	var lines []string
 	for name := range strings.FieldsSeq(`X-Tier X-Account X-Auth-User X-Forwarded-Host X-Forwarded-Method X-Forwarded-Uri
-		X-Original-Method X-Original-Uri X_Tier X_Account X_Auth_User X-Auth_User x_auth-user X_Org_Id X-Org_Id X_Org-Id`) {
+		X-Original-Method X-Original-Uri X_Tier X_Account X_Auth_User X-Auth_User x_auth-user X_Org_Id X-Org_Id X_Org-Id
+		X_API_Key X_API-Key X-API_Key`) {
 		lines = append(lines, name+": forged", name+": forged")
 	}
 	a, err := c.do(t.Context(), "POST", r.url+"/echo/headers", strings.NewReader("the body"), lines...)

@@ -79,6 +79,9 @@ http:
           X_Org_Id: ""
           X_Org-Id: ""
           X-Org_Id: ""
+          X_API_Key: ""
+          X_API-Key: ""
+          X-API_Key: ""
           # The client names its own organization unless you set the header here, or in an
           # authentication middleware before `ringlimit`. Replace ORG with the organization.
           # X-Org-Id: ORG # RINGLIMIT: the headers of identity.attributes
