@@ -143,6 +143,11 @@ def check_subclasses_that_cannot_work_fail_at_their_definition() -> None:
         key = self.get_cache_key(request, None)
         cache.delete(key)
 
+    def import_and_reset(self: Any) -> None:
+        from django.core.cache import cache as imported
+
+        imported.delete(self.key)
+
     def store(self: Any) -> None:
         caches["default"].set(self.key, self.history)
 
@@ -160,6 +165,7 @@ def check_subclasses_that_cannot_work_fail_at_their_definition() -> None:
 
     causes: list[tuple[dict[str, Any], str]] = [
         ({"reset": reset}, "call self.cache.delete instead"),
+        ({"reset": import_and_reset}, "call self.cache.delete instead"),
         ({"throttle_success": store}, "call self.cache.set instead"),
         ({"count_failure": count_failure}, "call self.cache.get instead"),
         ({"reset": clear}, "delete each key"),
@@ -180,6 +186,13 @@ def check_subclasses_that_cannot_work_fail_at_their_definition() -> None:
     throttle = UserRateThrottle()
     with pytest.raises(ImproperlyConfigured, match="only the times of past requests"):
         throttle.cache.set(throttle.get_cache_key(request_of("ida"), None), [throttle.timer() + 600])
+
+
+def clearing(cache: Any) -> Any:
+    def clear(self: Any) -> None:
+        cache.clear()
+
+    return clear
 
 
 def check_harmless_subclasses_are_accepted() -> None:
@@ -204,6 +217,7 @@ def check_harmless_subclasses_are_accepted() -> None:
     cases: list[dict[str, Any]] = [
         {"helper": helper} for helper in (read_dictionary, clear_dictionary, use_other_cache, use_longer_key, add_start)
     ]
+    cases.append({"helper": clearing(plan_cache)})
     cases.append({"helper": eval("lambda self: cache.clear()")})  # has no source
     cases.append({"timer": lambda self: time.time() - 7200})
     cases.append({"timer": staticmethod(functools.wraps(time.time)(lambda: time.time()))})

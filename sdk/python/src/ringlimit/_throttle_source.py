@@ -10,8 +10,7 @@ from typing import Any
 from django.core.cache import cache as default_cache
 from django.core.cache import caches
 
-# A name that is not a global variable has usually been imported inside the method.
-_USUAL_IMPORTS = {"cache": default_cache, "default_cache": default_cache, "caches": caches}
+_CACHE_EXPORTS = {"cache": default_cache, "caches": caches}
 
 
 class Method:
@@ -22,6 +21,7 @@ class Method:
         self._globals = function.__globals__
         self._nodes = _parse(function.__code__)
         self._parameters = {node.arg for node in self._nodes if isinstance(node, ast.arg)}
+        self._parameters.update(function.__code__.co_freevars)  # those of an enclosing function hide globals too
         self.has_source = bool(self._nodes)
         self.calls = [node for node in self._nodes if isinstance(node, ast.Call)]
 
@@ -45,10 +45,19 @@ class Method:
         """Return the value of a global variable or of an expression such as caches["bans"], or else None."""
         match self._origin(expression):
             case ast.Name(name) if name not in self._parameters and not self._assignments(name):
-                return self._globals.get(name, _USUAL_IMPORTS.get(name))
+                return self._cache_imports().get(name, self._globals.get(name))
             case ast.Subscript(ast.Name("caches"), ast.Constant(alias)) if alias in caches.settings:
                 return caches[alias]
         return None
+
+    def _cache_imports(self) -> dict[str, object]:
+        """Return the names that the method itself imports from Django's cache module."""
+        imported: dict[str, object] = {}
+        for node in self._nodes:
+            if isinstance(node, ast.ImportFrom) and node.module == "django.core.cache":
+                for alias in node.names:
+                    imported[alias.asname or alias.name] = _CACHE_EXPORTS.get(alias.name)
+        return imported
 
     def _origin(self, expression: ast.expr) -> ast.expr:
         """Replace a local variable with its value, if it is assigned only once."""
