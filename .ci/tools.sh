@@ -98,8 +98,8 @@ have() { type "$@" >/dev/null 2>&1; }
 
 # need_background_tools installs what the background steps of .ci/run get from apt and micromamba.
 need_background_tools() {
-  need_golangci_lint
   need_spin
+  need_golangci_lint
 }
 
 only_in_foreground() {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 )
 
 // A Command describes a process.
@@ -43,6 +44,7 @@ func start(c Command) (*Process, error) {
 	p := &Process{cmd: cmd, done: make(chan struct{})}
 	cmd.Env = append([]string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin"}, c.Env...)
 	cmd.Dir = c.Dir
+	cmd.WaitDelay = 5 * time.Second // a child of the process may keep its output open
 	cmd.SysProcAttr = attributes()
 	cmd.Stdout, cmd.Stderr = &p.Stdout, &p.Stderr
 	if c.Log != "" {
