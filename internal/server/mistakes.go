@@ -89,9 +89,13 @@ func asksForHTTPAPI(first []byte) bool {
 // inspectFailure looks at a connection that failed before it had sent anything but a TLS handshake.
 func (m *mistakeWatch) inspectFailure(c net.Conn, err error) {
 	caller, port := c.RemoteAddr().String(), c.LocalAddr()
-	if plain, ok := errors.AsType[tls.RecordHeaderError](err); ok && plain.Conn != nil {
-		m.report(status.PlainToTLS, caller, port)
-		turnAway(plain.Conn, protocolOf(plain.RecordHeader[:]), "Client sent an HTTP request to an HTTPS server.")
+	plain, isPlain := errors.AsType[tls.RecordHeaderError](err)
+	if isPlain && plain.Conn != nil {
+		spoken := protocolOf(plain.RecordHeader[:])
+		if spoken != unknownProtocol {
+			m.report(status.PlainToTLS, caller, port)
+		}
+		turnAway(plain.Conn, spoken, "Client sent an HTTP request to an HTTPS server.")
 		return
 	}
 	secured, isTLS := c.(*tls.Conn)
@@ -112,7 +116,8 @@ func endedHere(err error) bool {
 
 // hungUp reports whether the caller closed or reset a connection, as a TCP health check does.
 func hungUp(err error) bool {
-	if op, ok := errors.AsType[*net.OpError](err); ok {
+	op, isOp := errors.AsType[*net.OpError](err)
+	if isOp {
 		return op.Op != "remote error" && op.Op != "local error" // these two are TLS alerts
 	}
 	_, isSystemError := errors.AsType[net.Error](err)

@@ -6,8 +6,8 @@ import (
 	"github.com/ringlimit/ringlimit/status"
 )
 
-// mistakes describes each mistake of a caller. A mistake has its severity if there is at least one for every hundred
-// decisions, and is otherwise a notice. What health checks or the clients of a correct gateway can cause is always a
+// mistakes describes each mistake of a caller. The severity applies from one mistake per hundred decisions, and
+// rarer mistakes are a notice. What health checks or the clients of a correct gateway can cause is always a
 // notice, so that they cannot make a cluster unhealthy.
 var mistakes = [...]struct {
 	kind         status.Mistake

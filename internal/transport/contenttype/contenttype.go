@@ -23,8 +23,9 @@ func Parse(value string) (media, otherCharset string) {
 		return JSON, "" // the usual case
 	}
 	if strings.ContainsAny(value, `,"`) {
-		if media, parameters, err := mime.ParseMediaType(value); err == nil {
-			return media, unlessUTF8(strings.ToLower(parameters["charset"])) // a quoted parameter may contain anything
+		parsed, parameters, err := mime.ParseMediaType(value)
+		if err == nil {
+			return parsed, unlessUTF8(strings.ToLower(parameters["charset"])) // a quoted parameter may contain anything
 		}
 	}
 	if strings.Contains(value, ",") {
