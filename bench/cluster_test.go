@@ -5,12 +5,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // The commands on real nodes, in small.
 func TestCluster(t *testing.T) {
-	program := filepath.Join(t.TempDir(), "ringlimit")
-	if err := build(t.Context(), program); err != nil {
+	program, err := launch.Build(t.Context(), "..", filepath.Join(t.TempDir(), "ringlimit"))
+	if err != nil {
 		t.Fatal(err)
 	}
 	for _, tt := range []struct {

@@ -133,8 +133,9 @@ func TestMistakes(t *testing.T) {
 		}
 	})
 
-	otherPath := m.land.serve(t, &http.Server{Handler: &httputil.ReverseProxy{Director: func(r *http.Request) {
-		r.URL.Scheme, r.URL.Host, r.URL.Path = "http", right.at(httpPort), strings.TrimPrefix(r.URL.Path, "/v1")
+	otherPath := m.land.serve(t, &http.Server{Handler: &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.Out.URL.Scheme, r.Out.URL.Host, r.Out.URL.Path = "http", right.at(httpPort), strings.TrimPrefix(r.In.URL.Path, "/v1")
+		r.Out.Header["X-Forwarded-For"] = r.In.Header["X-Forwarded-For"]
 	}}})
 	nextPort := map[string]string{httpPort: grpcPort, grpcPort: spoePort, spoePort: httpPort}
 	for _, test := range []struct {

@@ -106,7 +106,7 @@ func TestMistakesOnPlainPorts(t *testing.T) {
 		m.send(port, &tls.Config{ServerName: "a"}, httpOpening)
 		m.counted(status.TLSToPlain)
 	}
-	if _, err := new(http.Client).Get("https://" + m.HTTP.Addr().String()); !errors.Is(err, http.ErrSchemeMismatch) { //nolint:bodyclose // there is no response
+	if _, err := new(http.Client).Get("https://" + m.HTTP.Addr().String()); !errors.Is(err, http.ErrSchemeMismatch) {
 		t.Errorf("an HTTPS client gets %v, want %v", err, http.ErrSchemeMismatch)
 	}
 	m.counted(status.TLSToPlain)
