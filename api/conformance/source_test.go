@@ -34,10 +34,15 @@ func TestEveryRouteIsDescribed(t *testing.T) {
 	}
 	// The admin handler passes these paths to the HTTP port's handler.
 	borrowed := []string{"/v1/check", "/v1/reset", "/v1/usage"}
+	// The other ports do not serve these paths. They recognize callers that meant the HTTP port by them.
+	recognized := []string{"/readyz", "/v1/authorize", "/v1/"}
 	for on, dirs := range packages {
 		var paths []string
 		for _, dir := range dirs {
 			paths = append(paths, pathsIn(t, filepath.Join("../..", dir))...)
+		}
+		if on == adminPort {
+			paths = slices.DeleteFunc(paths, func(path string) bool { return slices.Contains(recognized, path) })
 		}
 		described := operations(doc, on)
 		for _, path := range paths {

@@ -51,7 +51,7 @@ func hashLongSegments(route string) string {
 	segments := strings.Split(route, "/")
 	for i, segment := range segments { // the first one is the method
 		decoded, err := url.PathUnescape(segment)
-		if i > 0 && err == nil && len(strings.TrimSpace(decoded)) > longSegment && !strings.ContainsAny(decoded, `/\;?#%`) {
+		if i > 0 && err == nil && len(strings.TrimSpace(decoded)) > longSegment && !strings.ContainsAny(decoded, `;?#%/\`) {
 			segments[i] = hashedKey(decoded)
 		}
 	}
