@@ -124,7 +124,10 @@ static_resources:
                         request_mutations:
                           - remove_on_match:
                               key_matcher: # RINGLIMIT: the header of identity.tier
-                                safe_regex: { regex: "x[-_](tier|account|auth[-_]user|forwarded[-_]host|(forwarded|original)[-_](method|uri))|x_org[-_]id|x-org_id|x_api[-_]key|x-api_key" }
+                                safe_regex: { regex: "x[-_](tier|account|auth[-_]user|forwarded[-_]host|(forwarded|original)[-_](method|uri))" }
+                          - remove_on_match: # Envoy limits the size of one expression
+                              key_matcher:
+                                safe_regex: { regex: "x_org[-_]id|x-org_id|x_api[-_]key|x-api_key" }
                   # Put authentication here, as a filter of its own. It may set those headers, and X-Org-Id.
                   - name: flood_guard
                     typed_config: { "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua }
