@@ -24,7 +24,7 @@ type Case struct {
 	Moved    time.Duration // by which a reset moved, at most; see scenario.Resets
 	Homeless int64         // checks that were not made because no node was ready
 	Withheld int64         // … because too many were under way
-	Stalled  time.Duration // for which the harness itself stood still, at most
+	Stalled  time.Duration // for which the harness itself was paused, at most
 	Expected []Expected
 	Regions  map[int]string // of the nodes, by their numbers
 
@@ -105,7 +105,7 @@ func Judge(c *Case) []Line {
 		lines = append(lines, c.growth()...)
 	}
 	lines = append(lines, t.latencies(c.Bounds.Latency)...)
-	return append(lines, span("the harness itself stood still, longest", 0, c.Stalled, "the machine was busy with something else"))
+	return append(lines, span("the harness itself was paused, longest", 0, c.Stalled, "the machine was busy with something else"))
 }
 
 // answers judges how many checks had no owner's verdict. One that asked a node

@@ -88,7 +88,8 @@ func (e ending) text(later int64) string {
 	return fmt.Sprintf("%s, and then returns to %d", text, later)
 }
 
-// describeEndings returns a sentence for each temporary limit that stays as it is for now, but ends in another way.
+// describeEndings returns a sentence for each temporary override whose value is unchanged, but whose end time or
+// permanent value changes.
 func describeEndings(before, after limits, oldEnd, newEnd func(rule string) ending) (texts []string) {
 	for _, w := range after {
 		was, is := before.named(w.Rule.Name), w.Rule
