@@ -76,7 +76,7 @@ type waiter struct {
 
 // New returns a queue for the CPUs of this process.
 func New() *Queue {
-	return &Queue{capacity: weightPerCPU * runtime.GOMAXPROCS(0), hasIdleCPU: newScheduler().hasIdleCPU}
+	return &Queue{capacity: weightPerCPU * runtime.GOMAXPROCS(0), hasIdleCPU: NewScheduler().hasIdleCPU}
 }
 
 // Enter waits until a request with the given number of checks may start. Unless Enter returns an error,

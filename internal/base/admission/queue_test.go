@@ -206,7 +206,7 @@ func TestFullQueueRejectsAtOnce(t *testing.T) {
 }
 
 func TestSchedulerTellsBusyFromIdle(t *testing.T) {
-	s := newScheduler()
+	s := NewScheduler()
 	var stop atomic.Bool
 	var spinning sync.WaitGroup
 	for range 4 * runtime.GOMAXPROCS(0) {

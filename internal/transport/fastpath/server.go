@@ -23,6 +23,8 @@ import (
 	"sync/atomic"
 
 	"github.com/valyala/fasthttp"
+
+	"github.com/ringlimit/ringlimit/internal/base/admission"
 )
 
 // A Server is a fast path in front of an http.Server.
@@ -33,6 +35,7 @@ type Server struct {
 
 	std     *http.Server
 	fast    *fasthttp.Server
+	pacer   pacer
 	hangups hangupWatcher
 	readers sync.Pool   // of *bufio.Reader; some gateways open a connection for each request
 	closing atomic.Bool // written with mu held
@@ -47,6 +50,8 @@ type Server struct {
 // StateClosed. For that function, a connection that has been handed over is a new one.
 func New(std *http.Server) *Server {
 	s := &Server{std: std, conns: make(map[*conn]struct{}), drained: make(chan struct{})}
+	s.pacer.start = s.start
+	s.pacer.load = admission.NewScheduler().Load
 	s.readers.New = func() any { return bufio.NewReaderSize(nil, maxHeadBytes) }
 	s.fast = &fasthttp.Server{
 		Handler:                       func(ctx *fasthttp.RequestCtx) { ctx.Conn().(headStream).serveRequest(ctx) },
@@ -55,6 +60,7 @@ func New(std *http.Server) *Server {
 		Concurrency:                   math.MaxInt32,
 		ReadBufferSize:                maxHeadBytes,
 		DisableHeaderNamesNormalizing: true,
+		ReduceMemoryUsage:             true, // a request that waits for its turn needs no buffers
 		NoDefaultServerHeader:         true,
 		NoDefaultContentType:          true,
 	}
@@ -91,7 +97,7 @@ func (l divertingListener) Accept() (net.Conn, error) {
 		if hungUp == nil {
 			return accepted, nil
 		}
-		l.server.start(accepted, hungUp)
+		l.server.pacer.add(accepted, hungUp)
 	}
 }
 
