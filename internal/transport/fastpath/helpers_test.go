@@ -64,7 +64,7 @@ func newClient(t *testing.T, c net.Conn) *client {
 // connect returns a client that is connected to s in memory.
 func connect(t *testing.T, s *Server) *client {
 	near, far := net.Pipe()
-	s.start(far, neverHangsUp)
+	s.accept(far, neverHangsUp)
 	return newClient(t, near)
 }
 

@@ -17,6 +17,7 @@ import (
 	"math"
 	"net"
 	"net/http"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"sync"
@@ -50,8 +51,7 @@ type Server struct {
 // StateClosed. For that function, a connection that has been handed over is a new one.
 func New(std *http.Server) *Server {
 	s := &Server{std: std, conns: make(map[*conn]struct{}), drained: make(chan struct{})}
-	s.pacer.start = s.start
-	s.pacer.load = admission.NewScheduler().Load
+	s.pacer = pacer{start: s.start, discard: s.discard, load: admission.NewScheduler().Load, yield: runtime.Gosched}
 	s.readers.New = func() any { return bufio.NewReaderSize(nil, maxHeadBytes) }
 	s.fast = &fasthttp.Server{
 		Handler:                       func(ctx *fasthttp.RequestCtx) { ctx.Conn().(headStream).serveRequest(ctx) },
@@ -97,18 +97,29 @@ func (l divertingListener) Accept() (net.Conn, error) {
 		if hungUp == nil {
 			return accepted, nil
 		}
-		l.server.pacer.add(accepted, hungUp)
+		l.server.accept(accepted, hungUp)
 	}
+}
+
+// accept reports a new connection at once, so that a server that drains also waits for those that have not started.
+func (s *Server) accept(accepted net.Conn, hungUp func() bool) {
+	s.report(accepted, http.StateNew)
+	s.pacer.add(accepted, hungUp)
+}
+
+// discard closes a connection that has not started.
+func (s *Server) discard(accepted net.Conn) {
+	accepted.Close()
+	s.report(accepted, http.StateClosed)
 }
 
 // start serves a connection in a new goroutine.
 func (s *Server) start(accepted net.Conn, hungUp func() bool) {
 	c := newConn(s, accepted, hungUp)
 	if !s.add(c) {
-		accepted.Close()
+		s.discard(accepted)
 		return
 	}
-	s.report(accepted, http.StateNew)
 	go func() {
 		defer s.remove(c)
 		defer s.report(accepted, http.StateClosed)
