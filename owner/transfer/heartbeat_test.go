@@ -195,3 +195,19 @@ func TestReportsAreExpectedOnlyWhileAMemberIsSilent(t *testing.T) {
 		t.Error("reports are still expected after the member has answered")
 	}
 }
+
+func TestReportsAreAlwaysExpectedInALargeCluster(t *testing.T) {
+	var others []Record
+	for i := range mostPromptMembers + 1 {
+		other := record(membership.NodeID(rune('b'+i)), membership.Serving)
+		other.Owner = i == 0 // the ring of these tests has few partitions
+		others = append(others, other)
+	}
+	p := newPeer(t, others...)
+	store := &expectingStore{Store: p.table}
+	p.cfg.Store = store
+	p.pass(time.Duration(heartbeatEvery)) // too short for any member to miss two heartbeats
+	if store.at == 0 {
+		t.Error("no reports are expected, although a silent member would not have been noticed")
+	}
+}

@@ -85,16 +85,25 @@ type reportStore interface {
 	ExpectReports(now int64)
 }
 
-// noteSilentMembers tells the store if any member that may still be running does not answer directly.
+// mostPromptMembers is the largest number of members whose silence is noticed within the 3 seconds for which the store
+// waits. Members get their heartbeats in turn, and one counts as silent when it has missed two.
+const mostPromptMembers = 12
+
+// noteSilentMembers tells the store if any member that may still be running does not answer directly, or if there are
+// too many members to know that in time.
 func (c *Core) noteSilentMembers() {
 	store, ok := c.cfg.Store.(reportStore)
 	if !ok {
 		return
 	}
+	running := 0
 	for i := range c.view.members {
 		m := &c.view.members[i]
-		mayRun := !m.Stopped || m.oldVersion // version 0.4.0 does not say whether it has stopped
-		if mayRun && (m.missed > 1 || m.State == Dead || c.links.Broken(m.ID)) {
+		if m.Stopped && !m.oldVersion { // version 0.4.0 does not say whether it has stopped
+			continue
+		}
+		running++
+		if running > mostPromptMembers || m.missed > 1 || m.State == Dead || c.links.Broken(m.ID) {
 			store.ExpectReports(c.now)
 			return
 		}
