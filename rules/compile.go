@@ -324,6 +324,7 @@ func (d *ruleDraft) limit(of EntityName) limit.Rule {
 	l := *d.rule
 	l.Name, l.Tier, l.OnFailure, l.Jitter, l.Shadow = d.name, ruleTier(of), d.onFailure, d.jitter, d.shadow
 	l.PerRequest, l.Estimate = d.perRequest, d.estimate
+	l.PerAddress = isAddressRule(d.by)
 	d.addBlock(&l)
 	return l
 }

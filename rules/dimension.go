@@ -74,6 +74,12 @@ func normalizeProperty(text string) string {
 	return strings.ToLower(strings.TrimSpace(text))
 }
 
+// isAddressRule reports whether a rule with this `by` tells clients apart only by their IP addresses.
+func isAddressRule(by []property) bool {
+	hasAddress := slices.ContainsFunc(by, func(p property) bool { return p.kind == byIP })
+	return hasAddress && !slices.ContainsFunc(by, isClient) && !slices.Contains(by, accountProperty)
+}
+
 // dimension stands for all entries of a `by`, in any order. Rules of the same dimension
 // limit the same thing, so they compete. Comparing two takes one step.
 type dimension = unique.Handle[string]

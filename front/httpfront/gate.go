@@ -101,6 +101,7 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 	}
 	if !v.Allowed {
 		g.warnOfAddressLimit(req, v)
+		g.warnOfAddressRule(req, v)
 		problem := g.deny(w.Header(), v, g.Now())
 		problem.Unidentified = whyUnidentified(req, v)
 		return problem
@@ -128,7 +129,7 @@ func whyUnidentified(req *headerRequest, v *limit.Verdict) string {
 	switch {
 	case v.Reason == limit.MissingDimension:
 		return "the request lacks a value that a limit counts by"
-	case req.byAddress && req.viaUnknownProxy && v.Reason != limit.Blocked && v.Reason != limit.Unavailable:
+	case isDeniedForItsProxy(req, v):
 		return "the client's IP address is unknown, so it shares a limit with all clients of a proxy; see identity.trusted_proxies"
 	}
 	return ""

@@ -61,16 +61,34 @@ func (g *gate) reportUnidentified(d unidentifiedReason, message string, attribut
 	}
 }
 
+const trustYourProxy = "add your proxy to identity.trusted_proxies, and configure it to send X-Forwarded-For"
+
 // warnOfUnknownProxy warns that an unknown proxy forwards requests without their client's address.
 func (g *gate) warnOfUnknownProxy(req *headerRequest) {
-	const mend = "add your proxy to identity.trusted_proxies, and configure it to send X-Forwarded-For"
 	switch {
 	case req.byAddress:
-		g.reportUnidentified(sharedAddress, "clients share one limit because they are identified by their proxy's IP address: "+mend, "proxy", req.IP)
+		g.reportUnidentified(sharedAddress, "clients share one limit because they are identified by their proxy's IP address: "+trustYourProxy, "proxy", req.IP)
 	case g.Identity.addressLimit:
 		g.adviceLogged.Do(func() {
-			g.Logger.Warn("a client can get a fresh quota by changing its key, because its IP address is unknown: "+mend, "proxy", req.IP)
+			g.Logger.Warn("a client can get a fresh quota by changing its key, because its IP address is unknown: "+trustYourProxy, "proxy", req.IP)
 		})
+	}
+}
+
+// isDeniedForItsProxy reports whether a denial comes from a counter that all clients of an unknown proxy share.
+func isDeniedForItsProxy(req *headerRequest, v *limit.Verdict) bool {
+	if !req.viaUnknownProxy || v.Reason == limit.Blocked || v.Reason == limit.Unavailable {
+		return false
+	}
+	return req.byAddress || v.Rule != nil && v.Rule.PerAddress
+}
+
+// warnOfAddressRule warns if a client has a key, but is denied by a rule that counts the address of an unknown proxy.
+// warnOfUnknownProxy covers the clients without a key.
+func (g *gate) warnOfAddressRule(req *headerRequest, v *limit.Verdict) {
+	if !req.byAddress && isDeniedForItsProxy(req, v) {
+		g.reportUnidentified(sharedAddress, "clients share one limit because a rule counts by their proxy's IP address: "+trustYourProxy,
+			"proxy", req.IP, "rule", v.Rule.Name)
 	}
 }
 
@@ -89,7 +107,7 @@ func (g *gate) warnOfExemptProxy(a *admission) {
 	}
 	if n, due := g.exemptProxy.count(g.Now()); due {
 		g.Logger.Warn("nothing limits the clients of a proxy, because they all have its IP address, which is exempt: "+
-			"add your proxy to identity.trusted_proxies, and configure it to send X-Forwarded-For", "requests", n, "proxy", a.IP)
+			trustYourProxy, "requests", n, "proxy", a.IP)
 	}
 }
 

@@ -1,6 +1,7 @@
 package httpfront
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -34,6 +35,36 @@ func TestUnidentifiedStatus(t *testing.T) {
 		}
 		if w := do(h, from("192.0.2.1:1", "GET", "/v1/authorize?deny_status=429", test.lines...)); w.Code != 429 {
 			t.Errorf("%q without the option: got %d, want 429", test.lines, w.Code)
+		}
+	}
+}
+
+// countsMistakes is a Checker that is also an Observer.
+type countsMistakes struct {
+	says
+	reasons []string
+}
+
+func (c *countsMistakes) Unidentified(reason string) { c.reasons = append(c.reasons, reason) }
+
+func TestRuleByAddressBehindAnUnknownProxyIsAMistake(t *testing.T) {
+	rule := perMinute(t, 3)
+	rule.PerAddress = true
+	for _, test := range []struct {
+		lines   []string
+		want    int
+		reasons []string
+	}{
+		{[]string{"X-API-Key: a", "X-Forwarded-For: 198.51.100.7"}, 400, []string{"shared_address"}},
+		{[]string{"X-Forwarded-For: 198.51.100.7"}, 400, []string{"shared_address"}},
+		{[]string{"X-API-Key: a"}, 429, nil},
+	} {
+		checker := &countsMistakes{says: says{limit.Verdict{Rule: rule, Limit: 3}}}
+		cfg := config(limited(t, 0))
+		cfg.Checker = checker
+		w := do(New(cfg), from("192.0.2.1:1", "GET", "/v1/authorize?deny_status=429&unidentified_status=400", test.lines...))
+		if w.Code != test.want || !slices.Equal(checker.reasons, test.reasons) {
+			t.Errorf("%q: got %d and the mistakes %q, want %d and %q", test.lines, w.Code, checker.reasons, test.want, test.reasons)
 		}
 	}
 }
