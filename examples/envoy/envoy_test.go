@@ -20,6 +20,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/process"
 	"github.com/ringlimit/ringlimit/examples/internal/suite"
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 var real = flag.Bool("real", false, "run the envoy that is on the PATH")
@@ -92,11 +93,8 @@ func (s *site) must(err error) {
 // startReplica returns when Envoy's health check has found it.
 func (s *site) startReplica(n int) {
 	host := fmt.Sprint(s.network, n)
-	env := []string{
-		"HOST=" + host, "GRPC_HOST=" + host, "DEBUG_HOST=" + host, "RUNTIME_ROOT=.", "USE_STATSD=false",
-		fmt.Sprintf("RINGLIMIT_JOIN=%[1]s2,%[1]s3,%[1]s4", s.network),
-		"RINGLIMIT_SHUTDOWN_DELAY=2s",
-	}
+	join := fmt.Sprintf("RINGLIMIT_JOIN=%[1]s2,%[1]s3,%[1]s4", s.network)
+	env := append(launch.ServiceEnv(".", host), join, "RINGLIMIT_SHUTDOWN_DELAY=2s")
 	var err error
 	s.replicas[n], err = s.group.Start(filepath.Join(s.dir, "replicas.log"), "env", slices.Concat(env, s.env, []string{s.program})...)
 	s.must(err)

@@ -3,6 +3,7 @@ package envoy
 import (
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/launch"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
 )
 
@@ -17,8 +18,8 @@ func TestTLS(t *testing.T) {
 	s.await("1:10000/login", refused)
 
 	plain := s.network + "3"
-	_, err := s.group.Start(s.dir+"/plain.log", "env", "HOST="+plain, "GRPC_HOST="+plain, "DEBUG_HOST="+plain,
-		"RINGLIMIT_ADMIN="+plain+":7704", "RUNTIME_ROOT=.", "USE_STATSD=false", s.program)
+	args := append(launch.ServiceEnv(".", plain), "RINGLIMIT_ADMIN="+plain+":7704", s.program)
+	_, err := s.group.Start(s.dir+"/plain.log", "env", args...)
 	s.must(err)
 	s.await("3:7704/v1/status", "tls on a port without tls")
 }
