@@ -76,8 +76,9 @@ func normalizeProperty(text string) string {
 
 // isAddressRule reports whether a rule with this `by` tells clients apart only by their IP addresses.
 func isAddressRule(by []property) bool {
-	hasAddress := slices.ContainsFunc(by, func(p property) bool { return p.kind == byIP })
-	return hasAddress && !slices.ContainsFunc(by, isClient) && !slices.Contains(by, accountProperty)
+	isAddress := func(p property) bool { return p.kind == byIP }
+	mayNameClient := func(p property) bool { return p.kind != byIP && p.kind != byRoute }
+	return slices.ContainsFunc(by, isAddress) && !slices.ContainsFunc(by, mayNameClient)
 }
 
 // dimension stands for all entries of a `by`, in any order. Rules of the same dimension

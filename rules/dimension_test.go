@@ -7,12 +7,13 @@ import (
 
 func TestRulesThatKnowClientsOnlyByAddress(t *testing.T) {
 	for by, want := range map[string]bool{
-		"[ip]":          true,
-		"[route, ip]":   true,
-		"[client]":      false,
-		"[client, ip]":  false,
-		"[account, ip]": false,
-		"[route]":       false,
+		"[ip]":                 true,
+		"[route, ip]":          true,
+		"[client]":             false,
+		"[client, ip]":         false,
+		"[account, ip]":        false,
+		"[route]":              false,
+		"[ip, attribute user]": false,
 	} {
 		set := parse(t, tierOf("by: "+by))
 		rule := slices.Collect(set.Rules())[0]

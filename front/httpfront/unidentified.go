@@ -77,10 +77,20 @@ func (g *gate) warnOfUnknownProxy(req *headerRequest) {
 
 // isDeniedForItsProxy reports whether a denial comes from a counter that all clients of an unknown proxy share.
 func isDeniedForItsProxy(req *headerRequest, v *limit.Verdict) bool {
-	if !req.viaUnknownProxy || v.Reason == limit.Blocked || v.Reason == limit.Unavailable {
+	sharesCounter := req.byAddress || v.Rule != nil && v.Rule.PerAddress
+	return req.viaUnknownProxy && sharesCounter && dependsOnUsage(v)
+}
+
+// dependsOnUsage reports whether a denial results from earlier requests on the same counter.
+func dependsOnUsage(v *limit.Verdict) bool {
+	switch v.Reason {
+	case limit.CostExceedsLimit, limit.MissingDimension, limit.Unavailable, limit.TooManyHolds:
 		return false
+	case limit.Blocked: // by a rule's block_for, or else by the list
+		return v.Rule != nil && v.Rule.Block() != nil
+	default:
+		return true
 	}
-	return req.byAddress || v.Rule != nil && v.Rule.PerAddress
 }
 
 // warnOfAddressRule warns if a client has a key, but is denied by a rule that counts the address of an unknown proxy.

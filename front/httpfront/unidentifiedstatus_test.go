@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -14,6 +15,7 @@ func TestUnidentifiedStatus(t *testing.T) {
 	needsAttribute := config(limited(t, 0))
 	needsAttribute.Checker = says{limit.Verdict{Rule: perMinute(t, 3), Reason: limit.MissingDimension}}
 	usedUp := config(limited(t, 0))
+	usedUp.Checker = says{limit.Verdict{Rule: perMinute(t, 3)}}
 	for _, test := range []struct {
 		cfg    Config
 		lines  []string
@@ -48,23 +50,34 @@ type countsMistakes struct {
 func (c *countsMistakes) Unidentified(reason string) { c.reasons = append(c.reasons, reason) }
 
 func TestRuleByAddressBehindAnUnknownProxyIsAMistake(t *testing.T) {
-	rule := perMinute(t, 3)
-	rule.PerAddress = true
-	for _, test := range []struct {
-		lines   []string
-		want    int
-		reasons []string
+	rule, blocking := perMinute(t, 3), perMinute(t, 3)
+	rule.PerAddress, blocking.PerAddress = true, true
+	if err := blocking.SetBlockFor(time.Hour); err != nil {
+		t.Fatal(err)
+	}
+	const key, forwarded = "X-API-Key: a", "X-Forwarded-For: 198.51.100.7"
+	for name, test := range map[string]struct {
+		denial    limit.Verdict
+		lines     []string
+		isMistake bool
 	}{
-		{[]string{"X-API-Key: a", "X-Forwarded-For: 198.51.100.7"}, 400, []string{"shared_address"}},
-		{[]string{"X-Forwarded-For: 198.51.100.7"}, 400, []string{"shared_address"}},
-		{[]string{"X-API-Key: a"}, 429, nil},
+		"with a key":    {limit.Verdict{Rule: rule}, []string{key, forwarded}, true},
+		"without a key": {limit.Verdict{Rule: rule}, []string{forwarded}, true},
+		"block_for":     {limit.Verdict{Rule: blocking, Reason: limit.Blocked}, []string{key, forwarded}, true},
+		"no proxy":      {limit.Verdict{Rule: rule}, []string{key}, false},
+		"blocked list":  {limit.Verdict{Rule: perMinute(t, 3), Reason: limit.Blocked}, []string{key, forwarded}, false},
+		"cost too high": {limit.Verdict{Rule: rule, Reason: limit.CostExceedsLimit}, []string{key, forwarded}, false},
 	} {
-		checker := &countsMistakes{says: says{limit.Verdict{Rule: rule, Limit: 3}}}
+		checker := &countsMistakes{says: says{test.denial}}
 		cfg := config(limited(t, 0))
 		cfg.Checker = checker
 		w := do(New(cfg), from("192.0.2.1:1", "GET", "/v1/authorize?deny_status=429&unidentified_status=400", test.lines...))
-		if w.Code != test.want || !slices.Equal(checker.reasons, test.reasons) {
-			t.Errorf("%q: got %d and the mistakes %q, want %d and %q", test.lines, w.Code, checker.reasons, test.want, test.reasons)
+		wantStatus, wantReasons := 429, []string(nil)
+		if test.isMistake {
+			wantStatus, wantReasons = 400, []string{"shared_address"}
+		}
+		if w.Code != wantStatus || !slices.Equal(checker.reasons, wantReasons) {
+			t.Errorf("%s: got %d and the mistakes %q, want %d and %q", name, w.Code, checker.reasons, wantStatus, wantReasons)
 		}
 	}
 }

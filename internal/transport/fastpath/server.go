@@ -101,7 +101,7 @@ func (l divertingListener) Accept() (net.Conn, error) {
 	}
 }
 
-// accept reports a new connection at once, so that a server that drains also waits for those that have not started.
+// accept reports a new connection at once, so that it gets the same time as the others when the server drains.
 func (s *Server) accept(accepted net.Conn, hungUp func() bool) {
 	s.report(accepted, http.StateNew)
 	s.pacer.add(accepted, hungUp)
