@@ -138,7 +138,9 @@ func (c *conversation) handle(w http.ResponseWriter, r *http.Request) {
 	if !strings.Contains(r.URL.Path, "unread") {
 		body, err = io.ReadAll(r.Body)
 	}
-	seen := fmt.Sprintln(r.Method, r.RequestURI, fmt.Sprintf("%#v", *r.URL), r.Proto, r.ProtoMajor, r.ProtoMinor, r.Host, r.RemoteAddr,
+	url := *r.URL
+	url.User = nil // it would be printed as an address
+	seen := fmt.Sprintln(r.Method, r.RequestURI, fmt.Sprintf("%#v %q", url, r.URL.User), r.Proto, r.ProtoMajor, r.ProtoMinor, r.Host, r.RemoteAddr,
 		r.Context().Value(http.LocalAddrContextKey), r.Close, r.ContentLength, r.TransferEncoding, fmt.Sprintf("%q %q", r.Header, body), err != nil)
 	c.requests = append(c.requests, seen)
 	c.methods = append(c.methods, r.Method)
