@@ -205,9 +205,19 @@ tiers:
 		if tier, err := ParseTierBody(name, body, bodyOf(s, name)); err == nil {
 			checkCanonical(t, s, tierName(name), tier)
 		}
-		if client, err := ParseClientBody(name, body); err == nil && !strings.Contains(string(client), `"tier"`) {
-			checkCanonical(t, s, clientName(name), client)
+		client, err := ParseClientBody(name, body)
+		if err != nil || strings.Contains(string(client), `"tier"`) {
+			return
 		}
+		_, isNetwork := s.networks.parse(name)
+		_, unused := s.networks.unused(name)
+		if unused && !isNetwork { // only the Set checks the id
+			if _, err := s.With(map[EntityName][]byte{clientName(name): client}); err == nil {
+				t.Fatalf("the client %q is accepted, but applies to no request", name)
+			}
+			return
+		}
+		checkCanonical(t, s, clientName(name), client)
 	})
 }
 

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -88,6 +89,8 @@ var elsewhere = []struct{ pattern, right, route string }{
 	{"* /x", "/x", "PUT /x"},
 	{"GET,POST /x", "GET /x", ""},
 	{"GET|POST /x", "GET /x", ""},
+	{"GET|PURGE /x", "GET /x", ""},
+	{"| /x", "/x", ""},
 	{"[GET, POST] /x", "GET /x", ""},
 	{"POST", "POST /", ""},
 	{"get", "GET /", ""},
@@ -229,11 +232,14 @@ func routeFor(pattern string) string {
 	}
 	segments := strings.Split(strings.TrimSpace(path), "/")
 	for i, s := range segments {
+		_, err := url.PathUnescape(s)
 		switch {
 		case s == "{$}":
 			segments[i] = ""
 		case strings.HasPrefix(s, "{"):
 			segments[i] = "x"
+		case err != nil: // the pattern means a percent sign, which a request has to escape
+			segments[i] = strings.ReplaceAll(s, "%", "%25")
 		}
 	}
 	return method + " " + strings.ReplaceAll(strings.Join(segments, "/"), " ", "%20")
