@@ -343,6 +343,7 @@ func (ed *entityDraft) warn(e *entity) {
 	for i, d := range ed.rules {
 		d.warnOfSmallCounter()
 		d.warnOfHighCosts()
+		d.warnOfMethodLists(ed.patterns[i])
 		for k, other := range e.rules {
 			if k != i && e.rules[i].whyWithoutEffect(other) != "" {
 				d.warn(d.start, d.path, "%s", e.rules[i].whyWithoutEffect(other))

@@ -65,6 +65,20 @@ func (ed *entityDraft) dropUnreadable() {
 	}
 }
 
+// warnOfMethodLists warns of patterns such as "GET|PURGE /x", in the rule and in its costs. It does not refuse
+// them, because released versions accept them everywhere.
+func (d *ruleDraft) warnOfMethodLists(p route.Pattern) {
+	const warning = "%.200q matches no request; a pattern can have one method, or none to match all methods"
+	if p.HasMethodList() && route.Translate(d.pattern) == nil { // a translation has its own warning
+		d.warn(d.at["route_pattern"], document.Join(d.path, "route_pattern"), warning, d.pattern)
+	}
+	for _, c := range d.costs {
+		if c.pattern.HasMethodList() {
+			d.warn(c.at, document.Join(d.path, "costs"), warning, c.text)
+		}
+	}
+}
+
 // Check rejects what Parse accepts only for compatibility with older files: patterns in the syntax of
 // other gateways, and entries for IP addresses that never apply. It checks the named entities, or all
 // entities if names is empty. The error is an *[Error].

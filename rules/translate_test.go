@@ -89,8 +89,6 @@ var elsewhere = []struct{ pattern, right, route string }{
 	{"* /x", "/x", "PUT /x"},
 	{"GET,POST /x", "GET /x", ""},
 	{"GET|POST /x", "GET /x", ""},
-	{"GET|PURGE /x", "GET /x", ""},
-	{"| /x", "/x", ""},
 	{"[GET, POST] /x", "GET /x", ""},
 	{"POST", "POST /", ""},
 	{"get", "GET /", ""},
@@ -124,6 +122,20 @@ func TestPatternsOfOthers(t *testing.T) {
 		_, err = ParseClientBody("c", []byte(`{"rules":[`+rule+`]}`))
 		checkRefused(t, err, "; write "+tt.right)
 	}
+}
+
+// Version 0.4.0 accepts a list that includes an unusual method, so it only gets a warning.
+func TestListOfUnusualMethods(t *testing.T) {
+	for _, field := range []string{`route_pattern: "GET|PURGE /x"`, `route_pattern: "| /x"`, `costs: {"GET|PURGE /x": 5}`} {
+		s := parse(t, tierOf(field))
+		if w := s.Warnings(); len(w) != 1 || !strings.Contains(w[0], "matches no request") {
+			t.Errorf("%s: warnings %q", field, w)
+		}
+		if err := s.Check(); err != nil {
+			t.Errorf("%s is refused: %v", field, err)
+		}
+	}
+	parse(t, `exempt: [{route: "GET|PURGE /x"}]`)
 }
 
 // A corrected pattern needs no further correction.
@@ -256,6 +268,9 @@ func checkAccepted(t failer, pattern string) {
 	s, err := new(Set).With(map[EntityName][]byte{tierName("default"): body})
 	if err != nil {
 		t.Fatalf("%q is accepted, and then not: %v", pattern, err)
+	}
+	if w := s.Warnings(); len(w) == 1 && strings.Contains(w[0], "matches no request") {
+		return
 	}
 	var m Matches
 	err = s.Match(&limit.Request{Key: "k", Route: routeFor(pattern)}, &m)

@@ -104,6 +104,10 @@ func splitPattern(text string) Pattern {
 	return p
 }
 
+// HasMethodList reports whether the method looks like a list, as in "GET|PURGE /x". A bar is valid in the name
+// of a method, so the pattern is accepted, but no real request matches it.
+func (p Pattern) HasMethodList() bool { return strings.Contains(p.method, "|") }
+
 // ToLower returns the pattern for paths that are lower-cased too.
 func (p Pattern) ToLower() Pattern {
 	if p.Kind == PathPattern {

@@ -127,18 +127,14 @@ func unanchor(before, path string) (_, _ string, open bool) {
 // false if it cannot be a method.
 func (f *Translation) method(before string, apart bool) (method string, ok bool) {
 	words := strings.FieldsFunc(before, func(c rune) bool { return strings.ContainsRune(" ,|[]:", c) })
-	hasBar := apart && strings.Contains(before, "|") // a bar is valid in the name of a method, but nobody means that
 	switch {
-	case len(words) == 0 && hasBar:
-		f.Exact = false
-		return "", true
 	case len(words) == 0:
 		return "", before == ""
 	case len(words) == 1 && isAnyMethod(words[0]):
 		return "", true
 	case len(words) == 1 && !isMethod(words[0]):
 		return words[0], apart // for example a method of WebDAV
-	case !hasBar && slices.ContainsFunc(words, func(w string) bool { return !isMethod(w) }):
+	case slices.ContainsFunc(words, func(w string) bool { return !isMethod(w) }):
 		return "", false
 	case len(words) > 1:
 		f.Problem, f.Exact = "has several methods; a rule can have one method, or none to match all methods", false
