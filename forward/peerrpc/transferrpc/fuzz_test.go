@@ -51,6 +51,11 @@ func FuzzDecode(f *testing.F) {
 				return // of a later version; it cannot be sent on
 			}
 		}
+		for _, k := range chunksOf(m) {
+			if len(k.Holds) == 0 {
+				k.Holds = nil // an empty list is not sent, so it arrives as nil
+			}
+		}
 		again := mustDecode(t, newDecoder(stranger()), travel(t, mustEncode(t, newEncoder(), m)))
 		same(t, again, m)
 	})

@@ -107,23 +107,28 @@ func mustDecode(t fataler, u *decoder, l *peerpb.TransferMessage) transfer.Messa
 	return m
 }
 
-// entries are those of all chunks of a message.
-func entries(m transfer.Message) (all []*owner.Entry) {
-	add := func(k *transfer.Chunk) {
-		for i := range k.Entries {
-			all = append(all, &k.Entries[i])
-		}
-	}
+// chunksOf returns all chunks of a message.
+func chunksOf(m transfer.Message) (all []*transfer.Chunk) {
 	switch m := m.(type) {
 	case *transfer.Relay:
-		return entries(m.Message)
+		return chunksOf(m.Message)
 	case *transfer.AcquireReply:
 		for i := range m.Answers {
-			add(&m.Answers[i].Chunk)
+			all = append(all, &m.Answers[i].Chunk)
 		}
 	case *transfer.Replicate:
 		for i := range m.Batches {
-			add(&m.Batches[i].Chunk)
+			all = append(all, &m.Batches[i].Chunk)
+		}
+	}
+	return all
+}
+
+// entries returns the entries of all chunks of a message.
+func entries(m transfer.Message) (all []*owner.Entry) {
+	for _, k := range chunksOf(m) {
+		for i := range k.Entries {
+			all = append(all, &k.Entries[i])
 		}
 	}
 	return all
