@@ -211,7 +211,7 @@ tiers:
 		}
 		_, isNetwork := s.networks.parse(name)
 		_, unused := s.networks.unused(name)
-		if unused && !isNetwork { // only the Set checks the id
+		if unused && !isNetwork { // ParseClientBody accepts this id, but the Set must refuse it
 			if _, err := s.With(map[EntityName][]byte{clientName(name): client}); err == nil {
 				t.Fatalf("the client %q is accepted, but applies to no request", name)
 			}

@@ -139,7 +139,7 @@ func (c *conversation) handle(w http.ResponseWriter, r *http.Request) {
 		body, err = io.ReadAll(r.Body)
 	}
 	url := *r.URL
-	url.User = nil // it would be printed as an address
+	url.User = nil // %#v would print the pointer instead of the user
 	seen := fmt.Sprintln(r.Method, r.RequestURI, fmt.Sprintf("%#v %q", url, r.URL.User), r.Proto, r.ProtoMajor, r.ProtoMinor, r.Host, r.RemoteAddr,
 		r.Context().Value(http.LocalAddrContextKey), r.Close, r.ContentLength, r.TransferEncoding, fmt.Sprintf("%q %q", r.Header, body), err != nil)
 	c.requests = append(c.requests, seen)
