@@ -84,7 +84,7 @@ func (n *Node) shutDown(ctx context.Context) error {
 		n.awaitOthersDisks(ctx) // after a failed drain too, since some partitions may have gone
 	}
 	if handedOver && !n.seesStandIn() {
-		if _, err := n.updateList(true); err != nil {
+		if _, err := n.updateList(n.sightMembers(), true); err != nil {
 			n.cfg.Logger.Warn("cannot write the member list; after a restart, this node may wait for members that have left", "error", err)
 		}
 	}

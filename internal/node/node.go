@@ -85,10 +85,11 @@ type Node struct {
 	moving        sync.Mutex                      // held to move to another cluster
 	formerNames   map[owner.Seed]time.Time        // guarded by moving; see noteFormerNames
 	announcements chan announcement               // only the latest announcement is gossiped
-	list          atomic.Pointer[bootstrap.List]  // of members; see remember
+	list          atomic.Pointer[bootstrap.List]  // of members; see rememberer
 	listing       sync.Mutex                      // held to change the list
 	listUnsaved   bool                            // the last write of the list failed; guarded by listing
-	listOutdated  chan struct{}                   // signals that it may have to change
+	listFinal     bool                            // other nodes have taken over, so the list no longer changes; guarded by listing
+	listOutdated  chan struct{}                   // signals that the list may have to change
 
 	learning    sync.Mutex // held to change the naming key
 	configuring sync.Mutex // held to change configured

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
+	"github.com/ringlimit/ringlimit/rules/live"
 )
 
 // loadList reads which members owned counters when this node ran last.
@@ -25,18 +27,24 @@ func (n *Node) loadList() {
 // hear of one: gossip has to tell them first who serves.
 const rememberEvery = time.Second
 
-// remember keeps what the data directory has of the cluster up to date, until ctx ends: its record, and
-// the list of members that own counters.
-func (n *Node) remember(ctx context.Context) {
-	birth := *n.birth.Load()
+// A rememberer keeps the cluster record and the list of members in the data directory up to date.
+type rememberer struct {
+	node       *Node
+	savedBirth live.Birth // the cluster record in the data directory
+	lastServed *sighting  // the last sighting made while the node served; nil if it has not served
+}
+
+// run writes each change until ctx ends, and pauses after each new list.
+func (r *rememberer) run(ctx context.Context) {
+	n := r.node
+	defer r.finish()
 	for failed := false; ; {
 		select {
 		case <-n.listOutdated:
 		case <-ctx.Done():
 			return
 		}
-		changed, err := n.updateList(false)
-		err = errors.Join(err, n.keepBirth(&birth))
+		changed, err := r.save(r.observe())
 		if err != nil && !failed {
 			n.cfg.Logger.Warn("cannot write the member list or the cluster record; retrying", "error", err)
 		}
@@ -45,26 +53,91 @@ func (n *Node) remember(ctx context.Context) {
 		} else if !changed {
 			continue
 		}
-		select {
-		case <-time.After(rememberEvery + n.driver.Patience()):
-		case <-ctx.Done():
+		if !r.pause(ctx) {
 			return
 		}
 		_ = n.gossip.Load().Update(func(m *membership.Member) { m.List = n.list.Load().Count })
 	}
 }
 
-// updateList writes the list anew if it has changed. gone says that other nodes have all counters of
-// this one, which is about to leave.
-func (n *Node) updateList(gone bool) (changed bool, err error) {
-	n.listing.Lock()
-	defer n.listing.Unlock()
-	self, was := n.me(), n.list.Load()
+// pause waits until the next list may be written, and reports false if ctx ends first. It keeps observing the members,
+// because the node may begin to drain during the pause.
+func (r *rememberer) pause(ctx context.Context) bool {
+	n := r.node
+	end := time.After(rememberEvery + n.driver.Patience())
+	for outdated := false; ; {
+		select {
+		case <-n.listOutdated:
+			outdated = true
+			r.observe()
+		case <-end:
+			if outdated {
+				signal(n.listOutdated)
+			}
+			return true
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// observe returns the current members, and records them if the node serves.
+func (r *rememberer) observe() sighting {
+	seen := r.node.sightMembers()
+	if seen.self.State == membership.Serving {
+		r.lastServed = &seen
+	}
+	return seen
+}
+
+func (r *rememberer) save(seen sighting) (listChanged bool, err error) {
+	listChanged, err = r.node.updateList(seen, false)
+	return listChanged, errors.Join(err, r.node.keepBirth(&r.savedBirth))
+}
+
+// finish writes what is still pending once the node has left. A node that drains does not update its list, so after a
+// restart it would otherwise wait for a member that left during the last pause.
+func (r *rememberer) finish() {
+	n := r.node
+	if n.life.State() != lifecycle.Left {
+		return
+	}
+	seen := n.sightMembers()
+	if r.lastServed != nil {
+		seen = *r.lastServed
+	}
+	if _, err := r.save(seen); err != nil {
+		n.cfg.Logger.Warn("cannot write the member list or the cluster record", "error", err)
+	}
+}
+
+// A sighting is this node and the other members at one moment. The next list is made from it.
+type sighting struct {
+	self membership.Member
+	view membership.View
+}
+
+func (n *Node) sightMembers() sighting {
+	view := n.faults.withMissing(n.Members())
+	self := n.me()
 	self.State = n.driver.Self().State
 	if n.life.State().Leaving() {
 		self.State = membership.Draining // also while it stands in
 	}
-	list := was.Next(self, n.faults.withMissing(n.Members()), gone)
+	return sighting{self, view}
+}
+
+// updateList writes the list that follows from a sighting, if the list has changed. gone says that other nodes have all
+// counters of this node, which is about to leave. After that, further calls do nothing.
+func (n *Node) updateList(seen sighting, gone bool) (changed bool, err error) {
+	n.listing.Lock()
+	defer n.listing.Unlock()
+	if n.listFinal {
+		return false, nil
+	}
+	n.listFinal = gone
+	self, was := seen.self, n.list.Load()
+	list := was.Next(self, seen.view, gone)
 	// A write that timed out may reach the disk later. So if a member left and came back in the meantime,
 	// the file may lack that member although the list has not changed.
 	rewrite := n.listUnsaved && self.State == membership.Serving

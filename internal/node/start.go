@@ -367,7 +367,8 @@ func (n *Node) run() {
 	n.background.Go(func() { n.serveRegions(ctx) })
 	n.background.Go(func() { n.runDisk(ctx) })
 	n.background.Go(func() { n.stepDownIfDiskFails(ctx) })
-	n.background.Go(func() { n.remember(ctx) })
+	files := &rememberer{node: n, savedBirth: *n.birth.Load()}
+	n.background.Go(func() { files.run(ctx) })
 	n.background.Go(func() { n.runRecorder(ctx) })
 	n.background.Go(func() { n.losses.run(ctx, n) })
 	if n.cfg.LogQuotas != 0 {
