@@ -95,8 +95,8 @@ func (r *rememberer) save(seen sighting) (listChanged bool, err error) {
 	return listChanged, errors.Join(err, r.node.keepBirth(&r.savedBirth))
 }
 
-// finish writes what is still pending once the node has left. A node that drains does not update its list, so after a
-// restart it would otherwise wait for a member that left during the last pause.
+// finish writes what is still pending once the node has left. A draining node does not update its list, so without this
+// write, the list could still name a member that left during the last pause. A restarted node would wait for that member.
 func (r *rememberer) finish() {
 	n := r.node
 	if n.life.State() != lifecycle.Left {
@@ -111,7 +111,7 @@ func (r *rememberer) finish() {
 	}
 }
 
-// A sighting is this node and the other members at one moment. The next list is made from it.
+// A sighting is a snapshot of this node and the other members, from which the next list is made.
 type sighting struct {
 	self membership.Member
 	view membership.View
@@ -127,8 +127,8 @@ func (n *Node) sightMembers() sighting {
 	return sighting{self, view}
 }
 
-// updateList writes the list that follows from a sighting, if the list has changed. gone says that other nodes have all
-// counters of this node, which is about to leave. After that, further calls do nothing.
+// updateList computes the list from a sighting, and writes the list if it has changed. gone means that other nodes have
+// taken over all of this node's counters. After a call with gone set, further calls do nothing.
 func (n *Node) updateList(seen sighting, gone bool) (changed bool, err error) {
 	n.listing.Lock()
 	defer n.listing.Unlock()
