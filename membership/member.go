@@ -76,6 +76,9 @@ type Member struct {
 	// Zone names the nodes that may fail together with this node, such as an availability zone, a rack or a
 	// host. It is empty if the node has no zone or does not report it.
 	Zone string
+	// Memory is the memory limit that the node has derived from its container, in MiB. It is 0 if the limit
+	// was set explicitly, or the node does not report it.
+	Memory uint16
 }
 
 // CurrentLevel is the Level of version 0.3.0. It keeps that value, because programs may compare a member's Level

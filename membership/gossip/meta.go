@@ -25,14 +25,15 @@ import (
 //	string  version of its program: a length in one byte, then the bytes
 //	uint64  seed by which it places counters, little endian
 //	uint32  id of each of four secrets that it accepts, little endian; 0: there are fewer
-//	string  zone: a length in one byte, then the bytes; omitted if the node has no zone
+//	string  zone: a length in one byte, then the bytes; omitted if it is empty and nothing follows
+//	uint16  derived memory limit in MiB, little endian; omitted if it is 0 or does not fit
 //
 // memberlist takes 512 bytes. A node whose id, addresses and zone are very long shortens its version.
 // Start refuses them if they leave no room for the rest. Nodes of earlier versions end
 // after one of the lines from the sequence on; the others take what is missing for 0 or empty.
 //
 // Further bytes are ignored, so that a later version may append fields. It must then write
-// an empty zone as the length 0. Any other change needs a new format.
+// the fields that are omitted today. Any other change needs a new format.
 const (
 	metaFormat  = 1
 	flagOwner   = 1
@@ -90,7 +91,19 @@ func encodeMeta(m membership.Member) ([]byte, error) {
 	for _, id := range m.Secrets {
 		b = binary.LittleEndian.AppendUint32(b, id)
 	}
-	return append(b, zone...), nil
+	return appendAfterTrust(b, zone, m.Memory), nil
+}
+
+// appendAfterTrust appends the encoded zone, and the memory limit if there is room for it.
+func appendAfterTrust(b, zone []byte, memory uint16) []byte {
+	if memory == 0 || len(b)+max(len(zone), 1)+2 > memberlist.MetaMaxSize {
+		return append(b, zone...)
+	}
+	if len(zone) == 0 {
+		zone = []byte{0}
+	}
+	b = append(b, zone...)
+	return binary.LittleEndian.AppendUint16(b, memory)
 }
 
 // encodeZone encodes a zone in at most room bytes. It never shortens the zone, because two zones could then
@@ -161,6 +174,9 @@ func decodeTail(m *membership.Member, b []byte) bool {
 	if len(b) == 0 || len(b) < 1+int(b[0]) {
 		return len(b) == 0
 	}
-	m.Zone = string(b[1 : 1+int(b[0])])
+	m.Zone, b = string(b[1:1+int(b[0])]), b[1+int(b[0]):]
+	if len(b) >= 2 {
+		m.Memory = binary.LittleEndian.Uint16(b)
+	}
 	return true
 }

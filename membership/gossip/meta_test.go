@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"bytes"
 	"math"
 	"strings"
 	"testing"
@@ -36,9 +37,13 @@ func someMember() *rapid.Generator[membership.Member] {
 	})
 }
 
-// fits returns m as others learn it: its version is shortened if there is no room for it.
+// fits returns m as others learn it: its version is shortened, and its memory left out, if there is no room.
 func fits(m membership.Member) membership.Member {
 	m.Version = m.Version[:min(len(m.Version), maxString, maxStrings-len(m.ID)-len(m.Peer)-len(m.HTTP)-zoneSize(m))]
+	size := len(m.ID) + len(m.Peer) + len(m.HTTP) + len(m.Version) + 1 + len(m.Zone)
+	if size+2 > maxStrings {
+		m.Memory = 0
+	}
 	return m
 }
 
@@ -61,7 +66,7 @@ func TestMetaRoundTrip(t *testing.T) {
 		if err != nil || got != fits(m) {
 			t.Fatalf("got %+v, %v, want %+v", got, err, fits(m))
 		}
-		if got, err := decodeMeta(append(b, "\x00a later version's fields"...)); err != nil || got != fits(m) {
+		if got, err := decodeMeta(append(b, "\x00\x00\x00a later version's fields"...)); err != nil || got != fits(m) {
 			t.Fatalf("with further fields: got %+v, %v, want %+v", got, err, fits(m))
 		}
 		numbers := metaFixed + 3 + len(m.ID) + len(m.Peer) + len(m.HTTP)
@@ -70,6 +75,21 @@ func TestMetaRoundTrip(t *testing.T) {
 		atField := cut >= numbers && cut <= numbers+metaNumbers && (cut-numbers)%8 == 0 || cut == zone-metaTrust || cut == zone
 		if _, err := decodeMeta(b[:cut]); (err == nil) != atField {
 			t.Fatalf("%d of %d bytes: %v", cut, len(b), err)
+		}
+	})
+}
+
+func TestMetaWithMemory(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		m := someMember().Draw(t, "member")
+		without, _ := encodeMeta(m)
+		m.Memory = rapid.Uint16Min(1).Draw(t, "memory")
+		b, err := encodeMeta(m)
+		if err != nil || len(b) > memberlist.MetaMaxSize || !bytes.HasPrefix(b, without) {
+			t.Fatalf("%x does not extend %x within the limit: %v", b, without, err)
+		}
+		if got, err := decodeMeta(b); err != nil || got != fits(m) {
+			t.Fatalf("got %+v, %v, want %+v", got, err, fits(m))
 		}
 	})
 }
