@@ -77,6 +77,9 @@ func Judge(c *Case) []Line {
 	if c.Bounds.KeepsUsage {
 		lines = append(lines, c.forgotten()...)
 	}
+	if c.Bounds.NoNewLimit {
+		lines = append(lines, c.newLimits())
+	}
 	lines = append(lines, c.slots(events)...)
 	if c.Bounds.EveryWindow {
 		lines = append(lines, c.everyWindow()...)
@@ -90,6 +93,9 @@ func Judge(c *Case) []Line {
 	lines = append(lines, c.answers(t)...)
 	lines = append(lines, c.wrongDenials(events, t.away))
 	lines = append(lines, c.ownerless(events, t.away)...)
+	if c.Bounds.Unowned > 0 {
+		lines = append(lines, c.unowned(t.away))
+	}
 	if c.Bounds.Thawed {
 		lines = append(lines, c.thawed(t, events))
 	}

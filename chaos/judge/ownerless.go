@@ -17,6 +17,13 @@ type outage struct {
 
 func (o outage) length() int64 { return o.to - o.from }
 
+func (o outage) describe() string {
+	if o.node == history.NoNode {
+		return "until " + moment(o.to)
+	}
+	return fmt.Sprintf("at node %d, until %s", o.node, moment(o.to))
+}
+
 // quietTime without any failed check ends all outages at a node. Otherwise a key that is rarely checked
 // would join two separate failures into one long outage.
 const quietTime = int64(2 * time.Second)
@@ -72,12 +79,25 @@ func (c *Case) ownerless(events []history.Event, away absence) []Line {
 	return lines
 }
 
+// unowned judges the longest time in which no node got an owner's decision for a key. In a rollout, such an outage
+// can outlast every node that sees a part of it.
+func (c *Case) unowned(away absence) Line {
+	var checks []*history.Record
+	for r := range c.History.Records() {
+		if !away.during(r) {
+			checks = append(checks, r)
+		}
+	}
+	slices.SortFunc(checks, byCall)
+	return longestOutage("time without an owner at any node, longest", c.Bounds.Unowned, outagesAt(history.NoNode, checks))
+}
+
 func longestOutage(name string, promised time.Duration, outages []outage) Line {
 	length, note := int64(0), ""
 	for _, o := range outages {
 		if o.length() > length {
 			length = o.length()
-			note = fmt.Sprintf("at node %d, until %s", o.node, moment(o.to))
+			note = o.describe()
 		}
 	}
 	return span(name, promised, time.Duration(length), note)

@@ -66,3 +66,21 @@ func TestRingChanges(t *testing.T) {
 	c.Expected = []Expected{{Expect: step, From: 2000 * ms, Running: &Running{Nodes: []int{0, 1, 2}}}}
 	expect(t, find(t, Judge(c), "changes of the ring"), 2, true)
 }
+
+func TestTimeWithoutAnOwnerAtAnyNode(t *testing.T) {
+	for _, tt := range []struct {
+		name      string
+		timelines []string
+		seconds   float64
+	}{
+		{"the outage outlasts each pod", []string{"off", "...ff", ".....ffo"}, 5},
+		{"one pod reaches the owner", []string{"off", "...of", ".....ffo"}, 2},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			c := timelines(tt.timelines...)
+			c.Bounds.Ownerless, c.Bounds.Unowned = 2*time.Second, 2*time.Second
+			expect(t, find(t, Judge(c), "time without an owner, longest"), 1000, false)
+			expect(t, find(t, Judge(c), "at any node"), 1000*tt.seconds, tt.seconds > 2)
+		})
+	}
+}

@@ -47,6 +47,8 @@ type compiler struct {
 	counters  []Class  // for steps that name one
 	files     []string // names of rule files, for the same
 	regions   []string // … and of regions
+
+	onPlatform bool // the nodes are pods of a service
 }
 
 // wrong reports a problem at a path such as $.steps[3].join.
@@ -87,6 +89,10 @@ func (c *compiler) scenario(f *file) *Scenario {
 	}
 	if s.Needs > s.Nodes {
 		c.wrong("$.needs", "is %d, more than nodes (%d)", s.Needs, s.Nodes)
+	}
+	s.Platform = c.platform(f)
+	if s.Platform != nil {
+		s.Net = Namespaces
 	}
 	c.readRegions(f, s)
 	s.Counts = c.classes(f.Counters)
@@ -222,6 +228,9 @@ func (c *compiler) bounds(b *bounds) Bounds {
 		EveryWindow: b.EveryWindow,
 		Latency:     c.optional("$.bounds.latency", b.Latency),
 		Free:        c.optional("$.bounds.free", b.Free),
+
+		NoNewLimit: b.NoNewLimit,
+		Unowned:    c.optional("$.bounds.unowned", b.Unowned),
 
 		Miscounted:   c.share("$.bounds.miscounted", b.Miscounted),
 		WrongDenials: c.share("$.bounds.wrong_denials", b.WrongDenials),

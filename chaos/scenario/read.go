@@ -41,6 +41,8 @@ type (
 		Regions   []Region `yaml:"regions"`
 		LinkDelay string   `yaml:"link_delay"`
 		Zones     []string `yaml:"zones"`
+
+		Platform *platform `yaml:"platform"`
 	}
 	counter struct {
 		Name       string `yaml:"name"`
@@ -100,6 +102,11 @@ type (
 		Freeze      string      `yaml:"freeze"`
 		Resume      string      `yaml:"resume"`
 		ResetKeys   string      `yaml:"reset_keys"`
+
+		Scale           int              `yaml:"scale"`
+		Rollout         string           `yaml:"rollout"`
+		CrashingRelease *CrashingRelease `yaml:"crashing_release"`
+		Vanish          int              `yaml:"vanish"`
 	}
 	load struct {
 		Steady  int            `yaml:"steady"`
@@ -224,6 +231,9 @@ type (
 		EveryWindow bool   `yaml:"every_window"`
 		Latency     string `yaml:"latency"`
 		Free        string `yaml:"free"`
+
+		NoNewLimit bool   `yaml:"no_new_limit"`
+		Unowned    string `yaml:"unowned"`
 
 		Miscounted   string `yaml:"miscounted"`
 		WrongDenials string `yaml:"wrong_denials"`

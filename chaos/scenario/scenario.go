@@ -41,6 +41,8 @@ type Scenario struct {
 	LinkDelay time.Duration // between regions, each way
 
 	Zones []string // assigned to the nodes in turn; empty: the nodes have no zone
+
+	Platform *Platform // nil: the nodes are servers
 }
 
 // Start says how the first nodes come up.
@@ -152,6 +154,7 @@ type Step struct {
 
 	Throttle    *Throttle
 	Overload    *Overload
+	Deploy      *Deploy
 	KillClients int // so many of Holds.Clients die, and others take their places
 
 	Freeze    Target        // gets SIGSTOP, and stays stopped during the following steps
@@ -428,6 +431,9 @@ type Bounds struct {
 	Latency     time.Duration // of 999 checks in 1,000
 	Free        time.Duration // for which a slot of a concurrency limit is taken by nobody
 	KeepsUsage  bool          // what owners report as remaining never rises by more than Extra and Slack allow
+
+	NoNewLimit bool          // no node allows a key from any source after an owner has denied it
+	Unowned    time.Duration // for which no node gets an owner's decision for a key
 
 	Miscounted   Share         // of the allowed requests; if set, Counted tolerates this difference instead of the calls in flight
 	WrongDenials Share         // checks that on_failure denied although their key had room, of its decisions; always judged

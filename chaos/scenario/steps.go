@@ -16,10 +16,12 @@ func (c *compiler) steps(path string, all []step) []Step {
 	var steps []Step
 	for i := range all {
 		at := fmt.Sprintf("%s[%d]", path, i)
-		if set := verbs(&all[i]); len(set) != 1 {
+		set := setFields(&all[i])
+		if len(set) != 1 {
 			c.wrong(at, "must do one thing, but has %d (%s); begin each with a dash", len(set), strings.Join(set, ", "))
 			continue
 		}
+		c.checkPlatformFields(at, set, platformSteps())
 		s := c.step(at, &all[i])
 		s.Line = c.line(at)
 		steps = append(steps, s)
@@ -27,9 +29,9 @@ func (c *compiler) steps(path string, all []step) []Step {
 	return steps
 }
 
-// verbs lists the fields that are set.
-func verbs(s *step) (set []string) {
-	v := reflect.ValueOf(s).Elem()
+// setFields lists the fields of a struct that are set, by their names in YAML.
+func setFields(pointer any) (set []string) {
+	v := reflect.ValueOf(pointer).Elem()
 	for i := range v.NumField() {
 		if !v.Field(i).IsZero() {
 			set = append(set, v.Type().Field(i).Tag.Get("yaml"))
@@ -81,6 +83,8 @@ func (c *compiler) step(at string, s *step) Step {
 		return Step{Links: c.links(at+".links", s.Links)}
 	case s.KillClients != 0:
 		return Step{KillClients: c.killClients(at+".kill_clients", s.KillClients)}
+	case s.Scale != 0 || s.Rollout != "" || s.CrashingRelease != nil || s.Vanish != 0:
+		return Step{Deploy: c.deploy(at, s)}
 	case s.Names != "":
 		return Step{Names: c.names(at+".names", s.Names)}
 	}
