@@ -134,6 +134,11 @@ func (s *settings) buildOthers(ctx context.Context, dir string, scenarios []*sce
 				return err
 			}
 		}
+		if sc.Platform != nil {
+			if err := s.buildOther(ctx, dir, scenario.ServiceBuild, s.buildService, problems); err != nil {
+				return err
+			}
+		}
 		if sc.From != "" {
 			if err := s.buildOther(ctx, dir, sc.From, builder.BuildRevision, problems); err != nil {
 				return err
@@ -141,6 +146,11 @@ func (s *settings) buildOthers(ctx context.Context, dir string, scenarios []*sce
 		}
 	}
 	return nil
+}
+
+// buildService builds the embedded service from this repository, even if the caller brought a ringlimit program.
+func (s *settings) buildService(ctx context.Context, dir, _ string) (string, error) {
+	return fault.BuildService(ctx, dir, s.fault)
 }
 
 func (s *settings) buildOther(ctx context.Context, dir, name string, build func(ctx context.Context, dir, name string) (string, error), problems io.Writer) error {

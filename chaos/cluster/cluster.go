@@ -32,7 +32,8 @@ import (
 // Config is what a cluster is made of.
 type Config struct {
 	Binary  string
-	Dir     string // for logs, rules and the secret
+	Service *Service // if not nil, the nodes run this program instead of Binary
+	Dir     string   // for logs, rules and the secret
 	Network Network
 	Flags   []string       // of every node, beside those that say where it is
 	Zones   []string       // assigned to the nodes in turn; empty: the nodes have no zone
@@ -55,9 +56,10 @@ type Config struct {
 // Cluster is safe for concurrent use.
 type Cluster struct {
 	Config
-	probing sync.WaitGroup
-	stop    context.CancelFunc
-	ctx     context.Context
+	secretText string
+	probing    sync.WaitGroup
+	stop       context.CancelFunc
+	ctx        context.Context
 
 	mu          sync.Mutex
 	nodes       []*Node
@@ -68,12 +70,12 @@ type Cluster struct {
 // the network.
 func New(cfg Config, rules []byte) (*Cluster, error) {
 	ctx, stop := context.WithCancel(context.Background())
-	c := &Cluster{Config: cfg, ctx: ctx, stop: stop, authorities: map[string]*testca.Authority{}}
+	c := &Cluster{Config: cfg, secretText: rand.Text(), ctx: ctx, stop: stop, authorities: map[string]*testca.Authority{}}
 	if err := os.WriteFile(c.rules(), rules, 0o600); err != nil {
 		return nil, err
 	}
 	return c, errors.Join(
-		os.WriteFile(c.secret(), []byte(rand.Text()), 0o600),
+		os.WriteFile(c.secret(), []byte(c.secretText), 0o600),
 		os.WriteFile(c.alienSecret(), []byte(rand.Text()), 0o600))
 }
 
@@ -109,7 +111,7 @@ func (c *Cluster) Add(s Variant) (*Node, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	number := len(c.nodes)
-	name := fmt.Sprintf("node-%d", number)
+	name := cmp.Or(s.HostName, fmt.Sprintf("node-%d", number))
 	place, err := c.Network.Place(number)
 	if err != nil {
 		return nil, err

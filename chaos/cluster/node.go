@@ -149,6 +149,9 @@ func (n *Node) start(join []string, ahead time.Duration) error {
 }
 
 func (n *Node) command(join []string, ahead time.Duration) []string {
+	if n.cluster.Service != nil {
+		return n.serviceCommand()
+	}
 	at := func(host, port string) string { return net.JoinHostPort(host, port) }
 	command := append([]string{}, n.place.Through...)
 	command = append(command, n.view.Through()...)

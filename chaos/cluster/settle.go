@@ -25,7 +25,7 @@ func (c *Cluster) Settled(ctx context.Context) error {
 func seeEachOther(ctx context.Context, running []*Node) error {
 	var names []string
 	for _, n := range running {
-		names = append(names, n.Name)
+		names = append(names, n.memberID())
 	}
 	slices.Sort(names)
 	for _, n := range running {

@@ -10,8 +10,9 @@ import (
 // Variant is how a node differs from the others.
 type Variant struct {
 	Region       string   // whose cluster it belongs to, for good; see AddRegion. Empty: there is one cluster
+	HostName     string   // of a replica of a Service; it also names the node
 	Secret       bool     // it has another secret, so that it cannot join
-	Refused      bool     // it must be refused, and end by itself
+	Refused      bool     // it must end by itself, because it is refused or crashes on purpose
 	Binary       string   // it is another program; empty: it is not
 	Rules        string   // it has another rule file; empty: it has not
 	Data         string   // it has another data directory than its own; empty: it has not

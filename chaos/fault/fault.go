@@ -32,14 +32,26 @@ type Edit struct{ File, Old, New string }
 // Build builds the program into the folder dir, with the fault of that name if there is
 // one, and returns its path. The working directory must be in the repository.
 func Build(ctx context.Context, dir, name string) (string, error) {
+	return build(ctx, process.Build, filepath.Join(dir, "ringlimit"), name)
+}
+
+// BuildService is like Build, but builds the service that embeds ringlimit.
+func BuildService(ctx context.Context, dir, name string) (string, error) {
+	return build(ctx, process.BuildService, filepath.Join(dir, "service"), name)
+}
+
+type compiler func(ctx context.Context, binary string, flags ...string) (string, error)
+
+func build(ctx context.Context, compile compiler, binary, name string) (string, error) {
 	if name == "" {
-		return process.Build(ctx, filepath.Join(dir, "ringlimit"))
+		return compile(ctx, binary)
 	}
+	binary += "-" + name
 	f, err := find(name)
 	if err != nil {
 		return "", err
 	}
-	source := filepath.Join(dir, "fault-"+name)
+	source := binary + "-source"
 	if err := os.Mkdir(source, 0o700); err != nil {
 		return "", err
 	}
@@ -47,7 +59,7 @@ func Build(ctx context.Context, dir, name string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("fault %s: %w", name, err)
 	}
-	return process.Build(ctx, filepath.Join(dir, "ringlimit-"+name), "-overlay", overlay)
+	return compile(ctx, binary, "-overlay", overlay)
 }
 
 func find(name string) (Fault, error) {

@@ -45,10 +45,15 @@ func listen(address string, first Answer) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w (are you root?)", ErrUnable, err)
 	}
+	return Serve(conn, first), nil
+}
+
+// Serve starts a server on an open port. Close also closes the port.
+func Serve(conn net.PacketConn, first Answer) *Server {
 	s := &Server{conn: conn, ended: make(chan struct{})}
 	s.Set(first)
 	go s.serve()
-	return s, nil
+	return s
 }
 
 // Set changes what is answered from now on.

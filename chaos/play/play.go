@@ -28,6 +28,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/mounts"
 	"github.com/ringlimit/ringlimit/chaos/names"
 	"github.com/ringlimit/ringlimit/chaos/netns"
+	"github.com/ringlimit/ringlimit/chaos/platform"
 	"github.com/ringlimit/ringlimit/chaos/process"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
 )
@@ -35,7 +36,7 @@ import (
 // Options are what the caller decides.
 type Options struct {
 	Binary   string            // the program under test
-	Builds   map[string]string // other programs, by the fault that a join names or the revision of a scenario
+	Builds   map[string]string // other programs, by the fault that a join names, the revision of a scenario, or scenario.ServiceBuild
 	Dir      string            // for logs; exists and is empty
 	Seed     uint64
 	Nodes    int           // 0: as the scenario says
@@ -79,9 +80,10 @@ type stage struct {
 	clients  *load.Clients
 	log      *os.File // of the clients
 	load     *load.Generator
-	links    links             // nil: they cannot be cut
-	names    *names.Server     // nil: the nodes are told addresses
-	files    map[string]string // further rule files, by name
+	links    links              // nil: they cannot be cut
+	names    *names.Server      // nil: the nodes are told addresses
+	platform *platform.Platform // nil: the nodes are servers
+	files    map[string]string  // further rule files, by name
 	rand     *rand.Rand
 	programs programs
 
@@ -109,6 +111,9 @@ func Play(ctx context.Context, s *scenario.Scenario, opts Options) (_ *Outcome, 
 	st, err := newStage(s, opts)
 	if err != nil {
 		return nil, err
+	}
+	if st.platform != nil {
+		defer st.platform.Close() // after the nodes, which would log the end of their sidecars
 	}
 	defer func() { err = errors.Join(err, st.cluster.Close(), st.log.Close()) }() // also when a step panics
 	defer func() { st.regions.links.Close() }()                                   // they are made with the nodes
@@ -177,10 +182,13 @@ func (st *stage) build() error {
 	if err == nil && st.Join == scenario.ByName {
 		st.names, views.Resolver, err = st.nameServer(net)
 	}
+	if err == nil && st.Platform != nil {
+		views.Resolver, err = st.newPlatform(net.(*netns.Net))
+	}
 	if err == nil {
 		st.cluster, err = cluster.New(cluster.Config{
 			Binary: st.Binary, Dir: st.Dir, Network: net, Flags: slices.Concat(st.Serve, st.Flags), Files: st.Files, Cgroups: cgroups, Group: group, History: st.history,
-			Data: st.Data, Mounts: views, Static: st.Join == scenario.ByAddresses, Names: st.names, Zones: st.Zones,
+			Data: st.Data, Mounts: views, Static: st.Join == scenario.ByAddresses, Names: st.names, Zones: st.Zones, Service: st.service(),
 		}, st.rules(nil))
 	}
 	if err == nil {
@@ -262,6 +270,9 @@ func (st *stage) boot(ctx context.Context) error {
 	if len(st.Regions) > 0 {
 		return st.bootRegions(ctx)
 	}
+	if st.platform != nil {
+		return st.bootPlatform(ctx)
+	}
 	var nodes []*cluster.Node
 	for range st.Nodes() {
 		n, err := st.cluster.Add(cluster.Variant{Binary: st.Builds[st.From], Env: st.environment()})
@@ -301,7 +312,7 @@ func within(ctx context.Context, d time.Duration, f func(context.Context) error)
 	short, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	err := f(short)
-	if err != nil && ctx.Err() == nil {
+	if err != nil && ctx.Err() == nil && !Unable(err) {
 		return stuck{fmt.Errorf("not within %v: %w", d, err)}
 	}
 	return err

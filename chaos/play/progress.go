@@ -105,6 +105,8 @@ func describe(s *scenario.Step) string {
 		return describeLinks(s.Links)
 	case s.KillClients > 0:
 		return fmt.Sprintf("kill %d clients", s.KillClients)
+	case s.Deploy != nil:
+		return describeDeploy(s.Deploy)
 	case s.Heal:
 		return "heal"
 	case s.Cut != nil:

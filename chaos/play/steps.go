@@ -71,6 +71,8 @@ func (st *stage) step(ctx context.Context, s *scenario.Step) error {
 		return st.expect(ctx, s.Expect, s.Line)
 	case s.Region != nil:
 		return st.region(ctx, s.Region)
+	case s.Deploy != nil:
+		return st.deploy(ctx, s.Deploy)
 	case s.Links != "":
 		st.setLinks(s.Links)
 	default:

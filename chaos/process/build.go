@@ -19,6 +19,11 @@ func Build(ctx context.Context, binary string, flags ...string) (string, error) 
 	return launch.Build(ctx, ".", binary, flags...)
 }
 
+// BuildService is like Build, but builds the service that embeds ringlimit.
+func BuildService(ctx context.Context, binary string, flags ...string) (string, error) {
+	return launch.BuildPackage(ctx, ".", "github.com/ringlimit/ringlimit/chaos/service", binary, flags...)
+}
+
 // BuildRevision builds the program as it was at a commit into the folder dir, and
 // returns its path. The working directory must be in the repository, and the commit in
 // its history.

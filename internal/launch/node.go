@@ -17,11 +17,16 @@ const Program = "github.com/ringlimit/ringlimit/cmd/ringlimit"
 
 // Build compiles ringlimit from the module that contains the directory source, and returns binary.
 func Build(ctx context.Context, source, binary string, flags ...string) (string, error) {
+	return BuildPackage(ctx, source, Program, binary, flags...)
+}
+
+// BuildPackage is like [Build], but compiles another program of the module.
+func BuildPackage(ctx context.Context, source, pkg, binary string, flags ...string) (string, error) {
 	args := append([]string{"build", "-o", binary}, flags...)
-	cmd := exec.CommandContext(ctx, "go", append(args, Program)...)
+	cmd := exec.CommandContext(ctx, "go", append(args, pkg)...)
 	cmd.Dir = source
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("cannot build %s: %w\n%s", Program, err, out)
+		return "", fmt.Errorf("cannot build %s: %w\n%s", pkg, err, out)
 	}
 	return binary, nil
 }
