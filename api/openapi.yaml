@@ -4418,6 +4418,9 @@ components:
           description: The value of `bytes` at which the node refuses new counters. It is below the `memory` setting, because the node keeps room to take over from a failed node or zone.
           type: integer
           format: int64
+        full:
+          description: True if the node has refused a new counter within about the last minute, because its memory is full. Otherwise the field is absent.
+          type: boolean
         acquiring:
           description: The number of partitions that the node owns but has not received yet.
           type: integer

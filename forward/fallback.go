@@ -68,10 +68,14 @@ func (f *fallback) local(now int64, c *owner.Call, n int) limit.Verdict {
 	if f.knownToDeny(now, c, &v) {
 		return v
 	}
+	asked := *c
 	whole := c.Rule
 	c.Partition, c.Rule = 0, f.share(now, whole, n)
 	if err := f.table.Decide(now, c, &v); err != nil { // no room to count in, so nothing can be admitted
 		return limit.Verdict{Reason: limit.Unavailable, Limit: whole.Capacity()}
+	}
+	if !v.Allowed && f.mayForget(c.ID) { // a flood of new keys must not give a used-up client another share
+		f.usedUp.add(now, now, &asked, &v)
 	}
 	if v.Reason == limit.CostExceedsLimit && c.Least() <= whole.Capacity() {
 		v.Reason = limit.Unavailable // only the share is too small
@@ -82,6 +86,24 @@ func (f *fallback) local(now int64, c *owner.Call, n int) limit.Verdict {
 		}
 	}
 	return v
+}
+
+// forgetful is an optional interface of a [Fallback] that may drop some shares to make room for others.
+type forgetful interface {
+	MayForget(id owner.ID) bool
+}
+
+func (f *fallback) mayForget(id owner.ID) bool {
+	table, ok := f.table.(forgetful)
+	return ok && table.MayForget(id)
+}
+
+// refundInTable gives a cost back to a share, and drops the denial that local may have remembered for the share.
+func (f *fallback) refundInTable(now int64, c *owner.Call, v *limit.Verdict) {
+	_ = f.table.Decide(now, c, v) // a refund needs no room, so there is no error
+	if f.mayForget(c.ID) {
+		f.usedUp.forget(now, c.ID)
+	}
 }
 
 // shareAllows reports whether this node's share has room for a call. It charges nothing.
@@ -118,7 +140,7 @@ func (f *fallback) giveBack(now int64, c *owner.Call, wait time.Duration) limit.
 		undo.Mode, undo.Cost = limit.Settle, 0
 	}
 	var v limit.Verdict
-	_ = f.table.Decide(now, &undo, &v) // the counter exists, so there is no error
+	_ = f.table.Decide(now, &undo, &v) // this needs no room, so there is no error
 	v.Limit, v.Allowed, v.RetryAfter = c.Rule.Capacity(), false, wait
 	return v
 }
@@ -127,8 +149,7 @@ func (f *fallback) giveBack(now int64, c *owner.Call, wait time.Duration) limit.
 // as decide has left it.
 func (f *fallback) refund(now, taken int64, c *owner.Call) {
 	c.Mode, c.Age = limit.Refund, time.Duration(now-taken)
-	var v limit.Verdict
-	_ = f.table.Decide(now, c, &v) // the counter exists, so there is no error
+	f.refundInTable(now, c, new(limit.Verdict))
 }
 
 // refundCapacity undoes admit.
@@ -144,7 +165,7 @@ func (f *fallback) refundShare(now int64, c owner.Call, n int) limit.Verdict {
 	v := limit.Verdict{Allowed: true, Limit: full, Remaining: full}
 	if c.Rule.OnFailure == limit.FailLocal {
 		c.Partition, c.Rule = 0, f.share(now, c.Rule, n)
-		_ = f.table.Decide(now, &c, &v) // a refund needs no room, so there is no error
+		f.refundInTable(now, &c, &v)
 	}
 	v.Source = limit.SourceFallback
 	return v
@@ -153,7 +174,7 @@ func (f *fallback) refundShare(now int64, c owner.Call, n int) limit.Verdict {
 // settle ends a hold that decide has admitted for on_failure: local. It changes c.
 func (f *fallback) settle(now int64, c *owner.Call, n int) {
 	c.Partition, c.Rule = 0, f.share(now, c.Rule, n)
-	_ = f.table.Decide(now, c, new(limit.Verdict)) // its counter exists, so there is no error
+	_ = f.table.Decide(now, c, new(limit.Verdict)) // a Settle is never refused for lack of room
 }
 
 // admit takes one check from the node's capacity, or says how long it is used

@@ -64,7 +64,8 @@ type Local interface {
 	Cancel(partition int, late owner.Late)
 }
 
-// Fallback counts for on_failure: an *owner.Table that holds its one partition.
+// Fallback counts for on_failure: a node's *shares.Table, or an *owner.Table that holds its one partition.
+// A check for which it has no room is denied.
 type Fallback interface {
 	Decide(now int64, c *owner.Call, v *limit.Verdict) error
 }

@@ -95,7 +95,7 @@ func (t *Table) slotFor(p *partition, now int64, c *Call, may admission) (*slot,
 	case may != withinBound && t.layout.makeRoom(p, c.ID, c.Counter, nil, may):
 		t.insert(p, c.ID, c.Counter, c.Rule, &fresh)
 	case !t.create(p, now, c, &fresh):
-		t.refused.Add(1)
+		t.noteRefusal()
 		return nil, ErrFull
 	}
 	at, _ := p.find(c.ID)

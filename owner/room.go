@@ -19,6 +19,13 @@ func (t *Table) create(p *partition, now int64, c *Call, state *limit.State) boo
 	return true
 }
 
+func (t *Table) noteRefusal() {
+	t.refused.Add(1)
+	if t.onRefusal != nil {
+		t.onRefusal()
+	}
+}
+
 // roomNow is makeRoom, if need be in place of counters that equal fresh ones.
 func (t *Table) roomNow(p *partition, now int64, c *Call, state *limit.State) bool {
 	if now < p.fullUntil && !p.fits(c.ID, maxStoredSize(c.Counter)) {

@@ -20,6 +20,8 @@ type Config struct {
 	NoCopies bool
 	// QuotaShare is the share of a quota, in percent, that causes a [QuotaEvent]. 0 turns all such events off.
 	QuotaShare int
+	// Refused, unless it is nil, is called whenever a new counter finds no room. It must not block or use the table.
+	Refused func()
 	// ResetsWanted is never called.
 	//
 	// Deprecated: Resets move with their counters.
@@ -38,12 +40,13 @@ type Table struct {
 
 	_ [64]byte // keeps what changes often off their cache line
 
-	rules    registry
-	prefixes prefixes
-	memory   memory
-	layout   layout
-	now      func() int64
-	place    *Place // may be nil
+	rules     registry
+	prefixes  prefixes
+	memory    memory
+	layout    layout
+	now       func() int64
+	place     *Place // may be nil
+	onRefusal func() // may be nil
 
 	sweeping sync.Mutex // guards cursor
 	cursor   int        // the partition to sweep next
@@ -68,6 +71,7 @@ func NewTable(cfg Config) *Table {
 		memory:     memory{max: cfg.Memory},
 		now:        cfg.Now,
 		place:      cfg.Place,
+		onRefusal:  cfg.Refused,
 		layout:     layout{large: segmentCounters, maxText: min(math.MaxUint32, math.MaxInt)},
 		pressed:    make(chan struct{}, 1),
 	}

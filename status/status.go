@@ -81,10 +81,11 @@ type Health struct {
 	Rules       string    `json:"rules"`      // equal on nodes with the same rules
 	RulesFile   string    `json:"rules_file"` // applied, waiting or broken; empty if there is no rule file
 	Counters    int64     `json:"counters"`
-	Bytes       int64     `json:"bytes"`     // the memory that counters and holds use
-	MaxBytes    int64     `json:"max_bytes"` // the value of Bytes at which it refuses new counters
-	Acquiring   int       `json:"acquiring"` // partitions that it owns and does not hold yet
-	Unguarded   int       `json:"unguarded"` // partitions without a complete replica
+	Bytes       int64     `json:"bytes"`          // the memory that counters and holds use
+	MaxBytes    int64     `json:"max_bytes"`      // the value of Bytes at which it refuses new counters
+	Full        bool      `json:"full,omitempty"` // it has refused a new counter within about the last minute
+	Acquiring   int       `json:"acquiring"`      // partitions that it owns and does not hold yet
+	Unguarded   int       `json:"unguarded"`      // partitions without a complete replica
 	Fenced      bool      `json:"fenced"`
 	DiskFailing bool      `json:"disk_failing"`
 	Leases      int       `json:"leases"`               // busy counters of other nodes from which it leases quota

@@ -8,6 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/reports"
+	"github.com/ringlimit/ringlimit/internal/shares"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -27,7 +28,7 @@ type Config struct {
 	Holders    *List          // an empty list, which the Service fills
 	Reports    *reports.Queue // what on_failure has allowed
 	Table      *owner.Table   // the counters that this node owns
-	Fallback   *owner.Table   // the counters of on_failure
+	Fallback   *shares.Table  // the counters of on_failure
 	Partitions int
 	Locate     func(counter []byte) (id owner.ID, partition int)
 	Partition  func(hash uint64) int

@@ -22,12 +22,6 @@ func newOwner(cfg *Config) *Owner {
 // Tend lets old holds lapse, and ends the holds of nodes that are gone.
 func (o *Owner) Tend(now int64) { o.holders.Tend(now, o.cfg.Driver.Life) }
 
-// tendFallback does for the counters of on_failure what reports do for the others. Their only holder is this node.
-func (o *Owner) tendFallback(now int64, holder uint64) {
-	o.cfg.Fallback.TendHolds(now, func(uint64) (int64, time.Duration) { return now, time.Hour })
-	o.cfg.Fallback.CompareHolds(now, holder, nil)
-}
-
 // Reported takes a holder's report, and returns the partitions whose full lists the holder has to send.
 func (o *Owner) Reported(from membership.NodeID, boot membership.BootID, r *hold.Report) (differing []int) {
 	return o.holders.Receive(o.cfg.Now(), from, boot, r)

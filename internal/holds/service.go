@@ -83,7 +83,7 @@ func (s *Service) tend(now int64) {
 		h.reporter.report(now)
 	}
 	s.Owner.Tend(now)
-	s.Owner.tendFallback(now, s.Holder.id)
+	s.cfg.Fallback.TendHolds(now, s.Holder.id)
 }
 
 // Settle settles the hold with that id, at whichever node keeps it, and waits until the owners of its counters

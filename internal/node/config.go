@@ -13,11 +13,11 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/buildinfo"
 	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/internal/node/budget"
 	"github.com/ringlimit/ringlimit/internal/transport/dial"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/gossip"
-	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/ring"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -81,6 +81,8 @@ type Config struct {
 	Level uint8
 	// Ring places the partitions, and must be the same on all nodes. Default: ring.Defaults.
 	Ring ring.Params
+
+	derivedMemory uint16 // Memory in MiB if it is the default, or else 0
 }
 
 // DefaultJoinTimeout is how long a node waits for the members that it is to join.
@@ -101,13 +103,16 @@ func (c *Config) setDefaults() {
 	setDefault(&c.Cluster, "ringlimit")
 	setDefault(&c.JoinTimeout, DefaultJoinTimeout)
 	setDefault(&c.SplitWait, DefaultSplitWait)
-	setDefault(&c.Memory, owner.DefaultMemory)
 	setDefault(&c.Deadline, forward.DefaultDeadline)
 	setDefault(&c.Rules, new(rules.Set))
 	setDefault(&c.Logger, slog.New(slog.DiscardHandler))
 	setDefault(&c.Boot, newBootID())
 	setDefault(&c.Ring, ring.Defaults())
 	setDefault(&c.Level, level.Current)
+	if c.Memory == 0 {
+		c.Memory = budget.Default()
+		c.derivedMemory = uint16(c.Memory >> 20)
+	}
 	if c.Listen == nil {
 		c.Listen = net.Listen
 	}
@@ -154,6 +159,7 @@ func (c *Config) self(peer string, placement uint64) membership.Member {
 		Zone:  c.Zone,
 
 		Version: buildinfo.Version(),
+		Memory:  c.derivedMemory,
 	}
 }
 

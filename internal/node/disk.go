@@ -18,7 +18,7 @@ func (n *Node) openDisk() {
 		Boot:       n.cfg.Boot.String(),
 		Clusters:   n.rules.Clusters,
 		Table:      n.table,
-		Fallback:   n.fallback,
+		Fallback:   n.fallback.Kept(),
 		CopyMemory: budget.Divide(n.cfg.Memory).DiskCopies,
 		Partitions: n.params.Partitions,
 		Partition:  n.nobody.Partition, // the same in every ring

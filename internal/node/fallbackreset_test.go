@@ -115,7 +115,7 @@ func TestAChangeOfSeedDoesNotUndoAReset(t *testing.T) {
 		defer stop(t, n)
 		takeShare := func(key string) bool { return check(t, n, limit.Request{Key: key, Cost: 33}).Allowed }
 		takeShare("alice")
-		counters, _, _ := n.fallback.Export(0, n.clock.Now(), 0, 1)
+		counters, _, _ := n.fallback.Kept().Export(0, n.clock.Now(), 0, 1)
 		takeShare("bob")
 
 		n.forget([]owner.ID{newSeed.ID(counters[0].Name)})

@@ -65,7 +65,7 @@ func (n *Node) publish(r *ring.Ring) {
 		}
 		return n.pool.Peer(id)
 	})
-	n.planner.SetOwners(zonesOf(r, n.view.Load()))
+	n.planMemory(r)
 }
 
 // zonesOf returns the zones of a ring's members. It leaves out the members that gossip does not show, because

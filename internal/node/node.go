@@ -24,6 +24,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/reports"
+	"github.com/ringlimit/ringlimit/internal/shares"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -53,8 +54,9 @@ type Node struct {
 	nobody     *ring.Ring // of no members
 
 	table      *owner.Table
-	fallback   *owner.Table    // counts for on_failure
+	fallback   *shares.Table   // counts for on_failure
 	planner    *budget.Planner // tells table how much room to keep for a failure
+	alarm      *memoryAlarm    // says when table is full
 	driver     *driver.Driver
 	faults     *networkFaults
 	disk       *disk.Disk // nil without a data directory

@@ -135,7 +135,7 @@ func (n *Node) moveTo(seed owner.Seed) bool {
 	former := n.driver.Detach(func() { n.place.Set(seed) })
 	var rehashing sync.WaitGroup // a large fallback table must not delay the other counters
 	defer rehashing.Wait()
-	rehashing.Go(func() { n.fallback.Rehash(0, seed, wasReset) })
+	rehashing.Go(func() { n.fallback.Kept().Rehash(0, seed, wasReset) })
 	n.holds.Relocate()
 	now, namesUntil := n.clock.Now(), int64(0)
 	counters := n.driver.Carry(former, func(e *owner.Entry) (owner.ID, int) {

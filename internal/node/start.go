@@ -18,6 +18,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/reports"
+	"github.com/ringlimit/ringlimit/internal/shares"
 	"github.com/ringlimit/ringlimit/internal/transport/listen"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -109,17 +110,19 @@ func newNode(cfg Config) (*Node, error) {
 	if cfg.Forwarder {
 		bytes = bytes.ForForwarder()
 	}
+	n.alarm = newMemoryAlarm(&n.cfg)
 	n.table = owner.NewTable(owner.Config{
 		Partitions: n.params.Partitions,
 		Memory:     bytes.Table,
 		Now:        n.clock.Now,
 		Place:      n.place,
 		QuotaShare: cfg.LogQuotas,
+		Refused:    n.alarm.noteRefusal,
 	})
 	n.planner = budget.NewPlanner(n.params.Partitions, n.table.SetReserve)
 	n.life.OnStop(func(context.Context) { n.releasePartitions() })
 	n.regions = n.newRegions()
-	n.fallback = newFallbackTable(bytes.Fallback, n.clock.Now)
+	n.fallback = shares.NewTable(shares.Config{Memory: bytes.Fallback, OverflowMemory: bytes.Overflow, Now: n.clock.Now})
 	n.reports = reports.NewQueue(reports.Config{Partitions: n.params.Partitions, Memory: bytes.Reports})
 	n.metrics = metrics.New(metrics.Node{
 		Members:    n.Members,
@@ -127,6 +130,8 @@ func newNode(cfg Config) (*Node, error) {
 		Rules:      n.RulesSummary,
 		RulesFile:  n.rules.FileState,
 		Counters:   n.table.Stats,
+		Full:       n.alarm.full.Load,
+		Forgotten:  n.fallback.Forgotten,
 		Partitions: func() driver.Stats { return n.driver.Stats() },
 		Expect:     cfg.Expect,
 		Borrows:    cfg.Leases,
@@ -149,12 +154,6 @@ func newNode(cfg Config) (*Node, error) {
 		}
 	}
 	return n, nil
-}
-
-func newFallbackTable(memory int64, now func() int64) *owner.Table {
-	t := owner.NewTable(owner.Config{Partitions: 1, Memory: memory, Now: now, NoCopies: true})
-	t.SetPhase(0, owner.Holding)
-	return t
 }
 
 // open opens the ports and connects the parts. Only the gossip's own listeners run yet.
@@ -261,6 +260,7 @@ func (n *Node) newRouter() *forward.Router {
 		Now:              n.clock.Now,
 		Deadline:         n.cfg.Deadline,
 		CaughtUpAt:       n.driver.CaughtUpAt,
+		DenyCacheSize:    budget.Divide(n.cfg.Memory).DenyCacheSize,
 		FallbackCapacity: n.cfg.FallbackCapacity,
 		Observer:         n.metrics,
 		Logger:           n.cfg.Logger,
@@ -356,6 +356,7 @@ func (n *Node) run() {
 	n.adopt(<-n.gossip.Load().Views()) // there is one at once
 	n.background.Go(func() { n.table.Run(ctx) })
 	n.background.Go(func() { n.fallback.Run(ctx) })
+	n.background.Go(func() { n.alarm.run(ctx) })
 	n.background.Go(func() { n.planner.Run(ctx) })
 	n.background.Go(func() { n.driver.Run(ctx) })
 	n.background.Go(func() { n.followMembers(ctx) })

@@ -72,6 +72,7 @@ func (n *Node) report() *watch.Report {
 		Counters:    int64(counters.Counters),
 		Bytes:       int64(counters.Bytes),
 		MaxBytes:    counters.MaxBytes,
+		Full:        n.alarm.full.Load(),
 		Acquiring:   partitions.Acquiring,
 		Unguarded:   partitions.Unguarded,
 		Fenced:      partitions.Fenced,

@@ -39,7 +39,7 @@ func TestFullNodesTakeOverWithinTheirMemory(t *testing.T) {
 				refused++
 			}
 		}
-		warns := func(p status.Problem) bool { return strings.Contains(fmt.Sprint(p), "memory is over 80% full") }
+		warns := func(p status.Problem) bool { return strings.Contains(fmt.Sprint(p), "Counter memory is full") }
 		if problems := nodes[0].Status(t.Context()).Problems; !slices.ContainsFunc(problems, warns) {
 			t.Errorf("status does not warn: %v", problems)
 		}

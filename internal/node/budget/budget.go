@@ -1,25 +1,41 @@
 // Package budget divides a node's memory setting among the parts of the node that grow, and works out how much
-// room the counter table has to keep for taking over from failed nodes.
+// room the counter table has to keep for taking over from failed nodes. It also derives the default setting of an
+// embedded node from the memory of its process.
 package budget
 
 // A Budget has the bytes that each part of a node may use.
 type Budget struct {
 	Table      int64 // counters, replicas and holds; existing counters may exceed it by a sixteenth
 	Fallback   int64 // the counters of on_failure: local
+	Overflow   int64 // those of its counters for which Fallback has no room
 	Reports    int64 // reports of requests that on_failure has allowed
 	DiskCopies int64 // counters that were handed off before they were written
+
+	// DenyCacheSize is the number of entries by which the caches of denials are sized. They are not part of the
+	// memory setting, but shrink with it, because together they take about 700 bytes for each entry.
+	DenyCacheSize int
 }
 
 // minPart keeps the small parts useful in a node with very little memory.
 const minPart = 1 << 20
+
+// The caches of denials have their full size from 64 MiB on.
+const (
+	bytesPerDenial = 4 << 10
+	minDenials     = 2 << 10
+	maxDenials     = 16 << 10
+)
 
 // Divide divides the memory setting.
 func Divide(memory int64) Budget {
 	return Budget{
 		Table:      memory - memory/6,
 		Fallback:   max(memory/16, minPart),
+		Overflow:   max(memory/32, minPart),
 		Reports:    max(memory/32, minPart),
 		DiskCopies: max(memory/32, minPart),
+
+		DenyCacheSize: int(min(max(memory/bytesPerDenial, minDenials), maxDenials)),
 	}
 }
 

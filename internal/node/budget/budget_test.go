@@ -143,7 +143,7 @@ func TestPlannerUsesTheReserveForAWhile(t *testing.T) {
 			time.Sleep(step.wait)
 			synctest.Wait()
 			if len(table) == 0 {
-				planner.SetOwners(make([]string, step.owners))
+				planner.SetOwners(make([]string, step.owners), 1)
 			}
 			got := <-table
 			want := owner.Reserve{Owned: partitions / step.owners, Most: partitionsFor(2/step.roomFor, partitions)}

@@ -15,45 +15,53 @@ const grace = 5 * time.Minute
 type Planner struct {
 	partitions int
 	setReserve func(owner.Reserve)
-	shapes     chan shape // only the latest shape is kept
+	updates    chan owners // only the latest update is kept
+}
+
+// owners is what a Planner knows about a ring.
+type owners struct {
+	shape  shape
+	usable float64
 }
 
 // NewPlanner returns a Planner for a ring with so many partitions. [Planner.Run] calls setReserve.
 func NewPlanner(partitions int, setReserve func(owner.Reserve)) *Planner {
-	return &Planner{partitions: partitions, setReserve: setReserve, shapes: make(chan shape, 1)}
+	return &Planner{partitions: partitions, setReserve: setReserve, updates: make(chan owners, 1)}
 }
 
-// SetOwners takes the zone of each owner, or "" for an owner without a zone. It does not block. Calls must not overlap.
-func (p *Planner) SetOwners(zones []string) {
+// SetOwners takes the zone of each owner, or "" for an owner without a zone, and the part of its memory that
+// this node may fill. That part is below 1 if another owner has less memory. SetOwners does not block. Calls must not overlap.
+func (p *Planner) SetOwners(zones []string, usable float64) {
 	select {
-	case <-p.shapes:
+	case <-p.updates:
 	default:
 	}
-	p.shapes <- shapeOf(zones)
+	p.updates <- owners{shapeOf(zones), usable}
 }
 
 // Run follows the owners until ctx ends.
 func (p *Planner) Run(ctx context.Context) {
-	var current shape
+	var current owners
 	var graceEnds <-chan time.Time
 	reserved := 1.0 // the share for which there is room
 	for {
 		select {
-		case current = <-p.shapes:
+		case current = <-p.updates:
 		case <-graceEnds:
 			reserved = 1
 		case <-ctx.Done():
 			return
 		}
-		if wanted := current.shareAfterFailure(); wanted <= reserved {
+		if wanted := current.shape.shareAfterFailure(); wanted <= reserved {
 			reserved = wanted
 			graceEnds = nil
 		} else if graceEnds == nil {
 			graceEnds = time.After(grace)
 		}
+		most := partitionsFor(max(reserved, current.shape.share()), p.partitions)
 		p.setReserve(owner.Reserve{
-			Owned: p.partitions / max(1, current.owners()),
-			Most:  partitionsFor(max(reserved, current.share()), p.partitions),
+			Owned: p.partitions / max(1, current.shape.owners()),
+			Most:  int(float64(most) / current.usable), // room for twice the partitions leaves half of the memory free
 		})
 	}
 }

@@ -26,6 +26,8 @@ type Node struct {
 	// names of the nodes that they wait for.
 	RulesFile  func() (state string, waitsFor []string)
 	Counters   func() owner.Stats
+	Full       func() bool  // the node is refusing new counters
+	Forgotten  func() int64 // how many shares of on_failure: local were dropped to make room
 	Partitions func() driver.Stats
 	Expect     int
 	LogDropped func() int64
@@ -72,6 +74,12 @@ func (n *Node) collectors() []prometheus.Collector {
 			func() float64 { return float64(n.Counters().Bytes) }),
 		gauge("ringlimit_counter_bytes_max", "The value of ringlimit_counter_bytes at which the node creates no more counters. It is below the memory setting, because the node keeps room to take over from a failed node or zone.",
 			func() float64 { return float64(n.Counters().MaxBytes) }),
+		gauge("ringlimit_counter_memory_full", "1 if this node has refused a new counter within about the last minute, because the counter memory was full.",
+			func() float64 { return oneIf(n.Full()) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "ringlimit_fallback_forgotten_total",
+			Help: "Shares of on_failure: local that were dropped from the overflow table to make room. Each may have given its client one more share.",
+		}, func() float64 { return float64(n.Forgotten()) }),
 		gauge("ringlimit_partitions_acquiring", "Ring partitions that are assigned to this node but have not been handed off to it yet.",
 			func() float64 { return float64(n.Partitions().Acquiring) }),
 		gauge("ringlimit_partitions_unguarded", "Ring partitions on this node that have no complete replica, or whose replica is in this node's zone although there is another zone.",

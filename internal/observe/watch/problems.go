@@ -116,8 +116,10 @@ func (f *findings) ofMembers(owners, expect int) {
 func (f *findings) ofNodes(owners int) {
 	f.at(status.Critical, "No checks are being decided on", "The node stalled or lost contact with the cluster, and is waiting to hear from other nodes. Check its CPU and network.",
 		func(n *status.Node) bool { return n.Fenced })
+	f.at(status.Critical, "Counter memory is full on", "New clients get no counter, so on_failure decides their checks, and their limits are not exact. Raise the memory setting on all nodes.",
+		func(n *status.Node) bool { return n.Full })
 	f.at(status.Warning, "Counter memory is over 80% full on", "From about 99%, new counters are refused, and on_failure decides for new clients. Raise the memory setting on all nodes.",
-		func(n *status.Node) bool { return n.Bytes > n.MaxBytes/5*4 })
+		func(n *status.Node) bool { return !n.Full && n.Bytes > n.MaxBytes/5*4 })
 	f.at(status.Warning, "Counters cannot be written to disk on", "See the node's log for the cause. The node still answers checks.",
 		func(n *status.Node) bool { return n.DiskFailing })
 	f.at(status.Warning, "The cost of some holds may not have been counted on", "The holds could not be settled because no owner answered for a minute. Check that this node can reach the other nodes' peer ports.",

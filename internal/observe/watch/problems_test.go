@@ -44,6 +44,7 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 			s.LimitsInCode = true
 		}},
 		{"critical: No checks are being decided on n0", func(_ *Survey, r *Report) { r.Health.Fenced = true }},
+		{"critical: Counter memory is full on n0", func(_ *Survey, r *Report) { r.Health.Bytes, r.Health.MaxBytes, r.Health.Full = 99, 100, true }},
 		{"warning: Counter memory is over 80% full on n0", func(_ *Survey, r *Report) { r.Health.Bytes, r.Health.MaxBytes = 81, 100 }},
 		{"warning: Counters cannot be written to disk on n0", func(_ *Survey, r *Report) { r.Health.DiskFailing = true }},
 		{"warning: The rule file is invalid on n0", func(_ *Survey, r *Report) { r.Health.RulesFile = "broken" }},
