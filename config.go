@@ -125,9 +125,12 @@ type Config struct {
 	// does not exist. If DataDir is empty, usage and rule changes are lost when all nodes stop.
 	DataDir string
 	// Memory is the number of bytes that counters, replicas, holds and the state of on_failure may use.
-	// The default is 1 GiB. Give all nodes the same value. A node keeps part of it free, so that it can take
-	// over from a failed node or zone. When the rest is full, the rule's on_failure setting decides requests
-	// that need a new counter. Existing counters keep working.
+	// A node keeps part of it free, so that it can take over from a failed node or zone. When the rest is
+	// full, the rule's on_failure setting decides requests that need a new counter. Existing counters keep working.
+	//
+	// The default is an eighth of the container's memory limit, of GOMEMLIMIT or of the machine's memory,
+	// whichever is lowest, but at least 4 MiB and at most 1 GiB. Nodes with different defaults all keep to
+	// the smallest. If you set Memory, give all nodes the same value.
 	//
 	// The node does not change the program's garbage collector. By default, Go lets the heap grow to
 	// twice the memory in use; set GOMEMLIMIT to prevent that.

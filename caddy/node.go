@@ -116,6 +116,7 @@ func (n *node) start(in *nodeconfig.Inputs) (err error) {
 func (n *node) config(in *nodeconfig.Inputs) ringlimit.Config {
 	cfg := in.Config()
 	cfg.JoinTimeout = joinTimeout
+	cfg.Memory = n.settings.Memory // if it is not set, the default of an embedded node applies, and not the server's
 	cfg.Registerer = n.metrics
 	if cfg.PeerCertificates != nil {
 		peers := *cfg.PeerCertificates

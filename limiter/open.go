@@ -92,6 +92,9 @@ func startNode(ctx context.Context, s *settings.Settings, log *slog.Logger) (*em
 	cfg.Identity = identity
 	cfg.Registerer = e.metrics
 	cfg.LimitsInCode = true
+	if s.Origins["memory"] == "" {
+		cfg.Memory = 0 // the default of an embedded node, and not the server's
+	}
 	cfg.NoPorts = !s.AsksForCluster()
 	e.node, err = ringlimit.Start(ctx, cfg)
 	if err != nil {
