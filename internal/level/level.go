@@ -49,7 +49,7 @@ const (
 	// Current is the level that this version announces.
 	Current = ResetMarks
 	// Minimum is the lowest level that this version accepts in its cluster: the level of the previous release.
-	Minimum = Accounts
+	Minimum = ResetMarks
 	// Highest is the highest level that fits into the four bits which gossip has for it.
 	Highest = 15
 )

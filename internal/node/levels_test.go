@@ -118,17 +118,17 @@ func TestBillingDaysWorkBesideAHigherLevel(t *testing.T) {
 	})
 }
 
-// asOutdated makes a node announce the level of 0.3.0, and accept every level as that version does.
+// asOutdated makes a node announce the level of 0.4.0, and accept every level from there on, as that version does.
 func asOutdated(cfg Config) Config {
 	tune := cfg.TuneGossip
 	cfg.TuneGossip = func(g *gossip.Config) {
 		tune(g)
-		g.Self.Level, g.MinLevel = level.Refunds, level.Original
+		g.Self.Level, g.MinLevel = level.Accounts, level.Accounts
 	}
 	return cfg
 }
 
-const upgradeAdvice = "upgrade through 0.4.0, or stop all nodes"
+const upgradeAdvice = "upgrade through 0.5.0, or stop all nodes"
 
 func expectAdvice(t *testing.T, n *Node, log *logged, outdated string) {
 	t.Helper()
