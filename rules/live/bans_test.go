@@ -10,7 +10,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -164,11 +163,7 @@ func TestThereIsRoomForAllStatedLimits(t *testing.T) {
 		tombstones = 2*2*(rules.MaxClients+rules.MaxAccounts) + 2*keptTombstones // of two complete rotations
 	)
 	s := NewStore("a")
-	if got := s.sharedRoom().half().entries; got < fromFile+tombstones {
+	if got := s.room.half().entries; got < fromFile+tombstones {
 		t.Errorf("there is room for %d entries, but %d are needed", got, fromFile+tombstones)
-	}
-	s.peers = leveledPeers{level: level.Minimum}
-	if got := s.sharedRoom().entries; got != olderMaxEntries {
-		t.Errorf("beside an older member, there is room for %d entries", got)
 	}
 }

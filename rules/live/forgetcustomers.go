@@ -3,7 +3,6 @@ package live
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -43,12 +42,6 @@ func (d *deletedCustomers) remove(e Entry) {
 	if isDeletedCustomer(e) {
 		d.count--
 	}
-}
-
-// allKnowHorizons reports whether no member needs tombstones in order to delete a customer.
-func (s *Store) allKnowHorizons() bool {
-	lowest, found := s.lowestMember()
-	return !found || level.Has(lowest.Level, level.Horizons)
 }
 
 // withWriterRecord adds this node's writer record to a write that changes a customer. s.mu is held.
@@ -95,9 +88,6 @@ func (s *Store) applyHorizons(later []Entry) []Entry {
 	if len(tombstones) > 0 {
 		later = s.later(append(later, tombstones...))
 	}
-	if !s.allKnowHorizons() {
-		return later
-	}
 	// Nodes would otherwise hand the tombstones that they have just dropped back to each other.
 	return slices.DeleteFunc(later, func(e Entry) bool {
 		_, exists := s.entries.find(e.Name)
@@ -108,9 +98,6 @@ func (s *Store) applyHorizons(later []Entry) []Entry {
 // forgetCustomers drops the tombstones that a horizon replaces, and makes a new horizon if it is time to. For
 // areAllNodes, see [Rules.areAllNodes]. The error is that of the file.
 func (s *Store) forgetCustomers(areAllNodes func([]membership.Member) bool) error {
-	if !s.allKnowHorizons() {
-		return nil
-	}
 	members := s.otherMembers()
 	mayMakeHorizon := s.leads() && s.includesAllOf(members)
 	nodesMissing := !areAllNodes(members)
@@ -202,6 +189,6 @@ func (s *Store) horizonCount(nodesMissing bool) (count uint64, isDue bool) {
 // canWaitForNodes reports whether there is room to keep all tombstones for the nodes that are missing. s.mu is held.
 func (s *Store) canWaitForNodes() bool {
 	writable := s.room.half()
-	allowsRollback := s.entries.count < olderMaxEntries/2*3/4 // version 0.4.0 refuses writes once it is half full
-	return s.deleted.count < s.deleted.keepForMissing && allowsRollback && s.bytes < writable.bytes*3/4
+	hasRoom := s.entries.count < writable.entries*3/4 && s.bytes < writable.bytes*3/4
+	return hasRoom && s.deleted.count < s.deleted.keepForMissing
 }

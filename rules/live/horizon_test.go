@@ -10,7 +10,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
@@ -224,28 +223,6 @@ func TestAHorizonSparesAnotherCluster(t *testing.T) {
 	if _, exists := a.Get(client("theirs")); !exists || !a.horizons.allValid() {
 		t.Errorf("the entries are\n%s", encode(allEntries(a)))
 	}
-}
-
-func TestOlderMembersGetTombstones(t *testing.T) {
-	a, away := twoNodes(t)
-	a.peers = leveledPeers{level: level.Minimum}
-	rotate(t, a, 1, 5)
-	if a.deleted.count != 50 || len(a.horizons.byNode) > 0 {
-		t.Fatalf("beside an older member, %d of 50 tombstones are left", a.deleted.count)
-	}
-
-	a.peers = nil
-	a.forgetCustomers(someMissing)
-	a.peers = leveledPeers{level: level.Minimum}
-	copyAll(t, a, away)
-	a.forgetCustomers(someMissing)
-	lacking, _ := a.Newer(away.Digest())
-	for _, e := range lacking {
-		if e.Name.Kind != horizonRecord { // which an older member ignores
-			mergeAll(t, away, []Entry{e})
-		}
-	}
-	wantRules(t, away, keyFile(t, 5))
 }
 
 // The customers are those of the latest writes, however often the stores forget and old copies of them return.

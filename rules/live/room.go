@@ -4,36 +4,22 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/rules"
 )
-
-// olderMaxEntries is MaxEntries on a node without level.Horizons.
-const olderMaxEntries = 800_000
 
 // room is how much a store may hold.
 type room struct{ entries, bytes int }
 
 func (r room) half() room { return room{r.entries / 2, r.bytes / 2} }
 
-// sharedRoom returns how much every member can hold. s.mu is held.
-func (s *Store) sharedRoom() room {
-	lowest, found := s.lowestMember()
-	if found && !level.Has(lowest.Level, level.Horizons) {
-		return room{min(s.room.entries, olderMaxEntries), s.room.bytes}
-	}
-	return s.room
-}
-
 // hasRoomFor reports whether a write may be stored. Most writes may fill only half of the room. Blocks may use the
 // rest, so that a full store does not keep an operator from stopping an attack. s.mu is held.
 func (s *Store) hasRoomFor(written []Entry, now time.Time) bool {
-	shared := s.sharedRoom()
-	if s.fits(written, shared.half()) || s.makeRoom(written, shared, now) {
+	if s.fits(written, s.room.half()) || s.makeRoom(written, now) {
 		return true
 	}
 	onlyBlocks := !slices.ContainsFunc(written, func(e Entry) bool { return !isAboutBlocks(e.Name) })
-	return onlyBlocks && s.fits(written, shared)
+	return onlyBlocks && s.fits(written, s.room)
 }
 
 func isAboutBlocks(name rules.EntityName) bool {
@@ -59,14 +45,14 @@ func (s *Store) fits(changed []Entry, r room) bool {
 
 // makeRoom reports whether a write that is too large fits without its tombstones of blocks. If so, it backdates them,
 // so that all members drop them soon. Fingerprints then take their place. s.mu is held.
-func (s *Store) makeRoom(written []Entry, all room, now time.Time) bool {
-	larger := all.half()
+func (s *Store) makeRoom(written []Entry, now time.Time) bool {
+	larger := s.room.half()
 	for _, e := range written {
 		if tombstoneDate(e) != "" {
 			larger.entries++
 		}
 	}
-	if !s.fits(written, larger) || !s.fits(written, all) {
+	if !s.fits(written, larger) || !s.fits(written, s.room) {
 		return false
 	}
 	for i, e := range written {
