@@ -86,7 +86,7 @@ func (t *Table) NoteReset(now int64, id ID) { t.resets.add(id, now) }
 // ResetSince reports whether [Table.NoteReset] may have recorded a reset of the counter at or after the given time.
 func (t *Table) ResetSince(id ID, at int64) bool { return t.resets.since(id, at) }
 
-// RecentResets returns the resets that are at most maxAge old, oldest first. Only 0.4.0 nodes ask for them.
+// RecentResets returns the resets that are at most maxAge old, oldest first.
 func (t *Table) RecentResets(now int64, maxAge time.Duration) []Reset {
 	resets := t.resets.within(now, maxAge)
 	sorting.Sort(resets, func(a, b Reset) int { return cmp.Compare(b.Age, a.Age) })

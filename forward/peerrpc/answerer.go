@@ -27,8 +27,6 @@ type answerer struct {
 	poster    dataconn.Poster // for the same messages as frames; nil if gRPC carries them
 	lateFrame peerpb.Frame    // postLate's buffers
 	lateBytes []byte
-
-	delaysGroups bool // the caller has level.GroupDelay
 }
 
 // newAnswerer is called before the caller can send anything.
@@ -79,7 +77,7 @@ func (a *answerer) answer() (err error) {
 // a write, and the caller's node wakes up once. At most one reply is delayed, so the caller can always
 // send another frame, whose reply takes the delayed reply along.
 func (a *answerer) delayReply(late int) bool {
-	if a.poster == nil || late != 1 || a.groups != 1 || len(a.calls) > 1 && !a.delaysGroups {
+	if a.poster == nil || late != 1 || a.groups != 1 {
 		return false
 	}
 	for i := range a.calls {

@@ -14,7 +14,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/membership"
@@ -31,7 +30,6 @@ type conn struct {
 
 	greeted  atomic.Bool                     // the node has accepted a stream, and speaks a version that this node works with
 	client   atomic.Pointer[grpc.ClientConn] // of the latest attempt, for calls beside the streams
-	overflow atomic.Pointer[overflow]        // extends client; nil if the peer has level.ManyCalls
 	refusals atomic.Int32                    // how many attempts in a row were refused
 
 	streamID string // of the latest stream of checks; see resolveLost
@@ -172,11 +170,6 @@ func (c *conn) attempt(ctx context.Context) (stood bool, err error) {
 	}
 	defer func() { _ = cc.Close() }() // fails only when called twice
 	c.client.Store(cc)
-	if !level.Has(c.peer.Level, level.ManyCalls) {
-		more := newOverflow(c, cc)
-		defer more.close()
-		c.overflow.Store(more)
-	}
 	ctx, cancel := context.WithCancel(hello(ctx, c.cfg, c.peer.ID))
 	defer cancel()
 	s, err := c.open(ctx, cc)

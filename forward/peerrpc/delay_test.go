@@ -27,8 +27,7 @@ func TestWhichRepliesWaitForTheLateAnswer(t *testing.T) {
 		want   bool
 	}{
 		{"a group", func(*answerer) {}, true},
-		{"a group of version 0.4.0", func(a *answerer) { a.delaysGroups = false }, false},
-		{"one call of version 0.4.0", func(a *answerer) { a.delaysGroups, a.calls = false, a.calls[:1] }, true},
+		{"one call", func(a *answerer) { a.calls = a.calls[:1] }, true},
 		{"two requests", func(a *answerer) { a.groups = 2 }, false},
 		{"the late call is not counted yet", func(a *answerer) { a.results[0].Taken = false }, false},
 		{"the late call fails closed", func(a *answerer) { a.calls[0].FailsClosed = true }, true},
@@ -38,7 +37,7 @@ func TestWhichRepliesWaitForTheLateAnswer(t *testing.T) {
 		{"the other call takes the last unit", func(a *answerer) { a.results[1].Verdict.Remaining = 0 }, false},
 		{"the other call is denied", func(a *answerer) { a.results[1] = owner.Result{} }, false},
 	} {
-		a := &answerer{poster: delayer{}, delaysGroups: true}
+		a := &answerer{poster: delayer{}}
 		a.groups = 1
 		a.calls, _ = joinedCalls(callOf(tokens(t, 5), "rate", 1), callOf(tokens(t, 5000), "daily", 1))
 		a.results = []owner.Result{{Err: owner.ErrLater, Taken: true}, {Verdict: limit.Verdict{Allowed: true, Remaining: 4000}, Taken: true}}

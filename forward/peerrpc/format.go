@@ -75,11 +75,11 @@ func (r *record) valid() bool {
 // isLook says whether the record is for the receiver's copy of the counter; see owner.Call.
 func (r *record) isLook() bool { return r.shadow && r.mode == limit.Peek }
 
-// stepMask selects the bits of a look's age that carry its owner.TallyStep. Version 0.4.0 ignores the age of a Peek.
+// stepMask selects the bits of a look's age that carry its owner.TallyStep.
 const stepMask = 0b111
 
 // failsClosedAge is the age of a Take whose caller fails closed; see owner.Call. The first byte has no bit left
-// for this, and version 0.4.0 ignores the age of a Take.
+// for this.
 const failsClosedAge = 1
 
 func (r *record) failsClosed() bool { return r.mode == limit.Take && r.age == failsClosedAge }

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/internal/level"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -31,14 +30,12 @@ const (
 	tokenKey   = "ringlimit-token"
 	levelKey   = "ringlimit-level"
 	streamKey  = "ringlimit-stream"
-	reasonKey  = "ringlimit-last-reason" // version 0.4.0 refuses a caller that does not send it
 )
 
 func hello(ctx context.Context, cfg *PoolConfig, to membership.NodeID) context.Context {
 	return metadata.AppendToOutgoingContext(ctx,
 		versionKey, strconv.Itoa(version), fromKey, printable(cfg.Self), bootKey, cfg.Boot.String(),
-		nodeKey, printable(to), tokenKey, cfg.Token(), reasonKey, strconv.Itoa(int(limit.TooManyHolds)),
-		levelKey, strconv.Itoa(level.Current))
+		nodeKey, printable(to), tokenKey, cfg.Token(), levelKey, strconv.Itoa(level.Current))
 }
 
 // callerLevel returns the level of the node that has opened a stream. Versions before 0.4.0 do not send it.
@@ -55,9 +52,8 @@ func printable(id membership.NodeID) string { return strconv.QuoteToASCII(string
 
 // caller is the node that has opened a stream.
 type caller struct {
-	id    membership.NodeID
-	boot  membership.BootID
-	level uint8
+	id   membership.NodeID
+	boot membership.BootID
 }
 
 // identify returns the node that has opened a stream, or an error if it is not allowed to. The
@@ -94,7 +90,7 @@ func callerOf(md metadata.MD) (caller, error) {
 	if err != nil {
 		return caller{}, fmt.Errorf("%s: want a hexadecimal number of 64 bits", bootKey)
 	}
-	return caller{id: membership.NodeID(id), boot: membership.BootID(boot), level: callerLevel(md)}, nil
+	return caller{id: membership.NodeID(id), boot: membership.BootID(boot)}, nil
 }
 
 // welcome is the header that the other node answers with.

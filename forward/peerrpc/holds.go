@@ -136,10 +136,6 @@ func (p *Pool) client(ctx context.Context, to membership.NodeID) (context.Contex
 	if c == nil || !c.greeted.Load() {
 		return nil, nil, forward.ErrAbsent
 	}
-	more := c.overflow.Load()
-	if more != nil {
-		return hello(ctx, c.cfg, to), peerpb.NewPeerClient(more), nil
-	}
 	cc := c.client.Load()
 	if cc == nil {
 		return nil, nil, forward.ErrAbsent

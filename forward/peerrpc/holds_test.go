@@ -1,7 +1,10 @@
 package peerrpc
 
 import (
+	"context"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringlimit/ringlimit/hold"
@@ -51,4 +54,45 @@ func TestAReportKeepsItsRulesAtEveryLevel(t *testing.T) {
 			}
 		})
 	}
+}
+
+// slowKeeper takes a second to confirm a settle, as if its owner hung.
+type slowKeeper struct{ Keeper }
+
+func (slowKeeper) UpdateHolds(_ context.Context, u HoldUpdate) HoldOutcome {
+	if u.Confirm {
+		time.Sleep(time.Second)
+	}
+	return HoldOutcome{}
+}
+
+func TestWaitingSettlesHoldUpNoOtherCall(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		cfg := serverConfig("owner", holding(testPartitions))
+		cfg.Keeper = slowKeeper{}
+		cfg.Report = func() ([]byte, error) { return nil, nil }
+		n := newNetwork()
+		serve(t, cfg, n.listen(ownerMember.Peer))
+		pool := newPool(t, n.dial)
+		pool.peer(ownerMember)
+		time.Sleep(time.Second) // until the connection is up
+
+		update := func(confirm bool) {
+			if _, err := pool.UpdateHolds(t.Context(), ownerMember.ID, HoldUpdate{Confirm: confirm}); err != nil {
+				t.Error(err)
+			}
+		}
+		var waiting sync.WaitGroup
+		defer waiting.Wait()
+		for range 100 {
+			waiting.Go(func() { update(true) })
+		}
+		synctest.Wait()
+		began := time.Now()
+		update(false)
+		_, err := pool.Report(t.Context(), ownerMember)
+		if err != nil || time.Since(began) > 0 {
+			t.Errorf("other calls took %v: %v", time.Since(began), err)
+		}
+	})
 }

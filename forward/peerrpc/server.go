@@ -18,7 +18,6 @@ import (
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/rulesrpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/internal/transport/grpcguard"
 	"github.com/ringlimit/ringlimit/limit"
@@ -56,7 +55,9 @@ type ServerConfig struct {
 	Part func(counter []byte, whole limit.RuleID) *limit.Rule
 	// Forget drops what this node remembers of counters that were reset.
 	Forget func([]owner.ID)
-	// RecentResets is [owner.Table.RecentResets].
+	// RecentResets is never called.
+	//
+	// Deprecated: Resets move with their counters.
 	RecentResets func(now int64, maxAge time.Duration) []owner.Reset
 	// Flush returns when this node's changed counters are on disk.
 	Flush func(context.Context) error
@@ -189,7 +190,6 @@ func (s *Server) Checks(stream grpc.BidiStreamingServer[peerpb.Frame, peerpb.Fra
 	}
 	a := newAnswerer(&s.cfg)
 	defer s.offerReceipts(stream.Context(), a.receipts)()
-	a.delaysGroups = level.Has(from.level, level.GroupDelay)
 	a.receiveTransfer = s.transferReceiver(from)
 	return s.ended(stream, s.data.Serve(stream, welcome(), func(m dataconn.Messages) error { return s.answer(a, m) }))
 }

@@ -17,7 +17,6 @@
 //	ringlimit-from          its name, quoted, as all names here: they may have any bytes
 //	ringlimit-boot          its boot id, in hexadecimal: another process has another one
 //	ringlimit-node          the name of the node that it means to reach
-//	ringlimit-last-reason   the highest reason for a denial that it knows, as a number
 //	ringlimit-level         its level (see package level)
 //	ringlimit-stream        on a stream of Checks, a random id by which it can ask for Receipts
 //
@@ -1813,7 +1812,7 @@ type Frame struct {
 	//	uvarint  the cost
 	//	uvarint  only with bit 5: how many nanoseconds ago that was taken which is given back. A call of
 	//	         mode 3 with an age is a fallback report, whose cost counts as of that time. In mode 0, the
-	//	         value 1 says that the caller denies the request if no answer comes; version 0.4.0 ignores it.
+	//	         value 1 says that the caller denies the request if no answer comes.
 	//	uvarint  only with bit 7, to a node of level 5: the nanoseconds of the window that the call opens
 	//	17 bytes only with bit 6: 1 the cost is held, 2 it is a guess, 3 the request runs already;
 	//	         the holder and the serial, little-endian
@@ -1826,8 +1825,7 @@ type Frame struct {
 	// answered that it does not know it.
 	//
 	// A call of mode 1 is never in a group. With bit 4 it is answered from the receiver's copy of the counter, and the
-	// lowest three bits of its age say what it does to the copy's tally; see owner.TallyStep. Version 0.4.0 ignores
-	// that age, and answers only with a denial unless it holds the counter.
+	// lowest three bits of its age say what it does to the copy's tally; see owner.TallyStep.
 	//
 	// If a node names itself in the answer "not mine", the counter has no owner for now, and the caller stops searching.
 	//
@@ -1988,7 +1986,6 @@ type TransferMessage struct {
 	//	*TransferMessage_Links
 	Message isTransferMessage_Message `protobuf_oneof:"message"`
 	// Set if the message travels around a broken link: its sender, the nodes that pass it on, and its receiver.
-	// Version 0.4.0 would take the previous node for the sender, so nothing is relayed while it is a member.
 	Route     [][]byte `protobuf:"bytes,17,rep,name=route,proto3" json:"route,omitempty"`
 	RouteBoot uint64   `protobuf:"fixed64,18,opt,name=route_boot,json=routeBoot,proto3" json:"route_boot,omitempty"` // of the sender
 	// The rules that the counters of this message need and the stream has not carried before: their
@@ -2501,7 +2498,7 @@ type Chunks struct {
 	// Always set, because the receiver takes its absence to mean that the sender keeps no marks. All
 	// counters of such a sender are firsthand.
 	Marks         *Marks       `protobuf:"bytes,9,opt,name=marks,proto3" json:"marks,omitempty"`
-	Fallbacks     []*Fallbacks `protobuf:"bytes,10,rep,name=fallbacks,proto3" json:"fallbacks,omitempty"` // version 0.4.0 neither sends nor reads them
+	Fallbacks     []*Fallbacks `protobuf:"bytes,10,rep,name=fallbacks,proto3" json:"fallbacks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2756,7 +2753,7 @@ type Mark struct {
 	Peak          int64                  `protobuf:"varint,4,opt,name=peak,proto3" json:"peak,omitempty"`
 	Until         int64                  `protobuf:"zigzag64,5,opt,name=until,proto3" json:"until,omitempty"`
 	Last          int64                  `protobuf:"zigzag64,6,opt,name=last,proto3" json:"last,omitempty"`
-	ResetAt       *int64                 `protobuf:"zigzag64,7,opt,name=reset_at,json=resetAt,proto3,oneof" json:"reset_at,omitempty"` // the latest reset, if there was any; version 0.4.0 drops it
+	ResetAt       *int64                 `protobuf:"zigzag64,7,opt,name=reset_at,json=resetAt,proto3,oneof" json:"reset_at,omitempty"` // the latest reset, if there was any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2917,8 +2914,7 @@ type Acquire struct {
 	Releases []uint64 `protobuf:"varint,6,rep,packed,name=releases,proto3" json:"releases,omitempty"`
 	Froms    []uint64 `protobuf:"fixed64,7,rep,packed,name=froms,proto3" json:"froms,omitempty"`
 	// 0 unless the sender was the holder and still has its counters. The sender then has every charge that it has sent to the
-	// receiver, and every charge that the receiver had when an attempt below this number asked. Version 0.4.0 neither sends
-	// nor reads it.
+	// receiver, and every charge that the receiver had when an attempt below this number asked.
 	KnownBefore   []uint64 `protobuf:"varint,8,rep,packed,name=known_before,json=knownBefore,proto3" json:"known_before,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3029,7 +3025,7 @@ type AcquireReply struct {
 	Pulled   []bool   `protobuf:"varint,7,rep,packed,name=pulled,proto3" json:"pulled,omitempty"`     // of the Acquire
 	Chunks   *Chunks  `protobuf:"bytes,8,opt,name=chunks,proto3" json:"chunks,omitempty"`             // what was pulled
 	// Another node may have decided since the sender released the counters, so refunds may be taken
-	// out of them. Version 0.4.0 neither sends nor reads it.
+	// out of them.
 	Doubts []bool `protobuf:"varint,9,rep,packed,name=doubts,proto3" json:"doubts,omitempty"`
 	At     int64  `protobuf:"fixed64,10,opt,name=at,proto3" json:"at,omitempty"` // as in Replicate
 	// The chunk has only the counters with a tally, because the receiver has all of the replica's charges. It is set only
@@ -3315,9 +3311,9 @@ type Replicate struct {
 	Numbers    []uint64               `protobuf:"fixed64,3,rep,packed,name=numbers,proto3" json:"numbers,omitempty"` // of the batch in the stream; never left out
 	Chunks     *Chunks                `protobuf:"bytes,4,opt,name=chunks,proto3" json:"chunks,omitempty"`
 	// When the counters were copied, by the sender's clock. The receiver ages the counters of a message
-	// that took longer than the sender's other messages. Version 0.4.0 neither sends nor reads it.
+	// that took longer than the sender's other messages.
 	At int64 `protobuf:"fixed64,5,opt,name=at,proto3" json:"at,omitempty"`
-	// The batch is the last part of a snapshot, so the replica is complete. Version 0.4.0 neither sends nor reads it.
+	// The batch is the last part of a snapshot, so the replica is complete.
 	Completes     []bool `protobuf:"varint,6,rep,packed,name=completes,proto3" json:"completes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3471,7 +3467,7 @@ type Drop struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Partitions []uint32               `protobuf:"varint,1,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
 	// The at of the Offer that it answers. The receiver keeps a replica to which it has added counters since
-	// then. Version 0.4.0 neither sends nor reads it.
+	// then.
 	OfferedAt     int64 `protobuf:"varint,2,opt,name=offered_at,json=offeredAt,proto3" json:"offered_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

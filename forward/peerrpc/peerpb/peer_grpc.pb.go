@@ -17,7 +17,6 @@
 //	ringlimit-from          its name, quoted, as all names here: they may have any bytes
 //	ringlimit-boot          its boot id, in hexadecimal: another process has another one
 //	ringlimit-node          the name of the node that it means to reach
-//	ringlimit-last-reason   the highest reason for a denial that it knows, as a number
 //	ringlimit-level         its level (see package level)
 //	ringlimit-stream        on a stream of Checks, a random id by which it can ask for Receipts
 //
@@ -135,7 +134,7 @@ type PeerClient interface {
 	Holders(ctx context.Context, in *HoldersRequest, opts ...grpc.CallOption) (*HoldersResponse, error)
 	// Forget tells a member that counters were reset, so that it drops its cached denials of them.
 	Forget(ctx context.Context, in *ForgetRequest, opts ...grpc.CallOption) (*ForgetResponse, error)
-	// RecentResets asks which counters were reset recently. Only nodes of version 0.4.0 call it.
+	// RecentResets is no longer served. It remains because programs may use its generated names.
 	RecentResets(ctx context.Context, in *RecentResetsRequest, opts ...grpc.CallOption) (*RecentResetsResponse, error)
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
@@ -421,7 +420,7 @@ type PeerServer interface {
 	Holders(context.Context, *HoldersRequest) (*HoldersResponse, error)
 	// Forget tells a member that counters were reset, so that it drops its cached denials of them.
 	Forget(context.Context, *ForgetRequest) (*ForgetResponse, error)
-	// RecentResets asks which counters were reset recently. Only nodes of version 0.4.0 call it.
+	// RecentResets is no longer served. It remains because programs may use its generated names.
 	RecentResets(context.Context, *RecentResetsRequest) (*RecentResetsResponse, error)
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
