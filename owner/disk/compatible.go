@@ -19,13 +19,3 @@ func isCopyOf(e, previous *owner.Entry) bool {
 	}
 	return e.Rule.ID() == previous.Rule.Compatible().ID() && bytes.Equal(e.Name, previous.Name)
 }
-
-// filler is the entry that this version writes in place of a second copy. Version 0.4.0 skips the entry in that place
-// without looking at it, so it would otherwise lose the next counter after a rollback. Readers need no code for a
-// filler, because they leave out any entry whose rule the block does not list.
-//
-// This version also reads blocks without fillers, so the first release that cannot be rolled back to 0.4.0 can stop
-// writing them. isCopyOf has to stay, for the files of 0.3.0 and 0.4.0.
-const filler = "\x01-" + // a name of one byte
-	"\x00\x00\x00\x00\x00\x00\x00\x00" + // the rule ID 0
-	"\x00" // an empty state

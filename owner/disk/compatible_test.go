@@ -35,23 +35,28 @@ func drawMixedEntries(t *rapid.T) []owner.Entry {
 	return entries
 }
 
-func addWithoutFiller(b *block, e *owner.Entry) {
+// addWithFiller writes a counter as version 0.5.0 does.
+func addWithFiller(b *block, e *owner.Entry) {
+	const filler = "\x01-" + // a name of one byte
+		"\x00\x00\x00\x00\x00\x00\x00\x00" + // the rule ID 0
+		"\x00" // an empty state
 	b.add(e)
 	if hadCopy(e.Rule) {
-		b.bytes = bytes.TrimSuffix(b.bytes, []byte(filler))
-		b.count--
+		b.bytes = append(b.bytes, filler...)
+		b.count++
 	}
 }
 
+// addWithCopy writes a counter as versions 0.3.0 and 0.4.0 do.
 func addWithCopy(b *block, e *owner.Entry) {
-	addWithoutFiller(b, e)
+	b.add(e)
 	if hadCopy(e.Rule) {
 		b.add(&owner.Entry{Name: e.Name, Rule: e.Rule.Compatible(), State: e.State})
 	}
 }
 
 func TestLawBlocksOpenWithCopiesFillersOrNeither(t *testing.T) {
-	writers := map[string]func(*block, *owner.Entry){"copies": addWithCopy, "fillers": (*block).add, "neither": addWithoutFiller}
+	writers := map[string]func(*block, *owner.Entry){"copies": addWithCopy, "fillers": addWithFiller, "neither": (*block).add}
 	same := func(a, b owner.Entry) bool {
 		return bytes.Equal(a.Name, b.Name) && a.Rule.ID() == b.Rule.ID() && a.State.B == b.State.B && a.Mark == b.Mark
 	}
@@ -66,35 +71,6 @@ func TestLawBlocksOpenWithCopiesFillersOrNeither(t *testing.T) {
 			err := p.parse(b.seal(0)[blockHead:])
 			if err != nil || !slices.EqualFunc(p.entries, entries, same) {
 				t.Fatalf("with %s: read %+v, %v; want %+v", name, p.entries, err, entries)
-			}
-		}
-	})
-}
-
-// This test reads a block as version 0.4.0 does. The upgrade scripts of cmd/ringlimit use the real program.
-func TestLawSkippingBlindlyLosesNoCounter(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		entries := drawMixedEntries(t)
-		var b block
-		for i := range entries {
-			b.add(&entries[i])
-		}
-		unread := b.bytes[countersAt:]
-		nextName := func() []byte {
-			var e owner.Entry
-			_, rest, err := owner.CutEntry(unread, &e)
-			if err != nil {
-				t.Fatal(err)
-			}
-			unread = rest
-			return e.Name
-		}
-		for _, want := range entries {
-			if got := nextName(); !bytes.Equal(got, want.Name) {
-				t.Fatalf("read %s, want %s", got, want.Name)
-			}
-			if want.Rule.Starts == limit.StartsFirstRequest {
-				nextName()
 			}
 		}
 	})

@@ -21,7 +21,7 @@ import (
 //	4 bytes  their CRC-32C
 //	8 bytes  the system's time when the block was written, in Unix nanoseconds
 //	4 bytes  how many bytes of counters follow
-//	         the counters, each as owner.AppendEntry writes it; see also filler
+//	         the counters, each as owner.AppendEntry writes it
 //	         the specifications of their rules, each behind its length, a uvarint
 //	         the marks of the counters, behind their length as well; see marksTag
 //
@@ -117,7 +117,7 @@ type block struct {
 	rules []*limit.Rule
 	known map[limit.RuleID]struct{} // of rules
 	last  *limit.Rule               // that was looked up
-	count int                       // of counters and fillers
+	count int                       // of counters
 	marks []byte
 }
 
@@ -137,10 +137,6 @@ func (b *block) add(e *owner.Entry) {
 		b.marks = appendMark(b.marks, b.count, e.Mark)
 	}
 	b.count++
-	if hadCopy(e.Rule) {
-		b.bytes = append(b.bytes, filler...)
-		b.count++
-	}
 	if e.Rule == b.last {
 		return
 	}

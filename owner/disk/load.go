@@ -234,7 +234,8 @@ func (p *parser) learn(specs []byte) error {
 	return nil
 }
 
-// counters reads counters. It leaves out second copies, fillers, and counters under rules of a later version.
+// counters reads counters. It leaves out second copies, and entries whose rule is unknown: counters of a later version,
+// and the fillers with the rule ID 0 that version 0.5.0 wrote in place of second copies.
 func (p *parser) counters(b []byte) error {
 	p.entries = p.entries[:0]
 	var last *limit.Rule

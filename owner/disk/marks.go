@@ -20,7 +20,7 @@ import (
 // of limit.Mark. A block without the tag was written by a version without marks.
 //
 // A mark with a reset has an extra record before its own, in which Returned is 0 and Last is the time of the
-// reset. Version 0.4.0 keeps only the last record of a counter, so it reads the mark without that time.
+// reset.
 const marksTag = "marks:"
 
 var errBadMark = errors.New("a mark is truncated, or belongs to no counter")
