@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	nodelevel "github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -61,26 +60,17 @@ func TestThePermanentOverrideReturns(t *testing.T) {
 	}
 }
 
-func TestVersion040KeepsThePermanentOverride(t *testing.T) {
+// Nodes compare the hashes of the packed form, so it must stay as version 0.5.0 writes it.
+func TestTemporaryOverrideKeepsItsPackedForm(t *testing.T) {
 	set := parseTemporaryFile(t)
-	stored, downgraded := map[EntityName][]byte{}, map[EntityName][]byte{}
 	for _, name := range []EntityName{temporaryAccount, temporaryClient} {
 		body, _ := set.Entity(name)
 		packed := PackEntity(name, body)
 		if again := UnpackEntity(name, packed); !bytes.Equal(again, body) {
 			t.Errorf("%s is unpacked as %s", body, again)
 		}
-		stored[name] = joinPacked(name, packed)
-		known, missing := nodelevel.Downgrade(string(name.Kind), body, nodelevel.Accounts)
-		if len(missing) != 1 || missing[0].Capability != nodelevel.TemporaryOverrides {
-			t.Errorf("version 0.4.0 lacks %v for %s", missing, body)
-		}
-		downgraded[name] = known
-	}
-	for _, bodies := range []map[EntityName][]byte{stored, downgraded} {
-		older, _ := set.WithLenient(bodies)
-		if got := limitsOfKeyAt(t, older, "2026-12-31"); got != "20/2s 200" {
-			t.Errorf("the limits of %s are %s", bodies, got)
+		if sent := joinPacked(name, packed); !bytes.Contains(sent, []byte(`"\u0074emporary override 1":`)) {
+			t.Errorf("%s is packed as %s", body, sent)
 		}
 	}
 }

@@ -79,7 +79,7 @@ func UnpackEntity(name EntityName, packed []byte) []byte {
 	return nodelevel.RevealTemporary(string(name.Kind), body)
 }
 
-// joinPacked is all that version 0.4.0 does to unpack an entity.
+// joinPacked reverses the steps of [PackEntity] that follow the disguises.
 func joinPacked(name EntityName, packed []byte) []byte {
 	body := Unpack(packed)
 	older := bytes.TrimRight(body, blanks)

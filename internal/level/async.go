@@ -2,9 +2,9 @@ package level
 
 import "bytes"
 
-// A node without [AsyncCalls] would drop a whole tier that has `durability: async`. So wherever rules are sent or
-// stored, that value is spelled as auto with an escape, which no canonical body has. Such a node reads it as auto,
-// which loses less in a crash, and passes the spelling on. Unlike a refusal of the value, this survives a rollback.
+// Wherever rules are sent or stored, `durability: async` is spelled as auto with an escape, which no canonical body has.
+// The spelling was chosen so that version 0.4.0 could read it. It must not change, because data directories and backups
+// have it and nodes compare its hashes.
 const (
 	asyncPlain     = `"durability":"async"`
 	asyncDisguised = `"durability":"\u0061uto"`

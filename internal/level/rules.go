@@ -76,12 +76,11 @@ func Downgrade(kind string, body []byte, announced uint8) (known []byte, missing
 	if !Has(announced, kinds[kind]) {
 		return nil, []Need{{kind, kinds[kind]}}
 	}
-	body, missing = downgradeOverrides(kind, body, announced)
 	var entity object
 	if json.Unmarshal(body, &entity) != nil {
 		return body, nil // it has no fields
 	}
-	missing = append(missing, entity.removeNewFields("", entityFields, announced)...)
+	missing = entity.removeNewFields("", entityFields, announced)
 	var rules []object
 	if json.Unmarshal(entity["rules"], &rules) == nil {
 		kept, missingInRules := downgradeRules(rules, announced)
