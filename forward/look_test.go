@@ -133,7 +133,7 @@ func TestAStalledNodeStillLooks(t *testing.T) {
 	})
 }
 
-// A 0.4.0 node that has taken a counter over answers a look like any Peek. It keeps no tally, so the share decides.
+// A replica that may be incomplete allows a look without the mark of a tally, so the share decides.
 func TestALookWithoutATallyAllowsNothing(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, nil)

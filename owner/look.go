@@ -13,8 +13,8 @@ const (
 	TallyConfirm                  // says that the owner has counted the cost, or that a hold has cost its estimate
 )
 
-// markByTally marks the answer to a look. No other answer to a Peek has Held set, so version 0.4.0 never sends the
-// mark. Held is encoded only if InUse is not zero.
+// markByTally marks the answer to a look. No other answer to a Peek has Held set.
+// Held is encoded only if InUse is not zero.
 func markByTally(v *limit.Verdict) {
 	v.Held = 1
 	v.InUse++

@@ -38,7 +38,7 @@ func (t *Table) chargeReport(p *partition, now int64, c *Call, v *limit.Verdict)
 }
 
 // wasReset reports whether a counter is known to have been reset at or after the given time. The node's own list
-// covers the resets that found no room for a tombstone, and those that a 0.4.0 node has made.
+// covers the resets that found no room for a tombstone.
 func (t *Table) wasReset(p *partition, now int64, id ID, since int64) bool {
 	return p.mark(id, now).ResetSince(since) || t.resets.has(id, since)
 }

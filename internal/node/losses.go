@@ -98,9 +98,5 @@ func askForLosses(ctx context.Context, n *Node, m membership.Member) (listing.An
 	if err != nil {
 		return listing.Answer{}, fmt.Errorf("node %s: %w", m.Name(), err)
 	}
-	if report.Listing == nil { // version 0.4.0
-		inPlace := m.Owns() && report.Health.Acquiring == 0
-		return listing.Answer{Member: m, Report: listing.Report{HasOldDisk: true, InPlace: inPlace}}, nil
-	}
-	return listing.Answer{Member: m, Report: *report.Listing}, nil
+	return listing.Answer{Member: m, Report: report.Listing}, nil
 }

@@ -63,7 +63,7 @@ func (n *Node) report() *watch.Report {
 	r := n.recorder.Report()
 	counters, partitions := n.table.Stats(), n.driver.Stats()
 	r.History = n.rules.Store().History()
-	r.Listing = new(n.losses.report(n))
+	r.Listing = n.losses.report(n)
 	r.Health = status.Health{
 		Started:     time.Unix(0, int64(n.cfg.Boot)),
 		Warnings:    n.Warnings(),

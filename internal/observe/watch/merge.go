@@ -117,7 +117,6 @@ func rank(refused, near []status.Client) (_, _ []status.Client) {
 			a, b = b, a
 		}
 		a.Count, a.Since = a.Count+b.Count, earlier(a.Since, b.Since)
-		a.Subject = cmp.Or(a.Subject, b.Subject) // version 0.4.0 reports none
 		return a
 	}
 	over, under := fold(refused, key, both), fold(near, key, both)

@@ -171,7 +171,7 @@ type Report struct {
 	Departures []status.Departure       `json:"departures"`
 	History    []status.Change          `json:"history"`
 	Resets     []status.Change          `json:"resets,omitempty"`
-	Listing    *listing.Report          `json:"listing,omitempty"` // nil from version 0.4.0
+	Listing    listing.Report           `json:"listing"`
 }
 
 // Report is what was recorded. The caller adds Health, History and Listing.
