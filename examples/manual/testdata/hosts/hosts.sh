@@ -40,7 +40,6 @@ create_hosts() {
   done
   for host in "${nodes[@]}"; do
     ssh "$host" install "${RELEASED:-$PWD/ringlimit}" /usr/bin/ringlimit || return
-    [ -z "$RELEASED" ] || ssh "$host" touch /run/released
   done
   mkdir "$CLONE/dist"
   ln ringlimit "$CLONE/dist/ringlimit_new_amd64.deb"
