@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ring"
 	"github.com/ringlimit/ringlimit/rules"
@@ -17,6 +18,7 @@ import (
 // the expected counts come from.
 type recording struct {
 	version      string
+	level        uint8
 	shortlyAfter time.Time
 	rulesETag    string // as the script prints it
 }
@@ -27,7 +29,8 @@ var recordedTiers = []string{"log", "counter", "bucket", "leaky", "fixed", "firs
 // withEachRecording calls test with the configuration of a node that has no rules and an empty data directory.
 func withEachRecording(t *testing.T, test func(t *testing.T, r recording, cfg Config)) {
 	for _, r := range []recording{
-		{"0.4.0", time.Date(2026, 12, 31, 4, 0, 0, 0, time.UTC), `"1258399075-018c384b4aa08baf"`},
+		{"0.4.0", level.Accounts, time.Date(2026, 12, 31, 4, 0, 0, 0, time.UTC), `"1258399075-018c384b4aa08baf"`},
+		{"0.5.0", level.ResetMarks, time.Date(2027, 1, 1, 13, 0, 0, 0, time.UTC), `"1263238110-2f0eda15c0421dde"`},
 	} {
 		t.Run(r.version, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -79,6 +82,12 @@ func (r recording) expectEverything(t *testing.T, n *Node) {
 		renewal := time.Now().Add(v.ResetAfter).UTC().Round(time.Hour)
 		if v.Remaining != remaining || renewal.Day() != 17 {
 			t.Errorf("%s has %d units until %v, want %d until the 17th", key, v.Remaining, renewal, remaining)
+		}
+	}
+	if level.Has(r.level, level.TemporaryOverrides) {
+		v := check(t, n, limit.Request{Key: "raised"})
+		if v.Remaining != 45 || v.Rule.Durability != limit.DurabilityAsync {
+			t.Errorf("raised had used 4 of its temporary limit of 50 under an async rule, but gets %+v", v)
 		}
 	}
 	for key, allowed := range map[string]bool{"guesser": false, "mallory": false, "b1001": false, "b7": true, "pardoned": true} {
