@@ -79,6 +79,11 @@ type Member struct {
 	// Memory is the memory limit that the node has derived from its container, in MiB. It is 0 if the limit
 	// was set explicitly, or the node does not report it.
 	Memory uint16
+	// JoinName is the DNS name through which a node of an elastic cluster finds its members. Nodes with different
+	// names belong to different services, and do not form a cluster. It is empty if the node accepts any name.
+	JoinName string
+	// JoinsHost reports whether JoinName stands for a single other host, and so may not be the name of a service.
+	JoinsHost bool
 }
 
 // CurrentLevel is the Level of version 0.3.0. It keeps that value, because programs may compare a member's Level

@@ -81,8 +81,8 @@ func (d *delegate) put(n *memberlist.Node) {
 	d.roster.put(n.Name, m, addr, time.Now())
 }
 
-// NotifyAlive refuses outdated nodes and nodes with another placement, however memberlist heard of them.
-// NotifyMerge alone would only see joins.
+// NotifyAlive refuses outdated nodes, nodes of other services and nodes with another placement, however memberlist
+// heard of them. NotifyMerge alone would only see joins.
 func (d *delegate) NotifyAlive(n *memberlist.Node) error {
 	if n.Name == d.roster.name {
 		return nil // memberlist itself corrects what others say about us
@@ -93,6 +93,9 @@ func (d *delegate) NotifyAlive(n *memberlist.Node) error {
 	}
 	if d.outdated.turnAway(time.Now(), m) {
 		return errOutdated
+	}
+	if _, found := d.roster.findStranger(m); found {
+		return errOtherService
 	}
 	return d.checkPlacement(m, n.Address())
 }

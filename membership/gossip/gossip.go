@@ -43,6 +43,7 @@ type Gossip struct {
 	mailbox       *membership.Mailbox
 	announced     chan struct{} // signals that we have announced something; see repeatAnnouncements
 	joinCalled    atomic.Bool   // Join was called, so rejoin tries the join addresses too
+	wasListed     atomic.Bool   // the join name has listed this node; see reviewJoinName
 	joining       atomic.Int32  // how many calls of Join are running
 	joined        chan struct{} // signals that a Join has ended; see rejoin
 
@@ -167,7 +168,7 @@ func (g *Gossip) spread(s membership.State, seq uint64) {
 	}
 }
 
-// Update announces other Rules, another List, other Secrets or another Seed, as change sets them. Other fields stay as they
+// Update announces the fields Rules, List, Secrets, Seed and JoinsHost as change sets them. Other fields stay as they
 // are. It does not wait until the announcement is sent, so that it never delays Announce. change
 // must not wait for another Update.
 func (g *Gossip) Update(change func(*membership.Member)) error {

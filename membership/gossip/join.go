@@ -137,9 +137,12 @@ func (g *Gossip) try(ctx context.Context) {
 		return
 	}
 	next.earlier = g.roster.remembered.keep(next.earlier, time.Now())
-	next.earlier = append(next.earlier, g.roster.lostAddresses(time.Now())...)
-	if len(next.unresolved) > 0 { // a member that restarts now may be unable to find the cluster by itself
+	switch {
+	case len(next.unresolved) > 0: // a member that restarts now may be unable to find the cluster by itself
+		next.earlier = append(next.earlier, g.roster.lostAddresses(time.Now())...)
 		next.earlier = append(next.earlier, g.roster.leftAddresses(time.Now())...)
+	case !g.joinsService(): // a service's name lists the lost members that still exist
+		next.earlier = append(next.earlier, g.roster.lostAddresses(time.Now())...)
 	}
 	g.tryKeys(ctx, g.search.aim(next, g.roster.addresses(), time.Now()))
 }
@@ -185,7 +188,7 @@ func (g *Gossip) joinAt(addr netip.AddrPort) error {
 	if addr == g.addr {
 		return ErrSelf
 	}
-	if err := g.checkLevels(addr); err != nil {
+	if err := g.inspect(addr); err != nil {
 		return err
 	}
 	_, err := g.list.Join([]string{addr.String()})
@@ -195,9 +198,9 @@ func (g *Gossip) joinAt(addr netip.AddrPort) error {
 	return explainDial(err)
 }
 
-// checkLevels returns an error if the cluster at an address has an outdated node, or if the address does not
+// inspect returns an error if this node must not join the cluster at an address, or if the address does not
 // answer. The cluster does not learn of this node.
-func (g *Gossip) checkLevels(addr netip.AddrPort) error {
+func (g *Gossip) inspect(addr netip.AddrPort) error {
 	if g.cfg.MinLevel == 0 {
 		return nil
 	}
@@ -209,7 +212,30 @@ func (g *Gossip) checkLevels(addr netip.AddrPort) error {
 		return err
 	case err != nil:
 		return explainDial(err)
-	case !g.outdated.turnAway(time.Now(), members...):
+	case g.isReused(addr, members):
+		return errReused
+	}
+	if stranger, found := g.roster.findStranger(members...); found {
+		why := explainStranger(stranger)
+		g.delegate.refusals.tell(addr.String(), why)
+		return why
+	}
+	return g.checkLevels(addr, members)
+}
+
+// isReused reports whether the address of a former member now leads to a cluster that has nothing to do with ours.
+// members are the nodes that are known there.
+func (g *Gossip) isReused(addr netip.AddrPort, members []membership.Member) bool {
+	former := g.roster.formerMember(addr)
+	if former == "" || g.search.isListed(addr) {
+		return false
+	}
+	return !slices.ContainsFunc(members, func(m membership.Member) bool { return m.Name() == former || g.roster.has(m) })
+}
+
+// checkLevels returns an error if the cluster at an address has an outdated member.
+func (g *Gossip) checkLevels(addr netip.AddrPort, members []membership.Member) error {
+	if !g.outdated.turnAway(time.Now(), members...) {
 		return nil
 	}
 	for _, m := range members {

@@ -103,7 +103,8 @@ func parseLine(line string) (slog.Level, string) {
 		}
 	}
 	text := strings.TrimPrefix(line, "memberlist: ")
-	if slices.ContainsFunc(unread, func(start string) bool { return strings.HasPrefix(text, start) }) {
+	isUnread := slices.ContainsFunc(unread, func(start string) bool { return strings.HasPrefix(text, start) })
+	if isUnread || strings.HasSuffix(text, errOtherService.text) {
 		level = slog.LevelDebug
 	}
 	return level, text

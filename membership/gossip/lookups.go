@@ -113,6 +113,9 @@ func (g *Gossip) resolveJoin(ctx context.Context) targets {
 				found.listed = append(found.listed, netip.AddrPortFrom(ip, port))
 			}
 		}
+		if i == 0 {
+			g.reviewJoinName(found.listed)
+		}
 	}
 	return found
 }

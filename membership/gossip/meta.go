@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/hashicorp/memberlist"
 
@@ -26,7 +27,9 @@ import (
 //	uint64  seed by which it places counters, little endian
 //	uint32  id of each of four secrets that it accepts, little endian; 0: there are fewer
 //	string  zone: a length in one byte, then the bytes; omitted if it is empty and nothing follows
-//	uint16  derived memory limit in MiB, little endian; omitted if it is 0 or does not fit
+//	uint16  derived memory limit in MiB, little endian; omitted if it does not fit, or is 0 and nothing follows
+//	byte    flags of its join name: bit 0 the name stands for one host
+//	string  join name: a length in one byte, then the bytes; omitted with its flags if it is empty or does not fit
 //
 // memberlist takes 512 bytes. A node whose id, addresses and zone are very long shortens its version.
 // Start refuses them if they leave no room for the rest. Nodes of earlier versions end
@@ -48,6 +51,9 @@ const (
 	metaTrust   = 8 + 4*4                                                          // behind it
 	maxStrings  = memberlist.MetaMaxSize - metaFixed - 4 - metaNumbers - metaTrust // of the first three together
 )
+
+// flagJoinsHost is a flag of the join name.
+const flagJoinsHost = 1
 
 // errMeta means that an announcement is truncated or invalid.
 var errMeta = errors.New("damaged member record")
@@ -82,28 +88,40 @@ func encodeMeta(m membership.Member) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	end := appendOptional(zone, m, maxStrings-strings)
 	for _, n := range []uint64{m.Seq, m.Rules.Version, m.Rules.Digest, m.Rules.File, m.List} {
 		b = binary.LittleEndian.AppendUint64(b, n)
 	}
-	version := m.Version[:min(len(m.Version), memberlist.MetaMaxSize-len(b)-1-metaTrust-len(zone), maxString)]
+	version := m.Version[:min(len(m.Version), memberlist.MetaMaxSize-len(b)-1-metaTrust-len(end), maxString)]
 	b = append(append(b, byte(len(version))), version...)
 	b = binary.LittleEndian.AppendUint64(b, m.Seed)
 	for _, id := range m.Secrets {
 		b = binary.LittleEndian.AppendUint32(b, id)
 	}
-	return appendAfterTrust(b, zone, m.Memory), nil
+	return append(b, end...), nil
 }
 
-// appendAfterTrust appends the encoded zone, and the memory limit if there is room for it.
-func appendAfterTrust(b, zone []byte, memory uint16) []byte {
-	if memory == 0 || len(b)+max(len(zone), 1)+2 > memberlist.MetaMaxSize {
-		return append(b, zone...)
-	}
+// appendOptional appends the memory limit and the join name to the encoded zone, as far as they fit into room bytes.
+func appendOptional(zone []byte, m membership.Member, room int) []byte {
+	withMemory := zone
 	if len(zone) == 0 {
-		zone = []byte{0}
+		withMemory = []byte{0}
 	}
-	b = append(b, zone...)
-	return binary.LittleEndian.AppendUint16(b, memory)
+	withMemory = binary.LittleEndian.AppendUint16(withMemory, m.Memory)
+
+	var flags byte
+	if m.JoinsHost {
+		flags = flagJoinsHost
+	}
+	withName := slices.Concat(withMemory, []byte{flags, byte(len(m.JoinName))}, []byte(m.JoinName))
+
+	switch {
+	case m.JoinName != "" && len(m.JoinName) <= maxString && len(withName) <= room:
+		return withName
+	case m.Memory != 0 && len(withMemory) <= room:
+		return withMemory
+	}
+	return zone
 }
 
 // encodeZone encodes a zone in at most room bytes. It never shortens the zone, because two zones could then
@@ -177,6 +195,16 @@ func decodeTail(m *membership.Member, b []byte) bool {
 	m.Zone, b = string(b[1:1+int(b[0])]), b[1+int(b[0]):]
 	if len(b) >= 2 {
 		m.Memory = binary.LittleEndian.Uint16(b)
+		decodeJoinName(m, b[2:])
 	}
 	return true
+}
+
+// decodeJoinName decodes the join name and its flags, if b has both.
+func decodeJoinName(m *membership.Member, b []byte) {
+	if len(b) < 2 || b[1] == 0 || len(b) < 2+int(b[1]) {
+		return
+	}
+	m.JoinsHost = b[0]&flagJoinsHost != 0
+	m.JoinName = string(b[2 : 2+int(b[1])])
 }

@@ -25,15 +25,20 @@ var ErrSelf error = &reason{text: "this is the node itself", nobody: true}
 // ErrUntried is the reason in Search.Errors until the first attempt at an address has ended.
 var ErrUntried error = &reason{text: "no answer yet"}
 
+// ErrNoHost is the reason in Search.Errors for a name that DNS does not know.
+var ErrNoHost error = errNoHost
+
 // ErrNoGossip is the reason in Search.Errors at an address where another kind of service answers.
 var ErrNoGossip error = errNoGossip
 
 var (
-	errNoHost     = &reason{text: "no such host", nobody: true}
-	errNoServer   = &reason{text: "the name server does not answer"}
-	errClosedPort = &reason{text: "connection refused", nobody: true}
-	errSilence    = &reason{text: "no answer"}
-	errHungUp     = &reason{text: "it closed the connection without an answer; it may be an older node with a different cluster name"}
+	errNoHost       = &reason{text: "no such host", nobody: true}
+	errNoServer     = &reason{text: "the name server does not answer"}
+	errClosedPort   = &reason{text: "connection refused", nobody: true}
+	errReused       = &reason{text: "another node has this address now", nobody: true}
+	errOtherService = &reason{text: "belongs to another service", nobody: true}
+	errSilence      = &reason{text: "no answer"}
+	errHungUp       = &reason{text: "it closed the connection without an answer; it may be an older node with a different cluster name"}
 
 	// Nodes send this text to each other and recognize it, so it must not change.
 	errOtherCluster = &reason{text: "has another cluster name", refused: true}

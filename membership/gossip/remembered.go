@@ -43,6 +43,13 @@ func (r *remembered) found(m membership.Member, addr netip.AddrPort, now time.Ti
 	}
 }
 
+// name returns the name of the member at a remembered address, or "" if it is not known.
+func (r *remembered) name(addr netip.AddrPort) membership.NodeID {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.members[addr]
+}
+
 // keep removes the addresses that have been dropped from addrs.
 func (r *remembered) keep(addrs []netip.AddrPort, now time.Time) []netip.AddrPort {
 	r.mu.Lock()

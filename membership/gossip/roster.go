@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"maps"
 	"net/netip"
 	"slices"
@@ -38,8 +39,9 @@ type peer struct {
 // lostNode is a node that vanished without leaving. It may be on the other side of a partition,
 // and perhaps only we remember its address.
 type lostNode struct {
-	id membership.NodeID
-	at time.Time
+	id   membership.NodeID
+	name membership.NodeID // the ID that it gets at a restart
+	at   time.Time
 }
 
 func newRoster(self membership.Member) *roster {
@@ -96,7 +98,7 @@ func (r *roster) remove(name string, now time.Time) {
 		absent = r.left
 	}
 	if len(absent) < maxLost {
-		absent[gone.addr] = lostNode{gone.member.ID, now}
+		absent[gone.addr] = lostNode{gone.member.ID, gone.member.Name(), now}
 	}
 }
 
@@ -158,10 +160,15 @@ func (r *roster) update(change func(*membership.Member)) bool {
 	change(&next) // may take a lock of the caller's
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if next.Rules == r.self.Rules && next.List == r.self.List && next.Secrets == r.self.Secrets && next.Seed == r.self.Seed {
+	before := r.self
+	r.self.Rules = next.Rules
+	r.self.List = next.List
+	r.self.Secrets = next.Secrets
+	r.self.Seed = next.Seed
+	r.self.JoinsHost = next.JoinsHost
+	if r.self == before {
 		return false
 	}
-	r.self.Rules, r.self.List, r.self.Secrets, r.self.Seed = next.Rules, next.List, next.Secrets, next.Seed
 	r.markDirty()
 	return true
 }
@@ -213,6 +220,13 @@ func (r *roster) leftAddresses(now time.Time) []netip.AddrPort {
 	defer r.mu.Unlock()
 	r.forgetOld(now)
 	return slices.Collect(maps.Keys(r.left))
+}
+
+// formerMember returns the name of the member that was lost, has left or is remembered at an address, or "".
+func (r *roster) formerMember(addr netip.AddrPort) membership.NodeID {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return cmp.Or(r.lost[addr].name, r.left[addr].name, r.remembered.name(addr))
 }
 
 // otherFamily returns a live member with an address of the other family, IPv6 if is4 is true.

@@ -168,6 +168,13 @@ func (s *search) judge(now time.Time) {
 	}
 }
 
+// isListed reports whether Config.Join leads to an address that is being tried.
+func (s *search) isListed(addr netip.AddrPort) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.tried[addr.String()].listed
+}
+
 // state is what Search returns. Where a member is, no attempt is missing, whoever has told of it.
 func (s *search) state(members map[string]bool, now time.Time) Search {
 	s.mu.Lock()
