@@ -49,6 +49,10 @@ type Config struct {
 	// Peer is the TCP address (host:port) on which the node listens for checks from other nodes. The
 	// default is 127.0.0.1:7702. Port 0 picks a free port.
 	//
+	// If Join and a secret are set, the default host of Peer and Gossip is instead the address from which
+	// this machine reaches the nodes in Join. Start fails if several addresses fit equally well. If
+	// Advertise is set too, the default is to listen on every address.
+	//
 	// If the default ports are busy, and neither the Config nor DataDir implies other nodes, the node
 	// runs alone without ports.
 	Peer string
@@ -56,8 +60,8 @@ type Config struct {
 	// is 127.0.0.1:7703. Port 0 picks a free port.
 	Gossip string
 	// Advertise is the host at which other nodes reach this node. It has no port, because the ports
-	// come from Peer and Gossip. If it is empty, the hosts of Peer and Gossip are used, and they must
-	// not be wildcard addresses.
+	// come from Peer and Gossip. If it is empty, the hosts of Peer and Gossip are used. They may be
+	// wildcard addresses only if Join is set, so that the node can find its host from the route to Join.
 	Advertise string
 	// NoPorts makes the node run alone, without listening on any port. It ignores Peer and Gossip, and
 	// cannot be combined with Join, Expect, Forwarder or Region.
@@ -69,6 +73,9 @@ type Config struct {
 	// Join lists the gossip addresses of other members, as host:port. An entry without a port gets the
 	// port of Gossip. Empty entries are ignored. If the list is empty, the node starts its own
 	// cluster, unless Expect or the contents of DataDir indicate that there are other nodes.
+	//
+	// If Join is a single DNS name, and neither Expect nor DataDir is set, the cluster is elastic. It then
+	// needs no quorum, and SplitWait is off by default. See docs/operations.md.
 	Join []string
 	// Lookup resolves a name in Join to IP addresses. The node calls it every few seconds. It does not
 	// have to return all members. The default is DNS.
@@ -85,7 +92,7 @@ type Config struct {
 	// Expect is the minimum number of counter-owning nodes in a new cluster. The cluster starts
 	// counting when that many nodes have found each other or, after a while, when more than half of
 	// them have. Until then each node allows only its share of every limit. The default is 1 if Join
-	// is empty, and 2 otherwise.
+	// is empty or the cluster is elastic, and 2 otherwise.
 	Expect int
 	// Cluster is the cluster's name, at most 255 bytes long. It separates clusters that share a
 	// network. The default is "ringlimit".
@@ -151,7 +158,7 @@ type Config struct {
 	// went silent together. Those members may still be deciding on the other side of a network
 	// partition. During the wait, on_failure decides the checks of their counters; see [Node.Begin].
 	// The default is [DefaultSplitWait], and the maximum is 5 minutes. [NoSplitWait] turns the wait
-	// off. Use the same value on all nodes.
+	// off, and is the default in an elastic cluster; see Join. Use the same value on all nodes.
 	SplitWait time.Duration
 	// Leases lets the node borrow quota of busy counters from their owners, and allow requests from
 	// that quota without a network hop. Leases never allow more than the limit, but up to 2% of the

@@ -165,7 +165,7 @@ func (c Config) validAddress(field, address string) error {
 	}
 	ip, err := netip.ParseAddr(host)
 	switch {
-	case c.Advertise == "" && (host == "" || isEveryAddress(host)):
+	case c.Advertise == "" && len(c.Join) == 0 && (host == "" || isEveryAddress(host)):
 		return wrong(field, "%q listens on every address; set advertise to the address at which other nodes reach this node", address)
 	case err == nil:
 		return wrongIf(field, gossip.Reachable(ip))

@@ -11,9 +11,9 @@ import (
 // Start starts a node. It opens the listeners, joins the cluster, takes over the counters that the
 // node now owns, and returns once the node is serving.
 //
-// If the node finds no cluster, and too few other nodes to form one, Start returns after
-// cfg.JoinTimeout and the node keeps looking. Until the node is serving, on_failure decides its
-// checks; see [Node.Serving].
+// If that takes longer than cfg.JoinTimeout, for example because there are too few other nodes to form
+// a cluster, Start returns and the node keeps trying. Until the node is serving, on_failure decides the
+// checks that no other node answers; see [Node.Serving].
 //
 // If cfg is invalid, the error contains a *[ConfigError] for each invalid field.
 func Start(ctx context.Context, cfg Config) (*Node, error) {

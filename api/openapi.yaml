@@ -4298,6 +4298,12 @@ components:
             node:
               description: The node that you called.
               type: string
+            kind:
+              description: >-
+                The kind of cluster, according to the settings of the node that you called. A fixed cluster waits for a
+                quorum. An elastic cluster is scaled by a platform, and needs no quorum.
+              type: string
+              enum: [fixed, elastic]
             problems:
               description: The current problems, most severe first.
               type: array

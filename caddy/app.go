@@ -53,7 +53,7 @@ func (a *App) Provision(ctx caddy.Context) error {
 	if err := a.read(log); err != nil {
 		return err
 	}
-	hasSecret := len(a.SecretFiles) > 0
+	hasSecret := a.inputs.Settings.HasSecret()
 	pooled, _, _ := nodes.LoadOrNew(appName, func() (caddy.Destructor, error) { return newNode(a.Settings, hasSecret), nil })
 	a.node = pooled.(*node)
 	if !reflect.DeepEqual(a.node.settings, a.Settings) || a.node.hasSecret != hasSecret {
@@ -68,7 +68,7 @@ func (a *App) read(log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	if len(s.SecretFiles) == 0 {
+	if !s.HasSecret() {
 		s.Advertise = "" // unlike serve, Caddy allows any address here, since the ports are on loopback
 	}
 	if err := s.Validate(); err != nil { // it also normalizes s

@@ -102,6 +102,12 @@ func (a *App) serverSettings() (*settings.Settings, error) {
 	if a.SplitWait != nil {
 		s.SplitWait = time.Duration(*a.SplitWait)
 	}
+	for setting, given := range map[string]bool{"peer": a.Peer != "", "gossip": a.Gossip != "", "split-wait": a.SplitWait != nil} {
+		if given {
+			s.Origins[setting] = s.Spell(setting)
+		}
+	}
+	readClusterVariables(s)
 	if a.RequirePeerTLS {
 		if a.PeerTLS != "" {
 			return nil, errors.New("require_peer_tls: is short for peer_tls require; set only one of them")
@@ -117,6 +123,24 @@ func (a *App) serverSettings() (*settings.Settings, error) {
 		s.Name = host
 	}
 	return s, nil
+}
+
+// readClusterVariables takes the join list and the secret from the environment, unless the configuration has them.
+// One Caddyfile then serves both a single instance and the replicas on a container platform.
+func readClusterVariables(s *settings.Settings) {
+	replacer := caddy.NewReplacer()
+	env := func(name string) (string, bool) { return replacer.GetString("env." + name) }
+	read := func(setting string, values *[]string) {
+		value, _ := env(settings.Variable(setting))
+		value = strings.TrimSpace(value)
+		if len(*values) == 0 && value != "" {
+			*values = []string{value}
+			s.Origins[setting] = settings.Variable(setting)
+		}
+	}
+	read("join", &s.Join)
+	read("secret-file", &s.SecretFiles)
+	s.ReadSecretVariables(env)
 }
 
 // withPort makes an empty port explicit. Caddy takes it for any free port, while serve refuses it.

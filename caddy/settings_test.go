@@ -222,3 +222,18 @@ func TestAdminAPIRequiresAToken(t *testing.T) {
 	expect(first, 401)
 	expect(second, 200)
 }
+
+func TestTwoVariablesMakeACluster(t *testing.T) {
+	t.Setenv("RINGLIMIT_JOIN", "caddy-peers")
+	t.Setenv("RINGLIMIT_SECRET", "0123456789abcdef")
+	for block, join := range map[string]string{"": "caddy-peers", "join other": "other"} {
+		app := parseApp(t, "ringlimit {\n"+block+"\n}")
+		if err := app.read(slog.New(slog.DiscardHandler)); err != nil {
+			t.Fatal(err)
+		}
+		cfg := app.inputs.Config()
+		if !slices.Equal(cfg.Join, []string{join}) || len(cfg.Secrets) != 1 || cfg.Peer != "" || cfg.Gossip != "" {
+			t.Errorf("%q: join %v, %d secrets, peer %q, gossip %q", block, cfg.Join, len(cfg.Secrets), cfg.Peer, cfg.Gossip)
+		}
+	}
+}

@@ -3,9 +3,11 @@ package limiter
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"sync"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -24,16 +26,14 @@ import (
 // the node.
 //
 // Open reads the same RINGLIMIT_ variables as "ringlimit serve", and refuses the same mistakes; see
-// docs/configuration.md. Without any variables, the node runs alone and opens no port. These make it
-// a member of a cluster:
+// docs/configuration.md. Without any variables, the node runs alone and opens no port. Two variables
+// make the replicas of a service a cluster, however many there are:
 //
-//	RINGLIMIT_JOIN=app-peers                  # a DNS name or the addresses of the replicas
-//	RINGLIMIT_PEER=10.0.0.1:7702              # this replica's own addresses
-//	RINGLIMIT_GOSSIP=10.0.0.1:7703
-//	RINGLIMIT_SECRET_FILE=/run/secrets/ringlimit
+//	RINGLIMIT_JOIN=app-peers   # a DNS name that resolves to all replicas
+//	RINGLIMIT_SECRET=...       # the same everywhere; or use RINGLIMIT_SECRET_FILE
 //
-// Open waits up to 10 seconds for the other replicas. If there are too few by then, it returns, and
-// the node allows only its share of each limit until they have joined.
+// Open waits up to 10 seconds for the node to join the other replicas and take over its counters. If
+// that takes longer, Open returns, and the node continues in the background.
 func Open(ctx context.Context, defaults ...Option) (*Limiter, error) {
 	return open(ctx, os.Environ(), defaults)
 }
@@ -126,14 +126,31 @@ func (f applyFunc) Apply(set *rules.Set, by string, everything bool) error {
 }
 
 func (e *embeddedNode) close() error {
-	e.stopWatching()
-	e.watching.Wait()
 	s := e.inputs.Settings
-	ctx, cancel := context.WithTimeout(context.Background(), s.DrainTimeout)
-	defer cancel()
-	err := e.node.Leave(ctx)
+	err := stopWithin(s.DrainTimeout, func(ctx context.Context) error {
+		e.stopWatching()
+		e.watching.Wait()
+		return e.node.Leave(ctx)
+	})
 	if errors.Is(err, context.DeadlineExceeded) {
 		return s.Locate("drain-timeout", err)
 	}
 	return err
+}
+
+// stopWithin calls stop, and waits for it no longer than the timeout. The context of stop ends a fifth of that time
+// earlier, because a node whose handoff has failed still has to write its counters and tell the other nodes.
+func stopWithin(timeout time.Duration, stop func(context.Context) error) error {
+	stopped := make(chan error, 1)
+	go func() {
+		ctx, cancel := context.WithTimeout(context.Background(), timeout-timeout/5)
+		defer cancel()
+		stopped <- stop(ctx)
+	}()
+	select {
+	case err := <-stopped:
+		return err
+	case <-time.After(timeout):
+		return fmt.Errorf("the node has not stopped after %v: %w", timeout, context.DeadlineExceeded)
+	}
 }

@@ -2,17 +2,21 @@ package limiter
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -66,6 +70,7 @@ func TestUsageSurvivesARestartWithADataDirectory(t *testing.T) {
 func TestOpenRefusesWhatTheServerRefuses(t *testing.T) {
 	for variable, want := range map[string]string{
 		"RINGLIMIT_PEER=0.0.0.0:7702":     "RINGLIMIT_SECRET_FILE",
+		"RINGLIMIT_SECRET=short":          "RINGLIMIT_SECRET: the secret is 5 bytes long",
 		"RINGLIMIT_DEADLINE=50":           "RINGLIMIT_DEADLINE",
 		"RINGLIMIT_TRUSTED_PROXIES=lb":    "RINGLIMIT_TRUSTED_PROXIES",
 		"RINGLIMIT_RULES=missing.yaml":    "RINGLIMIT_RULES",
@@ -208,4 +213,44 @@ func TestWhoMayReset(t *testing.T) {
 	guarded := mustOpen(t, "RINGLIMIT_ADMIN_TOKEN_FILE="+writeFile(t, filepath.Join(t.TempDir(), "token"), secret))
 	expect(t, "without the token", reset(guarded, local), http.StatusUnauthorized)
 	expect(t, "with the token", reset(guarded, remote, "Authorization", "Bearer "+secret), http.StatusOK)
+}
+
+func TestTheSecretMayComeFromAVariable(t *testing.T) {
+	t.Parallel()
+	const newSecret = "fedcba9876543210fedcba9876543210"
+	secretFile := writeFile(t, filepath.Join(t.TempDir(), "secret"), secret+"\n")
+	anyPort := []string{"RINGLIMIT_PEER=127.0.0.1:0", "RINGLIMIT_GOSSIP=127.0.0.1:0", "RINGLIMIT_DEADLINE=30s", "RINGLIMIT_DRAIN_TIMEOUT=1m"}
+	first := mustOpen(t, append(anyPort, "RINGLIMIT_NAME=file", "RINGLIMIT_SECRET_FILE="+secretFile, "RINGLIMIT_SECRET=ignored")...)
+	expect(t, "with a file", passed(first.Limit("ip", 3, time.Hour)(ok()), "/"), 3)
+	for name, secrets := range map[string][]string{
+		"variable": {"RINGLIMIT_SECRET=" + secret + "\n"},
+		"rotating": {"RINGLIMIT_SECRET=" + newSecret, "RINGLIMIT_OLD_SECRET=" + secret},
+	} {
+		own := []string{"RINGLIMIT_NAME=" + name, "RINGLIMIT_JOIN=" + first.Node().GossipAddr()}
+		rl := mustOpen(t, slices.Concat(anyPort, secrets, own)...)
+		for began := time.Now(); rl.Node().Serving() != nil; time.Sleep(10 * time.Millisecond) {
+			if time.Since(began) > time.Minute {
+				t.Fatalf("%s: %v", name, rl.Node().Serving())
+			}
+		}
+		expect(t, name, passed(rl.Limit("ip", 3, time.Hour)(ok()), "/"), 0)
+	}
+}
+
+func TestCloseKeepsItsTimeLimit(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		began := time.Now()
+		var handoffEnded time.Duration
+		release := make(chan struct{})
+		err := stopWithin(15*time.Second, func(ctx context.Context) error {
+			<-ctx.Done()
+			handoffEnded = time.Since(began)
+			release <- struct{}{} // the node is stuck
+			return nil
+		})
+		expect(t, "the time", time.Since(began), 15*time.Second)
+		expect(t, "a timeout", errors.Is(err, context.DeadlineExceeded), true)
+		<-release
+		expect(t, "the time for the handoff", handoffEnded, 12*time.Second)
+	})
 }

@@ -15,8 +15,9 @@ const (
 // Cluster combines the reports of all members.
 type Cluster struct {
 	Name     string    `json:"cluster"`
-	Node     string    `json:"node"`     // the node that collected the reports
-	Problems []Problem `json:"problems"` // worst first
+	Node     string    `json:"node"`           // the node that collected the reports
+	Kind     Kind      `json:"kind,omitempty"` // according to that node's settings; empty if it runs version 0.5.0 or earlier
+	Problems []Problem `json:"problems"`       // worst first
 	Nodes    []Node    `json:"nodes"`
 	Traffic  []Counts  `json:"traffic"` // up to ten minutes, newest last
 	Top
@@ -25,6 +26,14 @@ type Cluster struct {
 	// Resets has the latest resets through the admin API, newest first.
 	Resets []Change `json:"resets,omitempty"`
 }
+
+// Kind tells whether a cluster has a fixed set of nodes.
+type Kind string
+
+const (
+	Fixed   Kind = "fixed"   // it waits for a quorum, and by default for silent members
+	Elastic Kind = "elastic" // a platform scales it, so it needs no quorum, and by default waits for nobody
+)
 
 // Top lists the clients that were denied or near their limit in the last Window, and the links to
 // other regions.

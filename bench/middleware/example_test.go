@@ -6,6 +6,11 @@ import (
 	"log"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"os/signal"
+	"slices"
+	"syscall"
+	"testing"
 	"time"
 
 	"github.com/go-chi/chi/v5"
@@ -15,12 +20,13 @@ import (
 
 // The README and docs/go.md quote this example. It is in this module so that the main module does not require chi.
 func Example_chi() {
-	ctx := context.Background()
 	auth := func(next http.Handler) http.Handler { return next }
 	userID := func(r *http.Request) string { return r.FormValue("user") }
 	send := func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "sent") }
 	r := chi.NewRouter()
 
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
 	rl, err := limiter.Open(ctx) // alone, or a member of a cluster, as the RINGLIMIT_ variables say
 	if err != nil {
 		log.Fatal(err)
@@ -30,14 +36,33 @@ func Example_chi() {
 	r.Use(rl.Limit("ip", 100, time.Minute))
 	r.With(auth, rl.Limit("sms", 2, time.Hour, limiter.By(userID))).Post("/sms", send)
 
+	server := &http.Server{Addr: ":8080", Handler: r}
+	go func() {
+		log.Print(server.ListenAndServe())
+		stop()
+	}()
+	<-ctx.Done() // without this, SIGTERM would end the program before Close
+	server.Shutdown(context.Background())
+}
+
+func TestLimitsWithChi(t *testing.T) {
+	rl, err := limiter.Open(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer rl.Close()
+	userID := func(r *http.Request) string { return r.FormValue("user") }
+	r := chi.NewRouter()
+	r.Use(rl.Limit("ip", 100, time.Minute))
+	r.With(rl.Limit("sms", 2, time.Hour, limiter.By(userID))).Post("/sms", func(http.ResponseWriter, *http.Request) {})
+
+	var got []int
 	for _, user := range []string{"ann", "ann", "ann", "bob"} {
 		response := httptest.NewRecorder()
 		r.ServeHTTP(response, httptest.NewRequest("POST", "/sms?user="+user, nil))
-		fmt.Println(user, response.Code)
+		got = append(got, response.Code)
 	}
-	// Output:
-	// ann 200
-	// ann 200
-	// ann 429
-	// bob 200
+	if want := []int{200, 200, 429, 200}; !slices.Equal(got, want) {
+		t.Errorf("got the statuses %v, want %v", got, want)
+	}
 }

@@ -83,7 +83,11 @@ type Config struct {
 	Ring ring.Params
 
 	derivedMemory uint16 // Memory in MiB if it is the default, or else 0
+	// confined says that the node listens only on loopback for lack of a secret, although Join leads elsewhere.
+	confined bool
 }
+
+const defaultCluster = "ringlimit"
 
 // DefaultJoinTimeout is how long a node waits for the members that it is to join.
 const DefaultJoinTimeout = 10 * time.Second
@@ -98,10 +102,13 @@ func (c *Config) setDefaults() {
 	if c.NoPorts {
 		c.Join, c.Expect, c.Forwarder = nil, 0, false
 	}
-	setDefault(&c.Peer, "127.0.0.1:7702")
-	setDefault(&c.Gossip, "127.0.0.1:7703")
-	setDefault(&c.Cluster, "ringlimit")
+	setDefault(&c.Peer, net.JoinHostPort(loopback, defaultPeerPort))
+	setDefault(&c.Gossip, net.JoinHostPort(loopback, defaultGossipPort))
+	setDefault(&c.Cluster, defaultCluster)
 	setDefault(&c.JoinTimeout, DefaultJoinTimeout)
+	if c.elastic() {
+		setDefault(&c.SplitWait, NoSplitWait)
+	}
 	setDefault(&c.SplitWait, DefaultSplitWait)
 	setDefault(&c.Deadline, forward.DefaultDeadline)
 	setDefault(&c.Rules, new(rules.Set))
@@ -158,8 +165,9 @@ func (c *Config) self(peer string, placement uint64) membership.Member {
 		Level: c.Level,
 		Zone:  c.Zone,
 
-		Version: buildinfo.Version(),
-		Memory:  c.derivedMemory,
+		Memory:   c.derivedMemory,
+		JoinName: c.serviceName(),
+		Version:  buildinfo.Version(),
 	}
 }
 

@@ -7,8 +7,12 @@ import (
 	"strings"
 )
 
-// exposureWarning returns a warning if other machines can reach the ports of a node that has no secret, or else "".
+// exposureWarning returns a warning if a node has no secret, and other machines either can reach its ports or would
+// have to. Otherwise it returns "".
 func (n *Node) exposureWarning() string {
+	if n.cfg.confined {
+		return "this node has no secret, so it listens only on 127.0.0.1 and cannot share limits with other machines; give all nodes the same secret (RINGLIMIT_SECRET, secret_file or Config.Secret)"
+	}
 	if n.cfg.NoPorts || n.cfg.SecretOptional || len(n.cfg.Secrets) > 0 {
 		return ""
 	}

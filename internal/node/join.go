@@ -67,6 +67,7 @@ type joiner struct {
 
 	// These are fields of Config.
 	noPorts   bool
+	elastic   bool
 	addresses []string
 	expect    int
 	splitWait time.Duration
@@ -102,6 +103,7 @@ func (n *Node) newJoiner() *joiner {
 		background: &n.background,
 		logger:     n.cfg.Logger,
 		noPorts:    n.cfg.NoPorts,
+		elastic:    n.cfg.elastic(),
 		addresses:  n.cfg.Join,
 		expect:     n.cfg.Expect,
 		splitWait:  n.cfg.SplitWait,
@@ -133,24 +135,21 @@ func (j *joiner) stop() {
 	<-j.ended
 }
 
-// await waits until the node serves. After the timeout it returns nil, and the joiner keeps trying. Once
-// the node may serve, await waits for its counters, however long they take.
-func (j *joiner) await(ctx context.Context, timeout time.Duration) error {
+// await waits until the node serves. At the deadline it returns nil, and the joiner keeps trying. The deadline also
+// ends the wait for the node's counters, which has no bound on a machine that is short of CPU.
+func (j *joiner) await(ctx context.Context, deadline time.Time) error {
 	defer close(j.detached)
-	timer := time.NewTimer(timeout)
+	timer := time.NewTimer(time.Until(deadline))
 	defer timer.Stop()
-	for {
-		select {
-		case err := <-j.result:
-			return err
-		case <-timer.C:
-			if p := j.progress.Load(); p.state != acquiring {
-				j.logger.Warn("this node is not serving yet and keeps trying; until then, on_failure decides its checks", "reason", p.reason)
-				return nil
-			}
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+	select {
+	case err := <-j.result:
+		return err
+	case <-timer.C:
+		j.logger.Warn("this node is not serving yet and keeps trying; until then, on_failure decides the checks that no other node answers",
+			"reason", j.progress.Load().reason)
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
 	}
 }
 

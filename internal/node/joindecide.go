@@ -74,10 +74,14 @@ func (j *joiner) situation(search *gossip.Search, others []bootstrap.Node) boots
 
 // expectedOwners returns how many owners a new cluster needs at least. Unless that is configured, a node
 // with join addresses expects one other node, until the addresses have led only to itself and to
-// forwarders for onlySelfTime.
+// forwarders for onlySelfTime. A node of an elastic cluster gives up much sooner.
 func (j *joiner) expectedOwners(search *gossip.Search) int {
 	if j.expect != 0 {
 		return j.expect
+	}
+	self := j.gossip().Addr()
+	if j.elastic && search.Complete && mayServeAlone(search, self, time.Since(j.waitingSince)) {
+		return 1
 	}
 	if leadsOnlyToSelf(search) {
 		if j.onlySelfSince.IsZero() {
@@ -89,7 +93,6 @@ func (j *joiner) expectedOwners(search *gossip.Search) int {
 	} else {
 		j.onlySelfSince = time.Time{}
 	}
-	self := j.gossip().Addr()
 	if slices.ContainsFunc(j.addresses, func(address string) bool { return address != self }) {
 		return 2
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/reports"
 	"github.com/ringlimit/ringlimit/internal/shares"
 	"github.com/ringlimit/ringlimit/internal/transport/listen"
+	"github.com/ringlimit/ringlimit/internal/transport/ownaddress"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
@@ -32,34 +33,39 @@ import (
 )
 
 // Start opens the node's listeners, joins the cluster, takes over the counters that the node owns
-// from now on, and returns once it serves. If it finds nobody to serve with it returns after
-// JoinTimeout, and the node goes on looking; see Ready. The error is a *StartError if something
+// from now on, and returns once it serves. If that takes longer than JoinTimeout, Start returns
+// and the node keeps trying; see Ready. The error is a *StartError if something
 // cannot be opened. But a node that neither asks for a cluster nor remembers one runs alone if it cannot
 // have the default ports.
 func Start(ctx context.Context, cfg Config) (*Node, error) {
+	began := time.Now()
 	needsPorts := cfg.asksForCluster()
+	if err := cfg.completeAddresses(ctx, ownaddress.ThisMachine); err != nil {
+		return nil, err
+	}
 	cfg.setDefaults()
+	deadline := began.Add(cfg.JoinTimeout)
 	if cfg.NoPorts {
 		cfg.warnOfFormerMembers()
 	}
-	n, err := begin(ctx, cfg)
+	n, err := begin(ctx, cfg, deadline)
 	if isPortError(err) && !needsPorts && len(cfg.formerMembers()) == 0 {
 		cfg.warnLoudly("the default ports are not available, so this node runs alone and no other node can join it; to form a cluster, set its peer and gossip addresses",
 			"error", err)
 		cfg.NoPorts = true
-		return begin(ctx, cfg)
+		return begin(ctx, cfg, deadline)
 	}
 	if later, ok := errors.AsType[*driver.LaterRunError](err); ok {
 		cfg.Boot = later.Boot + 1
 		cfg.Logger.Warn("the clock was set back since this node last ran; starting again with a higher boot ID",
 			"known", later.Boot.String(), "boot", cfg.Boot.String())
-		return begin(ctx, cfg)
+		return begin(ctx, cfg, deadline)
 	}
 	return n, err
 }
 
-// begin is one attempt to start. It leaves nothing behind when it fails.
-func begin(ctx context.Context, cfg Config) (*Node, error) {
+// begin is one attempt to start. It waits until the deadline for the node to serve, and leaves nothing behind when it fails.
+func begin(ctx context.Context, cfg Config, deadline time.Time) (*Node, error) {
 	n, err := newNode(cfg)
 	if err != nil {
 		return nil, err
@@ -70,7 +76,7 @@ func begin(ctx context.Context, cfg Config) (*Node, error) {
 	}
 	n.logExposure()
 	n.run()
-	if err := n.joiner.await(ctx, cfg.JoinTimeout); err != nil {
+	if err := n.joiner.await(ctx, deadline); err != nil {
 		// Others may have this node in their ring already, and must not wait for a dead one.
 		leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTime)
 		defer cancel()

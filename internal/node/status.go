@@ -40,6 +40,7 @@ func (n *Node) Status(ctx context.Context) status.Cluster {
 		Rules: sample, HasBlocks: n.Rules().HasBlocks(), LimitsInCode: n.cfg.LimitsInCode, Answers: answers,
 	}
 	cluster := survey.Status()
+	cluster.Kind = n.cfg.kind()
 	n.nameClients(cluster.Rules)
 	return cluster
 }

@@ -45,7 +45,7 @@ async function loadStatus() {
   status = /** @type {Status} */ (await ask("GET", "v1/status"));
   showOverview(status);
   customerPage.update(user, changesOf(status));
-  show("where", `cluster ${status.cluster}, reported by ${status.node} at ${new Date(status.time).toLocaleTimeString()}`);
+  show("where", `${status.kind} cluster ${status.cluster}, reported by ${status.node} at ${new Date(status.time).toLocaleTimeString()}`);
   byId("overview").classList.remove("stale");
 }
 

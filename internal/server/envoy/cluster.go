@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/server/envoy/replicas"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/internal/transport/ownaddress"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -47,7 +48,7 @@ func (v *variables) configureCluster(s *settings.Settings, hostname string, envi
 		}
 	}
 	peer, gossip := anyLocalPort, anyLocalPort
-	if len(s.Join) > 0 || len(s.SecretFiles) > 0 || s.Advertise != "" {
+	if len(s.Join) > 0 || s.HasSecret() || s.Advertise != "" {
 		own, err := v.ownHost(s, host, others)
 		if err != nil {
 			return nil, err
@@ -94,7 +95,26 @@ func (v *variables) ownHost(s *settings.Settings, grpcHost string, others []stri
 	case ip != nil && !ip.IsUnspecified() && v.text("GRPC_UDS", "") == "":
 		return grpcHost, nil
 	}
-	return v.ownAddress(thisMachine(), others)
+	return v.ownAddress(ownaddress.ThisMachine(), others)
+}
+
+// ownAddress chooses the address at which the replicas in join can reach this machine. If several addresses fit, it
+// warns and takes the first, because Envoy's service would start there.
+func (v *variables) ownAddress(m ownaddress.Machine, join []string) (string, error) {
+	var peers ownaddress.Peers
+	if len(m.Addresses) > 1 {
+		peers = ownaddress.Resolve(context.Background(), join, nil)
+	}
+	ip, err := m.Choose(peers)
+	if ambiguous, ok := errors.AsType[*ownaddress.AmbiguousError](err); ok {
+		guess := ambiguous.Candidates[0]
+		v.warnings = append(v.warnings, fmt.Sprintf("%v; using %v; to choose another, set RINGLIMIT_ADVERTISE", err, guess))
+		return guess.String(), nil
+	}
+	if err != nil {
+		return "", fmt.Errorf("%w; set RINGLIMIT_ADVERTISE", err)
+	}
+	return ip.String(), nil
 }
 
 // freeAdminAddress returns the default admin address, or any free port if that address is in use. Envoy's service has
@@ -160,7 +180,7 @@ func countsAlone(s *settings.Settings) bool { return s.Gossip == anyLocalPort &&
 
 // usesKeyAsSecret reports whether the private key of the gRPC port is also the cluster's secret.
 func usesKeyAsSecret(s *settings.Settings) bool {
-	return !countsAlone(s) && len(s.SecretFiles) == 0 && s.TLSKey != ""
+	return !countsAlone(s) && !s.HasSecret() && s.TLSKey != ""
 }
 
 // logClusterAdvice logs what the replica lacks to find other replicas and to authenticate them.
@@ -171,7 +191,7 @@ func (m *mode) logClusterAdvice(audit *slog.Logger) {
 		m.log.Warn("this replica is counting alone; if there are other replicas, set RINGLIMIT_JOIN or RINGLIMIT_SERVICE on all of them")
 	case usesKeyAsSecret(s):
 		audit.Info("using the key in GRPC_SERVER_TLS_KEY as the cluster secret; if the replicas have different keys, set RINGLIMIT_SECRET_FILE on all of them")
-	case len(s.SecretFiles) == 0 && !address.Loopback(s.Gossip):
+	case !s.HasSecret() && !address.Loopback(s.Gossip):
 		m.log.Warn("the replicas have no secret, so anyone who can reach these ports can change counters and limits; set RINGLIMIT_SECRET_FILE on all of them", "peer", s.Peer, "gossip", s.Gossip)
 	}
 }

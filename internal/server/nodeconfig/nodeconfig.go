@@ -46,7 +46,7 @@ func Read(s *settings.Settings, opts Options, log *slog.Logger) (*Inputs, error)
 	}
 	in := &Inputs{Settings: s, Name: name, Rules: opts.Rules, RuleFile: opts.RuleFile, Secrets: opts.Secrets, Log: log.With("node", name)}
 	if in.Secrets == nil {
-		in.Secrets, err = credentials.OpenSecrets(s.SecretFiles, log)
+		in.Secrets, err = openSecrets(s, log)
 		if err != nil {
 			return nil, s.Locate("secret-file", err)
 		}
@@ -64,6 +64,13 @@ func Read(s *settings.Settings, opts Options, log *slog.Logger) (*Inputs, error)
 		return nil, s.LocateNodeError(err)
 	}
 	return in, nil
+}
+
+func openSecrets(s *settings.Settings, log *slog.Logger) (*credentials.Secrets, error) {
+	if len(s.SecretFiles) == 0 {
+		return credentials.FixedSecrets(s.Secrets), nil
+	}
+	return credentials.OpenSecrets(s.SecretFiles, log)
 }
 
 func (in *Inputs) readRules(folder *rulefile.Folder) (err error) {
@@ -102,7 +109,7 @@ func (in *Inputs) Names() rules.Names {
 func (in *Inputs) Config() ringlimit.Config {
 	s := in.Settings
 	quotaShare, _ := s.QuotaShare() // it has been validated
-	return ringlimit.Config{
+	cfg := ringlimit.Config{
 		Name:             in.Name,
 		Peer:             s.Peer,
 		Gossip:           s.Gossip,
@@ -131,5 +138,24 @@ func (in *Inputs) Config() ringlimit.Config {
 		LogRefusals:      s.LogRefusals != "off",
 		LogClients:       s.LogRefusals == "clients",
 		LogQuotas:        quotaShare,
+	}
+	leaveDefaultsToNode(s, &cfg)
+	return cfg
+}
+
+// leaveDefaultsToNode clears the fields whose defaults depend on the join list, unless a setting gives them a value.
+func leaveDefaultsToNode(s *settings.Settings, cfg *ringlimit.Config) {
+	if len(s.Join) == 0 {
+		return
+	}
+	defaults := settings.Default()
+	if !s.IsGiven("peer") && s.Peer == defaults.Peer {
+		cfg.Peer = ""
+	}
+	if !s.IsGiven("gossip") && s.Gossip == defaults.Gossip {
+		cfg.Gossip = ""
+	}
+	if !s.IsGiven("split-wait") && s.SplitWait == defaults.SplitWait {
+		cfg.SplitWait = 0
 	}
 }

@@ -17,6 +17,7 @@ func (s *Settings) LoadEmbedded(environ []string) (warnings []error, err error) 
 	}
 	err = newLoader(s).fromEnvironment(env)
 	s.applyDefaultZone(env)
+	s.ReadSecretVariables(env)
 	if err := errors.Join(err, s.Validate()); err != nil {
 		return nil, err
 	}

@@ -38,6 +38,7 @@ func (s *Settings) Load(flags *pflag.FlagSet, env Env, file string) error {
 	}
 	err := errors.Join(l.fromFile(file), l.fromEnvironment(env), l.fromFlags(flags))
 	s.applyDefaultZone(env)
+	s.ReadSecretVariables(env)
 	return errors.Join(err, s.Validate())
 }
 

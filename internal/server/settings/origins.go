@@ -16,6 +16,9 @@ func (s *Settings) Locate(setting string, err error) error {
 	return fmt.Errorf("%s: %w", cmp.Or(s.Origins[setting], s.spell(setting)), err)
 }
 
+// IsGiven reports whether a setting has a value from a file, a variable or a flag, even if that value is the default.
+func (s *Settings) IsGiven(setting string) bool { return s.Origins[setting] != "" }
+
 func (s *Settings) spell(setting string) string {
 	if s.Spell == nil {
 		return "--" + setting

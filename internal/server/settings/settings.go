@@ -67,6 +67,8 @@ type Settings struct {
 	// TrustedProxies, if there are any, replace Identity.TrustedProxies in the same way.
 	TrustedProxies []string
 
+	// Secrets are the cluster secrets in the environment, newest first. SecretFiles take precedence.
+	Secrets []string
 	// SecretOptional allows ports that other machines can reach although there is no secret. Envoy mode sets it,
 	// because Envoy's service needs no secret.
 	SecretOptional bool
@@ -123,16 +125,16 @@ func (s *Settings) Bind(fs *pflag.FlagSet) {
 	fs.StringVar(&s.HTTP, "http", s.HTTP, "listen address of the HTTP API")
 	fs.StringVar(&s.GRPC, "grpc", s.GRPC, "listen address of the gRPC API and grpc.health.v1")
 	fs.StringVar(&s.SPOE, "spoe", s.SPOE, "listen address of the HAProxy SPOE agent, such as 127.0.0.1:7706 (default: off)")
-	fs.StringVar(&s.Peer, "peer", s.Peer, "listen address for checks forwarded by other nodes")
-	fs.StringVar(&s.Gossip, "gossip", s.Gossip, "listen address for gossip (TCP and UDP)")
+	fs.StringVar(&s.Peer, "peer", s.Peer, "listen address for checks forwarded by other nodes; with --join and a secret, the default host is the address that leads to those nodes")
+	fs.StringVar(&s.Gossip, "gossip", s.Gossip, "listen address for gossip (TCP and UDP); the default host is chosen as for --peer")
 	fs.StringVar(&s.Admin, "admin", s.Admin, "listen address of the admin API, dashboard and /metrics; a non-loopback address needs --admin-token-file")
 	fs.StringVar(&s.Advertise, "advertise", s.Advertise, "host that other nodes use to reach this node (default: the host in --peer and --gossip)")
-	fs.StringSliceVar(&s.Join, "join", s.Join, "gossip address of a cluster member, as host:port (repeatable)")
-	fs.IntVar(&s.Expect, "expect", s.Expect, "minimum number of counter-owning nodes in a new cluster; until they meet, each node allows only its share of each limit (default: 2 with --join, otherwise 1)")
+	fs.StringSliceVar(&s.Join, "join", s.Join, "gossip address of a cluster member, as host:port (repeatable), or a DNS name for all members")
+	fs.IntVar(&s.Expect, "expect", s.Expect, "minimum number of counter-owning nodes in a new cluster; until they meet, each node allows only its share of each limit (default: 1 without --join, and in an elastic cluster; otherwise 2)")
 	fs.StringVar(&s.Cluster, "cluster", s.Cluster, "name of the cluster; nodes with a different cluster name cannot join, even with the same secret")
 	fs.StringVar(&s.Zone, "zone", s.Zone, "availability zone, rack or host of this node; replicas of its counters are kept in other zones (default: a zone of its own)")
 	fs.StringVar(&s.Rules, "rules", s.Rules, "rule file, in ringlimit's or Envoy's format; without rules, every request is allowed")
-	fs.StringArrayVar(&s.SecretFiles, "secret-file", s.SecretFiles, "`file` with the cluster secret (at least 16 bytes), required for non-loopback addresses; to rotate the secret, repeat the flag with the newest file first, or name a directory")
+	fs.StringArrayVar(&s.SecretFiles, "secret-file", s.SecretFiles, "`file` with the cluster secret (at least 16 bytes), required for non-loopback addresses unless RINGLIMIT_SECRET has the secret itself; to rotate the secret, repeat the flag with the newest file first, or name a directory")
 	fs.StringVar(&s.AdminTokenFile, "admin-token-file", s.AdminTokenFile, "file with admin tokens, one per line, each at least 16 characters; a non-loopback --admin needs this flag or --admin-names")
 	fs.StringSliceVar(&s.AdminNames, "admin-names", s.AdminNames, "DNS name in a client certificate that grants admin access (repeatable)")
 	fs.StringVar(&s.PeerTLS, "peer-tls", s.PeerTLS, "TLS between nodes: auto uses TLS with a secret but also accepts plaintext, require rejects plaintext, and certificates requires a certificate from --peer-ca")
@@ -157,7 +159,7 @@ func (s *Settings) Bind(fs *pflag.FlagSet) {
 	fs.DurationVar(&s.MaxRetryWait, "max-retry-wait", s.MaxRetryWait, "add the header X-Should-Retry: false to a denial whose wait is longer than this, or that can never succeed; 0 turns it off")
 	fs.DurationVar(&s.ShutdownDelay, "shutdown-delay", s.ShutdownDelay, "how long to keep answering after SIGTERM, so that load balancers can notice that the node is not ready")
 	fs.DurationVar(&s.DrainTimeout, "drain-timeout", s.DrainTimeout, "timeout for handing off counters or writing them to --data-dir at shutdown")
-	fs.DurationVar(&s.SplitWait, "split-wait", s.SplitWait, "how long to wait before taking over from two or more silent members, which may be across a network partition; at most 5m, and 0 turns it off")
+	fs.DurationVar(&s.SplitWait, "split-wait", s.SplitWait, "how long to wait before taking over from two or more silent members, which may be across a network partition; at most 5m, and 0 turns it off, which is the default in an elastic cluster")
 	fs.BoolVar(&s.Owner, "owner", s.Owner, "own counters; with --owner=false, the node only forwards checks")
 	fs.BoolVar(&s.Leases, "leases", s.Leases, "borrow quota from the owners of busy counters to decide checks locally; up to 2% of a limit may then go unused")
 	fs.BoolVar(&s.CallerLimits, "caller-limits", s.CallerLimits, "accept checks that bring their own limit; with --caller-limits=false, only the rules set limits")

@@ -23,6 +23,7 @@ func (s *Settings) Validate() error {
 	v.ports()
 	v.clients()
 	v.peers()
+	v.secrets()
 	v.region()
 	_, err := v.check.Join(s.Join)
 	v.add("join", err)
@@ -85,7 +86,7 @@ func (v *validation) together(first, firstValue, second, secondValue, why string
 
 // ports checks that the addresses are valid, and that strangers cannot reach a port that nothing protects.
 func (v *validation) ports() {
-	needsLoopback := len(v.SecretFiles) == 0 && !v.SecretOptional
+	needsLoopback := !v.HasSecret() && !v.SecretOptional
 	for _, a := range v.addresses() {
 		err := a.check()
 		if err == nil && needsLoopback && a.setting != "admin" {
@@ -120,7 +121,7 @@ func (v *validation) clients() {
 	}
 	names, err := rules.ParseNames(v.Names)
 	if err == nil {
-		err = v.check.Names(names, len(v.SecretFiles) > 0)
+		err = v.check.Names(names, v.HasSecret())
 	}
 	v.add("names", err)
 }
@@ -156,6 +157,9 @@ func (v *validation) region() {
 func (s *Settings) Warnings() (all []error) {
 	if s.Deadline >= time.Minute {
 		all = append(all, s.Errorf("deadline", "a check may take %v, which is longer than callers wait; for milliseconds, write ms", s.Deadline))
+	}
+	if len(s.SecretFiles) > 0 && len(s.Secrets) > 0 {
+		all = append(all, fmt.Errorf("%s: is ignored, because %s is set too", secretVariable, s.spell("secret-file")))
 	}
 	if s.Expect == 1 && len(s.Join) > 0 {
 		all = append(all, s.Errorf("expect", "is 1: if this node does not find the other nodes at its first start, it serves alone and allows the full limit"))

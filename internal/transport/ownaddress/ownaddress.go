@@ -1,4 +1,5 @@
-package envoy
+// Package ownaddress finds the IP address at which the nodes in a join list can reach this machine.
+package ownaddress
 
 import (
 	"cmp"
@@ -14,30 +15,34 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/address"
 )
 
-// lookupTimeout is how long startup waits for the addresses of the other replicas.
-const lookupTimeout = 2 * time.Second
-
-// machine describes the networks that a replica is on.
-type machine struct {
-	addresses []netip.Addr // those that other machines may be able to reach
-	lookup    func(ctx context.Context, network, host string) ([]netip.Addr, error)
-	source    func(to netip.Addr) netip.Addr
+// A Machine describes the networks that a node is on.
+type Machine struct {
+	// Addresses are the machine's addresses that other machines may be able to reach, IPv4 first.
+	Addresses []netip.Addr
+	// Source returns the address from which the machine reaches another, or the zero address if there is no route.
+	Source func(to netip.Addr) netip.Addr
 }
 
-func thisMachine() machine {
-	m := machine{lookup: net.DefaultResolver.LookupNetIP, source: sourceAddress}
-	all, _ := net.InterfaceAddrs() // without any, the advice is the same
+// ThisMachine returns the machine that the process runs on.
+func ThisMachine() Machine {
+	var v4, v6 []netip.Addr
+	all, _ := net.InterfaceAddrs() // Choose reports that there are none
 	for _, a := range all {
-		if network, ok := a.(*net.IPNet); ok && network.IP.IsGlobalUnicast() {
-			ip, _ := netip.AddrFromSlice(network.IP)
-			m.addresses = append(m.addresses, ip.Unmap())
+		network, ok := a.(*net.IPNet)
+		if !ok || !network.IP.IsGlobalUnicast() {
+			continue
+		}
+		ip, _ := netip.AddrFromSlice(network.IP)
+		if ip.Unmap().Is4() {
+			v4 = append(v4, ip.Unmap())
+		} else {
+			v6 = append(v6, ip)
 		}
 	}
-	return m
+	return Machine{Addresses: append(v4, v6...), Source: sourceAddress}
 }
 
-// sourceAddress returns the address from which this machine reaches another, or the zero address if there is no
-// route. Connecting a UDP socket sends nothing.
+// sourceAddress asks the kernel for the route. Connecting a UDP socket sends nothing.
 func sourceAddress(to netip.Addr) netip.Addr {
 	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(to, 7703)))
 	if err != nil {
@@ -47,65 +52,104 @@ func sourceAddress(to netip.Addr) netip.Addr {
 	return conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap()
 }
 
-// Evidence that the other replicas can reach an address. Each kind outweighs all those before it.
+// Peers are the IP addresses that a join list stands for. They may include this machine's own addresses.
+type Peers struct {
+	Listed   []netip.Addr // written in the list
+	Resolved []netip.Addr // found for the names in the list
+}
+
+// lookupTimeout is how long a start waits for the names in a join list.
+const lookupTimeout = 2 * time.Second
+
+// Resolve returns the addresses in a join list, whose entries may have ports. It skips a name that does not resolve,
+// which is normal before the first node of a service is ready. If lookup is nil, Resolve uses DNS.
+func Resolve(ctx context.Context, join []string, lookup func(ctx context.Context, host string) ([]string, error)) Peers {
+	if lookup == nil {
+		lookup = net.DefaultResolver.LookupHost
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	var peers Peers
+	answers := make([][]string, len(join))
+	var lookups sync.WaitGroup
+	for i, entry := range join {
+		if ip, ok := address.Parse(entry); ok {
+			peers.Listed = append(peers.Listed, ip)
+			continue
+		}
+		if host, _, err := net.SplitHostPort(entry); err == nil {
+			entry = host
+		}
+		lookups.Go(func() { answers[i], _ = lookup(ctx, entry) })
+	}
+	lookups.Wait()
+	for _, text := range slices.Concat(answers...) {
+		if ip, ok := address.Parse(text); ok {
+			peers.Resolved = append(peers.Resolved, ip)
+		}
+	}
+	return peers
+}
+
+// OnLoopback reports whether there are addresses, and all of them are loopback addresses.
+func (p Peers) OnLoopback() bool {
+	all := slices.Concat(p.Listed, p.Resolved)
+	isRemote := func(ip netip.Addr) bool { return !ip.IsLoopback() }
+	return len(all) > 0 && !slices.ContainsFunc(all, isRemote)
+}
+
+// ErrNoAddress means that the machine is on no network.
+var ErrNoAddress = errors.New("this machine has no address that other nodes can reach")
+
+// An AmbiguousError means that the machine is on several networks, and the peers may be on any of them.
+type AmbiguousError struct {
+	// Candidates are the addresses that fit equally well. There are at least two.
+	Candidates []netip.Addr
+}
+
+func (e *AmbiguousError) Error() string {
+	return fmt.Sprintf("cannot tell which of the addresses %v the other nodes can reach", e.Candidates)
+}
+
+// Choose returns the address at which the peers can reach the machine. If an IPv4 and an IPv6 address fit equally well,
+// it returns the IPv4 address. The error is [ErrNoAddress] or an [*AmbiguousError].
+func (m Machine) Choose(peers Peers) (netip.Addr, error) {
+	if len(m.Addresses) == 0 {
+		return netip.Addr{}, ErrNoAddress
+	}
+	scores := m.scores(peers)
+	best := slices.MaxFunc(m.Addresses, func(a, b netip.Addr) int { return cmp.Compare(scores[a], scores[b]) })
+	var candidates []netip.Addr
+	for _, a := range m.Addresses {
+		if a.Is4() == best.Is4() && scores[a] == scores[best] && !slices.Contains(candidates, a) {
+			candidates = append(candidates, a)
+		}
+	}
+	if len(candidates) > 1 {
+		return netip.Addr{}, &AmbiguousError{candidates}
+	}
+	return best, nil
+}
+
+// Evidence that the peers can reach an address. Each kind outweighs all those before it.
 const (
 	resolved = 1 << iota // a join name resolves to it; a container's own name may stand for any of its networks
 	routed               // it routes to another join address
 	listed               // it is a join address
 )
 
-// ownAddress chooses the address at which the replicas in join can reach this machine. It warns if it has to guess.
-func (v *variables) ownAddress(m machine, join []string) (string, error) {
-	switch len(m.addresses) {
-	case 0:
-		return "", errors.New("this machine has no address that other replicas can reach; set RINGLIMIT_ADVERTISE")
-	case 1:
-		return m.addresses[0].String(), nil
-	}
-	scores := m.scores(join)
-	best := slices.MaxFunc(m.addresses, func(a, b netip.Addr) int { return cmp.Compare(scores[a], scores[b]) })
-	tiesWithBest := func(a netip.Addr) bool { return a != best && a.Is4() == best.Is4() && scores[a] == scores[best] }
-	if scores[best] == 0 || slices.ContainsFunc(m.addresses, tiesWithBest) {
-		v.warnings = append(v.warnings, fmt.Sprintf("cannot tell which of the addresses %v the other replicas can reach; using %v; to choose another, set RINGLIMIT_ADVERTISE", m.addresses, best))
-	}
-	return best.String(), nil
-}
-
-func (m machine) scores(join []string) map[netip.Addr]int {
+func (m Machine) scores(peers Peers) map[netip.Addr]int {
 	scores := map[netip.Addr]int{}
-	note := func(ip netip.Addr, ifOwn int) {
-		if slices.Contains(m.addresses, ip) {
-			scores[ip] |= ifOwn
-		} else {
-			scores[m.source(ip)] |= routed
+	note := func(ips []netip.Addr, ifOwn int) {
+		for _, ip := range ips {
+			if slices.Contains(m.Addresses, ip) {
+				scores[ip] |= ifOwn
+			} else {
+				scores[m.Source(ip)] |= routed
+			}
 		}
 	}
-	var names []string
-	for _, entry := range join {
-		if ip, ok := address.Parse(entry); ok {
-			note(ip, listed)
-		} else {
-			names = append(names, entry)
-		}
-	}
-	for _, ip := range m.resolve(names) {
-		note(ip.Unmap(), resolved)
-	}
+	note(peers.Listed, listed)
+	note(peers.Resolved, resolved)
 	return scores
-}
-
-// resolve returns the addresses of names, which may have ports. A replica that has not started may have none.
-func (m machine) resolve(names []string) []netip.Addr {
-	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
-	defer cancel()
-	found := make([][]netip.Addr, len(names))
-	var lookups sync.WaitGroup
-	for i, name := range names {
-		if host, _, err := net.SplitHostPort(name); err == nil {
-			name = host
-		}
-		lookups.Go(func() { found[i], _ = m.lookup(ctx, "ip", name) })
-	}
-	lookups.Wait()
-	return slices.Concat(found...)
 }

@@ -1,0 +1,86 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+
+	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/transport/ownaddress"
+)
+
+// The parts of the default addresses.
+const (
+	loopback          = "127.0.0.1"
+	defaultPeerPort   = "7702"
+	defaultGossipPort = "7703"
+)
+
+// completeAddresses fills in the addresses that a node with a join list lacks, so that the nodes in that list can reach
+// it. It must run before setDefaults. A node without a secret keeps the default addresses, which are on loopback.
+func (c *Config) completeAddresses(ctx context.Context, thisMachine func() ownaddress.Machine) error {
+	lacksListener := c.Peer == "" || c.Gossip == ""
+	lacksAdvertise := c.Advertise == "" && (isWildcard(c.Peer) || isWildcard(c.Gossip))
+	if len(c.Join) == 0 || !lacksListener && !lacksAdvertise {
+		return nil
+	}
+	hasSecret := len(c.Secrets) > 0
+	host := c.givenHost()
+	if host == "" {
+		peers := ownaddress.Resolve(ctx, c.Join, c.Lookup)
+		switch {
+		case peers.OnLoopback():
+			host = loopback
+		case !hasSecret && !lacksAdvertise:
+			c.confined = true
+			return nil
+		default:
+			ip, err := thisMachine().Choose(peers)
+			if err != nil {
+				return &StartError{"advertise", fmt.Errorf("is needed: %w", err)}
+			}
+			host = ip.String()
+		}
+	}
+	if hasSecret && !address.LoopbackHost(host) {
+		listenHost := host
+		if c.Advertise != "" {
+			listenHost = "" // the advertised host may belong to a NAT gateway
+		}
+		setDefault(&c.Peer, net.JoinHostPort(listenHost, defaultPeerPort))
+		setDefault(&c.Gossip, net.JoinHostPort(listenHost, defaultGossipPort))
+	}
+	if lacksAdvertise {
+		c.Advertise = host
+	}
+	if isWildcard(c.HTTP) {
+		_, port, _ := net.SplitHostPort(c.HTTP)
+		c.HTTP = net.JoinHostPort(host, port)
+	}
+	return nil
+}
+
+// givenHost returns the host at which the configuration says that other nodes reach this node, or "".
+func (c *Config) givenHost() string {
+	if c.Advertise != "" {
+		return c.Advertise
+	}
+	for _, listener := range []string{c.Gossip, c.Peer} {
+		host, _, err := net.SplitHostPort(listener)
+		if err == nil && !isWildcard(listener) {
+			return host
+		}
+	}
+	return ""
+}
+
+// isWildcard reports whether a listen address, such as ":7702", stands for all of the machine's addresses.
+func isWildcard(hostPort string) bool {
+	host, _, err := net.SplitHostPort(hostPort)
+	if err != nil {
+		return false
+	}
+	ip, _ := netip.ParseAddr(host)
+	return host == "" || ip.IsUnspecified()
+}

@@ -1,0 +1,216 @@
+package node
+
+import (
+	"context"
+	"net"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// platform is a network with a name server.
+type platform struct {
+	*memory
+	mu      sync.Mutex
+	records map[string][]string
+	failure error // the answer to every query, if it is not nil
+}
+
+func newPlatform() *platform { return &platform{memory: newMemory(), records: map[string][]string{}} }
+
+// list makes a name resolve to the hosts of these nodes, and to further addresses.
+func (p *platform) list(name string, nodes []int, more ...string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.records[name] = more
+	for _, i := range nodes {
+		p.records[name] = append(p.records[name], host(i))
+	}
+}
+
+func (p *platform) lookup(_ context.Context, name string) ([]string, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.failure != nil {
+		return nil, p.failure
+	}
+	if len(p.records[name]) == 0 {
+		return nil, &net.DNSError{Err: "no such host", Name: name, IsNotFound: true}
+	}
+	return p.records[name], nil
+}
+
+func (p *platform) pod(t *testing.T, i int, join string) Config {
+	t.Helper()
+	cfg := p.config(t, i, parseRules(t, eachAlgorithm))
+	cfg.Join = []string{join}
+	cfg.Lookup = p.lookup
+	return cfg
+}
+
+var alice = limit.Request{Key: "alice", Tier: "bucket"}
+
+func TestWhichClustersAreElastic(t *testing.T) {
+	for _, test := range []struct {
+		cfg  Config
+		kind status.Kind
+		wait time.Duration
+	}{
+		{Config{Join: []string{"peers"}}, status.Elastic, NoSplitWait},
+		{Config{Join: []string{"peers.prod.svc:7703"}}, status.Elastic, NoSplitWait},
+		{Config{Join: []string{"peers"}, SplitWait: time.Second}, status.Elastic, time.Second},
+		{Config{Join: []string{"peers"}, Expect: 1}, status.Fixed, DefaultSplitWait},
+		{Config{Join: []string{"peers"}, DataDir: "data"}, status.Fixed, DefaultSplitWait},
+		{Config{Join: []string{"a", "b"}}, status.Fixed, DefaultSplitWait},
+		{Config{Join: []string{"10.0.0.1"}}, status.Fixed, DefaultSplitWait},
+		{Config{Join: []string{"[fd00::1]"}}, status.Fixed, DefaultSplitWait},
+		{Config{Join: []string{"localhost:7713"}}, status.Fixed, DefaultSplitWait},
+		{Config{}, status.Fixed, DefaultSplitWait},
+	} {
+		c := test.cfg
+		c.setDefaults()
+		if c.kind() != test.kind || c.SplitWait != test.wait {
+			t.Errorf("join %v, expect %d, data directory %q: %s with a wait of %v; want %s with %v",
+				c.Join, c.Expect, c.DataDir, c.kind(), c.SplitWait, test.kind, test.wait)
+		}
+	}
+}
+
+func TestTheOnlyReplicaAllowsTheWholeLimit(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		prepare        func(p *platform)
+		least, longest time.Duration
+	}{
+		"listed":          {func(p *platform) { p.list("peers", []int{0}) }, 0, time.Second},
+		"not ready yet":   {func(*platform) {}, 0, time.Second},
+		"dual stack":      {func(p *platform) { p.list("peers", []int{0}, "fd00::1") }, 0, 3 * time.Second}, // here, that address is silent
+		"a stale address": {func(p *platform) { p.list("peers", []int{0, 1}) }, unansweredTime, unansweredTime + 2*time.Second},
+		"DNS fails": {
+			func(p *platform) { p.failure = &net.DNSError{Err: "timeout", IsTimeout: true} },
+			lookupFailureTime, lookupFailureTime + 2*time.Second,
+		},
+	} {
+		bubble.Test(t, func(t *testing.T) {
+			p := newPlatform()
+			test.prepare(p)
+			began := time.Now()
+			n := start(t, p.pod(t, 0, "peers"))
+			defer stop(t, n)
+			awaitServing(t, n, test.longest)
+			if took := time.Since(began); took < test.least || took > test.longest {
+				t.Errorf("%s: serves after %v, want %v to %v", name, took, test.least, test.longest)
+			}
+			if allowed := shareOf(t, n, alice); allowed != 100 {
+				t.Errorf("%s: allowed %d of 100", name, allowed)
+			}
+			if kind := n.Status(t.Context()).Kind; kind != status.Elastic {
+				t.Errorf("%s: status shows the kind %q", name, kind)
+			}
+		})
+	}
+}
+
+func TestReplicasThatBeganApartMerge(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		p := newPlatform()
+		nodes := startAll(t, p.pod(t, 0, "peers"), p.pod(t, 1, "peers"), p.pod(t, 2, "peers"))
+		defer stop(t, nodes...)
+		if allowed := shareOf(t, nodes[1], alice); allowed != 100 {
+			t.Fatalf("a replica that is alone allowed %d of 100", allowed)
+		}
+		p.list("peers", []int{0, 1, 2})
+		time.Sleep(3 * time.Second)
+		if !agree(nodes) {
+			t.Fatalf("the replicas have not merged: %v", nodes[0].Members())
+		}
+		for _, n := range nodes {
+			if check(t, n, alice).Allowed {
+				t.Errorf("%s gives a used-up user a new limit", n.Name())
+			}
+		}
+	})
+}
+
+func TestTheLastReplicaTakesOverAtOnce(t *testing.T) {
+	longtest.Skip(t)
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		p := newPlatform()
+		p.list("peers", []int{0, 1, 2})
+		nodes := startAll(t, p.pod(t, 0, "peers"), p.pod(t, 1, "peers"), p.pod(t, 2, "peers"))
+		settle(t, nodes...)
+		p.isolate(1)
+		p.isolate(2)
+		time.Sleep(10 * time.Second)
+		for _, key := range strings.Fields("a b c d e f g h i j") {
+			if v := check(t, nodes[0], limit.Request{Key: key}); v.Source == limit.SourceFallback {
+				t.Errorf("%s has no owner", key)
+			}
+		}
+		stop(t, nodes...)
+	})
+}
+
+// A pod crashes, and a pod of another service with the same secret gets its address at once. The first service still
+// sends gossip there, and its DNS name still lists the address.
+func TestServicesDoNotMergeThroughAReusedAddress(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		p := newPlatform()
+		p.list("shop", []int{0, 1})
+		p.list("blog", []int{2})
+		pods := startAll(t, p.pod(t, 0, "shop"), p.pod(t, 1, "shop"), p.pod(t, 2, "blog"))
+		shop, blog := pods[0], pods[2]
+		settle(t, pods[:2]...)
+		pods[1].close(t.Context())
+
+		cfg := p.pod(t, 1, "blog")
+		cfg.Name = "blog-2"
+		newcomer := start(t, cfg)
+		defer stop(t, shop, blog, newcomer)
+		for range 40 {
+			time.Sleep(500 * time.Millisecond)
+			if hasMember(shop.Members(), newcomer.id()) || hasMember(newcomer.Members(), shop.id()) || hasMember(blog.Members(), shop.id()) {
+				t.Fatalf("the services have merged: %v and %v", shop.Members(), newcomer.Members())
+			}
+		}
+		settle(t, blog, newcomer)
+		settle(t, shop)
+	})
+}
+
+func TestNodesThatJoinThroughEachOthersHostNames(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		p := newPlatform()
+		p.list("first", []int{0})
+		first := start(t, p.pod(t, 0, "second"))
+		p.list("second", []int{1})
+		second := start(t, p.pod(t, 1, "first"))
+		defer stop(t, first, second)
+		settle(t, first, second)
+	})
+}
+
+// A starved node may need minutes to take over its counters. Start must not wait for that.
+func TestStartKeepsItsTimeLimitWhileTheNodeAcquires(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		j := &joiner{detached: make(chan struct{}), logger: new(logged).logger()}
+		j.progress.Store(&progress{state: acquiring})
+		began := time.Now()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		err := j.await(ctx, began.Add(DefaultJoinTimeout))
+		if err != nil || time.Since(began) != DefaultJoinTimeout {
+			t.Errorf("returned %v after %v", err, time.Since(began))
+		}
+	})
+}
