@@ -78,7 +78,7 @@ func Judge(c *Case) []Line {
 		lines = append(lines, c.forgotten()...)
 	}
 	if c.Bounds.NoNewLimit {
-		lines = append(lines, c.newLimits())
+		lines = append(lines, c.newLimits()...)
 	}
 	lines = append(lines, c.slots(events)...)
 	if c.Bounds.EveryWindow {

@@ -7,40 +7,48 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/history"
 )
 
-// newLimits judges whether keys that an owner had denied were allowed again, by any source and at any node. Unlike
-// the bound StaysUsedUp, it also covers nodes that started after the denial.
-func (c *Case) newLimits() Line {
+// newLimits judges the keys that an owner had denied. Such a key got a new limit if an owner allowed it again even
+// once, or if on_failure allowed it a whole limit. A smaller amount is only a figure, because on_failure: local
+// promises a share to a node that reaches no copy in time.
+func (c *Case) newLimits() []Line {
 	byKey := map[uint32][]*history.Record{}
 	for r := range c.History.Records() {
 		byKey[r.Key] = append(byKey[r.Key], r)
 	}
-	var usedUp, renewed, byOwners int
-	var firsts []*history.Record
-	for _, checks := range byKey {
+	usedUp := 0
+	var renewals, shares []*history.Record // one check of each key
+	for key, checks := range byKey {
 		allowed, wasUsedUp := c.allowedAfterDenial(checks)
 		if wasUsedUp {
 			usedUp++
 		}
-		if len(allowed) == 0 {
-			continue
-		}
-		renewed++
-		firsts = append(firsts, allowed[0])
-		if slices.ContainsFunc(allowed, (*history.Record).ByOwner) {
-			byOwners++
+		byOwner := slices.IndexFunc(allowed, (*history.Record).ByOwner)
+		switch {
+		case byOwner >= 0:
+			renewals = append(renewals, allowed[byOwner])
+		case int64(len(allowed)) >= Capacity(c.Keys.Class(key)):
+			renewals = append(renewals, allowed[len(allowed)-1])
+		case len(allowed) > 0:
+			shares = append(shares, allowed[0])
 		}
 	}
 
 	const name = "used-up keys that got a new limit"
 	if usedUp == 0 {
-		return bound(name, 0, 1, "no key was used up, so the run proves nothing")
+		return []Line{bound(name, 0, 1, "no key was used up, so the run proves nothing")}
 	}
-	note := fmt.Sprintf("of %d", usedUp)
-	if renewed > 0 {
-		first := slices.MinFunc(firsts, byCall)
-		note += fmt.Sprintf("; %d from an owner; first at node %d, at %s", byOwners, first.Node, moment(first.Call))
+	return []Line{
+		bound(name, 0, len(renewals), "of %d%s", usedUp, describeFirst(renewals)),
+		figure("used-up keys that got a share from on_failure", int64(len(shares)), fmt.Sprint("of ", usedUp, describeFirst(shares))),
 	}
-	return bound(name, 0, renewed, "%s", note)
+}
+
+func describeFirst(checks []*history.Record) string {
+	if len(checks) == 0 {
+		return ""
+	}
+	first := slices.MinFunc(checks, byCall)
+	return fmt.Sprintf("; first at node %d, at %s", first.Node, moment(first.Call))
 }
 
 // allowedAfterDenial returns the checks of one key that were sent after an owner's denial, and were allowed. It

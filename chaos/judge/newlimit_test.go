@@ -9,10 +9,10 @@ import (
 )
 
 // decisions makes a case with one check of key 0 per second, each at a new node. The letters o, c and f are denials
-// by the owner, the deny cache and the fallback. In uppercase, the check is allowed.
+// by the owner, the deny cache and the fallback. In uppercase, the check is allowed. The limit is 2.
 func decisions(timeline string, window time.Duration) *Case {
 	sources := map[string]history.Source{"o": history.Owner, "c": history.DenyCache, "f": history.Fallback}
-	log := class("sliding_window_log", 1)
+	log := class("sliding_window_log", 2)
 	log.Window = window
 	c := newCase(log)
 	c.Bounds.NoNewLimit = true
@@ -29,18 +29,20 @@ func TestNewLimits(t *testing.T) {
 	for _, tt := range []struct {
 		name, timeline string
 		window         time.Duration
-		keys           float64
+		keys, shares   float64
 		note           string
 	}{
-		{"denied for good", "Oocfo", time.Hour, 0, "of 1"},
-		{"a lost counter", "OoOOo", time.Hour, 1, "of 1; 1 from an owner; first at node 2, at second 2.0"},
-		{"a new pod's share", "OccFo", time.Hour, 1, "of 1; 0 from an owner; first at node 3, at second 3.0"},
-		{"the fallback cannot use a key up", "fOo", time.Hour, 0, "of 1"},
-		{"the window has passed", "OooO", 3 * time.Second, 0, "of 1"},
-		{"nothing was used up", "Off", time.Hour, 1, "no key was used up, so the run proves nothing"},
+		{"denied for good", "OOocfo", time.Hour, 0, 0, "of 1"},
+		{"a lost counter", "OOoFOo", time.Hour, 1, 0, "of 1; first at node 4, at second 4.0"},
+		{"a new pod's share", "OOcFo", time.Hour, 0, 1, "of 1"},
+		{"shares that add up to the limit", "OOoFoF", time.Hour, 1, 0, "of 1; first at node 5, at second 5.0"},
+		{"the fallback cannot use a key up", "fOOo", time.Hour, 0, 0, "of 1"},
+		{"the window has passed", "OOoO", 3 * time.Second, 0, 0, "of 1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			line := find(t, Judge(decisions(tt.timeline, tt.window)), "new limit")
+			lines := Judge(decisions(tt.timeline, tt.window))
+			expect(t, find(t, lines, "got a share"), tt.shares, false)
+			line := find(t, lines, "new limit")
 			expect(t, line, tt.keys, tt.keys > 0)
 			if line.Note != tt.note {
 				t.Errorf("the note is %q, want %q", line.Note, tt.note)
@@ -54,4 +56,8 @@ func TestNewLimitsIgnoresOtherKeysAndOverlappingChecks(t *testing.T) {
 	c.History.Add(verdict(0, 1000*ms+ms/2, true, history.Owner)) // the owner may have decided it before the denial
 	c.History.Add(verdict(1, 5000*ms, true, history.Owner))
 	expect(t, find(t, Judge(c), "new limit"), 0, false)
+}
+
+func TestNewLimitsNeedsAUsedUpKey(t *testing.T) {
+	expect(t, find(t, Judge(decisions("Off", time.Hour)), "new limit"), 1, true)
 }

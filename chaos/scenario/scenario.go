@@ -432,7 +432,7 @@ type Bounds struct {
 	Free        time.Duration // for which a slot of a concurrency limit is taken by nobody
 	KeepsUsage  bool          // what owners report as remaining never rises by more than Extra and Slack allow
 
-	NoNewLimit bool          // no node allows a key from any source after an owner has denied it
+	NoNewLimit bool          // after an owner has denied a key, no owner allows it, and on_failure allows less than its limit
 	Unowned    time.Duration // for which no node gets an owner's decision for a key
 
 	Miscounted   Share         // of the allowed requests; if set, Counted tolerates this difference instead of the calls in flight
