@@ -19,6 +19,8 @@ const (
 	probeEvery   = 50 * time.Millisecond
 	probeTimeout = time.Second
 	silences     = 2
+
+	probePodEvery = 250 * time.Millisecond // a dozen pods would otherwise get more probes than checks
 )
 
 // health is what the last probes said.
@@ -43,7 +45,11 @@ func (h *health) hear(err error) {
 
 // probe asks after the node until ctx ends.
 func (n *Node) probe(ctx context.Context) {
-	tick := time.NewTicker(probeEvery)
+	interval := probeEvery
+	if n.cluster.Service != nil {
+		interval = probePodEvery
+	}
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
 		select {

@@ -23,7 +23,8 @@ func (n *Node) serviceCommand() []string {
 	for _, flag := range c.Flags {
 		withVariables = append(withVariables, variable(flag))
 	}
-	program := []string{c.Service.Binary}
+	// The harness runs all sidecars. With only a pod's share of the CPU, it would delay the whole network.
+	program := []string{"nice", "-n", "15", c.Service.Binary}
 	return slices.Concat(n.place.Through, n.view.Through(), withHostName, withVariables, program, n.Flags, c.Service.Args)
 }
 

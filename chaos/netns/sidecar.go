@@ -106,6 +106,7 @@ func (s *sidecar) connect(ctx context.Context, caller *net.TCPConn) (conn net.Co
 
 // pipe copies one direction of a connection. The receiver sees an ordinary end, even if the sender has failed.
 func pipe(to *net.TCPConn, from net.Conn) {
-	_, _ = io.Copy(to, from)
+	// The wrappers keep io.Copy from using splice, which takes more system calls for small messages.
+	_, _ = io.Copy(struct{ io.Writer }{to}, struct{ io.Reader }{from})
 	_ = to.CloseWrite()
 }

@@ -15,25 +15,22 @@ func (p *Platform) Scale(ctx context.Context, replicas int) error {
 	if replicas >= len(pods) {
 		return p.start(ctx, replicas-len(pods))
 	}
-	if err := p.stop(pods[replicas:]); err != nil {
-		return err
-	}
-	return p.awaitRemoval(ctx)
+	return p.stop(ctx, pods[replicas:])
 }
 
 // Rollout replaces all pods in batches, whose size is surge percent of the replicas. As soon as the new pods of a
-// batch are ready, as many old pods get SIGTERM, and the next batch starts without waiting for them.
+// batch are ready, as many old pods get SIGTERM. The next batch starts when those pods are gone.
 func (p *Platform) Rollout(ctx context.Context, surge int) error {
 	old := p.shuffled()
 	for batch := range slices.Chunk(old, batchSize(len(old), surge)) {
 		if err := p.start(ctx, len(batch)); err != nil {
 			return err
 		}
-		if err := p.stop(batch); err != nil {
+		if err := p.stop(ctx, batch); err != nil {
 			return err
 		}
 	}
-	return p.awaitRemoval(ctx)
+	return nil
 }
 
 // batchSize rounds up, as Kubernetes does.
@@ -60,14 +57,11 @@ func (p *Platform) CrashingRelease(ctx context.Context, count, crashes int) erro
 		if err := cluster.AwaitRefused(ctx, crashMessage, nodes(pods)...); err != nil {
 			return err
 		}
-		if err := p.wait(ctx, restartDelay); err != nil {
+		if err := wait(ctx, restartDelay); err != nil {
 			return err
 		}
 	}
-	if err := p.stop(pods); err != nil {
-		return err
-	}
-	return p.awaitRemoval(ctx)
+	return p.stop(ctx, pods)
 }
 
 // Vanish makes pods disappear with their machine. They send no last packet, and they stay in DNS for the rest of the
@@ -91,7 +85,7 @@ func (p *Platform) Vanish(count int) error {
 
 // shuffled returns the running pods in random order, because platforms differ in which pods they stop first.
 func (p *Platform) shuffled() []*pod {
-	pods := p.inState(running)
+	pods := slices.DeleteFunc(slices.Clone(p.pods), func(pod *pod) bool { return pod.state != running })
 	p.Rand.Shuffle(len(pods), func(i, j int) { pods[i], pods[j] = pods[j], pods[i] })
 	return pods
 }

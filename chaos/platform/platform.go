@@ -7,10 +7,10 @@ package platform
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
-	"slices"
 	"sync"
 	"time"
 
@@ -40,7 +40,6 @@ type pod struct {
 	*cluster.Node
 	network *netns.Pod
 	state   state
-	exited  time.Time // when a stopping pod was first seen without its program
 }
 
 type state int
@@ -81,10 +80,6 @@ func (p *Platform) Close() {
 	}
 }
 
-func (p *Platform) inState(s state) []*pod {
-	return slices.DeleteFunc(slices.Clone(p.pods), func(pod *pod) bool { return pod.state != s })
-}
-
 func (p *Platform) setState(pod *pod, s state) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -118,7 +113,7 @@ func (p *Platform) start(ctx context.Context, count int) error {
 	if err != nil {
 		return err
 	}
-	if err := p.wait(ctx, setupTime); err != nil {
+	if err := wait(ctx, setupTime); err != nil {
 		return err
 	}
 	if err := p.Cluster.Start(0, nodes(pods)...); err != nil {
@@ -127,66 +122,49 @@ func (p *Platform) start(ctx context.Context, count int) error {
 	return p.Cluster.AwaitReady(ctx, nodes(pods)...)
 }
 
-// stop sends SIGTERM to the pods at once, and does not wait for them.
-func (p *Platform) stop(pods []*pod) error {
-	for _, pod := range pods {
-		p.setState(pod, stopping)
-		if pod.Down() {
-			continue
-		}
+// stop sends SIGTERM to the pods at once, and waits until they are removed.
+func (p *Platform) stop(ctx context.Context, pods []*pod) error {
+	errs := make([]error, len(pods))
+	var stopped sync.WaitGroup
+	for i, pod := range pods {
+		stopped.Go(func() { errs[i] = p.stopOne(ctx, pod) })
+	}
+	stopped.Wait()
+	return errors.Join(errs...)
+}
+
+func (p *Platform) stopOne(ctx context.Context, pod *pod) error {
+	p.setState(pod, stopping)
+	if !pod.Down() {
 		if err := pod.Terminate(); err != nil {
 			return err
 		}
 	}
-	return nil
+	if err := cluster.Await(ctx, pod.exited); err != nil {
+		return err
+	}
+	if err := wait(ctx, teardownTime); err != nil {
+		return err
+	}
+	p.setState(pod, removed)
+	pod.network.Close()
+	return pod.network.Unplug()
 }
 
-// wait lets time pass, and meanwhile removes pods that have stopped.
-func (p *Platform) wait(ctx context.Context, d time.Duration) error {
-	tick := time.NewTicker(teardownTime / 10)
-	defer tick.Stop()
-	for end := time.Now().Add(d); time.Now().Before(end); {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case now := <-tick.C:
-			if err := p.removeExited(now); err != nil {
-				return err
-			}
-		}
+func (p *pod) exited(context.Context) error {
+	if !p.Down() {
+		return fmt.Errorf("%s has not exited; see %s", p.Name, p.Log())
 	}
 	return nil
 }
 
-// awaitRemoval waits until all stopping pods are removed.
-func (p *Platform) awaitRemoval(ctx context.Context) error {
-	return cluster.Await(ctx, func(context.Context) error {
-		if err := p.removeExited(time.Now()); err != nil {
-			return err
-		}
-		if left := p.inState(stopping); len(left) > 0 {
-			return fmt.Errorf("%s has not stopped; see %s", left[0].Name, left[0].Log())
-		}
+func wait(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
 		return nil
-	})
-}
-
-// removeExited removes the stopping pods whose teardown is due.
-func (p *Platform) removeExited(now time.Time) error {
-	for _, pod := range p.inState(stopping) {
-		if pod.exited.IsZero() && pod.Down() {
-			pod.exited = now
-		}
-		if pod.exited.IsZero() || now.Sub(pod.exited) < teardownTime {
-			continue
-		}
-		pod.network.Close()
-		if err := pod.network.Unplug(); err != nil {
-			return err
-		}
-		p.setState(pod, removed)
 	}
-	return nil
 }
 
 func nodes(pods []*pod) (all []*cluster.Node) {

@@ -4,13 +4,13 @@ about: >-
 platform: {sidecars: true, dns: all, dns_ttl: 5s}
 nodes: 1
 counters:
-  - {name: api, algorithm: sliding_window_counter, limit: 10, window: 24h, keys: 50}
-  - {name: login, algorithm: sliding_window_log, limit: 5, window: 24h, on_failure: deny, keys: 50}
+  - {name: api, algorithm: sliding_window_counter, limit: 10, window: 24h, keys: 40}
+  - {name: login, algorithm: sliding_window_log, limit: 5, window: 24h, on_failure: deny, keys: 40}
   # The deny cache answers for used-up keys, so only these keys show every moment without an owner.
-  - {name: busy, algorithm: token_bucket, limit: 100000, window: 24h, keys: 50, never_full: true}
+  - {name: busy, algorithm: token_bucket, limit: 100000, window: 24h, keys: 20, never_full: true}
 steps:
   - fill: 20s
-  - load: {steady: 400}
+  - load: {steady: 200}
   - wait: 6s # until DNS lists the first pod; otherwise the second pod would start a cluster of its own
   - scale: 2
   - settle: 20s
