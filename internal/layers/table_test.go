@@ -106,7 +106,7 @@ var layers = map[string]layer{
 		"decides for counters; to it a partition is an int, so that no ring can overrule its phases"},
 	"internal/links": {[]string{"membership"},
 		"decides from probes and reports alone, so that it knows nothing of counters"},
-	"owner/transfer": {[]string{"internal/level", "internal/links", "limit", "membership", "owner", "ring"},
+	"owner/transfer": {[]string{"internal/links", "limit", "membership", "owner", "ring"},
 		"a state machine without goroutines, clock or network, so that a seed replays it"},
 	"owner/driver": {[]string{"internal/transport/batch", "limit", "membership", "owner", "owner/borrow", "owner/transfer", "ring"},
 		"locks, timers and waiting checks around the core; it sends through what it is given"},

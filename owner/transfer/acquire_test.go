@@ -254,8 +254,8 @@ func TestTheDeadWhoSendAreHeardOut(t *testing.T) {
 	p.want(owner.Holding, i)
 }
 
-// A member that joins, and that nobody can reach, keeps no counters from those who serve, also if
-// it has answered before.
+// A member that joins, and that nobody can reach, keeps no counters from those who serve. If it has
+// answered before, it may have counters, so it is awaited until no route leads to it.
 func TestASilentJoinerIsNotAwaited(t *testing.T) {
 	for _, answers := range []int{0, 1, 10} { // so many heartbeats, ten a second
 		p := newPeer(t, record("b", membership.Serving), record("c", membership.Joining))
@@ -269,6 +269,10 @@ func TestASilentJoinerIsNotAwaited(t *testing.T) {
 			p.hear("b", &HeartbeatReply{At: p.now})
 			p.hear("c", &Members{}) // it talks, but its port is closed
 			p.pass(100 * time.Millisecond)
+		}
+		if answers > 0 {
+			p.want(owner.Acquiring, owned(t, "a", "b")...)
+			p.passWith(2600*time.Millisecond, "b")
 		}
 		p.want(owner.Holding, owned(t, "a", "b")...)
 		p.Refused(p.now, "b")

@@ -51,7 +51,6 @@ type Core struct {
 	departed bool   // see Depart
 	standIn  standIn
 	draining bool // see anyDraining
-	upgraded bool // all members have level.SplitWait
 	links    *links.Table
 	split    splitWait
 
@@ -254,7 +253,7 @@ func (c *Core) dispatch(from membership.NodeID, boot membership.BootID, m Messag
 	case *Members:
 		c.learn(m.Records)
 		c.verify(m.Refusing)
-		if c.upgraded && len(m.Refusing) > 0 {
+		if len(m.Refusing) > 0 {
 			c.settle()
 			c.askBusyAgain(from)
 		}

@@ -64,9 +64,24 @@ func (p *peer) pass(d time.Duration) {
 	}
 }
 
+// hear delivers a message. A node that answers a heartbeat also answers the probes of its link.
 func (p *peer) hear(from membership.NodeID, m Message) {
 	p.Receive(p.now, from, 1, m)
 	p.drain()
+	if _, answers := m.(*HeartbeatReply); answers {
+		p.answerProbes(from)
+	}
+}
+
+func (p *peer) answerProbes(from membership.NodeID) {
+	for range said[*Probe](p, from) {
+		p.hear(from, &ProbeReply{})
+	}
+}
+
+// hearDrop delivers a Drop that answers an offer from just after all batches so far.
+func (p *peer) hearDrop(from membership.NodeID, partitions ...int) {
+	p.hear(from, &Drop{Partitions: partitions, OfferedAt: p.now + 1})
 }
 
 // said returns what was sent to a node since the last call, of one kind.

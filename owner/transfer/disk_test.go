@@ -84,18 +84,18 @@ func TestALateDiskIsOfferedUntilItIsPulled(t *testing.T) {
 	if offered := p.disks("b"); len(offered) < 2 || offered[0] != i {
 		t.Fatalf("b is offered %v", offered)
 	}
-	p.hear("b", &Drop{Partitions: []int{i}})
+	p.hearDrop("b", i)
 	p.want(owner.Replica, i)
 	p.ask("b", i, true)
 	p.keep(i, time.Minute, onDisk(t, "l", 3))
-	p.hear("b", &Drop{Partitions: []int{i}})
+	p.hearDrop("b", i)
 	p.want(owner.Replica, i) // l came after b had pulled
 	p.ask("b", i, true)
 	p.pass(time.Second)
 	if offered := p.disks("b"); len(offered) > 1 {
 		t.Errorf("b has it and is offered %v", offered)
 	}
-	p.hear("b", &Drop{Partitions: []int{i}})
+	p.hearDrop("b", i)
 	p.want(owner.None, i)
 }
 
@@ -112,7 +112,7 @@ func TestAnOwnerThatKnowsNoDisks(t *testing.T) {
 	if n := len(p.disks("b")); n != diskOffers {
 		t.Errorf("offered %d times", n)
 	}
-	p.hear("b", &Drop{Partitions: []int{i}})
+	p.hearDrop("b", i)
 	p.want(owner.None, i)
 }
 
@@ -127,7 +127,7 @@ func TestAnOwnerThatTakesItsTime(t *testing.T) {
 		p.hear("b", &HeartbeatReply{At: p.now})
 		p.hear("c", &HeartbeatReply{At: p.now})
 	}
-	p.hear("b", &Drop{Partitions: []int{i}})
+	p.hearDrop("b", i)
 	if part := p.ask("b", i, true); len(part.Chunk.Entries) != 1 {
 		t.Errorf("b is sent %+v", part)
 	}

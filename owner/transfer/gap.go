@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/owner"
 )
 
 const (
@@ -50,14 +49,7 @@ func (c *Core) noteGap(p int, r *round) {
 
 // foundCounters reports whether this node or a source of the round had the partition's counters.
 func (c *Core) foundCounters(p int, r *round) bool {
-	pt := &c.parts[p]
-	if pt.complete {
-		return true
-	}
-	if !c.upgraded && pt.before != owner.None { // version 0.4.0 does not say when a replica is complete
-		return true
-	}
-	return slices.ContainsFunc(r.sources, func(s source) bool { return s.whole })
+	return c.parts[p].complete || slices.ContainsFunc(r.sources, func(s source) bool { return s.whole })
 }
 
 // A departure is a process that owned partitions and is gone.

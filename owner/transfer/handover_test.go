@@ -201,8 +201,12 @@ func TestARefusalIsToldToAll(t *testing.T) {
 	}
 	p.wants = nil
 	p.hear("c", &Members{Refusing: []membership.NodeID{"a", "b", "d", "e", "nobody"}})
-	if want := []Action{Dial{"d"}}; !slices.Equal(p.wants, want) {
-		t.Errorf("it wants %+v", p.wants)
+	dials := slices.DeleteFunc(p.wants, func(a Action) bool {
+		_, sends := a.(Send)
+		return sends
+	})
+	if !slices.Equal(dials, []Action{Dial{"d"}}) {
+		t.Errorf("it wants %+v", dials)
 	}
 	if p.view.find("d").gone(p.now) {
 		t.Error("it believes without having tried")

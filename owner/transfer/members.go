@@ -1,9 +1,6 @@
 package transfer
 
-import (
-	"github.com/ringlimit/ringlimit/internal/level"
-	"github.com/ringlimit/ringlimit/membership"
-)
+import "github.com/ringlimit/ringlimit/membership"
 
 const (
 	// refusedFor is how long a refused connection keeps a member out of the ring.
@@ -45,32 +42,17 @@ func (c *Core) Members(now int64, v membership.View) {
 		if m := c.view.find(shown.ID); m != nil && m.Boot == shown.Boot {
 			c.changed = c.changed || shown.Zone != c.zoneOf(m.ID)
 			m.gossiped, m.zone = true, shown.Zone
-			m.oldVersion = !level.Has(shown.Level, level.SplitWait)
 		}
 	}
-	c.reviewLevels()
 	c.settle()
 	c.promptRefutals()
-}
-
-// reviewLevels turns relays and the split wait off while any member lacks them.
-func (c *Core) reviewLevels() {
-	upgraded := len(c.gossip.Members) > 0
-	for i := range c.view.members {
-		m := &c.view.members[i]
-		upgraded = upgraded && (!m.oldVersion || m.State == Dead)
-	}
-	if upgraded != c.upgraded {
-		c.upgraded, c.changed = upgraded, true
-		c.forgetLinks()
-	}
 }
 
 // outlivesGossip reports whether a member that gossip has dropped is evidently alive. If links are broken, gossip
 // may drop it again and again. If the member does die, declareUnseen notices.
 func (c *Core) outlivesGossip(shown membership.Member) bool {
 	m := c.view.find(shown.ID)
-	if m == nil || !c.upgraded || m.Stopped || m.State == membership.Draining || m.gone(c.now) {
+	if m == nil || m.Stopped || m.State == membership.Draining || m.gone(c.now) {
 		return false
 	}
 	return c.reportsLinks(m) || !c.links.Broken(m.ID) && c.now-m.heard < FenceAfter
@@ -84,7 +66,6 @@ func (c *Core) vanished(m membership.Member) Record {
 		r.Seq = max(r.Seq, known.Seq)
 	}
 	r.State = Dead
-	r.Stopped = !level.Has(m.Level, level.SplitWait) // it could not have announced its exit
 	return r
 }
 

@@ -27,6 +27,7 @@ func TestAMemberThatGossipDropsIsDead(t *testing.T) {
 	p.shows(b)
 	b.Seq = 7
 	p.hear("b", &Members{Records: []Record{b}})
+	p.pass(time.Duration(FenceAfter)) // or it would evidently be alive
 	p.shows()
 	if r := p.view.find("b").Record; r.State != Dead || r.Seq != 7 {
 		t.Errorf("it is %+v", r)

@@ -9,7 +9,7 @@ import (
 
 // NotMine is the answer of a node that does not hold the counter. The check was
 // not counted. If the node names itself as the Hint, the counter has no owner during the split wait, and the caller
-// should not search for one. Version 0.4.0 ignores such a hint.
+// should not search for one.
 type NotMine struct {
 	Hint membership.NodeID // who may hold the counter, as the answerer sees it; empty when it knows of nobody
 	Ring uint64            // the fingerprint of the answerer's ring

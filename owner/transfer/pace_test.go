@@ -46,8 +46,9 @@ func (p *peer) converse(d time.Duration, answering ...membership.NodeID) traffic
 	sent := traffic{map[membership.NodeID]int{}, map[membership.NodeID]int{}}
 	for range d / (10 * time.Millisecond) {
 		p.pass(10 * time.Millisecond)
-		for ; len(p.wants) > 0; p.wants = p.wants[1:] {
+		for len(p.wants) > 0 {
 			send, _ := p.wants[0].(Send)
+			p.wants = p.wants[1:]
 			var reply Message
 			switch m := send.Message.(type) {
 			case *Acquire:
@@ -55,6 +56,8 @@ func (p *peer) converse(d time.Duration, answering ...membership.NodeID) traffic
 			case *Heartbeat:
 				sent.heartbeats[send.To]++
 				reply = &HeartbeatReply{At: m.At}
+			case *Probe:
+				reply = &ProbeReply{}
 			case *Replicate:
 				receipts := &ReplicateReply{}
 				for _, b := range m.Batches {
@@ -83,7 +86,8 @@ func (p *peer) starve() {
 }
 
 func TestAnIdleNodeSendsAtMostTenHeartbeatsPerSecond(t *testing.T) {
-	for size, want := range map[int]int{3: 100, 20: 200, 200: 200} {
+	// A small cluster rests, except for one beat after each routine test of a link.
+	for size, want := range map[int]int{3: 102, 20: 200, 200: 200} {
 		p, others := settledFleet(t, size)
 		sent := p.converse(20*time.Second, others...).heartbeats
 		total := 0

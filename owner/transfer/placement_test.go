@@ -48,10 +48,17 @@ func TestOwnZoneConfirmsOnlyAfterTheOthersAreAbandoned(t *testing.T) {
 	p, i, _ := guarded(t)
 	p.showZones(zones{"a": "x", "b": "x", "c": "y"})
 	p.chargeSync(t, i, "new")
-	if got := p.passWith(9*time.Second, "b"); len(got) > 0 || len(p.replied()) > 0 {
+	pass := func(d time.Duration) (confirmed []string) { // c answers heartbeats, but takes no batches
+		for range d / (100 * time.Millisecond) {
+			confirmed = append(confirmed, p.passWith(100*time.Millisecond, "b")...)
+			p.hear("c", &HeartbeatReply{At: p.now})
+		}
+		return confirmed
+	}
+	if got := pass(9 * time.Second); len(got) > 0 || len(p.replied()) > 0 {
 		t.Fatalf("the holder's own zone has confirmed %v", got)
 	}
-	p.passWith(2*time.Second, "b")
+	pass(2 * time.Second)
 	if p.Partition(i).Standby != "b" || len(p.replied()) != 1 {
 		t.Error("a broken link to the other zone holds up replies forever")
 	}

@@ -77,7 +77,7 @@ func (c *Core) handleProbeReply(from membership.NodeID, boot membership.BootID, 
 func (c *Core) handleLinks(m *Links) {
 	for _, report := range m.Reports {
 		reporter := c.view.find(report.Node)
-		if !c.upgraded || reporter == nil || reporter.Boot != report.Boot || reporter.ID == c.cfg.Self.ID {
+		if reporter == nil || reporter.Boot != report.Boot || reporter.ID == c.cfg.Self.ID {
 			continue
 		}
 		for _, id := range c.links.Learn(c.now, report) {
@@ -91,7 +91,7 @@ func (c *Core) handleLinks(m *Links) {
 
 // suspectLink starts a test of the link to a member, which may be nil.
 func (c *Core) suspectLink(m *member) {
-	if m != nil && c.upgraded && !m.Stopped && m.ID != c.cfg.Self.ID {
+	if m != nil && !m.Stopped && m.ID != c.cfg.Self.ID {
 		c.links.Suspect(m.ID, m.Boot)
 	}
 }
@@ -135,7 +135,6 @@ func (c *Core) suspectOverdue() {
 
 // watchLinks runs at every beat.
 func (c *Core) watchLinks() {
-	c.reviewLevels()
 	if !c.congested() { // it would blame others for its own delays
 		c.suspectOverdue()
 	}
@@ -208,11 +207,4 @@ func (c *Core) updateCutOff(m *member) {
 		m.cutOff, m.missed = 0, 0
 		c.changed, c.joined = true, true
 	}
-}
-
-// forgetLinks makes all links count as working again.
-func (c *Core) forgetLinks() {
-	wasWithdrawn := c.links.Withdrawn()
-	c.links = newLinks(c.cfg)
-	c.followLinks(wasWithdrawn)
 }

@@ -220,37 +220,10 @@ func TestADropDeletesNothingThatCameAfterItsOffer(t *testing.T) {
 	p.hear("c", &Replicate{Batches: []Batch{{Partition: i, Stream: 1, Number: 1}}})
 	p.hear("c", late)
 	p.want(owner.Replica, i)
+	p.hearDrop("b", i)
+	p.want(owner.Replica, i) // only the owner may drop a replica
 	p.hear("c", &Drop{Partitions: []int{i}, OfferedAt: offer()})
 	p.want(owner.None, i)
-}
-
-// A Drop from version 0.4.0 names no offer, and may have left before its sender chose this node.
-func TestALateDropDeletesNoReplicaThatIsNeeded(t *testing.T) {
-	p := newPeer(t, record("c", membership.Serving), record("d", membership.Serving))
-	r, kept, dropped := p.Ring(), 0, 0
-	for i := range partitions {
-		if r.Nodes()[r.Owner(i)] != "c" {
-			continue
-		}
-		p.hear("c", &Replicate{Batches: []Batch{{Partition: i, Stream: 1, Number: 1}}})
-		p.hear("d", &Drop{Partitions: []int{i}})
-		if !p.Partition(i).Copied {
-			t.Errorf("partition %d: it obeys another than the owner", i)
-		}
-		p.hear("c", &Drop{Partitions: []int{i}})
-		needed := r.Nodes()[r.Standby(i)] == "a"
-		if p.Partition(i).Copied != needed {
-			t.Errorf("partition %d: the replica is there: %v, want %v", i, !needed, needed)
-		}
-		if needed {
-			kept++
-		} else {
-			dropped++
-		}
-	}
-	if kept == 0 || dropped == 0 {
-		t.Errorf("%d kept and %d dropped: this has tested little; choose other names", kept, dropped)
-	}
 }
 
 // A node that keeps a replica asks soon whether it is still needed, and then ever less often.

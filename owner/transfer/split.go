@@ -57,15 +57,12 @@ func (w *splitWait) update(now, length int64, silent []silence) {
 	}
 }
 
-// waitsAtSplits reports whether the split wait is enabled. It would be pointless beside a version that does not wait.
-func (c *Core) waitsAtSplits() bool { return c.cfg.SplitWait > 0 && c.upgraded }
-
 // reviewSplit begins or ends the wait.
 func (c *Core) reviewSplit() {
 	var silent []silence
 	for i := range c.view.members {
 		s, isSilent := c.view.members[i].silence(c.now)
-		if isSilent && c.waitsAtSplits() && c.now-s.since < c.cfg.SplitWait {
+		if isSilent && c.cfg.SplitWait > 0 && c.now-s.since < c.cfg.SplitWait {
 			silent = append(silent, s)
 		}
 	}
@@ -97,7 +94,7 @@ func (m *member) hasWithdrawn(now int64) bool {
 // decidesNothing reports whether an acquisition can skip a joining member that does not answer. A member that has
 // withdrawn because of broken links may still be handing off its partitions.
 func (c *Core) decidesNothing(m *member) bool {
-	return !c.upgraded || m.told == 0 || c.links.Lost(m.ID) && (!m.hasServed || m.hasWithdrawn(c.now))
+	return m.told == 0 || c.links.Lost(m.ID) && (!m.hasServed || m.hasWithdrawn(c.now))
 }
 
 func (m *member) silence(now int64) (s silence, isSilent bool) {

@@ -149,7 +149,7 @@ func TestALongStallMovesTheReplicaUntilItEnds(t *testing.T) {
 	if part := p.Partition(i); part.Standby != third || !part.Seeded || !slices.Contains(got, "old") {
 		t.Fatalf("the partition is %+v, and %s has %v", part, third, got)
 	}
-	p.confirmAll(standby)
+	p.converse(time.Second, standby, third)
 	if part := p.Partition(i); part.Standby != standby || !part.Seeded {
 		t.Errorf("after the stall, the partition is %+v", part)
 	}

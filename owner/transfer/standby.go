@@ -113,19 +113,12 @@ func (c *Core) handleDrop(from membership.NodeID, m *Drop) {
 		if p < 0 || p >= len(c.parts) || c.parts[p].phase != owner.Replica {
 			continue
 		}
-		if c.view.owner(p) == from && !c.unread(p) && !c.overtaken(p, m) {
+		overtaken := c.parts[p].keptAt >= m.OfferedAt // the holder may rely on this node again
+		if c.view.owner(p) == from && !c.unread(p) && !overtaken {
 			c.retire(p)
 			c.setPhase(p, owner.None)
 		}
 	}
-}
-
-// overtaken reports whether the holder may have begun to rely on this node after it sent the Drop.
-func (c *Core) overtaken(p int, m *Drop) bool {
-	if m.OfferedAt != 0 {
-		return c.parts[p].keptAt >= m.OfferedAt
-	}
-	return c.isStandby(p) // version 0.4.0 does not say which offer it answers
 }
 
 // isStandby reports whether the ring places the partition's replica on this node.

@@ -147,11 +147,11 @@ func TestDrained(t *testing.T) {
 	if len(offers) == 0 {
 		t.Fatal("it does not say that it has a copy")
 	}
-	p.hear("b", &Drop{Partitions: []int{kept}})
+	p.hearDrop("b", kept)
 	if p.Drained() {
 		t.Error("it still has the only other copy of what it has handed off")
 	}
-	p.hear("b", &Drop{Partitions: mine})
+	p.hearDrop("b", mine...)
 	if !p.Drained() {
 		t.Error("it has given everything away")
 	}

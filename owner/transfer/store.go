@@ -99,7 +99,7 @@ func (c *Core) noteSilentMembers() {
 	running := 0
 	for i := range c.view.members {
 		m := &c.view.members[i]
-		if m.Stopped && !m.oldVersion { // version 0.4.0 does not say whether it has stopped
+		if m.Stopped {
 			continue
 		}
 		running++

@@ -35,7 +35,6 @@ func (k *peerClock) observe(sent, now int64) (delay int64) {
 }
 
 // observeDelay records when a message was sent, and returns how long it was held up, or 0 if that is unknown.
-// Version 0.4.0 sends its time only in heartbeats.
 func (c *Core) observeDelay(from membership.NodeID, boot membership.BootID, sent int64) int64 {
 	m := c.view.find(from)
 	if m == nil || m.Boot != boot || sent == 0 {

@@ -48,7 +48,6 @@ type member struct {
 	suspected       int64            // when a missed heartbeat last caused a test of its link
 	overdue         bool             // it has left a question about a partition unanswered
 	cutOff          int64            // since when no route has led to it, or 0; see links.Table.CutOff
-	oldVersion      bool             // it lacks level.SplitWait
 	hasServed       bool             // this node has seen it in the ring
 	wasDraining     bool             // its latest record before its death said that it drains
 	predecessor     *departure       // the latest earlier run that this node has seen in the ring, or nil

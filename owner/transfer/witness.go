@@ -18,7 +18,7 @@ const (
 
 // chooseWitnesses returns the strictest rule that keeps the fence open if one owner or one zone fails.
 func (c *Core) chooseWitnesses() witnesses {
-	if !c.waitsAtSplits() {
+	if c.cfg.SplitWait == 0 {
 		return anyMember
 	}
 	owners, withoutZone := 0, 0
@@ -73,15 +73,12 @@ func (c *Core) withWitness(chosen, peers []*member) []*member {
 
 // keepsFenceOpen reports whether a member may still decide because this node has answered its heartbeats.
 func (c *Core) keepsFenceOpen(m *member) bool {
-	return c.upgraded && m.Owner && !m.Stopped && !m.presumedCrashed && c.now < m.witnessed+FenceAfter
+	return m.Owner && !m.Stopped && !m.presumedCrashed && c.now < m.witnessed+FenceAfter
 }
 
 // objects reports whether this node knows that a partition's holder may still decide, although an acquiring node
 // would skip that holder. That happens if the link between those two is broken and no route is known yet.
 func (c *Core) objects(p int, refusing []membership.NodeID) bool {
-	if !c.upgraded {
-		return false
-	}
 	for i := range c.view.members {
 		m := &c.view.members[i]
 		skipped := m.State == Dead || slices.Contains(refusing, m.ID) && c.links.Broken(m.ID)
@@ -102,7 +99,7 @@ func (c *Core) accuse(m *member) {
 	if c.now-m.accused >= FenceAfter {
 		m.accused = c.now
 	}
-	if c.upgraded && m.told < m.accused {
+	if m.told < m.accused {
 		c.send(m.ID, &Heartbeat{At: c.now, Sum: c.sumToTell()})
 	}
 }
