@@ -81,7 +81,7 @@ type connectedPeer interface{ HeardAt() int64 }
 // anything. The standby matters too, because an owner's answers wait for it.
 func (t *routes) lastHeardFromCopies(partition int) (heardAt int64, known bool) {
 	heardAt = never
-	for _, i := range [...]int{t.ring.Owner(partition), t.ring.Standby(partition)} {
+	for _, i := range [...]int{t.ring.Owner(partition), t.ring.PreferredStandby(partition)} {
 		if i == none || i == t.self {
 			continue
 		}
@@ -97,7 +97,7 @@ func (t *routes) lastHeardFromCopies(partition int) (heardAt int64, known bool) 
 // lookForDenial asks the copies only whether they deny the call. That starts no tally, so the share decides otherwise.
 func (r *round) lookForDenial(q *inquiry, t *routes) {
 	r.lookHere(q, t, owner.TallyPeek)
-	standby := t.ring.Standby(q.look.Partition)
+	standby := t.ring.PreferredStandby(q.look.Partition)
 	if standby != none && !q.opinion.Denies() && r.now < r.looks.deadline {
 		r.sendLook(q, t.copyNode(standby), owner.TallyPeek)
 	}

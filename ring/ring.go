@@ -23,10 +23,12 @@ type Ring struct {
 	nodes       []membership.NodeID // sorted
 	owner       []int32             // by partition, index into nodes
 	zones       []string            // by index into nodes; nil if no node has a zone
+	cohorts     []int               // by index into nodes; nil if all are 0
 	fingerprint uint64
 	builder     *Builder
 	standby     []atomic.Pointer[[]int32] // by owner; see Standby
-	making      sync.Mutex                // held to fill standby, so that callers who come together do the work once
+	preferred   []atomic.Pointer[[]int32] // by owner; see PreferredStandby
+	making      sync.Mutex                // held to fill both, so that callers who come together do the work once
 }
 
 // New builds the ring of the given members. Their order does not matter, and duplicates are ignored.

@@ -2,7 +2,6 @@ package ring
 
 import (
 	"slices"
-	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -26,10 +25,7 @@ func (r *Ring) WithZones(zoneOf func(membership.NodeID) string) *Ring {
 	if slices.Equal(zones, r.zones) {
 		return r
 	}
-	return &Ring{
-		nodes: r.nodes, owner: r.owner, zones: zones, fingerprint: r.fingerprint,
-		builder: r.builder, standby: make([]atomic.Pointer[[]int32], len(r.nodes)),
-	}
+	return r.with(zones, r.cohorts)
 }
 
 // Zone returns the zone of the member with this index into Nodes, or "" if it has none.

@@ -53,6 +53,7 @@ func (h History) Nodes(partition int, now int64, delayed bool) (nodes []int) {
 		}
 	}
 	owner := h.current.Owner(partition)
+	add(h.current.PreferredStandby(partition))
 	add(h.current.Standby(partition))
 	for _, r := range h.earlier {
 		if !delayed && now-r.replacedAt >= int64(TakeoverTime) {
@@ -62,6 +63,7 @@ func (h History) Nodes(partition int, now int64, delayed bool) (nodes []int) {
 		if formerOwner != owner {
 			add(owner)
 			add(formerOwner)
+			add(h.indexOf(r.Ring, r.PreferredStandby(partition)))
 			add(h.indexOf(r.Ring, r.Standby(partition)))
 		}
 	}
