@@ -36,6 +36,8 @@ type memory struct {
 type Reserve struct {
 	Owned int // about how many partitions the table holds when no handoff is under way
 	Most  int // how many partitions it may have after a failure, including replicas
+	// Unusable is the part of the table's memory that the owner with the least memory lacks. Most allows for it already.
+	Unusable float64
 }
 
 // SetReserve makes the table refuse new counters that would not fit if it had r.Most partitions.

@@ -62,6 +62,8 @@ func (p *Planner) Run(ctx context.Context) {
 		p.setReserve(owner.Reserve{
 			Owned: p.partitions / max(1, current.shape.owners()),
 			Most:  int(float64(most) / current.usable), // room for twice the partitions leaves half of the memory free
+
+			Unusable: 1 - current.usable,
 		})
 	}
 }

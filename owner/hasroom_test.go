@@ -1,0 +1,23 @@
+package owner
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+func TestHasRoomFor(t *testing.T) {
+	tab := holding(Config{Partitions: 4, Memory: 64 << 10})
+	rule := mustRule(t, per(3, time.Hour, limit.FixedWindow))
+	for i := 0; tab.memory.used.Load() < 32<<10; i++ {
+		decide(t, tab, start, on(tab, key(i), rule))
+	}
+	if !tab.HasRoomFor(4) || tab.HasRoomFor(8) {
+		t.Errorf("a half-full table has room for its own partitions: %v, and for twice as many: %v", tab.HasRoomFor(4), tab.HasRoomFor(8))
+	}
+	tab.SetReserve(Reserve{Unusable: 0.5})
+	if tab.HasRoomFor(4) {
+		t.Error("the partitions fit into half of the memory, with room to spare")
+	}
+}
