@@ -65,9 +65,9 @@ type trial struct {
 	flaw     flaw
 }
 
-// run returns what went wrong, and reports whether the change had that many steps.
-func (c trial) run() (broken []string, crashed bool) {
-	w := newWorld(Config{Seed: c.seed, Nodes: c.nodes, Zones: c.zones, Partitions: 7, Keys: 42, Delay: 3 * ms, flaw: c.flaw})
+// withLastingCounters starts a cluster, and sends one check for each key. The counters outlast the run.
+func withLastingCounters(cfg Config) *world {
+	w := newWorld(cfg)
 	w.makeKeys()
 	for i, k := range w.keys {
 		durability := []limit.Durability{limit.DurabilitySync, limit.DurabilityAuto}[i%2]
@@ -78,6 +78,12 @@ func (c trial) run() (broken []string, crashed bool) {
 	for _, k := range w.keys {
 		w.ask(w.nodes[0], k)
 	}
+	return w
+}
+
+// run returns what went wrong, and reports whether the change had that many steps.
+func (c trial) run() (broken []string, crashed bool) {
+	w := withLastingCounters(Config{Seed: c.seed, Nodes: c.nodes, Zones: c.zones, Partitions: 7, Keys: 42, Delay: 3 * ms, flaw: c.flaw})
 	w.every(4*ms, w.someone)
 	w.runUntil(w.now + 300*ms)
 

@@ -350,7 +350,7 @@ func (o *oracle) replicas() {
 			o.wrong("after all is quiet, %s holds partition %d without a replica", n.id, k.partition)
 			continue
 		}
-		if r := n.core.Ring(); r.Nodes()[r.Standby(k.partition)] != part.Standby {
+		if r := n.core.Ring(); r.Nodes()[r.PreferredStandby(k.partition)] != part.Standby {
 			o.wrong("after all is quiet, the replica of partition %d is at %s, where no gateway looks for it", k.partition, part.Standby)
 		}
 		here, there := n.remaining(k), o.w.node(part.Standby).remaining(k)

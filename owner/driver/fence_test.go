@@ -7,8 +7,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
 // standStill is a node that gets no tick and hears nothing for a while. Nobody may
@@ -54,7 +54,9 @@ func TestCheckWokenByTheFenceThatOpens(t *testing.T) {
 		m.join("b")
 		time.Sleep(time.Second)
 		m.mute("b", true)
-		a.Members(membership.NewView([]membership.Member{a.cfg.Self})) // it still waits a while for b's answer
+		death := a.Records()[1]
+		death.State = transfer.Dead
+		a.Receive("c", 1, &transfer.Members{Records: []transfer.Record{death}}) // it still waits a while for b's answer
 		r, i := rule(t, limit.DurabilityAuto, 3), 0
 		for a.core.Phase(call(r, a.partition, i).Partition) != owner.Acquiring {
 			i++

@@ -77,6 +77,7 @@ func TestWhoTalksIsNotBuried(t *testing.T) {
 		for range 20 {
 			time.Sleep(unseenFor / 2)
 			for _, n := range m.nodes {
+				n.Receive("ghost", 99, &transfer.ProbeReply{})
 				n.Receive("ghost", 99, &transfer.Heartbeat{})
 			}
 			if r := a.record("ghost"); r.State != membership.Serving {

@@ -272,7 +272,10 @@ func TestASilentJoinerIsNotAwaited(t *testing.T) {
 		}
 		if answers > 0 {
 			p.want(owner.Acquiring, owned(t, "a", "b")...)
-			p.passWith(2600*time.Millisecond, "b")
+			for range 4 {
+				p.hear("b", &Links{Reports: []LinkReport{{Node: "b", Boot: 1, At: p.now, Broken: []membership.NodeID{"c"}}}})
+				p.passWith(800*time.Millisecond, "b")
+			}
 		}
 		p.want(owner.Holding, owned(t, "a", "b")...)
 		p.Refused(p.now, "b")

@@ -54,6 +54,8 @@ type Core struct {
 	links    *links.Table
 	split    splitWait
 
+	eldersAreFull bool // see reviewYouth
+
 	// What the event wants to be done.
 	agenda  agenda
 	asks    outgoing[Ask]
@@ -178,7 +180,9 @@ func (c *Core) Tick(now int64) {
 	c.declareUnseen()
 	if len(c.split.silent) > 0 {
 		c.reviewSplit()
+		c.reviewTrust()
 	}
+	c.reviewYouth()
 	if c.damping.until != 0 && now >= c.damping.until {
 		c.Become(now, membership.Serving)
 	}
@@ -251,23 +255,23 @@ func (c *Core) dispatch(from membership.NodeID, boot membership.BootID, m Messag
 	case *Drop:
 		c.handleDrop(from, m)
 	case *Members:
-		c.learn(m.Records)
+		c.learnFrom(from, m.Records)
 		c.verify(m.Refusing)
 		if len(m.Refusing) > 0 {
 			c.settle()
 			c.askBusyAgain(from)
 		}
 	case *Acquire:
-		c.learn(m.Records)
+		c.learnFrom(from, m.Records)
 		c.settle()
 		c.inPlace = false
 		c.handleAcquire(from, boot, m)
 	case *AcquireReply:
-		c.learn(m.Records)
+		c.learnFrom(from, m.Records)
 		c.settle()
 		c.handleAcquireReply(from, boot, m)
 	case *Offer:
-		c.learn(m.Records)
+		c.learnFrom(from, m.Records)
 		c.settle()
 		c.handleOffer(from, boot, m)
 	case *Ack:
@@ -285,6 +289,7 @@ func (c *Core) settle() {
 		before := c.view.ring
 		changed := c.view.rebuild(c.cfg.Ring, c.now)
 		c.view.ring = c.view.ring.WithZones(c.zoneOf)
+		c.view.assignCohorts(c.now)
 		if changed {
 			c.formerRings.add(before, c.now)
 			c.ringAt = c.now
@@ -294,6 +299,7 @@ func (c *Core) settle() {
 		c.fence.witnesses = c.chooseWitnesses()
 		c.draining = c.anyDraining()
 		c.reviewSplit()
+		c.reviewTrust()
 		if c.joined {
 			c.renewRounds()
 		}
@@ -306,6 +312,7 @@ func (c *Core) settle() {
 	if c.freed {
 		c.nextSnapshots()
 	}
+	c.reviewRepair()
 	c.flush()
 }
 

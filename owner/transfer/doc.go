@@ -23,6 +23,8 @@
 //	fence      a node that stood still or lost the others stops deciding
 //	witness    whose answers keep the fence open
 //	split      no takeovers while two members or zones are silent
+//	repair     a loss that all members have repaired stops counting
+//	backup     a second copy of the counters whose takeover has to wait
 //	relay      probes, and messages that travel around broken links
 //
 //	partition  the phases of a partition
@@ -39,6 +41,7 @@
 //	async      charges that nobody waits for
 //	pending    the partitions whose ledgers have something to send
 //	placement  which node gets a partition's replica, and which node substitutes for it
+//	youth      a new owner prefers older nodes for its replicas
 //	replicate  the holder's side: batches and their receipts
 //	stall      nodes that do not confirm batches
 //	refusal    nodes that refuse batches

@@ -33,12 +33,15 @@ func (r Record) died(now int64) int64 { return now - min(max(0, r.Age), forgetAf
 
 // list is the records to send. Nobody changes them.
 func (v *view) list(now int64) []Record {
-	if v.records == nil || now-v.written >= ageEvery {
-		v.written, v.records = now, make([]Record, len(v.members))
+	if v.records == nil || now >= v.staleAt {
+		v.staleAt, v.records = now+ageEvery, make([]Record, len(v.members))
 		for i := range v.members {
 			m := &v.members[i]
 			if v.records[i] = m.Record; m.State == Dead {
 				v.records[i].Age = now - m.died
+			} else if now < m.youngUntil && !m.youthPresumed {
+				v.records[i].YoungFor = m.youngUntil - now
+				v.staleAt = now + youthPrecision
 			}
 		}
 		v.sum = sum(v.records)
@@ -100,6 +103,7 @@ func (c *Core) Reset(now int64) {
 	c.view.members, c.view.records = []member{*c.me()}, nil
 	c.gossip, c.fence.contact = membership.View{}, now
 	c.links = newLinks(c.cfg)
+	c.split.waryUntil = 0
 	self := c.Self()
 	self.State = membership.Joining
 	self.Seq++

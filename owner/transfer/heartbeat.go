@@ -58,7 +58,7 @@ func (c *Core) sendHeartbeats() {
 		if m.missed == 0 {
 			m.awaited = max(m.told, c.heartbeats.last, c.now-heartbeatEvery)
 		}
-		c.send(m.ID, &Heartbeat{At: c.now, Sum: sum, Routine: m.missed == 0 && !c.fence.closed})
+		c.send(m.ID, &Heartbeat{At: c.now, Sum: sum, RepairedSum: c.me().repairedSum, Routine: m.missed == 0 && !c.fence.closed})
 		m.missed++
 		m.asked = c.now
 	}
@@ -204,6 +204,9 @@ func (c *Core) handleHeartbeat(from membership.NodeID, m *Heartbeat) {
 		sender.witnessed = c.now
 		sender.zoneFence = c.fence.witnesses == ownerInOtherZone
 	}
+	if sender != nil && m.RepairedSum != 0 {
+		sender.repairedSum = m.RepairedSum
+	}
 	back := &HeartbeatReply{At: m.At, Routine: m.Routine}
 	if m.Sum == 0 || m.Sum != c.view.sumOf(c.now) {
 		back.Records = c.view.list(c.now)
@@ -215,7 +218,7 @@ func (c *Core) handleHeartbeatReply(from membership.NodeID, boot membership.Boot
 	if m.At > c.now {
 		return // this node has sent no such heartbeat
 	}
-	c.learn(m.Records)
+	c.learnFrom(from, m.Records)
 	sender := c.view.find(from)
 	known := sender != nil && sender.Boot == boot
 	if known {
@@ -229,6 +232,7 @@ func (c *Core) handleHeartbeatReply(from membership.NodeID, boot membership.Boot
 	if known {
 		c.heartbeats.responder = from
 		c.heartbeats.answered = c.now
+		c.confirmMembers(m)
 	}
 	if c.fence.closed && m.At >= c.fence.since {
 		c.open()

@@ -200,19 +200,36 @@ func (c *Core) learn(records []Record) {
 		case m != nil && !r.newer(m.Record):
 			m.age(r, c.now)
 			c.mergeDetails(m, r)
+			c.learnYouth(m, r)
 		case r.ID == c.cfg.Self.ID:
 			c.refute(r)
 		case m == nil && r.State == Dead && r.Age >= acceptDeadFor:
 			// another node forgets it a little later, and must not remind this one
 		default:
-			if m != nil && m.Boot != r.Boot {
-				c.links.Forget(r.ID)
-			}
-			c.joined = c.view.put(r, c.now) || c.joined
-			c.changed = true
-			c.endRefusal(c.view.find(r.ID))
+			c.update(m, r)
 		}
 	}
+}
+
+// update replaces the record of another member, which is nil if it is unknown.
+func (c *Core) update(m *member, r Record) {
+	if m != nil && m.Boot != r.Boot {
+		c.links.Forget(r.ID)
+	}
+	beginsToServe := m != nil && m.State == membership.Joining && r.owns()
+	isNewOwner := r.owns() && (m == nil || m.Boot != r.Boot || !m.hasServed)
+	came := c.view.put(r, c.now)
+	c.joined = c.joined || came
+	c.changed = true
+	m = c.view.find(r.ID)
+	if c.wary() && (came || beginsToServe) {
+		m.unconfirmedSince = c.now
+	}
+	if isNewOwner && m.youngUntil == 0 && c.cfg.Self.Owner {
+		m.youngUntil, m.youthPresumed = c.now+youngFor, true
+	}
+	c.learnYouth(m, r)
+	c.endRefusal(m)
 }
 
 // mergeDetails takes what another node knows about the same record of a member.
@@ -222,6 +239,9 @@ func (c *Core) mergeDetails(m *member, r Record) {
 	}
 	if r.Stopped {
 		c.markStopped(m)
+	}
+	if r.Repaired && m.State == Dead {
+		c.markRepaired(m)
 	}
 	if m.FenceZone == "" && r.FenceZone != "" {
 		m.FenceZone = r.FenceZone

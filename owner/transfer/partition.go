@@ -19,7 +19,7 @@ type partition struct {
 	before      owner.Phase       // in Acquiring: None, Replica or Released
 	round       *round            // in Acquiring; in Holding, or nil
 	release     release           // in Released
-	replica     replica           // from Holding until the Ack, or the Drop at the latest; see handleAck
+	replica     replica           // from Holding or backUp until the Ack, or the Drop at the latest; see handleAck
 	keptAt      int64             // when this node last added counters to its replica that the holder relies on
 	disk        disk              // in Replica, and in Acquiring after that
 	complete    bool              // this node has held the partition or received a whole replica, and still has the counters
@@ -60,7 +60,10 @@ func (c *Core) review(p int) {
 			c.acquire(p)
 		}
 	}
-	if pt.phase != owner.Holding {
+	switch {
+	case pt.backsUp():
+		c.appoint(p)
+	case pt.phase != owner.Holding:
 		c.finishStream(p)
 	}
 }
@@ -71,6 +74,10 @@ func (c *Core) hold(p int) {
 	c.ledgers[p].open()
 	c.setPhase(p, owner.Holding)
 	c.appoint(p)
+	if r := &c.parts[p].replica; r.backup {
+		r.backup = false
+		c.restartSnapshot(p)
+	}
 }
 
 func (c *Core) setPhase(p int, ph owner.Phase) {

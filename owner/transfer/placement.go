@@ -11,6 +11,8 @@ import (
 type placement struct {
 	// candidates are the owners whose confirmations count. They are in other zones, if there are any.
 	candidates []membership.NodeID
+	// elders are the candidates that a young owner prefers. They are nil if it has no preference.
+	elders []membership.NodeID
 	// standbys assigns each partition to one of the candidates.
 	standbys *ring.Ring
 	// hasOtherZone reports whether any owner is in another zone, even if this node cannot reach that owner.
@@ -28,8 +30,12 @@ func (c *Core) placement() *placement {
 	if len(standbys) == 0 {
 		standbys = candidates
 	}
+	elders := c.elders(standbys)
+	if elders != nil {
+		standbys = elders
+	}
 	hasOtherZone := slices.ContainsFunc(c.view.owners, func(id membership.NodeID) bool { return c.zoneOf(id) != c.cfg.Zone })
-	c.view.placement = &placement{candidates: candidates, standbys: c.cfg.Ring(standbys), hasOtherZone: hasOtherZone}
+	c.view.placement = &placement{candidates: candidates, elders: elders, standbys: c.cfg.Ring(standbys), hasOtherZone: hasOtherZone}
 	return c.view.placement
 }
 
@@ -57,7 +63,7 @@ func (c *Core) failsSeparately(id membership.NodeID) bool {
 }
 
 // standby returns the node that should keep the replica of a partition, or "" if there is no other owner.
-// Unless a node is stalled, the choice is the same as that of [ring.Ring.Standby].
+// Unless a node is stalled or the elders are full, the choice is the same as that of [ring.Ring.PreferredStandby].
 func (c *Core) standby(p int) membership.NodeID { return ownerIn(c.placement().standbys, p) }
 
 // successor returns the node that would own a partition if this node were gone.
@@ -75,11 +81,12 @@ func (c *Core) chooseRecipient(p int) (id membership.NodeID, available bool) {
 	if c.standbyAvailable(p) {
 		return c.parts[p].replica.to, true
 	}
-	candidates := c.placement().candidates
-	for i := range candidates {
-		id = candidates[(p+i)%len(candidates)] // spreads the partitions without building a ring
-		if c.available(p, c.view.find(id)) {
-			return id, true
+	for _, candidates := range [...][]membership.NodeID{c.placement().elders, c.placement().candidates} {
+		for i := range candidates {
+			id = candidates[(p+i)%len(candidates)] // spreads the partitions without building a ring
+			if c.available(p, c.view.find(id)) {
+				return id, true
+			}
 		}
 	}
 	return c.parts[p].replica.to, false

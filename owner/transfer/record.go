@@ -28,6 +28,12 @@ type Record struct {
 	// FenceZone is the zone of a dead member whose fence needed an answer from another zone. A node that
 	// starts later learns from it that only one zone is silent. It makes no record newer either.
 	FenceZone string
+	// Repaired says that all other members have repaired the loss of this dead member, so it no longer counts
+	// toward the split wait. It makes no record newer.
+	Repaired bool
+	// YoungFor is how many nanoseconds of the member's first minute as an owner are left. It is 0 if the minute is
+	// over, or if the sender does not know. It makes no record newer.
+	YoungFor int64
 }
 
 // newer orders records of one node: the later run, then the later record of that run, then

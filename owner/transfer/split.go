@@ -34,6 +34,8 @@ type splitWait struct {
 	silent  []silence // the latest first
 	until   int64     // 0 if there is no wait
 	reunion int64     // see reunionWait
+
+	waryUntil int64 // see Core.distrusts
 }
 
 // reunite keeps the wait going for some time, because a silent member answers again or turns out to have stopped.
@@ -61,8 +63,13 @@ func (w *splitWait) update(now, length int64, silent []silence) {
 func (c *Core) reviewSplit() {
 	var silent []silence
 	for i := range c.view.members {
-		s, isSilent := c.view.members[i].silence(c.now)
-		if isSilent && c.cfg.SplitWait > 0 && c.now-s.since < c.cfg.SplitWait {
+		m := &c.view.members[i]
+		s, isSilent := m.silence(c.now)
+		switch {
+		case !isSilent || c.cfg.SplitWait == 0 || c.now-s.since >= c.cfg.SplitWait:
+		case m.Repaired:
+			c.beWary(s.since)
+		default:
 			silent = append(silent, s)
 		}
 	}
@@ -127,19 +134,17 @@ func (c *Core) mustPostpone(p int) bool {
 	return !slices.ContainsFunc(r.sources, func(s source) bool { return s.whole && s.handoff })
 }
 
-// postpone leaves a partition without a holder. The counters that the round has collected stay here like a
-// replica, because their sources may leave during the wait.
+// postpone leaves a partition without a holder until the wait ends.
 func (c *Core) postpone(p int) {
-	pt := &c.parts[p]
-	pt.round.postponed = true
-	if pt.round.came && pt.before == owner.None {
-		pt.before = owner.Replica
+	if r := c.parts[p].round; !r.postponed {
+		r.postponed = true
+		c.backUp(p)
 	}
 	c.wakeChecks(p)
 }
 
 // leftWithWaitingOwner reports whether an owner that waits has pulled this node's copy of a partition. That owner sends
-// neither Ack nor Drop before the wait ends, so a leaving node must not wait for them.
+// no Ack before the wait ends, and version 0.5.0 sends no Drop either, so a leaving node must not wait for them.
 func (c *Core) leftWithWaitingOwner(p int) bool {
 	pt := &c.parts[p]
 	if c.split.until == 0 || !c.ownerHasPulled(p) || c.now-pt.pulledAt < 2*bulkAgain { // it asks again for a lost chunk

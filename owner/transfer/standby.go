@@ -95,7 +95,7 @@ func (c *Core) dropElsewhere(from membership.NodeID, m *Offer) {
 	sender := c.view.find(from)
 	irreplaceable := len(c.view.owners) < 2 && sender != nil && (sender.State == membership.Draining || !sender.Owner)
 	for _, p := range m.Replicas {
-		if p < 0 || p >= len(c.parts) || c.parts[p].phase != owner.Holding || c.parts[p].replica.to == from {
+		if p < 0 || p >= len(c.parts) || !c.mayDrop(p, sender) || c.parts[p].replica.to == from {
 			continue
 		}
 		if irreplaceable || c.replicaSuffices(p) {
@@ -121,8 +121,9 @@ func (c *Core) handleDrop(from membership.NodeID, m *Drop) {
 	}
 }
 
-// isStandby reports whether the ring places the partition's replica on this node.
+// isStandby reports whether the ring may place the partition's replica on this node.
 func (c *Core) isStandby(p int) bool {
-	standby := c.view.ring.Standby(p)
-	return standby >= 0 && c.view.ring.Nodes()[standby] == c.cfg.Self.ID
+	r := c.view.ring
+	self := r.Index(c.cfg.Self.ID)
+	return self >= 0 && (r.Standby(p) == self || r.PreferredStandby(p) == self)
 }

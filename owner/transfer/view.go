@@ -56,6 +56,11 @@ type member struct {
 	presumedCrashed bool             // it has refused a connection, and answered no heartbeat since
 	witnessed       int64            // when this node last answered a heartbeat that kept its fence open
 	zoneFence       bool             // when it was last heard, fences needed a witness in another zone
+
+	repairedSum      uint64 // see Heartbeat.RepairedSum
+	unconfirmedSince int64  // when it returned or joined, if no witness is known to have heard of that; see distrusts
+	youngUntil       int64  // when its first minute as an owner ends; 0 if this node has never known it young
+	youthPresumed    bool   // no record has confirmed youngUntil yet
 }
 
 // longestTrip bounds the time, for a heartbeat may have waited in a process that stood still.
@@ -82,10 +87,12 @@ func (m *member) gone(now int64) bool { return m.State == Dead || now < m.refuse
 type view struct {
 	members []member            // sorted by ID
 	records []Record            // the same, to be sent; replaced as a whole
-	written int64               // when
+	staleAt int64               // when the times in them are too old
 	sum     uint64              // of them
 	owners  []membership.NodeID // those that own partitions, by ring
 	ring    *ring.Ring
+
+	regroupAt int64 // when the next cohort's first minute ends
 
 	// These are computed when they are first needed, and are nil until then.
 	placement  *placement
@@ -142,7 +149,8 @@ func (v *view) put(r Record, now int64) (came bool) {
 	}
 	m.hasServed = m.hasServed || r.owns()
 	r.Stopped = r.Stopped || m.Stopped && m.Seq == r.Seq || m.presumedCrashed && r.State == Dead
-	m.Record, m.Age = r, 0
+	r.Repaired = r.Repaired && r.State == Dead
+	m.Record, m.Age, m.YoungFor = r, 0, 0
 	v.records = nil
 	return came
 }

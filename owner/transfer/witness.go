@@ -50,7 +50,11 @@ func (m *member) mayHold() bool { return m.Owner && m.State != membership.Joinin
 // isWitness reports whether an answer from a member, which is nil if it is unknown, keeps the fence open.
 func (c *Core) isWitness(m *member) bool {
 	switch {
-	case c.fence.witnesses == anyMember || !c.cfg.Self.Owner:
+	case !c.cfg.Self.Owner:
+		return true
+	case c.distrusts(m):
+		return false
+	case c.fence.witnesses == anyMember:
 		return true
 	case m == nil || !m.mayHold():
 		return false

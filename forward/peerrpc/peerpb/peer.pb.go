@@ -2287,10 +2287,12 @@ type Records struct {
 	Seqs  []uint64               `protobuf:"varint,3,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`    // what a member says later of itself has a higher one
 	// 1 joining, 2 serving, 3 draining, 4 dead. A record with another state is skipped.
 	States        []uint32 `protobuf:"varint,4,rep,packed,name=states,proto3" json:"states,omitempty"`
-	Owners        []bool   `protobuf:"varint,5,rep,packed,name=owners,proto3" json:"owners,omitempty"`                   // false: it never owns a partition
-	Ages          []int64  `protobuf:"varint,6,rep,packed,name=ages,proto3" json:"ages,omitempty"`                       // how many nanoseconds ago a dead member died
-	Stopped       []bool   `protobuf:"varint,7,rep,packed,name=stopped,proto3" json:"stopped,omitempty"`                 // it has announced its exit or is known to be gone, so it does not count as silent
-	FenceZones    [][]byte `protobuf:"bytes,8,rep,name=fence_zones,json=fenceZones,proto3" json:"fence_zones,omitempty"` // the zone of a dead member whose fence needed an answer from another zone
+	Owners        []bool   `protobuf:"varint,5,rep,packed,name=owners,proto3" json:"owners,omitempty"`                         // false: it never owns a partition
+	Ages          []int64  `protobuf:"varint,6,rep,packed,name=ages,proto3" json:"ages,omitempty"`                             // how many nanoseconds ago a dead member died
+	Stopped       []bool   `protobuf:"varint,7,rep,packed,name=stopped,proto3" json:"stopped,omitempty"`                       // it has announced its exit or is known to be gone, so it does not count as silent
+	FenceZones    [][]byte `protobuf:"bytes,8,rep,name=fence_zones,json=fenceZones,proto3" json:"fence_zones,omitempty"`       // the zone of a dead member whose fence needed an answer from another zone
+	Repaired      []bool   `protobuf:"varint,9,rep,packed,name=repaired,proto3" json:"repaired,omitempty"`                     // all others have repaired the loss of this dead member, so it does not count as silent
+	YoungFors     []int64  `protobuf:"varint,10,rep,packed,name=young_fors,json=youngFors,proto3" json:"young_fors,omitempty"` // how many nanoseconds of the member's first minute are left; 0 if none, or if unknown
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2377,6 +2379,20 @@ func (x *Records) GetStopped() []bool {
 func (x *Records) GetFenceZones() [][]byte {
 	if x != nil {
 		return x.FenceZones
+	}
+	return nil
+}
+
+func (x *Records) GetRepaired() []bool {
+	if x != nil {
+		return x.Repaired
+	}
+	return nil
+}
+
+func (x *Records) GetYoungFors() []int64 {
+	if x != nil {
+		return x.YoungFors
 	}
 	return nil
 }
@@ -3523,7 +3539,10 @@ type Heartbeat struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	At    int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // when it was sent, by the sender's clock
 	// Of the records that the sender has. 0: it wants those of the receiver in any case.
-	Sum           uint64 `protobuf:"fixed64,2,opt,name=sum,proto3" json:"sum,omitempty"`
+	Sum uint64 `protobuf:"fixed64,2,opt,name=sum,proto3" json:"sum,omitempty"`
+	// The sum of the records with which the sender had all its partitions and their replicas, although a member
+	// was silent. 0 if there is none.
+	RepairedSum   uint64 `protobuf:"fixed64,3,opt,name=repaired_sum,json=repairedSum,proto3" json:"repaired_sum,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3568,6 +3587,13 @@ func (x *Heartbeat) GetAt() int64 {
 func (x *Heartbeat) GetSum() uint64 {
 	if x != nil {
 		return x.Sum
+	}
+	return 0
+}
+
+func (x *Heartbeat) GetRepairedSum() uint64 {
+	if x != nil {
+		return x.RepairedSum
 	}
 	return 0
 }
@@ -5132,7 +5158,7 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"route_boot\x18\x12 \x01(\x06R\trouteBoot\x12\x19\n" +
 	"\brule_ids\x18\x0e \x03(\x06R\aruleIds\x12\x14\n" +
 	"\x05rules\x18\x0f \x03(\fR\x05rulesB\t\n" +
-	"\amessage\"\xc8\x01\n" +
+	"\amessage\"\x83\x02\n" +
 	"\aRecords\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\fR\x05nodes\x12\x14\n" +
 	"\x05boots\x18\x02 \x03(\x06R\x05boots\x12\x12\n" +
@@ -5142,7 +5168,11 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\x04ages\x18\x06 \x03(\x03R\x04ages\x12\x18\n" +
 	"\astopped\x18\a \x03(\bR\astopped\x12\x1f\n" +
 	"\vfence_zones\x18\b \x03(\fR\n" +
-	"fenceZones\"\xab\x01\n" +
+	"fenceZones\x12\x1a\n" +
+	"\brepaired\x18\t \x03(\bR\brepaired\x12\x1d\n" +
+	"\n" +
+	"young_fors\x18\n" +
+	" \x03(\x03R\tyoungFors\"\xab\x01\n" +
 	"\x05Links\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\fR\x05names\x12\x14\n" +
 	"\x05nodes\x18\x02 \x03(\rR\x05nodes\x12\x14\n" +
@@ -5253,10 +5283,11 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"partitions\x18\x01 \x03(\rR\n" +
 	"partitions\x12\x1d\n" +
 	"\n" +
-	"offered_at\x18\x02 \x01(\x03R\tofferedAt\"-\n" +
+	"offered_at\x18\x02 \x01(\x03R\tofferedAt\"P\n" +
 	"\tHeartbeat\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x10\n" +
-	"\x03sum\x18\x02 \x01(\x06R\x03sum\"V\n" +
+	"\x03sum\x18\x02 \x01(\x06R\x03sum\x12!\n" +
+	"\frepaired_sum\x18\x03 \x01(\x06R\vrepairedSum\"V\n" +
 	"\x0eHeartbeatReply\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x124\n" +
 	"\arecords\x18\x02 \x01(\v2\x1a.ringlimit.peer.v1.RecordsR\arecords\"\x94\x01\n" +

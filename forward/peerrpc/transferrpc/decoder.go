@@ -68,7 +68,7 @@ func (d *decoder) content(in *peerpb.TransferMessage) transfer.Message {
 	case *peerpb.TransferMessage_Drop:
 		return &transfer.Drop{Partitions: d.partitions("drop", m.Drop.GetPartitions()), OfferedAt: m.Drop.GetOfferedAt()}
 	case *peerpb.TransferMessage_Heartbeat:
-		return &transfer.Heartbeat{At: m.Heartbeat.GetAt(), Sum: m.Heartbeat.GetSum()}
+		return &transfer.Heartbeat{At: m.Heartbeat.GetAt(), Sum: m.Heartbeat.GetSum(), RepairedSum: m.Heartbeat.GetRepairedSum()}
 	case *peerpb.TransferMessage_HeartbeatReply:
 		return &transfer.HeartbeatReply{At: m.HeartbeatReply.GetAt(), Records: d.records(m.HeartbeatReply.GetRecords())}
 	case *peerpb.TransferMessage_Probe:

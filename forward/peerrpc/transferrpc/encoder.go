@@ -65,7 +65,7 @@ func (e *encoder) content(out *peerpb.TransferMessage, m transfer.Message) {
 	case *transfer.Drop:
 		out.Message = &peerpb.TransferMessage_Drop{Drop: &peerpb.Drop{Partitions: encodePartitions(m.Partitions), OfferedAt: m.OfferedAt}}
 	case *transfer.Heartbeat:
-		out.Message = &peerpb.TransferMessage_Heartbeat{Heartbeat: &peerpb.Heartbeat{At: m.At, Sum: m.Sum}}
+		out.Message = &peerpb.TransferMessage_Heartbeat{Heartbeat: &peerpb.Heartbeat{At: m.At, Sum: m.Sum, RepairedSum: m.RepairedSum}}
 	case *transfer.HeartbeatReply:
 		out.Message = &peerpb.TransferMessage_HeartbeatReply{HeartbeatReply: &peerpb.HeartbeatReply{At: m.At, Records: encodeRecords(m.Records)}}
 	case *transfer.Probe:

@@ -68,7 +68,7 @@ func (d drawer) message() transfer.Message {
 	case 8:
 		return &transfer.Drop{Partitions: list(d, "partitions", 4, d.partition), OfferedAt: rapid.Int64().Draw(d.t, "at")}
 	case 9:
-		return &transfer.Heartbeat{At: rapid.Int64().Draw(d.t, "at")}
+		return &transfer.Heartbeat{At: rapid.Int64().Draw(d.t, "at"), Sum: d.number(), RepairedSum: d.number()}
 	case 10:
 		return &transfer.Probe{}
 	case 11:
@@ -99,8 +99,9 @@ func (d drawer) records() []transfer.Record {
 		return transfer.Record{
 			ID: d.node(), Boot: membership.BootID(d.number()), Seq: d.number(), Owner: d.flag(), Stopped: d.flag(),
 			FenceZone: rapid.SampledFrom([]string{"", "eu-west-1a"}).Draw(d.t, "zone"),
-			State:     membership.State(rapid.IntRange(int(membership.Joining), int(transfer.Dead)).Draw(d.t, "state")),
-			Age:       rapid.OneOf(rapid.Just(int64(0)), rapid.Int64Min(0)).Draw(d.t, "age"),
+			Repaired:  rapid.Bool().Draw(d.t, "repaired"), YoungFor: rapid.Int64Min(0).Draw(d.t, "young"),
+			State: membership.State(rapid.IntRange(int(membership.Joining), int(transfer.Dead)).Draw(d.t, "state")),
+			Age:   rapid.OneOf(rapid.Just(int64(0)), rapid.Int64Min(0)).Draw(d.t, "age"),
 		}
 	})
 }

@@ -19,12 +19,15 @@ func encodeRecords(records []transfer.Record) *peerpb.Records {
 		Ages:       column(records, func(r *transfer.Record) int64 { return r.Age }),
 		Stopped:    column(records, func(r *transfer.Record) bool { return r.Stopped }),
 		FenceZones: bytesOf(column(records, func(r *transfer.Record) string { return r.FenceZone })),
+		Repaired:   column(records, func(r *transfer.Record) bool { return r.Repaired }),
+		YoungFors:  column(records, func(r *transfer.Record) int64 { return r.YoungFor }),
 	}
 }
 
 func (d *decoder) records(m *peerpb.Records) []transfer.Record {
 	n := len(m.GetBoots())
-	if !d.fits("records", n, maxMembers, len(m.GetNodes()), len(m.GetSeqs()), len(m.GetStates()), len(m.GetOwners()), len(m.GetAges()), len(m.GetStopped()), len(m.GetFenceZones())) {
+	if !d.fits("records", n, maxMembers, len(m.GetNodes()), len(m.GetSeqs()), len(m.GetStates()), len(m.GetOwners()), len(m.GetAges()),
+		len(m.GetStopped()), len(m.GetFenceZones()), len(m.GetRepaired()), len(m.GetYoungFors())) {
 		return nil
 	}
 	return rows(n, func(i int, to *transfer.Record) bool {
@@ -33,6 +36,7 @@ func (d *decoder) records(m *peerpb.Records) []transfer.Record {
 			ID: d.node(at(m.GetNodes(), i)), Boot: membership.BootID(m.GetBoots()[i]), Seq: at(m.GetSeqs(), i),
 			State: membership.State(state), Owner: at(m.GetOwners(), i), Age: max(0, at(m.GetAges(), i)),
 			Stopped: at(m.GetStopped(), i), FenceZone: d.zone(at(m.GetFenceZones(), i)),
+			Repaired: at(m.GetRepaired(), i), YoungFor: max(0, at(m.GetYoungFors(), i)),
 		}
 		return state >= uint32(membership.Joining) && state <= uint32(transfer.Dead)
 	})

@@ -1,0 +1,176 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// A story happens to a quiet cluster whose counters all have some usage.
+type story struct {
+	nodes, zones int
+	noSplitWait  bool
+	happen       func(w *world)
+}
+
+// tell runs each story with a few seeds. No story may create a second holder or lose a confirmed charge.
+func tell(t *testing.T, stories map[string]story) {
+	t.Parallel()
+	for name, story := range stories {
+		t.Run(name, func(t *testing.T) {
+			for i := range uint64(max(1, *seeds/20)) {
+				w := story.run(max(i+1, *seed))
+				if len(w.broken) > 0 || w.mostHolders > 1 {
+					t.Fatalf("seed %d, %d holders:\n%s", w.cfg.Seed, w.mostHolders, strings.Join(w.broken, "\n"))
+				}
+			}
+		})
+	}
+}
+
+func (c story) run(runSeed uint64) *world {
+	w := withLastingCounters(Config{Seed: runSeed, Nodes: c.nodes, Zones: c.zones, Partitions: 13, Keys: 39, NoSplitWait: c.noSplitWait})
+	if *seed != 0 {
+		w.trace = func(format string, args ...any) { fmt.Printf(format, args...) }
+	}
+	w.pass(500 * ms)
+	c.happen(w)
+	w.requireConfirmedCharges()
+	return w
+}
+
+func (w *world) pass(d int64) { w.runUntil(w.now + d) }
+
+// shuffled returns the running nodes in a random order.
+func (w *world) shuffled() []*node {
+	nodes := w.upNodes()
+	w.rand.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
+	return nodes
+}
+
+// passUntilRepaired returns as soon as these nodes are the only owners, and have two copies of every partition.
+func (w *world) passUntilRepaired(nodes []*node) {
+	isBusy := func(n *node) bool {
+		return len(n.core.Ring().Nodes()) != len(nodes) || !n.core.InPlace() || n.core.Unguarded() > 0
+	}
+	for deadline := w.now + 2*failover; slices.ContainsFunc(nodes, isBusy); w.pass(5 * ms) {
+		if w.now > deadline {
+			w.wrong("the loss is not repaired")
+			return
+		}
+	}
+}
+
+// separate cuts the links between the given side and all other nodes, and heals all other links.
+func (w *world) separate(side ...*node) {
+	for _, a := range w.nodes {
+		for _, b := range w.nodes {
+			if slices.Contains(side, a) != slices.Contains(side, b) {
+				w.cut[link{a, b}] = true
+			} else if w.cut[link{a, b}] {
+				w.heal(link{a, b})
+			}
+		}
+	}
+}
+
+// loseOneByOne turns off one machine after each repair, until two are left.
+func loseOneByOne(w *world) {
+	for nodes := w.shuffled(); len(nodes) > 2; nodes = nodes[1:] {
+		w.powerOff(nodes[0])
+		w.passUntilRepaired(nodes[1:])
+		w.pass(300 * ms) // the network may lose a report
+	}
+}
+
+// replaceOneByOne is a rollout in which each old node goes silent just after its successor has started.
+func replaceOneByOne(w *world) {
+	for _, n := range w.shuffled() {
+		Join(w)
+		w.pass(w.between(0, s))
+		w.powerOff(n)
+		w.passUntilRepaired(w.upNodes())
+		w.pass(300 * ms)
+	}
+}
+
+// A wait would last longer than a repair may take.
+func TestRepairedLossesCauseNoWait(t *testing.T) {
+	tell(t, map[string]story{
+		"five nodes":  {nodes: 5, happen: loseOneByOne},
+		"three zones": {nodes: 5, zones: 3, happen: loseOneByOne},
+		"a rollout":   {nodes: 3, happen: replaceOneByOne},
+	})
+}
+
+// splitInStages cuts off one node. At some time before or after the repair, another node joins its side.
+func splitInStages(earliest, latest int64) func(*world) {
+	return func(w *world) {
+		nodes := w.shuffled()
+		w.separate(nodes[0])
+		w.pass(w.between(earliest, latest))
+		second := w.zoneMates(nodes[1])
+		w.separate(append(second, nodes[0])...)
+		for _, n := range second {
+			w.exchange(nodes[0], n)
+		}
+		w.pass(2 * failover)
+		w.separate()
+		w.pass(healsWithin)
+	}
+}
+
+func splitTwice(w *world) {
+	nodes := w.shuffled()
+	w.separate(nodes[0])
+	w.passUntilRepaired(nodes[1:])
+	w.pass(s)
+	w.cut[link{nodes[1], nodes[2]}] = true
+	w.cut[link{nodes[2], nodes[1]}] = true
+	w.pass(2 * failover)
+	w.separate()
+	w.pass(healsWithin)
+}
+
+func TestPartitionsInStagesCreateNoSecondHolder(t *testing.T) {
+	tell(t, map[string]story{
+		"during the repair": {nodes: 5, happen: splitInStages(0, longest)},
+		"after the repair":  {nodes: 4, happen: splitInStages(failover, 2*failover)},
+		"in zones":          {nodes: 6, zones: 3, happen: splitInStages(failover, 2*failover)},
+		"1+1+1":             {nodes: 3, happen: splitTwice},
+	})
+}
+
+// duringTheWait turns off two machines, and ends the processes of all but one of the others, one at a time.
+func duringTheWait(end func(*node)) func(*world) {
+	return func(w *world) {
+		nodes := w.shuffled()
+		w.powerOff(nodes[:2]...)
+		nodes = nodes[2:]
+		w.keys = slices.DeleteFunc(w.keys, func(k *key) bool {
+			return !slices.ContainsFunc(nodes, func(n *node) bool { return n.remaining(k) < k.old.Limit })
+		})
+		w.pass(failover)
+		for ; len(nodes) > 1; nodes = nodes[1:] {
+			end(nodes[0])
+			w.pass(2 * s)
+			if nodes[0].up {
+				w.wrong("%s cannot leave during the wait", nodes[0].id)
+			}
+		}
+		last := nodes[0]
+		if last.core.Waiting().Partitions == 0 {
+			w.wrong("%s does not wait", last.id)
+		}
+		last.core.EndWait(last.clock())
+		last.perform()
+	}
+}
+
+func TestTheWaitLosesNoCounterThatHadACopy(t *testing.T) {
+	tell(t, map[string]story{
+		"crashes": {nodes: 6, happen: duringTheWait((*node).stop)},
+		"stops":   {nodes: 6, happen: duringTheWait((*node).leave)},
+	})
+}

@@ -1,0 +1,62 @@
+package transfer
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/membership"
+)
+
+// youngPeer is node a, which has just begun to serve together with b. Node c is old.
+func youngPeer(t *testing.T) (p *peer, mine []int) {
+	b, c := record("b", membership.Serving), record("c", membership.Serving)
+	b.YoungFor = youngFor
+	p = newPeer(t, b, c)
+	p.hear("c", &Members{Records: []Record{c}})
+	p.deny("b")
+	p.deny("c")
+	p.converse(100*time.Millisecond, "b", "c")
+	return p, owned(t, "a", "b", "c")
+}
+
+func (p *peer) standbys(partitions []int) (ids []membership.NodeID) {
+	for _, i := range partitions {
+		ids = append(ids, p.Partition(i).Standby)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+func TestAYoungNodeSubstitutesForAStalledElder(t *testing.T) {
+	p, mine := youngPeer(t)
+	if got := p.standbys(mine); !slices.Equal(got, []membership.NodeID{"c"}) {
+		t.Fatalf("the replicas are at %v", got)
+	}
+	p.chargeSync(t, mine[0], "new")
+	got := p.passWith(100*time.Millisecond, "b")
+	if !slices.Contains(got, "new") || len(p.replied()) != 1 {
+		t.Errorf("b has confirmed %v", got)
+	}
+}
+
+type fullStore struct{ Store }
+
+func (fullStore) HasRoomFor(int) bool { return false }
+
+func TestMemoryComesBeforeAge(t *testing.T) {
+	p, mine := youngPeer(t)
+	p.cfg.Store = fullStore{p.table}
+	p.converse(300*time.Millisecond, "b", "c")
+	if got := p.standbys(mine); !slices.Contains(got, "b") {
+		t.Errorf("the replicas are at %v", got)
+	}
+}
+
+func TestZonesComeBeforeAge(t *testing.T) {
+	p, mine := youngPeer(t)
+	p.showZones(zones{"a": "x", "b": "y", "c": "x"})
+	if got := p.standbys(mine); !slices.Equal(got, []membership.NodeID{"b"}) {
+		t.Errorf("the replicas are at %v", got)
+	}
+}
