@@ -142,16 +142,30 @@ func TestPartitionsInStagesCreateNoSecondHolder(t *testing.T) {
 	})
 }
 
-// duringTheWait turns off two machines, and ends the processes of all but one of the others, one at a time.
+// beginWait turns off two machines, and returns the others. It forgets the keys that had both copies on those two.
+func (w *world) beginWait() []*node {
+	nodes := w.shuffled()
+	w.powerOff(nodes[:2]...)
+	nodes = nodes[2:]
+	w.keys = slices.DeleteFunc(w.keys, func(k *key) bool {
+		return !slices.ContainsFunc(nodes, func(n *node) bool { return n.remaining(k) < k.old.Limit })
+	})
+	w.pass(failover)
+	return nodes
+}
+
+func (w *world) endWait(n *node) {
+	if n.core.Waiting().Partitions == 0 {
+		w.wrong("%s does not wait", n.id)
+	}
+	n.core.EndWait(n.clock())
+	n.perform()
+}
+
+// duringTheWait ends the processes of all nodes but one, one at a time.
 func duringTheWait(end func(*node)) func(*world) {
 	return func(w *world) {
-		nodes := w.shuffled()
-		w.powerOff(nodes[:2]...)
-		nodes = nodes[2:]
-		w.keys = slices.DeleteFunc(w.keys, func(k *key) bool {
-			return !slices.ContainsFunc(nodes, func(n *node) bool { return n.remaining(k) < k.old.Limit })
-		})
-		w.pass(failover)
+		nodes := w.beginWait()
 		for ; len(nodes) > 1; nodes = nodes[1:] {
 			end(nodes[0])
 			w.pass(2 * s)
@@ -159,18 +173,33 @@ func duringTheWait(end func(*node)) func(*world) {
 				w.wrong("%s cannot leave during the wait", nodes[0].id)
 			}
 		}
-		last := nodes[0]
-		if last.core.Waiting().Partitions == 0 {
-			w.wrong("%s does not wait", last.id)
-		}
-		last.core.EndWait(last.clock())
-		last.perform()
+		w.endWait(nodes[0])
 	}
+}
+
+// replaceTheLastOwner stops the only owner that is left, while its successor is still joining.
+func replaceTheLastOwner(w *world) {
+	last := w.beginWait()[0]
+	successor := w.release(1, 0)[0]
+	w.exchange(last, successor)
+	w.pass(2 * settleAfter)
+	last.core.Drain(last.clock())
+	last.perform()
+	for deadline := w.now + 5*s; !last.core.Drained(); w.pass(5 * ms) {
+		if w.now > deadline {
+			w.wrong("%s cannot leave during the wait", last.id)
+			break
+		}
+	}
+	last.stop()
+	w.pass(s)
+	w.endWait(successor)
 }
 
 func TestTheWaitLosesNoCounterThatHadACopy(t *testing.T) {
 	tell(t, map[string]story{
-		"crashes": {nodes: 6, happen: duringTheWait((*node).stop)},
-		"stops":   {nodes: 6, happen: duringTheWait((*node).leave)},
+		"crashes":    {nodes: 6, happen: duringTheWait((*node).stop)},
+		"stops":      {nodes: 6, happen: duringTheWait((*node).leave)},
+		"a stand-in": {nodes: 3, happen: replaceTheLastOwner},
 	})
 }

@@ -32,6 +32,13 @@ func (pt *partition) backsUp() bool {
 	return pt.phase == owner.Acquiring && pt.round.postponed && pt.before != owner.None
 }
 
+// keepsForTheWait reports whether this node has counters of a partition that it owns, but cannot hold during the wait.
+// A stand-in must hand these to its successor before it leaves.
+func (c *Core) keepsForTheWait(p int) bool {
+	pt := &c.parts[p]
+	return c.split.until != 0 && pt.phase == owner.Acquiring && pt.before != owner.None
+}
+
 // endBackup stops sending a backup, because another node owns the partition now.
 func (c *Core) endBackup(p int) {
 	if c.parts[p].replica.backup && !c.ledgers[p].repliesWait() {
