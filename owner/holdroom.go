@@ -53,15 +53,15 @@ func (t *Table) HasRoomForHold(holds, size int64) bool {
 }
 
 // freeForHolds returns how many more bytes holds may take. They get at most half of the memory. They may use
-// the margin, so that a flood of new counters does not deny every hold.
+// the margin or holdRoom, so that a flood of new counters does not deny every hold.
 func (m *memory) freeForHolds() int64 {
 	held := m.held.Load()
 	counters := m.committed() - held
 	margin := m.max / marginShare
 	if counters > m.max+margin { // counters from other nodes have broken the bound already
-		return margin - held
+		return max(margin, m.holdRoom) - held
 	}
-	return min(m.max/2, max(margin/2, m.max+margin-counters)) - held
+	return min(m.max/2, max(margin/2, m.holdRoom, m.max+margin-counters)) - held
 }
 
 func (t *Table) admitsHold(p *partition, id ID) bool {

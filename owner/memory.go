@@ -20,8 +20,9 @@ const (
 // A table cannot refuse the counters that it takes over from a failed node. So the bound applies to what the table
 // would need then. Names are hashed evenly, so the partitions that the table holds are a sample of all others.
 type memory struct {
-	max  int64
-	used atomic.Int64
+	max      int64
+	holdRoom int64 // see Config.HoldRoom
+	used     atomic.Int64
 
 	// These are parts of used.
 	held    atomic.Int64 // holds

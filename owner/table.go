@@ -13,6 +13,9 @@ type Config struct {
 	Partitions int          // at least 1
 	Memory     int64        // bytes for counters and holds; 0 means DefaultMemory
 	Now        func() int64 // Unix nanoseconds, for the sweep; nil means a clock of its own
+	// HoldRoom is how many bytes holds may take even if counters have filled Memory. They get a 32nd of Memory
+	// in any case, but in a small table that does not even cover one holder's records in every partition.
+	HoldRoom int64
 	// Place is where the counters lie. Calls that were hashed by an earlier seed make no counters,
 	// which nobody would find again. nil: the seed never changes.
 	Place *Place
@@ -68,7 +71,7 @@ func NewTable(cfg Config) *Table {
 	t := &Table{
 		partitions: make([]partition, max(1, cfg.Partitions)),
 		quotaShare: int64(cfg.QuotaShare),
-		memory:     memory{max: cfg.Memory},
+		memory:     memory{max: cfg.Memory, holdRoom: cfg.HoldRoom},
 		now:        cfg.Now,
 		place:      cfg.Place,
 		onRefusal:  cfg.Refused,

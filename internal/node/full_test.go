@@ -87,6 +87,8 @@ func TestFullNodeKeepsServingNewClients(t *testing.T) {
 			wantSlots(t, n, late("slots"), share)
 			wantSlots(t, n, late("slots"), share)
 
+			wantRoomForHolds(t, n, 100)
+
 			forgotten := n.fallback.Forgotten()
 			floodUntil(t, n, "second", func() bool { return n.fallback.Forgotten() > forgotten })
 			if got := allowedOf(t, n, early, 10); got != 2 {
@@ -128,6 +130,18 @@ func wantSlots(t *testing.T, n *Node, req limit.Request, want int) {
 		h.Settle(0)
 	}
 	time.Sleep(time.Second)
+}
+
+// wantRoomForHolds checks that so many clients can each run a request at the same time.
+func wantRoomForHolds(t *testing.T, n *Node, clients int) {
+	t.Helper()
+	for i := range clients {
+		h, v, err := n.Reserve(t.Context(), limit.Request{Key: fmt.Sprint("runner", i), Tier: "slots"})
+		if err != nil || !v.Allowed {
+			t.Fatalf("client %d: %+v, %v", i, v, err)
+		}
+		defer h.Settle(0)
+	}
 }
 
 func onceOrDeny() *rules.Set {

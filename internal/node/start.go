@@ -120,6 +120,7 @@ func newNode(cfg Config) (*Node, error) {
 	n.table = owner.NewTable(owner.Config{
 		Partitions: n.params.Partitions,
 		Memory:     bytes.Table,
+		HoldRoom:   bytes.HoldRoom,
 		Now:        n.clock.Now,
 		Place:      n.place,
 		QuotaShare: cfg.LogQuotas,

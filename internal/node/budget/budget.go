@@ -6,6 +6,7 @@ package budget
 // A Budget has the bytes that each part of a node may use.
 type Budget struct {
 	Table      int64 // counters, replicas and holds; existing counters may exceed it by a sixteenth
+	HoldRoom   int64 // what holds may take in addition to a full Table
 	Fallback   int64 // the counters of on_failure: local
 	Overflow   int64 // those of its counters for which Fallback has no room
 	Reports    int64 // reports of requests that on_failure has allowed
@@ -19,6 +20,9 @@ type Budget struct {
 // minPart keeps the small parts useful in a node with very little memory.
 const minPart = 1 << 20
 
+// maxHoldRoom is enough for some thousand concurrent requests.
+const maxHoldRoom = 4 << 20
+
 // The caches of denials have their full size from 64 MiB on.
 const (
 	bytesPerDenial = 4 << 10
@@ -30,6 +34,7 @@ const (
 func Divide(memory int64) Budget {
 	return Budget{
 		Table:      memory - memory/6,
+		HoldRoom:   min(memory/4, maxHoldRoom),
 		Fallback:   max(memory/16, minPart),
 		Overflow:   max(memory/32, minPart),
 		Reports:    max(memory/32, minPart),

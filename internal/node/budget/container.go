@@ -11,7 +11,8 @@ import (
 
 const (
 	// guestShare divides the memory of the process. An embedded node does not tune the garbage collector, which by
-	// default lets the heap grow to twice what is in use. A full node therefore takes about a quarter.
+	// default lets the heap grow to twice what is in use. With its caches, a full node takes about a third of a small
+	// container, and a quarter of a large one.
 	guestShare = 8
 	// leastDefault has room for some thousand counters.
 	leastDefault = 4 << 20
