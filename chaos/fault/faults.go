@@ -160,6 +160,11 @@ func (t *Table) evict(p *partition, id ID, name []byte, log []limit.Stamp) bool 
 	}
 `,
 	}}},
+	{"young", []Edit{{ // the pods of a new release keep each other's replicas
+		File: "ring/cohort.go",
+		Old:  "cohort := cohortOf(id)\n",
+		New:  "cohort := 0 * cohortOf(id)\n",
+	}}},
 	{"ring", []Edit{{ // no fault, but another program: a cluster must not take it in
 		File: "ring/params.go",
 		Old:  "Params{Partitions: 1024,",
