@@ -88,16 +88,16 @@ func encodeMeta(m membership.Member) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	end := appendOptional(zone, m, maxStrings-strings)
 	for _, n := range []uint64{m.Seq, m.Rules.Version, m.Rules.Digest, m.Rules.File, m.List} {
 		b = binary.LittleEndian.AppendUint64(b, n)
 	}
-	version := m.Version[:min(len(m.Version), memberlist.MetaMaxSize-len(b)-1-metaTrust-len(end), maxString)]
+	version := m.Version[:min(len(m.Version), memberlist.MetaMaxSize-len(b)-1-metaTrust-len(zone), maxString)]
 	b = append(append(b, byte(len(version))), version...)
 	b = binary.LittleEndian.AppendUint64(b, m.Seed)
 	for _, id := range m.Secrets {
 		b = binary.LittleEndian.AppendUint32(b, id)
 	}
+	end := appendOptional(zone, m, memberlist.MetaMaxSize-len(b))
 	return append(b, end...), nil
 }
 
