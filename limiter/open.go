@@ -138,12 +138,17 @@ func (e *embeddedNode) close() error {
 	return err
 }
 
+// finalWriteTime is how long a node whose handoff has failed may take to write its counters to disk.
+const finalWriteTime = 3 * time.Second
+
 // stopWithin calls stop, and waits for it no longer than the timeout. The context of stop ends a fifth of that time
-// earlier, because a node whose handoff has failed still has to write its counters and tell the other nodes.
+// earlier, which leaves time for the final write. A short timeout is extended rather than cut that write short.
 func stopWithin(timeout time.Duration, stop func(context.Context) error) error {
+	handoffTime := timeout - timeout/5
+	timeout = max(timeout, handoffTime+finalWriteTime)
 	stopped := make(chan error, 1)
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), timeout-timeout/5)
+		ctx, cancel := context.WithTimeout(context.Background(), handoffTime)
 		defer cancel()
 		stopped <- stop(ctx)
 	}()

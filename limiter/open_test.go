@@ -71,6 +71,7 @@ func TestOpenRefusesWhatTheServerRefuses(t *testing.T) {
 	for variable, want := range map[string]string{
 		"RINGLIMIT_PEER=0.0.0.0:7702":     "RINGLIMIT_SECRET_FILE",
 		"RINGLIMIT_SECRET=short":          "RINGLIMIT_SECRET: the secret is 5 bytes long",
+		"RINGLIMIT_OLD_SECRET=" + secret:  "needs the new secret in RINGLIMIT_SECRET",
 		"RINGLIMIT_DEADLINE=50":           "RINGLIMIT_DEADLINE",
 		"RINGLIMIT_TRUSTED_PROXIES=lb":    "RINGLIMIT_TRUSTED_PROXIES",
 		"RINGLIMIT_RULES=missing.yaml":    "RINGLIMIT_RULES",

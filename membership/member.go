@@ -82,8 +82,6 @@ type Member struct {
 	// JoinName is the DNS name through which a node of an elastic cluster finds its members. Nodes with different
 	// names belong to different services, and do not form a cluster. It is empty if the node accepts any name.
 	JoinName string
-	// JoinsHost reports whether JoinName stands for a single other host, and so may not be the name of a service.
-	JoinsHost bool
 }
 
 // CurrentLevel is the Level of version 0.3.0. It keeps that value, because programs may compare a member's Level

@@ -42,7 +42,9 @@ func Example_chi() {
 		stop()
 	}()
 	<-ctx.Done() // without this, SIGTERM would end the program before Close
-	server.Shutdown(context.Background())
+	grace, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	server.Shutdown(grace)
 }
 
 func TestLimitsWithChi(t *testing.T) {

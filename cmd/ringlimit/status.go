@@ -85,17 +85,10 @@ func printStatus(w io.Writer, c *status.Cluster) {
 	}
 	fmt.Fprintln(w)
 	table(w, rows)
-	printKind(w, c.Kind)
-	printRegion(w, c.Region)
-}
-
-func printKind(w io.Writer, kind status.Kind) {
-	switch kind {
-	case status.Fixed:
-		fmt.Fprintln(w, "\nfixed cluster: it needs a quorum to start")
-	case status.Elastic:
-		fmt.Fprintln(w, "\nelastic cluster: it needs no quorum, so a single node allows the whole limit")
+	if c.Kind != "" {
+		fmt.Fprintf(w, "\nthe cluster is %s\n", printable(string(c.Kind)))
 	}
+	printRegion(w, c.Region)
 }
 
 func stateCell(n *status.Node) string {

@@ -254,7 +254,7 @@ var layers = map[string]layer{
 		"the top: flags, help, output, and what belongs to the whole process"},
 	"internal/server": {[]string{root, "front/...", "internal/base/wait", "internal/admin", "internal/base/address", "internal/base/admission", "internal/files/watch", "internal/base/buildinfo", "internal/server/nodeconfig", "internal/server/settings", "internal/server/tracing", "internal/transport/fastpath", "internal/transport/listen", "internal/transport/wire", "limit", "membership", "owner/disk", "ring", "rules", "rules/descriptor", "status", "internal/base/logonce"},
 		"gives a node its ports and files; it does not know the command"},
-	"internal/server/settings": {[]string{"internal/duration", root, "front/httpfront", "internal/base/address", "internal/files/syntax", "internal/files/textfile", "internal/transport/trust", "internal/validate", "rules"},
+	"internal/server/settings": {[]string{"internal/duration", root, "front/httpfront", "internal/base/address", "internal/files/syntax", "internal/files/textfile", "internal/validate", "rules"},
 		"names, defaults and validation; it opens no file that a setting names"},
 	"internal/server/credentials": {[]string{root, "front/access", "internal/files/textfile", "internal/files/watch", "internal/server/settings", "internal/transport/socket", "internal/transport/tlsfile", "internal/transport/trust"},
 		"secrets, certificates and tokens, for the server and for Caddy"},

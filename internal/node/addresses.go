@@ -38,7 +38,7 @@ func (c *Config) completeAddresses(ctx context.Context, thisMachine func() ownad
 		default:
 			ip, err := thisMachine().Choose(peers)
 			if err != nil {
-				return &StartError{"advertise", fmt.Errorf("is needed: %w", err)}
+				return &StartError{"advertise", fmt.Errorf("%w; set it to the address at which they reach this node", err)}
 			}
 			host = ip.String()
 		}

@@ -67,12 +67,12 @@ func mayServeAlone(search *gossip.Search, self string, waited time.Duration) boo
 	var needed time.Duration
 	for target, err := range search.Errors {
 		switch {
-		case errors.Is(err, gossip.ErrSelf), errors.Is(err, gossip.ErrNoHost):
+		case target == self, errors.Is(err, gossip.ErrNoHost):
 		case !slices.Contains(search.Listed, target):
 			needed = lookupFailureTime
 		case slices.Contains(search.Listed, self) && !sameFamily(target, self):
 			// With dual-stack DNS, each node is listed once in each family.
-		default:
+		default: // even if the node itself answered, because a load balancer may choose another node next time
 			needed = max(needed, unansweredTime)
 		}
 	}

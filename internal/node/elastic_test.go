@@ -200,6 +200,55 @@ func TestNodesThatJoinThroughEachOthersHostNames(t *testing.T) {
 	})
 }
 
+// Both services have one replica, which restarts. Each name still lists the address of the previous pod.
+func TestSingleReplicasDoNotMergeThroughStaleDNS(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		p := newPlatform()
+		p.list("shop", []int{1})
+		p.list("blog", []int{2})
+		pods := startAll(t, p.pod(t, 0, "shop"), p.pod(t, 1, "blog"))
+		defer stop(t, pods...)
+		time.Sleep(30 * time.Second)
+		settle(t, pods[0])
+		settle(t, pods[1])
+	})
+}
+
+func TestANodeJoinsARunningClusterThroughAnotherName(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		p := newPlatform()
+		p.list("blue", []int{0})
+		p.list("alias", []int{0})
+		blue := start(t, p.pod(t, 0, "blue"))
+		shareOf(t, blue, alice)
+		time.Sleep(2 * time.Minute)
+		green := start(t, p.pod(t, 1, "alias"))
+		defer stop(t, blue, green)
+		if allowed := shareOf(t, green, alice); allowed > 10 { // the bucket has refilled a little
+			t.Errorf("the new node allowed %d", allowed)
+		}
+		settle(t, blue, green)
+	})
+}
+
+func TestARefusalEndsWhenDNSDropsTheAddress(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		p := newPlatform()
+		cfg := p.pod(t, 1, "blog")
+		cfg.Secrets = [][]byte{[]byte("the secret of another service")}
+		other := start(t, cfg)
+		p.list("shop", []int{1})
+		pod := start(t, p.pod(t, 0, "shop"))
+		defer stop(t, other, pod)
+		saysWhy(t, pod, false, "has a different secret")
+		p.list("shop", []int{0})
+		awaitServing(t, pod, 3*time.Second)
+	})
+}
+
 // A starved node may need minutes to take over its counters. Start must not wait for that.
 func TestStartKeepsItsTimeLimitWhileTheNodeAcquires(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {

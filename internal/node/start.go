@@ -330,6 +330,7 @@ func (n *Node) gossipConfig() gossip.Config {
 		Bind:       n.cfg.Gossip,
 		Join:       n.cfg.Join,
 		Lookup:     n.cfg.Lookup,
+		Elastic:    n.cfg.elastic(),
 		Remembered: n.list.Load().Addresses(),
 		Key:        used,
 		Accept:     accepted,

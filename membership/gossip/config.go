@@ -34,6 +34,9 @@ type Config struct {
 	// whose port is then the same as ours (7703 if ours is any). A name may stand for
 	// many addresses, including our own. An entry may be empty, or list several.
 	Join []string
+	// Elastic says that a platform keeps the name in Join up to date, and reuses addresses. The node then forgets
+	// an address when the name stops listing it.
+	Elastic bool
 	// Remembered lists the gossip addresses of earlier members, ip:port each, which are tried like
 	// those in Join. One that is damaged is ignored.
 	Remembered []string

@@ -94,7 +94,7 @@ func (d *delegate) NotifyAlive(n *memberlist.Node) error {
 	if d.outdated.turnAway(time.Now(), m) {
 		return errOutdated
 	}
-	if _, found := d.roster.findStranger(m); found {
+	if d.roster.isStranger(m) {
 		return errOtherService
 	}
 	return d.checkPlacement(m, n.Address())

@@ -43,7 +43,6 @@ type Gossip struct {
 	mailbox       *membership.Mailbox
 	announced     chan struct{} // signals that we have announced something; see repeatAnnouncements
 	joinCalled    atomic.Bool   // Join was called, so rejoin tries the join addresses too
-	wasListed     atomic.Bool   // the join name has listed this node; see reviewJoinName
 	joining       atomic.Int32  // how many calls of Join are running
 	joined        chan struct{} // signals that a Join has ended; see rejoin
 
@@ -93,7 +92,7 @@ func Start(cfg Config) (*Gossip, error) {
 	ip, _ := netip.AddrFromSlice(self.Addr)
 	g := &Gossip{
 		cfg: cfg, keys: keys, joinAddresses: joinAddresses, addr: netip.AddrPortFrom(ip.Unmap(), self.Port),
-		list: list, roster: r, search: newSearch(refused), delegate: d, mailbox: membership.NewMailbox(), ops: make(channelMutex, 1),
+		list: list, roster: r, search: newSearch(refused, cfg.Elastic), delegate: d, mailbox: membership.NewMailbox(), ops: make(channelMutex, 1),
 		announced: make(chan struct{}, 1), joined: make(chan struct{}, 1), listed: listed, lookups: newLookups(),
 		gate: gate, outdated: d.outdated,
 	}
@@ -168,7 +167,7 @@ func (g *Gossip) spread(s membership.State, seq uint64) {
 	}
 }
 
-// Update announces the fields Rules, List, Secrets, Seed and JoinsHost as change sets them. Other fields stay as they
+// Update announces the fields Rules, List, Secrets, Seed and JoinName as change sets them. Other fields stay as they
 // are. It does not wait until the announcement is sent, so that it never delays Announce. change
 // must not wait for another Update.
 func (g *Gossip) Update(change func(*membership.Member)) error {

@@ -141,7 +141,9 @@ func (g *Gossip) try(ctx context.Context) {
 	case len(next.unresolved) > 0: // a member that restarts now may be unable to find the cluster by itself
 		next.earlier = append(next.earlier, g.roster.lostAddresses(time.Now())...)
 		next.earlier = append(next.earlier, g.roster.leftAddresses(time.Now())...)
-	case !g.joinsService(): // a service's name lists the lost members that still exist
+	case g.cfg.Elastic && slices.Contains(next.listed, g.addr):
+		// A name that lists this node also lists the lost members that still exist.
+	default:
 		next.earlier = append(next.earlier, g.roster.lostAddresses(time.Now())...)
 	}
 	g.tryKeys(ctx, g.search.aim(next, g.roster.addresses(), time.Now()))
@@ -215,10 +217,8 @@ func (g *Gossip) inspect(addr netip.AddrPort) error {
 	case g.isReused(addr, members):
 		return errReused
 	}
-	if stranger, found := g.roster.findStranger(members...); found {
-		why := explainStranger(stranger)
-		g.delegate.refusals.tell(addr.String(), why)
-		return why
+	if err := g.checkService(addr, members); err != nil {
+		return err
 	}
 	return g.checkLevels(addr, members)
 }

@@ -113,9 +113,6 @@ func (g *Gossip) resolveJoin(ctx context.Context) targets {
 				found.listed = append(found.listed, netip.AddrPortFrom(ip, port))
 			}
 		}
-		if i == 0 {
-			g.reviewJoinName(found.listed)
-		}
 	}
 	return found
 }

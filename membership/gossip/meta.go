@@ -28,8 +28,7 @@ import (
 //	uint32  id of each of four secrets that it accepts, little endian; 0: there are fewer
 //	string  zone: a length in one byte, then the bytes; omitted if it is empty and nothing follows
 //	uint16  derived memory limit in MiB, little endian; omitted if it does not fit, or is 0 and nothing follows
-//	byte    flags of its join name: bit 0 the name stands for one host
-//	string  join name: a length in one byte, then the bytes; omitted with its flags if it is empty or does not fit
+//	string  join name: a length in one byte, then the bytes; omitted if it is empty or does not fit
 //
 // memberlist takes 512 bytes. A node whose id, addresses and zone are very long shortens its version.
 // Start refuses them if they leave no room for the rest. Nodes of earlier versions end
@@ -51,9 +50,6 @@ const (
 	metaTrust   = 8 + 4*4                                                          // behind it
 	maxStrings  = memberlist.MetaMaxSize - metaFixed - 4 - metaNumbers - metaTrust // of the first three together
 )
-
-// flagJoinsHost is a flag of the join name.
-const flagJoinsHost = 1
 
 // errMeta means that an announcement is truncated or invalid.
 var errMeta = errors.New("damaged member record")
@@ -108,12 +104,7 @@ func appendOptional(zone []byte, m membership.Member, room int) []byte {
 		withMemory = []byte{0}
 	}
 	withMemory = binary.LittleEndian.AppendUint16(withMemory, m.Memory)
-
-	var flags byte
-	if m.JoinsHost {
-		flags = flagJoinsHost
-	}
-	withName := slices.Concat(withMemory, []byte{flags, byte(len(m.JoinName))}, []byte(m.JoinName))
+	withName := slices.Concat(withMemory, []byte{byte(len(m.JoinName))}, []byte(m.JoinName))
 
 	switch {
 	case m.JoinName != "" && len(m.JoinName) <= maxString && len(withName) <= room:
@@ -195,16 +186,15 @@ func decodeTail(m *membership.Member, b []byte) bool {
 	m.Zone, b = string(b[1:1+int(b[0])]), b[1+int(b[0]):]
 	if len(b) >= 2 {
 		m.Memory = binary.LittleEndian.Uint16(b)
-		decodeJoinName(m, b[2:])
+		m.JoinName = decodeJoinName(b[2:])
 	}
 	return true
 }
 
-// decodeJoinName decodes the join name and its flags, if b has both.
-func decodeJoinName(m *membership.Member, b []byte) {
-	if len(b) < 2 || b[1] == 0 || len(b) < 2+int(b[1]) {
-		return
+// decodeJoinName returns the join name, or "" if b has none or only a part of it.
+func decodeJoinName(b []byte) string {
+	if len(b) == 0 || len(b) < 1+int(b[0]) {
+		return ""
 	}
-	m.JoinsHost = b[0]&flagJoinsHost != 0
-	m.JoinName = string(b[2 : 2+int(b[1])])
+	return string(b[1 : 1+int(b[0])])
 }

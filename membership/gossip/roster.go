@@ -165,7 +165,7 @@ func (r *roster) update(change func(*membership.Member)) bool {
 	r.self.List = next.List
 	r.self.Secrets = next.Secrets
 	r.self.Seed = next.Seed
-	r.self.JoinsHost = next.JoinsHost
+	r.self.JoinName = next.JoinName
 	if r.self == before {
 		return false
 	}

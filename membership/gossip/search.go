@@ -47,7 +47,8 @@ func (g *Gossip) Search() Search {
 
 // search keeps what came of the latest attempt at each address.
 type search struct {
-	refusals *refusals
+	refusals   *refusals
+	keepListed time.Duration // how long a refusing address stays listed after the names have dropped it
 
 	mu     sync.Mutex
 	tried  map[string]attempt // by address; by name if it was not resolved
@@ -81,17 +82,23 @@ func (t targets) incomplete() bool {
 	return false
 }
 
-func newSearch(r *refusals) *search { return &search{refusals: r, tried: map[string]attempt{}} }
+func newSearch(r *refusals, elastic bool) *search {
+	s := &search{refusals: r, tried: map[string]attempt{}}
+	if !elastic {
+		s.keepListed = listingLasts
+	}
+	return s
+}
 
 // aim sets the addresses to try, except those of members. All others are forgotten,
-// but a listed address that refuses this node stays for listingLasts, and while lookups fail: its cluster
+// but a listed address that refuses this node stays for keepListed, and while lookups fail: its cluster
 // may still be there. aim returns a few addresses to try now: those that have waited for longest.
 func (s *search) aim(next targets, members map[string]bool, now time.Time) []netip.AddrPort {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	resolved := next.listed
 	for text, a := range s.tried {
-		if a.listed && IsRefusal(a.err) && (next.incomplete() || now.Sub(a.resolved) < listingLasts) {
+		if a.listed && IsRefusal(a.err) && (next.incomplete() || now.Sub(a.resolved) < s.keepListed) {
 			next.listed = append(next.listed, netip.MustParseAddrPort(text))
 		}
 	}

@@ -177,7 +177,7 @@ func TestRefusingAddressIsDroppedWithItsName(t *testing.T) {
 		"no such host":  {targets{unresolved: map[string]error{"nodes": errNoHost}}, false},
 		"no answer":     {targets{unresolved: map[string]error{"nodes": errNoServer}}, true},
 	} {
-		s := newSearch(&refusals{log: slog.New(slog.DiscardHandler)})
+		s := newSearch(&refusals{log: slog.New(slog.DiscardHandler)}, false)
 		began := time.Unix(1e9, 0)
 		s.aim(targets{listed: []netip.AddrPort{stranger}}, nil, began)
 		s.record(stranger.String(), errOtherCluster, began)

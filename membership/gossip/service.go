@@ -1,9 +1,11 @@
 package gossip
 
 import (
+	"context"
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -13,13 +15,16 @@ import (
 // through which they find each other, and ignore the nodes of other names. A node that announces no name accepts every
 // node, and every node accepts it.
 
-// strangers reports whether two nodes belong to different services. Nodes that join through each other's host names
-// have different names too, but belong to no service.
+const (
+	// longestStale is how long DNS may list an address after its pod has gone.
+	longestStale = 2 * time.Minute
+	// otherNameTimeout is how long a node waits when it resolves the join name of another node.
+	otherNameTimeout = 2 * time.Second
+)
+
+// strangers reports whether two nodes announce the names of different services.
 func strangers(a, b membership.Member) bool {
-	if a.JoinName == "" || b.JoinName == "" || a.JoinsHost && b.JoinsHost {
-		return false
-	}
-	return !sameName(a.JoinName, b.JoinName)
+	return a.JoinName != "" && b.JoinName != "" && !sameName(a.JoinName, b.JoinName)
 }
 
 // sameName reports whether two DNS names can mean the same thing. The resolver's search path may complete one of them,
@@ -30,45 +35,48 @@ func sameName(a, b string) bool {
 	return strings.HasPrefix(a, b) || strings.HasPrefix(b, a)
 }
 
-// explainStranger returns the reason for not joining a node of another service.
-func explainStranger(m membership.Member) *reason {
-	advice := "; if the nodes should form one cluster, give them the same join name, or set expect"
-	return &reason{text: errOtherService.text + ", which joins through " + m.JoinName + advice, nobody: true}
+// isStranger reports whether a node belongs to another service. A node that is a member already stays a member.
+func (r *roster) isStranger(m membership.Member) bool {
+	return strangers(r.announcement(), m) && !r.has(m)
 }
 
-// findStranger returns a node that belongs to another service. A node that is a member already stays a member.
-func (r *roster) findStranger(nodes ...membership.Member) (membership.Member, bool) {
-	self := r.announcement()
-	for _, m := range nodes {
-		if strangers(self, m) && !r.has(m) {
-			return m, true
+// checkService returns an error if the cluster at an address belongs to another service. members are the nodes that are
+// known there. If this node's join name leads to that cluster on purpose, the node stops announcing its name instead.
+func (g *Gossip) checkService(addr netip.AddrPort, members []membership.Member) error {
+	i := slices.IndexFunc(members, g.roster.isStranger)
+	if i < 0 {
+		return nil
+	}
+	otherName := members[i].JoinName
+	if g.search.isListed(addr) && (outlastsStaleDNS(addr, members, time.Now()) || g.isListedIn(otherName)) {
+		g.cfg.Logger.Info("the join name leads to nodes with another join name; this node now accepts nodes of any name", "name", otherName)
+		return g.Update(func(m *membership.Member) { m.JoinName = "" })
+	}
+	why := &reason{nobody: true, text: errOtherService.text + ", which joins through " + otherName +
+		"; if the nodes should form one cluster, give them the same join name, or set expect"}
+	g.delegate.refusals.tell(addr.String(), why)
+	return why
+}
+
+// outlastsStaleDNS reports whether the node at addr has run for so long that DNS cannot mean an earlier user of the
+// address. If no member has that address, as behind a load balancer, all members must have run for that long.
+func outlastsStaleDNS(addr netip.AddrPort, members []membership.Member, now time.Time) bool {
+	isYoung := func(m membership.Member) bool {
+		started := time.Unix(0, int64(m.Boot))
+		return now.Sub(started) < longestStale
+	}
+	for _, m := range members {
+		if m.Gossip == addr.String() {
+			return !isYoung(m)
 		}
 	}
-	return membership.Member{}, false
+	return !slices.ContainsFunc(members, isYoung)
 }
 
-// reviewJoinName updates what this node announces about its join name, which has resolved to addrs. The name is a
-// service's name once it has listed this node, and while it lists several hosts.
-func (g *Gossip) reviewJoinName(addrs []netip.AddrPort) {
-	if g.cfg.Self.JoinName == "" || len(addrs) == 0 {
-		return
-	}
-	if slices.Contains(addrs, g.addr) {
-		g.wasListed.Store(true)
-	}
-	joinsHost := !g.wasListed.Load() && isOneHost(addrs)
-	if joinsHost != g.roster.announcement().JoinsHost {
-		_ = g.Update(func(m *membership.Member) { m.JoinsHost = joinsHost }) // fails only after Leave
-	}
-}
-
-// isOneHost reports whether there is at most one IPv4 address and one IPv6 address.
-func isOneHost(addrs []netip.AddrPort) bool {
-	return len(addrs) == 1 || len(addrs) == 2 && addrs[0].Addr().Is4() != addrs[1].Addr().Is4()
-}
-
-// joinsService reports whether this node's join name lists the members of its cluster.
-func (g *Gossip) joinsService() bool {
-	self := g.roster.announcement()
-	return self.JoinName != "" && !self.JoinsHost
+// isListedIn reports whether a name resolves to this node, as when two nodes join through each other's host names.
+func (g *Gossip) isListedIn(name string) bool {
+	ctx, cancel := context.WithTimeout(g.ctx, otherNameTimeout)
+	defer cancel()
+	ips, _ := resolve(ctx, g.cfg.Lookup, name)
+	return slices.Contains(ips, g.addr.Addr())
 }

@@ -12,7 +12,6 @@ import (
 
 func TestStrangers(t *testing.T) {
 	service := func(name string) membership.Member { return membership.Member{JoinName: name} }
-	host := func(name string) membership.Member { return membership.Member{JoinName: name, JoinsHost: true} }
 	for _, test := range []struct {
 		a, b membership.Member
 		want bool
@@ -20,11 +19,9 @@ func TestStrangers(t *testing.T) {
 		{service("shop"), service("shop"), false},
 		{service("Shop"), service("shop.prod.svc.cluster.local."), false},
 		{service("shop"), service(""), false},
-		{host("first"), host("second"), false},
 		{service("shop"), service("shop2"), true},
 		{service("shop.prod"), service("shop.staging"), true},
 		{service("tasks.shop"), service("tasks.blog"), true},
-		{service("shop"), host("blog"), true},
 	} {
 		if strangers(test.a, test.b) != test.want || strangers(test.b, test.a) != test.want {
 			t.Errorf("%q and %q: want %v in both directions", test.a.JoinName, test.b.JoinName, test.want)
@@ -36,13 +33,13 @@ func TestJoinNameTravelsIfItFits(t *testing.T) {
 	for _, zone := range []string{"", "eu-west-1a", strings.Repeat("z", 253)} {
 		for _, name := range []string{"peers", strings.Repeat("n", 253)} {
 			m := member("n1")
-			m.Zone, m.JoinName, m.JoinsHost = zone, name, true
+			m.Zone, m.JoinName = zone, name
 			meta, err := encodeMeta(m)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if len(zone)+len(name) > maxStrings {
-				m.JoinName, m.JoinsHost = "", false
+				m.JoinName = ""
 			}
 			if got, err := decodeMeta(meta); err != nil || got != m {
 				t.Errorf("got %+v, %v; want %+v", got, err, m)
@@ -77,7 +74,7 @@ func TestAServiceDialsOnlyWhatItsNameLists(t *testing.T) {
 	withWorld(t, func(w *world) {
 		elastic := func(c *Config) {
 			c.Join = []string{"peers"}
-			c.Self.JoinName = "peers"
+			c.Elastic = true
 			c.Lookup = func(context.Context, string) ([]string, error) { return []string{"10.0.0.1"}, nil }
 		}
 		first, second := w.start(1, inspecting, elastic), w.start(2, inspecting, elastic)

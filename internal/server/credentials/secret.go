@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
+	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
 )
 
@@ -29,6 +30,32 @@ func parseSecret(file string, data []byte, log *slog.Logger) ([]byte, error) {
 	return secret, checkLength(file, secret)
 }
 
+// SecretsFromVariables returns the secrets in the variables that s has read. A value means the same as a file with
+// that content, because a platform may offer one secret in both ways.
+func SecretsFromVariables(s *settings.Settings, log *slog.Logger) (*Secrets, error) {
+	if s.Secret == "" && s.OldSecret != "" {
+		return nil, fmt.Errorf("%s: needs the new secret in %s", settings.OldSecretVariable, settings.SecretVariable)
+	}
+	secrets := new(Secrets)
+	for _, variable := range []struct{ name, value string }{
+		{settings.SecretVariable, s.Secret},
+		{settings.OldSecretVariable, s.OldSecret},
+	} {
+		if variable.value == "" {
+			continue
+		}
+		secret := trust.SecretOfFile([]byte(variable.value))
+		if err := checkLength(variable.name, secret); err != nil {
+			return nil, err
+		}
+		if unseen := hiddenPart(secret); unseen != "" {
+			log.Warn("the secret contains characters that are easy to miss; every node must have the same secret, byte for byte", "variable", variable.name, "holds", unseen)
+		}
+		secrets.current = append(secrets.current, secret)
+	}
+	return secrets, nil
+}
+
 // hiddenPart describes what an editor may have added to the text of a secret, or returns "".
 func hiddenPart(secret []byte) string {
 	text, err := textfile.Decode(secret)
@@ -46,9 +73,13 @@ func hiddenPart(secret []byte) string {
 	return ""
 }
 
-func checkLength(file string, secret []byte) error {
+// checkLength checks a secret that comes from a file or a variable with the given name.
+func checkLength(name string, secret []byte) error {
+	if len(secret) > maxSecret {
+		return fmt.Errorf("%s: the secret is %d bytes long; at most %d are allowed", name, len(secret), maxSecret)
+	}
 	if len(secret) < minSecret {
-		return fmt.Errorf("%s: the secret is %d bytes long; at least %d are needed (openssl rand -hex 32 makes one)", file, len(secret), minSecret)
+		return fmt.Errorf("%s: the secret is %d bytes long; at least %d are needed (openssl rand -hex 32 makes one)", name, len(secret), minSecret)
 	}
 	return nil
 }

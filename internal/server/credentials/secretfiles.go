@@ -12,7 +12,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
-	"github.com/ringlimit/ringlimit/internal/transport/trust"
 )
 
 // maxSecretFiles bounds the entries of a directory of secrets, hidden ones included.
@@ -116,15 +115,6 @@ func SecretsFromKey(file string) (*Secrets, error) {
 	})
 	s.poll = poll
 	return s, err
-}
-
-// FixedSecrets returns secrets that come from no file, and so never change.
-func FixedSecrets(texts []string) *Secrets {
-	s := new(Secrets)
-	for _, text := range texts {
-		s.current = append(s.current, trust.SecretOfFile([]byte(text))) // a platform may offer one value as a file and as a variable
-	}
-	return s
 }
 
 // RandomSecret returns a new secret, for nodes that all run in this process.

@@ -48,7 +48,7 @@ func Read(s *settings.Settings, opts Options, log *slog.Logger) (*Inputs, error)
 	if in.Secrets == nil {
 		in.Secrets, err = openSecrets(s, log)
 		if err != nil {
-			return nil, s.Locate("secret-file", err)
+			return nil, err
 		}
 	}
 	if in.Rules == nil {
@@ -68,9 +68,13 @@ func Read(s *settings.Settings, opts Options, log *slog.Logger) (*Inputs, error)
 
 func openSecrets(s *settings.Settings, log *slog.Logger) (*credentials.Secrets, error) {
 	if len(s.SecretFiles) == 0 {
-		return credentials.FixedSecrets(s.Secrets), nil
+		return credentials.SecretsFromVariables(s, log)
 	}
-	return credentials.OpenSecrets(s.SecretFiles, log)
+	secrets, err := credentials.OpenSecrets(s.SecretFiles, log)
+	if err != nil {
+		return nil, s.Locate("secret-file", err)
+	}
+	return secrets, nil
 }
 
 func (in *Inputs) readRules(folder *rulefile.Folder) (err error) {

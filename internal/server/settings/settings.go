@@ -67,8 +67,8 @@ type Settings struct {
 	// TrustedProxies, if there are any, replace Identity.TrustedProxies in the same way.
 	TrustedProxies []string
 
-	// Secrets are the cluster secrets in the environment, newest first. SecretFiles take precedence.
-	Secrets []string
+	// Secret and OldSecret come from the environment. They are ignored if there are SecretFiles.
+	Secret, OldSecret string
 	// SecretOptional allows ports that other machines can reach although there is no secret. Envoy mode sets it,
 	// because Envoy's service needs no secret.
 	SecretOptional bool
@@ -134,7 +134,7 @@ func (s *Settings) Bind(fs *pflag.FlagSet) {
 	fs.StringVar(&s.Cluster, "cluster", s.Cluster, "name of the cluster; nodes with a different cluster name cannot join, even with the same secret")
 	fs.StringVar(&s.Zone, "zone", s.Zone, "availability zone, rack or host of this node; replicas of its counters are kept in other zones (default: a zone of its own)")
 	fs.StringVar(&s.Rules, "rules", s.Rules, "rule file, in ringlimit's or Envoy's format; without rules, every request is allowed")
-	fs.StringArrayVar(&s.SecretFiles, "secret-file", s.SecretFiles, "`file` with the cluster secret (at least 16 bytes), required for non-loopback addresses unless RINGLIMIT_SECRET has the secret itself; to rotate the secret, repeat the flag with the newest file first, or name a directory")
+	fs.StringArrayVar(&s.SecretFiles, "secret-file", s.SecretFiles, "`file` with the cluster secret (at least 16 bytes), required for non-loopback addresses unless RINGLIMIT_SECRET is set; to rotate the secret, repeat the flag with the newest file first, or name a directory")
 	fs.StringVar(&s.AdminTokenFile, "admin-token-file", s.AdminTokenFile, "file with admin tokens, one per line, each at least 16 characters; a non-loopback --admin needs this flag or --admin-names")
 	fs.StringSliceVar(&s.AdminNames, "admin-names", s.AdminNames, "DNS name in a client certificate that grants admin access (repeatable)")
 	fs.StringVar(&s.PeerTLS, "peer-tls", s.PeerTLS, "TLS between nodes: auto uses TLS with a secret but also accepts plaintext, require rejects plaintext, and certificates requires a certificate from --peer-ca")

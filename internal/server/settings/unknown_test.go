@@ -8,7 +8,7 @@ import (
 
 func TestUnknownVariablesGetTheNearestName(t *testing.T) {
 	for name, meant := range map[string]string{
-		"TOKENFILE": "TOKEN_FILE", "TOKEN": "TOKEN_FILE", "SECRET": "SECRET_FILE", "RULES_FILE": "RULES", "data_dir": "DATA_DIR",
+		"TOKENFILE": "TOKEN_FILE", "TOKEN": "TOKEN_FILE", "SECRETFILE": "SECRET_FILE", "RULES_FILE": "RULES", "data_dir": "DATA_DIR",
 		"JION": "JOIN", "HTTP_PORT": "HTTP", "IDENTITY_TRUSTED_PROXIES": "TRUSTED_PROXIES", "CONFIG_FILE": "CONFIG",
 	} {
 		got := fmt.Sprint(UnknownVariables([]string{"RINGLIMIT_" + name + "=7700"}))

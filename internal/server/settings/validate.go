@@ -23,7 +23,6 @@ func (s *Settings) Validate() error {
 	v.ports()
 	v.clients()
 	v.peers()
-	v.secrets()
 	v.region()
 	_, err := v.check.Join(s.Join)
 	v.add("join", err)
@@ -158,8 +157,8 @@ func (s *Settings) Warnings() (all []error) {
 	if s.Deadline >= time.Minute {
 		all = append(all, s.Errorf("deadline", "a check may take %v, which is longer than callers wait; for milliseconds, write ms", s.Deadline))
 	}
-	if len(s.SecretFiles) > 0 && len(s.Secrets) > 0 {
-		all = append(all, fmt.Errorf("%s: is ignored, because %s is set too", secretVariable, s.spell("secret-file")))
+	if len(s.SecretFiles) > 0 && s.Secret != "" {
+		all = append(all, fmt.Errorf("%s: is ignored, because %s is set too", SecretVariable, s.spell("secret-file")))
 	}
 	if s.Expect == 1 && len(s.Join) > 0 {
 		all = append(all, s.Errorf("expect", "is 1: if this node does not find the other nodes at its first start, it serves alone and allows the full limit"))

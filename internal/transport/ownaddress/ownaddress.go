@@ -61,6 +61,9 @@ type Peers struct {
 // lookupTimeout is how long a start waits for the names in a join list.
 const lookupTimeout = 2 * time.Second
 
+// ownHostName is what Debian resolves a machine's own name to. It says nothing about the network of the other nodes.
+var ownHostName = netip.MustParseAddr("127.0.1.1")
+
 // Resolve returns the addresses in a join list, whose entries may have ports. It skips a name that does not resolve,
 // which is normal before the first node of a service is ready. If lookup is nil, Resolve uses DNS.
 func Resolve(ctx context.Context, join []string, lookup func(ctx context.Context, host string) ([]string, error)) Peers {
@@ -84,7 +87,7 @@ func Resolve(ctx context.Context, join []string, lookup func(ctx context.Context
 	}
 	lookups.Wait()
 	for _, text := range slices.Concat(answers...) {
-		if ip, ok := address.Parse(text); ok {
+		if ip, ok := address.Parse(text); ok && ip != ownHostName {
 			peers.Resolved = append(peers.Resolved, ip)
 		}
 	}

@@ -30,6 +30,7 @@ func resolve(t *testing.T, join string) Peers {
 	names := map[string][]string{
 		"self": {"172.18.0.2"}, "other": {"::ffff:10.0.1.1"}, "tasks": {"10.0.1.2"},
 		"six": {"fd00::1"}, "both": {"fd00::1", "10.0.1.1"}, "localhost": {"127.0.0.1", "::1"},
+		"debian": {"127.0.1.1"},
 	}
 	return Resolve(t.Context(), strings.Fields(join), func(_ context.Context, host string) ([]string, error) { return names[host], nil })
 }
@@ -75,7 +76,7 @@ func TestChooseWithoutANetwork(t *testing.T) {
 }
 
 func TestOnLoopback(t *testing.T) {
-	for join, want := range map[string]bool{"127.0.0.2:7713 localhost": true, "localhost other": false, "absent": false} {
+	for join, want := range map[string]bool{"127.0.0.2:7713 localhost": true, "localhost other": false, "absent": false, "debian": false} {
 		if got := resolve(t, join).OnLoopback(); got != want {
 			t.Errorf("join %q: got %v, want %v", join, got, want)
 		}
