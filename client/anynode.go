@@ -5,7 +5,9 @@ import (
 	"context"
 	"strings"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
@@ -17,19 +19,35 @@ func (c *Client) callAnyNode(ctx context.Context, method string, ask wire.Out) (
 	timely, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
 	defer cancel()
 	defer context.AfterFunc(c.ctx, cancel)()
-	l, cc, err := c.connection(timely)
+	answer, st, err := c.callUnary(timely, method, ask)
 	if err != nil {
 		return "", cmp.Or(ctx.Err(), err)
 	}
-	defer l.put(cc)
-	var answer wire.In
-	if err := cc.Invoke(timely, method, &ask, &answer); err != nil {
-		if ctx.Err() != nil {
-			return "", ctx.Err()
-		}
-		return "", anyNodeError(status.Convert(err))
+	if st.Code() != codes.OK {
+		return "", cmp.Or(ctx.Err(), anyNodeError(st))
 	}
 	return string(answer), nil
+}
+
+// callUnary sends a call to a node that is up, and returns the call's status. If the connection ends before the
+// call is sent, as when its node shuts down, callUnary tries again. The error says why no node got the call.
+func (c *Client) callUnary(ctx context.Context, method string, ask wire.Out) (wire.In, *status.Status, error) {
+	for {
+		l, cc, err := c.connection(ctx)
+		if err != nil {
+			return "", nil, err
+		}
+		var answer wire.In
+		var receiver peer.Peer // gRPC fills it in only if it has begun to send the call
+		st := status.Convert(cc.Invoke(ctx, method, &ask, &answer, grpc.Peer(&receiver)))
+		l.put(cc)
+		if st.Code() != codes.Unavailable || receiver.Addr != nil {
+			return answer, st, nil
+		}
+		if c.sleep(ctx, lookAgain) != nil {
+			return "", nil, c.nobody()
+		}
+	}
 }
 
 func anyNodeError(st *status.Status) error {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
@@ -150,19 +149,17 @@ func (c *Client) connection(ctx context.Context) (*conn, *sharedConn, error) {
 
 const batchMethod = "/ringlimit.v1.RateLimiter/CheckBatch"
 
-func (c *Client) invoke(ctx context.Context, ask wire.Out) (answer wire.In, err error) {
-	l, cc, err := c.connection(ctx)
+func (c *Client) invoke(ctx context.Context, ask wire.Out) (wire.In, error) {
+	answer, st, err := c.callUnary(ctx, batchMethod, ask)
 	if err != nil {
 		return "", err
 	}
-	defer l.put(cc)
-	err = cc.Invoke(ctx, batchMethod, &ask, &answer)
-	switch st := status.Convert(err); st.Code() {
+	switch st.Code() {
 	case codes.OK:
 		return answer, nil
 	case codes.DeadlineExceeded:
 		return "", ErrTimeout
-	case codes.Unavailable, codes.Canceled: // gRPC does not say whether it was sent
+	case codes.Unavailable, codes.Canceled:
 		return "", ErrLost
 	default:
 		return "", &NodeError{st.Code(), st.Message()}

@@ -27,7 +27,7 @@ import (
 type Config struct {
 	// Addresses are the gRPC addresses of the nodes, in gRPC's syntax: host:port, dns:///name:port or
 	// unix:/path. You do not have to list every node, because any node answers for the whole cluster.
-	// A name that resolves to several nodes is treated as one node.
+	// A load balancer, or a name that resolves to several nodes, is treated as one node.
 	Addresses []string
 	// Timeout limits the duration of a call, unless its context ends sooner. The default is 1 second.
 	// Nodes answer within their own deadline, which is 50 ms by default.

@@ -25,6 +25,10 @@
 // to one second. Until the first node has been reached, calls wait for a connection, up to their
 // timeout. If all nodes are lost after that, calls fail immediately with [ErrUnavailable].
 //
+// An address may belong to a load balancer or a sidecar. When the last connected node shuts down, calls
+// therefore wait about a second for another node to answer at its address. If a stream is silent and
+// does not answer a ping, the client opens another connection to replace it (watch.go).
+//
 // # Holds
 //
 // [Client.Reserve] creates holds. A node keeps them in the session of one stream for as long as the

@@ -186,7 +186,11 @@ func (n *nodes) cut(names ...string) {
 }
 
 func (n *nodes) dial(ctx context.Context, name string) (net.Conn, error) {
-	time.Sleep(n.delay)
+	select {
+	case <-time.After(n.delay):
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 	n.mu.Lock()
 	d := n.doors[name]
 	n.mu.Unlock()

@@ -4,16 +4,11 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net"
-	"net/netip"
 	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/connectivity"
-	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -22,17 +17,9 @@ import (
 )
 
 const (
-	connectTimeout = 2 * time.Second       // for the connection and the node's welcome
-	lookupTimeout  = 30 * time.Second      // as in gRPC's resolver
-	firstPause     = 10 * time.Millisecond // between attempts
-	// maxReceived is more than a node puts into a message.
-	maxReceived = 16 << 20
-	// maxAhead is more than the messages have that a node has not read: the writer is a
-	// caller, or the reader of answers, for whom the node may be waiting.
-	maxAhead = 256 << 10
-	// grpcFor is how long gRPC carries the messages of streams after a data connection that
-	// could not be opened, or broke alone.
-	grpcFor = time.Minute
+	firstPause = 10 * time.Millisecond // between attempts
+	// successorWithin is how long calls wait for another node to answer at the address of a node that has shut down.
+	successorWithin = time.Second
 )
 
 // node is a node as its client has it: a connection and a stream on it, made anew whenever
@@ -49,10 +36,13 @@ type node struct {
 	number    atomic.Uint32 // the node's, from its last welcome; 0: it has not said
 	keeper    *dataconn.Keeper
 	conn      conn                   // for batches
-	grpcUntil time.Time              // until when gRPC carries all messages; of run
-	dialled   atomic.Pointer[string] // what Config.Dial was last called with
+	grpcUntil atomic.Int64           // until when gRPC carries all messages, by the client's clock
 	why       atomic.Pointer[string] // the last stream has ended, or could not be had
 	liveness  liveness
+
+	// Only run uses these.
+	replacement *link     // for the next attempt; see watch
+	successorBy time.Time // until when calls wait, although attempts fail
 }
 
 func newNode(address string, cfg *Config, now func() int64, release func()) *node {
@@ -95,16 +85,21 @@ func (n *node) rank() rank {
 
 func (n *node) answers() bool { return n.rank() == answers }
 
-// run keeps the stream open until ctx ends. While a stream that stood is made anew, calls wait
-// for it, if no other node is up; else they go elsewhere until there is one.
+// run keeps the stream open until ctx ends. If a stream breaks or its node shuts down, calls go to the other nodes.
+// If no other node is up, they wait for the next stream, because the address may be that of a load balancer.
 func (n *node) run(ctx context.Context) {
 	defer n.fail(batch.Down)
+	defer func() { n.replacement.close() }()
 	n.keeper.Run(ctx, n.attempt, func(atOnce bool, err error) bool {
 		reason := status.Convert(err).Message()
 		n.why.Store(&reason)
-		if atOnce {
+		switch {
+		case time.Now().Before(n.successorBy):
+			n.calls.Break(batch.Connecting)
+			n.release()
+		case atOnce:
 			n.fail(batch.Connecting)
-		} else {
+		default:
 			n.fail(batch.Down)
 		}
 		return true
@@ -125,98 +120,30 @@ func (n *node) reason() string {
 	return "has not answered yet"
 }
 
-func (n *node) dialOptions() []grpc.DialOption {
-	own := dataconn.DialOptions(connectTimeout, n.cfg.TLS, grpc.MaxCallRecvMsgSize(maxReceived), grpc.ForceCodecV2(wire.Codec()))
-	if n.cfg.Dial != nil {
-		own = append(own, grpc.WithContextDialer(n.dial))
-	}
-	if n.cfg.Token != "" {
-		own = append(own, grpc.WithPerRPCCredentials(token(n.cfg.Token)))
-	}
-	return append(own, n.cfg.DialOptions...)
-}
-
-// token is shown with each call, and once for a stream.
-type token string
-
-func (t token) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
-	return map[string]string{"ringlimit-token": string(t)}, nil
-}
-
-// RequireTransportSecurity leaves it to the user whether the network can be trusted.
-func (token) RequireTransportSecurity() bool { return false }
-
-// dial notes where the connection leads, for the data connection.
-func (n *node) dial(ctx context.Context, address string) (net.Conn, error) {
-	n.dialled.Store(&address)
-	return n.cfg.Dial(ctx, address)
-}
-
-// attempt connects, opens the stream and serves it to its end. It says whether it
-// stood, and why it ended.
+// attempt connects, and serves the stream to its end. It says whether the stream stood, and why it ended.
 func (n *node) attempt(ctx context.Context) (stood bool, err error) {
-	cc, err := grpc.NewClient(n.address, n.dialOptions()...)
-	if err != nil {
-		return false, err
+	l := n.replacement
+	n.replacement = nil
+	if l == nil {
+		dials := maxDials
+		if n.why.Load() == nil { // nothing has failed yet, so a slow connection is probably only slow
+			dials = 1
+		}
+		if l, err = n.connect(ctx, dials); err != nil {
+			return false, err
+		}
 	}
-	n.conn.set(cc)
+	n.conn.set(l.cc)
 	defer n.conn.leave()
-	if n.is(batch.Down) { // calls do not wait for this attempt
-		n.awaitLookup(ctx, cc)
-	}
-	s, err := n.open(ctx, cc)
-	if err != nil {
-		return false, err
-	}
-	defer s.End()
-	n.number.Store(numberOf(s.Header))
-	return true, n.serve(&stream{Stream: s, liveness: &n.liveness})
-}
+	defer context.AfterFunc(ctx, l.stream.End)()
+	n.number.Store(numberOf(l.stream.Header))
 
-// awaitLookup gives gRPC time to resolve the node's name and connect. A lookup may take longer than
-// connectTimeout: if the first name server is down, the resolver waits 5 seconds before it asks the next.
-func (n *node) awaitLookup(ctx context.Context, cc *grpc.ClientConn) {
-	if _, err := netip.ParseAddrPort(n.address); err == nil {
-		return
+	stopWatching := n.watch(ctx, l)
+	err = n.serve(&stream{Stream: l.stream, liveness: &n.liveness})
+	if n.replacement = stopWatching(); n.replacement != nil {
+		return true, errReplaced
 	}
-	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
-	defer cancel()
-	cc.Connect()
-	cc.WaitForStateChange(ctx, connectivity.Connecting)
-}
-
-// open opens a stream. There is no data connection where dial options may lead the gRPC
-// connection through other TLS or elsewhere: it would not follow.
-func (n *node) open(ctx context.Context, cc *grpc.ClientConn) (*dataconn.Stream, error) {
-	cfg := dataconn.Config{
-		Method: streamMethod, Timeout: connectTimeout,
-		Bounds: dataconn.Bounds{Longest: maxReceived, Ahead: maxAhead}, TLS: n.cfg.TLS,
-	}
-	if len(n.cfg.DialOptions) == 0 && time.Now().After(n.grpcUntil) {
-		cfg.Dial = n.dialAgain
-	}
-	s, err := cfg.Open(ctx, cc)
-	if err == nil && s.Without != nil {
-		n.useGRPC(s.Without)
-	}
-	return s, err
-}
-
-func (n *node) useGRPC(why error) {
-	n.grpcUntil = time.Now().Add(grpcFor)
-	n.keeper.Log.Info("temporarily sending checks to a node over gRPC, which uses more CPU", "error", why)
-}
-
-// dialAgain connects to where a stream has led: a name may stand for several nodes.
-func (n *node) dialAgain(ctx context.Context, stream grpc.ClientStream) (net.Conn, error) {
-	if address := n.dialled.Load(); address != nil {
-		return n.cfg.Dial(ctx, *address)
-	}
-	to, ok := peer.FromContext(stream.Context())
-	if !ok {
-		return nil, errors.New("gRPC does not report the remote address of the stream")
-	}
-	return new(net.Dialer).DialContext(ctx, to.Addr.Network(), to.Addr.String())
+	return true, err
 }
 
 // serve sends calls on a stream and reads their answers, until it ends.
@@ -240,12 +167,16 @@ func (n *node) serve(s *stream) error {
 		if r.Farewell && !leaving {
 			leaving = true
 			n.holds.lose(session)
-			n.calls.GoAway()
+			n.calls.Reconnect()
+			n.release()
 		}
 		n.keeper.Heard()
 		runtime.Gosched() // to the callers that are woken: they ask again before the reader goes to sleep
 		return nil
 	})
+	if leaving {
+		n.successorBy = time.Now().Add(successorWithin)
+	}
 	switch {
 	case leaving && err == io.EOF:
 		return dataconn.ErrGoaway

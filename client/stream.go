@@ -33,7 +33,9 @@ func (s *stream) Send(f *batch.Frame) error {
 		s.out = wire.AppendCall(s.out, f.ID<<callBits|uint64(i), f.Call(i))
 	}
 	s.out = wire.AppendTimeout(s.out, max(1, f.Patience))
-	s.liveness.sent()
+	if f.Len() > 0 { // not a ping
+		s.liveness.sent()
+	}
 	return s.Stream.Send(s.out)
 }
 

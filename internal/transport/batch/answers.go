@@ -69,7 +69,9 @@ func (b *Batcher) claim(read uint64, replies []Reply) (leads bool, err error) {
 	if read > b.sent {
 		return false, ErrUnasked
 	}
-	if b.silent.Load() { // mostly not, and then each processor can keep a copy of it
+	answersPing := b.pings > 0 && len(replies) == 0 // which does not show that calls get answers
+	b.pings = 0
+	if b.silent.Load() && !answersPing { // mostly not, and then each processor can keep a copy of it
 		b.silent.Store(false)
 		if b.stalled() {
 			b.failQueued(b.cfg.Overdue)

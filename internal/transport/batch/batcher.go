@@ -102,6 +102,7 @@ type Batcher struct {
 	ending  Stream // to be closed when nobody waits for an answer on it
 	retired bool   // the state stays Down
 	leading bool   // a caller is about to take the first frame of the queue
+	pings   uint64 // empty frames sent since the last message was received; they do not hold up calls
 	queue   []*callers
 	flying  map[uint64]*callers // of the frames that are sent, by their ids
 	sent    uint64              // the stream's latest frame
@@ -149,7 +150,7 @@ func (b *Batcher) HeardAt() int64 { return b.heardAt.Load() }
 // claimLead makes the caller the one that sends the next frame, if one may leave. b.mu is
 // held.
 func (b *Batcher) claimLead() bool {
-	if b.leading || b.stream == nil || len(b.queue) == 0 || b.sent-b.read == MaxUnread || !b.isWorthIt() {
+	if b.leading || b.stream == nil || len(b.queue) == 0 || b.sent-b.read >= MaxUnread+b.pings || !b.isWorthIt() {
 		return false
 	}
 	b.leading = true
@@ -217,7 +218,7 @@ func (b *Batcher) Start(s Stream) {
 	if !b.retired {
 		b.state.Store(int32(Up))
 		b.silent.Store(false)
-		b.stream, b.sent, b.read = s, 0, 0
+		b.stream, b.sent, b.read, b.pings = s, 0, 0, 0
 	}
 	leads := b.claimLead()
 	b.mu.Unlock()
@@ -287,7 +288,7 @@ func (b *Batcher) Retire() (waits bool) {
 // expectsAnswers reports whether a stream that is to be left must stay open. A retired stream also waits for the
 // answers to calls that have timed out, because the other side still runs and may count them. b.mu is held.
 func (b *Batcher) expectsAnswers() bool {
-	return b.pending > 0 || b.retired && len(b.followed.calls) > 0
+	return len(b.flying) > 0 || b.retired && len(b.followed.calls) > 0
 }
 
 // Retired says whether Retire was called.
@@ -298,10 +299,7 @@ func (b *Batcher) Retired() bool {
 }
 
 func (b *Batcher) goAway() {
-	b.state.Store(int32(Down))
-	if b.stream != nil {
-		b.stream, b.ending = nil, b.stream
-	}
+	b.leaveStream(Down)
 	b.failQueued(b.cfg.NotSent)
 }
 
