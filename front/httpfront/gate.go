@@ -24,6 +24,7 @@ type gate struct {
 	undecided      logThrottle // limits the log lines of withoutVerdict
 	overloaded     logThrottle // limits the log lines of refuseOverloaded
 	exemptProxy    logThrottle // limits the log lines of warnOfExemptProxy
+	possibleProxy  logThrottle // limits the log lines of warnOfPossibleProxy
 	lostRefunds    logThrottle
 	unusableCosts  logThrottle
 	adviceLogged   sync.Once // logs the advice of warnOfUnknownProxy
@@ -87,7 +88,7 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 		}
 	}
 	g.watchAttributes(&req.Request)
-	if req.viaUnknownProxy {
+	if req.sharing == shared {
 		g.warnOfUnknownProxy(req)
 	}
 	ctx := r.Context()
@@ -102,6 +103,7 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 	if !v.Allowed {
 		g.warnOfAddressLimit(req, v)
 		g.warnOfAddressRule(req, v)
+		g.warnOfPossibleProxy(req, v)
 		problem := g.deny(w.Header(), v, g.Now())
 		problem.Unidentified = whyUnidentified(req, v)
 		return problem

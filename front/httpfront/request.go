@@ -1,6 +1,7 @@
 package httpfront
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -27,14 +28,18 @@ type headerRequest struct {
 	viaUnknownProxy bool // a proxy that is not trusted forwarded it, so all clients may have this address
 	preflight       bool // it has no key and needs none; see isPreflight
 	believed        bool // see clientAddress
+	sharing         sharing
 }
+
+// fullIP returns the request's address without the mask of ipv6_prefix.
+func (r *headerRequest) fullIP() netip.Addr { return cmp.Or(r.FullIP, r.IP) }
 
 // readRequest reads the key, address, route and tier of a request. path is the path of the
 // request itself, still percent-encoded. The error is a *limit.InputError that names the
 // header.
 func (id *Identity) readRequest(r *http.Request, via entrypoint, path string) (headerRequest, error) {
 	client := id.clientAddress(r, via, path)
-	req := headerRequest{Request: limit.Request{IP: client.addr}, viaUnknownProxy: client.viaUnknownProxy, believed: client.believed}
+	req := client.request()
 	req.MaskIP(id.Network(client.addr))
 	if err := id.readKey(r, &client, path, id.keys, &req); err != nil || req.Key == "" {
 		return req, err
@@ -48,7 +53,7 @@ func (id *Identity) readRequest(r *http.Request, via entrypoint, path string) (h
 func (id *Identity) readCompleted(r *http.Request, via entrypoint, path string, complete func(*http.Request, *limit.Request) error) (headerRequest, error) {
 	client := id.clientAddress(r, via, path)
 	addr := id.Network(client.addr)
-	req := headerRequest{Request: limit.Request{IP: client.addr}, viaUnknownProxy: client.viaUnknownProxy, believed: client.believed}
+	req := client.request()
 	req.MaskIP(addr)
 	req.Claimed = id.addressLimit
 	if err := id.readRouteAndTier(r, &client, path, &req); err != nil {
@@ -59,7 +64,7 @@ func (id *Identity) readCompleted(r *http.Request, via entrypoint, path string, 
 		return req, err
 	}
 	if req.IP != addr { // the program knows better
-		req.IP, req.viaUnknownProxy = address.Normal(req.IP), false
+		req.IP, req.viaUnknownProxy, req.sharing = address.Normal(req.IP), false, notShared
 		req.MaskIP(id.Network(req.IP))
 		client.certain, client.viaUnknownProxy = true, false
 	}
@@ -91,7 +96,7 @@ func (id *Identity) readKey(r *http.Request, client *clientAddress, path string,
 	}
 	req.Key, req.Secret, req.byAddress = key.text, key.secret, key.kind == requestAddress
 	if key.kind == headerAddress && client.believed && (!client.certain || key.addr == req.IP) {
-		req.IP, req.viaUnknownProxy = key.addr, false // the trusted proxy sent only this header with the client's address
+		req.IP, req.viaUnknownProxy, req.sharing = key.addr, false, notShared // the trusted proxy sent only this header with the client's address
 		if !client.certain && key.fullAddr != key.addr {
 			req.FullIP = key.fullAddr
 		}
@@ -201,6 +206,12 @@ type clientAddress struct {
 	// viaUnknownProxy means that an unknown proxy has forwarded the request. Then addr may be one
 	// that all its clients share.
 	viaUnknownProxy bool
+	sharing         sharing
+}
+
+// request returns a request that has only the client's address.
+func (c *clientAddress) request() headerRequest {
+	return headerRequest{Request: limit.Request{IP: c.addr}, viaUnknownProxy: c.viaUnknownProxy, believed: c.believed, sharing: c.sharing}
 }
 
 // clientAddress finds the client's address. path is the path of the request itself, still
@@ -216,6 +227,7 @@ func (id *Identity) clientAddress(r *http.Request, via entrypoint, path string) 
 		client.certain = via == viaEdge || via == viaMiddleware && len(id.trusted) > 0
 	}
 	client.viaUnknownProxy = !client.certain && (id.hasProxyHeader(r.Header) || via == viaAuthorize && path != authorizePath)
+	client.sharing = id.sharingOf(&client, peer, r.Header, via)
 	return client
 }
 

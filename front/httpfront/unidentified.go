@@ -61,24 +61,35 @@ func (g *gate) reportUnidentified(d unidentifiedReason, message string, attribut
 	}
 }
 
-const trustYourProxy = "add your proxy to identity.trusted_proxies, and configure it to send X-Forwarded-For"
+// trustYourProxy returns the advice for a proxy that is not trusted.
+func (g *gate) trustYourProxy() string {
+	if g.Edge {
+		return "add your proxy to this gateway's trusted proxies, and configure it to send X-Forwarded-For"
+	}
+	return "add your proxy to identity.trusted_proxies, and configure it to send X-Forwarded-For"
+}
 
 // warnOfUnknownProxy warns that an unknown proxy forwards requests without their client's address.
 func (g *gate) warnOfUnknownProxy(req *headerRequest) {
 	switch {
 	case req.byAddress:
-		g.reportUnidentified(sharedAddress, "clients share one limit because they are identified by their proxy's IP address: "+trustYourProxy, "proxy", req.IP)
-	case g.Identity.addressLimit:
+		g.reportUnidentified(sharedAddress, "clients share one limit because they are identified by their proxy's IP address: "+g.trustYourProxy(), "proxy", req.fullIP())
+	case req.viaUnknownProxy && g.Identity.addressLimit:
 		g.adviceLogged.Do(func() {
-			g.Logger.Warn("a client can get a fresh quota by changing its key, because its IP address is unknown: "+trustYourProxy, "proxy", req.IP)
+			g.Logger.Warn("a client can get a fresh quota by changing its key, because its IP address is unknown: "+g.trustYourProxy(), "proxy", req.fullIP())
 		})
 	}
 }
 
 // isDeniedForItsProxy reports whether a denial comes from a counter that all clients of an unknown proxy share.
 func isDeniedForItsProxy(req *headerRequest, v *limit.Verdict) bool {
-	sharesCounter := req.byAddress || v.Rule != nil && v.Rule.PerAddress
-	return req.viaUnknownProxy && sharesCounter && dependsOnUsage(v)
+	return req.viaUnknownProxy && isDeniedForItsAddress(req, v)
+}
+
+// isDeniedForItsAddress reports whether a denial comes from a counter of the request's IP address.
+func isDeniedForItsAddress(req *headerRequest, v *limit.Verdict) bool {
+	countsAddress := req.byAddress || v.Rule != nil && v.Rule.PerAddress
+	return countsAddress && dependsOnUsage(v)
 }
 
 // dependsOnUsage reports whether a denial results from earlier requests on the same counter.
@@ -96,16 +107,28 @@ func dependsOnUsage(v *limit.Verdict) bool {
 // warnOfAddressRule warns if a client has a key, but is denied by a rule that counts the address of an unknown proxy.
 // warnOfUnknownProxy covers the clients without a key.
 func (g *gate) warnOfAddressRule(req *headerRequest, v *limit.Verdict) {
-	if !req.byAddress && isDeniedForItsProxy(req, v) {
-		g.reportUnidentified(sharedAddress, "clients share one limit because a rule counts by their proxy's IP address: "+trustYourProxy,
-			"proxy", req.IP, "rule", v.Rule.Name)
+	if req.sharing == shared && !req.byAddress && isDeniedForItsAddress(req, v) {
+		g.reportUnidentified(sharedAddress, "clients share one limit because a rule counts by their proxy's IP address: "+g.trustYourProxy(),
+			"proxy", req.fullIP(), "rule", v.Rule.Name)
+	}
+}
+
+// warnOfPossibleProxy warns if a public address that claims to be a proxy has used up its limit. Any client can
+// cause this, so it is not reported to the Observer, and cannot make the cluster unhealthy.
+func (g *gate) warnOfPossibleProxy(req *headerRequest, v *limit.Verdict) {
+	if req.sharing != maybeShared || !isDeniedForItsAddress(req, v) {
+		return
+	}
+	if n, due := g.possibleProxy.count(g.Now()); due {
+		g.Logger.Warn("denied an IP address that sends X-Forwarded-For but is not a trusted proxy; if it is your proxy, "+
+			"its clients share one limit until you add it to identity.trusted_proxies", "requests", n, "address", req.fullIP())
 	}
 }
 
 // warnOfExemptProxy warns if an allowed request has the address of an unknown proxy, and that address is
 // exempt. All clients of the proxy are then exempt.
 func (g *gate) warnOfExemptProxy(a *admission) {
-	if !a.viaUnknownProxy || a.verdict.Rule != nil {
+	if a.sharing != shared || a.verdict.Rule != nil {
 		return
 	}
 	lists, ok := g.Checker.(ListChecker)
@@ -117,7 +140,7 @@ func (g *gate) warnOfExemptProxy(a *admission) {
 	}
 	if n, due := g.exemptProxy.count(g.Now()); due {
 		g.Logger.Warn("nothing limits the clients of a proxy, because they all have its IP address, which is exempt: "+
-			trustYourProxy, "requests", n, "proxy", a.IP)
+			g.trustYourProxy(), "requests", n, "proxy", a.fullIP())
 	}
 }
 
