@@ -65,7 +65,7 @@ func (g *guard) identify(r *http.Request) caller {
 	c := caller{Author: Author{Address: r.RemoteAddr, Name: g.certifiedName(r)}}
 	// Without tokens, everybody who can connect is trusted. But a browser on this machine can connect on behalf of a
 	// page whose name resolves to this machine (DNS rebinding). The request's Host reveals that.
-	if c.Name != "" || g.open && localhost.NamedExactly(r) {
+	if c.Name != "" || g.open && isFromThisMachine(r) {
 		c.role = access.RoleFull
 		return c
 	}
@@ -85,7 +85,7 @@ func (g *guard) identify(r *http.Request) caller {
 
 // authorize returns why the caller must not make a request that needs the permission p, or nil.
 func (g *guard) authorize(r *http.Request, c caller, p permission) error {
-	isLocal := !g.private && localhost.NamedExactly(r)
+	isLocal := !g.private && isFromThisMachine(r)
 	hasCredentials := c.role != "" && (!c.session || p.dashboard)
 	switch {
 	case g.isCrossSite(r, c, p):
@@ -98,8 +98,16 @@ func (g *guard) authorize(r *http.Request, c caller, p permission) error {
 		return forbidden(c, p.role)
 	case isLocal, g.private, !g.open && len(r.Header["Authorization"]) > 0:
 		return unauthorized(r)
+	case localhost.FromSidecar(r):
+		return front.NewProblem(http.StatusForbidden, "", localhost.SidecarAdvice)
 	}
 	return front.NewProblem(http.StatusForbidden, "Host", "Host: must be localhost or this server's address, as in http://127.0.0.1:7704, unless the request has a token; to use another host name, start the node with --admin-token-file and send Authorization: Bearer TOKEN")
+}
+
+// isFromThisMachine reports whether a request to a loopback port comes from a local program, rather than from a web
+// page or through a service mesh.
+func isFromThisMachine(r *http.Request) bool {
+	return localhost.NamedExactly(r) && !localhost.FromSidecar(r)
 }
 
 // isCrossSite reports whether to refuse a request because a page of another site has made the browser send it.

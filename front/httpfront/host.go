@@ -22,6 +22,9 @@ func (s *server) refuseHost(r *http.Request, needed access.Right) *front.Problem
 	if !s.Loopback || r.TLS != nil || !s.Access.Open() || strings.HasPrefix(r.URL.Path, authorizePath) {
 		return nil
 	}
+	if needed == access.Read && localhost.FromSidecar(r) {
+		return front.NewProblem(http.StatusForbidden, "", localhost.SidecarAdvice)
+	}
 	if localhost.FromReboundPage(r) || needed == access.Read && !localhost.Named(r) {
 		return front.NewProblem(http.StatusForbidden, "Host", localhost.Advice)
 	}

@@ -54,6 +54,14 @@ func TestDNSRebinding(t *testing.T) {
 	}
 }
 
+func TestASidecarCannotReadRulesOnLoopback(t *testing.T) {
+	cfg := config(limited(t, 10))
+	cfg.Loopback = true
+	if status, body := answer(do(New(cfg), from("127.0.0.6:1", "GET", "http://localhost:7700/v1/limits"))); status != 403 {
+		t.Errorf("%d %s", status, body)
+	}
+}
+
 func TestAnyHostReadsRulesOffLoopback(t *testing.T) {
 	r := httptest.NewRequest("GET", "http://ringlimit.internal:7700/v1/limits", nil)
 	if status, body := answer(do(New(config(limited(t, 10))), r)); status != 200 {

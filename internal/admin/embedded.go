@@ -32,7 +32,7 @@ func Embedded(cfg adminfront.Config, e *Editor, identity *httpfront.Identity, ch
 // onlyLocal is needed because a handler, unlike the command, cannot refuse to listen off loopback.
 func onlyLocal(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if from, ok := address.Parse(r.RemoteAddr); !ok || !from.IsLoopback() {
+		if from, ok := address.Parse(r.RemoteAddr); !ok || !from.IsLoopback() || address.IsSidecar(from) {
 			front.NewProblem(http.StatusForbidden, "", "without a token the admin API answers only callers on its own machine, at a loopback address").Write(w)
 			return
 		}

@@ -37,7 +37,7 @@ func specialRanges() (all []specialRange) {
 			all = append(all, specialRange{netip.MustParsePrefix(text), kind})
 		}
 	}
-	add("loopback", "127.0.0.0/8", "::1/128")
+	add("loopback", "127.0.0.0/8", "::1/128", "::6/128") // Istio uses ::6 like 127.0.0.6
 	add("private", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")
 	add("link-local", "169.254.0.0/16", "fe80::/10")
 	add("reserved", "0.0.0.0/8", "198.18.0.0/15", "224.0.0.0/3", "ff00::/8")

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/transport/contenttype"
 )
 
@@ -38,6 +39,16 @@ func NamedExactly(r *http.Request) bool {
 	ip = ip.Unmap()
 	return ip.IsLoopback() || ip == serverAddress(r).Addr()
 }
+
+// FromSidecar reports whether a service mesh has delivered the request. Its address may be a loopback address, but
+// its caller is on another machine, and can send any Host.
+func FromSidecar(r *http.Request) bool {
+	from, _ := address.Parse(r.RemoteAddr)
+	return address.IsSidecar(from)
+}
+
+// SidecarAdvice is the reason to give a client whose request is [FromSidecar].
+const SidecarAdvice = "this request came through a service mesh, and only local callers may send it without a token"
 
 // FromReboundPage reports whether a POST request comes from a page whose name resolves to this
 // server. Browsers add an Origin to every POST, and the page must use this server's port. A program
@@ -76,9 +87,13 @@ const NoPagesAdvice = "Origin: web pages may not send this request without a tok
 // Advice is the reason to give a client whose Host is refused.
 const Advice = "Host: must be localhost or an IP address, because this port listens on loopback and needs no token"
 
-// Only returns a handler that responds with status 403 unless the request is [Named].
+// Only returns a handler that responds with status 403 if the request is [FromSidecar] or is not [Named].
 func Only(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if FromSidecar(r) {
+			http.Error(w, SidecarAdvice, http.StatusForbidden)
+			return
+		}
 		if !Named(r) {
 			http.Error(w, Advice, http.StatusForbidden)
 			return
@@ -114,6 +129,6 @@ func serverAddress(r *http.Request) netip.AddrPort {
 	if !ok {
 		return netip.AddrPort{}
 	}
-	address := at.AddrPort()
-	return netip.AddrPortFrom(address.Addr().Unmap().WithZone(""), address.Port())
+	local := at.AddrPort()
+	return netip.AddrPortFrom(local.Addr().Unmap().WithZone(""), local.Port())
 }
