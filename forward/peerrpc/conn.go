@@ -170,7 +170,7 @@ func (c *conn) attempt(ctx context.Context) (stood bool, err error) {
 	}
 	defer func() { _ = cc.Close() }() // fails only when called twice
 	c.client.Store(cc)
-	ctx, cancel := context.WithCancel(hello(ctx, c.cfg, c.peer.ID))
+	ctx, cancel := context.WithCancel(hello(ctx, c.cfg, c.peer))
 	defer cancel()
 	s, err := c.open(ctx, cc)
 	if err != nil {

@@ -23,19 +23,20 @@ const (
 
 // The metadata of a stream.
 const (
-	versionKey = "ringlimit-peer-version"
-	fromKey    = "ringlimit-from"
-	bootKey    = "ringlimit-boot"
-	nodeKey    = "ringlimit-node"
-	tokenKey   = "ringlimit-token"
-	levelKey   = "ringlimit-level"
-	streamKey  = "ringlimit-stream"
+	versionKey  = "ringlimit-peer-version"
+	fromKey     = "ringlimit-from"
+	bootKey     = "ringlimit-boot"
+	nodeKey     = "ringlimit-node"
+	nodeBootKey = "ringlimit-node-boot"
+	tokenKey    = "ringlimit-token"
+	levelKey    = "ringlimit-level"
+	streamKey   = "ringlimit-stream"
 )
 
-func hello(ctx context.Context, cfg *PoolConfig, to membership.NodeID) context.Context {
+func hello(ctx context.Context, cfg *PoolConfig, to membership.Member) context.Context {
 	return metadata.AppendToOutgoingContext(ctx,
 		versionKey, strconv.Itoa(version), fromKey, printable(cfg.Self), bootKey, cfg.Boot.String(),
-		nodeKey, printable(to), tokenKey, cfg.Token(), levelKey, strconv.Itoa(level.Current))
+		nodeKey, printable(to.ID), nodeBootKey, to.Boot.String(), tokenKey, cfg.Token(), levelKey, strconv.Itoa(level.Current))
 }
 
 // callerLevel returns the level of the node that has opened a stream. Versions before 0.4.0 do not send it.
@@ -56,9 +57,12 @@ type caller struct {
 	boot membership.BootID
 }
 
+// errOtherProcess refuses a call that is meant for another process with this node's name.
+var errOtherProcess = status.Error(codes.FailedPrecondition, nodeBootKey+": this address now belongs to another process with the same name")
+
 // identify returns the node that has opened a stream, or an error if it is not allowed to. The
 // error tells a stranger nothing else.
-func identify(ctx context.Context, self membership.NodeID, admits func(token string) bool) (caller, error) {
+func identify(ctx context.Context, self membership.NodeID, boot membership.BootID, admits func(token string) bool) (caller, error) {
 	md, _ := metadata.FromIncomingContext(ctx)
 	if !admits(single(md, tokenKey)) {
 		return caller{}, status.Error(codes.Unauthenticated, tokenKey+": does not match this cluster's token; all nodes of a cluster need the same secret")
@@ -73,6 +77,10 @@ func identify(ctx context.Context, self membership.NodeID, admits func(token str
 	}
 	if to := single(md, nodeKey); to != printable(self) {
 		return caller{}, status.Errorf(codes.FailedPrecondition, "%s: the call is for %s, but this address now belongs to %s", nodeKey, to, printable(self))
+	}
+	// Nodes of two services may have the same secret and the same names, and get each other's addresses.
+	if to := single(md, nodeBootKey); to != "" && boot != 0 && to != boot.String() {
+		return caller{}, errOtherProcess
 	}
 	c, err := callerOf(md)
 	if err != nil {

@@ -140,5 +140,5 @@ func (p *Pool) client(ctx context.Context, to membership.NodeID) (context.Contex
 	if cc == nil {
 		return nil, nil, forward.ErrAbsent
 	}
-	return hello(ctx, c.cfg, to), peerpb.NewPeerClient(cc), nil
+	return hello(ctx, c.cfg, c.peer), peerpb.NewPeerClient(cc), nil
 }

@@ -51,7 +51,7 @@ func (c *conn) fetchReceipts(ctx context.Context, request *peerpb.ReceiptsReques
 	for c.refusals.Load() < goneAfterRefusals {
 		if c.calls.State() == batch.Up {
 			peer := peerpb.NewPeerClient(c.client.Load())
-			response, err := peer.Receipts(hello(ctx, c.cfg, c.peer.ID), request)
+			response, err := peer.Receipts(hello(ctx, c.cfg, c.peer), request)
 			if err == nil {
 				return response.GetCounted()
 			}

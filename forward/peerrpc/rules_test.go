@@ -161,7 +161,7 @@ func TestRulesStreamsEnd(t *testing.T) {
 					t.Fatal(err)
 				}
 				defer cc.Close()
-				ctx, cancel := context.WithTimeout(hello(t.Context(), p.pool.cfg, ownerMember.ID), 2*rulesTime)
+				ctx, cancel := context.WithTimeout(hello(t.Context(), p.pool.cfg, ownerMember), 2*rulesTime)
 				defer cancel()
 				start := time.Now()
 				stream, err := peerpb.NewPeerClient(cc).Rules(ctx)

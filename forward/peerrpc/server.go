@@ -43,9 +43,10 @@ type Decider interface {
 	NotMine() error
 }
 
-// ServerConfig is what a Server needs. All fields but Lender, Borrow, Part, Forget, RecentResets, Flush, Restore, Counters, Holds, Rules, StoreRules, List, Reach, Report and those of TLS are required.
+// ServerConfig is what a Server needs. All fields but Boot, Lender, Borrow, Part, Forget, RecentResets, Flush, Restore, Counters, Holds, Rules, StoreRules, List, Reach, Report and those of TLS are required.
 type ServerConfig struct {
 	Self    membership.NodeID
+	Boot    membership.BootID       // 0: calls that are meant for any process with this name are accepted
 	Admits  func(token string) bool // whether who shows it belongs to the cluster
 	Decider Decider
 	Lender  Lender
@@ -220,8 +221,8 @@ func (s *Server) counters() *transferrpc.Counters {
 
 // admit refuses strangers.
 func (s *Server) admit(ctx context.Context) (caller, error) {
-	c, err := identify(ctx, *s.self.Load(), s.cfg.Admits)
-	if err != nil {
+	c, err := identify(ctx, *s.self.Load(), s.cfg.Boot, s.cfg.Admits)
+	if err != nil && err != errOtherProcess { // which is normal after a restart, until gossip has reached the caller
 		s.refusals.tell(ctx, err)
 	}
 	return c, err

@@ -33,7 +33,7 @@ func (p *Pool) shared(ctx context.Context, m membership.Member, ask func(context
 	if c.calls.State() != batch.Up {
 		return p.once(ctx, m, ask)
 	}
-	return ask(hello(ctx, c.cfg, m.ID), c.client.Load())
+	return ask(hello(ctx, c.cfg, m), c.client.Load())
 }
 
 // once calls ask with a connection of its own to a member, and with a context that has the
@@ -52,7 +52,7 @@ func (p *Pool) once(ctx context.Context, m membership.Member, ask func(context.C
 		return err
 	}
 	defer func() { _ = cc.Close() }() // fails only when called twice
-	err = ask(hello(ctx, cfg, m.ID), cc)
+	err = ask(hello(ctx, cfg, m), cc)
 	if isRefused(dial.reason(err)) {
 		return status.Error(codes.Unavailable, "connection refused")
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -108,11 +109,11 @@ func TestWireFormatOfAnswers(t *testing.T) {
 
 // Nodes of the released version read these names, and say them.
 func TestHandshakeOnTheWire(t *testing.T) {
-	ctx := hello(t.Context(), &PoolConfig{Self: "é", Boot: 300, Token: shows("secret")}, "owner")
+	ctx := hello(t.Context(), &PoolConfig{Self: "é", Boot: 300, Token: shows("secret")}, membership.Member{ID: "owner", Boot: 17})
 	said, _ := metadata.FromOutgoingContext(ctx)
 	if want := (metadata.MD{
 		"ringlimit-peer-version": {"5"}, "ringlimit-from": {`"\u00e9"`}, "ringlimit-boot": {"12c"},
-		"ringlimit-node": {`"owner"`}, "ringlimit-token": {"secret"},
+		"ringlimit-node": {`"owner"`}, "ringlimit-node-boot": {"11"}, "ringlimit-token": {"secret"},
 		"ringlimit-level": {"7"},
 	}); !maps.EqualFunc(said, want, func(a, b []string) bool { return reflect.DeepEqual(a, b) }) {
 		t.Errorf("a caller says %v, want %v", said, want)

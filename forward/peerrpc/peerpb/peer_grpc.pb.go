@@ -17,12 +17,13 @@
 //	ringlimit-from          its name, quoted, as all names here: they may have any bytes
 //	ringlimit-boot          its boot id, in hexadecimal: another process has another one
 //	ringlimit-node          the name of the node that it means to reach
+//	ringlimit-node-boot     the boot id of that node; version 0.5.0 neither sends nor checks it
 //	ringlimit-level         its level (see package level)
 //	ringlimit-stream        on a stream of Checks, a random id by which it can ask for Receipts
 //
 // The other answers with a header that has its own ringlimit-peer-version. Or it ends the stream:
 // with UNAUTHENTICATED if the token is another, and with FAILED_PRECONDITION if it does not work
-// with that version or has another name. It also refuses a caller whose release is too old.
+// with that version or has another name or boot id. It also refuses a caller whose release is too old.
 // On a stream of Checks the caller sends nothing before it has the header.
 //
 // # Versions
