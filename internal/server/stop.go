@@ -104,6 +104,7 @@ func (p *NodeProxy) CloseWhenDraining(h http.Handler) http.Handler {
 		if p.draining.Load() {
 			p.noteRequest()
 			w.Header().Set("Connection", "close")
+			w.Header().Set("Ringlimit-Draining", "1") // a sidecar does not pass on Connection
 		}
 		h.ServeHTTP(w, r)
 	})

@@ -229,6 +229,9 @@ func TestDrainingEndsConnections(t *testing.T) {
 		if resp.Close != draining {
 			t.Errorf("draining: %v; the connection ends: %v", draining, resp.Close)
 		}
+		if said := resp.Header.Get("Ringlimit-Draining") != ""; said != draining {
+			t.Errorf("draining: %v; the header for clients behind a sidecar says: %v", draining, said)
+		}
 	}
 }
 
