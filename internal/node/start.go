@@ -293,6 +293,7 @@ func (n *Node) newPool() *peerrpc.Pool {
 func (n *Node) newServer() *peerrpc.Server {
 	return peerrpc.NewServer(peerrpc.ServerConfig{
 		Self:       n.self.ID,
+		Boot:       n.self.Boot,
 		Admits:     n.secrets.admits,
 		TLS:        n.peerTLS(),
 		RequireTLS: n.cfg.RequirePeerTLS,
