@@ -123,3 +123,35 @@ def test_random_headers_never_hide_the_address_that_the_proxy_reported() -> None
         assert fields["ip"] == "192.0.2.9"
         assert 0 < len(key.encode()) <= 512
         assert key == "ip:192.0.2.9" or fields["claimed"]
+
+
+@pytest.mark.parametrize(
+    ("options", "peer", "forwarded_for", "proxy"),
+    [
+        ({}, "10.0.0.1", "203.0.113.9", "10.0.0.1"),
+        (PROXY, "127.0.0.6", "203.0.113.9", "127.0.0.6"),
+        (PROXY, "::6", "203.0.113.9", "::6"),
+        (PROXY, "192.168.0.1", "203.0.113.9", "192.168.0.1"),
+        (PROXY, "10.0.0.1", "203.0.113.9, 100.64.0.1", "100.64.0.1"),
+        (PROXY, "10.0.0.1", "203.0.113.9", None),
+        (PROXY, "10.0.0.1", "junk, 127.0.0.6, 192.168.0.1, 203.0.113.9", None),
+        (PROXY, "10.0.0.1", "192.168.0.1", None),
+        (PROXY, "192.0.2.1", "203.0.113.9", None),
+        ({}, "203.0.113.9", "192.168.0.1, 203.0.113.9", None),  # as Uvicorn reports it
+    ],
+)
+def test_warns_once_if_clients_share_a_proxys_address(
+    options: dict[str, Any], peer: str, forwarded_for: str, proxy: str | None, caplog: pytest.LogCaptureFixture
+) -> None:
+    identity = Identity(**options)
+    for _ in range(2):
+        identity.read(request(peer, {XFF: forwarded_for}))
+    assert [f"Add {proxy} to" in message for message in caplog.messages] == ([True] if proxy else [])
+
+
+def test_warns_of_a_public_proxy_once_it_is_denied(caplog: pytest.LogCaptureFixture) -> None:
+    identity = Identity(trusted_proxies=["10.0.0.0/8"])
+    identity.note_denied_address(request("10.0.0.1", {XFF: "198.51.100.7, 203.0.113.9"}))
+    assert not caplog.messages
+    identity.note_denied_address(request("192.0.2.1", {XFF: "203.0.113.9"}))
+    assert "denied 192.0.2.1" in caplog.text

@@ -76,6 +76,21 @@ export class TrustedProxies {
   }
 }
 
+const internalNetworks = new TrustedProxies([
+  ...["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16"],
+  ...["fc00::/7", "fe80::/10", "::1", "::6"],
+]);
+
+/** Reports whether no client on the internet can have this address. */
+export function isInternal(address: string): boolean {
+  return internalNetworks.has(address);
+}
+
+/** Reports whether this is an address from which Istio's sidecar delivers the requests of other machines. */
+export function isSidecar(address: string): boolean {
+  return address === "127.0.0.6" || address === "::6";
+}
+
 /** With such bits, it is not clear whether the address or its network is meant. */
 function hasHostBits(address: string, prefix: number): boolean {
   if (address.includes(":")) {

@@ -74,6 +74,9 @@ export class Gate<Request> {
         return await this.#admitWithoutKey(exchange.request, client.ip, route);
       }
       const decision = await this.#client.decideForMiddleware(checkOf(fields, client, route));
+      if (!decision.allowed && decision.response && client.key.startsWith("ip:")) {
+        this.#identity.noteDeniedAddress(exchange.request);
+      }
       return await this.#follow(decision, exchange);
     } catch (error) {
       if (isInvalid(error) && !applicationField.test(error.field ?? "")) {

@@ -4,7 +4,7 @@ import { isIP } from "node:net";
 import { invalid } from "../errors.js";
 import { fitKey, maxKeyBytes } from "../key.js";
 import { booleanOption, listOption, numberOption, parseBoolean } from "../options.js";
-import { networkOf, parseAddress, TrustedProxies } from "./address.js";
+import { isInternal, isSidecar, networkOf, parseAddress, TrustedProxies } from "./address.js";
 
 export interface IdentityOptions {
   /** The header that carries the client's key, or false to use only the IP address. The default is `X-API-Key`. */
@@ -52,6 +52,7 @@ export class Identity {
   readonly #addressLimit: boolean;
   readonly #ipv6Prefix: number;
   #warned = false;
+  #warnedOfDenial = false;
 
   constructor(options: IdentityOptions) {
     const ipv6Prefix = numberOption("ipv6Prefix", options.ipv6Prefix) ?? defaultIpv6Prefix;
@@ -83,8 +84,8 @@ export class Identity {
       // The proxy reports the address in this header.
       return { key: keyNetwork, ip: client.certain ? ip : this.#ipOf(keyAddress), secret: false };
     }
-    if (client.shared) {
-      this.#warnOfSharedAddress();
+    if (!this.#warned && (client.shared || this.#isUntrustedProxy(request, client.address))) {
+      this.#warnOfSharedAddress(client.address);
     }
     if (key) {
       return { key: usableKey("key", key), ip, claimed };
@@ -99,6 +100,31 @@ export class Identity {
       return { key: undefined, ip };
     }
     return { key: `ip:${network}`, ip, secret: false };
+  }
+
+  /**
+   * Warns if a denied address sends X-Forwarded-For. A public address may be a cloud's load balancer, but any client
+   * can send that header, so the warning waits for a denial.
+   */
+  noteDeniedAddress(request: IncomingMessage): void {
+    if (this.#warned || this.#warnedOfDenial) {
+      return;
+    }
+    const { address, proxied } = this.#addressOf(request);
+    if (address !== undefined && !proxied && forwardsOther(request, address)) {
+      this.#warnedOfDenial = true;
+      const advice = "if it is your proxy, its clients share one limit until you add it to trustedProxies";
+      process.emitWarning(`denied ${address}, which sends X-Forwarded-For; ${advice}`, "RinglimitWarning");
+    }
+  }
+
+  /** This leads only to a warning. A client must not be able to change how it is counted by posing as a proxy. */
+  #isUntrustedProxy(request: IncomingMessage, address: string | undefined): boolean {
+    if (address === undefined) {
+      return false;
+    }
+    const forwards = request.headers["x-forwarded-for"] ? forwardsOther(request, address) : hasProxyHeader(request);
+    return (isSidecar(address) || (forwards && isInternal(address))) && !this.#proxies.has(address);
   }
 
   #networkOf(address: string): string {
@@ -146,15 +172,13 @@ export class Identity {
     return { address, certain: hops.length > 0 };
   }
 
-  #warnOfSharedAddress(): void {
-    if (!this.#warned) {
-      this.#warned = true;
-      const advice = "set trustedProxies, and make the proxy send X-Forwarded-For";
-      process.emitWarning(
-        `a request came through a proxy, so its client's address is unknown; ${advice}`,
-        "RinglimitWarning",
-      );
-    }
+  #warnOfSharedAddress(proxy = "unix"): void {
+    this.#warned = true;
+    const advice = `add ${proxy} to trustedProxies, and make the proxy send X-Forwarded-For`;
+    process.emitWarning(
+      `a request came through a proxy, so its client's address is unknown; ${advice}`,
+      "RinglimitWarning",
+    );
   }
 }
 
@@ -181,6 +205,12 @@ function refuseDroppedHeaders(request: IncomingMessage): void {
   if (maxHeaders > 0 && rawHeadersOf(request).length >= 2 * maxHeaders) {
     throw invalid("headers", `are too many; send fewer than ${maxHeaders}`);
   }
+}
+
+/** Reports whether X-Forwarded-For begins with another client than this address. */
+function forwardsOther(request: IncomingMessage, address: string): boolean {
+  const first = String(request.headers["x-forwarded-for"] ?? "").split(",", 1)[0]?.trim();
+  return first ? parseAddress(first) !== address : false;
 }
 
 function hasProxyHeader(request: IncomingMessage): boolean {

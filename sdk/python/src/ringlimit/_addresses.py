@@ -11,6 +11,20 @@ _WITH_PORT = re.compile(r"\[(.+)\](?::[0-9]+)?|([^:]+):[0-9]+")
 # The last four bytes of such an address are those of an IPv4 client behind a NAT64 translator.
 _TRANSLATED = IPv6Network("64:ff9b::/96")
 
+# Istio's sidecar delivers the requests of other machines from these addresses.
+SIDECARS = (ip_address("127.0.0.6"), ip_address("::6"))
+
+# Unlike is_private, these leave out the ranges for documentation, which examples use for clients.
+_INTERNAL = [
+    *map(IPv4Network, ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10"]),
+    IPv6Network("fc00::/7"),
+]
+
+
+def is_internal(address: Address) -> bool:
+    """Report whether no client on the internet can have this address."""
+    return address.is_loopback or address.is_link_local or any(address in network for network in _INTERNAL)
+
 
 def parse_address(text: str) -> Address | None:
     """Parse an address that may have brackets and a port."""

@@ -73,6 +73,8 @@ class Gate:
         """Return the rate limit headers of an allowed request, or raise the Refusal of a denied request."""
         if response := decision.response:
             if not decision.allowed:
+                if check.get("key", "").startswith("ip:"):
+                    self._identity.note_denied_address(request)
                 raise Refusal(response["status"], response["headers"], response["body"])
             return list(response["headers"].items())
         if "key" not in check:

@@ -1,12 +1,13 @@
 """Identifies the client of an HTTP request, in the same way as the Go middleware."""
 
 import hashlib
+import logging
 import re
 from collections.abc import Mapping, Sequence
 from ipaddress import IPv6Address
 from typing import Literal, NamedTuple
 
-from ._addresses import Address, parse_address, parse_bare_address, parse_network
+from ._addresses import SIDECARS, Address, is_internal, parse_address, parse_bare_address, parse_network
 from ._errors import InputError
 from ._options import to_bool, to_int, to_list
 from ._types import Fields
@@ -24,6 +25,17 @@ _DEFAULT_IPV6_PREFIX = 64
 
 # What Go trims from a header's value. An application may trim the same, and would then take many keys for one client.
 _SPACES = " \t\n\v\f\r\x85\xa0\u1680\u2028\u2029\u202f\u205f\u3000" + "".join(map(chr, range(0x2000, 0x200B)))
+
+_SHARED_ADDRESS = (
+    "a request came through a proxy, so its client's address is unknown. Add %s to Identity's trusted_proxies, and "
+    "make the proxy send X-Forwarded-For."
+)
+_POSSIBLE_PROXY = (
+    "denied %s, which sends X-Forwarded-For. If it is your proxy, its clients share one limit until you add it to "
+    "Identity's trusted_proxies."
+)
+
+_logger = logging.getLogger("ringlimit")
 
 
 class HttpRequest(NamedTuple):
@@ -72,6 +84,8 @@ class Identity:
         self._trusted = [parse_network(text) for text in trusted_proxies if text != "unix"]
         self._address_limit = to_bool("address_limit", address_limit)
         self._ipv6_prefix = to_int("ipv6_prefix", ipv6_prefix, 1, 128)
+        self._warned_of_proxy = False
+        self._warned_of_denial = False
 
     def read(
         self, request: HttpRequest, own_key: str | None = None, own_fields: Fields | None = None
@@ -84,6 +98,9 @@ class Identity:
         overrides = own_fields.copy() if own_fields else Fields()
         if own_ip := overrides.pop("ip", None):
             origin = self._with_own_address(origin, own_ip)
+        elif not self._warned_of_proxy and self._is_proxy(request, origin):
+            self._warned_of_proxy = True
+            _logger.warning(_SHARED_ADDRESS, origin.address)
         key, fields = self._read(request, own_key, origin)
         return key, fields | overrides
 
@@ -95,12 +112,35 @@ class Identity:
         """Report whether the request has no address only because its Unix socket is not a trusted proxy."""
         return request.peer in _UNIX_PEERS and not self._trusts_unix and "x-forwarded-for" in request.headers
 
+    def note_denied_address(self, request: HttpRequest) -> None:
+        """Warn if a denied address sends X-Forwarded-For.
+
+        A public address may be a cloud's load balancer, but any client can send that header, so the warning waits for
+        a denial.
+        """
+        if self._warned_of_proxy or self._warned_of_denial or "x-forwarded-for" not in request.headers:
+            return
+        origin = self._origin(request)
+        if not origin.via_trusted_proxy and not _is_set_by_server(request, origin):
+            self._warned_of_denial = True
+            _logger.warning(_POSSIBLE_PROXY, origin.address)
+
     def describe_sources(self, has_own_keys: bool) -> str:
         """Name what a request without a key lacks."""
         sources = self._fallback_sources if has_own_keys else self._sources
         return " or ".join(
             f"the header {_canonical(header)}" if header else "a known client address" for header, _ in sources
         )
+
+    def _is_proxy(self, request: HttpRequest, origin: _Origin) -> bool:
+        """This leads only to a warning. A client must not be able to change how it is counted by posing as a proxy."""
+        address = origin.address
+        if not address:
+            return False
+        if origin.via_unknown_proxy:
+            return not _is_set_by_server(request, origin)
+        forwards = address in SIDECARS or (is_internal(address) and _forwards_other(request, address))
+        return forwards and not self._trusts(address) and not _is_set_by_server(request, origin)
 
     def _with_own_address(self, origin: _Origin, text: str) -> _Origin:
         address = parse_address(text)
@@ -154,8 +194,7 @@ class Identity:
     def _follow_forwarded_for(self, nearest: Address | None, lines: Sequence[str]) -> tuple[Address | None, bool]:
         """Return the last address that is not a trusted proxy, and whether a proxy reported it."""
         reported = False
-        entries = [entry.strip() for entry in ",".join(lines).split(",")]
-        for entry in filter(None, reversed(entries)):
+        for entry in reversed(_split_entries(lines)):
             address = parse_address(entry)
             if not address:
                 return nearest, False
@@ -183,6 +222,22 @@ class Identity:
         The node counts by its own prefix, so a shorter prefix has to be applied here.
         """
         return str(self._network(address) if self._ipv6_prefix < _DEFAULT_IPV6_PREFIX else address)
+
+
+def _split_entries(lines: Sequence[str]) -> list[str]:
+    return [entry for text in ",".join(lines).split(",") if (entry := text.strip())]
+
+
+def _is_set_by_server(request: HttpRequest, origin: _Origin) -> bool:
+    """Report whether the server has taken the connection's address from X-Forwarded-For, as Uvicorn does."""
+    entries = _split_entries(request.headers.get("x-forwarded-for", ()))
+    return not origin.via_trusted_proxy and origin.address in map(parse_address, entries)
+
+
+def _forwards_other(request: HttpRequest, address: Address) -> bool:
+    if entries := _split_entries(request.headers.get("x-forwarded-for", ())):
+        return parse_address(entries[0]) != address
+    return any(map(_PROXY_HEADER.fullmatch, request.headers))
 
 
 def _parse_source(text: str) -> _KeySource:

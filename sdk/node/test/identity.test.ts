@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import type { IncomingMessage } from "node:http";
+import { test } from "node:test";
+import { Identity } from "../src/middleware/identity.js";
+
+const trustedProxies = ["10.0.0.0/8"];
+
+function request(remoteAddress: string, forwardedFor: string): IncomingMessage {
+  return { socket: { remoteAddress }, headers: { "x-forwarded-for": forwardedFor } } as unknown as IncomingMessage;
+}
+
+test("warns once if clients share a proxy's address, although some proxies are trusted", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  for (const [peer, forwardedFor, proxy] of [
+    ["127.0.0.6", "203.0.113.9", "127.0.0.6"],
+    ["::6", "203.0.113.9", "::6"],
+    ["192.168.0.1", "203.0.113.9", "192.168.0.1"],
+    ["10.0.0.1", "203.0.113.9, 100.64.0.1", "100.64.0.1"],
+    ["10.0.0.1", "203.0.113.9", undefined],
+    ["10.0.0.1", "junk, 127.0.0.6, 192.168.0.1, 203.0.113.9", undefined],
+    ["10.0.0.1", "192.168.0.1", undefined],
+    ["192.0.2.1", "203.0.113.9", undefined],
+  ] as const) {
+    mock.resetCalls();
+    const identity = new Identity({ trustedProxies });
+    identity.identify(request(peer, forwardedFor), "");
+    identity.identify(request(peer, forwardedFor), "");
+    const named = mock.calls.map((call) => /add (\S+) to/.exec(String(call.arguments[0]))?.[1]);
+    assert.deepEqual(named, proxy ? [proxy] : [], `${peer} for ${forwardedFor}`);
+  }
+});
+
+test("warns of a public proxy once it is denied", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  const identity = new Identity({ trustedProxies });
+  identity.noteDeniedAddress(request("10.0.0.1", "198.51.100.7, 203.0.113.9"));
+  assert.equal(mock.callCount(), 0);
+  identity.noteDeniedAddress(request("192.0.2.1", "203.0.113.9"));
+  assert.match(String(mock.calls[0]?.arguments[0]), /denied 192\.0\.2\.1/);
+});
