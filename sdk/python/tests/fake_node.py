@@ -39,7 +39,8 @@ def fake_node(
         protocol_version = "HTTP/1.1"
 
         def do_GET(self) -> None:
-            self.wfile.write(b"HTTP/1.1 %d X\r\nContent-Length: 0\r\n\r\n" % (200 if alive else 502))
+            status = 200 if alive or self.path == "/livez?greeting" else 502
+            self.wfile.write(b"HTTP/1.1 %d X\r\nContent-Length: 0\r\n\r\n" % status)
 
         def do_POST(self) -> None:
             request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))

@@ -46,7 +46,7 @@ export class Cluster {
     this.clock = new LoopClock(timeoutMs);
     this.#liveness = new Liveness(timeoutMs);
     this.#timeoutMs = timeoutMs;
-    const timing = { timeoutMs, clock: this.clock, liveness: this.#liveness };
+    const timing = { timeoutMs, clock: this.clock, liveness: this.#liveness, alone: addresses.length === 1 };
     this.#endpoints = addresses.map((address) => new Endpoint(address, credentials, timing));
     this.owners = addresses.length > 1 ? new Owners(this.#endpoints) : undefined;
   }

@@ -3,12 +3,14 @@ import { invalid, isOverload } from "../errors.js";
 import { performance } from "../real-time.js";
 import type { LoopClock } from "./clock.js";
 import { Connection, type Target } from "./connection.js";
+import { Dialer, isServerError } from "./dialer.js";
 import type { Liveness } from "./liveness.js";
 import type { Response } from "./response.js";
 
 // A stopping node closes idle connections after its shutdown_delay, 7 seconds by default, and a request that is written
-// at that moment is lost. A connection that has been idle for less time cannot be closed yet.
-const maxIdleMs = 5000;
+// at that moment is lost. A connection that has been idle for less time cannot be closed yet. This also limits
+// how long connections to a dead node stay in the pool.
+const maxIdleMs = 4000;
 const defaultPort = 7700;
 const probeIntervalMs = 1000;
 const probeTimeoutMs = 1000;
@@ -30,6 +32,8 @@ export interface Timing {
   timeoutMs: number;
   clock: LoopClock;
   liveness: Liveness;
+  /** Whether there is no other address to fail over to. */
+  alone: boolean;
 }
 
 export interface Credentials {
@@ -48,6 +52,7 @@ export class Endpoint {
 
   readonly #target: Target;
   readonly #headers: string;
+  readonly #dialer: Dialer;
   readonly #idle: { connection: Connection; since: number }[] = [];
   readonly #timing: Timing;
   readonly #requests: number[] = []; // when each running request began, oldest first
@@ -76,6 +81,7 @@ export class Endpoint {
       }
       this.#headers += `Ringlimit-Token: ${token}\r\n`;
     }
+    this.#dialer = new Dialer(this.#target, this.#headers, timing.clock, timing.alone);
   }
 
   get running(): number {
@@ -92,7 +98,8 @@ export class Endpoint {
   post(path: string, body: string, timeoutMs: number, connectTimeoutMs: number): Promise<Response> {
     const bodyHeaders = `Content-Type: application/json\r\nContent-Length: ${Buffer.byteLength(body)}\r\n`;
     const message = `POST ${path} HTTP/1.1\r\n${this.#headers}${bodyHeaders}\r\n${body}`;
-    return this.#send(this.#connection(connectTimeoutMs), message, timeoutMs);
+    const idle = this.#takeIdle();
+    return idle ? this.#send(idle, message, timeoutMs) : this.#dialAndSend(message, timeoutMs, connectTimeoutMs);
   }
 
   /** Finds out in the background whether a node that keeps a call waiting is down or only busy. */
@@ -180,6 +187,19 @@ export class Endpoint {
     return this.#takeIdle() ?? new Connection(this.#target, this.#timing.clock, connectTimeoutMs);
   }
 
+  async #dialAndSend(message: string, timeoutMs: number, connectTimeoutMs: number): Promise<Response> {
+    const { clock } = this.#timing;
+    const deadline = clock.now() + timeoutMs;
+    const startedAt = performance.now();
+    this.#requests.push(startedAt);
+    try {
+      const connection = await this.#dialer.open(connectTimeoutMs);
+      return this.#send(connection, message, deadline - clock.now());
+    } finally {
+      this.#requests.splice(this.#requests.indexOf(startedAt), 1);
+    }
+  }
+
   async #send(connection: Connection, message: string, timeoutMs: number): Promise<Response> {
     const startedAt = performance.now();
     this.#requests.push(startedAt);
@@ -195,7 +215,7 @@ export class Endpoint {
       if (response.closes) {
         this.avoid(); // a node closes connections when it is stopping
       }
-      if (response.closes || this.#closed) {
+      if (response.closes || isServerError(response) || this.#closed) {
         connection.close();
       } else {
         this.#idle.push({ connection, since: now });

@@ -1,7 +1,7 @@
 export interface Response {
   status: number;
   body: string;
-  /** The node closes the connection after this response. */
+  /** The connection must not be used again, because the node closes it or is shutting down. */
   closes: boolean;
   /** The Date header. */
   date?: string;
@@ -30,7 +30,8 @@ export function parseResponse(bytes: Buffer): Response | undefined {
   if (body === undefined) {
     return undefined;
   }
-  const response: Response = { status: Number(status), body, closes: /\nconnection: *close\r/i.test(head) };
+  const closes = /\n(?:connection: *close|ringlimit-draining: *1)\r/i.test(head);
+  const response: Response = { status: Number(status), body, closes };
   const date = /\ndate: *([^\r]+)/i.exec(head)?.[1];
   if (date !== undefined) {
     response.date = date;

@@ -7,11 +7,14 @@ import { freePort } from "./processes.js";
 /** Ends a response in place of the node. `forward` passes the request to the node, and returns the node's body. */
 export type Behavior = (response: http.ServerResponse, forward: () => Promise<string>) => void | Promise<void>;
 
+/** What a client requests on each new connection, before its first call. */
+export const greetingPath = "/livez?greeting";
+
 export const relay: Behavior = async (response, forward) => {
   response.end(await forward());
 };
 
-/** Starts a proxy in front of a node. The proxy records the path of each POST. `probe` answers the rest. */
+/** Starts a proxy in front of a node. The proxy records the path of each POST. `probe` answers the probes. */
 export async function startProxy(
   t: TestContext,
   node: string,
@@ -21,6 +24,10 @@ export async function startProxy(
   const posts: string[] = [];
   const server = http.createServer((request, response) => {
     const path = request.url ?? "";
+    if (path === greetingPath) {
+      response.end();
+      return;
+    }
     if (request.method !== "POST") {
       probe(response);
       return;

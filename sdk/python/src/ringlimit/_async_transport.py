@@ -7,6 +7,7 @@ from typing import TypeVar, cast
 
 from . import _clock
 from ._connection import new_selector
+from ._dialing import Dialing, check_greeting
 from ._errors import DeadlineError, Error, LostError, UnavailableError
 from ._exchange import Exchange, read_response
 from ._failover import PROBE_POLL_SECONDS, Failover, is_node_failure
@@ -90,6 +91,21 @@ async def _connect(node: Node, clock: LoopClock, seconds: float) -> _Connection:
     return connection
 
 
+async def _open_greeted(node: Node, clock: LoopClock, seconds: float) -> _Connection:
+    deadline = clock.now() + seconds
+    connection = await _connect(node, clock, seconds)
+    try:
+        response = await connection.round_trip(node.greeting, clock, deadline)
+        check_greeting(response)
+    except BaseException:
+        connection.close()
+        raise
+    if response.closes:  # a stopping node still decides checks, but answers only one request on each connection
+        connection.close()
+        return await _connect(node, clock, deadline - clock.now())
+    return connection
+
+
 class AsyncTransport:
     """A pool of connections."""
 
@@ -128,7 +144,7 @@ class AsyncTransport:
             self._close_idle(node)
 
     async def _round_trip(self, node: Node, request: bytes, connect_timeout: float, deadline: float) -> Response:
-        connection = self._take_usable(node) or await _connect(node, self.clock, connect_timeout)
+        connection = self._take_usable(node) or await self._dial(node, connect_timeout)
         try:
             response = await connection.round_trip(request, self.clock, deadline)
         except BaseException:
@@ -142,6 +158,17 @@ class AsyncTransport:
         else:
             self._idle[node].append(connection)
         return response
+
+    async def _dial(self, node: Node, seconds: float) -> _Connection:
+        dialing = Dialing(node, alone=len(self._idle) == 1, seconds=seconds, now=self.clock.now)
+        while True:
+            try:
+                connection = await _open_greeted(node, self.clock, dialing.begin())
+            except Error as error:
+                dialing.failed(error)
+            else:
+                dialing.succeeded()
+                return connection
 
     def _take_usable(self, node: Node) -> _Connection | None:
         while self._idle[node]:

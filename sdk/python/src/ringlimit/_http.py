@@ -12,7 +12,7 @@ class Response(NamedTuple):
     status: int
     body: bytes
     closes: bool
-    """Whether the node closes the connection after this response."""
+    """Whether the connection must not be used again, because the node closes it or is shutting down."""
     overloaded: bool = False
     """Whether the node has shed the call, or a part of it."""
 
@@ -37,7 +37,7 @@ class ResponseParser:
         body = _read_body(head, rest)
         if body is None:
             return None
-        closes = _header(head, b"\r\nconnection:") == b"close"
+        closes = _header(head, b"\r\nconnection:") == b"close" or b"\r\nringlimit-draining:" in head
         return Response(_status(head), body, closes, b"\r\nringlimit-overloaded:" in head)
 
 

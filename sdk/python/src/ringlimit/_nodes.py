@@ -7,8 +7,9 @@ from urllib.parse import urlsplit
 
 _DEFAULT_PORT = 7700
 
-# Nodes close a connection after two idle minutes. A request that crossed the close would be lost.
-MAX_IDLE_SECONDS = 60
+# A stopping node closes idle connections after its shutdown_delay, 7 seconds by default, and a request that crossed the
+# close would be lost. This also limits how long connections to a dead node stay in the pool.
+MAX_IDLE_SECONDS = 4
 
 
 class Node:
@@ -32,6 +33,9 @@ class Node:
             headers += f"Authorization: Bearer {token}\r\n"
         self._headers = headers.encode()
         self.probe = b"GET /livez HTTP/1.1\r\n%b\r\n" % self._headers
+        self.greeting = b"GET /livez?greeting HTTP/1.1\r\n%b\r\n" % self._headers
+        self.last_dial_seconds: float | None = None  # how long the last successful connection and greeting took
+        self.unreachable = False  # the last call that needed a new connection got none
 
     def request(self, path: bytes, body: bytes) -> bytes:
         return b"POST %b HTTP/1.1\r\n%bContent-Length: %d\r\n\r\n%b" % (path, self._headers, len(body), body)

@@ -4,10 +4,12 @@ import math
 import selectors
 import time
 from collections import deque
+from functools import partial
 from typing import TypeVar
 
-from ._connection import Connection
+from ._connection import Connection, Wait
 from ._deadline import Deadline
+from ._dialing import Dialing, check_greeting
 from ._errors import Error
 from ._exchange import Exchange, read_response
 from ._failover import PROBE_POLL_SECONDS, Failover, is_node_failure
@@ -28,8 +30,12 @@ class _Attempt:
         self._left_when_overdue = time_left - overdue_after
         self._deadline = deadline
 
-    def wait_to_connect(self, selector: selectors.BaseSelector) -> None:
-        self._wait_until_left(selector, max(self._deadline.left() - self._connect_timeout, 0))
+    def dialing(self, alone: bool) -> Dialing:
+        return Dialing(self.node, alone, self._connect_timeout, lambda: -self._deadline.left())
+
+    def wait_at_most(self, seconds: float) -> Wait:
+        """Return a function whose waits all end within the given time from now."""
+        return partial(self._wait_until_left, seconds=max(self._deadline.left() - seconds, 0))
 
     def wait(self, selector: selectors.BaseSelector) -> None:
         self._wait_until_left(selector, 0)
@@ -42,6 +48,20 @@ class _Attempt:
             self._failover.suspect(self.node)
         if not self._deadline.wait(selector.select, seconds):
             raise TimeoutError
+
+
+def _open_greeted(node: Node, wait: Wait) -> Connection:
+    connection = Connection(node, wait)
+    try:
+        response = connection.round_trip(node.greeting, wait)
+        check_greeting(response)
+    except BaseException:
+        connection.close()
+        raise
+    if response.closes:  # a stopping node still decides checks, but answers only one request on each connection
+        connection.close()
+        return Connection(node, wait)
+    return connection
 
 
 class Transport:
@@ -73,7 +93,7 @@ class Transport:
             self._close_idle(node)
 
     def _round_trip(self, node: Node, request: bytes, attempt: _Attempt) -> Response:
-        connection = self._take_usable(node) or Connection(node, attempt.wait_to_connect)
+        connection = self._take_usable(node) or self._dial(attempt)
         try:
             response = connection.round_trip(request, attempt.wait)
         except BaseException:
@@ -87,6 +107,17 @@ class Transport:
         else:
             self._idle[node].append(connection)
         return response
+
+    def _dial(self, attempt: _Attempt) -> Connection:
+        dialing = attempt.dialing(alone=len(self._idle) == 1)
+        while True:
+            try:
+                connection = _open_greeted(attempt.node, attempt.wait_at_most(dialing.begin()))
+            except Error as error:
+                dialing.failed(error)
+            else:
+                dialing.succeeded()
+                return connection
 
     def _take_usable(self, node: Node) -> Connection | None:
         while connection := self._take_idle(node):
