@@ -30,6 +30,8 @@ readyWithoutQuorum: false
 settings:
   memory: 512MiB # change resources with it
   # split_wait: 60s # how long to wait before taking over from two or more silent pods; 0s turns it off
+  # identity:
+  #   trusted_proxies: [10.0.0.0/8, 127.0.0.6, "::6"] # your gateways, and the addresses of Istio's sidecar
 
 # Lets a pod borrow quota from the owner of a busy counter, and allow requests without a network hop (docs/leases.md).
 leases: false
@@ -81,6 +83,10 @@ serviceAccountName: ""
 terminationGracePeriodSeconds: 30
 podLabels: {}
 podAnnotations: {}
+  # With Istio:
+  # traffic.sidecar.istio.io/excludeInboundPorts: "7702,7703,7705"
+  # traffic.sidecar.istio.io/excludeOutboundPorts: "7702,7703,7705"
+  # proxy.istio.io/config: "terminationDrainDuration: 25s" # the default of 5s is shorter than shutdown_delay
 # OpenShift assigns user and group IDs itself. true leaves the ID 65534 out of podSecurityContext, and auto does so if
 # the cluster is OpenShift.
 openshift: auto
