@@ -110,7 +110,7 @@ class Connection:
 def _connect(node: Node, wait: Wait) -> socket.socket:
     """Unlike socket.create_connection, leave the waiting to the caller, which probes a node that is slow."""
     failure: OSError | None = None
-    for family, _, _, _, address in socket.getaddrinfo(node.host, node.port, 0, socket.SOCK_STREAM):
+    for family, address in _resolve(node):
         try:
             return _open(family, address, wait)
         except OSError as error:
@@ -118,6 +118,15 @@ def _connect(node: Node, wait: Wait) -> socket.socket:
             if failure is None or error.errno != errno.EADDRNOTAVAIL:
                 failure = error
     raise failure or OSError("the host has no address")
+
+
+def _resolve(node: Node) -> list[tuple[int, Any]]:
+    """Skip the lookup of an IPv4 address. Under gevent, a lookup lets busy requests run and use up the deadline."""
+    with suppress(OSError):
+        socket.inet_pton(socket.AF_INET, node.host)
+        return [(socket.AF_INET, (node.host, node.port))]
+    found = socket.getaddrinfo(node.host, node.port, 0, socket.SOCK_STREAM)
+    return [(family, address) for family, _, _, _, address in found]
 
 
 def _open(family: int, address: Any, wait: Wait) -> socket.socket:
