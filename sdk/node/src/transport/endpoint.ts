@@ -192,12 +192,10 @@ export class Endpoint {
     const deadline = clock.now() + timeoutMs;
     const startedAt = performance.now();
     this.#requests.push(startedAt);
-    try {
-      const connection = await this.#dialer.open(connectTimeoutMs);
-      return this.#send(connection, message, deadline - clock.now());
-    } finally {
+    const connection = await this.#dialer.open(connectTimeoutMs).finally(() => {
       this.#requests.splice(this.#requests.indexOf(startedAt), 1);
-    }
+    });
+    return this.#send(connection, message, deadline - clock.now());
   }
 
   async #send(connection: Connection, message: string, timeoutMs: number): Promise<Response> {

@@ -15,7 +15,7 @@ _TRANSLATED = IPv6Network("64:ff9b::/96")
 SIDECARS = (ip_address("127.0.0.6"), ip_address("::6"))
 
 # Unlike is_private, these leave out the ranges for documentation, which examples use for clients.
-_INTERNAL = [
+_INTERNAL: list[Network] = [
     *map(IPv4Network, ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10"]),
     IPv6Network("fc00::/7"),
 ]
