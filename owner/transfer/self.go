@@ -86,7 +86,7 @@ func (c *Core) declare(r Record) {
 	c.view.put(r, c.now)
 	c.changed = true
 	if r.owns() && c.me().youngUntil == 0 {
-		c.me().youngUntil = c.now + youngFor
+		c.beginYouth()
 	}
 	if !c.standIn.stopping || r.State == membership.Draining {
 		c.do(Announce{r})

@@ -61,6 +61,7 @@ type member struct {
 	unconfirmedSince int64  // when it returned or joined, if no witness is known to have heard of that; see distrusts
 	youngUntil       int64  // when its first minute as an owner ends; 0 if this node has never known it young
 	youthPresumed    bool   // no record has confirmed youngUntil yet
+	seenJoining      bool   // this node has seen it before it first served
 }
 
 // longestTrip bounds the time, for a heartbeat may have waited in a process that stood still.
@@ -147,6 +148,7 @@ func (v *view) put(r Record, now int64) (came bool) {
 	if r.State != m.State {
 		m.stateAt = now
 	}
+	m.seenJoining = m.seenJoining || r.State == membership.Joining && !m.hasServed
 	m.hasServed = m.hasServed || r.owns()
 	r.Stopped = r.Stopped || m.Stopped && m.Seq == r.Seq || m.presumedCrashed && r.State == Dead
 	r.Repaired = r.Repaired && r.State == Dead

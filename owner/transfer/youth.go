@@ -24,6 +24,22 @@ type roomStore interface {
 	HasRoomFor(partitions int) bool
 }
 
+// beginYouth starts this node's first minute. If this node was already waiting when the oldest owner began to serve,
+// the two have started together, however long this node has taken to follow.
+func (c *Core) beginYouth() {
+	self := c.me()
+	self.youngUntil = c.now + youngFor
+	oldest := self
+	for _, id := range c.view.owners {
+		if m := c.view.find(id); m != nil && m.youngUntil < oldest.youngUntil {
+			oldest = m
+		}
+	}
+	if oldest.seenJoining && c.now < oldest.youngUntil {
+		self.youngUntil = oldest.youngUntil
+	}
+}
+
 // learnYouth takes a record's word on when its member's first minute ends. The earliest time wins, because the time that
 // a record spends in transit makes the member look younger.
 func (c *Core) learnYouth(m *member, r Record) {

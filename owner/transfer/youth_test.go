@@ -60,3 +60,17 @@ func TestZonesComeBeforeAge(t *testing.T) {
 		t.Errorf("the replicas are at %v", got)
 	}
 }
+
+func TestNodesThatWaitedTogetherHaveTheSameAge(t *testing.T) {
+	p := newPeer(t)
+	p.Core = New(Config{Self: record("a", membership.Joining), Partitions: partitions, Ring: ringOf, Store: p.table, Chunk: 100}, p.now)
+	b := record("b", membership.Joining)
+	p.shows(b)
+	b.Seq, b.State, b.YoungFor = 2, membership.Serving, youngFor
+	p.hear("b", &Members{Records: []Record{b}})
+	p.converse(2*time.Duration(cohortSpan), "b")
+	p.Become(p.now, membership.Serving)
+	if elders := p.placement().elders; elders != nil {
+		t.Errorf("it prefers %v", elders)
+	}
+}
