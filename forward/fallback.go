@@ -16,6 +16,9 @@ const DefaultFallbackCapacity = 10_000
 // maxShares bounds how many rules' shares are kept.
 const maxShares = 1 << 10
 
+// maxUsedShares bounds how many denials by shares are remembered.
+const maxUsedShares = 8 << 10
+
 // fallback answers by on_failure if no copy of the counter decides. For on_failure: local, each of n nodes then
 // allows an n-th of the limit, unless it knows that the limit is used up. Each node also has an n-th of the
 // capacity, which bounds all that local allows. The shares live on between outages, because an owner that
@@ -25,6 +28,9 @@ type fallback struct {
 	usedUp   *usedUp
 	table    Fallback
 	capacity int64 // checks a second of the whole cluster
+
+	// usedShares has the denials by shares that the table may forget. They say nothing about the whole limit.
+	usedShares *usedUp
 
 	mu     sync.Mutex
 	n      int // what shares and bucket are made for
@@ -37,7 +43,10 @@ func newFallback(known Known, usedUp *usedUp, table Fallback, capacity int64) *f
 	if capacity <= 0 {
 		capacity = DefaultFallbackCapacity
 	}
-	return &fallback{known: known, usedUp: usedUp, table: table, capacity: min(capacity, limit.MaxLimit)}
+	return &fallback{
+		known: known, usedUp: usedUp, table: table, capacity: min(capacity, limit.MaxLimit),
+		usedShares: newUsedUp(maxUsedShares / usedUpFactor),
+	}
 }
 
 // decide answers a Take or a Peek as one of n nodes. It may change c.
@@ -68,14 +77,10 @@ func (f *fallback) local(now int64, c *owner.Call, n int) limit.Verdict {
 	if f.knownToDeny(now, c, &v) {
 		return v
 	}
-	asked := *c
 	whole := c.Rule
 	c.Partition, c.Rule = 0, f.share(now, whole, n)
-	if err := f.table.Decide(now, c, &v); err != nil { // no room to count in, so nothing can be admitted
+	if err := f.decideShare(now, c, &v); err != nil { // no room to count in, so nothing can be admitted
 		return limit.Verdict{Reason: limit.Unavailable, Limit: whole.Capacity()}
-	}
-	if !v.Allowed && f.mayForget(c.ID) { // a flood of new keys must not give a used-up client another share
-		f.usedUp.add(now, now, &asked, &v)
 	}
 	if v.Reason == limit.CostExceedsLimit && c.Least() <= whole.Capacity() {
 		v.Reason = limit.Unavailable // only the share is too small
@@ -86,6 +91,20 @@ func (f *fallback) local(now int64, c *owner.Call, n int) limit.Verdict {
 		}
 	}
 	return v
+}
+
+// decideShare answers a call whose rule is a share. If the table may forget the share, a denial is remembered
+// separately, so that a flood of new keys does not give a used-up client another share.
+func (f *fallback) decideShare(now int64, c *owner.Call, v *limit.Verdict) error {
+	isRunning := c.Hold.Kind == limit.Resumed // the table has to count it in any case
+	if !isRunning && f.usedShares.denies(now, c, v) {
+		return nil
+	}
+	err := f.table.Decide(now, c, v)
+	if err == nil && !v.Allowed && f.mayForget(c.ID) {
+		f.usedShares.add(now, now, c, v)
+	}
+	return err
 }
 
 // forgetful is an optional interface of a [Fallback] that may drop some shares to make room for others.
@@ -102,7 +121,7 @@ func (f *fallback) mayForget(id owner.ID) bool {
 func (f *fallback) refundInTable(now int64, c *owner.Call, v *limit.Verdict) {
 	_ = f.table.Decide(now, c, v) // a refund needs no room, so there is no error
 	if f.mayForget(c.ID) {
-		f.usedUp.forget(now, c.ID)
+		f.usedShares.forget(now, c.ID)
 	}
 }
 
@@ -111,7 +130,7 @@ func (f *fallback) shareAllows(now int64, c *owner.Call, n int) bool {
 	peek := owner.Call{ID: c.ID}
 	peek.Charge = limit.Charge{Counter: c.Counter, Rule: f.share(now, c.Rule, n), Cost: c.Least(), Mode: limit.Peek, Window: c.Window}
 	var v limit.Verdict
-	err := f.table.Decide(now, &peek, &v)
+	err := f.decideShare(now, &peek, &v)
 	return err == nil && v.Allowed
 }
 

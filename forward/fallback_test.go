@@ -213,6 +213,33 @@ type full struct{}
 
 func (full) Decide(int64, *owner.Call, *limit.Verdict) error { return owner.ErrFull }
 
+// leaky is a table of shares that may forget all of them.
+type leaky struct{ *owner.Table }
+
+func (leaky) MayForget(owner.ID) bool { return true }
+
+func TestDenialByAForgottenShareHoldsOnlyForThatShare(t *testing.T) {
+	shares := &leaky{table(1, wall)}
+	f := newFallback(table(1, wall), newUsedUp(0), shares, 0)
+	now, rule := wall(), tokens(t, 4)
+	call := func() *owner.Call {
+		return &owner.Call{Charge: limit.Charge{Counter: []byte("a"), Rule: rule, Cost: 1, Mode: limit.Take}}
+	}
+	f.decide(now, call(), 4)
+	f.decide(now, call(), 4)
+	shares.Table = table(1, wall)
+
+	if v := f.decide(now, call(), 4); v.Allowed {
+		t.Errorf("a second share: %+v", v)
+	}
+	if f.knownToDeny(now, call(), new(limit.Verdict)) {
+		t.Error("the whole limit counts as used up")
+	}
+	if v := f.decide(now, call(), 2); !v.Allowed {
+		t.Errorf("with a larger share: %+v", v)
+	}
+}
+
 func TestFallbackSharesAreBounded(t *testing.T) {
 	f := newFallback(table(1, wall), newUsedUp(0), table(1, wall), 0)
 	for i := range int64(2*maxShares + 1) {

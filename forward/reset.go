@@ -29,6 +29,7 @@ type ruleFinder interface {
 
 // reset empties what on_failure: local has counted.
 func (f *fallback) reset(now int64, id owner.ID) {
+	f.usedShares.forget(now, id)
 	table, ok := f.table.(ruleFinder)
 	if !ok {
 		return

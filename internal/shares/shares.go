@@ -16,9 +16,9 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// bytesPerKey is how much of the overflow table's memory each key gets. A counter needs about half of it,
-// which leaves room for holds.
-const bytesPerKey = 128
+// roomAttempts is how often the overflow table is asked for room before it is emptied. Each attempt drops some of
+// the shares that have refilled.
+const roomAttempts = 8
 
 // Config says how large a Table is.
 type Config struct {
@@ -30,7 +30,6 @@ type Config struct {
 // A Table has a node's shares. All calls are for partition 0. It is safe for concurrent use.
 type Table struct {
 	kept, overflow *owner.Table
-	overflowKeys   int64
 	// overflowName replaces the names in the overflow table, so that long keys do not fill it sooner.
 	overflowName []byte
 	forgotten    atomic.Int64
@@ -43,13 +42,12 @@ func NewTable(cfg Config) *Table {
 	return &Table{
 		kept:         newCounters(cfg.Memory, cfg.Now),
 		overflow:     newCounters(cfg.OverflowMemory, cfg.Now),
-		overflowKeys: cfg.OverflowMemory / bytesPerKey,
 		overflowName: []byte("-"),
 	}
 }
 
 func newCounters(memory int64, now func() int64) *owner.Table {
-	t := owner.NewTable(owner.Config{Partitions: 1, Memory: memory, Now: now, NoCopies: true})
+	t := owner.NewTable(owner.Config{Partitions: 1, Memory: memory, HoldRoom: memory / 2, Now: now, NoCopies: true})
 	t.SetPhase(0, owner.Holding)
 	return t
 }
@@ -75,7 +73,7 @@ func (t *Table) Decide(now int64, c *owner.Call, v *limit.Verdict) error {
 	if !lacksRoom {
 		return err
 	}
-	if t.overflow.Stats().Counters < t.overflowKeys {
+	for range roomAttempts {
 		if err := t.decideInOverflow(now, c, v); err != owner.ErrFull {
 			return err
 		}

@@ -88,7 +88,7 @@ func TestLawAFloodCostsOneSharePerEmptying(t *testing.T) {
 // The manual states these numbers of keys.
 func TestOverflowIsEmptiedOnlyAfterManyKeys(t *testing.T) {
 	long := strings.Repeat("k", 200)
-	for algorithm, want := range map[limit.Algorithm]int64{limit.SlidingWindowCounter: 8192, limit.SlidingWindowLog: 6000} {
+	for algorithm, want := range map[limit.Algorithm]int64{limit.SlidingWindowCounter: 16_000, limit.SlidingWindowLog: 7000} {
 		table := NewTable(Config{Memory: 1, OverflowMemory: 1 << 20, Now: func() int64 { return now }})
 		rule := perDay(t, algorithm, 10)
 		for i := 0; table.Forgotten() == 0; i++ {
@@ -97,6 +97,21 @@ func TestOverflowIsEmptiedOnlyAfterManyKeys(t *testing.T) {
 		if got := table.Forgotten(); got < want {
 			t.Errorf("%v: emptied after %d keys, want at least %d", algorithm, got, want)
 		}
+	}
+}
+
+func TestRefilledSharesMakeRoomBeforeOthersAreForgotten(t *testing.T) {
+	table := NewTable(Config{Memory: 1, OverflowMemory: 1 << 20, Now: func() int64 { return now }})
+	daily := perDay(t, limit.FixedWindow, 1)
+	take(t, table, "daily", daily)
+	for i := range 25_000 { // as if fallback_capacity had denied them
+		key := fmt.Sprint(i)
+		take(t, table, key, daily)
+		refund := owner.Call{ID: idOf(key), Charge: limit.Charge{Counter: []byte(key), Rule: daily, Cost: 1, Mode: limit.Refund}}
+		table.Decide(now, &refund, new(limit.Verdict))
+	}
+	if take(t, table, "daily", daily) {
+		t.Errorf("%d shares were forgotten", table.Forgotten())
 	}
 }
 
