@@ -136,7 +136,7 @@ type Config struct {
 	// full, the rule's on_failure setting decides requests that need a new counter. Existing counters keep working.
 	//
 	// The default is an eighth of the container's memory limit, of GOMEMLIMIT or of the machine's memory,
-	// whichever is lowest, but at least 4 MiB and at most 1 GiB. Nodes with different defaults all keep to
+	// whichever is lowest, but at least 4 MiB and at most 1 GiB. Nodes with different defaults all use
 	// the smallest. If you set Memory, give all nodes the same value.
 	//
 	// The node does not change the program's garbage collector. By default, Go lets the heap grow to

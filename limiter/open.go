@@ -92,7 +92,7 @@ func startNode(ctx context.Context, s *settings.Settings, log *slog.Logger) (*em
 	cfg.Identity = identity
 	cfg.Registerer = e.metrics
 	cfg.LimitsInCode = true
-	if s.Origins["memory"] == "" {
+	if !s.IsGiven("memory") {
 		cfg.Memory = 0 // the default of an embedded node, and not the server's
 	}
 	cfg.NoPorts = !s.AsksForCluster()

@@ -20,9 +20,10 @@ const (
 // A table cannot refuse the counters that it takes over from a failed node. So the bound applies to what the table
 // would need then. Names are hashed evenly, so the partitions that the table holds are a sample of all others.
 type memory struct {
-	max      int64
-	holdRoom int64 // see Config.HoldRoom
-	used     atomic.Int64
+	max        int64
+	holdRoom   int64 // see Config.HoldRoom
+	restoreMax int64 // see Config.RestoreMemory
+	used       atomic.Int64
 
 	// These are parts of used.
 	held    atomic.Int64 // holds
@@ -45,7 +46,10 @@ type Reserve struct {
 func (t *Table) SetReserve(r Reserve) { t.memory.reserve.Store(&r) }
 
 // Overfull reports whether counters from elsewhere have taken the table beyond its memory limit.
-func (t *Table) Overfull() bool { return t.memory.committed() > t.memory.limit(withinMargin) }
+func (t *Table) Overfull() bool {
+	m := &t.memory
+	return m.committed() > m.limit(withinMargin) && m.used.Load() >= m.restoreMax
+}
 
 // afterFailure returns how many bytes the table would need after a failure, if the partitions that it holds had so
 // many bytes more.

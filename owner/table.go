@@ -16,6 +16,8 @@ type Config struct {
 	// HoldRoom is how many bytes holds may take even if counters have filled Memory. They get a 32nd of Memory
 	// in any case, but in a small table that does not even cover one holder's records in every partition.
 	HoldRoom int64
+	// RestoreMemory is how many bytes the table may use before it counts as overfull, if that is more than Memory.
+	RestoreMemory int64
 	// Place is where the counters lie. Calls that were hashed by an earlier seed make no counters,
 	// which nobody would find again. nil: the seed never changes.
 	Place *Place
@@ -71,7 +73,7 @@ func NewTable(cfg Config) *Table {
 	t := &Table{
 		partitions: make([]partition, max(1, cfg.Partitions)),
 		quotaShare: int64(cfg.QuotaShare),
-		memory:     memory{max: cfg.Memory, holdRoom: cfg.HoldRoom},
+		memory:     memory{max: cfg.Memory, holdRoom: cfg.HoldRoom, restoreMax: cfg.RestoreMemory},
 		now:        cfg.Now,
 		place:      cfg.Place,
 		onRefusal:  cfg.Refused,

@@ -223,3 +223,20 @@ func TestOwnersKeepWithinTheSmallestDerivedMemory(t *testing.T) {
 		}
 	})
 }
+
+func TestExplicitMemoryWinsOverASmallerNodeWithAWarning(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		m, log := newMemory(), new(logged)
+		explicit, derived := m.config(t, 0, onceOrDeny()), m.config(t, 1, onceOrDeny())
+		explicit.Memory, explicit.Logger = 64<<20, log.logger()
+		derived.Memory, derived.derivedMemory = 1<<20, 1
+		nodes := []*Node{start(t, explicit), start(t, derived)}
+		defer stop(t, nodes...)
+		settle(t, nodes...)
+		check(t, nodes[0], limit.Request{Key: "alice"})
+		if got := log.count("another node has less memory"); got != 1 || nodes[0].table.Stats().MaxBytes <= derived.Memory {
+			t.Errorf("%d warnings, and %+v", got, nodes[0].table.Stats())
+		}
+	})
+}

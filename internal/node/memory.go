@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/node/budget"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/ring"
 )
@@ -17,12 +18,23 @@ const (
 	repeatFullWarning = 10 * time.Minute
 )
 
+func (c *Config) budget() budget.Budget {
+	b := budget.Divide(c.Memory)
+	if c.derivedMemory != 0 {
+		b = budget.ForDefault(c.Memory)
+	}
+	if c.Forwarder {
+		return b.ForForwarder()
+	}
+	return b
+}
+
 // A memoryAlarm knows whether the node is refusing new counters, and logs when that changes.
 type memoryAlarm struct {
 	cfg      *Config
 	refusals chan struct{}
 	full     atomic.Bool
-	smallest atomic.Int64 // bytes of a smaller node to which this node keeps, or 0
+	smallest atomic.Int64 // the smallest node's limit in bytes, or 0 if no node is smaller
 }
 
 func newMemoryAlarm(cfg *Config) *memoryAlarm {
@@ -79,33 +91,38 @@ func (a *memoryAlarm) warn() {
 
 func inMiB(bytes int64) string { return fmt.Sprintf("%.10gMiB", float64(bytes)/(1<<20)) }
 
-// planMemory tells the planner about a new ring. A node cannot refuse replicas, so owners keep to the memory of the
-// smallest node.
+// planMemory tells the planner about a new ring. A node cannot refuse replicas, so owners use only as much memory as
+// the smallest node has. An explicit setting wins, and gets a warning instead.
 func (n *Node) planMemory(r *ring.Ring) {
 	view := n.view.Load()
-	smaller := smallerMemory(n.cfg.derivedMemory, r, view)
-	n.alarm.smallest.Store(smaller)
+	smaller := smallerMemory(n.cfg.Memory, r, view)
+	previous := n.alarm.smallest.Swap(smaller)
 	usable := 1.0
-	if smaller != 0 {
+	switch {
+	case smaller == 0:
+	case n.cfg.derivedMemory != 0:
 		usable = float64(smaller) / float64(n.cfg.Memory)
+	case smaller != previous && !n.cfg.Forwarder:
+		n.cfg.Logger.Warn("another node has less memory, and the replicas of this node's counters may not fit into its container; give all nodes the same memory setting",
+			"memory", inMiB(n.cfg.Memory), "memory_of_smallest_node", inMiB(smaller))
 	}
 	n.planner.SetOwners(zonesOf(r, view), usable)
 }
 
-// smallerMemory returns the bytes of the ring's smallest node, or 0 if no node has less than own MiB. Only derived
-// limits count: own is 0 for an explicit setting, and so is a member's Memory.
-func smallerMemory(own uint16, r *ring.Ring, v *membership.View) int64 {
+// smallerMemory returns the lowest limit that a member of the ring has announced, in bytes, or 0 if none is below own.
+// Only derived limits are announced.
+func smallerMemory(own int64, r *ring.Ring, v *membership.View) int64 {
 	if v == nil {
 		return 0
 	}
 	smallest := own
 	for _, m := range v.Members {
 		if m.Memory != 0 && r.Index(m.ID) >= 0 {
-			smallest = min(smallest, m.Memory)
+			smallest = min(smallest, int64(m.Memory)<<20)
 		}
 	}
 	if smallest == own {
 		return 0
 	}
-	return int64(smallest) << 20
+	return smallest
 }

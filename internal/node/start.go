@@ -112,19 +112,17 @@ func newNode(cfg Config) (*Node, error) {
 	n.namer = n.newNamer()
 	n.configured = cfg.Rules
 	n.rules = n.newRules()
-	bytes := budget.Divide(cfg.Memory)
-	if cfg.Forwarder {
-		bytes = bytes.ForForwarder()
-	}
+	bytes := cfg.budget()
 	n.alarm = newMemoryAlarm(&n.cfg)
 	n.table = owner.NewTable(owner.Config{
-		Partitions: n.params.Partitions,
-		Memory:     bytes.Table,
-		HoldRoom:   bytes.HoldRoom,
-		Now:        n.clock.Now,
-		Place:      n.place,
-		QuotaShare: cfg.LogQuotas,
-		Refused:    n.alarm.noteRefusal,
+		Partitions:    n.params.Partitions,
+		Memory:        bytes.Table,
+		RestoreMemory: bytes.Restore,
+		HoldRoom:      bytes.HoldRoom,
+		Now:           n.clock.Now,
+		Place:         n.place,
+		QuotaShare:    cfg.LogQuotas,
+		Refused:       n.alarm.noteRefusal,
 	})
 	n.planner = budget.NewPlanner(n.params.Partitions, n.table.SetReserve)
 	n.life.OnStop(func(context.Context) { n.releasePartitions() })
@@ -267,7 +265,7 @@ func (n *Node) newRouter() *forward.Router {
 		Now:              n.clock.Now,
 		Deadline:         n.cfg.Deadline,
 		CaughtUpAt:       n.driver.CaughtUpAt,
-		DenyCacheSize:    budget.Divide(n.cfg.Memory).DenyCacheSize,
+		DenyCacheSize:    n.cfg.budget().DenyCacheSize,
 		FallbackCapacity: n.cfg.FallbackCapacity,
 		Observer:         n.metrics,
 		Logger:           n.cfg.Logger,

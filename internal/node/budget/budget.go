@@ -3,16 +3,19 @@
 // embedded node from the memory of its process.
 package budget
 
+import "github.com/ringlimit/ringlimit/owner"
+
 // A Budget has the bytes that each part of a node may use.
 type Budget struct {
 	Table      int64 // counters, replicas and holds; existing counters may exceed it by a sixteenth
 	HoldRoom   int64 // what holds may take in addition to a full Table
+	Restore    int64 // how far a backup may fill the table, if that is more than Table
 	Fallback   int64 // the counters of on_failure: local
 	Overflow   int64 // those of its counters for which Fallback has no room
 	Reports    int64 // reports of requests that on_failure has allowed
 	DiskCopies int64 // counters that were handed off before they were written
 
-	// DenyCacheSize is the number of entries by which the caches of denials are sized. They are not part of the
+	// DenyCacheSize is the number of entries in the deny cache. That cache and its companions are not part of the
 	// memory setting, but shrink with it, because together they take about 700 bytes for each entry.
 	DenyCacheSize int
 }
@@ -20,7 +23,7 @@ type Budget struct {
 // minPart keeps the small parts useful in a node with very little memory.
 const minPart = 1 << 20
 
-// maxHoldRoom is enough for some thousand concurrent requests.
+// maxHoldRoom is enough for a few thousand concurrent requests.
 const maxHoldRoom = 4 << 20
 
 // The caches of denials have their full size from 64 MiB on.
@@ -42,6 +45,18 @@ func Divide(memory int64) Budget {
 
 		DenyCacheSize: int(min(max(memory/bytesPerDenial, minDenials), maxDenials)),
 	}
+}
+
+// ForDefault returns the budget of a node whose memory is the result of [Default]. Such a node may use more of its
+// process's memory to avoid losing usage: for reports during an outage, and for the counters of a backup.
+func ForDefault(memory int64) Budget {
+	b := Divide(memory)
+	largest := Divide(owner.DefaultMemory)
+	b.Reports = max(b.Reports, min(memory/4, largest.Reports))
+	if memory < owner.DefaultMemory {
+		b.Restore = min(guestShare*memory, largest.Table)
+	}
+	return b
 }
 
 // ForForwarder returns the budget of a node that owns no counters. Its table has only holds, which take at most half

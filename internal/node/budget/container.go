@@ -10,19 +10,19 @@ import (
 )
 
 const (
-	// guestShare divides the memory of the process. An embedded node does not tune the garbage collector, which by
+	// An embedded node gets 1/guestShare of the process's memory. It does not tune the garbage collector, which by
 	// default lets the heap grow to twice what is in use. With its caches, a full node takes about a third of a small
 	// container, and a quarter of a large one.
 	guestShare = 8
-	// leastDefault has room for some thousand counters.
-	leastDefault = 4 << 20
+	// minDefault has room for a few thousand counters.
+	minDefault = 4 << 20
 )
 
 // Default returns the memory setting of a node that lives in another program. It is a whole number of MiB.
 func Default() int64 { return defaultWithin(processLimit()) }
 
 func defaultWithin(limit uint64) int64 {
-	memory := min(max(limit/guestShare, leastDefault), owner.DefaultMemory)
+	memory := min(max(limit/guestShare, minDefault), owner.DefaultMemory)
 	return int64(memory >> 20 << 20)
 }
 

@@ -4,6 +4,8 @@ import (
 	"math"
 	"runtime/debug"
 	"testing"
+
+	"github.com/ringlimit/ringlimit/owner"
 )
 
 func TestDefaultIsAnEighthWithinBounds(t *testing.T) {
@@ -22,5 +24,18 @@ func TestDefaultFollowsTheRuntimesLimitAndLeavesItAlone(t *testing.T) {
 	got := Default()
 	if after := debug.SetMemoryLimit(previous); got != 12<<20 || after != limit {
 		t.Errorf("the default is %d, and the limit is now %d", got, after)
+	}
+}
+
+func TestTableWithTheDefaultTakesALargerBackup(t *testing.T) {
+	b := ForDefault(64 << 10)
+	table := owner.NewTable(owner.Config{Partitions: 1, Memory: b.Table, RestoreMemory: b.Restore})
+	table.CountHoldBytes(7 * 64 << 10)
+	if table.Overfull() {
+		t.Error("the table refuses counters that fit into the process")
+	}
+	table.CountHoldBytes(2 * 64 << 10)
+	if !table.Overfull() {
+		t.Error("the table takes counters that do not fit into the process")
 	}
 }
