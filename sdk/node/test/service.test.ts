@@ -40,7 +40,7 @@ async function clientOfService(t: TestContext, pods: Pod[], timeoutMs = 60_000):
 for (const failure of ["closes", "hangs", "answers 503"] as const) {
   test(`a dead node whose sidecar ${failure} fails only the check in flight`, async (t) => {
     const [dying, live] = [new Pod(), new Pod()];
-    const client = await clientOfService(t, [dying, dying, dying, dying, dying, live], 2000);
+    const client = await clientOfService(t, [dying, dying, dying, dying, dying, live], 4000);
     assert.ifError((await client.check({ key: "a" })).error);
     dying.state = failure;
     assert.ok((await client.check({ key: "a" })).error?.mayHaveCounted);

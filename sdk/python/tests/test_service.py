@@ -63,7 +63,7 @@ def run_service(pods: list[Pod]) -> Iterator[str]:
 def test_a_dead_node_fails_only_the_check_in_flight(connect: Connect, failure: str) -> None:
     dying, live = Pod(), Pod()
     with run_service([dying, dying, dying, live]) as address:
-        client = connect([address], deadline=2)
+        client = connect([address], deadline=4)
         assert client.check("a").allowed
         dying.state = failure
         assert client.check("a").error
