@@ -78,7 +78,7 @@ func (n *Node) collectors() []prometheus.Collector {
 			func() float64 { return oneIf(n.Full()) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "ringlimit_fallback_forgotten_total",
-			Help: "Shares of on_failure: local that were dropped from the overflow table to make room. Each may have given its client one more share.",
+			Help: "Shares that on_failure had counted and that were dropped from the overflow table to make room. Each may have given its client one more share.",
 		}, func() float64 { return float64(n.Forgotten()) }),
 		gauge("ringlimit_partitions_acquiring", "Ring partitions that are assigned to this node but have not been handed off to it yet.",
 			func() float64 { return float64(n.Partitions().Acquiring) }),
