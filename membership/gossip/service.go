@@ -47,6 +47,11 @@ func (g *Gossip) checkService(addr netip.AddrPort, members []membership.Member) 
 	if i < 0 {
 		return nil
 	}
+	self := g.roster.announcement()
+	hasOurName := func(m membership.Member) bool { return m.JoinName != "" && !strangers(self, m) }
+	if slices.ContainsFunc(members, hasOurName) {
+		return nil // the cluster is ours, but a node without a name has let a stranger in
+	}
 	otherName := members[i].JoinName
 	if g.search.isListed(addr) && (outlastsStaleDNS(addr, members, time.Now()) || g.isListedIn(otherName)) {
 		g.cfg.Logger.Info("the join name leads to nodes with another join name; this node now accepts nodes of any name", "name", otherName)

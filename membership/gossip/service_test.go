@@ -70,6 +70,20 @@ func TestALostAddressLeadsOnlyToItsMember(t *testing.T) {
 	}
 }
 
+// A node without a name, as of version 0.5.0, accepts both services. That must not make a new node give up its name.
+func TestAStrangerInOurClusterChangesNothing(t *testing.T) {
+	withWorld(t, func(w *world) {
+		named := func(name string) func(*Config) { return func(c *Config) { c.Self.JoinName = name } }
+		w.start(1, inspecting)
+		w.join(w.start(2, inspecting, named("shop")))
+		w.join(w.start(3, named("blog"))) // it does not look before it joins
+		time.Sleep(longestStale)
+		newcomer := w.start(4, inspecting, named("shop"))
+		w.join(newcomer)
+		w.eventually(time.Second, "the newcomer sees only its service", func() bool { return newcomer.sees("n1", "n2", "n4") })
+	})
+}
+
 func TestAServiceDialsOnlyWhatItsNameLists(t *testing.T) {
 	withWorld(t, func(w *world) {
 		elastic := func(c *Config) {
