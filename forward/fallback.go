@@ -120,9 +120,7 @@ func (f *fallback) mayForget(id owner.ID) bool {
 // refundInTable gives a cost back to a share, and drops the denial that local may have remembered for the share.
 func (f *fallback) refundInTable(now int64, c *owner.Call, v *limit.Verdict) {
 	_ = f.table.Decide(now, c, v) // a refund needs no room, so there is no error
-	if f.mayForget(c.ID) {
-		f.usedShares.forget(now, c.ID)
-	}
+	f.usedShares.forget(now, c.ID)
 }
 
 // shareAllows reports whether this node's share has room for a call. It charges nothing.
@@ -194,6 +192,7 @@ func (f *fallback) refundShare(now int64, c owner.Call, n int) limit.Verdict {
 func (f *fallback) settle(now int64, c *owner.Call, n int) {
 	c.Partition, c.Rule = 0, f.share(now, c.Rule, n)
 	_ = f.table.Decide(now, c, new(limit.Verdict)) // a Settle is never refused for lack of room
+	f.usedShares.forget(now, c.ID)                 // the hold may have cost less than it reserved
 }
 
 // admit takes one check from the node's capacity, or says how long it is used

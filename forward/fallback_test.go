@@ -240,6 +240,27 @@ func TestDenialByAForgottenShareHoldsOnlyForThatShare(t *testing.T) {
 	}
 }
 
+func TestARefundOrSettleEndsTheDenialByAShare(t *testing.T) {
+	now, rule := wall(), tokens(t, 4)
+	call := func(mode limit.Mode) *owner.Call {
+		return &owner.Call{Charge: limit.Charge{Counter: []byte("a"), Rule: rule, Cost: 1, Mode: mode}}
+	}
+	for name, giveBack := range map[string]func(*fallback){
+		"refund": func(f *fallback) { f.refundShare(now, *call(limit.Refund), 4) },
+		"settle": func(f *fallback) { f.settle(now, call(limit.Settle), 4) },
+	} {
+		shares := &leaky{table(1, wall)}
+		f := newFallback(table(1, wall), newUsedUp(0), shares, 0)
+		f.decide(now, call(limit.Take), 4)
+		f.decide(now, call(limit.Take), 4)
+		shares.Table = table(1, wall)
+		giveBack(f)
+		if v := f.decide(now+1, call(limit.Take), 4); !v.Allowed {
+			t.Errorf("after a %s: %+v", name, v)
+		}
+	}
+}
+
 func TestFallbackSharesAreBounded(t *testing.T) {
 	f := newFallback(table(1, wall), newUsedUp(0), table(1, wall), 0)
 	for i := range int64(2*maxShares + 1) {

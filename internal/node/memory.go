@@ -83,7 +83,7 @@ func (a *memoryAlarm) warnWhileFull(ctx context.Context) bool {
 
 func (a *memoryAlarm) warn() {
 	args := []any{"memory", inMiB(a.cfg.Memory)}
-	if smallest := a.smallest.Load(); smallest != 0 {
+	if smallest := a.smallest.Load(); smallest != 0 && a.cfg.derivedMemory != 0 {
 		args = append(args, "memory_of_smallest_node", inMiB(smallest))
 	}
 	a.cfg.warnLoudly("the memory for counters is full, so on_failure decides for new clients, and their limits are not exact; raise the memory setting on all nodes", args...)

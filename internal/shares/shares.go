@@ -16,8 +16,8 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// roomAttempts is how often the overflow table is asked for room before it is emptied. Each attempt drops some of
-// the shares that have refilled.
+// roomAttempts is how often the overflow table is asked for room before it is emptied. An attempt looks at a part of
+// the table, and drops the shares that have refilled.
 const roomAttempts = 8
 
 // Config says how large a Table is.
