@@ -21,3 +21,15 @@ func TestHasRoomFor(t *testing.T) {
 		t.Error("the partitions fit into half of the memory, with room to spare")
 	}
 }
+
+func TestTheFirstPartitionsDoNotMakeTheTableLookFull(t *testing.T) {
+	tab := holding(Config{Partitions: 1, Memory: 64 << 10})
+	rule := mustRule(t, per(3, time.Hour, limit.FixedWindow))
+	for i := 0; tab.memory.used.Load() < 4<<10; i++ {
+		decide(t, tab, start, on(tab, key(i), rule))
+	}
+	tab.SetReserve(Reserve{Owned: 512, Most: 1024})
+	if !tab.HasRoomFor(256) {
+		t.Error("one partition of 512 has decided the estimate")
+	}
+}
