@@ -77,11 +77,11 @@ func (r *round) isLateFromOverload(k int, t *routes) bool {
 // A connectedPeer knows when its node last answered anything.
 type connectedPeer interface{ HeardAt() int64 }
 
-// lastHeardFromCopies returns the earlier of the times at which the owner and the standby of a partition last answered
-// anything. The standby matters too, because an owner's answers wait for it.
+// lastHeardFromCopies returns the earliest of the times at which the owner and the possible standbys of a partition last
+// answered anything. The standby matters too, because an owner's answers wait for it.
 func (t *routes) lastHeardFromCopies(partition int) (heardAt int64, known bool) {
 	heardAt = never
-	for _, i := range [...]int{t.ring.Owner(partition), t.ring.PreferredStandby(partition)} {
+	for _, i := range [...]int{t.ring.Owner(partition), t.ring.PreferredStandby(partition), t.ring.Standby(partition)} {
 		if i == none || i == t.self {
 			continue
 		}
@@ -97,8 +97,12 @@ func (t *routes) lastHeardFromCopies(partition int) (heardAt int64, known bool) 
 // lookForDenial asks the copies only whether they deny the call. That starts no tally, so the share decides otherwise.
 func (r *round) lookForDenial(q *inquiry, t *routes) {
 	r.lookHere(q, t, owner.TallyPeek)
-	standby := t.ring.PreferredStandby(q.look.Partition)
-	if standby != none && !q.opinion.Denies() && r.now < r.looks.deadline {
-		r.sendLook(q, t.copyNode(standby), owner.TallyPeek)
+	preferred, usual := t.ring.PreferredStandby(q.look.Partition), t.ring.Standby(q.look.Partition)
+	if preferred == none || q.opinion.Denies() || r.now >= r.looks.deadline {
+		return
+	}
+	r.sendLook(q, t.copyNode(preferred), owner.TallyPeek)
+	if usual != preferred { // a young owner uses it if the older nodes are short of memory
+		r.sendLook(q, t.copyNode(usual), owner.TallyPeek)
 	}
 }

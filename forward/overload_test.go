@@ -123,6 +123,26 @@ func TestAFrozenStandbyIsNoOverload(t *testing.T) {
 	})
 }
 
+// A young owner keeps its replicas at the usual standby if the older nodes are short of memory.
+func TestAYoungOwnersUsualStandbyIsWatchedToo(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		healthy, frozen := new(latePeer), new(latePeer)
+		healthy.silence.Store(int64(-DefaultDeadline))
+		peers := map[membership.NodeID]Peer{other: healthy, third: frozen}
+		cohorts := map[membership.NodeID]int{other: 1, third: 1}
+		r := ringOf(t, self, other, third).WithCohorts(func(id membership.NodeID) int { return cohorts[id] })
+		f := newFixture(t, nil)
+		f.Publish(r, self, func(id membership.NodeID) Peer { return peers[id] })
+		name := f.nameWithStandby(t, other, third)
+		for range 2 * mostLateCalls {
+			f.take(t, name, daily(t, 1_000_000), 1)
+		}
+		if f.OwnersAreOverloaded(wall()) {
+			t.Error("the calls that wait for the usual standby count as an overload")
+		}
+	})
+}
+
 // joiningPeer is healthy, and redirects every call.
 type joiningPeer struct{ slowPeer }
 
