@@ -21,7 +21,10 @@
  *   - One node acquires at a time, but it may give up at any step.
  *   - No node crashes, joins, leaves or withdraws, and no split outlasts the wait. A crashed node looks like one that
  *     is cut off alone, and the promise has_second_copy says what a crash or a stop during the wait would leave.
- *   - At most one loss is repaired, and it is the loss of one node.
+ *   - At most one loss is repaired, and it is the loss of one node. Three members or zones remain, so the repair is never
+ *     revoked, and a wary node that loses its last witness always waits.
+ *   - The groups never change. In the code, nodes that are left with two zones count members instead.
+ *   - A backup takes one step, so has_second_copy checks only that a backup is made, and not how it travels.
  */
 
 #ifndef OWNERS

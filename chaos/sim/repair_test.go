@@ -84,6 +84,15 @@ func loseOneByOne(w *world) {
 	}
 }
 
+// loseOnePerZone turns off one machine in each zone, each after a repair.
+func loseOnePerZone(w *world) {
+	for _, n := range w.nodes[:w.cfg.Zones] {
+		w.powerOff(n)
+		w.passUntilRepaired(w.upNodes())
+		w.pass(300 * ms)
+	}
+}
+
 // replaceOneByOne is a rollout in which each old node goes silent just after its successor has started.
 func replaceOneByOne(w *world) {
 	for _, n := range w.shuffled() {
@@ -98,8 +107,10 @@ func replaceOneByOne(w *world) {
 // A wait would last longer than a repair may take.
 func TestRepairedLossesCauseNoWait(t *testing.T) {
 	tell(t, map[string]story{
+		"four nodes":  {nodes: 4, happen: loseOneByOne},
 		"five nodes":  {nodes: 5, happen: loseOneByOne},
-		"three zones": {nodes: 5, zones: 3, happen: loseOneByOne},
+		"one zone":    {nodes: 4, zones: 1, happen: loseOneByOne},
+		"three zones": {nodes: 6, zones: 3, happen: loseOnePerZone},
 		"a rollout":   {nodes: 3, happen: replaceOneByOne},
 	})
 }
@@ -133,11 +144,64 @@ func splitTwice(w *world) {
 	w.pass(healsWithin)
 }
 
+// cutOffAndRepair cuts off one node, and returns once the others have marked its loss as repaired, if they may.
+func (w *world) cutOffAndRepair(lost *node) {
+	w.separate(lost)
+	w.passUntilRepaired(slices.DeleteFunc(w.upNodes(), func(n *node) bool { return n == lost }))
+	w.pass(failover)
+}
+
+func (w *world) requireWait(n *node) {
+	if n.core.Waiting().Until == 0 {
+		w.wrong("%s does not wait", n.id)
+	}
+}
+
+// splitTheLastTwo repairs the loss of one of four nodes, and ends another. Then one of the last two moves to the side of
+// the lost node. A new node on the other side must not end the wait there.
+func splitTheLastTwo(end func(*node)) func(*world) {
+	return func(w *world) {
+		nodes := w.shuffled()
+		lost, ended, moved, stays := nodes[0], nodes[1], nodes[2], nodes[3]
+		w.cutOffAndRepair(lost)
+		end(ended)
+		w.pass(failover)
+		w.separate(lost, moved)
+		w.exchange(lost, moved)
+		w.pass(2 * failover)
+		w.requireWait(stays)
+		Join(w)
+		w.separate(lost, moved)
+		joined := w.nodes[len(w.nodes)-1]
+		w.exchange(stays, joined)
+		w.pass(failover)
+		w.requireWait(stays)
+		w.requireWait(joined)
+		w.separate()
+		w.pass(healsWithin)
+	}
+}
+
+// splitZoneByZone cuts off the third zone, and later the second. The two nodes of the first zone are then each other's witnesses.
+func splitZoneByZone(w *world) {
+	first, second, third := w.nodes[0], w.nodes[1], w.nodes[2]
+	w.cutOffAndRepair(third)
+	w.separate(second, third)
+	w.exchange(second, third)
+	w.pass(3 * failover)
+	w.requireWait(first)
+	w.separate()
+	w.pass(healsWithin)
+}
+
 func TestPartitionsInStagesCreateNoSecondHolder(t *testing.T) {
 	tell(t, map[string]story{
 		"during the repair": {nodes: 5, happen: splitInStages(0, longest)},
 		"after the repair":  {nodes: 4, happen: splitInStages(failover, 2*failover)},
 		"in zones":          {nodes: 6, zones: 3, happen: splitInStages(failover, 2*failover)},
+		"zone by zone":      {nodes: 4, zones: 3, happen: splitZoneByZone},
+		"after a stop":      {nodes: 4, happen: splitTheLastTwo((*node).leave)},
+		"after a crash":     {nodes: 4, happen: splitTheLastTwo((*node).stop)},
 		"1+1+1":             {nodes: 3, happen: splitTwice},
 	})
 }

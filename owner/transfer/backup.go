@@ -27,6 +27,29 @@ func (c *Core) backUp(p int) {
 	}
 }
 
+// backupStandby returns the node that should keep a partition's backup, or "" if there is none. A node that has released
+// the partition refuses batches until it gets an Ack, which a postponed round does not send. It keeps its own copy.
+func (c *Core) backupStandby(p int) membership.NodeID {
+	accepts := func(id membership.NodeID) bool {
+		s := c.parts[p].round.find(id)
+		return s == nil || s.status != Held
+	}
+	standby := c.standby(p)
+	if accepts(standby) {
+		return standby
+	}
+	candidates := c.placement().candidates
+	for i := range candidates {
+		if id := candidates[(p+i)%len(candidates)]; accepts(id) {
+			return id
+		}
+	}
+	if c.ledgers[p].repliesWait() {
+		return standby // ending the stream would send the replies unconfirmed
+	}
+	return ""
+}
+
 // backsUp reports whether a partition's takeover is postponed, and this node has counters for it.
 func (pt *partition) backsUp() bool {
 	return pt.phase == owner.Acquiring && pt.round.postponed && pt.before != owner.None

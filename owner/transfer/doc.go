@@ -24,6 +24,7 @@
 //	witness    whose answers keep the fence open
 //	split      no takeovers while two members or zones are silent
 //	repair     a loss that all members have repaired stops counting
+//	revoke     when such a loss counts again
 //	backup     a second copy of the counters whose takeover has to wait
 //	relay      probes, and messages that travel around broken links
 //

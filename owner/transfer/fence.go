@@ -52,6 +52,7 @@ func (c *Core) at(now int64) {
 func (c *Core) stop() {
 	if !c.fence.closed {
 		c.fence.times++
+		c.forgetZoneFences()
 		c.close()
 	}
 }

@@ -228,6 +228,9 @@ func (c *Core) update(m *member, r Record) {
 	if isNewOwner && m.youngUntil == 0 && c.cfg.Self.Owner {
 		m.youngUntil, m.youthPresumed = c.now+youngFor, true
 	}
+	if isNewOwner && !c.cfg.Self.Owner {
+		c.heartbeats.allAt = c.now // gossip carries no ages, and a forwarder gets no Acquire
+	}
 	c.learnYouth(m, r)
 	c.endRefusal(m)
 }
@@ -240,7 +243,7 @@ func (c *Core) mergeDetails(m *member, r Record) {
 	if r.Stopped {
 		c.markStopped(m)
 	}
-	if r.Repaired && m.State == Dead {
+	if r.Repaired && m.State == Dead && !m.repairRevoked {
 		c.markRepaired(m)
 	}
 	if m.FenceZone == "" && r.FenceZone != "" {

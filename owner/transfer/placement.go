@@ -114,6 +114,10 @@ func (c *Core) available(p int, m *member) bool {
 func (c *Core) appoint(p int) {
 	r := &c.parts[p].replica
 	next := c.view.find(c.standby(p))
+	backsUp := c.parts[p].backsUp()
+	if backsUp {
+		next = c.view.find(c.backupStandby(p))
+	}
 	switch {
 	case c.changesHands(p):
 	case next == nil:
@@ -126,6 +130,9 @@ func (c *Core) appoint(p int) {
 		r.to, r.boot, r.stream = next.ID, next.Boot, c.streams
 		c.ledgers[p].open()
 		c.ledgers[p].requeue()
+	}
+	if backsUp && r.to != "" {
+		r.backup = true // the snapshot may get its turn only after the round has ended
 	}
 	c.pump(p)
 }

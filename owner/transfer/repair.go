@@ -16,7 +16,7 @@ import (
 
 // reviewRepair reports a repair to the other members, and marks the silent members once all have done so.
 func (c *Core) reviewRepair() {
-	if len(c.split.silent) == 0 && !c.wary() {
+	if !c.split.repairable || len(c.split.silent) == 0 && !c.wary() {
 		return
 	}
 	sum := c.view.sumOf(c.now)
@@ -40,7 +40,10 @@ func (c *Core) hasRepaired() bool {
 	if c.fence.closed || c.fence.witnesses == anyMember || c.split.until != 0 {
 		return false
 	}
-	return len(c.rounds) == 0 && c.Unguarded() == 0 && c.Acquiring() == 0 && c.allInPlace()
+	if len(c.rounds) > 0 || len(c.waiting) > 0 {
+		return false // this runs after every message, so it avoids a scan of all partitions
+	}
+	return c.Unguarded() == 0 && c.Acquiring() == 0 && c.allInPlace()
 }
 
 // reportRepair tells the members at once, since the next failure may come at any moment. Later heartbeats repeat the report.
@@ -66,7 +69,7 @@ func (c *Core) allHaveRepaired(sum uint64) bool {
 
 func (c *Core) markRepaired(m *member) {
 	if !m.Repaired {
-		m.Repaired = true
+		m.Repaired, m.repairRevoked = true, false
 		c.view.records = nil
 		c.changed = true
 	}
@@ -85,8 +88,8 @@ func (c *Core) distrusts(m *member) bool {
 	return c.wary() && (m == nil || m.State == Dead || m.unconfirmedSince != 0)
 }
 
-// learnFrom merges a member's records. A node that was cut off takes all others for dead. If this node believed that, it
-// would need no witness either. A member that holds nothing may have believed it, so its word does not count either.
+// learnFrom merges a member's records. A node that was cut off reports all others as dead, and a forwarder may repeat
+// that. Accepting such reports would leave this node without need of a witness.
 func (c *Core) learnFrom(from membership.NodeID, records []Record) {
 	sender := c.view.find(from)
 	if c.wary() && (c.distrusts(sender) || !sender.mayHold()) {
@@ -95,7 +98,9 @@ func (c *Core) learnFrom(from membership.NodeID, records []Record) {
 		})
 	}
 	c.learn(records)
-	c.learnMaturity(c.view.find(from), records) // the records may have added the sender
+	sender = c.view.find(from) // the records may have added the sender
+	c.learnMaturity(sender, records)
+	c.revokeUnsharedRepairs(sender, records)
 }
 
 // askWitness sends a heartbeat whose answer can confirm the members that this node distrusts.

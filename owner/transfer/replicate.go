@@ -26,7 +26,7 @@ type replica struct {
 	index    int // where the standby was last found in the view
 	stream   uint64
 	snapshot snapshot
-	backup   bool // the standby has been sent counters that no holder had; see backUp
+	backup   bool // the stream carries a backup; see backUp
 
 	recipient membership.NodeID // gets the batches: the standby or a substitute
 	diverted  uint64            // the number of the latest batch that went to a substitute

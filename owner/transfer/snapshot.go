@@ -99,7 +99,6 @@ func (c *Core) sendSnapshot(p int) {
 		part.Chunk = c.exportMissed(p, &r.snapshot)
 	} else {
 		part.Chunk = c.exportNext(p, &r.snapshot)
-		r.backup = r.backup || c.parts[p].backsUp()
 		part.Completes = !part.Chunk.More && !r.backup
 	}
 	c.batches.add(r.to, part)

@@ -35,7 +35,8 @@ type splitWait struct {
 	until   int64     // 0 if there is no wait
 	reunion int64     // see reunionWait
 
-	waryUntil int64 // see Core.distrusts
+	waryUntil  int64 // see Core.distrusts
+	repairable bool  // see Core.canRepair
 }
 
 // reunite keeps the wait going for some time, because a silent member answers again or turns out to have stopped.
@@ -61,7 +62,7 @@ func (w *splitWait) update(now, length int64, silent []silence) {
 
 // reviewSplit begins or ends the wait.
 func (c *Core) reviewSplit() {
-	var silent []silence
+	var silent, repaired []silence
 	for i := range c.view.members {
 		m := &c.view.members[i]
 		s, isSilent := m.silence(c.now)
@@ -69,10 +70,13 @@ func (c *Core) reviewSplit() {
 		case !isSilent || c.cfg.SplitWait == 0 || c.now-s.since >= c.cfg.SplitWait:
 		case m.Repaired:
 			c.beWary(s.since)
+			repaired = append(repaired, s)
 		default:
 			silent = append(silent, s)
 		}
 	}
+	silent = append(silent, c.revokeUnsafeRepairs(repaired, silent)...)
+	c.split.repairable = c.canRepair(silent)
 	returned := slices.ContainsFunc(c.split.silent, func(s silence) bool {
 		m := c.view.find(s.id)
 		return m != nil && (m.Stopped || !m.gone(c.now))
@@ -120,6 +124,16 @@ func (m *member) fenceZone() string {
 		return m.zone
 	}
 	return m.FenceZone
+}
+
+// forgetZoneFences counts the living members one by one until they are heard again. If this node is cut off, the others
+// may be left with two zones, and then the members of one zone can keep each other's fences open.
+func (c *Core) forgetZoneFences() {
+	for i := range c.view.members {
+		if m := &c.view.members[i]; m.State != Dead {
+			m.zoneFence = false
+		}
+	}
 }
 
 // mustPostpone reports whether a round that has all its answers would be a takeover during the wait.

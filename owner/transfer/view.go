@@ -58,6 +58,7 @@ type member struct {
 	zoneFence       bool             // when it was last heard, fences needed a witness in another zone
 
 	repairedSum      uint64 // see Heartbeat.RepairedSum
+	repairRevoked    bool   // other nodes' records cannot mark it as repaired; see revokeRepair
 	unconfirmedSince int64  // when it returned or joined, if no witness is known to have heard of that; see distrusts
 	youngUntil       int64  // when its first minute as an owner ends; 0 if this node has never known it young
 	youthPresumed    bool   // no record has confirmed youngUntil yet
@@ -151,7 +152,8 @@ func (v *view) put(r Record, now int64) (came bool) {
 	m.seenJoining = m.seenJoining || r.State == membership.Joining && !m.hasServed
 	m.hasServed = m.hasServed || r.owns()
 	r.Stopped = r.Stopped || m.Stopped && m.Seq == r.Seq || m.presumedCrashed && r.State == Dead
-	r.Repaired = r.Repaired && r.State == Dead
+	m.repairRevoked = m.repairRevoked && r.State == Dead
+	r.Repaired = r.Repaired && r.State == Dead && !m.repairRevoked
 	m.Record, m.Age, m.YoungFor = r, 0, 0
 	v.records = nil
 	return came

@@ -20,7 +20,7 @@ const (
 
 // roomStore is a Store with a bound on its memory.
 type roomStore interface {
-	// HasRoomFor reports whether the store could keep so many partitions of the size of those that it holds.
+	// HasRoomFor reports whether the store could keep the given number of partitions, at their current average size.
 	HasRoomFor(partitions int) bool
 }
 
@@ -40,7 +40,7 @@ func (c *Core) beginYouth() {
 	}
 }
 
-// learnYouth takes a record's word on when its member's first minute ends. The earliest time wins, because the time that
+// learnYouth notes when a member's first minute ends, according to a record. The earliest time wins, because the time that
 // a record spends in transit makes the member look younger.
 func (c *Core) learnYouth(m *member, r Record) {
 	if r.YoungFor <= 0 || r.Boot != m.Boot || m.ID == c.cfg.Self.ID {
@@ -119,7 +119,8 @@ func (c *Core) reviewYouth() {
 	}
 	even := len(c.parts)/elders + len(c.parts)/len(c.view.owners)
 	if !store.HasRoomFor(min(len(c.parts), even+even/4)) { // rings are uneven
-		c.eldersAreFull = true // for good, or the replicas could move back and forth
+		// This is never reset, so that the replicas do not move back and forth.
+		c.eldersAreFull = true
 		c.changed = true
 	}
 }

@@ -74,3 +74,17 @@ func TestNodesThatWaitedTogetherHaveTheSameAge(t *testing.T) {
 		t.Errorf("it prefers %v", elders)
 	}
 }
+
+func TestAForwarderAsksForTheAgeOfANewOwner(t *testing.T) {
+	p := newPeer(t)
+	self := record("a", membership.Serving)
+	self.Owner = false
+	p.Core = New(Config{Self: self, Partitions: partitions, Ring: ringOf, Store: p.table, Chunk: 100}, p.now)
+	b := record("b", membership.Serving)
+	p.shows(b)
+	p.converse(500*time.Millisecond, "b")
+	p.shows(b, record("c", membership.Serving))
+	if p.sumToTell() != 0 {
+		t.Error("the next heartbeat does not ask for the records")
+	}
+}
