@@ -247,7 +247,11 @@ func TestARefundOrSettleEndsTheDenialByAShare(t *testing.T) {
 	}
 	for name, giveBack := range map[string]func(*fallback){
 		"refund": func(f *fallback) { f.refundShare(now, *call(limit.Refund), 4) },
-		"settle": func(f *fallback) { f.settle(now, call(limit.Settle), 4) },
+		"settle": func(f *fallback) {
+			unused := call(limit.Settle)
+			unused.Cost = 0
+			f.settle(now, unused, 4)
+		},
 	} {
 		shares := &leaky{table(1, wall)}
 		f := newFallback(table(1, wall), newUsedUp(0), shares, 0)
