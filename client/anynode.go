@@ -21,7 +21,7 @@ func (c *Client) callAnyNode(ctx context.Context, method string, ask wire.Out) (
 	defer context.AfterFunc(c.ctx, cancel)()
 	answer, st, err := c.callUnary(timely, method, ask)
 	if err != nil {
-		return "", cmp.Or(ctx.Err(), err)
+		return "", contextError(ctx, err)
 	}
 	if st.Code() != codes.OK {
 		return "", cmp.Or(ctx.Err(), anyNodeError(st))

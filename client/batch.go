@@ -57,10 +57,7 @@ func (c *Client) send(ctx context.Context, b *checks) error {
 	defer cancel()
 	defer context.AfterFunc(c.ctx, cancel)()
 	answer, err := c.invoke(timely, b.message)
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case err != nil:
+	if err := contextError(ctx, err); err != nil {
 		return err
 	}
 	return b.read(string(answer))

@@ -35,7 +35,10 @@ func (n *node) ask(ctx context.Context, req *limit.Request, k kind, deadline int
 		n.release()
 	}
 	for {
-		if err := await(ctx, to.Rung()); err != nil {
+		err := await(ctx, to.Rung())
+		if err == context.DeadlineExceeded && !n.is(batch.Up) {
+			<-to.Rung() // the call expires now too, and its error says whether it was sent
+		} else if err != nil {
 			if k.hold != 0 {
 				go n.holds.abandon(k.hold, to)
 			}

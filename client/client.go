@@ -172,7 +172,7 @@ func (c *Client) call(ctx context.Context, req *limit.Request, k kind) (v limit.
 		}
 		err = refundError(err)
 		if err == errOverdue {
-			err = c.because(err)
+			err = c.overdueError(n)
 		}
 		return v, err
 	}
@@ -200,6 +200,14 @@ func (c *Client) nobody() error {
 		return busyError{err}
 	}
 	return err
+}
+
+// overdueError returns the error for a call that ran out of time before it was sent to n.
+func (c *Client) overdueError(n *node) error {
+	if n.is(batch.Up) {
+		return c.because(errOverdue)
+	}
+	return c.because(errNoConnection)
 }
 
 // because wraps err with the nodes that cannot be asked, and why each cannot.

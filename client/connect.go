@@ -26,11 +26,11 @@ const (
 	maxDials  = 6
 	// maxReceived is more than a node puts into a message.
 	maxReceived = 16 << 20
-	// maxAhead is more than the messages have that a node has not read: the writer is a
-	// caller, or the reader of answers, for whom the node may be waiting.
+	// maxAhead is how many bytes can be written without blocking. It exceeds the size of the messages that a node
+	// has not read yet, because the writer may be a caller, or the goroutine that must read the node's answers.
 	maxAhead = 256 << 10
-	// grpcFor is how long gRPC carries the messages of streams after a data connection that
-	// could not be opened, or broke alone.
+	// grpcFor is how long streams use gRPC after a data connection could not be opened, or failed while its gRPC
+	// connection still worked.
 	grpcFor = time.Minute
 )
 
@@ -121,7 +121,7 @@ func (n *node) dialOptions(d *dialer) []grpc.DialOption {
 	return append(own, n.cfg.DialOptions...)
 }
 
-// token is shown with each call, and once for a stream.
+// token is sent with each unary call, and once at the start of each stream.
 type token string
 
 func (t token) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {

@@ -26,8 +26,9 @@
 // timeout. If all nodes are lost after that, calls fail immediately with [ErrUnavailable].
 //
 // An address may belong to a load balancer or a sidecar. When the last connected node shuts down, calls
-// therefore wait about a second for another node to answer at its address. If a stream is silent and
-// does not answer a ping, the client opens another connection to replace it (watch.go).
+// therefore wait about a second for another node to answer at its address. If no node answers,
+// their errors match [ErrUnavailable]. If a stream is silent and does not answer a ping, the client
+// opens another connection to replace it (watch.go).
 //
 // # Holds
 //

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +20,8 @@ import (
 // Before you allow a request whose check has failed, make sure that front.IsOverloaded is false for the error.
 var (
 	// ErrUnavailable means that no node could be reached. The call was not counted. The returned error
-	// wraps ErrUnavailable, and lists each node with the reason why it could not be reached.
+	// wraps ErrUnavailable, and lists each node with the reason why it could not be reached. A call that
+	// runs out of time while it waits for a connection also matches ErrUnavailable.
 	ErrUnavailable error = &failure{text: "no node can be reached"}
 	// ErrOverloaded means that too many calls are already waiting for the node. The call was not
 	// counted.
@@ -36,6 +38,9 @@ var (
 
 // errOverdue is the ErrTimeout of a call that was still here.
 var errOverdue error = &failure{text: "no node accepted the call in time; it was not counted", is: ErrTimeout}
+
+// errNoConnection is the error of a call that ran out of time while it waited for a connection.
+var errNoConnection error = &failure{text: "no node accepted the call in time; it was not counted", is: errors.Join(ErrUnavailable, ErrTimeout)}
 
 // errBacklog is the ErrOverloaded of a node that hangs. It is an outage, not overload.
 var errBacklog error = &failure{text: "too many calls are waiting for a node that does not answer", is: ErrOverloaded}
@@ -69,6 +74,15 @@ func (e *NodeError) Unavailable() bool { return e.Code == codes.Unavailable }
 
 // Overloaded reports whether the node was too busy to decide the call, which was not counted.
 func (e *NodeError) Overloaded() bool { return e.Unavailable() && e.Message == wire.OverloadedMessage }
+
+// contextError returns the error of a call whose context may have ended. A call that has waited for a connection
+// until the context's deadline matches both the context's error and ErrUnavailable.
+func contextError(ctx context.Context, err error) error {
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) && errors.Is(err, ErrUnavailable) {
+		return fmt.Errorf("%w: %w", ctx.Err(), err)
+	}
+	return cmp.Or(ctx.Err(), err)
+}
 
 // refundError says of a refund that had this error whether it may be sent again. How
 // many limits it was for the client does not know: it takes them for one.

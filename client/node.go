@@ -120,8 +120,8 @@ func (n *node) reason() string {
 	return "has not answered yet"
 }
 
-// attempt connects, and serves the stream to its end. It says whether the stream stood, and why it ended.
-func (n *node) attempt(ctx context.Context) (stood bool, err error) {
+// attempt connects, and serves the stream until it ends. It reports whether the stream was opened, and why it ended.
+func (n *node) attempt(ctx context.Context) (opened bool, err error) {
 	l := n.replacement
 	n.replacement = nil
 	if l == nil {

@@ -94,7 +94,7 @@ func (c *Client) checkError(n *node, key string, began, deadline int64, err erro
 	// If the node has kept up with all that was sent, an overdue call was held up in this process.
 	heldUp := err == errOverdue && n.answers()
 	if err == errOverdue {
-		err = c.because(err)
+		err = c.overdueError(n)
 	}
 	runtime.Gosched() // the reader of the node's answers may be waiting for a CPU
 	if heldUp || n.is(batch.Up) && n.liveness.wasBusy(began, deadline, c.denied.has(key)) {

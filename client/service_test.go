@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -293,4 +294,58 @@ func TestChecksStayWithTheNodeThatAcceptedTheStream(t *testing.T) {
 			t.Errorf("%v; the other cluster got %d checks", err, theirs.times(key(0).Key))
 		}
 	})
+}
+
+// earlyContext ends just before its deadline, so that it wins the race with the client's own timer.
+type earlyContext struct{ context.Context }
+
+func (c earlyContext) Deadline() (time.Time, bool) {
+	deadline, ok := c.Context.Deadline()
+	return deadline.Add(time.Microsecond), ok
+}
+
+// Programs fail open on ErrUnavailable, so a call that waits in vain for the next node must match it.
+func TestCallsAreUnavailableAfterTheOnlyNodeHasStopped(t *testing.T) {
+	for name, call := range map[string]func(context.Context, *client.Client) error{
+		"Check": func(ctx context.Context, c *client.Client) error {
+			_, err := c.Check(ctx, key(0))
+			return err
+		},
+		"CheckBatch": func(ctx context.Context, c *client.Client) error {
+			_, err := c.CheckBatch(ctx, []limit.Request{key(0)})
+			return err
+		},
+		"Refund": func(ctx context.Context, c *client.Client) error {
+			_, err := c.Refund(ctx, key(0))
+			return err
+		},
+		"Reserve": func(ctx context.Context, c *client.Client) error {
+			_, _, err := c.Reserve(ctx, key(0))
+			return err
+		},
+		"Usage": func(ctx context.Context, c *client.Client) error {
+			_, err := c.Usage(ctx, key(0))
+			return err
+		},
+	} {
+		for _, timeout := range []time.Duration{100 * time.Millisecond, time.Minute} {
+			t.Run(name+"/"+timeout.String(), func(t *testing.T) {
+				bubble.Test(t, func(t *testing.T) {
+					n := newNodes(t)
+					n.start("a", perMinute(t, 1000))
+					c := n.client("a")
+					if _, err := c.Check(t.Context(), key(-1)); err != nil {
+						t.Fatal(err)
+					}
+					n.stop("a")
+					time.Sleep(time.Millisecond)
+					ctx, cancel := context.WithTimeout(t.Context(), timeout)
+					defer cancel()
+					if err := call(earlyContext{ctx}, c); !errors.Is(err, client.ErrUnavailable) || front.IsOverloaded(err) {
+						t.Error(err)
+					}
+				})
+			})
+		}
+	}
 }
