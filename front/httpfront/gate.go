@@ -104,6 +104,7 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 		g.warnOfAddressLimit(req, v)
 		g.warnOfAddressRule(req, v)
 		g.warnOfPossibleProxy(req, v)
+		g.warnOfSidecar(req, v)
 		problem := g.deny(w.Header(), v, g.Now())
 		problem.Unidentified = whyUnidentified(req, v)
 		return problem

@@ -17,6 +17,9 @@ const (
 	// maybeShared is for a public address that connects directly and names a client. It may be a cloud's load
 	// balancer, but any client can send such a request.
 	maybeShared
+	// viaSidecar is for a request from a sidecar that may be trusted, but names no client. The sidecar may be relaying
+	// a health probe, or all requests to a port that it treats as TCP.
+	viaSidecar
 	shared
 )
 
@@ -25,10 +28,13 @@ func (id *Identity) sharingOf(client *clientAddress, peer netip.Addr, h http.Hea
 	switch {
 	case client.viaUnknownProxy:
 		return shared
+	case address.IsSidecar(client.addr):
+		if id.trusts(client.addr) || via == viaEdge && h["X-Forwarded-For"] == nil { // an edge has its own trusted proxies
+			return viaSidecar
+		}
+		return shared
 	case id.trusts(client.addr): // the client is in the proxies' network
 		return notShared
-	case address.IsSidecar(client.addr):
-		return shared
 	case !address.IsInternal(client.addr):
 		if client.addr == peer && via == viaMiddleware && forwardsOther(h, peer) {
 			return maybeShared
@@ -40,7 +46,7 @@ func (id *Identity) sharingOf(client *clientAddress, peer netip.Addr, h http.Hea
 	return notShared
 }
 
-// forwardsOther reports whether X-Forwarded-For begins with another client than addr.
+// forwardsOther reports whether X-Forwarded-For begins with an address other than addr.
 func forwardsOther(h http.Header, addr netip.Addr) bool {
 	first, _, _ := strings.Cut(h.Get("X-Forwarded-For"), ",")
 	if first == "" {

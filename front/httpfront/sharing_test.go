@@ -17,7 +17,6 @@ func TestWarnsOfASharedAddressAlthoughSomeProxiesAreTrusted(t *testing.T) {
 	}{
 		"Istio":                           {"127.0.0.6:1", "203.0.113.9", "127.0.0.6"},
 		"Istio with IPv6":                 {"[::6]:1", "203.0.113.9", "::6"},
-		"Istio without a header":          {"127.0.0.6:1", "", "127.0.0.6"},
 		"another private proxy":           {"192.168.0.1:1", "203.0.113.9", "192.168.0.1"},
 		"a proxy before a trusted proxy":  {"10.0.0.1:1", "203.0.113.9, 100.64.0.1", "100.64.0.1"},
 		"a trusted proxy":                 {"10.0.0.1:1", "203.0.113.9", ""},
@@ -76,4 +75,36 @@ func TestWarnsOfAPublicProxyOnceItIsDenied(t *testing.T) {
 			t.Errorf("%d, %q, %s", w.Code, c.reasons, log.String())
 		}
 	})
+}
+
+// Without X-Forwarded-For, a sidecar may be relaying only health probes.
+func TestWarnsOfASidecarThatNamesNoClient(t *testing.T) {
+	for name, test := range map[string]struct {
+		trusted     string
+		edge        bool
+		afterDenial bool
+	}{
+		"not trusted": {"10.0.0.0/8", false, false},
+		"trusted":     {"127.0.0.6", false, true},
+		"at an edge":  {"10.0.0.0/8", true, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
+				var log bytes.Buffer
+				c := &observed{counters: limited(t, 1)}
+				cfg := config(c.counters)
+				cfg.Checker, cfg.Logger, cfg.Edge = c, slog.New(slog.NewTextHandler(&log, nil)), test.edge
+				cfg.Identity = identity(t, IdentityConfig{TrustedProxies: []string{test.trusted}})
+				h := Middleware(cfg)(http.NotFoundHandler())
+				do(h, from("127.0.0.6:1", "GET", "/"))
+				if silent := log.Len() == 0 && len(c.reasons) == 0; silent != test.afterDenial {
+					t.Errorf("before a denial: %q, %s", c.reasons, log.String())
+				}
+				do(h, from("127.0.0.6:1", "GET", "/"))
+				if !strings.Contains(log.String(), "clients share one limit") || len(c.reasons) == 0 {
+					t.Errorf("after a denial: %q, %s", c.reasons, log.String())
+				}
+			})
+		})
+	}
 }

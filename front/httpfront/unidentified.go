@@ -125,6 +125,15 @@ func (g *gate) warnOfPossibleProxy(req *headerRequest, v *limit.Verdict) {
 	}
 }
 
+// warnOfSidecar warns if requests that have a sidecar's address have used up its limit. It waits for a denial, because
+// health probes also have this address.
+func (g *gate) warnOfSidecar(req *headerRequest, v *limit.Verdict) {
+	if req.sharing == viaSidecar && isDeniedForItsAddress(req, v) {
+		g.reportUnidentified(sharedAddress, "clients share one limit because their sidecar does not send X-Forwarded-For: "+
+			"declare the port as HTTP in your service mesh, and make your ingress send that header", "proxy", req.fullIP())
+	}
+}
+
 // warnOfExemptProxy warns if an allowed request has the address of an unknown proxy, and that address is
 // exempt. All clients of the proxy are then exempt.
 func (g *gate) warnOfExemptProxy(a *admission) {

@@ -38,3 +38,14 @@ test("warns of a public proxy once it is denied", (t) => {
   identity.noteDeniedAddress(request("192.0.2.1", "203.0.113.9"));
   assert.match(String(mock.calls[0]?.arguments[0]), /denied 192\.0\.2\.1/);
 });
+
+test("warns of a trusted sidecar that names no client once it is denied", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  const identity = new Identity({ trustedProxies: ["127.0.0.6"] });
+  const bare = { socket: { remoteAddress: "127.0.0.6" }, headers: {} } as unknown as IncomingMessage;
+  identity.identify(bare, ""); // may be a health probe
+  identity.noteDeniedAddress(request("127.0.0.6", "203.0.113.9"));
+  assert.equal(mock.callCount(), 0);
+  identity.noteDeniedAddress(bare);
+  assert.match(String(mock.calls[0]?.arguments[0]), /clients share one limit.*127\.0\.0\.6/);
+});

@@ -155,3 +155,12 @@ def test_warns_of_a_public_proxy_once_it_is_denied(caplog: pytest.LogCaptureFixt
     assert not caplog.messages
     identity.note_denied_address(request("192.0.2.1", {XFF: "203.0.113.9"}))
     assert "denied 192.0.2.1" in caplog.text
+
+
+def test_warns_of_a_trusted_sidecar_that_names_no_client_once_it_is_denied(caplog: pytest.LogCaptureFixture) -> None:
+    identity = Identity(trusted_proxies=["127.0.0.6"])
+    identity.read(request("127.0.0.6", {}))  # may be a health probe
+    identity.note_denied_address(request("127.0.0.6", {XFF: "203.0.113.9"}))
+    assert not caplog.messages
+    identity.note_denied_address(request("127.0.0.6", {}))
+    assert "clients share one limit" in caplog.text

@@ -103,15 +103,20 @@ export class Identity {
   }
 
   /**
-   * Warns if a denied address sends X-Forwarded-For. A public address may be a cloud's load balancer, but any client
-   * can send that header, so the warning waits for a denial.
+   * Warns if a denied address may be a proxy's. These warnings wait for a denial, because any client can send
+   * X-Forwarded-For, and because a trusted sidecar also relays health probes without that header.
    */
   noteDeniedAddress(request: IncomingMessage): void {
     if (this.#warned || this.#warnedOfDenial) {
       return;
     }
     const { address, proxied } = this.#addressOf(request);
-    if (address !== undefined && !proxied && forwardsOther(request, address)) {
+    if (address !== undefined && isSidecar(address)) {
+      this.#warnedOfDenial = true;
+      const problem = `clients share one limit because the sidecar at ${address} does not send X-Forwarded-For`;
+      const advice = "declare the port as HTTP in your service mesh, and make your ingress send that header";
+      process.emitWarning(`${problem}; ${advice}`, "RinglimitWarning");
+    } else if (address !== undefined && !proxied && forwardsOther(request, address)) {
       this.#warnedOfDenial = true;
       const advice = "if it is your proxy, its clients share one limit until you add it to trustedProxies";
       process.emitWarning(`denied ${address}, which sends X-Forwarded-For; ${advice}`, "RinglimitWarning");
@@ -207,7 +212,7 @@ function refuseDroppedHeaders(request: IncomingMessage): void {
   }
 }
 
-/** Reports whether X-Forwarded-For begins with another client than this address. */
+/** Reports whether X-Forwarded-For begins with an address other than this one. */
 function forwardsOther(request: IncomingMessage, address: string): boolean {
   const first = String(request.headers["x-forwarded-for"] ?? "").split(",", 1)[0]?.trim();
   return first ? parseAddress(first) !== address : false;

@@ -34,6 +34,10 @@ _POSSIBLE_PROXY = (
     "denied %s, which sends X-Forwarded-For. If it is your proxy, its clients share one limit until you add it to "
     "Identity's trusted_proxies."
 )
+_SILENT_SIDECAR = (
+    "clients share one limit because the sidecar at %s does not send X-Forwarded-For. Declare the port as HTTP in your "
+    "service mesh, and make your ingress send that header."
+)
 
 _logger = logging.getLogger("ringlimit")
 
@@ -113,15 +117,19 @@ class Identity:
         return request.peer in _UNIX_PEERS and not self._trusts_unix and "x-forwarded-for" in request.headers
 
     def note_denied_address(self, request: HttpRequest) -> None:
-        """Warn if a denied address sends X-Forwarded-For.
+        """Warn if a denied address may be a proxy's.
 
-        A public address may be a cloud's load balancer, but any client can send that header, so the warning waits for
-        a denial.
+        These warnings wait for a denial, because any client can send X-Forwarded-For, and because a trusted sidecar
+        also relays health probes without that header.
         """
-        if self._warned_of_proxy or self._warned_of_denial or "x-forwarded-for" not in request.headers:
+        if self._warned_of_proxy or self._warned_of_denial:
             return
         origin = self._origin(request)
-        if not origin.via_trusted_proxy and not _is_set_by_server(request, origin):
+        forwards = "x-forwarded-for" in request.headers
+        if origin.address in SIDECARS:
+            self._warned_of_denial = True
+            _logger.warning(_SILENT_SIDECAR, origin.address)
+        elif forwards and not origin.via_trusted_proxy and not _is_set_by_server(request, origin):
             self._warned_of_denial = True
             _logger.warning(_POSSIBLE_PROXY, origin.address)
 
