@@ -1,27 +1,40 @@
 import assert from "node:assert/strict";
+import dns from "node:dns";
 import { once } from "node:events";
 import http from "node:http";
 import type { Socket } from "node:net";
 import { test, type TestContext } from "node:test";
 import { Client } from "../src/index.js";
+import { performance } from "../src/real-time.js";
 import { freePort } from "./support/processes.js";
+import { greetingPath } from "./support/proxy.js";
 
 /** A node behind its sidecar. A dead node's sidecar closes connections, hangs, or answers 503. */
 class Pod {
-  state: "serves" | "drains" | "closes" | "hangs" | "answers 503" = "serves";
+  state: "serves" | "drains" | "drains and closes" | "closes" | "hangs" | "answers 503" = "serves";
   checks = 0;
+  greetings = 0;
+  greetingMs = 0;
 
   answer(request: http.IncomingMessage, response: http.ServerResponse): void {
     if (request.method === "POST") {
       this.checks++;
+    } else if (request.url === greetingPath) {
+      this.greetings++;
     }
     if (this.state === "closes") {
       response.destroy();
     } else if (this.state === "answers 503") {
       response.writeHead(503).end();
     } else if (this.state !== "hangs") {
-      response.writeHead(200, this.state === "drains" ? { "Ringlimit-Draining": "1" } : {});
-      response.end(JSON.stringify({ verdicts: [{ allowed: true }] }));
+      if (this.state !== "serves") {
+        response.setHeader("Ringlimit-Draining", "1");
+      }
+      if (this.state === "drains and closes") {
+        response.setHeader("Connection", "close");
+      }
+      const delayMs = request.url === greetingPath ? this.greetingMs : 0;
+      setTimeout(() => response.end(JSON.stringify({ verdicts: [{ allowed: true }] })), delayMs);
     }
   }
 }
@@ -60,9 +73,72 @@ test("a rollout behind one address fails no check", async (t) => {
   assert.deepEqual([stopping.checks, live.checks], [2, 1]);
 });
 
-test("the only node decides checks while it drains", async (t) => {
-  const pod = new Pod();
-  pod.state = "drains";
-  const client = await clientOfService(t, [pod]);
+for (const state of ["drains", "drains and closes"] as const) {
+  test(`the only node decides checks while it ${state}`, async (t) => {
+    const pod = new Pod();
+    pod.state = state;
+    const client = await clientOfService(t, [pod]);
+    assert.ifError((await client.check({ key: "a" })).error);
+  });
+
+  test(`the greeting of a node that ${state} leads no check to a dead node`, async (t) => {
+    const [stopping, dead] = [new Pod(), new Pod()];
+    stopping.state = state;
+    dead.state = "answers 503";
+    const client = await clientOfService(t, [stopping, dead, new Pod()]);
+    assert.ifError((await client.check({ key: "a" })).error);
+    assert.equal(dead.checks, 0);
+  });
+}
+
+test("a connection that is much slower than the last one is still used", async (t) => {
+  const [fast, slow] = [new Pod(), new Pod()];
+  const client = await clientOfService(t, [fast, ...Array<Pod>(20).fill(slow)], 4000);
+  fast.state = "drains"; // so that its connection is not kept
   assert.ifError((await client.check({ key: "a" })).error);
+  slow.greetingMs = 800;
+  assert.ifError((await client.check({ key: "a" })).error);
+  assert.equal(slow.checks, 1);
+});
+
+test("a greeting that leaves too little time keeps its connection for the next check", async (t) => {
+  const pod = new Pod();
+  pod.greetingMs = 1200;
+  const client = await clientOfService(t, [pod], 2000);
+  assert.equal((await client.check({ key: "a" })).error?.mayHaveCounted, false);
+  assert.equal(pod.checks, 0);
+  assert.ifError((await client.check({ key: "a" })).error);
+});
+
+test("an idle connection is greeted again", async (t) => {
+  const [first, second] = [new Pod(), new Pod()];
+  const client = await clientOfService(t, [first, second]);
+  const realNow = performance.now.bind(performance);
+  let skippedMs = 0;
+  t.mock.method(performance, "now", () => realNow() + skippedMs);
+  for (const state of ["serves", "serves", "answers 503"] as const) {
+    first.state = state;
+    assert.ifError((await client.check({ key: "a" })).error);
+    skippedMs += 10_000;
+  }
+  assert.deepEqual([first.greetings, first.checks, second.checks], [3, 2, 1]);
+});
+
+test("a redial tries the next address of a name", async (t) => {
+  const [dead, live] = [new Pod(), new Pod()];
+  dead.state = "answers 503";
+  const port = await freePort();
+  const found: dns.LookupAddress[] = [];
+  for (const [address, pod] of Object.entries({ "127.0.0.1": dead, "127.0.0.2": live })) {
+    const server = http.createServer((request, response) => pod.answer(request, response));
+    await once(server.listen(port, address), "listening");
+    t.after(() => server.close().closeAllConnections());
+    found.push({ address, family: 4 });
+  }
+  t.mock.method(dns, "lookup", (_host: string, _options: object, done: (error: null, all: object) => void) => {
+    setImmediate(done, null, found);
+  });
+  const client = new Client({ addresses: [`localhost:${port}`], timeoutMs: 60_000, onError: () => undefined });
+  assert.ifError((await client.check({ key: "a" })).error);
+  assert.equal(live.checks, 1);
 });

@@ -187,6 +187,7 @@ def test_blocked_event_loop_fails_no_check(addresses: list[str], key: str, monke
                 assert (await check).remaining == remaining
 
     monkeypatch.setattr("ringlimit._async_transport.MAX_IDLE_SECONDS", 3600)
+    monkeypatch.setattr("ringlimit._async_transport.GREET_AFTER_SECONDS", 3600)
     asyncio.run(run())
 
 

@@ -2,6 +2,7 @@ import net from "node:net";
 import tls from "node:tls";
 import { asError, RinglimitError } from "../errors.js";
 import type { Alarm, LoopClock } from "./clock.js";
+import { rotatedLookup } from "./lookup.js";
 import { parseResponse, type Response } from "./response.js";
 import { isShortage } from "./shortage.js";
 
@@ -10,6 +11,8 @@ export interface Target {
   port: number;
   /** Undefined for a plain-text connection. */
   tls: tls.ConnectionOptions | undefined;
+  /** Selects which of the host's addresses is tried first. It grows with each connection that finds no node. */
+  rotation: number;
 }
 
 /** A node did not react in time. It may be down, or only busy. */
@@ -31,6 +34,9 @@ interface Exchange {
  * node may have received the request.
  */
 export class Connection {
+  /** When the connection was established, on the loop's clock. */
+  establishedAt = 0;
+
   readonly #socket: net.Socket;
   readonly #clock: LoopClock;
   readonly #connectDeadline: Alarm;
@@ -45,7 +51,8 @@ export class Connection {
     // Bun 1.3 passes its own buffer instead of filling ours.
     const callback = (length: number, buffer: Uint8Array) => this.#read((buffer as Buffer).subarray(0, length));
     const onread = { buffer: readBuffer, callback };
-    const options = { host, port, onread }; // onread bypasses the socket's stream
+    const lookup = target.rotation > 0 ? { lookup: rotatedLookup(target.rotation) } : {};
+    const options = { host, port, onread, ...lookup }; // onread bypasses the socket's stream
     const socket = target.tls ? tls.connect({ servername, ...target.tls, ...options }) : net.connect(options);
     this.#socket = socket;
     socket.setNoDelay(true);
@@ -56,6 +63,7 @@ export class Connection {
     socket.once(target.tls ? "secureConnect" : "connect", () => {
       clock.cancel(this.#connectDeadline);
       this.#established = true;
+      this.establishedAt = clock.now();
       this.#write();
     });
     socket.on("data", (bytes: Buffer) => this.#read(bytes)); // for runtimes that ignore onread

@@ -2,15 +2,17 @@ import type { ConnectionOptions } from "node:tls";
 import { invalid, isOverload } from "../errors.js";
 import { performance } from "../real-time.js";
 import type { LoopClock } from "./clock.js";
-import { Connection, type Target } from "./connection.js";
+import { Connection, type Target, Timeout } from "./connection.js";
 import { Dialer, isServerError } from "./dialer.js";
 import type { Liveness } from "./liveness.js";
 import type { Response } from "./response.js";
 
 // A stopping node closes idle connections after its shutdown_delay, 7 seconds by default, and a request that is written
-// at that moment is lost. A connection that has been idle for less time cannot be closed yet. This also limits
-// how long connections to a dead node stay in the pool.
-const maxIdleMs = 4000;
+// at that moment is lost. Behind a sidecar, the connection may even outlive the node. So a connection that has been
+// idle for this long is greeted again.
+const greetAfterMs = 4000;
+// Nodes close a connection after two idle minutes.
+const maxIdleMs = 60_000;
 const defaultPort = 7700;
 const probeIntervalMs = 1000;
 const probeTimeoutMs = 1000;
@@ -73,6 +75,7 @@ export class Endpoint {
       host: url.hostname.replace(/^\[|\]$/g, ""),
       port: Number(url.port || (secure ? 443 : 80)),
       tls: secure ? (tls ?? {}) : undefined,
+      rotation: 0,
     };
     this.#headers = `Host: ${url.host}\r\n`;
     if (token !== undefined) {
@@ -98,7 +101,7 @@ export class Endpoint {
   post(path: string, body: string, timeoutMs: number, connectTimeoutMs: number): Promise<Response> {
     const bodyHeaders = `Content-Type: application/json\r\nContent-Length: ${Buffer.byteLength(body)}\r\n`;
     const message = `POST ${path} HTTP/1.1\r\n${this.#headers}${bodyHeaders}\r\n${body}`;
-    const idle = this.#takeIdle();
+    const idle = this.#takeRecent();
     return idle ? this.#send(idle, message, timeoutMs) : this.#dialAndSend(message, timeoutMs, connectTimeoutMs);
   }
 
@@ -123,7 +126,7 @@ export class Endpoint {
     this.#nextProbe = now + probeIntervalMs;
     const message = `GET /readyz?serving=joined HTTP/1.1\r\n${this.#headers}\r\n`;
     this.#send(this.#connection(probeTimeoutMs), message, probeTimeoutMs).then(
-      (response) => (this.healthy = response.status === 200 && !response.closes),
+      (response) => (this.healthy = response.status === 200 && !isStopping(response)),
       () => (this.healthy = false),
     );
   }
@@ -184,7 +187,7 @@ export class Endpoint {
   }
 
   #connection(connectTimeoutMs: number): Connection {
-    return this.#takeIdle() ?? new Connection(this.#target, this.#timing.clock, connectTimeoutMs);
+    return this.#takeRecent() ?? new Connection(this.#target, this.#timing.clock, connectTimeoutMs);
   }
 
   async #dialAndSend(message: string, timeoutMs: number, connectTimeoutMs: number): Promise<Response> {
@@ -192,10 +195,16 @@ export class Endpoint {
     const deadline = clock.now() + timeoutMs;
     const startedAt = performance.now();
     this.#requests.push(startedAt);
-    const connection = await this.#dialer.open(connectTimeoutMs).finally(() => {
+    const { connection, greetingMs } = await this.#dialer.open(connectTimeoutMs, this.#takeIdle()).finally(() => {
       this.#requests.splice(this.#requests.indexOf(startedAt), 1);
     });
-    return this.#send(connection, message, deadline - clock.now());
+    const leftMs = deadline - clock.now();
+    if (greetingMs > 0 && leftMs < greetingMs) {
+      // The call would be counted but time out, and its connection would be closed. Then no call would ever succeed.
+      this.#keep(connection, performance.now());
+      throw new Timeout("unavailable", "connecting left too little time for the call");
+    }
+    return this.#send(connection, message, leftMs);
   }
 
   async #send(connection: Connection, message: string, timeoutMs: number): Promise<Response> {
@@ -210,18 +219,38 @@ export class Endpoint {
       if (response.overloaded) {
         this.#shedAt = now;
       }
-      if (response.closes) {
-        this.avoid(); // a node closes connections when it is stopping
+      if (isStopping(response)) {
+        this.avoid();
       }
-      if (response.closes || isServerError(response) || this.#closed) {
+      if (isStopping(response) || isServerError(response)) {
         connection.close();
       } else {
-        this.#idle.push({ connection, since: now });
+        this.#keep(connection, now);
       }
       return response;
     } finally {
       this.#requests.splice(this.#requests.indexOf(startedAt), 1);
     }
+  }
+
+  #keep(connection: Connection, now: number): void {
+    if (this.#closed) {
+      connection.close();
+    } else {
+      this.#idle.push({ connection, since: now });
+    }
+  }
+
+  /** Returns an idle connection that needs no greeting. */
+  #takeRecent(): Connection | undefined {
+    const oldest = performance.now() - greetAfterMs;
+    for (let idle = this.#idle.at(-1); idle && idle.since > oldest; idle = this.#idle.at(-1)) {
+      this.#idle.pop();
+      if (idle.connection.open) {
+        return idle.connection;
+      }
+    }
+    return undefined;
   }
 
   #takeIdle(): Connection | undefined {
@@ -239,6 +268,11 @@ export class Endpoint {
       connection.close();
     }
   }
+}
+
+/** Nodes of version 0.5.0 and earlier show that they are stopping only by closing the connection. */
+function isStopping({ closes, draining }: Response): boolean {
+  return closes || draining === true;
 }
 
 export function parseAddress(address: string, secure: boolean): URL {

@@ -1,8 +1,10 @@
 export interface Response {
   status: number;
   body: string;
-  /** The connection must not be used again, because the node closes it or is shutting down. */
+  /** The other side closes the connection after this response. */
   closes: boolean;
+  /** Set if the node is shutting down. Behind a proxy, the connection may stay open. */
+  draining?: true;
   /** The Date header. */
   date?: string;
   /** Set if the node has shed the call, or a part of it. */
@@ -30,8 +32,11 @@ export function parseResponse(bytes: Buffer): Response | undefined {
   if (body === undefined) {
     return undefined;
   }
-  const closes = /\n(?:connection: *close|ringlimit-draining: *1)\r/i.test(head);
+  const closes = /\nconnection: *close\r/i.test(head);
   const response: Response = { status: Number(status), body, closes };
+  if (/\nringlimit-draining: *1\r/i.test(head)) {
+    response.draining = true;
+  }
   const date = /\ndate: *([^\r]+)/i.exec(head)?.[1];
   if (date !== undefined) {
     response.date = date;

@@ -2,12 +2,15 @@
 
 import asyncio
 import selectors
+import socket
+from contextlib import suppress
 from functools import partial
+from ipaddress import ip_address
 from typing import TypeVar, cast
 
 from . import _clock
 from ._connection import new_selector
-from ._dialing import Dialing, check_greeting
+from ._dialing import Dialing, TooLateError, check_greeting
 from ._errors import DeadlineError, Error, LostError, UnavailableError
 from ._exchange import Exchange, read_response
 from ._failover import PROBE_POLL_SECONDS, Failover, is_node_failure
@@ -15,8 +18,8 @@ from ._http import Response, ResponseParser
 from ._loop_clock import LoopClock
 from ._loop_end import at_loop_end
 from ._monitor import Monitor
-from ._nodes import MAX_IDLE_SECONDS, Node
-from ._shortage import connect_error
+from ._nodes import GREET_AFTER_SECONDS, MAX_IDLE_SECONDS, Node
+from ._shortage import connect_error, main_error
 
 T = TypeVar("T")
 
@@ -53,6 +56,9 @@ class _Connection(asyncio.Protocol):
             return False
         return not self._selector.select(0)  # a busy event loop may not have noticed that the node has closed it
 
+    def needs_greeting(self) -> bool:
+        return _clock.now() - self._last_used >= GREET_AFTER_SECONDS
+
     async def round_trip(self, request: bytes, clock: LoopClock, deadline: float) -> Response:
         if self._transport.is_closing():
             raise UnavailableError("the node closed the connection")
@@ -83,7 +89,7 @@ async def _connect(node: Node, clock: LoopClock, seconds: float) -> _Connection:
     alarm = clock.at(clock.now() + seconds, lambda: timeout.reschedule(loop.time()))
     try:
         async with timeout:
-            _, connection = await loop.create_connection(_Connection, node.host, node.port, ssl=node.tls)
+            connection = await _connect_to_any_address(node)
     except OSError as error:
         raise connect_error(node.host, error) from error
     finally:
@@ -91,19 +97,47 @@ async def _connect(node: Node, clock: LoopClock, seconds: float) -> _Connection:
     return connection
 
 
-async def _open_greeted(node: Node, clock: LoopClock, seconds: float) -> _Connection:
-    deadline = clock.now() + seconds
-    connection = await _connect(node, clock, seconds)
+async def _connect_to_any_address(node: Node) -> _Connection:
+    loop = asyncio.get_running_loop()
+    server_hostname = node.host if node.tls else None
+    errors: list[OSError] = []
+    for host in node.rotate(await _resolve(node)):
+        try:
+            _, connection = await loop.create_connection(
+                _Connection, host, node.port, ssl=node.tls, server_hostname=server_hostname
+            )
+        except OSError as error:
+            errors.append(error)
+        else:
+            return connection
+    raise main_error(errors)
+
+
+async def _resolve(node: Node) -> list[str]:
+    """Skip the lookup of an IP address, because a lookup waits for a thread."""
+    with suppress(ValueError):
+        ip_address(node.host)
+        return [node.host]
+    found = await asyncio.get_running_loop().getaddrinfo(node.host, node.port, type=socket.SOCK_STREAM)
+    return [str(address[0]) for _, _, _, _, address in found]
+
+
+async def _greet(
+    node: Node, clock: LoopClock, dialing: Dialing, idle: _Connection | None
+) -> tuple[_Connection, Response]:
+    """Greet the idle connection, or else a new connection."""
+    seconds = dialing.begin()
+    connection = idle or await _connect(node, clock, seconds)
     try:
-        response = await connection.round_trip(node.greeting, clock, deadline)
+        seconds = dialing.begin_greeting()
+        response = await connection.round_trip(node.greeting, clock, clock.now() + seconds)
         check_greeting(response)
     except BaseException:
         connection.close()
         raise
-    if response.closes:  # a stopping node still decides checks, but answers only one request on each connection
+    if response.closes:
         connection.close()
-        return await _connect(node, clock, deadline - clock.now())
-    return connection
+    return connection, response
 
 
 class AsyncTransport:
@@ -131,7 +165,7 @@ class AsyncTransport:
             except Error as error:
                 if not is_node_failure(error):
                     raise
-                if not error.overloaded:
+                if not error.overloaded and not isinstance(error, TooLateError):
                     self._close_idle(node)
                 failover.failed(node, error)
             finally:
@@ -144,14 +178,16 @@ class AsyncTransport:
             self._close_idle(node)
 
     async def _round_trip(self, node: Node, request: bytes, connect_timeout: float, deadline: float) -> Response:
-        connection = self._take_usable(node) or await self._dial(node, connect_timeout)
+        connection = self._take_usable(node)
+        if not connection or connection.needs_greeting():
+            connection = await self._dial(node, connect_timeout, deadline, connection)
         try:
             response = await connection.round_trip(request, self.clock, deadline)
         except BaseException:
             connection.close()
             raise
         self.monitor.note_response(node, response)
-        if response.closes:  # the node is shutting down
+        if response.is_stopping:
             connection.close()
             self.monitor.demote(node)
             self._close_idle(node)
@@ -159,16 +195,24 @@ class AsyncTransport:
             self._idle[node].append(connection)
         return response
 
-    async def _dial(self, node: Node, seconds: float) -> _Connection:
-        dialing = Dialing(node, alone=len(self._idle) == 1, seconds=seconds, now=self.clock.now)
+    async def _dial(self, node: Node, seconds: float, deadline: float, idle: _Connection | None) -> _Connection:
+        dialing = Dialing(node, self._idle.keys(), seconds, lambda: deadline - self.clock.now())
         while True:
             try:
-                connection = await _open_greeted(node, self.clock, dialing.begin())
+                connection, greeting = await _greet(node, self.clock, dialing, idle)
             except Error as error:
                 dialing.failed(error)
-            else:
-                dialing.succeeded()
-                return connection
+                continue
+            finally:
+                idle = None
+            if not dialing.accepts(greeting):
+                continue
+            if greeting.closes:  # a stopping node still decides checks, but answers only one request on each connection
+                return await _connect(node, self.clock, dialing.seconds_left())
+            if dialing.is_too_late():
+                self._idle[node].append(connection)
+                raise TooLateError("connecting left too little time for the call") from TimeoutError()
+            return connection
 
     def _take_usable(self, node: Node) -> _Connection | None:
         while self._idle[node]:

@@ -1,6 +1,5 @@
 """A blocking connection to a node."""
 
-import errno
 import os
 import selectors
 import socket
@@ -12,8 +11,8 @@ from typing import Any
 from . import _clock
 from ._errors import DeadlineError, LostError
 from ._http import Response, ResponseParser
-from ._nodes import MAX_IDLE_SECONDS, Node
-from ._shortage import connect_error
+from ._nodes import GREET_AFTER_SECONDS, MAX_IDLE_SECONDS, Node
+from ._shortage import connect_error, main_error
 from ._tls import TlsSession
 
 # Returns when the selector's socket is ready, or raises TimeoutError.
@@ -51,6 +50,9 @@ class Connection:
         if self._socket_class is not socket.socket:
             return False  # it is older than a patch by gevent or eventlet, and would block all green threads
         return _clock.now() - self._last_used < MAX_IDLE_SECONDS and not self._selector.select(0)
+
+    def needs_greeting(self) -> bool:
+        return _clock.now() - self._last_used >= GREET_AFTER_SECONDS
 
     def round_trip(self, request: bytes, wait: Wait) -> Response:
         try:
@@ -109,15 +111,13 @@ class Connection:
 
 def _connect(node: Node, wait: Wait) -> socket.socket:
     """Unlike socket.create_connection, leave the waiting to the caller, which probes a node that is slow."""
-    failure: OSError | None = None
-    for family, address in _resolve(node):
+    errors: list[OSError] = []
+    for family, address in node.rotate(_resolve(node)):
         try:
             return _open(family, address, wait)
         except OSError as error:
-            # If IPv6 is turned off, its error must not hide that of the IPv4 address.
-            if failure is None or error.errno != errno.EADDRNOTAVAIL:
-                failure = error
-    raise failure or OSError("the host has no address")
+            errors.append(error)
+    raise main_error(errors)
 
 
 def _resolve(node: Node) -> list[tuple[int, Any]]:

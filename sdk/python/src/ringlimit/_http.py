@@ -12,9 +12,16 @@ class Response(NamedTuple):
     status: int
     body: bytes
     closes: bool
-    """Whether the connection must not be used again, because the node closes it or is shutting down."""
+    """Whether the other side closes the connection after this response."""
     overloaded: bool = False
     """Whether the node has shed the call, or a part of it."""
+    draining: bool = False
+    """Whether the node is shutting down. Behind a proxy, the connection may stay open."""
+
+    @property
+    def is_stopping(self) -> bool:
+        """Nodes of version 0.5.0 and earlier show that they are stopping only by closing the connection."""
+        return self.closes or self.draining
 
 
 class ResponseParser:
@@ -37,8 +44,10 @@ class ResponseParser:
         body = _read_body(head, rest)
         if body is None:
             return None
-        closes = _header(head, b"\r\nconnection:") == b"close" or b"\r\nringlimit-draining:" in head
-        return Response(_status(head), body, closes, b"\r\nringlimit-overloaded:" in head)
+        closes = _header(head, b"\r\nconnection:") == b"close"
+        return Response(
+            _status(head), body, closes, b"\r\nringlimit-overloaded:" in head, b"\r\nringlimit-draining:" in head
+        )
 
 
 def _status(head: bytes) -> int:

@@ -61,4 +61,4 @@ class NodeNumbers:
             number = json.loads(response.body)["node"]
         except (Error, KeyError, TypeError, ValueError):
             return None
-        return number if isinstance(number, int) and not response.closes else None
+        return number if isinstance(number, int) and not response.is_stopping else None

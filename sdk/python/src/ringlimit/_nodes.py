@@ -3,13 +3,20 @@
 import random
 import ssl
 from collections.abc import Sequence
+from typing import TypeVar
 from urllib.parse import urlsplit
 
 _DEFAULT_PORT = 7700
 
 # A stopping node closes idle connections after its shutdown_delay, 7 seconds by default, and a request that crossed the
-# close would be lost. This also limits how long connections to a dead node stay in the pool.
-MAX_IDLE_SECONDS = 4
+# close would be lost. Behind a sidecar, the connection may even outlive the node. So a connection that has been idle
+# for this long is greeted again.
+GREET_AFTER_SECONDS = 4
+
+# Nodes close a connection after two idle minutes.
+MAX_IDLE_SECONDS = 60
+
+T = TypeVar("T")
 
 
 class Node:
@@ -36,6 +43,12 @@ class Node:
         self.greeting = b"GET /livez?greeting HTTP/1.1\r\n%b\r\n" % self._headers
         self.last_dial_seconds: float | None = None  # how long the last successful connection and greeting took
         self.unreachable = False  # the last call that needed a new connection got none
+        self.rotation = 0  # grows with each connection that finds no node
+
+    def rotate(self, addresses: list[T]) -> list[T]:
+        """Return the host's addresses in the order in which to try them, which changes after each failure."""
+        start = self.rotation % len(addresses) if addresses else 0
+        return addresses[start:] + addresses[:start]
 
     def request(self, path: bytes, body: bytes) -> bytes:
         return b"POST %b HTTP/1.1\r\n%bContent-Length: %d\r\n\r\n%b" % (path, self._headers, len(body), body)

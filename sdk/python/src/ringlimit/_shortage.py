@@ -16,6 +16,12 @@ def connect_error(host: str, cause: OSError) -> UnavailableError:
     return error
 
 
+def main_error(errors: list[OSError]) -> OSError:
+    """Choose among the errors of a host's addresses. If IPv6 is turned off, its error must not hide that of IPv4."""
+    telling = [error for error in errors if error.errno != errno.EADDRNOTAVAIL] or errors
+    return telling[-1] if telling else OSError("the host has no address")
+
+
 def _is_shortage(host: str, error: OSError) -> bool:
     if isinstance(error, socket.gaierror):
         return _is_out_of_descriptors()  # a resolver that cannot open its files may report that the name is unknown

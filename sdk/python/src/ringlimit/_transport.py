@@ -4,12 +4,13 @@ import math
 import selectors
 import time
 from collections import deque
+from collections.abc import Collection
 from functools import partial
 from typing import TypeVar
 
 from ._connection import Connection, Wait
 from ._deadline import Deadline
-from ._dialing import Dialing, check_greeting
+from ._dialing import Dialing, TooLateError, check_greeting
 from ._errors import Error
 from ._exchange import Exchange, read_response
 from ._failover import PROBE_POLL_SECONDS, Failover, is_node_failure
@@ -30,8 +31,8 @@ class _Attempt:
         self._left_when_overdue = time_left - overdue_after
         self._deadline = deadline
 
-    def dialing(self, alone: bool) -> Dialing:
-        return Dialing(self.node, alone, self._connect_timeout, lambda: -self._deadline.left())
+    def dialing(self, nodes: Collection[Node]) -> Dialing:
+        return Dialing(self.node, nodes, self._connect_timeout, self._deadline.left)
 
     def wait_at_most(self, seconds: float) -> Wait:
         """Return a function whose waits all end within the given time from now."""
@@ -50,18 +51,19 @@ class _Attempt:
             raise TimeoutError
 
 
-def _open_greeted(node: Node, wait: Wait) -> Connection:
-    connection = Connection(node, wait)
+def _greet(attempt: _Attempt, dialing: Dialing, idle: Connection | None) -> tuple[Connection, Response]:
+    """Greet the idle connection, or else a new connection."""
+    seconds = dialing.begin()
+    connection = idle or Connection(attempt.node, attempt.wait_at_most(seconds))
     try:
-        response = connection.round_trip(node.greeting, wait)
+        response = connection.round_trip(attempt.node.greeting, attempt.wait_at_most(dialing.begin_greeting()))
         check_greeting(response)
     except BaseException:
         connection.close()
         raise
-    if response.closes:  # a stopping node still decides checks, but answers only one request on each connection
+    if response.closes:
         connection.close()
-        return Connection(node, wait)
-    return connection
+    return connection, response
 
 
 class Transport:
@@ -82,7 +84,7 @@ class Transport:
             except Error as error:
                 if not is_node_failure(error):
                     raise
-                if not error.overloaded:
+                if not error.overloaded and not isinstance(error, TooLateError):
                     self._close_idle(node)
                 failover.failed(node, error)
             while failover.awaits_probe() and deadline.left() > 0:
@@ -93,14 +95,16 @@ class Transport:
             self._close_idle(node)
 
     def _round_trip(self, node: Node, request: bytes, attempt: _Attempt) -> Response:
-        connection = self._take_usable(node) or self._dial(attempt)
+        connection = self._take_usable(node)
+        if not connection or connection.needs_greeting():
+            connection = self._dial(attempt, connection)
         try:
             response = connection.round_trip(request, attempt.wait)
         except BaseException:
             connection.close()
             raise
         self.monitor.note_response(node, response)
-        if response.closes:  # the node is shutting down
+        if response.is_stopping:
             connection.close()
             self.monitor.demote(node)
             self._close_idle(node)
@@ -108,16 +112,25 @@ class Transport:
             self._idle[node].append(connection)
         return response
 
-    def _dial(self, attempt: _Attempt) -> Connection:
-        dialing = attempt.dialing(alone=len(self._idle) == 1)
+    def _dial(self, attempt: _Attempt, idle: Connection | None) -> Connection:
+        node = attempt.node
+        dialing = attempt.dialing(self._idle.keys())
         while True:
             try:
-                connection = _open_greeted(attempt.node, attempt.wait_at_most(dialing.begin()))
+                connection, greeting = _greet(attempt, dialing, idle)
             except Error as error:
                 dialing.failed(error)
-            else:
-                dialing.succeeded()
-                return connection
+                continue
+            finally:
+                idle = None
+            if not dialing.accepts(greeting):
+                continue
+            if greeting.closes:  # a stopping node still decides checks, but answers only one request on each connection
+                return Connection(node, attempt.wait_at_most(dialing.seconds_left()))
+            if dialing.is_too_late():
+                self._idle[node].append(connection)
+                raise TooLateError("connecting left too little time for the call") from TimeoutError()
+            return connection
 
     def _take_usable(self, node: Node) -> Connection | None:
         while connection := self._take_idle(node):
