@@ -76,7 +76,7 @@ func TestAStrangerInOurClusterChangesNothing(t *testing.T) {
 		named := func(name string) func(*Config) { return func(c *Config) { c.Self.JoinName = name } }
 		w.start(1, inspecting)
 		w.join(w.start(2, inspecting, named("shop")))
-		w.join(w.start(3, named("blog"))) // it does not look before it joins
+		w.join(w.start(3, named("blog"), func(c *Config) { c.Self.Level = 1 })) // it does not look before it joins
 		time.Sleep(longestStale)
 		newcomer := w.start(4, inspecting, named("shop"))
 		w.join(newcomer)
