@@ -78,6 +78,8 @@ type Core struct {
 	pullPacer pacer
 	pulledAt  int64 // when a pull last brought anything
 
+	caughtUpAt int64 // when the messages that waited through this node's latest pause have been read
+
 	ringAt      int64 // when the ring last changed
 	formerRings formerRings
 

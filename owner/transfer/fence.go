@@ -42,6 +42,7 @@ func (c *Core) Alone() bool {
 
 // at begins every event. It notices that time has passed without this node.
 func (c *Core) at(now int64) {
+	c.notePause(now)
 	c.now = now
 	if now > c.DecideUntil() {
 		c.stop()

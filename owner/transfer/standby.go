@@ -15,6 +15,9 @@ func (c *Core) handleReplicate(from membership.NodeID, boot membership.BootID, m
 		return
 	}
 	delay := c.observeDelay(from, boot, m.At)
+	if m.At != 0 && c.mayHideDelay(from, boot) {
+		return // the holder sends the batches again
+	}
 	back := newReplicateReply(len(m.Batches))
 	for _, b := range m.Batches {
 		if b.Partition < 0 || b.Partition >= len(c.parts) {

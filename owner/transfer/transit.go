@@ -10,6 +10,8 @@ const (
 	longestDelay = FenceAfter + longestTrip
 	// Clocks drift, so the offset of a clock may grow by a tenth of the time between two messages, up to mostDrift.
 	mostDrift = 10 * ms
+	// catchUpTime is how long a node needs after a pause to read the messages that have waited in its sockets.
+	catchUpTime = 20 * ms
 )
 
 // A peerClock estimates how long a peer's messages were held up, for example in the socket of a paused node.
@@ -21,6 +23,7 @@ const (
 type peerClock struct {
 	offset   int64 // this node's time when the fastest message arrived, minus the peer's time when it left
 	observed int64 // when the latest message arrived; 0 if none has
+	usableAt int64 // until this time, every message so far may have waited through a pause of this node
 }
 
 // observe records a message that left at the given time of the peer's clock, and returns its delay.
@@ -40,7 +43,27 @@ func (c *Core) observeDelay(from membership.NodeID, boot membership.BootID, sent
 	if m == nil || m.Boot != boot || sent == 0 {
 		return 0
 	}
+	if m.clock.observed == 0 {
+		m.clock.usableAt = c.caughtUpAt
+	}
 	return m.clock.observe(sent, c.now)
+}
+
+// notePause notices that this node was paused, because no event came although a tick was due.
+func (c *Core) notePause(now int64) {
+	if now-max(c.now, c.wake) > usualDelay {
+		c.caughtUpAt = now + catchUpTime
+	}
+}
+
+// mayHideDelay reports whether a peer's message may have waited through a pause of this node, although observeDelay
+// has found no delay. That happens if no message from before the pause is there to compare it with.
+func (c *Core) mayHideDelay(from membership.NodeID, boot membership.BootID) bool {
+	m := c.view.find(from)
+	if m == nil || m.Boot != boot {
+		return c.now < c.caughtUpAt
+	}
+	return c.now < m.clock.usableAt
 }
 
 // aged returns a delayed chunk as it would be if it had been sent just now.

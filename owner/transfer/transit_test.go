@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -61,6 +62,45 @@ func TestABatchThatWaitedInASocketExpiresOnTime(t *testing.T) {
 	p.hear("b", batch)
 	got := r.FreshAt(r.Receive(p.export(i, 0).Entries[0].State, p.now))
 	if got < want || got > want+mostDrift {
+		t.Errorf("the replica expires %d ms after its counter", (got-want)/ms)
+	}
+}
+
+// A node that pauses before its first message from a holder has no faster message to compare a batch with.
+func TestAFirstBatchThatWaitedInASocketExpiresOnTime(t *testing.T) {
+	const skew = int64(time.Hour)
+	holder := newPeer(t)
+	r := rule(t, 5, limit.DurabilitySync)
+	p, mine := settled(t)
+	i := 0
+	for slices.Contains(mine, i) {
+		i++
+	}
+	holder.use(i, "k", r)
+	want := r.FreshAt(r.Receive(holder.export(i, 0).Entries[0].State, holder.now))
+	batch := func() *Replicate {
+		holder.Tick(p.now)
+		return &Replicate{Batches: []Batch{{Partition: i, Chunk: holder.export(i, 0)}}, At: p.now + skew}
+	}
+
+	first := batch()
+	p.now += batchAgain
+	repeated := batch()
+	p.now += 700 * ms
+	p.hear("b", first)
+	p.now += ms
+	p.hear("b", repeated)
+	if len(said[*ReplicateReply](p, "b")) > 0 {
+		t.Error("a batch of unknown age is confirmed")
+	}
+
+	p.pass(20 * time.Millisecond)
+	p.hear("b", batch())
+	if len(said[*ReplicateReply](p, "b")) != 1 {
+		t.Fatal("a batch that was sent after the pause is not confirmed")
+	}
+	got := r.FreshAt(r.Receive(p.export(i, 0).Entries[0].State, p.now))
+	if got != want {
 		t.Errorf("the replica expires %d ms after its counter", (got-want)/ms)
 	}
 }
