@@ -110,6 +110,17 @@ test("a greeting that leaves too little time keeps its connection for the next c
   assert.ifError((await client.check({ key: "a" })).error);
 });
 
+test("an idle connection is not greeted if that would leave too little time", async (t) => {
+  const pod = new Pod();
+  pod.greetingMs = 1200;
+  const client = await clientOfService(t, [pod], 2000);
+  assert.ok((await client.check({ key: "a" })).error);
+  const realNow = performance.now.bind(performance);
+  t.mock.method(performance, "now", () => realNow() + 10_000);
+  assert.ifError((await client.check({ key: "a" })).error);
+  assert.deepEqual([pod.greetings, pod.checks], [1, 1]);
+});
+
 test("an idle connection is greeted again", async (t) => {
   const [first, second] = [new Pod(), new Pod()];
   const client = await clientOfService(t, [first, second]);

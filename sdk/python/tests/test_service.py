@@ -141,6 +141,18 @@ def test_slow_greetings_do_not_keep_the_pool_empty(connect: Connect, count: int)
         assert client.check("a").allowed
 
 
+def test_an_idle_connection_is_not_greeted_if_time_is_short(connect: Connect, monkeypatch: pytest.MonkeyPatch) -> None:
+    for module in ["_connection", "_async_transport"]:
+        monkeypatch.setattr(f"ringlimit.{module}.GREET_AFTER_SECONDS", 0)
+    pod = Pod()
+    pod.delay = 0.6
+    with run_service([pod]) as address:
+        client = connect([address], deadline=1)
+        assert isinstance(client.check("a").error, UnavailableError)
+        assert client.check("a").allowed
+        assert (pod.greetings, pod.checks) == (1, 1)
+
+
 def test_an_idle_connection_is_greeted_again(connect: Connect, monkeypatch: pytest.MonkeyPatch) -> None:
     for module in ["_connection", "_async_transport"]:
         monkeypatch.setattr(f"ringlimit.{module}.GREET_AFTER_SECONDS", 0)

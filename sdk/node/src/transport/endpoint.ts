@@ -59,6 +59,7 @@ export class Endpoint {
   readonly #timing: Timing;
   readonly #requests: number[] = []; // when each running request began, oldest first
   #shedAt = -Infinity;
+  #greetingMs = 0; // how long the latest greeting took
   #nextProbe = 0;
   #awaitsLateAnswer = false;
   #closed = false;
@@ -101,7 +102,8 @@ export class Endpoint {
   post(path: string, body: string, timeoutMs: number, connectTimeoutMs: number): Promise<Response> {
     const bodyHeaders = `Content-Type: application/json\r\nContent-Length: ${Buffer.byteLength(body)}\r\n`;
     const message = `POST ${path} HTTP/1.1\r\n${this.#headers}${bodyHeaders}\r\n${body}`;
-    const idle = this.#takeRecent();
+    const hasTimeToGreet = 2 * this.#greetingMs <= timeoutMs;
+    const idle = hasTimeToGreet ? this.#takeRecent() : this.#takeIdle();
     return idle ? this.#send(idle, message, timeoutMs) : this.#dialAndSend(message, timeoutMs, connectTimeoutMs);
   }
 
@@ -198,6 +200,7 @@ export class Endpoint {
     const { connection, greetingMs } = await this.#dialer.open(connectTimeoutMs, this.#takeIdle()).finally(() => {
       this.#requests.splice(this.#requests.indexOf(startedAt), 1);
     });
+    this.#greetingMs = greetingMs;
     const leftMs = deadline - clock.now();
     if (greetingMs > 0 && leftMs < greetingMs) {
       // The call would be counted but time out, and its connection would be closed. Then no call would ever succeed.

@@ -101,7 +101,8 @@ async def _connect_to_any_address(node: Node) -> _Connection:
     loop = asyncio.get_running_loop()
     server_hostname = node.host if node.tls else None
     errors: list[OSError] = []
-    for host in node.rotate(await _resolve(node)):
+    rotation = node.rotation
+    for host in node.rotate(await _resolve(node), rotation):
         try:
             _, connection = await loop.create_connection(
                 _Connection, host, node.port, ssl=node.tls, server_hostname=server_hostname
@@ -126,7 +127,7 @@ async def _greet(
     node: Node, clock: LoopClock, dialing: Dialing, idle: _Connection | None
 ) -> tuple[_Connection, Response]:
     """Greet the idle connection, or else a new connection."""
-    seconds = dialing.begin()
+    seconds = dialing.begin(reuses_connection=idle is not None)
     connection = idle or await _connect(node, clock, seconds)
     try:
         seconds = dialing.begin_greeting()
@@ -179,7 +180,7 @@ class AsyncTransport:
 
     async def _round_trip(self, node: Node, request: bytes, connect_timeout: float, deadline: float) -> Response:
         connection = self._take_usable(node)
-        if not connection or connection.needs_greeting():
+        if not connection or (connection.needs_greeting() and node.has_time_to_greet(deadline - self.clock.now())):
             connection = await self._dial(node, connect_timeout, deadline, connection)
         try:
             response = await connection.round_trip(request, self.clock, deadline)

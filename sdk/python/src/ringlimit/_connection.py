@@ -112,7 +112,8 @@ class Connection:
 def _connect(node: Node, wait: Wait) -> socket.socket:
     """Unlike socket.create_connection, leave the waiting to the caller, which probes a node that is slow."""
     errors: list[OSError] = []
-    for family, address in node.rotate(_resolve(node)):
+    rotation = node.rotation
+    for family, address in node.rotate(_resolve(node), rotation):
         try:
             return _open(family, address, wait)
         except OSError as error:

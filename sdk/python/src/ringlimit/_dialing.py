@@ -43,12 +43,14 @@ class Dialing:
         self._left_at_end = time_left() - seconds
         self._left_at_dial = self._left_at_timeout = self._left_at_greeting = 0.0
         self._greeting_seconds = 0.0
+        self._reuses_connection = False
 
     def seconds_left(self) -> float:
         return self._time_left() - self._left_at_end
 
-    def begin(self) -> float:
+    def begin(self, *, reuses_connection: bool) -> float:
         """Return the time that the next connection may take."""
+        self._reuses_connection = reuses_connection
         self._left_at_dial = self._time_left()
         self._dials_left -= 1
         seconds = self._left_at_dial - self._left_at_end
@@ -72,7 +74,9 @@ class Dialing:
             self._node.rotation += 1
             return False
         self._greeting_seconds = self._left_at_greeting - time_left
-        self._node.last_dial_seconds = dial_seconds
+        self._node.last_greeting_seconds = self._greeting_seconds
+        if not self._reuses_connection:  # a greeting alone says nothing about the time for DNS and TLS
+            self._node.last_dial_seconds = dial_seconds
         self._node.unreachable = False
         return True
 

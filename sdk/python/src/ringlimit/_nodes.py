@@ -42,12 +42,20 @@ class Node:
         self.probe = b"GET /livez HTTP/1.1\r\n%b\r\n" % self._headers
         self.greeting = b"GET /livez?greeting HTTP/1.1\r\n%b\r\n" % self._headers
         self.last_dial_seconds: float | None = None  # how long the last successful connection and greeting took
+        self.last_greeting_seconds = 0.0
         self.unreachable = False  # the last call that needed a new connection got none
         self.rotation = 0  # grows with each connection that finds no node
 
-    def rotate(self, addresses: list[T]) -> list[T]:
-        """Return the host's addresses in the order in which to try them, which changes after each failure."""
-        start = self.rotation % len(addresses) if addresses else 0
+    def has_time_to_greet(self, seconds: float) -> bool:
+        """Report whether both a greeting and a call should fit into the given time."""
+        return 2 * self.last_greeting_seconds <= seconds
+
+    def rotate(self, addresses: list[T], rotation: int) -> list[T]:
+        """Return the host's addresses in the order in which to try them.
+
+        Read `rotation` before the lookup, because other calls may change it meanwhile.
+        """
+        start = rotation % len(addresses) if addresses else 0
         return addresses[start:] + addresses[:start]
 
     def request(self, path: bytes, body: bytes) -> bytes:

@@ -31,6 +31,9 @@ class _Attempt:
         self._left_when_overdue = time_left - overdue_after
         self._deadline = deadline
 
+    def time_left(self) -> float:
+        return self._deadline.left()
+
     def dialing(self, nodes: Collection[Node]) -> Dialing:
         return Dialing(self.node, nodes, self._connect_timeout, self._deadline.left)
 
@@ -53,7 +56,7 @@ class _Attempt:
 
 def _greet(attempt: _Attempt, dialing: Dialing, idle: Connection | None) -> tuple[Connection, Response]:
     """Greet the idle connection, or else a new connection."""
-    seconds = dialing.begin()
+    seconds = dialing.begin(reuses_connection=idle is not None)
     connection = idle or Connection(attempt.node, attempt.wait_at_most(seconds))
     try:
         response = connection.round_trip(attempt.node.greeting, attempt.wait_at_most(dialing.begin_greeting()))
@@ -96,7 +99,7 @@ class Transport:
 
     def _round_trip(self, node: Node, request: bytes, attempt: _Attempt) -> Response:
         connection = self._take_usable(node)
-        if not connection or connection.needs_greeting():
+        if not connection or (connection.needs_greeting() and node.has_time_to_greet(attempt.time_left())):
             connection = self._dial(attempt, connection)
         try:
             response = connection.round_trip(request, attempt.wait)
