@@ -137,7 +137,7 @@ func (g *gate) warnOfSidecar(req *headerRequest, v *limit.Verdict) {
 // warnOfExemptProxy warns if an allowed request has the address of an unknown proxy, and that address is
 // exempt. All clients of the proxy are then exempt.
 func (g *gate) warnOfExemptProxy(a *admission) {
-	if a.sharing != shared || a.verdict.Rule != nil {
+	if a.sharing != shared && a.sharing != viaSidecar || a.verdict.Rule != nil {
 		return
 	}
 	lists, ok := g.Checker.(ListChecker)
