@@ -22,9 +22,11 @@ const (
 )
 
 // age believes a record that says that a death is longer ago.
-func (m *member) age(r Record, now int64) {
-	if m.State == Dead && r.State == Dead && r.Boot == m.Boot && r.Seq == m.Seq {
-		m.died = min(m.died, r.died(now))
+func (v *view) age(m *member, r Record, now int64) {
+	sameDeath := m.State == Dead && r.State == Dead && r.Boot == m.Boot && r.Seq == m.Seq
+	if sameDeath && r.died(now) < m.died {
+		m.died = r.died(now)
+		v.records = nil
 	}
 }
 

@@ -198,7 +198,7 @@ func (c *Core) learn(records []Record) {
 		m := c.view.find(r.ID)
 		switch {
 		case m != nil && !r.newer(m.Record):
-			m.age(r, c.now)
+			c.view.age(m, r, c.now)
 			c.mergeDetails(m, r)
 			c.learnYouth(m, r)
 		case r.ID == c.cfg.Self.ID:
