@@ -79,6 +79,23 @@ func mayServeAlone(search *gossip.Search, self string, waited time.Duration) boo
 	return waited >= needed
 }
 
+// warnIfDNSMayBeStale warns when a node starts alone, unless DNS lists it as the only node.
+func (j *joiner) warnIfDNSMayBeStale() {
+	if why := causes(j.gossip().Search().Errors); why != "" {
+		j.logger.Warn("this node is counting alone until DNS lists other nodes; that is normal for the first replica of a service",
+			"reason", "no member was found"+why)
+	}
+}
+
+// warnOfDiscardedCounters warns if the last node of an elastic cluster stops. If other replicas are running, it has
+// not found them.
+func (n *Node) warnOfDiscardedCounters() {
+	stats := n.table.Stats()
+	if n.cfg.elastic() && stats.Holding > 0 && stats.Counters > 0 && len(n.others()) == 0 {
+		n.cfg.Logger.Warn("this node knows no other node that could take its counters, so their usage is lost", "counters", stats.Counters)
+	}
+}
+
 // sameFamily reports whether two ip:port addresses are both IPv4 or both IPv6.
 func sameFamily(a, b string) bool {
 	first, _ := netip.ParseAddrPort(a)

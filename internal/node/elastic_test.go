@@ -117,6 +117,25 @@ func TestTheOnlyReplicaAllowsTheWholeLimit(t *testing.T) {
 	}
 }
 
+func TestALoneReplicaWarnsOfStaleDNSAndLostUsage(t *testing.T) {
+	t.Parallel()
+	for listed, warnings := range []int{0, 1} { // DNS lists this pod, or only a pod that has gone
+		bubble.Test(t, func(t *testing.T) {
+			p := newPlatform()
+			p.list("peers", []int{listed})
+			var log logged
+			cfg := p.pod(t, 0, "peers")
+			cfg.Logger = log.logger()
+			n := start(t, cfg)
+			check(t, n, alice)
+			stop(t, n)
+			if log.count("is counting alone") != warnings || log.count("their usage is lost") != 1 {
+				t.Errorf("with node %d in DNS, the log is:\n%s", listed, &log.text)
+			}
+		})
+	}
+}
+
 func TestReplicasThatBeganApartMerge(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {

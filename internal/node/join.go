@@ -192,6 +192,9 @@ func (j *joiner) join(ctx context.Context) error {
 		decision, others := j.decide(ctx)
 		if decision.Serve {
 			j.logger.Info("this node can start serving", "because", decision.Reason)
+			if j.elastic && len(others) == 0 {
+				j.warnIfDNSMayBeStale()
+			}
 			return j.serve(ctx, others)
 		}
 		j.rest(ctx, len(others))
