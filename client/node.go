@@ -140,7 +140,8 @@ func (n *node) attempt(ctx context.Context) (opened bool, err error) {
 
 	stopWatching := n.watch(ctx, l)
 	err = n.serve(&stream{Stream: l.stream, liveness: &n.liveness})
-	if n.replacement = stopWatching(); n.replacement != nil {
+	n.replacement = stopWatching()
+	if n.replacement != nil {
 		return true, errReplaced
 	}
 	return true, err

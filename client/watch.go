@@ -27,7 +27,8 @@ func (n *node) watch(ctx context.Context, l *link) (stop func() *link) {
 	w := &watcher{node: n}
 	var replacement *link
 	w.running.Go(func() {
-		if replacement = w.run(ctx); replacement != nil {
+		replacement = w.run(ctx)
+		if replacement != nil {
 			l.stream.End()
 		}
 	})

@@ -12,7 +12,7 @@ import (
 //
 // The lost member may still be running. If a holder were then cut off together with it, the other side would see only
 // one silent member and take over. So a node that has reported a repair is wary: it does not trust a member that returns
-// or joins until a trusted witness knows of that member too. Whoever takes over will hear of the member from that witness.
+// or joins until a trusted witness knows of that member too. A node that takes over will hear of the member from that witness.
 
 // reviewRepair reports a repair to the other members, and marks the silent members once all have done so.
 func (c *Core) reviewRepair() {
