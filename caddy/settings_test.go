@@ -84,9 +84,9 @@ func TestEveryNodeSettingIsAnOption(t *testing.T) {
 }
 
 // A setting outside of settings.Node is not offered in Caddy. This list keeps a new setting of the node from being added
-// there by mistake.
+// there by mistake. Secret and OldSecret have no option, because Caddy reads them from the environment.
 func TestOtherSettingsAreForTheClientPorts(t *testing.T) {
-	known := strings.Fields(`Node Origins Spell SecretOptional embedded
+	known := strings.Fields(`Node Origins Spell SecretOptional Secret OldSecret embedded
 		HTTP GRPC SPOE TLSCert TLSKey ClientCA ClientCerts TokenFile AdminNames TrustedNetwork EnvoyDeadline ShutdownDelay Identity
 		IdentityAttributes TrustedProxies MaxRetryWait`)
 	for field := range reflect.TypeFor[settings.Settings]().Fields() {

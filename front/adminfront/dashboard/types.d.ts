@@ -90,6 +90,7 @@ export interface Region {
 
 export interface Status {
   cluster: string;
+  kind: "fixed" | "elastic";
   node: string;
   time: string;
   problems: Problem[];
