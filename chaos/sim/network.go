@@ -63,7 +63,7 @@ func (w *world) post(from *node, to *node, m transfer.Message) {
 		return
 	}
 	if offer, ok := m.(*transfer.Offer); ok && to.older {
-		m = &transfer.Offer{Records: offer.Records, Releases: offer.Releases, Replicas: offer.Replicas}
+		m = &transfer.Offer{At: offer.At, Records: offer.Records, Releases: offer.Releases, Replicas: offer.Replicas}
 	}
 	if from.unmarked {
 		sentWithoutMarks(m)
