@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -13,16 +14,24 @@ import (
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
-// A member that says nothing keeps partitions away. Its name is logged after some
+// A member that is reachable but answers no Acquire keeps partitions away. Its name is logged after some
 // seconds, and then once a minute, and no longer when it has answered.
 func TestWhoKeepsPartitionsAwayIsNamed(t *testing.T) {
 	longtest.Skip(t)
 	bubble.Test(t, func(t *testing.T) {
 		m := newMesh(t)
 		defer m.stop()
-		m.join("a")
+		a := m.join("a")
 		m.join("b")
-		m.mute("a", true)
+		var answers atomic.Bool
+		a.mu.Lock()
+		send := a.cfg.Send
+		a.cfg.Send = func(to membership.NodeID, msg transfer.Message) {
+			if _, isAnswer := msg.(*transfer.AcquireReply); !isAnswer || answers.Load() {
+				send(to, msg)
+			}
+		}
+		a.mu.Unlock()
 		c := m.add("c")
 		var log bytes.Buffer // written under c.mu
 		c.mu.Lock()
@@ -54,7 +63,7 @@ func TestWhoKeepsPartitionsAwayIsNamed(t *testing.T) {
 				t.Errorf("logged: %s", l)
 			}
 		}
-		m.mute("a", false)
+		answers.Store(true)
 		time.Sleep(65 * time.Second)
 		if n := len(told()); n != 2 {
 			t.Errorf("logged %d times when all have answered", n)
