@@ -16,9 +16,10 @@ import (
 
 // The exit codes.
 const (
-	exitHeld   = 0
-	exitBroken = 1
-	exitError  = 2
+	exitHeld         = 0
+	exitBroken       = 1
+	exitError        = 2
+	exitInconclusive = 3
 )
 
 // maxBusyLoops keeps a typo from making the machine unusable.
@@ -26,6 +27,9 @@ const maxBusyLoops = 256
 
 // errBroken says that the runs were carried out and a bound did not hold.
 var errBroken = errors.New("a bound was broken")
+
+// errInconclusive says that no bound was broken, but the machine kept one from being judged.
+var errInconclusive = errors.New("a run was inconclusive")
 
 // settings are the command's flags.
 type settings struct {
@@ -45,13 +49,22 @@ func run(ctx context.Context, args []string, out, problems io.Writer) int {
 	cmd := command(out, problems)
 	cmd.SetArgs(args)
 	err := cmd.ExecuteContext(ctx)
+	code := exitCode(err)
+	if code == exitError {
+		fmt.Fprintln(problems, "chaos:", err)
+	}
+	return code
+}
+
+func exitCode(err error) int {
 	switch {
 	case err == nil:
 		return exitHeld
 	case errors.Is(err, errBroken):
 		return exitBroken
+	case errors.Is(err, errInconclusive):
+		return exitInconclusive
 	}
-	fmt.Fprintln(problems, "chaos:", err)
 	return exitError
 }
 

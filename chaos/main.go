@@ -8,7 +8,7 @@
 //	go run ./chaos my.yaml         run a file of one's own
 //
 // The exit code is 0 if every bound held, 1 if one was broken, 2 for bad input
-// or a run that could not be carried out.
+// or a run that could not be carried out, and 3 if a run was inconclusive.
 //
 //	main.go, command.go   arguments in, exit code out
 //	library.go            the scenarios that come with it: scenarios/*.yaml

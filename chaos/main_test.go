@@ -153,7 +153,7 @@ func TestRun(t *testing.T) {
 	if code != exitHeld || !r.Held || r.Scenario != "tiny" || r.Seed != 7 || len(r.Bounds) < 5 {
 		t.Errorf("exit %d, result %+v", code, r)
 	}
-	if !strings.HasSuffix(problems.String(), "1 held, 0 broken, 0 skipped\n") {
+	if !strings.HasSuffix(problems.String(), "1 held, 0 broken, 0 inconclusive, 0 skipped\n") {
 		t.Errorf("the last line is not the sum: %q", problems.String())
 	}
 	if text, err := os.ReadFile(page); err != nil || !bytes.Contains(text, []byte("<h2><span class=\"badge held\">held</span> tiny</h2>")) {

@@ -28,6 +28,8 @@ type result struct {
 	Logs     string       `json:"logs,omitempty"`    // folder, if it was kept
 	Bounds   []judge.Line `json:"bounds"`
 
+	Inconclusive bool `json:"inconclusive,omitempty"` // neither held nor broken
+
 	series *report.Series
 }
 
@@ -35,7 +37,7 @@ type result struct {
 func (r *result) page(sc *scenario.Scenario) report.Run {
 	return report.Run{
 		Name: r.Scenario, About: sc.About, Seed: r.Seed, Seconds: r.Seconds, Held: r.Held,
-		Stuck: r.Stuck, Skipped: r.Skipped, Lines: r.Bounds, Series: r.series,
+		Stuck: r.Stuck, Skipped: r.Skipped, Lines: r.Bounds, Series: r.series, Inconclusive: r.Inconclusive,
 	}
 }
 
@@ -101,10 +103,7 @@ func (s *settings) runAll(ctx context.Context, scenarios []*scenario.Scenario, o
 		return err
 	}
 	fmt.Fprintln(problems, sums)
-	if sums.broken > 0 {
-		return errBroken
-	}
-	return nil
+	return sums.err()
 }
 
 // build makes the program under test, unless the caller brought one.
@@ -180,6 +179,7 @@ func (s *settings) runOne(ctx context.Context, sc *scenario.Scenario, dir string
 		return nil, err
 	}
 	r := &result{Scenario: sc.Name, Seed: s.seed, Held: o.Held(), Seconds: o.Took.Seconds(), Stuck: o.Stuck, Bounds: o.Lines}
+	r.Inconclusive = o.Inconclusive()
 	if s.report != "" {
 		r.series = report.NewSeries(o.History)
 	}
@@ -191,7 +191,7 @@ func (s *settings) runOne(ctx context.Context, sc *scenario.Scenario, dir string
 }
 
 // summary is the last line.
-type summary struct{ held, broken, skipped int }
+type summary struct{ held, broken, inconclusive, skipped int }
 
 func (s *summary) add(r *result) {
 	switch {
@@ -199,11 +199,24 @@ func (s *summary) add(r *result) {
 		s.skipped++
 	case r.Held:
 		s.held++
+	case r.Inconclusive:
+		s.inconclusive++
 	default:
 		s.broken++
 	}
 }
 
+// err returns the worst result as an error, or nil if all scenarios held or were skipped.
+func (s summary) err() error {
+	switch {
+	case s.broken > 0:
+		return errBroken
+	case s.inconclusive > 0:
+		return errInconclusive
+	}
+	return nil
+}
+
 func (s summary) String() string {
-	return fmt.Sprintf("%d held, %d broken, %d skipped", s.held, s.broken, s.skipped)
+	return fmt.Sprintf("%d held, %d broken, %d inconclusive, %d skipped", s.held, s.broken, s.inconclusive, s.skipped)
 }

@@ -19,7 +19,7 @@ func (s *settings) show(out io.Writer, r *result) error {
 		_, err := fmt.Fprintf(out, "\n%s: skipped: %s\n", r.Scenario, r.Skipped)
 		return err
 	}
-	fmt.Fprintf(out, "\n%s: %s (seed %d, %.1f s)\n", r.Scenario, verdict(r.Held), r.Seed, r.Seconds)
+	fmt.Fprintf(out, "\n%s: %s (seed %d, %.1f s)\n", r.Scenario, verdict(r), r.Seed, r.Seconds)
 	if r.Stuck != "" {
 		fmt.Fprintf(out, "  BROKEN  %s\n", r.Stuck)
 	}
@@ -37,9 +37,12 @@ func (s *settings) show(out io.Writer, r *result) error {
 	return nil
 }
 
-func verdict(held bool) string {
-	if held {
+func verdict(r *result) string {
+	switch {
+	case r.Held:
 		return "held"
+	case r.Inconclusive:
+		return "INCONCLUSIVE"
 	}
 	return "BROKEN"
 }
@@ -52,6 +55,9 @@ func row(w io.Writer, l *judge.Line) {
 			state = "BROKEN"
 		}
 		promised, margin = amount(*l.Promised, l.Unit), amount(*l.Promised-l.Measured, l.Unit)
+	}
+	if l.Inconclusive {
+		state = "INCONCLUSIVE"
 	}
 	fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%s\n", state, l.Name, promised, amount(l.Measured, l.Unit), margin, l.Note)
 }

@@ -38,10 +38,13 @@ type Line struct {
 	Measured float64  `json:"measured"`
 	Unit     string   `json:"unit,omitempty"` // "ms", or empty for a count
 	Note     string   `json:"note,omitempty"`
+
+	// Inconclusive means that the machine disturbed the measurement. The line then neither holds nor breaks.
+	Inconclusive bool `json:"inconclusive,omitempty"`
 }
 
 // Broken says that the bound did not hold.
-func (l *Line) Broken() bool { return l.Promised != nil && l.Measured > *l.Promised }
+func (l *Line) Broken() bool { return !l.Inconclusive && l.Promised != nil && l.Measured > *l.Promised }
 
 func bound[N int | int64](name string, promised, measured N, note string, args ...any) Line {
 	p := float64(promised)
@@ -67,6 +70,11 @@ func millis(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }
 // Broken says whether any bound did not hold.
 func Broken(lines []Line) bool {
 	return slices.ContainsFunc(lines, func(l Line) bool { return l.Broken() })
+}
+
+// Inconclusive reports whether no bound was broken, but some line could not be judged.
+func Inconclusive(lines []Line) bool {
+	return !Broken(lines) && slices.ContainsFunc(lines, func(l Line) bool { return l.Inconclusive })
 }
 
 // Judge gives the verdict, the bounds on admissions first.

@@ -3,6 +3,8 @@ package judge
 import (
 	"fmt"
 	"math"
+	"slices"
+	"strings"
 
 	"github.com/ringlimit/ringlimit/chaos/scenario"
 )
@@ -16,9 +18,12 @@ const (
 	maxMemoryMiB   = 256 // resident, for each node
 )
 
-// slowestExcused is the lowest relative speed of the machine that the judge allows for. If the machine seems even
-// slower, the nodes may be the cause.
-const slowestExcused = 0.5
+// A virtual machine can lose half of its speed from one second to the next. Rates from different moments can only be
+// compared if the peaks before and after them are close.
+const (
+	maxPeakChange = 20 // percent of the peak before
+	maxTries      = 3
+)
 
 // Rates describes a period of load, in checks a second.
 type Rates struct {
@@ -27,57 +32,101 @@ type Rates struct {
 	Answered float64 // got a verdict in time
 	Decided  float64 // got an owner's verdict in time
 
-	Speed float64 // of the machine during the period, in any unit; 0 if it was not measured
+	// Deprecated: Rates are no longer corrected for the speed of the machine.
+	Speed float64
 }
 
 func (r Rates) String() string {
 	return fmt.Sprintf("a second: offered %.0f, sent %.0f, answered %.0f, by owners %.0f", r.Offered, r.Sent, r.Answered, r.Decided)
 }
 
-// Overloaded is what an overload step measured.
+// Overloaded is what the latest try of an overload step measured.
 type Overloaded struct {
 	*scenario.Overload
-	PeakBefore, PeakAfter   float64 // owners' decisions a second
-	SpeedBefore, SpeedAfter float64 // of the machine during the peaks, as in Rates
-	Phases                  []Rates // one for each of Times
-	Recovery                Rates   // of a light load soon after the last phase
+	PeakBefore, PeakAfter float64      // owners' decisions a second
+	Phases                []Rates      // one for each of Times
+	Recovery              Rates        // of a light load soon after the last phase
+	Earlier               []Overloaded // the tries that had to be repeated
 
+	// These fields cover all tries.
 	Memory  int64 // the highest resident memory of any node so far, in bytes
 	Deaths  int   // how often a node declared another dead
 	Unready int   // how often a node stopped passing its readiness probes
+
+	// Deprecated: Rates are no longer corrected for the speed of the machine.
+	SpeedBefore, SpeedAfter float64
 }
 
-// relativeSpeed returns a speed of the machine as a multiple of its speed during the first peak.
-func (o *Overloaded) relativeSpeed(speed float64) float64 {
-	if speed == 0 || o.SpeedBefore == 0 {
-		return 1
+// NeedsRepeat reports whether the peaks differ too much to judge the rates, and another try is left.
+func (o *Overloaded) NeedsRepeat() bool {
+	return !o.steady() && len(o.Earlier)+1 < maxTries
+}
+
+func (o *Overloaded) steady() bool {
+	return 100*math.Abs(o.PeakAfter-o.PeakBefore) <= maxPeakChange*o.PeakBefore
+}
+
+// lines judges the step. A repeat discards only the rates under overload. All other bounds cover every try, so that
+// lasting harm from the first try cannot become the baseline of the second.
+func (o *Overloaded) lines() []Line {
+	tries := append(slices.Clone(o.Earlier), *o)
+	firstPeak := tries[0].PeakBefore
+	recovery := worstRecovery(tries)
+
+	lines := []Line{o.peakChange(tries)}
+	lines = append(lines, o.phaseLines()...)
+	return append(lines,
+		bound(o.name("light load afterward, %% not decided"), maxUnrecovered, undecided(recovery), "%v", recovery),
+		bound(o.name("peak afterward, %% lower"), maxPeakLost, shortfall(o.PeakAfter, firstPeak),
+			"%.0f a second before, %.0f after", firstPeak, o.PeakAfter),
+		bound(o.name("most memory of a node, MiB"), maxMemoryMiB, o.Memory>>20, ""),
+		bound(o.name("nodes declared dead"), 0, o.Deaths, ""),
+		bound(o.name("nodes that became unready"), 0, o.Unready, ""))
+}
+
+// peakChange shows the peaks of all tries, and is inconclusive if those of the last try differ too much.
+func (o *Overloaded) peakChange(tries []Overloaded) Line {
+	var peaks []string
+	for _, try := range tries {
+		peaks = append(peaks, fmt.Sprintf("%.0f and %.0f", try.PeakBefore, try.PeakAfter))
 	}
-	return max(speed/o.SpeedBefore, slowestExcused)
+	line := figure(o.name("tries"), int64(len(tries)), "peaks before and after: "+strings.Join(peaks, "; "))
+	line.Inconclusive = !o.steady()
+	return line
 }
 
-// lines compares each phase with the lower of the two peaks. All rates are first converted to the machine's speed
-// during the first peak, so that a change in that speed neither breaks a bound nor hides a loss.
-func (o *Overloaded) lines() (lines []Line) {
-	name := func(what string, args ...any) string { return string(o.Protocol) + ": " + fmt.Sprintf(what, args...) }
-	speedAfter := o.relativeSpeed(o.SpeedAfter)
-	peakAfter := o.PeakAfter / speedAfter
-	peak := min(o.PeakBefore, peakAfter)
+// phaseLines compares each phase with the lower of the two peaks.
+func (o *Overloaded) phaseLines() (lines []Line) {
+	peak := min(o.PeakBefore, o.PeakAfter)
 	for i, phase := range o.Phases {
 		times := o.Times[i]
-		speed := o.relativeSpeed(phase.Speed)
+		intended := float64(times) * o.PeakBefore
 		lines = append(lines,
-			bound(name("%d times the peak, %% not offered", times), maxNotOffered, shortfall(phase.Offered, float64(times)*o.PeakBefore), ""),
-			bound(name("%d times the peak, decisions %% below it", times), maxBelowPeak, shortfall(phase.Decided/speed, peak),
-				"%v; the machine ran at %.2f times its first speed", phase, speed))
+			bound(o.name("%d times the peak, %% not offered", times), maxNotOffered, shortfall(phase.Offered, intended), ""),
+			bound(o.name("%d times the peak, decisions %% below it", times), maxBelowPeak, shortfall(phase.Decided, peak), "%v", phase))
 	}
-	return append(lines,
-		bound(name("light load afterward, %% not decided"), maxUnrecovered, shortfall(o.Recovery.Decided, o.Recovery.Sent), "%v", o.Recovery),
-		bound(name("peak afterward, %% lower"), maxPeakLost, shortfall(peakAfter, o.PeakBefore),
-			"%.0f a second before, %.0f after; the machine ran at %.2f times its first speed", o.PeakBefore, o.PeakAfter, speedAfter),
-		bound(name("most memory of a node, MiB"), maxMemoryMiB, o.Memory>>20, ""),
-		bound(name("nodes declared dead"), 0, o.Deaths, ""),
-		bound(name("nodes that became unready"), 0, o.Unready, ""))
+	for i := range lines {
+		lines[i].Inconclusive = !o.steady()
+	}
+	return lines
 }
+
+func (o *Overloaded) name(format string, args ...any) string {
+	return string(o.Protocol) + ": " + fmt.Sprintf(format, args...)
+}
+
+func worstRecovery(tries []Overloaded) Rates {
+	worst := tries[0].Recovery
+	for _, try := range tries[1:] {
+		if undecided(try.Recovery) > undecided(worst) {
+			worst = try.Recovery
+		}
+	}
+	return worst
+}
+
+// undecided returns the percentage of the sent checks that no owner decided.
+func undecided(r Rates) int { return shortfall(r.Decided, r.Sent) }
 
 // shortfall returns by how many percent got is below want. If want is 0, nothing was measured, which
 // must not pass.

@@ -13,8 +13,7 @@ const samplePause = 10 * time.Millisecond
 
 // MachineSpeed calls run, and returns how often the machine could repeat a fixed task in a second of CPU time meanwhile.
 //
-// A virtual machine can lose half of its speed from one second to the next, when another guest of its host gets busy.
-// Nodes with a CPU quota then decide half as many checks. So two rates can only be compared at the same speed.
+// Deprecated: The harness no longer corrects rates by this speed, because the correction can hide a real loss.
 func MachineSpeed(run func()) float64 {
 	done := make(chan struct{})
 	speed := make(chan float64)

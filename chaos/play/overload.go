@@ -45,7 +45,7 @@ func (st *stage) overload(ctx context.Context, o *scenario.Overload) error {
 		return err
 	}
 	check := func(ctx context.Context, node int) error { return clients[node].Check(ctx) }
-	result, err := st.runPhases(ctx, o, overload.Load{Check: check, Nodes: len(nodes), InFlight: o.InFlight})
+	result, err := st.runUntilSteady(ctx, o, overload.Load{Check: check, Nodes: len(nodes), InFlight: o.InFlight})
 	if err != nil {
 		return err
 	}
@@ -68,6 +68,20 @@ func (st *stage) dial(n *cluster.Node, o *scenario.Overload) (overload.Client, e
 	return overload.Dial(overload.Config{Protocol: o.Protocol, Address: address, Timeout: st.Client.Patience, InFlight: o.InFlight})
 }
 
+// runUntilSteady runs the phases, and repeats them if the peak rate changed meanwhile.
+func (st *stage) runUntilSteady(ctx context.Context, o *scenario.Overload, load overload.Load) (judge.Overloaded, error) {
+	var earlier []judge.Overloaded
+	for {
+		result, err := st.runPhases(ctx, o, load)
+		result.Earlier = earlier
+		if err != nil || !result.NeedsRepeat() {
+			return result, err
+		}
+		earlier = append(earlier, result)
+		st.meter.say(fmt.Sprintf("try %d: %s", len(earlier)+1, describeOverload(o)))
+	}
+}
+
 // runPhases measures the peak, the multiples of it, the recovery, and the peak again.
 func (st *stage) runPhases(ctx context.Context, o *scenario.Overload, load overload.Load) (result judge.Overloaded, err error) {
 	result.Overload = o
@@ -75,7 +89,7 @@ func (st *stage) runPhases(ctx context.Context, o *scenario.Overload, load overl
 	if err != nil {
 		return result, err
 	}
-	result.PeakBefore, result.SpeedBefore = peak.Decided, peak.Speed
+	result.PeakBefore = peak.Decided
 	for _, times := range o.Times {
 		phase, err := st.offer(ctx, load, float64(times)*result.PeakBefore, o.For)
 		if err != nil {
@@ -91,7 +105,7 @@ func (st *stage) runPhases(ctx context.Context, o *scenario.Overload, load overl
 		return result, err
 	}
 	peak, err = st.measurePeak(ctx, o.Protocol, load)
-	result.PeakAfter, result.SpeedAfter = peak.Decided, peak.Speed
+	result.PeakAfter = peak.Decided
 	return result, err
 }
 
@@ -116,8 +130,7 @@ func (st *stage) measure(ctx context.Context, d time.Duration, run func() overlo
 	if err != nil {
 		return judge.Rates{}, err
 	}
-	var totals overload.Totals
-	speed := overload.MachineSpeed(func() { totals = run() })
+	totals := run()
 	all, fallbacks, err := st.verdicts(ctx)
 	if err != nil {
 		return judge.Rates{}, err
@@ -129,7 +142,6 @@ func (st *stage) measure(ctx context.Context, d time.Duration, run func() overlo
 		Sent:     float64(totals.Sent) / seconds,
 		Answered: float64(totals.Answered) / seconds,
 		Decided:  float64(max(0, decided)) / seconds,
-		Speed:    speed,
 	}, nil
 }
 

@@ -57,7 +57,10 @@ type Outcome struct {
 }
 
 // Held says whether everything was as promised.
-func (o *Outcome) Held() bool { return o.Stuck == "" && !judge.Broken(o.Lines) }
+func (o *Outcome) Held() bool { return o.Stuck == "" && !judge.Broken(o.Lines) && !o.Inconclusive() }
+
+// Inconclusive reports whether no promise was broken, but the machine kept one from being judged.
+func (o *Outcome) Inconclusive() bool { return o.Stuck == "" && judge.Inconclusive(o.Lines) }
 
 // links are what a scenario with namespaces cuts.
 type links interface {

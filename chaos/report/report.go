@@ -35,6 +35,8 @@ type Run struct {
 	Skipped string
 	Lines   []judge.Line
 	Series  *Series // nil: it was skipped
+
+	Inconclusive bool // neither held nor broken
 }
 
 // Verdict is the run's verdict in a word.
@@ -44,6 +46,8 @@ func (r *Run) Verdict() string {
 		return "skipped"
 	case r.Held:
 		return "held"
+	case r.Inconclusive:
+		return "inconclusive"
 	}
 	return "broken"
 }

@@ -57,13 +57,14 @@ func TestPage(t *testing.T) {
 	runs := []Run{
 		{Name: "one", Held: false, Stuck: "</script><b>", Lines: []judge.Line{{Name: "extra", Promised: &promised, Measured: 12.5, Unit: "ms", Note: "<i>"}}, Series: NewSeries(history.New())},
 		{Name: "two", Skipped: "no privileges"},
+		{Name: "three", Inconclusive: true, Lines: []judge.Line{{Name: "rate", Promised: &promised, Inconclusive: true}}, Series: NewSeries(history.New())},
 	}
 	var page bytes.Buffer
 	if err := Write(&page, "a title", runs); err != nil {
 		t.Fatal(err)
 	}
 	text := page.String()
-	for _, want := range []string{"<title>a title</title>", "1 broken", "1 skipped", "10.0 ms", "12.5 ms", "-2.5 ms", "&lt;i&gt;", "&lt;/script&gt;", "no privileges", `data-run="0"`} {
+	for _, want := range []string{"<title>a title</title>", "1 broken", "1 skipped", "1 inconclusive", `<tr class="inconclusive">`, "10.0 ms", "12.5 ms", "-2.5 ms", "&lt;i&gt;", "&lt;/script&gt;", "no privileges", `data-run="0"`} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q", want)
 		}

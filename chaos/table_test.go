@@ -1,0 +1,33 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/ringlimit/ringlimit/chaos/judge"
+	"github.com/ringlimit/ringlimit/chaos/play"
+)
+
+func TestInconclusiveIsNotAPass(t *testing.T) {
+	outcome := play.Outcome{Lines: []judge.Line{{Name: "rate", Promised: new(30.0), Inconclusive: true}}}
+	r := &result{Scenario: "x", Held: outcome.Held(), Inconclusive: outcome.Inconclusive(), Bounds: outcome.Lines}
+
+	var out strings.Builder
+	if err := new(settings).show(&out, r); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(out.String(), "x: INCONCLUSIVE") || !strings.Contains(out.String(), "INCONCLUSIVE  rate") {
+		t.Errorf("the table is:\n%s", out.String())
+	}
+
+	var sums summary
+	sums.add(&result{Held: true})
+	sums.add(r)
+	if code := exitCode(sums.err()); code != exitInconclusive {
+		t.Errorf("%v: the exit code is %d, want %d", sums, code, exitInconclusive)
+	}
+	sums.add(&result{})
+	if code := exitCode(sums.err()); code != exitBroken {
+		t.Errorf("%v: the exit code is %d, want %d", sums, code, exitBroken)
+	}
+}
