@@ -2519,6 +2519,13 @@ components:
       type: boolean
       nullable: true
 
+    Preflight:
+      description: >-
+        Marks the request as a CORS preflight. It counts only toward rules by IP address and, with `claimed`, toward
+        the per-IP backstop. A refund needs the same value as its check.
+      type: boolean
+      nullable: true
+
     CallerLimit:
       description: >-
         A limit that applies in place of the rules. Its fields mean the same as those of a rule, and it needs `window`
@@ -2583,6 +2590,7 @@ components:
         attributes: {$ref: '#/components/schemas/Attributes'}
         secret: {$ref: '#/components/schemas/Secret'}
         claimed: {$ref: '#/components/schemas/Claimed'}
+        preflight: {$ref: '#/components/schemas/Preflight'}
         limit: {$ref: '#/components/schemas/CallerLimit'}
         peek: {$ref: '#/components/schemas/Peek'}
         explain: {$ref: '#/components/schemas/Explain'}
@@ -2759,6 +2767,7 @@ components:
         attributes: {$ref: '#/components/schemas/Attributes'}
         secret: {$ref: '#/components/schemas/Secret'}
         claimed: {$ref: '#/components/schemas/Claimed'}
+        preflight: {$ref: '#/components/schemas/Preflight'}
         limit: {$ref: '#/components/schemas/CallerLimit'}
 
     ResetRequest:
@@ -2851,6 +2860,7 @@ components:
         attributes: {$ref: '#/components/schemas/Attributes'}
         secret: {$ref: '#/components/schemas/Secret'}
         claimed: {$ref: '#/components/schemas/Claimed'}
+        preflight: {$ref: '#/components/schemas/Preflight'}
         limit: {$ref: '#/components/schemas/CallerLimit'}
         peek: {$ref: '#/components/schemas/Peek'}
         explain: {$ref: '#/components/schemas/Explain'}

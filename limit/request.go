@@ -58,6 +58,11 @@ type Request struct {
 	// limit the client's IP address across all its keys.
 	Claimed bool
 
+	// Preflight means that the request is a CORS preflight. It then counts only toward rules by IP address
+	// and, if Claimed is set, toward the per-IP backstops of its other rules. If it skips all of its enforced
+	// rules and has no backstop, it counts toward a limit of 100 preflights per second for its IP address.
+	Preflight bool
+
 	// Secret means that Key is a secret, such as an API key. Nodes that hash names then count the
 	// client under a hash of Key. Only that hash is sent to other nodes, written to disk or shown in
 	// lists.

@@ -59,6 +59,9 @@ func (l *Limiter) Config(name string, n int64, per time.Duration, opts ...Option
 		}
 		q.Limit = &callerLimit
 		q.Claimed = false
+		if o.key == nil {
+			q.Preflight = false // a limit per IP address counts preflights
+		}
 		o.describe(r, q)
 		return nil
 	}

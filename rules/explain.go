@@ -39,6 +39,15 @@ type Consideration struct {
 // A rule applies if it applies under any interpretation of the path. The request must have passed
 // Validate. Explain returns the same errors as [Set.Match].
 func (s *Set) Explain(req *limit.Request) (Explanation, error) {
+	x, err := s.explainRules(req)
+	if req.Preflight {
+		x.skipForPreflight()
+	}
+	return x, err
+}
+
+// explainRules is Explain for a request that is not a preflight.
+func (s *Set) explainRules(req *limit.Request) (Explanation, error) {
 	if req.Limit != nil {
 		return explainCaller(req)
 	}

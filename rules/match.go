@@ -95,6 +95,8 @@ type leader struct{ priority, pattern int32 }
 // gets only the limits that count by account; see [limit.ForAccount]. Use [Set.At] to leave out ended overrides.
 func (s *Set) Match(req *limit.Request, m *Matches) error {
 	switch {
+	case req.Preflight:
+		return s.matchPreflight(req, m)
 	case req.Limit != nil:
 		return s.matchCaller(req, m)
 	case req.Key == "":

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	refundFields     = fieldKey | fieldSecret | fieldClaimed | fieldRoute | fieldCost | fieldTier | fieldIP | fieldAttributes | fieldLimit
+	refundFields     = fieldKey | fieldSecret | fieldClaimed | fieldRoute | fieldCost | fieldTier | fieldIP | fieldAttributes | fieldLimit | fieldPreflight
 	plainCheckFields = refundFields | fieldPeek | fieldExplain
 	checkFields      = plainCheckFields | fieldResponse | fieldEstimate | fieldTTL
 )

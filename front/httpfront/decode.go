@@ -68,6 +68,7 @@ const (
 	fieldDescriptors
 	fieldResponse
 	fieldLiteral
+	fieldPreflight
 )
 
 func fieldOf(name []byte) fieldSet {
@@ -92,6 +93,8 @@ func fieldOf(name []byte) fieldSet {
 		return fieldSecret
 	case "claimed":
 		return fieldClaimed
+	case "preflight":
+		return fieldPreflight
 	case "limit":
 		return fieldLimit
 	case "estimate":
@@ -132,7 +135,7 @@ func expectedValue(name string) (string, bool) {
 		return ttlSyntax, true
 	case fieldHolds, fieldDescriptors:
 		return "a list of strings", true
-	case fieldPeek, fieldExplain, fieldSecret, fieldClaimed, fieldResponse, fieldLiteral:
+	case fieldPeek, fieldExplain, fieldSecret, fieldClaimed, fieldResponse, fieldLiteral, fieldPreflight:
 		return "true or false", true
 	case fieldAttributes:
 		return "an object of strings", true
@@ -284,6 +287,8 @@ func (d *decoder) value(f fieldSet, req *checkRequest) (err error) {
 		req.Secret, err = d.bool("secret")
 	case fieldClaimed:
 		req.Claimed, err = d.bool("claimed")
+	case fieldPreflight:
+		req.Preflight, err = d.bool("preflight")
 	case fieldExplain:
 		req.explain, err = d.bool("explain")
 	case fieldResponse:

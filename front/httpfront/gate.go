@@ -72,7 +72,7 @@ func (g *gate) admit(w http.ResponseWriter, r *http.Request, via entrypoint, pat
 			return nil
 		}
 		return g.deny(w.Header(), &a.verdict, g.Now())
-	case a.preflight || g.Identity.allowMissing:
+	case a.Preflight || g.Identity.allowMissing:
 		return nil
 	}
 	front.SetShouldRetry(w.Header(), &limit.Verdict{Reason: limit.MissingDimension}, g.MaxRetryWait)

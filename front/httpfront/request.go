@@ -26,7 +26,6 @@ type headerRequest struct {
 	limit.Request        // Key is empty if the request has none of the configured keys
 	byAddress       bool // the key is the address that the request came from
 	viaUnknownProxy bool // a proxy that is not trusted forwarded it, so all clients may have this address
-	preflight       bool // it has no key and needs none; see isPreflight
 	believed        bool // see clientAddress
 	sharing         sharing
 }
@@ -41,10 +40,14 @@ func (id *Identity) readRequest(r *http.Request, via entrypoint, path string) (h
 	client := id.clientAddress(r, via, path)
 	req := client.request()
 	req.MaskIP(id.Network(client.addr))
-	if err := id.readKey(r, &client, path, id.keys, &req); err != nil || req.Key == "" {
-		return req, err
+	routeErr := id.readRoute(r, &client, path, &req)
+	if err := id.readKey(r.Header, &client, id.keys, &req); err != nil || req.Key == "" {
+		return req, err // without a key, checkLists deals with a bad route
 	}
-	err := id.readRouteAndTier(r, &client, path, &req)
+	if routeErr != nil {
+		return req, routeErr
+	}
+	err := id.readTier(r.Header, &client, &req)
 	return req, err
 }
 
@@ -56,7 +59,10 @@ func (id *Identity) readCompleted(r *http.Request, via entrypoint, path string, 
 	req := client.request()
 	req.MaskIP(addr)
 	req.Claimed = id.addressLimit
-	if err := id.readRouteAndTier(r, &client, path, &req); err != nil {
+	if err := id.readRoute(r, &client, path, &req); err != nil {
+		return req, err
+	}
+	if err := id.readTier(r.Header, &client, &req); err != nil {
 		return req, err
 	}
 	err := complete(r, &req.Request)
@@ -69,31 +75,36 @@ func (id *Identity) readCompleted(r *http.Request, via entrypoint, path string, 
 		client.certain, client.viaUnknownProxy = true, false
 	}
 	if req.Key != "" {
-		req.Claimed = req.Claimed && req.IP.IsValid() && !req.viaUnknownProxy
+		req.Claimed = req.Claimed && req.hasOwnAddress()
+		if req.Preflight {
+			id.identifyPreflight(&req, false, r.Header)
+		}
 		req.Key, err = usableKey("key", req.Key)
 		return req, err
 	}
 	req.Claimed = false
-	err = id.readKey(r, &client, path, id.fallbackKeys, &req)
+	err = id.readKey(r.Header, &client, id.fallbackKeys, &req)
 	return req, err
 }
 
 // readKey takes the first key of sources that the request has. It leaves req.Key empty if there is
 // none, or if the request needs none.
-func (id *Identity) readKey(r *http.Request, client *clientAddress, path string, sources []keySource, req *headerRequest) error {
-	key, err := id.key(r.Header, sources, req.IP)
+func (id *Identity) readKey(h http.Header, client *clientAddress, sources []keySource, req *headerRequest) error {
+	key, err := id.key(h, sources, req.IP)
 	if err != nil {
 		return err
 	}
-	// All clients of an unknown proxy have one address, so their preflights are free. A program that
-	// names its own limit decides for itself what to skip.
-	sharesAddress := key.kind == requestAddress && client.viaUnknownProxy && req.Limit == nil
-	if key.text == "" || sharesAddress {
-		route, err := id.route(r, client.believed, path)
-		if req.preflight = err == nil && isPreflight(route, r.Header); req.preflight || key.text == "" {
-			return nil
-		}
+	if key.text != "" {
+		id.useKey(&key, client, req)
 	}
+	if req.Preflight {
+		id.identifyPreflight(req, key.kind == headerValue, h)
+	}
+	return nil
+}
+
+// useKey gives the request its key, and decides whether the per-IP backstop applies.
+func (id *Identity) useKey(key *key, client *clientAddress, req *headerRequest) {
 	req.Key, req.Secret, req.byAddress = key.text, key.secret, key.kind == requestAddress
 	if key.kind == headerAddress && client.believed && (!client.certain || key.addr == req.IP) {
 		req.IP, req.viaUnknownProxy, req.sharing = key.addr, false, notShared // the trusted proxy sent only this header with the client's address
@@ -104,13 +115,17 @@ func (id *Identity) readKey(r *http.Request, client *clientAddress, path string,
 		// If an unknown proxy wrote the address into the header, req.IP may be the proxy's.
 		req.Claimed = client.certain || !client.viaUnknownProxy && key.kind == headerValue
 	}
-	return nil
 }
 
-func (id *Identity) readRouteAndTier(r *http.Request, client *clientAddress, path string, req *headerRequest) (err error) {
+func (id *Identity) readRoute(r *http.Request, client *clientAddress, path string, req *headerRequest) (err error) {
 	req.Route, err = id.route(r, client.believed, path)
-	if err == nil && id.tier != "" && client.believed {
-		req.Tier, err = singleHeader(r.Header, id.tier)
+	req.Preflight = isPreflight(req.Route, r.Header)
+	return err
+}
+
+func (id *Identity) readTier(h http.Header, client *clientAddress, req *headerRequest) (err error) {
+	if id.tier != "" && client.believed {
+		req.Tier, err = singleHeader(h, id.tier)
 	}
 	return err
 }
@@ -123,13 +138,6 @@ func (id *Identity) route(r *http.Request, trusted bool, path string) (string, e
 		}
 	}
 	return routeOf(r.Method, path), nil
-}
-
-// isPreflight reports whether this is a CORS preflight: a browser asks before it sends a
-// request to another origin. It never has the application's headers, so it has no key. If it
-// were refused, the browser would not send the real request, which is counted when it comes.
-func isPreflight(route string, h http.Header) bool {
-	return strings.HasPrefix(route, http.MethodOptions+" ") && h.Get("Origin") != "" && h.Get("Access-Control-Request-Method") != ""
 }
 
 // singleHeader returns the value of a header that may occur once. If it came twice, the limiter

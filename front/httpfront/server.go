@@ -92,6 +92,9 @@ type Config struct {
 	// not begin with "ip:", it is hashed if it is long, and the per-IP backstop applies unless Request
 	// clears q.Claimed. Set q.Secret if the key is a secret, such as a password.
 	//
+	// q.Preflight is set for a CORS preflight, which counts only toward rules by IP address and the per-IP
+	// backstop. Clear it to count the preflight like any other request.
+	//
 	// If Request returns an error, nothing is counted, and [front.ProblemOf] determines the response.
 	// For example, return front.NewProblem(401, …) for an unauthenticated caller.
 	Request func(r *http.Request, q *limit.Request) error

@@ -160,7 +160,14 @@ func (g *gate) warnOfAddressLimit(req *headerRequest, v *limit.Verdict) {
 	if v.Rule == nil || !v.Rule.Quiet {
 		return
 	}
-	if n, due := g.addressLimited.count(g.Now()); due {
+	n, due := g.addressLimited.count(g.Now())
+	switch {
+	case !due:
+	case req.Preflight:
+		g.Logger.Warn("denied a CORS preflight because its IP address has used up the per-IP backstop, so browsers there "+
+			"cannot call the API; add a rule for OPTIONS requests, or let browsers cache preflights with Access-Control-Max-Age",
+			"requests", n, "address", req.IP, "rule", v.Rule.Name)
+	default:
 		g.Logger.Warn("denied an IP address that used more than the quota of ten clients across many keys; if it is a gateway, "+
 			"add it to identity.trusted_proxies and configure it to send X-Forwarded-For; if many clients share it, "+
 			"set identity.address_limit: off", "requests", n, "address", req.IP, "rule", v.Rule.Name)

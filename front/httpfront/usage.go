@@ -10,7 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-const usageFields = plainCheckFields | fieldLiteral
+const usageFields = plainCheckFields&^fieldPreflight | fieldLiteral
 
 // usageResponse is the body of the response to POST /v1/usage.
 type usageResponse struct {

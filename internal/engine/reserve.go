@@ -30,6 +30,9 @@ func (e *Engine) reserve(ctx context.Context, set *rules.Set, req *limit.Request
 	s := e.begin(req, modeOf(req))
 	defer e.release(s)
 	s.reservation = limit.Request{Cost: req.Cost, Estimate: req.Estimate, AsRuled: req.AsRuled, Resume: req.Resume}
+	if req.Preflight && req.Cost == 0 {
+		s.reservation.Estimate = 1 // the estimate is for the real request, and a preflight reports no cost
+	}
 	s.terms.Reservation = &s.reservation
 	err := e.decide(ctx, set, req, s, v)
 	if s.hold == nil {

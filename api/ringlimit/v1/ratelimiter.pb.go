@@ -440,7 +440,10 @@ type CheckRequest struct {
 	// nanoseconds. If the turn would come later, the request is denied with
 	// REASON_TURN_TOO_LATE. Zero accepts any delay, and a negative value accepts none. Nodes of
 	// version 0.4.0 and earlier ignore this field.
-	MaxDelayNs    int64 `protobuf:"varint,19,opt,name=max_delay_ns,json=maxDelayNs,proto3" json:"max_delay_ns,omitempty"`
+	MaxDelayNs int64 `protobuf:"varint,19,opt,name=max_delay_ns,json=maxDelayNs,proto3" json:"max_delay_ns,omitempty"`
+	// The request is a CORS preflight. It counts only toward rules by IP address and, with
+	// claimed, toward the per-IP backstop. Nodes of version 0.5.0 and earlier ignore this field.
+	Preflight     bool `protobuf:"varint,20,opt,name=preflight,proto3" json:"preflight,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -571,6 +574,13 @@ func (x *CheckRequest) GetMaxDelayNs() int64 {
 		return x.MaxDelayNs
 	}
 	return 0
+}
+
+func (x *CheckRequest) GetPreflight() bool {
+	if x != nil {
+		return x.Preflight
+	}
+	return false
 }
 
 // CallerLimit is a limit that a request brings along. Its fields mean the same as those of
@@ -737,6 +747,7 @@ type RefundRequest struct {
 	Only          []*Rule      `protobuf:"bytes,10,rep,name=only,proto3" json:"only,omitempty"`
 	Secret        bool         `protobuf:"varint,11,opt,name=secret,proto3" json:"secret,omitempty"`
 	Limit         *CallerLimit `protobuf:"bytes,14,opt,name=limit,proto3" json:"limit,omitempty"`
+	Preflight     bool         `protobuf:"varint,20,opt,name=preflight,proto3" json:"preflight,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -848,6 +859,13 @@ func (x *RefundRequest) GetLimit() *CallerLimit {
 	return nil
 }
 
+func (x *RefundRequest) GetPreflight() bool {
+	if x != nil {
+		return x.Preflight
+	}
+	return false
+}
+
 // ReserveRequest has the fields of a CheckRequest, and specifies how much to hold and for
 // how long.
 type ReserveRequest struct {
@@ -874,6 +892,7 @@ type ReserveRequest struct {
 	Ttl           *durationpb.Duration `protobuf:"bytes,13,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	Limit         *CallerLimit         `protobuf:"bytes,14,opt,name=limit,proto3" json:"limit,omitempty"`
 	MaxDelayNs    int64                `protobuf:"varint,19,opt,name=max_delay_ns,json=maxDelayNs,proto3" json:"max_delay_ns,omitempty"`
+	Preflight     bool                 `protobuf:"varint,20,opt,name=preflight,proto3" json:"preflight,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1011,6 +1030,13 @@ func (x *ReserveRequest) GetMaxDelayNs() int64 {
 		return x.MaxDelayNs
 	}
 	return 0
+}
+
+func (x *ReserveRequest) GetPreflight() bool {
+	if x != nil {
+		return x.Preflight
+	}
+	return false
 }
 
 type SettleRequest struct {
@@ -1436,7 +1462,9 @@ type Rule struct {
 	// is too short, it starts on the last day.
 	BillingDay uint32 `protobuf:"varint,15,opt,name=billing_day,json=billingDay,proto3" json:"billing_day,omitempty"`
 	// "first_request" if a fixed window starts at the first request, and empty otherwise.
-	Starts        string `protobuf:"bytes,14,opt,name=starts,proto3" json:"starts,omitempty"`
+	Starts string `protobuf:"bytes,14,opt,name=starts,proto3" json:"starts,omitempty"`
+	// The rule tells clients apart only by their IP addresses.
+	PerAddress    bool `protobuf:"varint,16,opt,name=per_address,json=perAddress,proto3" json:"per_address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1574,6 +1602,13 @@ func (x *Rule) GetStarts() string {
 		return x.Starts
 	}
 	return ""
+}
+
+func (x *Rule) GetPerAddress() bool {
+	if x != nil {
+		return x.PerAddress
+	}
+	return false
 }
 
 // CheckBatchRequest contains up to 1,000 checks. At most 32 of them may ask for an
@@ -2683,7 +2718,7 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x04tier\x18\n" +
 	" \x01(\tR\x04tier\x12\x12\n" +
 	"\x04over\x18\v \x01(\x03R\x04overB\x0f\n" +
-	"\r_region_share\"\xed\x03\n" +
+	"\r_region_share\"\x8b\x04\n" +
 	"\fCheckRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x17\n" +
@@ -2701,7 +2736,8 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x05limit\x18\x0e \x01(\v2\x19.ringlimit.v1.CallerLimitR\x05limit\x12\x18\n" +
 	"\aliteral\x18\x0f \x01(\bR\aliteral\x12 \n" +
 	"\fmax_delay_ns\x18\x13 \x01(\x03R\n" +
-	"maxDelayNs\x1a=\n" +
+	"maxDelayNs\x12\x1c\n" +
+	"\tpreflight\x18\x14 \x01(\bR\tpreflight\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
@@ -2723,7 +2759,7 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"durability\x18\v \x01(\tR\n" +
 	"durability\x12\x10\n" +
 	"\x03key\x18\f \x01(\tR\x03keyB\b\n" +
-	"\x06_limit\"\xad\x03\n" +
+	"\x06_limit\"\xcb\x03\n" +
 	"\rRefundRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x17\n" +
@@ -2738,11 +2774,12 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x04only\x18\n" +
 	" \x03(\v2\x12.ringlimit.v1.RuleR\x04only\x12\x16\n" +
 	"\x06secret\x18\v \x01(\bR\x06secret\x12/\n" +
-	"\x05limit\x18\x0e \x01(\v2\x19.ringlimit.v1.CallerLimitR\x05limit\x1a=\n" +
+	"\x05limit\x18\x0e \x01(\v2\x19.ringlimit.v1.CallerLimitR\x05limit\x12\x1c\n" +
+	"\tpreflight\x18\x14 \x01(\bR\tpreflight\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_cost\"\xb2\x04\n" +
+	"\x05_cost\"\xd0\x04\n" +
 	"\x0eReserveRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x17\n" +
@@ -2761,7 +2798,8 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x03ttl\x18\r \x01(\v2\x19.google.protobuf.DurationR\x03ttl\x12/\n" +
 	"\x05limit\x18\x0e \x01(\v2\x19.ringlimit.v1.CallerLimitR\x05limit\x12 \n" +
 	"\fmax_delay_ns\x18\x13 \x01(\x03R\n" +
-	"maxDelayNs\x1a=\n" +
+	"maxDelayNs\x12\x1c\n" +
+	"\tpreflight\x18\x14 \x01(\bR\tpreflight\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
@@ -2800,7 +2838,7 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x04hold\x18\x11 \x01(\tR\x04holdB\b\n" +
 	"\x06_limitB\f\n" +
 	"\n" +
-	"_remaining\"\xa4\x03\n" +
+	"_remaining\"\xc5\x03\n" +
 	"\x04Rule\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -2819,7 +2857,9 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"perRequest\x12\x1f\n" +
 	"\vbilling_day\x18\x0f \x01(\rR\n" +
 	"billingDay\x12\x16\n" +
-	"\x06starts\x18\x0e \x01(\tR\x06starts\"G\n" +
+	"\x06starts\x18\x0e \x01(\tR\x06starts\x12\x1f\n" +
+	"\vper_address\x18\x10 \x01(\bR\n" +
+	"perAddress\"G\n" +
 	"\x11CheckBatchRequest\x122\n" +
 	"\x06checks\x18\x01 \x03(\v2\x1a.ringlimit.v1.CheckRequestR\x06checks\"s\n" +
 	"\x12CheckBatchResponse\x123\n" +

@@ -41,6 +41,7 @@ const (
 	n17   = 17 << 3
 	n18   = 18 << 3
 	n19   = 19 << 3
+	n20   = 20 << 3
 )
 
 // field is one field as it came: a number or bytes, as its tag says.

@@ -49,6 +49,7 @@ func AppendRefund(b []byte, req *limit.Request) []byte {
 		b = end(b, at)
 	}
 	b = appendBool(b, nine, req.Claimed)
+	b = appendBool(b, n20, req.Preflight)
 	return appendBool(b, n11, req.Secret)
 }
 
@@ -158,6 +159,8 @@ func (c *Check) field(f *field) (err error) {
 		c.Explain = f.number != 0
 	case nine | kindVarint:
 		c.Claimed = f.number != 0
+	case n20 | kindVarint:
+		c.Preflight = f.number != 0
 	case n11 | kindVarint:
 		c.Secret = f.number != 0
 	case n19 | kindVarint:

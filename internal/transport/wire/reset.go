@@ -47,6 +47,7 @@ func ReadReset(s string) (*Reset, error) {
 	if err != nil {
 		return r, err
 	}
+	r.Preflight = false // a ResetRequest has no such field
 	return r, r.finishLimit()
 }
 

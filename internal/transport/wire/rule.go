@@ -23,6 +23,7 @@ const (
 	rPerRequest = n13
 	rBillingDay = 15 << 3
 	rStarts     = n14
+	rPerAddress = n16
 )
 
 // maxRules bounds the rules that a stream has numbers for. Rules that change are new
@@ -91,6 +92,7 @@ func appendRule(b []byte, id uint32, r *limit.Rule) []byte {
 	b = appendBool(b, rJitter, r.Jitter)
 	b = appendNumber(b, rEstimate, uint64(r.Estimate))
 	b = appendBool(b, rPerRequest, r.PerRequest)
+	b = appendBool(b, rPerAddress, r.PerAddress)
 	b = appendNumber(b, rBillingDay, uint64(r.BillingDay))
 	if r.Starts != limit.StartsClock {
 		b = appendString(b, rStarts, r.Starts.String())
@@ -145,6 +147,7 @@ type told struct {
 	jitter, shadow bool
 	estimate       int64
 	perRequest     bool
+	perAddress     bool
 	spec           limit.Spec
 }
 
@@ -180,6 +183,8 @@ func (t *told) read(f *field) (err error) {
 		t.estimate = int64(f.number)
 	case rPerRequest | kindVarint:
 		t.perRequest = f.number != 0
+	case rPerAddress | kindVarint:
+		t.perAddress = f.number != 0
 	}
 	return err
 }
@@ -194,5 +199,6 @@ func (t *told) rule() *limit.Rule {
 	}
 	r.Name, r.Tier, r.Jitter, r.Shadow = t.name, t.tier, t.jitter, t.shadow
 	r.Estimate, r.PerRequest = t.estimate, t.perRequest
+	r.PerAddress = t.perAddress
 	return r
 }

@@ -16,6 +16,7 @@ func ReadUsageRequest(s string, c *Check) error {
 	if err := ReadCheck(s, c); err != nil {
 		return err
 	}
+	c.Preflight = false // usage covers all limits of a client
 	return eachField(s, "request", func(f field) error {
 		if f.tag == n15|kindVarint {
 			c.Literal = f.number != 0
