@@ -26,6 +26,7 @@ func (n *Net) Cut(c *scenario.Cut) error {
 
 // lose has packets lost by rules within the receivers' namespaces.
 func (n *Net) lose(c *scenario.Cut) error {
+	n.lossy = true
 	for to, h := range n.namespaces {
 		froms := senders(c, to)
 		if len(froms) == 0 {
@@ -103,10 +104,14 @@ func traffic(only scenario.Traffic) []string {
 // Heal mends all cuts.
 func (n *Net) Heal() error {
 	n.fabric.heal()
+	if !n.lossy {
+		return nil // on a busy machine, running nft in each namespace takes seconds
+	}
 	for _, h := range n.namespaces {
 		if err := h.Run("", "nft", "flush", "ruleset"); err != nil {
 			return err
 		}
 	}
+	n.lossy = false
 	return nil
 }

@@ -26,6 +26,7 @@ type Net struct {
 	log        string
 	fabric     fabric
 	namespaces []namespace
+	lossy      bool // some namespace has rules that drop packets
 }
 
 // fabric joins namespaces.
