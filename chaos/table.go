@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"text/tabwriter"
 
 	"github.com/ringlimit/ringlimit/chaos/judge"
@@ -30,6 +31,9 @@ func (s *settings) show(out io.Writer, r *result) error {
 	}
 	if err := w.Flush(); err != nil {
 		return err
+	}
+	for i := range r.Bounds {
+		details(out, &r.Bounds[i])
 	}
 	if r.Logs != "" {
 		fmt.Fprintf(out, "  logs are kept in %s\n", r.Logs)
@@ -60,6 +64,16 @@ func row(w io.Writer, l *judge.Line) {
 		state = "INCONCLUSIVE"
 	}
 	fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%s\n", state, l.Name, promised, amount(l.Measured, l.Unit), margin, l.Note)
+}
+
+func details(w io.Writer, l *judge.Line) {
+	if l.Details == "" {
+		return
+	}
+	fmt.Fprintf(w, "\n  %s, for example:\n", l.Name)
+	for line := range strings.Lines(l.Details) {
+		fmt.Fprint(w, "    ", line)
+	}
 }
 
 func amount(x float64, unit string) string {

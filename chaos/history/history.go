@@ -92,10 +92,11 @@ const chunk = 4096
 type History struct {
 	began time.Time
 
-	mu      sync.Mutex
-	chunks  [][]Record
-	events  []Event
-	samples []Sample
+	mu       sync.Mutex
+	chunks   [][]Record
+	events   []Event
+	samples  []Sample
+	requests []Request
 
 	checks, denied, unanswered atomic.Int64
 }

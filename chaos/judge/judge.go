@@ -29,6 +29,7 @@ type Case struct {
 	Regions  map[int]string // of the nodes, by their numbers
 
 	Overloaded []Overloaded
+	Audits     []Audit
 }
 
 // Line is one line of the verdict: a bound, or a figure without a bound.
@@ -38,6 +39,9 @@ type Line struct {
 	Measured float64  `json:"measured"`
 	Unit     string   `json:"unit,omitempty"` // "ms", or empty for a count
 	Note     string   `json:"note,omitempty"`
+
+	// Details has lines of text that show what broke the bound.
+	Details string `json:"details,omitempty"`
 
 	// Inconclusive means that the machine disturbed the measurement. The line then neither holds nor breaks.
 	Inconclusive bool `json:"inconclusive,omitempty"`
@@ -97,6 +101,9 @@ func Judge(c *Case) []Line {
 	}
 	for i := range c.Overloaded {
 		lines = append(lines, c.Overloaded[i].lines()...)
+	}
+	for i := range c.Audits {
+		lines = append(lines, c.audited(&c.Audits[i], events)...)
 	}
 	lines = append(lines, c.answers(t)...)
 	lines = append(lines, c.wrongDenials(events, t.away))

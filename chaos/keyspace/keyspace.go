@@ -110,6 +110,34 @@ func (s *Space) Name(key uint32) string {
 // Route is what makes the key's rule match.
 func (s *Space) Route(key uint32) string { return "GET /" + s.Class(key).Name }
 
+// Counted lists the keys that a request for key counts toward: the key itself, and one key of the same generation from
+// each class that its class names in With. intn returns a random number from 0 to n-1.
+func (s *Space) Counted(key uint32, intn func(n int) int) []uint32 {
+	keys := []uint32{key}
+	generationStart := int(key) / s.size * s.size
+	for i := range s.classes {
+		if slices.Contains(s.Class(key).With, s.classes[i].Name) {
+			keys = append(keys, uint32(generationStart+s.starts[i]+intn(s.classes[i].Keys)))
+		}
+	}
+	return keys
+}
+
+// Attributes returns the attributes that make a request count toward the keys, or nil if it needs none.
+func (s *Space) Attributes(keys ...uint32) (attributes map[string]string) {
+	for _, key := range keys {
+		class := s.Class(key)
+		if !class.ByAttribute {
+			continue
+		}
+		if attributes == nil {
+			attributes = map[string]string{}
+		}
+		attributes[class.Name] = s.Name(key)
+	}
+	return attributes
+}
+
 // Rules is the rule file that gives each class its rule. limits has, by name, those of classes
 // that get another limit than their own.
 func (s *Space) Rules(limits map[string]int64) []byte {
@@ -125,7 +153,12 @@ func (s *Space) Rules(limits map[string]int64) []byte {
 // Rule is the rule of a class with another limit, as JSON, which is YAML too.
 func Rule(c *scenario.Class, limit int64) []byte {
 	var b strings.Builder
-	fmt.Fprintf(&b, `{"name":%q,"route_pattern":"GET /%s","algorithm":%q,"limit":%d,"on_failure":%q`, c.Name, c.Name, c.Algorithm, limit, c.OnFailure)
+	fmt.Fprintf(&b, `{"name":%q,"algorithm":%q,"limit":%d,"on_failure":%q`, c.Name, c.Algorithm, limit, c.OnFailure)
+	if c.ByAttribute {
+		fmt.Fprintf(&b, `,"always":true,"by":["attribute %s"]`, c.Name)
+	} else {
+		fmt.Fprintf(&b, `,"route_pattern":"GET /%s"`, c.Name)
+	}
 	if c.Algorithm != scenario.Concurrency {
 		fmt.Fprintf(&b, `,"window":"%dms"`, c.Window.Milliseconds())
 	}

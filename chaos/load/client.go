@@ -25,6 +25,9 @@ type Clients struct {
 	// they choose at random.
 	InTurn bool
 
+	// Audited makes the clients use the costs and further rules of each class, and record a [history.Request] for each check.
+	Audited bool
+
 	Shortest, Longest time.Duration    // that a request with a hold runs
 	Programs          func() []Program // which take the holds; nil, or none: the endpoints do
 
@@ -120,6 +123,10 @@ func (c *Clients) Homeless() int64 { return c.homeless.Load() }
 
 // Check asks once for a key.
 func (c *Clients) Check(ctx context.Context, key uint32) {
+	if c.Audited {
+		c.auditedCheck(ctx, key)
+		return
+	}
 	var got answer
 	began := c.History.Now()
 	node, fault, ok := c.call(ctx, func(ctx context.Context, d *Endpoint) (err error) {
@@ -163,7 +170,7 @@ func (c *Clients) batch(ctx context.Context, keys []uint32) []answer {
 }
 
 func (c *Clients) ask(key uint32) ask {
-	return ask{Key: c.Keys.Name(key), Route: c.Keys.Route(key), Secret: c.Secret}
+	return ask{Key: c.Keys.Name(key), Route: c.Keys.Route(key), Secret: c.Secret, Attributes: c.Keys.Attributes(key)}
 }
 
 func record(key uint32, node int, fault history.Fault, a *answer, began, ended int64) history.Record {

@@ -35,6 +35,9 @@ type ask struct {
 	Peek  bool   `json:"peek,omitempty"`
 
 	Secret bool `json:"secret,omitempty"` // nodes of earlier versions refuse the field
+
+	Cost       int               `json:"cost,omitempty"`
+	Attributes map[string]string `json:"attributes,omitempty"`
 }
 
 // answer is a verdict on the wire, as far as the run cares.
@@ -46,6 +49,10 @@ type answer struct {
 	Source    string          `json:"source"`
 	Hold      string          `json:"hold"`
 	Error     json.RawMessage `json:"error"` // of one check in a batch
+
+	Reason     string   `json:"reason"`
+	RetryAfter int64    `json:"retry_after_ms"`
+	Limits     []answer `json:"limits"` // if several rules apply
 }
 
 // maxAnswer bounds what is read of an answer: a thousand verdicts and more.

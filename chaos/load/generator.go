@@ -43,6 +43,9 @@ func (g *Generator) Set(steady, bursty int) {
 	}
 }
 
+// Idle reports whether no check is under way.
+func (g *Generator) Idle() bool { return len(g.underWay) == 0 }
+
 // Withheld counts checks that were due and not sent.
 func (g *Generator) Withheld() int64 { return g.withheld.Load() }
 

@@ -96,6 +96,7 @@ type stage struct {
 	expected []judge.Expected
 
 	overloaded []judge.Overloaded
+	audits     []judge.Audit
 
 	noted map[uint32]time.Time // see scenario.NoteResets
 	moved time.Duration
@@ -136,7 +137,7 @@ func Play(ctx context.Context, s *scenario.Scenario, opts Options) (_ *Outcome, 
 	o.Lines = judge.Judge(&judge.Case{
 		Keys: st.keys, History: st.history, Bounds: s.Bounds, Moved: st.moved,
 		Homeless: st.clients.Homeless(), Withheld: st.load.Withheld(), Stalled: st.load.Stalled(),
-		Expected: st.expected, Regions: st.regionsOfNodes(), Overloaded: st.overloaded,
+		Expected: st.expected, Regions: st.regionsOfNodes(), Overloaded: st.overloaded, Audits: st.audits,
 	})
 	return o, nil
 }
@@ -167,7 +168,7 @@ func newStage(s *scenario.Scenario, opts Options) (*stage, error) {
 		Keys: st.keys, History: st.history, Endpoints: st.endpoints, Patience: s.Client.Patience, Secret: s.Secret,
 		Shortest: s.Holds.Shortest, Longest: s.Holds.Longest, Programs: st.programs.list,
 		Log:    slog.New(slog.NewTextHandler(st.log, nil)),
-		InTurn: len(s.Regions) > 0,
+		InTurn: len(s.Regions) > 0, Audited: s.Audits,
 	}, opts.Seed)
 	st.load = load.NewGenerator(st.clients, s.Client.Hot)
 	return st, nil

@@ -95,6 +95,8 @@ func describe(s *scenario.Step) string {
 		return string(s.Resets) + " resets"
 	case s.ResetKeys > 0:
 		return "reset all keys"
+	case s.Audit > 0:
+		return "audit the usage"
 	case s.Limit != nil:
 		return fmt.Sprintf("limit of %s to %d at %s", s.Limit.Class, s.Limit.To, s.Limit.Node)
 	case s.Expect != nil:

@@ -65,6 +65,8 @@ func (st *stage) step(ctx context.Context, s *scenario.Step) error {
 		return st.resets(ctx, s.Resets)
 	case s.ResetKeys > 0:
 		return within(ctx, s.ResetKeys, st.resetKeys)
+	case s.Audit > 0:
+		return st.audit(ctx, s.Audit)
 	case s.Limit != nil:
 		return st.limit(ctx, s.Limit)
 	case s.Expect != nil:

@@ -42,6 +42,7 @@ type compiler struct {
 	named     bool // they find each other by a name
 	throttles bool // a step limits their CPU time
 	overloads bool // a step overloads them
+	audits    bool // a step audits the usage
 	clients   int  // how many hold through package client
 	problems  []error
 	counters  []Class  // for steps that name one
@@ -103,6 +104,8 @@ func (c *compiler) scenario(f *file) *Scenario {
 	if n := Count(s.Steps); n > maxSteps {
 		c.wrong("$.steps", "are %d with all repetitions; at most %d are allowed", n, maxSteps)
 	}
+	c.checkAudited(s.Counts)
+	s.Audits = c.audits
 	s.Overloads = c.overloads
 	s.Throttles = c.throttles
 	if s.Throttles && s.Memory > 0 {
@@ -175,6 +178,7 @@ func (c *compiler) classes(counters []counter) []Class {
 		}
 		all = append(all, class)
 	}
+	c.linkClasses(all)
 	return all
 }
 
@@ -203,6 +207,8 @@ func (c *compiler) class(path string, k *counter) Class {
 		Once:       k.Once,
 		NeverFull:  k.NeverFull,
 		Reserve:    int64(c.number(path+".reserve", k.Reserve, 0, int(max(k.Limit, 0)))),
+		Costs:      c.costs(path+".costs", k),
+		With:       k.With,
 	}
 }
 

@@ -57,6 +57,9 @@ type (
 		Once       bool   `yaml:"once"`
 		NeverFull  bool   `yaml:"never_full"`
 		Reserve    int    `yaml:"reserve"`
+
+		Costs []int    `yaml:"costs"`
+		With  []string `yaml:"with"`
 	}
 	holds struct {
 		Shortest string `yaml:"shortest"`
@@ -102,6 +105,7 @@ type (
 		Freeze      string      `yaml:"freeze"`
 		Resume      string      `yaml:"resume"`
 		ResetKeys   string      `yaml:"reset_keys"`
+		Audit       string      `yaml:"audit"`
 
 		Scale           int              `yaml:"scale"`
 		Rollout         string           `yaml:"rollout"`

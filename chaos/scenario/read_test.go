@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -60,8 +61,8 @@ func TestRead(t *testing.T) {
 	if s.Client != (Client{3 * time.Second, 90}) {
 		t.Errorf("client is %+v", s.Client)
 	}
-	bucket := Class{"bucket", "token_bucket", 50, time.Hour, 7, "deny", "sync", "region", 2, false, false, 0}
-	if len(s.Counts) != 2 || s.Counts[1] != bucket {
+	bucket := Class{"bucket", "token_bucket", 50, time.Hour, 7, "deny", "sync", "region", 2, false, false, 0, nil, nil, false}
+	if len(s.Counts) != 2 || !reflect.DeepEqual(s.Counts[1], bucket) {
 		t.Errorf("counters are %+v", s.Counts)
 	}
 	bounds := Bounds{Share{Percent: 1}, 2, 0, false, Share{Unbounded: true}, Share{Percent: 5}, Share{}, time.Second, 2 * time.Second, 3 * time.Second, 4 * time.Second, true, false, Share{Percent: 20}, false, false, 0, 0, false, false, 0, Share{}, Share{}, 15 * time.Second, OneFault}

@@ -36,6 +36,7 @@ type Scenario struct {
 
 	Throttles bool // a step limits CPU time, so each node needs a cgroup
 	Overloads bool // a step overloads the nodes, so they need the rules for that
+	Audits    bool // a step audits the usage, so the clients record the decision of each rule
 
 	Regions   []Region      // none: there is one cluster
 	LinkDelay time.Duration // between regions, each way
@@ -108,6 +109,10 @@ type Class struct {
 	Once       bool  // for Flood: each key is asked for once, by nothing else
 	NeverFull  bool  // the load never reaches the limit: Fill skips the keys, and every denial is wrong
 	Reserve    int64 // what each request holds of a rule with a window; 0: its keys are checked
+
+	Costs       []int    // each request costs one of these, chosen at random; empty: 1
+	With        []string // each request also counts toward a random key of each of these classes
+	ByAttribute bool     // another class names it in With, so its keys are values of an attribute with its name
 }
 
 // Slack is U, what a crash of the owner may let through beyond the limit: what
@@ -160,6 +165,10 @@ type Step struct {
 	Freeze    Target        // gets SIGSTOP, and stays stopped during the following steps
 	Resume    Target        // gets SIGCONT
 	ResetKeys time.Duration // reset the usage of every key, within this time
+
+	// Audit ends the load, and compares the usage of every key with its allowed requests. Reports and refunds may
+	// take this long to arrive.
+	Audit time.Duration
 }
 
 // Load is checks a second from here on; nothing ends it.

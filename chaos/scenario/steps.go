@@ -64,6 +64,8 @@ func (c *compiler) step(at string, s *step) Step {
 		return Step{Resets: Resets(c.word(at+".resets", s.Resets, string(NoteResets), string(CompareResets)))}
 	case s.ResetKeys != "":
 		return Step{ResetKeys: c.span(at+".reset_keys", s.ResetKeys, 0, maxSpan)}
+	case s.Audit != "":
+		return Step{Audit: c.audit(at+".audit", s.Audit)}
 	case s.Limit != nil:
 		return Step{Limit: c.limit(at+".limit", s.Limit)}
 	case s.Repeat != nil:
