@@ -207,6 +207,15 @@ func (n *node) Refund(ctx context.Context, req limit.Request) (limit.Verdict, er
 	return running.Refund(ctx, req)
 }
 
+// RefundCharged lets a handler refund exactly what its check has charged.
+func (n *node) RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error) {
+	running, err := n.get(ctx)
+	if err != nil {
+		return limit.Verdict{}, err
+	}
+	return running.RefundCharged(ctx, req, checked)
+}
+
 // CheckLists implements httpfront.ListChecker.
 func (n *node) CheckLists(req limit.Request) (v limit.Verdict, listed bool) {
 	select {

@@ -70,3 +70,18 @@ func ExampleLimiter_Allow() {
 	fmt.Println(verdict.Allowed, verdict.Remaining)
 	// Output: true 1
 }
+
+// A request that the inner limit denies does not use the outer quota.
+func ExampleLimiter_Limit_nested() {
+	rl := limiter.New(ringlimittest.New(nil))
+	hello := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "hello") })
+	daily := rl.Limit("daily", 1000, 24*time.Hour, limiter.By(userID))
+	burst := rl.Limit("burst", 10, time.Second, limiter.By(userID))
+	handler := daily(burst(hello))
+	for range 100 {
+		handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/?user=alice", nil))
+	}
+	verdict, err := rl.Allow(context.Background(), "daily", 1000, 24*time.Hour, "alice")
+	fmt.Println(verdict.Remaining, err)
+	// Output: 989 <nil>
+}

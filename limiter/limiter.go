@@ -39,6 +39,8 @@ func New(checker front.Checker, defaults ...Option) *Limiter {
 // further requests with status 429. A client is an IP address, unless an option such as [By]
 // identifies it. The middleware applies only this limit, and the lists blocked and exempt.
 //
+// If an inner limit with the same key denies a request, this limit refunds it; see [httpfront.Middleware].
+//
 // Limit panics if the limit is invalid, as registering an invalid route does. It also panics if the
 // program already has a limit with the same name and algorithm, but another duration.
 func (l *Limiter) Limit(name string, n int64, per time.Duration, opts ...Option) func(next http.Handler) http.Handler {
@@ -52,6 +54,9 @@ func (l *Limiter) Config(name string, n int64, per time.Duration, opts ...Option
 	callerLimit := o.callerLimit(name, n, per)
 	l.mustDeclare(callerLimit)
 	addresses := httpfront.IdentityConfig{TrustedProxies: o.identity.TrustedProxies, IPv6Prefix: o.identity.IPv6Prefix}
+	if o.key == nil {
+		addresses.Key = []string{"ip"} // nested middlewares treat a limit per address differently from an anonymous client
+	}
 	cfg := l.middlewareConfig(&o, addresses)
 	cfg.Request = func(r *http.Request, q *limit.Request) error {
 		if o.skips(r) {
@@ -95,6 +100,7 @@ func (l *Limiter) middlewareConfig(o *options, clients httpfront.IdentityConfig)
 // Allow counts one request of the client with the given key, and reports whether the client is
 // within n requests in the given time. A denial is not an error, so test the verdict's Allowed.
 // With a leaky bucket, wait for the verdict's Delay. Options that refer to HTTP have no effect.
+// A denial by Allow refunds no middleware, because the handler is already running; see [RefundIf].
 //
 //	verdict, err := rl.Allow(ctx, "sms", 2, time.Hour, userID)
 func (l *Limiter) Allow(ctx context.Context, name string, n int64, per time.Duration, key string, opts ...Option) (limit.Verdict, error) {

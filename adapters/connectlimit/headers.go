@@ -55,6 +55,7 @@ func (h *limitHeaders) send(m metadata, err error) {
 		to = m.trailer
 	}
 	h.removeOthers(m.header)
+	delete(h.header, "Cache-Control") // a denial sets it for plain HTTP
 	maps.Copy(to, h.header)
 }
 

@@ -19,6 +19,8 @@
 // A call holds its concurrency limits, and its limits with an estimate, until its handler returns or
 // panics. Its cost is then the value passed to [Spent]. Without such a value, the cost is the number
 // in [Config].CostHeader, or otherwise the estimate.
+//
+// If a later interceptor in the chain denies a call, earlier interceptors refund it as [httpfront.Middleware] does.
 package grpclimit
 
 import (
@@ -37,6 +39,8 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/front/internal/grpcstatus"
+	"github.com/ringlimit/ringlimit/front/internal/nested"
+	"github.com/ringlimit/ringlimit/front/internal/spent"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -63,24 +67,28 @@ type Config struct {
 func Unary(cfg Config) grpc.UnaryServerInterceptor {
 	l, costs := cfg.limiter(), cfg.costs()
 	return func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
-		hold, header, err := admit(ctx, l, info.FullMethod)
+		entry, header, err := admit(ctx, l, info.FullMethod)
 		if err != nil {
 			return nil, err
 		}
-		if hold != nil {
+		if !entry.Limited() {
+			return handler(ctx, req)
+		}
+		if hold := entry.Hold(); hold != nil {
 			var settle func()
 			ctx, settle = costs.holding(ctx, hold)
 			defer settle()
 		}
-		ctx, headers := holdBack(ctx, header)
-		if headers == nil {
-			return handler(ctx, req)
+		ctx, c := withCall(ctx)
+		headers := c.holdBack(ctx, header)
+		if headers != nil {
+			defer headers.endCall()
 		}
-		defer headers.endCall()
 		response, err := handler(ctx, req)
-		if err == nil {
+		if headers != nil && err == nil {
 			headers.beginResponse()
 		}
+		c.refundIfDenied(ctx, &entry, err)
 		return response, err
 	}
 }
@@ -90,20 +98,28 @@ func Unary(cfg Config) grpc.UnaryServerInterceptor {
 func Stream(cfg Config) grpc.StreamServerInterceptor {
 	l, costs := cfg.limiter(), cfg.costs()
 	return func(server any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
-		hold, header, err := admit(stream.Context(), l, info.FullMethod)
+		ctx := stream.Context()
+		entry, header, err := admit(ctx, l, info.FullMethod)
 		if err != nil {
 			return err
 		}
-		if hold != nil {
-			ctx, settle := costs.holding(stream.Context(), hold)
+		if !entry.Limited() {
+			return handler(server, stream)
+		}
+		if hold := entry.Hold(); hold != nil {
+			var settle func()
+			ctx, settle = costs.holding(ctx, hold)
 			defer settle()
-			stream = streamWith{stream, ctx}
 		}
-		if ctx, headers := holdBack(stream.Context(), header); headers != nil {
+		ctx, c := withCall(ctx)
+		stream = streamWith{stream, ctx}
+		if headers := c.holdBack(ctx, header); headers != nil {
 			defer headers.endCall()
-			stream = limitedStream{streamWith{stream, ctx}, headers}
+			stream = limitedStream{stream, headers}
 		}
-		return handler(server, stream)
+		err = handler(server, stream)
+		c.refundIfDenied(ctx, &entry, err)
+		return err
 	}
 }
 
@@ -115,24 +131,33 @@ func (c Config) limiter() *httpfront.Limiter {
 	return httpfront.NewLimiter(cfg)
 }
 
-// admit returns no error if the call may continue. It then returns what the call holds, and its rate limit
-// headers.
-func admit(ctx context.Context, l *httpfront.Limiter, method string) (*limit.Hold, http.Header, error) {
+// admit returns no error if the call may continue. It then returns the checked call, and its rate limit headers.
+func admit(ctx context.Context, l *httpfront.Limiter, method string) (httpfront.Entry, http.Header, error) {
 	headers := http.Header{}
-	hold, err := l.Reserve(headers, requestOf(withoutDeadline{ctx}, method))
-	if ctx.Err() != nil { // whatever has answered then
-		hold.Settle(0)
-		return nil, nil, status.FromContextError(ctx.Err()).Err()
+	entry, err := l.Enter(headers, requestOf(withoutDeadline{ctx}, method))
+	if err == nil && ctx.Err() == nil {
+		forgetDenial(ctx)
+		return entry, headers, nil
 	}
-	if err == nil {
-		return hold, headers, nil
+	entry.Hold().Settle(0)
+	spent.Waive(ctx)
+	recordDenial(ctx, headers)
+	return entry, nil, denial(ctx, headers, err)
+}
+
+// denial returns the error of a call that may not continue, and sets its trailer.
+func denial(ctx context.Context, headers http.Header, err error) error {
+	if ctx.Err() != nil { // whatever has answered then
+		return status.FromContextError(ctx.Err()).Err()
 	}
 	p, ok := errors.AsType[*front.Problem](err)
 	if !ok {
-		return nil, nil, err
+		return err
 	}
-	_ = grpc.SetTrailer(ctx, metadataOf(headers))
-	return nil, nil, status.ErrorProto(grpcstatus.Of(p, headers))
+	trailer := metadataOf(headers)
+	trailer.Delete(nested.Carrier)
+	_ = grpc.SetTrailer(ctx, trailer)
+	return status.ErrorProto(grpcstatus.Of(p, headers))
 }
 
 // withoutDeadline ends with the call, but does not say when. The limited client chooses the deadline: with a

@@ -32,16 +32,15 @@ type limitHeaders struct {
 	once sync.Once
 }
 
-type limitHeadersKey struct{}
-
-// holdBack returns the context for the handler, and the headers to set later. The headers are nil if there
-// are none, or if an earlier interceptor has its own. gRPC would send both.
-func holdBack(ctx context.Context, h http.Header) (context.Context, *limitHeaders) {
-	if len(h) == 0 || ctx.Value(limitHeadersKey{}) != nil {
-		return ctx, nil
+// holdBack returns the headers to set later. They are nil if there are none, or if an earlier interceptor has
+// its own. gRPC would send both.
+func (c *call) holdBack(ctx context.Context, h http.Header) *limitHeaders {
+	if len(h) == 0 || c.hasHeaders.Swap(true) {
+		return nil
 	}
-	headers := &limitHeaders{ctx: ctx, md: metadataOf(h)}
-	return context.WithValue(ctx, limitHeadersKey{}, headers), headers
+	c.headers.ctx = ctx
+	c.headers.md = metadataOf(h)
+	return &c.headers
 }
 
 // beginResponse sets the headers for a call that is about to send header metadata.

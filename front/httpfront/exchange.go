@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/internal/grpcstatus"
+	"github.com/ringlimit/ringlimit/front/internal/nested"
 	"github.com/ringlimit/ringlimit/front/internal/spent"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -47,6 +48,8 @@ type Exchange struct {
 	costHeader []string
 	refundable bool
 	isRPC      bool // status 200 does not mean that the request has succeeded
+	denied     bool // by an inner middleware
+	denial     nested.Denial
 
 	settled sync.Once
 	ended   sync.Once
@@ -61,7 +64,7 @@ func (l *Limiter) Begin(w http.ResponseWriter, r *http.Request, path string) *Ex
 	x := &Exchange{limiter: l, checked: r, header: w.Header()}
 	x.admission.settles = true
 	earlier := front.PinHeaders(x.header)
-	x.err = l.gate.admit(w, r, l.via, path, &x.admission)
+	x.err = l.admit(w, r, path, &x.admission)
 	earlier.Restore(x.header)
 	x.pinned = front.PinHeaders(x.header)
 	return x
@@ -132,17 +135,19 @@ func (x *Exchange) mayRefund() bool {
 // Deny answers a request that may not continue, as [Middleware] does. w must have the same header map as
 // the writer that Begin got.
 func (x *Exchange) Deny(w http.ResponseWriter) {
+	defer x.limiter.recordDenial(x.header, &x.admission)
 	problem := x.limiter.gate.problem(x.err)
 	if isGRPC(x.checked.Header) {
 		writeGRPC(w, x.checked, problem)
 		return
 	}
-	w.Header().Set("Cache-Control", "no-store")
 	x.limiter.refuse(w, x.checked, problem, &x.admission)
 }
 
 // DenialStatus is an alternative to Deny for RPC frameworks. It returns the denial as a gRPC status.
+// It also releases the holds of an HTTP middleware around the framework, which cannot see the denial.
 func (x *Exchange) DenialStatus() *status.Status {
+	spent.Waive(x.checked.Context())
 	return grpcstatus.Of(x.limiter.gate.problem(x.err), x.header)
 }
 
@@ -153,6 +158,7 @@ func (x *Exchange) RestoreHeaders() { x.pinned.Restore(x.header) }
 // response's headers, and restores the rate limit headers.
 func (x *Exchange) Returned() {
 	x.RestoreHeaders()
+	x.denial, x.denied = nested.Find(x.header)
 	clientFailed := x.ctx.Err() != nil // a client must not earn a refund by making its request fail
 	if x.copied != nil {
 		x.copied.publish()
@@ -181,18 +187,21 @@ func (x *Exchange) MayNotEnd() {
 	}
 }
 
-// End settles the request's hold, and refunds the request if [Config].RefundIf accepts the status. There is no
-// refund without an earlier call of Returned. End may be called from any goroutine, and only the first call
-// has an effect.
+// End settles the request's hold. It refunds the request if [Config].RefundIf accepts the status, or if an inner
+// middleware has denied it as described for [Middleware]. There is no refund without an earlier call of Returned.
+// End may be called from any goroutine, and only the first call has an effect.
 func (x *Exchange) End(status int) {
 	x.ended.Do(func() {
 		defer x.settle(false) // if RefundIf panics
 		known := status != StatusUnknown && (status != http.StatusOK || !x.isRPC)
-		if !x.refundable || !known || !x.limiter.gate.RefundIf(status) {
-			return
+		switch {
+		case x.refundable && known && x.limiter.gate.RefundIf(status):
+			x.settle(true)
+			x.limiter.refundAll(x.ctx, &x.admission)
+		case x.denied:
+			x.settle(true)
+			x.limiter.refundDenied(x.ctx, &x.admission, x.denial)
 		}
-		x.settle(true)
-		x.limiter.refund(context.WithoutCancel(x.ctx), &x.admission)
 	})
 }
 
@@ -202,7 +211,7 @@ func (x *Exchange) settle(refund bool) {
 	}
 	x.settled.Do(func() {
 		cost, usable := x.cost.Units(x.costHeader)
-		if cost == limit.AsHeld && refund {
+		if cost == limit.AsHeld && (refund || x.denied) {
 			cost = 0
 		}
 		x.admission.hold.Settle(cost)

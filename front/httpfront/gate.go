@@ -40,7 +40,10 @@ type admission struct {
 	settles bool        // set by a caller that will settle hold; else the request is a plain check
 	hold    *limit.Hold // nil: nothing is held, as after any error
 
-	headers front.PinnedHeaders // zero unless the Checker has allowed the request
+	// These are zero unless the Checker has allowed the request.
+	headers   front.PinnedHeaders
+	allowedAt time.Time // the verdict's times are relative to this
+	waited    bool      // for its turn
 }
 
 // pinnedHeaders returns the rate limit headers that h has after the admission.
@@ -63,6 +66,7 @@ func (g *gate) admit(w http.ResponseWriter, r *http.Request, via entrypoint, pat
 	case errors.Is(err, ErrSkip):
 		return nil
 	case err != nil:
+		a.Key = "" // it may have failed authentication, so outer limits must keep counting it
 		return g.refuseUnusable(err)
 	case a.Key != "":
 		return g.decide(w, r, via, a)
@@ -116,8 +120,10 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 			a.hold = nil
 			return g.problem(err)
 		}
+		a.waited = true
 	}
-	a.headers = front.SetPinnedHeaders(w.Header(), v, g.Now())
+	a.allowedAt = g.Now()
+	a.headers = front.SetPinnedHeaders(w.Header(), v, a.allowedAt)
 	return nil
 }
 

@@ -110,6 +110,9 @@ func (id *Identity) forMiddleware() *Identity {
 	return &direct
 }
 
+// hasOnlyAddressKeys reports whether the key setting names nothing but the IP address.
+func (id *Identity) hasOnlyAddressKeys() bool { return len(id.keys) == 1 && id.keys[0] == addressKey }
+
 // keySource is where a key may be.
 type keySource struct {
 	header string // canonical name; empty: the key is the client's address

@@ -1,11 +1,10 @@
 package httpfront
 
 import (
-	"context"
-	"errors"
 	"net/http"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/front/internal/nested"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -24,6 +23,10 @@ import (
 // A request holds its concurrency limits, and its limits with an estimate, until the handler returns
 // or panics. Its cost is then the value passed to [Spent]. Without such a value, the cost is the
 // number in [Config].CostHeader, or otherwise the estimate.
+//
+// If an inner middleware denies a request, the request's holds cost nothing. If that middleware has
+// the same key, the request is also refunded. A limit per IP address refunds only the requests that
+// another limit per IP address denies, because it protects the authentication behind it.
 func Middleware(cfg Config) func(next http.Handler) http.Handler {
 	l := NewLimiter(cfg)
 	return func(next http.Handler) http.Handler {
@@ -82,6 +85,7 @@ func (l *Limiter) Serve(w http.ResponseWriter, r *http.Request, next http.Handle
 	var a admission
 	if problem := l.serve(w, r, next, &a); problem != nil {
 		l.refuse(w, r, problem, &a)
+		l.recordDenial(w.Header(), &a)
 	}
 }
 
@@ -96,12 +100,14 @@ func (l *Limiter) TryServe(w http.ResponseWriter, r *http.Request, next http.Han
 func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handler, a *admission) *front.Problem {
 	a.settles = true
 	ctx := r.Context()
+	header := w.Header()
 	var refund bool
-	switch err := l.gate.admit(w, r, l.via, r.URL.EscapedPath(), a); {
+	switch err := l.admit(w, r, r.URL.EscapedPath(), a); {
 	case err != nil && isGRPC(r.Header):
 		writeGRPC(w, r, l.gate.problem(err))
+		l.recordDenial(header, a)
+		return nil
 	case err != nil:
-		w.Header().Set("Cache-Control", "no-store")
 		return l.gate.problem(err)
 	case a.hold != nil:
 		refund = l.serveHolding(newResponseWriter(w, a), r, next, a.hold)
@@ -109,7 +115,9 @@ func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handle
 		refund = l.run(newResponseWriter(w, a), r, next)
 	}
 	if refund {
-		l.refund(context.WithoutCancel(ctx), a)
+		l.refundAll(ctx, a)
+	} else if inner, denied := nested.Find(header); denied {
+		l.refundDenied(ctx, a, inner)
 	}
 	return nil
 }
@@ -160,29 +168,4 @@ func (l *Limiter) refuse(w http.ResponseWriter, r *http.Request, p *front.Proble
 	defer response.restoreHeaders()
 	l.gate.Denied(response.withOptionalInterfaces(), r, &v)
 	response.beginBody()
-}
-
-// chargeRefunder gives back to exactly those limits that a check has charged. Nodes and clients do.
-type chargeRefunder interface {
-	RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error)
-}
-
-func (l *Limiter) refund(ctx context.Context, a *admission) {
-	if a.Peek || len(a.verdict.Charged()) == 0 {
-		return
-	}
-	var err error
-	if exact, ok := l.gate.Checker.(chargeRefunder); ok {
-		_, err = exact.RefundCharged(ctx, a.Request, a.verdict)
-	} else if a.hold == nil { // Refund would also give to limits that were only held
-		_, err = l.gate.Checker.Refund(ctx, a.Request)
-	} else {
-		err = errors.New("the request holds a limit, but the Checker has no RefundCharged method")
-	}
-	if err == nil {
-		return
-	}
-	if n, due := l.gate.lostRefunds.count(l.gate.Now()); due {
-		l.gate.Logger.Warn("a refund may have been lost", "requests", n, "error", err)
-	}
 }

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/front/internal/nested"
 	"github.com/ringlimit/ringlimit/front/internal/spent"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -24,7 +25,8 @@ func (l *Limiter) serveHolding(w *responseWriter, r *http.Request, next http.Han
 	earlier := headerOrTrailer(response, name)
 	defer func() {
 		cost, usable := told.Units(unlessSame(headerOrTrailer(response, name), earlier))
-		if cost == limit.AsHeld && refund {
+		_, denied := nested.Find(response)
+		if cost == limit.AsHeld && (refund || denied) {
 			cost = 0
 		}
 		hold.Settle(cost)

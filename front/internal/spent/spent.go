@@ -33,6 +33,13 @@ func Tell(ctx context.Context, units int64) {
 	}
 }
 
+// Waive sets the cost to 0 for each middleware that holds for the request, unless it has been told a cost.
+func Waive(ctx context.Context) {
+	for c, _ := ctx.Value(key{}).(*Cost); c != nil; c = c.outer {
+		c.units.CompareAndSwap(limit.AsHeld, 0)
+	}
+}
+
 // Units returns what was told, or else the last of the values of a header, or else limit.AsHeld. usable is false if
 // that value was needed, and is no cost.
 func (c *Cost) Units(header []string) (units int64, usable bool) {

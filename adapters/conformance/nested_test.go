@@ -1,0 +1,53 @@
+package conformance
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/ringlimit/ringlimit/adapters/connectlimit"
+	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/limiter"
+	"github.com/ringlimit/ringlimit/ringlimittest"
+)
+
+func TestAnInnerDenialCostsNothing(t *testing.T) {
+	inEachFramework(t, func(t *testing.T, f framework) {
+		for _, test := range []struct {
+			name, innerKey string
+			refundIf       func(status int) bool
+			want           string
+		}{
+			{"the same key", "X-Api-Key", nil, "100 0 1"},
+			{"another key", "Content-Type", nil, "100 0 4"},
+			{"RefundIf declines", "X-Api-Key", httpfront.ServerError, "100 0 1"},
+			{"RefundIf accepts", "X-Api-Key", func(status int) bool { return status == http.StatusTooManyRequests }, "100 0 1"},
+		} {
+			t.Run(test.name, func(t *testing.T) {
+				outer := holding()
+				rl := limiter.New(ringlimittest.New(nil))
+				url := f.serve(t, succeed,
+					httpfront.Config{Checker: outer, RefundIf: test.refundIf},
+					rl.Config("middle", 100, time.Hour),
+					rl.Config("inner", 1, time.Hour, f.by(test.innerKey)))
+				expect(t, "the first status", post(t, url+route).status, 200)
+				for range 3 {
+					got := post(t, url+route)
+					expect(t, "status", got.status, 429)
+					expect(t, "policy", got.header["Ratelimit-Policy"], []string{`"inner";q=1;w=3600`})
+				}
+				expectUsage(t, outer, test.want)
+			})
+		}
+	})
+}
+
+func TestAConnectDenialReleasesTheHoldsOfHTTPMiddleware(t *testing.T) {
+	outer := holding()
+	closed := connectlimit.Limit(limiter.New(ringlimittest.New(nil)), "closed", 0, time.Hour)
+	h := connect.NewUnaryHandler(route, echoUnary, connect.WithInterceptors(closed))
+	expect(t, "status", post(t, listen(t, outer.Middleware(h))+route).status, 429)
+	expectUsage(t, outer, "0 0 1")
+}

@@ -1,0 +1,109 @@
+package httpfront
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/front/internal/nested"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// admit is gate.admit for a middleware. It tells outer middlewares whether the request may continue.
+func (l *Limiter) admit(w http.ResponseWriter, r *http.Request, path string, a *admission) error {
+	err := l.gate.admit(w, r, l.via, path, a)
+	if err != nil {
+		w.Header().Del(nested.Carrier) // a denial must not be cached
+		l.recordDenial(w.Header(), a)
+		return err
+	}
+	nested.Forget(w.Header())
+	return nil
+}
+
+// recordDenial leaves a denial in h for outer middlewares. It has to be repeated after the response is written,
+// because setting Cache-Control erases the record.
+func (l *Limiter) recordDenial(h http.Header, a *admission) {
+	deniedByAddressRule := a.byAddress && a.verdict.Rule != nil && a.verdict.Rule.PerAddress
+	nested.Record(h, nested.Denial{Key: a.Key, PerAddress: l.limitsAddresses(a) || deniedByAddressRule})
+}
+
+// limitsAddresses reports whether the request is counted by its IP address because all requests are, and not
+// because its client is anonymous.
+func (l *Limiter) limitsAddresses(a *admission) bool {
+	return a.byAddress && l.gate.Identity.hasOnlyAddressKeys()
+}
+
+// refundDenied refunds an allowed request that an inner middleware has denied.
+func (l *Limiter) refundDenied(ctx context.Context, a *admission, inner nested.Denial) {
+	if inner.Key == "" || inner.Key != a.Key {
+		return
+	}
+	elapsed := l.gate.Now().Sub(a.allowedAt)
+	keepsCharge := func(v *limit.Verdict) bool {
+		// A limit per address protects the authentication behind it. If it refunded the requests of anonymous
+		// clients, an attacker could try any number of passwords.
+		perAddress := l.limitsAddresses(a) || v.Rule.PerAddress
+		return perAddress && !inner.PerAddress || isTooLateToRefund(v, elapsed, a.waited)
+	}
+	checked, complete := withoutCharges(a.verdict, keepsCharge)
+	l.refund(ctx, a, checked, complete)
+}
+
+// isTooLateToRefund reports whether a refund would allow an extra request. That is so if the charge has expired,
+// or if the request has waited for a turn, which the next request would then share with another one.
+func isTooLateToRefund(v *limit.Verdict, elapsed time.Duration, waited bool) bool {
+	resetIsKnown := v.ResetAfter > 0 || waited // waiting has counted it down
+	expired := resetIsKnown && elapsed >= v.ResetAfter
+	return expired || waited && v.Rule.Algorithm == limit.LeakyBucket
+}
+
+// withoutCharges returns a verdict whose Charged method omits the limits for which omit returns true. It also
+// reports whether all limits remain charged.
+func withoutCharges(v limit.Verdict, omit func(*limit.Verdict) bool) (_ limit.Verdict, complete bool) {
+	limits := slices.Clone(v.Limits())
+	if len(limits) == 0 {
+		if v.Rule == nil || omit(&v) {
+			return limit.Verdict{Allowed: true}, false
+		}
+		return v, true
+	}
+	for i := range limits {
+		if omit(&limits[i]) {
+			limits[i].Source = limit.NoSource
+		}
+	}
+	v = limit.Combine(limits)
+	return v, len(v.Charged()) == len(limits)
+}
+
+// An Entry is a request that [Limiter.Enter] has checked.
+type Entry struct {
+	limiter   *Limiter
+	admission admission
+}
+
+// Enter is like [Limiter.Reserve], for servers whose nested limits each have their own response headers.
+func (l *Limiter) Enter(response http.Header, r *http.Request) (Entry, error) {
+	e := Entry{limiter: l}
+	e.admission.settles = true
+	err := l.admit(headersOnly{header: response}, r, r.URL.EscapedPath(), &e.admission)
+	return e, err
+}
+
+// Hold returns what the request holds, or nil. The caller must settle it.
+func (e *Entry) Hold() *limit.Hold { return e.admission.hold }
+
+// Limited reports whether any limit applies to the request.
+func (e *Entry) Limited() bool {
+	return e.admission.verdict.Rule != nil || len(e.admission.verdict.Limits()) > 0
+}
+
+// RefundDenied refunds the request as [Middleware] does if an inner limit has denied it. inner is the header map
+// that was passed to the inner limit's Enter. Call RefundDenied at most once.
+func (e *Entry) RefundDenied(ctx context.Context, inner http.Header) {
+	if denial, denied := nested.Find(inner); denied {
+		e.limiter.refundDenied(ctx, &e.admission, denial)
+	}
+}

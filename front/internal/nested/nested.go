@@ -1,0 +1,64 @@
+// Package nested tells a middleware that an inner middleware has denied its request.
+//
+// The message travels in the response's header map, which all layers share even if other middlewares wrap the
+// writer. A context value would cost every allowed request a copy of the request. The message is stored in the
+// spare capacity of the Cache-Control header, so it is never sent, and a client or backend cannot forge it.
+package nested
+
+import (
+	"net/http"
+	"slices"
+)
+
+// Carrier is the header that carries a denial. Every denied HTTP request has this header anyway.
+const Carrier = "Cache-Control"
+
+// A Denial describes a request that a middleware has kept from its handler.
+type Denial struct {
+	// Key is the key that was denied. It is empty if the client was not identified.
+	Key string
+	// PerAddress reports whether the middleware limits IP addresses. It is false if Key is an IP address only
+	// because the client is anonymous.
+	PerAddress bool
+}
+
+// The header's values are followed by one of these marks, and then by the key.
+const (
+	clientMark  = "ringlimit: denied a client"
+	addressMark = "ringlimit: denied an address"
+
+	hiddenValues = 2
+)
+
+// Record stores d in h. It sets the Carrier header to no-store if h lacks it.
+func Record(h http.Header, d Denial) {
+	visible := h[Carrier]
+	if len(visible) == 0 {
+		visible = []string{"no-store"}
+	}
+	mark := clientMark
+	if d.PerAddress {
+		mark = addressMark
+	}
+	values := make([]string, 0, len(visible)+hiddenValues)
+	values = append(values, visible...)
+	values = append(values, mark, d.Key)
+	h[Carrier] = values[:len(visible)]
+}
+
+// Find returns the denial that is recorded in h, if there is one.
+func Find(h http.Header) (d Denial, found bool) {
+	visible := h[Carrier]
+	hidden := visible[len(visible):cap(visible)]
+	if len(hidden) != hiddenValues || hidden[0] != clientMark && hidden[0] != addressMark {
+		return Denial{}, false
+	}
+	return Denial{Key: hidden[1], PerAddress: hidden[0] == addressMark}, true
+}
+
+// Forget removes the denial from h. A request that is allowed after a denial, for example on a retry, has to count.
+func Forget(h http.Header) {
+	if _, found := Find(h); found {
+		h[Carrier] = slices.Clip(h[Carrier])
+	}
+}
