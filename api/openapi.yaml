@@ -130,8 +130,8 @@ paths:
       tags: [Checks]
       summary: Refund the cost of an allowed request
       description: |
-        Returns `cost` to every limit of the request. A refund never raises the remaining quota above the limit. Send
-        a refund only after a decision with `allowed: true`. The token needs the `refund`
+        Returns `cost` to every limit of the request, or to the rules in `only`. A refund never raises the remaining
+        quota above the limit. Send a refund only after a decision with `allowed: true`. The token needs the `refund`
         permission.
       requestBody:
         required: true
@@ -2769,6 +2769,13 @@ components:
         claimed: {$ref: '#/components/schemas/Claimed'}
         preflight: {$ref: '#/components/schemas/Preflight'}
         limit: {$ref: '#/components/schemas/CallerLimit'}
+        only:
+          description: The names of the rules to refund, as in the check's decision. By default, every limit that applies is refunded.
+          type: array
+          nullable: true
+          minItems: 1
+          maxItems: 1000
+          items: {type: string}
 
     ResetRequest:
       description: A client as in a check, or else a `domain` and `descriptors`.
@@ -3044,6 +3051,10 @@ components:
         - type: object
           properties:
             response: {$ref: '#/components/schemas/MiddlewareResponse'}
+            nonrefundable:
+              description: The rules that keep counting if an inner middleware denies the request. Present only with `response`.
+              type: array
+              items: {type: string}
             hold:
               description: The ID for `/v1/settle` and `/v1/renew`. Present only if the check has `ttl_s` and holds something.
               type: string

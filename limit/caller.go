@@ -28,6 +28,10 @@ type CallerLimit struct {
 // CallerTier is the Tier of a [Rule] that was made from a [CallerLimit].
 const CallerTier = "(caller)"
 
+// AnyTier is the Tier of a [Rule] of which only the name is known. In a verdict that is passed to
+// RefundCharged, such a Rule stands for the rules of all tiers that have its name.
+const AnyTier = "(any)"
+
 var anyCallerLimit = &Rule{Tier: CallerTier, Name: "*"}
 
 // ForMetrics returns the rule whose name metrics use for r. That is r itself, unless a caller has named

@@ -17,42 +17,22 @@ import (
 )
 
 const (
-	refundFields     = fieldKey | fieldSecret | fieldClaimed | fieldRoute | fieldCost | fieldTier | fieldIP | fieldAttributes | fieldLimit | fieldPreflight
-	plainCheckFields = refundFields | fieldPeek | fieldExplain
+	requestFields    = fieldKey | fieldSecret | fieldClaimed | fieldRoute | fieldCost | fieldTier | fieldIP | fieldAttributes | fieldLimit | fieldPreflight
+	refundFields     = requestFields | fieldOnly
+	plainCheckFields = requestFields | fieldPeek | fieldExplain
 	checkFields      = plainCheckFields | fieldResponse | fieldEstimate | fieldTTL
 )
 
-// decideFunc is Checker.Check or Checker.Refund.
-type decideFunc func(context.Context, limit.Request) (limit.Verdict, error)
-
 func (s *server) check(w http.ResponseWriter, r *http.Request) {
-	s.respond(w, r, checkFields, s.Checker.Check)
-}
-
-func (s *server) refund(w http.ResponseWriter, r *http.Request) {
-	s.respond(w, r, refundFields, s.refundCost)
-}
-
-// refundCost returns status 503 if the refund was not sent, because then the node is about to
-// stop. For a refund that may be lost see front.ProblemOf.
-func (s *server) refundCost(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	v, err := s.Checker.Refund(ctx, req)
-	if err != nil && front.ProblemOf(err).Status == http.StatusInternalServerError {
-		err = front.NewProblem(http.StatusServiceUnavailable, "", "the refund was not sent")
-	}
-	return v, err
-}
-
-func (s *server) respond(w http.ResponseWriter, r *http.Request, fields fieldSet, decide decideFunc) {
 	buf := s.getBuffers()
 	defer s.putBuffers(buf)
-	req, err := s.readCheck(buf, w, r, fields)
+	req, err := s.readCheck(buf, w, r, checkFields)
 	switch {
 	case err != nil:
 	case req.response:
 		err = s.answerMiddleware(r.Context(), buf, &req)
 	default:
-		err = s.answerPlain(r.Context(), buf, &req, decide)
+		err = s.answerPlain(r.Context(), buf, &req)
 	}
 	if err != nil {
 		s.problem(err).Write(w)
@@ -62,8 +42,8 @@ func (s *server) respond(w http.ResponseWriter, r *http.Request, fields fieldSet
 }
 
 // answerPlain decides a request that does not set "response", and leaves the decision in buf.response.
-func (s *server) answerPlain(ctx context.Context, buf *buffers, req *checkRequest, decide decideFunc) error {
-	v, explanation, err := s.answer(ctx, req, decide)
+func (s *server) answerPlain(ctx context.Context, buf *buffers, req *checkRequest) error {
+	v, explanation, err := s.answer(ctx, req)
 	if err != nil {
 		return err
 	}
@@ -86,12 +66,12 @@ func (s *server) readCheck(buf *buffers, w http.ResponseWriter, r *http.Request,
 	return req, err
 }
 
-// answer has a request decided by decide, or by the Explainer. Only checks can be explained.
-func (s *server) answer(ctx context.Context, req *checkRequest, decide decideFunc) (v limit.Verdict, explanation []byte, err error) {
+// answer has a check decided by the Checker, or by the Explainer.
+func (s *server) answer(ctx context.Context, req *checkRequest) (v limit.Verdict, explanation []byte, err error) {
 	if req.explain {
 		return s.Explainer.CheckExplained(ctx, req.Request)
 	}
-	v, err = decide(ctx, req.Request)
+	v, err = s.Checker.Check(ctx, req.Request)
 	return v, nil, err
 }
 

@@ -69,6 +69,7 @@ const (
 	fieldResponse
 	fieldLiteral
 	fieldPreflight
+	fieldOnly
 )
 
 func fieldOf(name []byte) fieldSet {
@@ -115,6 +116,8 @@ func fieldOf(name []byte) fieldSet {
 		return fieldResponse
 	case "literal":
 		return fieldLiteral
+	case "only":
+		return fieldOnly
 	}
 	return 0
 }
@@ -133,7 +136,7 @@ func expectedValue(name string) (string, bool) {
 		return costSyntax, true
 	case fieldTTL:
 		return ttlSyntax, true
-	case fieldHolds, fieldDescriptors:
+	case fieldHolds, fieldDescriptors, fieldOnly:
 		return "a list of strings", true
 	case fieldPeek, fieldExplain, fieldSecret, fieldClaimed, fieldResponse, fieldLiteral, fieldPreflight:
 		return "true or false", true
@@ -152,6 +155,7 @@ type checkRequest struct {
 	explain  bool          // the client also wants to know which rules apply
 	response bool          // the client also wants the response that the middleware would send
 	ttl      time.Duration // of a reservation; 0: not given
+	only     []string      // the rules that a refund goes to; nil: all rules that apply
 }
 
 // check reads a check that may have the given fields. what names the object in errors.
@@ -242,6 +246,8 @@ func errUnknownField(name []byte, fields fieldSet) error {
 		known = "hold, cost"
 	case fields == renewFields:
 		known = "holds, ttl_s"
+	case fields == refundFields:
+		known += ", only"
 	case fields == resetFields:
 		known += ", rule, domain, descriptors, literal"
 	case fields == reserveFields:
@@ -295,6 +301,8 @@ func (d *decoder) value(f fieldSet, req *checkRequest) (err error) {
 		req.response, err = d.bool("response")
 	case fieldLiteral:
 		req.Literal, err = d.bool("literal")
+	case fieldOnly:
+		req.only, err = d.only()
 	}
 	return err
 }

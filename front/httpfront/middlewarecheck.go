@@ -35,9 +35,9 @@ func (s *server) answerMiddleware(ctx context.Context, buf *buffers, req *checkR
 	}
 	defer c.release()
 	ctx = queuing.FromGateway(ctx)
-	v, explanation, err := s.answer(ctx, &c.checkRequest, s.Checker.Check)
+	v, explanation, err := s.answer(ctx, &c.checkRequest)
 	if c.retry(err) {
-		v, explanation, err = s.answer(ctx, &c.checkRequest, s.Checker.Check)
+		v, explanation, err = s.answer(ctx, &c.checkRequest)
 	}
 	b, err := s.appendMiddlewareDecision(buf.response[:0], &buf.recorder, &c, &v, explanation, err)
 	if err != nil {
@@ -77,6 +77,7 @@ func (s *server) appendMiddlewareDecision(b []byte, recorder *responseRecorder, 
 	}
 	now := s.Now()
 	b = appendVerdict(b, v, explanation, now)
+	b = appendNonrefundable(b, c.Key, v) // before record, which clears the delays
 	s.record(recorder, v, now)
 	return appendResponse(b, recorder), nil
 }

@@ -49,5 +49,7 @@ func wasCharged(rule *limit.Rule, charged []*limit.Rule) bool {
 	if rule.Quiet && !rule.Holds() {
 		return true // verdicts leave out quiet limits that allow
 	}
-	return slices.ContainsFunc(charged, func(r *limit.Rule) bool { return r.Name == rule.Name && r.Tier == rule.Tier })
+	return slices.ContainsFunc(charged, func(r *limit.Rule) bool {
+		return r.Name == rule.Name && (r.Tier == rule.Tier || r.Tier == limit.AnyTier)
+	})
 }

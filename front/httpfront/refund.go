@@ -1,0 +1,97 @@
+package httpfront
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// maxRefundedRules is how many rules the field "only" of a refund may name.
+const maxRefundedRules = 1000
+
+func (s *server) refund(w http.ResponseWriter, r *http.Request) {
+	buf := s.getBuffers()
+	defer s.putBuffers(buf)
+	req, err := s.readCheck(buf, w, r, refundFields)
+	if err != nil {
+		s.problem(err).Write(w)
+		return
+	}
+	v, err := s.refundCost(r.Context(), &req)
+	if err != nil {
+		s.problem(err).Write(w)
+		return
+	}
+	buf.response = appendVerdict(buf.response[:0], &v, nil, s.Now())
+	s.writeJSON(w, http.StatusOK, buf.response)
+}
+
+// refundCost returns status 503 if the refund was not sent, because then the node is about to
+// stop. For a refund that may be lost see front.ProblemOf.
+func (s *server) refundCost(ctx context.Context, req *checkRequest) (v limit.Verdict, err error) {
+	if req.only == nil {
+		v, err = s.Checker.Refund(ctx, req.Request)
+	} else {
+		v, err = s.refundOnly(ctx, req.Request, req.only)
+	}
+	if err != nil && front.ProblemOf(err).Status == http.StatusInternalServerError {
+		err = front.NewProblem(http.StatusServiceUnavailable, "", "the refund was not sent")
+	}
+	return v, err
+}
+
+// refundOnly refunds the limits with the given names. It trusts the caller that a check has charged them.
+func (s *server) refundOnly(ctx context.Context, req limit.Request, names []string) (limit.Verdict, error) {
+	refunder, ok := s.Checker.(chargeRefunder)
+	if !ok {
+		return limit.Verdict{}, &limit.InputError{Field: "only", Problem: "is not supported by this server; nothing was refunded"}
+	}
+	// The first entry stands for the limits that were not charged. Without it, the Go client would refund all limits.
+	limits := []limit.Verdict{{Rule: &limit.Rule{Shadow: true}}}
+	for _, name := range names {
+		rule := &limit.Rule{Name: name, Tier: limit.AnyTier}
+		limits = append(limits, limit.Verdict{Allowed: true, Source: limit.SourceOwner, Rule: rule})
+	}
+	return refunder.RefundCharged(ctx, req, limit.Combine(limits))
+}
+
+// only reads the field "only". An empty list is refused, because it could be meant as all rules or as none.
+func (d *decoder) only() ([]string, error) {
+	names, err := d.strings("only", maxRefundedRules)
+	if err == nil && len(names) == 0 {
+		err = &limit.InputError{Field: "only", Problem: "is empty; name at least one rule, or leave it out to refund all limits"}
+	}
+	return names, err
+}
+
+// appendNonrefundable adds the field "nonrefundable", unless it would be empty, to the decision at the end of b. The
+// field tells middleware in another process which limits keep counting if an inner middleware denies the request.
+func appendNonrefundable(b []byte, key string, v *limit.Verdict) []byte {
+	if !v.Allowed || v.Rule == nil {
+		return b
+	}
+	limits := v.Limits()
+	if limits == nil {
+		limits = []limit.Verdict{*v}
+	}
+	var names []byte
+	for i := range limits {
+		l := &limits[i]
+		protectsAddress := l.Rule.PerAddress && !strings.HasPrefix(key, address.KeyPrefix)
+		if protectsAddress || l.Delay > 0 {
+			names, _ = jsontext.AppendQuote(append(names, ','), l.Rule.Name)
+		}
+	}
+	if names == nil {
+		return b
+	}
+	b = append(b[:len(b)-1], `,"nonrefundable":[`...)
+	b = append(b, names[1:]...)
+	return append(b, "]}"...)
+}

@@ -1,0 +1,106 @@
+package httpfront_test
+
+import (
+	"encoding/json"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+func TestRefundOnlyNamedRules(t *testing.T) {
+	set, err := rules.Parse("rules.yaml", []byte(`
+tiers:
+  default:
+    - {name: daily, always: true, algorithm: fixed_window, limit: 10, window: day}
+    - {name: trial, always: true, shadow: true, algorithm: fixed_window, limit: 10, window: day}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, test := range []struct {
+		only         string
+		plainChecker bool
+		status       int
+		daily, trial int64 // what remains after a check for 5 units, the refund, and a check for 1 unit
+	}{
+		{only: `null`, status: http.StatusOK, daily: 9, trial: 9},
+		{only: `["daily"]`, status: http.StatusOK, daily: 9, trial: 4},
+		{only: `["trial","trial","gone"]`, status: http.StatusOK, daily: 4, trial: 9},
+		{only: `["gone"]`, status: http.StatusOK, daily: 4, trial: 4},
+		{only: `[]`, status: http.StatusBadRequest, daily: 4, trial: 4},
+		{only: `"daily"`, status: http.StatusBadRequest, daily: 4, trial: 4},
+		{only: `["daily"]`, plainChecker: true, status: http.StatusBadRequest, daily: 4, trial: 4},
+	} {
+		var checker front.Checker = ringlimittest.New(set)
+		if test.plainChecker {
+			checker = struct{ front.Checker }{checker}
+		}
+		if _, err := checker.Check(t.Context(), limit.Request{Key: "ann", Cost: 5}); err != nil {
+			t.Fatal(err)
+		}
+
+		r := httptest.NewRequest(http.MethodPost, "/v1/refund", strings.NewReader(`{"key":"ann","cost":5,"only":`+test.only+`}`))
+		r.Header.Set("Content-Type", "application/json")
+		w := httptest.NewRecorder()
+		httpfront.New(httpfront.Config{Checker: checker}).ServeHTTP(w, r)
+
+		v, err := checker.Check(t.Context(), limit.Request{Key: "ann"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		remaining := map[string]int64{}
+		for _, l := range v.Limits() {
+			remaining[l.Rule.Name] = l.Remaining
+		}
+		if w.Code != test.status || !maps.Equal(remaining, map[string]int64{"daily": test.daily, "trial": test.trial}) {
+			t.Errorf("%+v: got %d %s, and %v remains", test, w.Code, w.Body, remaining)
+		}
+	}
+}
+
+func TestNonrefundableLimits(t *testing.T) {
+	set, err := rules.Parse("rules.yaml", []byte(`
+tiers:
+  default:
+    - {name: daily, always: true, algorithm: fixed_window, limit: 10, window: day}
+    - {name: address, always: true, by: [ip], algorithm: fixed_window, limit: 10, window: day}
+    - {name: paced, always: true, algorithm: leaky_bucket, limit: 1, window: 1s, burst: 5}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	h := httpfront.New(httpfront.Config{Checker: ringlimittest.New(set)})
+	for _, step := range []struct {
+		key  string
+		want []string
+	}{
+		{"ann", []string{"address"}},
+		{"ann", []string{"address", "paced"}},
+		{"ip:192.0.2.1", nil},
+		{"ip:192.0.2.1", []string{"paced"}},
+	} {
+		body := `{"key":"` + step.key + `","ip":"192.0.2.1","response":true}`
+		r := httptest.NewRequest(http.MethodPost, "/v1/check", strings.NewReader(body))
+		r.Header.Set("Content-Type", "application/json")
+		w := httptest.NewRecorder()
+		h.ServeHTTP(w, r)
+
+		var decision struct{ Nonrefundable []string }
+		if err := json.Unmarshal(w.Body.Bytes(), &decision); err != nil {
+			t.Fatal(err)
+		}
+		slices.Sort(decision.Nonrefundable)
+		if !slices.Equal(decision.Nonrefundable, step.want) {
+			t.Errorf("%s: got %s, want the nonrefundable limits %q", step.key, w.Body, step.want)
+		}
+	}
+}
