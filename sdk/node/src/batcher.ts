@@ -146,6 +146,7 @@ function deliver(checks: Check[], { verdicts, nodeTime }: WireBatch, call: Call)
       check.reject(new RinglimitError("lost", "the response has no decision for the check", { mayHaveCounted: true }));
     } else if (!verdict.error) {
       verdict.nodeTime = nodeTime;
+      verdict.answeredBy = call.tried.at(-1);
       check.resolve(verdict);
     } else if (verdict.error.status === 503 || isFromOldNode(verdict.error)) {
       declined.push(check);

@@ -5,7 +5,9 @@ import { missingEstimateWarning } from "./estimate.js";
 import { DeniedError, Hold, type Reservation } from "./hold.js";
 import { booleanOption, functionOption, listOption, numberOption, parseBoolean } from "./options.js";
 import { sleep } from "./real-time.js";
+import { Refunds } from "./refunds.js";
 import { Cluster } from "./transport/cluster.js";
+import type { Endpoint } from "./transport/endpoint.js";
 import type { CheckRequest, Decision, ExplainableRequest, ReserveRequest } from "./types.js";
 import type { AccountRequest, ResetRequest, ResetResult, Usage } from "./types.js";
 import { Waiter, type WaitOptions } from "./wait.js";
@@ -33,6 +35,8 @@ export interface ClientOptions {
 /** A decision for middleware. It has no `response` if the call failed. */
 export interface MiddlewareDecision extends Pick<Reservation, "allowed" | "delayMs" | "hold" | "error"> {
   response?: WireResponse;
+  /** Gives back what the check has charged. Call it at most once. */
+  refund?: () => Promise<void>;
 }
 
 /** Marks the request of a store. The client's `failOpen` does not apply, because the store has its own option. */
@@ -44,6 +48,7 @@ const defaultTtlSeconds = 60;
 /** A client for a ringlimit cluster. It batches concurrent checks, so share one client across your program. */
 export class Client {
   readonly #warnOfMissingEstimate = missingEstimateWarning();
+  readonly #refunds = new Refunds();
   readonly #cluster: Cluster;
   readonly #batcher: Batcher;
   readonly #timeoutMs: number;
@@ -154,7 +159,8 @@ export class Client {
       const json = encodeRequest(request, { response: true, ttl_s: ttlSeconds, estimate: request.estimate });
       const wire = await this.#batcher.check(request, json, this.#deadline());
       const hold = this.#holdOf(wire, ttlSeconds);
-      return { allowed: wire.allowed, delayMs: wire.delay_ms, response: wire.response, hold };
+      const refund = this.#refunds.prepare(request, wire, (body) => this.#postRefund(body, wire.answeredBy));
+      return { allowed: wire.allowed, delayMs: wire.delay_ms, response: wire.response, hold, refund };
     } catch (error) {
       return this.#decideAfter(error);
     }
@@ -203,6 +209,12 @@ export class Client {
   #postForHold<Body>(path: string, body: string): Promise<Body> {
     const deadline = this.#cluster.clock.now() + this.#timeoutMs;
     return this.#cluster.post({ path, body, deadline, idempotent: true, tried: [], failures: [] });
+  }
+
+  /** Goes to the node that has allowed the request, because no other node can refund it during an outage. */
+  #postRefund(body: string, first: Endpoint | undefined): Promise<unknown> {
+    const deadline = this.#cluster.clock.now() + this.#timeoutMs;
+    return this.#cluster.post({ path: "/v1/refund", body, deadline, idempotent: false, first, tried: [], failures: [] });
   }
 
   /** Returns the deadline for a new call, or throws if the client takes no more calls. */

@@ -1,6 +1,7 @@
 // Converts between this package's types and the JSON of the HTTP API.
 import { attributesAsText } from "./attributes.js";
 import { invalid, type Problem } from "./errors.js";
+import type { Endpoint } from "./transport/endpoint.js";
 import type { CheckRequest, Decision, Limit, LimitUsage, ResetResult, RuleExplanation, Usage } from "./types.js";
 
 /** The transport adds the time on the node's clock to each response. */
@@ -20,7 +21,11 @@ export interface WireDecision
   hold?: string;
   explain?: WireExplanation[];
   response?: WireResponse;
+  /** The rules that keep counting if an inner middleware denies the request. */
+  nonrefundable?: string[];
   error?: Problem;
+  /** The batcher adds the node that has answered. */
+  answeredBy?: Endpoint;
 }
 
 export interface WireBatch extends Timed {
@@ -68,6 +73,7 @@ interface ExtraFields {
   estimate?: number;
   ttl_s?: number;
   rule?: string;
+  only?: string[];
 }
 
 const maxRequestLength = 64 * 1024;

@@ -22,8 +22,9 @@ export function ringlimit(client: Client, options: MiddlewareOptions<FastifyRequ
   return (request, reply, done) => {
     const lowercasePath = configuredLowercase ?? ignoresCase(request);
     const routing = { lowercasePath, semicolonEndsPath: endsPathAtSemicolon(request) };
+    const target = request.originalUrl;
     gate
-      .admit(request, { request: request.raw, response: reply.raw, target: request.originalUrl, routing })
+      .admit(request, { request: request.raw, response: reply.raw, headerStore: reply, target, routing })
       .then(({ headers, status, body = "", hold }) => {
         if (reply.sent) {
           return; // other code, such as a timeout, has answered during the check

@@ -9,6 +9,7 @@ import { sleep } from "../real-time.js";
 import type { Attributes, ReserveRequest } from "../types.js";
 import type { WireResponse } from "../wire.js";
 import { type ClientFields, Identity, type IdentityOptions, isPreflight } from "./identity.js";
+import { type HeaderStore, Nesting, type Subject } from "./nesting.js";
 import { routeOf, type Routing } from "./route.js";
 import { settleAtEnd } from "./settle.js";
 
@@ -34,6 +35,8 @@ export interface MiddlewareOptions<Request> extends IdentityOptions {
 export interface Exchange {
   request: IncomingMessage;
   response: ServerResponse;
+  /** Where the framework keeps the response's headers, if not in `response`. */
+  headerStore?: HeaderStore;
   /** The request's target, as the client sent it. */
   target: string;
   routing: Routing;
@@ -42,6 +45,13 @@ export interface Exchange {
 /** The request may continue only if there is no `status`. */
 export interface Admission extends WireResponse {
   hold?: Hold;
+}
+
+/** An admission, and what nested middlewares need to know about it. */
+interface Outcome {
+  admission: Admission;
+  subject: Subject;
+  refund?: MiddlewareDecision["refund"];
 }
 
 // A visitor cannot correct these fields, so an error in them is a server error.
@@ -61,26 +71,42 @@ export class Gate<Request> {
     this.#identity = new Identity({ ...options, keyHeader });
   }
 
-  /** Decides a request, and waits for any delay. */
+  /** Decides a request, and waits for any delay. A denial undoes what outer middlewares have taken. */
   async admit(request: Request, exchange: Exchange): Promise<Admission> {
+    const { admission, subject, refund } = await this.#decide(request, exchange);
+    const { response, headerStore = response } = exchange;
+    const nesting = new Nesting(exchange.request, response.headersSent ? undefined : headerStore);
+    if (admission.status === undefined) {
+      const { headers, hold } = admission;
+      nesting.allow({ subject, headers, hold, refund, onError: this.#client.report });
+    } else {
+      await nesting.deny(subject);
+    }
+    return admission;
+  }
+
+  async #decide(request: Request, exchange: Exchange): Promise<Outcome> {
     const fields = (await this.#fieldsOf?.(request)) ?? {};
+    // A function that names users returns the property even if the request has no user.
+    const subject: Subject = { perAddress: !("key" in fields) && this.#identity.usesOnlyAddress };
     if (hasLostItsAddress(exchange.request)) {
-      return ended();
+      return { admission: ended(), subject };
     }
     try {
       const client = this.#identity.identify(exchange.request, textOfKey(fields.key));
+      subject.key = client.key;
       const route = fields.route ?? routeOf(exchange.request.method ?? "GET", exchange.target, exchange.routing);
       if (client.key === undefined) {
-        return await this.#admitWithoutKey(exchange.request, client.ip, route);
+        return { admission: await this.#admitWithoutKey(exchange.request, client.ip, route), subject };
       }
       const decision = await this.#client.decideForMiddleware(checkOf(fields, client, route));
       if (!decision.allowed && decision.response && client.key.startsWith("ip:")) {
         this.#identity.noteDeniedAddress(exchange.request);
       }
-      return await this.#follow(decision, exchange);
+      return { admission: await this.#follow(decision, exchange), subject, refund: decision.refund };
     } catch (error) {
       if (isInvalid(error) && !applicationField.test(error.field ?? "")) {
-        return refuse(400, error.message, error.field);
+        return { admission: refuse(400, error.message, error.field), subject };
       }
       throw withoutStatus(error);
     }

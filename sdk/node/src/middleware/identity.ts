@@ -70,6 +70,10 @@ export class Identity {
     return this.#keyHeader ? `the header ${this.#keyHeader} or a known client address` : "a known client address";
   }
 
+  get usesOnlyAddress(): boolean {
+    return this.#keyHeader === false;
+  }
+
   /** `key` is the application's choice, or empty. */
   identify(request: IncomingMessage, key: string): ClientFields {
     refuseDroppedHeaders(request);

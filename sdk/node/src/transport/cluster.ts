@@ -18,6 +18,8 @@ export interface Call {
   idempotent: boolean;
   /** The node to try first, provided that it answers promptly. */
   preferred?: Endpoint;
+  /** The node to try first even if it is slow, provided that it is healthy. */
+  first?: Endpoint;
   /** The nodes that have already failed this call. Cluster.post adds each node that it tries. */
   tried: Endpoint[];
   /** Why those nodes have failed the call. */
@@ -160,7 +162,10 @@ export class Cluster {
   }
 
   /** Returns the best node that has not been tried. Nodes that are equally good take turns. */
-  #choose({ tried, preferred }: Call): Endpoint | undefined {
+  #choose({ tried, preferred, first }: Call): Endpoint | undefined {
+    if (tried.length === 0 && first?.healthy) {
+      return first;
+    }
     const count = this.#endpoints.length;
     this.#turn = (this.#turn + 1) % count;
     let best: Endpoint | undefined;

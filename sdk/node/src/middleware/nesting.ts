@@ -1,0 +1,118 @@
+import type { IncomingMessage } from "node:http";
+import type { Hold } from "../hold.js";
+import { clearTimeout, setTimeout } from "../real-time.js";
+
+type Headers = Record<string, string>;
+
+/** Whom a middleware counts. */
+export interface Subject {
+  key?: string;
+  /** The middleware counts every request by its IP address. */
+  perAddress?: boolean;
+}
+
+/** What a middleware has taken for a request that it has allowed. */
+export interface Layer {
+  subject: Subject;
+  /** The headers that the middleware's caller has received. A caller may set them only after its handler has run. */
+  headers: Headers;
+  hold: Hold | undefined;
+  refund: (() => Promise<void>) | undefined;
+  onError: (error: unknown) => void;
+}
+
+/** Where a framework keeps the headers that have been set so far. */
+export interface HeaderStore {
+  removeHeader(name: string): unknown;
+}
+
+// A denial waits this long for its refunds, so that the client's next request finds the quota.
+const maxRefundWaitMs = 100;
+
+// An application may load both the CommonJS and the ES module build, which share no variables.
+const layersKey = Symbol.for("ringlimit.layers");
+
+/** The middlewares that have allowed one request so far. */
+export class Nesting {
+  readonly #layers: Layer[];
+  readonly #store: HeaderStore | undefined;
+
+  /** `store` is undefined if the headers have been sent. */
+  constructor(request: IncomingMessage & { [layersKey]?: Layer[] }, store: HeaderStore | undefined) {
+    request[layersKey] ??= [];
+    this.#layers = request[layersKey];
+    this.#store = store;
+  }
+
+  /** Adds a middleware that has allowed the request. All layers get the headers with the least remaining quota. */
+  allow(layer: Layer): void {
+    const outer = this.#layers.at(-1);
+    if (outer && remaining(outer.headers) < remaining(layer.headers)) {
+      replace(layer.headers, outer.headers);
+    } else {
+      this.#replaceOuterHeaders(layer.headers);
+    }
+    this.#layers.push(layer);
+  }
+
+  /** Releases all holds, and refunds the layers that have the same key as the denial. It never rejects. */
+  async deny(denied: Subject): Promise<void> {
+    this.#replaceOuterHeaders({});
+    const calls = this.#layers.splice(0).flatMap((layer) => undo(layer, denied));
+    if (calls.length > 0) {
+      await waitAtMost(Promise.allSettled(calls), maxRefundWaitMs);
+    }
+  }
+
+  #replaceOuterHeaders(headers: Headers): void {
+    for (const layer of this.#layers) {
+      for (const name of Object.keys(layer.headers)) {
+        this.#store?.removeHeader(name);
+      }
+      replace(layer.headers, headers);
+    }
+  }
+}
+
+function undo({ subject, hold, refund, onError }: Layer, denied: Subject): Promise<void>[] {
+  const calls: Promise<void>[] = [];
+  if (hold) {
+    hold.cost ??= 0; // if this call fails, the end of the response settles the hold again
+    calls.push(hold.settle().catch(onError));
+  }
+  if (refund && isRefunded(subject, denied)) {
+    calls.push(refund().catch(onError));
+  }
+  return calls;
+}
+
+/** A limit per address protects the authentication, even if the limit behind it falls back to the address. */
+function isRefunded(outer: Subject, denied: Subject): boolean {
+  return outer.key === denied.key && (denied.perAddress === true || !outer.perAddress);
+}
+
+/** Headers without a counter come after those with a counter, and no headers come last. */
+function remaining(headers: Headers): number {
+  const units = headers["RateLimit-Remaining"];
+  if (units !== undefined) {
+    return Number(units);
+  }
+  return "RateLimit-Policy" in headers ? Number.MAX_VALUE : Infinity;
+}
+
+function replace(target: Headers, source: Headers): void {
+  for (const name of Object.keys(target)) {
+    Reflect.deleteProperty(target, name);
+  }
+  Object.assign(target, source);
+}
+
+function waitAtMost(work: Promise<unknown>, ms: number): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, ms);
+    void work.then(() => {
+      clearTimeout(timer);
+      resolve();
+    });
+  });
+}

@@ -1,0 +1,90 @@
+import { RinglimitError } from "./errors.js";
+import { performance } from "./real-time.js";
+import type { CheckRequest } from "./types.js";
+import { encodeRequest, type WireDecision } from "./wire.js";
+
+// Refunds cannot be batched, so a burst of denials would otherwise open a connection for each refund.
+const maxRunning = 8;
+const maxQueuedMs = 10_000;
+
+/** Sends the body of a refund. */
+export type PostRefund = (body: string) => Promise<unknown>;
+
+/** Gives back what the middleware's checks have charged. */
+export class Refunds {
+  readonly #queue: (() => void)[] = [];
+  #running = 0;
+
+  /** Returns a function that undoes a check that has just been decided. Call that function at most once. */
+  prepare(request: Partial<CheckRequest>, decision: WireDecision, post: PostRefund): () => Promise<void> {
+    const decidedAt = performance.now();
+    return async () => {
+      const nodeTime = (decision.nodeTime ?? Date.now()) + performance.now() - decidedAt;
+      const limits = limitsOf(decision);
+      const rules = refundableRules(limits, decision, nodeTime);
+      // Nodes of version 0.5.0 do not know the field, so it is sent only if it is needed.
+      const only = rules.length < limits.length ? rules : undefined;
+      if (rules.length > 0) {
+        await this.#inTurn(() => send(request, only, post));
+      }
+    };
+  }
+
+  async #inTurn(work: () => Promise<void>): Promise<void> {
+    const queuedAt = performance.now();
+    if (this.#running < maxRunning) {
+      this.#running++;
+    } else {
+      await new Promise<void>((resolve) => this.#queue.push(resolve));
+    }
+    try {
+      if (performance.now() - queuedAt > maxQueuedMs) {
+        throw new RinglimitError("timeout", "a refund was dropped because too many refunds are waiting");
+      }
+      await work();
+    } finally {
+      this.#passTurn();
+    }
+  }
+
+  #passTurn(): void {
+    const next = this.#queue.shift();
+    if (next) {
+      next();
+    } else {
+      this.#running--;
+    }
+  }
+}
+
+function limitsOf(decision: WireDecision): WireDecision[] {
+  if (!decision.allowed) {
+    return [];
+  }
+  return decision.limits ?? (decision.rule === undefined ? [] : [decision]);
+}
+
+/** Rules of several tiers can share a name, which then stands for all of them. */
+function refundableRules(limits: WireDecision[], { nonrefundable = [] }: WireDecision, nodeTime: number): string[] {
+  const uncharged = limits.filter((limit) => !isStillCharged(limit, nodeTime)).map(({ rule }) => rule);
+  const kept = [...nonrefundable, ...uncharged];
+  return limits.flatMap(({ rule }) => (rule === undefined || kept.includes(rule) ? [] : [rule]));
+}
+
+/** A shadow denial and a held limit were never charged. After a reset, a refund would add to the next window. */
+function isStillCharged({ allowed, held, reset_at }: WireDecision, nodeTime: number): boolean {
+  const hasReset = reset_at !== undefined && Date.parse(reset_at) <= nodeTime;
+  return allowed && !held && !hasReset;
+}
+
+async function send(request: Partial<CheckRequest>, only: string[] | undefined, post: PostRefund): Promise<void> {
+  try {
+    await post(encodeRequest(request, { only }));
+  } catch (error) {
+    // The middleware's check has ignored an unknown tier, but a refund is refused for it.
+    if (!request.tier || !(error instanceof RinglimitError) || error.field !== "tier") {
+      throw error;
+    }
+    await post(encodeRequest({ ...request, tier: undefined }, { only }));
+  }
+}
