@@ -14,6 +14,7 @@ from fastapi.middleware.cors import CORSMiddleware
 from fastapi.security import HTTPAuthorizationCredentials, HTTPBearer
 
 from ringlimit import AsyncClient
+from ringlimit.asgi import refund_outer_limits
 
 USERS = {"token-of-alice": "alice", "token-of-bob": "bob"}
 
@@ -37,10 +38,12 @@ async def current_user(bearer: Annotated[HTTPAuthorizationCredentials, Depends(H
 
 
 async def rate_limit(request: Request, user: Annotated[str, Depends(current_user)]) -> None:
-    decision = await client.check(f"user:{user}", route=f"{request.method} {quote(request.scope['path'])}")
+    key = f"user:{user}"
+    decision = await client.check(key, route=f"{request.method} {quote(request.scope['path'])}")
     if decision.allowed:
         await asyncio.sleep(decision.delay)
         return
+    await refund_outer_limits(request.scope, key)  # does nothing unless you also use RateLimitMiddleware
     if decision.error or decision.reason == "unavailable":
         raise HTTPException(503)
     headers = {"Retry-After": str(math.ceil(decision.retry_after))} if decision.retry_after else None

@@ -9,6 +9,7 @@ from ._async_transport import AsyncTransport
 from ._errors import DeadlineError, Error
 from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, encode, expired_in_queue, take_batch
 from ._owners import hash_of
+from ._refunds import MAX_REFUNDS_IN_FLIGHT
 from ._types import Decision, Json
 
 T = TypeVar("T")
@@ -31,6 +32,7 @@ class AsyncBatcher:
     def __init__(self, transport: AsyncTransport, release: Callable[[Decision], Coroutine[Any, Any, None]]) -> None:
         """The batcher calls release for each hold that no caller receives."""
         self.transport = transport
+        self.refund_turns = asyncio.Semaphore(MAX_REFUNDS_IN_FLIGHT)
         self._release = release
         self._loop = asyncio.get_running_loop()
         self._queue: deque[_TaskCheck] = deque()

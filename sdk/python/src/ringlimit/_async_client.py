@@ -13,6 +13,7 @@ from ._base_client import BaseClient
 from ._errors import DeniedError, Error, InputError
 from ._exchange import OMITTED, Call, Omitted, key_field
 from ._holds import DEFAULT_TTL, BaseHold
+from ._refunds import Refund
 from ._types import Decision, Fields, Json, Reset, Usage, parse_decision, parse_reset, parse_usage
 from ._wait import Wait
 
@@ -85,7 +86,7 @@ class AsyncClient(BaseClient):
             await hold.settle()
 
     async def close(self) -> None:
-        """Wait for the checks and settlements of the running event loop, and close the idle connections."""
+        """Wait for the checks, settlements and refunds of the running event loop, and close the idle connections."""
         await self._batcher().close()
         self._transport.close()
 
@@ -162,6 +163,17 @@ class AsyncClient(BaseClient):
         """End the hold of a check whose caller has stopped waiting."""
         await AsyncHold(self, decision, DEFAULT_TTL).settle(0)
 
+    async def _send_refund(self, refund: Refund) -> None:
+        try:
+            async with self._batcher().refund_turns:
+                try:
+                    await self._send(refund.call(self._nodes.order))
+                except InputError as error:
+                    refund.drop_unknown_tier(error)
+                    await self._send(refund.call(self._nodes.order))
+        except Error as error:
+            self._report(error)
+
 
 class AsyncHold(BaseHold):
     """Quota that is reserved while a request runs."""
@@ -180,6 +192,16 @@ class AsyncHold(BaseHold):
             return False
         # Starlette cancels every await of a cancelled request, which would leave the quota reserved.
         return await asyncio.shield(self._client._batcher().start_task(self._send(call)))
+
+    def _undo(self, refund: Refund | None) -> list[asyncio.Task[object]]:
+        """End the hold at no cost, and send the refund. Return the tasks that wait for the node."""
+        batcher = self._client._batcher()
+        tasks: list[asyncio.Task[object]] = []
+        if call := self._end(0):
+            tasks.append(batcher.start_task(self._send(call)))
+        if refund:
+            tasks.append(batcher.start_task(self._client._send_refund(refund)))
+        return tasks
 
     async def _send(self, call: Call[bool]) -> bool:
         try:

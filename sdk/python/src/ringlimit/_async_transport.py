@@ -159,6 +159,7 @@ class AsyncTransport:
         while True:
             now = self.clock.now()
             node, connect_timeout = failover.next_attempt(deadline - now)
+            exchange.asked = node
             overdue = self.clock.at(now + self.monitor.overdue_after, partial(failover.suspect, node))
             try:
                 request = node.request(exchange.path, exchange.body)

@@ -8,6 +8,7 @@ from ._deadline import Deadline
 from ._errors import DeadlineError, Error, LostError
 from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, encode, expired_in_queue, take_batch
 from ._owners import hash_of
+from ._refunds import MAX_REFUNDS_IN_FLIGHT
 from ._transport import Transport
 from ._types import Decision, Json
 
@@ -32,7 +33,8 @@ class Batcher:
         self._queue: deque[_ThreadCheck] = deque()
         self._waiting: set[_ThreadCheck] = set()  # queued, or in another caller's batch
         self._senders = 0
-        self._releasers: list[threading.Thread] = []
+        self._threads: list[threading.Thread] = []
+        self.refund_turns = threading.Semaphore(MAX_REFUNDS_IN_FLIGHT)
 
     def check(self, request: Json, deadline: Deadline) -> Decision:
         check = _ThreadCheck(encode(request), deadline, hash_of(request))
@@ -50,10 +52,18 @@ class Batcher:
             raise self._monitor.classify(DeadlineError())
         return check.result()
 
+    def start_thread(self, work: Callable[[], object]) -> threading.Thread:
+        """Start a thread that may outlive its caller, and that close waits for."""
+        thread = threading.Thread(target=work, name="ringlimit-releaser", daemon=True)
+        thread.start()
+        with self._lock:
+            running = [other for other in self._threads if other.is_alive()]
+            self._threads = [*running, thread]
+        return thread
+
     def close(self) -> None:
-        """Wait until the holds that no caller has received are released."""
-        for releaser in self._releasers:
-            releaser.join()
+        for thread in self._threads:
+            thread.join()
 
     def _enqueue_or_lead(self, check: _ThreadCheck) -> bool:
         """Report whether the caller can send its check at once."""
@@ -109,13 +119,8 @@ class Batcher:
         with self._lock:
             outcomes = [check.outcome for check in checks if check.abandoned]
         held = [outcome for outcome in outcomes if isinstance(outcome, Decision) and outcome.hold_id]
-        if not held:
-            return
-        releaser = threading.Thread(target=self._release_all, args=[held], name="ringlimit-releaser", daemon=True)
-        releaser.start()
-        with self._lock:
-            running = [thread for thread in self._releasers if thread.is_alive()]
-            self._releasers = [*running, releaser]
+        if held:
+            self.start_thread(lambda: self._release_all(held))
 
     def _release_all(self, decisions: list[Decision]) -> None:
         for decision in decisions:

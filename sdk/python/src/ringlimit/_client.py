@@ -1,17 +1,20 @@
 """The blocking client."""
 
+import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
+from functools import partial
 from typing import Self, Unpack
 
 from . import _clock
 from ._base_client import BaseClient
 from ._batcher import Batcher
-from ._errors import DeniedError, Error, InputError
+from ._errors import DeniedError, Error, InputError, UnavailableError
 from ._exchange import OMITTED, Call, Omitted, key_field
 from ._holds import DEFAULT_TTL, BaseHold
+from ._refunds import Refund
 from ._types import Decision, Fields, Json, Reset, Usage, parse_decision, parse_reset, parse_usage
 from ._wait import Wait
 
@@ -82,7 +85,7 @@ class Client(BaseClient):
             hold.settle()
 
     def close(self) -> None:
-        """Wait for settlements in the background, and close the idle connections. A later call connects again."""
+        """Wait for background settlements and refunds, and close the idle connections. A later call connects again."""
         self._notice_fork()
         self._batcher.close()
         self._transport.close()
@@ -128,6 +131,24 @@ class Client(BaseClient):
         """End the hold of a check whose caller has stopped waiting."""
         Hold(self, decision, DEFAULT_TTL).settle(0)
 
+    def _send_refund(self, refund: Refund) -> None:
+        try:
+            with self._batcher.refund_turns:
+                try:
+                    self._send_blocking(refund.call(self._nodes.order))
+                except InputError as error:
+                    refund.drop_unknown_tier(error)
+                    self._send_blocking(refund.call(self._nodes.order))
+        except Error as error:
+            self._report(error)
+
+    def _start_threads(self, jobs: list[Callable[[], object]]) -> list[threading.Thread]:
+        try:
+            return [self._batcher.start_thread(job) for job in jobs]
+        except RuntimeError as error:
+            self._report(UnavailableError(f"cannot give back the quota of a denied request: {error}"))
+            return []
+
 
 class Hold(BaseHold):
     """Quota that is reserved while a request runs."""
@@ -142,8 +163,18 @@ class Hold(BaseHold):
         The work is already done, so a failure goes to on_error. The only error raised is InputError.
         """
         call = self._end(cost)
-        if not call:
-            return False
+        return self._send(call) if call else False
+
+    def _undo(self, refund: Refund | None) -> list[threading.Thread]:
+        """End the hold at no cost, and send the refund. Return the threads that wait for the node."""
+        jobs: list[Callable[[], object]] = []
+        if call := self._end(0):
+            jobs.append(partial(self._send, call))
+        if refund:
+            jobs.append(partial(self._client._send_refund, refund))
+        return self._client._start_threads(jobs)
+
+    def _send(self, call: Call[bool]) -> bool:
         try:
             return self._client._send_blocking(call)
         except InputError:

@@ -9,3 +9,5 @@ if sys.platform == "win32":
     now = partial(time.monotonic)
 else:
     now = partial(time.clock_gettime, time.CLOCK_MONOTONIC)
+
+unix_time = partial(time.time)

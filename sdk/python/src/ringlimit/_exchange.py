@@ -66,6 +66,8 @@ class Exchange(Protocol[T_co]):
     """Whether it is harmless if two nodes carry out the request."""
     preferred: Node | None
     """The node to try first."""
+    asked: Node | None
+    """The node that the transport has tried last."""
 
     def parse(self, body: Json, /) -> T_co: ...
 
@@ -74,6 +76,7 @@ class Call(Generic[T]):
     """A request that is not batched."""
 
     preferred: Node | None = None
+    asked: Node | None = None
 
     def __init__(
         self, path: bytes, request: Mapping[str, object], parse: Callable[[Json], T], *, repeatable: bool = False
@@ -125,13 +128,14 @@ class Batch:
     def __init__(self, checks: Sequence[Check]) -> None:
         self.checks = checks
         self.preferred: Node | None = None
+        self.asked: Node | None = None
         self.started_at = 0.0  # set with preferred
         self.answered_by: int | None = None  # the number of the node that answered last
         self._set_undecided(checks)
 
     def parse(self, body: Json) -> None:
         verdicts = body["verdicts"]
-        outcomes = [_outcome(verdict) for verdict in verdicts]
+        outcomes = [self._outcome(verdict) for verdict in verdicts]
         self.answered_by = body.get("node")
         refused = []
         refusal = None
@@ -155,9 +159,13 @@ class Batch:
         self._undecided = checks
         self.body = b'{"checks":[%b]}' % b",".join([check.body for check in checks])
 
-
-def _outcome(verdict: Json) -> Decision | Error:
-    return problem_error(verdict["error"]) if "error" in verdict else parse_decision(verdict)
+    def _outcome(self, verdict: Json) -> Decision | Error:
+        if "error" in verdict:
+            return problem_error(verdict["error"])
+        decision = parse_decision(verdict)
+        if decision.response and self.asked:
+            decision.node_address = self.asked.address
+        return decision
 
 
 def read_response(exchange: Exchange[T], response: Response) -> T:

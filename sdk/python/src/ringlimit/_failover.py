@@ -5,8 +5,8 @@ from ._errors import DeadlineError, Error, InputError, NodeError, UnavailableErr
 from ._monitor import Monitor
 from ._nodes import Node
 
-# A healthy node answers with these statuses if a hold has ended, or if a refund did not complete.
-_STATUSES_OF_HEALTHY_NODES = (404, 424)
+# A healthy node answers with these statuses if a token may not refund, a hold has ended, or a refund did not complete.
+_STATUSES_OF_HEALTHY_NODES = (403, 404, 424)
 
 PROBE_POLL_SECONDS = 0.005
 

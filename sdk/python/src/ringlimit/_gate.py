@@ -3,6 +3,7 @@
 import json
 import logging
 from http import HTTPStatus
+from typing import NamedTuple
 from uuid import UUID
 
 from ._errors import OVERLOAD_RETRY_SECONDS, InputError
@@ -25,6 +26,18 @@ _UNTRUSTED_SOCKET = (
 _logger = logging.getLogger("ringlimit")
 
 
+class Subject(NamedTuple):
+    """Whom a middleware counts."""
+
+    key: str | None
+    per_address: bool = False
+    """The middleware counts every request by its IP address."""
+
+    def is_refunded_by(self, denied: "Subject") -> bool:
+        """A limit per address protects the authentication, even if the limit behind it falls back to the address."""
+        return self.key is not None and self.key == denied.key and (denied.per_address or not self.per_address)
+
+
 class Refusal(Exception):
     """Ends a request with an error response."""
 
@@ -32,6 +45,7 @@ class Refusal(Exception):
         self.status = HTTPStatus(status)
         self.body = body.encode()
         self.headers = [*headers.items(), ("Content-Length", str(len(self.body)))]
+        self.subject = Subject(None)
 
 
 class Gate:
@@ -40,6 +54,7 @@ class Gate:
             raise TypeError(f"identity is {identity!r}; it must be an Identity")
         self._identity = identity or Identity()
         self._has_own_keys = has_own_keys
+        self._per_address = not has_own_keys and self._identity.uses_only_address()
         self._warned_of_socket = False
         self.hold_ttl = to_whole_seconds("hold_ttl", hold_ttl, _MAX_TTL)
 
@@ -58,6 +73,9 @@ class Gate:
         if key:
             check["key"] = key
         return check
+
+    def subject(self, check: Json) -> Subject:
+        return Subject(check.get("key"), self._per_address)
 
     def decide_rejected(self, request: HttpRequest, check: Json, error: InputError) -> Decision:
         """Decide a request whose check the node has rejected. Only a request that needs no key can pass."""

@@ -112,6 +112,9 @@ class Identity:
         """Report whether to deny the request if it has no key."""
         return not self._allow_missing and not _is_preflight(request)
 
+    def uses_only_address(self) -> bool:
+        return self._sources[0].header is None
+
     def distrusts_socket(self, request: HttpRequest) -> bool:
         """Report whether the request has no address only because its Unix socket is not a trusted proxy."""
         return request.peer in _UNIX_PEERS and not self._trusts_unix and "x-forwarded-for" in request.headers

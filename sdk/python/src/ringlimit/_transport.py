@@ -81,6 +81,7 @@ class Transport:
         while True:
             attempt = _Attempt(failover, self.monitor.overdue_after, deadline)
             node = attempt.node
+            exchange.asked = node
             try:
                 request = node.request(exchange.path, exchange.body)
                 return read_response(exchange, self._round_trip(node, request, attempt))

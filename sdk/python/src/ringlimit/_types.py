@@ -1,6 +1,6 @@
 """The requests and results of the HTTP API."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Literal, Required, TypedDict
@@ -71,6 +71,10 @@ class Decision:
     hold_id: str | None = field(default=None, repr=False)
     response: Json | None = field(default=None, repr=False)
     """The HTTP response that the node has prepared. Only the middleware asks for it."""
+    nonrefundable: Sequence[str] = field(default=(), repr=False)
+    """The rules that keep counting if an inner middleware denies the request. Only the middleware gets them."""
+    node_address: str | None = field(default=None, repr=False, compare=False)
+    """The node that has answered the middleware."""
 
     def __bool__(self) -> bool:
         return self.allowed
@@ -133,6 +137,7 @@ def parse_decision(body: Json) -> Decision:
         limits=tuple(map(parse_decision, limits)) if limits else (),
         hold_id=body.get("hold"),
         response=body.get("response"),
+        nonrefundable=body.get("nonrefundable", ()),
     )
 
 

@@ -1,5 +1,6 @@
 """Rate limiting middleware for ASGI applications on asyncio, such as FastAPI, Starlette and Django."""
 
+import asyncio
 import inspect
 import sys
 from collections.abc import Awaitable, Callable, MutableMapping
@@ -9,13 +10,14 @@ from urllib.parse import quote
 
 from ._async_client import AsyncClient, AsyncHold
 from ._errors import InputError
-from ._gate import HOLD_KEY, Gate, Headers, OwnKey, Refusal, problem
+from ._gate import Gate, Headers, OwnKey, Refusal, Subject, problem
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
+from ._nesting import MAX_REFUND_WAIT_SECONDS, Layer, take_outer_layers
 from ._options import check_function
-from ._types import Fields
+from ._types import Decision, Fields, Json
 
-__all__ = ["RateLimitMiddleware"]
+__all__ = ["RateLimitMiddleware", "refund_outer_limits"]
 
 T = TypeVar("T")
 
@@ -68,27 +70,52 @@ class RateLimitMiddleware:
             await self._app(scope, receive, send)
             return
         try:
-            hold, headers = await self._admit(scope)
+            layer = await self._admit(scope)
         except Refusal as refusal:
+            await _undo_outer_layers(scope, refusal.subject)
             await _refuse(scope, send, refusal)
             return
-        scope[HOLD_KEY] = hold
+        layer.enter(scope)
         try:
-            await self._app(scope, receive, _with_headers(send, headers))
+            await self._app(scope, receive, _with_headers(send, layer))
         finally:
-            await hold.settle()
+            layer.close()
+            await layer.hold.settle()
 
-    async def _admit(self, scope: Scope) -> tuple[AsyncHold, Headers]:
+    async def _admit(self, scope: Scope) -> Layer[AsyncHold]:
         request = _http_request(scope, self._own_prefix)
         own_key = await _resolve(self._key(scope)) if self._key else None
         own_fields = await _resolve(self._fields(scope)) if self._fields else None
         check = self._gate.read(request, own_key, own_fields)
         try:
-            decision = await self._client._check(check)
+            decision = await self._decide(request, check)
+            headers = self._gate.admit(request, check, decision)
+        except Refusal as refusal:
+            refusal.subject = self._gate.subject(check)
+            raise
+        hold = await self._client._begin(decision, self._gate.hold_ttl)
+        return Layer(self._gate.subject(check), check, hold, headers)
+
+    async def _decide(self, request: HttpRequest, check: Json) -> Decision:
+        try:
+            return await self._client._check(check)
         except InputError as error:
-            decision = self._gate.decide_rejected(request, check, error)
-        headers = self._gate.admit(request, check, decision)
-        return await self._client._begin(decision, self._gate.hold_ttl), headers
+            return self._gate.decide_rejected(request, check, error)
+
+
+async def refund_outer_limits(scope: Scope, key: str) -> None:
+    """Tell each RateLimitMiddleware around the caller that a limit on this key has denied the request.
+
+    All their holds end at no cost, and their limits on the same key are refunded. Failures go to on_error.
+    """
+    await _undo_outer_layers(scope, Subject(key))
+
+
+async def _undo_outer_layers(scope: Scope, denied: Subject) -> None:
+    layers: list[Layer[AsyncHold]] = take_outer_layers(scope)
+    tasks = [task for layer in layers for task in layer.hold._undo(layer.refund_for(denied))]
+    if tasks:
+        await asyncio.wait(tasks, timeout=MAX_REFUND_WAIT_SECONDS)
 
 
 async def _resolve(result: T | Awaitable[T]) -> T:
@@ -138,11 +165,11 @@ def _encode(headers: Headers) -> list[tuple[bytes, bytes]]:
     return [(name.lower().encode(), value.encode()) for name, value in headers]
 
 
-def _with_headers(send: Send, headers: Headers) -> Send:
-    added = dict(_encode(headers))
-
+def _with_headers(send: Send, layer: Layer[AsyncHold]) -> Send:
     async def send_with_headers(message: Message) -> None:
         if message["type"] in _MESSAGES_WITH_HEADERS:
+            layer.close()
+            added = dict(_encode(layer.headers))
             kept = [(name, value) for name, value in message.get("headers", ()) if name.lower() not in added]
             message = {**message, "headers": [*kept, *added.items()]}
         await send(message)

@@ -7,15 +7,17 @@ from typing import Any
 from urllib.parse import quote
 from wsgiref.types import StartResponse, WSGIApplication, WSGIEnvironment
 
+from . import _clock
 from ._addresses import parse_address
 from ._client import Client, Hold
 from ._errors import InputError
-from ._gate import HOLD_KEY, Gate, Headers, OwnKey, Refusal
+from ._gate import Gate, Headers, OwnKey, Refusal, Subject
 from ._held_body import SelfClosingBody, settle_on_close
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
+from ._nesting import MAX_REFUND_WAIT_SECONDS, Layer, take_outer_layers
 from ._options import check_function
-from ._types import Fields
+from ._types import Decision, Fields, Json
 
 __all__ = ["RateLimitMiddleware"]
 
@@ -53,15 +55,18 @@ class RateLimitMiddleware:
 
     def __call__(self, environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
         try:
-            hold, headers = self._admit(environ)
+            layer = self._admit(environ)
         except Refusal as refusal:
+            _undo_outer_layers(environ, refusal.subject)
             start_response(f"{refusal.status.value} {refusal.status.phrase}", refusal.headers)
             return [] if environ["REQUEST_METHOD"].upper() == "HEAD" else [refusal.body]
-        environ[HOLD_KEY] = hold
-        starter = _Starter(start_response, headers)
+        layer.enter(environ)
+        hold = layer.hold
+        starter = _Starter(start_response, layer)
         try:
             body = self._app(environ, starter)
         except BaseException:
+            layer.close()
             hold.settle()
             raise
         if not hold.decision.hold_id:
@@ -70,17 +75,33 @@ class RateLimitMiddleware:
             return settle_on_close(body, hold, environ.get("wsgi.file_wrapper"))
         return SelfClosingBody(body, hold, starter.length)
 
-    def _admit(self, environ: WSGIEnvironment) -> tuple[Hold, Headers]:
+    def _admit(self, environ: WSGIEnvironment) -> Layer[Hold]:
         request = _http_request(environ)
         own_key = self._key(environ) if self._key else None
         own_fields = self._fields(environ) if self._fields else None
         check = self._gate.read(request, own_key, own_fields)
         try:
-            decision = self._client._check(check)
+            decision = self._decide(request, check)
+            headers = self._gate.admit(request, check, decision)
+        except Refusal as refusal:
+            refusal.subject = self._gate.subject(check)
+            raise
+        hold = self._client._begin(decision, self._gate.hold_ttl)
+        return Layer(self._gate.subject(check), check, hold, headers)
+
+    def _decide(self, request: HttpRequest, check: Json) -> Decision:
+        try:
+            return self._client._check(check)
         except InputError as error:
-            decision = self._gate.decide_rejected(request, check, error)
-        headers = self._gate.admit(request, check, decision)
-        return self._client._begin(decision, self._gate.hold_ttl), headers
+            return self._gate.decide_rejected(request, check, error)
+
+
+def _undo_outer_layers(environ: WSGIEnvironment, denied: Subject) -> None:
+    layers: list[Layer[Hold]] = take_outer_layers(environ)
+    threads = [thread for layer in layers for thread in layer.hold._undo(layer.refund_for(denied))]
+    give_up_at = _clock.now() + MAX_REFUND_WAIT_SECONDS
+    for thread in threads:
+        thread.join(max(give_up_at - _clock.now(), 0))
 
 
 def _is_from_server(environ: WSGIEnvironment) -> bool:
@@ -114,17 +135,19 @@ def _peer(environ: WSGIEnvironment) -> str:
 class _Starter:
     """A start_response function that adds the rate limit headers, and notes the length of the body."""
 
-    def __init__(self, start_response: StartResponse, added: Headers) -> None:
+    def __init__(self, start_response: StartResponse, layer: Layer[Hold]) -> None:
         self._start_response = start_response
-        self._added = added
+        self._layer = layer
         self.length: int | None = None
 
     def __call__(self, status: str, headers: Headers, exc_info: Any = None) -> Callable[[bytes], object]:
-        added_names = {name.lower() for name, _ in self._added}
+        self._layer.close()
+        added = self._layer.headers
+        added_names = {name.lower() for name, _ in added}
         kept = [(name, value) for name, value in headers if name.lower() not in added_names]
         for name, value in kept:
             if name.lower() == "content-length" and str(value).isdecimal():
                 self.length = int(value)
         if exc_info is None:  # the start_response of other middleware may take only two arguments
-            return self._start_response(status, kept + self._added)
-        return self._start_response(status, kept + self._added, exc_info)
+            return self._start_response(status, kept + added)
+        return self._start_response(status, kept + added, exc_info)

@@ -1,0 +1,57 @@
+"""Works out the refund that undoes a middleware's check. This module does no I/O."""
+
+from collections.abc import Sequence
+
+from . import _clock
+from ._errors import InputError, UnavailableError
+from ._exchange import Call
+from ._nodes import Node
+from ._types import Decision, Json, parse_decision
+
+# Refunds cannot be batched, so a burst of denials would otherwise open a connection for each refund.
+MAX_REFUNDS_IN_FLIGHT = 8
+
+_MAX_QUEUED_SECONDS = 10
+
+_FIELDS_OF_CHECKS_ONLY = ("response", "ttl_s", "estimate")
+
+
+class Refund:
+    """Gives back the cost of an allowed check. It is false if there is nothing to give back."""
+
+    def __init__(self, check: Json, decision: Decision) -> None:
+        limits = decision.limits or ((decision,) if decision.rule else ())
+        self._rules = _refundable_rules(limits, decision.nonrefundable)
+        self._request = {name: value for name, value in check.items() if name not in _FIELDS_OF_CHECKS_ONLY}
+        if len(self._rules) < len(limits):  # nodes of version 0.5.0 do not know the field, so it is sent only if needed
+            self._request["only"] = self._rules
+        self._node_address = decision.node_address
+        self._created_at = _clock.now()
+
+    def __bool__(self) -> bool:
+        return bool(self._rules)
+
+    def call(self, nodes: Sequence[Node]) -> Call[Decision]:
+        """Prefer the node that has allowed the request, because no other node can refund it during an outage."""
+        if _clock.now() - self._created_at > _MAX_QUEUED_SECONDS:
+            raise UnavailableError("a refund was dropped because too many refunds are waiting")
+        call = Call(b"/v1/refund", self._request, parse_decision)
+        call.preferred = next((node for node in nodes if node.address == self._node_address), None)
+        return call
+
+    def drop_unknown_tier(self, error: InputError) -> None:
+        """The middleware's check has ignored an unknown tier, but a refund is refused for it. Raise any other error."""
+        if error.field != "tier" or not self._request.pop("tier", None):
+            raise error
+
+
+def _refundable_rules(limits: Sequence[Decision], nonrefundable: Sequence[str]) -> list[str]:
+    """Rules of several tiers can share a name, which then stands for all of them."""
+    kept = {*nonrefundable, *(limit.rule for limit in limits if not _is_still_charged(limit))}
+    return [limit.rule for limit in limits if limit.rule and limit.rule not in kept]
+
+
+def _is_still_charged(limit: Decision) -> bool:
+    """A shadow denial and a held limit were never charged. After a reset, a refund would add to the next window."""
+    has_reset = limit.reset_at is not None and limit.reset_at.timestamp() <= _clock.unix_time()
+    return limit.allowed and not limit.held and not has_reset
