@@ -10,7 +10,7 @@ const admit = ringlimit(client, { trustedProxies: ["127.0.0.1"], lowercasePath: 
 
 const app = new Hono();
 
-// CORS comes first. Otherwise a browser would hide a 429 from your page, and preflights would use up quota.
+// CORS comes first. Otherwise a browser would hide a 429 from your page.
 app.use(cors({ origin: "https://app.example.com", exposeHeaders: ["Retry-After", "RateLimit-Remaining"] }));
 
 app.use(async (c, next) => {

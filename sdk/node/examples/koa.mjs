@@ -9,7 +9,7 @@ const admit = ringlimit(client, { trustedProxies: ["127.0.0.1"] });
 
 const app = new Koa();
 
-// CORS comes first. Otherwise a browser would hide a 429 from your page, and preflights would use up quota.
+// CORS comes first. Otherwise a browser would hide a 429 from your page.
 app.use(cors({ origin: "https://app.example.com", exposeHeaders: ["Retry-After", "RateLimit-Remaining"] }));
 
 // Add this before anything that rewrites the path, such as koa-mount.

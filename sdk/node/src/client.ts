@@ -13,7 +13,7 @@ import type { AccountRequest, ResetRequest, ResetResult, Usage } from "./types.j
 import { Waiter, type WaitOptions } from "./wait.js";
 import { throttledWarning } from "./warning.js";
 import { decodeDecision, decodeReset, decodeUsage, encodeRequest } from "./wire.js";
-import type { WireDecision, WireReset, WireResponse, WireUsage } from "./wire.js";
+import type { MiddlewareCheck, WireDecision, WireReset, WireResponse, WireUsage } from "./wire.js";
 
 /** Numbers, booleans and lists may also be strings, as they are in environment variables. */
 export interface ClientOptions {
@@ -152,11 +152,12 @@ export class Client {
   }
 
   /** For this package's middleware only. It holds what the rules require, and asks the node for the response. */
-  async decideForMiddleware(request: Partial<ReserveRequest>): Promise<MiddlewareDecision> {
+  async decideForMiddleware(request: MiddlewareCheck): Promise<MiddlewareDecision> {
     const ttlSeconds = request.ttlSeconds ?? defaultTtlSeconds;
     try {
       // An old node names the first field that it does not know, and the batcher looks for the name "response".
-      const json = encodeRequest(request, { response: true, ttl_s: ttlSeconds, estimate: request.estimate });
+      const { estimate, preflight } = request;
+      const json = encodeRequest(request, { response: true, ttl_s: ttlSeconds, estimate, preflight });
       const wire = await this.#batcher.check(request, json, this.#deadline());
       const hold = this.#holdOf(wire, ttlSeconds);
       const refund = this.#refunds.prepare(request, wire, (body) => this.#postRefund(body, wire.answeredBy));

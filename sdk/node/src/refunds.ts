@@ -1,7 +1,6 @@
 import { RinglimitError } from "./errors.js";
 import { performance } from "./real-time.js";
-import type { CheckRequest } from "./types.js";
-import { encodeRequest, type WireDecision } from "./wire.js";
+import { encodeRequest, type MiddlewareCheck, type WireDecision } from "./wire.js";
 
 // Refunds cannot be batched, so a burst of denials would otherwise open a connection for each refund.
 const maxRunning = 8;
@@ -16,7 +15,7 @@ export class Refunds {
   #running = 0;
 
   /** Returns a function that undoes a check that has just been decided. Call that function at most once. */
-  prepare(request: Partial<CheckRequest>, decision: WireDecision, post: PostRefund): () => Promise<void> {
+  prepare(request: MiddlewareCheck, decision: WireDecision, post: PostRefund): () => Promise<void> {
     const decidedAt = performance.now();
     return async () => {
       const nodeTime = (decision.nodeTime ?? Date.now()) + performance.now() - decidedAt;
@@ -77,14 +76,15 @@ function isStillCharged({ allowed, held, reset_at }: WireDecision, nodeTime: num
   return allowed && !held && !hasReset;
 }
 
-async function send(request: Partial<CheckRequest>, only: string[] | undefined, post: PostRefund): Promise<void> {
+async function send(request: MiddlewareCheck, only: string[] | undefined, post: PostRefund): Promise<void> {
+  const extra = { only, preflight: request.preflight };
   try {
-    await post(encodeRequest(request, { only }));
+    await post(encodeRequest(request, extra));
   } catch (error) {
     // The middleware's check has ignored an unknown tier, but a refund is refused for it.
     if (!request.tier || !(error instanceof RinglimitError) || error.field !== "tier") {
       throw error;
     }
-    await post(encodeRequest({ ...request, tier: undefined }, { only }));
+    await post(encodeRequest({ ...request, tier: undefined }, extra));
   }
 }

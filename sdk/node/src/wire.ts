@@ -2,7 +2,12 @@
 import { attributesAsText } from "./attributes.js";
 import { invalid, type Problem } from "./errors.js";
 import type { Endpoint } from "./transport/endpoint.js";
-import type { CheckRequest, Decision, Limit, LimitUsage, ResetResult, RuleExplanation, Usage } from "./types.js";
+import type { CheckRequest, Decision, Limit, LimitUsage, ReserveRequest, ResetResult } from "./types.js";
+import type { RuleExplanation, Usage } from "./types.js";
+
+export interface MiddlewareCheck extends Partial<ReserveRequest> {
+  preflight?: boolean;
+}
 
 /** The transport adds the time on the node's clock to each response. */
 export interface Timed {
@@ -68,6 +73,7 @@ export interface WireReset {
 
 interface ExtraFields {
   response?: boolean;
+  preflight?: boolean;
   peek?: boolean;
   explain?: boolean;
   estimate?: number;

@@ -168,10 +168,25 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
     assert.equal(await statusOf(socket, "GET /unlimited", []), 429);
   });
 
-  test(`${name}: a preflight counts only if its client's address is known`, async (t) => {
+  test(`${name}: a preflight counts toward the backstop, and not toward the anonymous quota`, async (t) => {
     const app = await start(t, behindProxy);
-    assert.equal(await statusOf(app, "OPTIONS /never", [...preflight, "Via: 1.1 proxy"]), 200);
+    const from = `X-Forwarded-For: 203.0.113.${index}`;
+    const statuses = [];
+    for (let i = 0; i < 21; i++) {
+      statuses.push(await statusOf(app, "OPTIONS /log", [...preflight, from]));
+    }
+    assert.deepEqual(statuses, [...Array<number>(20).fill(200), 429]);
+    assert.equal(await statusOf(app, "GET /log", [from]), 200);
+  });
+
+  test(`${name}: a preflight is checked again for a node of version 0.5.0`, async (t) => {
+    const body = '{"verdicts":[{"error":{"status":400,"detail":"preflight: unknown field","field":"preflight"}}]}';
+    const old = await startProxy(t, cluster.addresses[0] ?? "", (response, forward) => {
+      return old.posts.length === 1 ? void response.end(body) : relay(response, forward);
+    });
+    const app = await start(t, behindProxy, cluster.client({ addresses: [old.address] }));
     assert.equal(await statusOf(app, "OPTIONS /never", [...preflight, "X-Forwarded-For: 192.0.2.1"]), 429);
+    assert.equal(old.posts.length, 2);
   });
 
   test(`${name}: a client cannot push out the proxy's header`, async (t) => {
@@ -409,5 +424,35 @@ test("Fastify: a semicolon ends the path only if it does so for the router", asy
     app.get("/never", () => "ok");
     const { statusCode } = await app.inject("/never;a/b");
     assert.equal(statusCode, useSemicolonDelimiter ? 429 : 404);
+  }
+});
+
+test("which limit counts a preflight", async (t) => {
+  const limit = { name: "code", algorithm: "sliding_window_log", limit: 2, window: "48h" } as const;
+  const direct = (i: number) => ({ "x-forwarded-for": `203.0.113.${100 + i}` });
+  const unknownProxy = () => ({ via: "1.1 proxy" });
+  // The limit is 2 for the client, and 20 for the backstop.
+  const cases: [string, Options, (i: number) => Record<string, string>, string | null][] = [
+    ["anonymous", {}, direct, "20"],
+    ["no backstop", { addressLimit: false }, direct, "100"],
+    ["unknown proxy", {}, unknownProxy, null],
+    ["API key", {}, (i) => ({ ...direct(i), "x-api-key": "forger" }), "2"],
+    ["address header", { keyHeader: "X-Real-IP" }, () => ({ "x-real-ip": "203.0.113.99" }), "20"],
+    ["own key", { request: () => ({ key: "shop", claimed: false }) }, direct, "20"],
+    ["own key with a cookie", { request: () => ({ key: "cookie" }) }, (i) => ({ ...direct(i), cookie: "a=b" }), "2"],
+    ["own secret key", { request: () => ({ key: "secret", secret: true }) }, direct, "2"],
+    ["own key behind an unknown proxy", { request: () => ({ key: "hidden" }) }, unknownProxy, "2"],
+    ["limit per address", { request: () => ({ limit }) }, direct, "2"],
+    ["limit per address behind an unknown proxy", { request: () => ({ limit }) }, unknownProxy, "2"],
+    ["limit per user", { request: () => ({ key: undefined, limit }) }, direct, "20"],
+    ["limit per user behind an unknown proxy", { request: () => ({ key: undefined, limit }) }, unknownProxy, "20"],
+  ];
+  for (const [i, [what, options, headersOf, expected]] of cases.entries()) {
+    const port = await freePort();
+    const all = { trustedProxies: ["127.0.0.1"], ...options };
+    await frameworks.Express?.(t, port, cluster.client(), all, () => Promise.resolve());
+    const headers = { origin: "http://example.com", "access-control-request-method": "GET", ...headersOf(i) };
+    const response = await fetch(`http://127.0.0.1:${port}/log`, { method: "OPTIONS", headers });
+    assert.deepEqual([what, response.status, response.headers.get("RateLimit-Limit")], [what, 200, expected]);
   }
 });

@@ -7,7 +7,7 @@ import { fitKey } from "../key.js";
 import { functionOption } from "../options.js";
 import { sleep } from "../real-time.js";
 import type { Attributes, ReserveRequest } from "../types.js";
-import type { WireResponse } from "../wire.js";
+import type { MiddlewareCheck, WireResponse } from "../wire.js";
 import { type ClientFields, Identity, type IdentityOptions, isPreflight } from "./identity.js";
 import { type HeaderStore, Nesting, type Subject } from "./nesting.js";
 import { routeOf, type Routing } from "./route.js";
@@ -45,6 +45,14 @@ export interface Exchange {
 /** The request may continue only if there is no `status`. */
 export interface Admission extends WireResponse {
   hold?: Hold;
+}
+
+/** A request, and what the application has said about it. */
+interface Call {
+  exchange: Exchange;
+  fields: RequestFields;
+  route: string;
+  perAddress: boolean;
 }
 
 /** An admission, and what nested middlewares need to know about it. */
@@ -87,29 +95,51 @@ export class Gate<Request> {
 
   async #decide(request: Request, exchange: Exchange): Promise<Outcome> {
     const fields = (await this.#fieldsOf?.(request)) ?? {};
-    // A function that names users returns the property even if the request has no user.
-    const subject: Subject = { perAddress: !("key" in fields) && this.#identity.usesOnlyAddress };
     if (hasLostItsAddress(exchange.request)) {
-      return { admission: ended(), subject };
+      return { admission: ended(), subject: {} };
     }
+    // A function that names users returns the property even if the request has no user.
+    const perAddress = !("key" in fields) && this.#identity.usesOnlyAddress;
+    let client: ClientFields | undefined;
     try {
-      const client = this.#identity.identify(exchange.request, textOfKey(fields.key));
-      subject.key = client.key;
+      client = this.#identity.identify(exchange.request, textOfKey(fields.key));
       const route = fields.route ?? routeOf(exchange.request.method ?? "GET", exchange.target, exchange.routing);
-      if (client.key === undefined) {
-        return { admission: await this.#admitWithoutKey(exchange.request, client.ip, route), subject };
-      }
-      const decision = await this.#client.decideForMiddleware(checkOf(fields, client, route));
-      if (!decision.allowed && decision.response && client.key.startsWith("ip:")) {
-        this.#identity.noteDeniedAddress(exchange.request);
-      }
-      return { admission: await this.#follow(decision, exchange), subject, refund: decision.refund };
+      const call = { exchange, fields, route, perAddress };
+      const outcome = isPreflight(exchange.request) ? await this.#checkPreflight(call, client) : undefined;
+      return outcome ?? (await this.#check(call, client));
     } catch (error) {
       if (isInvalid(error) && !applicationField.test(error.field ?? "")) {
-        return { admission: refuse(400, error.message, error.field), subject };
+        return { admission: refuse(400, error.message, error.field), subject: { key: client?.key, perAddress } };
       }
       throw withoutStatus(error);
     }
+  }
+
+  /** Returns undefined if the preflight is to be checked like any other request. */
+  async #checkPreflight(call: Call, client: ClientFields): Promise<Outcome | undefined> {
+    const { exchange, fields, perAddress } = call;
+    const context = { secret: Boolean(fields.secret), hasLimit: Boolean(fields.limit), perAddress };
+    const preflight = this.#identity.identifyPreflight(exchange.request, client, context);
+    try {
+      return preflight && (await this.#check(call, preflight));
+    } catch (error) {
+      if (isInvalid(error) && error.field === "preflight") {
+        return undefined; // nodes of version 0.5.0 do not know the field
+      }
+      throw error;
+    }
+  }
+
+  async #check({ exchange, fields, route, perAddress }: Call, client: ClientFields): Promise<Outcome> {
+    const subject = { key: client.key, perAddress };
+    if (client.key === undefined) {
+      return { admission: await this.#admitWithoutKey(exchange.request, client.ip, route), subject };
+    }
+    const decision = await this.#client.decideForMiddleware(checkOf(fields, client, route));
+    if (!decision.allowed && decision.response && client.key.startsWith("ip:")) {
+      this.#identity.noteDeniedAddress(exchange.request);
+    }
+    return { admission: await this.#follow(decision, exchange), subject, refund: decision.refund };
   }
 
   /** Only the blocked and exempt lists apply to a request without a key. */
@@ -151,14 +181,16 @@ export class Gate<Request> {
   }
 }
 
-function checkOf(fields: RequestFields, client: ClientFields, route: string): Partial<ReserveRequest> {
+function checkOf(fields: RequestFields, client: ClientFields, route: string): MiddlewareCheck {
   return {
     ...fields,
     key: client.key,
     ip: client.ip,
     route,
     secret: client.secret ?? fields.secret,
-    claimed: client.claimed && fields.claimed !== false,
+    // The application cannot have verified the key of a preflight, which has no credentials.
+    claimed: client.claimed && (client.preflight === true || fields.claimed !== false),
+    preflight: client.preflight,
     attributes: fields.attributes && usableAttributes(fields.attributes),
   };
 }

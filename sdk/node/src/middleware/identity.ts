@@ -24,6 +24,19 @@ export interface ClientFields {
   claimed?: boolean;
   /** Undefined if the key is the application's. */
   secret?: boolean;
+  /** Whether `ip` is known, and is not the address of an unknown proxy. */
+  hasOwnAddress?: boolean;
+  /** Marks a CORS preflight, which counts only toward the limits of its IP address. */
+  preflight?: boolean;
+}
+
+/** What the application has said about a preflight. */
+interface PreflightContext {
+  secret: boolean;
+  /** The application has named a limit in place of the cluster's rules. */
+  hasLimit: boolean;
+  /** The middleware counts every request by its IP address. */
+  perAddress: boolean;
 }
 
 interface ClientAddress {
@@ -80,22 +93,23 @@ export class Identity {
     const client = this.#addressOf(request);
     const network = client.address && this.#networkOf(client.address);
     const ip = client.address && this.#ipOf(client.address);
-    const claimed = this.#addressLimit && ip !== undefined && !client.shared;
+    const hasOwnAddress = ip !== undefined && !client.shared;
+    const claimed = this.#addressLimit && hasOwnAddress;
     const headerKey = !key && this.#keyHeader && keyInHeader(request, this.#keyHeader);
     const keyAddress = headerKey && this.#addressInKey(headerKey);
     const keyNetwork = keyAddress && this.#networkOf(keyAddress);
     if (keyAddress && keyNetwork && client.proxied && (!client.certain || keyNetwork === network)) {
       // The proxy reports the address in this header.
-      return { key: keyNetwork, ip: client.certain ? ip : this.#ipOf(keyAddress), secret: false };
+      return { key: keyNetwork, ip: client.certain ? ip : this.#ipOf(keyAddress), secret: false, hasOwnAddress: true };
     }
     if (!this.#warned && (client.shared || this.#isUntrustedProxy(request, client.address))) {
       this.#warnOfSharedAddress(client.address);
     }
     if (key) {
-      return { key: usableKey("key", key), ip, claimed };
+      return { key: usableKey("key", key), ip, claimed, hasOwnAddress };
     }
     if (keyNetwork) {
-      return { key: keyNetwork, ip, claimed: claimed && client.certain, secret: false };
+      return { key: keyNetwork, ip, claimed: claimed && client.certain, secret: false, hasOwnAddress };
     }
     if (headerKey) {
       return { key: normalizeKey(headerKey), ip, claimed, secret: true };
@@ -104,6 +118,26 @@ export class Identity {
       return { key: undefined, ip };
     }
     return { key: `ip:${network}`, ip, secret: false };
+  }
+
+  /** Adjusts the result of `identify` for a CORS preflight. It returns undefined if that result stays as it is. */
+  identifyPreflight(
+    request: IncomingMessage,
+    client: ClientFields,
+    { secret, hasLimit, perAddress }: PreflightContext,
+  ): ClientFields | undefined {
+    const { ip } = client;
+    // Behind an unknown proxy, a preflight has no key. It is then free of rules, but not of a limit in code.
+    const key = client.key ?? (hasLimit && ip !== undefined ? `ip:${this.#networkOf(ip)}` : undefined);
+    const counted = { key, ip, secret: false };
+    const preflight = { ...counted, claimed: this.#addressLimit, preflight: true };
+    if (key?.startsWith("ip:")) {
+      return hasLimit && perAddress ? counted : preflight;
+    }
+    // Browsers send no credentials in a preflight, so a request that has them is forged.
+    const { authorization, cookie } = request.headers;
+    const isForged = (client.secret ?? secret) || authorization !== undefined || cookie !== undefined;
+    return client.hasOwnAddress && !isForged ? preflight : undefined;
   }
 
   /**

@@ -48,6 +48,10 @@ class Refusal(Exception):
         self.subject = Subject(None)
 
 
+class PreflightsUnsupported(Exception):
+    """Nodes of version 0.5.0 do not know the field preflight. They get an ordinary check instead."""
+
+
 class Gate:
     def __init__(self, identity: Identity | None, has_own_keys: bool, hold_ttl: int | str) -> None:
         if identity is not None and not isinstance(identity, Identity):
@@ -74,11 +78,19 @@ class Gate:
             check["key"] = key
         return check
 
+    def read_preflight(self, request: HttpRequest, own_key: OwnKey, own_fields: Fields | None) -> Json | None:
+        """Return the check that replaces the result of read if the request is a CORS preflight."""
+        key_text = _key_text(own_key) if self._has_own_keys else None
+        fields = self._identity.read_preflight(request, key_text, own_fields)
+        return fields and {"response": True, "ttl_s": self.hold_ttl, **fields}
+
     def subject(self, check: Json) -> Subject:
         return Subject(check.get("key"), self._per_address)
 
     def decide_rejected(self, request: HttpRequest, check: Json, error: InputError) -> Decision:
         """Decide a request whose check the node has rejected. Only a request that needs no key can pass."""
+        if error.field == "preflight" and "preflight" in check:
+            raise PreflightsUnsupported
         if error.field.partition(".")[0] == "limit":  # the application's own limit, which no visitor can correct
             _logger.error("ringlimit refused the limit that the fields function returned: %s", error)
             raise problem(HTTPStatus.INTERNAL_SERVER_ERROR, {"detail": "the rate limit is not set up correctly"})

@@ -10,7 +10,7 @@ from typing import Literal, NamedTuple
 from ._addresses import SIDECARS, Address, is_internal, parse_address, parse_bare_address, parse_network
 from ._errors import InputError
 from ._options import to_bool, to_int, to_list
-from ._types import Fields
+from ._types import Fields, Json
 
 _MAX_KEY_BYTES = 512
 _KEY_SOURCE = re.compile(r"header:([\w!#$%&'*+.^`|~-]+)(:plain)?", re.ASCII)
@@ -98,15 +98,35 @@ class Identity:
 
         own_key is None if the application never supplies keys, and empty if it has no key for this request.
         """
-        origin = self._origin(request)
-        overrides = own_fields.copy() if own_fields else Fields()
-        if own_ip := overrides.pop("ip", None):
-            origin = self._with_own_address(origin, own_ip)
-        elif not self._warned_of_proxy and self._is_proxy(request, origin):
-            self._warned_of_proxy = True
-            _logger.warning(_SHARED_ADDRESS, origin.address)
+        origin, overrides = self._locate(request, own_fields)
         key, fields = self._read(request, own_key, origin)
         return key, fields | overrides
+
+    def read_preflight(self, request: HttpRequest, own_key: str | None, own_fields: Fields | None) -> Json | None:
+        """Return the key and the fields for a CORS preflight, or None if the result of read applies to the request."""
+        if not _is_preflight(request):
+            return None
+        origin, overrides = self._locate(request, own_fields)
+        key, fields = self._read(request, own_key, origin)
+        preflight = {**fields, **overrides, "key": key, "claimed": self._address_limit, "preflight": True}
+        if key and not key.startswith("ip:"):
+            # Browsers send no credentials in a preflight. Only a key from a header such as X-API-Key sets "secret".
+            has_credentials = "authorization" in request.headers or "cookie" in request.headers
+            is_forged = has_credentials or "secret" in fields or overrides.get("secret")
+            proxy_names_address = not own_key and origin.via_trusted_proxy
+            has_own_address = "ip" in fields and (proxy_names_address or not origin.via_unknown_proxy)
+            return preflight if has_own_address and not is_forged else None
+        if not origin.address:
+            return None
+        preflight["key"] = f"ip:{self._network(origin.address)}"
+        sources = self._sources if own_key is None else self._fallback_sources
+        if all(source.header for source in sources):  # anonymous clients have no quota, and so no backstop
+            return None if origin.via_unknown_proxy or self._allow_missing else preflight | {"claimed": False}
+        if "limit" not in overrides:
+            return None if origin.via_unknown_proxy else preflight
+        if own_key is None and self.uses_only_address():
+            return {**fields, **overrides, "key": preflight["key"]}
+        return preflight
 
     def needs_key(self, request: HttpRequest) -> bool:
         """Report whether to deny the request if it has no key."""
@@ -142,6 +162,17 @@ class Identity:
         return " or ".join(
             f"the header {_canonical(header)}" if header else "a known client address" for header, _ in sources
         )
+
+    def _locate(self, request: HttpRequest, own_fields: Fields | None) -> tuple[_Origin, Fields]:
+        """Return where the request comes from, and the application's fields other than ip."""
+        origin = self._origin(request)
+        overrides = own_fields.copy() if own_fields else Fields()
+        if own_ip := overrides.pop("ip", None):
+            origin = self._with_own_address(origin, own_ip)
+        elif not self._warned_of_proxy and self._is_proxy(request, origin):
+            self._warned_of_proxy = True
+            _logger.warning(_SHARED_ADDRESS, origin.address)
+        return origin, overrides
 
     def _is_proxy(self, request: HttpRequest, origin: _Origin) -> bool:
         """This leads only to a warning. A client must not be able to change how it is counted by posing as a proxy."""

@@ -4,13 +4,14 @@ import asyncio
 import inspect
 import sys
 from collections.abc import Awaitable, Callable, MutableMapping
+from contextlib import suppress
 from http import HTTPStatus
 from typing import Any, TypeVar
 from urllib.parse import quote
 
 from ._async_client import AsyncClient, AsyncHold
 from ._errors import InputError
-from ._gate import Gate, Headers, OwnKey, Refusal, Subject, problem
+from ._gate import Gate, Headers, OwnKey, PreflightsUnsupported, Refusal, Subject, problem
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
 from ._nesting import MAX_REFUND_WAIT_SECONDS, Layer, take_outer_layers
@@ -87,6 +88,12 @@ class RateLimitMiddleware:
         own_key = await _resolve(self._key(scope)) if self._key else None
         own_fields = await _resolve(self._fields(scope)) if self._fields else None
         check = self._gate.read(request, own_key, own_fields)
+        if preflight := self._gate.read_preflight(request, own_key, own_fields):
+            with suppress(PreflightsUnsupported):
+                return await self._admit_check(request, preflight)
+        return await self._admit_check(request, check)
+
+    async def _admit_check(self, request: HttpRequest, check: Json) -> Layer[AsyncHold]:
         try:
             decision = await self._decide(request, check)
             headers = self._gate.admit(request, check, decision)
