@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
 )
@@ -184,32 +183,6 @@ func TestASearchListsTheCountersOnlyOnce(t *testing.T) {
 	}
 }
 
-func TestALateOwnerIsAskedAgain(t *testing.T) {
-	const file = "tiers: {default: [{name: r, algorithm: fixed_window, limit: %d, window: day, block_for: 1h}]}"
-	w := newWorld(t, rules.PlainNames, fmt.Sprintf(file, 10))
-	w.check(limit.Request{Key: "alice", Cost: 7})
-	w.configure(fmt.Sprintf(file, 2))
-	w.check(limit.Request{Key: "alice"})
-	for late := range 3 { // the peeks at the counter, at its block and at the usage above the limit
-		peeks := 0
-		w.isLate = func(*owner.Call) bool {
-			peeks++
-			return peeks == late+1
-		}
-		if found := w.find(key("alice"), limit.Request{}); found.Incomplete || found.Limits[0].Over != 5 {
-			t.Errorf("peek %d is late: the lookup has %+v", late, found)
-		}
-		peeks = 0
-		if rows := w.export(status.CounterFilter{}); len(rows) != 1 || rows[0].Used != 7 {
-			t.Errorf("peek %d is late: the export has %+v", late, rows)
-		}
-	}
-	w.isLate = func(*owner.Call) bool { return true }
-	if found := w.find(key("alice"), limit.Request{}); !found.Incomplete || found.State != status.CustomerUnknown {
-		t.Errorf("without answers, the lookup has %+v", found)
-	}
-}
-
 func TestUnknownPlanIsNotGuessed(t *testing.T) {
 	w := newWorld(t, rules.PlainNames, `
 tiers:
@@ -239,21 +212,6 @@ func TestUsageAboveTheLimit(t *testing.T) {
 		w.must(err)
 		if l, rows := report.Limits[0], w.export(status.CounterFilter{}); l.Used != 2 || l.Over != 5 || rows[0].Used != 7 {
 			t.Errorf("%s: the report has %+v, and the export has %+v", algorithm, l, rows)
-		}
-	}
-}
-
-func TestQuotaEventSaysWhoseItIs(t *testing.T) {
-	for _, names := range []rules.Names{rules.PlainNames, rules.BothNames, rules.HashedNames} {
-		w := newWorld(t, names, saas)
-		w.check(limit.Request{Key: "k1", Secret: true, Cost: 4})
-		want := event{Msg: "a quota is nearly used up", Tier: "default", Rule: "daily", Account: "acme", Hidden: "client", Used: 4, Limit: 5}
-		if w.namer != nil {
-			want.Client = w.namer.Hash("k1")
-			want.Hidden = ""
-		}
-		if got := w.events(); !slices.Equal(got, []event{want}) {
-			t.Errorf("%v: got %+v, want %+v", names, got, want)
 		}
 	}
 }

@@ -23,9 +23,12 @@ type tester interface {
 	Context() context.Context
 }
 
+var hashKey = [16]byte{1}
+
 // A world is an engine and a view on one table, with a clock and rules that a test changes.
 type world struct {
 	*usage.View
+	cfg     usage.Config
 	t       tester
 	engine  *engine.Engine
 	table   *engine.Table
@@ -36,28 +39,37 @@ type world struct {
 	former  map[rules.EntityName][]rules.FormerCounter
 	listErr error
 
-	listings int                    // how often the counters were listed
-	isLate   func(*owner.Call) bool // reports whether the owner misses the deadline of a peek; it may be nil
+	listings int                     // how often the counters were listed
+	isLate   func(*owner.Call) bool  // reports whether the owner misses the deadline of a peek; it may be nil
+	fail     func(*owner.Call) error // returns the error of a single call; it may be nil
 }
 
 func newWorld(t tester, names rules.Names, file string) *world {
 	w := &world{t: t, now: time.Date(2027, 1, 10, 7, 0, 0, 0, time.UTC), former: map[rules.EntityName][]rules.FormerCounter{}}
 	privacy := usage.Privacy{Names: names}
+	var namerReady func() bool
 	if names != rules.PlainNames {
-		w.namer = rules.NewNamer(names, [16]byte{1})
+		namerReady = func() bool { return true }
+		w.namer = rules.NewNamer(names, hashKey)
 		privacy.Hide = w.namer.Hash
 	}
 	clock := func() int64 { return w.now.UnixNano() }
 	w.table = engine.NewTable(owner.Config{Partitions: 4, Now: clock, QuotaShare: 80})
 	holds := hold.NewRegistry(hold.Config{Holder: 1, Partitions: 4, Locate: w.table.Locate, Now: clock, Send: func(owner.Call, bool) {}})
 	w.engine = engine.New(engine.Config{
-		Rules: w, Counters: w, Holds: holds, Now: clock, Namer: w.namer, NamerReady: func() bool { return true }, Privacy: privacy,
+		Rules: w, Counters: w, Holds: holds, Now: clock, Namer: w.namer, NamerReady: namerReady, Privacy: privacy,
+		RegionShare: func(r *limit.Rule) *limit.Rule { return r.WithPart(r.PartOf(0, 1, 2)) }, // one of two regions
 	})
-	cfg := w.engine.ViewConfig()
-	cfg.List = w.list
-	w.View = usage.New(cfg)
+	w.cfg = w.engine.ViewConfig()
+	w.changeView(func(cfg *usage.Config) { cfg.List = w.list })
 	w.configure(file)
 	return w
+}
+
+// changeView replaces the view by a view with a changed configuration.
+func (w *world) changeView(change func(*usage.Config)) {
+	change(&w.cfg)
+	w.View = usage.New(w.cfg)
 }
 
 // configure replaces the rules. Like a node, it remembers the former names of counters.
@@ -99,6 +111,11 @@ func (w *world) ViewAll(_ context.Context, calls []owner.Call, verdicts []limit.
 }
 
 func (w *world) Decide(ctx context.Context, call *owner.Call, v *limit.Verdict) error {
+	if w.fail != nil {
+		if err := w.fail(call); err != nil {
+			return err
+		}
+	}
 	verdicts := make([]limit.Verdict, 1)
 	err := w.DecideAll(ctx, []owner.Call{*call}, verdicts)
 	*v = verdicts[0]
@@ -130,6 +147,23 @@ func (w *world) check(req limit.Request) limit.Verdict {
 	v, err := w.engine.Check(w.t.Context(), req)
 	w.must(err)
 	return v
+}
+
+// reserve starts a request that holds its cost until the test ends.
+func (w *world) reserve(req limit.Request) {
+	w.t.Helper()
+	_, v, err := w.engine.Reserve(w.t.Context(), req)
+	w.must(err)
+	if !v.Allowed {
+		w.t.Fatalf("the reservation is denied: %+v", v)
+	}
+}
+
+func (w *world) report(req limit.Request) limit.Usage {
+	w.t.Helper()
+	report, err := w.Usage(w.t.Context(), req)
+	w.must(err)
+	return report
 }
 
 func (w *world) export(filter status.CounterFilter) (all []status.Counter) {
@@ -179,6 +213,10 @@ func key(name string) status.Subject { return status.Subject{Kind: status.KeySub
 
 func account(name string) status.Subject {
 	return status.Subject{Kind: status.AccountSubject, Name: name}
+}
+
+func address(text string) status.Subject {
+	return status.Subject{Kind: status.AddressSubject, Name: text}
 }
 
 func model(name string) map[string]string { return map[string]string{"model": name} }

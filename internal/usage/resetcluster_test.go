@@ -1,0 +1,178 @@
+package usage_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/ringlimit/ringlimit/internal/base/author"
+	"github.com/ringlimit/ringlimit/internal/usage"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// A fakeCluster records what a reset asks of the other nodes and regions.
+type fakeCluster struct {
+	silentNodes, silentRegions []string
+
+	steps   []string
+	history []status.Change
+	log     bytes.Buffer
+}
+
+func (c *fakeCluster) Reset(err error) {
+	c.steps = append(c.steps, fmt.Sprint("count, failed: ", err != nil))
+}
+
+func (*fakeCluster) RuleLabel(fullName string) string { return fullName }
+
+// joinCluster makes the world's table one node of a cluster.
+func (w *world) joinCluster() *fakeCluster {
+	c := &fakeCluster{}
+	w.fail = func(call *owner.Call) error {
+		if call.Mode != limit.Refund {
+			return nil
+		}
+		step := "empty " + call.Rule.FullName()
+		if bytes.HasPrefix(call.Counter, []byte("receipt")) {
+			step += " receipt"
+		}
+		c.steps = append(c.steps, fmt.Sprint(step, " of ", call.Rule.Capacity()))
+		return nil
+	}
+	w.changeView(func(cfg *usage.Config) {
+		cfg.Cluster = &usage.Cluster{
+			ReceiptOf: func(counter []byte) []byte { return append([]byte("receipt"), counter...) },
+			Forget: func(_ context.Context, counters []limit.Charge) []string {
+				c.steps = append(c.steps, fmt.Sprint("forget ", len(counters)))
+				return c.silentNodes
+			},
+			ResetRegions: func(_ context.Context, counters []limit.Charge) []string {
+				c.steps = append(c.steps, fmt.Sprint("tell the regions of ", len(counters)))
+				return c.silentRegions
+			},
+			NoteReset: func(change status.Change) { c.history = append(c.history, change) },
+			Metrics:   c,
+			Logger:    lineLogger(&c.log),
+		}
+	})
+	return c
+}
+
+func TestStepsOfAResetInACluster(t *testing.T) {
+	w := newWorld(t, rules.PlainNames, `
+tiers:
+  default: [{name: r, algorithm: fixed_window, limit: 10, window: day}]
+  global: [{name: r, scope: global, algorithm: fixed_window, limit: 20, window: day}]
+  idle: [{name: r, algorithm: fixed_window, limit: 30, window: day}]
+  used: [{name: r, algorithm: fixed_window, limit: 40, window: day}]
+`)
+	cluster := w.joinCluster()
+	cluster.silentNodes = []string{"b"}
+	cluster.silentRegions = []string{"us"}
+	w.check(limit.Request{Key: "alice", Tier: "used"})
+	const global = "Global limits are reset in all regions. The figures cover only this region."
+	expect(t, "the preview", w.reset(status.ResetRequest{Subject: key("alice"), DryRun: true}).Notes, global)
+
+	report, err := w.ResetCustomer(author.With(t.Context(), "ann"), status.ResetRequest{Subject: key("alice")})
+	w.must(err)
+	expect(t, "the steps", cluster.steps,
+		"empty default/r of 10", "empty global/r of 10", "empty used/r of 40", "empty global/r receipt of 10", "empty idle/r of 30",
+		"forget 4", "count, failed: false", "tell the regions of 1")
+	expect(t, "the notes", report.Notes, global,
+		"These nodes did not answer, and may deny the customer for 5 more seconds: b.",
+		"These regions did not confirm the reset, so repeat it: us.")
+	expect(t, "the log", takeLines(&cluster.log),
+		`msg="a client was reset" by=ann rules="[default/r global/r used/r]" unreached_nodes=[b]`,
+		`msg="other regions did not confirm a reset" regions=[us]`)
+}
+
+func TestAResetForAnotherRegionStaysInTheCluster(t *testing.T) {
+	w := newWorld(t, rules.PlainNames, "tiers: {default: [{name: r, scope: global, algorithm: fixed_window, limit: 20, window: day}]}")
+	cluster := w.joinCluster()
+	var m rules.Matches
+	w.must(w.set.Match(&limit.Request{Key: "alice"}, &m))
+	w.must(w.ResetForRegion(t.Context(), "us", []limit.Charge{{Counter: m.Winners[0].Counter, Rule: m.Winners[0].Rule}}))
+	expect(t, "the steps", cluster.steps, "empty default/r of 10", "empty default/r receipt of 10", "forget 1", "count, failed: false")
+	expect(t, "the log", takeLines(&cluster.log), `msg="a client was reset" from_region=us rules=[default/r]`)
+}
+
+func TestNodesForgetTheirDenialsAfterAFailedReset(t *testing.T) {
+	w := newWorld(t, rules.PlainNames, dailyLimit)
+	cluster := w.joinCluster()
+	w.fail = func(call *owner.Call) error {
+		if call.Mode == limit.Refund {
+			return errDown
+		}
+		return nil
+	}
+	_, err := w.Reset(t.Context(), limit.Request{Key: "alice"}, "")
+	if err == nil || !strings.Contains(err.Error(), "safe to retry") {
+		t.Errorf("got %v", err)
+	}
+	expect(t, "the steps", cluster.steps, "forget 1", "count, failed: true")
+	if log := cluster.log.String(); !strings.HasPrefix(log, `msg="a reset failed"`) {
+		t.Errorf("the log has %s", log)
+	}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := w.Reset(ended, limit.Request{Key: "alice"}, ""); !errors.Is(err, context.Canceled) {
+		t.Errorf("after the caller has left: %v", err)
+	}
+}
+
+func TestAResetStartsWithTheOwnersThatAnswer(t *testing.T) {
+	w := newWorld(t, rules.PlainNames, threeTiers(""))
+	cluster := w.joinCluster()
+	w.check(limit.Request{Key: "alice", Tier: "pro"})
+	w.isLate = func(call *owner.Call) bool { return call.Rule.Tier == "gold" }
+	result, err := w.Reset(t.Context(), limit.Request{Key: "alice"}, "")
+	w.must(err)
+	expect(t, "the steps", cluster.steps, "empty default/r of 10", "empty pro/r of 30", "empty gold/r of 20", "forget 3", "count, failed: false")
+	expect(t, "the log", takeLines(&cluster.log), `msg="a client was reset" rules="[default/r gold/r pro/r]"`)
+	if want := []limit.ClearedLimit{{Rule: "r", Tier: "gold"}, {Rule: "r", Tier: "pro"}}; !slices.Equal(result.Cleared, want) {
+		t.Errorf("got %+v, want %+v", result.Cleared, want)
+	}
+}
+
+func TestHistoryOfResets(t *testing.T) {
+	file := "tiers:\n  default:\n    - {name: all, by: [everyone], algorithm: fixed_window, limit: 50, window: day}\n"
+	for i := range 21 {
+		file += fmt.Sprintf("  t%02d: [{name: r, algorithm: fixed_window, limit: 5, window: day}]\n", i)
+	}
+	w := newWorld(t, rules.PlainNames, file)
+	byAnn := author.With(t.Context(), "ann")
+	reset := func(ctx context.Context, rule string) {
+		_, err := w.Reset(ctx, limit.Request{Key: "alice"}, rule)
+		w.must(err)
+	}
+	w.check(limit.Request{Key: "alice", Tier: "t00"})
+	reset(byAnn, "") // a single table has no history
+	cluster := w.joinCluster()
+	reset(byAnn, "") // there is nothing to clear
+	w.check(limit.Request{Key: "alice", Tier: "t00"})
+	reset(t.Context(), "") // a program's reset
+	if cluster.history != nil {
+		t.Fatalf("the history has %+v", cluster.history)
+	}
+
+	for i := range 21 {
+		w.check(limit.Request{Key: "alice", Tier: fmt.Sprintf("t%02d", i)})
+	}
+	reset(byAnn, "")
+	reset(byAnn, "all")
+	want := []status.Change{
+		{By: "ann", Lines: append(slices.Repeat([]string{`reset r of "alice"`}, 20), "… and more"), Subjects: []status.Subject{key("alice")}},
+		{By: "ann", Lines: []string{`reset all of "everyone"`}},
+	}
+	if !reflect.DeepEqual(cluster.history, want) {
+		t.Errorf("got  %+v\nwant %+v", cluster.history, want)
+	}
+}
