@@ -124,6 +124,30 @@ func TestOnlyTheAccountsOwnCountersTellItsModels(t *testing.T) {
 	expect(t, "with a key's counter and a counter of a deleted rule", w.limitsOf(account("acme")))
 }
 
+func TestResetOfARuleByModelDoesNotDependOnOtherRules(t *testing.T) {
+	const file = `
+tiers:
+  default: [{name: tokens, algorithm: fixed_window, limit: 5, window: day}]
+  free: [{name: tokens, by: [account], algorithm: fixed_window, limit: 5, window: day}]
+  pro:
+    - {name: tokens, by: [account, attribute model], algorithm: fixed_window, limit: 5, window: day}
+    - {name: images, by: [account, attribute size], algorithm: fixed_window, limit: 5, window: day}
+    - {name: pages, by: [account, route], algorithm: fixed_window, limit: 5, window: day}
+accounts: {small: {tier: free}, large: {tier: pro}}
+`
+	w := newWorld(t, rules.PlainNames, file)
+	for _, name := range []string{"small", "large"} {
+		w.check(limit.Request{Key: "k", Route: "GET /a", Attributes: limit.ForAccount(name).Attributes})
+	}
+	cleared := func(asked status.ResetRequest) []string { return describeLimits(w.reset(asked).Cleared) }
+	expect(t, "another tier counts by model", cleared(status.ResetRequest{Subject: account("small"), Rule: "tokens"}), "tokens 1/5 open")
+	expect(t, "only another rule is used", cleared(status.ResetRequest{Subject: account("large"), Rule: "images"}))
+	expect(t, "another tier counts by key", cleared(status.ResetRequest{Subject: account("large"), Rule: "tokens"}))
+
+	w.configure(strings.Replace(file, "free: [{name: tokens", "free: [{name: other", 1))
+	expect(t, "only keys have the rule without a model", cleared(status.ResetRequest{Subject: account("large"), Rule: "tokens"}))
+}
+
 func TestAResetThatCannotConcernTheAccountCausesNoListing(t *testing.T) {
 	w := newWorld(t, rules.PlainNames, saas)
 	own := &limit.CallerLimit{Name: "tokens", Algorithm: limit.FixedWindow, Limit: 3, Window: time.Hour}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -32,18 +33,26 @@ func (v *View) findTargets(ctx context.Context, set *rules.Set, req limit.Reques
 	}
 	var targets resetTargets
 	var err error
-	switch {
-	case isOpenRule && len(variants) == 0: // the account has not used the rule
-	case req.Key == "" && rule != "":
+	if req.Key == "" && rule != "" {
 		targets, err = v.findKeylessCounters(ctx, set, req, variants, rule)
-	default:
+	} else {
 		targets, err = v.findClientCounters(ctx, set, req, variants, rule)
+	}
+	if isOpenRule && foundNoCounter(err) { // the account has the rule, but has not used it
+		err = nil
 	}
 	if missed != nil {
 		targets.missed = front.NewProblem(http.StatusServiceUnavailable, "", fmt.Sprintf(
 			"some of the account's counters of %s may not have been reset; it is safe to retry: %v", strings.Join(open, ", "), missed))
 	}
 	return targets, err
+}
+
+// foundNoCounter reports whether err says that a request leads to no counter of the named rule, or only to the
+// counters of single keys.
+func foundNoCounter(err error) bool {
+	input, ok := errors.AsType[*limit.InputError](err)
+	return ok && (input.Field == "rule" || input.Field == "key")
 }
 
 // checkResettable refuses an invalid request before it can cause a listing.
