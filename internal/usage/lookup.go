@@ -54,7 +54,7 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, va
 // isKnown reports whether the cluster has usage, an entry or a ban for the subject.
 func isKnown(found *status.Lookup, p *plan) bool {
 	used := slices.ContainsFunc(found.Limits, func(l status.ClientLimit) bool {
-		return !l.Shared && (l.Used > 0 || l.State == status.LimitBlocked)
+		return !l.Shared && (l.Used+l.Over > 0 || l.State == status.LimitBlocked)
 	})
 	banned := slices.ContainsFunc(found.Blocks, func(b status.Block) bool {
 		return b.Client != "" || b.Account != "" || b.IP != "" && isAddress(found.Key)

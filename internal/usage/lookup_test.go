@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -145,6 +146,23 @@ tiers:
 	w.fail = nil
 	w.changeView(func(cfg *usage.Config) { cfg.RegionShare = nil })
 	expect(t, "without regions", w.limitsOf(key("bob")), "global 0/10 open", "local 0/10 open")
+}
+
+func TestUsageRemainsUnderALimitOfZero(t *testing.T) {
+	w := newWorld(t, rules.PlainNames, dailyLimit)
+	w.check(limit.Request{Key: "alice", Cost: 3})
+	w.configure(strings.Replace(dailyLimit, "limit: 5", "limit: 0", 1))
+	found := w.find(key("alice"), limit.Request{})
+	expect(t, "the lookup", describeLimits(found.Limits), "r 3/0 used_up")
+	if !found.Known {
+		t.Error("a client with usage is unknown")
+	}
+	expect(t, "the preview", describeLimits(w.reset(status.ResetRequest{Subject: key("alice"), DryRun: true}).Cleared), "r 3/0 used_up")
+	if result, err := w.Reset(t.Context(), limit.Request{Key: "alice"}, ""); err != nil || len(result.Cleared) != 1 {
+		t.Errorf("the reset returns %+v, %v", result, err)
+	}
+	w.configure(dailyLimit)
+	expect(t, "after the reset", w.limitsOf(key("alice")), "r 0/5 open")
 }
 
 func TestUsageAboveALoweredBurst(t *testing.T) {

@@ -95,7 +95,7 @@ func describeReset(result *limit.ResetResult, rows []row) {
 
 // needsReset reports whether the counter has charges or a block, or may have them.
 func (r *row) needsReset() bool {
-	return r.unanswered || r.Used > r.InUse || !r.BlockedUntil.IsZero()
+	return r.unanswered || r.total() > r.InUse || !r.BlockedUntil.IsZero()
 }
 
 // EmptyCounters has the owners empty the counters. It stops at the first failure.

@@ -23,9 +23,6 @@ func (v *View) ResetCustomer(ctx context.Context, asked status.ResetRequest) (st
 	if err != nil {
 		return status.ResetReport{}, err
 	}
-	if err := v.readOverdrafts(ctx, targets.active); err != nil {
-		return status.ResetReport{}, err
-	}
 	var result limit.ResetResult
 	if asked.DryRun {
 		describeReset(&result, targets.active)

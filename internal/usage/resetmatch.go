@@ -127,7 +127,11 @@ func (v *View) readResettable(ctx context.Context, set *rules.Set, names, varian
 	for _, req := range slices.Concat(names, variants) {
 		found.addOtherTiers(set, req, v.matchCounters)
 	}
-	return v.readRows(ctx, found.limits)
+	rows, err := v.readRows(ctx, found.limits)
+	if err != nil {
+		return nil, err
+	}
+	return rows, v.readOverdrafts(ctx, rows) // under a limit of 0, all usage is an overdraft
 }
 
 // matchCounters returns the limits of req.Route, or of all routes if it is empty, whose counters can be reset.
