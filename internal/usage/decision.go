@@ -49,7 +49,7 @@ func (v *View) nextRequest(set *rules.Set, client *clientState) (f forecast) {
 	}
 	tiers := []string{client.req.Tier}
 	for _, r := range client.rows {
-		if r.planUnknown && r.Tier != "" {
+		if r.planUnknown {
 			tiers = appendNew(tiers, r.Tier)
 		}
 	}

@@ -1,6 +1,8 @@
 package usage
 
 import (
+	"slices"
+
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -33,26 +35,29 @@ func (p *plan) hasTier(ofAccount bool) bool {
 
 // markPlan marks the rows that the plan does not have, and the rows for which the plan is not known.
 func (p *plan) markPlan(rows []row) {
-	first := map[string]limit.RuleID{} // by counter
-	contested := map[string]bool{}
-	for _, r := range rows {
-		counter := string(r.winner.Counter)
-		if id, found := first[counter]; !found {
-			first[counter] = r.winner.Rule.ID()
-		} else if id != r.winner.Rule.ID() {
-			contested[counter] = true
-		}
-	}
+	contested := contestedCounters(rows)
 	for i := range rows {
 		r := &rows[i]
 		known := p.hasTier(r.winner.OfAccount())
-		r.inactive = known && r.Tier != "" && isCustomers(r)
+		// An address has no plan, and an account with a tier has no limits in other tiers.
+		r.inactive = known && r.Tier != "" && valuesOf(r.winner.Counter).key != ""
 		r.planUnknown = !known && contested[string(r.winner.Counter)] && r.isUsed() && !r.Shared
 	}
 }
 
-// isCustomers reports whether the counter belongs to a key or an account. Only those have plans.
-func isCustomers(r *row) bool {
-	counted := valuesOf(r.winner.Counter)
-	return counted.key != "" || counted.account != ""
+// contestedCounters returns the counters whose limit depends on the tier. The rules for two routes may also share a
+// counter, but that says nothing about the plan.
+func contestedCounters(rows []row) map[string]bool {
+	contested := map[string]bool{}
+	earlier := map[string][]*row{} // by counter
+	for i := range rows {
+		r := &rows[i]
+		counter := string(r.winner.Counter)
+		differs := func(other *row) bool { return other.Tier != r.Tier && other.winner.Rule.ID() != r.winner.Rule.ID() }
+		if slices.ContainsFunc(earlier[counter], differs) {
+			contested[counter] = true
+		}
+		earlier[counter] = append(earlier[counter], r)
+	}
+	return contested
 }

@@ -82,3 +82,20 @@ func TestTiersWithTheSameLimitLeaveNoDoubt(t *testing.T) {
 		t.Error("the plan is unknown")
 	}
 }
+
+func TestACounterThatOneTierSharesSaysNothingAboutThePlan(t *testing.T) {
+	w := newWorld(t, rules.PlainNames, `
+tiers:
+  default:
+    - {name: a, counter: c, route_pattern: GET /a, algorithm: fixed_window, limit: 1, window: day}
+    - {name: b, counter: c, route_pattern: GET /b, algorithm: fixed_window, limit: 5, window: day}
+`)
+	w.check(limit.Request{Key: "alice", Route: "GET /a"})
+	for _, tier := range []string{"", "default"} {
+		found := w.find(key("alice"), limit.Request{Tier: tier})
+		if found.PlanUnknown {
+			t.Errorf("with the tier %q, the plan is unknown", tier)
+		}
+		expect(t, "the reasons", reasonTexts(&found), `The limit "a" for route "GET /a" is used up (1 of 1) until 2027-01-11T00:00:00Z.`)
+	}
+}
