@@ -22,7 +22,8 @@ func accountRequest(set *rules.Set, req limit.Request) (limit.Request, bool) {
 	return withAttribute(whole, limit.AccountAttribute, account), account != "" && req.Limit == nil
 }
 
-// openRules returns the names of the account's rules that count by something that the request lacks.
+// openRules returns the names of the account's rules that count by something that the request lacks. The
+// request must have an account and no key, so that the rules explain only the account's own limits.
 func openRules(set *rules.Set, account limit.Request) (names []string) {
 	tiers := []string{account.Tier}
 	if account.Tier == "" {
@@ -31,9 +32,7 @@ func openRules(set *rules.Set, account limit.Request) (names []string) {
 	for _, account.Tier = range tiers {
 		x, _ := set.Explain(&account) // the callers refuse an invalid request when they match it
 		for _, c := range x.Rules {
-			isAccountRule := slices.Contains(c.By, byAccount) && !slices.Contains(c.By, byClient)
-			applies := c.Of == tierEntity(x.AccountTier) || c.Of == tierEntity(rules.DefaultTier)
-			if isAccountRule && !c.Unlimited && applies && c.Lacks(&account) != "" {
+			if !c.Unlimited && c.Lacks(&account) != "" {
 				names = appendNew(names, c.Name)
 			}
 		}
@@ -76,8 +75,4 @@ func agrees(req *limit.Request, others map[string]string) bool {
 		}
 	}
 	return !req.IP.IsValid() || variant.IP == req.IP
-}
-
-func tierEntity(tier string) string {
-	return rules.EntityName{Kind: rules.TierEntity, Name: tier}.String()
 }

@@ -88,7 +88,6 @@ func (x *export) addScattered(ctx context.Context, page *listing.Page) error {
 		}
 		// Limits of several tiers may have the same former name, whose usage must appear only once.
 		isNew := !x.anyListed(at.names)
-		x.markListed(page.Entries[i].Name)
 		for _, w := range at.names {
 			x.markListed(w.Counter)
 		}

@@ -107,9 +107,6 @@ func (m *rowMaker) counter(at *placement, r *row, now time.Time) status.Counter 
 	req := m.requestOf(&at.Counted)
 	listed := rules.Listing{}
 	if m.set.HasLists() && at.Tier != status.EnvoyTier {
-		if req.Key == absentKey {
-			req.Key = ""
-		}
 		listed = m.set.MatchLists(&req, now, &m.matches)
 	}
 	r.inactive = at.inactive || listed.Kind == rules.ExemptEntity
