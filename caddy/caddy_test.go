@@ -32,18 +32,9 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
-	s := &site{T: t, dir: t.TempDir(), address: freeAddress(t)}
+	s := &site{T: t, dir: t.TempDir(), address: servertest.FreeAddress(t)}
 	t.Cleanup(func() { caddy.Stop() })
 	return s
-}
-
-func freeAddress(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 func (s *site) write(name, text string) string {
@@ -108,7 +99,7 @@ func (s *site) expect(status int, path string, headers ...string) {
 }
 
 func TestTheNodeOutlivesReloads(t *testing.T) {
-	s, admin := newSite(t), freeAddress(t)
+	s, admin := newSite(t), servertest.FreeAddress(t)
 	s.mustLoad(s.embedded(1, "admin "+admin), "ringlimit")
 	s.expect(200, "/")
 	s.expect(429, "/")

@@ -17,6 +17,7 @@ import (
 	"github.com/caddyserver/caddy/v2/caddyconfig"
 	"github.com/caddyserver/caddy/v2/caddyconfig/caddyfile"
 
+	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
 	"github.com/ringlimit/ringlimit/limit"
@@ -127,7 +128,7 @@ func TestKeywordsMayHaveCapitals(t *testing.T) {
 func TestTwoRegionsShareAGlobalLimit(t *testing.T) {
 	const total = 100
 	s, ca := newSite(t), testca.New()
-	listen := map[string]string{"eu": freeAddress(t), "us": freeAddress(t)}
+	listen := map[string]string{"eu": servertest.FreeAddress(t), "us": servertest.FreeAddress(t)}
 	file := s.write("rules.yaml", fmt.Sprintf(`regions: {eu: {connect: [%q]}, us: {connect: [%q]}}
 tiers: {default: [{name: quota, scope: global, algorithm: token_bucket, limit: %d, window: 24h}]}`, listen["eu"], listen["us"], total))
 	option := func(region string) string {
@@ -178,7 +179,7 @@ tiers: {default: [{name: quota, scope: global, algorithm: token_bucket, limit: %
 func TestRenewedCertificatesAreUsed(t *testing.T) {
 	s, ca := newSite(t), testca.New()
 	authority, cert, key := ca.Files(t, s.dir, "eu")
-	listen := freeAddress(t)
+	listen := servertest.FreeAddress(t)
 	global := s.embedded(1, fmt.Sprintf("region eu\nregion_listen %s\nregion_ca %s\nregion_cert %s\nregion_key %s", listen, authority, cert, key))
 	showsItsFile := func() bool {
 		conn, err := tls.Dial("tcp", listen, &tls.Config{RootCAs: ca.Pool(), ServerName: "eu", Certificates: []tls.Certificate{ca.Pair("us")}, NextProtos: []string{"h2"}})
@@ -205,7 +206,7 @@ func TestRenewedCertificatesAreUsed(t *testing.T) {
 
 func TestAdminAPIRequiresAToken(t *testing.T) {
 	const first, second = "0123456789abcdef-first", "0123456789abcdef-second"
-	s, admin := newSite(t), freeAddress(t)
+	s, admin := newSite(t), servertest.FreeAddress(t)
 	global := s.embedded(1, "admin "+admin+"\nadmin_token_file "+s.write("tokens", first+"\n"+second))
 	expect := func(token string, want int) {
 		t.Helper()

@@ -158,7 +158,7 @@ descriptors:
 		{"log", log.String(), "rules changed"},
 	} {
 		if !strings.Contains(output.text, output.want) {
-			t.Errorf("%s lacks %s", output.name, output.want)
+			t.Errorf("%s lacks %s: %.500s", output.name, output.want, output.text)
 		}
 		for line := range strings.Lines(output.text) {
 			if regexp.MustCompile(`sk_(file|next|x\b|\*)`).MatchString(line) {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"os/exec"
 	"slices"
@@ -30,25 +29,6 @@ func BuildPackage(ctx context.Context, source, pkg, binary string, flags ...stri
 	}
 	return binary, nil
 }
-
-// AnyPort is a loopback address whose port the system chooses.
-const AnyPort = "127.0.0.1:0"
-
-// FreeAddresses returns n different loopback addresses on which nothing listens.
-func FreeAddresses(n int) (addresses []string, err error) {
-	for range n {
-		l, err := net.Listen("tcp", AnyPort)
-		if err != nil {
-			return nil, err
-		}
-		defer l.Close() // only at the end, so that no port is chosen twice
-		addresses = append(addresses, l.Addr().String())
-	}
-	return addresses, nil
-}
-
-// Port returns the port of an address.
-func Port(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }
 
 // ServiceEnv returns the variables with which Envoy's rate limit service, or `ringlimit ratelimit`, reads the directory
 // root and listens on the default ports of host.

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -16,6 +15,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/launch"
 )
 
 // Buffer can be read while a process writes to it.
@@ -54,15 +55,14 @@ func SavedAs(text string) map[string]string {
 	return map[string]string{"with a mark": "\ufeff" + text, "UTF-16LE": little.String(), "UTF-16BE": big.String()}
 }
 
-// FreeAddress returns a loopback address whose port was free a moment ago.
+// FreeAddress returns a free loopback address, which the system gives to no other listener.
 func FreeAddress(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	addresses, err := launch.FreeAddresses(1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
-	return l.Addr().String()
+	return addresses[0]
 }
 
 // Environment is like os.LookupEnv for variables written as NAME=value. Later ones override earlier ones.
