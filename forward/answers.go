@@ -201,7 +201,7 @@ func (r *round) finish(from, end int) {
 		}
 	}
 	s := &r.states[from]
-	if r.results[from].Err == nil && r.taken == 0 {
+	if r.results[from].Err == nil {
 		r.heard(s)
 	}
 	for k := from; k < end; k++ {
@@ -252,19 +252,16 @@ func (r *round) heard(s *state) {
 // verdict answers a call by itself: with its owner's verdict, or on_failure's.
 func (r *round) verdict(k int) (*limit.Verdict, error) {
 	c, result := &r.calls[k], &r.results[k]
-	rule := c.Rule // on_failure counts by another
-	if result.Err != nil {
-		r.awaitLooks()
-		failed, reportable := r.toReport(k)
-		v, err := r.onFailure(k)
-		if err != nil {
-			return nil, err
-		}
-		if reportable && v.Allowed {
-			r.router.reportAllowed(failed)
-		}
-		result.Verdict = v
+	switch err := result.Err; {
+	case err == nil:
+	case errors.Is(err, context.Canceled), c.Mode == limit.Settle, c.IsReport(): // nobody waits for an answer
+		return nil, err
+	case c.Mode == limit.Refund:
+		r.noteFailure(k)
+		return nil, err
+	default:
+		r.decideTogether(k, k+1)
 	}
-	result.Verdict.Rule = rule
+	result.Verdict.Rule = c.Rule
 	return &result.Verdict, nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/countercache"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -55,7 +56,7 @@ func TestLawDenyCacheAnswersAsTheOwnerWould(t *testing.T) {
 			case "refund":
 				state, _ = rule.Refund(state, now, cost)
 				pass(slowest, "back")
-				cache.forget(now, call.ID)
+				cache.Forget(now, call.ID)
 			case "late":
 				for _, arrive := range late {
 					arrive()
@@ -191,7 +192,7 @@ func TestDenyCacheForgets(t *testing.T) {
 	cache, rule := remember(t, time.Second)
 	other := denialCall("k", tokens(t, 11), 1)
 	cache.add(100, 102, other, &limit.Verdict{RetryAfter: time.Second})
-	cache.forget(110, other.ID)
+	cache.Forget(110, other.ID)
 	for what, call := range map[string]*owner.Call{"one rule": denialCall("k", rule, 1), "the other": other} {
 		if _, ok := find(cache, 110, call); ok {
 			t.Errorf("still has the denial by %s", what)
@@ -204,7 +205,7 @@ func TestDenyCacheForgets(t *testing.T) {
 func TestDenyCacheForgetsWhatIsUnderWay(t *testing.T) {
 	cache, rule := newDenyCache(8), tokens(t, 10)
 	call, denied := denialCall("k", rule, 1), &limit.Verdict{RetryAfter: time.Second}
-	cache.forget(10, call.ID)
+	cache.Forget(10, call.ID)
 	cache.add(10, 12, call, denied)
 	if _, ok := find(cache, 12, call); ok {
 		t.Error("a denial from before the refund is remembered")
@@ -218,8 +219,8 @@ func TestDenyCacheForgetsWhatIsUnderWay(t *testing.T) {
 // Its memory is fixed; what ends first gives way.
 func TestDenyCacheIsBounded(t *testing.T) {
 	cache, rule := newDenyCache(1), tokens(t, 10)
-	if len(cache.sets) != 1 {
-		t.Fatalf("%d sets", len(cache.sets))
+	if cache.Sets() != 1 {
+		t.Fatalf("%d sets", cache.Sets())
 	}
 	names := "abcdefghij"
 	for i := range names {
@@ -227,15 +228,15 @@ func TestDenyCacheIsBounded(t *testing.T) {
 	}
 	for i := range names {
 		_, ok := find(cache, 10, denialCall(names[i:i+1], rule, 1))
-		if want := i == len(names)-1 || i >= len(names)-cacheWays; ok != want {
+		if want := i == len(names)-1 || i >= len(names)-countercache.Ways; ok != want {
 			t.Errorf("%c: found %v", names[i], ok)
 		}
 	}
 }
 
 func TestDenyCacheSizes(t *testing.T) {
-	for size, sets := range map[int]int{0: DefaultDenyCacheSize / cacheWays, 1: 1, 8: 1, 9: 2, 24: 4, 1000: 128} {
-		if got := len(newDenyCache(size).sets); got != sets {
+	for size, sets := range map[int]int{DefaultDenyCacheSize: DefaultDenyCacheSize / countercache.Ways, 1: 1, 8: 1, 9: 2, 24: 4, 1000: 128} {
+		if got := newDenyCache(size).Sets(); got != sets {
 			t.Errorf("size %d: %d sets, want %d", size, got, sets)
 		}
 	}

@@ -101,7 +101,7 @@ func Reason(err error) string {
 
 // Reasons are all that an Observer is told; some come twice.
 func Reasons() []string {
-	all := []string{otherReason, lostRefund}
+	all := []string{otherReason, LostRefund}
 	for _, k := range reasons() {
 		all = append(all, k.reason)
 	}

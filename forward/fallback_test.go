@@ -164,11 +164,12 @@ func TestFallbackFollowsTheRingsSize(t *testing.T) {
 		if v := f.take(t, name2, rule, 1); !v.Allowed || v.Limit != 50 {
 			t.Errorf("as one of two: %+v", v)
 		}
-		if got := f.fallback.bucket.Limit; got != 40 {
-			t.Errorf("capacity %d a second as one of two", got)
+		left := 0
+		for f.take(t, name2, tokens(t, 1000), 1).Allowed {
+			left++
 		}
-		if v := f.fallback.bucket.Peek(f.fallback.level, wall(), 1); v.Remaining > 20 {
-			t.Errorf("%d left of a capacity of which 21 were used", v.Remaining)
+		if left != 19 {
+			t.Errorf("%d were left of a capacity of 40, of which 21 were used", left)
 		}
 	})
 }
@@ -212,65 +213,3 @@ func TestOwnTableFull(t *testing.T) {
 type full struct{}
 
 func (full) Decide(int64, *owner.Call, *limit.Verdict) error { return owner.ErrFull }
-
-// leaky is a table of shares that may forget all of them.
-type leaky struct{ *owner.Table }
-
-func (leaky) MayForget(owner.ID) bool { return true }
-
-func TestDenialByAForgottenShareHoldsOnlyForThatShare(t *testing.T) {
-	shares := &leaky{table(1, wall)}
-	f := newFallback(table(1, wall), newUsedUp(0), shares, 0)
-	now, rule := wall(), tokens(t, 4)
-	call := func() *owner.Call {
-		return &owner.Call{Charge: limit.Charge{Counter: []byte("a"), Rule: rule, Cost: 1, Mode: limit.Take}}
-	}
-	f.decide(now, call(), 4)
-	f.decide(now, call(), 4)
-	shares.Table = table(1, wall)
-
-	if v := f.decide(now, call(), 4); v.Allowed {
-		t.Errorf("a second share: %+v", v)
-	}
-	if f.knownToDeny(now, call(), new(limit.Verdict)) {
-		t.Error("the whole limit counts as used up")
-	}
-	if v := f.decide(now, call(), 2); !v.Allowed {
-		t.Errorf("with a larger share: %+v", v)
-	}
-}
-
-func TestARefundOrSettleEndsTheDenialByAShare(t *testing.T) {
-	now, rule := wall(), tokens(t, 4)
-	call := func(mode limit.Mode) *owner.Call {
-		return &owner.Call{Charge: limit.Charge{Counter: []byte("a"), Rule: rule, Cost: 1, Mode: mode}}
-	}
-	for name, giveBack := range map[string]func(*fallback){
-		"refund": func(f *fallback) { f.refundShare(now, *call(limit.Refund), 4) },
-		"settle": func(f *fallback) {
-			unused := call(limit.Settle)
-			unused.Cost = 0
-			f.settle(now, unused, 4)
-		},
-	} {
-		shares := &leaky{table(1, wall)}
-		f := newFallback(table(1, wall), newUsedUp(0), shares, 0)
-		f.decide(now, call(limit.Take), 4)
-		f.decide(now, call(limit.Take), 4)
-		shares.Table = table(1, wall)
-		giveBack(f)
-		if v := f.decide(now+1, call(limit.Take), 4); !v.Allowed {
-			t.Errorf("after a %s: %+v", name, v)
-		}
-	}
-}
-
-func TestFallbackSharesAreBounded(t *testing.T) {
-	f := newFallback(table(1, wall), newUsedUp(0), table(1, wall), 0)
-	for i := range int64(2*maxShares + 1) {
-		f.share(0, tokens(t, 100+i), 2)
-	}
-	if len(f.shares) > maxShares {
-		t.Errorf("%d shares are kept", len(f.shares))
-	}
-}

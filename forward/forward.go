@@ -20,13 +20,10 @@
 //	round               each owner is handed its calls
 //	answers             the answers are waited for
 //	search              what nobody has counted is asked anew
-//	usedup, look        what on_failure knows about a counter: earlier denials, and its copies
-//	inquiry, onfailure  the answers of the copies, and the decision
+//	look, onfailure     calls without an owner's answer go to package internal/fallback
 //	corrections         tallies learn what became of a request
 //	overload            tallies are left out while owners are overloaded
-//	fallback, refunds   shares, and what a refused request had taken
-//	reports             what on_failure allows is passed on, to be counted later
-//	overlimit           on_failure: allow does not free a client whose flood makes answers late
+//	reports             allowed requests are counted later, and denied requests are refunded
 //	recall              denials that an overloaded node can give without asking
 //	settle              the end of a hold
 //	reset               what a node forgets when a counter is reset

@@ -6,10 +6,13 @@ import (
 	"io"
 	"log/slog"
 	"maps"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -185,10 +188,36 @@ type fixture struct {
 	local   *owner.Table
 	witness *witness
 	logs    *safeBuffer
+
+	refunding sync.WaitGroup
+	serial    atomic.Uint64
 }
 
-// Close ends the router, however long that takes.
-func (f *fixture) Close() { f.End(context.Background()) }
+// Close ends the router, and waits for its refunds.
+func (f *fixture) Close() {
+	f.End(context.Background())
+	f.refunding.Wait()
+}
+
+// backgroundRefunds makes one attempt to deliver each refund whose charge is known, and counts those that fail.
+type backgroundRefunds struct{ *fixture }
+
+func (f backgroundRefunds) Refund(now, chargedAt int64, c *owner.Call, outcome func() (hold.RefundKind, bool)) {
+	if counted, _ := outcome(); counted == hold.NoRefund {
+		return
+	}
+	refund := limit.Charge{Counter: slices.Clone(c.Counter), Rule: c.Rule, Cost: c.Cost, Mode: limit.Refund, Age: time.Duration(max(1, now-chargedAt))}
+	refund.Hold = limit.HoldRef{Holder: 1, Serial: f.serial.Add(1), Kind: limit.Exact}
+	id := c.ID
+	f.refunding.Go(func() {
+		f.DecideEach(context.Background(), []owner.Call{{Charge: refund}}, func(_ int, _ *limit.Verdict, err error) {
+			if err != nil {
+				f.witness.ForwardFailed(LostRefund)
+			}
+			f.Refunded(id)
+		})
+	})
+}
 
 func wall() int64 { return time.Now().UnixNano() }
 
@@ -197,7 +226,7 @@ func newFixture(t testing.TB, change func(*Config)) *fixture {
 	f := &fixture{local: table(params.Partitions, wall), witness: &witness{}, logs: &safeBuffer{}}
 	cfg := Config{
 		Self: self, Local: tableLocal{f.local}, Known: f.local, Fallback: table(1, wall), Place: owner.NewPlace(1), Now: wall,
-		Observer: f.witness, Logger: slog.New(slog.NewTextHandler(f.logs, nil)),
+		Refunds: backgroundRefunds{f}, Observer: f.witness, Logger: slog.New(slog.NewTextHandler(f.logs, nil)),
 	}
 	if change != nil {
 		change(&cfg)

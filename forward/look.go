@@ -2,27 +2,41 @@ package forward
 
 import (
 	"errors"
-	"slices"
+	"math/rand/v2"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/localonly"
+	"github.com/ringlimit/ringlimit/internal/fallback"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// A look asks a node whether its copy of a counter allows a call, for on_failure: local. If so, the node adds the cost
-// to the tally beside its copy. A round sends looks when half of its time has passed without an answer, or as soon as
-// the owner cannot be asked. DESIGN.md has an example.
+// A round sends looks when half of its time has passed without an answer, or as soon as the owner cannot be asked.
+// Package fallback says what a look is, and which nodes get one. DESIGN.md has an example.
 
 // looks are those of one round.
 type looks struct {
 	deadline  int64
-	inbox     *batch.Inbox // not the round's, which must be empty when the owners have answered
-	sent      []*probe     // by their index in the inbox
+	inbox     *batch.Inbox      // not the round's, which must be empty when the owners have answered
+	sent      []*fallback.Probe // by their index in the inbox
 	awaited   int
-	inquiries map[int]*inquiry // by the round's call; nil for a call that needs no looks
-	failed    []int            // independent calls whose answers by on_failure wait for the looks
+	inquiries map[int]*fallback.Inquiry // by the round's call; nil for a call that needs no looks
+	failed    []int                     // independent calls whose answers by on_failure wait for the looks
+}
+
+// receive takes the answers that have come.
+func (l *looks) receive() {
+	for _, answer := range l.inbox.Take(nil) {
+		l.awaited--
+		l.sent[answer.Index].Answer(&answer.Verdict, answer.Err)
+	}
+}
+
+// identify gives a call the id by which a copy of its counter can tell that the owner has counted the call.
+func identify(c *owner.Call) {
+	if c.Check == 0 && fallback.NeedsCheckID(c) {
+		c.Check = owner.NewCheckID(rand.Uint32())
+	}
 }
 
 // covers reports whether the k-th call needs no further looks. l may be nil.
@@ -35,7 +49,7 @@ func (l *looks) covers(k int) bool {
 }
 
 // inquiry returns the looks for the k-th call, or nil if there are none.
-func (r *round) inquiry(k int) *inquiry {
+func (r *round) inquiry(k int) *fallback.Inquiry {
 	if r.looks == nil {
 		return nil
 	}
@@ -97,95 +111,51 @@ func (r *round) look(k int) {
 		return
 	}
 	if r.looks == nil {
-		r.looks = &looks{deadline: r.lookDeadline(), inbox: batch.NewInbox(), inquiries: map[int]*inquiry{}}
-	}
-	c := &r.calls[k]
-	if !wantsLook(c) || localonly.Is(r.ctx) {
-		r.looks.inquiries[k] = nil
-		return
-	}
-	q := newInquiry(c, r.now)
-	r.looks.inquiries[k] = q
-	t := r.router.routes.Load()
-	var denial limit.Verdict
-	switch {
-	case k < len(r.results) && r.results[k].Taken: // this node has counted the call
-		r.lookHere(q, t, owner.TallyPeek)
-	case r.router.fallback.knownToDeny(r.now, c, &denial):
-		q.opinion.Add(&denial, false)
-	case r.isLateFromOverload(k, t) && r.router.fallback.shareAllows(r.now, c, r.router.sharers()):
-		r.lookForDenial(q, t)
-	default:
-		r.lookHere(q, t, q.look.Step)
-		if !q.opinion.Denies() && r.now < r.looks.deadline && len(t.peers) > 0 {
-			r.lookAtPeers(k, q, t)
-		}
-	}
-}
-
-// hasCopies reports whether on_failure decides a rule's checks from copies of its counters.
-func hasCopies(rule *limit.Rule) bool { return rule.OnFailure == limit.FailLocal && rule.Slack() >= 0 }
-
-// wantsLook reports whether a copy could change the answer of on_failure.
-func wantsLook(c *owner.Call) bool {
-	checks := c.Mode == limit.Take || c.Mode == limit.Peek
-	return checks && hasCopies(c.Rule) && c.Hold.Kind != limit.Resumed
-}
-
-func (r *round) lookHere(q *inquiry, t *routes, step owner.TallyStep) {
-	table := r.router.cfg.Copies
-	if table == nil || t.ring == nil {
-		return
-	}
-	p, look := q.newProbe(copyNode{node: t.id}, step)
-	var v limit.Verdict
-	err := table.Decide(r.now, &look, &v)
-	p.take(&v, err)
-}
-
-func (r *round) lookAtPeers(k int, q *inquiry, t *routes) {
-	awaited := k >= len(r.states) || r.states[k].awaited // askOwner keeps no state
-	var err error
-	if !awaited {
-		err = r.results[k].Err
-	}
-	delayed := errors.Is(err, errUnowned) || t.redirects.recent(q.look.Partition, r.now)
-	nodes := t.history.Nodes(q.look.Partition, r.now, delayed)
-	for _, i := range nodes {
-		r.sendLook(q, t.copyNode(i), q.look.Step)
-	}
-	ownerIndex := t.ring.Owner(q.look.Partition)
-	switch {
-	case slices.Contains(nodes, ownerIndex):
-	case awaited:
-		// The owner may count the call itself. If it is only waiting for its replica, its answer to the look
-		// brings along the news that the call is counted.
-		r.sendLook(q, t.copyNode(ownerIndex), owner.TallyPeek)
-	case err == nil || uncounted(err): // the owner does not decide, but may have a copy
-		r.sendLook(q, t.copyNode(ownerIndex), q.look.Step)
-	}
-}
-
-func (r *round) sendLook(q *inquiry, to copyNode, step owner.TallyStep) {
-	if to.peer == nil { // this node has consulted its own copy already
-		return
+		r.looks = &looks{deadline: r.lookDeadline(), inbox: batch.NewInbox(), inquiries: map[int]*fallback.Inquiry{}}
 	}
 	l := r.looks
-	p, look := q.newProbe(to, step)
-	l.sent = append(l.sent, p)
-	l.awaited++
-	to.peer.Ask([]owner.Call{look}, true, l.deadline, l.inbox, len(l.sent)-1)
+	if localonly.Is(r.ctx) {
+		l.inquiries[k] = nil
+		return
+	}
+	t := r.router.routes.Load()
+	identify(&r.calls[k])
+	q, probes := r.router.decider.Inquire(r.now, &r.calls[k], fallback.Delay{
+		Owner:        r.ownerState(k),
+		MayAsk:       r.now < l.deadline,
+		FromOverload: func() bool { return r.isLateFromOverload(k, t) },
+	})
+	l.inquiries[k] = q
+	for _, p := range probes {
+		l.send(p, t.peerOf(p.Node))
+	}
 }
 
-// concludeLooks is called when all calls of the round have been answered.
-func (r *round) concludeLooks() {
-	router := r.router
-	for _, q := range r.looks.inquiries {
-		if q != nil && q.limitsShare() {
-			router.fallback.limitShare(r.now, &q.look, q.opinion.Verdict.Remaining, router.sharers())
-		}
+func (r *round) ownerState(k int) fallback.OwnerState {
+	if k >= len(r.states) { // askOwner keeps no state
+		return fallback.Awaited
 	}
-	router.corrections.conclude(r.looks)
+	switch result := &r.results[k]; {
+	case result.Taken:
+		return fallback.CountedHere
+	case r.states[k].awaited:
+		return fallback.Awaited
+	case errors.Is(result.Err, errUnowned):
+		return fallback.Unowned
+	case result.Err == nil || uncounted(result.Err):
+		return fallback.Uncounted
+	}
+	return fallback.Unreachable
+}
+
+func (l *looks) send(p *fallback.Probe, to Peer) {
+	if to == nil {
+		p.Answer(nil, ErrAbsent)
+		return
+	}
+	l.sent = append(l.sent, p)
+	l.awaited++
+	to.Ask([]owner.Call{p.Look()}, true, l.deadline, l.inbox, len(l.sent)-1)
 }
 
 // putOff reports whether the answer to an independent call has to wait for looks. answerPutOff gives it
@@ -207,7 +177,7 @@ func (r *round) answerPutOff() {
 	}
 }
 
-// awaitLooks waits for the answers to all looks, which come by the deadline, and remembers the denials.
+// awaitLooks waits for the answers to all looks, which come by the deadline.
 func (r *round) awaitLooks() {
 	l := r.looks
 	for l != nil && l.awaited > 0 && r.cancelled() == nil {
@@ -215,15 +185,7 @@ func (r *round) awaitLooks() {
 		case <-l.inbox.Rung():
 		case <-r.cancellation():
 		}
-		now := r.router.cfg.Now()
-		for _, answer := range l.inbox.Take(nil) {
-			l.awaited--
-			p := l.sent[answer.Index]
-			copyDenies := p.take(&answer.Verdict, answer.Err)
-			if copyDenies {
-				r.router.usedUp.add(r.began, now, &p.inquiry.look, &answer.Verdict)
-			}
-		}
+		l.receive()
 	}
 }
 

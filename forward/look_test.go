@@ -73,7 +73,7 @@ func TestLooksFindTheReplicaDuringASlowJoin(t *testing.T) {
 		if v := f.take(t, f.nameIn(p), daily(t, 10), 1); v.Allowed {
 			t.Errorf("after the old holder failed: %+v", v)
 		}
-		if _, ok := f.corrections.heir(f.cfg.Now(), p); !ok {
+		if !(clusterView{f.Router}).IsRedirected(f.cfg.Now(), p) {
 			t.Error("the joiner gets no corrections, although it is about to inherit the tallies")
 		}
 		if holder, _ := f.RedirectedTo(p); holder != other {

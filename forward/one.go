@@ -58,6 +58,7 @@ func (r *round) askOwner(c *owner.Call, to int, v *limit.Verdict) error {
 	if peer == nil || r.cancelled() != nil || r.now >= r.deadline {
 		return owner.ErrNotHolder
 	}
+	identify(c)
 	r.calls = append(r.calls, *c)
 	peer.Ask(r.calls, false, r.deadline, r.inbox, 0)
 	var err error

@@ -3,95 +3,115 @@ package forward
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/admission"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/base/localonly"
+	"github.com/ringlimit/ringlimit/internal/copies"
+	"github.com/ringlimit/ringlimit/internal/fallback"
+	"github.com/ringlimit/ringlimit/internal/transport/batch"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// onFailure answers the k-th call, which no owner has decided. It may change the call.
-func (r *round) onFailure(k int) (limit.Verdict, error) {
-	router, c := r.router, &r.calls[k]
-	asked, err := r.states[k].node, r.results[k].Err
-	if errors.Is(err, context.Canceled) || c.Mode == limit.Settle {
-		return limit.Verdict{}, err // nobody waits for an answer
-	}
-	router.cfg.Observer.ForwardFailed(Reason(err))
-	router.outage.failed(r.began, asked, err)
-	if c.Mode == limit.Refund {
-		return limit.Verdict{}, err
-	}
-	if v, denied := router.denyOverLimit(r.began, c, asked, err); denied {
-		return v, nil
-	}
-	q := r.inquiry(k)
-	if q == nil {
-		return router.fallback.decide(r.began, c, router.sharers()), nil
-	}
-	return r.decideByCopies(k, q), nil
+// Package fallback has the decisions of on_failure. This file gives it a clock and a network.
+
+// DefaultFallbackCapacity is how many checks a second the fallbacks of a whole
+// cluster may admit when Config does not say.
+const DefaultFallbackCapacity = 10_000
+
+// denialsFactor is how many times more denials on_failure remembers than the deny cache does. They last for
+// hours, not seconds.
+const denialsFactor = 4
+
+func newDecider(r *Router) *fallback.Decider {
+	cfg := &r.cfg
+	return fallback.New(fallback.Config{
+		Cluster:  clusterView{r},
+		Known:    cfg.Known,
+		Copies:   cfg.Copies,
+		Shares:   cfg.Fallback,
+		Reports:  cfg.Reports,
+		Refunds:  cfg.Refunds,
+		Capacity: cfg.FallbackCapacity,
+		Denials:  denialsFactor * cfg.DenyCacheSize,
+	})
 }
 
-// decideByCopies answers a call for on_failure: local. The node's share decides only if no copy does.
-func (r *round) decideByCopies(k int, q *inquiry) (v limit.Verdict) {
-	c, fallback, sharers := &r.calls[k], r.router.fallback, r.router.sharers()
-	isHold := c.Hold.Kind != limit.NoHold
-	counted := r.results[k].Taken
-	if !isHold {
-		q.outcome = r.lateOutcome(k)
-	}
-	if q.outcome != nil {
-		counted, _ = q.outcome()
-	}
-	counted = counted && q.look.Step == owner.TallyTake && !isHold
+// clusterView implements fallback.Cluster.
+type clusterView struct{ router *Router }
 
-	q.decided = counted || q.opinion.Decides
-	switch {
-	case counted:
-		v = fallback.withinCapacity(r.began, c, q.verdictOfCounted(), sharers)
-	case q.decided:
-		v = fallback.withinCapacity(r.began, c, q.verdictFor(c), sharers)
-	default:
-		v = fallback.decide(r.began, c, sharers)
-	}
+func (c clusterView) Self() membership.NodeID { return c.router.routes.Load().id }
+func (c clusterView) Rings() copies.History   { return c.router.routes.Load().history }
 
-	q.allowed = v.Allowed && c.Mode == limit.Take && !counted && !admission.CallerHasLeft(r.ctx)
-	if q.allowed && isHold {
-		r.router.corrections.rememberHold(c.Hold, q)
-	}
-	return v
+// Sharers also counts the nodes of the ring, which may know of a member before the gossip does.
+func (c clusterView) Sharers() int {
+	return max(1, int(c.router.members.Load()), len(c.router.routes.Load().peers))
 }
 
-// verdictOfCounted allows a call that its owner has counted, and whose verdict waits for the replica or the disk. The
-// copies may contain the call already, so their denial means only that nothing is left.
-func (q *inquiry) verdictOfCounted() limit.Verdict {
-	seen := &q.opinion.Verdict
-	return limit.Verdict{Allowed: true, Limit: q.look.Rule.Capacity(), Remaining: seen.Remaining, Delay: seen.Delay, ResetAfter: seen.ResetAfter}
+func (c clusterView) IsRedirected(now int64, partition int) bool {
+	return c.router.routes.Load().redirects.recent(partition, now)
 }
 
-// verdictFor returns the copies' verdict for a call.
-func (q *inquiry) verdictFor(c *owner.Call) limit.Verdict {
-	v := q.opinion.Verdict
-	switch {
-	case v.Reason == limit.CostExceedsLimit && c.Least() <= c.Rule.LargestCost():
-		v.Reason = limit.Unavailable // the owner could borrow from other regions
-	case !v.Allowed || q.look.Step != owner.TallyTake:
-	case c.Mode == limit.Peek: // another limit has denied the request since the looks were sent
-		v.Remaining = min(v.Limit, v.Remaining+q.look.Cost)
-	case c.Hold.Kind != limit.NoHold:
-		v.Held = q.look.Cost
-		v.InUse += v.Held
+func (c clusterView) Tell(now int64, to membership.NodeID, correction *owner.Call) {
+	if peer := c.router.routes.Load().peerOf(to); peer != nil {
+		peer.Ask([]owner.Call{*correction}, true, now+int64(c.router.cfg.Deadline), batch.NewInbox(), 0)
 	}
-	return v
 }
 
-// undoFallback takes back what on_failure: local has allowed for the k-th call.
-func (r *round) undoFallback(k int) {
-	now, q := r.router.cfg.Now(), r.inquiry(k)
-	if q != nil {
-		q.allowed = false
+// decideTogether gives verdicts to the calls from first to end, which are those of one request.
+func (r *round) decideTogether(first, end int) {
+	for k := first; k < end; k++ {
+		if r.results[k].Err != nil {
+			r.noteFailure(k)
+			r.awaitLooks()
+		}
 	}
-	if q == nil || !q.decided {
-		r.router.fallback.refund(now, r.began, &r.calls[k])
+	request := r.fallbackRequest(first, end)
+	r.router.decider.Finish(r.router.cfg.Now(), &request)
+}
+
+func (r *round) fallbackRequest(first, end int) fallback.Request {
+	return fallback.Request{
+		Began:   r.began,
+		Calls:   r.calls[first:end],
+		Results: r.results[first:end],
+		Failure: func(k int) fallback.Failure { return r.failure(first + k) },
 	}
-	r.router.fallback.refundCapacity(now)
+}
+
+func (r *round) failure(k int) fallback.Failure {
+	return fallback.Failure{
+		Inquiry:     r.inquiry(k),
+		OwnerIsBusy: mayBeLoad(r.results[k].Err) && !r.router.routes.Load().seemsDown(r.states[k].node),
+		Unreported:  localonly.Is(r.ctx) || admission.CallerHasLeft(r.ctx),
+	}
+}
+
+// noteFailure tells the observer and the log that the k-th call has no owner's verdict.
+func (r *round) noteFailure(k int) {
+	err := r.results[k].Err
+	r.router.cfg.Observer.ForwardFailed(Reason(err))
+	r.router.outage.failed(r.began, r.states[k].node, err)
+}
+
+// mayBeLoad reports whether load alone can cause the error, although the owner is up.
+func mayBeLoad(err error) bool {
+	return errors.Is(err, ErrTimeout) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, ErrOverloaded)
+}
+
+// downAfter is how long an owner may be silent and still count as busy.
+const downAfter = 2 * time.Second
+
+// seemsDown reports whether the node has been silent for longer than load explains.
+func (t *routes) seemsDown(id membership.NodeID) bool {
+	if t.ring == nil {
+		return false
+	}
+	i := t.ring.Index(id)
+	if i == none {
+		return false
+	}
+	peer, ok := t.peers[i].(interface{ Silence() time.Duration })
+	return ok && peer.Silence() >= downAfter
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/admission"
-	"github.com/ringlimit/ringlimit/owner"
 )
 
 const (
@@ -92,17 +91,4 @@ func (t *routes) lastHeardFromCopies(partition int) (heardAt int64, known bool) 
 		heardAt = min(heardAt, peer.HeardAt())
 	}
 	return heardAt, heardAt != never
-}
-
-// lookForDenial asks the copies only whether they deny the call. That starts no tally, so the share decides otherwise.
-func (r *round) lookForDenial(q *inquiry, t *routes) {
-	r.lookHere(q, t, owner.TallyPeek)
-	preferred, usual := t.ring.PreferredStandby(q.look.Partition), t.ring.Standby(q.look.Partition)
-	if preferred == none || q.opinion.Denies() || r.now >= r.looks.deadline {
-		return
-	}
-	r.sendLook(q, t.copyNode(preferred), owner.TallyPeek)
-	if usual != preferred { // a young owner uses it if the older nodes are short of memory
-		r.sendLook(q, t.copyNode(usual), owner.TallyPeek)
-	}
 }

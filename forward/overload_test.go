@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/copies"
+	"github.com/ringlimit/ringlimit/internal/fallback"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -192,36 +193,38 @@ func TestAnOverloadedStandbyHeedsItsOwnTally(t *testing.T) {
 	})
 }
 
-// The owner may count a late check for half a minute. If no tally has the check, there is nothing to correct then.
-func TestAnInquiryWithoutATallyNeedsNoCorrection(t *testing.T) {
-	call := unitOf([]byte("alice"), daily(t, 10))
-	for step, want := range map[owner.TallyStep]bool{owner.TallyPeek: true, owner.TallyTake: false} {
-		q := newInquiry(&call, 0)
-		q.allowed = true
-		q.outcome = func() (counted, known bool) { return false, false }
-		p, _ := q.newProbe(copyNode{node: third}, step)
-		p.take(&limit.Verdict{Allowed: true}, nil)
-		if done := new(corrections).correct(0, q); done != want {
-			t.Errorf("after a look with step %d, done is %v", step, done)
-		}
+// asksPerPoll is how often an inquiry asks for the fate of a look each time that it is polled.
+const asksPerPoll = 2
+
+// polledError is the error of a look whose fate is known at the fourth poll.
+type polledError struct{ asks *atomic.Int64 }
+
+func (polledError) Error() string   { return "late" }
+func (polledError) Confirmed() bool { return false }
+
+func (e polledError) Fate() batch.Fate {
+	if e.asks.Add(1) > 3*asksPerPoll {
+		return batch.Failed
 	}
+	return batch.Pending
 }
 
 func TestWaitingRoundsArePolledInTurn(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, nil)
-		call := unitOf([]byte("alice"), daily(t, 10))
+		f.publish(t, map[membership.NodeID]Peer{other: new(latePeer), third: new(latePeer)})
+		call := unitOf(f.nameWithStandby(t, other, third), daily(t, 10))
+		call.Partition, _, _ = f.Locate(call.Counter)
 		var polls [10 * mostUnfinished]atomic.Int64
 		for i := range polls {
-			q := newInquiry(&call, wall())
-			q.allowed = true
-			q.outcome = func() (counted, known bool) { return false, polls[i].Add(1) > 3 }
-			q.newProbe(copyNode{node: third}, owner.TallyTake)
-			f.corrections.conclude(&looks{inbox: batch.NewInbox(), inquiries: map[int]*inquiry{0: q}})
+			delay := fallback.Delay{Owner: fallback.Unreachable, MayAsk: true, FromOverload: func() bool { return false }}
+			q, probes := f.decider.Inquire(wall(), &call, delay)
+			probes[0].Answer(nil, polledError{&polls[i]})
+			f.corrections.conclude(&looks{inbox: batch.NewInbox(), inquiries: map[int]*fallback.Inquiry{0: q}})
 		}
 		time.Sleep(11*correctEvery + correctEvery/2)
 		for i := range polls {
-			if got := polls[i].Load(); got != 3 {
+			if got := polls[i].Load() / asksPerPoll; got != 3 {
 				t.Fatalf("round %d was polled %d times, want at its end, in the next pass, and once in the backlog", i, got)
 			}
 		}

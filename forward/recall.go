@@ -23,7 +23,7 @@ func (r *Router) Recall(c *owner.Call, stale bool, v *limit.Verdict) bool {
 		v.Source = limit.SourceOwner
 	case !own && usesDenyCache(c) && r.denied.find(now, c, v),
 		!own && stale && counted && r.cfg.Known.Refuses(now, c, v),
-		stale && r.usedUp.denies(now, c, v):
+		stale && r.decider.RemembersDenial(now, c, v):
 		v.Source = limit.SourceDenyCache
 	default:
 		return false

@@ -1,11 +1,10 @@
 package forward
 
 import (
-	"errors"
+	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/admission"
-	"github.com/ringlimit/ringlimit/internal/base/localonly"
+	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -22,86 +21,52 @@ type Reports interface {
 	Cancel(refund *owner.Call) bool
 }
 
-// A failedCall is a call that has no owner's verdict, and that must be reported if on_failure allows it.
-type failedCall struct {
-	k       int        // its index in the round
-	call    owner.Call // as it was before on_failure changed it
-	outcome func() (counted, known bool)
+// Refunds takes the calls of denied requests, so that their owners give the cost back. It is used like Reports.
+type Refunds interface {
+	// Refund takes a call that an owner has counted at chargedAt or later, or may still count. The function says what
+	// is known so far.
+	Refund(now, chargedAt int64, c *owner.Call, outcome func() (counted hold.RefundKind, known bool))
 }
 
-// toReport returns the k-th call, which has failed, if it would have to be reported. Call it before on_failure answers.
-func (r *round) toReport(k int) (_ failedCall, ok bool) {
-	c, result := &r.calls[k], &r.results[k]
+// LostRefund is the reason that an Observer is told for a refund that was dropped.
+const LostRefund = "refund"
+
+// refundOnce implements Refunds for a router whose Config has none.
+type refundOnce struct{ router *Router }
+
+func (o refundOnce) Refund(now, chargedAt int64, c *owner.Call, outcome func() (hold.RefundKind, bool)) {
+	if counted, _ := outcome(); counted != hold.NoRefund {
+		refund := limit.Charge{Counter: slices.Clone(c.Counter), Rule: c.Rule, Cost: c.Cost, Mode: limit.Refund, Age: time.Duration(now - chargedAt)}
+		o.router.Settle(owner.Call{Charge: refund}, false, batch.NewInbox())
+		o.router.Refunded(c.ID)
+	}
+}
+
+// answerRefund answers a Refund into v if its caller need not wait for the owner.
+func (r *Router) answerRefund(now int64, c *owner.Call, v *limit.Verdict) bool {
 	switch {
-	case r.router.cfg.Reports == nil, c.Mode != limit.Take:
-	case result.Taken: // this node has counted the call, and only waited for the replica or the disk
-	case c.Hold.Kind != limit.NoHold, c.Rule.Algorithm == limit.Concurrency: // the hold's own Settle has the cost
-	case c.Rule.IsBlock(): // only an owner starts a block
-	case errors.Is(result.Err, owner.ErrFull): // a report would find no room either
-	case localonly.Is(r.ctx), admission.CallerHasLeft(r.ctx):
-	default:
-		return failedCall{k: k, call: *c, outcome: r.lateOutcome(k)}, true
-	}
-	return failedCall{}, false
-}
-
-// lateOutcome returns a function that says whether the owner has counted the k-th call after its deadline.
-// The result is nil if no answer can come.
-func (r *round) lateOutcome(k int) func() (counted, known bool) {
-	own, sent := errors.AsType[*batch.Unanswered](r.results[k].Err)
-	if !sent {
-		return nil
-	}
-	first := k
-	for r.calls[first].Joined {
-		first--
-	}
-	var group []*batch.Unanswered // a denial of any of these means that nothing was counted
-	for i, end := first, owner.GroupEnd(r.calls, first); i < end; i++ {
-		if other, ok := errors.AsType[*batch.Unanswered](r.results[i].Err); ok && !r.calls[i].Shadow {
-			group = append(group, other)
-		}
-	}
-	return func() (counted, known bool) {
-		fate := own.Fate()
-		if fate != batch.Counted {
-			return false, fate != batch.Pending
-		}
-		for _, other := range group {
-			if fate := other.Fate(); fate != batch.Counted {
-				return false, fate != batch.Pending
-			}
-		}
-		return true, true
-	}
-}
-
-// reportAllowed passes on a call that on_failure has allowed.
-func (r *Router) reportAllowed(f failedCall) {
-	if f.outcome == nil {
-		r.cfg.Reports.Add(r.cfg.Now(), &f.call)
-		return
-	}
-	if counted, _ := f.outcome(); !counted {
-		r.cfg.Reports.AddUnlessCounted(r.cfg.Now(), &f.call, f.outcome)
-	}
-}
-
-// refundUnreported answers a Refund into v if this node can take its cost out of its undelivered reports.
-// The owner then hears of neither the charge nor the refund, and need not be reachable.
-func (r *Router) refundUnreported(now int64, c *owner.Call, v *limit.Verdict) bool {
-	isReset := c.Cost == limit.MaxCost
-	if r.cfg.Reports == nil || isReset || !r.cfg.Reports.Cancel(c) {
+	case c.IsReport():
+		return false
+	case r.decider.CancelUnreported(now, c, v):
+		return true
+	case c.Age == 0: // only the refunds of denied requests have an age
 		return false
 	}
-	r.corrections.refund(now, c)
-	*v = r.fallback.refundShare(now, *c, r.sharers())
-	v.Rule = c.Rule
+	take := *c
+	take.Mode = limit.Take
+	r.decider.Refund(now, now-int64(c.Age), &take)
+	*v = limit.Verdict{Allowed: true, Rule: c.Rule, Limit: c.Rule.Capacity()}
 	return true
 }
 
-// AwaitAnswers waits until the calls that are under way have their answers, so that Reports has all that
-// on_failure allows. It waits no longer than the deadline of a check. The caller must have stopped new checks.
+// Refunded tells the router that the owner of a counter has applied a refund from Config.Refunds.
+func (r *Router) Refunded(id owner.ID) {
+	r.forget(id)
+	r.decider.NoteRefunded(r.cfg.Now(), id)
+}
+
+// AwaitAnswers waits until the calls that are under way have their answers, so that Reports and Refunds have all that
+// they need. It waits no longer than the deadline of a check. The caller must have stopped new checks.
 func (r *Router) AwaitAnswers() {
 	const step = time.Millisecond
 	ticker := time.NewTicker(step)

@@ -15,19 +15,17 @@ import (
 // verdict says what it would be by itself. Peeks and Refunds are many of Decide.
 //
 // What one owner has to decide it decides in one step; several owners are asked at
-// once. What one of them takes before another refuses is given back, in the
-// background and once: if that owner is lost just then, so is the refund, which
-// errs to denying. Once this node knows of a denial, or gives one, the others are
+// once. What one of them takes before another refuses is given back through
+// Config.Refunds. Once this node knows of a denial, or gives one, the others are
 // charged nothing: they are shown, as ViewAll does. So are those that have still to be
 // looked for when an owner has refused. What a call holds is not given back: its verdict says how much that is.
 //
 // The caller fills in the Charge of each call; the rest is DecideAll's to change.
 // The error of Refunds is a *limit.RefundError, else it is as Decide's, or ErrLeft.
 func (r *Router) DecideAll(ctx context.Context, calls []owner.Call, verdicts []limit.Verdict) error {
-	if !r.ending.enter() {
+	if r.ended.Load() {
 		return ErrLeft
 	}
-	defer r.ending.exit()
 	if len(calls) == 1 {
 		return r.Decide(ctx, &calls[0], &verdicts[0])
 	}
@@ -139,37 +137,20 @@ func (q *request) settle() error {
 	if len(q.calls) > 0 && q.calls[0].Mode == limit.Refund {
 		return q.settleRefunds()
 	}
+	failed := false
 	for i := range q.results {
-		if err := q.results[i].Err; errors.Is(err, context.Canceled) {
-			q.giveBack()
+		err := q.results[i].Err
+		if errors.Is(err, context.Canceled) {
+			abandoned := q.fallbackRequest(0, len(q.calls))
+			q.router.decider.Abandon(q.router.cfg.Now(), &abandoned)
 			return err
 		}
+		failed = failed || err != nil
 	}
-	failed := q.failedCalls()
-	q.fallBack()
-	if owner.Refused(q.calls, q.results) {
-		q.giveBack()
-		return nil
-	}
-	for _, f := range failed {
-		if !q.refused && q.results[f.k].Verdict.Allowed { // a shadow may have denied
-			q.router.reportAllowed(f)
-		}
+	if failed || owner.Refused(q.calls, q.results) {
+		q.decideTogether(0, len(q.calls))
 	}
 	return nil
-}
-
-// failedCalls returns the calls that have to be reported if the request is allowed.
-func (q *request) failedCalls() (failed []failedCall) {
-	for k := range q.calls {
-		if q.results[k].Err == nil {
-			continue
-		}
-		if f, ok := q.toReport(k); ok {
-			failed = append(failed, f)
-		}
-	}
-	return failed
 }
 
 func (q *request) settleRefunds() error {
@@ -178,60 +159,16 @@ func (q *request) settleRefunds() error {
 		c, result := &q.calls[k], &q.results[k]
 		q.router.forget(c.ID) // after an error too: it may have been given back
 		if result.Err != nil {
-			_, err := q.onFailure(k)
-			lost = append(lost, err)
+			lost = append(lost, result.Err)
+		}
+		if result.Err != nil && !errors.Is(result.Err, context.Canceled) {
+			q.noteFailure(k)
 		}
 	}
 	if lost == nil {
 		return nil
 	}
 	return &limit.RefundError{Returned: len(q.all) - len(lost), Of: len(q.all), Err: errors.Join(lost...)}
-}
-
-// fallBack takes nothing any more once the request is refused.
-func (q *request) fallBack() {
-	refused := owner.Refused(q.calls, q.results)
-	for k := range q.calls {
-		c, result := &q.calls[k], &q.results[k]
-		if result.Err == nil {
-			continue
-		}
-		q.awaitLooks()
-		if refused {
-			c.Mode = limit.Peek
-		}
-		q.states[k].charged = result.Taken
-		onFailure := c.Rule.OnFailure
-		v, _ := q.onFailure(k)
-		*result = owner.Result{Verdict: v, Taken: v.Allowed && c.Mode == limit.Take && onFailure == limit.FailLocal}
-		refused = refused || !v.Allowed && !c.Shadow
-	}
-}
-
-// giveBack undoes what was taken. The verdicts are as if it never had been.
-func (q *request) giveBack() {
-	for k := range q.calls {
-		c, result, s := &q.calls[k], &q.results[k], &q.states[k]
-		if c.Hold.Kind != limit.NoHold || c.Rule.Algorithm == limit.Concurrency { // nothing is charged
-			continue
-		}
-		if s.charged { // c may have been changed by on_failure
-			q.router.refunds.send(&q.all[s.index], q.began)
-		}
-		if !result.Taken {
-			continue
-		}
-		result.Taken = false
-		v := &result.Verdict
-		if v.Remaining = min(v.Limit, v.Remaining+c.Cost); v.Remaining == v.Limit {
-			v.ResetAfter = 0
-		}
-		if v.Source == limit.SourceFallback {
-			q.undoFallback(k)
-			continue
-		}
-		q.router.refunds.send(c, q.began)
-	}
 }
 
 // returnLeased undoes what leases have admitted of a request that is refused.
@@ -243,13 +180,13 @@ func (q *request) returnLeased() {
 		}
 		v.Remaining = min(v.Limit, v.Remaining+c.Cost)
 		if !q.router.leases.Return(q.began, c) {
-			q.router.refunds.send(c, q.began)
+			q.router.decider.Refund(q.router.cfg.Now(), q.began, c)
 		}
 	}
 }
 
 // report hands the verdicts to the caller, and keeps views of those that others have
-// given. Their rules are the caller's: on_failure counts by others.
+// given.
 func (q *request) report() {
 	var now int64 // once it is wanted
 	mayBlock := !q.viewOnly && hasBlockFor(q.all)
@@ -266,7 +203,7 @@ func (q *request) report() {
 		}
 		if v.Allowed && mayBlock {
 			// Other nodes may use up the limit and start a block. The view would then promise too short a wait.
-			q.router.views.drop(c.ID)
+			q.router.views.Drop(c.ID)
 			continue
 		}
 		if now == 0 {

@@ -29,7 +29,6 @@ type round struct {
 	joined  bool                                     // the calls are those of one request
 	refused bool                                     // one of them is refused: nothing more is taken
 	answer  func(i int, v *limit.Verdict, err error) // of independent calls: told of each as soon as it has its answer
-	taken   int64                                    // of a refund that nobody waits for: when its cost was taken; else 0
 
 	known   limit.Verdict // room for an answer of a lease or the deny cache
 	owners  []int         // of the caller's calls; see plan.go
@@ -64,7 +63,6 @@ type state struct {
 	shown    bool              // a view has answered the call; nobody is asked
 	awaited  bool              // the inbox is to have the answer
 	waited   bool              // this node has put its answer off
-	charged  bool              // this node has charged the call, and on_failure has answered it
 	finished bool              // it has an owner's verdict, or will get none
 	at       int64             // when to ask
 }
@@ -91,7 +89,7 @@ func (r *round) begin(ctx context.Context, router *Router, now int64, t *routes)
 // release lets go of what is the caller's. What counts calls is 0 when none is open.
 func (r *round) release() {
 	if r.looks != nil {
-		r.concludeLooks()
+		r.router.corrections.conclude(r.looks)
 	}
 	clear(r.calls)
 	clear(r.results)
@@ -99,7 +97,7 @@ func (r *round) release() {
 	r.known.Rule = nil
 	r.slow = false
 	r.looks = nil
-	r.ctx, r.answer, r.joined, r.refused, r.taken = nil, nil, false, false, 0
+	r.ctx, r.answer, r.joined, r.refused = nil, nil, false, false
 	r.router.openRounds.Add(-1)
 	r.router.rounds.Put(r)
 }
@@ -183,9 +181,6 @@ func (r *round) prepare(k int) {
 	if r.refused && c.Mode != limit.Peek {
 		c.Mode, c.Joined = limit.Peek, false
 	}
-	if r.taken != 0 {
-		c.Age = age(r.now, r.taken)
-	}
 }
 
 // leadTo has a call go to that owner.
@@ -214,6 +209,7 @@ func (r *round) send(from, end int) {
 	default:
 		for k := from; k < end; k++ {
 			r.await(k)
+			identify(&r.calls[k])
 		}
 		s.peer.Ask(r.calls[from:end], s.rules, r.deadline, r.inbox, from)
 	}

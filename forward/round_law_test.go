@@ -337,7 +337,7 @@ func (k *cluster) judge(charges []owner.Call, verdicts []limit.Verdict, together
 			return fmt.Sprintf("%s: %+v; an owner has decided: %v", name, *v, k.decided[name])
 		case !fellBack && v.Allowed == k.full[name]:
 			return fmt.Sprintf("%s: %+v is not its owner's word", name, *v)
-		case n > want && !k.doubt[name] && k.kept < k.witness.counts()[lostRefund]:
+		case n > want && !k.doubt[name] && k.kept < k.witness.counts()[LostRefund]:
 			k.kept++ // its refund found no owner in time, and the router knows it
 		case n != want && !(n > want && k.doubt[name]):
 			return fmt.Sprintf("%s is charged %d, want %d: %+v, refused %v", name, n, want, *v, refused)

@@ -18,7 +18,6 @@ type routes struct {
 	self    int               // index in the ring's nodes; none when this node owns nothing
 	peers   []Peer            // by index; nil for self, and where the way is not known
 	peer    func(membership.NodeID) Peer
-	changed int64 // when the ring was published
 	empty   int64 // since when nobody has owned anything; 0: somebody does
 	history copies.History
 
@@ -58,17 +57,24 @@ func (t *routes) peerOf(id membership.NodeID) Peer {
 	return t.peer(id)
 }
 
+// ownerOf fills in where a call's counter lies, and returns the index of its owner.
+func (r *Router) ownerOf(t *routes, c *owner.Call) (to int) {
+	c.ID = r.cfg.Place.ID(c.Counter)
+	c.Partition, to = t.locate(c.ID.Hi)
+	return to
+}
+
 // answered stands among the owners for a call that nobody has to be asked for.
 const answered = none - 1
 
 // locate finds a call's owner, and answers the call into v if a lease admits it, or the deny cache knows the
-// answer, or it is the refund of a cost that has not been reported yet. A lease comes first: its units are this node's, whatever the owner has left. While this node
-// moves to another cluster, a Take has no other node as its owner; see SetMoving.
+// answer, or it is a refund that need not wait for the owner. A lease comes first: its units are this node's, whatever
+// the owner has left. While this node moves to another cluster, a Take has no other node as its owner; see SetMoving.
 func (r *Router) locate(now int64, t *routes, c *owner.Call, v *limit.Verdict) (to int) {
-	c.ID = r.cfg.Place.ID(c.Counter)
-	c.Partition, to = t.locate(c.ID.Hi)
+	to = r.ownerOf(t, c)
 	c.FailsClosed = c.Rule.OnFailure == limit.FailDeny && !c.Rule.Shadow
-	if c.Mode == limit.Refund && r.refundUnreported(now, c, v) {
+	c.Check = 0 // the caller may have used the call before
+	if c.Mode == limit.Refund && r.answerRefund(now, c, v) {
 		return answered
 	}
 	if to == none || to == t.self || !usesDenyCache(c) {

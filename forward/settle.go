@@ -6,7 +6,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// Settle hands a Settle to the owner by the ring, and does not wait: so it is before any Take that follows. It reports
+// Settle hands a Settle or a Refund to the owner by the ring, and does not wait: so it is before any Take that follows. It reports
 // whether that has acknowledged it. If not, the answer may come into answers, at the hold's serial. To repeat it is
 // the caller's affair, by DecideEach. With fallback, on_failure: local has admitted the hold, and is told as well.
 func (r *Router) Settle(c owner.Call, fallback bool, answers *batch.Inbox) (acknowledged bool) {
@@ -16,7 +16,7 @@ func (r *Router) Settle(c owner.Call, fallback bool, answers *batch.Inbox) (ackn
 	q.grow(1)
 	q.open, q.calls[0] = 0, c
 	call := &q.calls[0]
-	to := r.locate(now, t, call, nil)
+	to := r.ownerOf(t, call)
 	deadline := now + int64(r.cfg.Deadline)
 	switch {
 	case to == none:
@@ -27,16 +27,13 @@ func (r *Router) Settle(c owner.Call, fallback bool, answers *batch.Inbox) (ackn
 		r.forgetInUse(now, call)
 		t.peers[to].Ask(q.calls, false, deadline, answers, int(c.Hold.Serial))
 	}
-	onlyTallied := r.corrections.settle(now, call)
-	if fallback && !onlyTallied {
-		r.fallback.settle(now, call, r.sharers())
-	}
+	r.decider.Settle(now, call, fallback)
 	return acknowledged
 }
 
 // forgetInUse has the next request ask the owner, if this node believes that all is in use.
 func (r *Router) forgetInUse(now int64, c *owner.Call) {
-	if d := r.denied.recall(now, c); d != nil && d.reason == limit.InUse {
+	if d := r.denied.Get(now, c); d != nil && d.reason == limit.InUse {
 		r.forget(c.ID)
 	}
 }

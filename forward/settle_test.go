@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
@@ -123,54 +121,6 @@ func TestRefundsThatAreLost(t *testing.T) {
 			}
 		})
 	}
-}
-
-// Refunds bear their age, are sent once and counted when they are lost; there are
-// never more of them on their way than the bound.
-func TestLostRefunds(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		k := newTrio(t)
-		charges := []limit.Charge{unit(k.named(t, other, 1), hourly(t, limit.FixedWindow, 1e6)), unit(k.named(t, third, 2), hourly(t, limit.FixedWindow, 1))}
-		charges[1].Cost = 2 // never fits
-		hang, refunds := make(chan struct{}), atomic.Int64{}
-		k.b.fails = func(c *owner.Call) error {
-			if c.Mode != limit.Refund {
-				time.Sleep(time.Millisecond)
-				return nil
-			}
-			if c.Age != 2*time.Millisecond || c.Joined {
-				t.Errorf("a refund of %+v", c)
-			}
-			refunds.Add(1)
-			<-hang
-			return ErrTimeout
-		}
-		for range mostRefunds + 3 {
-			k.takeAll(t, charges...)
-		}
-		synctest.Wait()
-		if refunds.Load() != mostRefunds || k.witness.counts()[lostRefund] != 3 {
-			t.Errorf("%d refunds, %v", refunds.Load(), k.witness.counts())
-		}
-		// A healthy owner still gets its refunds.
-		swapped := []limit.Charge{unit(k.named(t, third, 3), charges[0].Rule), unit(k.named(t, other, 4), charges[1].Rule)}
-		swapped[1].Cost = 2
-		k.takeAll(t, swapped...)
-		synctest.Wait()
-		if k.witness.counts()[lostRefund] != 3 {
-			t.Error("a refund for the healthy owner was lost")
-		}
-		close(hang)
-		k.Close()
-		if n := k.witness.counts()[lostRefund]; n != mostRefunds+3 || refunds.Load() != mostRefunds {
-			t.Errorf("%d are lost of %d", n, refunds.Load())
-		}
-		k.refunds.send(&owner.Call{Charge: charges[0]}, wall()) // by a request that the end did not wait for
-		if n := k.witness.counts()[lostRefund]; n != mostRefunds+4 {
-			t.Errorf("after the end: %d are lost", n)
-		}
-		k.Close()
-	})
 }
 
 // Once one owner refuses, a counter that has to be looked for is not charged.

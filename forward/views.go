@@ -3,6 +3,7 @@ package forward
 import (
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/countercache"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -14,7 +15,7 @@ const maxView = time.Second
 // request that is refused already shows its other limits by them, so that a flood
 // of such requests costs a hop a second for each counter, and not one each. A view
 // is shown, and decides nothing. Requests with one limit neither fill nor read it.
-type views struct{ cache[view] }
+type views struct{ countercache.Cache[view] }
 
 // view is what a request of this cost would come to by this limit alone. Times are
 // as a denial's.
@@ -26,23 +27,20 @@ type view struct {
 	source  limit.Source
 }
 
-func newViews(size int) *views { return &views{newCache[view](size)} }
+func newViews(size int) *views { return &views{countercache.New[view](size)} }
 
 // find shows a call's limit in v, if the view on it is fresh and of the same cost.
 func (w *views) find(now int64, c *owner.Call, v *limit.Verdict) bool {
-	e := w.recall(now, c)
+	e := w.Get(now, c)
 	if e == nil || e.cost != c.Cost {
 		return false
 	}
 	*v = limit.Verdict{
 		Allowed: e.allowed, Reason: e.reason, Source: e.source, Rule: c.Rule, Limit: e.limit, Remaining: e.remaining,
-		RetryAfter: left(e.retryAt, now), ResetAfter: left(e.resetAt, now),
+		RetryAfter: countercache.Left(e.retryAt, now), ResetAfter: countercache.Left(e.resetAt, now),
 	}
 	return true
 }
-
-// left is the time until at, which 0 stands for none.
-func left(at, now int64) time.Duration { return time.Duration(max(0, at-now)) }
 
 // add remembers the verdict that a call sent at sent has had by now. It ends when
 // the verdict would change: when the wait is over, or the full quota is available again.
@@ -50,7 +48,7 @@ func left(at, now int64) time.Duration { return time.Duration(max(0, at-now)) }
 // not say how long the next call must wait.
 func (w *views) add(sent, now int64, c *owner.Call, v *limit.Verdict, taken bool) {
 	if taken && v.Remaining < c.Cost {
-		w.drop(c.ID)
+		w.Drop(c.ID)
 		return
 	}
 	e := view{cost: c.Cost, limit: v.Limit, remaining: v.Remaining, allowed: v.Allowed, reason: v.Reason, source: source(v)}
@@ -67,7 +65,7 @@ func (w *views) add(sent, now int64, c *owner.Call, v *limit.Verdict, taken bool
 		until = min(until, e.resetAt)
 	}
 	if now < until {
-		w.keep(sent, until, c, e)
+		w.Put(sent, until, c, e)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 // A charge is a part that holds nothing, and starts out as settling: its requests have run already. It carries a
 // fallback report to the counter's owner. Its Settle has the age of the requests, and is repeated until the counter
-// would have forgotten them.
+// would have forgotten them. A refund is a charge that gives its cost back.
 
 const (
 	// ShortStall is the longest stall after which an owner simply goes on deciding. For that long, a charge is repeated
@@ -26,12 +26,33 @@ const (
 // Charge enters the cost of requests that were allowed at the given time without being counted. The caller either
 // passes the result to Send, or hands it off. The result is nil if the partition has no room.
 func (r *Registry) Charge(counter []byte, rule *limit.Rule, cost, allowedAt int64) *Hold {
+	return r.enterCharge(&part{counter: counter, rule: rule, cost: cost, began: allowedAt})
+}
+
+// A RefundKind says what is known about the charge that a refund gives back.
+type RefundKind uint8
+
+const (
+	NoRefund    RefundKind = iota
+	Confirmed              // the owner has confirmed the charge, so the next owner has it too
+	Unconfirmed            // the owner has counted the charge, but may not have replicated it
+)
+
+// Refund is like Charge, for the cost of requests that were counted at the given time and then denied.
+func (r *Registry) Refund(counter []byte, rule *limit.Rule, cost, chargedAt int64, kind RefundKind) *Hold {
+	return r.enterCharge(&part{counter: counter, rule: rule, cost: cost, began: chargedAt, refund: kind})
+}
+
+func (r *Registry) enterCharge(charge *part) *Hold {
 	h := &Hold{registry: r}
 	h.Hold = limit.NewHold(h)
 	h.settled.Store(true)
-	h.one[0] = part{of: h, counter: slices.Clone(counter), rule: rule, cost: cost, began: allowedAt, charge: true}
+	h.one[0] = *charge
 	h.parts = h.one[:]
 	p := &h.parts[0]
+	p.of = h
+	p.counter = slices.Clone(p.counter)
+	p.charge = true
 	if !r.enter(p) {
 		return nil
 	}
@@ -66,7 +87,7 @@ func (r *Registry) Reduce(id owner.ID, partition int, cost int64) bool {
 		return false
 	}
 	for _, p := range s.parts {
-		if p.charge && p.id == id && p.cost >= cost {
+		if p.charge && p.refund == NoRefund && p.id == id && p.cost >= cost {
 			p.cost -= cost
 			if p.cost == 0 {
 				r.remove(s, p)
@@ -84,6 +105,22 @@ func (r *Registry) IsOver(charge *Hold) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return p.state == over
+}
+
+// Withdraw removes a refund that no owner has applied, and returns it as a Refund without an id. It reports false if
+// the serial is not that of a refund.
+func (r *Registry) Withdraw(serial uint64) (refund owner.Call, ok bool) {
+	s := r.shard(serial)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := s.parts[serial]
+	if p == nil || p.refund == NoRefund {
+		return owner.Call{}, false
+	}
+	r.remove(s, p)
+	refund = r.settleOf(p)
+	refund.Hold = limit.HoldRef{}
+	return refund, true
 }
 
 // Reject takes an owner's refusal to decide a Settle. The Settle is not repeated, unless it is a recent charge: an

@@ -33,6 +33,7 @@ type Part struct {
 	Age     time.Duration
 	Settled bool // the cost is final, but no owner has acknowledged it yet
 	Charge  bool // the part is a fallback report; see Registry.Charge
+	Refund  RefundKind
 }
 
 // Export returns the parts of a hold that are not over. It reports false for a hold of another registry.
@@ -71,6 +72,7 @@ func (p *part) exported(now int64) Part {
 		Age:     time.Duration(max(0, now-p.began)),
 		Settled: p.state == settling,
 		Charge:  p.charge,
+		Refund:  p.refund,
 	}
 }
 
@@ -131,6 +133,9 @@ func (r *Registry) Adopt(parts []Part) *Hold {
 			began:   now - int64(from.Age),
 			state:   running,
 			charge:  from.Charge && from.Settled,
+		}
+		if h.parts[i].charge {
+			h.parts[i].refund = from.Refund
 		}
 		r.adopt(&h.parts[i], from.Settled, now)
 	}

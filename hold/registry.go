@@ -13,7 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// Config is what a Registry needs. All fields but Ended and Memory are required.
+// Config is what a Registry needs. All fields but Ended, Refunded and Memory are required.
 type Config struct {
 	Holder     uint64 // random, and another one in each run
 	Partitions int
@@ -24,6 +24,8 @@ type Config struct {
 	Send func(c owner.Call, fallback bool)
 	// Ended is told of each hold of a counter that was admitted, when it is settled. It must not wait.
 	Ended func(End)
+	// Refunded is told of the counter when an owner has acknowledged a refund. It must not wait.
+	Refunded func(owner.ID)
 	// Memory counts the bytes that the holds take, and bounds them; see HasRoom.
 	Memory Memory
 	// SplitWait is how long a counter may have no owner. A Settle is repeated for that long, plus owner.RepeatSettle.
@@ -110,6 +112,7 @@ type part struct {
 	lost     bool // the registry has given up sending the Settle
 	charge   bool // see Charge
 	listed   bool // List has reported the part, so an owner may count it even if it is denied
+	refund   RefundKind
 
 	successor *part  // replaces this part; see Relocate
 	watched   *watch // nil: nobody has waited for the part
@@ -365,17 +368,33 @@ func (r *Registry) settleOf(p *part) owner.Call {
 	if p.charge {
 		c.Age = time.Duration(max(1, r.cfg.Now()-p.began))
 	}
+	if p.refund != NoRefund {
+		c.Mode = limit.Refund
+	}
+	if p.refund == Unconfirmed {
+		c.Hold.Kind = limit.Guess
+	}
 	return c
 }
 
 // Acknowledge says that the Settle with this serial need not be sent again.
 func (r *Registry) Acknowledge(serial uint64) {
+	p := r.removeSettling(serial)
+	if p != nil && p.refund != NoRefund && r.cfg.Refunded != nil {
+		r.cfg.Refunded(p.id)
+	}
+}
+
+func (r *Registry) removeSettling(serial uint64) *part {
 	s := r.shard(serial)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if p := s.parts[serial]; p != nil && p.state == settling {
-		r.remove(s, p)
+	p := s.parts[serial]
+	if p == nil || p.state != settling {
+		return nil
 	}
+	r.remove(s, p)
+	return p
 }
 
 // Due returns the Settles that are to be sent again, and how many it has given up that had something to charge.

@@ -33,6 +33,17 @@ type Call struct {
 	Older bool
 	// InUseOnly says that the caller does not know the reason TooManyHolds, and is told InUse instead.
 	InUseOnly bool
+	// keepsCopies says that a Refund leaves no mark, and so lowers no other copy of the counter.
+	keepsCopies bool
+	// Check identifies a forwarded Take. A Look has the id of the Take that it asks about.
+	Check CheckID
+}
+
+// IsReport says whether the call is a fallback report, which its node repeats until an owner answers. A Settle with
+// an Age has the cost of requests that on_failure allowed so long ago. A Refund with a Hold has the cost of requests
+// that were counted and then denied. The kind of that Hold is Guess if the charge may not have reached the replica.
+func (c *Call) IsReport() bool {
+	return c.Mode == limit.Settle && c.Age > 0 || c.Mode == limit.Refund && c.Hold.Kind != limit.NoHold
 }
 
 // Result is the answer to a call of a frame: a verdict, or ErrNotHolder or

@@ -9,7 +9,7 @@ import (
 // If the owner fails before it confirms the report, the next owner therefore recognizes the report when it is repeated.
 type CountedReport struct {
 	Holder, Serial uint64
-	Cost           int64
+	Cost           int64 // 0 for a refund
 }
 
 const (
@@ -76,7 +76,9 @@ func oldestOf(list []rememberedReport, holder uint64) (count, oldest int) {
 }
 
 func (cr *countedReports) set(m *footprint, id ID, list []rememberedReport) {
-	m.add(countedReportBytes * int64(len(list)-len(cr.byCounter[id])))
+	added := int64(len(list) - len(cr.byCounter[id]))
+	m.add(countedReportBytes * added)
+	m.table.reportIDs.Add(added)
 	if len(list) == 0 {
 		delete(cr.byCounter, id)
 		cr.byCounter = shrunk(cr.byCounter, &cr.most)
@@ -101,6 +103,7 @@ func (cr *countedReports) renew(now int64) {
 func (cr *countedReports) clear(m *footprint) {
 	for _, list := range cr.byCounter {
 		m.add(-countedReportBytes * int64(len(list)))
+		m.table.reportIDs.Add(-int64(len(list)))
 	}
 	*cr = countedReports{}
 }

@@ -13,17 +13,19 @@ const (
 	TallyConfirm                  // says that the owner has counted the cost, or that a hold has cost its estimate
 )
 
-// markByTally marks the answer to a look. No other answer to a Peek has Held set.
-// Held is encoded only if InUse is not zero.
-func markByTally(v *limit.Verdict) {
-	v.Held = 1
-	v.InUse++
+// The answer to a look can have one of these marks in Held, which no other answer to a Peek uses.
+const (
+	tallyMark   = 1
+	countedMark = 2
+)
+
+func markLook(v *limit.Verdict, mark int64) {
+	v.Held = mark
+	v.InUse++ // Held is encoded only if InUse is not zero
 }
 
-// CutTallyMark reports whether a tally has decided a look, and removes that mark from the answer. An answer without the
-// mark is either a denial by the copy alone, or an allowance that proves nothing because the copy may be incomplete.
-func CutTallyMark(v *limit.Verdict) (marked bool) {
-	if v.Held == 0 {
+func cutMark(v *limit.Verdict, mark int64) (marked bool) {
+	if v.Held != mark {
 		return false
 	}
 	v.Held = 0
@@ -31,12 +33,28 @@ func CutTallyMark(v *limit.Verdict) (marked bool) {
 	return true
 }
 
+// CutCountedMark reports whether the answer to a look says that the owner has counted the check. If so, it turns the
+// answer into an allowance. The answer travels as a denial, because the copy has added nothing to its tally.
+func CutCountedMark(v *limit.Verdict) (marked bool) {
+	marked = cutMark(v, countedMark)
+	v.Allowed = v.Allowed || marked
+	return marked
+}
+
+// CutTallyMark reports whether a tally has decided a look, and removes that mark from the answer. An answer without the
+// mark is either a denial by the copy alone, or an allowance that proves nothing because the copy may be incomplete.
+func CutTallyMark(v *limit.Verdict) (marked bool) { return cutMark(v, tallyMark) }
+
 // look answers a look in any phase. The error is ErrNotHolder if the table cannot tell. A TallyTake changes the tally
 // only if it is allowed.
 func (ts Tallies) look(p *partition, now int64, c *Call, v *limit.Verdict) error {
 	if c.Step > TallyTake {
 		ts.correct(p, now, c)
 		*v = limit.Verdict{}
+		return nil
+	}
+	if p.checks.has(c.Check) {
+		ts.showCounted(p, now, c, v)
 		return nil
 	}
 	if copyRefuses(ts.table, p, now, c, v) {
@@ -70,9 +88,18 @@ func (ts Tallies) look(p *partition, now int64, c *Call, v *limit.Verdict) error
 		ts.store(p, c.ID, &y)
 	}
 	if p.complete || !v.Allowed {
-		markByTally(v)
+		markLook(v, tallyMark)
 	}
 	return nil
+}
+
+// showCounted answers a look for a check that the owner has counted.
+func (ts Tallies) showCounted(p *partition, now int64, c *Call, v *limit.Verdict) {
+	y, _ := ts.find(p, now, c.ID)
+	y = y.under(c.Rule, now)
+	left := ts.peek(p, now, c, ts.usage(p, now, c.ID, &y))
+	*v = limit.Verdict{Limit: left.Limit, Remaining: left.Remaining, Delay: left.Delay, ResetAfter: left.ResetAfter}
+	markLook(v, countedMark)
 }
 
 // usage updates a tally, and returns the state that its counter would have with the tallied requests.

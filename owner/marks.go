@@ -25,7 +25,9 @@ type marking struct {
 }
 
 // resets reports whether a refund empties its counter.
-func (c *Call) resets() bool { return c.Mode == limit.Refund && c.Cost == limit.MaxCost }
+func (c *Call) resets() bool {
+	return c.Mode == limit.Refund && c.Cost == limit.MaxCost && !c.IsReport()
+}
 
 // mark returns the mark of a counter, or the zero Mark.
 func (p *partition) mark(id ID, now int64) limit.Mark {
@@ -104,7 +106,7 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 			until = fullUntil
 		}
 		t.setMark(p, s.id, p.marks[s.id].AddReset(now, units, until))
-	case returned > 0 && !t.marking.off && t.mayMark(p, c):
+	case returned > 0 && !t.marking.off && !c.keepsCopies && t.mayMark(p, c):
 		t.setMark(p, s.id, p.marks[s.id].Add(now, returned, used+excess, freshAt))
 	}
 }

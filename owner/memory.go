@@ -26,9 +26,10 @@ type memory struct {
 	used       atomic.Int64
 
 	// These are parts of used.
-	held    atomic.Int64 // holds
-	tallied atomic.Int64 // tallies
-	sampled atomic.Int64 // the partitions in phase Holding, without their holds and tallies
+	held      atomic.Int64 // holds
+	tallied   atomic.Int64 // tallies
+	reportIDs atomic.Int64 // how many reports the counters remember
+	sampled   atomic.Int64 // the partitions in phase Holding, without their holds and tallies
 
 	samples atomic.Int64 // how many partitions are in phase Holding
 	reserve atomic.Pointer[Reserve]

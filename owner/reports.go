@@ -7,33 +7,44 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// A Settle with an Age is a fallback report: it has the cost of requests that on_failure allowed so long ago.
-
-func (c *Call) isReport() bool { return c.Mode == limit.Settle && c.Age > 0 }
-
-// chargeReport answers a fallback report. Like any Settle, a report that arrives twice is charged once. A
-// report is dropped if the memory has no room for its counter, because a flood can cause any
-// number of reports.
-func (t *Table) chargeReport(p *partition, now int64, c *Call, v *limit.Verdict) error {
-	TalliesOf(t).ExpectReports(now)
+// answerReport answers a fallback report. A report that arrives twice is applied once.
+func (t *Table) answerReport(p *partition, now int64, c *Call, v *limit.Verdict) error {
 	by := t.holder(p, now, c.Hold.Holder)
-	allowedAt := now - int64(min(c.Age, 2*limit.MaxWindow))
+	at := now - int64(min(c.Age, 2*limit.MaxWindow))
 	repeated := by.hasSettled(c.Hold.Serial) || p.reports.has(c.ID, c.Hold.Holder, c.Hold.Serial)
-	if !repeated && !t.wasReset(p, now, c.ID, allowedAt) {
-		s, err := t.slotFor(p, now, c, withinBound)
-		switch {
-		case err == nil:
-			t.spendAt(p, s, now, allowedAt, c)
-			p.reports.add(&p.memory, now, c.ID, CountedReport{Holder: c.Hold.Holder, Serial: c.Hold.Serial, Cost: c.Cost})
-		case !errors.Is(err, ErrFull):
+	isRefund := c.Mode == limit.Refund
+	switch {
+	case repeated || t.wasReset(p, now, c.ID, at):
+	case isRefund:
+		t.applyRefundReport(p, now, at, c)
+	default:
+		if err := t.chargeReport(p, now, at, c); err != nil {
 			return err
 		}
 	}
-	if !repeated { // a tally that has missed a reset still waits for the reports from before the reset
+	if !isRefund {
+		TalliesOf(t).ExpectReports(now)
+	}
+	if !isRefund && !repeated { // a tally that has missed a reset still waits for the reports from before the reset
 		TalliesOf(t).confirm(p, c.ID, c.Cost)
 	}
 	by.noteSettled(c.Hold.Serial)
 	*v = limit.Verdict{Allowed: true}
+	return nil
+}
+
+// chargeReport counts requests that on_failure allowed at the given time. The report is dropped if the memory has no
+// room for its counter, because a flood can cause any number of reports.
+func (t *Table) chargeReport(p *partition, now, allowedAt int64, c *Call) error {
+	s, err := t.slotFor(p, now, c, withinBound)
+	if errors.Is(err, ErrFull) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	t.spendAt(p, s, now, allowedAt, c)
+	p.reports.add(&p.memory, now, c.ID, CountedReport{Holder: c.Hold.Holder, Serial: c.Hold.Serial, Cost: c.Cost})
 	return nil
 }
 

@@ -132,6 +132,9 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	case pt.phase == Released && ph == Replica:
 		t.demote(pt)
 	}
+	if ph == Acquiring && (pt.phase == None || pt.phase == Replica) {
+		pt.acquiredAt = t.now()
+	}
 	if ph == Holding && len(pt.reports.byCounter) > 0 {
 		pt.reports.renew(t.now())
 	}

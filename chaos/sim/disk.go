@@ -173,3 +173,28 @@ func (n *node) finish() {
 	}
 	n.stop()
 }
+
+// saveShares and restoreShares do what package disk does with its fallback file.
+func (n *node) saveShares() {
+	if n.older || n.unmarked || n.diskFull {
+		return
+	}
+	entries, _, _ := n.gateway.shares.Export(0, n.clock(), 0, len(n.w.keys))
+	n.savedShares = page{at: n.clock(), entries: entries}
+}
+
+func (n *node) restoreShares() {
+	if n.older || n.unmarked {
+		return
+	}
+	now := n.clock()
+	for _, e := range n.savedShares.entries {
+		if !e.Age(min(n.savedShares.at, now), now) {
+			continue
+		}
+		if err := n.gateway.shares.Import(0, now, []owner.Entry{e}); err != nil {
+			n.w.wrong("%s cannot restore a share: %v", n.id, err)
+		}
+	}
+	n.savedShares = page{}
+}

@@ -10,7 +10,8 @@
 //	gossip   what memberlist would show to each node, and when it notices a death
 //	summary  cached results that keep the gossip of a large cluster cheap
 //	caller   checks, and how they find an owner
-//	fallback how a check is answered when no owner does
+//	gateway  the real fallback.Decider, which answers a check when no owner does
+//	late     what a gateway learns of a check after its deadline
 //	fault    what is done to the cluster
 //	disk     what processes leave behind
 //	blackout the end of all of them, or of all that have some counters, and what it may cost
@@ -29,6 +30,7 @@
 //
 //	reporter   how a process reports what on_failure has allowed
 //	usage      what must be true of the counters afterwards
+//	exact      the same without exceptions, after delays that cause no takeover
 //
 // This package is part of the test harness: programs should use the packages ringlimit (to embed a node),
 // client (to call a cluster) and ringlimittest (in tests) instead.

@@ -32,20 +32,6 @@ func (o *metering) noteHomes() {
 	}
 }
 
-// decideQuota answers a check of a meter by on_failure: local.
-func (c *check) decideQuota() {
-	o := c.from.w.metering
-	allowed, byCopies := c.decideLocally()
-	if !allowed {
-		o.judgeDenial(c)
-		return
-	}
-	if byCopies {
-		o.quotas.ByCopies++
-	}
-	c.allowAndReport()
-}
-
 // judgeDenial checks that a client with quota is denied only by a node that can reach neither copy.
 func (o *metering) judgeDenial(c *check) {
 	m, n := c.key.meter, c.from

@@ -31,11 +31,13 @@ const (
 	noRelays // relayed messages are lost
 
 	unreportedFallbacks
-	noDoubts       // a call that its owner has counted is reported too
-	agelessReports // they count as of their arrival
-	keptReports    // a leaving node does not hand them on
-	timelessResets // a mark loses the time of its reset when it moves
-	stubbornThaw   // a node that was frozen ignores the refunds of its successor
+	noDoubts        // a call that its owner has counted is reported too
+	agelessReports  // they count as of their arrival
+	noRefundReports // what was counted for a denied request stays counted
+	anonymousChecks // a copy cannot tell that it contains a check
+	keptReports     // a leaving node does not hand them on
+	timelessResets  // a mark loses the time of its reset when it moves
+	stubbornThaw    // a node that was frozen ignores the refunds of its successor
 
 	incompleteReplicas // no replica learns that it is complete
 	idleTallies        // looks add nothing to them
@@ -72,7 +74,7 @@ func (n *node) startHolder() transfer.Registry {
 	}
 	h := &holder{n: n, id: uint64(n.w.boots), holders: hold.NewHolders(n.table), busy: map[*node]int64{}}
 	h.registry = hold.NewRegistry(h.registryConfig())
-	h.reporter = newReporter(n.w.cfg.Partitions)
+	h.reporter = newReporter(n.w.cfg.Partitions, h.registry)
 	n.holder = h
 	n.later(n.w.between(1, int64(hold.TendEvery)), h.tend)
 	if n.w.cfg.flaw == silentHolders {
@@ -84,7 +86,8 @@ func (n *node) startHolder() transfer.Registry {
 func (h *holder) registryConfig() hold.Config {
 	return hold.Config{
 		Holder: h.id, Partitions: h.n.w.cfg.Partitions, Locate: h.n.w.locate, Now: h.n.clock,
-		Send: func(c owner.Call, _ bool) { h.settle(c, true) },
+		Send:     func(c owner.Call, _ bool) { h.settle(c, true) },
+		Refunded: func(id owner.ID) { h.n.gateway.decider.NoteRefunded(h.n.clock(), id) },
 	}
 }
 
@@ -103,7 +106,7 @@ func (h *holder) tend() {
 	for _, c := range again {
 		h.settle(c, false)
 	}
-	h.queue.Send(now, h.registry)
+	h.queue.Send(now)
 	if r := h.registry.Report(now); r != nil && h.n.w.cfg.flaw != noReports {
 		h.report(r)
 	}

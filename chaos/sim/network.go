@@ -37,6 +37,7 @@ func (w *world) carry(from, to *node, t quality, deliver, refused func()) {
 		if w.chance(t.hold) {
 			delay += w.between(0, 20*ms)
 		}
+		delay += max(0, w.heldUntil[link{from, to}]-w.now)
 		w.after(delay, func() { w.arrive(from, to, deliver, refused) })
 	}
 }

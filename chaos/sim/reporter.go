@@ -10,9 +10,6 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// connectionEnds is how long it takes a node to close a connection on which an answer is missing.
-const connectionEnds = 2 * s
-
 // reporter is the part of a holder that delivers fallback reports. The queue and the registry are the real ones.
 type reporter struct {
 	queue    *reports.Queue
@@ -21,11 +18,14 @@ type reporter struct {
 	ages     map[uint64]int64 // the true age of each report when it was last sent
 	adopted  []*holder        // of nodes that have left
 	handedOn bool
+	deciding *check // the latest check of a meter that has timed out
 }
 
-func newReporter(partitions int) reporter {
+func newReporter(partitions int, registry *hold.Registry) reporter {
+	queue := reports.NewQueue(reports.Config{Partitions: partitions})
+	queue.Connect(registry)
 	return reporter{
-		queue:    reports.NewQueue(reports.Config{Partitions: partitions}),
+		queue:    queue,
 		owed:     map[*meter]int64{},
 		answered: map[uint64]bool{},
 		ages:     map[uint64]int64{},
@@ -36,36 +36,59 @@ func (h *holder) withAdopted() []*holder { return append([]*holder{h}, h.adopted
 
 func (h *holder) trueAge(c *owner.Call) int64 { return h.ages[c.Hold.Serial] }
 
-// allowAndReport answers a check by on_failure: allow, as package forward does.
-func (c *check) allowAndReport() {
-	n, m := c.from, c.key.meter
-	h := n.holder
-	c.byFallback = true
-	call := m.call(n)
-	h.owed[m]++
-	switch {
-	case n.w.cfg.flaw == unreportedFallbacks:
-	case n.w.cfg.flaw == noDoubts:
-		c.knownCounted = c.toldCounted
-		h.queue.Add(n.clock(), &call)
-	case !c.away:
-		h.queue.Add(n.clock(), &call)
-	default:
-		h.queue.AddUnlessCounted(n.clock(), &call, func() (counted, known bool) {
-			if c.toldCounted {
-				c.knownCounted = true
-				h.owed[m]--
-				c.correctTallies(owner.TallyConfirm)
-			}
-			return c.toldCounted, c.toldCounted || !c.away || n.w.now > c.deadline+connectionEnds
-		})
+// meteredReports passes the reports of meters to a holder's queue, and keeps the oracle's accounts of them.
+// Other keys send no reports.
+type meteredReports struct{ h *holder }
+
+func (r meteredReports) Cancel(*owner.Call) bool { return false }
+
+func (r meteredReports) Add(now int64, call *owner.Call) {
+	if r.owe(call) {
+		r.h.queue.Add(now, call)
+	}
+}
+
+func (r meteredReports) AddUnlessCounted(now int64, call *owner.Call, outcome func() (counted, known bool)) {
+	h, c := r.h, r.h.deciding
+	if !r.owe(call) {
+		return
+	}
+	m := h.n.w.metering.meterOf(call)
+	h.queue.AddUnlessCounted(now, call, func() (counted, known bool) {
+		counted, known = outcome()
+		if counted && c != nil {
+			c.knownCounted = true
+			h.owed[m]--
+		}
+		return counted && h.n.w.cfg.flaw != noDoubts, known
+	})
+}
+
+// owe records that a call has to be reported, and says whether to queue it.
+func (r meteredReports) owe(call *owner.Call) bool {
+	w := r.h.n.w
+	m := w.metering.meterOf(call)
+	if m == nil {
+		return false
+	}
+	r.h.owed[m]++
+	if r.h.deciding != nil {
+		r.h.deciding.knownCounted = false
+	}
+	return w.cfg.flaw != unreportedFallbacks
+}
+
+func (r meteredReports) Refund(now, chargedAt int64, call *owner.Call, outcome func() (hold.RefundKind, bool)) {
+	w := r.h.n.w
+	if w.metering.meterOf(call) != nil && w.cfg.flaw != noRefundReports {
+		r.h.queue.Refund(now, chargedAt, call, outcome)
 	}
 }
 
 // sendReport makes one attempt to deliver a report.
 func (h *holder) sendReport(call owner.Call, first bool) {
 	n, w := h.n, h.n.w
-	m := w.metering.meters[slices.IndexFunc(w.metering.meters, func(m *meter) bool { return m.name == string(call.Counter) })]
+	m := w.metering.meterOf(&call)
 	h.ages[call.Hold.Serial] = int64(call.Age)
 	if w.cfg.flaw == agelessReports {
 		call.Age = 1
@@ -73,7 +96,7 @@ func (h *holder) sendReport(call owner.Call, first bool) {
 	call.ID, call.Partition = m.id, m.partition
 	e := &errand{call: call, direct: first, reporter: h, sentAt: w.now, answer: func(limit.Verdict) {
 		h.registry.Acknowledge(call.Hold.Serial)
-		if !h.answered[call.Hold.Serial] {
+		if !h.answered[call.Hold.Serial] && call.Mode == limit.Settle {
 			h.answered[call.Hold.Serial] = true
 			h.owed[m] = max(0, h.owed[m]-call.Cost)
 		}
@@ -135,7 +158,7 @@ func (h *holder) handOn() {
 	if w.cfg.flaw == keptReports {
 		return
 	}
-	h.queue.Flush(h.n.clock(), h.registry)
+	h.queue.Flush(h.n.clock())
 	for _, each := range h.withAdopted() {
 		costs := each.registry.ExportCosts(h.n.clock())
 		each.registry.Discard()
@@ -149,9 +172,9 @@ func (h *holder) handOn() {
 // adopt continues the reports of another holder.
 func (h *holder) adopt(from *holder, costs []hold.Kept) {
 	adopted := &holder{n: h.n, id: from.id, holders: h.holders, busy: map[*node]int64{}}
-	adopted.reporter = newReporter(h.n.w.cfg.Partitions)
-	adopted.owed = from.owed
 	adopted.registry = hold.NewAdopter(adopted.registryConfig())
+	adopted.reporter = newReporter(h.n.w.cfg.Partitions, adopted.registry)
+	adopted.owed = from.owed
 	for _, k := range costs {
 		adopted.registry.Adopt(k.Parts)
 	}

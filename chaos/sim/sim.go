@@ -24,6 +24,7 @@ type Config struct {
 	Requests    int                              // a second, that hold something while they run
 	Metered     int                              // checks a second whose fallbacks are reported, for counters that must match them
 	Quotas      bool                             // those counters have small limits and on_failure: local
+	Exact       bool                             // those counters belong to users with several rules, and must match exactly; use it with Calm and Delays
 	Limits      []int64                          // that keys take turns at; nil for small ones
 	Sync        bool                             // every second key's replies wait for all of it
 	AsyncLag    int64                            // if not 0, every third key is async, and a failure may lose its charges of so many nanoseconds
@@ -58,6 +59,7 @@ type Result struct {
 	Refunds    RefundResult
 	Usage      UsageResult
 	Quotas     QuotaResult
+	Exact      ExactResult
 	Faults     []string
 	Broken     []string // what must be true and was not
 }
@@ -138,6 +140,7 @@ func (w *world) result() Result {
 	}
 	if w.metering != nil {
 		r.Usage = w.metering.UsageResult
+		r.Exact = w.metering.exact
 		r.Quotas = w.metering.quotas
 	}
 	return r

@@ -39,31 +39,74 @@ type metering struct {
 	quotas QuotaResult
 	w      *world
 	meters []*meter
+	byName map[string]*meter
+
+	exact ExactResult
 }
 
 func (w *world) startMeters() {
-	o := &metering{w: w}
+	o := &metering{w: w, byName: map[string]*meter{}}
 	w.metering = o
-	algorithms := []limit.Algorithm{limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter, limit.TokenBucket}
+	if w.cfg.Exact {
+		o.startUsers()
+		return
+	}
 	for i := range 12 {
-		spec := limit.Spec{Algorithm: algorithms[i%len(algorithms)], Limit: 4000, Window: time.Minute, Durability: limit.DurabilitySync}
-		if spec.Algorithm == limit.TokenBucket {
-			spec.Window = 70 * 24 * time.Hour
-		}
+		spec := meterSpec(i % meterAlgorithms)
 		if w.cfg.Quotas {
 			spec.Limit = quotaOf(i)
 		}
-		m := &meter{key: key{name: fmt.Sprintf("m%d", i), old: mustRule(spec)}, resetFor: map[*holder]bool{}}
-		m.new = m.old
-		m.meter = m
-		m.charged = newHistory(m.old)
-		m.id, m.partition = w.locate([]byte(m.name))
-		o.meters = append(o.meters, m)
-		if i%3 == 2 && !w.cfg.Quotas {
+		m := o.addMeter(fmt.Sprintf("m%d", i), mustRule(spec))
+		if w.cfg.Quotas {
+			continue
+		}
+		m.old.OnFailure = limit.FailAllow
+		if i%3 == 2 {
 			w.after(w.between(calmFor, calmFor+faultsFor), func() { o.reset(m) })
 		}
 	}
 	w.every(s/int64(w.cfg.Metered), o.someCheck)
+}
+
+const meterAlgorithms = 4
+
+// meterSpec returns a rule that forgets nothing during a run.
+func meterSpec(algorithm int) limit.Spec {
+	algorithms := [meterAlgorithms]limit.Algorithm{limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter, limit.TokenBucket}
+	spec := limit.Spec{Algorithm: algorithms[algorithm], Limit: 4000, Window: time.Minute, Durability: limit.DurabilitySync}
+	if spec.Algorithm == limit.TokenBucket {
+		spec.Window = 70 * 24 * time.Hour
+	}
+	return spec
+}
+
+func (o *metering) addMeter(name string, rule *limit.Rule) *meter {
+	m := &meter{key: key{name: name, old: rule, new: rule, slack: rule.Slack()}, resetFor: map[*holder]bool{}}
+	m.meter = m
+	m.charged = newHistory(rule)
+	m.id, m.partition = o.w.locate([]byte(name))
+	o.meters = append(o.meters, m)
+	o.byName[name] = m
+	return m
+}
+
+// meterOf returns the meter of a call's counter, or nil. o may be nil.
+func (o *metering) meterOf(call *owner.Call) *meter {
+	if o == nil {
+		return nil
+	}
+	return o.byName[string(call.Counter)]
+}
+
+// decided takes the answer of on_failure to a check of a meter.
+func (o *metering) decided(c *check, allowed, byCopies bool) {
+	c.byFallback = allowed
+	switch {
+	case !allowed:
+		o.judgeDenial(c)
+	case byCopies && o.w.cfg.Quotas:
+		o.quotas.ByCopies++
+	}
 }
 
 func (o *metering) someCheck() {
@@ -160,6 +203,10 @@ func (o *metering) verdict() {
 		}
 	}
 	for _, m := range o.meters {
+		if o.w.cfg.Exact {
+			o.judgeExactly(m)
+			continue
+		}
 		if o.w.cfg.Quotas {
 			o.judgeQuota(m)
 			continue
@@ -219,5 +266,5 @@ func (m *meter) mustCount(c *check) bool {
 	}
 	began := c.deadline - patience
 	// A gateway that missed the reset may have merged the request with requests from before the reset.
-	return began > m.resetAt+transit && (!c.byFallback || m.resetFor[c.gateway])
+	return began > m.resetAt+transit && (!c.byFallback || m.resetFor[c.reporter])
 }

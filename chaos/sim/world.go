@@ -40,7 +40,8 @@ type world struct {
 	founders    []*node
 	cut         map[link]bool
 	filtered    map[link]filter
-	reconnected int64 // when a link last healed, or a paused node last resumed
+	heldUntil   map[link]int64 // messages arrive only after that time
+	reconnected int64          // when a link last healed, or a paused node last resumed
 	rings       map[string]*ring.Ring
 	builder     *ring.Builder
 	boots       membership.BootID
@@ -59,7 +60,7 @@ type world struct {
 
 func newWorld(cfg Config) *world {
 	w := &world{
-		cfg: cfg, rand: rand.New(rand.NewPCG(cfg.Seed, 0x51d)), cut: map[link]bool{}, filtered: map[link]filter{},
+		cfg: cfg, rand: rand.New(rand.NewPCG(cfg.Seed, 0x51d)), cut: map[link]bool{}, filtered: map[link]filter{}, heldUntil: map[link]int64{},
 		rings: map[string]*ring.Ring{}, hash: fnv.New64a(), byID: map[membership.NodeID]*node{},
 		builder:    ring.NewBuilder(ring.Params{Partitions: cfg.Partitions, VirtualNodes: 20, Load: 1.25}),
 		digestSeed: maphash.MakeSeed(),

@@ -74,8 +74,8 @@ func growUp(w *world) {
 			w.wrong("both copies of partition %d are on young nodes", p)
 		}
 		for _, gateway := range w.nodes {
-			asked := gateway.fallback.rings.Nodes(p, gateway.clock(), false)
-			if !slices.Contains(asked, gateway.core.Ring().Index(standby.id)) {
+			asked := gateway.gateway.rings.Nodes(p, gateway.clock(), false)
+			if !slices.Contains(asked, standby.id) {
 				w.wrong("%s would not find the replica of partition %d", gateway.id, p)
 			}
 		}

@@ -266,14 +266,7 @@ func (d *frameDecider) add(r *record) error {
 	c.ID, c.Partition, c.Joined, c.Shadow = id, d.cfg.Partition(id.Hi), r.joined, r.shadow
 	c.Counter, c.Rule, c.Cost, c.Mode, c.Age = r.name, rule, r.cost, r.mode, r.age
 	c.Hold, c.Window, c.Async = r.hold, r.window, r.async
-	if r.isLook() {
-		c.Look = true
-		c.Step = owner.TallyStep(r.age & stepMask)
-		c.Age = r.age &^ stepMask
-	}
-	if r.failsClosed() {
-		c.FailsClosed, c.Age = true, 0
-	}
+	r.unpackAge(c)
 	return nil
 }
 

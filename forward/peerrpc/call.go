@@ -72,7 +72,7 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 	}
 	// The age of a Refund, which is not joined, does not grow while it waits for a stream. With too
 	// small a one the owner would give back too much.
-	if r.age > 0 && !r.failsClosed() && !r.isLook() && c.calls.State() != batch.Up {
+	if r.age > 0 && r.mode != limit.Take && !r.isLook() && c.calls.State() != batch.Up {
 		return forward.ErrAbsent
 	}
 	if err := e.Reserve(len(calls), size); err != nil {
@@ -98,11 +98,15 @@ func (r *record) describe(calls []owner.Call, i int, rules bool) {
 	r.joined, r.shadow, r.hold = i > 0, c.Look || c.Shadow && len(calls) > 1, c.Hold
 	r.window = c.Window
 	r.async = rule.Durability == limit.DurabilityAsync
-	if c.FailsClosed && c.Mode == limit.Take {
-		r.age = failsClosedAge
-	}
-	if c.Look {
+	switch {
+	case c.Look && c.Step <= owner.TallyTake:
+		r.age = time.Duration(c.Check)<<stepBits | time.Duration(c.Step)
+	case c.Look:
 		r.age = c.Age&^stepMask | time.Duration(c.Step)
+	case c.Mode == limit.Take && c.FailsClosed:
+		r.age = failsClosedAge
+	case c.Mode == limit.Take:
+		r.age = time.Duration(c.Check)
 	}
 	if rules {
 		r.body = rule.Encode()

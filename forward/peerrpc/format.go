@@ -64,7 +64,7 @@ type record struct {
 func (r *record) valid() bool {
 	least := int64(1)
 	switch held := r.hold.Kind != limit.NoHold; {
-	case r.hold.Kind > limit.Resumed, held && r.mode == limit.Refund, !held && r.mode == limit.Settle:
+	case r.hold.Kind > limit.Resumed, held && r.mode == limit.Refund && r.age == 0, !held && r.mode == limit.Settle:
 		return false
 	case r.mode == limit.Settle:
 		least = 0
@@ -75,14 +75,35 @@ func (r *record) valid() bool {
 // isLook says whether the record is for the receiver's copy of the counter; see owner.Call.
 func (r *record) isLook() bool { return r.shadow && r.mode == limit.Peek }
 
-// stepMask selects the bits of a look's age that carry its owner.TallyStep.
-const stepMask = 0b111
+// The lowest bits of a look's age carry its owner.TallyStep.
+const (
+	stepBits = 3
+	stepMask = 1<<stepBits - 1
+)
 
 // failsClosedAge is the age of a Take whose caller fails closed; see owner.Call. The first byte has no bit left
-// for this.
+// for this. Any other age of a Take is its owner.CheckID.
 const failsClosedAge = 1
 
 func (r *record) failsClosed() bool { return r.mode == limit.Take && r.age == failsClosedAge }
+
+// unpackAge takes out of a call's age what [record.describe] has put there in its place.
+func (r *record) unpackAge(c *owner.Call) {
+	if r.isLook() {
+		c.Look = true
+		c.Step = owner.TallyStep(r.age & stepMask)
+	}
+	switch {
+	case c.Look && c.Step <= owner.TallyTake:
+		c.Check, c.Age = owner.CheckID(r.age>>stepBits), 0
+	case c.Look:
+		c.Age = r.age &^ stepMask
+	case r.failsClosed():
+		c.FailsClosed, c.Age = true, 0
+	case c.Mode == limit.Take:
+		c.Check, c.Age = owner.CheckID(r.age), 0
+	}
+}
 
 // maxSize bounds what appendRecord adds, for a frame to have room.
 func (r *record) maxSize() int {

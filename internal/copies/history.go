@@ -1,12 +1,12 @@
 // Package copies has the policy by which on_failure: local decides from the copies of a counter: which nodes it asks,
-// how it combines their answers, and what it allows if none answers. The package has no clock and no network, so that
-// the simulation can run it. forward/DESIGN.md explains the design.
+// how it combines their answers, and what it allows if none answers. Package fallback puts these parts together.
 package copies
 
 import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/ring"
 )
 
@@ -41,39 +41,65 @@ func (h History) With(r *ring.Ring, now int64) History {
 	return History{r, append(slices.Clone(kept), earlierRing{h.current, now})}
 }
 
-// Nodes returns the nodes that may have a copy of a partition, as indexes into the current ring. The owner is among
-// them only if it may still be taking over. Delayed says that the takeover may still be going on, however old the ring is.
-func (h History) Nodes(partition int, now int64, delayed bool) (nodes []int) {
-	if h.current == nil || len(h.current.Nodes()) == 0 {
+// IsNew reports whether the ring has changed so recently that a new owner may still be taking over.
+func (h History) IsNew(now int64) bool {
+	return len(h.earlier) > 0 && h.earlier[len(h.earlier)-1].isRecent(now)
+}
+
+func (r earlierRing) isRecent(now int64) bool { return now-r.replacedAt < int64(TakeoverTime) }
+
+// Owner returns the owner of a partition, or "" if there is none.
+func (h History) Owner(partition int) membership.NodeID {
+	if h.current == nil {
+		return ""
+	}
+	return nodeAt(h.current, h.current.Owner(partition))
+}
+
+// Standbys returns the nodes at which the owner may keep its replica. There are two if the owner is young, because it
+// uses the usual standby while the older nodes are short of memory.
+func (h History) Standbys(partition int) []membership.NodeID {
+	if h.Owner(partition) == "" {
 		return nil
 	}
-	add := func(node int) {
-		if node >= 0 && !slices.Contains(nodes, node) {
-			nodes = append(nodes, node)
-		}
+	return h.withStandbys(nil, h.current, partition)
+}
+
+// Nodes returns the nodes of the current ring that may have a copy of a partition. The owner is among them only if it
+// may still be taking over. Delayed says that the takeover may still be going on, however old the ring is.
+func (h History) Nodes(partition int, now int64, delayed bool) []membership.NodeID {
+	owner := h.Owner(partition)
+	if owner == "" {
+		return nil
 	}
-	owner := h.current.Owner(partition)
-	add(h.current.PreferredStandby(partition))
-	add(h.current.Standby(partition))
+	nodes := h.Standbys(partition)
 	for _, r := range h.earlier {
-		if !delayed && now-r.replacedAt >= int64(TakeoverTime) {
-			continue
-		}
-		formerOwner := h.indexOf(r.Ring, r.Owner(partition))
-		if formerOwner != owner {
-			add(owner)
-			add(formerOwner)
-			add(h.indexOf(r.Ring, r.PreferredStandby(partition)))
-			add(h.indexOf(r.Ring, r.Standby(partition)))
+		formerOwner := nodeAt(r.Ring, r.Owner(partition))
+		if formerOwner != owner && (delayed || r.isRecent(now)) {
+			nodes = h.with(nodes, owner)
+			nodes = h.with(nodes, formerOwner)
+			nodes = h.withStandbys(nodes, r.Ring, partition)
 		}
 	}
 	return nodes
 }
 
-// indexOf converts an index into an earlier ring to an index into the current ring. It returns -1 for no node.
-func (h History) indexOf(earlier *ring.Ring, node int) int {
-	if node < 0 {
-		return -1
+func (h History) withStandbys(nodes []membership.NodeID, r *ring.Ring, partition int) []membership.NodeID {
+	nodes = h.with(nodes, nodeAt(r, r.PreferredStandby(partition)))
+	return h.with(nodes, nodeAt(r, r.Standby(partition)))
+}
+
+// with adds a node to a set, if the node is in the current ring.
+func (h History) with(nodes []membership.NodeID, node membership.NodeID) []membership.NodeID {
+	if h.current.Index(node) < 0 || slices.Contains(nodes, node) {
+		return nodes
 	}
-	return h.current.Index(earlier.Nodes()[node])
+	return append(nodes, node)
+}
+
+func nodeAt(r *ring.Ring, index int) membership.NodeID {
+	if index < 0 {
+		return ""
+	}
+	return r.Nodes()[index]
 }

@@ -7,7 +7,7 @@ import (
 
 // Look returns the call that asks a copy about a Take or a Peek. The result shares the name of c.
 func Look(c *owner.Call) owner.Call {
-	look := owner.Call{ID: c.ID, Partition: c.Partition, Look: true}
+	look := owner.Call{ID: c.ID, Partition: c.Partition, Look: true, Check: c.Check}
 	look.Charge = limit.Charge{Counter: c.Counter, Rule: c.Rule, Cost: c.Cost, Mode: limit.Peek, Window: c.Window}
 	look.Hold.Kind = c.Hold.Kind
 	if c.Hold.Kind == limit.Guess {

@@ -26,7 +26,7 @@ type Config struct {
 	SplitWait time.Duration // see hold.Config
 
 	Holders    *List          // an empty list, which the Service fills
-	Reports    *reports.Queue // what on_failure has allowed
+	Reports    *reports.Queue // what on_failure has allowed, and the refunds for denied requests
 	Table      *owner.Table   // the counters that this node owns
 	Fallback   *shares.Table  // the counters of on_failure
 	Partitions int
@@ -63,6 +63,7 @@ type Router interface {
 	Settle(c owner.Call, fallback bool, answers *batch.Inbox) (acknowledged bool)
 	DecideEach(ctx context.Context, calls []owner.Call, answer func(i int, v *limit.Verdict, err error))
 	OwnersAreOverloaded(now int64) bool
+	Refunded(id owner.ID)
 }
 
 // Peers calls the Owner and the Keeper of other nodes. *peerrpc.Pool implements it.

@@ -31,10 +31,10 @@ func (s *Service) flushReports(ctx context.Context) {
 	ticker := time.NewTicker(10 * time.Millisecond)
 	defer ticker.Stop()
 	for !s.cfg.Reports.IsEmpty() && s.cfg.Driver.HasOwner() && ctx.Err() == nil {
-		s.cfg.Reports.Send(s.cfg.Now(), s.Holder.registry)
+		s.cfg.Reports.Send(s.cfg.Now())
 		<-ticker.C
 	}
-	s.cfg.Reports.Flush(s.cfg.Now(), s.Holder.registry)
+	s.cfg.Reports.Flush(s.cfg.Now())
 }
 
 // warnOfDroppedReports logs at most once a minute that the queue of reports is full.

@@ -61,6 +61,7 @@ func newHolder(cfg *Config, local *Owner, id uint64, run string, newRegistry fun
 		Now:        cfg.Now,
 		Send:       h.send,
 		Ended:      cfg.Ended,
+		Refunded:   func(id owner.ID) { cfg.Router.Refunded(id) },
 		Memory:     cfg.Table,
 	})
 	h.kept = newKept(run, h.registry)
@@ -111,8 +112,21 @@ func (h *Holder) receive() {
 		}
 		arrived = h.answers.Take(arrived[:0])
 		for i := range arrived {
-			h.acknowledge(uint64(arrived[i].Index), arrived[i].Err)
+			serial, err := uint64(arrived[i].Index), arrived[i].Err
+			if errors.Is(err, forward.ErrRejected) {
+				h.refundWithoutID(serial)
+			}
+			h.acknowledge(serial, err)
 		}
+	}
+}
+
+// refundWithoutID sends a refund to an owner that has rejected the first attempt, as version 0.5.0 does. That owner
+// would not recognize a repeated refund, so it is sent only once.
+func (h *Holder) refundWithoutID(serial uint64) {
+	refund, ok := h.registry.Withdraw(serial)
+	if ok {
+		h.cfg.Router.Settle(refund, false, batch.NewInbox())
 	}
 }
 

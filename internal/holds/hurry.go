@@ -48,7 +48,7 @@ func (s *Service) hurry(ctx context.Context) {
 		if s.cfg.Router.OwnersAreOverloaded(now) {
 			continue // a stall looks like an overload at first
 		}
-		queue.Send(now, registry)
+		queue.Send(now)
 		s.Holder.Repeat(now)
 	}
 }

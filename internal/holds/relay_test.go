@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/leakcheck"
+	"github.com/ringlimit/ringlimit/internal/reports"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -43,8 +44,9 @@ func (p *pair) service() *Service {
 	now := func() int64 { return time.Now().UnixNano() }
 	return New(Config{
 		Host: p, Driver: p, Peers: p, Holders: new(List), Partitions: 1, Now: now,
-		Table:  owner.NewTable(owner.Config{Partitions: 1, Memory: 1 << 20, Now: now}),
-		Logger: slog.New(slog.DiscardHandler),
+		Table:   owner.NewTable(owner.Config{Partitions: 1, Memory: 1 << 20, Now: now}),
+		Reports: reports.NewQueue(reports.Config{Partitions: 1}),
+		Logger:  slog.New(slog.DiscardHandler),
 	})
 }
 

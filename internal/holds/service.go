@@ -40,6 +40,7 @@ func New(cfg Config) *Service {
 	s := &Service{cfg: &cfg}
 	s.Owner = newOwner(s.cfg)
 	s.Holder = newOwnHolder(s.cfg, s.Owner)
+	cfg.Reports.Connect(s.Holder.registry)
 	s.Keeper = newKeeper(s.cfg, s.Owner, s.Holder)
 	s.relay = newRelay(s.cfg, s.Keeper)
 	s.Envoy = newEnvoy(s.Keeper, s.relay, cfg.Logger)
@@ -76,7 +77,7 @@ func (s *Service) tendInterval() time.Duration {
 
 func (s *Service) tend(now int64) {
 	s.Keeper.retireHolders()
-	s.cfg.Reports.Send(now, s.Holder.registry)
+	s.cfg.Reports.Send(now)
 	s.warnOfDroppedReports(now)
 	for _, h := range s.cfg.Holders.all() {
 		h.Repeat(now)

@@ -128,7 +128,11 @@ func newNode(cfg Config) (*Node, error) {
 	n.life.OnStop(func(context.Context) { n.releasePartitions() })
 	n.regions = n.newRegions()
 	n.fallback = shares.NewTable(shares.Config{Memory: bytes.Fallback, OverflowMemory: bytes.Overflow, Now: n.clock.Now})
-	n.reports = reports.NewQueue(reports.Config{Partitions: n.params.Partitions, Memory: bytes.Reports})
+	n.reports = reports.NewQueue(reports.Config{
+		Partitions: n.params.Partitions,
+		Memory:     bytes.Reports,
+		RefundLost: func() { n.metrics.ForwardFailed(forward.LostRefund) },
+	})
 	n.metrics = metrics.New(metrics.Node{
 		Members:    n.Members,
 		Namesakes:  n.namesakes,
@@ -256,6 +260,7 @@ func (n *Node) newRouter() *forward.Router {
 		Borrow:           borrow,
 		Cork:             n.pool.Cork(),
 		Reports:          n.reports,
+		Refunds:          n.reports,
 		Self:             n.id(),
 		Local:            n.driver,
 		Copies:           n.table,

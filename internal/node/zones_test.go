@@ -180,8 +180,8 @@ tiers:
 		if allowed > 1 {
 			t.Errorf("local allowed %d requests of a client that had 1 left", allowed)
 		}
-		if v := check(t, entry, closed); v.Remaining != 28 {
-			t.Errorf("%d are left, want 28: only the first denied request may count", v.Remaining)
+		if v := check(t, entry, closed); v.Remaining != 29 {
+			t.Errorf("%d are left, want 29: no denied request may count", v.Remaining)
 		}
 	})
 }

@@ -1,4 +1,5 @@
-// Package reports makes sure that the requests which on_failure allows are counted in the end.
+// Package reports makes sure that a counter ends up with the cost of exactly the allowed requests. It has the
+// requests counted that on_failure allowed, and it gives back what was counted for requests that were denied.
 //
 // A [Queue] collects their costs by counter. It turns the costs into charges in the node's [hold.Registry], which
 // delivers them like the cost of a hold: with an id, until the owner answers. The package has no clock and no
@@ -10,7 +11,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/limit"
@@ -22,19 +22,17 @@ const (
 	DefaultMemory = 32 << 20
 
 	counterBytes = 160 // of a counter and its entries in the maps, without its name
-	reportBytes  = 32
+	reportBytes  = 40
 	ruleBytes    = 320 // of a rule that was copied for one call
-	doubtBytes   = 256 // without the counter's name
-
-	// MaxDoubt is how long a queue waits to learn whether an owner has counted a call after its deadline. If
-	// the owner's process has crashed, the doubt ends at once.
-	MaxDoubt = 30 * time.Second
+	doubtBytes   = 288 // without the counter's name
 )
 
 // Config has the settings of a Queue.
 type Config struct {
 	Partitions int
 	Memory     int64 // in bytes; 0 means DefaultMemory
+	// RefundLost, unless it is nil, is called when there is no room for a refund. It must not call the Queue.
+	RefundLost func()
 }
 
 // A Queue has the costs that have not been passed to the registry yet. It is safe for concurrent use.
@@ -44,12 +42,14 @@ type Queue struct {
 	dropped atomic.Int64
 	filled  chan struct{}
 
+	refundLost func()
+	registry   Registry
+
 	mu       sync.Mutex
 	counters map[owner.ID]*counter
 	lanes    []lane // by partition
 	doubts   []doubt
-	registry Registry // to which Send has passed reports; nil before that
-	nextLane int      // where Send begins, so that all partitions get their turn
+	nextLane int // where Send begins, so that all partitions get their turn
 }
 
 // A counter has the reports of one counter, oldest first.
@@ -60,10 +60,11 @@ type counter struct {
 	reports []report
 }
 
-// A report is the cost of requests that were allowed at nearly the same time. It counts as of the first request.
+// A report is the cost of requests that were made at nearly the same time. It counts as of the first request.
 type report struct {
 	cost      int64
-	allowedAt int64
+	refund    hold.RefundKind // NoRefund if the requests were allowed
+	at        int64
 	openUntil int64 // requests before this time are merged into the report
 
 	// rule is that of the first request, if the request fixes the length of its window. Otherwise it is nil, and the
@@ -71,8 +72,8 @@ type report struct {
 	rule *limit.Rule
 }
 
-func newReport(allowedAt int64, c *owner.Call) report {
-	r := report{cost: c.Cost, allowedAt: allowedAt, openUntil: openUntil(c.Rule, allowedAt)}
+func newReport(at int64, c *owner.Call, refund hold.RefundKind) report {
+	r := report{cost: c.Cost, refund: refund, at: at, openUntil: openUntil(c.Rule, at)}
 	if c.Rule.Length > 0 {
 		r.rule = c.Rule
 	}
@@ -89,20 +90,19 @@ func (r *report) bytes() int {
 // oldestRule returns the rule of the counter's oldest report.
 func (k *counter) oldestRule() *limit.Rule { return cmp.Or(k.reports[0].rule, k.rule) }
 
-// A doubt is an allowed call that was sent to an owner, which may still count it.
-type doubt struct {
-	call      owner.Call
-	allowedAt int64
-	outcome   func() (counted, known bool)
-}
-
 // NewQueue returns an empty Queue.
 func NewQueue(cfg Config) *Queue {
 	if cfg.Memory == 0 {
 		cfg.Memory = DefaultMemory
 	}
-	return &Queue{memory: cfg.Memory, lanes: make([]lane, cfg.Partitions), filled: make(chan struct{}, 1)}
+	if cfg.RefundLost == nil {
+		cfg.RefundLost = func() {}
+	}
+	return &Queue{memory: cfg.Memory, refundLost: cfg.RefundLost, lanes: make([]lane, cfg.Partitions), filled: make(chan struct{}, 1)}
 }
+
+// Connect sets the registry that delivers the reports. Call it once, before the queue is used.
+func (q *Queue) Connect(registry Registry) { q.registry = registry }
 
 // Filled receives when the queue has ceased to be empty.
 func (q *Queue) Filled() <-chan struct{} { return q.filled }
@@ -113,54 +113,47 @@ func (q *Queue) IsEmpty() bool { return q.used.Load() == 0 }
 // Bytes returns the memory that the waiting reports take.
 func (q *Queue) Bytes() int64 { return q.used.Load() }
 
-// Dropped returns the total cost for which the queue had no room.
+// Dropped returns the total cost of the allowed requests for which the queue had no room.
 func (q *Queue) Dropped() int64 { return q.dropped.Load() }
 
 // Add records a call that on_failure has allowed, and that no owner has counted. It keeps nothing of c.
 func (q *Queue) Add(now int64, c *owner.Call) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.add(now, c)
+	q.addAllowed(now, c)
 }
 
-// AddUnlessCounted is like Add for a call that its owner has received and may yet answer. The queue polls
-// outcome, which must not block. If the outcome is not known within MaxDoubt, the call is reported.
-func (q *Queue) AddUnlessCounted(now int64, c *owner.Call, outcome func() (counted, known bool)) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if !q.reserve(doubtBytes+len(c.Counter), c.Cost) {
-		return
+func (q *Queue) addAllowed(allowedAt int64, c *owner.Call) {
+	if !q.add(c, newReport(allowedAt, c, hold.NoRefund), q.memory) {
+		q.dropped.Add(c.Cost)
 	}
-	call := *c
-	call.Counter = slices.Clone(c.Counter)
-	q.doubts = append(q.doubts, doubt{call: call, allowedAt: now, outcome: outcome})
 }
 
-func (q *Queue) add(allowedAt int64, c *owner.Call) {
+// add gives the counter of a call another report. It returns false if the queue would then exceed the given memory.
+func (q *Queue) add(c *owner.Call, added report, memory int64) bool {
 	k := q.counters[c.ID]
-	if k != nil && k.merge(allowedAt, c.Cost) {
+	if k != nil && k.merge(&added) {
 		k.rule = c.Rule
-		return
+		return true
 	}
-	added := newReport(allowedAt, c)
 	size := added.bytes()
 	if k == nil {
 		size += counterBytes + len(c.Counter)
 	}
-	if !q.reserve(size, c.Cost) {
-		return
+	if !q.reserve(size, memory) {
+		return false
 	}
 	if k == nil {
 		k = q.newCounter(c)
 	}
 	k.rule = c.Rule
 	k.insert(added)
+	return true
 }
 
-// reserve takes memory. If there is none, it counts the cost as dropped and returns false.
-func (q *Queue) reserve(bytes int, cost int64) bool {
-	if q.used.Load()+int64(bytes) > q.memory {
-		q.dropped.Add(cost)
+// reserve takes so many bytes, unless the queue would then exceed the given memory.
+func (q *Queue) reserve(bytes int, memory int64) bool {
+	if q.used.Load()+int64(bytes) > memory {
 		return false
 	}
 	if q.IsEmpty() {
@@ -188,17 +181,17 @@ func (q *Queue) newCounter(c *owner.Call) *counter {
 
 // openUntil returns for how long later requests may be merged with a request: for 1% of the rule's window, but
 // not into the next window.
-func openUntil(rule *limit.Rule, allowedAt int64) int64 {
-	endOfWindow := rule.Reserved(limit.State{}, allowedAt, 1).Until
-	return min(endOfWindow, allowedAt+int64(rule.Cycle()/100))
+func openUntil(rule *limit.Rule, at int64) int64 {
+	endOfWindow := rule.Reserved(limit.State{}, at, 1).Until
+	return min(endOfWindow, at+int64(rule.Cycle()/100))
 }
 
-// merge adds a cost to the report that is open at the given time, and returns false if there is no such report.
-func (k *counter) merge(allowedAt, cost int64) bool {
-	for i := len(k.reports) - 1; i >= 0 && allowedAt < k.reports[i].openUntil; i-- {
+// merge adds a report to an open report of the same kind, and returns false if there is no such report.
+func (k *counter) merge(added *report) bool {
+	for i := len(k.reports) - 1; i >= 0 && added.at < k.reports[i].openUntil; i-- {
 		r := &k.reports[i]
-		if allowedAt >= r.allowedAt {
-			r.cost = min(r.cost+cost, limit.MaxCost)
+		if added.at >= r.at && added.refund == r.refund {
+			r.cost = min(r.cost+added.cost, limit.MaxCost)
 			return true
 		}
 	}
@@ -208,7 +201,7 @@ func (k *counter) merge(allowedAt, cost int64) bool {
 // insert keeps the reports in order. A call that was in doubt arrives after later calls.
 func (k *counter) insert(r report) {
 	i := len(k.reports)
-	for i > 0 && k.reports[i-1].allowedAt > r.allowedAt {
+	for i > 0 && k.reports[i-1].at > r.at {
 		i--
 	}
 	k.reports = slices.Insert(k.reports, i, r)
@@ -238,84 +231,45 @@ func (q *Queue) Cancel(refund *owner.Call) bool {
 	if q.cancelWaiting(refund.ID, refund.Cost) || q.cancelDoubt(refund.ID, refund.Cost) {
 		return true
 	}
-	return q.registry != nil && q.registry.Reduce(refund.ID, refund.Partition, refund.Cost)
+	return q.registry.Reduce(refund.ID, refund.Partition, refund.Cost)
 }
 
 // cancelWaiting takes a refunded cost out of the latest reports that have not been sent.
 func (q *Queue) cancelWaiting(id owner.ID, cost int64) bool {
 	k := q.counters[id]
-	if k == nil || k.total() < cost {
+	if k == nil || k.allowed() < cost {
 		return false
 	}
-	for cost > 0 {
-		last := len(k.reports) - 1
-		taken := min(cost, k.reports[last].cost)
+	for i := len(k.reports) - 1; cost > 0; i-- {
+		r := &k.reports[i]
+		if r.refund != hold.NoRefund {
+			continue
+		}
+		taken := min(cost, r.cost)
 		cost -= taken
-		k.reports[last].cost -= taken
-		if k.reports[last].cost == 0 {
-			q.release(k.reports[last].bytes())
-			k.reports = k.reports[:last]
+		r.cost -= taken
+		if r.cost == 0 {
+			q.release(r.bytes())
+			k.reports = slices.Delete(k.reports, i, i+1)
 		}
 	}
 	return true
 }
 
-// cancelDoubt takes a refunded cost out of a call that is in doubt. If the owner counts that call after all,
-// the refund is lost.
-func (q *Queue) cancelDoubt(id owner.ID, cost int64) bool {
-	i := slices.IndexFunc(q.doubts, func(d doubt) bool { return d.call.ID == id && d.call.Cost >= cost })
-	if i < 0 {
-		return false
-	}
-	if counted, _ := q.doubts[i].outcome(); counted {
-		return false // the owner has to refund it
-	}
-	q.doubts[i].call.Cost -= cost
-	return true
-}
-
-// total returns the cost of all reports, or limit.MaxCost if it is higher.
-func (k *counter) total() (cost int64) {
+// allowed returns the cost of all allowed requests, or limit.MaxCost if it is higher.
+func (k *counter) allowed() (cost int64) {
 	for _, r := range k.reports {
-		cost = min(cost+r.cost, limit.MaxCost)
+		if r.refund == hold.NoRefund {
+			cost = min(cost+r.cost, limit.MaxCost)
+		}
 	}
 	return cost
-}
-
-// resolveDoubts queues the calls that their owners have not counted, or that were allowed before giveUpAt.
-func (q *Queue) resolveDoubts(giveUpAt int64) {
-	var uncounted []doubt
-	q.removeDoubts(func(d *doubt) bool {
-		counted, known := d.outcome()
-		if !known && d.allowedAt >= giveUpAt {
-			return false
-		}
-		if !counted && d.call.Cost > 0 {
-			uncounted = append(uncounted, *d)
-		}
-		return true
-	})
-	for i := range uncounted {
-		q.add(uncounted[i].allowedAt, &uncounted[i].call)
-	}
-}
-
-func (q *Queue) removeDoubts(remove func(*doubt) bool) {
-	q.doubts = slices.DeleteFunc(q.doubts, func(d doubt) bool {
-		if !remove(&d) {
-			return false
-		}
-		q.release(doubtBytes + len(d.call.Counter))
-		return true
-	})
-	if len(q.doubts) == 0 {
-		q.doubts = nil
-	}
 }
 
 // Registry delivers charges. *hold.Registry implements it.
 type Registry interface {
 	Charge(counter []byte, rule *limit.Rule, cost, allowedAt int64) *hold.Hold
+	Refund(counter []byte, rule *limit.Rule, cost, chargedAt int64, kind hold.RefundKind) *hold.Hold
 	Send(charge *hold.Hold)
 	IsOver(charge *hold.Hold) bool
 	Reduce(id owner.ID, partition int, cost int64) bool

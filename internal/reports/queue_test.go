@@ -38,6 +38,7 @@ func newRig(t *testing.T, memory int64) *rig {
 		Holder: 7, Partitions: partitions, Locate: locate, Now: func() int64 { return r.now },
 		Send: func(c owner.Call, _ bool) { r.deliver(c) },
 	})
+	r.queue.Connect(r.registry)
 	return r
 }
 
@@ -73,7 +74,7 @@ func (r *rig) decide(table *owner.Table, c *owner.Call) (v limit.Verdict) {
 func (r *rig) run(d time.Duration) {
 	for end := r.now + int64(d); r.now < end; {
 		r.now += int64(hold.TendEvery)
-		r.queue.Send(r.now, r.registry)
+		r.queue.Send(r.now)
 		again, _ := r.registry.Due(r.now)
 		for _, c := range again {
 			r.deliver(c)

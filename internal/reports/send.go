@@ -2,7 +2,6 @@ package reports
 
 import (
 	"math"
-	"slices"
 
 	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/owner"
@@ -24,19 +23,22 @@ type lane struct {
 
 // Send passes reports to the registry, for the partitions whose previous reports have been answered. Call it
 // every [hold.TendEvery].
-func (q *Queue) Send(now int64, registry Registry) {
-	if q.IsEmpty() {
-		return
-	}
-	for _, charge := range q.takeDue(now, registry) {
-		registry.Send(charge) // outside the lock, because this node may be the owner
+func (q *Queue) Send(now int64) {
+	if !q.IsEmpty() {
+		q.send(q.takeDue(now))
 	}
 }
 
-func (q *Queue) takeDue(now int64, registry Registry) (charges []*hold.Hold) {
+// send must be called without the lock, because this node may be the owner.
+func (q *Queue) send(charges []*hold.Hold) {
+	for _, charge := range charges {
+		q.registry.Send(charge)
+	}
+}
+
+func (q *Queue) takeDue(now int64) (charges []*hold.Hold) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.registry = registry
 	q.resolveDoubts(now - int64(MaxDoubt))
 	for range q.lanes {
 		if len(charges) >= perSend {
@@ -44,15 +46,14 @@ func (q *Queue) takeDue(now int64, registry Registry) (charges []*hold.Hold) {
 		}
 		lane := &q.lanes[q.nextLane]
 		q.nextLane = (q.nextLane + 1) % len(q.lanes)
-		charges = append(charges, q.advance(lane, now, registry)...)
+		charges = append(charges, q.advance(lane, now)...)
 	}
 	return charges
 }
 
 // advance returns the lane's next batch, or nil while the previous batch has no answer.
-func (q *Queue) advance(l *lane, now int64, registry Registry) []*hold.Hold {
-	unanswered := slices.ContainsFunc(l.sent, func(charge *hold.Hold) bool { return !registry.IsOver(charge) })
-	if unanswered {
+func (q *Queue) advance(l *lane, now int64) []*hold.Hold {
+	if q.unanswered(l) > 0 {
 		q.dropExpired(l, now)
 		return nil
 	}
@@ -60,12 +61,21 @@ func (q *Queue) advance(l *lane, now int64, registry Registry) []*hold.Hold {
 	if len(l.sent) == 0 {
 		most = 1
 	}
-	l.sent = q.take(l, now, most, registry)
+	l.sent = q.take(l, now, most)
 	return l.sent
 }
 
+func (q *Queue) unanswered(l *lane) (n int) {
+	for _, charge := range l.sent {
+		if !q.registry.IsOver(charge) {
+			n++
+		}
+	}
+	return n
+}
+
 // take enters up to so many of a lane's reports into the registry.
-func (q *Queue) take(l *lane, now int64, most int, registry Registry) (charges []*hold.Hold) {
+func (q *Queue) take(l *lane, now int64, most int) (charges []*hold.Hold) {
 	for len(l.waiting) > 0 && len(charges) < most {
 		k := l.waiting[0]
 		q.trim(k, now)
@@ -73,8 +83,7 @@ func (q *Queue) take(l *lane, now int64, most int, registry Registry) (charges [
 			q.removeFirst(l)
 			continue
 		}
-		oldest := k.reports[0]
-		charge := registry.Charge(k.name, k.oldestRule(), oldest.cost, oldest.allowedAt)
+		charge := q.enterOldest(k)
 		if charge == nil {
 			break
 		}
@@ -85,6 +94,14 @@ func (q *Queue) take(l *lane, now int64, most int, registry Registry) (charges [
 		}
 	}
 	return charges
+}
+
+func (q *Queue) enterOldest(k *counter) *hold.Hold {
+	oldest := &k.reports[0]
+	if oldest.refund != hold.NoRefund {
+		return q.registry.Refund(k.name, k.oldestRule(), oldest.cost, oldest.at, oldest.refund)
+	}
+	return q.registry.Charge(k.name, k.oldestRule(), oldest.cost, oldest.at)
 }
 
 // dropExpired visits some of a lane's counters in turn, and frees the reports whose window has passed.
@@ -102,7 +119,7 @@ func (q *Queue) dropExpired(l *lane, now int64) {
 
 // trim drops the reports of a counter whose window has passed.
 func (q *Queue) trim(k *counter, now int64) {
-	for len(k.reports) > 0 && now >= k.oldestRule().ExpiresAt(k.reports[0].allowedAt) {
+	for len(k.reports) > 0 && now >= k.oldestRule().ExpiresAt(k.reports[0].at) {
 		q.dropOldest(k)
 	}
 }
@@ -128,11 +145,11 @@ func (q *Queue) removeFirst(l *lane) {
 }
 
 // Flush enters all reports into the registry without sending them, for a node that is about to hand off its holds.
-func (q *Queue) Flush(now int64, registry Registry) {
+func (q *Queue) Flush(now int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.resolveDoubts(math.MaxInt64)
 	for i := range q.lanes {
-		q.take(&q.lanes[i], now, math.MaxInt, registry)
+		q.take(&q.lanes[i], now, math.MaxInt)
 	}
 }

@@ -32,6 +32,8 @@ type replica struct {
 	diverted  uint64            // the number of the latest batch that went to a substitute
 	refusals  refusals
 
+	checksSent uint64 // where the checks of the next batch begin; see checkStore
+
 	heard  int64 // when the recipient last answered, or owed no answer
 	resent int64 // see retransmitSlowly
 	ticks  int   // consecutive ticks at which the recipient was quiet
@@ -130,7 +132,11 @@ func (c *Core) sendBatch(p int, b *batch) {
 	if r.recipient != r.to {
 		r.diverted = max(r.diverted, b.number)
 	}
-	c.batches.add(r.recipient, Batch{Partition: p, Stream: r.stream, Number: b.number, Chunk: Chunk{Entries: entries}})
+	chunk := Chunk{Entries: entries}
+	if store, ok := c.cfg.Store.(checkStore); ok {
+		chunk.Checks, r.checksSent = store.ExportChecks(p, r.checksSent)
+	}
+	c.batches.add(r.recipient, Batch{Partition: p, Stream: r.stream, Number: b.number, Chunk: chunk})
 }
 
 // retransmit repeats what has not been confirmed, and notices recipients that have stalled.
@@ -198,11 +204,14 @@ func (c *Core) resend(p int) {
 
 // repeatBatches sends the selected unconfirmed batches again, with their counters as they are now.
 func (c *Core) repeatBatches(p int, selected func(*batch) bool) {
+	var checksFrom uint64 // the first batch repeats all recent checks, because the recipient may lack any of them
 	unconfirmed := c.ledgers[p].sent
 	for i := range unconfirmed {
 		if b := &unconfirmed[i]; selected(b) {
 			b.at = c.now
+			c.parts[p].replica.checksSent = checksFrom
 			c.sendBatch(p, b)
+			checksFrom = c.parts[p].replica.checksSent
 		}
 	}
 }

@@ -54,6 +54,8 @@ type Chunk struct {
 	Counters, Names int
 	// With the last chunk for a new owner, the holds that the sender knows of: its own, and as an owner those of all.
 	Holds []owner.Hold
+	// With a batch, the checks that the sender has counted since the previous batch.
+	Checks []owner.CheckID
 	// SinceOlder is how many nanoseconds ago a version without marks last ran, as far as the sender
 	// knows. It is 0 if the sender knows of none.
 	SinceOlder int64
@@ -78,6 +80,12 @@ type markStore interface {
 // completionStore is a Store that wants to know when a replica has received every counter of its partition.
 type completionStore interface {
 	MarkComplete(partition int)
+}
+
+// checkStore is a Store that remembers which checks it has counted.
+type checkStore interface {
+	ExportChecks(partition int, from uint64) (ids []owner.CheckID, next uint64)
+	ImportChecks(partition int, ids []owner.CheckID)
 }
 
 // reportStore is a Store that waits longer for fallback reports while a member may be unable to deliver them.
@@ -168,6 +176,9 @@ func (c *Core) importChunk(p int, chunk *Chunk) {
 	}
 	if store, ok := c.cfg.Store.(markStore); ok && chunk.SinceOlder > 0 {
 		store.VoidMarks(c.now - chunk.SinceOlder + 1)
+	}
+	if store, ok := c.cfg.Store.(checkStore); ok && len(chunk.Checks) > 0 {
+		store.ImportChecks(p, chunk.Checks)
 	}
 	if err := c.cfg.Store.Import(p, c.now, chunk.Entries); err != nil {
 		c.do(Complain{p, err})

@@ -26,19 +26,29 @@ func EncodeHandoff(h *hold.Handoff) *peerpb.HoldHandoff {
 	for _, k := range h.Holds {
 		kept := &peerpb.HoldHandoff_Hold{Id: []byte(k.ID), Ttl: int64(k.TTL), Settled: k.Settled}
 		for _, p := range k.Parts {
-			kept.Parts = append(kept.Parts, &peerpb.HoldHandoff_Part{
-				Serial:  p.Serial,
-				Counter: p.Counter,
-				Rule:    indexOf(p.Rule),
-				Units:   p.Units,
-				Cost:    p.Cost,
-				Weight:  uint32(p.Weight),
-				Age:     int64(p.Age),
-				Settled: p.Settled,
-				Charge:  p.Charge,
-			})
+			kept.Parts = append(kept.Parts, encodePart(&p, indexOf(p.Rule)))
 		}
 		m.Holds = append(m.Holds, kept)
+	}
+	return m
+}
+
+func encodePart(p *hold.Part, rule uint32) *peerpb.HoldHandoff_Part {
+	m := &peerpb.HoldHandoff_Part{
+		Serial:  p.Serial,
+		Counter: p.Counter,
+		Rule:    rule,
+		Units:   p.Units,
+		Cost:    p.Cost,
+		Weight:  uint32(p.Weight),
+		Age:     int64(p.Age),
+		Settled: p.Settled,
+		Charge:  p.Charge,
+	}
+	if p.Refund != hold.NoRefund {
+		m.Cost = 0
+		m.Refund = p.Cost
+		m.Unconfirmed = p.Refund == hold.Unconfirmed
 	}
 	return m
 }
@@ -112,10 +122,12 @@ func decodePart(m *peerpb.HoldHandoff_Part, rules []*limit.Rule) (hold.Part, err
 		uint64(m.GetRule()) >= uint64(len(rules)),
 		m.GetUnits() < 1 || m.GetUnits() > limit.MaxCost,
 		m.GetCost() < 0 || m.GetCost() > limit.MaxCost,
+		m.GetRefund() < 0 || m.GetRefund() > limit.MaxCost,
+		m.GetRefund() > 0 && (!m.GetCharge() || !m.GetSettled()),
 		m.GetAge() < 0:
 		return hold.Part{}, errBadPart
 	}
-	return hold.Part{
+	part := hold.Part{
 		Serial:  m.GetSerial(),
 		Counter: m.GetCounter(),
 		Rule:    rules[m.GetRule()],
@@ -125,5 +137,13 @@ func decodePart(m *peerpb.HoldHandoff_Part, rules []*limit.Rule) (hold.Part, err
 		Age:     min(time.Duration(m.GetAge()), maxAge),
 		Settled: m.GetSettled(),
 		Charge:  m.GetCharge(),
-	}, nil
+	}
+	if m.GetRefund() > 0 {
+		part.Cost = m.GetRefund()
+		part.Refund = hold.Confirmed
+	}
+	if m.GetRefund() > 0 && m.GetUnconfirmed() {
+		part.Refund = hold.Unconfirmed
+	}
+	return part, nil
 }

@@ -1813,10 +1813,12 @@ type Frame struct {
 	//	uvarint  the cost
 	//	uvarint  only with bit 5: how many nanoseconds ago that was taken which is given back. A call of
 	//	         mode 3 with an age is a fallback report, whose cost counts as of that time. In mode 0, the
-	//	         value 1 says that the caller denies the request if no answer comes.
+	//	         value 1 says that the caller denies the request if no answer comes, and a larger value
+	//	         is the check's id; see owner.CheckID.
 	//	uvarint  only with bit 7, to a node of level 5: the nanoseconds of the window that the call opens
 	//	17 bytes only with bit 6: 1 the cost is held, 2 it is a guess, 3 the request runs already;
-	//	         the holder and the serial, little-endian
+	//	         the holder and the serial, little-endian. A call of mode 2 with a hold is a fallback
+	//	         report; see owner.Call.IsReport. Version 0.5.0 rejects it.
 	//	uvarint  the length of the counter's name, and the name
 	//	uvarint  only with bit 2: the length of the rule, and the rule in JSON
 	//
@@ -1826,7 +1828,8 @@ type Frame struct {
 	// answered that it does not know it.
 	//
 	// A call of mode 1 is never in a group. With bit 4 it is answered from the receiver's copy of the counter, and the
-	// lowest three bits of its age say what it does to the copy's tally; see owner.TallyStep.
+	// lowest three bits of its age say what it does to the copy's tally; see owner.TallyStep. For the
+	// steps 0 and 1, the other bits are the id of the check that it asks about.
 	//
 	// If a node names itself in the answer "not mine", the counter has no owner for now, and the caller stops searching.
 	//
@@ -2514,8 +2517,11 @@ type Chunks struct {
 	Holds map[uint32]*Holds `protobuf:"bytes,8,rep,name=holds,proto3" json:"holds,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Always set, because the receiver takes its absence to mean that the sender keeps no marks. All
 	// counters of such a sender are firsthand.
-	Marks         *Marks       `protobuf:"bytes,9,opt,name=marks,proto3" json:"marks,omitempty"`
-	Fallbacks     []*Fallbacks `protobuf:"bytes,10,rep,name=fallbacks,proto3" json:"fallbacks,omitempty"`
+	Marks     *Marks       `protobuf:"bytes,9,opt,name=marks,proto3" json:"marks,omitempty"`
+	Fallbacks []*Fallbacks `protobuf:"bytes,10,rep,name=fallbacks,proto3" json:"fallbacks,omitempty"`
+	// With batches, the ids of the checks that the sender has counted, and how many of them each chunk has.
+	Checks        []uint32 `protobuf:"fixed32,11,rep,packed,name=checks,proto3" json:"checks,omitempty"`
+	CheckCounts   []uint32 `protobuf:"varint,12,rep,packed,name=check_counts,json=checkCounts,proto3" json:"check_counts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2616,6 +2622,20 @@ func (x *Chunks) GetMarks() *Marks {
 func (x *Chunks) GetFallbacks() []*Fallbacks {
 	if x != nil {
 		return x.Fallbacks
+	}
+	return nil
+}
+
+func (x *Chunks) GetChecks() []uint32 {
+	if x != nil {
+		return x.Checks
+	}
+	return nil
+}
+
+func (x *Chunks) GetCheckCounts() []uint32 {
+	if x != nil {
+		return x.CheckCounts
 	}
 	return nil
 }
@@ -4406,16 +4426,19 @@ func (x *HoldHandoff_Rule) GetName() []byte {
 }
 
 type HoldHandoff_Part struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Serial        uint64                 `protobuf:"varint,1,opt,name=serial,proto3" json:"serial,omitempty"`
-	Counter       []byte                 `protobuf:"bytes,2,opt,name=counter,proto3" json:"counter,omitempty"`
-	Rule          uint32                 `protobuf:"varint,3,opt,name=rule,proto3" json:"rule,omitempty"` // an index into this message's rules
-	Units         int64                  `protobuf:"varint,4,opt,name=units,proto3" json:"units,omitempty"`
-	Cost          int64                  `protobuf:"varint,5,opt,name=cost,proto3" json:"cost,omitempty"`
-	Age           int64                  `protobuf:"varint,6,opt,name=age,proto3" json:"age,omitempty"` // nanoseconds
-	Settled       bool                   `protobuf:"varint,7,opt,name=settled,proto3" json:"settled,omitempty"`
-	Charge        bool                   `protobuf:"varint,8,opt,name=charge,proto3" json:"charge,omitempty"` // a fallback report, whose cost counts as of its age
-	Weight        uint32                 `protobuf:"varint,9,opt,name=weight,proto3" json:"weight,omitempty"` // the route's cost, which multiplies the final cost; 0 means 1
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Serial  uint64                 `protobuf:"varint,1,opt,name=serial,proto3" json:"serial,omitempty"`
+	Counter []byte                 `protobuf:"bytes,2,opt,name=counter,proto3" json:"counter,omitempty"`
+	Rule    uint32                 `protobuf:"varint,3,opt,name=rule,proto3" json:"rule,omitempty"` // an index into this message's rules
+	Units   int64                  `protobuf:"varint,4,opt,name=units,proto3" json:"units,omitempty"`
+	Cost    int64                  `protobuf:"varint,5,opt,name=cost,proto3" json:"cost,omitempty"`
+	Age     int64                  `protobuf:"varint,6,opt,name=age,proto3" json:"age,omitempty"` // nanoseconds
+	Settled bool                   `protobuf:"varint,7,opt,name=settled,proto3" json:"settled,omitempty"`
+	Charge  bool                   `protobuf:"varint,8,opt,name=charge,proto3" json:"charge,omitempty"` // a fallback report, whose cost counts as of its age
+	Weight  uint32                 `protobuf:"varint,9,opt,name=weight,proto3" json:"weight,omitempty"` // the route's cost, which multiplies the final cost; 0 means 1
+	// What a fallback report gives back. Its cost is then 0, so that a node which ignores this field charges nothing.
+	Refund        int64 `protobuf:"varint,10,opt,name=refund,proto3" json:"refund,omitempty"`
+	Unconfirmed   bool  `protobuf:"varint,11,opt,name=unconfirmed,proto3" json:"unconfirmed,omitempty"` // the charge that is given back may not have reached the replica
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4511,6 +4534,20 @@ func (x *HoldHandoff_Part) GetWeight() uint32 {
 		return x.Weight
 	}
 	return 0
+}
+
+func (x *HoldHandoff_Part) GetRefund() int64 {
+	if x != nil {
+		return x.Refund
+	}
+	return 0
+}
+
+func (x *HoldHandoff_Part) GetUnconfirmed() bool {
+	if x != nil {
+		return x.Unconfirmed
+	}
+	return false
 }
 
 type HoldHandoff_Hold struct {
@@ -5041,7 +5078,7 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\x13UpdateHoldsResponse\x12\x14\n" +
 	"\x05ended\x18\x01 \x03(\tR\x05ended\x12\x1c\n" +
 	"\telsewhere\x18\x02 \x03(\tR\telsewhere\x12 \n" +
-	"\vunconfirmed\x18\x03 \x01(\bR\vunconfirmed\"\xc5\x04\n" +
+	"\vunconfirmed\x18\x03 \x01(\bR\vunconfirmed\"\xff\x04\n" +
 	"\vHoldHandoff\x12\x16\n" +
 	"\x06holder\x18\x01 \x01(\x06R\x06holder\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\tR\x03run\x129\n" +
@@ -5050,7 +5087,7 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\x04Rule\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x12\n" +
 	"\x04tier\x18\x02 \x01(\fR\x04tier\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\fR\x04name\x1a\xd2\x01\n" +
+	"\x04name\x18\x03 \x01(\fR\x04name\x1a\x8c\x02\n" +
 	"\x04Part\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x18\n" +
 	"\acounter\x18\x02 \x01(\fR\acounter\x12\x12\n" +
@@ -5060,7 +5097,10 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\x03age\x18\x06 \x01(\x03R\x03age\x12\x18\n" +
 	"\asettled\x18\a \x01(\bR\asettled\x12\x16\n" +
 	"\x06charge\x18\b \x01(\bR\x06charge\x12\x16\n" +
-	"\x06weight\x18\t \x01(\rR\x06weight\x1a}\n" +
+	"\x06weight\x18\t \x01(\rR\x06weight\x12\x16\n" +
+	"\x06refund\x18\n" +
+	" \x01(\x03R\x06refund\x12 \n" +
+	"\vunconfirmed\x18\v \x01(\bR\vunconfirmed\x1a}\n" +
 	"\x04Hold\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x10\n" +
 	"\x03ttl\x18\x02 \x01(\x03R\x03ttl\x12\x18\n" +
@@ -5181,7 +5221,7 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\x03ats\x18\x04 \x03(\x03R\x03ats\x12\x1c\n" +
 	"\twithdrawn\x18\x05 \x03(\bR\twithdrawn\x12\x18\n" +
 	"\alengths\x18\x06 \x03(\rR\alengths\x12\x16\n" +
-	"\x06broken\x18\a \x03(\rR\x06broken\"\xa0\x04\n" +
+	"\x06broken\x18\a \x03(\rR\x06broken\"\xdb\x04\n" +
 	"\x06Chunks\x12\x1a\n" +
 	"\bcounters\x18\x01 \x01(\fR\bcounters\x12\x18\n" +
 	"\alengths\x18\x02 \x03(\rR\alengths\x12\x14\n" +
@@ -5194,7 +5234,9 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\x05holds\x18\b \x03(\v2$.ringlimit.peer.v1.Chunks.HoldsEntryR\x05holds\x12.\n" +
 	"\x05marks\x18\t \x01(\v2\x18.ringlimit.peer.v1.MarksR\x05marks\x12:\n" +
 	"\tfallbacks\x18\n" +
-	" \x03(\v2\x1c.ringlimit.peer.v1.FallbacksR\tfallbacks\x1a7\n" +
+	" \x03(\v2\x1c.ringlimit.peer.v1.FallbacksR\tfallbacks\x12\x16\n" +
+	"\x06checks\x18\v \x03(\aR\x06checks\x12!\n" +
+	"\fcheck_counts\x18\f \x03(\rR\vcheckCounts\x1a7\n" +
 	"\tHeldEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aR\n" +

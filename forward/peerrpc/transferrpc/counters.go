@@ -42,6 +42,8 @@ func (e *encoder) chunks(chunks []*transfer.Chunk) *peerpb.Chunks {
 		e.counters = nil
 	}
 	return &peerpb.Chunks{
+		Checks:        checksOf(chunks),
+		CheckCounts:   column(chunks, func(k **transfer.Chunk) uint32 { return uint32(len((*k).Checks)) }),
 		Holds:         holdsOf(chunks),
 		Counters:      b,
 		Held:          held,
@@ -68,6 +70,15 @@ func holdsOf(chunks []*transfer.Chunk) (all map[uint32]*peerpb.Holds) {
 	return all
 }
 
+func checksOf(chunks []*transfer.Chunk) (all []uint32) {
+	for _, k := range chunks {
+		for _, id := range k.Checks {
+			all = append(all, uint32(id))
+		}
+	}
+	return all
+}
+
 // bounded is a count as it travels.
 func bounded(n int) uint32 { return uint32(min(uint64(max(n, 0)), math.MaxUint32)) }
 
@@ -77,12 +88,13 @@ type chunks struct {
 	from    *peerpb.Chunks
 	rest    []byte        // of the counters
 	entries []owner.Entry // room for them
+	checks  []uint32
 }
 
 // chunks checks that there can be as many counters as n chunks claim.
 func (d *decoder) chunks(from *peerpb.Chunks, n int) chunks {
-	c := chunks{decoder: d, from: from, rest: from.GetCounters()}
-	if !d.fits("chunks", n, maxItems, len(from.GetLengths()), len(from.GetNexts()), len(from.GetMores()), len(from.GetTotalCounters()), len(from.GetTotalNames()), len(from.GetMarks().GetSinceOlder())) {
+	c := chunks{decoder: d, from: from, rest: from.GetCounters(), checks: from.GetChecks()}
+	if !d.fits("chunks", n, maxItems, len(from.GetLengths()), len(from.GetNexts()), len(from.GetMores()), len(from.GetTotalCounters()), len(from.GetTotalNames()), len(from.GetMarks().GetSinceOlder()), len(from.GetCheckCounts())) {
 		return c
 	}
 	total := uint64(0)
@@ -131,7 +143,20 @@ func (c *chunks) next(i int, partition uint32) (k transfer.Chunk) {
 	k.Next, k.More = owner.Cursor(at(c.from.GetNexts(), i)), at(c.from.GetMores(), i)
 	k.Counters, k.Names = int(at(c.from.GetTotalCounters(), i)), int(at(c.from.GetTotalNames(), i))
 	k.SinceOlder = c.sinceOlder(i)
+	k.Checks = c.nextChecks(at(c.from.GetCheckCounts(), i))
 	return k
+}
+
+func (c *chunks) nextChecks(count uint32) (ids []owner.CheckID) {
+	if uint64(count) > uint64(len(c.checks)) {
+		c.fail("chunks: claim %d checks, of %d that are left", count, len(c.checks))
+		return nil
+	}
+	for _, id := range c.checks[:count] {
+		ids = append(ids, owner.CheckID(id))
+	}
+	c.checks = c.checks[count:]
+	return ids
 }
 
 // end checks that nothing is left over.

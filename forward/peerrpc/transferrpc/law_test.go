@@ -141,9 +141,14 @@ func (d drawer) receipt() transfer.Receipt {
 	return transfer.Receipt{Partition: d.partition(), Stream: d.number(), Number: d.number(), Refused: d.flag()}
 }
 
+func (d drawer) checks() []owner.CheckID {
+	return list(d, "checks", 3, func() owner.CheckID { return owner.CheckID(rapid.Uint32().Draw(d.t, "check")) })
+}
+
 func (d drawer) chunk(partition int) transfer.Chunk {
 	size := rapid.OneOf(rapid.Just(0), rapid.IntRange(0, min(math.MaxInt, math.MaxUint32)))
 	return transfer.Chunk{
+		Checks:  d.checks(),
 		Entries: list(d, "entries", 5, func() owner.Entry { return d.entry(partition) }),
 		Next:    owner.Cursor(d.number()), More: d.flag(),
 		Counters: size.Draw(d.t, "counters"), Names: size.Draw(d.t, "names"),

@@ -14,7 +14,7 @@ import (
 // allocate forty times for them. So the plain ones are written and read by hand. They are ordinary protobuf,
 // and either side may use the generated code instead.
 //
-// A Replicate is plain if it has nothing but the states of counters whose rules the stream has carried.
+// A Replicate is plain if it has nothing but checks, and the states of counters whose rules the stream has carried.
 // A ReplicateReply is plain if it refuses nothing.
 
 // The fields of plain messages; see peer.proto.
@@ -34,6 +34,8 @@ const (
 	countersField protowire.Number = 1
 	lengthsField  protowire.Number = 2
 	marksField    protowire.Number = 9
+	checksField   protowire.Number = 11
+	countsField   protowire.Number = 12
 )
 
 // appendPlain appends the encoding of m, if m is plain on the encoder's stream.
@@ -94,7 +96,23 @@ func appendChunks(b []byte, batches []transfer.Batch) []byte {
 	b = enclose(b, start, countersField)
 	b = appendVarints(b, lengthsField, batches, func(c *transfer.Batch) uint64 { return uint64(len(c.Chunk.Entries)) })
 	b = enclose(b, len(b), marksField) // empty, but present; see marksOf
+	b = appendChecks(b, batches)
 	return enclose(b, start, chunksField)
+}
+
+// appendChecks appends nothing if no batch has checks.
+func appendChecks(b []byte, batches []transfer.Batch) []byte {
+	start := len(b)
+	for i := range batches {
+		for _, id := range batches[i].Chunk.Checks {
+			b = protowire.AppendFixed32(b, uint32(id))
+		}
+	}
+	if len(b) == start {
+		return b
+	}
+	b = enclose(b, start, checksField)
+	return appendVarints(b, countsField, batches, func(c *transfer.Batch) uint64 { return uint64(len(c.Chunk.Checks)) })
 }
 
 func appendReply(b []byte, m *transfer.ReplicateReply) []byte {

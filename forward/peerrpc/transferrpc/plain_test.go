@@ -39,6 +39,7 @@ func copyOf(m transfer.Message) transfer.Message {
 	clone := &transfer.Replicate{At: original.At}
 	for _, b := range original.Batches {
 		b.Chunk.Entries = append([]owner.Entry(nil), b.Chunk.Entries...)
+		b.Chunk.Checks = append([]owner.CheckID(nil), b.Chunk.Checks...)
 		clone.Batches = append(clone.Batches, b)
 	}
 	return clone
@@ -53,6 +54,7 @@ func (d drawer) plainMessage() transfer.Message {
 	}
 	return &transfer.Replicate{At: int64(d.number()), Batches: list(d, "batches", 3, func() transfer.Batch {
 		b := transfer.Batch{Partition: d.partition(), Stream: d.number(), Number: d.number()}
+		b.Chunk.Checks = d.checks()
 		b.Chunk.Entries = list(d, "entries", 3, func() owner.Entry {
 			e := d.entry(b.Partition)
 			return owner.Entry{ID: e.ID, Name: e.Name, Rule: e.Rule, State: e.State}
@@ -131,7 +133,7 @@ func TestPlainMessagesKnowAllFields(t *testing.T) {
 	for kind, fields := range map[reflect.Type]int{
 		reflect.TypeFor[transfer.Replicate]():      2,
 		reflect.TypeFor[transfer.Batch]():          5,
-		reflect.TypeFor[transfer.Chunk]():          7,
+		reflect.TypeFor[transfer.Chunk]():          8,
 		reflect.TypeFor[owner.Entry]():             9,
 		reflect.TypeFor[transfer.ReplicateReply](): 1,
 		reflect.TypeFor[transfer.Receipt]():        4,

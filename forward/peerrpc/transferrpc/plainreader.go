@@ -1,6 +1,7 @@
 package transferrpc
 
 import (
+	"encoding/binary"
 	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -13,11 +14,15 @@ import (
 // that it keeps.
 const maxPlainItems = 512
 
+// maxPlainChecks is the same for the ids of checks.
+const maxPlainChecks = 8 * maxPlainItems
+
 // A plainReader reads the messages that appendPlain writes, into memory that it uses again. It accepts only
 // that layout. Everything else is left to the decoder, which also says what is wrong with a message.
 type plainReader struct {
 	replicate transfer.Replicate
 	entries   []owner.Entry // of all its batches
+	checks    []owner.CheckID
 	reply     transfer.ReplicateReply
 }
 
@@ -58,7 +63,32 @@ func (r *plainReader) readReplicate(in *cursor, d *decoder) bool {
 	counters := chunks.field(countersField)
 	lengths := chunks.field(lengthsField)
 	marks := chunks.field(marksField)
-	return in.done() && chunks.done() && marks.done() && r.readBatches(counters.rest, &lengths, d)
+	return in.done() && marks.done() && r.readBatches(counters.rest, &lengths, d) && (chunks.done() || r.readChecks(&chunks))
+}
+
+// readChecks reads the rest of the chunks, and gives each batch its checks.
+func (r *plainReader) readChecks(chunks *cursor) bool {
+	const idBytes = 4
+	ids := chunks.field(checksField).rest
+	counts := chunks.field(countsField)
+	if len(ids)%idBytes != 0 || len(ids) > maxPlainChecks*idBytes {
+		return false
+	}
+	r.checks = r.checks[:0]
+	for id := range slices.Chunk(ids, idBytes) {
+		r.checks = append(r.checks, owner.CheckID(binary.LittleEndian.Uint32(id)))
+	}
+	rest := r.checks
+	for i := range r.replicate.Batches {
+		n := counts.varint()
+		if n > uint64(len(rest)) {
+			return false
+		}
+		if n > 0 {
+			r.replicate.Batches[i].Chunk.Checks, rest = rest[:n:n], rest[n:]
+		}
+	}
+	return chunks.done() && counts.done() && len(rest) == 0
 }
 
 // readBatches makes a batch for each of the receipts that were read.

@@ -80,7 +80,7 @@ func countersIn(m transfer.Message) (bytes int64) {
 		}
 	case *transfer.Replicate:
 		for i := range m.Batches {
-			bytes += entriesBytes(m.Batches[i].Chunk.Entries)
+			bytes += entriesBytes(m.Batches[i].Chunk.Entries) + 4*int64(len(m.Batches[i].Chunk.Checks))
 		}
 	}
 	return bytes

@@ -19,8 +19,9 @@ const (
 // Unanswered is the error of a call that was sent and got no answer, if [Config.FollowFor] is set. It wraps
 // [Config.Timeout] or [Config.Lost]. The other side may have counted the call, and Fate says so once that is known.
 type Unanswered struct {
-	cause error
-	fate  atomic.Int32
+	cause     error
+	fate      atomic.Int32
+	confirmed atomic.Bool
 }
 
 func (u *Unanswered) Error() string { return u.cause.Error() }
@@ -28,6 +29,9 @@ func (u *Unanswered) Unwrap() error { return u.cause }
 
 // Fate returns what is known of the call so far. It changes at most once.
 func (u *Unanswered) Fate() Fate { return Fate(u.fate.Load()) }
+
+// Confirmed reports whether the fate Counted is known from the verdict itself, which has waited for the replica.
+func (u *Unanswered) Confirmed() bool { return u.confirmed.Load() }
 
 // callID names a call on one stream.
 type callID struct {
@@ -65,7 +69,11 @@ func (f *followed) answer(r *Reply) {
 	case r.Err != nil:
 		fate = Failed
 	}
-	f.decide(callID{r.Frame, r.Index}, fate)
+	id := callID{r.Frame, r.Index}
+	if u := f.calls[id]; u != nil && fate == Counted && !r.Charged {
+		u.confirmed.Store(true)
+	}
+	f.decide(id, fate)
 }
 
 func (f *followed) decide(id callID, fate Fate) {

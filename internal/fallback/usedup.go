@@ -1,21 +1,18 @@
-package forward
+package fallback
 
 import (
 	"sync/atomic"
 
+	"github.com/ringlimit/ringlimit/internal/countercache"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
-
-// usedUpFactor is how many times more entries usedUp has than the deny cache. Its entries last for
-// hours, not seconds.
-const usedUpFactor = 4
 
 // usedUp remembers denials until their retry time, for on_failure and Recall. Unlike the deny cache it is
 // consulted only when the owner does not answer, so it delays no refund and no raised limit. When it is
 // full, the denials that end first are dropped.
 type usedUp struct {
-	cache[shortage]
+	countercache.Cache[shortage]
 
 	// touched has a bit for each set of the cache that has ever had an entry. Every allowed check looks
 	// here first. The bitmap is small enough to stay in the CPU's cache: 1 KiB by default, against 64 KiB for untils.
@@ -24,12 +21,12 @@ type usedUp struct {
 
 // mayHave reports whether a denial of the counter may be remembered.
 func (u *usedUp) mayHave(id owner.ID) bool {
-	set := id.Lo >> u.shift
+	set := u.SetOf(id)
 	return u.touched[set/64].Load()&(1<<(set%64)) != 0
 }
 
-// shortage says that a counter denies this cost, and so every larger cost. Its times are like those of
-// a denial.
+// shortage says that a counter denies this cost, and so every larger cost. Its times count from the denial's
+// arrival, so that a client that waits as told has waited long enough.
 type shortage struct {
 	rule                              *limit.Rule
 	cost, remaining, retryAt, resetAt int64
@@ -43,22 +40,19 @@ func (s *shortage) holdsUnder(r *limit.Rule) bool {
 	return sameWindow && r.BillingDay == s.rule.BillingDay && r.Starts == s.rule.Starts && r.Limit <= s.rule.Limit && r.Capacity() <= s.rule.Capacity()
 }
 
-func newUsedUp(denyCacheSize int) *usedUp {
-	if denyCacheSize <= 0 {
-		denyCacheSize = DefaultDenyCacheSize
-	}
-	c := newCache[shortage](usedUpFactor * denyCacheSize)
-	return &usedUp{cache: c, touched: make([]atomic.Uint64, (len(c.sets)+63)/64)}
+func newUsedUp(size int) *usedUp {
+	c := countercache.New[shortage](size)
+	return &usedUp{Cache: c, touched: make([]atomic.Uint64, (c.Sets()+63)/64)}
 }
 
 // denies answers a Take or a Peek into v if the counter is known to deny it. For a larger cost than the
 // remembered one, the true wait may be longer than v says.
 func (u *usedUp) denies(now int64, c *owner.Call, v *limit.Verdict) bool {
-	known := u.recallIf(now, c.ID, func(s *shortage) bool { return s.cost <= c.Least() && s.holdsUnder(c.Rule) })
+	known := u.Find(now, c.ID, func(s *shortage) bool { return s.cost <= c.Least() && s.holdsUnder(c.Rule) })
 	if known == nil {
 		return false
 	}
-	*v = limit.Verdict{Limit: c.Rule.Capacity(), RetryAfter: left(known.retryAt, now), ResetAfter: left(known.resetAt, now)}
+	*v = limit.Verdict{Limit: c.Rule.Capacity(), RetryAfter: countercache.Left(known.retryAt, now), ResetAfter: countercache.Left(known.resetAt, now)}
 	v.Remaining = max(0, known.remaining-(known.rule.Capacity()-v.Limit))
 	if c.Least() > v.Limit {
 		v.Reason = limit.CostExceedsLimit
@@ -69,7 +63,7 @@ func (u *usedUp) denies(now int64, c *owner.Call, v *limit.Verdict) bool {
 
 // knows reports whether a denial of the call's cost, or of a smaller cost, is remembered.
 func (u *usedUp) knows(now int64, c *owner.Call) bool {
-	known := u.recall(now, c)
+	known := u.Get(now, c)
 	return known != nil && known.cost <= c.Least()
 }
 
@@ -79,15 +73,15 @@ func (u *usedUp) add(sent, received int64, c *owner.Call, v *limit.Verdict) {
 	if v.Allowed || v.Reason != limit.NoReason || until <= received || c.Rule.OnFailure == limit.FailDeny {
 		return
 	}
-	known := u.recall(received, c)
+	known := u.Get(received, c)
 	if known != nil && known.cost < c.Least() && v.Remaining < known.cost {
 		return // it still holds, and covers more costs
 	}
 	if !u.mayHave(c.ID) {
-		set := c.ID.Lo >> u.shift
+		set := u.SetOf(c.ID)
 		u.touched[set/64].Or(1 << (set % 64))
 	}
-	u.keep(sent, until, c, shortage{
+	u.Put(sent, until, c, shortage{
 		rule: c.Rule, cost: c.Least(), remaining: v.Remaining, received: received,
 		retryAt: received + int64(min(v.RetryAfter, limit.MaxWindow)), resetAt: received + int64(min(v.ResetAfter, limit.MaxWindow)),
 	})
@@ -101,7 +95,7 @@ func (u *usedUp) allowed(sent int64, c *owner.Call, v *limit.Verdict) {
 		return // these are allowed whatever is left
 	}
 	contradicted := func(s *shortage) bool { return sent > s.received && s.cost <= v.Remaining && s.holdsUnder(c.Rule) }
-	if u.recallIf(sent, c.ID, contradicted) != nil {
-		u.forget(sent, c.ID)
+	if u.Find(sent, c.ID, contradicted) != nil {
+		u.Forget(sent, c.ID)
 	}
 }

@@ -1,0 +1,173 @@
+package copies
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/ring"
+)
+
+const partitions = 32
+
+func ringOf(t *testing.T, ids ...membership.NodeID) *ring.Ring {
+	t.Helper()
+	r, err := ring.New(ring.Params{Partitions: partitions, VirtualNodes: 20, Load: 1.25}, ids)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func hourly(t *testing.T, n int64) *limit.Rule {
+	t.Helper()
+	r, err := limit.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: n, Window: time.Hour})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func sorted(nodes ...membership.NodeID) []membership.NodeID {
+	return slices.Compact(slices.Sorted(slices.Values(nodes)))
+}
+
+// While a partition may be changing hands, its copies are on the living owners and standbys of both rings. At any other
+// time, only the standby has a copy.
+func TestLawNodesHaveTheCopies(t *testing.T) {
+	const changed = int64(time.Hour)
+	before, after := ringOf(t, "a", "b", "c", "gone"), ringOf(t, "a", "b", "c", "d", "e")
+	h := History{}.With(before, 1).With(after, changed).With(after, changed+1)
+	ended := changed + int64(TakeoverTime)
+	if !h.IsNew(ended-1) || h.IsNew(ended) {
+		t.Errorf("the ring is not new for %v", TakeoverTime)
+	}
+	for p := range partitions {
+		ownerNode, formerOwner := nodeAt(after, after.Owner(p)), nodeAt(before, before.Owner(p))
+		usual := sorted(nodeAt(after, after.Standby(p)))
+		moving := usual
+		if ownerNode != formerOwner {
+			moving = sorted(usual[0], ownerNode, formerOwner, nodeAt(before, before.Standby(p)))
+			moving = slices.DeleteFunc(moving, func(id membership.NodeID) bool { return id == "gone" })
+		}
+		for name, c := range map[string]struct{ got, want []membership.NodeID }{
+			"during the takeover": {h.Nodes(p, ended-1, false), moving},
+			"after the takeover":  {h.Nodes(p, ended, false), usual},
+			"in a slow takeover":  {h.Nodes(p, ended, true), moving},
+		} {
+			if slices.Sort(c.got); !slices.Equal(c.got, c.want) || h.Owner(p) != ownerNode {
+				t.Errorf("partition %d %s: %v, want %v", p, name, c.got, c.want)
+			}
+		}
+	}
+}
+
+func TestAYoungOwnerHasTwoPossibleStandbys(t *testing.T) {
+	cohorts := map[membership.NodeID]int{"b": 1, "c": 1}
+	r := ringOf(t, "a", "b", "c").WithCohorts(func(id membership.NodeID) int { return cohorts[id] })
+	h := History{}.With(r, 1)
+	most := 0
+	for p := range partitions {
+		want := sorted(nodeAt(r, r.PreferredStandby(p)), nodeAt(r, r.Standby(p)))
+		if got := h.Standbys(p); len(got) != len(want) || !slices.Equal(sorted(got...), want) {
+			t.Errorf("partition %d: %v, want %v", p, got, want)
+		}
+		most = max(most, len(want))
+	}
+	if most != 2 {
+		t.Error("no partition has two")
+	}
+}
+
+func TestAHistoryWithoutOwners(t *testing.T) {
+	empty := History{}.With(ringOf(t), 1)
+	for name, h := range map[string]History{"no ring": {}, "an empty ring": empty, "one node": empty.With(ringOf(t, "a"), 1)} {
+		if h.Nodes(0, 1, true) != nil || h.Standbys(0) != nil || h.IsNew(1) {
+			t.Errorf("%s has copies, or is new", name)
+		}
+	}
+}
+
+func TestAHistoryIsBoundedAndImmutable(t *testing.T) {
+	var h History
+	for i := range 3 * keptRings {
+		next := h.With(ringOf(t, membership.NodeID(fmt.Sprint(i))), int64(i))
+		h.With(ringOf(t, "other"), -1)
+		h = next
+		if len(h.earlier) != min(i, keptRings) || i > 0 && h.earlier[len(h.earlier)-1].replacedAt != int64(i) {
+			t.Fatalf("after %d rings: %+v", i+1, h.earlier)
+		}
+	}
+}
+
+func TestLook(t *testing.T) {
+	rule := hourly(t, 10)
+	for name, c := range map[string]struct {
+		mode       limit.Mode
+		kind       limit.HoldKind
+		cost, want int64
+		step       owner.TallyStep
+	}{
+		"a check":           {limit.Take, limit.NoHold, 11, 11, owner.TallyTake},
+		"a peek":            {limit.Peek, limit.NoHold, 3, 3, owner.TallyPeek},
+		"an estimate":       {limit.Take, limit.Guess, 3, 3, owner.TallyTake},
+		"a larger estimate": {limit.Take, limit.Guess, 11, 10, owner.TallyTake},
+	} {
+		call := owner.Call{Partition: 4, Check: 7, Charge: limit.Charge{Rule: rule, Mode: c.mode, Cost: c.cost, Hold: limit.HoldRef{Serial: 9, Kind: c.kind}}}
+		look := Look(&call)
+		asks := look.Look && look.Mode == limit.Peek && look.Partition == 4 && look.Check == 7 && look.Hold == limit.HoldRef{Kind: c.kind}
+		if !asks || look.Cost != c.want || look.Step != c.step {
+			t.Errorf("%s: %+v", name, look)
+		}
+	}
+}
+
+// In any order, the strictest answer wins, and only a complete copy can allow.
+func TestLawOpinion(t *testing.T) {
+	answers := []limit.Verdict{{Allowed: true, Remaining: 5}, {Allowed: true, Remaining: 2}, {RetryAfter: time.Second, Remaining: 3}, {RetryAfter: time.Hour, Remaining: 4}}
+	if new(Opinion).Denies() {
+		t.Error("no answer is a denial")
+	}
+	for i := range answers {
+		for k := range answers {
+			for _, firstIsComplete := range []bool{false, true} {
+				var o Opinion
+				o.Add(&answers[i], firstIsComplete)
+				o.Add(&answers[k], false)
+				want := answers[max(i, k)]
+				if o.Verdict != want || o.Denies() == want.Allowed || o.Decides != (firstIsComplete || !want.Allowed) {
+					t.Errorf("answers %d and %d: %+v", i, k, o)
+				}
+			}
+		}
+	}
+}
+
+func TestShare(t *testing.T) {
+	for whole, want := range map[int64]int64{0: 0, 1: 1, 5: 1, 6: 1, 13: 2, 600: 100} {
+		if got := Share(hourly(t, whole), 6).Limit; got != want {
+			t.Errorf("a sixth of %d is %d, want %d", whole, got, want)
+		}
+	}
+}
+
+func TestLimitShare(t *testing.T) {
+	const now = int64(time.Hour)
+	share := hourly(t, 5)
+	for _, c := range []struct{ used, remaining, want int64 }{{0, 9, 5}, {0, 5, 5}, {0, 4, 4}, {1, 0, 0}, {1, 2, 2}, {3, 2, 2}, {4, 2, 1}} {
+		table := owner.NewTable(owner.Config{Partitions: 1, Now: func() int64 { return now }})
+		table.SetPhase(0, owner.Holding)
+		call := owner.Call{Charge: limit.Charge{Counter: []byte("alice"), Rule: share, Cost: c.used}}
+		var v limit.Verdict
+		table.Decide(now, &call, &v)
+		LimitShare(table, now, &call, share, c.remaining)
+		call.Mode, call.Cost = limit.Peek, 1
+		if table.Decide(now, &call, &v); v.Remaining != c.want {
+			t.Errorf("%+v: %d remain", c, v.Remaining)
+		}
+	}
+}
