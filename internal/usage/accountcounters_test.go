@@ -1,6 +1,7 @@
 package usage_test
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
 )
@@ -161,5 +163,25 @@ func TestAResetThatCannotConcernTheAccountCausesNoListing(t *testing.T) {
 	expectInputError(t, err, "rule", "")
 	if w.listings != 0 {
 		t.Errorf("there were %d listings", w.listings)
+	}
+}
+
+func TestAFailedResetOfARuleByModelIsReported(t *testing.T) {
+	w := newWorld(t, rules.PlainNames, `
+tiers:
+  default: [{name: r, algorithm: fixed_window, limit: 5, window: day}]
+  pro:
+    - {name: r, algorithm: fixed_window, limit: 5, window: day}
+    - {name: tokens, by: [account, attribute model], algorithm: fixed_window, limit: 5, window: day}
+clients: {alice: {account: acme}, bob: {account: acme}}
+`)
+	w.check(limit.Request{Key: "alice"})
+	w.check(limit.Request{Key: "bob", Tier: "pro", Attributes: model("large")})
+	_, err := w.Reset(t.Context(), limit.Request{Key: "alice"}, "tokens")
+	expectInputError(t, err, "tier", "no usage in a tier with the rule")
+
+	w.fail = func(*owner.Call) error { return errDown }
+	if _, err := w.Reset(t.Context(), limit.ForAccount("acme"), "tokens"); !errors.Is(err, errDown) {
+		t.Errorf("without the owner: %v", err)
 	}
 }

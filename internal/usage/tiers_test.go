@@ -99,3 +99,11 @@ tiers:
 		expect(t, "the reasons", reasonTexts(&found), `The limit "a" for route "GET /a" is used up (1 of 1) until 2027-01-11T00:00:00Z.`)
 	}
 }
+
+func TestThePlanOfAKeyIsNotThePlanOfItsAccount(t *testing.T) {
+	w := newWorld(t, rules.PlainNames, threeTiers(", by: [account], counter: c")+"clients: {alice: {tier: pro, account: acme}}")
+	w.check(limit.Request{Key: "alice", Tier: "gold"})
+	if !w.report(limit.Request{Key: "alice"}).PlanUnknown {
+		t.Error("the plan of the account is known")
+	}
+}
