@@ -3051,8 +3051,12 @@ components:
         - type: object
           properties:
             response: {$ref: '#/components/schemas/MiddlewareResponse'}
-            nonrefundable:
-              description: The rules that keep counting if an inner middleware denies the request. Present only with `response`.
+            per_address:
+              description: The names of the rules that count by IP address. Present if the check set `response` and a rule applies.
+              type: array
+              items: {type: string}
+            delayed:
+              description: The names of the rules in whose queues the request waits. Present if the check set `response` and has a delay.
               type: array
               items: {type: string}
             hold:

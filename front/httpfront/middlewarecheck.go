@@ -77,7 +77,7 @@ func (s *server) appendMiddlewareDecision(b []byte, recorder *responseRecorder, 
 	}
 	now := s.Now()
 	b = appendVerdict(b, v, explanation, now)
-	b = appendNonrefundable(b, c.Key, v) // before record, which clears the delays
+	b = appendRuleKinds(b, v) // before record, which clears the delays
 	s.record(recorder, v, now)
 	return appendResponse(b, recorder), nil
 }

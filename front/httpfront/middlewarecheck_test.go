@@ -36,7 +36,7 @@ func TestChecksWithResponse(t *testing.T) {
 		{`{"key":"free","response":true,"ttl_s":9}`, allowed, "[reserve 0 0 true]"},
 		{`{"key":"k","response":true,"ttl_s":9,"peek":true}`, allowed, "[reserve 0 0 true]"},
 		{`{"key":"k","response":true}`, `"X-RateLimit-Remaining":"9"`, "[]"},
-		{`{"key":"k","response":true,"explain":true}`, `checks"],"response":{`, "[]"},
+		{`{"key":"k","response":true,"explain":true}`, `checks"],"per_address":[],"response":{`, "[]"},
 		{`{"key":"k","response":true,"tier":"gold"}`, `"X-RateLimit-Remaining":"9"`, "[]"},
 		{`{"key":"k","response":true,"tier":"gold","explain":true}`, `"X-RateLimit-Remaining":"9"`, "[]"},
 		{`{"key":"k","response":false,"tier":"gold"}`, `"field":"tier"`, "[]"},

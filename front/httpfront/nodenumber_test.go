@@ -29,7 +29,7 @@ func TestNodeNumbers(t *testing.T) {
 	for _, test := range []struct{ path, body, want string }{
 		{"/v1/check", `{"key":"near"}`, `"source":"owner"}`},
 		{"/v1/check", `{"key":"far"}`, `"source":"owner","owner":4000000000}`},
-		{"/v1/check", `{"key":"far","response":true}`, `"owner":4000000000,"response":{`},
+		{"/v1/check", `{"key":"far","response":true}`, `"owner":4000000000,"per_address":[],"response":{`},
 		{"/v1/checks", `{"checks":[]}`, `{"verdicts":[],"node":7}`},
 		{"/v1/checks", `{"checks":[{"key":"near"}]}`, `"source":"owner"}],"node":7}`},
 		{"/v1/checks", `{"checks":[{"key":"far"}]}`, `"owner":4000000000}],"node":7}`},

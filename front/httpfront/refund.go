@@ -3,12 +3,10 @@ package httpfront
 import (
 	"context"
 	"net/http"
-	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -70,28 +68,38 @@ func (d *decoder) only() ([]string, error) {
 	return names, err
 }
 
-// appendNonrefundable adds the field "nonrefundable", unless it would be empty, to the decision at the end of b. The
-// field tells middleware in another process which limits keep counting if an inner middleware denies the request.
-func appendNonrefundable(b []byte, key string, v *limit.Verdict) []byte {
-	if !v.Allowed || v.Rule == nil {
-		return b
-	}
+// appendRuleKinds adds the fields "per_address" and "delayed" to the decision at the end of b. They tell middleware in
+// another process which limits keep counting if an inner middleware denies the request. The first field is added
+// even if it is empty, so that middleware can recognize a node that does not know it.
+func appendRuleKinds(b []byte, v *limit.Verdict) []byte {
 	limits := v.Limits()
 	if limits == nil {
+		if v.Rule == nil {
+			return b
+		}
 		limits = []limit.Verdict{*v}
 	}
-	var names []byte
+	b = append(b[:len(b)-1], `,"per_address":`...)
+	b = appendRuleNames(b, limits, func(l limit.Verdict) bool { return l.Rule.PerAddress })
+	if v.Delay > 0 {
+		b = append(b, `,"delayed":`...)
+		b = appendRuleNames(b, limits, func(l limit.Verdict) bool { return l.Rule.Algorithm == limit.LeakyBucket })
+	}
+	return append(b, '}')
+}
+
+// appendRuleNames appends a JSON list with the names of the limits for which include returns true.
+func appendRuleNames(b []byte, limits []limit.Verdict, include func(limit.Verdict) bool) []byte {
+	b = append(b, '[')
+	start := len(b)
 	for i := range limits {
-		l := &limits[i]
-		protectsAddress := l.Rule.PerAddress && !strings.HasPrefix(key, address.KeyPrefix)
-		if protectsAddress || l.Delay > 0 {
-			names, _ = jsontext.AppendQuote(append(names, ','), l.Rule.Name)
+		if !include(limits[i]) {
+			continue
 		}
+		if len(b) > start {
+			b = append(b, ',')
+		}
+		b, _ = jsontext.AppendQuote(b, limits[i].Rule.Name)
 	}
-	if names == nil {
-		return b
-	}
-	b = append(b[:len(b)-1], `,"nonrefundable":[`...)
-	b = append(b, names[1:]...)
-	return append(b, "]}"...)
+	return append(b, ']')
 }

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"strings"
 	"testing"
 
@@ -67,7 +66,7 @@ tiers:
 	}
 }
 
-func TestNonrefundableLimits(t *testing.T) {
+func TestDecisionNamesTheKindsOfRules(t *testing.T) {
 	set, err := rules.Parse("rules.yaml", []byte(`
 tiers:
   default:
@@ -79,28 +78,18 @@ tiers:
 		t.Fatal(err)
 	}
 	h := httpfront.New(httpfront.Config{Checker: ringlimittest.New(set)})
-	for _, step := range []struct {
-		key  string
-		want []string
-	}{
-		{"ann", []string{"address"}},
-		{"ann", []string{"address", "paced"}},
-		{"ip:192.0.2.1", nil},
-		{"ip:192.0.2.1", []string{"paced"}},
+	for _, step := range []struct{ body, want string }{
+		{`"key":"ann"`, `"per_address":[],"response"`},
+		{`"key":"bob","ip":"192.0.2.1"`, `"per_address":["address"],"response"`},
+		{`"key":"bob","ip":"192.0.2.1"`, `"per_address":["address"],"delayed":["paced"],"response"`},
+		{`"key":"eve","ip":"192.0.2.1","cost":11`, `"per_address":["address"],"response"`},
 	} {
-		body := `{"key":"` + step.key + `","ip":"192.0.2.1","response":true}`
-		r := httptest.NewRequest(http.MethodPost, "/v1/check", strings.NewReader(body))
+		r := httptest.NewRequest(http.MethodPost, "/v1/check", strings.NewReader(`{"response":true,`+step.body+`}`))
 		r.Header.Set("Content-Type", "application/json")
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, r)
-
-		var decision struct{ Nonrefundable []string }
-		if err := json.Unmarshal(w.Body.Bytes(), &decision); err != nil {
-			t.Fatal(err)
-		}
-		slices.Sort(decision.Nonrefundable)
-		if !slices.Equal(decision.Nonrefundable, step.want) {
-			t.Errorf("%s: got %s, want the nonrefundable limits %q", step.key, w.Body, step.want)
+		if !json.Valid(w.Body.Bytes()) || !strings.Contains(w.Body.String(), step.want) {
+			t.Errorf("%s: got %s, want it to contain %s", step.body, w.Body, step.want)
 		}
 	}
 }

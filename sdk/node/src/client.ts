@@ -5,7 +5,7 @@ import { missingEstimateWarning } from "./estimate.js";
 import { DeniedError, Hold, type Reservation } from "./hold.js";
 import { booleanOption, functionOption, listOption, numberOption, parseBoolean } from "./options.js";
 import { sleep } from "./real-time.js";
-import { Refunds } from "./refunds.js";
+import { type Refund, Refunds } from "./refunds.js";
 import { Cluster } from "./transport/cluster.js";
 import type { Endpoint } from "./transport/endpoint.js";
 import type { CheckRequest, Decision, ExplainableRequest, ReserveRequest } from "./types.js";
@@ -35,8 +35,9 @@ export interface ClientOptions {
 /** A decision for middleware. It has no `response` if the call failed. */
 export interface MiddlewareDecision extends Pick<Reservation, "allowed" | "delayMs" | "hold" | "error"> {
   response?: WireResponse;
-  /** Gives back what the check has charged. Call it at most once. */
-  refund?: () => Promise<void>;
+  /** Whether the decision is that of a rule that counts by IP address. */
+  byAddressRule?: boolean;
+  refund?: Refund;
 }
 
 /** Marks the request of a store. The client's `failOpen` does not apply, because the store has its own option. */
@@ -161,7 +162,8 @@ export class Client {
       const wire = await this.#batcher.check(request, json, this.#deadline());
       const hold = this.#holdOf(wire, ttlSeconds);
       const refund = this.#refunds.prepare(request, wire, (body) => this.#postRefund(body, wire.answeredBy));
-      return { allowed: wire.allowed, delayMs: wire.delay_ms, response: wire.response, hold, refund };
+      const byAddressRule = wire.per_address?.includes(wire.rule ?? "");
+      return { allowed: wire.allowed, delayMs: wire.delay_ms, response: wire.response, hold, byAddressRule, refund };
     } catch (error) {
       return this.#decideAfter(error);
     }

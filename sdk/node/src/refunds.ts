@@ -9,18 +9,27 @@ const maxQueuedMs = 10_000;
 /** Sends the body of a refund. */
 export type PostRefund = (body: string) => Promise<unknown>;
 
+/** Undoes a check. Call it at most once. */
+export type Refund = (includesAddressRules: boolean) => Promise<void>;
+
 /** Gives back what the middleware's checks have charged. */
 export class Refunds {
   readonly #queue: (() => void)[] = [];
   #running = 0;
 
-  /** Returns a function that undoes a check that has just been decided. Call that function at most once. */
-  prepare(request: MiddlewareCheck, decision: WireDecision, post: PostRefund): () => Promise<void> {
+  /** Returns a function that undoes a check that has just been decided. */
+  prepare(request: MiddlewareCheck, decision: WireDecision, post: PostRefund): Refund {
     const decidedAt = performance.now();
-    return async () => {
+    return async (includesAddressRules) => {
       const nodeTime = (decision.nodeTime ?? Date.now()) + performance.now() - decidedAt;
       const limits = limitsOf(decision);
-      const rules = refundableRules(limits, decision, nodeTime);
+      const kept = [
+        ...namesOf(limits.filter((limit) => !isStillCharged(limit, nodeTime))),
+        ...delayedRules(decision),
+        ...(includesAddressRules ? [] : addressRules(request, decision)),
+      ];
+      // Rules of several tiers can share a name, which then stands for all of them.
+      const rules = namesOf(limits).filter((rule) => !kept.includes(rule));
       // Nodes of version 0.5.0 do not know the field, so it is sent only if it is needed.
       const only = rules.length < limits.length ? rules : undefined;
       if (rules.length > 0) {
@@ -63,11 +72,18 @@ function limitsOf(decision: WireDecision): WireDecision[] {
   return decision.limits ?? (decision.rule === undefined ? [] : [decision]);
 }
 
-/** Rules of several tiers can share a name, which then stands for all of them. */
-function refundableRules(limits: WireDecision[], { nonrefundable = [] }: WireDecision, nodeTime: number): string[] {
-  const uncharged = limits.filter((limit) => !isStillCharged(limit, nodeTime)).map(({ rule }) => rule);
-  const kept = [...nonrefundable, ...uncharged];
-  return limits.flatMap(({ rule }) => (rule === undefined || kept.includes(rule) ? [] : [rule]));
+function namesOf(limits: WireDecision[]): string[] {
+  return limits.flatMap(({ rule }) => rule ?? []);
+}
+
+/** If the node does not say, any rule may have caused the delay. */
+function delayedRules(decision: WireDecision): string[] {
+  return decision.delayed ?? (decision.delay_ms ? namesOf(limitsOf(decision)) : []);
+}
+
+/** If the node does not say, any rule may count by IP address. A limit in code counts by its key. */
+function addressRules({ limit }: MiddlewareCheck, decision: WireDecision): string[] {
+  return decision.per_address ?? (limit ? [] : namesOf(limitsOf(decision)));
 }
 
 /** A shadow denial and a held limit were never charged. After a reset, a refund would add to the next window. */

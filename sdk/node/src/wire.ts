@@ -26,8 +26,10 @@ export interface WireDecision
   hold?: string;
   explain?: WireExplanation[];
   response?: WireResponse;
-  /** The rules that keep counting if an inner middleware denies the request. */
-  nonrefundable?: string[];
+  /** The rules that count by IP address. Nodes of version 0.5.0 send neither this list nor `delayed`. */
+  per_address?: string[];
+  /** The rules in whose queues the request waits. */
+  delayed?: string[];
   error?: Problem;
   /** The batcher adds the node that has answered. */
   answeredBy?: Endpoint;

@@ -41,7 +41,9 @@ RULES = [
     {"name": "slots", "route_pattern": "/mixed", "algorithm": "concurrency", "limit": 100},
 ]
 
-ALLOWED = 200, {"verdicts": [{"allowed": True, "rule": "daily", "response": {"headers": {}}}]}
+OLD_VERDICT = {"allowed": True, "rule": "daily", "response": {"headers": {}}}
+VERDICT = OLD_VERDICT | {"per_address": []}
+ALLOWED = 200, {"verdicts": [VERDICT]}
 
 
 @pytest.fixture(scope="module")
@@ -210,12 +212,34 @@ def test_request_that_failed_open_is_not_refunded(site: Site, key: str) -> None:
 
 
 @each_protocol
-def test_limit_whose_window_has_ended_is_not_refunded(site: Site, key: str) -> None:
-    verdict = {"allowed": True, "rule": "daily", "reset_at": "2020-01-01T00:00:00.000Z", "response": {"headers": {}}}
-    with fake_node(lambda _: (200, {"verdicts": [verdict]})) as (address, requests):
-        site.build(by_key(key) | {"client": site.connect([address])}, by_key(key, NEVER))
+@pytest.mark.parametrize(
+    ("verdict", "limit", "refunds"),
+    [
+        (VERDICT, None, 1),
+        (VERDICT | {"reset_at": "2020-01-01T00:00:00.000Z"}, None, 0),
+        (VERDICT | {"delay_ms": 1, "delayed": ["daily"]}, None, 0),
+        (OLD_VERDICT, None, 0),
+        (OLD_VERDICT, OUTER, 1),
+        (OLD_VERDICT | {"delay_ms": 1}, OUTER, 0),
+    ],
+)
+def test_no_refund_after_a_reset_or_a_delay_or_for_a_rule_of_unknown_kind(
+    site: Site, key: str, verdict: object, limit: Limit | None, refunds: int
+) -> None:
+    with fake_node(lambda _: (200, {"allowed": True, "verdicts": [verdict]})) as (address, requests):
+        site.build(by_key(key, limit) | {"client": site.connect([address])}, by_key(key, NEVER))
         assert site.get().status_code == 429
-    assert len(requests) == 1
+    assert len(requests) == 1 + refunds
+
+
+@each_protocol
+@pytest.mark.parametrize(("inner", "left"), [(by_key(None, NEVER), 99), (by_address(NEVER), 100)])
+def test_rule_by_address_with_an_anonymous_user(site: Site, observer: Client, inner: Layer, left: int) -> None:
+    site.build(by_key(None), inner)
+    assert site.get("/mixed").status_code == 429
+    limits = observer.peek(f"ip:{site.peer}", ip=site.peer, route="GET /mixed").limits
+    remaining = {limit.rule: limit.remaining for limit in limits}
+    assert (remaining["daily"], remaining["address"]) == (100, left)
 
 
 @each_protocol
@@ -233,7 +257,7 @@ def test_hanging_refunds_hold_up_no_denial(site: Site, key: str) -> None:
 
     def answer(request: Request) -> Reply:
         if "checks" in request:
-            return 200, {"verdicts": ALLOWED[1]["verdicts"] * len(request["checks"])}
+            return 200, {"verdicts": [VERDICT] * len(request["checks"])}
         resumed.wait()
         return 200, {"allowed": True}
 

@@ -138,6 +138,7 @@ export class Gate<Request> {
     const decision = await this.#client.decideForMiddleware(checkOf(fields, client, route));
     if (!decision.allowed && decision.response && client.key.startsWith("ip:")) {
       this.#identity.noteDeniedAddress(exchange.request);
+      subject.perAddress ||= decision.byAddressRule === true;
     }
     return { admission: await this.#follow(decision, exchange), subject, refund: decision.refund };
   }

@@ -1,13 +1,14 @@
 import type { IncomingMessage } from "node:http";
 import type { Hold } from "../hold.js";
 import { clearTimeout, setTimeout } from "../real-time.js";
+import type { Refund } from "../refunds.js";
 
 type Headers = Record<string, string>;
 
 /** Whom a middleware counts. */
 export interface Subject {
   key?: string;
-  /** The middleware counts every request by its IP address. */
+  /** The middleware, or the rule that has denied the request, counts every request by its IP address. */
   perAddress?: boolean;
 }
 
@@ -17,7 +18,7 @@ export interface Layer {
   /** The headers that the middleware's caller has received. A caller may set them only after its handler has run. */
   headers: Headers;
   hold: Hold | undefined;
-  refund: (() => Promise<void>) | undefined;
+  refund: Refund | undefined;
   onError: (error: unknown) => void;
 }
 
@@ -81,7 +82,7 @@ function undo({ subject, hold, refund, onError }: Layer, denied: Subject): Promi
     calls.push(hold.settle().catch(onError));
   }
   if (refund && isRefunded(subject, denied)) {
-    calls.push(refund().catch(onError));
+    calls.push(refund(denied.perAddress === true).catch(onError));
   }
   return calls;
 }

@@ -31,7 +31,7 @@ class Subject(NamedTuple):
 
     key: str | None
     per_address: bool = False
-    """The middleware counts every request by its IP address."""
+    """The middleware, or the rule that has denied the request, counts every request by its IP address."""
 
     def is_refunded_by(self, denied: "Subject") -> bool:
         """A limit per address protects the authentication, even if the limit behind it falls back to the address."""
@@ -84,8 +84,11 @@ class Gate:
         fields = self._identity.read_preflight(request, key_text, own_fields)
         return fields and {"response": True, "ttl_s": self.hold_ttl, **fields}
 
-    def subject(self, check: Json) -> Subject:
-        return Subject(check.get("key"), self._per_address)
+    def subject(self, check: Json, decision: Decision | None) -> Subject:
+        key = check.get("key")
+        if decision is not None and not decision.allowed and decision.rule in (decision.per_address or ()):
+            return Subject(key, self._per_address or check["key"].startswith("ip:"))
+        return Subject(key, self._per_address)
 
     def decide_rejected(self, request: HttpRequest, check: Json, error: InputError) -> Decision:
         """Decide a request whose check the node has rejected. Only a request that needs no key can pass."""

@@ -46,7 +46,7 @@ class Layer(Generic[HoldT]):
     def refund_for(self, denied: Subject) -> Refund | None:
         if not self._subject.is_refunded_by(denied):
             return None
-        return Refund(self._check, self.hold.decision) or None
+        return Refund(self._check, self.hold.decision, includes_address_rules=denied.per_address) or None
 
 
 def take_outer_layers(scope: Mapping[str, Any]) -> list[Layer[Any]]:

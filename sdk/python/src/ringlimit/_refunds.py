@@ -19,9 +19,15 @@ _FIELDS_OF_CHECKS_ONLY = ("response", "ttl_s", "estimate")
 class Refund:
     """Gives back the cost of an allowed check. It is false if there is nothing to give back."""
 
-    def __init__(self, check: Json, decision: Decision) -> None:
+    def __init__(self, check: Json, decision: Decision, *, includes_address_rules: bool) -> None:
         limits = decision.limits or ((decision,) if decision.rule else ())
-        self._rules = _refundable_rules(limits, decision.nonrefundable)
+        names = [limit.rule or "" for limit in limits]
+        kept = {limit.rule for limit in limits if not _is_still_charged(limit)}
+        kept.update(_delayed_rules(decision, names))
+        if not includes_address_rules:
+            kept.update(_address_rules(check, decision, names))
+        # Rules of several tiers can share a name, which then stands for all of them.
+        self._rules = [name for name in names if name not in kept]
         self._request = {name: value for name, value in check.items() if name not in _FIELDS_OF_CHECKS_ONLY}
         if len(self._rules) < len(limits):  # nodes of version 0.5.0 do not know the field, so it is sent only if needed
             self._request["only"] = self._rules
@@ -45,10 +51,18 @@ class Refund:
             raise error
 
 
-def _refundable_rules(limits: Sequence[Decision], nonrefundable: Sequence[str]) -> list[str]:
-    """Rules of several tiers can share a name, which then stands for all of them."""
-    kept = {*nonrefundable, *(limit.rule for limit in limits if not _is_still_charged(limit))}
-    return [limit.rule for limit in limits if limit.rule and limit.rule not in kept]
+def _delayed_rules(decision: Decision, all_rules: Sequence[str]) -> Sequence[str]:
+    """If the node does not say, any rule may have caused the delay."""
+    if decision.delayed is not None:
+        return decision.delayed
+    return all_rules if decision.delay else ()
+
+
+def _address_rules(check: Json, decision: Decision, all_rules: Sequence[str]) -> Sequence[str]:
+    """If the node does not say, any rule may count by IP address. A limit in code counts by its key."""
+    if decision.per_address is not None:
+        return decision.per_address
+    return () if check.get("limit") else all_rules
 
 
 def _is_still_charged(limit: Decision) -> bool:

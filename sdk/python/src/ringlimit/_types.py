@@ -71,8 +71,10 @@ class Decision:
     hold_id: str | None = field(default=None, repr=False)
     response: Json | None = field(default=None, repr=False)
     """The HTTP response that the node has prepared. Only the middleware asks for it."""
-    nonrefundable: Sequence[str] = field(default=(), repr=False)
-    """The rules that keep counting if an inner middleware denies the request. Only the middleware gets them."""
+    per_address: Sequence[str] | None = field(default=None, repr=False)
+    """The rules that count by IP address. Only the middleware gets them, and not from nodes of version 0.5.0."""
+    delayed: Sequence[str] | None = field(default=None, repr=False)
+    """The rules in whose queues the request waits. They come with per_address."""
     node_address: str | None = field(default=None, repr=False, compare=False)
     """The node that has answered the middleware."""
 
@@ -137,7 +139,8 @@ def parse_decision(body: Json) -> Decision:
         limits=tuple(map(parse_decision, limits)) if limits else (),
         hold_id=body.get("hold"),
         response=body.get("response"),
-        nonrefundable=body.get("nonrefundable", ()),
+        per_address=body.get("per_address"),
+        delayed=body.get("delayed"),
     )
 
 

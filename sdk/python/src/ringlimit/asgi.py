@@ -94,14 +94,15 @@ class RateLimitMiddleware:
         return await self._admit_check(request, check)
 
     async def _admit_check(self, request: HttpRequest, check: Json) -> Layer[AsyncHold]:
+        decision = None
         try:
             decision = await self._decide(request, check)
             headers = self._gate.admit(request, check, decision)
         except Refusal as refusal:
-            refusal.subject = self._gate.subject(check)
+            refusal.subject = self._gate.subject(check, decision)
             raise
         hold = await self._client._begin(decision, self._gate.hold_ttl)
-        return Layer(self._gate.subject(check), check, hold, headers)
+        return Layer(self._gate.subject(check, decision), check, hold, headers)
 
     async def _decide(self, request: HttpRequest, check: Json) -> Decision:
         try:

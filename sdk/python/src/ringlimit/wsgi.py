@@ -87,14 +87,15 @@ class RateLimitMiddleware:
         return self._admit_check(request, check)
 
     def _admit_check(self, request: HttpRequest, check: Json) -> Layer[Hold]:
+        decision = None
         try:
             decision = self._decide(request, check)
             headers = self._gate.admit(request, check, decision)
         except Refusal as refusal:
-            refusal.subject = self._gate.subject(check)
+            refusal.subject = self._gate.subject(check, decision)
             raise
         hold = self._client._begin(decision, self._gate.hold_ttl)
-        return Layer(self._gate.subject(check), check, hold, headers)
+        return Layer(self._gate.subject(check, decision), check, hold, headers)
 
     def _decide(self, request: HttpRequest, check: Json) -> Decision:
         try:
