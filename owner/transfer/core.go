@@ -232,6 +232,7 @@ func (c *Core) receive(from membership.NodeID, boot membership.BootID, m Message
 		c.handleRelay(from, m)
 	case *Probe:
 		c.handleProbe(from, route)
+		c.repeatHeartbeat(from)
 	case *ProbeReply:
 		c.handleProbeReply(from, boot, route == nil)
 	default:

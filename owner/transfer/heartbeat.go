@@ -66,6 +66,15 @@ func (c *Core) sendHeartbeats() {
 	c.heartbeats.next = nextMultiple(c.now, interval)
 }
 
+// repeatHeartbeat follows the reply to a probe with a heartbeat if the fence is closed. A peer that has given up on this
+// node ignores its heartbeats until that reply arrives, and then starts to send it checks. Those checks and this node's
+// own would miss their deadline if the fence stayed closed until the next beat.
+func (c *Core) repeatHeartbeat(to membership.NodeID) {
+	if c.fence.closed {
+		c.send(to, &Heartbeat{At: c.now, Sum: c.sumToTell()})
+	}
+}
+
 // rests reports whether this node can skip every second beat, because nothing is going on. Waking up is most
 // of what an idle node costs. A node of a large cluster never rests, since its peers' turns are far apart already.
 func (c *Core) rests() bool {

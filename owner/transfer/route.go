@@ -39,7 +39,26 @@ func (c *Core) Route(p int) (Way, membership.NodeID) {
 	if to := c.view.owner(p); to != c.cfg.Self.ID {
 		return Elsewhere, to
 	}
-	return Elsewhere, ""
+	return Elsewhere, c.replacement(p)
+}
+
+// replacedAfter is how long a node must be silent before gossip can declare it dead.
+const replacedAfter = 2_000 * ms
+
+// replacement returns the node that has probably taken over one of this node's partitions while this node was paused or
+// cut off, or "" if there is none to ask. The guess is safe, because a node decides only for partitions that it holds.
+//
+// Waiting for the fence to open would often take longer than a check's deadline. The other nodes may have to reconnect
+// before they can answer a heartbeat.
+func (c *Core) replacement(p int) membership.NodeID {
+	if !c.fence.closed || c.now-c.fence.contact < replacedAfter {
+		return ""
+	}
+	successor := c.successor(p)
+	if c.links.Broken(successor) {
+		return ""
+	}
+	return successor
 }
 
 // deciding is a holder whose turn to be pulled has not come: it decides on.
