@@ -54,8 +54,11 @@ func (r *Router) answerRefund(now int64, c *owner.Call, v *limit.Verdict) bool {
 	}
 	take := *c
 	take.Mode = limit.Take
-	r.decider.Refund(now, now-int64(c.Age), &take)
-	*v = limit.Verdict{Allowed: true, Rule: c.Rule, Limit: c.Rule.Capacity()}
+	began := now - int64(c.Age)
+	if r.leases == nil || !r.leases.Return(began, &take) { // the owner may not know yet what the lease has allowed
+		r.decider.Refund(now, began, &take)
+	}
+	*v = limit.Verdict{Allowed: true, Source: limit.SourceForwarded, Rule: c.Rule, Limit: c.Rule.Capacity()}
 	return true
 }
 

@@ -34,7 +34,7 @@ type RefundKind uint8
 
 const (
 	NoRefund    RefundKind = iota
-	Confirmed              // the owner has confirmed the charge, so the next owner has it too
+	Confirmed              // the owner has answered, so the charge is as durable as its rule asks
 	Unconfirmed            // the owner has counted the charge, but may not have replicated it
 )
 
@@ -120,20 +120,29 @@ func (r *Registry) Withdraw(serial uint64) (refund owner.Call, ok bool) {
 	r.remove(s, p)
 	refund = r.settleOf(p)
 	refund.Hold = limit.HoldRef{}
+	refund.Cost = min(refund.Cost, limit.MaxCost-1) // MaxCost would be a reset
 	return refund, true
 }
 
-// Reject takes an owner's refusal to decide a Settle. The Settle is not repeated, unless it is a recent charge: an
-// owner learns only so many new rules each second.
+// Reject takes an owner's refusal to decide a Settle. The Settle is not repeated, unless it is a recent charge of
+// allowed requests: an owner learns only so many new rules each second.
 func (r *Registry) Reject(serial uint64) {
 	s, now := r.shard(serial), r.cfg.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := s.parts[serial]
-	if p == nil || p.state != settling || p.charge && now-p.ended < int64(hurryChargeFor) {
+	if p == nil || p.state != settling || p.charge && p.refund == NoRefund && now-p.ended < int64(hurryChargeFor) {
 		return
 	}
+	r.giveUp(s, p)
+}
+
+// giveUp removes a part that no owner has acknowledged. The caller holds the shard's lock.
+func (r *Registry) giveUp(s *shard, p *part) {
 	r.remove(s, p)
+	if p.refund != NoRefund && r.cfg.RefundLost != nil {
+		r.cfg.RefundLost()
+	}
 }
 
 // DropCharges removes the charges of a counter that was reset.
@@ -160,6 +169,8 @@ func (r *Registry) dueCharges(again []owner.Call, s *shard, now int64) []owner.C
 		case !p.charge || p.state != settling || now < p.due:
 		case now >= p.rule.ExpiresAt(p.began):
 			r.remove(s, p)
+		case p.refund != NoRefund && now-p.ended > int64(owner.RepeatRefund):
+			r.giveUp(s, p)
 		case repeated < chargesPerShard:
 			repeated++
 			p.due = now + int64(p.chargePause(now))

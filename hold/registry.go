@@ -13,7 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// Config is what a Registry needs. All fields but Ended, Refunded and Memory are required.
+// Config is what a Registry needs. All fields but Ended, Refunded, RefundLost and Memory are required.
 type Config struct {
 	Holder     uint64 // random, and another one in each run
 	Partitions int
@@ -26,6 +26,8 @@ type Config struct {
 	Ended func(End)
 	// Refunded is told of the counter when an owner has acknowledged a refund. It must not wait.
 	Refunded func(owner.ID)
+	// RefundLost is told when the registry gives up a refund. It is called under a lock, and must not wait.
+	RefundLost func()
 	// Memory counts the bytes that the holds take, and bounds them; see HasRoom.
 	Memory Memory
 	// SplitWait is how long a counter may have no owner. A Settle is repeated for that long, plus owner.RepeatSettle.

@@ -19,6 +19,10 @@ const (
 
 	// rememberReportsFor is how long a counter remembers a report, unless its partition is waiting for an owner.
 	rememberReportsFor = 5 * time.Minute
+	// RepeatRefund is for how long a node may repeat a refund. Any client can cause many refunds, so a counter remembers
+	// them only a little longer.
+	RepeatRefund       = time.Minute
+	rememberRefundsFor = RepeatRefund + 30*time.Second
 	// passOnReportsFor is how long a new holder replicates the reports that came with a counter.
 	passOnReportsFor = 5 * time.Second
 
@@ -114,7 +118,10 @@ func (p *partition) expireReports(now int64, id ID) {
 	if len(list) == 0 || p.phase == Acquiring || p.phase == Released {
 		return
 	}
-	isOld := func(r rememberedReport) bool { return now-r.since > int64(rememberReportsFor) }
+	isOld := func(r rememberedReport) bool {
+		age := time.Duration(now - r.since)
+		return age > rememberReportsFor || r.Cost == 0 && age > rememberRefundsFor
+	}
 	p.reports.set(&p.memory, id, slices.DeleteFunc(list, isOld))
 }
 

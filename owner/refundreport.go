@@ -29,11 +29,7 @@ func (t *Table) applyRefundReport(p *partition, now, chargedAt int64, c *Call) {
 		return
 	}
 	refund.Age-- // a report has an age of at least 1, even if no time has passed
-	if c.Rule.Starts == limit.StartsFirstRequest {
-		// The age counts from before the charge. If the charge opened the window, it would seem to be from the window before.
-		refund.Age = max(1, c.Age-c.Rule.Window/100)
-	}
-	// Without its id, the next owner could apply the refund again. It must then not reach the replica.
+	// Without its id, the next owner could apply the refund again. The refund must then not lower the replica.
 	refund.keepsCopies = !found || !t.rememberRefund(p, now, c)
 	_ = t.decideCounter(p, now, &refund, new(limit.Verdict)) // only a Take can fail
 }

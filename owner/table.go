@@ -132,7 +132,7 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	case pt.phase == Released && ph == Replica:
 		t.demote(pt)
 	}
-	if ph == Acquiring && (pt.phase == None || pt.phase == Replica) {
+	if ph == Holding && pt.phase == Acquiring {
 		pt.acquiredAt = t.now()
 	}
 	if ph == Holding && len(pt.reports.byCounter) > 0 {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/internal/nested"
+	"github.com/ringlimit/ringlimit/internal/base/undo"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -48,7 +49,7 @@ func (l *Limiter) refundDenied(ctx context.Context, a *admission, inner nested.D
 		return perAddress && !inner.PerAddress || isTooLateToRefund(v, elapsed, a.waited)
 	}
 	checked, complete := withoutCharges(a.verdict, keepsCharge)
-	l.refund(ctx, a, checked, complete)
+	l.refund(undo.Context(ctx, elapsed), a, checked, complete)
 }
 
 // isTooLateToRefund reports whether a refund would allow an extra request. That is so if the charge has expired,

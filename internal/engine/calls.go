@@ -2,6 +2,7 @@ package engine
 
 import (
 	"slices"
+	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -14,6 +15,8 @@ type Terms struct {
 	// Refused says that the request is denied whatever its limits say, so that nothing may be charged.
 	Refused bool
 	Cost    int64
+	// Age is how long ago a denied request was counted, for its refund. It is 0 for any other refund.
+	Age time.Duration
 
 	// Reservation is nil for a plain check. Otherwise its Cost, Estimate, AsRuled and Resume say which
 	// limits hold units instead of being charged, and how many.
@@ -32,6 +35,7 @@ func (t *Terms) fill(c *limit.Charge, w *rules.Winner) {
 	c.Rule = w.Rule
 	c.Window = w.Rule.Length
 	c.Mode = t.Mode
+	c.Age = t.Age
 	c.Weight = w.Weight
 	c.Cost = w.Weight.Times(w.Rule.CostOf(t.Cost))
 	if t.holds(w.Rule) {

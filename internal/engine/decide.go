@@ -50,6 +50,7 @@ func (e *Engine) release(s *scratch) {
 		s.terms.Refused = false
 	}
 	s.terms.Reservation = nil
+	s.terms.Age = 0
 	s.hold = nil
 	s.matches.Forget()
 	e.scratch.Put(s)

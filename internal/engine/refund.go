@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/base/undo"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -31,6 +32,7 @@ func (e *Engine) RefundCharged(ctx context.Context, req limit.Request, checked l
 	}
 	s := e.beginRefund(&req)
 	defer e.release(s)
+	s.terms.Age = undo.Age(ctx)
 	if err := e.match(e.rules(), &req, &s.matches); err != nil {
 		return limit.Verdict{}, err
 	}

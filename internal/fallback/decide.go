@@ -95,7 +95,7 @@ func (d *Decider) local(now int64, f *failure, c *owner.Call) (v limit.Verdict) 
 
 // learnIfCounted asks everything that may know whether an owner has counted the call.
 func (d *Decider) learnIfCounted(f *failure) {
-	if !charges(f.call) {
+	if !followsRequest(f.call) {
 		return
 	}
 	counted, _ := f.outcome()
@@ -127,3 +127,7 @@ func (f *failure) verdictOfCounted() limit.Verdict {
 func charges(c *owner.Call) bool {
 	return c.Mode == limit.Take && c.Hold.Kind == limit.NoHold && c.Rule.Algorithm != limit.Concurrency
 }
+
+// followsRequest reports whether a late call must end up counted if and only if its request is allowed. That does not
+// apply to the start of a block, which only its owner decides.
+func followsRequest(c *owner.Call) bool { return charges(c) && !c.Rule.IsBlock() }

@@ -71,7 +71,7 @@ func hasCopies(rule *limit.Rule) bool { return rule.OnFailure == limit.FailLocal
 
 // NeedsCheckID reports whether a copy of the counter could deny a call because of the call's own charge.
 func NeedsCheckID(c *owner.Call) bool {
-	return charges(c) && c.Rule.OnFailure != limit.FailDeny && c.Rule.Slack() >= 0
+	return followsRequest(c) && c.Rule.OnFailure != limit.FailDeny && c.Rule.Slack() >= 0
 }
 
 // Inquire consults this node's copy of a call's counter, and returns the looks to send to other nodes. The Inquiry

@@ -27,41 +27,60 @@ func (o outcome) mayBeCounted() bool {
 	return counted != hold.NoRefund || !known
 }
 
-// outcomeOf returns the outcome of the k-th call, which has no verdict.
+// outcomeOf returns the outcome of the k-th call.
 func (r *Request) outcomeOf(k int) outcome {
-	if r.Results[k].Taken { // this node has counted the call, and only waited for the replica or the disk
+	result := &r.Results[k]
+	answered := result.Err == nil
+	own, isLate := errors.AsType[Unanswered](result.Err)
+	switch {
+	case result.Taken && answered:
+		return confirmed
+	case result.Taken: // this node has counted the call, and only waited for the replica or the disk
 		return unconfirmed
-	}
-	own, sent := errors.AsType[Unanswered](r.Results[k].Err)
-	if !sent {
+	case !answered && !isLate:
 		return uncounted
 	}
-	first := k
-	for r.Calls[first].Joined {
-		first--
-	}
-	group := []Unanswered{own} // an owner counts none of these calls if it denies any
-	for i := first; i < owner.GroupEnd(r.Calls, first); i++ {
-		if r.Calls[i].Shadow {
-			continue
-		}
-		result := &r.Results[i]
-		if result.Err == nil && !result.Verdict.Allowed {
-			return uncounted
-		}
-		if other, ok := errors.AsType[Unanswered](result.Err); ok {
-			group = append(group, other)
-		}
+	late := r.lateInGroup(k)
+	if late == nil {
+		return uncounted
 	}
 	return func() (hold.RefundKind, bool) {
-		for _, call := range group {
+		for _, call := range late {
 			if fate := call.Fate(); fate != batch.Counted {
 				return hold.NoRefund, fate != batch.Pending
 			}
 		}
-		if own.Confirmed() {
+		if answered || own.Confirmed() {
 			return confirmed()
 		}
 		return unconfirmed()
 	}
+}
+
+// lateInGroup returns the late calls on which it depends whether the k-th call is counted. An owner counts all calls of
+// a group or none, but it may answer some at once while others wait for the replica. The result is nil if no call is
+// late, or if the group was denied in time.
+func (r *Request) lateInGroup(k int) (late []Unanswered) {
+	first := k
+	for r.Calls[first].Joined {
+		first--
+	}
+	var shadow Unanswered
+	for i := first; i < owner.GroupEnd(r.Calls, first); i++ {
+		result := &r.Results[i]
+		call, isLate := errors.AsType[Unanswered](result.Err)
+		decidesGroup := i == k || !r.Calls[i].Shadow
+		switch {
+		case isLate && decidesGroup:
+			late = append(late, call)
+		case isLate:
+			shadow = call
+		case decidesGroup && result.Err == nil && !result.Verdict.Allowed:
+			return nil
+		}
+	}
+	if late == nil && shadow != nil { // only a shadow waits, which shows that the group was counted
+		return []Unanswered{shadow}
+	}
+	return late
 }

@@ -24,7 +24,7 @@ func (d *Decider) Refund(now, began int64, c *owner.Call) {
 
 // refundIfCounted is like Refund for a call without an owner's verdict.
 func (d *Decider) refundIfCounted(now, began int64, f *failure) {
-	if !charges(f.call) || !f.outcome.mayBeCounted() {
+	if !followsRequest(f.call) || !f.outcome.mayBeCounted() {
 		return
 	}
 	d.refunding.Put(now, now+int64(refundingFor), f.call, f.outcome)

@@ -37,7 +37,7 @@ func (d *Decider) Finish(now int64, r *Request) {
 		denied = denied || !f.verdict.Allowed && !f.call.Shadow
 	}
 	if denied {
-		d.refundTaken(now, r)
+		d.refundAnswered(now, r)
 	}
 	for i := range failures {
 		f := &failures[i]
@@ -53,12 +53,12 @@ func (d *Decider) Finish(now int64, r *Request) {
 	}
 }
 
-// Abandon gives back what was counted for a request whose caller has given up.
+// Abandon gives back what is known to be counted for a request whose caller has given up.
 func (d *Decider) Abandon(now int64, r *Request) {
 	for _, f := range r.failures() {
 		d.refundIfCounted(now, r.Began, &f)
 	}
-	d.refundTaken(now, r)
+	d.refundAnswered(now, r)
 }
 
 func (r *Request) failures() (failures []failure) {
@@ -70,14 +70,18 @@ func (r *Request) failures() (failures []failure) {
 	return failures
 }
 
-// refundTaken gives back what owners have counted and confirmed in time.
-func (d *Decider) refundTaken(now int64, r *Request) {
+// refundAnswered gives back the calls that owners have allowed in time.
+func (d *Decider) refundAnswered(now int64, r *Request) {
 	for k := range r.Calls {
 		c, result := &r.Calls[k], &r.Results[k]
-		if result.Err == nil && result.Taken && charges(c) {
+		if result.Err != nil || !result.Verdict.Allowed || !charges(c) {
+			continue
+		}
+		outcome := r.outcomeOf(k)
+		if outcome.mayBeCounted() {
 			result.Taken = false
 			addBack(&result.Verdict, c.Cost)
-			d.Refund(now, r.Began, c)
+			d.cfg.Refunds.Refund(now, chargedAt(now, r.Began), c, outcome)
 		}
 	}
 }
@@ -118,15 +122,15 @@ func (d *Decider) concludeAllowed(now int64, r *Request, f *failure) {
 		return
 	}
 	d.learnIfCounted(f)
-	if !charges(f.call) || f.counted {
+	if !followsRequest(f.call) || f.counted {
 		return
 	}
 	if f.Inquiry != nil {
 		f.Inquiry.inTallies = true
 		f.Inquiry.outcome = f.outcome
 	}
-	hasNoRoom := errors.Is(r.Results[f.index].Err, owner.ErrFull)     // a report would find no room either
-	if d.cfg.Reports != nil && !hasNoRoom && !f.call.Rule.IsBlock() { // only an owner starts a block
+	hasNoRoom := errors.Is(r.Results[f.index].Err, owner.ErrFull) // a report would find no room either
+	if d.cfg.Reports != nil && !hasNoRoom {
 		d.report(now, f.call, f.outcome)
 	}
 }

@@ -121,6 +121,7 @@ func TestWhatIsNotReported(t *testing.T) {
 // An owner counts all calls of a group or none, although each answer says what the call would get by itself.
 func TestTheOutcomeOfAGroup(t *testing.T) {
 	late := func(fate batch.Fate) owner.Result { return owner.Result{Err: &lateError{fate: fate}} }
+	allowed := owner.Result{Verdict: limit.Verdict{Allowed: true}}
 	for name, c := range map[string]struct {
 		own, other     owner.Result
 		shadow, parted bool
@@ -132,9 +133,12 @@ func TestTheOutcomeOfAGroup(t *testing.T) {
 		"the other is pending":   {own: late(batch.Counted), other: late(batch.Pending)},
 		"the other is denied":    {own: late(batch.Counted), other: late(batch.Denied), known: true},
 		"it was denied in time":  {own: late(batch.Counted), known: true},
-		"it was allowed in time": {own: late(batch.Counted), other: owner.Result{Verdict: limit.Verdict{Allowed: true}}, counted: hold.Unconfirmed, known: true},
+		"it was allowed in time": {own: late(batch.Counted), other: allowed, counted: hold.Unconfirmed, known: true},
 		"the other is a shadow":  {own: late(batch.Counted), other: late(batch.Denied), shadow: true, counted: hold.Unconfirmed, known: true},
 		"another owner has it":   {own: late(batch.Counted), other: late(batch.Denied), parted: true, counted: hold.Unconfirmed, known: true},
+		"only the other is late": {own: allowed, other: late(batch.Counted), counted: hold.Confirmed, known: true},
+		"only a shadow is late":  {own: allowed, other: late(batch.Counted), shadow: true, counted: hold.Confirmed, known: true},
+		"both have answers":      {own: allowed, other: allowed, known: true},
 		"this call is pending":   {own: late(batch.Pending), other: late(batch.Counted)},
 		"this call was not sent": {own: owner.Result{Err: errDown}, other: late(batch.Counted), known: true},
 	} {

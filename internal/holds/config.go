@@ -34,9 +34,10 @@ type Config struct {
 	Partition  func(hash uint64) int
 	Now        func() int64 // Unix nanoseconds
 
-	Ended  func(hold.End)  // called for each hold that is settled; it must not block
-	Lost   func(holds int) // called when no owner has accepted the cost of some holds
-	Logger *slog.Logger
+	Ended      func(hold.End)  // called for each hold that is settled; it must not block
+	Lost       func(holds int) // called when no owner has accepted the cost of some holds
+	RefundLost func()          // called when no owner has accepted a refund; it must not block
+	Logger     *slog.Logger
 }
 
 // Host is the node whose holds a Service manages.

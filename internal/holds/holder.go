@@ -62,6 +62,7 @@ func newHolder(cfg *Config, local *Owner, id uint64, run string, newRegistry fun
 		Send:       h.send,
 		Ended:      cfg.Ended,
 		Refunded:   func(id owner.ID) { cfg.Router.Refunded(id) },
+		RefundLost: cfg.RefundLost,
 		Memory:     cfg.Table,
 	})
 	h.kept = newKept(run, h.registry)
@@ -127,6 +128,8 @@ func (h *Holder) refundWithoutID(serial uint64) {
 	refund, ok := h.registry.Withdraw(serial)
 	if ok {
 		h.cfg.Router.Settle(refund, false, batch.NewInbox())
+		id, _ := h.cfg.Locate(refund.Counter)
+		h.cfg.Router.Refunded(id)
 	}
 }
 

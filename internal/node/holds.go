@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/holds"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -30,9 +31,12 @@ func (n *Node) newHolds(holders *holds.List) *holds.Service {
 			n.metrics.SettlesLost(count)
 			n.recorder.SettleLost()
 		},
-		Logger: n.cfg.Logger,
+		RefundLost: n.countLostRefund,
+		Logger:     n.cfg.Logger,
 	})
 }
+
+func (n *Node) countLostRefund() { n.metrics.ForwardFailed(forward.LostRefund) }
 
 // holdHost implements holds.Host.
 type holdHost struct{ node *Node }

@@ -120,7 +120,7 @@ func atLeast(ctx context.Context, left time.Duration) (context.Context, context.
 	return context.WithTimeout(context.WithoutCancel(ctx), left)
 }
 
-// endRequests refuses new requests, and waits for those under way.
+// endRequests refuses new requests, and gives back the node's leases.
 func (n *Node) endRequests(ctx context.Context) {
 	n.holds.Envoy.Close()
 	n.Fail(forward.ErrLeft)

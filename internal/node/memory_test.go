@@ -31,6 +31,7 @@ type memory struct {
 	shut  map[string]bool // peer ports that refuse them, while the host's gossip is heard
 	wires map[*wire]bool  // that are open
 	link  [2]string       // two hosts that do not reach each other
+	slow  [2]string       // a host whose streams to another host are held up
 	side  []string        // hosts that reach only each other
 }
 
@@ -144,6 +145,23 @@ func (m *memory) cut(from, to string) bool {
 		return true
 	}
 	return m.down[f] || m.down[t] || m.dead[f] || m.dead[t] || m.link == [2]string{f, t} || m.link == [2]string{t, f}
+}
+
+// holdUp delays what one node sends to another on its streams, for the given time.
+func (m *memory) holdUp(from, to int, d time.Duration) {
+	set := func(link [2]string) {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.slow = link
+	}
+	set([2]string{host(from), host(to)})
+	time.AfterFunc(d, func() { set([2]string{}) })
+}
+
+func (m *memory) holdsUp(from, to string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.slow == [2]string{hostOf(from), hostOf(to)}
 }
 
 // cutLink cuts two hosts off from each other.
@@ -290,7 +308,7 @@ func (w *wire) pump() {
 		case <-w.done:
 			closing = true
 		}
-		for w.net.cut(w.from, w.to) {
+		for w.net.cut(w.from, w.to) || w.net.holdsUp(w.from, w.to) {
 			select {
 			case <-time.After(10 * time.Millisecond):
 			case <-w.done:

@@ -128,11 +128,7 @@ func newNode(cfg Config) (*Node, error) {
 	n.life.OnStop(func(context.Context) { n.releasePartitions() })
 	n.regions = n.newRegions()
 	n.fallback = shares.NewTable(shares.Config{Memory: bytes.Fallback, OverflowMemory: bytes.Overflow, Now: n.clock.Now})
-	n.reports = reports.NewQueue(reports.Config{
-		Partitions: n.params.Partitions,
-		Memory:     bytes.Reports,
-		RefundLost: func() { n.metrics.ForwardFailed(forward.LostRefund) },
-	})
+	n.reports = reports.NewQueue(reports.Config{Partitions: n.params.Partitions, Memory: bytes.Reports, RefundLost: n.countLostRefund})
 	n.metrics = metrics.New(metrics.Node{
 		Members:    n.Members,
 		Namesakes:  n.namesakes,

@@ -19,7 +19,7 @@ type doubt struct {
 	since int64
 
 	allowed   int64 // the part of the cost that has to be counted; the rest has to be given back
-	chargedAt int64 // the earliest time at which the owner can have counted the call
+	chargedAt int64 // the time as of which a refund applies
 	outcome   func() (counted hold.RefundKind, known bool)
 }
 
@@ -65,7 +65,7 @@ func (q *Queue) cancelDoubt(id owner.ID, cost int64) bool {
 
 // resolveDoubts queues the reports of the calls whose outcome is known. A call that has been in doubt since before
 // giveUpAt is taken to be uncounted.
-func (q *Queue) resolveDoubts(giveUpAt int64) {
+func (q *Queue) resolveDoubts(now, giveUpAt int64) {
 	type resolved struct {
 		doubt
 		counted hold.RefundKind
@@ -80,11 +80,11 @@ func (q *Queue) resolveDoubts(giveUpAt int64) {
 		return true
 	})
 	for i := range ended {
-		q.reportResolved(&ended[i].doubt, ended[i].counted)
+		q.reportResolved(now, &ended[i].doubt, ended[i].counted)
 	}
 }
 
-func (q *Queue) reportResolved(d *doubt, counted hold.RefundKind) {
+func (q *Queue) reportResolved(now int64, d *doubt, counted hold.RefundKind) {
 	call := d.call
 	switch {
 	case counted == hold.NoRefund && d.allowed > 0:
@@ -92,7 +92,7 @@ func (q *Queue) reportResolved(d *doubt, counted hold.RefundKind) {
 		q.addAllowed(d.since, &call)
 	case counted != hold.NoRefund && d.allowed < call.Cost:
 		call.Cost -= d.allowed
-		q.addRefund(d.chargedAt, &call, counted)
+		q.addRefund(now, d.chargedAt, &call, counted)
 	}
 }
 

@@ -21,7 +21,7 @@ const (
 	// DefaultMemory is room for the reports of about 150,000 counters with short names.
 	DefaultMemory = 32 << 20
 
-	counterBytes = 160 // of a counter and its entries in the maps, without its name
+	counterBytes = 176 // of a counter and its entries in the maps, without its name
 	reportBytes  = 40
 	ruleBytes    = 320 // of a rule that was copied for one call
 	doubtBytes   = 288 // without the counter's name
@@ -46,15 +46,20 @@ type Queue struct {
 	registry   Registry
 
 	mu       sync.Mutex
-	counters map[owner.ID]*counter
+	counters map[counterKey]*counter
 	lanes    []lane // by partition
 	doubts   []doubt
 	nextLane int // where Send begins, so that all partitions get their turn
 }
 
-// A counter has the reports of one counter, oldest first.
+type counterKey struct {
+	id     owner.ID
+	denied bool
+}
+
+// A counter has the reports of one counter's allowed or denied requests, oldest first.
 type counter struct {
-	id      owner.ID
+	key     counterKey
 	name    []byte
 	rule    *limit.Rule
 	reports []report
@@ -131,7 +136,8 @@ func (q *Queue) addAllowed(allowedAt int64, c *owner.Call) {
 
 // add gives the counter of a call another report. It returns false if the queue would then exceed the given memory.
 func (q *Queue) add(c *owner.Call, added report, memory int64) bool {
-	k := q.counters[c.ID]
+	key := counterKey{id: c.ID, denied: added.refund != hold.NoRefund}
+	k := q.counters[key]
 	if k != nil && k.merge(&added) {
 		k.rule = c.Rule
 		return true
@@ -144,7 +150,7 @@ func (q *Queue) add(c *owner.Call, added report, memory int64) bool {
 		return false
 	}
 	if k == nil {
-		k = q.newCounter(c)
+		k = q.newCounter(key, c)
 	}
 	k.rule = c.Rule
 	k.insert(added)
@@ -168,14 +174,17 @@ func (q *Queue) reserve(bytes int, memory int64) bool {
 
 func (q *Queue) release(bytes int) { q.used.Add(-int64(bytes)) }
 
-func (q *Queue) newCounter(c *owner.Call) *counter {
+func (q *Queue) newCounter(key counterKey, c *owner.Call) *counter {
 	if q.counters == nil {
-		q.counters = map[owner.ID]*counter{}
+		q.counters = map[counterKey]*counter{}
 	}
-	k := &counter{id: c.ID, name: slices.Clone(c.Counter)}
-	q.counters[c.ID] = k
-	lane := &q.lanes[c.Partition]
-	lane.waiting = append(lane.waiting, k)
+	k := &counter{key: key, name: slices.Clone(c.Counter)}
+	q.counters[key] = k
+	list := &q.lanes[c.Partition].allowed
+	if key.denied {
+		list = &q.lanes[c.Partition].denied
+	}
+	list.counters = append(list.counters, k)
 	return k
 }
 
@@ -214,11 +223,11 @@ func (q *Queue) Forget(id owner.ID) {
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if k := q.counters[id]; k != nil { // it stays in its lane until its turn comes
-		for i := range k.reports {
-			q.release(k.reports[i].bytes())
+	for _, denied := range []bool{false, true} {
+		k := q.counters[counterKey{id, denied}]
+		for k != nil && len(k.reports) > 0 { // it stays in its lane until its turn comes
+			q.dropOldest(k)
 		}
-		k.reports = nil
 	}
 	q.removeDoubts(func(d *doubt) bool { return d.call.ID == id })
 }
@@ -236,32 +245,27 @@ func (q *Queue) Cancel(refund *owner.Call) bool {
 
 // cancelWaiting takes a refunded cost out of the latest reports that have not been sent.
 func (q *Queue) cancelWaiting(id owner.ID, cost int64) bool {
-	k := q.counters[id]
-	if k == nil || k.allowed() < cost {
+	k := q.counters[counterKey{id: id}]
+	if k == nil || k.total() < cost {
 		return false
 	}
-	for i := len(k.reports) - 1; cost > 0; i-- {
-		r := &k.reports[i]
-		if r.refund != hold.NoRefund {
-			continue
-		}
-		taken := min(cost, r.cost)
+	for cost > 0 {
+		last := len(k.reports) - 1
+		taken := min(cost, k.reports[last].cost)
 		cost -= taken
-		r.cost -= taken
-		if r.cost == 0 {
-			q.release(r.bytes())
-			k.reports = slices.Delete(k.reports, i, i+1)
+		k.reports[last].cost -= taken
+		if k.reports[last].cost == 0 {
+			q.release(k.reports[last].bytes())
+			k.reports = k.reports[:last]
 		}
 	}
 	return true
 }
 
-// allowed returns the cost of all allowed requests, or limit.MaxCost if it is higher.
-func (k *counter) allowed() (cost int64) {
+// total returns the cost of all reports, or limit.MaxCost if it is higher.
+func (k *counter) total() (cost int64) {
 	for _, r := range k.reports {
-		if r.refund == hold.NoRefund {
-			cost = min(cost+r.cost, limit.MaxCost)
-		}
+		cost = min(cost+r.cost, limit.MaxCost)
 	}
 	return cost
 }

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -13,7 +14,8 @@ func (q *Queue) refundMemory() int64 { return q.memory / 2 }
 // at chargedAt or later. The queue polls outcome, which must not block, for at most MaxDoubt. It keeps nothing of c.
 //
 // If the outcome is known, the refund is sent before Refund returns, so that it arrives before the client's next
-// request. But while its partition has several unanswered reports, it waits and merges with the counter's other refunds.
+// request. But while other reports of its partition are waiting, or several are unanswered, it waits its turn and
+// merges with the counter's other refunds.
 func (q *Queue) Refund(now, chargedAt int64, c *owner.Call, outcome func() (counted hold.RefundKind, known bool)) {
 	counted, known := outcome()
 	if known && counted == hold.NoRefund {
@@ -23,7 +25,7 @@ func (q *Queue) Refund(now, chargedAt int64, c *owner.Call, outcome func() (coun
 	var due []*hold.Hold
 	switch {
 	case known:
-		q.addRefund(chargedAt, c, counted)
+		q.addRefund(now, chargedAt, c, counted)
 		due = q.takePromptly(&q.lanes[c.Partition], now)
 	case !q.addDoubt(&doubt{call: *c, since: now, chargedAt: chargedAt, outcome: outcome}, q.refundMemory()):
 		q.refundLost()
@@ -49,7 +51,10 @@ func (q *Queue) takePromptly(l *lane, now int64) []*hold.Hold {
 	return next
 }
 
-func (q *Queue) addRefund(chargedAt int64, c *owner.Call, kind hold.RefundKind) {
+func (q *Queue) addRefund(now, chargedAt int64, c *owner.Call, kind hold.RefundKind) {
+	if c.Rule.Starts == limit.StartsFirstRequest {
+		chargedAt = now // the charge may have opened its window, and an earlier time would lie in the window before
+	}
 	if !q.add(c, newReport(chargedAt, c, kind), q.refundMemory()) {
 		q.refundLost()
 	}

@@ -226,6 +226,45 @@ func TestTheRequestThatOpenedAWindowIsRefunded(t *testing.T) {
 	r.wantUsed(rule, "k", 0)
 }
 
+func TestARefundDoesNotGoToTheNextWindowOfAFirstRequest(t *testing.T) {
+	r := newRig(t, 0)
+	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 5, Window: time.Hour, Starts: limit.StartsFirstRequest})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.charge(rule, "k", 1)
+	r.now += int64(time.Hour - time.Second)
+	r.down = true
+	r.deny(rule, "k", hold.Confirmed)
+	r.run(2 * time.Second)
+	r.charge(rule, "k", 5)
+	r.down = false
+	r.run(time.Second)
+	r.wantUsed(rule, "k", 5)
+}
+
+// A counter forgets the id of a refund soon afterwards, and would then apply the refund again.
+func TestARefundIsNotRepeatedForever(t *testing.T) {
+	r := newRig(t, 0)
+	r.mute = true
+	r.deny(newRule(t, limit.FixedWindow, 10, 24*time.Hour), "k", hold.Confirmed)
+	r.run(owner.RepeatRefund + 2*time.Second)
+	r.wantEmpty()
+}
+
+func TestAllowedRequestsDoNotWaitBehindRefunds(t *testing.T) {
+	r := newRig(t, 0)
+	rule := newRule(t, limit.FixedWindow, 10, time.Hour)
+	r.down = true
+	for i := range 20 * perLane * partitions {
+		r.deny(rule, fmt.Sprint(i), hold.Confirmed)
+	}
+	r.allow(rule, "k")
+	r.down = false
+	r.run(2 * hold.TendEvery)
+	r.wantUsed(rule, "k", 1)
+}
+
 func TestARefundFromBeforeAResetIsDropped(t *testing.T) {
 	r := newRig(t, 0)
 	rule := newRule(t, limit.FixedWindow, 10, time.Hour)

@@ -17,8 +17,13 @@ const (
 // A lane has the counters of one partition that have reports. A report cannot change once it has been sent. So
 // while the owner is silent, the lane sends only one report, and the others go on merging.
 type lane struct {
-	waiting []*counter
-	sent    []*hold.Hold // the latest batch
+	// Allowed requests go first, because a client may get extra requests until they are counted.
+	allowed, denied waitingList
+	sent            []*hold.Hold // the latest batch
+}
+
+type waitingList struct {
+	counters []*counter
 }
 
 // Send passes reports to the registry, for the partitions whose previous reports have been answered. Call it
@@ -39,7 +44,7 @@ func (q *Queue) send(charges []*hold.Hold) {
 func (q *Queue) takeDue(now int64) (charges []*hold.Hold) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.resolveDoubts(now - int64(MaxDoubt))
+	q.resolveDoubts(now, now-int64(MaxDoubt))
 	for range q.lanes {
 		if len(charges) >= perSend {
 			break
@@ -54,7 +59,8 @@ func (q *Queue) takeDue(now int64) (charges []*hold.Hold) {
 // advance returns the lane's next batch, or nil while the previous batch has no answer.
 func (q *Queue) advance(l *lane, now int64) []*hold.Hold {
 	if q.unanswered(l) > 0 {
-		q.dropExpired(l, now)
+		q.dropExpired(&l.allowed, now)
+		q.dropExpired(&l.denied, now)
 		return nil
 	}
 	most := perLane
@@ -75,9 +81,14 @@ func (q *Queue) unanswered(l *lane) (n int) {
 }
 
 // take enters up to so many of a lane's reports into the registry.
-func (q *Queue) take(l *lane, now int64, most int) (charges []*hold.Hold) {
-	for len(l.waiting) > 0 && len(charges) < most {
-		k := l.waiting[0]
+func (q *Queue) take(l *lane, now int64, most int) []*hold.Hold {
+	charges := q.takeFrom(&l.allowed, now, most)
+	return append(charges, q.takeFrom(&l.denied, now, most-len(charges))...)
+}
+
+func (q *Queue) takeFrom(l *waitingList, now int64, most int) (charges []*hold.Hold) {
+	for len(l.counters) > 0 && len(charges) < most {
+		k := l.counters[0]
 		q.trim(k, now)
 		if len(k.reports) == 0 {
 			q.removeFirst(l)
@@ -104,15 +115,15 @@ func (q *Queue) enterOldest(k *counter) *hold.Hold {
 	return q.registry.Charge(k.name, k.oldestRule(), oldest.cost, oldest.at)
 }
 
-// dropExpired visits some of a lane's counters in turn, and frees the reports whose window has passed.
-func (q *Queue) dropExpired(l *lane, now int64) {
-	for range min(len(l.waiting), perLane) {
-		k := l.waiting[0]
+// dropExpired visits some of a list's counters in turn, and frees the reports whose window has passed.
+func (q *Queue) dropExpired(l *waitingList, now int64) {
+	for range min(len(l.counters), perLane) {
+		k := l.counters[0]
 		q.trim(k, now)
 		if len(k.reports) == 0 {
 			q.removeFirst(l)
 		} else {
-			l.waiting = append(l.waiting[1:], k)
+			l.counters = append(l.counters[1:], k)
 		}
 	}
 }
@@ -129,15 +140,15 @@ func (q *Queue) dropOldest(k *counter) {
 	k.reports = k.reports[1:]
 }
 
-// removeFirst removes the first counter of a lane, which has no reports.
-func (q *Queue) removeFirst(l *lane) {
-	k := l.waiting[0]
-	l.waiting[0] = nil
-	l.waiting = l.waiting[1:]
-	if len(l.waiting) == 0 {
-		l.waiting = nil
+// removeFirst removes the first counter of a list, which has no reports.
+func (q *Queue) removeFirst(l *waitingList) {
+	k := l.counters[0]
+	l.counters[0] = nil
+	l.counters = l.counters[1:]
+	if len(l.counters) == 0 {
+		l.counters = nil
 	}
-	delete(q.counters, k.id)
+	delete(q.counters, k.key)
 	if len(q.counters) == 0 {
 		q.counters = nil // a map does not shrink
 	}
@@ -148,7 +159,7 @@ func (q *Queue) removeFirst(l *lane) {
 func (q *Queue) Flush(now int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.resolveDoubts(math.MaxInt64)
+	q.resolveDoubts(now, math.MaxInt64)
 	for i := range q.lanes {
 		q.take(&q.lanes[i], now, math.MaxInt)
 	}

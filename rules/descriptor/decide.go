@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -42,8 +41,10 @@ func (d *Domain) Decide(ctx context.Context, counters Counters, req *Request) (R
 	q.giveBack()
 	q.overdraw(false)
 	if slices.ContainsFunc(statuses, func(s Status) bool { return s.Source == limit.SourceFallback }) {
-		// Their owners may have charged the hits, and must not get them again.
-		q.ctx = localonly.Context(ctx)
+		// Their owners have just failed to answer. With no time left, the hits reach the owners in fallback reports.
+		expired, cancel := context.WithDeadline(ctx, time.Unix(0, 0))
+		defer cancel()
+		q.ctx = expired
 		q.overdraw(true)
 	}
 	for i := range statuses {
@@ -172,6 +173,9 @@ func (s *Status) compareWithLimit() {
 	s.Reason = limit.NoReason
 	s.Allowed = used <= most && most > 0
 	s.Remaining = max(0, most-used)
+	if !s.Allowed && parts > 1 {
+		s.RetryAfter = retrySoon
+	}
 }
 
 // take charges hits, or only tries them if the request is refused already. It reports whether some have
@@ -268,10 +272,24 @@ func (q *decision) overdraw(onFailure bool) {
 	})
 }
 
+// retrySoon is the wait after a denial that says nothing about the client's quota.
+const retrySoon = time.Second
+
+// isDeniedForNow reports whether a share or a missing owner has denied the descriptor. The client may have quota, and
+// must not be told to wait for the end of the window.
+func (s *Status) isDeniedForNow() bool {
+	isShort := s.RetryAfter > 0 && s.RetryAfter <= retrySoon
+	return s.Source == limit.SourceFallback && !s.Allowed && (isShort || s.Reason == limit.Unavailable)
+}
+
 // complete has a status speak of its own limit, by whatever rule the counter was asked.
 func (q *decision) complete(s *Status, d *Domain) {
 	s.Rule, s.Verdict.Limit = s.Limit.Rule, s.Limit.Rule.Capacity()
-	if left, fixed := s.Rule.WindowLeft(q.began); fixed {
+	left, fixed := s.Rule.WindowLeft(q.began)
+	switch {
+	case s.isDeniedForNow():
+		s.ResetAfter, s.RetryAfter = cmp.Or(s.RetryAfter, retrySoon), 0
+	case fixed:
 		s.ResetAfter, s.RetryAfter = left, 0
 	}
 	if s.Entry == nil {

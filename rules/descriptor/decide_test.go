@@ -297,8 +297,8 @@ func TestNobodyIsAskedAfterAnErrorUnlessARefundFailed(t *testing.T) {
 	}
 }
 
-// The silent owner may have charged the hits. An expired context keeps the overdraft from reaching it as well.
-func TestAnOverdraftAfterOnFailureStaysOnThisNode(t *testing.T) {
+// An expired context keeps the overdraft from waiting for the silent owner again.
+func TestAnOverdraftAfterOnFailureDoesNotWait(t *testing.T) {
 	s := newService(fixed("a", 5))
 	var expired []bool
 	counters := scripted{s, func(ctx context.Context, _ []limit.Charge, verdicts []limit.Verdict) error {

@@ -30,7 +30,8 @@ func (u *Unanswered) Unwrap() error { return u.cause }
 // Fate returns what is known of the call so far. It changes at most once.
 func (u *Unanswered) Fate() Fate { return Fate(u.fate.Load()) }
 
-// Confirmed reports whether the fate Counted is known from the verdict itself, which has waited for the replica.
+// Confirmed reports whether the fate Counted is known from the verdict itself. A verdict waits until the charge is as
+// durable as its rule asks.
 func (u *Unanswered) Confirmed() bool { return u.confirmed.Load() }
 
 // callID names a call on one stream.
