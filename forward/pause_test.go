@@ -53,6 +53,21 @@ func TestResumedNodeWaitsForACheckThatWasCounted(t *testing.T) {
 	})
 }
 
+func TestResumedNodeFollowsALateHint(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		redirecting := peerFunc(func(*owner.Call, int64) (limit.Verdict, error) {
+			time.Sleep(2 * DefaultDeadline)
+			return limit.Verdict{}, &transfer.NotMine{Hint: "holder"}
+		})
+		f, charge := justResumed(t, redirecting)
+		f.publish(t, map[membership.NodeID]Peer{"owner": redirecting, "holder": readAfter(0)})
+		v := f.take(t, f.nameOf(t, "owner"), charge.Rule, 1)
+		if !v.Allowed || v.Source != limit.SourceForwarded {
+			t.Errorf("the holder was named in time, but the verdict is %+v", v)
+		}
+	})
+}
+
 func TestHowLongAResumedNodeWaits(t *testing.T) {
 	refusing := failing(&transfer.NotMine{}, new(atomic.Int32))
 	for _, tt := range []struct {

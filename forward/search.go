@@ -65,7 +65,7 @@ func (r *round) lookElsewhere(k int, why error) bool {
 	if !hinted && unchanged {
 		at += int64(lookAgain)
 	}
-	if at >= r.searchDeadline() || unchanged && s.routes.empty != 0 && r.now-s.routes.empty >= int64(firstOwner) {
+	if at >= r.searchDeadline(hinted) || unchanged && s.routes.empty != 0 && r.now-s.routes.empty >= int64(firstOwner) {
 		return false
 	}
 	if hinted {
@@ -79,9 +79,12 @@ func (r *round) lookElsewhere(k int, why error) bool {
 	return true
 }
 
-// searchDeadline is when the search for a counter ends. It does not move after a pause: nobody has counted
-// the call, and more attempts would only keep the node from catching up.
-func (r *round) searchDeadline() int64 {
+// searchDeadline is when the search for a counter ends. After a pause, a call may use its extra time to follow a hint.
+// It may not use that time to poll, because more attempts would only keep the node from catching up.
+func (r *round) searchDeadline(hinted bool) int64 {
+	if hinted {
+		return r.deadline
+	}
 	return min(r.deadline, r.began+int64(r.router.cfg.Deadline))
 }
 
