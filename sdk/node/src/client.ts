@@ -49,7 +49,7 @@ const defaultTtlSeconds = 60;
 /** A client for a ringlimit cluster. It batches concurrent checks, so share one client across your program. */
 export class Client {
   readonly #warnOfMissingEstimate = missingEstimateWarning();
-  readonly #refunds = new Refunds();
+  readonly #refunds: Refunds;
   readonly #cluster: Cluster;
   readonly #batcher: Batcher;
   readonly #timeoutMs: number;
@@ -70,6 +70,7 @@ export class Client {
     const credentials = { token: options.token ?? undefined, tls: tlsOption(options.tls) };
     this.#cluster = new Cluster(listOption("addresses", options.addresses), credentials, this.#timeoutMs);
     this.#batcher = new Batcher(this.#cluster);
+    this.#refunds = new Refunds(this.#timeoutMs);
   }
 
   /** How many requests the `failOpen` of the client or a store has allowed without a decision from the cluster. */

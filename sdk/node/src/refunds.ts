@@ -4,7 +4,8 @@ import { encodeRequest, type MiddlewareCheck, type WireDecision } from "./wire.j
 
 // Refunds cannot be batched, so a burst of denials would otherwise open a connection for each refund.
 const maxRunning = 8;
-const maxQueuedMs = 10_000;
+// A refund is dropped if it has waited for this many times the client's timeout.
+const maxQueuedTimeouts = 10;
 
 /** Sends the body of a refund. */
 export type PostRefund = (body: string) => Promise<unknown>;
@@ -15,7 +16,12 @@ export type Refund = (includesAddressRules: boolean) => Promise<void>;
 /** Gives back what the middleware's checks have charged. */
 export class Refunds {
   readonly #queue: (() => void)[] = [];
+  readonly #maxQueuedMs: number;
   #running = 0;
+
+  constructor(timeoutMs: number) {
+    this.#maxQueuedMs = maxQueuedTimeouts * timeoutMs;
+  }
 
   /** Returns a function that undoes a check that has just been decided. */
   prepare(request: MiddlewareCheck, decision: WireDecision, post: PostRefund): Refund {
@@ -46,7 +52,7 @@ export class Refunds {
       await new Promise<void>((resolve) => this.#queue.push(resolve));
     }
     try {
-      if (performance.now() - queuedAt > maxQueuedMs) {
+      if (performance.now() - queuedAt > this.#maxQueuedMs) {
         throw new RinglimitError("timeout", "a refund was dropped because too many refunds are waiting");
       }
       await work();

@@ -167,10 +167,10 @@ class AsyncClient(BaseClient):
         try:
             async with self._batcher().refund_turns:
                 try:
-                    await self._send(refund.call(self._nodes.order))
+                    await self._send(refund.call(self._nodes.order, self._timeout))
                 except InputError as error:
                     refund.drop_unknown_tier(error)
-                    await self._send(refund.call(self._nodes.order))
+                    await self._send(refund.call(self._nodes.order, self._timeout))
         except Error as error:
             self._report(error)
 

@@ -135,10 +135,10 @@ class Client(BaseClient):
         try:
             with self._batcher.refund_turns:
                 try:
-                    self._send_blocking(refund.call(self._nodes.order))
+                    self._send_blocking(refund.call(self._nodes.order, self._timeout))
                 except InputError as error:
                     refund.drop_unknown_tier(error)
-                    self._send_blocking(refund.call(self._nodes.order))
+                    self._send_blocking(refund.call(self._nodes.order, self._timeout))
         except Error as error:
             self._report(error)
 

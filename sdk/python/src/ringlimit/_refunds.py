@@ -11,7 +11,8 @@ from ._types import Decision, Json, parse_decision
 # Refunds cannot be batched, so a burst of denials would otherwise open a connection for each refund.
 MAX_REFUNDS_IN_FLIGHT = 8
 
-_MAX_QUEUED_SECONDS = 10
+# A refund is dropped if it has waited for this many times the client's deadline.
+_MAX_QUEUED_DEADLINES = 10
 
 _FIELDS_OF_CHECKS_ONLY = ("response", "ttl_s", "estimate")
 
@@ -37,9 +38,9 @@ class Refund:
     def __bool__(self) -> bool:
         return bool(self._rules)
 
-    def call(self, nodes: Sequence[Node]) -> Call[Decision]:
+    def call(self, nodes: Sequence[Node], timeout: float) -> Call[Decision]:
         """Prefer the node that has allowed the request, because no other node can refund it during an outage."""
-        if _clock.now() - self._created_at > _MAX_QUEUED_SECONDS:
+        if _clock.now() - self._created_at > _MAX_QUEUED_DEADLINES * timeout:
             raise UnavailableError("a refund was dropped because too many refunds are waiting")
         call = Call(b"/v1/refund", self._request, parse_decision)
         call.preferred = next((node for node in nodes if node.address == self._node_address), None)
