@@ -31,7 +31,7 @@ export interface HeaderStore {
 const maxRefundWaitMs = 100;
 
 // An application may load both the CommonJS and the ES module build, which share no variables.
-const layersKey = Symbol.for("ringlimit.layers");
+const layersKey: unique symbol = Symbol.for("ringlimit.layers");
 
 /** The middlewares that have allowed one request so far. */
 export class Nesting {
