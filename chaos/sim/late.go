@@ -65,7 +65,7 @@ func (c *check) result() owner.Result {
 	switch {
 	case c.heard:
 		return owner.Result{Verdict: c.verdict, Taken: c.verdict.Allowed}
-	case c.key.meter != nil && c.away:
+	case c.key.meter != nil && c.away && c.from.w.cfg.flaw != noDoubts:
 		return owner.Result{Err: lateAnswerError{c}}
 	}
 	return owner.Result{Err: errNoVerdict}

@@ -60,7 +60,7 @@ func (r meteredReports) AddUnlessCounted(now int64, call *owner.Call, outcome fu
 			c.knownCounted = true
 			h.owed[m]--
 		}
-		return counted && h.n.w.cfg.flaw != noDoubts, known
+		return counted, known
 	})
 }
 
@@ -72,8 +72,8 @@ func (r meteredReports) owe(call *owner.Call) bool {
 		return false
 	}
 	r.h.owed[m]++
-	if r.h.deciding != nil {
-		r.h.deciding.knownCounted = false
+	if c := r.h.deciding; c != nil {
+		c.knownCounted = c.toldCounted
 	}
 	return w.cfg.flaw != unreportedFallbacks
 }
