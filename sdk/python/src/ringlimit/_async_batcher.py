@@ -27,6 +27,10 @@ class _TaskCheck(Check):
         if not self.wakeup.done():
             self.wakeup.set_result(None)
 
+    def expire(self) -> None:
+        """Let a sender with the same deadline finish first, because it knows whether the check has reached a node."""
+        self.wakeup.get_loop().call_soon(self.wake)
+
 
 class AsyncBatcher:
     def __init__(self, transport: AsyncTransport, release: Callable[[Decision], Coroutine[Any, Any, None]]) -> None:
@@ -47,7 +51,7 @@ class AsyncBatcher:
         self.transport.monitor.note_waiting_checks(self._waiting)
         if len(self._queue) == 1:
             self._start_sender()
-        alarm = self.transport.clock.at(check.deadline, check.wake)
+        alarm = self.transport.clock.at(check.deadline, check.expire)
         try:
             await check.wakeup
         except asyncio.CancelledError:
