@@ -106,6 +106,38 @@ func TestWhatAnInnerDenialRefunds(t *testing.T) {
 	}
 }
 
+// After a failed login, a limit per user falls back to the address, which is also the key of the outer limit.
+func TestFailedLoginsStayCounted(t *testing.T) {
+	closedAddress := rules.PerHour("closed", 0)
+	closedAddress.By = []string{"ip"}
+	closed := New(ringlimittest.New(rules.MustNew(rules.Tier("default", closedAddress))))
+	nameUser := func(r *http.Request, q *limit.Request) error {
+		q.Key = userOf(r)
+		return nil
+	}
+	byRules := closed.Rules()
+	byRules.Request = nameUser
+	withKeySetting := byRules
+	withKeySetting.Identity = closed.Config("unused", 1, time.Hour).Identity
+
+	for name, inner := range map[string]httpfront.Config{
+		"a limit in code":   closed.Config("user", 0, time.Hour, By(userOf)),
+		"a rule by address": byRules,
+		"a key setting":     withKeySetting,
+	} {
+		perUser := httpfront.Middleware(inner)(ok())
+		send(perUser, "/?user=ann")
+
+		c := ringlimittest.New(rules.MustNew(rules.Tier("default", rules.PerHour("quota", 100))))
+		rl := New(c)
+		passed(httpfront.Middleware(rl.Rules())(rl.Limit("ip", 100, time.Hour)(perUser)), "/")
+		expect(t, name+": the limit per address", used(c, "ip", addressKey), 10)
+		v, err := c.Check(t.Context(), limit.Request{Key: addressKey, Peek: true})
+		expect(t, name+": the error", err, nil)
+		expect(t, name+": the rules", v.Limit-v.Remaining, 10)
+	}
+}
+
 func TestAnInnerDenialReleasesHoldsOfAnyKey(t *testing.T) {
 	c := ringlimittest.New(nil)
 	rl := New(c)

@@ -83,6 +83,7 @@ type IdentityConfig struct {
 type Identity struct {
 	keys         []keySource
 	fallbackKeys []keySource // for requests that Config.Request has given no key
+	keysGiven    bool        // keys is not the default
 	allowMissing bool
 	addressLimit bool
 	trusted      []netip.Prefix
@@ -195,7 +196,7 @@ func normalizeChoice(text string) string { return strings.ToLower(strings.TrimSp
 func NewIdentity(c IdentityConfig) (*Identity, error) {
 	keysGiven := len(c.Key) > 0
 	c = c.WithDefaults()
-	id := &Identity{allowMissing: c.Missing == "allow", addressLimit: c.AddressLimit == "auto", ipv6Bits: c.IPv6Prefix}
+	id := &Identity{keysGiven: keysGiven, allowMissing: c.Missing == "allow", addressLimit: c.AddressLimit == "auto", ipv6Bits: c.IPv6Prefix}
 	var err error
 	switch {
 	case c.Missing != "allow" && c.Missing != "deny":

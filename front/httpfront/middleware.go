@@ -2,6 +2,7 @@ package httpfront
 
 import (
 	"net/http"
+	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/internal/nested"
@@ -26,7 +27,9 @@ import (
 //
 // If an inner middleware denies a request, the request's holds cost nothing. If that middleware has
 // the same key, the request is also refunded. A limit per IP address refunds only the requests that
-// another limit per IP address denies, because it protects the authentication behind it.
+// another limit per IP address denies, because it protects the authentication behind it. For the
+// same reason, a middleware that does not name users keeps counting a request for which the inner
+// middleware's [Config].Request has found no user.
 func Middleware(cfg Config) func(next http.Handler) http.Handler {
 	l := NewLimiter(cfg)
 	return func(next http.Handler) http.Handler {
@@ -40,8 +43,9 @@ func ServerError(status int) bool { return status >= http.StatusInternalServerEr
 // Limiter implements [Middleware]. Use it directly in servers that chain their handlers in another
 // way, or that do not use HTTP. It is safe for concurrent use.
 type Limiter struct {
-	gate gate
-	via  entrypoint
+	gate         gate
+	via          entrypoint
+	hasNamedUser atomic.Bool // Config.Request has set the key of some request
 }
 
 // NewLimiter returns a Limiter with the given configuration.

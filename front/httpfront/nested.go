@@ -14,6 +14,9 @@ import (
 // admit is gate.admit for a middleware. It tells outer middlewares whether the request may continue.
 func (l *Limiter) admit(w http.ResponseWriter, r *http.Request, path string, a *admission) error {
 	err := l.gate.admit(w, r, l.via, path, a)
+	if a.named && !l.hasNamedUser.Load() {
+		l.hasNamedUser.Store(true)
+	}
 	if err != nil {
 		w.Header().Del(nested.Carrier) // a denial must not be cached
 		l.recordDenial(w.Header(), a)
@@ -27,7 +30,17 @@ func (l *Limiter) admit(w http.ResponseWriter, r *http.Request, path string, a *
 // because setting Cache-Control erases the record.
 func (l *Limiter) recordDenial(h http.Header, a *admission) {
 	deniedByAddressRule := a.byAddress && a.verdict.Rule != nil && a.verdict.Rule.PerAddress
-	nested.Record(h, nested.Denial{Key: a.Key, PerAddress: l.limitsAddresses(a) || deniedByAddressRule})
+	nested.Record(h, nested.Denial{
+		Key:        a.Key,
+		PerAddress: l.limitsAddresses(a) || deniedByAddressRule,
+		Anonymous:  !a.named && (l.namesUsers() || l.hasNamedUser.Load()),
+	})
+}
+
+// namesUsers reports whether the configuration leaves the keys to Config.Request. If the Identity has a key
+// setting too, Request may set only other fields, and nothing but its results can tell.
+func (l *Limiter) namesUsers() bool {
+	return l.gate.Request != nil && !l.gate.Identity.keysGiven
 }
 
 // limitsAddresses reports whether the request is counted by its IP address because all requests are, and not
@@ -40,6 +53,9 @@ func (l *Limiter) limitsAddresses(a *admission) bool {
 func (l *Limiter) refundDenied(ctx context.Context, a *admission, inner nested.Denial) {
 	if inner.Key == "" || inner.Key != a.Key {
 		return
+	}
+	if inner.Anonymous && !l.namesUsers() {
+		return // the keys may be equal only because a login has failed
 	}
 	elapsed := l.gate.Now().Sub(a.allowedAt)
 	keepsCharge := func(v *limit.Verdict) bool {

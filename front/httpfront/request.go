@@ -25,6 +25,7 @@ const (
 type headerRequest struct {
 	limit.Request        // Key is empty if the request has none of the configured keys
 	byAddress       bool // the key is the address that the request came from
+	named           bool // Config.Request has set the key
 	viaUnknownProxy bool // a proxy that is not trusted forwarded it, so all clients may have this address
 	believed        bool // see clientAddress
 	sharing         sharing
@@ -75,6 +76,7 @@ func (id *Identity) readCompleted(r *http.Request, via entrypoint, path string, 
 		client.certain, client.viaUnknownProxy = true, false
 	}
 	if req.Key != "" {
+		req.named = true
 		req.Claimed = req.Claimed && req.hasOwnAddress()
 		if req.Preflight {
 			id.identifyPreflight(&req, false, r.Header)

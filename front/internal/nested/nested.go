@@ -20,12 +20,16 @@ type Denial struct {
 	// PerAddress reports whether the middleware limits IP addresses. It is false if Key is an IP address only
 	// because the client is anonymous.
 	PerAddress bool
+	// Anonymous reports whether the middleware limits users, but has found none, as after a failed login.
+	// It overrides PerAddress.
+	Anonymous bool
 }
 
 // The header's values are followed by one of these marks, and then by the key.
 const (
-	clientMark  = "ringlimit: denied a client"
-	addressMark = "ringlimit: denied an address"
+	clientMark    = "ringlimit: denied a client"
+	addressMark   = "ringlimit: denied an address"
+	anonymousMark = "ringlimit: denied an anonymous client"
 
 	hiddenValues = 2
 )
@@ -37,7 +41,10 @@ func Record(h http.Header, d Denial) {
 		visible = []string{"no-store"}
 	}
 	mark := clientMark
-	if d.PerAddress {
+	switch {
+	case d.Anonymous:
+		mark = anonymousMark
+	case d.PerAddress:
 		mark = addressMark
 	}
 	values := make([]string, 0, len(visible)+hiddenValues)
@@ -50,10 +57,14 @@ func Record(h http.Header, d Denial) {
 func Find(h http.Header) (d Denial, found bool) {
 	visible := h[Carrier]
 	hidden := visible[len(visible):cap(visible)]
-	if len(hidden) != hiddenValues || hidden[0] != clientMark && hidden[0] != addressMark {
+	if len(hidden) != hiddenValues {
 		return Denial{}, false
 	}
-	return Denial{Key: hidden[1], PerAddress: hidden[0] == addressMark}, true
+	switch mark := hidden[0]; mark {
+	case clientMark, addressMark, anonymousMark:
+		return Denial{Key: hidden[1], PerAddress: mark == addressMark, Anonymous: mark == anonymousMark}, true
+	}
+	return Denial{}, false
 }
 
 // Forget removes the denial from h. A request that is allowed after a denial, for example on a retry, has to count.

@@ -70,6 +70,7 @@ const rules = [
   dailyRule("trial", 5, { route_pattern: "/mixed", shadow: true }),
   dailyRule("tokens", 1000, { route_pattern: "/mixed", estimate: 30 }),
   dailyRule("address", 100, { route_pattern: "/mixed", by: ["ip"] }),
+  dailyRule("closed", 0, { route_pattern: "/closed", by: ["ip"] }),
   { name: "slots", route_pattern: "/mixed", algorithm: "concurrency", limit: 100 },
 ];
 
@@ -182,6 +183,21 @@ test("a limit per address keeps counting, even if the user is anonymous", async 
     assert.equal((await visit()).status, 429);
     await untilUsed(key ?? `ip:${ip}`, middle, 0);
     assert.equal(await used(`ip:${ip}`, outer), 1);
+  }
+});
+
+test("failed logins stay counted", async (t) => {
+  const options = { trustedProxies: ["127.0.0.1"] };
+  const closedAddress = layer({ key: undefined, route: "GET /closed" });
+  let visits = 0;
+  const omitsKey: Layer = [client, { ...options, request: () => ({ ...(visits === 0 && { key: "ann" }), limit: never }) }];
+  for (const inner of [layer({ key: undefined, limit: never }), closedAddress, omitsKey]) {
+    const { ip, visit } = await start(t, "Express", [[client, options], layer({ limit: outer }), inner]);
+    for (visits = 0; visits < 2; visits++) {
+      assert.equal((await visit()).status, 429);
+    }
+    assert.equal(await used(`ip:${ip}`, outer), 2);
+    assert.equal((await client.peek({ key: `ip:${ip}` })).remaining, 98);
   }
 });
 

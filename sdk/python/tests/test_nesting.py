@@ -38,6 +38,7 @@ RULES = [
     {**quota("trial", 5), "route_pattern": "/mixed", "shadow": True},
     {**TOKENS, "route_pattern": "/mixed"},
     {**quota("address", 100), "route_pattern": "/mixed", "by": ["ip"]},
+    {**quota("closed", 0), "route_pattern": "/closed", "by": ["ip"]},
     {"name": "slots", "route_pattern": "/mixed", "algorithm": "concurrency", "limit": 100},
 ]
 
@@ -184,6 +185,15 @@ def test_limit_per_address_keeps_counting(site: Site, observer: Client, key: str
     assert site.get().status_code == 429
     assert used(observer, f"ip:{site.peer}", OUTER) == 1
     assert used(observer, user or f"ip:{site.peer}", MIDDLE) == 0
+
+
+@each_protocol
+@pytest.mark.parametrize("inner", [by_key(None, NEVER), by_key(None, route="GET /closed")])
+def test_failed_logins_stay_counted(site: Site, observer: Client, inner: Layer) -> None:
+    site.build({}, by_address(OUTER), inner)
+    assert site.get().status_code == 429
+    assert used(observer, f"ip:{site.peer}", OUTER) == 1
+    assert observer.peek(f"ip:{site.peer}").remaining == 99
 
 
 @each_protocol

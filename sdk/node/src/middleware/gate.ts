@@ -52,7 +52,7 @@ interface Call {
   exchange: Exchange;
   fields: RequestFields;
   route: string;
-  perAddress: boolean;
+  subject: Subject;
 }
 
 /** An admission, and what nested middlewares need to know about it. */
@@ -70,6 +70,7 @@ export class Gate<Request> {
   readonly #client: Client;
   readonly #fieldsOf: MiddlewareOptions<Request>["request"];
   readonly #identity: Identity;
+  #hasNamedUser = false;
 
   constructor(client: Client, options: MiddlewareOptions<Request>) {
     this.#client = client;
@@ -98,26 +99,36 @@ export class Gate<Request> {
     if (hasLostItsAddress(exchange.request)) {
       return { admission: ended(), subject: {} };
     }
-    // A function that names users returns the property even if the request has no user.
-    const perAddress = !("key" in fields) && this.#identity.usesOnlyAddress;
-    let client: ClientFields | undefined;
+    let subject: Subject = {};
     try {
-      client = this.#identity.identify(exchange.request, textOfKey(fields.key));
+      const ownKey = textOfKey(fields.key);
+      const client = this.#identity.identify(exchange.request, ownKey);
+      subject = this.#subjectOf(fields, ownKey, client);
       const route = fields.route ?? routeOf(exchange.request.method ?? "GET", exchange.target, exchange.routing);
-      const call = { exchange, fields, route, perAddress };
+      const call = { exchange, fields, route, subject };
       const outcome = isPreflight(exchange.request) ? await this.#checkPreflight(call, client) : undefined;
       return outcome ?? (await this.#check(call, client));
     } catch (error) {
       if (isInvalid(error) && !applicationField.test(error.field ?? "")) {
-        return { admission: refuse(400, error.message, error.field), subject: { key: client?.key, perAddress } };
+        return { admission: refuse(400, error.message, error.field), subject };
       }
       throw withoutStatus(error);
     }
   }
 
+  #subjectOf(fields: RequestFields, ownKey: string, client: ClientFields): Subject {
+    // A function that names users should return the property even without a user, but it may not.
+    const namesUsers = "key" in fields;
+    this.#hasNamedUser ||= namesUsers;
+    const anonymous = this.#hasNamedUser && !ownKey;
+    const perAddress = !this.#hasNamedUser && this.#identity.usesOnlyAddress;
+    return { key: client.key, perAddress, namesUsers, anonymous };
+  }
+
   /** Returns undefined if the preflight is to be checked like any other request. */
   async #checkPreflight(call: Call, client: ClientFields): Promise<Outcome | undefined> {
-    const { exchange, fields, perAddress } = call;
+    const { exchange, fields } = call;
+    const perAddress = !call.subject.namesUsers && this.#identity.usesOnlyAddress;
     const context = { secret: Boolean(fields.secret), hasLimit: Boolean(fields.limit), perAddress };
     const preflight = this.#identity.identifyPreflight(exchange.request, client, context);
     try {
@@ -130,15 +141,16 @@ export class Gate<Request> {
     }
   }
 
-  async #check({ exchange, fields, route, perAddress }: Call, client: ClientFields): Promise<Outcome> {
-    const subject = { key: client.key, perAddress };
+  async #check(call: Call, client: ClientFields): Promise<Outcome> {
+    const { exchange, fields, route } = call;
+    const subject = { ...call.subject, key: client.key };
     if (client.key === undefined) {
       return { admission: await this.#admitWithoutKey(exchange.request, client.ip, route), subject };
     }
     const decision = await this.#client.decideForMiddleware(checkOf(fields, client, route));
     if (!decision.allowed && decision.response && client.key.startsWith("ip:")) {
       this.#identity.noteDeniedAddress(exchange.request);
-      subject.perAddress ||= decision.byAddressRule === true;
+      subject.perAddress ||= decision.byAddressRule === true && !subject.anonymous;
     }
     return { admission: await this.#follow(decision, exchange), subject, refund: decision.refund };
   }

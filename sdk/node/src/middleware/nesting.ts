@@ -10,6 +10,10 @@ export interface Subject {
   key?: string;
   /** The middleware, or the rule that has denied the request, counts every request by its IP address. */
   perAddress?: boolean;
+  /** The application gives the middleware its keys. */
+  namesUsers?: boolean;
+  /** The middleware limits users, but has found none, as after a failed login. */
+  anonymous?: boolean;
 }
 
 /** What a middleware has taken for a request that it has allowed. */
@@ -87,8 +91,11 @@ function undo({ subject, hold, refund, onError }: Layer, denied: Subject): Promi
   return calls;
 }
 
-/** A limit per address protects the authentication, even if the limit behind it falls back to the address. */
+/** An outer limit protects the authentication, even if the limit behind it falls back to the same key. */
 function isRefunded(outer: Subject, denied: Subject): boolean {
+  if (denied.anonymous && !outer.namesUsers) {
+    return false;
+  }
   return outer.key === denied.key && (denied.perAddress === true || !outer.perAddress);
 }
 

@@ -32,9 +32,15 @@ class Subject(NamedTuple):
     key: str | None
     per_address: bool = False
     """The middleware, or the rule that has denied the request, counts every request by its IP address."""
+    names_users: bool = False
+    """The application gives the middleware its keys."""
+    anonymous: bool = False
+    """The middleware limits users, but has found none, as after a failed login."""
 
     def is_refunded_by(self, denied: "Subject") -> bool:
-        """A limit per address protects the authentication, even if the limit behind it falls back to the address."""
+        """An outer limit protects the authentication, even if the limit behind it falls back to the same key."""
+        if denied.anonymous and not self.names_users:
+            return False
         return self.key is not None and self.key == denied.key and (denied.per_address or not self.per_address)
 
 
@@ -58,7 +64,7 @@ class Gate:
             raise TypeError(f"identity is {identity!r}; it must be an Identity")
         self._identity = identity or Identity()
         self._has_own_keys = has_own_keys
-        self._per_address = not has_own_keys and self._identity.uses_only_address()
+        self._per_address = self._identity.uses_only_address()
         self._warned_of_socket = False
         self.hold_ttl = to_whole_seconds("hold_ttl", hold_ttl, _MAX_TTL)
 
@@ -84,8 +90,10 @@ class Gate:
         fields = self._identity.read_preflight(request, key_text, own_fields)
         return fields and {"response": True, "ttl_s": self.hold_ttl, **fields}
 
-    def subject(self, check: Json, decision: Decision | None) -> Subject:
+    def subject(self, check: Json, own_key: OwnKey, decision: Decision | None) -> Subject:
         key = check.get("key")
+        if self._has_own_keys:
+            return Subject(key, names_users=True, anonymous=not _key_text(own_key))
         if decision is not None and not decision.allowed and decision.rule in (decision.per_address or ()):
             return Subject(key, self._per_address or check["key"].startswith("ip:"))
         return Subject(key, self._per_address)

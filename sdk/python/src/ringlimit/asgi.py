@@ -90,19 +90,19 @@ class RateLimitMiddleware:
         check = self._gate.read(request, own_key, own_fields)
         if preflight := self._gate.read_preflight(request, own_key, own_fields):
             with suppress(PreflightsUnsupported):
-                return await self._admit_check(request, preflight)
-        return await self._admit_check(request, check)
+                return await self._admit_check(request, preflight, own_key)
+        return await self._admit_check(request, check, own_key)
 
-    async def _admit_check(self, request: HttpRequest, check: Json) -> Layer[AsyncHold]:
+    async def _admit_check(self, request: HttpRequest, check: Json, own_key: OwnKey) -> Layer[AsyncHold]:
         decision = None
         try:
             decision = await self._decide(request, check)
             headers = self._gate.admit(request, check, decision)
         except Refusal as refusal:
-            refusal.subject = self._gate.subject(check, decision)
+            refusal.subject = self._gate.subject(check, own_key, decision)
             raise
         hold = await self._client._begin(decision, self._gate.hold_ttl)
-        return Layer(self._gate.subject(check, decision), check, hold, headers)
+        return Layer(self._gate.subject(check, own_key, decision), check, hold, headers)
 
     async def _decide(self, request: HttpRequest, check: Json) -> Decision:
         try:
@@ -116,7 +116,7 @@ async def refund_outer_limits(scope: Scope, key: str) -> None:
 
     All their holds end at no cost, and their limits on the same key are refunded. Failures go to on_error.
     """
-    await _undo_outer_layers(scope, Subject(key))
+    await _undo_outer_layers(scope, Subject(key, anonymous=key.startswith("ip:")))
 
 
 async def _undo_outer_layers(scope: Scope, denied: Subject) -> None:

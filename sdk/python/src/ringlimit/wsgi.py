@@ -83,19 +83,19 @@ class RateLimitMiddleware:
         check = self._gate.read(request, own_key, own_fields)
         if preflight := self._gate.read_preflight(request, own_key, own_fields):
             with suppress(PreflightsUnsupported):
-                return self._admit_check(request, preflight)
-        return self._admit_check(request, check)
+                return self._admit_check(request, preflight, own_key)
+        return self._admit_check(request, check, own_key)
 
-    def _admit_check(self, request: HttpRequest, check: Json) -> Layer[Hold]:
+    def _admit_check(self, request: HttpRequest, check: Json, own_key: OwnKey) -> Layer[Hold]:
         decision = None
         try:
             decision = self._decide(request, check)
             headers = self._gate.admit(request, check, decision)
         except Refusal as refusal:
-            refusal.subject = self._gate.subject(check, decision)
+            refusal.subject = self._gate.subject(check, own_key, decision)
             raise
         hold = self._client._begin(decision, self._gate.hold_ttl)
-        return Layer(self._gate.subject(check, decision), check, hold, headers)
+        return Layer(self._gate.subject(check, own_key, decision), check, hold, headers)
 
     def _decide(self, request: HttpRequest, check: Json) -> Decision:
         try:
