@@ -43,6 +43,7 @@ func TestPreflightsAndLimitsInCode(t *testing.T) {
 		"a key in the URL":               {[]Option{By(userOf)}, "/?user=ann", nil, 20, 2},
 		"a key in the URL, and a proxy":  {[]Option{By(userOf)}, "/?user=ann", via, 2, 0},
 		"a forgery with a session":       {[]Option{By(userOf)}, "/?user=ann", []string{"Cookie", "s=1"}, 2, 0},
+		"a forgery with a password":      {[]Option{By(userOf)}, "/", []string{"Authorization", "Basic x"}, 2, 0},
 		"a forgery with an API key":      {[]Option{ByHeader("X-Key")}, "/", []string{"X-Key", "ann"}, 2, 0},
 	} {
 		h := New(ringlimittest.New(nil)).Limit("hourly", 2, time.Hour, test.options...)(ok())

@@ -29,11 +29,9 @@ func (id *Identity) identifyPreflight(req *headerRequest, fromHeader bool, h htt
 		}
 	case req.byAddress && req.viaUnknownProxy && req.Limit == nil:
 		req.Key = "" // all browsers behind the proxy would share one backstop
-	case req.byAddress:
-		req.Claimed = id.addressLimit
 	case fromHeader || req.Secret || hasCredentials(h):
 		req.Preflight = false // it is forged
-	case req.hasOwnAddress():
+	case req.byAddress || req.hasOwnAddress():
 		req.Claimed = id.addressLimit
 	default:
 		req.Preflight = false // only its key can limit it

@@ -446,6 +446,7 @@ test("which limit counts a preflight", async (t) => {
     ["limit per address behind an unknown proxy", { request: () => ({ limit }) }, unknownProxy, "2"],
     ["limit per user", { request: () => ({ key: undefined, limit }) }, direct, "20"],
     ["limit per user behind an unknown proxy", { request: () => ({ key: undefined, limit }) }, unknownProxy, "20"],
+    ["anonymous with a password", {}, (i) => ({ ...direct(i), authorization: "Basic x" }), "2"],
   ];
   for (const [i, [what, options, headersOf, expected]] of cases.entries()) {
     const port = await freePort();

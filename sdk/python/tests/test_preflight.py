@@ -52,6 +52,8 @@ def test_preflight_counts_toward_the_backstop_only(protocol: str, addresses: lis
         ({}, {}, "30"),
         ({}, UNKNOWN_PROXY, None),
         ({}, {"X-API-Key": "forger"}, "3"),
+        ({}, {"Authorization": "Basic x"}, "3"),
+        ({"key": lambda _: None, "fields": lambda _: {"limit": LIMIT}}, {"Authorization": "Basic x"}, "3"),
         ({"identity": Identity(address_limit=False)}, {}, "100"),
         ({"identity": Identity(key=["header:X-API-Key"])}, {}, "100"),
         ({"identity": Identity(key=["header:X-API-Key"])}, UNKNOWN_PROXY, None),

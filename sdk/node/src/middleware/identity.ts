@@ -131,12 +131,13 @@ export class Identity {
     const key = client.key ?? (hasLimit && ip !== undefined ? `ip:${this.#networkOf(ip)}` : undefined);
     const counted = { key, ip, secret: false };
     const preflight = { ...counted, claimed: this.#addressLimit, preflight: true };
-    if (key?.startsWith("ip:")) {
-      return hasLimit && perAddress ? counted : preflight;
-    }
     // Browsers send no credentials in a preflight, so a request that has them is forged.
     const { authorization, cookie } = request.headers;
-    const isForged = (client.secret ?? secret) || authorization !== undefined || cookie !== undefined;
+    const hasCredentials = authorization !== undefined || cookie !== undefined;
+    if (key?.startsWith("ip:")) {
+      return hasCredentials || (hasLimit && perAddress) ? counted : preflight;
+    }
+    const isForged = (client.secret ?? secret) || hasCredentials;
     return client.hasOwnAddress && !isForged ? preflight : undefined;
   }
 

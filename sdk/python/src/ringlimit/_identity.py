@@ -109,9 +109,10 @@ class Identity:
         origin, overrides = self._locate(request, own_fields)
         key, fields = self._read(request, own_key, origin)
         preflight = {**fields, **overrides, "key": key, "claimed": self._address_limit, "preflight": True}
+        # Browsers send no credentials in a preflight.
+        has_credentials = "authorization" in request.headers or "cookie" in request.headers
         if key and not key.startswith("ip:"):
-            # Browsers send no credentials in a preflight. Only a key from a header such as X-API-Key sets "secret".
-            has_credentials = "authorization" in request.headers or "cookie" in request.headers
+            # Only a key from a header such as X-API-Key sets "secret".
             is_forged = has_credentials or "secret" in fields or overrides.get("secret")
             proxy_names_address = not own_key and origin.via_trusted_proxy
             has_own_address = "ip" in fields and (proxy_names_address or not origin.via_unknown_proxy)
@@ -123,8 +124,8 @@ class Identity:
         if all(source.header for source in sources):  # anonymous clients have no quota, and so no backstop
             return None if origin.via_unknown_proxy or self._allow_missing else preflight | {"claimed": False}
         if "limit" not in overrides:
-            return None if origin.via_unknown_proxy else preflight
-        if own_key is None and self.uses_only_address():
+            return None if origin.via_unknown_proxy or has_credentials else preflight
+        if has_credentials or (own_key is None and self.uses_only_address()):
             return {**fields, **overrides, "key": preflight["key"]}
         return preflight
 
