@@ -26,7 +26,7 @@ export class Refunds {
   /** Returns a function that undoes a check that has just been decided. */
   prepare(request: MiddlewareCheck, decision: WireDecision, post: PostRefund): Refund {
     const decidedAt = performance.now();
-    return async (includesAddressRules) => {
+    const refundableRules = (includesAddressRules: boolean): string[] => {
       const nodeTime = (decision.nodeTime ?? Date.now()) + performance.now() - decidedAt;
       const limits = limitsOf(decision);
       const kept = [
@@ -35,12 +35,20 @@ export class Refunds {
         ...(includesAddressRules ? [] : addressRules(request, decision)),
       ];
       // Rules of several tiers can share a name, which then stands for all of them.
-      const rules = namesOf(limits).filter((rule) => !kept.includes(rule));
-      // Nodes of version 0.5.0 do not know the field, so it is sent only if it is needed.
-      const only = rules.length < limits.length ? rules : undefined;
-      if (rules.length > 0) {
-        await this.#inTurn(() => send(request, only, post));
+      return namesOf(limits).filter((rule) => !kept.includes(rule));
+    };
+    return async (includesAddressRules) => {
+      if (refundableRules(includesAddressRules).length === 0) {
+        return;
       }
+      await this.#inTurn(async () => {
+        const rules = refundableRules(includesAddressRules); // a window may have ended during the wait
+        // Nodes of version 0.5.0 do not know the field, so it is sent only if it is needed.
+        const only = rules.length < limitsOf(decision).length ? rules : undefined;
+        if (rules.length > 0) {
+          await send(request, only, post);
+        }
+      });
     };
   }
 

@@ -10,6 +10,7 @@ import { Client, type Limit } from "../src/index.js";
 import { ringlimit as forExpress } from "../src/middleware/express.js";
 import { ringlimit as forFastify } from "../src/middleware/fastify.js";
 import { ringlimit as forHttp, type MiddlewareOptions, type RequestFields } from "../src/middleware/http.js";
+import { Refunds } from "../src/refunds.js";
 import { TestLimiter } from "../src/testing.js";
 import { dailyRule } from "./support/cluster.js";
 import { get } from "./support/http.js";
@@ -276,6 +277,17 @@ test("a limit whose window has ended is not refunded", async (t) => {
   const { visit } = await start(t, "Express", [layer({ key, limit: { ...outer, window: "1s" } }, proxied), slow]);
   assert.equal((await visit()).status, 429);
   assert.deepEqual(posts, ["/v1/checks"]);
+});
+
+test("a refund is dropped if its window ends while it waits for its turn", async () => {
+  const refunds = new Refunds(60_000);
+  const decision = { allowed: true, delay_ms: 0, rule: "outer", per_address: [], nodeTime: 0 };
+  const resetAt = (ms: number) => ({ ...decision, reset_at: new Date(ms).toISOString() });
+  const slow = Array.from({ length: 8 }, () => refunds.prepare({ key: "slow" }, resetAt(1e9), () => sleep(200))(false));
+  const posts: string[] = [];
+  await refunds.prepare({ key: "late" }, resetAt(100), (body) => Promise.resolve(posts.push(body)))(false);
+  await Promise.all(slow);
+  assert.deepEqual(posts, []);
 });
 
 test("a lost refund is reported, and is not repeated", async (t) => {

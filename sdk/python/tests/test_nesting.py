@@ -6,6 +6,7 @@ import runpy
 import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -16,7 +17,8 @@ from cluster import wait_until
 from fake_node import UNAVAILABLE, Reply, Request, fake_node
 from starlette.testclient import TestClient
 
-from ringlimit import AsyncClient, Client, Error, Identity, Limit, asgi, wsgi
+from ringlimit import AsyncClient, Client, Decision, Error, Identity, Limit, _clock, asgi, wsgi
+from ringlimit._refunds import Refund
 from ringlimit.testing import LocalNode
 
 Layer = dict[str, Any]
@@ -300,6 +302,15 @@ def test_refund_goes_to_the_node_that_allowed_the_request(site: Site, key: str) 
         site.build(by_key(key) | {"client": client}, by_key(key, NEVER) | {"key": prefer_other_node})
         assert site.get().status_code == 429
     assert sorted([len(to_first), len(to_second)]) == [0, 2]
+
+
+def test_refund_is_dropped_if_its_window_ends_while_it_waits(monkeypatch: pytest.MonkeyPatch) -> None:
+    decision = Decision(True, rule="outer", reset_at=datetime.fromtimestamp(100, UTC), per_address=[])
+    monkeypatch.setattr(_clock, "unix_time", lambda: 99)
+    refund = Refund({"key": "late"}, decision, includes_address_rules=False)
+    assert refund
+    monkeypatch.setattr(_clock, "unix_time", lambda: 100)
+    assert refund.call([], 60) is None
 
 
 def test_served_request_is_not_refunded_if_its_environ_is_used_again(observer: Client, key: str) -> None:

@@ -167,12 +167,16 @@ class AsyncClient(BaseClient):
         try:
             async with self._batcher().refund_turns:
                 try:
-                    await self._send(refund.call(self._nodes.order, self._timeout))
+                    await self._try_refund(refund)
                 except InputError as error:
                     refund.drop_unknown_tier(error)
-                    await self._send(refund.call(self._nodes.order, self._timeout))
+                    await self._try_refund(refund)
         except Error as error:
             self._report(error)
+
+    async def _try_refund(self, refund: Refund) -> None:
+        if call := refund.call(self._nodes.order, self._timeout):
+            await self._send(call)
 
 
 class AsyncHold(BaseHold):

@@ -135,12 +135,16 @@ class Client(BaseClient):
         try:
             with self._batcher.refund_turns:
                 try:
-                    self._send_blocking(refund.call(self._nodes.order, self._timeout))
+                    self._try_refund(refund)
                 except InputError as error:
                     refund.drop_unknown_tier(error)
-                    self._send_blocking(refund.call(self._nodes.order, self._timeout))
+                    self._try_refund(refund)
         except Error as error:
             self._report(error)
+
+    def _try_refund(self, refund: Refund) -> None:
+        if call := refund.call(self._nodes.order, self._timeout):
+            self._send_blocking(call)
 
     def _start_threads(self, jobs: list[Callable[[], object]]) -> list[threading.Thread]:
         try:

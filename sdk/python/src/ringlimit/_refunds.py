@@ -21,25 +21,33 @@ class Refund:
     """Gives back the cost of an allowed check. It is false if there is nothing to give back."""
 
     def __init__(self, check: Json, decision: Decision, *, includes_address_rules: bool) -> None:
-        limits = decision.limits or ((decision,) if decision.rule else ())
-        names = [limit.rule or "" for limit in limits]
-        kept = {limit.rule for limit in limits if not _is_still_charged(limit)}
-        kept.update(_delayed_rules(decision, names))
+        self._limits = decision.limits or ((decision,) if decision.rule else ())
+        self._names = [limit.rule or "" for limit in self._limits]
+        self._kept = set(_delayed_rules(decision, self._names))
         if not includes_address_rules:
-            kept.update(_address_rules(check, decision, names))
-        # Rules of several tiers can share a name, which then stands for all of them.
-        self._rules = [name for name in names if name not in kept]
+            self._kept.update(_address_rules(check, decision, self._names))
         self._request = {name: value for name, value in check.items() if name not in _FIELDS_OF_CHECKS_ONLY}
-        if len(self._rules) < len(limits):  # nodes of version 0.5.0 do not know the field, so it is sent only if needed
-            self._request["only"] = self._rules
         self._node_address = decision.node_address
         self._created_at = _clock.now()
 
     def __bool__(self) -> bool:
-        return bool(self._rules)
+        return bool(self._refundable_rules())
 
-    def call(self, nodes: Sequence[Node], timeout: float) -> Call[Decision]:
-        """Prefer the node that has allowed the request, because no other node can refund it during an outage."""
+    def _refundable_rules(self) -> list[str]:
+        """Rules of several tiers can share a name, which then stands for all of them."""
+        kept = self._kept | {limit.rule for limit in self._limits if not _is_still_charged(limit)}
+        return [name for name in self._names if name not in kept]
+
+    def call(self, nodes: Sequence[Node], timeout: float) -> Call[Decision] | None:
+        """Return None if all windows have ended while the refund waited for its turn.
+
+        Prefer the node that has allowed the request, because no other node can refund it during an outage.
+        """
+        rules = self._refundable_rules()
+        if not rules:
+            return None
+        if len(rules) < len(self._limits):  # nodes of version 0.5.0 do not know the field, so it is sent only if needed
+            self._request["only"] = rules
         if _clock.now() - self._created_at > _MAX_QUEUED_DEADLINES * timeout:
             raise UnavailableError("a refund was dropped because too many refunds are waiting")
         call = Call(b"/v1/refund", self._request, parse_decision)
