@@ -270,6 +270,22 @@ async function throughProxy(t: TestContext, refund: Behavior, others: string[] =
   return { proxied: new Client(options), posts, errors };
 }
 
+test("a request that has been served is not refunded", async (t) => {
+  const key = "served";
+  const [first, second] = [forHttp(...layer({ key, limit: outer })), forHttp(...layer({ key, limit: never }))];
+  const server = http.createServer();
+  const port = await freePort();
+  await once(server.listen(port, "127.0.0.1"), "listening");
+  t.after(() => server.close().closeAllConnections());
+  const answer = get(`127.0.0.1:${port}`, "/", {});
+  const [request, response] = (await once(server, "request")) as Parameters<Handler>;
+  await first(undefined, request, response);
+  response.flushHeaders();
+  assert.equal((await second(undefined, request, response)).status, 429);
+  response.end();
+  assert.deepEqual([(await answer).status, await used(key, outer)], [200, 1]);
+});
+
 test("a limit whose window has ended is not refunded", async (t) => {
   const { proxied, posts } = await throughProxy(t, relay);
   const key = "late";

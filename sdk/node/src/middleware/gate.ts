@@ -88,7 +88,8 @@ export class Gate<Request> {
     if (admission.status === undefined) {
       const { headers, hold } = admission;
       nesting.allow({ subject, headers, hold, refund, onError: this.#client.report });
-    } else {
+    } else if (!response.headersSent) {
+      // Otherwise a handler has served the request, and has then passed it on.
       await nesting.deny(subject);
     }
     return admission;
