@@ -140,6 +140,7 @@ func (l *Limiter) Refund(ctx context.Context, req limit.Request) (limit.Verdict,
 }
 
 // RefundCharged refunds what a Check charged, as ringlimit.Node.RefundCharged does.
-func (l *Limiter) RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error) {
-	return l.engine.RefundCharged(ctx, req, checked)
+func (l *Limiter) RefundCharged(_ context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error) {
+	// A middleware puts the age of a denied request in its context, but does not measure it on the Limiter's clock.
+	return l.engine.RefundCharged(context.Background(), req, checked)
 }
