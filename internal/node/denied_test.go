@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -200,33 +201,35 @@ tiers:
 // Envoy's overdraft counts denied hits on purpose, and once, although the owner has counted them late too.
 func TestAnOverdraftCountsAfterALateAnswer(t *testing.T) {
 	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		m := newMemory()
-		set := parseRules(t, domainRules)
-		owner := start(t, m.config(t, 0, set))
-		cfg := m.config(t, 1, set)
-		cfg.Forwarder = true
-		gateway := start(t, cfg)
-		defer stop(t, gateway, owner)
-		time.Sleep(2 * time.Second)
-		hit := func(n *Node, hits uint64) descriptor.Status {
-			req := &descriptor.Request{Domain: "web", Descriptors: []descriptor.Descriptor{{Pairs: []descriptor.Pair{{Key: "always"}}, Hits: hits}}}
-			got, err := n.CheckDescriptors(t.Context(), req)
-			if err != nil {
-				t.Fatal(err)
+	for _, policy := range []string{"local", "deny"} {
+		bubble.Test(t, func(t *testing.T) {
+			m := newMemory()
+			set := parseRules(t, strings.Replace(domainRules, "overdraft: always", "overdraft: always, on_failure: "+policy, 1))
+			owner := start(t, m.config(t, 0, set))
+			cfg := m.config(t, 1, set)
+			cfg.Forwarder = true
+			gateway := start(t, cfg)
+			defer stop(t, gateway, owner)
+			time.Sleep(2 * time.Second)
+			hit := func(n *Node, hits uint64) descriptor.Status {
+				req := &descriptor.Request{Domain: "web", Descriptors: []descriptor.Descriptor{{Pairs: []descriptor.Pair{{Key: "always"}}, Hits: hits}}}
+				got, err := n.CheckDescriptors(t.Context(), req)
+				if err != nil {
+					t.Fatal(err)
+				}
+				return got.Statuses[0]
 			}
-			return got.Statuses[0]
-		}
-		hit(gateway, 1)
-		m.holdUp(1, 0, 400*time.Millisecond)
-		if s := hit(gateway, 15); s.Allowed || s.Source != limit.SourceFallback { // the share is 10
-			t.Fatalf("%+v", s)
-		}
-		time.Sleep(2 * time.Second)
-		if s := hit(owner, 0); s.Remaining != 4 {
-			t.Errorf("%d of 20 remain after 16 hits", s.Remaining)
-		}
-	})
+			hit(gateway, 1)
+			m.holdUp(1, 0, 400*time.Millisecond)
+			if s := hit(gateway, 15); s.Allowed || s.Source != limit.SourceFallback { // the share is 10
+				t.Fatalf("%+v", s)
+			}
+			time.Sleep(2 * time.Second)
+			if s := hit(owner, 0); s.Remaining != 4 {
+				t.Errorf("on_failure: %s: %d of 20 remain after 16 hits", policy, s.Remaining)
+			}
+		})
+	}
 }
 
 func TestADenialByAShareDoesNotWaitForTheEndOfEnvoysWindow(t *testing.T) {

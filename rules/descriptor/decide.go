@@ -268,8 +268,20 @@ func (q *decision) overdraw(onFailure bool) {
 			return none
 		}
 		s.Charged = true
+		c.Rule = failingOpen(c.Rule)
 		return c
 	})
+}
+
+// failingOpen returns a rule under which an overdraft is reported to an owner that does not answer. With
+// on_failure: deny, the overdraft would be denied like its request, and would count for nothing.
+func failingOpen(rule *limit.Rule) *limit.Rule {
+	if rule.OnFailure != limit.FailDeny {
+		return rule
+	}
+	open := *rule
+	open.OnFailure = limit.FailAllow
+	return &open
 }
 
 // retrySoon is the wait after a denial that says nothing about the client's quota.
