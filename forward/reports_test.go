@@ -1,12 +1,20 @@
 package forward
 
 import (
+	"context"
+	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/base/admission"
+	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/borrow"
 )
 
 // parkingLocal parks every call, and runs wake a little later.
@@ -73,6 +81,99 @@ func TestAParkedCallIsReportedOnlyIfItWasNotCounted(t *testing.T) {
 					t.Errorf("got %+v and reports of %d, want reports of %d", v, reports.total, tt.reported)
 				}
 			})
+		})
+	}
+}
+
+func TestWhichCallersAreReported(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		for name, c := range map[string]struct {
+			ctx      context.Context
+			reported int64
+		}{
+			"a caller that waits":          {t.Context(), 1},
+			"a caller that has left":       {admission.AnswerBy(t.Context(), time.Now()), 0},
+			"a call that has to stay here": {localonly.Context(t.Context()), 0},
+		} {
+			var reports reportedCost
+			p := newTap(t, func(cfg *Config) { cfg.Reports = &reports })
+			v := p.decideOne(c.ctx, p.call(t, "x", other, third, response{err: ErrUnreachable}))
+			if !v.Allowed || reports.total != c.reported {
+				t.Errorf("%s: got %+v and reports of %d", name, v, reports.total)
+			}
+		}
+	})
+}
+
+// refundLog records the refunds that it takes.
+type refundLog []string
+
+func (l *refundLog) Refund(now, chargedAt int64, c *owner.Call, outcome func() (hold.RefundKind, bool)) {
+	counted, _ := outcome()
+	*l = append(*l, fmt.Sprintf("take=%v cost=%d age=%v confirmed=%v", c.Mode == limit.Take, c.Cost, time.Duration(now-chargedAt), counted == hold.Confirmed))
+}
+
+func TestTheRefundOfADeniedRequestDoesNotWaitForTheOwner(t *testing.T) {
+	lendsNothing := func(context.Context, membership.NodeID, []borrow.Request) ([]*borrow.Reply, error) {
+		return nil, ErrUnreachable
+	}
+	for _, lender := range []Borrow{nil, lendsNothing} {
+		bubble.Test(t, func(t *testing.T) {
+			var refunds refundLog
+			p := newTap(t, func(cfg *Config) {
+				cfg.Refunds = &refunds
+				cfg.Borrow = lender
+			})
+			defer p.Close()
+			call := p.call(t, "x", other, third, timesOut)
+			call.Mode, call.Cost, call.Age = limit.Refund, 3, time.Second
+			want := limit.Verdict{Allowed: true, Source: limit.SourceForwarded, Rule: call.Rule, Limit: 9}
+			if v := p.decideOne(t.Context(), call); v != want || len(p.received()) > 0 {
+				t.Errorf("got %+v after %d calls", v, len(p.received()))
+			}
+			if got := fmt.Sprint(refunds); got != "[take=true cost=3 age=1.005s confirmed=true]" {
+				t.Error(got)
+			}
+		})
+	}
+}
+
+func TestARouterWithoutRefundsSendsEachRefundOnce(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		p := newTap(t, func(cfg *Config) { cfg.Refunds = nil })
+		counted := p.call(t, "counted", other, third, response{denies: true})
+		counted.Cost = 9
+		p.decideOne(t.Context(), counted)
+		p.checks["counted"] = response{}
+		counted.Cost = 2
+		calls := []owner.Call{counted, p.call(t, "denied", third, other, response{after: 2 * ms, denies: true})}
+		p.DecideAll(t.Context(), calls, make([]limit.Verdict, 2))
+
+		sent := p.received()
+		if refund := sent[len(sent)-1]; len(sent) != 4 || refund.Mode != limit.Refund || refund.Cost != 2 || refund.Age != 4*ms {
+			t.Errorf("the last of %d calls is %+v", len(sent), refund)
+		}
+		counted.Cost = 9
+		for _, stale := range []bool{false, true} {
+			if p.Recall(&counted, stale, new(limit.Verdict)) {
+				t.Errorf("a denial is remembered after the refund (stale: %v)", stale)
+			}
+		}
+	})
+}
+
+func TestAwaitAnswersWaitsForAtMostADeadline(t *testing.T) {
+	for answerAfter, want := range map[time.Duration]time.Duration{0: 0, 20*ms - 1: 20 * ms, time.Second: DefaultDeadline + 10*ms} {
+		bubble.Test(t, func(t *testing.T) {
+			p := newTap(t, nil)
+			call := p.call(t, "x", other, third, response{after: answerAfter, stalled: true})
+			go p.decideOne(t.Context(), call)
+			synctest.Wait()
+			p.AwaitAnswers()
+			if waited := time.Since(p.began); waited != want {
+				t.Errorf("waited for %v, want %v", waited, want)
+			}
+			time.Sleep(answerAfter)
 		})
 	}
 }
