@@ -126,6 +126,21 @@ func TestLook(t *testing.T) {
 	}
 }
 
+func TestALookStartsNoBlock(t *testing.T) {
+	if look := Look(&owner.Call{Charge: limit.Charge{Rule: blockRule(t), Cost: 1}}); look.Step != owner.TallyPeek {
+		t.Errorf("%+v", look)
+	}
+}
+
+func blockRule(t *testing.T) *limit.Rule {
+	t.Helper()
+	rule := hourly(t, 10)
+	if err := rule.SetBlockFor(time.Hour); err != nil {
+		t.Fatal(err)
+	}
+	return rule.Block()
+}
+
 // In any order, the strictest answer wins, and only a complete copy can allow.
 func TestLawOpinion(t *testing.T) {
 	answers := []limit.Verdict{{Allowed: true, Remaining: 5}, {Allowed: true, Remaining: 2}, {RetryAfter: time.Second, Remaining: 3}, {RetryAfter: time.Hour, Remaining: 4}}
@@ -152,6 +167,21 @@ func TestShare(t *testing.T) {
 		if got := Share(hourly(t, whole), 6).Limit; got != want {
 			t.Errorf("a sixth of %d is %d, want %d", whole, got, want)
 		}
+	}
+}
+
+func TestTheSharesOfRegionsAndBlocks(t *testing.T) {
+	global, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 100, Window: time.Hour, Scope: limit.ScopeGlobal})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for own, want := range map[int64]int64{0: 0, 2: 1, 60: 10} {
+		if got := Share(global.WithPart(limit.Part{Limit: own, Capacity: own}), 6).Capacity(); got != want {
+			t.Errorf("a sixth of a region's %d is %d, want %d", own, got, want)
+		}
+	}
+	if got := Share(blockRule(t), 6).Limit; got != 0 {
+		t.Errorf("a share can start %d blocks", got)
 	}
 }
 

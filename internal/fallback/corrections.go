@@ -22,7 +22,7 @@ func (q *Inquiry) Correct(now int64) (done bool) {
 		return true
 	}
 	step, known := q.correction()
-	if !known || step == owner.TallyPeek {
+	if step == owner.TallyPeek {
 		return known
 	}
 	correction := q.look
@@ -61,7 +61,7 @@ func (p *Probe) mayBeTallied() bool {
 }
 
 // correction returns what the tallies have to be told about the request, and whether that is known yet. TallyPeek
-// means that they are right as they are.
+// means that there is nothing to tell, or nothing yet.
 func (q *Inquiry) correction() (step owner.TallyStep, known bool) {
 	if !q.inTallies {
 		return owner.TallyRefund, true

@@ -145,6 +145,9 @@ func TestAllowDoesNotFreeAClientThatIsOverItsLimit(t *testing.T) {
 		c.Hold.Kind = kind
 		expect(t, "allowed before the retry time", busy(r, c).Allowed, kind == limit.Resumed)
 	}
+	running := r.take("alice", rule, 1)
+	running.Hold.Kind = limit.Resumed
+	expect(t, "remaining for a running request", busy(r, running).Remaining, 6)
 	expect(t, "allowed if the owner is down", r.fail(r.take("alice", rule, 1)).Allowed, true)
 	expect(t, "another client", busy(r, r.take("bob", rule, 5)).Allowed, true)
 
@@ -178,5 +181,45 @@ func TestARunningRequestIsAllowed(t *testing.T) {
 		expect(t, "the verdict", limit.Verdict{Allowed: v.Allowed, Reason: v.Reason, RetryAfter: v.RetryAfter}, limit.Verdict{Allowed: true})
 		c.Mode = limit.Peek
 		expect(t, "a peek", r.fail(c).Allowed, false)
+	}
+}
+
+func TestACountedCheckStillWaitsForItsTurn(t *testing.T) {
+	r := newRig(t, asGateway)
+	rule := ruleOf(t, limit.Spec{Algorithm: limit.LeakyBucket, Limit: 1, Window: time.Minute, Burst: 5})
+	r.count(r.take("alice", rule, 1))
+	c := r.take("alice", rule, 1)
+	turn := r.count(c).Delay
+	r.replicate()
+	late := r.failed(c, &lateError{}, r.standby)
+	expect(t, "decided by the copy", late.Inquiry.Decides(), true)
+	if v := r.finish(late)[0].Verdict; !v.Allowed || v.Delay < turn {
+		t.Errorf("got %+v, but its turn is in %v", v, turn)
+	}
+}
+
+func TestACheckThatThisNodeHasCountedShowsWhatRemains(t *testing.T) {
+	r := newRig(t, asOwner)
+	c := r.take("alice", daily(t, 9), 2)
+	r.count(c)
+	v := r.finish(part{c, owner.Result{Err: errDown, Taken: true}, Failure{Inquiry: r.inquire(&c, CountedHere)}})[0].Verdict
+	expect(t, "remaining", v.Remaining, 7)
+}
+
+func TestAPeekDoesNotLowerTheShare(t *testing.T) {
+	r := newRig(t, asGateway)
+	all := r.take("alice", daily(t, 9), 9)
+	r.inquire(&all, Unreachable, r.standby)
+	all.Mode = limit.Peek
+	expect(t, "allowed by the tally", r.fail(all, r.standby).Allowed, false)
+	expect(t, "the share", r.allowed("alice", all.Rule), 3)
+}
+
+func TestACostThatOnlyTheOwnerCouldBorrow(t *testing.T) {
+	global := ruleOf(t, limit.Spec{Algorithm: limit.FixedWindow, Limit: 20, Window: time.Hour, Scope: limit.ScopeGlobal})
+	rule := global.WithPart(limit.Part{Limit: 10, Capacity: 10})
+	for cost, want := range map[int64]limit.Reason{15: limit.Unavailable, 16: limit.CostExceedsLimit} {
+		r := newRig(t, asGateway)
+		expect(t, "the reason", r.fail(r.take("alice", rule, cost), r.standby).Reason, want)
 	}
 }

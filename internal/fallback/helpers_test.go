@@ -29,6 +29,15 @@ func daily(t testing.TB, n int64) *limit.Rule {
 	return ruleOf(t, limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: n, Window: 24 * time.Hour})
 }
 
+// blockOf returns the rule that records the blocks of another rule.
+func blockOf(t testing.TB, r *limit.Rule) *limit.Rule {
+	t.Helper()
+	if err := r.SetBlockFor(time.Hour); err != nil {
+		t.Fatal(err)
+	}
+	return r.Block()
+}
+
 func withFailure(r *limit.Rule, f limit.OnFailure) *limit.Rule {
 	r.OnFailure = f
 	return r
@@ -57,8 +66,9 @@ type rig struct {
 	shareTable           *leakyTable
 	checks               uint32
 
-	told     []string // corrections for other nodes
-	reported int64    // the cost that no owner can count
+	told     []string      // corrections for other nodes
+	toldAge  time.Duration // of the latest correction
+	reported int64         // the cost that no owner can count
 	doubts   []func() (counted, known bool)
 	refunds  []refund
 	canceled bool // the answer to Cancel
@@ -137,6 +147,7 @@ func (r *rig) AddUnlessCounted(_ int64, _ *owner.Call, outcome func() (counted, 
 func (r *rig) Tell(now int64, to membership.NodeID, c *owner.Call) {
 	step := map[owner.TallyStep]string{owner.TallyRefund: "refund", owner.TallySpend: "spend", owner.TallyConfirm: "confirm"}[c.Step]
 	r.told = append(r.told, fmt.Sprintf("%s %s %d", r.nameOf(to), step, c.Cost))
+	r.toldAge = c.Age
 	if table := r.tables[to]; table != nil {
 		table.Decide(now, c, new(limit.Verdict))
 	}

@@ -219,7 +219,9 @@ func TestSettlingAHold(t *testing.T) {
 		v := r.fail(held(r), r.standby)
 		expect(t, "held and in use", [2]int64{v.Held, v.InUse}, [2]int64{4, 4})
 		expect(t, "corrections while it runs", len(r.told), 0)
+		r.pass(time.Second)
 		settle(r, cost)
+		expect(t, "the correction has an age", r.toldAge == time.Second, cost < 4)
 		expect(t, "the correction", fmt.Sprint(r.told), want)
 		expect(t, "remembered holds", r.holds.count.Load(), 0)
 		expect(t, "the share", r.allowed("alice", rule), 10)
@@ -241,7 +243,7 @@ func TestCancelingAnUnreportedCost(t *testing.T) {
 	rule := daily(t, 9)
 	refundOf := func(r *rig, rule *limit.Rule, cost int64) (v limit.Verdict, canceled bool) {
 		c := r.take("alice", rule, cost)
-		c.Mode = limit.Refund
+		c.Mode, c.Age = limit.Refund, time.Millisecond
 		canceled = r.CancelUnreported(r.now, &c, &v)
 		return v, canceled
 	}
@@ -258,10 +260,48 @@ func TestCancelingAnUnreportedCost(t *testing.T) {
 	v, _ = refundOf(r, allow, 2)
 	expect(t, "on_failure: allow", v, limit.Verdict{Allowed: true, Source: limit.SourceFallback, Rule: allow, Limit: 9, Remaining: 9})
 	expect(t, "the corrections", fmt.Sprint(r.told), "[standby refund 2]")
+	expect(t, "the age", r.toldAge, time.Millisecond)
 
 	r = newRig(t, asStandby)
 	r.canceled = true
 	r.fail(r.take("alice", rule, 9))
 	refundOf(r, rule, 2)
 	expect(t, "this node's own tally", r.allowed("alice", rule), 2)
+}
+
+func TestWhichAnswersCannotAllowACall(t *testing.T) {
+	r := newRig(t, asGateway)
+	c := r.take("alice", daily(t, 9), 1)
+	expect(t, "a peek at the owner, which starts no tally", r.inquire(&c, Awaited, r.owner).Decides(), false)
+	c = r.take("alice", blockOf(t, daily(t, 9)), 1)
+	expect(t, "a copy without a block", r.inquire(&c, Unreachable, r.standby).Decides(), false)
+}
+
+func TestAnOverloadedOwnerThatDeniesAsksNoStandby(t *testing.T) {
+	r := newRig(t, asOwner)
+	c := r.take("alice", daily(t, 9), 9)
+	r.inquire(&c, Uncounted)
+	expect(t, "the looks", r.looks(r.take("alice", c.Rule, 1), Delay{Owner: Uncounted, MayAsk: true, FromOverload: func() bool { return true }}), "[]")
+}
+
+func TestAnInquiryKeepsItsOwnCopyOfTheName(t *testing.T) {
+	r := newRig(t, asGateway)
+	c := r.take("alice", daily(t, 9), 1)
+	_, probes := r.Inquire(r.now, &c, Delay{MayAsk: true, FromOverload: noOverload})
+	clear(c.Counter)
+	expect(t, "the name", string(probes[0].Look().Counter), "alice")
+}
+
+func TestAnHeirIsCorrectedAfterTheLastLook(t *testing.T) {
+	r := newRig(t, asGateway)
+	c := r.take("alice", daily(t, 9), 1)
+	q, probes := r.Inquire(r.now, &c, Delay{Owner: Uncounted, MayAsk: true, FromOverload: noOverload})
+	probes[0].Answer(&limit.Verdict{Allowed: true}, nil)
+	q.Correct(r.now)
+	heir := r.replaceOwner()
+	probes[1].Answer(nil, errDown)
+	r.pass(time.Second)
+	q.Correct(r.now)
+	expect(t, "the corrections", fmt.Sprint(r.told), fmt.Sprintf("[standby refund 1 %s refund 1]", heir))
+	expect(t, "the age", r.toldAge, time.Second)
 }

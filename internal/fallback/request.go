@@ -78,11 +78,16 @@ func (d *Decider) refundAnswered(now int64, r *Request) {
 			continue
 		}
 		outcome := r.outcomeOf(k)
-		if outcome.mayBeCounted() {
-			result.Taken = false
-			addBack(&result.Verdict, c.Cost)
+		if !outcome.mayBeCounted() {
+			continue
+		}
+		// Such a refund applies to whichever window is open when it arrives, and that may be the next window.
+		mayHaveExpired := c.Rule.Starts == limit.StartsFirstRequest && now-r.Began >= int64(result.Verdict.ResetAfter)
+		if !mayHaveExpired {
 			d.cfg.Refunds.Refund(now, chargedAt(now, r.Began), c, outcome)
 		}
+		result.Taken = false
+		addBack(&result.Verdict, c.Cost)
 	}
 }
 

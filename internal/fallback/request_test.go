@@ -107,6 +107,7 @@ func TestWhatIsNotReported(t *testing.T) {
 		"a peek":                 func(p *part) { p.call.Mode = limit.Peek },
 		"a hold":                 func(p *part) { p.call.Hold.Kind = limit.Exact },
 		"a concurrency limit":    func(p *part) { p.call.Rule = ruleOf(t, limit.Spec{Algorithm: limit.Concurrency, Limit: 9}) },
+		"the start of a block":   func(p *part) { p.call.Rule = blockOf(t, withFailure(p.call.Rule, limit.FailAllow)) },
 		"the owner has no room":  func(p *part) { p.result.Err = owner.ErrFull },
 		"the caller is not told": func(p *part) { p.Unreported = true },
 	} {
@@ -125,6 +126,7 @@ func TestTheOutcomeOfAGroup(t *testing.T) {
 	for name, c := range map[string]struct {
 		own, other     owner.Result
 		shadow, parted bool
+		ownShadow      bool
 		counted        hold.RefundKind
 		known          bool
 	}{
@@ -138,6 +140,10 @@ func TestTheOutcomeOfAGroup(t *testing.T) {
 		"another owner has it":   {own: late(batch.Counted), other: late(batch.Denied), parted: true, counted: hold.Unconfirmed, known: true},
 		"only the other is late": {own: allowed, other: late(batch.Counted), counted: hold.Confirmed, known: true},
 		"only a shadow is late":  {own: allowed, other: late(batch.Counted), shadow: true, counted: hold.Confirmed, known: true},
+		"a shadow has denied":    {own: late(batch.Counted), shadow: true, counted: hold.Unconfirmed, known: true},
+		"the other has failed":   {own: late(batch.Counted), other: owner.Result{Err: errDown}, counted: hold.Unconfirmed, known: true},
+		"this shadow is denied":  {own: late(batch.Denied), other: late(batch.Counted), ownShadow: true, known: true},
+		"it is counted here":     {own: owner.Result{Err: errDown, Taken: true}, counted: hold.Unconfirmed, known: true},
 		"both have answers":      {own: allowed, other: allowed, known: true},
 		"this call is pending":   {own: late(batch.Pending), other: late(batch.Counted)},
 		"this call was not sent": {own: owner.Result{Err: errDown}, other: late(batch.Counted), known: true},
@@ -146,7 +152,7 @@ func TestTheOutcomeOfAGroup(t *testing.T) {
 			r := Request{Calls: make([]owner.Call, 2), Results: make([]owner.Result, 2)}
 			r.Results[own], r.Results[1-own] = c.own, c.other
 			r.Calls[1].Joined = !c.parted
-			r.Calls[1-own].Shadow = c.shadow
+			r.Calls[own].Shadow, r.Calls[1-own].Shadow = c.ownShadow, c.shadow
 			if counted, known := r.outcomeOf(own)(); counted != c.counted || known != c.known {
 				t.Errorf("%s, call %d: counted %d, known %v", name, own, counted, known)
 			}
@@ -169,7 +175,7 @@ func TestAnAbandonedRequestIsRefunded(t *testing.T) {
 	rule := daily(t, 9)
 	request := r.request([]part{
 		{call: r.take("answered", rule, 1), result: owner.Result{Verdict: limit.Verdict{Allowed: true}, Taken: true}},
-		{call: r.take("counted here", rule, 2), result: owner.Result{Err: context.Canceled, Taken: true}},
+		{call: r.take("counted here", rule, 2), result: owner.Result{Verdict: limit.Verdict{Allowed: true}, Err: context.Canceled, Taken: true}},
 		{call: r.take("unknown", rule, 4), result: owner.Result{Err: context.Canceled}},
 	})
 	r.pass(time.Millisecond)
@@ -199,4 +205,76 @@ func TestADenialBecauseOfAPendingRefundAsksForAnEarlyRetry(t *testing.T) {
 	late.fate = batch.Counted
 	r.NoteRefunded(r.now, c.ID)
 	expect(t, "the wait after the refund", wait(), time.Hour)
+}
+
+// on_failure: allow sends no looks, but this node's replica may contain the call.
+func TestTheOwnReplicaShowsThatACallWasCounted(t *testing.T) {
+	for denied, refunded := range map[bool]int64{false: 0, true: 2} {
+		r := newRig(t, asStandby)
+		c := r.take("alice", withFailure(daily(t, 9), limit.FailAllow), 2)
+		r.count(c)
+		r.replicate()
+		parts := []part{r.failed(c, &lateError{})}
+		if denied {
+			parts = append(parts, r.denial())
+		}
+		r.finish(parts...)
+		expect(t, "refunded", r.refunded(), refunded)
+		expect(t, "reports", len(r.doubts)+int(r.reported), 0)
+	}
+}
+
+func TestADenialGivesBackNothingThatWasNotCharged(t *testing.T) {
+	r := newRig(t, asGateway)
+	rule := daily(t, 9)
+	r.fail(r.take("alice", rule, 1))
+	r.finish(r.failed(r.take("alice", rule, 1), errDown), r.denial())
+	expect(t, "the rest of the share", r.allowed("alice", rule), 2)
+
+	peek := r.take("bob", rule, 1)
+	peek.Mode = limit.Peek
+	r.finish(r.failed(peek, &lateError{fate: batch.Counted}), r.denial())
+	expect(t, "refunded for a peek", r.refunded(), 0)
+}
+
+// The replica has the call's charge without its id. Its denial must not outlast the refund of that charge.
+func TestADenialBecauseOfTheCallItselfIsNotRemembered(t *testing.T) {
+	r := newRig(t, asGateway)
+	c := r.take("alice", daily(t, 1), 1)
+	c.Check = 0
+	r.count(c)
+	r.replicate()
+	r.finish(r.failed(c, &lateError{fate: batch.Counted}, r.standby), r.denial())
+	expect(t, "refunded", r.refunded(), 1)
+	expect(t, "remembered", r.RemembersDenial(r.now, &c, new(limit.Verdict)), false)
+}
+
+func TestARefundHasTheAgeOfItsRequest(t *testing.T) {
+	r := newRig(t, asGateway)
+	c := r.take("alice", daily(t, 9), 2)
+	r.Refund(r.now, r.now-int64(time.Second), &c)
+	expect(t, "refunded", r.refunded(), 2)
+	expect(t, "the age", time.Duration(r.now-r.refunds[0].chargedAt), time.Second+mostAgePadding)
+}
+
+// Another request may have opened the next window while this request waited for its other limits.
+func TestARefundDoesNotReachTheNextWindow(t *testing.T) {
+	const waited = 50 * time.Millisecond
+	for _, c := range []struct {
+		starts   limit.Starts
+		left     time.Duration
+		refunded int64
+	}{
+		{starts: limit.StartsFirstRequest, left: waited + 1, refunded: 1},
+		{starts: limit.StartsFirstRequest, left: waited},
+		{left: waited, refunded: 1}, // the owner can tell the window from the refund's age
+	} {
+		r := newRig(t, asGateway)
+		rule := ruleOf(t, limit.Spec{Algorithm: limit.FixedWindow, Limit: 9, Window: time.Second, Starts: c.starts})
+		v := limit.Verdict{Allowed: true, Limit: 9, Remaining: 8, ResetAfter: c.left}
+		request := r.request([]part{{call: r.take("alice", rule, 1), result: owner.Result{Verdict: v, Taken: true}}, r.denial()})
+		r.pass(waited)
+		r.Finish(r.now, request)
+		expect(t, "refunded", r.refunded(), c.refunded)
+	}
 }

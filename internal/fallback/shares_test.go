@@ -94,3 +94,14 @@ func TestTheRulesOfSharesAreBounded(t *testing.T) {
 		t.Errorf("%d shares are kept", len(r.shares.rules))
 	}
 }
+
+func TestAShareUndoesACallOnlyInItsOwnWindow(t *testing.T) {
+	r := newRig(t, asGateway)
+	c := r.take("alice", ruleOf(t, limit.Spec{Algorithm: limit.FixedWindow, Limit: 9, Window: time.Second}), 1)
+	allowedAt := r.now
+	r.fail(c)
+	r.pass(time.Second)
+	r.fail(c)
+	r.shares.undo(r.now, allowedAt, &c)
+	expect(t, "the rest of the share", r.allowed("alice", c.Rule), 2)
+}

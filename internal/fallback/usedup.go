@@ -70,7 +70,7 @@ func (u *usedUp) knows(now int64, c *owner.Call) bool {
 // add remembers the denial of a call that was sent and answered at the given times.
 func (u *usedUp) add(sent, received int64, c *owner.Call, v *limit.Verdict) {
 	until := sent + int64(min(v.RetryAfter, limit.MaxWindow))
-	if v.Allowed || v.Reason != limit.NoReason || until <= received || c.Rule.OnFailure == limit.FailDeny {
+	if v.Reason != limit.NoReason || until <= received || c.Rule.OnFailure == limit.FailDeny {
 		return
 	}
 	known := u.Get(received, c)

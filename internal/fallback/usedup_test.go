@@ -79,3 +79,112 @@ func TestUsedUpIsBoundedAndKeepsTheLongestDenials(t *testing.T) {
 		t.Errorf("%d short denials were kept, or the long one was dropped", kept)
 	}
 }
+
+func TestADenialOutlastsOnlyALoweredLimit(t *testing.T) {
+	hourly := limit.Spec{Algorithm: limit.FixedWindow, Limit: 10, Window: time.Hour}
+	monthly := limit.Spec{Algorithm: limit.FixedWindow, Limit: 10, Calendar: limit.CalendarMonth}
+	bucket := limit.Spec{Algorithm: limit.TokenBucket, Limit: 10, Window: time.Hour, Burst: 20}
+	for name, c := range map[string]struct {
+		spec   limit.Spec
+		change func(*limit.Spec)
+		denies bool
+	}{
+		"no change":           {hourly, func(*limit.Spec) {}, true},
+		"a lower limit":       {hourly, func(s *limit.Spec) { s.Limit = 9 }, true},
+		"a higher rate":       {bucket, func(s *limit.Spec) { s.Limit = 11 }, false},
+		"a larger burst":      {bucket, func(s *limit.Spec) { s.Burst = 21 }, false},
+		"another algorithm":   {hourly, func(s *limit.Spec) { s.Algorithm = limit.SlidingWindowLog }, false},
+		"another window":      {hourly, func(s *limit.Spec) { s.Window = time.Minute }, false},
+		"another start":       {hourly, func(s *limit.Spec) { s.Starts = limit.StartsFirstRequest }, false},
+		"another calendar":    {monthly, func(s *limit.Spec) { s.Calendar = limit.CalendarDay }, false},
+		"another time zone":   {monthly, func(s *limit.Spec) { s.Timezone = "Asia/Tokyo" }, false},
+		"another billing day": {monthly, func(s *limit.Spec) { s.BillingDay = 15 }, false},
+	} {
+		remembered := newUsedUp(1)
+		call := &owner.Call{Charge: limit.Charge{Rule: ruleOf(t, c.spec), Cost: 1}}
+		remembered.add(1, 1, call, &limit.Verdict{RetryAfter: time.Minute})
+		c.change(&c.spec)
+		call.Rule = ruleOf(t, c.spec)
+		expect(t, name, remembered.denies(2, call, new(limit.Verdict)), c.denies)
+	}
+}
+
+func costing(rule *limit.Rule, cost int64) *owner.Call {
+	return &owner.Call{Charge: limit.Charge{Rule: rule, Cost: cost}}
+}
+
+func TestTheFiguresOfARememberedDenial(t *testing.T) {
+	remembered := newUsedUp(1)
+	remembered.add(1, 10, costing(daily(t, 10), 5), &limit.Verdict{Limit: 10, Remaining: 4, RetryAfter: 100, ResetAfter: 200})
+	for lowered, remaining := range map[int64]int64{10: 4, 7: 1, 5: 0} {
+		var v limit.Verdict
+		remembered.denies(30, costing(daily(t, lowered), 5), &v)
+		expect(t, "the verdict", v, limit.Verdict{Limit: lowered, Remaining: remaining, RetryAfter: 80, ResetAfter: 180})
+	}
+}
+
+// A cost of 3 was denied with a wait of an hour, and then another denial arrives.
+func TestWhichDenialIsKept(t *testing.T) {
+	rule := daily(t, 10)
+	for name, c := range map[string]struct {
+		cost   int64
+		denial limit.Verdict
+		want   time.Duration
+	}{
+		"the same cost":                 {3, limit.Verdict{RetryAfter: time.Minute}, time.Minute},
+		"a smaller cost":                {2, limit.Verdict{RetryAfter: time.Minute}, time.Minute},
+		"a larger cost":                 {5, limit.Verdict{Remaining: 2, RetryAfter: time.Minute}, time.Hour},
+		"a larger cost, and 3 fits now": {5, limit.Verdict{Remaining: 3, RetryAfter: time.Minute}, 0},
+		"running requests may end":      {3, limit.Verdict{Reason: limit.InUse, RetryAfter: time.Minute}, time.Hour},
+		"the wait was over on arrival":  {3, limit.Verdict{RetryAfter: 9}, time.Hour},
+	} {
+		remembered := newUsedUp(1)
+		remembered.add(1, 10, costing(rule, 3), &limit.Verdict{RetryAfter: time.Hour})
+		remembered.add(1, 10, costing(rule, c.cost), &c.denial)
+		var v limit.Verdict
+		remembered.denies(10, costing(rule, 3), &v)
+		expect(t, name, v.RetryAfter, c.want)
+	}
+
+	remembered, closed := newUsedUp(1), costing(withFailure(daily(t, 10), limit.FailDeny), 1)
+	remembered.add(1, 1, closed, &limit.Verdict{RetryAfter: time.Hour})
+	expect(t, "remembered for on_failure: deny", remembered.denies(2, closed, new(limit.Verdict)), false)
+}
+
+// The denial of a cost of 3 has arrived at time 10.
+func TestWhichAllowedCallEndsADenial(t *testing.T) {
+	rule := daily(t, 10)
+	for name, c := range map[string]struct {
+		sent, remaining int64
+		charge          limit.Charge
+		ends            bool
+	}{
+		"it leaves room for the cost":   {11, 3, limit.Charge{Rule: rule}, true},
+		"it leaves too little":          {11, 2, limit.Charge{Rule: rule}, false},
+		"it was sent before the denial": {10, 3, limit.Charge{Rule: rule}, false},
+		"it has a higher limit":         {11, 3, limit.Charge{Rule: daily(t, 20)}, false},
+		"it settles a hold":             {11, 3, limit.Charge{Rule: rule, Mode: limit.Settle}, false},
+		"it resumes a hold":             {11, 3, limit.Charge{Rule: rule, Hold: limit.HoldRef{Kind: limit.Resumed}}, false},
+	} {
+		remembered := newUsedUp(1)
+		remembered.add(1, 10, costing(rule, 3), &limit.Verdict{RetryAfter: time.Hour})
+		remembered.allowed(c.sent, &owner.Call{Charge: c.charge}, &limit.Verdict{Allowed: true, Remaining: c.remaining})
+		expect(t, name, !remembered.denies(20, costing(rule, 3), new(limit.Verdict)), c.ends)
+	}
+}
+
+func TestANodeRemembersItsOwnLongDenialsOnce(t *testing.T) {
+	r := newRig(t, asOwner)
+	rule := daily(t, 10)
+	for i, c := range []struct {
+		cost   int64
+		wait   time.Duration
+		stored bool
+	}{{3, minOwnWait - 1, false}, {3, minOwnWait, true}, {3, time.Hour, false}, {4, time.Hour, false}, {2, time.Hour, true}} {
+		call := r.take("alice", rule, c.cost)
+		r.NoteOwnDenial(r.now, func() int64 { return r.now }, &call, &limit.Verdict{RetryAfter: c.wait})
+		var v limit.Verdict
+		r.RemembersDenial(r.now, &call, &v)
+		expect(t, fmt.Sprint("denial ", i), v.RetryAfter == c.wait, c.stored)
+	}
+}
