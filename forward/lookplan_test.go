@@ -99,9 +99,11 @@ func TestWhichCallsOfABatchGetLooks(t *testing.T) {
 	} {
 		bubble.Test(t, func(t *testing.T) {
 			p := newTap(t, nil)
+			done := p.call(t, "done", other, third, response{after: ms})
+			done.Mode = limit.Peek
 			p.decideMany(t.Context(),
 				p.call(t, "x", other, third, c.x),
-				p.call(t, "done", other, third, response{after: ms}),
+				done,
 				p.call(t, "open", other, third, response{after: 10 * ms}),
 				p.call(t, "elsewhere", third, other, response{after: 5 * ms}))
 			p.expectLooks(t, name, c.want)

@@ -164,6 +164,28 @@ func TestAFrozenOldHolderIsNoOverload(t *testing.T) {
 	})
 }
 
+func TestANodeWithoutPeersSeesNoOverload(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		now := wall()
+		f := newFixture(t, func(cfg *Config) {
+			cfg.Now = func() int64 { return now }
+			cfg.Local = localFunc(func(int64, int64, *owner.Call, *limit.Verdict) error { return ErrTimeout })
+		})
+		charge := limit.Charge{Counter: []byte("alice"), Rule: daily(t, 1000), Cost: 1}
+		for _, state := range []string{"without a ring", "alone in its ring"} {
+			for range 2 * mostLateCallsWhenBusy {
+				ctx, cancel := context.WithTimeout(admission.OnBusyNode(t.Context()), lookAgain+time.Millisecond)
+				f.Decide(ctx, &charge)
+				cancel()
+			}
+			if f.OwnersAreOverloaded(now) {
+				t.Errorf("a node %s takes its late calls for an overload", state)
+			}
+			f.publish(t, nil)
+		}
+	})
+}
+
 func (f *fixture) overload() {
 	for !f.OwnersAreOverloaded(wall()) {
 		f.lateCalls.add(wall(), mostLateCalls)

@@ -177,3 +177,16 @@ func TestAwaitAnswersWaitsForAtMostADeadline(t *testing.T) {
 		})
 	}
 }
+
+func TestARefundEndsACachedDenial(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		p := newTap(t, nil)
+		call := p.call(t, "x", other, third, response{denies: true})
+		p.decideOne(t.Context(), call)
+		before := p.decideOne(t.Context(), call).Source
+		p.Refunded(p.cfg.Place.ID(call.Counter))
+		if after := p.decideOne(t.Context(), call).Source; before != limit.SourceDenyCache || after != limit.SourceForwarded {
+			t.Errorf("the source is %v before the refund, and %v after it", before, after)
+		}
+	})
+}

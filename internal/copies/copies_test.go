@@ -185,6 +185,19 @@ func TestTheSharesOfRegionsAndBlocks(t *testing.T) {
 	}
 }
 
+// strictTable fails the test if a call has no positive cost.
+type strictTable struct {
+	Table
+	t *testing.T
+}
+
+func (s strictTable) Decide(now int64, c *owner.Call, v *limit.Verdict) error {
+	if c.Cost <= 0 {
+		s.t.Errorf("a call costs %d", c.Cost)
+	}
+	return s.Table.Decide(now, c, v)
+}
+
 func TestLimitShare(t *testing.T) {
 	const now = int64(time.Hour)
 	share := hourly(t, 5)
@@ -194,7 +207,7 @@ func TestLimitShare(t *testing.T) {
 		call := owner.Call{Charge: limit.Charge{Counter: []byte("alice"), Rule: share, Cost: c.used}}
 		var v limit.Verdict
 		table.Decide(now, &call, &v)
-		LimitShare(table, now, &call, share, c.remaining)
+		LimitShare(strictTable{table, t}, now, &call, share, c.remaining)
 		call.Mode, call.Cost = limit.Peek, 1
 		if table.Decide(now, &call, &v); v.Remaining != c.want {
 			t.Errorf("%+v: %d remain", c, v.Remaining)

@@ -105,3 +105,13 @@ func TestAShareUndoesACallOnlyInItsOwnWindow(t *testing.T) {
 	r.shares.undo(r.now, allowedAt, &c)
 	expect(t, "the rest of the share", r.allowed("alice", c.Rule), 2)
 }
+
+func TestAResetLeavesRunningRequestsInTheShare(t *testing.T) {
+	r := newRig(t, asGateway)
+	c := r.take("alice", ruleOf(t, limit.Spec{Algorithm: limit.Concurrency, Limit: 3}), 1)
+	c.Hold = limit.HoldRef{Holder: 1, Serial: 1, Kind: limit.Exact}
+	expect(t, "the first request", r.fail(c).Allowed, true)
+	r.Reset(r.now, 0, c.ID)
+	c.Hold.Serial++
+	expect(t, "the second request", r.fail(c).Allowed, false)
+}
