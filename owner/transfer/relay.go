@@ -40,6 +40,7 @@ func (c *Core) handleRelay(from membership.NodeID, m *Relay) {
 	case position < 1 || m.Route[position-1] != from: // so no message can travel in a circle
 	case position == len(m.Route)-1:
 		c.receive(m.Route[0], m.Boot, m.Message, m.Route)
+	case c.mayBeStale(m.Message):
 	default:
 		next := m.Route[position+1]
 		c.sendDirectly(next, m)
@@ -47,6 +48,13 @@ func (c *Core) handleRelay(from membership.NodeID, m *Relay) {
 			c.verifyLink(next)
 		}
 	}
+}
+
+// mayBeStale reports whether a message has batches that may have waited through a long pause of this node. A recipient
+// that has just started cannot tell, and would take their counters for current ones. The holder sends the batches again.
+func (c *Core) mayBeStale(m Message) bool {
+	_, hasBatches := m.(*Replicate)
+	return hasBatches && c.fence.closed && c.now < c.caughtUpAt
 }
 
 // handleProbe answers along the route by which the probe came. The route is nil if it came directly.

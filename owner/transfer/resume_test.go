@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -44,6 +45,26 @@ func TestNobodyHasReplacedANodeAfterAShortPause(t *testing.T) {
 	p.resumeAfter(1500 * time.Millisecond)
 	p.want(owner.Released, mine...)
 	p.wantRoute(mine[0], Elsewhere, "")
+}
+
+func TestAResumedNodePassesOnNoStaleBatches(t *testing.T) {
+	p, _ := holderAmongThree(t)
+	passesOn := func(m Message) bool {
+		p.wants = nil
+		p.hear("b", &Relay{Route: []membership.NodeID{"b", "a", "c"}, Message: m})
+		return slices.ContainsFunc(p.wants, func(a Action) bool {
+			send, _ := a.(Send)
+			_, relayed := send.Message.(*Relay)
+			return relayed
+		})
+	}
+	if !passesOn(&Replicate{}) {
+		t.Error("a batch is not passed on")
+	}
+	p.resumeAfter(3 * time.Second)
+	if passesOn(&Replicate{}) || !passesOn(&Heartbeat{}) {
+		t.Error("after the pause, a batch is passed on, or a heartbeat is not")
+	}
 }
 
 // A check that was sent into the silence would time out, and nobody would know whether it was counted.
