@@ -1,6 +1,7 @@
 package owner
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -17,7 +18,7 @@ const (
 // applyRefundReport gives back what was charged at the given time, for requests that were then denied.
 func (t *Table) applyRefundReport(p *partition, now, chargedAt int64, c *Call) {
 	// If the previous owner failed before it replicated the charge, the refund would return other requests' usage.
-	mayLackCharge := c.Hold.Kind == limit.Guess && chargedAt < p.acquiredAt
+	mayLackCharge := c.Hold.Kind == limit.Guess && !p.tenures.include(chargedAt)
 	_, found := p.find(c.ID)
 	if mayLackCharge || !found && !c.Rule.IsPart() {
 		return
@@ -32,6 +33,30 @@ func (t *Table) applyRefundReport(p *partition, now, chargedAt int64, c *Call) {
 	// Without its id, the next owner could apply the refund again. The refund must then not lower the replica.
 	refund.keepsCopies = !found || !t.rememberRefund(p, now, c)
 	_ = t.decideCounter(p, now, &refund, new(limit.Verdict)) // only a Take can fail
+}
+
+// tenures says when a node has held a partition, and so has every charge from that time. A node that stalls gives up its
+// partitions and acquires them again, so there are two periods.
+type tenures struct {
+	since                    int64
+	formerSince, formerUntil int64
+}
+
+func (ts tenures) include(at int64) bool {
+	return at >= ts.since || ts.formerSince <= at && at < ts.formerUntil
+}
+
+// noteTenure is called before a partition enters another phase.
+func (t *Table) noteTenure(p *partition, to Phase) {
+	switch {
+	case p.phase == Acquiring && to == Holding:
+		p.tenures.since = t.now()
+	case p.phase == Holding && to == Released:
+		p.tenures.formerSince = p.tenures.since
+		p.tenures.formerUntil = min(t.now(), cmp.Or(t.until.Load(), t.decidedUntil.Load()))
+	case to == None:
+		p.tenures = tenures{}
+	}
 }
 
 // rememberRefund adds the id of a refund to its counter, and reports whether there was room.

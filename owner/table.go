@@ -41,7 +41,9 @@ type Table struct {
 	// Every decision reads these, and they hardly ever change.
 	partitions []partition
 	until      atomic.Int64 // no decision is made as of later
-	quotaShare int64
+
+	decidedUntil atomic.Int64 // the last bound before until became 0
+	quotaShare   int64
 
 	_ [64]byte // keeps what changes often off their cache line
 
@@ -103,7 +105,11 @@ func NewTable(cfg Config) *Table {
 // caller's reading of the clock, is what stops it. A process that is stopped
 // between that reading and the decision decides what was read: as many calls as
 // there are goroutines in that gap. A new table has no bound.
-func (t *Table) DecideUntil(until int64) { t.until.Store(until) }
+func (t *Table) DecideUntil(until int64) {
+	if previous := t.until.Swap(until); until == 0 && previous != 0 {
+		t.decidedUntil.Store(previous)
+	}
+}
 
 // Places reports whether the counter of that name is to have this ID.
 func (t *Table) Places(id ID, name []byte) bool { return t.place == nil || t.place.ID(name) == id }
@@ -132,9 +138,7 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	case pt.phase == Released && ph == Replica:
 		t.demote(pt)
 	}
-	if ph == Holding && pt.phase == Acquiring {
-		pt.acquiredAt = t.now()
-	}
+	t.noteTenure(pt, ph)
 	if ph == Holding && len(pt.reports.byCounter) > 0 {
 		pt.reports.renew(t.now())
 	}

@@ -23,6 +23,7 @@ type ExactResult struct {
 
 const (
 	longestDelay = 600 * ms
+	longestStall = 1600 * ms // the node's fence closes, but nobody declares it dead
 	// Users come one after the other, so that some of them reach their limits during every delay.
 	userEvery   = 40 * ms
 	activeUsers = 6
@@ -178,6 +179,18 @@ func Delays(w *world) {
 			for range w.between(1, 3) {
 				w.delayOnce()
 			}
+		})
+	}
+}
+
+// LongStalls stalls one node after the other, for so long that each has to acquire its own partitions again.
+func LongStalls(w *world) {
+	for at := w.now; at < calmFor+faultsFor-s; at += 2 * s {
+		w.after(at-w.now, func() {
+			n := w.nodes[w.rand.IntN(len(w.nodes))]
+			// The receipts of one replica are late, so the node stalls with charges that it has not confirmed.
+			w.heldUntil[link{w.nodes[w.rand.IntN(len(w.nodes))], n}] = w.now + patience
+			w.after(patience/2, func() { w.stall(n, w.between(longestDelay, longestStall)) })
 		})
 	}
 }

@@ -6,9 +6,13 @@ import (
 )
 
 func delayed(seed uint64) Config {
+	fault := Delays
+	if seed%4 == 0 {
+		fault = LongStalls
+	}
 	return Config{
 		Seed: seed, Nodes: 3 + int(seed%3), Forwarders: int(seed % 2), Partitions: 8,
-		Keys: 1, Rate: 1, Metered: 200, Exact: true, Calm: true, Faults: []Fault{Delays},
+		Keys: 1, Rate: 1, Metered: 200, Exact: true, Calm: true, Faults: []Fault{fault},
 	}
 }
 

@@ -201,6 +201,29 @@ func TestARefundOfAnUnconfirmedChargeEndsWithItsOwner(t *testing.T) {
 	r.wantEmpty()
 }
 
+// The owner stalls, gives up its partitions and acquires them again. It has its own charges, but not those of a node
+// that decided meanwhile.
+func TestARefundOfAnUnconfirmedChargeSurvivesAStall(t *testing.T) {
+	r := newRig(t, 0)
+	rule := newRule(t, limit.FixedWindow, 10, time.Hour)
+	r.charge(rule, "k", 3)
+	r.down = true
+	r.deny(rule, "k", hold.Unconfirmed)
+	r.table.DecideUntil(r.now + int64(time.Second))
+	r.run(3 * time.Second)
+	r.queue.Refund(r.now, r.now, call(rule, "k", limit.Take, 2), known(hold.Unconfirmed))
+	r.run(time.Second)
+	r.table.DecideUntil(0)
+	for p := range partitions {
+		r.table.SetPhase(p, owner.Released)
+	}
+	r.takeOver(r.table)
+	r.table.DecideUntil(r.now + int64(time.Minute))
+	r.down = false
+	r.run(time.Second)
+	r.wantUsed(rule, "k", 3)
+}
+
 // The charge has expired by the time that its refund arrives, so the refund would give back later requests.
 func TestALateRefundFreesNoOtherRequest(t *testing.T) {
 	for _, algorithm := range []limit.Algorithm{limit.FixedWindow, limit.SlidingWindowLog, limit.TokenBucket} {
