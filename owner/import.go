@@ -75,6 +75,9 @@ func (t *Table) importBatch(p *partition, now int64, batch []Entry, skip func(ID
 		if skip != nil && skip(batch[i].ID) {
 			continue
 		}
+		if batch[i].Origin == HandedOff {
+			p.tenures.forgetFormer()
+		}
 		if err := t.receive(p, now, &batch[i]); err != nil {
 			refuse(i, err)
 		} else if batch[i].Tallied > 0 {

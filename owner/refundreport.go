@@ -13,6 +13,9 @@ const (
 
 	// promptRefund is for how long after its charge a bucket gets a refund in full, however fast it refills.
 	promptRefund = 50 * time.Millisecond
+
+	// quickestTakeover is the least time after a node's last decision until a peer takes over without a handoff.
+	quickestTakeover = int64(time.Second)
 )
 
 // applyRefundReport gives back what was charged at the given time, for requests that were then denied.
@@ -36,14 +39,19 @@ func (t *Table) applyRefundReport(p *partition, now, chargedAt int64, c *Call) {
 }
 
 // tenures says when a node has held a partition, and so has every charge from that time. A node that stalls gives up its
-// partitions and acquires them again, so there are two periods.
+// partitions and acquires them again, so there are two periods. The former period is forgotten if another node may have
+// decided in between, because a merge with that node's counters can absorb this node's charges.
 type tenures struct {
 	since                    int64
 	formerSince, formerUntil int64
 }
 
-func (ts tenures) include(at int64) bool {
+func (ts *tenures) include(at int64) bool {
 	return at >= ts.since || ts.formerSince <= at && at < ts.formerUntil
+}
+
+func (ts *tenures) forgetFormer() {
+	ts.formerSince, ts.formerUntil = 0, 0
 }
 
 // noteTenure is called before a partition enters another phase.
@@ -51,9 +59,14 @@ func (t *Table) noteTenure(p *partition, to Phase) {
 	switch {
 	case p.phase == Acquiring && to == Holding:
 		p.tenures.since = t.now()
+		if p.tenures.since-p.tenures.formerUntil >= quickestTakeover {
+			p.tenures.forgetFormer()
+		}
 	case p.phase == Holding && to == Released:
 		p.tenures.formerSince = p.tenures.since
 		p.tenures.formerUntil = min(t.now(), cmp.Or(t.until.Load(), t.decidedUntil.Load()))
+	case to == Replica:
+		p.tenures.forgetFormer()
 	case to == None:
 		p.tenures = tenures{}
 	}

@@ -210,9 +210,9 @@ func TestARefundOfAnUnconfirmedChargeSurvivesAStall(t *testing.T) {
 	r.down = true
 	r.deny(rule, "k", hold.Unconfirmed)
 	r.table.DecideUntil(r.now + int64(time.Second))
-	r.run(3 * time.Second)
+	r.run(1200 * time.Millisecond)
 	r.queue.Refund(r.now, r.now, call(rule, "k", limit.Take, 2), known(hold.Unconfirmed))
-	r.run(time.Second)
+	r.run(400 * time.Millisecond)
 	r.table.DecideUntil(0)
 	for p := range partitions {
 		r.table.SetPhase(p, owner.Released)
@@ -222,6 +222,36 @@ func TestARefundOfAnUnconfirmedChargeSurvivesAStall(t *testing.T) {
 	r.down = false
 	r.run(time.Second)
 	r.wantUsed(rule, "k", 3)
+}
+
+// Another node takes over without the unconfirmed charges. When the first owner returns, the merge absorbs those charges,
+// so their refunds would give back what the other node has counted.
+func TestARefundOfAnUnconfirmedChargeEndsWithATakeover(t *testing.T) {
+	r := newRig(t, 0)
+	rule := newRule(t, limit.FixedWindow, 10, time.Hour)
+	first, heir := r.table, r.newReplica()
+	r.charge(rule, "k", 3)
+	r.copyTo(heir)
+	r.down = true
+	for range 4 {
+		r.deny(rule, "k", hold.Unconfirmed)
+	}
+	first.DecideUntil(r.now + int64(time.Second))
+	r.run(4 * time.Second)
+	r.takeOver(heir)
+	r.charge(rule, "k", 7)
+
+	first.DecideUntil(0)
+	for p := range partitions {
+		first.SetPhase(p, owner.Released)
+		first.SetPhase(p, owner.Acquiring)
+	}
+	r.copyTo(first)
+	r.takeOver(first)
+	first.DecideUntil(r.now + int64(time.Minute))
+	r.down = false
+	r.run(time.Second)
+	r.wantUsed(rule, "k", 10)
 }
 
 // The charge has expired by the time that its refund arrives, so the refund would give back later requests.

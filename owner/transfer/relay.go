@@ -54,7 +54,8 @@ func (c *Core) handleRelay(from membership.NodeID, m *Relay) {
 // that has just started cannot tell, and would take their counters for current ones. The holder sends the batches again.
 func (c *Core) mayBeStale(m Message) bool {
 	_, hasBatches := m.(*Replicate)
-	return hasBatches && c.fence.closed && c.now < c.caughtUpAt
+	wasFenced := c.fence.closed || c.now < c.fence.since+catchUpTime // a quick reply can open the fence before the backlog is read
+	return hasBatches && wasFenced && c.now < c.caughtUpAt
 }
 
 // handleProbe answers along the route by which the probe came. The route is nil if it came directly.
