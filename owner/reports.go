@@ -13,8 +13,13 @@ func (t *Table) answerReport(p *partition, now int64, c *Call, v *limit.Verdict)
 	at := now - int64(min(c.Age, 2*limit.MaxWindow))
 	repeated := by.hasSettled(c.Hold.Serial) || p.reports.has(c.ID, c.Hold.Holder, c.Hold.Serial)
 	isRefund := c.Mode == limit.Refund
+	voidFrom := at
+	if isRefund {
+		// If a reset and a charge have the same time, the client gets its refund. An age is at least 1, so at may be 1 early.
+		voidFrom = at + 2
+	}
 	switch {
-	case repeated || t.wasReset(p, now, c.ID, at):
+	case repeated || t.wasReset(p, now, c.ID, voidFrom):
 	case isRefund:
 		t.applyRefundReport(p, now, at, c)
 	default:
