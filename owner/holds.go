@@ -87,6 +87,20 @@ func (p *partition) inUse(id ID) int64 {
 	return p.holds.sums[id].units
 }
 
+// inUseByOthers is like inUse, but leaves out the call's own hold. A look can arrive after the owner has granted that
+// hold, or has learned of it from the hold's node during a takeover.
+func (p *partition) inUseByOthers(c *Call) int64 {
+	units := p.inUse(c.ID)
+	if units == 0 || p.holds.holders[c.Hold.Holder] == nil {
+		return units
+	}
+	own, found := p.holds.holders[c.Hold.Holder].running[c.Hold.Serial]
+	if found && own.id == c.ID {
+		return max(0, units-own.counts())
+	}
+	return units
+}
+
 // holder returns the holds of that run, which it makes if there are none.
 func (t *Table) holder(p *partition, now int64, id uint64) *holder {
 	if p.holds == nil {

@@ -117,7 +117,7 @@ func (ts Tallies) usage(p *partition, now int64, id ID, y *tally) limit.State {
 func (ts Tallies) peek(p *partition, now int64, c *Call, usage limit.State) limit.Verdict {
 	v := c.Rule.Peek(usage, now, c.Least())
 	if p.phase == Holding || p.phase == Released { // a new owner's holds may be in the tally too
-		c.Rule.BesideHeld(&v, c.Least(), p.inUse(c.ID))
+		c.Rule.BesideHeld(&v, c.Least(), p.inUseByOthers(c))
 	}
 	if at, found := p.find(c.ID); found {
 		c.Rule.BesideLent(&v, now, c.Least(), ts.table.lent(p, at.slot(), now))

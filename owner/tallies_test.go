@@ -222,3 +222,21 @@ func TestATallySaysInUseOnlyWhileAHoldRuns(t *testing.T) {
 		lookAt(table, start, c, TallyConfirm, 10)
 	}
 }
+
+func TestALookIsNotDeniedByItsOwnHold(t *testing.T) {
+	table := tableIn(Holding)
+	TalliesOf(table).MarkComplete(0)
+	c := on(table, "alice", mustRule(t, per(5, time.Hour, limit.SlidingWindowLog)))
+	c.Cost = 5
+	c.Hold = limit.HoldRef{Kind: limit.Guess, Holder: 1, Serial: 1}
+	if v, err := answer(table, start, c); err != nil || !v.Allowed {
+		t.Fatal(v, err)
+	}
+	if !lookAt(table, start, c, TallyPeek, 5) {
+		t.Error("the request is denied by its own hold")
+	}
+	c.Hold.Serial++
+	if lookAt(table, start, c, TallyPeek, 5) {
+		t.Error("another request is allowed beside the hold")
+	}
+}

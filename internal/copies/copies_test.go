@@ -119,7 +119,7 @@ func TestLook(t *testing.T) {
 	} {
 		call := owner.Call{Partition: 4, Check: 7, Charge: limit.Charge{Rule: rule, Mode: c.mode, Cost: c.cost, Hold: limit.HoldRef{Serial: 9, Kind: c.kind}}}
 		look := Look(&call)
-		asks := look.Look && look.Mode == limit.Peek && look.Partition == 4 && look.Check == 7 && look.Hold == limit.HoldRef{Kind: c.kind}
+		asks := look.Look && look.Mode == limit.Peek && look.Partition == 4 && look.Check == 7 && look.Hold == call.Hold
 		if !asks || look.Cost != c.want || look.Step != c.step {
 			t.Errorf("%s: %+v", name, look)
 		}

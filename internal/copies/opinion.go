@@ -9,7 +9,7 @@ import (
 func Look(c *owner.Call) owner.Call {
 	look := owner.Call{ID: c.ID, Partition: c.Partition, Look: true, Check: c.Check}
 	look.Charge = limit.Charge{Counter: c.Counter, Rule: c.Rule, Cost: c.Cost, Mode: limit.Peek, Window: c.Window}
-	look.Hold.Kind = c.Hold.Kind
+	look.Hold = c.Hold
 	if c.Hold.Kind == limit.Guess {
 		look.Cost = max(1, min(c.Cost, c.Rule.Capacity()))
 	}
