@@ -89,6 +89,10 @@ func (c *callerLimits) needsRounding(l *limit.CallerLimit) bool {
 	return l.Starts == limit.StartsFirstRequest && isValid && c.shares.byName[l.Name] >= exactWindows
 }
 
+func (c *callerLimits) allHave(capability uint8) bool {
+	return c.cfg.AllHave == nil || c.cfg.AllHave(capability)
+}
+
 func (c *callerLimits) checkAvailable() error {
 	if c.cfg.NoCallerLimits {
 		return refuseLimit("is not accepted, because this node has caller_limits: false; remove it to use the node's rules")

@@ -32,6 +32,8 @@ const (
 
 	TemporaryOverrides = 7 // a temporary override inside a permanent one; see temporary.go
 	Horizons           = 7 // applies the records that replace the tombstones of clients and accounts
+
+	ExactWindows = 8 // keeps a counter's usage when its rule changes between sliding_window_counter and sliding_window_log
 )
 
 // releases has the first release that announces each level.
@@ -43,11 +45,12 @@ var releases = [...]struct {
 	{Refunds, "0.3.0"},
 	{Accounts, "0.4.0"},
 	{ResetMarks, "0.5.0"},
+	{ExactWindows, "0.6.0"},
 }
 
 const (
 	// Current is the level that this version announces.
-	Current = ResetMarks
+	Current = ExactWindows
 	// Minimum is the lowest level that this version accepts in its cluster: the level of the previous release.
 	Minimum = ResetMarks
 	// Highest is the highest level that fits into the four bits which gossip has for it.
