@@ -23,6 +23,10 @@ type CallerLimit struct {
 	Estimate   int64
 	OnFailure  OnFailure
 	Durability Durability
+	// Exact makes a SlidingWindowCounter count like a SlidingWindowLog while Limit is at most [MaxExact]. The counter
+	// stays the same, so usage carries over when Limit or Exact changes. Exact has no effect on other algorithms, or
+	// while the cluster has a node of version 0.5.0.
+	Exact bool
 }
 
 // CallerTier is the Tier of a [Rule] that was made from a [CallerLimit].

@@ -3,7 +3,7 @@ package limit
 // Used returns how many units count against r in a state that was counted under the rule from. The result
 // exceeds the capacity if the limit was lowered, or if a hold cost more than was left.
 func (r *Rule) Used(from *Rule, s State, now int64) int64 {
-	if r.Algorithm != from.Algorithm {
+	if !r.sharesUsageWith(from) {
 		return 0
 	}
 	if b, ok := from.strategy.(*bucket); ok { // Carry would cut the deficit to the capacity

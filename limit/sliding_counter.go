@@ -150,6 +150,9 @@ func (k *slidingCounter) freshAt(s State) int64 {
 // carry keeps the counts. If the window's length changes, it counts the estimate as used in the
 // window that contains now.
 func (k *slidingCounter) carry(from strategy, s State, now int64) State {
+	if log, ok := from.(*slidingLog); ok {
+		return k.carryLog(log, s, now)
+	}
 	old := from.(*slidingCounter)
 	if k.window == old.window {
 		return s

@@ -47,6 +47,7 @@ func (o *options) callerLimit(name string, n int64, per time.Duration) limit.Cal
 		l.Algorithm = limit.Concurrency
 		return l
 	}
+	l.Exact = l.Algorithm == 0
 	l.Algorithm = cmp.Or(l.Algorithm, limit.SlidingWindowCounter)
 	l.Window = per
 	if l.Algorithm == limit.LeakyBucket {
@@ -142,8 +143,9 @@ func Denied(write func(w http.ResponseWriter, r *http.Request, v *limit.Verdict)
 	return func(o *options) { o.denied = write }
 }
 
-// Algorithm selects how requests are counted. The default is [limit.SlidingWindowCounter], or
-// [limit.LeakyBucket] for [Limiter.Transport]. Changing the algorithm resets the limit's usage.
+// Algorithm selects how requests are counted. The default is a sliding window, which is exact for limits of up to 20,
+// and a [limit.SlidingWindowCounter] for larger limits. For [Limiter.Transport], it is a [limit.LeakyBucket].
+// Changing to any other algorithm resets the limit's usage.
 func Algorithm(algorithm limit.Algorithm) Option {
 	return func(o *options) { o.limit.Algorithm = algorithm }
 }

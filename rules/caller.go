@@ -37,11 +37,22 @@ func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 		return nil, &limit.InputError{Field: r.problems[0].Field, Problem: r.problems[0].Text}
 	}
 	c := &CallerRule{tier: r.compile(ed)}
+	if l.Exact && l.Algorithm == limit.SlidingWindowCounter && l.Limit <= limit.MaxExact {
+		countExactly(c.Rule())
+	}
 	markAsCallers(c.Rule())
 	for _, backstop := range c.tier.byAddress {
 		markAsCallers(&backstop.rule)
 	}
 	return c, nil
+}
+
+// countExactly turns a compiled sliding counter into a log. Its counters keep their names, which contain the algorithm.
+func countExactly(r *limit.Rule) {
+	spec := r.Spec
+	spec.Algorithm = limit.SlidingWindowLog
+	log, _ := r.WithSpec(spec) // cannot fail: a log accepts the same windows, and the limit is small
+	*r = *log
 }
 
 func markAsCallers(r *limit.Rule) {

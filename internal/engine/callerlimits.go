@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -61,6 +62,7 @@ func (c *callerLimits) compile(l limit.CallerLimit) (*rules.CallerRule, error) {
 	if err := c.checkAvailable(); err != nil {
 		return nil, err
 	}
+	l.Exact = l.Exact && c.allHave(level.ExactWindows)
 	now := c.cfg.Now()
 	c.mu.RLock()
 	known := c.inUse[l]

@@ -250,7 +250,7 @@ var layers = map[string]layer{
 		"counts what a node does; it reads the node through what it is given"},
 	"internal/usage": {[]string{"internal/base/address", "internal/base/author", "internal/base/clientname", "internal/base/wait", "internal/listing", "internal/observe/watch", "front", "limit", "owner", "rules", "rules/descriptor", "status"},
 		"it reads and resets counters through interfaces, and decides no request"},
-	"internal/engine": {[]string{"internal/usage", "internal/listing", "internal/base/localonly", "internal/base/undo", "front", "hold", "internal/observe/watch", "limit", "owner", "rules", "rules/descriptor", "status"},
+	"internal/engine": {[]string{"internal/usage", "internal/level", "internal/listing", "internal/base/localonly", "internal/base/undo", "front", "hold", "internal/observe/watch", "limit", "owner", "rules", "rules/descriptor", "status"},
 		"decides requests, wherever the counters are: it knows no router, ring or member"},
 	"internal/holds": {[]string{"internal/reports", "internal/shares", "forward", "forward/peerrpc", "hold", "internal/base/wait", "internal/transport/batch", "limit", "membership", "owner", "owner/transfer", "rules/descriptor"},
 		"gives holds a clock and a network; it knows its node only through small interfaces"},

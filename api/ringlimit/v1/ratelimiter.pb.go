@@ -610,7 +610,10 @@ type CallerLimit struct {
 	Durability string `protobuf:"bytes,11,opt,name=durability,proto3" json:"durability,omitempty"`
 	// Replaces the key of the request. A node of version 0.2.0 ignores the limit and applies
 	// its rules. If you send the key only here, such a node refuses the request instead.
-	Key           string `protobuf:"bytes,12,opt,name=key,proto3" json:"key,omitempty"`
+	Key string `protobuf:"bytes,12,opt,name=key,proto3" json:"key,omitempty"`
+	// Makes a sliding_window_counter count like a sliding_window_log while limit is at most 20.
+	// The counter stays the same. Nodes of version 0.5.0 and earlier ignore this field.
+	Exact         bool `protobuf:"varint,13,opt,name=exact,proto3" json:"exact,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -727,6 +730,13 @@ func (x *CallerLimit) GetKey() string {
 		return x.Key
 	}
 	return ""
+}
+
+func (x *CallerLimit) GetExact() bool {
+	if x != nil {
+		return x.Exact
+	}
+	return false
 }
 
 // RefundRequest repeats the fields of the original check. Its cost is the amount to
@@ -2741,7 +2751,7 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_cost\"\xea\x02\n" +
+	"\x05_cost\"\x80\x03\n" +
 	"\vCallerLimit\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\talgorithm\x18\x02 \x01(\tR\talgorithm\x12\x19\n" +
@@ -2758,7 +2768,8 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\n" +
 	"durability\x18\v \x01(\tR\n" +
 	"durability\x12\x10\n" +
-	"\x03key\x18\f \x01(\tR\x03keyB\b\n" +
+	"\x03key\x18\f \x01(\tR\x03key\x12\x14\n" +
+	"\x05exact\x18\r \x01(\bR\x05exactB\b\n" +
 	"\x06_limit\"\xcb\x03\n" +
 	"\rRefundRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

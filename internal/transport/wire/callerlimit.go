@@ -21,6 +21,7 @@ const (
 	lOnFailure  = ten
 	lDurability = n11
 	lKey        = n12
+	lExact      = n13
 )
 
 // appendKey appends a request's key, and its limit if it has one. The key is then inside the limit. A node
@@ -44,7 +45,8 @@ func appendKey(b []byte, req *limit.Request) []byte {
 	b = appendNumber(b, lEstimate, uint64(l.Estimate))
 	b = appendString(b, lOnFailure, l.OnFailure.String())
 	b = appendString(b, lDurability, l.Durability.String())
-	return end(appendString(b, lKey, req.Key), at)
+	b = appendString(b, lKey, req.Key)
+	return end(appendBool(b, lExact, l.Exact), at)
 }
 
 // maxLimitSize bounds what a limit adds to a request.
@@ -104,6 +106,8 @@ func (l *limitField) set(f field) (err error) {
 		l.durability, err = text("limit.durability", f.bytes)
 	case lKey | kindBytes:
 		l.key, err = text("limit.key", f.bytes)
+	case lExact | kindVarint:
+		l.value.Exact = f.number != 0
 	}
 	return err
 }

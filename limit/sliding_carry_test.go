@@ -1,0 +1,81 @@
+package limit
+
+import (
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+)
+
+func slidingRule(t *rapid.T, algorithm Algorithm, n int64, window time.Duration) *Rule {
+	rule, err := NewRule(Spec{Algorithm: algorithm, Limit: n, Window: window})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return rule
+}
+
+// A client sends requests under a sliding counter, and then under a log with the same limit. After the change, it gets
+// no request that an exact log of all its requests would deny. Each denial names the exact wait, and two windows later
+// the log is exact.
+func TestLawACounterThatBecomesALogAllowsNothingEarly(t *testing.T) {
+	const window = time.Minute
+	rapid.Check(t, func(t *rapid.T) {
+		n := rapid.Int64Range(1, MaxExact).Draw(t, "limit")
+		counter, log := slidingRule(t, SlidingWindowCounter, n, window), slidingRule(t, SlidingWindowLog, n, window)
+		var state State
+		var allowedAt []int64
+		now := int64(1_700_000_000 * time.Second)
+		pause := func() { now += rapid.Int64Range(0, int64(window)*2/n).Draw(t, "pause") }
+		for range rapid.IntRange(0, 60).Draw(t, "requests before") {
+			pause()
+			var v Verdict
+			if state, v = counter.Take(state, now, 1); v.Allowed {
+				allowedAt = append(allowedAt, now)
+			}
+		}
+
+		changedAt, stored := now, counter
+		for range 80 {
+			pause()
+			var v Verdict
+			if log.ApplyCarried(stored, &Charge{Cost: 1}, &state, &v, now) {
+				stored = log
+			}
+			fits := int64(len(allowedAt)) < n || now-allowedAt[int64(len(allowedAt))-n] >= int64(window)
+			if v.Allowed && !fits || !v.Allowed && fits && now-changedAt >= int64(2*window) {
+				t.Fatalf("%v after the change: %+v", time.Duration(now-changedAt), v)
+			}
+			if v.Allowed {
+				allowedAt = append(allowedAt, now)
+				continue
+			}
+			allowsAfter := func(wait time.Duration) bool {
+				at := now + int64(wait)
+				return log.Peek(log.Carry(stored, frozen(state), at), at, 1).Allowed
+			}
+			if !allowsAfter(v.RetryAfter) || allowsAfter(v.RetryAfter-1) || v.ResetAfter < v.RetryAfter {
+				t.Fatalf("the wait is not exact: %+v", v)
+			}
+		}
+	})
+}
+
+func TestLawALogThatBecomesACounterKeepsItsUsage(t *testing.T) {
+	const window = time.Minute
+	rapid.Check(t, func(t *rapid.T) {
+		log, counter := slidingRule(t, SlidingWindowLog, MaxExact, window), slidingRule(t, SlidingWindowCounter, MaxExact+1, window)
+		var state State
+		now := int64(1_700_000_000 * time.Second)
+		for range rapid.IntRange(0, 60).Draw(t, "requests") {
+			now += rapid.Int64Range(0, int64(window/10)).Draw(t, "pause")
+			state, _ = log.Take(state, now, 1)
+		}
+		used := log.Used(log, state, now)
+		var v Verdict
+		counter.ApplyCarried(log, &Charge{Mode: Peek, Cost: MaxExact + 1}, &state, &v, now)
+		if v.Remaining != MaxExact+1-used || counter.Used(log, state, now) != used || v.RetryAfter != log.Peek(state, now, 1).ResetAfter {
+			t.Fatalf("%d were used: %+v", used, v)
+		}
+	})
+}
