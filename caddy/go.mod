@@ -8,7 +8,7 @@ require (
 	github.com/caddyserver/caddy/v2 v2.11.9
 	github.com/dustin/go-humanize v1.1.0
 	github.com/prometheus/client_golang v1.25.0
-	github.com/ringlimit/ringlimit v0.0.0
+	github.com/ringlimit/ringlimit v0.6.0
 	golang.org/x/net v0.63.0
 )
 

@@ -16,11 +16,11 @@ require (
 	github.com/gin-gonic/gin v1.12.0
 	github.com/gofiber/fiber/v3 v3.7.0
 	github.com/labstack/echo/v4 v4.16.6
-	github.com/ringlimit/ringlimit v0.0.0
-	github.com/ringlimit/ringlimit/adapters/connectlimit v0.0.0
-	github.com/ringlimit/ringlimit/adapters/echolimit v0.0.0
-	github.com/ringlimit/ringlimit/adapters/fiberlimit v0.0.0
-	github.com/ringlimit/ringlimit/adapters/ginlimit v0.0.0
+	github.com/ringlimit/ringlimit v0.6.0
+	github.com/ringlimit/ringlimit/adapters/connectlimit v0.6.0
+	github.com/ringlimit/ringlimit/adapters/echolimit v0.6.0
+	github.com/ringlimit/ringlimit/adapters/fiberlimit v0.6.0
+	github.com/ringlimit/ringlimit/adapters/ginlimit v0.6.0
 	github.com/valyala/fasthttp v1.81.0
 	google.golang.org/protobuf v1.36.12
 )

@@ -3,7 +3,7 @@ module github.com/ringlimit/ringlimit/api/conformance
 
 go 1.26.0
 
-require github.com/ringlimit/ringlimit v0.0.0
+require github.com/ringlimit/ringlimit v0.6.0
 
 require (
 	github.com/KimMachineGun/automemlimit v1.0.1 // indirect
