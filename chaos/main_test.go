@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/ringlimit/ringlimit/chaos/fault"
+	"github.com/ringlimit/ringlimit/internal/base/hosttest"
 	"github.com/ringlimit/ringlimit/internal/longtest"
 )
 
@@ -117,6 +118,8 @@ func program(t *testing.T) string {
 	if testing.Short() {
 		t.Skip("it starts processes")
 	}
+	hosttest.NeedProc(t)          // to find the processes of a run
+	hosttest.NeedLoopbackRange(t) // each node has its own address
 	b, err := binary()
 	if err != nil {
 		t.Fatal(err)

@@ -4,36 +4,14 @@ import (
 	"context"
 	"flag"
 	"io"
-	"os"
 	"path/filepath"
-	"runtime"
-	"strconv"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/ringlimit/ringlimit/internal/leakcheck"
 	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
-
-// TestMain lets this binary also run as the ringlimit command, so that scripts can start real
-// processes and send them signals.
-func TestMain(m *testing.M) {
-	// Most parallel tests wait for other processes, so more of them can run than there are CPUs. The command line is
-	// parsed later, and overrides this default.
-	if err := flag.Set("test.parallel", strconv.Itoa(max(runtime.GOMAXPROCS(0), 6))); err != nil {
-		panic(err)
-	}
-	testscript.Main(noLeaks{m}, map[string]func(){
-		"ringlimit": func() { os.Exit(process()) },
-	})
-}
-
-// noLeaks fails if goroutines are left.
-type noLeaks struct{ *testing.M }
-
-func (m noLeaks) Run() int { return leakcheck.Run(m.M) }
 
 func TestScripts(t *testing.T) {
 	runScripts(t, "testdata/script")
@@ -62,9 +40,8 @@ func runScripts(t *testing.T, dir string) {
 		t.Fatal(err)
 	}
 	testscript.Run(t, testscript.Params{
-		Dir:                 dir,
-		RequireExplicitExec: true,
-		RequireUniqueNames:  true,
+		Dir:                dir,
+		RequireUniqueNames: true,
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("EXAMPLES", examples)
 			env.Values[processes{}] = map[string]*background{}

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/ringlimit/ringlimit/internal/base/hosttest"
 	"github.com/ringlimit/ringlimit/internal/launch"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
@@ -24,8 +25,9 @@ import (
 // oversized input.
 const memoryCap = 64 << 20
 
-// skipWithRaceDetector skips a test of memory use, which the race detector multiplies.
-func skipWithRaceDetector(t *testing.T) {
+// needMemoryFigures skips a test of memory use if /proc does not report the use, or the race detector multiplies it.
+func needMemoryFigures(t *testing.T) {
+	hosttest.NeedProc(t)
 	info, _ := debug.ReadBuildInfo()
 	if slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		t.Skip("the race detector needs more memory than the cap allows")

@@ -22,7 +22,7 @@ import (
 // under a memory cap. The input is ten times the limit. With -v the test prints what each refusal
 // costs, including the start of the process.
 func TestFilesRefuseOversizedInput(t *testing.T) {
-	skipWithRaceDetector(t)
+	needMemoryFigures(t)
 	t.Parallel()
 	const (
 		mib      = 1 << 20

@@ -37,7 +37,7 @@ const (
 // memory cap while it does. The input is ten times the size limit, or as many entries as fit within
 // the size limit. With -v the test prints what each refusal costs.
 func TestPortsRefuseOversizedInput(t *testing.T) {
-	skipWithRaceDetector(t)
+	needMemoryFigures(t)
 	t.Parallel()
 	const mib = 1 << 20
 	descriptors := emptyFields(2, 2_000_000)

@@ -348,6 +348,8 @@ var layers = map[string]layer{
 		"virtual time for the tests of all packages"},
 	"internal/leakcheck": {nil,
 		"finds goroutines that the tests of any package have left"},
+	"internal/base/hosttest": {nil,
+		"skips the tests of any package that need a feature of Linux"},
 	"internal/longtest": {nil,
 		"marks the long tests of any package"},
 	"internal/typecheck": {nil,
@@ -500,10 +502,10 @@ var testImports = map[string]layer{
 }
 
 // testOnly lists our packages that only tests may import.
-var testOnly = []string{"internal/bubble", "internal/leakcheck", "internal/longtest", "internal/server/servertest", "internal/simkit", "membership/gossip/memnet"}
+var testOnly = []string{"internal/bubble", "internal/base/hosttest", "internal/leakcheck", "internal/longtest", "internal/server/servertest", "internal/simkit", "membership/gossip/memnet"}
 
 // everyTest lists our packages that the tests of all folders may import.
-var everyTest = []string{"internal/bubble", "internal/leakcheck", "internal/longtest", "internal/server/servertest", "internal/simkit"}
+var everyTest = []string{"internal/bubble", "internal/base/hosttest", "internal/leakcheck", "internal/longtest", "internal/server/servertest", "internal/simkit"}
 
 // testDependencies may be imported by every test, as may dependencies above, and
 // by nothing else.

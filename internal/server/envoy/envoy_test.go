@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
-	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -25,6 +24,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
+	"github.com/ringlimit/ringlimit/internal/base/hosttest"
 	"github.com/ringlimit/ringlimit/internal/leakcheck"
 	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/server"
@@ -123,9 +123,7 @@ func yearly(n uint32) *config.RateLimitPolicy {
 // Two replicas with what Envoy Gateway gives its pods find each other, and follow its control plane.
 func TestRatelimitBehindControlPlane(t *testing.T) {
 	longtest.Skip(t)
-	if runtime.GOOS != "linux" {
-		t.Skip("needs a loopback address for each pod")
-	}
+	hosttest.NeedLoopbackRange(t) // each pod has its own address
 	t.Parallel()
 	plane := &controlPlane{t: t, ca: testca.New(), address: "127.0.0.1:0"}
 	stop := plane.start()

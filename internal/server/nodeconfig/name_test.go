@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/base/hosttest"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
@@ -26,8 +27,6 @@ func TestNodeName(t *testing.T) {
 	}{
 		{"given", settings.Node{Name: "n", DataDir: "/nowhere"}, nameless, "n"},
 		{"host and port", settings.Node{Gossip: "127.0.0.1:7713"}, host, "web-1-7713"},
-		{"a folder that takes no file", settings.Node{DataDir: "/proc/self", Gossip: "127.0.0.1:7713"}, host, "web-1-7713"},
-		{"a folder that cannot be made", settings.Node{DataDir: "/proc/self/data", Gossip: "127.0.0.1:7713"}, host, ""},
 		{"no fixed port", settings.Node{Gossip: "127.0.0.1:0"}, host, ""},
 		{"no host name", settings.Node{Gossip: "127.0.0.1:7703"}, nameless, ""},
 	} {
@@ -35,6 +34,37 @@ func TestNodeName(t *testing.T) {
 		if got != tt.want || (err != nil) != (tt.want == "") {
 			t.Errorf("%s: got %q, %v, want %q", tt.name, got, err, tt.want)
 		}
+	}
+}
+
+// nameWithDataDir returns the name of a node on the host web-1.
+func nameWithDataDir(dir string) (string, error) {
+	node := settings.Node{DataDir: dir, Gossip: "127.0.0.1:7713"}
+	host := func() (string, error) { return "web-1", nil }
+	return nodeName(&settings.Settings{Node: node}, host, slog.New(slog.DiscardHandler))
+}
+
+func TestNodeNameWithAReadOnlyDataDirectory(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "data")
+	if err := os.Mkdir(dir, 0o500); err != nil {
+		t.Fatal(err)
+	}
+	if os.Geteuid() == 0 { // root ignores permissions, but cannot create a file in /proc
+		hosttest.NeedProc(t)
+		dir = "/proc/self"
+	}
+	if got, err := nameWithDataDir(dir); got != "web-1-7713" || err != nil {
+		t.Errorf("got %q, %v, want the host and the port", got, err)
+	}
+}
+
+func TestNodeNameWithADataDirectoryThatCannotBeCreated(t *testing.T) {
+	brokenLink := filepath.Join(t.TempDir(), "volume")
+	if err := os.Symlink("missing", brokenLink); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := nameWithDataDir(filepath.Join(brokenLink, "data")); got != "" || err == nil {
+		t.Errorf("got %q, %v, want an error", got, err)
 	}
 }
 
