@@ -11,7 +11,7 @@ export GOFLAGS="${GOFLAGS:-} -vet=off -trimpath -gcflags=all=-dwarf=false -ldfla
 # The compiler, the linker and vet save a fifth of their time if they collect no garbage. Tests are not affected.
 GOFLAGS+=" '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'"
 
-# This tag leaves out Gin's MessagePack codec, which takes longer to compile than all four frameworks of the adapters.
+# This tag leaves out Gin's MessagePack codec, which takes longer to compile than all the frameworks of the adapters.
 GOFLAGS+=" -tags=nomsgpack"
 
 # These large libraries do little work in the tests, and compile a quarter faster without inlining.

@@ -87,7 +87,7 @@ func frameworks() []framework {
 		skip: func(h string) limiter.Option {
 			return echolimit.Skip(func(c echo.Context) bool { return c.Request().Header.Get(h) != "" })
 		},
-	}, {
+	}, echo5Framework(), {
 		name: "fiber", serve: serveFiber, seesErrorHandler: true,
 		by: func(h string) limiter.Option {
 			return fiberlimit.By(func(c fiber.Ctx) string { return c.Get(h) })

@@ -6,6 +6,7 @@ go 1.26.0
 replace (
 	github.com/ringlimit/ringlimit => ../..
 	github.com/ringlimit/ringlimit/adapters/connectlimit => ../connectlimit
+	github.com/ringlimit/ringlimit/adapters/echo5limit => ../echo5limit
 	github.com/ringlimit/ringlimit/adapters/echolimit => ../echolimit
 	github.com/ringlimit/ringlimit/adapters/fiberlimit => ../fiberlimit
 	github.com/ringlimit/ringlimit/adapters/ginlimit => ../ginlimit
@@ -16,8 +17,10 @@ require (
 	github.com/gin-gonic/gin v1.12.0
 	github.com/gofiber/fiber/v3 v3.7.0
 	github.com/labstack/echo/v4 v4.16.6
+	github.com/labstack/echo/v5 v5.4.7
 	github.com/ringlimit/ringlimit v0.6.0
 	github.com/ringlimit/ringlimit/adapters/connectlimit v0.6.0
+	github.com/ringlimit/ringlimit/adapters/echo5limit v0.6.0
 	github.com/ringlimit/ringlimit/adapters/echolimit v0.6.0
 	github.com/ringlimit/ringlimit/adapters/fiberlimit v0.6.0
 	github.com/ringlimit/ringlimit/adapters/ginlimit v0.6.0
