@@ -475,7 +475,7 @@ var testImports = map[string]layer{
 		"its tests and examples have real rules answer"},
 	"front/spoefront": {[]string{"ringlimittest", "rules"},
 		"its tests have real rules answer"},
-	"limiter": {[]string{"client", "front/grpcfront", "ringlimittest"},
+	"limiter": {[]string{"client", "front/grpcfront", "internal/launch", "ringlimittest"},
 		"its tests and examples need no cluster, and its limits also work through the Go client"},
 	"ringlimittest": {[]string{root},
 		"it is held against a real node"},
