@@ -39,7 +39,7 @@ func newFixedWindow(s Spec) *fixedWindow {
 		f.unaligned, f.longest = true, f.window
 	}
 	if s.Calendar != NoCalendar {
-		f.zone, _ = time.LoadLocation(s.Timezone)
+		f.zone, _ = loadZone(s.Timezone)
 		f.day = int(s.BillingDay)
 	}
 	return f

@@ -141,7 +141,7 @@ func (s Spec) checkTimezone() *SpecError {
 	if s.Calendar == NoCalendar {
 		return &SpecError{"timezone", "needs a fixed_window with window: day or month"}
 	}
-	return checkTimezoneName(s.Timezone, time.LoadLocation)
+	return checkTimezoneName(s.Timezone, loadZone)
 }
 
 func (s Spec) checkBurst() *SpecError {

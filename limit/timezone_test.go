@@ -17,3 +17,18 @@ func TestMissingTimezoneDatabaseNamesTheImport(t *testing.T) {
 		t.Errorf("for a misspelled name, the error is %v", err)
 	}
 }
+
+func TestRulesShareTheirTimezone(t *testing.T) {
+	const rules = 200
+	zones := map[*time.Location]bool{}
+	for n := range int64(rules) {
+		rule, err := NewRule(Spec{Algorithm: FixedWindow, Limit: n, Calendar: CalendarMonth, Timezone: exampleTimezone})
+		if err != nil {
+			t.Fatal(err)
+		}
+		zones[rule.strategy.(*fixedWindow).zone] = true
+	}
+	if len(zones) > rules*3/4 { // with the race detector, a sync.Pool drops a quarter of what it is given
+		t.Errorf("%d rules have %d copies of their zone", rules, len(zones))
+	}
+}
