@@ -64,7 +64,7 @@ var (
 	// ErrNotReceiving means that this node neither acquires nor holds the
 	// partition: counters that arrive for it come too late.
 	ErrNotReceiving = errors.New("this node neither acquires nor holds the partition")
-	// ErrFull means that the memory bound is reached and the counter is new.
+	// ErrFull means that the memory bound is reached, and the counter or its rule is new.
 	// Counters that exist are never given up for new ones.
 	ErrFull = errors.New("the memory for counters is used up")
 	// ErrLater means that the call is not answered yet: a Late will be.

@@ -10,6 +10,6 @@ func (t *Table) HasRoomFor(partitions int) bool {
 		samples = max(samples, int64(r.Owned)/4) // as in afterFailure
 		usable -= int64(r.Unusable * float64(m.max))
 	}
-	needed := m.sampled.Load() * int64(partitions) / samples
+	needed := m.withRules(m.sampled.Load() * int64(partitions) / samples)
 	return needed <= usable-usable/8
 }

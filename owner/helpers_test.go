@@ -126,6 +126,11 @@ func check(t fataler, tab *Table) {
 			t.Fatalf("prefix %q counts %d names, want %d", e.text, e.names, want)
 		}
 	}
+	var bytesOfRules int64
+	for n := range refs {
+		bytesOfRules += bytesOfRule(tab.rules.at(n))
+	}
+	bytes += max(bytesOfRules-uncountedRuleBytes, 0)
 	if used := tab.memory.used.Load(); used != bytes {
 		t.Fatalf("%d bytes are accounted for, there are %d", used, bytes)
 	}

@@ -28,6 +28,7 @@ type memory struct {
 	// These are parts of used.
 	held      atomic.Int64 // holds
 	tallied   atomic.Int64 // tallies
+	rules     atomic.Int64 // the rules that counters use
 	reportIDs atomic.Int64 // how many reports the counters remember
 	sampled   atomic.Int64 // the partitions in phase Holding, without their holds and tallies
 
@@ -61,7 +62,18 @@ func (m *memory) afterFailure(more int64) int64 {
 	}
 	// Early in a handoff the sample is so small that a single long log would make the table look full.
 	samples := max(m.samples.Load(), int64(r.Owned)/4, 1)
-	return (m.sampled.Load()+more)*int64(r.Most)/samples + m.held.Load() + m.tallied.Load()
+	return m.withRules((m.sampled.Load()+more)*int64(r.Most)/samples) + m.held.Load() + m.tallied.Load()
+}
+
+// withRules returns how many bytes counters of the given size would take together with their rules, if they had as
+// many different rules as the table's present counters.
+func (m *memory) withRules(counters int64) int64 {
+	rules := m.rules.Load()
+	if rules <= 0 {
+		return counters
+	}
+	present := max(m.used.Load()-rules-m.held.Load()-m.tallied.Load(), m.sampled.Load(), 1)
+	return counters + int64(float64(rules)*float64(counters)/float64(present))
 }
 
 // committed returns how many bytes are used, or are kept free for a failure.

@@ -12,11 +12,17 @@ import (
 // registry numbers the rules, so that a slot names its rule in four bytes that
 // the garbage collector need not look at. Rules with the same content have the
 // same number. Readers take no lock: each change publishes a new ruleset.
+//
+// Each counter may have a rule of its own, so the rules that counters use count toward the table's memory.
 type registry struct {
 	current atomic.Pointer[ruleset]
+	memory  *memory
+
+	inUse atomic.Int64 // how many rules have references
+	bytes atomic.Int64 // of the rules that have references
 
 	mu    sync.Mutex // held to publish
-	bound int        // how many rules to hold before those no counter uses are forgotten
+	bound int        // how many rules without references to hold before they are forgotten
 }
 
 // ruleset is immutable, except for the reference counts and the entries whose numbers it has not given
@@ -32,12 +38,32 @@ type entry struct {
 	refs atomic.Int64 // slots that bear the number
 }
 
-// unusedRules bounds what a peer can make us remember. Rules that counters use
-// are bounded by the memory for counters.
-const unusedRules = 1 << 16
+const (
+	// ruleBytes is about what a compiled rule takes on the heap, with its place in the registry.
+	ruleBytes = 512
+	// uncountedRuleBytes is the room for rules that a table has in addition to its memory. Most tables need no more.
+	uncountedRuleBytes = 1024 * ruleBytes
 
-func (g *registry) init() {
-	g.bound = unusedRules
+	// Rules that no counter uses may take a sixteenth of the table's memory in addition, within these bounds.
+	minUnusedRules = 1 << 12
+	unusedRules    = 1 << 16
+)
+
+// bytesOfRule includes the forms of the rule that are compiled for older nodes.
+func bytesOfRule(r *limit.Rule) int64 {
+	bytes := int64(ruleBytes)
+	if r.Compatible() != r {
+		bytes *= 2
+	}
+	if r.ForOlderNodes() != r {
+		bytes *= 2
+	}
+	return bytes
+}
+
+func (g *registry) init(m *memory) {
+	g.memory = m
+	g.bound = int(min(max(m.max/16/ruleBytes, minUnusedRules), unusedRules))
 	g.current.Store(&ruleset{entries: make([]*entry, 1)})
 }
 
@@ -80,12 +106,50 @@ func (g *registry) acquire(r *limit.Rule) uint32 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	n = g.number(r)
-	g.current.Load().entries[n].refs.Add(1)
+	if e := g.current.Load().entries[n]; e.refs.Add(1) == 1 {
+		g.count(e.rule, 1)
+	}
 	return n
 }
 
 // release gives a reference back.
-func (g *registry) release(number uint32) { g.current.Load().entries[number].refs.Add(-1) }
+func (g *registry) release(number uint32) {
+	if e := g.current.Load().entries[number]; e.refs.Add(-1) == 0 {
+		g.count(e.rule, -1)
+	}
+}
+
+// count records that a rule has got its first reference (sign is 1) or has lost its last reference (sign is -1).
+func (g *registry) count(r *limit.Rule, sign int64) {
+	g.inUse.Add(sign)
+	change := sign * bytesOfRule(r)
+	after := g.bytes.Add(change)
+	before := after - change
+	counted := max(after, uncountedRuleBytes) - max(before, uncountedRuleBytes)
+	g.memory.add(counted)
+	g.memory.rules.Add(counted)
+}
+
+// isFree reports whether a counter can use the rule without asking for memory.
+func (g *registry) isFree(r *limit.Rule) bool {
+	return g.bytes.Load() < uncountedRuleBytes || g.find(r.ID()) != nil
+}
+
+// hasTooManyUnused reports whether it is time to forget the rules that no counter uses. The caller holds mu.
+func (g *registry) hasTooManyUnused(set *ruleset) bool {
+	return set.numbers.Len()-int(g.inUse.Load()) >= g.bound
+}
+
+// tidy frees the rules of counters that are gone, if there are many such rules.
+func (g *registry) tidy() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if set := g.current.Load(); g.hasTooManyUnused(set) {
+		next := *set
+		next.forget(new(cowmap.Edit))
+		g.current.Store(&next)
+	}
+}
 
 // retain counts one more reference, unless there is none: then the rule may be
 // forgotten at any moment, and only the holder of the registry's lock may
@@ -119,9 +183,8 @@ func (g *registry) add(rules ...*limit.Rule) *ruleset {
 		if next.numbers.Get(r.ID()) != 0 {
 			continue
 		}
-		if next.numbers.Len() >= g.bound {
+		if g.hasTooManyUnused(&next) {
 			next.forget(edit)
-			g.bound = max(unusedRules, 2*next.numbers.Len())
 		}
 		n := next.unused()
 		next.entries[n] = &entry{rule: r.Stored()} // other nodes' calls get this rule, and may want to wait
@@ -134,12 +197,11 @@ func (g *registry) add(rules ...*limit.Rule) *ruleset {
 // forget drops the rules that no counter uses. They can be learned again.
 func (s *ruleset) forget(edit *cowmap.Edit) {
 	s.entries = slices.Clone(s.entries)
-	s.numbers, s.full = cowmap.Map[limit.RuleID, uint32]{}, 0
+	s.full = 0
 	for n, e := range s.entries {
-		if e == nil || e.refs.Load() == 0 {
+		if e != nil && e.refs.Load() == 0 {
 			s.entries[n] = nil
-		} else {
-			cowmap.Put(&s.numbers, edit, e.rule.ID(), uint32(n))
+			cowmap.Delete(&s.numbers, edit, e.rule.ID())
 		}
 	}
 }

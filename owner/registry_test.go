@@ -10,7 +10,7 @@ import (
 
 func newRegistry(bound int) *registry {
 	g := new(registry)
-	g.init()
+	g.init(new(memory))
 	g.bound = bound
 	return g
 }
@@ -34,7 +34,7 @@ func TestRegistrySameContentSameNumber(t *testing.T) {
 // Rules that no counter uses are forgotten when there are too many; others keep
 // their number.
 func TestRegistryForgets(t *testing.T) {
-	g := newRegistry(4)
+	g := newRegistry(3)
 	used := g.acquire(numbered(t, 1))
 	dropped := g.acquire(numbered(t, 2))
 	g.release(dropped)
@@ -90,15 +90,15 @@ func TestRegistryAcquireWhileForgetting(t *testing.T) {
 					t.Errorf("number %d of rule %d is rule %d", n, r.Limit, got.Limit)
 				}
 				g.release(n)
-				g.mu.Lock()
-				g.bound = 3
-				g.mu.Unlock()
 			}
 		})
 	}
 	wg.Wait()
 	if n := len(g.current.Load().entries); n > 1+len(rules) {
 		t.Errorf("%d numbers for %d rules", n, len(rules))
+	}
+	if g.inUse.Load() != 0 || g.bytes.Load() != 0 {
+		t.Errorf("%d rules with %d bytes are still in use", g.inUse.Load(), g.bytes.Load())
 	}
 }
 
@@ -114,8 +114,8 @@ func TestRegistryLearnsManyAtOnce(t *testing.T) {
 	first := many(1)
 	g.learn(first...)
 	used := g.acquire(numbered(t, 50))
-	g.bound = 100
-	second := many(1000)
+	g.bound = 99
+	second := many(1000)[:99]
 	before := g.current.Load()
 	g.learn(second...)
 	if g.current.Load() == before || before.numbers.Get(second[0].ID()) != 0 {
@@ -130,7 +130,7 @@ func TestRegistryLearnsManyAtOnce(t *testing.T) {
 		t.Errorf("number %d is %v; the first one is known: %v", used, g.at(used), g.find(first[0].ID()) != nil)
 	}
 	set := g.current.Load()
-	if set.numbers.Len() != 101 || len(set.entries) != 102 {
+	if set.numbers.Len() != 100 || len(set.entries) != 101 {
 		t.Errorf("%d rules under %d numbers", set.numbers.Len(), len(set.entries)-1)
 	}
 	for id, n := range set.numbers.All() {

@@ -31,10 +31,33 @@ func (t *Table) roomNow(p *partition, now int64, c *Call, state *limit.State) bo
 	if now < p.fullUntil && !p.fits(c.ID, maxStoredSize(c.Counter)) {
 		return false
 	}
-	if t.layout.makeRoom(p, c.ID, c.Counter, state.Log, withinBound) {
+	if t.makeRoom(p, c, state) {
 		return true
 	}
-	return t.reclaim(p, c.ID, now) && t.layout.makeRoom(p, c.ID, c.Counter, state.Log, withinBound)
+	return t.reclaim(p, c.ID, now) && t.makeRoom(p, c, state)
+}
+
+// makeRoom reports whether a new counter and its rule fit.
+func (t *Table) makeRoom(p *partition, c *Call, state *limit.State) bool {
+	ruleFits := t.rules.isFree(c.Rule) || p.memory.fits(bytesOfRule(c.Rule), withinBound)
+	return ruleFits && t.layout.makeRoom(p, c.ID, c.Counter, state.Log, withinBound)
+}
+
+// refusesRule reports whether a Take has to fail with ErrFull, because not even the margin has room for its rule.
+// Without this check, a caller could fill the table with counters and then give each counter a rule of its own.
+// The caller holds the partition's lock.
+func (t *Table) refusesRule(now int64, c *Call) bool {
+	if c.Mode != limit.Take || t.rules.isFree(c.Rule) || c.Hold.Kind == limit.Resumed || c.IsReport() || !t.has(c.Partition) {
+		return false
+	}
+	p := &t.partitions[c.Partition]
+	decides := p.phase == Holding && now <= t.until.Load()
+	if !decides || p.memory.fits(bytesOfRule(c.Rule), withinMargin) {
+		return false
+	}
+	t.reclaim(p, c.ID, now)
+	t.noteRefusal()
+	return true
 }
 
 // insert adds a counter for which there is room.

@@ -85,6 +85,7 @@ func (t *Table) Sweep(now int64, partitions int) (dropped int) {
 		dropped += t.sweep(&t.partitions[t.cursor], now)
 		t.cursor = (t.cursor + 1) % len(t.partitions)
 	}
+	t.rules.tidy()
 	return dropped
 }
 

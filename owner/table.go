@@ -94,7 +94,7 @@ func NewTable(cfg Config) *Table {
 	t.marking.off = cfg.NoCopies
 	t.borrowing.sooner = make(chan struct{}, 1)
 	t.SetLenders(nil)
-	t.rules.init()
+	t.rules.init(&t.memory)
 	t.DecideUntil(math.MaxInt64)
 	return t
 }
@@ -183,7 +183,7 @@ func (t *Table) Learn(rules ...*limit.Rule) { t.rules.learn(rules...) }
 // Stats are a table's figures at one moment.
 type Stats struct {
 	Counters int64 // counters there are
-	Bytes    int64 // memory they take, including names, holds and room to grow
+	Bytes    int64 // memory they take, including names, rules, holds and room to grow
 	MaxBytes int64 // the value of Bytes at which new counters are refused; see [Table.SetReserve]
 	Holding  int   // partitions in phase Holding
 	Dropped  int64 // counters dropped because they equalled fresh ones, ever
