@@ -184,12 +184,22 @@ func (r *replies) sendIfComplete(f *frame) {
 func (r *replies) last(c *wire.Call) *replyFrame {
 	n := len(r.queued)
 	if n == 0 || len(r.queued[n-1].out) >= replyBytes {
+		if n > 0 {
+			r.seal(r.queued[n-1])
+		}
 		r.queued = append(r.queued, r.newFrame())
 		n++
 	}
 	m := r.queued[n-1]
 	m.weight += callWeight(c)
 	return m
+}
+
+// seal adds the new rules to a frame that gets no further replies. Each frame defines its own rules, so that their
+// numbers can be reused even if the queue is never empty. r.mu is held.
+func (r *replies) seal(m *replyFrame) {
+	m.out = wire.AppendNewRules(m.out, &r.rules)
+	r.rules.Renew()
 }
 
 func (r *replies) newFrame() *replyFrame {
@@ -244,13 +254,13 @@ func (r *replies) next() *replyFrame {
 		r.changed.Broadcast()
 		return nil
 	}
-	m.out = wire.AppendTaken(m.out, r.read, &r.rules)
+	m.out = wire.AppendTaken(m.out, r.read)
 	r.acknowledged = r.read
 	if sendGoaway {
 		m.out, r.goawaySent = wire.AppendFarewell(m.out), true
 	}
 	if len(r.queued) == 0 {
-		r.rules.Renew()
+		r.seal(m)
 	}
 	return m
 }

@@ -66,7 +66,7 @@ func FuzzReadStream(f *testing.F) {
 	rule := &limit.Rule{Name: "global"}
 	v := limit.Combine([]limit.Verdict{{Rule: rule, RetryAfter: time.Second}, {Rule: rule, Allowed: true}})
 	var numbers Numbers
-	f.Add(string(AppendTaken(AppendReply(nil, 1, &v, time.Time{}, &numbers), 1, &numbers)))
+	f.Add(string(AppendNewRules(AppendTaken(AppendReply(nil, 1, &v, time.Time{}, &numbers), 1), &numbers)))
 	f.Add(string(AppendTimeout(AppendCall(nil, 1, AppendRefundCall(nil, &limit.Request{Key: "k"}, nil)), time.Second)))
 	f.Add(string(AppendCall(nil, 1, AppendRefundCall(nil, &limit.Request{Key: "k"}, []*limit.Rule{rule}))))
 	f.Add(string(AppendCall(nil, 1, AppendReserveCall(nil, &limit.Request{Key: "k", Estimate: 5, Resume: true}, 7))))

@@ -244,7 +244,7 @@ func TestVerdictsArrive(t *testing.T) {
 			want = append(want, v)
 			b = AppendReply(b, uint64(i), &v, now, &numbers)
 		}
-		b = AppendTaken(b, 7, &numbers)
+		b = AppendNewRules(AppendTaken(b, 7), &numbers)
 		var r Response
 		var rules Rules
 		if err := r.Read(string(b), &rules); err != nil || r.Taken != 7 || len(r.Replies) != len(want) {
@@ -350,7 +350,7 @@ func TestRulesAreNumberedAnew(t *testing.T) {
 	for i := range 3*maxRules + 5 {
 		r := &limit.Rule{Name: time.Duration(i).String()}
 		v := limit.Verdict{Rule: r}
-		b := AppendTaken(AppendReply(nil, 0, &v, time.Time{}, &numbers), 0, &numbers)
+		b := AppendNewRules(AppendTaken(AppendReply(nil, 0, &v, time.Time{}, &numbers), 0), &numbers)
 		numbers.Renew()
 		var got Response
 		if err := got.Read(string(b), &rules); err != nil || got.Replies[0].Verdict.Rule.Name != r.Name {

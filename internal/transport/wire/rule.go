@@ -67,7 +67,7 @@ func (n *Numbers) take(b []byte, tag uint64) []byte {
 }
 
 // Renew begins anew when there are too many: numbers that come again replace the
-// rules they had. All verdicts with the present ones must have been sent.
+// rules they had. Call it only between two messages.
 func (n *Numbers) Renew() {
 	if len(n.ids) > maxRules {
 		clear(n.ids)

@@ -157,11 +157,11 @@ func AppendReplyError(b []byte, id uint64, e *Error) []byte {
 	return end(end(appendError(b, e), at), reply)
 }
 
-// AppendTaken completes a CheckStreamResponse: how many messages were read, and the
-// rules that its verdicts name for the first time.
-func AppendTaken(b []byte, taken uint64, numbers *Numbers) []byte {
-	return numbers.take(appendNumber(b, two, taken), three)
-}
+// AppendTaken appends to a CheckStreamResponse how many messages were read.
+func AppendTaken(b []byte, taken uint64) []byte { return appendNumber(b, two, taken) }
+
+// AppendNewRules appends the rules that a CheckStreamResponse names for the first time.
+func AppendNewRules(b []byte, numbers *Numbers) []byte { return numbers.take(b, three) }
 
 // AppendFarewell says that the node is going to stop.
 func AppendFarewell(b []byte) []byte { return appendBool(b, four, true) }
