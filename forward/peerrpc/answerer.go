@@ -152,17 +152,15 @@ func (a *answerer) goaway() { _ = a.send(&peerpb.Frame{Id: goawayID}) } // fails
 // frameDecider decides the frames of one stream, one at a time. Its slices are kept from
 // frame to frame.
 type frameDecider struct {
-	cfg        *ServerConfig
-	opened     uint64 // the epoch when the stream began
-	late       *lateAnswers
-	receipts   *receiptLog
-	calls      []owner.Call // what the Decider is asked
-	results    []owner.Result
-	errs       []error                      // one a record: why it is not among calls; nil: it is the next of them
-	groups     int                          // how many of the records are not joined with the one before
-	brought    map[limit.RuleID]*limit.Rule // those that came with the stream
-	bodies     allowance                    // of rules to read
-	lookBodies allowance                    // the same for looks, which must not use up what checks need
+	cfg      *ServerConfig
+	opened   uint64 // the epoch when the stream began
+	late     *lateAnswers
+	receipts *receiptLog
+	calls    []owner.Call // what the Decider is asked
+	results  []owner.Result
+	errs     []error                      // one a record: why it is not among calls; nil: it is the next of them
+	groups   int                          // how many of the records are not joined with the one before
+	brought  map[limit.RuleID]*limit.Rule // those that came with the stream
 }
 
 // newFrameDecider is called before the caller can send anything on the stream.
@@ -170,13 +168,8 @@ func newFrameDecider(cfg *ServerConfig, late *lateAnswers) frameDecider {
 	return frameDecider{cfg: cfg, opened: cfg.Decider.Epoch(), late: late, receipts: new(receiptLog)}
 }
 
-// maxBodies is how many rules a second are taken from one stream. All nodes know
-// the rules of their own files, so few travel. Without a bound a peer could keep
-// a core busy with rules alone: the table's copy of them grows with each.
-const maxBodies = 256
-
-// maxBrought is how many rules a stream remembers, so that they count toward maxBodies only once. The
-// table never learns a rule that is only used for peeks, or that denies everything.
+// maxBrought is how many rules a stream remembers, so that it need not parse them again. The table never learns a
+// rule that is only used for peeks, or that denies everything.
 const maxBrought = 1024
 
 // maxTimeout bounds how long a peer may have an answer put off, whatever it says.
@@ -282,13 +275,6 @@ func (d *frameDecider) rule(r *record) (*limit.Rule, error) {
 	}
 	if rule := d.brought[r.rule]; rule != nil {
 		return rule, nil
-	}
-	bodies := &d.bodies
-	if r.isLook() {
-		bodies = &d.lookBodies
-	}
-	if !bodies.take(d.cfg.Now(), maxBodies) {
-		return nil, forward.ErrRejected
 	}
 	rule, err := ruleOf(r)
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"math"
 	"strings"
 	"testing"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -140,41 +139,24 @@ func TestOwnerLearnsNoMoreThanItNeeds(t *testing.T) {
 	}
 }
 
-// A stream brings so many rules a second; the same one in a frame counts once.
-func TestRulesOfAStreamAreBounded(t *testing.T) {
-	now := wall()
+// Each customer may have a rule of its own, so a stream may bring any number of rules. It remembers only some.
+func TestStreamBringsManyRules(t *testing.T) {
 	cfg := serverConfig("owner", holding(testPartitions))
-	cfg.Now = func() int64 { return now }
 	d := newTestDecider(&cfg)
-	bring := func(from, n int64) (decided int) {
-		var frame []byte
-		for i := range n {
-			rule := tokens(t, from+i/2)
-			frame = appendRecord(frame, &record{rule: rule.ID(), cost: 1, name: []byte("k"), body: rule.Encode()})
-		}
+	for n := range int64(maxBrought + 10) {
+		rule := tokens(t, 1_000+n)
+		frame := appendRecord(nil, &record{rule: rule.ID(), cost: 1, name: []byte("k"), body: rule.Encode()})
 		reply, _, err := d.decide(asking(frame), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for len(reply) > 0 {
-			var a answer
-			if reply, err = cutAnswer(reply, &a); err != nil {
-				t.Fatal(err)
-			}
-			if a.Err == nil {
-				decided++
-			} else if a.Err != forward.ErrRejected {
-				t.Error(a.Err)
-			}
+		var a answer
+		if _, err := cutAnswer(reply, &a); err != nil || a.Err != nil || a.Verdict.Limit != rule.Limit {
+			t.Fatalf("rule %d: %+v, %v", n, a, err)
 		}
-		return decided
 	}
-	if a, b := bring(1_000, maxRecords), bring(2_000, 2); a != 2*maxBodies || b != 0 {
-		t.Errorf("%d and %d were decided", a, b)
-	}
-	now += int64(time.Second)
-	if n := bring(3_000, 2); n != 2 {
-		t.Errorf("a second later %d were decided", n)
+	if len(d.brought) > maxBrought {
+		t.Errorf("the stream remembers %d rules", len(d.brought))
 	}
 }
 

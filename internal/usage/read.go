@@ -92,6 +92,9 @@ func (v *View) peekAll(ctx context.Context, calls []owner.Call) (verdicts []limi
 // overdraftProbes has the rules for such peeks, by the IDs of the rules that they stand in for.
 type overdraftProbes map[limit.RuleID]*limit.Rule
 
+// maxProbes bounds an overdraftProbes, because each customer in a listing may have a rule of its own.
+const maxProbes = 1024
+
 // callFor returns the peek for a row, or false if the row cannot be above its limit.
 func (p overdraftProbes) callFor(r *row) (owner.Call, bool) {
 	rule := r.winner.Rule
@@ -100,6 +103,9 @@ func (p overdraftProbes) callFor(r *row) (owner.Call, bool) {
 	}
 	probe, known := p[rule.ID()]
 	if !known {
+		if len(p) == maxProbes {
+			clear(p)
+		}
 		probe = withLargestLimit(rule)
 		p[rule.ID()] = probe
 	}

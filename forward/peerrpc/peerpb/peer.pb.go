@@ -1993,10 +1993,13 @@ type TransferMessage struct {
 	Route     [][]byte `protobuf:"bytes,17,rep,name=route,proto3" json:"route,omitempty"`
 	RouteBoot uint64   `protobuf:"fixed64,18,opt,name=route_boot,json=routeBoot,proto3" json:"route_boot,omitempty"` // of the sender
 	// The rules that the counters of this message need and the stream has not carried before: their
-	// ids, and the rules in JSON. They hold for the rest of the stream, also if the receiver does
+	// ids, and the rules in JSON. They hold until a message has forget_rules, also if the receiver does
 	// not know this kind of message.
-	RuleIds       []uint64 `protobuf:"fixed64,14,rep,packed,name=rule_ids,json=ruleIds,proto3" json:"rule_ids,omitempty"`
-	Rules         [][]byte `protobuf:"bytes,15,rep,name=rules,proto3" json:"rules,omitempty"`
+	RuleIds []uint64 `protobuf:"fixed64,14,rep,packed,name=rule_ids,json=ruleIds,proto3" json:"rule_ids,omitempty"`
+	Rules   [][]byte `protobuf:"bytes,15,rep,name=rules,proto3" json:"rules,omitempty"`
+	// The sender has forgotten the rules of all earlier messages, and will send them again if it needs them.
+	// Version 0.5.0 ignores this field, and ends a stream that has carried 65,536 different rules.
+	ForgetRules   bool `protobuf:"varint,19,opt,name=forget_rules,json=forgetRules,proto3" json:"forget_rules,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2190,6 +2193,13 @@ func (x *TransferMessage) GetRules() [][]byte {
 		return x.Rules
 	}
 	return nil
+}
+
+func (x *TransferMessage) GetForgetRules() bool {
+	if x != nil {
+		return x.ForgetRules
+	}
+	return false
 }
 
 type isTransferMessage_Message interface {
@@ -5176,7 +5186,7 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"timeout_us\x18\x03 \x01(\x04R\ttimeoutUs\x12\x14\n" +
 	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\"\b\n" +
-	"\x06Goaway\"\x84\a\n" +
+	"\x06Goaway\"\xa7\a\n" +
 	"\x0fTransferMessage\x126\n" +
 	"\amembers\x18\x01 \x01(\v2\x1a.ringlimit.peer.v1.MembersH\x00R\amembers\x126\n" +
 	"\aacquire\x18\x02 \x01(\v2\x1a.ringlimit.peer.v1.AcquireH\x00R\aacquire\x12F\n" +
@@ -5198,7 +5208,8 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"route_boot\x18\x12 \x01(\x06R\trouteBoot\x12\x19\n" +
 	"\brule_ids\x18\x0e \x03(\x06R\aruleIds\x12\x14\n" +
-	"\x05rules\x18\x0f \x03(\fR\x05rulesB\t\n" +
+	"\x05rules\x18\x0f \x03(\fR\x05rules\x12!\n" +
+	"\fforget_rules\x18\x13 \x01(\bR\vforgetRulesB\t\n" +
 	"\amessage\"\x83\x02\n" +
 	"\aRecords\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\fR\x05nodes\x12\x14\n" +

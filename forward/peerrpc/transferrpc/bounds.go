@@ -16,7 +16,7 @@ const (
 	maxNode    = 256     // bytes in a node's name
 	maxMembers = 10_000  // records, and nodes that refuse
 	maxItems   = 1 << 17 // asks, answers, batches, …: twice the most partitions
-	maxRules   = 1 << 16 // on one stream
+	maxRules   = 1 << 16 // that one stream has defined at a time
 	minCounter = 1 + 1 + 8 + 1
 )
 

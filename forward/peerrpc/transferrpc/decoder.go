@@ -36,6 +36,9 @@ func newDecoder(known *Counters) *decoder {
 // came, and a rule's Receive makes the best of them.
 func (d *decoder) decode(in *peerpb.TransferMessage) (transfer.Message, error) {
 	d.err = nil
+	if in.GetForgetRules() {
+		clear(d.rules)
+	}
 	d.learn(in.GetRuleIds(), in.GetRules())
 	m := d.content(in)
 	if m != nil && len(in.GetRoute()) > 0 {

@@ -12,11 +12,18 @@ import (
 // maxKept is how large a buffer an encoder keeps from message to message.
 const maxKept = 1 << 20
 
+// keptRules is how many rules a stream carries before both of its ends forget them. Each customer may have a rule of
+// its own, and a stream may live for months.
+const keptRules = 1 << 13
+
 // encoder encodes the messages of one stream.
 type encoder struct {
 	rules map[limit.RuleID]struct{} // that the stream has carried
 	fresh []*limit.Rule             // of them, those that go with the message at hand
 	last  *limit.Rule               // that was looked up
+
+	mustTell bool // the receiver has not been told yet that the earlier rules are forgotten
+	tells    bool // the message at hand tells the receiver
 
 	counters []byte // of the message at hand
 	err      error  // found in it
@@ -31,7 +38,13 @@ func newEncoder() *encoder { return &encoder{rules: map[limit.RuleID]struct{}{}}
 // has to end.
 func (e *encoder) encode(m transfer.Message) (*peerpb.TransferMessage, error) {
 	e.fresh, e.err = e.fresh[:0], nil
-	out := &peerpb.TransferMessage{}
+	if len(e.rules) >= keptRules {
+		clear(e.rules)
+		e.last = nil
+		e.mustTell = true
+	}
+	e.tells, e.mustTell = e.mustTell, false
+	out := &peerpb.TransferMessage{ForgetRules: e.tells}
 	e.content(out, m)
 	if e.err != nil {
 		e.forget()
@@ -114,5 +127,6 @@ func (e *encoder) forget() {
 	for _, rule := range e.fresh {
 		delete(e.rules, rule.ID())
 	}
+	e.mustTell = e.tells
 	e.last = nil
 }

@@ -118,22 +118,35 @@ func TestUnreadableRuleCostsItsCounters(t *testing.T) {
 	}
 }
 
-// A stream names so many rules and no more. The sender says so first.
+// A peer that never forgets its rules cannot make this node keep any number of them.
 func TestStreamNamesSoManyRules(t *testing.T) {
 	last, more := bucket(t, 1), bucket(t, 2)
-	p, u := newEncoder(), newDecoder(stranger())
+	u := newDecoder(stranger())
 	for i := range limit.RuleID(maxRules - 1) {
-		p.rules[i], u.rules[i] = struct{}{}, nil
+		u.rules[i] = nil
 	}
-	l := mustEncode(t, p, replicate(last))
-	same(t, mustDecode(t, u, travel(t, l)), replicate(last))
-	if _, err := p.encode(replicate(more)); !errors.Is(err, errTooManyRules) {
-		t.Errorf("encode: %v, want errTooManyRules", err)
-	}
+	same(t, mustDecode(t, u, travel(t, mustEncode(t, newEncoder(), replicate(last)))), replicate(last))
 	if _, err := u.decode(travel(t, mustEncode(t, newEncoder(), replicate(more)))); !errors.Is(err, errTooManyRules) {
 		t.Errorf("decode: %v, want errTooManyRules", err)
 	}
-	mustEncode(t, p, replicate(last)) // what is named goes on
+}
+
+func TestBothEndsForgetTheirRules(t *testing.T) {
+	old, next := bucket(t, 1), bucket(t, 2)
+	p, u := newEncoder(), newDecoder(stranger())
+	mustDecode(t, u, travel(t, mustEncode(t, p, replicate(old))))
+	for i := range limit.RuleID(keptRules - 1) {
+		p.rules[i], u.rules[i] = struct{}{}, nil
+	}
+	mustEncode(t, p, replicate(next))
+	p.forget() // the message was not sent, so the next message has to tell the receiver
+
+	for _, rule := range []*limit.Rule{next, old, next} {
+		same(t, mustDecode(t, u, travel(t, mustEncode(t, p, replicate(rule)))), replicate(rule))
+	}
+	if len(p.rules) != 2 || len(u.rules) != 2 {
+		t.Errorf("the sender has %d rules and the receiver %d, want 2", len(p.rules), len(u.rules))
+	}
 }
 
 // The rules of a message that is not sent are yet to travel.
