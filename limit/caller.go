@@ -6,8 +6,8 @@ import "time"
 // [Request].Limit. Its fields mean the same as those of a rule, and their zero values select the defaults.
 //
 // Requests share a counter if they have the same key, Name and Algorithm. The other fields may change
-// without resetting the counter. A node accepts only a limited number of different CallerLimits, so
-// anything that varies by client belongs in the key.
+// without resetting the counter. Limit, Burst and Estimate may differ for each client. A node accepts only a limited
+// number of combinations of the other fields, so anything else that varies by client belongs in the key.
 //
 // With StartsFirstRequest, the request that opens a window fixes its end, and the Window of later requests
 // has no effect until then. Such a Window may differ in each request, like the time until midnight.

@@ -36,7 +36,12 @@ func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 	if len(r.problems) > 0 {
 		return nil, &limit.InputError{Field: r.problems[0].Field, Problem: r.problems[0].Text}
 	}
-	c := &CallerRule{tier: r.compile(ed)}
+	return newCallerRule(r.compile(ed), &l), nil
+}
+
+// newCallerRule completes the tier that was compiled from l.
+func newCallerRule(tier entity, l *limit.CallerLimit) *CallerRule {
+	c := &CallerRule{tier: tier}
 	if l.Exact && l.Algorithm == limit.SlidingWindowCounter && l.Limit <= limit.MaxExact {
 		countExactly(c.Rule())
 	}
@@ -44,7 +49,7 @@ func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 	for _, backstop := range c.tier.byAddress {
 		markAsCallers(&backstop.rule)
 	}
-	return c, nil
+	return c
 }
 
 // countExactly turns a compiled sliding counter into a log. Its counters keep their names, which contain the algorithm.

@@ -14,32 +14,40 @@ import (
 )
 
 const (
-	// maxCallerLimits is how many different limits any caller may use at one node.
+	// maxCallerLimits is how many different limits any caller may use at one node. Limits that differ only in their
+	// numbers count as one, unless the cluster has a node of version 0.5.0.
 	maxCallerLimits = 1024
 	// callerLimitIdle is how long a limit counts as in use after its last request.
 	callerLimitIdle = time.Minute
-	// maxLingering is how many limits may be out of use while their counters have not expired. Owners keep a
-	// rule for each of them, and cannot hand off more than 65,536 rules.
+	// maxLingering is how many limits may be out of use while their counters have not expired. It applies only
+	// beside nodes of version 0.5.0, which do not count rules toward their memory and cannot hand off more than 65,536.
 	maxLingering = 2048
 	// maxWithShares bounds the limits that are in use or linger. Beyond the two bounds above, a node accepts only the
 	// limits of applications that are within their shares.
 	maxWithShares = maxCallerLimits + maxLingering + 4*callerShare
+	// refusalShown is how long the node's status reports a limit for which there was no room.
+	refusalShown = 10 * time.Minute
 )
 
 // callerLimits keeps the compiled limits that callers have named, and bounds their number.
 type callerLimits struct {
-	cfg *Config
+	cfg      *Config
+	variants variantCache
 
-	mu        sync.RWMutex
-	inUse     map[limit.CallerLimit]*callerLimit
-	lingering map[limit.RuleID]freedLimit
-	shares    callerShares // of both maps
-	swept     int64
+	mu         sync.RWMutex
+	inUse      map[limit.CallerLimit]*callerLimit // by slotOf
+	lingering  map[limit.RuleID]freedLimit
+	shares     callerShares // of both maps
+	anyNumbers bool         // the argument of slotOf with which the maps were filled
+	swept      int64
+	refusal    error // the latest error of checkRoom
+	refusedAt  int64
 }
 
 type callerLimit struct {
 	compiled *rules.CallerRule
-	used     atomic.Int64 // the time of the last request, to within a second
+	numbers  callerNumbers // of compiled
+	used     atomic.Int64  // the time of the last request, to within a second
 }
 
 // freedLimit is a limit that is no longer in use.
@@ -51,37 +59,52 @@ type freedLimit struct {
 func newCallerLimits(cfg *Config) *callerLimits {
 	return &callerLimits{
 		cfg:       cfg,
+		variants:  newVariantCache(),
 		inUse:     map[limit.CallerLimit]*callerLimit{},
 		lingering: map[limit.RuleID]freedLimit{},
 		shares:    newCallerShares(),
 	}
 }
 
-// compile is rules.CompileCallerLimit for the limits that this node accepts. It does not allocate if l is in use.
+// compile is rules.CompileCallerLimit for the limits that this node accepts. It does not allocate if l is in use
+// and its numbers are cached.
 func (c *callerLimits) compile(l limit.CallerLimit) (*rules.CallerRule, error) {
 	if err := c.checkAvailable(); err != nil {
 		return nil, err
 	}
 	l.Exact = l.Exact && c.allHave(level.ExactWindows)
 	now := c.cfg.Now()
+	anyNumbers := c.allHave(level.AnyNumbers)
 	c.mu.RLock()
-	known := c.inUse[l]
+	known := c.inUse[slotOf(l, anyNumbers)]
 	if known == nil && c.needsRounding(&l) {
 		l.Window = roundWindow(l.Window)
-		known = c.inUse[l]
+		known = c.inUse[slotOf(l, anyNumbers)]
 	}
 	if known != nil && now-known.used.Load() > int64(time.Second) {
 		known.used.Store(now)
 	}
 	c.mu.RUnlock()
 	if known != nil {
-		return known.compiled, nil
+		return c.variants.get(known, &l)
 	}
 	compiled, err := rules.CompileCallerLimit(l)
 	if err != nil {
 		return nil, err
 	}
-	return c.add(now, l, compiled)
+	known, err = c.add(now, l, anyNumbers, compiled)
+	if err != nil {
+		return nil, err
+	}
+	return c.variants.get(known, &l)
+}
+
+// slotOf returns the key under which l counts toward the bounds.
+func slotOf(l limit.CallerLimit, anyNumbers bool) limit.CallerLimit {
+	if anyNumbers {
+		l.Limit, l.Burst, l.Estimate = 0, 0, 0
+	}
+	return l
 }
 
 // needsRounding reports whether a new limit should share its rule with limits that have similar windows. Its requests
@@ -102,23 +125,43 @@ func (c *callerLimits) checkAvailable() error {
 	return nil
 }
 
-func (c *callerLimits) add(now int64, l limit.CallerLimit, compiled *rules.CallerRule) (*rules.CallerRule, error) {
+func (c *callerLimits) add(now int64, l limit.CallerLimit, anyNumbers bool, compiled *rules.CallerRule) (*callerLimit, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if known := c.inUse[l]; known != nil {
-		return known.compiled, nil
+	if anyNumbers != c.anyNumbers { // the old entries would take up room without being found
+		c.anyNumbers = anyNumbers
+		clear(c.inUse)
+		clear(c.lingering)
+		c.recount()
+	}
+	slot := slotOf(l, anyNumbers)
+	if known := c.inUse[slot]; known != nil {
+		return known, nil
 	}
 	c.sweep(now)
 	if err := c.checkRoom(l.Name, compiled.Rule().ID()); err != nil {
+		c.refusal, c.refusedAt = err, now
 		return nil, err
 	}
-	l.Name = strings.Clone(l.Name) // it may be part of a large message
-	l.Timezone = strings.Clone(l.Timezone)
-	added := &callerLimit{compiled: compiled}
+	slot.Name = strings.Clone(l.Name) // it may be part of a large message
+	slot.Timezone = strings.Clone(l.Timezone)
+	added := &callerLimit{compiled: compiled, numbers: numbersOf(&l)}
 	added.used.Store(now)
-	c.inUse[l] = added
-	c.shares.add(l.Name, compiled.Rule().ID())
-	return compiled, nil
+	c.inUse[slot] = added
+	c.shares.add(slot.Name, compiled.Rule().ID())
+	return added, nil
+}
+
+// RefusedLimit returns the error of the latest caller's limit for which there was no room, or nil if there has been no
+// such limit for some minutes.
+func (e *Engine) RefusedLimit() error {
+	c := e.callers
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	if c.cfg.Now()-c.refusedAt > int64(refusalShown) {
+		return nil
+	}
+	return c.refusal
 }
 
 // checkRoom returns an error if there is no room for a new limit. The caller holds mu.
@@ -134,6 +177,9 @@ func (c *callerLimits) checkRoom(name string, rule limit.RuleID) error {
 			return nil
 		}
 		cause = "several applications have too many limits; put what varies by client into the key"
+	}
+	if !c.anyNumbers {
+		cause += "; until all nodes are upgraded from version 0.5.0, each number counts as a different limit"
 	}
 	if tooManyInUse {
 		return refuseLimit("is one too many; this node accepts %d different limits, and frees a limit after a minute without requests; %s",
@@ -154,6 +200,9 @@ func (c *callerLimits) sweep(now int64) {
 			continue
 		}
 		delete(c.inUse, l)
+		if c.anyNumbers {
+			continue
+		}
 		rule := known.compiled.Rule()
 		if until := used + int64(counterLifetime(rule)); until > c.lingering[rule.ID()].until {
 			c.lingering[rule.ID()] = freedLimit{name: l.Name, until: until}

@@ -107,9 +107,9 @@ func TestCallerLimitsCanBeUnavailable(t *testing.T) {
 	expectRefusal(t, err, "limit", words)
 }
 
-func TestCallerLimitsAreBoundedAndFreed(t *testing.T) {
+func TestNumbersAreBoundedAndFreedBesideAnOlderNode(t *testing.T) {
 	clock := now
-	c := newCallerLimits(&Config{Now: func() int64 { return clock }})
+	c := newCallerLimits(&Config{Now: func() int64 { return clock }, AllHave: func(uint8) bool { return false }})
 	use := func(n int) error {
 		_, err := c.compile(limit.CallerLimit{Name: "n", Algorithm: limit.FixedWindow, Limit: int64(1 + n), Window: time.Hour})
 		return err

@@ -60,7 +60,7 @@ func (s *callerShares) excess(name string, rule limit.RuleID) string {
 	application := applicationOf(name)
 	switch names := s.byRule[rule]; {
 	case s.byName[name] >= callerShare:
-		return `the limit "` + name + `" has too many different values; use fewer values for limit and window`
+		return `the limit "` + name + `" has too many different values; use fewer different windows`
 	case s.byApplication[application] >= callerShare:
 		return `too many limits have a name whose first word is "` + application + `"; put what varies by client into the key`
 	case names != nil && names.all-names.most >= callerShare: // names that have no word in common, such as ids

@@ -15,7 +15,6 @@ func TestALimitThatVariesUsesUpOnlyItsOwnShare(t *testing.T) {
 		what, cause string
 		vary        func(l *limit.CallerLimit, n int)
 	}{
-		{"limit", `"shop" has too many different values`, func(l *limit.CallerLimit, n int) { l.Limit += int64(n) }},
 		{"window", `"shop" has too many different values`, func(l *limit.CallerLimit, n int) { l.Window += time.Duration(n) * time.Second }},
 		{"name", `first word is "shop"`, func(l *limit.CallerLimit, n int) { l.Name = fmt.Sprint("shop-", n) }},
 		{"random name", "into the key", func(l *limit.CallerLimit, _ int) { l.Name = fmt.Sprintf("%016x", random.Uint64()) }},
@@ -43,7 +42,7 @@ func TestSharesAreBounded(t *testing.T) {
 	c := newCallerLimits(&Config{Now: func() int64 { return now }})
 	for n := range maxWithShares + 1 {
 		name := string(rune('a' + n/callerShare))
-		_, err := c.compile(limit.CallerLimit{Name: name, Algorithm: limit.FixedWindow, Limit: int64(n), Window: time.Hour})
+		_, err := c.compile(limit.CallerLimit{Name: name, Algorithm: limit.FixedWindow, Limit: 3, Window: time.Duration(1+n) * time.Second})
 		if n == maxWithShares {
 			expectRefusal(t, err, "limit", "several applications")
 		} else if err != nil {

@@ -34,6 +34,7 @@ const (
 	Horizons           = 7 // applies the records that replace the tombstones of clients and accounts
 
 	ExactWindows = 8 // keeps a counter's usage when its rule changes between sliding_window_counter and sliding_window_log
+	AnyNumbers   = 8 // keeps a rule for each counter within its memory, and accepts any number of rules from peers
 )
 
 // releases has the first release that announces each level.

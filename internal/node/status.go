@@ -60,6 +60,15 @@ func (n *Node) reportOf(ctx context.Context, m membership.Member) (*watch.Report
 	return r, nil
 }
 
+// statusWarnings adds the warnings that only administrators may see. The name of a limit may contain a client's key.
+func (n *Node) statusWarnings() []string {
+	warnings := n.Warnings()
+	if err := n.RefusedLimit(); err != nil {
+		warnings = append(warnings, watch.RefusedLimitWarning+err.Error())
+	}
+	return warnings
+}
+
 func (n *Node) report() *watch.Report {
 	r := n.recorder.Report()
 	counters, partitions := n.table.Stats(), n.driver.Stats()
@@ -67,7 +76,7 @@ func (n *Node) report() *watch.Report {
 	r.Listing = n.losses.report(n)
 	r.Health = status.Health{
 		Started:     time.Unix(0, int64(n.cfg.Boot)),
-		Warnings:    n.Warnings(),
+		Warnings:    n.statusWarnings(),
 		Ring:        fmt.Sprintf("%016x", n.RingFingerprint()),
 		Rules:       fmt.Sprintf("%016x", n.RulesSummary().Digest),
 		Counters:    int64(counters.Counters),

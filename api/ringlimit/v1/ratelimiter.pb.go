@@ -584,8 +584,8 @@ func (x *CheckRequest) GetPreflight() bool {
 }
 
 // CallerLimit is a limit that a request brings along. Its fields mean the same as those of
-// a rule. Requests share a counter if they have the same key, name and algorithm. A node
-// accepts 1,024 different limits at a time, so put what varies by client into the key.
+// a rule. Requests share a counter if they have the same key, name and algorithm. The numbers
+// may differ for each key, but a node accepts only 1,024 combinations of the other fields at a time.
 type CallerLimit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required. At most 128 characters of printable ASCII.

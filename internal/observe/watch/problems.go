@@ -164,10 +164,16 @@ func (f *findings) ofRuleFiles() {
 		})
 }
 
+// RefusedLimitWarning begins a node's warning that it had no room for a limit that a caller sent.
+const RefusedLimitWarning = "a check was refused in the last 10 minutes: "
+
 // headingOf returns the heading under which a node's warning is shown.
 func headingOf(warning string) string {
 	if strings.HasPrefix(warning, level.OutdatedWarning) {
 		return "An outdated node was turned away by"
+	}
+	if strings.HasPrefix(warning, RefusedLimitWarning) {
+		return "Callers send too many different limits to"
 	}
 	return "A setting is wrong on"
 }

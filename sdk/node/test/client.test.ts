@@ -337,3 +337,11 @@ for (const [cause, status, body] of [
     assert.ok(refusing.posts.length > 0);
   });
 }
+
+test("each customer may have another number", async () => {
+  const numbers = Array.from({ length: 1500 }, (_, i) => 1 + i);
+  const credits = { name: "credits", algorithm: "fixed_window", window: "month" } as const;
+  const checks = numbers.map((limit) => client.check({ key: `customer-${limit}`, limit: { ...credits, limit } }));
+  const limits = (await Promise.all(checks)).map((decision) => decision.limit);
+  assert.deepEqual(limits, numbers);
+});

@@ -145,6 +145,13 @@ def test_repeats_only_harmless_calls(connect: Connect, addresses: list[str], key
         assert isinstance(denial.value.decision.error, LostError)
 
 
+def test_each_customer_may_have_another_number(connect: Connect, addresses: list[str], key: str) -> None:
+    client = connect(addresses[:1])
+    for number in range(1, 1101):
+        limit = Limit(name="credits", algorithm="fixed_window", limit=number, window="month")
+        assert client.check(f"{key}-{number}", limit=limit).remaining == number - 1
+
+
 def test_skips_a_node_that_is_too_old(connect: Connect, addresses: list[str], key: str) -> None:
     limit = Limit(name="login", algorithm="sliding_window_log", limit=5, window="1h")
     with fake_node(lambda _: refuse_as_version_020("limit")) as (address, _):

@@ -23,7 +23,7 @@ const maxUnits = 100;
 /**
  * Counts each request of a key for one window after that request.
  *
- * An application may give every user another rate, but a node accepts only about a thousand different limits. So the
+ * An application may give every user another rate, but a node accepts only about a thousand different windows. So the
  * node gets a rounded rate, and the caller compares the count with the real limit.
  */
 export class SlidingLog {

@@ -126,7 +126,7 @@ class RequestLog:
         return self._usage(self._longest_log()).ages() + self._earlier_usage().ages()
 
     def _take(self, limit: Limit, count: int) -> Decision:
-        """Nodes accept only so many different limits, whereas each user may have another rate.
+        """Nodes of version 0.5.0 accept only so many different numbers, whereas each user may have another rate.
 
         A limit such as 1,234 is therefore sent as 1,300, and a request must leave the spare 66 unused.
         """
