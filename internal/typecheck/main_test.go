@@ -29,3 +29,22 @@ func TestFindsWhatOnlyAnotherPlatformRejects(t *testing.T) {
 		})
 	}
 }
+
+func TestFindsATestThatUsesAFileForLinux(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for name, text := range map[string]string{
+		"go.mod":     "module p",
+		"p.go":       "package p",
+		"p_linux.go": "package p\nconst onlyLinux = 1",
+		"p_test.go":  "package p\nconst _ = onlyLinux",
+	} {
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("GOARCH", "amd64")
+	t.Setenv("GOOS", "darwin")
+	if err := check("-test", "."); err == nil || !strings.Contains(err.Error(), "undefined: onlyLinux") {
+		t.Errorf("got %v, want an error that names onlyLinux", err)
+	}
+}

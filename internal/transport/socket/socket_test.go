@@ -21,6 +21,13 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // pair is both ends of a TCP connection, the first of them with New's ways.
 func pair(tb testing.TB) (Conn, *net.TCPConn) {
 	tb.Helper()
+	near, far := tcpPair(tb)
+	return New(near), far
+}
+
+// tcpPair returns both ends of a TCP connection.
+func tcpPair(tb testing.TB) (net.Conn, *net.TCPConn) {
+	tb.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		tb.Fatal(err)
@@ -35,7 +42,7 @@ func pair(tb testing.TB) (Conn, *net.TCPConn) {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(func() { near.Close(); far.Close() })
-	return New(near), far.(*net.TCPConn)
+	return near, far.(*net.TCPConn)
 }
 
 // collect receives until the connection ends, in pieces of at most size bytes.
@@ -181,13 +188,13 @@ func TestOthersAreLeftAlone(t *testing.T) {
 
 // BenchmarkEcho: a byte there and back, between two goroutines of one process.
 func BenchmarkEcho(b *testing.B) {
-	b.Run("net", func(b *testing.B) { echo(b, func(c Conn) Conn { return plain{c.(*quick).TCPConn} }) })
-	b.Run("socket", func(b *testing.B) { echo(b, func(c Conn) Conn { return c }) })
+	b.Run("net", func(b *testing.B) { echo(b, func(c net.Conn) Conn { return plain{c} }) })
+	b.Run("socket", func(b *testing.B) { echo(b, New) })
 }
 
-func echo(b *testing.B, as func(Conn) Conn) {
-	near, far := pair(b)
-	asker, answerer := as(near), as(New(far))
+func echo(b *testing.B, as func(net.Conn) Conn) {
+	near, far := tcpPair(b)
+	asker, answerer := as(near), as(far)
 	one := func() []byte { return make([]byte, 100) }
 	go func() {
 		_ = answerer.Receive(one, func(int) error { _, err := answerer.Write([]byte{1}); return err })
