@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -33,6 +34,9 @@ type mistakeTest struct {
 }
 
 func startMistakeTest(t *testing.T, f *fixture) *mistakeTest {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs the HTTP fast path, which inspects new connections and exists only on Linux")
+	}
 	m := &mistakeTest{T: t, want: map[status.Mistake]uint64{}}
 	f.settings.SPOE = "127.0.0.1:0"
 	ctx, cancel := context.WithCancel(context.Background())
