@@ -28,6 +28,7 @@ type gate struct {
 	lostRefunds    logThrottle
 	unusableCosts  logThrottle
 	adviceLogged   sync.Once // logs the advice of warnOfUnknownProxy
+	noAddress      sync.Once // logs the line of warnOfUnknownAddress
 
 	attributeWatches sync.Map // of *attributeWatch, by the name of the attribute
 }
@@ -92,7 +93,9 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 		}
 	}
 	g.watchAttributes(&req.Request)
-	if req.sharing == shared {
+	if req.Key == unknownAddressKey {
+		g.warnOfUnknownAddress()
+	} else if req.sharing == shared {
 		g.warnOfUnknownProxy(req)
 	}
 	ctx := r.Context()

@@ -55,6 +55,29 @@ func addressKeyOf(addr netip.Addr) string {
 	return string(addr.AppendTo(append(room[:0], address.KeyPrefix...)))
 }
 
+// unknownAddressKey is the key that all requests without an IP address share under a limit in code.
+const unknownAddressKey = address.KeyPrefix + "unknown"
+
+// isOwnAddressKey reports whether text is the key that a client at addr has anyway.
+func isOwnAddressKey(text string, addr netip.Addr) bool {
+	return strings.HasPrefix(text, address.KeyPrefix) && addr.IsValid() && text == addressKeyOf(addr)
+}
+
+// programKey returns the key to count for a key that [Config].Request has set. The client may have chosen the text,
+// so it must not lead to the counter of an IP address. Doubling the prefix gives a key that no other text has.
+func programKey(text string) string {
+	escaped := text
+	if strings.HasPrefix(text, address.KeyPrefix) {
+		escaped = address.KeyPrefix + text
+	}
+	if needsHashing(escaped) {
+		return hashedKey(text)
+	}
+	return escaped
+}
+
+func needsHashing(text string) bool { return len(text) > limit.MaxKeyBytes || !utf8.ValidString(text) }
+
 // headerKey returns the key in a header.
 func (id *Identity) headerKey(h http.Header, name string) (key, error) {
 	text, err := singleHeader(h, name)
@@ -74,7 +97,7 @@ func (id *Identity) headerKey(h http.Header, name string) (key, error) {
 // refuse as "key", so that the error names the field that the key came from.
 func usableKey(field, text string) (string, error) {
 	switch {
-	case len(text) > limit.MaxKeyBytes, !utf8.ValidString(text):
+	case needsHashing(text):
 		return hashedKey(text), nil
 	case strings.HasPrefix(text, address.KeyPrefix):
 		return "", &limit.InputError{Field: field, Problem: `must not begin with "ip:", which is reserved for IP addresses`}

@@ -87,13 +87,15 @@ func TestRequestKeepsTheGuards(t *testing.T) {
 
 func TestErrorsOfRequestCountNothing(t *testing.T) {
 	for want, complete := range map[int]func(*http.Request, *limit.Request) error{
-		400: userOfQuery, // another's address
+		400: func(*http.Request, *limit.Request) error {
+			return &limit.InputError{Field: "user", Problem: "is unknown"}
+		},
 		401: func(*http.Request, *limit.Request) error { return front.NewProblem(401, "", "log in") },
 		500: func(*http.Request, *limit.Request) error { return errors.New("the database's password is wrong") },
 	} {
 		c := limited(t, 5)
 		cfg := Config{Checker: c, Request: complete, FailOpen: true, Denied: func(http.ResponseWriter, *http.Request, *limit.Verdict) { t.Error("no limit has refused") }}
-		code, body := answer(do(Middleware(cfg)(responds(204)), from("192.0.2.1:1", "GET", "/x?user=ip:192.0.2.2")))
+		code, body := answer(do(Middleware(cfg)(responds(204)), from("192.0.2.1:1", "GET", "/x")))
 		if code != want || len(c.asked) > 0 || strings.Contains(body, "password") {
 			t.Errorf("%d %s, asked %v; want %d", code, body, c.asked, want)
 		}

@@ -75,18 +75,34 @@ func (id *Identity) readCompleted(r *http.Request, via entrypoint, path string, 
 		req.MaskIP(id.Network(req.IP))
 		client.certain, client.viaUnknownProxy = true, false
 	}
+	if isOwnAddressKey(req.Key, req.IP) && id.fallbackKeys[0] == addressKey {
+		req.Key = "" // the client is anonymous, which matters to outer limits
+	}
 	if req.Key != "" {
 		req.named = true
 		req.Claimed = req.Claimed && req.hasOwnAddress()
 		if req.Preflight {
 			id.identifyPreflight(&req, false, r.Header)
 		}
-		req.Key, err = usableKey("key", req.Key)
-		return req, err
+		req.Key = programKey(req.Key)
+		return req, nil
 	}
 	req.Claimed = false
 	err = id.readKey(r.Header, &client, id.fallbackKeys, &req)
+	if err == nil && id.sharesUnknownAddress(&req) {
+		req.Key = unknownAddressKey
+		req.byAddress = true
+	}
 	return req, err
+}
+
+// sharesUnknownAddress reports whether a limit in code would count the request by its IP address, if it had one.
+// Requests on a Unix socket have none, nor have those that a test makes with http.NewRequest.
+func (id *Identity) sharesUnknownAddress(req *headerRequest) bool {
+	if req.Key != "" || req.Limit == nil || req.Preflight || id.allowMissing {
+		return false
+	}
+	return slices.Contains(id.fallbackKeys, addressKey)
 }
 
 // readKey takes the first key of sources that the request has. It leaves req.Key empty if there is

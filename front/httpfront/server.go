@@ -88,9 +88,12 @@ type Config struct {
 	// attribute that Request sets takes precedence over IdentityConfig.Attributes.
 	//
 	// If Request leaves Key empty, the client is identified by IdentityConfig.Key if that is set, and
-	// otherwise by its IP address. A key that Request sets is treated as chosen by the client. It must
-	// not begin with "ip:", it is hashed if it is long, and the per-IP backstop applies unless Request
-	// clears q.Claimed. Set q.Secret if the key is a secret, such as a password.
+	// otherwise by its IP address. A key that Request sets is treated as chosen by the client. It is
+	// hashed if it is long, and the per-IP backstop applies unless Request clears q.Claimed. Set q.Secret if
+	// the key is a secret, such as a password. A key that begins with "ip:" gets that prefix a second time,
+	// unless it names the request's own address, so that it cannot use up the quota of another address.
+	//
+	// If Request sets q.Limit, all requests with neither a key nor an IP address share the key "ip:unknown".
 	//
 	// q.Preflight is set for a CORS preflight, which counts only toward rules by IP address and the per-IP
 	// backstop. Clear it to count the preflight like any other request.

@@ -81,6 +81,14 @@ func (g *gate) warnOfUnknownProxy(req *headerRequest) {
 	}
 }
 
+// warnOfUnknownAddress warns that requests without an IP address share a counter.
+func (g *gate) warnOfUnknownAddress() {
+	g.noAddress.Do(func() {
+		g.Logger.Warn(`requests without an IP address share one limit; if a proxy connects through a Unix socket, ` +
+			`add "unix" to the trusted proxies, and configure the proxy to send X-Forwarded-For`)
+	})
+}
+
 // isDeniedForItsProxy reports whether a denial comes from a counter that all clients of an unknown proxy share.
 func isDeniedForItsProxy(req *headerRequest, v *limit.Verdict) bool {
 	return req.viaUnknownProxy && isDeniedForItsAddress(req, v)
