@@ -41,9 +41,27 @@ func deny(c *echo.Context, x *httpfront.Exchange) error {
 	if echo.StatusCode(x.Err()) != 0 {
 		return x.Err()
 	}
-	x.Deny(c.Response())
+	w := new(denialWriter)
+	stopWatching := watchResponse(c, func() { w.answered = true })
+	defer stopWatching()
+	w.ResponseWriter = c.Response()
+	x.Deny(w)
 	return nil
 }
+
+// denialWriter drops the default status if cfg.Denied has answered through the Echo context.
+type denialWriter struct {
+	http.ResponseWriter
+	answered bool
+}
+
+func (w *denialWriter) WriteHeader(status int) {
+	if !w.answered {
+		w.ResponseWriter.WriteHeader(status)
+	}
+}
+
+func (w *denialWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 // serve runs the handler, and ends the exchange.
 func serve(c *echo.Context, x *httpfront.Exchange, next echo.HandlerFunc) (err error) {

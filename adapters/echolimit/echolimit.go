@@ -41,8 +41,18 @@ func deny(c echo.Context, x *httpfront.Exchange) error {
 	if _, ok := errors.AsType[*echo.HTTPError](x.Err()); ok {
 		return x.Err()
 	}
-	x.Deny(c.Response())
+	x.Deny(denialWriter{c.Response()})
 	return nil
+}
+
+// denialWriter drops the default status if cfg.Denied has answered through the Echo context. Echo would log a
+// warning for each such response.
+type denialWriter struct{ *echo.Response }
+
+func (w denialWriter) WriteHeader(status int) {
+	if !w.Committed {
+		w.Response.WriteHeader(status)
+	}
 }
 
 // serve runs the handler, and ends the exchange.

@@ -14,7 +14,9 @@ import (
 
 	"github.com/gofiber/fiber/v3"
 
+	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Middleware is [httpfront.Middleware] for Fiber. It writes a denial itself, without Fiber's error handler.
@@ -29,6 +31,9 @@ import (
 func Middleware(cfg httpfront.Config) fiber.Handler {
 	if cfg.Request != nil {
 		cfg.Request = withOwnStrings(cfg.Request)
+	}
+	if cfg.Denied != nil {
+		cfg.Denied = withFiberStatus(cfg.Denied)
 	}
 	m := &middleware{limiter: httpfront.NewLimiter(cfg), costHeader: http.CanonicalHeaderKey(cfg.CostHeader)}
 	return m.handle
@@ -65,6 +70,19 @@ func deny(w *writer, x *httpfront.Exchange) error {
 	}
 	x.Deny(w)
 	return nil
+}
+
+type deniedFunc = func(http.ResponseWriter, *http.Request, *limit.Verdict)
+
+// withFiberStatus lets denied answer through the Fiber context. The default status would otherwise replace the
+// status that it has set there.
+func withFiberStatus(denied deniedFunc) deniedFunc {
+	return func(w http.ResponseWriter, r *http.Request, v *limit.Verdict) {
+		c := Context(r)
+		c.Status(front.Status(v))
+		denied(w, r, v)
+		w.WriteHeader(c.Response().StatusCode())
+	}
 }
 
 // serve runs the remaining handlers, and ends the exchange.

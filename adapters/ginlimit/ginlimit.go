@@ -12,7 +12,9 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Middleware is [httpfront.Middleware] for Gin. It aborts a denied request.
@@ -20,6 +22,9 @@ import (
 // If a handler reports an error with [gin.Context.Error] and writes nothing, RefundIf gets the status that
 // an outer middleware then writes.
 func Middleware(cfg httpfront.Config) gin.HandlerFunc {
+	if cfg.Denied != nil {
+		cfg.Denied = withGinStatus(cfg.Denied)
+	}
 	l := httpfront.NewLimiter(cfg)
 	return func(c *gin.Context) {
 		r := c.Request
@@ -33,6 +38,19 @@ func Middleware(cfg httpfront.Config) gin.HandlerFunc {
 			return
 		}
 		serve(c, x)
+	}
+}
+
+type deniedFunc = func(http.ResponseWriter, *http.Request, *limit.Verdict)
+
+// withGinStatus lets denied answer through the Gin context. Gin only records a status until there is a body, so
+// the default status would replace that of a redirect.
+func withGinStatus(denied deniedFunc) deniedFunc {
+	return func(w http.ResponseWriter, r *http.Request, v *limit.Verdict) {
+		c := Context(r)
+		c.Status(front.Status(v))
+		denied(w, r, v)
+		w.WriteHeader(c.Writer.Status())
 	}
 }
 
