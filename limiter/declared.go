@@ -77,10 +77,14 @@ func (l *Limiter) mustDeclare(callerLimit limit.CallerLimit) {
 	if _, err := rules.CompileCallerLimit(callerLimit); err != nil {
 		panic(fmt.Sprintf("limiter: the limit %q is invalid: %v", callerLimit.Name, err))
 	}
-	if err := l.declared.checkDuration(callerLimit); err != nil {
+	mustSucceed(l.declared.checkDuration(callerLimit))
+	l.declared.add(callerLimit)
+}
+
+func mustSucceed(err error) {
+	if err != nil {
 		panic(err.Error())
 	}
-	l.declared.add(callerLimit)
 }
 
 // checkDuration returns an error if l would share its counters with a limit that has another duration.

@@ -1,8 +1,6 @@
 package limiter
 
 import (
-	"context"
-	"fmt"
 	"math"
 	"net/http"
 	"time"
@@ -10,7 +8,6 @@ import (
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -41,8 +38,8 @@ func New(checker front.Checker, defaults ...Option) *Limiter {
 //
 // If an inner limit with the same key denies a request, this limit refunds it; see [httpfront.Middleware].
 //
-// Limit panics if the limit is invalid, as registering an invalid route does. It also panics if the
-// program already has a limit with the same name and algorithm, but another duration.
+// Limit panics if the limit or an option is invalid, as registering an invalid route does. It also
+// panics if the program already has a limit with the same name and algorithm, but another duration.
 func (l *Limiter) Limit(name string, n int64, per time.Duration, opts ...Option) func(next http.Handler) http.Handler {
 	return httpfront.Middleware(l.Config(name, n, per, opts...))
 }
@@ -51,6 +48,10 @@ func (l *Limiter) Limit(name string, n int64, per time.Duration, opts ...Option)
 // adapters to other frameworks, and for settings that have no [Option].
 func (l *Limiter) Config(name string, n int64, per time.Duration, opts ...Option) httpfront.Config {
 	o := l.defaults.with(opts)
+	if per == AtOnce {
+		mustSucceed(o.checkAtOnce(name))
+	}
+	o.watchPath(name)
 	callerLimit := o.callerLimit(name, n, per)
 	l.mustDeclare(callerLimit)
 	addresses := httpfront.IdentityConfig{TrustedProxies: o.identity.TrustedProxies, IPv6Prefix: o.identity.IPv6Prefix}
@@ -96,33 +97,6 @@ func (l *Limiter) middlewareConfig(o *options, clients httpfront.IdentityConfig)
 		MaxRetryWait: o.maxRetryWait,
 	}
 }
-
-// Allow counts one request of the client with the given key, and reports whether the client is
-// within n requests in the given time. A denial is not an error, so test the verdict's Allowed.
-// With a leaky bucket, wait for the verdict's Delay. Options that refer to HTTP have no effect.
-// A denial by Allow refunds no middleware, because the handler is already running; see [RefundIf].
-//
-//	verdict, err := rl.Allow(ctx, "sms", 2, time.Hour, userID)
-func (l *Limiter) Allow(ctx context.Context, name string, n int64, per time.Duration, key string, opts ...Option) (limit.Verdict, error) {
-	if per == AtOnce {
-		return limit.Verdict{}, fmt.Errorf("limiter: the limit %q: %s", name, onlyMiddlewareHolds)
-	}
-	o := l.defaults.with(opts)
-	callerLimit := o.callerLimit(name, n, per)
-	if err := l.declared.checkDuration(callerLimit); err != nil {
-		return limit.Verdict{}, err
-	}
-	req := limit.Request{Key: key, Limit: &callerLimit}
-	wait.LimitDelay(ctx, &req)
-	verdict, err := l.checker.Check(ctx, req)
-	if err != nil {
-		return verdict, err
-	}
-	l.declared.add(callerLimit)
-	return verdict, nil
-}
-
-const onlyMiddlewareHolds = "AtOnce works only in a middleware, which knows when a request ends"
 
 // Node returns the node that [Open] has started, or nil if the Limiter comes from [New].
 func (l *Limiter) Node() *ringlimit.Node {

@@ -2,24 +2,39 @@ package limiter
 
 import (
 	"cmp"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// An Option changes one limit. If it is passed to [Open] or [New], it changes all limits.
+// An Option changes one limit. A method refuses an option that it cannot apply, such as [Denied] in
+// [Limiter.Allow]. If an option is passed to [Open] or [New], it changes all limits that it applies to.
 type Option func(*options)
 
+// named returns an Option that records its name, so that a method can refuse it.
+func named(name string, apply func(*options)) Option {
+	return func(o *options) {
+		o.given = append(o.given, name)
+		apply(o)
+	}
+}
+
 type options struct {
+	given []string // the names of the options that are not defaults
+
 	limit limit.CallerLimit // without the name, the number and the window
 
 	key         func(*http.Request) string
 	keyIsSecret bool
+	pathName    string // the parameter that key reads, if it comes from ByPath
 	skip        []func(*http.Request) bool
 	cost        func(*http.Request) int64
 
@@ -31,10 +46,31 @@ type options struct {
 }
 
 func (o options) with(opts []Option) options {
+	o.given = nil
 	for _, apply := range opts {
 		apply(&o)
 	}
 	return o
+}
+
+// refuse returns an error if the limit has been given one of the options. Defaults are never refused, because they
+// are meant for other limits too.
+func (o *options) refuse(limitName, where string, unusable ...string) error {
+	for _, option := range o.given {
+		if slices.Contains(unusable, option) {
+			return fmt.Errorf("limiter: the limit %q has the option %s, which has no effect %s; remove it", limitName, option, where)
+		}
+	}
+	return nil
+}
+
+// checkAtOnce refuses the options that a concurrency limit cannot apply. Each request takes one slot while it runs.
+func (o *options) checkAtOnce(limitName string) error {
+	unusable := []string{"Cost", "RefundIf"}
+	if o.limit.Algorithm != limit.Concurrency {
+		unusable = append(unusable, "Algorithm")
+	}
+	return o.refuse(limitName, "with AtOnce", unusable...)
 }
 
 func (o *options) log() *slog.Logger { return cmp.Or(o.logger, slog.Default()) }
@@ -79,16 +115,41 @@ func (o *options) describe(r *http.Request, q *limit.Request) {
 // By counts requests by the key that the function returns, such as the ID of the user. If the key is
 // empty, the request counts by its IP address. A constant key makes one limit for all clients.
 func By(key func(r *http.Request) string) Option {
-	return func(o *options) {
-		o.key = key
-		o.keyIsSecret = false
-	}
+	return named("By", func(o *options) { o.setKey(key) })
+}
+
+func (o *options) setKey(key func(*http.Request) string) {
+	o.key = key
+	o.keyIsSecret = false
+	o.pathName = ""
 }
 
 // ByPath counts requests by a parameter of the route, such as "id" in "/users/{id}". It reads
 // [http.Request.PathValue], so the middleware has to run after the router has matched the route.
 func ByPath(name string) Option {
-	return By(func(r *http.Request) string { return decodedPathValue(r, name) })
+	return named("ByPath", func(o *options) {
+		o.setKey(func(r *http.Request) string { return decodedPathValue(r, name) })
+		o.pathName = name
+	})
+}
+
+// watchPath makes the key function warn once if the route lacks the parameter of [ByPath].
+func (o *options) watchPath(limitName string) {
+	if o.pathName == "" || !slices.Contains(o.given, "ByPath") {
+		return
+	}
+	warn := sync.OnceFunc(func() {
+		o.log().Warn("ByPath has found no such parameter, so the request counts by its IP address; "+
+			"add the limit to a route that has the parameter", "limit", limitName, "parameter", o.pathName)
+	})
+	read := o.key
+	o.key = func(r *http.Request) string {
+		key := read(r)
+		if key == "" {
+			warn()
+		}
+		return key
+	}
 }
 
 // decodedPathValue returns the same value for alice and %61lice. ServeMux decodes its values, but chi
@@ -109,45 +170,48 @@ func decodedPathValue(r *http.Request, name string) string {
 // hashed if RINGLIMIT_NAMES says so. A client gets a fresh quota for each value that it sends, so
 // authenticate the request first.
 func ByHeader(name string) Option {
-	return func(o *options) {
-		o.key = func(r *http.Request) string { return r.Header.Get(name) }
+	return named("ByHeader", func(o *options) {
+		o.setKey(func(r *http.Request) string { return r.Header.Get(name) })
 		o.keyIsSecret = true
-	}
+	})
 }
 
 // Skip lets the requests for which the function returns true pass, without counting them. If there
 // are several such options, any of them can skip a request.
 func Skip(skip func(r *http.Request) bool) Option {
-	return func(o *options) { o.skip = append([]func(*http.Request) bool{skip}, o.skip...) }
+	return named("Skip", func(o *options) { o.skip = append([]func(*http.Request) bool{skip}, o.skip...) })
 }
 
 // Cost makes a request count as the number of units that the function returns. Zero means 1.
+//
+// [Limiter.Allow] has no HTTP request, so it passes the function an empty request with the call's context.
+// It ignores a Cost that was passed to [Open] or [New].
 func Cost(cost func(r *http.Request) int64) Option {
-	return func(o *options) { o.cost = cost }
+	return named("Cost", func(o *options) { o.cost = cost })
 }
 
 // Estimate makes a request hold the given number of units while it runs. The handler reports the
 // actual cost with [httpfront.Spent].
 func Estimate(units int64) Option {
-	return func(o *options) { o.limit.Estimate = units }
+	return named("Estimate", func(o *options) { o.limit.Estimate = units })
 }
 
 // RefundIf refunds a request if the function returns true for the status of its response. For
 // example, to count only failed logins, refund each status below 400.
 func RefundIf(refund func(status int) bool) Option {
-	return func(o *options) { o.refundIf = refund }
+	return named("RefundIf", func(o *options) { o.refundIf = refund })
 }
 
 // Denied replaces the body of the response to a denied request; see [httpfront.Config].Denied.
 func Denied(write func(w http.ResponseWriter, r *http.Request, v *limit.Verdict)) Option {
-	return func(o *options) { o.denied = write }
+	return named("Denied", func(o *options) { o.denied = write })
 }
 
 // Algorithm selects how requests are counted. The default is a sliding window, which is exact for limits of up to 20,
 // and a [limit.SlidingWindowCounter] for larger limits. For [Limiter.Transport], it is a [limit.LeakyBucket].
 // Changing to any other algorithm resets the limit's usage.
 func Algorithm(algorithm limit.Algorithm) Option {
-	return func(o *options) { o.limit.Algorithm = algorithm }
+	return named("Algorithm", func(o *options) { o.limit.Algorithm = algorithm })
 }
 
 // Burst sets the size of a token bucket, or the length of a leaky bucket's queue. The default is the
@@ -167,7 +231,7 @@ func OnFailure(onFailure limit.OnFailure) Option {
 // client is then taken from their X-Forwarded-For header. With [Open], RINGLIMIT_TRUSTED_PROXIES
 // replaces a list that was passed to Open.
 func TrustedProxies(proxies ...string) Option {
-	return func(o *options) { o.identity.TrustedProxies = proxies }
+	return named("TrustedProxies", func(o *options) { o.identity.TrustedProxies = proxies })
 }
 
 // Logger sets where warnings go. If it is passed to [Open], the node logs there too. The default is

@@ -20,7 +20,7 @@ import (
 //
 // A request waits for its turn. If that turn would come after the request's deadline, the request
 // fails at once and is not sent. [By] replaces the host as the key, and [Skip] and [Cost] apply too.
-// Transport panics if the limit is invalid.
+// Transport panics if the limit is invalid, or has an option for incoming requests, such as [Denied].
 func (l *Limiter) Transport(base http.RoundTripper, name string, n int64, per time.Duration, opts ...Option) http.RoundTripper {
 	if per == AtOnce {
 		panic(fmt.Sprintf("limiter: the limit %q is invalid: %s", name, onlyMiddlewareHolds))
@@ -28,6 +28,7 @@ func (l *Limiter) Transport(base http.RoundTripper, name string, n int64, per ti
 	// The defaults of the Limiter describe incoming requests, except for what to do in an outage.
 	defaults := options{limit: limit.CallerLimit{Algorithm: limit.LeakyBucket, OnFailure: l.defaults.limit.OnFailure}}
 	t := &transport{base: base, checker: l.checker, options: defaults.with(opts)}
+	mustSucceed(t.options.refuse(name, "on outgoing requests", "ByPath", "Estimate", "RefundIf", "Denied", "TrustedProxies"))
 	t.limit = t.options.callerLimit(name, n, per)
 	l.mustDeclare(t.limit)
 	return t

@@ -3,7 +3,7 @@
 //	e.Use(echolimit.Limit(rl, "ip", 100, time.Minute))
 //	e.POST("/sms", send, auth, echolimit.Limit(rl, "sms", 2, time.Hour, echolimit.By(userID)))
 //
-// The options of package limiter work too, but use this package's [ByPath].
+// The options of package limiter work too.
 package echolimit
 
 import (
@@ -27,6 +27,9 @@ func Middleware(cfg httpfront.Config) echo.MiddlewareFunc {
 		return func(c echo.Context) error {
 			r := c.Request()
 			c.SetRequest(r.WithContext(context.WithValue(r.Context(), contextKey{}, c)))
+			for _, name := range c.ParamNames() { // for limiter.ByPath
+				c.Request().SetPathValue(name, c.Param(name))
+			}
 			x := l.Begin(c.Response(), c.Request(), cmp.Or(r.URL.RawPath, r.URL.EscapedPath()))
 			c.SetRequest(x.Request(r))
 			if x.Err() != nil {

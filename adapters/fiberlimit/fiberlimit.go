@@ -3,7 +3,7 @@
 //	app.Use(fiberlimit.Limit(rl, "ip", 100, time.Minute))
 //	app.Post("/sms", auth, fiberlimit.Limit(rl, "sms", 2, time.Hour, fiberlimit.By(userID)), send)
 //
-// The options of package limiter work too, but use this package's [ByPath].
+// The options of package limiter work too.
 package fiberlimit
 
 import (
@@ -49,7 +49,11 @@ func (m *middleware) handle(c fiber.Ctx) error {
 	path := m.routers.of(c.App()).path(c.Method(), c.Path())
 	r := requestOf(c, path)
 	w := writerOf(c)
-	x := m.limiter.Begin(w, r.WithContext(context.WithValue(r.Context(), contextKey{}, c)), path)
+	checked := r.WithContext(context.WithValue(r.Context(), contextKey{}, c))
+	for _, name := range c.Route().Params { // for limiter.ByPath
+		checked.SetPathValue(name, decodedParam(c, name))
+	}
+	x := m.limiter.Begin(w, checked, path)
 	limited := x.Request(r)
 	if x.Err() != nil {
 		return deny(w, x)

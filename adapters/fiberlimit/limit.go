@@ -29,14 +29,16 @@ func Skip(skip func(fiber.Ctx) bool) limiter.Option {
 // ByPath counts requests by a parameter of their route, such as "id" in "/users/:id". The parameter is
 // percent-decoded, so that all its spellings share a counter.
 func ByPath(name string) limiter.Option {
-	return By(func(c fiber.Ctx) string {
-		value := c.Params(name)
-		if c.App().Config().UnescapePath { // Fiber has decoded it
-			return value
-		}
-		if decoded, err := url.PathUnescape(value); err == nil {
-			return decoded
-		}
+	return By(func(c fiber.Ctx) string { return decodedParam(c, name) })
+}
+
+func decodedParam(c fiber.Ctx, name string) string {
+	value := c.Params(name)
+	if c.App().Config().UnescapePath { // Fiber has decoded it
 		return value
-	})
+	}
+	if decoded, err := url.PathUnescape(value); err == nil {
+		return decoded
+	}
+	return value
 }

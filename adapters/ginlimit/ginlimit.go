@@ -3,7 +3,7 @@
 //	r.Use(ginlimit.Limit(rl, "ip", 100, time.Minute))
 //	r.POST("/sms", auth, ginlimit.Limit(rl, "sms", 2, time.Hour, ginlimit.By(userID)), send)
 //
-// The options of package limiter work too, but use this package's [ByPath].
+// The options of package limiter work too.
 package ginlimit
 
 import (
@@ -29,6 +29,9 @@ func Middleware(cfg httpfront.Config) gin.HandlerFunc {
 	return func(c *gin.Context) {
 		r := c.Request
 		c.Request = r.WithContext(context.WithValue(r.Context(), contextKey{}, c))
+		for _, param := range c.Params { // for limiter.ByPath
+			c.Request.SetPathValue(param.Key, param.Value)
+		}
 		x := l.Begin(c.Writer, c.Request, r.URL.EscapedPath())
 		c.Request = x.Request(r)
 		if x.Err() != nil {

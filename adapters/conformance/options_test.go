@@ -1,0 +1,83 @@
+package conformance
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gin-gonic/gin"
+	"github.com/gofiber/fiber/v3"
+	"github.com/labstack/echo/v4"
+	echo5 "github.com/labstack/echo/v5"
+
+	"github.com/ringlimit/ringlimit/adapters/connectlimit"
+	"github.com/ringlimit/ringlimit/adapters/echo5limit"
+	"github.com/ringlimit/ringlimit/adapters/echolimit"
+	"github.com/ringlimit/ringlimit/adapters/fiberlimit"
+	"github.com/ringlimit/ringlimit/adapters/ginlimit"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/limiter"
+	"github.com/ringlimit/ringlimit/ringlimittest"
+)
+
+func TestEachOptionHasItsEffect(t *testing.T) {
+	costOf := func(n int64) limiter.Option { return limiter.Cost(func(*http.Request) int64 { return n }) }
+	inEachFramework(t, func(t *testing.T, f framework) {
+		for name, test := range map[string]struct {
+			option limiter.Option
+			want   int // how many of six requests pass a limit of 4; two clients take turns
+		}{
+			"By":             {f.by("X-Forwarded-For"), 6},
+			"ByHeader":       {limiter.ByHeader("X-Forwarded-For"), 6},
+			"TrustedProxies": {limiter.TrustedProxies("127.0.0.1"), 6},
+			"Skip":           {f.skip("X-Forwarded-For"), 6},
+			"Cost":           {costOf(2), 2},
+			"Estimate":       {limiter.Estimate(2), 2},
+			"RefundIf":       {limiter.RefundIf(isSuccess), 6},
+			"Algorithm":      {limiter.Algorithm(limit.LeakyBucket), 6},
+			"Burst":          {limiter.Burst(5), 5},
+		} {
+			rl := limiter.New(ringlimittest.New(nil), limiter.Algorithm(limit.TokenBucket))
+			url := f.serve(t, succeed, rl.Config("calls", 4, time.Hour, test.option))
+			passed := 0
+			for i := range 6 {
+				if post(t, url+route, "X-Forwarded-For", fmt.Sprint("198.51.100.", i%2)).status == http.StatusOK {
+					passed++
+				}
+			}
+			expect(t, name, passed, test.want)
+		}
+	})
+}
+
+func TestByPathOfPackageLimiter(t *testing.T) {
+	newLimiter := func() *limiter.Limiter { return limiter.New(ringlimittest.New(nil)) }
+	byID := limiter.ByPath("id")
+	g := gin.New()
+	g.POST("/users/:id", ginlimit.Limit(newLimiter(), "a", 1, time.Hour, byID))
+	e := echo.New()
+	e.POST("/users/:id", func(echo.Context) error { return nil }, echolimit.Limit(newLimiter(), "a", 1, time.Hour, byID))
+	e5 := echo5.New()
+	e5.POST("/users/:id", func(*echo5.Context) error { return nil }, echo5limit.Limit(newLimiter(), "a", 1, time.Hour, byID))
+	app := fiber.New()
+	app.Post("/users/:id", fiberlimit.Limit(newLimiter(), "a", 1, time.Hour, byID), func(fiber.Ctx) error { return nil })
+	for name, url := range map[string]string{"gin": listen(t, g), "echo": listen(t, e), "echo5": listen(t, e5), "fiber": listenFiber(t, app)} {
+		var got []int
+		for _, id := range []string{"Ann", "bob", "%41nn"} {
+			got = append(got, post(t, url+"/users/"+id).status)
+		}
+		expect(t, name, got, []int{200, 200, 429})
+	}
+}
+
+func TestConnectRefusesDeniedUnlessItIsADefault(t *testing.T) {
+	denied := limiter.Denied(func(http.ResponseWriter, *http.Request, *limit.Verdict) {})
+	rl := limiter.New(ringlimittest.New(nil), denied)
+	connectlimit.Limit(rl, "a", 1, time.Hour)
+	defer func() {
+		expect(t, "the panic names the option", strings.Contains(fmt.Sprint(recover()), "Denied"), true)
+	}()
+	connectlimit.Limit(rl, "a", 1, time.Hour, denied)
+}

@@ -1,0 +1,60 @@
+package limiter
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+const onlyMiddlewareHolds = "AtOnce works only in a middleware, which knows when a request ends"
+
+// Allow counts one request of the client with the given key, and reports whether the client is
+// within n requests in the given time. A denial is not an error, so test the verdict's Allowed.
+// With a leaky bucket, wait for the verdict's Delay.
+// A denial by Allow refunds no middleware, because the handler is already running; see [RefundIf].
+//
+//	verdict, err := rl.Allow(ctx, "sms", 2, time.Hour, userID)
+//
+// The key is used as it is, so "ip:192.0.2.1" selects the counter that a middleware has for that address.
+// Allow returns an error for an option that needs a middleware, such as [By] or [Estimate].
+func (l *Limiter) Allow(ctx context.Context, name string, n int64, per time.Duration, key string, opts ...Option) (limit.Verdict, error) {
+	if per == AtOnce {
+		return limit.Verdict{}, fmt.Errorf("limiter: the limit %q: %s", name, onlyMiddlewareHolds)
+	}
+	o := l.defaults.with(opts)
+	req, err := l.directRequest(ctx, &o, o.callerLimit(name, n, per), key)
+	if err != nil {
+		return limit.Verdict{}, err
+	}
+	wait.LimitDelay(ctx, &req)
+	verdict, err := l.checker.Check(ctx, req)
+	if err != nil {
+		return verdict, err
+	}
+	l.declared.add(*req.Limit)
+	return verdict, nil
+}
+
+// directRequest returns the request of a call that names its key, and has no HTTP request.
+func (l *Limiter) directRequest(ctx context.Context, o *options, callerLimit limit.CallerLimit, key string) (limit.Request, error) {
+	err := o.refuse(callerLimit.Name, "outside a middleware",
+		"By", "ByPath", "ByHeader", "Skip", "Estimate", "RefundIf", "Denied", "TrustedProxies")
+	if err != nil {
+		return limit.Request{}, err
+	}
+	if err := l.declared.checkDuration(callerLimit); err != nil {
+		return limit.Request{}, err
+	}
+	req := limit.Request{Key: key, Limit: &callerLimit}
+	if o.cost != nil && slices.Contains(o.given, "Cost") { // a default describes HTTP requests
+		empty := http.Request{URL: new(url.URL), Header: http.Header{}, Body: http.NoBody}
+		req.Cost = o.cost(empty.WithContext(ctx))
+	}
+	return req, nil
+}

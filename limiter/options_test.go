@@ -1,0 +1,118 @@
+package limiter
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/ringlimittest"
+)
+
+func costOf(n int64) Option { return Cost(func(*http.Request) int64 { return n }) }
+
+// A method makes one request under a limit of 4, and returns its error or panic.
+type method struct {
+	name    string
+	use     func(t *testing.T, rl *Limiter, opts ...Option) error
+	refused string
+}
+
+func methods() []method {
+	const direct = "By ByPath ByHeader Skip Estimate RefundIf Denied TrustedProxies"
+	return []method{
+		{"Limit", func(_ *testing.T, rl *Limiter, opts ...Option) error {
+			send(rl.Limit("a", 4, time.Hour, opts...)(ok()), "/")
+			return nil
+		}, ""},
+		{"AtOnce", func(_ *testing.T, rl *Limiter, opts ...Option) error {
+			send(rl.Limit("a", 4, AtOnce, opts...)(ok()), "/")
+			return nil
+		}, "Cost Estimate RefundIf Algorithm Burst"},
+		{"Allow", func(t *testing.T, rl *Limiter, opts ...Option) error {
+			_, err := rl.Allow(t.Context(), "a", 4, time.Hour, "ann", opts...)
+			return err
+		}, direct},
+		{"Transport", func(_ *testing.T, rl *Limiter, opts ...Option) error {
+			_, err := rl.Transport(new(countingTransport), "a", 4, time.Hour, opts...).RoundTrip(httptest.NewRequest(http.MethodGet, "http://a.example", nil))
+			return err
+		}, "ByPath Estimate RefundIf Denied TrustedProxies"},
+	}
+}
+
+func (m method) try(t *testing.T, rl *Limiter, opts ...Option) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("%v", p)
+		}
+	}()
+	return m.use(t, rl, opts...)
+}
+
+func TestEachMethodAppliesAnOptionOrRefusesIt(t *testing.T) {
+	for _, m := range methods() {
+		var called bool // by the option's function
+		wasCalled := func(*limit.Request) bool { return called }
+		for name, test := range map[string]struct {
+			option Option
+			effect func(asked *limit.Request) bool // nil: the effect needs more requests, and has its own test
+		}{
+			"By":             {By(func(*http.Request) string { return "bob" }), func(q *limit.Request) bool { return q.Key == "bob" }},
+			"ByPath":         {ByPath("id"), nil},
+			"ByHeader":       {ByHeader("X-Key"), nil},
+			"Skip":           {Skip(func(*http.Request) bool { called = true; return false }), wasCalled},
+			"Cost":           {costOf(3), func(q *limit.Request) bool { return q.Cost == 3 }},
+			"Estimate":       {Estimate(2), func(q *limit.Request) bool { return q.Limit.Estimate == 2 && q.Holds != nil }},
+			"RefundIf":       {RefundIf(func(int) bool { called = true; return false }), wasCalled},
+			"Denied":         {Denied(func(http.ResponseWriter, *http.Request, *limit.Verdict) {}), nil},
+			"Algorithm":      {Algorithm(limit.FixedWindow), func(q *limit.Request) bool { return q.Limit.Algorithm == limit.FixedWindow }},
+			"OnFailure":      {OnFailure(limit.FailDeny), func(q *limit.Request) bool { return q.Limit.OnFailure == limit.FailDeny }},
+			"TrustedProxies": {TrustedProxies("10.0.0.0/8"), nil},
+			"Burst":          {Burst(9), func(q *limit.Request) bool { return q.Limit.Burst == 9 }},
+		} {
+			called = false
+			checker := &recordingChecker{Checker: ringlimittest.New(nil)}
+			bucket := Algorithm(limit.TokenBucket)
+			err := m.try(t, New(checker, bucket), test.option)
+			switch refused := slices.Contains(strings.Fields(m.refused), name); {
+			case refused && !strings.Contains(strings.ToLower(fmt.Sprint(err)), strings.ToLower(name)):
+				t.Errorf("%s with %s: the error is %v", m.name, name, err)
+			case !refused && (err != nil || test.effect != nil && !test.effect(&checker.asked)):
+				t.Errorf("%s with %s: %v; asked %+v", m.name, name, err, checker.asked)
+			}
+			isPartOfTheLimit := name == "Estimate" || name == "Burst" // a concurrency limit cannot have them
+			if err := m.try(t, New(ringlimittest.New(nil), bucket, test.option)); err != nil && (m.name != "AtOnce" || !isPartOfTheLimit) {
+				t.Errorf("%s with the default %s: %v", m.name, name, err)
+			}
+		}
+	}
+}
+
+// recordingChecker keeps the latest request.
+type recordingChecker struct {
+	front.Checker
+	asked limit.Request
+}
+
+func (c *recordingChecker) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	c.asked = req
+	return c.Checker.Check(ctx, req)
+}
+
+func TestADefaultCostAppliesOnlyToMiddleware(t *testing.T) {
+	v, err := New(ringlimittest.New(nil), costOf(3)).Allow(t.Context(), "a", 4, time.Hour, "ann")
+	if err != nil || v.Remaining != 3 {
+		t.Error(v, err)
+	}
+}
+
+func TestAMissingPathParameterWarnsOnce(t *testing.T) {
+	log := warnings(t, func(rl *Limiter) { passed(rl.Limit("a", 1, time.Hour, ByPath("id"))(ok()), "/") })
+	expect(t, "warnings", strings.Count(log, "ByPath"), 1)
+}
