@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -33,12 +34,73 @@ func (l *Limiter) Allow(ctx context.Context, name string, n int64, per time.Dura
 		return limit.Verdict{}, err
 	}
 	wait.LimitDelay(ctx, &req)
-	verdict, err := l.checker.Check(ctx, req)
+	verdict, err := l.check(ctx, req)
 	if err != nil {
 		return verdict, err
 	}
 	l.declared.add(*req.Limit)
 	return verdict, nil
+}
+
+// Peek reports what [Limiter.Allow] would answer, and counts nothing. The verdict's Remaining is the quota that
+// the client has now. For a concurrency limit, pass [AtOnce] as the duration.
+func (l *Limiter) Peek(ctx context.Context, name string, n int64, per time.Duration, key string, opts ...Option) (limit.Verdict, error) {
+	o := l.defaults.with(opts)
+	if per == AtOnce {
+		if err := o.checkAtOnce(name); err != nil {
+			return limit.Verdict{}, err
+		}
+	}
+	req, err := l.directRequest(ctx, &o, o.callerLimit(name, n, per), key)
+	if err != nil {
+		return limit.Verdict{}, err
+	}
+	req.Peek = true
+	return l.check(ctx, req)
+}
+
+// Wait is like [Limiter.Allow], but waits until the request is allowed. It returns an error at once if waiting
+// cannot help: a *[limit.DeniedError] if the cost exceeds the limit or the quota returns after the deadline of ctx,
+// and [context.DeadlineExceeded] if the request's turn in a leaky bucket would come too late.
+//
+//	err := rl.Wait(ctx, "tokens", 90_000, time.Minute, "model", limiter.Cost(func(*http.Request) int64 { return tokens }))
+func (l *Limiter) Wait(ctx context.Context, name string, n int64, per time.Duration, key string, opts ...Option) error {
+	if per == AtOnce {
+		return fmt.Errorf("limiter: the limit %q: %s", name, onlyMiddlewareHolds)
+	}
+	o := l.defaults.with(opts)
+	req, err := l.directRequest(ctx, &o, o.callerLimit(name, n, per), key)
+	if err != nil {
+		return err
+	}
+	if err := l.awaitTurn(ctx, req); err != nil {
+		return err
+	}
+	l.declared.add(*req.Limit)
+	return nil
+}
+
+// check decides a request whose cost may be [Free].
+func (l *Limiter) check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	isFree := free.Prepare(&req)
+	verdict, err := l.checker.Check(ctx, req)
+	if err == nil && isFree {
+		free.Allow(&verdict)
+	}
+	return verdict, err
+}
+
+// A waiter is a node, or the limiter of package ringlimittest, which waits by its own clock.
+type waiter interface {
+	Wait(ctx context.Context, req limit.Request) error
+}
+
+func (l *Limiter) awaitTurn(ctx context.Context, req limit.Request) error {
+	if w, ok := l.checker.(waiter); ok && req.Cost != Free {
+		return w.Wait(ctx, req)
+	}
+	sleep := func(d time.Duration) error { return wait.Sleep(ctx, d) }
+	return wait.Caller{Request: req, Check: l.check, Sleep: sleep}.Admitted(ctx)
 }
 
 // directRequest returns the request of a call that names its key, and has no HTTP request.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -66,7 +67,7 @@ func (o *options) refuse(limitName, where string, unusable ...string) error {
 
 // checkAtOnce refuses the options that a concurrency limit cannot apply. Each request takes one slot while it runs.
 func (o *options) checkAtOnce(limitName string) error {
-	unusable := []string{"Cost", "RefundIf"}
+	unusable := []string{"Cost", "RefundIf", "Estimate", "Burst", "Durability"}
 	if o.limit.Algorithm != limit.Concurrency {
 		unusable = append(unusable, "Algorithm")
 	}
@@ -80,8 +81,7 @@ func (o *options) callerLimit(name string, n int64, per time.Duration) limit.Cal
 	l.Name = name
 	l.Limit = n
 	if per == AtOnce {
-		l.Algorithm = limit.Concurrency
-		return l
+		return limit.CallerLimit{Name: name, Limit: n, Algorithm: limit.Concurrency, OnFailure: l.OnFailure}
 	}
 	l.Exact = l.Algorithm == 0
 	l.Algorithm = cmp.Or(l.Algorithm, limit.SlidingWindowCounter)
@@ -182,10 +182,14 @@ func Skip(skip func(r *http.Request) bool) Option {
 	return named("Skip", func(o *options) { o.skip = append([]func(*http.Request) bool{skip}, o.skip...) })
 }
 
-// Cost makes a request count as the number of units that the function returns. Zero means 1.
+// Free is what a [Cost] function returns for a request that costs nothing. The request is allowed even if the limit
+// is used up. Unlike a skipped request, it gets the rate limit headers, and the list blocked applies to it.
+const Free = free.Cost
+
+// Cost makes a request count as the number of units that the function returns. Zero means 1; see [Free].
 //
-// [Limiter.Allow] has no HTTP request, so it passes the function an empty request with the call's context.
-// It ignores a Cost that was passed to [Open] or [New].
+// [Limiter.Allow], [Limiter.Peek] and [Limiter.Wait] have no HTTP request, so they pass the function an empty
+// request with the call's context. They ignore a Cost that was passed to [Open] or [New].
 func Cost(cost func(r *http.Request) int64) Option {
 	return named("Cost", func(o *options) { o.cost = cost })
 }
@@ -217,7 +221,7 @@ func Algorithm(algorithm limit.Algorithm) Option {
 // Burst sets the size of a token bucket, or the length of a leaky bucket's queue. The default is the
 // limit's number.
 func Burst(n int64) Option {
-	return func(o *options) { o.limit.Burst = n }
+	return named("Burst", func(o *options) { o.limit.Burst = n })
 }
 
 // OnFailure selects what happens if the owner of a counter does not answer. The default is
@@ -225,6 +229,11 @@ func Burst(n int64) Option {
 // cannot reach its cluster.
 func OnFailure(onFailure limit.OnFailure) Option {
 	return func(o *options) { o.limit.OnFailure = onFailure }
+}
+
+// Durability selects how much usage may be lost if a replica crashes. The default is [limit.DurabilityAuto].
+func Durability(durability limit.Durability) Option {
+	return named("Durability", func(o *options) { o.limit.Durability = durability })
 }
 
 // TrustedProxies lists the IP addresses and CIDR ranges of your load balancers. The address of a

@@ -34,10 +34,17 @@ func methods() []method {
 		{"AtOnce", func(_ *testing.T, rl *Limiter, opts ...Option) error {
 			send(rl.Limit("a", 4, AtOnce, opts...)(ok()), "/")
 			return nil
-		}, "Cost Estimate RefundIf Algorithm Burst"},
+		}, "Cost Estimate RefundIf Algorithm Burst Durability"},
 		{"Allow", func(t *testing.T, rl *Limiter, opts ...Option) error {
 			_, err := rl.Allow(t.Context(), "a", 4, time.Hour, "ann", opts...)
 			return err
+		}, direct},
+		{"Peek", func(t *testing.T, rl *Limiter, opts ...Option) error {
+			_, err := rl.Peek(t.Context(), "a", 4, time.Hour, "ann", opts...)
+			return err
+		}, direct},
+		{"Wait", func(t *testing.T, rl *Limiter, opts ...Option) error {
+			return rl.Wait(t.Context(), "a", 4, time.Hour, "ann", opts...)
 		}, direct},
 		{"Transport", func(_ *testing.T, rl *Limiter, opts ...Option) error {
 			_, err := rl.Transport(new(countingTransport), "a", 4, time.Hour, opts...).RoundTrip(httptest.NewRequest(http.MethodGet, "http://a.example", nil))
@@ -73,6 +80,7 @@ func TestEachMethodAppliesAnOptionOrRefusesIt(t *testing.T) {
 			"Denied":         {Denied(func(http.ResponseWriter, *http.Request, *limit.Verdict) {}), nil},
 			"Algorithm":      {Algorithm(limit.FixedWindow), func(q *limit.Request) bool { return q.Limit.Algorithm == limit.FixedWindow }},
 			"OnFailure":      {OnFailure(limit.FailDeny), func(q *limit.Request) bool { return q.Limit.OnFailure == limit.FailDeny }},
+			"Durability":     {Durability(limit.DurabilitySync), func(q *limit.Request) bool { return q.Limit.Durability == limit.DurabilitySync }},
 			"TrustedProxies": {TrustedProxies("10.0.0.0/8"), nil},
 			"Burst":          {Burst(9), func(q *limit.Request) bool { return q.Limit.Burst == 9 }},
 		} {
@@ -81,13 +89,12 @@ func TestEachMethodAppliesAnOptionOrRefusesIt(t *testing.T) {
 			bucket := Algorithm(limit.TokenBucket)
 			err := m.try(t, New(checker, bucket), test.option)
 			switch refused := slices.Contains(strings.Fields(m.refused), name); {
-			case refused && !strings.Contains(strings.ToLower(fmt.Sprint(err)), strings.ToLower(name)):
+			case refused && !strings.Contains(fmt.Sprint(err), "option "+name+","):
 				t.Errorf("%s with %s: the error is %v", m.name, name, err)
 			case !refused && (err != nil || test.effect != nil && !test.effect(&checker.asked)):
 				t.Errorf("%s with %s: %v; asked %+v", m.name, name, err, checker.asked)
 			}
-			isPartOfTheLimit := name == "Estimate" || name == "Burst" // a concurrency limit cannot have them
-			if err := m.try(t, New(ringlimittest.New(nil), bucket, test.option)); err != nil && (m.name != "AtOnce" || !isPartOfTheLimit) {
+			if err := m.try(t, New(ringlimittest.New(nil), bucket, test.option)); err != nil {
 				t.Errorf("%s with the default %s: %v", m.name, name, err)
 			}
 		}

@@ -2,14 +2,11 @@ package limiter
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"net/http"
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -25,9 +22,12 @@ func (l *Limiter) Transport(base http.RoundTripper, name string, n int64, per ti
 	if per == AtOnce {
 		panic(fmt.Sprintf("limiter: the limit %q is invalid: %s", name, onlyMiddlewareHolds))
 	}
-	// The defaults of the Limiter describe incoming requests, except for what to do in an outage.
-	defaults := options{limit: limit.CallerLimit{Algorithm: limit.LeakyBucket, OnFailure: l.defaults.limit.OnFailure}}
-	t := &transport{base: base, checker: l.checker, options: defaults.with(opts)}
+	// The defaults of the Limiter describe incoming requests, except for those about failures and the log.
+	defaults := options{logger: l.defaults.logger}
+	defaults.limit.Algorithm = limit.LeakyBucket
+	defaults.limit.OnFailure = l.defaults.limit.OnFailure
+	defaults.limit.Durability = l.defaults.limit.Durability
+	t := &transport{base: base, limiter: l, options: defaults.with(opts)}
 	mustSucceed(t.options.refuse(name, "on outgoing requests", "ByPath", "Estimate", "RefundIf", "Denied", "TrustedProxies"))
 	t.limit = t.options.callerLimit(name, n, per)
 	l.mustDeclare(t.limit)
@@ -36,7 +36,7 @@ func (l *Limiter) Transport(base http.RoundTripper, name string, n int64, per ti
 
 type transport struct {
 	base    http.RoundTripper // nil means http.DefaultTransport, which tests may replace at any time
-	checker front.Checker
+	limiter *Limiter
 	options options
 	limit   limit.CallerLimit
 }
@@ -55,7 +55,7 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	req := limit.Request{Limit: &t.limit}
 	t.options.describe(r, &req)
 	req.Key = cmp.Or(req.Key, strings.ToLower(r.URL.Host))
-	if err := awaitTurn(r.Context(), t.checker, req); err != nil {
+	if err := t.limiter.awaitTurn(r.Context(), req); err != nil {
 		if r.Body != nil {
 			_ = r.Body.Close() // a RoundTripper must always close the body
 		}
@@ -69,17 +69,4 @@ func (t *transport) CloseIdleConnections() {
 	if base, ok := t.next().(interface{ CloseIdleConnections() }); ok {
 		base.CloseIdleConnections()
 	}
-}
-
-// A waiter is a node, or the limiter of package ringlimittest, which waits by its own clock.
-type waiter interface {
-	Wait(ctx context.Context, req limit.Request) error
-}
-
-func awaitTurn(ctx context.Context, checker front.Checker, req limit.Request) error {
-	if w, ok := checker.(waiter); ok {
-		return w.Wait(ctx, req)
-	}
-	sleep := func(d time.Duration) error { return wait.Sleep(ctx, d) }
-	return wait.Caller{Request: req, Check: checker.Check, Sleep: sleep}.Admitted(ctx)
 }

@@ -34,6 +34,7 @@ func TestEachOptionHasItsEffect(t *testing.T) {
 			"TrustedProxies": {limiter.TrustedProxies("127.0.0.1"), 6},
 			"Skip":           {f.skip("X-Forwarded-For"), 6},
 			"Cost":           {costOf(2), 2},
+			"Free":           {costOf(limiter.Free), 6},
 			"Estimate":       {limiter.Estimate(2), 2},
 			"RefundIf":       {limiter.RefundIf(isSuccess), 6},
 			"Algorithm":      {limiter.Algorithm(limit.LeakyBucket), 6},

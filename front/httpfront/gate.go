@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	queuing "github.com/ringlimit/ringlimit/internal/base/admission"
+	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -103,9 +104,13 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 	if via == viaAuthorize {
 		ctx = queuing.FromGatewayRequest(r)
 	}
+	isFree := free.Prepare(&req.Request)
 	if err = g.check(ctx, a); err != nil {
 		*v = limit.Verdict{}
 		return g.withoutVerdict(w.Header(), r, err)
+	}
+	if isFree {
+		free.Allow(v)
 	}
 	if !v.Allowed {
 		g.warnOfAddressLimit(req, v)
