@@ -43,6 +43,7 @@ func SetPinnedHeaders(h http.Header, v *limit.Verdict, now time.Time) PinnedHead
 		return PinHeaders(h)
 	}
 	p := PinnedHeaders{values: formatHeaders(v, now), mark: refusedMark}
+	p.left = p.values[remainingField]
 	if v.Allowed {
 		p.mark = admittedMark
 	}

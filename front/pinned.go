@@ -49,22 +49,25 @@ const (
 	refusedMark  = "ringlimit: refused"
 )
 
-// markOf returns the mark that SetHeaders has left in h, or "" if the headers come from elsewhere, such as a backend.
+// A policyLines is the array behind the slice of RateLimit-Policy. Only its first element is ever sent, and not even
+// that element if the header is omitted. The rest disappears when the header is set or added to.
 //
-// The mark is in the spare capacity of the slice of RateLimit-Policy. It is never sent, and it disappears when the
-// header is set or added to. The header map is the only thing that nested limiters are sure to share: a handler calls
-// [WriteDenial] without a request, and other middlewares hide the writer.
-func markOf(h http.Header) string { return markIn(h[names[policyField]]) }
+// The header map is the only thing that nested limiters are sure to share: a handler calls [WriteDenial] without a
+// request, and other middlewares hide the writer.
+type policyLines = [3]string // the header's value, the mark, and the remaining quota
 
-func markIn(policy []string) string {
-	if len(policy) != 1 || cap(policy) != 2 {
-		return ""
+// linesOf returns what SetHeaders has left in h, or nil if the headers come from elsewhere, such as a backend.
+func linesOf(h http.Header) *policyLines { return linesIn(h[names[policyField]]) }
+
+func linesIn(policy []string) *policyLines {
+	if len(policy) > 1 || cap(policy) != len(policyLines{}) {
+		return nil
 	}
-	mark := policy[:2][1]
-	if mark != admittedMark && mark != refusedMark {
-		return ""
+	lines := (*policyLines)(policy[:cap(policy)])
+	if mark := lines[1]; mark != admittedMark && mark != refusedMark {
+		return nil
 	}
-	return mark
+	return lines
 }
 
 // PinnedHeaders saves the headers that [SetHeaders] set while other code has access to the header map,
@@ -72,17 +75,17 @@ func markIn(policy []string) string {
 type PinnedHeaders struct {
 	values [len(names)]string // "": the header is absent
 	mark   string             // "": nothing is pinned
-	policy *string            // the element that the map had for RateLimit-Policy, to recognize a later verdict
+	left   string             // the remaining quota, even if no header shows it
+	policy *policyLines       // what the map had for RateLimit-Policy, to recognize a later verdict
 }
 
 // PinHeaders saves the headers that [SetHeaders] has set in h, if any.
 func PinHeaders(h http.Header) PinnedHeaders {
-	policy := h[names[policyField]]
-	p := PinnedHeaders{mark: markIn(policy)}
-	if p.mark == "" {
-		return p
+	lines := linesOf(h)
+	if lines == nil {
+		return PinnedHeaders{}
 	}
-	p.policy = &policy[0]
+	p := PinnedHeaders{mark: lines[1], left: lines[2], policy: lines}
 	for name, values := range h {
 		if i := canonicalFieldOf(name); i >= 0 && len(values) > 0 {
 			p.values[i] = values[0]
@@ -91,21 +94,46 @@ func PinHeaders(h http.Header) PinnedHeaders {
 	return p
 }
 
-// copyTo sets the headers that have a value, and deletes the others. It marks RateLimit-Policy, as [markOf] describes.
+// KeepHeaders removes the headers that [SetHeaders] has set in h, except for the given ones, and pins the result.
+func KeepHeaders(h http.Header, keep []string) PinnedHeaders {
+	p := PinHeaders(h)
+	if p.mark == "" {
+		return p
+	}
+	var kept [len(names)]string
+	for _, name := range keep {
+		if i := fieldOf(name); i >= 0 {
+			kept[i] = p.values[i]
+		}
+	}
+	p.values = kept
+	p.copyTo(h)
+	return p
+}
+
+// copyTo sets the headers that have a value, and deletes the others.
 func (p *PinnedHeaders) copyTo(h http.Header) {
-	lines := make([]string, len(names)+1) // one allocation for all headers
-	lines[0] = p.values[policyField]
-	lines[1] = p.mark
-	h[names[policyField]] = lines[:1:2]
-	p.policy = &lines[0]
+	lines := make([]string, len(names)-1+len(policyLines{})) // one allocation for all headers
+	p.setPolicy(h, (*policyLines)(lines[len(names)-1:]))
 	for i := policyField + 1; i < len(names); i++ {
 		if p.values[i] == "" {
 			delete(h, names[i])
 			continue
 		}
-		lines[i+1] = p.values[i]
-		h[names[i]] = lines[i+1 : i+2 : i+2]
+		lines[i-1] = p.values[i]
+		h[names[i]] = lines[i-1 : i : i]
 	}
+}
+
+// setPolicy sets RateLimit-Policy and its mark, using lines for storage.
+func (p *PinnedHeaders) setPolicy(h http.Header, lines *policyLines) {
+	*lines = policyLines{p.values[policyField], p.mark, p.left}
+	p.policy = lines
+	sent := 1
+	if lines[0] == "" {
+		sent = 0
+	}
+	h[names[policyField]] = lines[:sent]
 }
 
 // Restore replaces all rate limit headers in h with the pinned headers. It does nothing if no headers
@@ -128,10 +156,9 @@ func (p *PinnedHeaders) Restore(h http.Header) {
 	for i, value := range &p.values {
 		current := h[names[i]]
 		switch {
+		case i == policyField:
+			p.setPolicy(h, new(policyLines))
 		case value == "":
-		case i == policyField && (markOf(h) != p.mark || current[0] != value):
-			current = []string{value, p.mark}[:1]
-			h[names[i]], p.policy = current, &current[0]
 		case len(current) != 1 || current[0] != value:
 			h[names[i]] = []string{value}
 		}
@@ -140,6 +167,9 @@ func (p *PinnedHeaders) Restore(h http.Header) {
 
 // areIntactIn reports whether h has exactly the pinned headers, as it does for nearly all responses.
 func (p *PinnedHeaders) areIntactIn(h http.Header) bool {
+	if linesOf(h) != p.policy {
+		return false
+	}
 	missing := 0
 	for _, value := range &p.values {
 		if value != "" {
@@ -151,10 +181,8 @@ func (p *PinnedHeaders) areIntactIn(h http.Header) bool {
 		switch {
 		case i < 0 && IsLimitHeader(name):
 			return false
-		case i < 0:
+		case i < 0, i == policyField && len(values) == 0:
 		case len(values) != 1 || values[0] == "" || values[0] != p.values[i]:
-			return false
-		case i == policyField && (&values[0] != p.policy || cap(values) != 2):
 			return false
 		default:
 			missing--
@@ -165,14 +193,13 @@ func (p *PinnedHeaders) areIntactIn(h http.Header) bool {
 
 // adoptStricter pins the headers in h if they belong to a later verdict that is at least as strict.
 func (p *PinnedHeaders) adoptStricter(h http.Header) {
-	if markOf(h) == "" || &h[names[policyField]][0] == p.policy {
+	if lines := linesOf(h); lines == nil || lines == p.policy {
 		return
 	}
 	later := PinHeaders(h)
 	if later.remaining() <= p.remaining() {
 		*p = later
 	}
-	p.policy = later.policy
 }
 
 // remaining orders verdicts by strictness. A refusal comes first, and a verdict without a counter last.
@@ -180,7 +207,7 @@ func (p *PinnedHeaders) remaining() int64 {
 	if p.mark == refusedMark {
 		return -1
 	}
-	n, err := strconv.ParseInt(p.values[remainingField], 10, 64)
+	n, err := strconv.ParseInt(p.left, 10, 64)
 	if err != nil {
 		return math.MaxInt64
 	}

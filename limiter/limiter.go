@@ -93,6 +93,7 @@ func (l *Limiter) middlewareConfig(o *options, clients httpfront.IdentityConfig)
 		Logger:       o.log(),
 		FailOpen:     o.limit.OnFailure == limit.FailAllow,
 		Denied:       o.denied,
+		Headers:      o.headers,
 		RefundIf:     o.refundIf,
 		MaxRetryWait: o.maxRetryWait,
 	}

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/limit"
@@ -41,6 +42,7 @@ type options struct {
 
 	identity     httpfront.IdentityConfig
 	denied       func(http.ResponseWriter, *http.Request, *limit.Verdict)
+	headers      []string // nil: all
 	refundIf     func(status int) bool
 	maxRetryWait time.Duration
 	logger       *slog.Logger
@@ -209,6 +211,19 @@ func RefundIf(refund func(status int) bool) Option {
 // Denied replaces the body of the response to a denied request; see [httpfront.Config].Denied.
 func Denied(write func(w http.ResponseWriter, r *http.Request, v *limit.Verdict)) Option {
 	return named("Denied", func(o *options) { o.denied = write })
+}
+
+// Headers selects the rate limit headers of responses. By default, they have RateLimit, RateLimit-Policy,
+// RateLimit-Limit, RateLimit-Remaining, RateLimit-Reset, and the last three also with the prefix X-. Without
+// arguments, they have none of these. A denial always has Retry-After. Headers panics if a name is unknown.
+func Headers(names ...string) Option {
+	for _, name := range names {
+		if !front.IsLimitHeader(name) && !strings.EqualFold(name, "Retry-After") {
+			panic(fmt.Sprintf("limiter: Headers: %q is not a rate limit header, such as RateLimit or X-RateLimit-Remaining", name))
+		}
+	}
+	chosen := append([]string{}, names...) // never nil
+	return named("Headers", func(o *options) { o.headers = chosen })
 }
 
 // Algorithm selects how requests are counted. The default is a sliding window, which is exact for limits of up to 20,

@@ -25,7 +25,7 @@ type method struct {
 }
 
 func methods() []method {
-	const direct = "By ByPath ByHeader Skip Estimate RefundIf Denied TrustedProxies"
+	const direct = "By ByPath ByHeader Skip Estimate RefundIf Denied Headers TrustedProxies"
 	return []method{
 		{"Limit", func(_ *testing.T, rl *Limiter, opts ...Option) error {
 			send(rl.Limit("a", 4, time.Hour, opts...)(ok()), "/")
@@ -49,7 +49,7 @@ func methods() []method {
 		{"Transport", func(_ *testing.T, rl *Limiter, opts ...Option) error {
 			_, err := rl.Transport(new(countingTransport), "a", 4, time.Hour, opts...).RoundTrip(httptest.NewRequest(http.MethodGet, "http://a.example", nil))
 			return err
-		}, "ByPath Estimate RefundIf Denied TrustedProxies"},
+		}, "ByPath Estimate RefundIf Denied Headers TrustedProxies"},
 	}
 }
 
@@ -78,6 +78,7 @@ func TestEachMethodAppliesAnOptionOrRefusesIt(t *testing.T) {
 			"Estimate":       {Estimate(2), func(q *limit.Request) bool { return q.Limit.Estimate == 2 && q.Holds != nil }},
 			"RefundIf":       {RefundIf(func(int) bool { called = true; return false }), wasCalled},
 			"Denied":         {Denied(func(http.ResponseWriter, *http.Request, *limit.Verdict) {}), nil},
+			"Headers":        {Headers(), nil},
 			"Algorithm":      {Algorithm(limit.FixedWindow), func(q *limit.Request) bool { return q.Limit.Algorithm == limit.FixedWindow }},
 			"OnFailure":      {OnFailure(limit.FailDeny), func(q *limit.Request) bool { return q.Limit.OnFailure == limit.FailDeny }},
 			"Durability":     {Durability(limit.DurabilitySync), func(q *limit.Request) bool { return q.Limit.Durability == limit.DurabilitySync }},

@@ -28,7 +28,7 @@ func (l *Limiter) Transport(base http.RoundTripper, name string, n int64, per ti
 	defaults.limit.OnFailure = l.defaults.limit.OnFailure
 	defaults.limit.Durability = l.defaults.limit.Durability
 	t := &transport{base: base, limiter: l, options: defaults.with(opts)}
-	mustSucceed(t.options.refuse(name, "on outgoing requests", "ByPath", "Estimate", "RefundIf", "Denied", "TrustedProxies"))
+	mustSucceed(t.options.refuse(name, "on outgoing requests", "ByPath", "Estimate", "RefundIf", "Denied", "Headers", "TrustedProxies"))
 	t.limit = t.options.callerLimit(name, n, per)
 	l.mustDeclare(t.limit)
 	return t

@@ -82,3 +82,24 @@ func TestConnectRefusesDeniedUnlessItIsADefault(t *testing.T) {
 	}()
 	connectlimit.Limit(rl, "a", 1, time.Hour, denied)
 }
+
+func TestHeadersOfNestedLimits(t *testing.T) {
+	inEachFramework(t, func(t *testing.T, f framework) {
+		for _, names := range [][]string{{}, {"X-Ratelimit-Limit"}, {"Ratelimit-Policy"}} {
+			for _, sizes := range [][2]int64{{1, 5}, {5, 1}} {
+				rl := limiter.New(ringlimittest.New(nil), limiter.Headers(names...))
+				url := f.serve(t, succeed, rl.Config("a", sizes[0], time.Hour), rl.Config("b", sizes[1], time.Hour))
+				for _, status := range []int{200, 429} {
+					got := post(t, url+route)
+					expect(t, "status", got.status, status)
+					expect(t, "has Retry-After", got.header.Get("Retry-After") != "", status == 429)
+					expect(t, "number of headers", len(got.header)-len(got.withoutLimitHeaders().header), len(names))
+					for _, name := range names {
+						value := got.header.Get(name)
+						expect(t, name+": "+value, value == "1" || strings.Contains(value, "q=1;"), true)
+					}
+				}
+			}
+		}
+	})
+}

@@ -67,14 +67,14 @@ func (w *writer) copyLimitHeaders() {
 			continue
 		}
 		name := string(key)
-		if w.header[name] == nil || slices.Contains(seen, name) {
+		if len(w.header[name]) == 0 || slices.Contains(seen, name) {
 			extra = append(extra, name)
 		}
 		seen = append(seen, name)
 	}
 	deleteHeaders(&w.response.Header, extra...)
 	for name, values := range w.header {
-		if front.IsLimitHeader(name) {
+		if len(values) > 0 && front.IsLimitHeader(name) {
 			w.response.Header.Set(name, values[0])
 		}
 	}

@@ -132,13 +132,20 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 	}
 	a.allowedAt = g.Now()
 	a.headers = front.SetPinnedHeaders(w.Header(), v, a.allowedAt)
+	if g.Headers != nil && v.Rule != nil {
+		a.headers = front.KeepHeaders(w.Header(), g.Headers)
+	}
 	return nil
 }
 
 // deny sets the headers of a denial, and returns the response.
 func (g *gate) deny(h http.Header, v *limit.Verdict, now time.Time) *front.Problem {
 	front.SetShouldRetry(h, v, g.MaxRetryWait)
-	return front.Deny(h, v, now, g.Rand())
+	problem := front.Deny(h, v, now, g.Rand())
+	if g.Headers != nil && v.Rule != nil {
+		front.KeepHeaders(h, g.Headers)
+	}
+	return problem
 }
 
 // whyUnidentified returns [front.Problem].Unidentified for a denial.

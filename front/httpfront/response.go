@@ -71,8 +71,10 @@ func appendResponse(b []byte, r *responseRecorder) []byte {
 // appendHeaders appends headers that have one value each as a JSON object, sorted by name.
 func appendHeaders(b []byte, h http.Header) []byte {
 	names := make([]string, 0, 16)
-	for name := range h {
-		names = append(names, name)
+	for name, values := range h {
+		if len(values) > 0 {
+			names = append(names, name)
+		}
 	}
 	slices.Sort(names)
 	b = append(b, '{')

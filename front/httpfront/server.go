@@ -125,6 +125,9 @@ type Config struct {
 	// or for which waiting does not help. The OpenAI and Anthropic SDKs then fail at once instead of
 	// sleeping. See [front.ShouldRetry].
 	MaxRetryWait time.Duration
+	// Headers, if not nil, lists the rate limit headers that Middleware sends, such as X-RateLimit-Remaining.
+	// By default it sends all that [front.SetHeaders] sets. A denial always has Retry-After.
+	Headers []string
 
 	// Denied, if not nil, writes Middleware's response to a request that a limit denies. The rate
 	// limit headers and Retry-After are already set. The status is [front.Status] unless Denied writes
