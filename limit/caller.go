@@ -24,8 +24,8 @@ type CallerLimit struct {
 	OnFailure  OnFailure
 	Durability Durability
 	// Exact makes a SlidingWindowCounter count like a SlidingWindowLog while Limit is at most [MaxExact]. The counter
-	// stays the same, so usage carries over when Limit or Exact changes. Exact has no effect on other algorithms, or
-	// while the cluster has a node of version 0.5.0.
+	// stays the same, so usage carries over when Limit or Exact changes. Requests from before such a change can count for up to
+	// two windows. Exact has no effect on other algorithms, or while the cluster has a node of version 0.5.0.
 	Exact bool
 }
 

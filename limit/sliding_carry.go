@@ -21,7 +21,7 @@ func (r *Rule) slides() bool {
 // request gets the latest time that it can have had. No client then gets a request earlier than by either algorithm.
 func (l *slidingLog) carryCounts(from *slidingCounter, s State, now int64) State {
 	c, now := from.countsAt(&s, now)
-	ages := []Stamp{{At: now - c.start, Cost: c.previous}, {At: 0, Cost: c.current}}
+	ages := []Stamp{{At: now - c.start + 1, Cost: c.previous}, {At: 0, Cost: c.current}}
 	return l.carry(l, l.receive(Shipped{Log: ages}, now), now)
 }
 
@@ -30,16 +30,24 @@ func (l *slidingLog) waitUnderCounts(from *slidingCounter, s State, now, room in
 	c, now := from.countsAt(&s, now)
 	lasts := min(l.window, from.window)
 	if c.current <= room {
-		return time.Duration(c.start + lasts - now)
+		return time.Duration(c.start - 1 + lasts - now)
 	}
-	return time.Duration(c.start + from.window + lasts - now)
+	return time.Duration(c.start + from.window - 1 + lasts - now)
 }
 
-// carryLog converts the state of a sliding log. It counts all requests as used in the window that contains now.
+// carryLog converts the state of a sliding log. Each request stays in the window in which it was made, so that usage
+// still expires if a counter keeps moving between the algorithms.
 func (k *slidingCounter) carryLog(from *slidingLog, s State, now int64) State {
 	live, now := from.liveAt(&s, now)
 	if live.used == 0 {
 		return State{}
 	}
-	return State{A: now - now%k.window, C: live.used}
+	start := now - now%k.window
+	var previous int64
+	i := live.oldest
+	for previous < live.used && s.Log[i].At < start {
+		previous += s.Log[i].Cost
+		i = nextIndex(s.Log, i)
+	}
+	return State{A: start, B: previous, C: live.used - previous}
 }

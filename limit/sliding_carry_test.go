@@ -61,21 +61,57 @@ func TestLawACounterThatBecomesALogAllowsNothingEarly(t *testing.T) {
 	})
 }
 
+// A log that becomes a counter has the usage that the counter would have for the log's requests.
 func TestLawALogThatBecomesACounterKeepsItsUsage(t *testing.T) {
 	const window = time.Minute
 	rapid.Check(t, func(t *rapid.T) {
 		log, counter := slidingRule(t, SlidingWindowLog, MaxExact, window), slidingRule(t, SlidingWindowCounter, MaxExact+1, window)
-		var state State
+		var state, model State
+		var allowedAt []int64
 		now := int64(1_700_000_000 * time.Second)
 		for range rapid.IntRange(0, 60).Draw(t, "requests") {
 			now += rapid.Int64Range(0, int64(window/10)).Draw(t, "pause")
-			state, _ = log.Take(state, now, 1)
+			var v Verdict
+			if state, v = log.Take(state, now, 1); v.Allowed {
+				allowedAt = append(allowedAt, now)
+			}
 		}
-		used := log.Used(log, state, now)
+		for _, at := range allowedAt {
+			if now-at < int64(window) {
+				model, _ = counter.Take(model, at, 1)
+			}
+		}
+		used := counter.Used(counter, model, now)
 		var v Verdict
 		counter.ApplyCarried(log, &Charge{Mode: Peek, Cost: MaxExact + 1}, &state, &v, now)
 		if v.Remaining != MaxExact+1-used || counter.Used(log, state, now) != used || v.RetryAfter != log.Peek(state, now, 1).ResetAfter {
 			t.Fatalf("%d were used: %+v", used, v)
+		}
+	})
+}
+
+func TestLawUsageExpiresWhileACounterMovesBetweenTheAlgorithms(t *testing.T) {
+	const window = time.Minute
+	rapid.Check(t, func(t *rapid.T) {
+		rules := []*Rule{slidingRule(t, SlidingWindowLog, MaxExact, window), slidingRule(t, SlidingWindowCounter, 100, window)}
+		var state State
+		var allowedAt []int64
+		stored := rules[0]
+		now := int64(1_700_000_000 * time.Second)
+		for range 100 {
+			now += rapid.Int64Range(0, int64(window/2)).Draw(t, "pause")
+			for len(allowedAt) > 0 && now-allowedAt[0] >= int64(2*window) {
+				allowedAt = allowedAt[1:]
+			}
+			rule := rules[rapid.IntRange(0, 1).Draw(t, "rule")]
+			if used := rule.Used(stored, state, now); used > int64(len(allowedAt)) {
+				t.Fatalf("%d are used, but the last two windows had %d requests", used, len(allowedAt))
+			}
+			var v Verdict
+			if rule.ApplyCarried(stored, &Charge{Cost: 1}, &state, &v, now) {
+				stored = rule
+				allowedAt = append(allowedAt, now)
+			}
 		}
 	})
 }

@@ -101,6 +101,10 @@ func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, e *
 	if e.Held == 0 && len(p.loans[s.id]) > 0 {
 		theirs.state = t.trimCopy(p, s, now, theirs.rule, theirs.state)
 	}
+	// A merge can keep the old algorithm, and would then count each later copy in addition to the usage so far.
+	if e.Origin == Streamed && t.rules.at(s.rule.number()).Algorithm != theirs.rule.Algorithm {
+		t.carry(p, s, now, theirs.rule)
+	}
 	t.mergeState(p, now, s, theirs.rule, theirs.state)
 	s.rule |= e.Origin.flag()
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -46,4 +47,36 @@ func TestSmallLimitsBecomeExactWhenTheLastOlderNodeLeaves(t *testing.T) {
 		sendAll(limit.SlidingWindowLog, true, 0)
 		sendAll(limit.SlidingWindowLog, false, 0)
 	})
+}
+
+// Each user sends six requests per minute. The replicas must follow the owners from one algorithm to the other.
+func TestAFailoverDeniesNobodyAfterALimitHasChangedItsAlgorithm(t *testing.T) {
+	longtest.Skip(t)
+	t.Parallel()
+	for name, numberAt := range map[string]func(round int) int64{
+		"lowered":     func(round int) int64 { return []int64{100, 10}[min(round, 1)] },
+		"alternating": func(round int) int64 { return []int64{100, 20}[round%2] },
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
+				m := newMemory()
+				nodes := cluster(t, m, 3, parseRules(t, reportRules))
+				defer stop(t, nodes[:2]...)
+				settle(t, nodes...)
+				for round := range 22 {
+					if round == 18 {
+						m.kill(2)
+						_ = nodes[2].close(t.Context())
+					}
+					time.Sleep(10 * time.Second)
+					sms := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Exact: true, Limit: numberAt(round), Window: time.Minute}
+					for user := range 12 {
+						if v := check(t, nodes[0], limit.Request{Key: fmt.Sprint(user), Limit: &sms}); !v.Allowed {
+							t.Errorf("round %d, user %d: %+v", round, user, v)
+						}
+					}
+				}
+			})
+		})
+	}
 }
