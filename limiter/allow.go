@@ -106,7 +106,7 @@ func (l *Limiter) awaitTurn(ctx context.Context, req limit.Request) error {
 // directRequest returns the request of a call that names its key, and has no HTTP request.
 func (l *Limiter) directRequest(ctx context.Context, o *options, callerLimit limit.CallerLimit, key string) (limit.Request, error) {
 	err := o.refuse(callerLimit.Name, "outside a middleware",
-		"By", "ByPath", "ByHeader", "Skip", "Estimate", "RefundIf", "Denied", "Headers", "TrustedProxies")
+		"By", "ByPath", "ByHeader", "Skip", "Number", "Estimate", "RefundIf", "Denied", "Headers", "TrustedProxies")
 	if err != nil {
 		return limit.Request{}, err
 	}

@@ -1,0 +1,38 @@
+package limiter
+
+import (
+	"net/http"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Number takes the limit's number from the request, such as the allowance of the customer's plan. If the function
+// returns false, the limit's own number applies. Each client may have a different number, and keeps its usage when the
+// number changes. The number 0 denies the request, and a negative number is an error.
+//
+//	rl.Limit("api", 100, time.Hour, limiter.By(customerID), limiter.Number(func(r *http.Request) (int64, bool) {
+//		n, ok := allowances[customerID(r)]
+//		return n, ok
+//	}))
+//
+// [Limiter.Allow], [Limiter.Peek] and [Limiter.Wait] refuse this option. Pass them each client's number directly.
+func Number(number func(r *http.Request) (n int64, ok bool)) Option {
+	return named("Number", func(o *options) { o.number = number })
+}
+
+// setNumber gives q a copy of its limit with the number for r, if the option Number provides a number.
+func (o *options) setNumber(r *http.Request, q *limit.Request) {
+	if o.number == nil {
+		return
+	}
+	n, ok := o.number(r)
+	if !ok {
+		return
+	}
+	own := *q.Limit
+	own.Limit = n
+	if own.Algorithm == limit.LeakyBucket && o.limit.Burst == 0 {
+		own.Burst = n
+	}
+	q.Limit = &own
+}

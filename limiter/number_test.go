@@ -1,0 +1,67 @@
+package limiter
+
+import (
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/ringlimittest"
+)
+
+func numberInQuery(r *http.Request) (int64, bool) {
+	n, err := strconv.ParseInt(r.URL.Query().Get("n"), 10, 64)
+	return n, err == nil
+}
+
+func TestNumberComesFromTheRequest(t *testing.T) {
+	for _, algorithm := range []limit.Algorithm{0, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter} {
+		h := New(ringlimittest.New(nil)).Limit("api", 2, time.Hour, By(userOf), Number(numberInQuery), Algorithm(algorithm))(ok())
+		expect(t, "without a number", passed(h, "/?user=ann"), 2)
+		expect(t, "with 5", passed(h, "/?user=bob&n=5"), 5)
+		expect(t, "after a raise to 8", passed(h, "/?user=bob&n=8"), 3)
+		expect(t, "remaining after a raise to 100", send(h, "/?user=bob&n=100").Header().Get("RateLimit-Remaining"), "91")
+		expect(t, "after a cut to 9", passed(h, "/?user=bob&n=9"), 0)
+		expect(t, "with 0", passed(h, "/?user=cy&n=0"), 0)
+		expect(t, "with -1", send(h, "/?user=di&n=-1").Code, http.StatusBadRequest)
+	}
+}
+
+func TestEachCustomerMayHaveAnotherNumber(t *testing.T) {
+	h := New(ringlimittest.New(nil)).Limit("api", 2, time.Hour, By(userOf), Number(numberInQuery))(ok())
+	for n := 1; n <= 1100; n++ {
+		w := send(h, fmt.Sprintf("/?user=%d&n=%d", n, n))
+		if got := w.Header().Get("RateLimit-Limit"); w.Code != http.StatusOK || got != strconv.Itoa(n) {
+			t.Fatalf("customer %d: status %d with the limit %q", n, w.Code, got)
+		}
+	}
+}
+
+func TestEachMethodAppliesNumberOrRefusesIt(t *testing.T) {
+	seven := Number(func(*http.Request) (int64, bool) { return 7, true })
+	for _, m := range methods() {
+		checker := &recordingChecker{Checker: ringlimittest.New(nil)}
+		err := m.try(t, New(checker), seven)
+		switch m.name {
+		case "Allow", "Peek", "Wait":
+			expect(t, m.name+" refuses the option", strings.Contains(fmt.Sprint(err), "Number"), true)
+		default:
+			if err != nil {
+				t.Fatalf("%s: %v", m.name, err)
+			}
+			expect(t, m.name, checker.asked.Limit.Limit, 7)
+		}
+	}
+}
+
+func TestNumberIsTheDefaultLengthOfAQueue(t *testing.T) {
+	for burst, want := range map[int64]int64{0: 7, 3: 3} {
+		checker := &recordingChecker{Checker: ringlimittest.New(nil)}
+		queue := New(checker).Limit("api", 2, time.Hour, Number(numberInQuery), Algorithm(limit.LeakyBucket), Burst(burst))
+		send(queue(ok()), "/?n=7")
+		expect(t, "the queue's length", checker.asked.Limit.Burst, want)
+	}
+}
