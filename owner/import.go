@@ -164,8 +164,9 @@ func outlasts(ra *limit.Rule, a limit.State, rb *limit.Rule, b limit.State, now 
 	if bothUsed && ra.Capacity() != rb.Capacity() {
 		return ra.Capacity() > rb.Capacity()
 	}
-	if bothUsed && ra.Algorithm != rb.Algorithm { // a sliding counter has become a log, which is exact
-		return ra.Algorithm == limit.SlidingWindowLog
+	aIsLog, bIsLog := ra.Algorithm == limit.SlidingWindowLog, rb.Algorithm == limit.SlidingWindowLog
+	if bothUsed && aIsLog != bIsLog { // a sliding counter has become a log, which is exact
+		return aIsLog
 	}
 	return x > y || x == y && ra.ID() > rb.ID()
 }
