@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
@@ -94,6 +95,8 @@ type Client struct {
 
 	latest atomic.Pointer[node] // that was picked
 	picks  atomic.Uint64
+
+	waiting wait.Lines // the callers of Wait
 }
 
 // New returns a client and starts connecting to all nodes in the background. Until the first

@@ -13,6 +13,9 @@ import (
 // denied together do not retry together. The range of that delay doubles with each denial, because
 // repeated denials mean that more callers are waiting than the limit allows.
 //
+// Callers of one Client that wait with the same request, apart from its cost, are served in order. Only the
+// first of them tries again, and it adds little random delay while others wait behind it.
+//
 // Wait returns the denial immediately, with a nil error, in these cases:
 //
 //   - Waiting cannot help, because the cost exceeds the limit, or because the owner is
@@ -33,10 +36,12 @@ import (
 func (c *Client) Wait(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	c.retries.earn(c.now())
 	return wait.Caller{
-		Request: req,
-		Check:   func(ctx context.Context, req limit.Request) (limit.Verdict, error) { return c.call(ctx, &req, check) },
-		Sleep:   func(d time.Duration) error { return c.sleep(ctx, d) },
-		Retries: retries{c},
+		Request:  req,
+		Check:    func(ctx context.Context, req limit.Request) (limit.Verdict, error) { return c.call(ctx, &req, check) },
+		Sleep:    func(d time.Duration) error { return c.sleep(ctx, d) },
+		Retries:  retries{c},
+		Lines:    &c.waiting,
+		BacksOff: true,
 	}.Wait(ctx)
 }
 

@@ -59,8 +59,9 @@ func (l *Limiter) Peek(ctx context.Context, name string, n int64, per time.Durat
 	return l.check(ctx, req)
 }
 
-// Wait is like [Limiter.Allow], but waits until the request is allowed. It returns an error at once if waiting
-// cannot help: a *[limit.DeniedError] if the cost exceeds the limit or the quota returns after the deadline of ctx,
+// Wait is like [Limiter.Allow], but waits until the request is allowed. The callers of one process are served
+// in order. Wait returns an error at once if waiting cannot help:
+// a *[limit.DeniedError] if the cost exceeds the limit or the quota returns after the deadline of ctx,
 // and [context.DeadlineExceeded] if the request's turn in a leaky bucket would come too late.
 //
 //	err := rl.Wait(ctx, "tokens", 90_000, time.Minute, "model", limiter.Cost(func(*http.Request) int64 { return tokens }))
@@ -100,7 +101,11 @@ func (l *Limiter) awaitTurn(ctx context.Context, req limit.Request) error {
 		return w.Wait(ctx, req)
 	}
 	sleep := func(d time.Duration) error { return wait.Sleep(ctx, d) }
-	return wait.Caller{Request: req, Check: l.check, Sleep: sleep}.Admitted(ctx)
+	caller := wait.Caller{Request: req, Check: l.check, Sleep: sleep}
+	if req.Cost != Free {
+		caller.Lines = &l.waiting
+	}
+	return caller.Admitted(ctx)
 }
 
 // directRequest returns the request of a call that names its key, and has no HTTP request.

@@ -8,6 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -23,6 +24,7 @@ type Limiter struct {
 	checker  front.Checker
 	defaults options
 	declared declaredLimits
+	waiting  wait.Lines    // for a checker that has no Wait method
 	embedded *embeddedNode // nil unless the Limiter comes from Open
 }
 

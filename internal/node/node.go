@@ -15,6 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/sharers"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/files/hungdisk"
 	"github.com/ringlimit/ringlimit/internal/holds"
@@ -108,6 +109,8 @@ type Node struct {
 	background sync.WaitGroup // the goroutines that close waits for
 	leave      sync.Once
 	left       error
+
+	waiting wait.Lines // the callers of Wait
 }
 
 // Name is the node's id: that of its Config, and something longer when a later process

@@ -15,6 +15,7 @@ func (n *Node) Wait(ctx context.Context, req limit.Request) error {
 	return wait.Caller{
 		Request: req,
 		Check:   n.Check,
+		Lines:   &n.waiting,
 		Sleep:   func(d time.Duration) error { return wait.SleepUnless(ctx, d, n.life.Closing(), forward.ErrLeft) },
 	}.Admitted(ctx)
 }

@@ -15,6 +15,10 @@ type Caller struct {
 	Check   func(context.Context, limit.Request) (limit.Verdict, error)
 	Sleep   func(time.Duration) error // says what has ended it too soon
 	Retries Budget                    // nil: there may be any number
+	Lines   *Lines                    // nil: callers are served in no particular order
+	// BacksOff spreads the retries of a caller that waits alone, more with each denial. Set it if there may be
+	// any number of processes, whose Lines know nothing of each other.
+	BacksOff bool
 }
 
 // Budget bounds retries. One that was admitted, or never made, is given back.
@@ -35,24 +39,51 @@ func (c Caller) Wait(ctx context.Context) (limit.Verdict, error) {
 	if c.Retries == nil {
 		c.Retries = unbounded{}
 	}
-	v, err := c.checkInTime(ctx)
-	for denials := 0; err == nil && !v.Allowed; denials++ {
-		pause, helps := untilRetry(ctx, &v, denials)
-		if !helps || !c.Retries.Spend() {
-			return v, nil
-		}
-		if err := c.Sleep(pause); err != nil {
-			c.Retries.GiveBack()
-			return v, err
-		}
-		if v, err = c.checkInTime(ctx); v.Allowed {
-			c.Retries.GiveBack()
-		}
-	}
-	if err == nil && v.Delay > 0 {
+	v, err := c.untilAllowed(ctx)
+	if err == nil && v.Allowed && v.Delay > 0 {
 		err = c.awaitTurn(ctx, &v)
 	}
 	return v, err
+}
+
+// untilAllowed is Wait without the verdict's delay.
+func (c Caller) untilAllowed(ctx context.Context) (limit.Verdict, error) {
+	place := c.Lines.placeFor(&c.Request)
+	defer place.leave()
+	isBehind := place.joinExisting()
+	for retries := 0; ; {
+		if isBehind {
+			if denial, reached, err := place.awaitFront(ctx); !reached {
+				return denial, err
+			}
+		}
+		v, err := c.checkInTime(ctx)
+		if v.Allowed && retries > 0 {
+			c.Retries.GiveBack()
+		}
+		if err != nil || v.Allowed {
+			return v, err
+		}
+		pause, jitter, helps := untilRetry(ctx, &v, retries)
+		if !helps {
+			return v, nil
+		}
+		isFirst, hasFollowers := place.denied(&v)
+		if isBehind = !isFirst; isBehind {
+			continue
+		}
+		if v.HasWait() && (hasFollowers || !c.BacksOff) {
+			jitter = min(jitter, pause/10, maxLineJitter)
+		}
+		if !c.Retries.Spend() {
+			return v, nil
+		}
+		if err := c.Sleep(pause + rand.N(jitter+1)); err != nil {
+			c.Retries.GiveBack()
+			return v, err
+		}
+		retries++
+	}
 }
 
 // checkInTime checks the request without taking a turn that comes too late. Waiting would not bring that turn
@@ -93,33 +124,36 @@ const (
 	minPause  = time.Millisecond // a denial without a time must not be asked again in a loop
 	maxSpread = 10 * time.Second // as that of Retry-After
 
+	// maxLineJitter gives the lines of all processes a similar chance, and leaves little quota unused.
+	maxLineJitter = 100 * time.Millisecond
+
 	// Nobody knows when running requests end. Most do soon; for the others the pause doubles.
 	firstInUsePause = 100 * time.Millisecond
 	lastInUsePause  = time.Second
 )
 
-// untilRetry is how long to sleep after a denial; false: it is of no use.
-func untilRetry(ctx context.Context, v *limit.Verdict, denials int) (time.Duration, bool) {
+// untilRetry returns how long to sleep after a denial, the most random time to add, and whether a retry can help.
+func untilRetry(ctx context.Context, v *limit.Verdict, denials int) (pause, jitter time.Duration, helps bool) {
 	base := max(v.RetryAfter, minPause)
 	most := spread(base, denials)
 	switch {
 	case v.Reason == limit.TurnTooLate: // the caller has said how long it is willing to wait
-		return 0, false
+		return 0, 0, false
 	case v.HasWait():
 	case v.Reason.WaitsForHolds():
 		base = min(spread(firstInUsePause, denials), lastInUsePause)
 		most = base
 	default:
-		return 0, false
+		return 0, 0, false
 	}
 	room := untilEnd(ctx) - base
 	if room <= 0 {
-		return 0, false
+		return 0, 0, false
 	}
 	if v.Rule != nil && !v.Rule.Jitter {
-		return base, true
+		return base, 0, true
 	}
-	return base + rand.N(min(most, room/2)+1), true // the other half is for the answer
+	return base, min(most, room/2), true // the other half is for the answer
 }
 
 // spread is min(base·2^denials, 10 s).

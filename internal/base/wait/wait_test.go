@@ -23,9 +23,7 @@ func TestWhatIsInUseIsAskedForAgain(t *testing.T) {
 	if got := fmt.Sprint(pauses); !v.Allowed || err != nil || got != "[100ms 200ms 400ms 800ms 1s 1s]" {
 		t.Errorf("allowed is %v after %s, %v", v.Allowed, got, err)
 	}
-	for range 100 {
-		if pause, _ := untilRetry(t.Context(), &limit.Verdict{Reason: limit.InUse}, 1000); pause < time.Second || pause > 2*time.Second {
-			t.Fatalf("a pause with jitter is %v", pause)
-		}
+	if pause, jitter, _ := untilRetry(t.Context(), &limit.Verdict{Reason: limit.InUse}, 1000); pause != time.Second || jitter != time.Second {
+		t.Errorf("the longest pause is %v, plus up to %v", pause, jitter)
 	}
 }

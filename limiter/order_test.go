@@ -1,0 +1,115 @@
+package limiter
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/ringlimittest"
+)
+
+// bubbleChecker decides by the bubble's clock, and has no Wait method, like the Go client.
+type bubbleChecker struct {
+	front.Checker
+	mu    sync.Mutex
+	clock *ringlimittest.Limiter
+}
+
+func newBubbleChecker() *bubbleChecker {
+	clock := ringlimittest.New(nil)
+	return &bubbleChecker{Checker: clock, clock: clock}
+}
+
+func (c *bubbleChecker) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.clock.Advance(time.Since(c.clock.Now()))
+	return c.clock.Check(ctx, req)
+}
+
+func TestWaitingCallersAreServedInOrder(t *testing.T) {
+	const callers, perSecond = 200, 10
+	for _, algorithm := range []limit.Algorithm{limit.LeakyBucket, limit.TokenBucket, limit.SlidingWindowLog, limit.FixedWindow} {
+		bubble.Test(t, func(t *testing.T) {
+			rl := New(newBubbleChecker(), Algorithm(algorithm))
+			began := time.Now()
+			served := make([]time.Duration, callers)
+			var all sync.WaitGroup
+			for i := range callers {
+				all.Go(func() {
+					expect(t, "the error", rl.Wait(t.Context(), "api", perSecond, time.Second, "key"), nil)
+					served[i] = time.Since(began)
+				})
+				time.Sleep(20 * time.Millisecond)
+			}
+			all.Wait()
+			const ideal = callers / perSecond * time.Second
+			if last := served[callers-1]; !slices.IsSorted(served) || last > ideal+ideal/10 || last < ideal-2*time.Second {
+				t.Errorf("%v: served after %v", algorithm, served)
+			}
+		})
+	}
+}
+
+func TestALongLineFailsLateCallersAtOnceAndForgetsThoseThatGiveUp(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		rl := New(newBubbleChecker(), Algorithm(limit.LeakyBucket))
+		wait := func(ctx context.Context, opts ...Option) error {
+			return rl.Wait(ctx, "api", 2, time.Second, "key", opts...)
+		}
+		crowd, giveUp := context.WithCancel(t.Context())
+		var all sync.WaitGroup
+		for range 100 {
+			all.Go(func() { wait(crowd) })
+			synctest.Wait()
+		}
+		began := time.Now()
+		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+		defer cancel()
+		expect(t, "behind 100 callers", wait(ctx), context.DeadlineExceeded)
+		_, denied := errors.AsType[*limit.DeniedError](wait(t.Context(), costOf(50)))
+		expect(t, "a cost above the limit is denied", denied, true)
+		expect(t, "the time for both", time.Since(began), 0)
+
+		giveUp()
+		all.Wait()
+		expect(t, "after they have given up", wait(ctx), nil)
+		expect(t, "the time", time.Since(began), 1500*time.Millisecond)
+	})
+}
+
+func TestTheLinesOfTwoReplicasBothMove(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		checker := newBubbleChecker()
+		ctx, cancel := context.WithCancel(t.Context())
+		var all sync.WaitGroup
+		served := make(chan int, 1000)
+		for replica := range 2 {
+			rl := New(checker, Algorithm(limit.LeakyBucket))
+			for range 400 {
+				all.Go(func() {
+					if rl.Wait(ctx, "api", 10, time.Second, "key") == nil {
+						served <- replica
+					}
+				})
+			}
+		}
+		time.Sleep(40 * time.Second)
+		cancel()
+		all.Wait()
+		var counts [2]int
+		for len(served) > 0 {
+			counts[<-served]++
+		}
+		if min(counts[0], counts[1]) < 100 {
+			t.Errorf("the replicas have got %v of 400 turns", counts)
+		}
+	})
+}
