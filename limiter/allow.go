@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/applied"
 	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
@@ -33,6 +34,7 @@ func (l *Limiter) Allow(ctx context.Context, name string, n int64, per time.Dura
 	if err != nil {
 		return limit.Verdict{}, err
 	}
+	warnIfCounted(ctx, &o, &req)
 	wait.LimitDelay(ctx, &req)
 	verdict, err := l.check(ctx, req)
 	if err != nil {
@@ -74,11 +76,19 @@ func (l *Limiter) Wait(ctx context.Context, name string, n int64, per time.Durat
 	if err != nil {
 		return err
 	}
+	warnIfCounted(ctx, &o, &req)
 	if err := l.awaitTurn(ctx, req); err != nil {
 		return err
 	}
 	l.declared.add(*req.Limit)
 	return nil
+}
+
+// warnIfCounted warns if a middleware around the caller has already counted the request in the same counter.
+func warnIfCounted(ctx context.Context, o *options, req *limit.Request) {
+	if req.Cost != Free {
+		applied.WarnIfCounted(ctx, req, o.log())
+	}
 }
 
 // check decides a request whose cost may be [Free].

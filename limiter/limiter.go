@@ -62,10 +62,10 @@ func (l *Limiter) Config(name string, n int64, per time.Duration, opts ...Option
 	}
 	cfg := l.middlewareConfig(&o, addresses)
 	cfg.Request = func(r *http.Request, q *limit.Request) error {
+		q.Limit = &callerLimit // even for a skipped request, whose handler may call Spent
 		if o.skips(r) {
 			return httpfront.ErrSkip
 		}
-		q.Limit = &callerLimit
 		q.Claimed = false
 		if o.key == nil {
 			q.Preflight = false // a limit per IP address counts preflights

@@ -55,6 +55,7 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	req := limit.Request{Limit: &t.limit}
 	t.options.describe(r, &req)
 	req.Key = cmp.Or(req.Key, strings.ToLower(r.URL.Host))
+	warnIfCounted(r.Context(), &t.options, &req)
 	if err := t.limiter.awaitTurn(r.Context(), req); err != nil {
 		if r.Body != nil {
 			_ = r.Body.Close() // a RoundTripper must always close the body

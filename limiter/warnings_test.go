@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 )
@@ -37,5 +38,46 @@ func TestWrappingTheDefaultMuxWarns(t *testing.T) {
 	for mux, want := range map[*http.ServeMux]int{http.DefaultServeMux: 1, http.NewServeMux(): 0} {
 		log := warnings(t, func(rl *Limiter) { rl.Limit("ip", 1, time.Hour)(mux) })
 		expect(t, "warnings", strings.Count(log, "/debug/vars"), want)
+	}
+}
+
+func TestCountingARequestTwiceWarnsOnce(t *testing.T) {
+	allow := func(rl *Limiter, name string) http.Handler {
+		return http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { rl.Allow(r.Context(), name, 50, time.Hour, addressKey) })
+	}
+	for name, test := range map[string]struct {
+		inner func(rl *Limiter) http.Handler
+		want  int
+	}{
+		"the same limit": {func(rl *Limiter) http.Handler {
+			return rl.Limit("b", 50, time.Hour)(rl.Limit("a", 50, time.Hour)(ok()))
+		}, 1},
+		"Allow":          {func(rl *Limiter) http.Handler { return allow(rl, "a") }, 1},
+		"another name":   {func(rl *Limiter) http.Handler { return allow(rl, "b") }, 0},
+		"another key":    {func(rl *Limiter) http.Handler { return rl.Limit("a", 50, time.Hour, By(userOf))(ok()) }, 0},
+		"a free request": {func(rl *Limiter) http.Handler { return rl.Limit("a", 50, time.Hour, costOf(Free))(ok()) }, 0},
+	} {
+		log := warnings(t, func(rl *Limiter) { passed(rl.Limit("a", 50, time.Hour)(test.inner(rl)), "/?user=ann") })
+		expect(t, name, strings.Count(log, "counted twice"), test.want)
+	}
+}
+
+func TestSpentWithoutAnEstimateWarnsOnce(t *testing.T) {
+	spend := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { httpfront.Spent(r, 2) })
+	skipAll := Skip(func(*http.Request) bool { return true })
+	for name, test := range map[string]struct {
+		per     time.Duration
+		options []Option
+		want    int
+	}{
+		"no estimate":         {time.Hour, nil, 1},
+		"a concurrency limit": {AtOnce, nil, 1},
+		"an estimate":         {time.Hour, []Option{Estimate(1)}, 0},
+		"a skipped estimate":  {time.Hour, []Option{Estimate(1), skipAll}, 0},
+	} {
+		log := warnings(t, func(rl *Limiter) {
+			passed(rl.Limit("outer", 50, test.per, test.options...)(rl.Limit("inner", 50, time.Hour)(spend)), "/")
+		})
+		expect(t, name, strings.Count(log, "Estimate"), test.want)
 	}
 }

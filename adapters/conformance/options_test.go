@@ -2,6 +2,7 @@ package conformance
 
 import (
 	"fmt"
+	"log/slog"
 	"net/http"
 	"strings"
 	"testing"
@@ -101,5 +102,24 @@ func TestHeadersOfNestedLimits(t *testing.T) {
 				}
 			}
 		}
+	})
+}
+
+// logLines is a log's destination that is safe for concurrent use.
+type logLines chan string
+
+func (l logLines) Write(line []byte) (int, error) {
+	l <- string(line)
+	return len(line), nil
+}
+
+func TestMistakesAreLogged(t *testing.T) {
+	inEachFramework(t, func(t *testing.T, f framework) {
+		lines := make(logLines, 10)
+		rl := limiter.New(ringlimittest.New(nil), limiter.Logger(slog.New(slog.NewTextHandler(lines, nil))))
+		cfg := rl.Config("calls", 5, time.Hour)
+		post(t, f.serve(t, func(c call) (int, error) { c.spent(3); return http.StatusOK, nil }, cfg, cfg)+route)
+		log := <-lines + <-lines
+		expect(t, log, strings.Contains(log, "counted twice") && strings.Contains(log, "Estimate"), true)
 	})
 }

@@ -58,7 +58,7 @@ func (m *middleware) handle(c fiber.Ctx) error {
 	if x.Err() != nil {
 		return deny(w, x)
 	}
-	if x.Holds() {
+	if limited != r {
 		c.SetContext(limited.Context())
 	}
 	if x.Holds() && len(c.Request().Header.PeekAll(m.costHeader)) > 0 {

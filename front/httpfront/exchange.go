@@ -71,7 +71,7 @@ func (l *Limiter) Begin(w http.ResponseWriter, r *http.Request, path string) *Ex
 }
 
 // Request returns the request that the handler must get in place of r. That is r itself, unless the
-// request holds something or may be refunded.
+// request has a limit in code, holds something or may be refunded.
 //
 // Begin may have been given a copy of r, so that [Config].Request finds the framework's own values in its
 // context. If Config.Request has read the copy's form or replaced its body, r gets that form and body too.
@@ -83,12 +83,14 @@ func (x *Exchange) Request(r *http.Request) *http.Request {
 	x.checked = nil
 	x.ctx = r.Context()
 	watchesBody := x.mayRefund() && hasBody(r)
-	if !x.Holds() && !watchesBody {
+	if !x.Holds() && !watchesBody && x.admission.Limit == nil {
 		return r
 	}
 	x.copied = newRequestCopy(r)
 	if x.Holds() {
 		x.prepareForCost()
+	} else if x.admission.Limit != nil {
+		x.copied.setContext(x.limiter.handlerContext(x.ctx, &x.admission))
 	}
 	if watchesBody || x.copied.mayGainTrailer() {
 		x.copied.watchBody()
@@ -114,7 +116,7 @@ func adoptBodyAndForms(r, copied *http.Request) {
 
 // prepareForCost lets the handler, and nobody else, report the request's cost.
 func (x *Exchange) prepareForCost() {
-	ctx, cost := spent.With(x.ctx)
+	ctx, cost := spent.With(x.limiter.handlerContext(x.ctx, &x.admission))
 	x.cost = cost
 	x.copied.setContext(ctx)
 	x.copied.hideHeader(x.limiter.gate.CostHeader)

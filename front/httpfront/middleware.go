@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/internal/nested"
+	"github.com/ringlimit/ringlimit/internal/base/applied"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -50,12 +51,14 @@ type Limiter struct {
 	gate         gate
 	via          entrypoint
 	hasNamedUser atomic.Bool // Config.Request has set the key of some request
+	warnings     applied.Warnings
 }
 
 // NewLimiter returns a Limiter with the given configuration.
 func NewLimiter(cfg Config) *Limiter {
 	l := &Limiter{gate: gate{Config: cfg.withDefaults()}, via: viaMiddleware}
 	l.gate.Identity = l.gate.Identity.forMiddleware()
+	l.warnings.Logger = l.gate.Logger
 	if cfg.Edge {
 		l.via = viaEdge
 	}
@@ -118,7 +121,11 @@ func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handle
 	case err != nil:
 		return l.gate.problem(err)
 	case a.hold != nil:
-		refund = l.serveHolding(newResponseWriter(w, a), r, next, a.hold)
+		refund = l.serveHolding(newResponseWriter(w, a), r, next, a)
+	case a.Limit != nil:
+		copied := newRequestCopy(r)
+		copied.setContext(l.handlerContext(ctx, a))
+		refund = l.runOnCopy(newResponseWriter(w, a), copied, next)
 	default:
 		refund = l.run(newResponseWriter(w, a), r, next)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/internal/nested"
+	"github.com/ringlimit/ringlimit/internal/base/applied"
 	"github.com/ringlimit/ringlimit/internal/base/undo"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -14,6 +15,7 @@ import (
 // admit is gate.admit for a middleware. It tells outer middlewares whether the request may continue.
 func (l *Limiter) admit(w http.ResponseWriter, r *http.Request, path string, a *admission) error {
 	err := l.gate.admit(w, r, l.via, path, a)
+	applied.WarnIfCounted(r.Context(), &a.Request, l.gate.Logger)
 	if a.named && !l.hasNamedUser.Load() {
 		l.hasNamedUser.Store(true)
 	}

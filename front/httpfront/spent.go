@@ -1,23 +1,38 @@
 package httpfront
 
 import (
+	"context"
 	"net/http"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/front/internal/nested"
 	"github.com/ringlimit/ringlimit/front/internal/spent"
+	"github.com/ringlimit/ringlimit/internal/base/applied"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Spent tells [Middleware] that the total cost of a request is n. The cost applies to rules with an
 // estimate. The request r must be the one that the handler received, or have a context derived from
 // it. The last call before the handler returns wins. Spent does nothing if n is negative or the
-// request holds nothing. It may be called from any goroutine.
-func Spent(r *http.Request, n int64) { spent.Tell(r.Context(), n) }
+// request holds nothing. If the request has limits in code and none has an estimate, Spent logs a
+// warning. It may be called from any goroutine.
+func Spent(r *http.Request, n int64) {
+	ctx := r.Context()
+	spent.Tell(ctx, n)
+	applied.WarnIfNoEstimate(ctx, spent.Holders(ctx))
+}
+
+// handlerContext returns ctx with a record of the request's limit in code, if it has one.
+func (l *Limiter) handlerContext(ctx context.Context, a *admission) context.Context {
+	if a.Limit == nil {
+		return ctx
+	}
+	return applied.With(ctx, &a.Request, a.hold != nil, &l.warnings)
+}
 
 // serveHolding is run for a request that holds something. It settles that, also after a panic.
-func (l *Limiter) serveHolding(w *responseWriter, r *http.Request, next http.Handler, hold *limit.Hold) (refund bool) {
-	ctx, told := spent.With(r.Context())
+func (l *Limiter) serveHolding(w *responseWriter, r *http.Request, next http.Handler, a *admission) (refund bool) {
+	ctx, told := spent.With(l.handlerContext(r.Context(), a))
 	name, response := l.gate.CostHeader, w.Header()
 	copied := newRequestCopy(r)
 	copied.setContext(ctx)
@@ -29,7 +44,7 @@ func (l *Limiter) serveHolding(w *responseWriter, r *http.Request, next http.Han
 		if cost == limit.AsHeld && (refund || denied) {
 			cost = 0
 		}
-		hold.Settle(cost)
+		a.hold.Settle(cost)
 		if !usable {
 			l.warnOfCost()
 		}

@@ -33,6 +33,14 @@ func Tell(ctx context.Context, units int64) {
 	}
 }
 
+// Holders returns how many middlewares hold something for the request.
+func Holders(ctx context.Context) (n int) {
+	for c, _ := ctx.Value(key{}).(*Cost); c != nil; c = c.outer {
+		n++
+	}
+	return n
+}
+
 // Waive sets the cost to 0 for each middleware that holds for the request, unless it has been told a cost.
 func Waive(ctx context.Context) {
 	for c, _ := ctx.Value(key{}).(*Cost); c != nil; c = c.outer {

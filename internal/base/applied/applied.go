@@ -1,0 +1,87 @@
+// Package applied records in a request's context which limits in code have been applied to it. That reveals two
+// mistakes that no single limit can see: counting a request twice, and reporting a cost that no limit waits for.
+package applied
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Warnings makes a middleware log each mistake once.
+type Warnings struct {
+	Logger *slog.Logger
+
+	countedTwice sync.Once
+	noEstimate   sync.Once
+}
+
+// A record is a context that knows one limit.
+type record struct {
+	context.Context
+	limit    *limit.CallerLimit
+	key      string // empty if the request was not counted
+	holds    bool
+	warnings *Warnings
+	outer    *record
+}
+
+type recordKey struct{}
+
+func (r *record) Value(key any) any {
+	if key == (recordKey{}) {
+		return r
+	}
+	return r.Context.Value(key)
+}
+
+func innermost(ctx context.Context) *record {
+	r, _ := ctx.Value(recordKey{}).(*record)
+	return r
+}
+
+// With returns the context for the handler of req, which must have a Limit. The result is a pointer.
+func With(ctx context.Context, req *limit.Request, holds bool, warnings *Warnings) context.Context {
+	r := &record{Context: ctx, limit: req.Limit, holds: holds, warnings: warnings, outer: innermost(ctx)}
+	if !req.Peek {
+		r.key = req.Key
+	}
+	return r
+}
+
+// WarnIfCounted warns if a middleware has already counted the request of ctx in the counter that req selects.
+func WarnIfCounted(ctx context.Context, req *limit.Request, log *slog.Logger) {
+	if req.Limit == nil || req.Key == "" || req.Peek {
+		return
+	}
+	for r := innermost(ctx); r != nil; r = r.outer {
+		if r.key == req.Key && r.limit.Name == req.Limit.Name && r.limit.Algorithm == req.Limit.Algorithm {
+			r.warnings.countedTwice.Do(func() {
+				log.Warn("a request is counted twice under one name; apply the limit once, or give each limit its own name", "limit", r.limit.Name)
+			})
+			return
+		}
+	}
+}
+
+// WarnIfNoEstimate warns that no limit takes the cost that a handler reports. holders is the number of middlewares
+// that hold something for the request, including those that apply rules.
+func WarnIfNoEstimate(ctx context.Context, holders int) {
+	inner := innermost(ctx)
+	for r := inner; r != nil; r = r.outer {
+		if r.limit.Estimate > 0 {
+			return
+		}
+		if r.holds {
+			holders--
+		}
+	}
+	if inner == nil || holders > 0 { // a rule may have an estimate
+		return
+	}
+	inner.warnings.noEstimate.Do(func() {
+		inner.warnings.Logger.Warn("Spent has no effect, because no limit of the request has the option Estimate", "limit", inner.limit.Name)
+	})
+}
