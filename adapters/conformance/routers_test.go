@@ -89,14 +89,15 @@ func TestTheServerSeesAnUploadedForm(t *testing.T) {
 	}
 }
 
-func TestGinRefundsOnlyAChosenStatus(t *testing.T) {
+func TestGinRefundsOnlyAKnownStatus(t *testing.T) {
 	for name, test := range map[string]struct {
 		handler gin.HandlerFunc
 		want    string
 	}{
 		"only a status":              {func(c *gin.Context) { c.Status(200) }, "0 0 0"},
 		"only a body":                {func(c *gin.Context) { c.Writer.WriteString("a") }, "0 0 0"},
-		"nothing":                    {func(*gin.Context) {}, "100 0 1"},
+		"nothing":                    {func(*gin.Context) {}, "0 0 0"},
+		"an abort":                   {func(c *gin.Context) { c.Abort() }, "100 0 1"},
 		"an error that nobody shows": {func(c *gin.Context) { c.Error(io.EOF) }, "100 0 1"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -78,6 +78,8 @@ func serve(c *echo.Context, x *httpfront.Exchange, next echo.HandlerFunc) (err e
 			x.End(status)
 		case err != nil && x.NeedsStatus():
 			endAfterErrorHandler(c, x)
+		case !panicked && err == nil && c.Request().Header.Get("Upgrade") == "": // Echo does not record a hijack
+			x.End(x.UnwrittenStatus("github.com/labstack/echo/", "github.com/ringlimit/ringlimit/adapters/echo5limit."))
 		default:
 			x.End(httpfront.StatusUnknown)
 		}

@@ -71,6 +71,8 @@ func serve(c echo.Context, x *httpfront.Exchange, next echo.HandlerFunc) (err er
 		case err != nil && x.NeedsStatus():
 			response.Before(func() { x.End(response.Status) })
 			x.MayNotEnd()
+		case !panicked && err == nil && c.Request().Header.Get("Upgrade") == "": // Echo does not record a hijack
+			x.End(x.UnwrittenStatus("github.com/labstack/echo/", "github.com/ringlimit/ringlimit/adapters/echolimit."))
 		default:
 			x.End(httpfront.StatusUnknown)
 		}

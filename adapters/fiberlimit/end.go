@@ -16,15 +16,15 @@ func end(request *fasthttp.RequestCtx, x *httpfront.Exchange, err error) {
 	if err == nil {
 		status = chosenStatus(&request.Response)
 	}
-	awaitsErrorHandler := err != nil && x.NeedsStatus()
+	awaitsStatus := status == httpfront.StatusUnknown && x.NeedsStatus() // the error handler or an outer middleware may answer
 	stillRunning := x.Holds() && (request.Response.IsBodyStream() || request.Hijacked())
 	// Without a fasthttp server, as behind Fiber's adaptor for net/http, nothing tells us when the response ends.
 	served := request.ConnRequestNum() > 0
-	if !served || !awaitsErrorHandler && !stillRunning {
+	if !served || !awaitsStatus && !stillRunning {
 		x.End(status)
 		return
 	}
-	later := &lateEnd{exchange: x, response: &request.Response, status: status}
+	later := &lateEnd{exchange: x, response: &request.Response, status: status, failed: err != nil || request.Hijacked()}
 	request.SetUserValue(later, later)
 	// The server drops a request that times out, and does not close its values.
 	later.cleanup = runtime.AddCleanup(later, func(x *httpfront.Exchange) { x.End(httpfront.StatusUnknown) }, x)
@@ -43,15 +43,20 @@ func chosenStatus(response *fasthttp.Response) int {
 type lateEnd struct {
 	exchange *httpfront.Exchange
 	response *fasthttp.Response
-	status   int // when the handler returned
+	status   int  // when the handler returned
+	failed   bool // an empty response with status 200 does not mean success
 	cleanup  runtime.Cleanup
 }
 
 func (e *lateEnd) Close() error {
 	e.cleanup.Stop()
 	status := e.status
-	if status == httpfront.StatusUnknown {
+	switch {
+	case status != httpfront.StatusUnknown:
+	case e.failed:
 		status = chosenStatus(e.response)
+	default:
+		status = e.response.StatusCode()
 	}
 	e.exchange.End(status)
 	return nil

@@ -67,6 +67,8 @@ func serve(c *gin.Context, x *httpfront.Exchange) {
 		switch {
 		case panicked:
 			x.End(httpfront.StatusUnknown)
+		case len(c.Errors) == 0 && !c.IsAborted() && !w.hijacked && w.chosenStatus() == httpfront.StatusUnknown:
+			x.End(x.UnwrittenStatus("github.com/gin-gonic/gin.", "github.com/ringlimit/ringlimit/adapters/ginlimit."))
 		case len(c.Errors) == 0 || w.Written():
 			x.End(w.chosenStatus())
 		case x.NeedsStatus():

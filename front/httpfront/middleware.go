@@ -2,6 +2,7 @@ package httpfront
 
 import (
 	"net/http"
+	"sync"
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/front"
@@ -38,9 +39,17 @@ func Middleware(cfg Config) func(next http.Handler) http.Handler {
 			l.gate.Logger.Warn("the middleware wraps http.DefaultServeMux, where imported packages register routes such as " +
 				"/debug/vars, which shows the command line; serve your routes from http.NewServeMux() instead")
 		}
-		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { l.Serve(w, r, next) })
+		return http.HandlerFunc(limitedHandler{l, next}.serve)
 	}
 }
+
+// limitedHandler is not a closure, because the name of a closure changes when it is inlined; see isPassive.
+type limitedHandler struct {
+	limiter *Limiter
+	next    http.Handler
+}
+
+func (h limitedHandler) serve(w http.ResponseWriter, r *http.Request) { h.limiter.Serve(w, r, h.next) }
 
 // ServerError reports whether status is 500 or above. Use it as [Config].RefundIf.
 func ServerError(status int) bool { return status >= http.StatusInternalServerError }
@@ -52,6 +61,8 @@ type Limiter struct {
 	via          entrypoint
 	hasNamedUser atomic.Bool // Config.Request has set the key of some request
 	warnings     applied.Warnings
+
+	unwrittenLogged sync.Once // logs the line of unwrittenStatus
 }
 
 // NewLimiter returns a Limiter with the given configuration.
@@ -167,6 +178,9 @@ func (l *Limiter) handle(response *responseWriter, r *http.Request, next http.Ha
 	}
 	if response.copied != nil && response.copied.watched.broken.Load() {
 		return false
+	}
+	if response.status == 0 && !response.hijacked {
+		response.status = l.unwrittenStatus()
 	}
 	status, known := response.outcome()
 	return known && l.gate.RefundIf(status)

@@ -138,9 +138,10 @@ type Config struct {
 	// reported a cost. See [ServerError]. There is no refund if the client has already disconnected or
 	// its body cannot be read, because a client could otherwise make every request fail on purpose.
 	//
-	// RefundIf is not called if the middleware does not see how the request ends: if the handler panics,
-	// hijacks the connection or writes nothing, or if a gRPC or streaming Connect call has status 200
-	// without the trailer Grpc-Status: 0.
+	// RefundIf is not called if the middleware does not see how the request ends: if the handler panics or
+	// hijacks the connection, or if a gRPC or streaming Connect call has status 200 without the trailer
+	// Grpc-Status: 0. If the handler writes nothing, the status is 200, provided that only net/http, chi and
+	// gorilla/mux surround the middleware. Any other middleware may still write an error, so RefundIf is not called.
 	RefundIf func(status int) bool
 	// CostHeader is the name of a response header or trailer in which the handler, or the backend
 	// behind it, reports the request's cost; see [Middleware]. If a request holds quota, a request
