@@ -47,6 +47,7 @@ func (t *Table) reserve(p *partition, now int64, c *Call, v *limit.Verdict) erro
 			return err
 		}
 		if fits && !t.keepsWindow(p, s, now, c) {
+			t.keepWindowBefore(p, now, s, c)
 			t.carry(p, s, now, c.Rule)
 		}
 		t.allowOverdraft(p, s, now, units)

@@ -1,0 +1,151 @@
+package owner
+
+import (
+	"bytes"
+	"math"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Two services may use one name for limits with different windows, and so share a counter. A counter follows the rule of
+// its latest charge, and a short window forgets what a long window has counted. So when a counter of a caller's limit
+// changes its window, the owner keeps the state of the window that it leaves. A call with that window must then pass
+// both the counter and the kept state. After a release that changes a window, no such call comes, and the state expires.
+//
+// Kept states are neither replicated nor saved.
+
+// callerPrefix begins the name of every counter of a caller's limit; see package rules.
+const callerPrefix = "\x07\x00caller"
+
+// Estimates of the memory of an otherWindow, and of a stamp in its log.
+const (
+	otherWindowBytes      = 160
+	otherWindowStampBytes = 16
+)
+
+// An otherWindow is what a counter has counted for the calls with one window.
+type otherWindow struct {
+	rule  *limit.Rule
+	state limit.State
+}
+
+func (w *otherWindow) bytes() int64 {
+	return otherWindowBytes + otherWindowStampBytes*int64(cap(w.state.Log))
+}
+
+func sameWindow(a, b *limit.Rule) bool { return a.Window == b.Window && a.Calendar == b.Calendar }
+
+// otherWindow returns the kept state that a call with the rule must pass, or nil.
+func (p *partition) otherWindow(id ID, rule *limit.Rule) *otherWindow {
+	for _, w := range p.otherWindows[id] {
+		if sameWindow(w.rule, rule) {
+			return w
+		}
+	}
+	return nil
+}
+
+// hasCallersWindow reports whether the call is for a caller's limit whose window is the same in each request.
+func (c *Call) hasCallersWindow() bool {
+	return c.Window == 0 && bytes.HasPrefix(c.Counter, []byte(callerPrefix))
+}
+
+// keepWindowBefore keeps the state of a counter that the call may bring under another window.
+func (t *Table) keepWindowBefore(p *partition, now int64, s *slot, c *Call) {
+	old := t.rules.at(s.rule.number())
+	if c.Mode != limit.Take || sameWindow(old, c.Rule) || !c.hasCallersWindow() || p.otherWindow(s.id, old) != nil {
+		return
+	}
+	if t.memory.committed() > t.memory.max/2 { // a release changes all counters, and must leave room for new ones
+		return
+	}
+	w := &otherWindow{rule: old, state: cloneState(p.state(s, old))}
+	if old.FreshAt(w.state) <= now || !p.memory.reserve(w.bytes(), withinBound) {
+		return
+	}
+	if p.otherWindows == nil {
+		p.otherWindows = map[ID][]*otherWindow{}
+	}
+	p.otherWindows[s.id] = append(p.otherWindows[s.id], w)
+}
+
+// decideBesideOtherWindows answers a call for a counter that has kept states.
+func (t *Table) decideBesideOtherWindows(p *partition, now int64, c *Call, v *limit.Verdict) error {
+	if c.resets() {
+		p.dropOtherWindows(c.ID, func(*otherWindow) bool { return true })
+	}
+	w := p.otherWindow(c.ID, c.Rule)
+	if w == nil || c.Window != 0 {
+		return t.decideByKind(p, now, c, v)
+	}
+	asksForQuota := (c.Mode == limit.Take || c.Mode == limit.Peek) && c.Hold.Kind != limit.Resumed
+	if asksForQuota {
+		if own := w.apply(c.Rule, &limit.Charge{Mode: limit.Peek, Cost: c.Least()}, now); !own.Allowed {
+			*v = own
+			return nil
+		}
+	}
+	if err := t.decideByKind(p, now, c, v); err != nil || !v.Allowed {
+		return err
+	}
+	before := w.bytes()
+	w.follow(c, v, now)
+	p.memory.add(w.bytes() - before)
+	return nil
+}
+
+// follow applies a call that the counter has allowed, and makes v the stricter of the two verdicts.
+func (w *otherWindow) follow(c *Call, v *limit.Verdict, now int64) {
+	charge := limit.Charge{Mode: c.Mode, Cost: c.Least(), Age: c.Age}
+	switch {
+	case c.Mode == limit.Settle:
+		if c.Cost > 0 {
+			w.state = w.rule.Spend(w.state, now, limit.Held{}, c.Cost)
+		}
+		return
+	case c.IsReport(): // it may be a repetition
+		return
+	case c.Hold.Kind != limit.NoHold: // its Settle charges it
+		charge.Mode = limit.Peek
+	}
+	own := w.apply(c.Rule, &charge, now)
+	v.Remaining = min(v.Remaining, own.Remaining)
+	v.ResetAfter = max(v.ResetAfter, own.ResetAfter)
+	v.Delay = max(v.Delay, own.Delay)
+}
+
+func (w *otherWindow) apply(rule *limit.Rule, c *limit.Charge, now int64) (v limit.Verdict) {
+	if rule.ApplyCarried(w.rule, c, &w.state, &v, now) {
+		w.rule = rule
+	}
+	return v
+}
+
+// dropOtherWindows drops those kept states of a counter for which drop returns true.
+func (p *partition) dropOtherWindows(id ID, drop func(*otherWindow) bool) {
+	left := slices.DeleteFunc(p.otherWindows[id], func(w *otherWindow) bool {
+		if !drop(w) {
+			return false
+		}
+		p.memory.add(-w.bytes())
+		return true
+	})
+	if len(left) > 0 {
+		p.otherWindows[id] = left
+		return
+	}
+	delete(p.otherWindows, id)
+	if len(p.otherWindows) == 0 {
+		p.otherWindows = nil
+	}
+}
+
+// expireOtherWindows drops the kept states that count nothing any more.
+func (p *partition) expireOtherWindows(now int64) {
+	for id := range p.otherWindows {
+		p.dropOtherWindows(id, func(w *otherWindow) bool { return w.rule.FreshAt(w.state) <= now })
+	}
+}
+
+func (p *partition) dropAllOtherWindows() { p.expireOtherWindows(math.MaxInt64) }
