@@ -25,7 +25,7 @@ from starlette.testclient import TestClient
 
 import ringlimit.limits
 from ringlimit import _limits_version
-from ringlimit._storage_limits import counter, log, sliding_counter
+from ringlimit._storage_limits import counter
 from ringlimit._used_up import UsedUpKeys
 from ringlimit.testing import LocalNode
 
@@ -321,24 +321,12 @@ def test_long_windows_keep_the_names_of_earlier_versions(text: str) -> None:
     assert counter(item.key_for("k"))["name"] == f"limits-{item.get_expiry()}s"
 
 
-def test_round_limits_keep_the_names_of_earlier_versions() -> None:
-    for limit in (0, 5, 99, 120, 25_000):
-        assert log(limit, 60)["name"] == sliding_counter(limit, 60)["name"] == f"limits-{limit}-per-60s"
-
-
-def test_each_customer_may_have_another_limit(strategy: str) -> None:
-    with LocalNode() as node:
-        limiter = STRATEGIES[strategy](storage_from_string(node.storage_uri, **OPTIONS))
-        assert all(limiter.hit(parse(f"{limit}/year"), "k") for limit in range(1000, 2100))
-        assert limiter.get_window_stats(parse("2099/year"), "k").remaining == 2098
-
-
 def test_key_prefix_has_its_own_share_of_the_limits() -> None:
     with LocalNode() as node:
         shop = STRATEGIES["moving-window"](storage_from_string(node.storage_uri, key_prefix="shop", **OPTIONS))
         blog = STRATEGIES["moving-window"](storage_from_string(node.storage_uri, key_prefix="blog", **OPTIONS))
         with pytest.raises(ringlimit.InputError, match="one too many"):
-            all(shop.hit(parse(f"10/{hours} hours"), "k") for hours in range(10, 1100))
+            all(shop.hit(parse(f"{limit}/year"), "k") for limit in range(10, 1100))
         assert blog.hit(YEARLY, "k", cost=5)
         blog.clear(YEARLY, "k")
         assert [blog.hit(YEARLY, "k", cost=5) for _ in range(2)] == [True, False]

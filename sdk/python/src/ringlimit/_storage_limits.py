@@ -9,7 +9,6 @@ MAX_COUNT = 2**53 - 1
 _MAX_PARTS_PER_HIT = 1_000_000
 _MAX_LOG_LIMIT = 1_000_000
 _MAX_USUAL_MULTIPLES = 366
-_MAX_ROUND_DIGITS = 2
 _DAY = 86400
 
 
@@ -53,17 +52,8 @@ def _counter_name(key: str, window: int) -> str:
     return f"limits-{window}s" if is_usual else "limits"
 
 
-def _sliding_name(limit: int, expiry: int) -> str:
-    """Limits that vary by customer share a name, because nodes restrict the number of names. Their keys differ.
-
-    Round limits have the names that earlier versions use, so that an upgrade keeps their counts.
-    """
-    is_round = len(str(limit).rstrip("0")) <= _MAX_ROUND_DIGITS
-    return f"limits-{limit}-per-{expiry}s" if is_round else f"limits-per-{expiry}s"
-
-
 def log(limit: int, expiry: int) -> Limit:
-    name = _sliding_name(limit, expiry)
+    name = f"limits-{limit}-per-{expiry}s"
     return Limit(name=name, algorithm="sliding_window_log", limit=limit, window_s=expiry, on_failure="deny")
 
 
@@ -79,7 +69,7 @@ def parts_per_hit(limit: int) -> int:
 
 def sliding_counter(limit: int, expiry: int) -> Limit:
     return Limit(
-        name=_sliding_name(limit, expiry),
+        name=f"limits-{limit}-per-{expiry}s",
         algorithm="sliding_window_counter",
         limit=min((limit + 1) * parts_per_hit(limit) - 1, MAX_COUNT),
         window_s=expiry,
