@@ -24,7 +24,7 @@ const onlyMiddlewareHolds = "AtOnce works only in a middleware, which knows when
 //	verdict, err := rl.Allow(ctx, "sms", 2, time.Hour, userID)
 //
 // The key is used as it is, so "ip:192.0.2.1" selects the counter that a middleware has for that address.
-// Allow returns an error for an option that needs a middleware, such as [By] or [Estimate].
+// Allow logs a warning for an option that needs a middleware, such as [By] or [Estimate].
 func (l *Limiter) Allow(ctx context.Context, name string, n int64, per time.Duration, key string, opts ...Option) (limit.Verdict, error) {
 	if per == AtOnce {
 		return limit.Verdict{}, fmt.Errorf("limiter: the limit %q: %s", name, onlyMiddlewareHolds)
@@ -49,9 +49,7 @@ func (l *Limiter) Allow(ctx context.Context, name string, n int64, per time.Dura
 func (l *Limiter) Peek(ctx context.Context, name string, n int64, per time.Duration, key string, opts ...Option) (limit.Verdict, error) {
 	o := l.defaults.with(opts)
 	if per == AtOnce {
-		if err := o.checkAtOnce(name); err != nil {
-			return limit.Verdict{}, err
-		}
+		l.ignored.warnForAtOnce(&o, name)
 	}
 	req, err := l.directRequest(ctx, &o, o.callerLimit(name, n, per), key)
 	if err != nil {
@@ -120,11 +118,8 @@ func (l *Limiter) awaitTurn(ctx context.Context, req limit.Request) error {
 
 // directRequest returns the request of a call that names its key, and has no HTTP request.
 func (l *Limiter) directRequest(ctx context.Context, o *options, callerLimit limit.CallerLimit, key string) (limit.Request, error) {
-	err := o.refuse(callerLimit.Name, "outside a middleware",
+	l.ignored.warn(o, callerLimit.Name, "outside a middleware",
 		"By", "ByPath", "ByHeader", "Skip", "Number", "Estimate", "RefundIf", "Denied", "Headers", "TrustedProxies")
-	if err != nil {
-		return limit.Request{}, err
-	}
 	if err := l.declared.checkDuration(callerLimit); err != nil {
 		return limit.Request{}, err
 	}

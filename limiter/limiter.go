@@ -24,6 +24,7 @@ type Limiter struct {
 	checker  front.Checker
 	defaults options
 	declared declaredLimits
+	ignored  ignoredOptions
 	waiting  wait.Lines    // for a checker that has no Wait method
 	embedded *embeddedNode // nil unless the Limiter comes from Open
 }
@@ -51,7 +52,7 @@ func (l *Limiter) Limit(name string, n int64, per time.Duration, opts ...Option)
 func (l *Limiter) Config(name string, n int64, per time.Duration, opts ...Option) httpfront.Config {
 	o := l.defaults.with(opts)
 	if per == AtOnce {
-		mustSucceed(o.checkAtOnce(name))
+		l.ignored.warnForAtOnce(&o, name)
 	}
 	o.watchPath(name)
 	callerLimit := o.callerLimit(name, n, per)

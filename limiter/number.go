@@ -15,7 +15,7 @@ import (
 //		return n, ok
 //	}))
 //
-// [Limiter.Allow], [Limiter.Peek] and [Limiter.Wait] refuse this option. Pass them each client's number directly.
+// [Limiter.Allow], [Limiter.Peek] and [Limiter.Wait] cannot apply this option. Pass them each client's number directly.
 func Number(number func(r *http.Request) (n int64, ok bool)) Option {
 	return named("Number", func(o *options) { o.number = number })
 }

@@ -40,18 +40,15 @@ func TestEachCustomerMayHaveAnotherNumber(t *testing.T) {
 	}
 }
 
-func TestEachMethodAppliesNumberOrRefusesIt(t *testing.T) {
+func TestEachMethodAppliesNumberOrWarnsOfIt(t *testing.T) {
 	seven := Number(func(*http.Request) (int64, bool) { return 7, true })
 	for _, m := range methods() {
 		checker := &recordingChecker{Checker: ringlimittest.New(nil)}
-		err := m.try(t, New(checker), seven)
+		log := m.try(t, checker, nil, seven)
 		switch m.name {
 		case "Allow", "Peek", "Wait":
-			expect(t, m.name+" refuses the option", strings.Contains(fmt.Sprint(err), "Number"), true)
+			expect(t, m.name+" warns of the option", strings.Contains(log, "option=Number"), true)
 		default:
-			if err != nil {
-				t.Fatalf("%s: %v", m.name, err)
-			}
 			expect(t, m.name, checker.asked.Limit.Limit, 7)
 		}
 	}

@@ -17,11 +17,11 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// An Option changes one limit. A method refuses an option that it cannot apply, such as [Denied] in
+// An Option changes one limit. A method logs a warning if it cannot apply an option, such as [Denied] in
 // [Limiter.Allow]. If an option is passed to [Open] or [New], it changes all limits that it applies to.
 type Option func(*options)
 
-// named returns an Option that records its name, so that a method can refuse it.
+// named returns an Option that records its name, so that a method can warn of it.
 func named(name string, apply func(*options)) Option {
 	return func(o *options) {
 		o.given = append(o.given, name)
@@ -55,26 +55,6 @@ func (o options) with(opts []Option) options {
 		apply(&o)
 	}
 	return o
-}
-
-// refuse returns an error if the limit has been given one of the options. Defaults are never refused, because they
-// are meant for other limits too.
-func (o *options) refuse(limitName, where string, unusable ...string) error {
-	for _, option := range o.given {
-		if slices.Contains(unusable, option) {
-			return fmt.Errorf("limiter: the limit %q has the option %s, which has no effect %s; remove it", limitName, option, where)
-		}
-	}
-	return nil
-}
-
-// checkAtOnce refuses the options that a concurrency limit cannot apply. Each request takes one slot while it runs.
-func (o *options) checkAtOnce(limitName string) error {
-	unusable := []string{"Cost", "RefundIf", "Estimate", "Burst", "Durability"}
-	if o.limit.Algorithm != limit.Concurrency {
-		unusable = append(unusable, "Algorithm")
-	}
-	return o.refuse(limitName, "with AtOnce", unusable...)
 }
 
 func (o *options) log() *slog.Logger { return cmp.Or(o.logger, slog.Default()) }

@@ -2,26 +2,28 @@ package limiter
 
 import (
 	"context"
-	"fmt"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 )
 
 func costOf(n int64) Option { return Cost(func(*http.Request) int64 { return n }) }
 
-// A method makes one request under a limit of 4, and returns its error or panic.
+// A method makes one request under a limit of 4, and returns its error.
 type method struct {
 	name    string
 	use     func(t *testing.T, rl *Limiter, opts ...Option) error
-	refused string
+	ignored string
 }
 
 func methods() []method {
@@ -53,16 +55,25 @@ func methods() []method {
 	}
 }
 
-func (m method) try(t *testing.T, rl *Limiter, opts ...Option) (err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("%v", p)
+// try uses the method, and returns the log.
+func (m method) try(t *testing.T, checker front.Checker, defaults []Option, opts ...Option) (log string) {
+	t.Helper()
+	bubble.Test(t, func(t *testing.T) {
+		lines := make(logLines, 100)
+		logger := Logger(slog.New(slog.NewTextHandler(lines, nil)))
+		rl := New(checker, append(defaults, logger)...)
+		if err := m.use(t, rl, opts...); err != nil {
+			t.Errorf("%s: %v", m.name, err)
 		}
-	}()
-	return m.use(t, rl, opts...)
+		synctest.Wait()
+		for len(lines) > 0 {
+			log += <-lines
+		}
+	})
+	return log
 }
 
-func TestEachMethodAppliesAnOptionOrRefusesIt(t *testing.T) {
+func TestEachMethodAppliesAnOptionOrWarnsOfIt(t *testing.T) {
 	for _, m := range methods() {
 		var called bool // by the option's function
 		wasCalled := func(*limit.Request) bool { return called }
@@ -88,15 +99,16 @@ func TestEachMethodAppliesAnOptionOrRefusesIt(t *testing.T) {
 			called = false
 			checker := &recordingChecker{Checker: ringlimittest.New(nil)}
 			bucket := Algorithm(limit.TokenBucket)
-			err := m.try(t, New(checker, bucket), test.option)
-			switch refused := slices.Contains(strings.Fields(m.refused), name); {
-			case refused && !strings.Contains(fmt.Sprint(err), "option "+name+","):
-				t.Errorf("%s with %s: the error is %v", m.name, name, err)
-			case !refused && (err != nil || test.effect != nil && !test.effect(&checker.asked)):
-				t.Errorf("%s with %s: %v; asked %+v", m.name, name, err, checker.asked)
+			log := m.try(t, checker, []Option{bucket}, test.option)
+			ignored := slices.Contains(strings.Fields(m.ignored), name)
+			if ignored != strings.Contains(log, "option="+name+"\n") {
+				t.Errorf("%s with %s: the log is %q", m.name, name, log)
 			}
-			if err := m.try(t, New(ringlimittest.New(nil), bucket, test.option)); err != nil {
-				t.Errorf("%s with the default %s: %v", m.name, name, err)
+			if !ignored && test.effect != nil && !test.effect(&checker.asked) {
+				t.Errorf("%s with %s: asked %+v", m.name, name, checker.asked)
+			}
+			if log := m.try(t, ringlimittest.New(nil), []Option{bucket, test.option}); strings.Contains(log, "option=") {
+				t.Errorf("%s with the default %s: %s", m.name, name, log)
 			}
 		}
 	}
@@ -123,4 +135,14 @@ func TestADefaultCostAppliesOnlyToMiddleware(t *testing.T) {
 func TestAMissingPathParameterWarnsOnce(t *testing.T) {
 	log := warnings(t, func(rl *Limiter) { passed(rl.Limit("a", 1, time.Hour, ByPath("id"))(ok()), "/") })
 	expect(t, "warnings", strings.Count(log, "ByPath"), 1)
+}
+
+func TestAnIgnoredOptionWarnsOnce(t *testing.T) {
+	log := warnings(t, func(rl *Limiter) {
+		for range 3 {
+			_, err := rl.Allow(t.Context(), "a", 4, time.Hour, "ann", ByHeader("X-Key"))
+			expect(t, "the error", err, nil)
+		}
+	})
+	expect(t, "warnings", strings.Count(log, "ByHeader"), 1)
 }

@@ -17,7 +17,7 @@ import (
 //
 // Requests wait for their turns in order. If a turn would come after the request's deadline, the request
 // fails at once and is not sent. [By] replaces the host as the key, and [Skip] and [Cost] apply too.
-// Transport panics if the limit is invalid, or has an option for incoming requests, such as [Denied].
+// Transport panics if the limit is invalid. It warns of an option for incoming requests, such as [Denied].
 func (l *Limiter) Transport(base http.RoundTripper, name string, n int64, per time.Duration, opts ...Option) http.RoundTripper {
 	if per == AtOnce {
 		panic(fmt.Sprintf("limiter: the limit %q is invalid: %s", name, onlyMiddlewareHolds))
@@ -28,7 +28,7 @@ func (l *Limiter) Transport(base http.RoundTripper, name string, n int64, per ti
 	defaults.limit.OnFailure = l.defaults.limit.OnFailure
 	defaults.limit.Durability = l.defaults.limit.Durability
 	t := &transport{base: base, limiter: l, options: defaults.with(opts)}
-	mustSucceed(t.options.refuse(name, "on outgoing requests", "ByPath", "Estimate", "RefundIf", "Denied", "Headers", "TrustedProxies"))
+	l.ignored.warn(&t.options, name, "on outgoing requests", "ByPath", "Estimate", "RefundIf", "Denied", "Headers", "TrustedProxies")
 	t.limit = t.options.callerLimit(name, n, per)
 	l.mustDeclare(t.limit)
 	return t

@@ -74,14 +74,14 @@ func TestByPathOfPackageLimiter(t *testing.T) {
 	}
 }
 
-func TestConnectRefusesDeniedUnlessItIsADefault(t *testing.T) {
+func TestConnectWarnsOfDeniedUnlessItIsADefault(t *testing.T) {
 	denied := limiter.Denied(func(http.ResponseWriter, *http.Request, *limit.Verdict) {})
-	rl := limiter.New(ringlimittest.New(nil), denied)
+	var log strings.Builder
+	rl := limiter.New(ringlimittest.New(nil), denied, limiter.Logger(slog.New(slog.NewTextHandler(&log, nil))))
 	connectlimit.Limit(rl, "a", 1, time.Hour)
-	defer func() {
-		expect(t, "the panic names the option", strings.Contains(fmt.Sprint(recover()), "Denied"), true)
-	}()
+	expect(t, "the log with a default", log.String(), "")
 	connectlimit.Limit(rl, "a", 1, time.Hour, denied)
+	expect(t, "the log names the option", strings.Contains(log.String(), "option=Denied"), true)
 }
 
 func TestHeadersOfNestedLimits(t *testing.T) {

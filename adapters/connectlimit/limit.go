@@ -2,7 +2,6 @@ package connectlimit
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"time"
 
@@ -12,13 +11,13 @@ import (
 )
 
 // Limit returns an interceptor that allows each client n calls per period, and applies no other limit.
-// The arguments mean the same as in [limiter.Limiter.Limit]. Limit panics if it is given [limiter.Denied],
+// The arguments mean the same as in [limiter.Limiter.Limit]. Limit logs a warning if it is given [limiter.Denied],
 // because a denied call ends with an error and has no HTTP response of its own.
 func Limit(rl *limiter.Limiter, name string, n int64, per time.Duration, options ...limiter.Option) connect.Interceptor {
 	withoutDefault := []limiter.Option{limiter.Denied(nil)}
 	cfg := rl.Config(name, n, per, append(withoutDefault, options...)...)
 	if cfg.Denied != nil {
-		panic(fmt.Sprintf("connectlimit: the limit %q has the option Denied, which has no effect in Connect; remove it", name))
+		cfg.Logger.Warn("an option of a limit has no effect in Connect; remove it", "limit", name, "option", "Denied")
 	}
 	return Interceptor(cfg)
 }
