@@ -101,12 +101,23 @@ func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, e *
 	if e.Held == 0 && len(p.loans[s.id]) > 0 {
 		theirs.state = t.trimCopy(p, s, now, theirs.rule, theirs.state)
 	}
-	// A merge can keep the old algorithm, and would then count each later copy in addition to the usage so far.
-	if e.Origin == Streamed && t.rules.at(s.rule.number()).Algorithm != theirs.rule.Algorithm {
+	if e.Origin == Streamed && t.mustFollow(p, now, s, theirs.rule) {
 		t.carry(p, s, now, theirs.rule)
 	}
 	t.mergeState(p, now, s, theirs.rule, theirs.state)
 	s.rule |= e.Origin.flag()
+}
+
+// mustFollow reports whether a replica has to change to its holder's rule before a merge, which keeps the larger rule.
+// Under another algorithm, the replica would count each later copy in addition to its usage so far. Under a larger
+// limit, its bucket would refill too fast.
+func (t *Table) mustFollow(p *partition, now int64, s *slot, holders *limit.Rule) bool {
+	ours := t.rules.at(s.rule.number())
+	if ours.Algorithm != holders.Algorithm {
+		return true
+	}
+	isLowered := ours.Window == holders.Window && ours.Capacity() > holders.Capacity() && holders.Scope != limit.ScopeGlobal
+	return isLowered && ours.Used(ours, p.state(s, ours), now) <= holders.Capacity()
 }
 
 // insertCopy adds a counter for which there is room.

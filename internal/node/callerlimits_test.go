@@ -74,7 +74,7 @@ func TestCallerLimitAsAStore(t *testing.T) {
 	}
 }
 
-// An owner learns a rule with its first counter, and reads only 256 unknown rules a second from a node.
+// An owner learns a rule with its first counter, so each of these peeks brings a rule that the owner does not know.
 func TestManyPeeksAtAnUnusedCallerLimit(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {

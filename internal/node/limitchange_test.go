@@ -80,3 +80,33 @@ func TestAFailoverDeniesNobodyAfterALimitHasChangedItsAlgorithm(t *testing.T) {
 		})
 	}
 }
+
+func TestALoweredBucketStaysEmptyThroughAFailover(t *testing.T) {
+	longtest.Skip(t)
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		m := newMemory()
+		nodes := cluster(t, m, 3, parseRules(t, reportRules))
+		defer stop(t, nodes[:2]...)
+		settle(t, nodes...)
+		send := func(n int64, times int) (allowed int) {
+			bucket := limit.CallerLimit{Name: "api", Algorithm: limit.TokenBucket, Limit: n, Window: time.Hour}
+			for i := range 12 * times {
+				if check(t, nodes[0], limit.Request{Key: fmt.Sprint(i % 12), Limit: &bucket}).Allowed {
+					allowed++
+				}
+			}
+			return allowed
+		}
+		send(1000, 1)
+		time.Sleep(time.Second)
+		send(10, 10)
+		time.Sleep(time.Second)
+		m.kill(2)
+		_ = nodes[2].close(t.Context())
+		time.Sleep(45 * time.Second)
+		if allowed := send(10, 10); allowed != 0 {
+			t.Errorf("%d requests were allowed", allowed)
+		}
+	})
+}
