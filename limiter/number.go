@@ -29,6 +29,7 @@ func (o *options) setNumber(r *http.Request, q *limit.Request) {
 	if !ok {
 		return
 	}
+	n = min(n, limit.MaxLimit) // programs write math.MaxInt64 for "unlimited"
 	own := *q.Limit
 	own.Limit = n
 	if own.Algorithm == limit.LeakyBucket && o.limit.Burst == 0 {

@@ -2,6 +2,7 @@ package limiter
 
 import (
 	"fmt"
+	"math"
 	"net/http"
 	"strconv"
 	"strings"
@@ -60,5 +61,13 @@ func TestNumberIsTheDefaultLengthOfAQueue(t *testing.T) {
 		queue := New(checker).Limit("api", 2, time.Hour, Number(numberInQuery), Algorithm(limit.LeakyBucket), Burst(burst))
 		send(queue(ok()), "/?n=7")
 		expect(t, "the queue's length", checker.asked.Limit.Burst, want)
+	}
+}
+
+func TestAHugeNumberAllowsRequests(t *testing.T) {
+	unlimited := Number(func(*http.Request) (int64, bool) { return math.MaxInt64, true })
+	for _, algorithm := range []limit.Algorithm{0, limit.FixedWindow, limit.TokenBucket} {
+		h := New(ringlimittest.New(nil)).Limit("api", 0, time.Hour, unlimited, Algorithm(algorithm))(ok())
+		expect(t, fmt.Sprint(algorithm), send(h, "/").Code, http.StatusOK)
 	}
 }
