@@ -85,6 +85,33 @@ func TestALongLineFailsLateCallersAtOnceAndForgetsThoseThatGiveUp(t *testing.T) 
 	})
 }
 
+// distantChecker takes 2 ms for each check.
+type distantChecker struct{ *bubbleChecker }
+
+func (c distantChecker) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	time.Sleep(2 * time.Millisecond)
+	return c.bubbleChecker.Check(ctx, req)
+}
+
+func TestALineServesMoreThanOneCallerPerRoundTrip(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		rl := New(distantChecker{newBubbleChecker()}, Algorithm(limit.TokenBucket))
+		expect(t, "the error", rl.Wait(t.Context(), "api", 10_000, time.Second, "key", costOf(10_000)), nil)
+		began := time.Now()
+		var all sync.WaitGroup
+		for i := range 2000 {
+			if i >= 100 { // the first callers come at once, and are denied
+				time.Sleep(time.Millisecond)
+			}
+			all.Go(func() { expect(t, "the error", rl.Wait(t.Context(), "api", 10_000, time.Second, "key"), nil) })
+		}
+		all.Wait()
+		if took := time.Since(began); took > 2*time.Second {
+			t.Errorf("the callers of 1.9 s were served in %v", took)
+		}
+	})
+}
+
 func TestTheLinesOfTwoReplicasBothMove(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		checker := newBubbleChecker()

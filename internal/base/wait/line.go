@@ -12,8 +12,8 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Lines keeps the denied callers of one process in order. Only the first caller of a line repeats its check. If all
-// of them did, the winner would be random, and a newcomer could overtake a caller any number of times.
+// Lines keeps the denied callers of one process in order. Only the first caller of a line repeats its check, and then
+// those for whom there is quota. If all of them did, a newcomer could overtake a caller any number of times.
 //
 // A line exists only while somebody is denied, so allowed requests do not wait for each other. The zero value is
 // ready for use.
@@ -55,9 +55,23 @@ type place struct {
 	key   lineKey
 	units int64
 
-	line    *line // nil: the caller is in no line
-	element *list.Element
-	isFirst chan struct{} // closed when nobody is ahead
+	line     *line // nil: the caller is in no line
+	element  *list.Element
+	mayCheck chan struct{} // closed when nobody is ahead, or when there is quota for this caller and all those ahead
+	released bool          // mayCheck is closed
+
+	// What the line had behind its first caller when this caller had joined. Both are 0 after a release.
+	callersWaiting int
+	unitsWaiting   float64
+}
+
+// release requires the lock.
+func (p *place) release() {
+	if !p.released {
+		p.released = true
+		p.callersWaiting, p.unitsWaiting = 0, 0
+		close(p.mayCheck)
+	}
 }
 
 // placeFor returns a place that is in no line yet.
@@ -84,7 +98,7 @@ func (p *place) joinExisting() bool {
 // The caller then learns at once if its cost can never fit. It also does not wait in vain after a reset or a refund,
 // which the first caller sleeps through.
 func (l *line) letsCheck(units int64) bool {
-	if rule := l.denial.Rule; rule != nil && units > max(rule.Limit, rule.Burst+1) {
+	if rule := l.denial.Rule; rule != nil && rule.CostOf(units) > max(rule.Limit, rule.Burst+1) {
 		return true
 	}
 	return units >= l.first().units && time.Until(l.retryAt) > time.Second
@@ -99,6 +113,10 @@ func (p *place) denied(v *limit.Verdict) (isFirst, hasFollowers bool) {
 		p.append(p.lines.open(p.key))
 	}
 	if p.line.first() != p {
+		if p.released { // another process has taken the quota
+			p.released = false
+			p.mayCheck = make(chan struct{})
+		}
 		return false, false
 	}
 	p.line.denial = *v
@@ -121,33 +139,60 @@ func (ls *Lines) open(key lineKey) *line {
 func (p *place) append(l *line) {
 	p.line = l
 	p.element = l.places.PushBack(p)
-	p.isFirst = make(chan struct{})
+	p.mayCheck = make(chan struct{})
 	l.units += float64(p.units)
-	if l.first() == p {
-		close(p.isFirst)
-	}
+	p.callersWaiting = l.places.Len() - 1
+	p.unitsWaiting = l.units - float64(l.first().units)
+	l.first().release()
 }
 
-// leave takes the caller out of its line, if it is in one.
-func (p *place) leave() {
+// leave takes the caller out of its line, if it is in one. v is the caller's last verdict.
+func (p *place) leave(v *limit.Verdict) {
 	l := p.line
 	if l == nil {
 		return
 	}
 	p.lines.mu.Lock()
 	defer p.lines.mu.Unlock()
-	wasFirst := l.first() == p
 	l.places.Remove(p.element)
 	l.units -= float64(p.units)
-	switch {
-	case l.places.Len() == 0:
+	if l.places.Len() == 0 {
 		delete(p.lines.lines, p.key)
-	case wasFirst:
-		close(l.first().isFirst)
+		return
+	}
+	l.first().release()
+	if v.Allowed && v.Delay == 0 { // with a delay, no quota goes unused, and the turns must stay in order
+		l.releaseWithin(v)
 	}
 }
 
-// awaitFront waits until nobody is ahead of a caller that has just joined its line. If that would take too long for
+// mostReleased is how many callers of a line may check at the same time.
+const mostReleased = 256
+
+// releaseWithin releases the callers for whom a verdict has quota left. If they checked one after the other, a line
+// would serve only one caller per round trip, however high the limit is.
+func (l *line) releaseWithin(v *limit.Verdict) {
+	left := v.Remaining
+	if v.Limit == 0 { // no limit applies
+		left = math.MaxInt64
+	}
+	next := l.places.Front()
+	for i := 0; i < mostReleased && next != nil; i++ {
+		p := next.Value.(*place)
+		cost := p.units
+		if v.Rule != nil {
+			cost = v.Rule.CostOf(cost)
+		}
+		if cost > left {
+			return
+		}
+		left -= cost
+		p.release()
+		next = next.Next()
+	}
+}
+
+// awaitFront waits until a caller that has just joined its line may check. If that would take too long for
 // the deadline of ctx, it gives up at once. The verdict and the error are then the result of the caller's Wait.
 func (p *place) awaitFront(ctx context.Context) (denial limit.Verdict, reached bool, err error) {
 	denial = p.expectedDenial()
@@ -158,14 +203,14 @@ func (p *place) awaitFront(ctx context.Context) (denial limit.Verdict, reached b
 		return denial, false, nil
 	}
 	select {
-	case <-p.isFirst:
+	case <-p.mayCheck:
 		return denial, true, nil
 	case <-ctx.Done():
 		return denial, false, ctx.Err()
 	}
 }
 
-// expectedDenial returns the line's denial, with the least time that the line's last caller has to wait if nobody
+// expectedDenial returns the line's denial, with the least time that the caller has to wait if nobody
 // ahead gives up.
 func (p *place) expectedDenial() limit.Verdict {
 	p.lines.mu.Lock()
@@ -177,11 +222,15 @@ func (p *place) expectedDenial() limit.Verdict {
 	if rule == nil || rule.Limit == 0 {
 		return denial
 	}
-	windows := (l.units - float64(l.first().units)) / float64(rule.Limit)
+	units := p.unitsWaiting
+	if rule.PerRequest || rule.Algorithm == limit.Concurrency {
+		units = float64(p.callersWaiting)
+	}
+	windows := units / float64(rule.Limit)
 	switch rule.Algorithm {
 	case limit.TokenBucket:
 	case limit.LeakyBucket: // the owner's queue is full too
-		windows += float64(max(rule.Burst-p.units, 0)) / float64(rule.Limit)
+		windows += float64(max(rule.Burst-rule.CostOf(p.units), 0)) / float64(rule.Limit)
 	default: // the quota of a whole window may return at once
 		windows = math.Floor(windows)
 	}

@@ -47,9 +47,9 @@ func (c Caller) Wait(ctx context.Context) (limit.Verdict, error) {
 }
 
 // untilAllowed is Wait without the verdict's delay.
-func (c Caller) untilAllowed(ctx context.Context) (limit.Verdict, error) {
+func (c Caller) untilAllowed(ctx context.Context) (last limit.Verdict, _ error) {
 	place := c.Lines.placeFor(&c.Request)
-	defer place.leave()
+	defer place.leave(&last)
 	isBehind := place.joinExisting()
 	for retries := 0; ; {
 		if isBehind {
