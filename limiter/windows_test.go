@@ -1,6 +1,8 @@
 package limiter
 
 import (
+	"context"
+	"fmt"
 	"net/http"
 	"testing"
 	"time"
@@ -8,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/launch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 )
@@ -70,4 +73,24 @@ func TestAReleaseThatShortensTheWindowGetsTheNewLimit(t *testing.T) {
 		clock.Advance(2 * time.Minute)
 		expect(t, "later", passed(released, "/")+passed(released, "/"), 15)
 	}
+}
+
+// During a deploy that changes a window, the owner keeps a state for each window. Both must get the refunds.
+func TestANestedRefundReachesAKeptWindow(t *testing.T) {
+	node := mustOpen(t).Node()
+	older, newer := New(node), New(node)
+	h := newer.Limit("daily", 8, 48*time.Hour)(newer.Limit("burst", 1, time.Hour)(ok()))
+	send(h, "/")
+	send(older.Limit("daily", 8, 24*time.Hour)(ok()), "/")
+	expect(t, "the status", send(h, "/").Code, http.StatusTooManyRequests)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	err := launch.Await(ctx, func(ctx context.Context) error {
+		v, err := newer.Peek(ctx, "daily", 8, 48*time.Hour, addressKey)
+		if err == nil && v.Remaining < 6 {
+			return fmt.Errorf("only %d remain", v.Remaining)
+		}
+		return err
+	})
+	expect(t, "the error", err, nil)
 }

@@ -86,25 +86,25 @@ func (t *Table) decideBesideOtherWindows(p *partition, now int64, c *Call, v *li
 			return nil
 		}
 	}
-	if err := t.decideByKind(p, now, c, v); err != nil || !v.Allowed {
-		return err
-	}
 	before := w.bytes()
-	w.follow(c, v, now)
+	err := t.decideByKind(p, now, c, v)
+	if err == nil && v.Allowed {
+		w.follow(c, v, now)
+	}
 	p.memory.add(w.bytes() - before)
-	return nil
+	return err
 }
 
 // follow applies a call that the counter has allowed, and makes v the stricter of the two verdicts.
 func (w *otherWindow) follow(c *Call, v *limit.Verdict, now int64) {
 	charge := limit.Charge{Mode: c.Mode, Cost: c.Least(), Age: c.Age}
 	switch {
+	case c.IsReport(): // it may be a repetition; see followReport
+		return
 	case c.Mode == limit.Settle:
 		if c.Cost > 0 {
 			w.state = w.rule.Spend(w.state, now, limit.Held{}, c.Cost)
 		}
-		return
-	case c.IsReport(): // it may be a repetition
 		return
 	case c.Hold.Kind != limit.NoHold: // its Settle charges it
 		charge.Mode = limit.Peek
@@ -113,6 +113,18 @@ func (w *otherWindow) follow(c *Call, v *limit.Verdict, now int64) {
 	v.Remaining = min(v.Remaining, own.Remaining)
 	v.ResetAfter = max(v.ResetAfter, own.ResetAfter)
 	v.Delay = max(v.Delay, own.Delay)
+}
+
+// followReport applies a report to the kept state of its window, if there is one. The counter has just applied the report.
+func (p *partition) followReport(now int64, c *Call) {
+	w := p.otherWindow(c.ID, c.Rule)
+	switch {
+	case w == nil || c.Window != 0:
+	case c.Mode == limit.Refund:
+		w.apply(c.Rule, &limit.Charge{Mode: limit.Refund, Cost: c.Cost, Age: c.Age}, now)
+	default:
+		w.state = w.rule.SpendAt(w.state, now, now-int64(min(c.Age, 2*limit.MaxWindow)), c.Cost)
+	}
 }
 
 func (w *otherWindow) apply(rule *limit.Rule, c *limit.Charge, now int64) (v limit.Verdict) {

@@ -36,6 +36,7 @@ func (t *Table) applyRefundReport(p *partition, now, chargedAt int64, c *Call) {
 	// Without its id, the next owner could apply the refund again. The refund must then not lower the replica.
 	refund.keepsCopies = !found || !t.rememberRefund(p, now, c)
 	_ = t.decideCounter(p, now, &refund, new(limit.Verdict)) // only a Take can fail
+	p.followReport(now, &refund)
 }
 
 // tenures says when a node has held a partition, and so has every charge from that time. A node that stalls gives up its
