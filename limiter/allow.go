@@ -50,6 +50,7 @@ func (l *Limiter) Peek(ctx context.Context, name string, n int64, per time.Durat
 	o := l.defaults.with(opts)
 	if per == AtOnce {
 		l.ignored.warnForAtOnce(&o, name)
+		o.cost = nil
 	}
 	req, err := l.directRequest(ctx, &o, o.callerLimit(name, n, per), key)
 	if err != nil {

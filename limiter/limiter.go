@@ -53,6 +53,7 @@ func (l *Limiter) Config(name string, n int64, per time.Duration, opts ...Option
 	o := l.defaults.with(opts)
 	if per == AtOnce {
 		l.ignored.warnForAtOnce(&o, name)
+		o.cost = nil // a free request takes a slot too
 	}
 	o.watchPath(name)
 	callerLimit := o.callerLimit(name, n, per)

@@ -198,6 +198,7 @@ func Denied(write func(w http.ResponseWriter, r *http.Request, v *limit.Verdict)
 // Headers selects the rate limit headers of responses. By default, they have RateLimit, RateLimit-Policy,
 // RateLimit-Limit, RateLimit-Remaining, RateLimit-Reset, and the last three also with the prefix X-. Without
 // arguments, they have none of these. A denial always has Retry-After. Headers panics if a name is unknown.
+// If RateLimit-Policy is not sent, the response's header map has that key without values.
 func Headers(names ...string) Option {
 	for _, name := range names {
 		if !front.IsLimitHeader(name) && !strings.EqualFold(name, "Retry-After") {

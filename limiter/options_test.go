@@ -146,3 +146,29 @@ func TestAnIgnoredOptionWarnsOnce(t *testing.T) {
 	})
 	expect(t, "warnings", strings.Count(log, "ByHeader"), 1)
 }
+
+func TestAFreeRequestTakesASlot(t *testing.T) {
+	var h http.Handler
+	h = New(ringlimittest.New(nil), costOf(Free)).Limit("exports", 1, AtOnce)(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/first" {
+			expect(t, "the second request", send(h, "/second").Code, http.StatusTooManyRequests)
+		}
+	}))
+	expect(t, "the first request", send(h, "/first").Code, http.StatusOK)
+}
+
+// lateRefusal answers 401 after its handler has returned.
+type lateRefusal struct{ next http.Handler }
+
+func (m lateRefusal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	m.next.ServeHTTP(w, r)
+	w.WriteHeader(http.StatusUnauthorized)
+}
+
+func TestALoginThatAnOuterHandlerRefusesStaysCounted(t *testing.T) {
+	succeeded := RefundIf(func(status int) bool { return status == http.StatusOK })
+	silent := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
+	h := lateRefusal{New(ringlimittest.New(nil)).Limit("login", 1, time.Hour, succeeded)(silent)}
+	expect(t, "the first login", send(h, "/").Code, http.StatusUnauthorized)
+	expect(t, "the second login", send(h, "/").Code, http.StatusTooManyRequests)
+}

@@ -43,7 +43,10 @@ func nobodyElseAnswers(passive []string) bool {
 			return true
 		case name == "testing.tRunner" || name == "runtime.main":
 			return true // there is no server, and the unknown code has made the request
-		case !isPassive(name) && !hasAnyPrefix(name, passive...):
+		case isPassive(name) || hasAnyPrefix(name, passive...):
+		case strings.HasSuffix(name, ".ServeHTTP"):
+			return false
+		default:
 			inUnknownCode = true
 		}
 	}
