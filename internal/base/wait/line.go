@@ -45,6 +45,7 @@ type line struct {
 	units   float64       // of all places
 	denial  limit.Verdict // the latest that a first caller has got
 	retryAt time.Time     // of that denial
+	served  int64         // the units of the callers that have been allowed; only differences matter
 }
 
 func (l *line) first() *place { return l.places.Front().Value.(*place) }
@@ -60,6 +61,8 @@ type place struct {
 	mayCheck chan struct{} // closed when nobody is ahead, or when there is quota for this caller and all those ahead
 	released bool          // mayCheck is closed
 
+	servedBefore int64 // the line's served at the release
+
 	// What the line had behind its first caller when this caller had joined. Both are 0 after a release.
 	callersWaiting int
 	unitsWaiting   float64
@@ -69,6 +72,7 @@ type place struct {
 func (p *place) release() {
 	if !p.released {
 		p.released = true
+		p.servedBefore = p.line.served
 		p.callersWaiting, p.unitsWaiting = 0, 0
 		close(p.mayCheck)
 	}
@@ -161,28 +165,37 @@ func (p *place) leave(v *limit.Verdict) {
 		return
 	}
 	l.first().release()
-	if v.Allowed && v.Delay == 0 { // with a delay, no quota goes unused, and the turns must stay in order
-		l.releaseWithin(v)
+	if !v.Allowed {
+		return
 	}
+	left := v.Remaining - (l.served - p.servedBefore) // other callers may have been served since the verdict
+	if v.Limit == 0 {
+		left = math.MaxInt64 // no limit applies
+	}
+	l.served += p.costUnder(v.Rule)
+	if v.Delay == 0 { // with a delay, no quota goes unused, and the turns must stay in order
+		l.releaseWithin(left, v.Rule)
+	}
+}
+
+// costUnder returns what a rule charges the caller. The rule may be nil.
+func (p *place) costUnder(rule *limit.Rule) int64 {
+	if rule == nil {
+		return p.units
+	}
+	return rule.CostOf(p.units)
 }
 
 // mostReleased is how many callers of a line may check at the same time.
 const mostReleased = 256
 
-// releaseWithin releases the callers for whom a verdict has quota left. If they checked one after the other, a line
+// releaseWithin releases the callers for whom quota is left. If they checked one after the other, a line
 // would serve only one caller per round trip, however high the limit is.
-func (l *line) releaseWithin(v *limit.Verdict) {
-	left := v.Remaining
-	if v.Limit == 0 { // no limit applies
-		left = math.MaxInt64
-	}
+func (l *line) releaseWithin(left int64, rule *limit.Rule) {
 	next := l.places.Front()
 	for i := 0; i < mostReleased && next != nil; i++ {
 		p := next.Value.(*place)
-		cost := p.units
-		if v.Rule != nil {
-			cost = v.Rule.CostOf(cost)
-		}
+		cost := p.costUnder(rule)
 		if cost > left {
 			return
 		}

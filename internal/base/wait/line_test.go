@@ -21,3 +21,18 @@ func TestTheExpectedWaitFollowsWhatTheRuleCounts(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOldVerdictReleasesNobodyBeyondTheQuota(t *testing.T) {
+	var lines Lines
+	places := make([]*place, 5)
+	for i := range places {
+		places[i] = lines.placeFor(&limit.Request{Key: "k"})
+		places[i].denied(new(limit.Verdict))
+	}
+	places[0].leave(&limit.Verdict{Allowed: true, Limit: 4, Remaining: 3})
+	places[2].leave(&limit.Verdict{Allowed: true, Limit: 4, Remaining: 1})
+	places[1].leave(&limit.Verdict{Allowed: true, Limit: 4, Remaining: 2})
+	if !places[3].released || places[4].released {
+		t.Errorf("the fourth caller is released: %t, and the fifth: %t", places[3].released, places[4].released)
+	}
+}
