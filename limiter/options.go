@@ -123,7 +123,7 @@ func (o *options) watchPath(limitName string) {
 		return
 	}
 	warn := sync.OnceFunc(func() {
-		o.log().Warn("ByPath has found no such parameter, so the request counts by its IP address; "+
+		o.log().Warn("ByPath has found no such parameter, so the request counts as if the limit had no key; "+
 			"add the limit to a route that has the parameter", "limit", limitName, "parameter", o.pathName)
 	})
 	read := o.key

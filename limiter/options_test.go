@@ -51,7 +51,7 @@ func methods() []method {
 		{"Transport", func(_ *testing.T, rl *Limiter, opts ...Option) error {
 			_, err := rl.Transport(new(countingTransport), "a", 4, time.Hour, opts...).RoundTrip(httptest.NewRequest(http.MethodGet, "http://a.example", nil))
 			return err
-		}, "ByPath Estimate RefundIf Denied Headers TrustedProxies"},
+		}, "Estimate RefundIf Denied Headers TrustedProxies"},
 	}
 }
 
