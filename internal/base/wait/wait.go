@@ -69,7 +69,8 @@ func (c Caller) untilAllowed(ctx context.Context) (last limit.Verdict, _ error) 
 			return v, nil
 		}
 		isFirst, hasFollowers := place.denied(&v)
-		if isBehind = !isFirst; isBehind {
+		isBehind = !isFirst
+		if isBehind {
 			continue
 		}
 		if v.HasWait() && (hasFollowers || !c.BacksOff) {

@@ -1,4 +1,4 @@
-// Service is a program with limits in its code. The upgrade test builds it with the previous release, too.
+// Service is a program with limits in its code. The upgrade test also builds it with the previous release.
 package main
 
 import (
