@@ -47,6 +47,7 @@ func newDeployment(t *testing.T, size int) *deployment {
 		t: t, dir: t.TempDir(), processes: make([]*launch.Process, size), allowed: map[visitor]int{},
 		http: addresses[:size], peer: addresses[size : 2*size], gossip: addresses[2*size:],
 	}
+	writeFile(t, filepath.Join(d.dir, "secret"), secret)
 	t.Cleanup(d.group.Kill)
 	return d
 }
@@ -58,7 +59,7 @@ func (d *deployment) start(replica int, program string) {
 	if size := len(d.processes); size > 1 {
 		command = command.With(
 			fmt.Sprint("RINGLIMIT_NAME=app-", replica), fmt.Sprint("RINGLIMIT_EXPECT=", size),
-			"RINGLIMIT_SECRET_FILE="+writeFile(d.t, filepath.Join(d.dir, "secret"), secret),
+			"RINGLIMIT_SECRET_FILE="+filepath.Join(d.dir, "secret"),
 			"RINGLIMIT_JOIN="+strings.Join(d.gossip, ","), "RINGLIMIT_PEER="+d.peer[replica], "RINGLIMIT_GOSSIP="+d.gossip[replica],
 			"RINGLIMIT_DEADLINE=10s") // on a busy machine, on_failure must not decide
 	}
