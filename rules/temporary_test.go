@@ -60,17 +60,14 @@ func TestThePermanentOverrideReturns(t *testing.T) {
 	}
 }
 
-// Nodes compare the hashes of the packed form, so it must stay as version 0.5.0 writes it.
-func TestTemporaryOverrideKeepsItsPackedForm(t *testing.T) {
+// The tests of package packed pin the bytes of the packed form.
+func TestTemporaryOverrideSurvivesPacking(t *testing.T) {
 	set := parseTemporaryFile(t)
 	for _, name := range []EntityName{temporaryAccount, temporaryClient} {
 		body, _ := set.Entity(name)
 		packed := PackEntity(name, body)
 		if again := UnpackEntity(name, packed); !bytes.Equal(again, body) {
 			t.Errorf("%s is unpacked as %s", body, again)
-		}
-		if sent := joinPacked(name, packed); !bytes.Contains(sent, []byte(`"\u0074emporary override 1":`)) {
-			t.Errorf("%s is packed as %s", body, sent)
 		}
 	}
 }

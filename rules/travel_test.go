@@ -42,7 +42,7 @@ func TestLawPack(t *testing.T) {
 	})
 }
 
-// Version 0.4.0 unpacks an entity with joinPacked, must read it as auto, and passes it on unchanged.
+// Version 0.4.0 does not reverse the disguise of async. It must read the value as auto, and passes it on unchanged.
 func TestAsyncTravelsAsAuto(t *testing.T) {
 	const file = `
 tiers:
@@ -63,7 +63,7 @@ accounts:
 		if back := UnpackEntity(name, packed); !bytes.Equal(back, body) {
 			t.Errorf("%s became %s", body, back)
 		}
-		older := joinPacked(name, packed)
+		older := bytes.ReplaceAll(body, []byte(`"async"`), []byte(`"\u0061uto"`))
 		if !bytes.Equal(PackEntity(name, older), packed) {
 			t.Errorf("version 0.4.0 passes %s on in another form", older)
 		}

@@ -27,10 +27,10 @@ const (
 	ResetMarks  = 7 // keeps the time of a reset in the counter's mark
 	ManyCalls   = 7 // accepts thousands of concurrent calls on one peer connection, instead of 32
 	SplitWait   = 7 // waits during a network partition, and relays messages around broken links
-	AsyncCalls  = 7 // accepts calls that are marked as async; see async.go
+	AsyncCalls  = 7 // accepts calls that are marked as async
 	GroupDelay  = 7 // keeps sending checks while the owner delays its reply to a group of calls
 
-	TemporaryOverrides = 7 // a temporary override inside a permanent one; see temporary.go
+	TemporaryOverrides = 7 // a temporary override inside a permanent one
 	Horizons           = 7 // applies the records that replace the tombstones of clients and accounts
 
 	ExactWindows = 8 // keeps a counter's usage when its rule changes between sliding_window_counter and sliding_window_log

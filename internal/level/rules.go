@@ -43,7 +43,7 @@ var ruleFields = map[string]uint8{
 // ruleValue is a field of a rule with one value, in canonical JSON.
 type ruleValue struct{ field, value string }
 
-// ruleValues has the values that are newer than their field. For `durability: async`, see async.go instead.
+// ruleValues has the values that are newer than their field. For `durability: async`, see package packed instead.
 var ruleValues = map[ruleValue]uint8{
 	{"by", `["everyone"]`}: Refunds,
 }

@@ -1,4 +1,4 @@
-package level
+package packed
 
 import (
 	"bytes"
@@ -21,11 +21,11 @@ var (
 )
 
 func mayHaveTemporary(kind string, body []byte) bool {
-	return (kind == "client" || kind == "account") && bytes.Contains(body, []byte("emporary"))
+	return (kind == clientKind || kind == accountKind) && bytes.Contains(body, []byte("emporary"))
 }
 
-// DisguiseTemporary returns an entity's canonical body in the form that nodes send and store.
-func DisguiseTemporary(kind string, body []byte) []byte {
+// disguiseTemporary returns an entity's canonical body in the form that nodes send and store.
+func disguiseTemporary(kind string, body []byte) []byte {
 	if !mayHaveTemporary(kind, body) {
 		return body
 	}
@@ -37,8 +37,8 @@ func DisguiseTemporary(kind string, body []byte) []byte {
 	})
 }
 
-// RevealTemporary reverses [DisguiseTemporary].
-func RevealTemporary(kind string, body []byte) []byte {
+// revealTemporary reverses disguiseTemporary.
+func revealTemporary(kind string, body []byte) []byte {
 	if !mayHaveTemporary(kind, body) {
 		return body
 	}

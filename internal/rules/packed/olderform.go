@@ -1,4 +1,4 @@
-package rules
+package packed
 
 import (
 	"bytes"
@@ -9,13 +9,19 @@ import (
 )
 
 // The fields that are packed into white space; see blanks. These lists are frozen, because packed bodies are
-// stored and hashed. A new field is written as ordinary JSON, and records the level that it needs in package level.
+// stored and hashed. A new field is written as ordinary JSON.
 var (
 	packedRuleFields   = []string{"counter", "always", "block_for", "starts"}
 	packedClientFields = []string{"overrides", "billing_day"}
 )
 
+// The older form was defined with these values. They are copies, so that a change to the rule language cannot
+// change the packed bytes.
 const (
+	maxPriority   = 1_000_000
+	maxDimensions = 8
+	defaultTier   = "default"
+
 	byEveryoneJSON = `["everyone"]`
 	byRouteJSON    = `["route"]`
 )
@@ -95,10 +101,19 @@ func (o jsonObject) without(keys []string) jsonObject {
 	return slices.DeleteFunc(slices.Clone(o), func(f jsonField) bool { return slices.Contains(keys, f.key) })
 }
 
+// encode returns v as compact JSON. Like a canonical body, the result does not escape <, > and &.
+func encode(v any) []byte {
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(v) // cannot fail: v has only strings, numbers, booleans and decoded JSON
+	return bytes.TrimSuffix(text.Bytes(), []byte("\n"))
+}
+
 // splitBody returns the fields and the rules of a tier or client. It returns false for other entities,
 // and for a body that certainly has no new field. Then it does not allocate.
-func splitBody(name EntityName, body []byte) (jsonObject, []jsonObject, bool) {
-	if name.Kind != TierEntity && name.Kind != ClientEntity {
+func splitBody(name Entity, body []byte) (jsonObject, []jsonObject, bool) {
+	if name.Kind != tierKind && name.Kind != clientKind {
 		return nil, nil, false
 	}
 	if !slices.ContainsFunc(packedFieldMarks, func(mark []byte) bool { return bytes.Contains(body, mark) }) {
@@ -112,7 +127,7 @@ func splitBody(name EntityName, body []byte) (jsonObject, []jsonObject, bool) {
 
 // NewField returns the first field of a canonical body that version 0.2.0 does not support, such as
 // "rules[0].counter", or "".
-func NewField(name EntityName, body []byte) string {
+func NewField(name Entity, body []byte) string {
 	fields, rules, _ := splitBody(name, body)
 	for _, f := range fields {
 		if slices.Contains(packedClientFields, f.key) {
@@ -135,12 +150,12 @@ func NewField(name EntityName, body []byte) string {
 // olderRules returns an entity's rules as version 0.2.0 is to read them, with nil for a rule that
 // it must not have. The new fields are left out. But a rule with always: true or by: [everyone] should
 // not replace a rule that it would leave alone here.
-func olderRules(name EntityName, rules []jsonObject) []jsonObject {
+func olderRules(name Entity, rules []jsonObject) []jsonObject {
 	older := make([]jsonObject, len(rules))
 	for i, rule := range rules {
 		plain := rule.without(packedRuleFields)
 		switch {
-		case rule.get("by") == byEveryoneJSON && rule.get("unlimited") != "" && name != (EntityName{TierEntity, DefaultTier}):
+		case rule.get("by") == byEveryoneJSON && rule.get("unlimited") != "" && name != (Entity{tierKind, defaultTier}):
 			older[i] = nil // it would lift the limits by route of the tiers that come later
 		case rule.get("by") == byEveryoneJSON:
 			older[i] = countedByPattern(plain, byRouteJSON, rules)
@@ -155,14 +170,14 @@ func olderRules(name EntityName, rules []jsonObject) []jsonObject {
 
 // olderAlways returns what stands for a rule with always: true. Where it can, it keeps the rule's by,
 // and so its counters.
-func olderAlways(name EntityName, rule jsonObject, all []jsonObject) jsonObject {
+func olderAlways(name Entity, rule jsonObject, all []jsonObject) jsonObject {
 	if priority, found := topPriority(rule, all); found {
 		return rule.with("priority", strconv.Itoa(priority)) // rules that tie all apply
 	}
-	yielding := rule.with("priority", strconv.Itoa(-MaxPriority)) // it may still replace a tier's rule
+	yielding := rule.with("priority", strconv.Itoa(-maxPriority)) // it may still replace a tier's rule
 	by := byOf(rule)
-	isLast := name == (EntityName{TierEntity, DefaultTier}) && rule.get("route_pattern") == ""
-	if isLast || slices.Contains(by, "route") || len(by) == MaxDimensions {
+	isLast := name == (Entity{tierKind, defaultTier}) && rule.get("route_pattern") == ""
+	if isLast || slices.Contains(by, "route") || len(by) == maxDimensions {
 		return yielding
 	}
 	if apart := countedByPattern(rule, string(encode(append(by, "route"))), all); apart != nil {
@@ -174,7 +189,7 @@ func olderAlways(name EntityName, rule jsonObject, all []jsonObject) jsonObject 
 // topPriority returns the highest priority among the enforced rules without always: true that have
 // the same dimension and pattern as rule.
 func topPriority(rule jsonObject, all []jsonObject) (top int, found bool) {
-	top = -MaxPriority
+	top = -maxPriority
 	for _, other := range all {
 		if competes(other, rule) && other.get("route_pattern") == rule.get("route_pattern") {
 			priority, _ := strconv.Atoi(other.get("priority"))
@@ -213,7 +228,13 @@ func byOf(rule jsonObject) (by []string) {
 
 // OlderForm returns a tier or client as version 0.2.0 reads it: without the fields that NewField
 // reports. It returns the canonical body itself if that has none.
-func OlderForm(name EntityName, body []byte) []byte {
+func OlderForm(name Entity, body []byte) []byte {
 	older, _ := splitOlder(name, body)
 	return older
+}
+
+// MayRewriteRules reports whether the [OlderForm] of a canonical body may have rules with another dimension, pattern
+// or priority. Otherwise the older form only lacks fields, so it is valid if the body is valid.
+func MayRewriteRules(body []byte) bool {
+	return bytes.Contains(body, []byte(`"always":`)) || bytes.Contains(body, []byte(byEveryoneJSON))
 }

@@ -1,43 +1,19 @@
-package rules
+package packed
 
 import (
-	"bytes"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
-
-	nodelevel "github.com/ringlimit/ringlimit/internal/level"
 )
-
-// Versions that do not know a value leave out the whole tier that has it, and answer each request
-// that names the tier with an error. So `durability: disk` travels from node to node, and lies in
-// data directories, as sync with an escape, which no canonical body has: JSON reads both alike.
-var (
-	diskHere = []byte(`"durability":"disk"`)
-	diskSent = []byte(`"durability":"\u0073ync"`)
-)
-
-// Pack converts a canonical body to the form that nodes send and store. Versions that do not support
-// `durability: disk` read it as sync in that form.
-func Pack(body []byte) []byte { return replace(body, diskHere, diskSent) }
-
-// Unpack reverses [Pack].
-func Unpack(packed []byte) []byte { return replace(packed, diskSent, diskHere) }
-
-// replace returns body itself if there is nothing to replace, as in nearly all.
-func replace(body, from, to []byte) []byte {
-	if !bytes.Contains(body, from) {
-		return body
-	}
-	return bytes.ReplaceAll(body, from, to)
-}
 
 // A tier or client with a packed field is sent and stored in its [OlderForm], which version 0.2.0 could read,
 // followed by what that form lacks. That remainder is written in white space, which JSON ignores: two bits for
 // each space, tab, carriage return or line feed. Data directories have this form and nodes compare its hashes,
 // so it must never change or be extended.
 const blanks = " \t\r\n"
+
+// maxRules is the most rules that a remainder may restore. It bounds the work that a damaged body can cause.
+const maxRules = 1_000
 
 // remainder is what the older form of an entity lacks.
 type remainder struct {
@@ -60,66 +36,6 @@ type lostRule struct {
 	Fields  []lostField `json:"f,omitempty"`
 }
 
-// PackEntity is like [Pack], but version 0.2.0 can also read the result if the entity has a [NewField].
-// Versions that do not support `durability: async` read it as auto, and version 0.4.0 ignores a temporary
-// override inside a permanent one.
-func PackEntity(name EntityName, body []byte) []byte {
-	body = nodelevel.DisguiseAsync(body) // first, because the remainder may have it too
-	body = nodelevel.DisguiseTemporary(string(name.Kind), body)
-	older, rest := splitOlder(name, body)
-	if rest == nil {
-		return Pack(body)
-	}
-	return appendBlanks(Pack(older), encode(rest))
-}
-
-// UnpackEntity reverses [PackEntity]. It ignores white space that PackEntity did not write.
-func UnpackEntity(name EntityName, packed []byte) []byte {
-	body := nodelevel.RevealAsync(joinPacked(name, packed))
-	return nodelevel.RevealTemporary(string(name.Kind), body)
-}
-
-// joinPacked reverses the steps of [PackEntity] that follow the disguises.
-func joinPacked(name EntityName, packed []byte) []byte {
-	body := Unpack(packed)
-	older := bytes.TrimRight(body, blanks)
-	if len(older) == len(body) {
-		return body
-	}
-	whole := joinOlder(older, readBlanks(body[len(older):]))
-	if !bytes.Equal(PackEntity(name, whole), packed) {
-		return body
-	}
-	return whole
-}
-
-// CheckPacked returns an *[Error] if version 0.2.0 could not read what PackEntity makes of a valid body.
-func CheckPacked(name EntityName, body []byte) error {
-	text := packedProblem(name, body, PackEntity(name, body))
-	if text == "" {
-		return nil
-	}
-	return newError([]Problem{{File: name.label(), Line: 1, Column: 1, Text: text}})
-}
-
-// packedProblem says why version 0.2.0 could not read the packed form of a valid body, or returns "".
-func packedProblem(name EntityName, body, packed []byte) string {
-	const intro = "must also be stored in a form that version 0.2.0 can read"
-	switch {
-	case len(bytes.TrimRight(packed, blanks)) == len(packed): // it has no remainder
-		return ""
-	case len(packed) > name.maxBytes():
-		return fmt.Sprintf("%s, which would be %d bytes long; at most %d are allowed, so use fewer rules or overrides", intro, len(packed), name.maxBytes())
-	case !bytes.Contains(body, []byte(`"always":`)) && !bytes.Contains(body, []byte(byEveryoneJSON)): // its older form only lacks fields
-		return ""
-	}
-	_, problems := compileBody(name, packed, false)
-	if len(problems) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("%s; use fewer rules with always: true or by: [everyone], because in that form %s %s", intro, problems[0].Field, problems[0].Text)
-}
-
 // appendBlanks appends data as white space.
 func appendBlanks(dst, data []byte) []byte {
 	for _, b := range data {
@@ -138,7 +54,7 @@ func readBlanks(text []byte) []byte {
 }
 
 // splitOlder returns the older form of a canonical body and its remainder, or the body and nil.
-func splitOlder(name EntityName, body []byte) ([]byte, *remainder) {
+func splitOlder(name Entity, body []byte) ([]byte, *remainder) {
 	fields, rules, ok := splitBody(name, body)
 	if !ok {
 		return body, nil
@@ -184,7 +100,7 @@ func joinOlder(older, encoded []byte) []byte {
 	if json.Unmarshal(encoded, &rest) != nil || json.Unmarshal(older, &fields) != nil || json.Unmarshal([]byte(fields.get("rules")), &rules) != nil {
 		return nil
 	}
-	if len(rest.Rules) > MaxRules {
+	if len(rest.Rules) > maxRules {
 		return nil
 	}
 	for _, lost := range rest.Rules {

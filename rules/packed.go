@@ -1,0 +1,61 @@
+package rules
+
+import (
+	"fmt"
+
+	"github.com/ringlimit/ringlimit/internal/rules/packed"
+)
+
+// Pack converts a canonical body to the form that nodes send and store. Versions that do not support
+// `durability: disk` read it as sync in that form.
+func Pack(body []byte) []byte { return packed.DisguiseDisk(body) }
+
+// Unpack reverses [Pack].
+func Unpack(body []byte) []byte { return packed.RevealDisk(body) }
+
+// PackEntity is like [Pack], but version 0.2.0 can also read the result if the entity has a [NewField].
+// Versions that do not support `durability: async` read it as auto, and version 0.4.0 ignores a temporary
+// override inside a permanent one.
+func PackEntity(name EntityName, body []byte) []byte { return packed.Pack(packedName(name), body) }
+
+// UnpackEntity reverses [PackEntity]. It ignores white space that PackEntity did not write.
+func UnpackEntity(name EntityName, body []byte) []byte { return packed.Unpack(packedName(name), body) }
+
+// NewField returns the first field of a canonical body that version 0.2.0 does not support, such as
+// "rules[0].counter", or "".
+func NewField(name EntityName, body []byte) string { return packed.NewField(packedName(name), body) }
+
+// OlderForm returns a tier or client as version 0.2.0 reads it: without the fields that NewField
+// reports. It returns the canonical body itself if that has none.
+func OlderForm(name EntityName, body []byte) []byte { return packed.OlderForm(packedName(name), body) }
+
+func packedName(name EntityName) packed.Entity {
+	return packed.Entity{Kind: string(name.Kind), Name: name.Name}
+}
+
+// CheckPacked returns an *[Error] if version 0.2.0 could not read what PackEntity makes of a valid body.
+func CheckPacked(name EntityName, body []byte) error {
+	text := packedProblem(name, body, PackEntity(name, body))
+	if text == "" {
+		return nil
+	}
+	return newError([]Problem{{File: name.label(), Line: 1, Column: 1, Text: text}})
+}
+
+// packedProblem says why version 0.2.0 could not read the packed form of a valid body, or returns "".
+func packedProblem(name EntityName, body, stored []byte) string {
+	const intro = "must also be stored in a form that version 0.2.0 can read"
+	switch {
+	case !packed.HasRemainder(stored):
+		return ""
+	case len(stored) > name.maxBytes():
+		return fmt.Sprintf("%s, which would be %d bytes long; at most %d are allowed, so use fewer rules or overrides", intro, len(stored), name.maxBytes())
+	case !packed.MayRewriteRules(body):
+		return ""
+	}
+	_, problems := compileBody(name, stored, false)
+	if len(problems) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s; use fewer rules with always: true or by: [everyone], because in that form %s %s", intro, problems[0].Field, problems[0].Text)
+}
