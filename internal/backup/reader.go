@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"io"
 
-	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/internal/rules/packed"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"
 )
@@ -82,7 +82,7 @@ func (c *Contents) addRule(content []byte) error {
 	if !hasKind || !hasName || len(body) == 0 {
 		return damaged("a rule is cut short")
 	}
-	c.Rules[rules.EntityName{Kind: rules.EntityKind(kind), Name: string(name)}] = level.RevealAsync(body)
+	c.Rules[rules.EntityName{Kind: rules.EntityKind(kind), Name: string(name)}] = packed.RevealAsync(body)
 	return nil
 }
 

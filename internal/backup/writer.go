@@ -9,7 +9,7 @@ import (
 	"hash"
 	"io"
 
-	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/internal/rules/packed"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -37,7 +37,7 @@ func NewWriter(to io.Writer, h Header) (*Writer, error) {
 func (w *Writer) Rule(name rules.EntityName, body []byte) error {
 	content := appendField(nil, name.Kind)
 	content = appendField(content, name.Name)
-	return w.frame(ruleFrame, append(content, level.DisguiseAsync(body)...))
+	return w.frame(ruleFrame, append(content, packed.DisguiseAsync(body)...))
 }
 
 // Counters writes some counters.

@@ -118,7 +118,7 @@ var layers = map[string]layer{
 		"a state machine without goroutines, clock or network, so that a seed replays it"},
 	"owner/driver": {[]string{"internal/transport/batch", "limit", "membership", "owner", "owner/borrow", "owner/transfer", "ring"},
 		"locks, timers and waiting checks around the core; it sends through what it is given"},
-	"internal/backup": {[]string{"internal/files/wholefile", "internal/level", "limit", "owner", "rules", "rules/live"},
+	"internal/backup": {[]string{"internal/files/wholefile", "internal/rules/packed", "limit", "owner", "rules", "rules/live"},
 		"a backup holds rules and counters, and knows nothing of the cluster that they come from"},
 	"owner/disk": {[]string{"internal/files/wholefile", "limit", "owner"},
 		"keeps counters on disk; it knows no other node"},

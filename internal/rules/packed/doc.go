@@ -7,14 +7,14 @@
 //   - A temporary override inside a permanent one is spelled as the override of a rule that does not exist.
 //   - The fields that version 0.3.0 added, and `by: [everyone]`, are encoded in white space after the JSON.
 //
-// A body that uses none of these is its own packed form.
+// A body that uses none of these is its own packed form. A backup has only the disguise of async.
 //
 // # This package is frozen
 //
 // Do not add a disguise, and do not change the bytes that [Pack] returns for any body. The package imports nothing
 // from the rule language, so that a change to the language cannot change those bytes.
 //
-// The decoder must stay because data directories and backups contain the packed form. The encoder must stay too, even
+// The decoder must stay because data directories and backups contain the disguises. The encoder must stay too, even
 // though no supported release needs a disguise to read the rules. The checksum of an entry is a hash of its packed
 // form, and digests and ETags are made from that checksum. With other bytes, nodes of two releases would disagree
 // about equal rules, and the ETags that clients have saved would stop matching. The size limits of the rules also

@@ -12,9 +12,11 @@ const (
 	diskDisguised = `"durability":"\u0073ync"`
 )
 
-func disguiseAsync(body []byte) []byte { return replace(body, asyncPlain, asyncDisguised) }
+// DisguiseAsync applies only the disguise of `durability: async` to a canonical body. Backups have this form.
+func DisguiseAsync(body []byte) []byte { return replace(body, asyncPlain, asyncDisguised) }
 
-func revealAsync(body []byte) []byte { return replace(body, asyncDisguised, asyncPlain) }
+// RevealAsync reverses [DisguiseAsync].
+func RevealAsync(body []byte) []byte { return replace(body, asyncDisguised, asyncPlain) }
 
 // DisguiseDisk applies only the disguise of `durability: disk` to a canonical body.
 func DisguiseDisk(body []byte) []byte { return replace(body, diskPlain, diskDisguised) }

@@ -17,7 +17,7 @@ const (
 
 // Pack returns the packed form of a canonical body. If the body needs no disguise, Pack returns the body itself.
 func Pack(name Entity, body []byte) []byte {
-	body = disguiseAsync(body) // first, because the remainder may have it too
+	body = DisguiseAsync(body) // first, because the remainder may have it too
 	body = disguiseTemporary(name.Kind, body)
 	older, rest := splitOlder(name, body)
 	if rest == nil {
@@ -28,7 +28,7 @@ func Pack(name Entity, body []byte) []byte {
 
 // Unpack reverses [Pack]. It ignores white space that Pack did not write, and leaves a canonical body as it is.
 func Unpack(name Entity, packed []byte) []byte {
-	body := revealAsync(joinPacked(name, packed))
+	body := RevealAsync(joinPacked(name, packed))
 	return revealTemporary(name.Kind, body)
 }
 
