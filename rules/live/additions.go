@@ -41,13 +41,13 @@ func (a additions) dropEdited(c *configured) {
 // bodies returns the tiers that this node enforces in place of those among the entries. It drops the tiers that
 // have nothing left to add.
 func (a additions) bodies(entries *entryMap) map[rules.EntityName][]byte {
-	if _, tracked := entries.find(trackedRecord); !tracked {
+	if _, tracked := entries.Find(trackedRecord); !tracked {
 		return nil // without file records, a missing rule may as well be a deleted one
 	}
 	bodies := map[rules.EntityName][]byte{}
 	for name, t := range a {
-		active, written := entries.find(name)
-		record := entries.get(fileRecord(name)).Body
+		active, written := entries.Find(name)
+		record := entries.Get(fileRecord(name)).Body
 		switch {
 		case bytes.Equal(record, t.sum):
 			delete(a, name)

@@ -2,7 +2,6 @@ package live
 
 import (
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"os"
 	"runtime"
@@ -10,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/rules/replicated"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // readAsReleased returns the digest that versions 0.1.0 and 0.2.0 find in a data directory. They check
@@ -24,7 +25,7 @@ func readAsReleased(t *testing.T, dir string) (digest uint64, entries int) {
 	if header != fmt.Sprintf("ringlimit-rules/1 %x", sha256.Sum256([]byte(content))) {
 		t.Fatalf("the first line is %q", header)
 	}
-	list, err := decode([]byte(content))
+	list, err := replicated.Decode[rules.EntityName, entryFormat]([]byte(content))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +36,7 @@ func readAsReleased(t *testing.T, dir string) (digest uint64, entries int) {
 		}
 	}
 	for _, stamp := range latest {
-		digest += stamp.hash()
+		digest += replicated.Hash(stamp)
 	}
 	return digest, len(list)
 }
@@ -57,7 +58,7 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 			remove(t, s, client("cust_1"))
 			put(t, s, client("cust_2"), limits(2))
 			found, entries := readAsReleased(t, dir)
-			if found != s.Summary().Digest || entries != s.entries.count+3 { // two clients and the writer record are there twice
+			if found != s.Summary().Digest || entries != s.entries.Len()+3 { // two clients and the writer record are there twice
 				t.Fatalf("the released version finds digest %x in %d entries", found, entries)
 			}
 
@@ -96,10 +97,10 @@ func TestTheFileIsCompacted(t *testing.T) {
 		}
 		put(t, s, client(fmt.Sprint("c", i%7)), limits(i+1))
 		digest, entries := readAsReleased(t, dir)
-		if digest != s.Summary().Digest || entries > 2*s.entries.count {
+		if digest != s.Summary().Digest || entries > 2*s.entries.Len() {
 			t.Fatalf("after change %d the file has %d entries with digest %x", i, entries, digest)
 		}
-		if entries == s.entries.count {
+		if entries == s.entries.Len() {
 			rewrites++
 		}
 	}
@@ -138,7 +139,7 @@ func TestAMergeThatCannotBeKeptIsWrittenWithTheNextChange(t *testing.T) {
 	if err := os.Mkdir(obstacle, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	_, warnings, err := s.Merge([]Entry{{client("merged"), Version{2, "z"}, limits(1)}})
+	_, warnings, err := s.Merge([]Entry{{Name: client("merged"), Version: Version{Count: 2, Node: "z"}, Body: limits(1)}})
 	if len(warnings) != 1 || err != nil || os.Remove(obstacle) != nil {
 		t.Fatal(warnings, err)
 	}
@@ -170,9 +171,9 @@ func TestAFileOverALimitIsRefusedWithLittleMemory(t *testing.T) {
 		}
 	}
 	for reason, write := range map[string]func(dir string) error{
-		"more than 2634612736 bytes": grow(10 * maxFileBytes),
+		"more than 2634612736 bytes": grow(10 * 2634612736),
 		"SHA-256":                    grow(20 << 20),
-		"more than 8000000 entries":  save("[" + strings.Repeat("{},", maxFileEntries) + "{}]"),
+		"more than 8000000 entries":  save("[" + strings.Repeat("{},", 2*MaxEntries) + "{}]"),
 		"a string of more than":      save(`[{"body":"` + strings.Repeat("x", MaxBody+1<<20) + `"}]`),
 		"nested":                     save(strings.Repeat("[", 2<<20)),
 	} {
@@ -186,25 +187,6 @@ func TestAFileOverALimitIsRefusedWithLittleMemory(t *testing.T) {
 			t.Errorf("%s: %d bytes allocated; error %v", reason, bytes, err)
 		}
 	}
-}
-
-// The screen counts no more than a decoder finds, so it refuses no file within the limits.
-func FuzzScreen(f *testing.F) {
-	f.Add(`a"\,[{`+"\x00\u2028", 3)
-	f.Fuzz(func(t *testing.T, text string, split int) {
-		content, _ := json.Marshal([]map[string]string{{"": text}, {"": text}})
-		var decoded []map[string]string
-		if err := json.Unmarshal(content, &decoded); err != nil {
-			t.Fatal(err)
-		}
-		var s screen
-		at := uint(split) % uint(len(content))
-		_, _ = s.Write(content[:at])
-		_, _ = s.Write(content[at:])
-		if s.commas != 1 || s.depth != 0 || s.inString || s.text > 2*len(decoded[0][""]) {
-			t.Errorf("%s: %+v", content, s)
-		}
-	})
 }
 
 func TestEntriesFromBeforeTheLoadAreWrittenWithTheNextChange(t *testing.T) {

@@ -38,7 +38,7 @@ func (s *Store) withActiveCounterRecords() (*rules.Set, map[rules.EntityName][]b
 	defer s.mu.Unlock()
 	records := map[rules.EntityName][]byte{}
 	for name := range s.counterExpiry {
-		records[name] = s.entries.get(name).Body
+		records[name] = s.entries.Get(name).Body
 	}
 	return s.Rules(), records
 }
@@ -171,7 +171,7 @@ func (s *Store) restoredCounterRecords(saved map[rules.EntityName][]byte, now ti
 		if !isCounterRecord(name) {
 			continue
 		}
-		own := unexpired(s.entries.get(name).Body, now)
+		own := unexpired(s.entries.Get(name).Body, now)
 		missing := slices.DeleteFunc(unexpired(body, now), func(f rules.FormerCounter) bool { return covers(own, f) })
 		if len(missing) == 0 {
 			continue
@@ -191,7 +191,7 @@ func covers(list []rules.FormerCounter, f rules.FormerCounter) bool {
 
 // writeRecord writes a record, unless it already has this body. s.mu is held.
 func (s *Store) writeRecord(name rules.EntityName, body []byte) error {
-	if bytes.Equal(s.entries.get(name).Body, body) {
+	if bytes.Equal(s.entries.Get(name).Body, body) {
 		return nil
 	}
 	return s.write(map[rules.EntityName][]byte{name: body})

@@ -21,7 +21,7 @@ func (r *Rules) BanSources() BanSources {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	sources := BanSources{Lists: map[string]json.RawMessage{}, Bans: map[string][]commandBan{}}
-	for name, e := range s.entries.all {
+	for name, e := range s.entries.All {
 		switch {
 		case e.Body == nil:
 		case name.Kind == listRecord:
@@ -56,7 +56,7 @@ func (s *Store) restoreLists(lists map[string]json.RawMessage) error {
 	defer s.mu.Unlock()
 	changes := map[rules.EntityName][]byte{}
 	for name, body := range lists {
-		if record := listRecordOf(name); s.entries.get(record).Body == nil {
+		if record := listRecordOf(name); s.entries.Get(record).Body == nil {
 			changes[record] = body
 		}
 	}

@@ -82,7 +82,7 @@ func (src listSources) withBans(ip string, bans []commandBan) listSources {
 
 // isFromList reports whether the ban of an address belongs to a published list. s.mu is held.
 func (s *Store) isFromList(b commandBan) bool {
-	return !b.Manual && s.entries.get(listRecordOf(b.Reason)).Body != nil
+	return !b.Manual && s.entries.Get(listRecordOf(b.Reason)).Body != nil
 }
 
 // splitBans returns an entry's active bans from published lists, and those that were made by hand. s.mu is held.

@@ -115,7 +115,7 @@ func TestLawEachBanBelongsToItsSource(t *testing.T) {
 func TestAListAdoptsTheBansWithItsName(t *testing.T) {
 	s := NewStore("a")
 	name, body := rules.ListEntry{IP: bannedIP, Reason: "drop"}.Entity(rules.BlockedEntity)
-	mergeAll(t, s, []Entry{{name, Version{1, "old"}, body}})
+	mergeAll(t, s, []Entry{{Name: name, Version: Version{Count: 1, Node: "old"}, Body: body}})
 	changeBlocks(t, s, rules.BlockChange{Add: []string{bannedIP}, Reason: "feed"})
 	counts := changeBlocks(t, s, rules.BlockChange{Add: []string{"192.0.2.2"}, Reason: "drop", Replace: true})
 	if counts != (rules.BlockCounts{Added: 1, StillBlocked: 1}) {
@@ -146,7 +146,7 @@ func TestAFullStoreTakesBans(t *testing.T) {
 	for i := range 10 {
 		put(t, s, tier(fmt.Sprint("t", i)), limits(1))
 	}
-	for _, full := range []room{{2 * s.entries.count, MaxBytes}, {MaxEntries, 2 * s.bytes}} {
+	for _, full := range []room{{2 * s.entries.Len(), MaxBytes}, {MaxEntries, 2 * s.entries.Bytes()}} {
 		s.room = full
 		if _, _, err := s.Put(tier("more"), limits(1), Precondition{}); !errors.Is(err, ErrFull) {
 			t.Fatalf("the store is not full: %v", err)

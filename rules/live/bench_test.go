@@ -7,9 +7,9 @@ import (
 
 // withClients returns entries for a tier and n clients that each have a limit of their own.
 func withClients(n int) []Entry {
-	entries := []Entry{{tier("pro"), Version{1, "z"}, limits(1)}}
+	entries := []Entry{{Name: tier("pro"), Version: Version{Count: 1, Node: "z"}, Body: limits(1)}}
 	for i := range n {
-		entries = append(entries, Entry{client(fmt.Sprint("c", i)), Version{1, "z"}, limits(i + 1)})
+		entries = append(entries, Entry{Name: client(fmt.Sprint("c", i)), Version: Version{Count: 1, Node: "z"}, Body: limits(i + 1)})
 	}
 	return entries
 }

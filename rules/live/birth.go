@@ -86,7 +86,7 @@ func (s *Store) Birth(seed uint64) (Birth, bool) {
 // takes the place of the original one. s.mu is held.
 func (s *Store) births() (all []Birth) {
 	for _, id := range s.clusters() {
-		if b, err := parseBirth(s.entries.get(clusterOf(id)).Body); err == nil {
+		if b, err := parseBirth(s.entries.Get(clusterOf(id)).Body); err == nil {
 			if adopted, ok := s.adopted(b.Seed); ok {
 				b.NamingKey = adopted.Key
 			}

@@ -67,7 +67,7 @@ type blockBatch struct {
 // newBlockBatch returns the writes of a change. s.mu is held.
 func (s *Store) newBlockBatch(c rules.BlockChange, now time.Time) (*blockBatch, error) {
 	b := &blockBatch{store: s, change: c, now: now, changes: map[rules.EntityName][]byte{}}
-	b.isLarge = s.entries.count+len(c.Add) >= maxRecordedEntries
+	b.isLarge = s.entries.Len()+len(c.Add) >= maxRecordedEntries
 	for _, ip := range c.Add {
 		b.add(ip)
 	}
@@ -91,7 +91,7 @@ func (s *Store) newBlockBatch(c rules.BlockChange, now time.Time) (*blockBatch, 
 // blockedFor returns the addresses and networks that commands have blocked for a reason. s.mu is held.
 func (s *Store) blockedFor(reason string) (ips []string) {
 	hasReason := func(b commandBan) bool { return b.Reason == reason }
-	for name, stored := range s.entries.all {
+	for name, stored := range s.entries.All {
 		if name.Kind != rules.BlockedEntity || stored.Body == nil {
 			continue
 		}
@@ -188,7 +188,7 @@ func (b *blockBatch) set(name rules.EntityName, src listSources) {
 // updateListRecord notes whether the reason of the change is the name of a published list.
 func (b *blockBatch) updateListRecord() {
 	record := listRecordOf(b.change.Reason)
-	exists := b.store.entries.get(record).Body != nil
+	exists := b.store.entries.Get(record).Body != nil
 	switch {
 	case b.change.Reason != "" && len(b.change.Add) > 0 && !exists:
 		b.changes[record] = asJSON(true)

@@ -97,10 +97,10 @@ func (s *Store) applied(c *configured) (all, inForce bool, records uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	// The first three returns are shortcuts, because there may be many clients and list entries.
-	if s.entries.count == 0 && !c.none() {
+	if s.entries.Len() == 0 && !c.none() {
 		return false, false, s.records
 	}
-	_, tracked := s.entries.find(trackedRecord)
+	_, tracked := s.entries.Find(trackedRecord)
 	names := s.unappliedOf(c)
 	differs := func(name rules.EntityName) bool { return !s.isActive(c, name) }
 	if slices.ContainsFunc(names, func(name rules.EntityName) bool { return name.Kind.IsCustomer() && differs(name) }) {
@@ -112,7 +112,7 @@ func (s *Store) applied(c *configured) (all, inForce bool, records uint64) {
 	changes := s.changedBy(c, nil)
 	inForce = true
 	for name, body := range onlyRules(changes) {
-		inForce = inForce && bytes.Equal(body, s.entries.get(name).Body)
+		inForce = inForce && bytes.Equal(body, s.entries.Get(name).Body)
 	}
 	return tracked && len(changes) == 0, inForce, s.records
 }
@@ -132,11 +132,11 @@ func (s *Store) unappliedOf(c *configured) []rules.EntityName {
 	}
 	var names []rules.EntityName
 	for name, said := range c.allSaid {
-		if !bytes.Equal(s.entries.get(fileRecord(name)).Body, said) {
+		if !bytes.Equal(s.entries.Get(fileRecord(name)).Body, said) {
 			names = append(names, name)
 		}
 	}
-	for record, e := range s.entries.all {
+	for record, e := range s.entries.All {
 		name, isFileRecord := recorded(record)
 		if isFileRecord && e.Body != nil && c.said(name) == nil && !s.isLiftedRow(c, name) {
 			names = append(names, name)
@@ -150,7 +150,7 @@ func (s *Store) unappliedOf(c *configured) []rules.EntityName {
 func (s *Store) tracks() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_, tracked := s.entries.find(trackedRecord)
+	_, tracked := s.entries.Find(trackedRecord)
 	return tracked
 }
 
@@ -189,7 +189,7 @@ func (s *Store) changedBy(c, was *configured) map[rules.EntityName][]byte {
 			continue
 		}
 		changes[fileRecord(name)] = said
-		if said != nil || s.entries.get(name).Body != nil {
+		if said != nil || s.entries.Get(name).Body != nil {
 			changes[name], _ = c.set.Entity(name)
 		}
 	}
@@ -210,7 +210,7 @@ func (s *Store) addTiersNeeded(c *configured, changes map[rules.EntityName][]byt
 			continue
 		}
 		tier := rules.EntityName{Kind: rules.TierEntity, Name: client.Tier}
-		if text, ok := c.set.Entity(tier); ok && s.entries.get(tier).Body == nil {
+		if text, ok := c.set.Entity(tier); ok && s.entries.Get(tier).Body == nil {
 			changes[tier], changes[fileRecord(tier)] = text, c.said(tier)
 		}
 	}
@@ -245,12 +245,12 @@ func (s *Store) keepTiersInUse(changes map[rules.EntityName][]byte) {
 // began. Nobody knows which texts were applied to its rules last; c's are taken for them, so
 // that nothing is changed that somebody may have written since. s.mu is held.
 func (s *Store) track(c *configured) error {
-	if _, tracked := s.entries.find(trackedRecord); tracked {
+	if _, tracked := s.entries.Find(trackedRecord); tracked {
 		return nil
 	}
 	records := []Entry{initialEntry(trackedRecord, asJSON(true))}
 	for name, said := range c.allSaid {
-		if _, known := s.entries.find(fileRecord(name)); !known {
+		if _, known := s.entries.Find(fileRecord(name)); !known {
 			records = append(records, initialEntry(fileRecord(name), said))
 		}
 	}
@@ -269,7 +269,7 @@ func (s *Store) change(changes map[rules.EntityName][]byte) ([]rules.Change, err
 	}
 	before, was := s.Rules(), make(map[rules.EntityName][]byte, len(changes))
 	for name := range changes {
-		was[name] = s.entries.get(name).Body
+		was[name] = s.entries.Get(name).Body
 	}
 	if err := s.write(changes); err != nil {
 		return nil, err

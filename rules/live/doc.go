@@ -2,13 +2,14 @@
 // and spread as one is an entity: a tier, a client or a domain. Each write gives the entity
 // a [Version], and the last writer wins, entity by entity. So stores that have
 // seen the same entries hold the same rules, whatever the order they came in and
-// however often.
+// however often. Package internal/rules/replicated keeps and compares the entries, and this package gives them
+// their meaning.
 //
 // The life of one change:
 //
 //	1  Rules.Commit     fetches the rules of all members, so that the change is later than theirs
 //	2  Store.Put        parses the body, compiles the whole, refuses what is wrong
-//	3  storeFile.save   written, if there is a data directory, before it takes effect
+//	3  Store.save       written, if there is a data directory, before it takes effect
 //	4  Store.Rules      one atomic store: the next check sees it
 //	5  Config.Push      asks each member to fetch the change, and waits
 //	6  Rules.StoreFrom  there: asks for what it lacks, by Config.Peers

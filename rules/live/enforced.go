@@ -33,7 +33,7 @@ func (s *Store) startAdditions(c *configured) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.additions = newAdditions(c)
-	s.addedTiers = s.additions.bodies(&s.entries)
+	s.addedTiers = s.additions.bodies(s.entries)
 	s.enforce()
 }
 
@@ -42,7 +42,7 @@ func (s *Store) editAdditions(c *configured) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.additions.dropEdited(c)
-	s.addedTiers = s.additions.bodies(&s.entries)
+	s.addedTiers = s.additions.bodies(s.entries)
 	s.enforce()
 }
 

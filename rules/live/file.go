@@ -1,109 +1,71 @@
 package live
 
 import (
-	"errors"
-	"io"
-	"slices"
+	"fmt"
+	"os"
 
 	"github.com/ringlimit/ringlimit/internal/files/keptfile"
+	"github.com/ringlimit/ringlimit/internal/rules/replicated"
 )
 
 // FileIn is the file in a data directory in which a store outlives its node. After its first
 // line it has a JSON array of entries. A name may occur more than once; its latest entry counts.
 func FileIn(dir string) keptfile.File {
-	file := keptfile.In(dir, "replicated-rules", "ringlimit-rules/1", maxFileBytes)
-	return file.Screened(func() io.Writer { return new(screen) })
+	return replicated.KeptFile(dir, "replicated-rules", "ringlimit-rules/1")
 }
 
-// arrayEnd ends what encodeTo writes for one entry or more.
-const arrayEnd = "\n]\n"
+func storageIn(dir string) replicated.Storage { return FileIn(dir).Growing(replicated.ArrayEnd) }
 
-// entryOverhead is about how many bytes an entry takes in the file besides its name and body.
-const entryOverhead = 128
-
-// volume is an amount of entries.
-type volume struct{ entries, bytes int }
-
-// add adds an entry of this size.
-func (v *volume) add(size int) {
-	v.entries++
-	v.bytes += size + entryOverhead
-}
-
-func volumeOf(entries []Entry) (v volume) {
-	for _, e := range entries {
-		v.add(e.size())
+// keepIn has every change written to a file in dir before it is in force; dir is
+// made if it is not there. What the file holds already is in force at once. The
+// strings are warnings to log; the error means that the file cannot be used, and
+// that nothing was read.
+func (s *Store) keepIn(dir string) (warnings []string, err error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
 	}
-	return v
-}
-
-// growingFile is a *keptfile.Growing. Tests replace it with a file that hangs.
-type growingFile interface {
-	Load(parse func(content []byte) error) (warnings []string, err error)
-	Append(more []byte) error
-	Save(write func(io.Writer) error) error
-}
-
-// storeFile keeps the entries of a store. It appends changes to the file, and writes the file whole
-// when half of it is superseded. So the average cost of a change does not depend on the number of entries.
-type storeFile struct {
-	store   *Store
-	file    growingFile
-	written volume // in the file, superseded entries included
-
-	incomplete bool // the store had entries before it loaded the file
-}
-
-// load returns the entries of the file.
-func (f *storeFile) load() (entries []Entry, warnings []string, err error) {
-	warnings, err = f.file.Load(func(content []byte) (err error) {
-		entries, err = decode(content)
-		return err
-	})
-	f.written = volumeOf(entries)
-	return entries, warnings, err
-}
-
-// save writes changes that the store does not have yet. The store's mu is held.
-func (f *storeFile) save(changed []Entry) error {
-	more := volumeOf(changed)
-	grown := volume{f.written.entries + more.entries, f.written.bytes + more.bytes}
-	if !f.incomplete && !f.store.unsaved && f.worthAppending(more, grown) && f.supersede(changed) {
-		if len(changed) == 0 {
-			return nil
-		}
-		addition := encodeMore(changed)
-		err := f.store.disk.Write(len(addition), func() error { return f.file.Append(addition) })
-		if !errors.Is(err, keptfile.ErrCannotAppend) {
-			f.written = grown
-			return err
-		}
+	file := replicated.NewFile(s.entries, storageIn(dir))
+	entries, warnings, err := file.Load()
+	if err != nil {
+		return warnings, err
 	}
-	return f.saveAll(changed, more)
-}
-
-// saveAll rewrites the file with the store's entries and the changes, whose volume is given. It encodes them as it
-// writes, because the file is about as large as the rules are in memory.
-func (f *storeFile) saveAll(changed []Entry, more volume) error {
-	unchanged := f.store.entries.snapshot(changed)
-	unchanged.sort()
-	f.written, f.incomplete = more, false
-	for e := range unchanged.all {
-		f.written.add(len(e.Name.Name) + len(e.Body))
+	merged, more, err := s.merge(entries)
+	freeLists(merged)
+	if err != nil {
+		return warnings, fmt.Errorf("%s: %w", FileIn(dir).Path(), err)
 	}
-	write := func(w io.Writer) error { return encodeTo(w, unchanged.all, packedEntries(changed)) }
-	return f.store.disk.Write(f.written.bytes, func() error { return f.file.Save(write) })
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if merged >= s.entries.Len() {
+		file.MarkComplete()
+	}
+	s.file = file
+	return append(warnings, more...), nil
 }
 
-// worthAppending is false if the file would be twice as large as needed. It is also false for a large
-// change, because each addition is written again with the next one.
-func (f *storeFile) worthAppending(more, grown volume) bool {
-	entries := f.store.entries.count
-	needed := f.store.bytes + entries*entryOverhead
-	return grown.entries <= 2*entries && grown.bytes <= 2*needed && more.bytes <= needed/8
+// save writes changes that the store does not have yet. s.mu is held.
+func (s *Store) save(changed []Entry) error {
+	if s.file == nil {
+		return nil
+	}
+	return s.file.Save(changed)
 }
 
-// supersede reports whether a reader would prefer the changes to the entries that the file has.
-func (f *storeFile) supersede(changed []Entry) bool {
-	return !slices.ContainsFunc(changed, f.store.has)
+// saveAfterHang rewrites the file, if there is one, once a hung disk responds again.
+func (s *Store) saveAfterHang() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.file != nil {
+		s.file.SaveAfterHang()
+	}
+}
+
+// ensureSaved returns an error unless the file, if there is one, has all entries.
+func (s *Store) ensureSaved() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.file == nil {
+		return nil
+	}
+	return s.file.EnsureSaved()
 }

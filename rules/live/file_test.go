@@ -1,15 +1,13 @@
 package live
 
 import (
-	"bytes"
 	"errors"
+	"io"
 	"os"
 	"strings"
 	"testing"
 
-	"pgregory.net/rapid"
-
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/replicated"
 )
 
 func keptIn(t testing.TB, dir string) (*Store, []string) {
@@ -121,11 +119,19 @@ func TestAFileThatCannotBeReadStaysWhereItIs(t *testing.T) {
 	}
 }
 
+// failingFile fails every Save.
+type failingFile struct {
+	replicated.Storage
+	err error
+}
+
+func (f failingFile) Save(func(io.Writer) error) error { return f.err }
+
 // What cannot be written is not in force: it would be gone after a restart.
 func TestAWriteThatCannotBeKeptIsRefused(t *testing.T) {
 	s := NewStore("a")
 	full := errors.New("no space left")
-	s.keep = func([]Entry) error { return full }
+	s.file = replicated.NewFile(s.entries, failingFile{err: full})
 	if _, _, err := s.Put(tier("free"), limits(1), Precondition{}); !errors.Is(err, full) || !s.Empty() {
 		t.Errorf("%v, %+v", err, s.Summary())
 	}
@@ -136,44 +142,4 @@ func TestAWriteThatCannotBeKeptIsRefused(t *testing.T) {
 	if n != 1 || err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], full.Error()) {
 		t.Errorf("%d, %q, %v", n, warnings, err)
 	}
-}
-
-func TestFileRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		entries := rapid.SliceOf(rapid.Custom(func(t *rapid.T) Entry {
-			e := Entry{
-				rules.EntityName{Kind: rules.EntityKind(rapid.StringMatching(`[a-z]{1,8}`).Draw(t, "kind")), Name: rapid.StringN(1, 20, 512).Draw(t, "name")},
-				Version{rapid.Uint64Max(maxCount).Draw(t, "count"), rapid.StringN(1, 8, 128).Draw(t, "node")}, nil,
-			}
-			if rapid.Bool().Draw(t, "alive") {
-				e.Body = []byte(rapid.StringN(1, -1, -1).Draw(t, "body"))
-			}
-			return e
-		})).Draw(t, "entries")
-		got, err := decode(encode(entries))
-		if err != nil || len(got) != len(entries) {
-			t.Fatal(err)
-		}
-		for i, e := range entries {
-			if got[i].Stamp() != e.Stamp() || !bytes.Equal(got[i].Body, e.Body) {
-				t.Fatalf("%+v became %+v", e, got[i])
-			}
-		}
-	})
-}
-
-// What decodes is right, and encodes to the same.
-func FuzzFile(f *testing.F) {
-	f.Add([]byte(`[{"kind":"tier","name":"free","count":1,"node":"a","body":"{}"},{"kind":"client","name":"x","count":2,"node":"b","body":null}]`))
-	f.Add([]byte("[]"))
-	f.Fuzz(func(t *testing.T, content []byte) {
-		entries, err := decode(content)
-		if err != nil {
-			return
-		}
-		again, err := decode(encode(entries))
-		if err != nil || len(again) != len(entries) {
-			t.Fatalf("%q: %v", content, err)
-		}
-	})
 }

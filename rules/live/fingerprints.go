@@ -102,7 +102,7 @@ func (f *fingerprints) tombstoneFor(e Entry, now time.Time) (Entry, bool) {
 		return Entry{}, false
 	}
 	author := dated(fingerprintAuthor, overdueTime(now))
-	return Entry{Name: e.Name, Version: Version{count, author}}, true
+	return Entry{Name: e.Name, Version: Version{Count: count, Node: author}}, true
 }
 
 // expired returns tombstones for the batches that are too old or too many.
@@ -135,7 +135,7 @@ func newBatches(all []fingerprint, now time.Time) (batches []Entry) {
 		}
 		sum := sha256.Sum256(data)
 		name := rules.EntityName{Kind: fingerprintRecord, Name: fmt.Sprintf("%s %x", dateOf(now), sum[:8])}
-		batches = append(batches, Entry{name, Version{part[len(part)-1].count, mergeAuthor}, asJSON(data)})
+		batches = append(batches, Entry{Name: name, Version: Version{Count: part[len(part)-1].count, Node: mergeAuthor}, Body: asJSON(data)})
 	}
 	return batches
 }
@@ -153,10 +153,10 @@ func (s *Store) applyFingerprints(later []Entry, now time.Time) []Entry {
 	if !hasNewBatch {
 		return later
 	}
-	for _, e := range s.entries.all {
+	for _, e := range s.entries.All {
 		if tombstone, deleted := known.tombstoneFor(e.Entry, now); deleted {
 			later = append(later, tombstone)
 		}
 	}
-	return s.later(later) // so that each name occurs once
+	return s.entries.Later(later) // so that each name occurs once
 }

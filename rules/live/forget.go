@@ -113,7 +113,7 @@ func (s *Store) forgetTombstones(now time.Time) error {
 	}
 	var missing []fingerprint
 	for _, name := range dropped {
-		if e := s.entries.get(name).Entry; name.Kind != fingerprintRecord && !s.fingerprints.covers(e) {
+		if e := s.entries.Get(name).Entry; name.Kind != fingerprintRecord && !s.fingerprints.covers(e) {
 			missing = append(missing, fingerprintOf(e))
 		}
 	}
@@ -139,7 +139,7 @@ func (s *Store) sweepTombstones(now time.Time) (dropped []rules.EntityName) {
 	}
 	latest := s.latestName()
 	s.tombstones = tombstones{}
-	for name, e := range s.entries.all {
+	for name, e := range s.entries.All {
 		date := tombstoneDate(e.Entry)
 		if date == "" {
 			continue
@@ -168,32 +168,17 @@ func (s *Store) leads() bool {
 
 // drop removes entries without a trace. s.mu is held.
 func (s *Store) drop(names []rules.EntityName) {
-	was := s.Summary()
-	next := was
 	for _, name := range names {
-		e := s.entries.get(name)
-		s.entries.remove(name)
-		s.bytes -= e.size()
-		s.deleted.remove(e.Entry)
-		next.Digest -= e.hash()
-		if _, isFileRecord := recorded(name); isFileRecord {
-			s.records -= e.hash()
-		}
+		s.noteRemoval(s.entries.Get(name))
 	}
-	if len(names) > s.entries.count {
-		s.entries.shrink()
-	}
-	// The journal can no longer tell a node with an earlier digest what it lacks. Such a node has to compare
-	// all entries, or it alone would go on enforcing a deleted block.
-	s.journal = journal{}
-	s.journal.note(was.Digest, nil)
-	s.publish(next)
+	s.entries.Drop(names)
+	s.publish()
 }
 
 // latestName returns the name of an entry with the highest count. Equal stores choose the same entry. s.mu is held.
 func (s *Store) latestName() (latest rules.EntityName) {
 	highest := s.Summary().Version
-	for name, e := range s.entries.all {
+	for name, e := range s.entries.All {
 		if e.Version.Count == highest && (name.Kind > latest.Kind || name.Kind == latest.Kind && name.Name > latest.Name) {
 			latest = name
 		}

@@ -26,7 +26,7 @@ func expiredBlocks(t *testing.T, node string, n int) *Store {
 
 func TestExpiredBlocksMakeRoom(t *testing.T) {
 	s := expiredBlocks(t, "a", 9)
-	s.room.entries = 2 * s.entries.count
+	s.room.entries = 2 * s.entries.Len()
 	s.forgetTombstones(blockEnd.Add(keepTombstonesFor))
 	if _, _, err := s.Put(tier("new"), limits(1), Precondition{}); !errors.Is(err, ErrFull) {
 		t.Fatalf("with recent tombstones, the error is %v", err)
@@ -48,8 +48,8 @@ func TestNodesAgreeAfterForgettingExpiredBlocks(t *testing.T) {
 	exchangeAll(t, a, b) // the tombstones come back
 	for _, s := range []*Store{a, b} {
 		s.forgetTombstones(later)
-		if s.Summary() != joined.Summary() || s.bytes != joined.bytes || s.entries.count != 3 { // a block, its record and a batch
-			t.Errorf("node %s has %+v and %d entries, but a new node has %+v", s.node, s.Summary(), s.entries.count, joined.Summary())
+		if s.Summary() != joined.Summary() || s.entries.Bytes() != joined.entries.Bytes() || s.entries.Len() != 3 { // a block, its record and a batch
+			t.Errorf("node %s has %+v and %d entries, but a new node has %+v", s.node, s.Summary(), s.entries.Len(), joined.Summary())
 		}
 	}
 }
@@ -79,11 +79,11 @@ func TestDeletedBlocksAreForgotten(t *testing.T) {
 	}
 	putBlock(t, s, rules.ListEntry{Client: "forever"})
 	s.forgetTombstones(time.Now().Add(keepTombstonesFor - 24*time.Hour))
-	if s.entries.count != 14 {
-		t.Errorf("after six days, %d of 14 entries are left", s.entries.count)
+	if s.entries.Len() != 14 {
+		t.Errorf("after six days, %d of 14 entries are left", s.entries.Len())
 	}
 	s.forgetTombstones(time.Now().Add(longAfter))
-	if _, kept := s.entries.find(exemption); !kept || s.entries.count != 4 {
+	if _, kept := s.entries.Find(exemption); !kept || s.entries.Len() != 4 {
 		t.Errorf("want a block, its record, a batch of fingerprints and the tombstone of the exemption, got %v", s.Digest())
 	}
 }

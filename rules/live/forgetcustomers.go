@@ -53,7 +53,7 @@ func (s *Store) withWriterRecord(written []Entry, version Version) []Entry {
 	if writes, exists := s.horizons.writers[s.node]; exists {
 		first = writes.first
 	}
-	return append(written, Entry{rules.EntityName{Kind: writerRecord, Name: s.node}, version, asJSON(first)})
+	return append(written, Entry{Name: rules.EntityName{Kind: writerRecord, Name: s.node}, Version: version, Body: asJSON(first)})
 }
 
 // noteHorizons keeps s.horizons and s.deleted.replaced up to date. s.mu is held.
@@ -74,23 +74,23 @@ func (s *Store) applyHorizons(later []Entry) []Entry {
 	examine := func(e Entry) {
 		if e.Body != nil && isCustomerEntry(e.Name) && known.covers(e) {
 			// This is the lowest version that follows e, so a new customer with the same name wins.
-			tombstones = append(tombstones, Entry{e.Name, Version{e.Version.Count + 1, fingerprintAuthor}, nil})
+			tombstones = append(tombstones, Entry{Name: e.Name, Version: Version{Count: e.Version.Count + 1, Node: fingerprintAuthor}, Body: nil})
 		}
 	}
 	for _, e := range later {
 		examine(e)
 	}
 	if hasNew {
-		for _, e := range s.entries.all {
+		for _, e := range s.entries.All {
 			examine(e.Entry)
 		}
 	}
 	if len(tombstones) > 0 {
-		later = s.later(append(later, tombstones...))
+		later = s.entries.Later(append(later, tombstones...))
 	}
 	// Nodes would otherwise hand the tombstones that they have just dropped back to each other.
 	return slices.DeleteFunc(later, func(e Entry) bool {
-		_, exists := s.entries.find(e.Name)
+		_, exists := s.entries.Find(e.Name)
 		return !exists && known.replaces(e)
 	})
 }
@@ -112,7 +112,7 @@ func (s *Store) forgetCustomers(areAllNodes func([]membership.Member) bool) erro
 	}
 	known, _ := s.horizons.with(records)
 	var dropped []rules.EntityName
-	for name, e := range s.entries.all {
+	for name, e := range s.entries.All {
 		if known.replaces(e.Entry) {
 			dropped = append(dropped, name)
 		}
@@ -145,13 +145,13 @@ func (s *Store) newHorizonRecords(members []membership.Member, nodesMissing bool
 	if !nodesMissing {
 		h.AllSeen = h.Count
 	}
-	h.Survivors = survivorsOf(&s.entries)
+	h.Survivors = survivorsOf(s.entries)
 	own := rules.EntityName{Kind: horizonRecord, Name: s.node}
-	records := []Entry{{own, Version{s.Summary().Version + 1, s.node}, asJSON(h)}}
+	records := []Entry{{Name: own, Version: Version{Count: s.Summary().Version + 1, Node: s.node}, Body: asJSON(h)}}
 	for node := range s.horizons.byNode {
 		if node != s.node {
-			earlier := s.entries.get(rules.EntityName{Kind: horizonRecord, Name: node})
-			records = append(records, Entry{earlier.Name, Version{earlier.Version.Count + 1, mergeAuthor}, nil})
+			earlier := s.entries.Get(rules.EntityName{Kind: horizonRecord, Name: node})
+			records = append(records, Entry{Name: earlier.Name, Version: Version{Count: earlier.Version.Count + 1, Node: mergeAuthor}, Body: nil})
 		}
 	}
 	return records
@@ -166,7 +166,7 @@ func (s *Store) horizonCount(nodesMissing bool) (count uint64, isDue bool) {
 	}
 	next := s.horizons.successor()
 	counts := make([]uint64, 0, s.deleted.count)
-	for _, e := range s.entries.all {
+	for _, e := range s.entries.All {
 		if !isDeletedCustomer(e.Entry) {
 			continue
 		}
@@ -189,6 +189,6 @@ func (s *Store) horizonCount(nodesMissing bool) (count uint64, isDue bool) {
 // canWaitForNodes reports whether there is room to keep all tombstones for the nodes that are missing. s.mu is held.
 func (s *Store) canWaitForNodes() bool {
 	writable := s.room.half()
-	hasRoom := s.entries.count < writable.entries*3/4 && s.bytes < writable.bytes*3/4
+	hasRoom := s.entries.Len() < writable.entries*3/4 && s.entries.Bytes() < writable.bytes*3/4
 	return hasRoom && s.deleted.count < s.deleted.keepForMissing
 }

@@ -17,7 +17,7 @@ func formerRecord(seed uint64) rules.EntityName {
 // namesUntil reads that record. It returns the zero time if there is none. s.mu is held.
 func (s *Store) namesUntil(seed uint64) time.Time {
 	var until time.Time
-	if err := json.Unmarshal(s.entries.get(formerRecord(seed)).Body, &until); err != nil {
+	if err := json.Unmarshal(s.entries.Get(formerRecord(seed)).Body, &until); err != nil {
 		return time.Time{}
 	}
 	return until

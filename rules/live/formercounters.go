@@ -72,7 +72,7 @@ func (s *Store) expireFormerCounters(now time.Time) {
 	var due []Entry
 	for record, expiry := range s.counterExpiry {
 		if !now.Before(expiry) {
-			due = append(due, s.entries.get(record).Entry)
+			due = append(due, s.entries.Get(record).Entry)
 		}
 	}
 	s.setRules(s.withCounterRecords(s.Rules(), due, now))

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules/replicated"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -74,7 +75,7 @@ func allEntries(s *Store) []Entry {
 // encode returns the content of a file with these entries.
 func encode(entries []Entry) []byte {
 	var content bytes.Buffer
-	_ = encodeTo(&content, slices.Values(entries))
+	_ = replicated.Encode(&content, slices.Values(entries))
 	return content.Bytes()
 }
 

@@ -155,7 +155,7 @@ func (hs horizons) successor() *horizon {
 // survivorsOf returns the Survivors of a horizon for the entries.
 func survivorsOf(entries *entryMap) []byte {
 	var hashes []uint64
-	for name, e := range entries.all {
+	for name, e := range entries.All {
 		if e.Body != nil && isCustomerEntry(name) {
 			hashes = append(hashes, hashOfName(name))
 		}

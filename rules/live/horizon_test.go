@@ -91,11 +91,11 @@ func TestRotatedKeysLeaveNothingBehind(t *testing.T) {
 	s.deleted = deletedCustomers{keep: 2}
 	s.Initialize(keyFile(t, 0).set, Birth{})
 	rotate(t, s, 1, 2)
-	entries := s.entries.count
+	entries := s.entries.Len()
 	rotate(t, s, 3, 12)
 	restarted, _ := keptIn(t, dir)
-	if s.entries.count != entries || restarted.Summary() != s.Summary() {
-		t.Errorf("%d entries have become %d, and %d after a restart", entries, s.entries.count, restarted.entries.count)
+	if s.entries.Len() != entries || restarted.Summary() != s.Summary() {
+		t.Errorf("%d entries have become %d, and %d after a restart", entries, s.entries.Len(), restarted.entries.Len())
 	}
 	wantRules(t, restarted, keyFile(t, 12))
 }
@@ -123,7 +123,7 @@ func TestAHorizonSparesWritesThatItHasNotSeen(t *testing.T) {
 			}
 		},
 		"without a writer record": func(t *testing.T, _, away *Store) {
-			mergeAll(t, away, []Entry{{client("unseen"), Version{1, away.node}, []byte(proKey)}})
+			mergeAll(t, away, []Entry{{Name: client("unseen"), Version: Version{Count: 1, Node: away.node}, Body: []byte(proKey)}})
 		},
 		"lost in a broken transfer": func(t *testing.T, a, away *Store) {
 			put(t, away, client("unseen"), []byte(proKey))
@@ -179,9 +179,9 @@ func TestWritesWithoutAWriterRecordAreForgottenLater(t *testing.T) {
 	a, _ := twoNodes(t)
 	var written []Entry
 	for i := range uint64(6) {
-		e := Entry{client(fmt.Sprint("old_", i)), Version{2*i + 1, "older"}, []byte(proKey)}
+		e := Entry{Name: client(fmt.Sprint("old_", i)), Version: Version{Count: 2*i + 1, Node: "older"}, Body: []byte(proKey)}
 		written = append(written, e)
-		mergeAll(t, a, []Entry{{e.Name, Version{2*i + 2, "older"}, nil}})
+		mergeAll(t, a, []Entry{{Name: e.Name, Version: Version{Count: 2*i + 2, Node: "older"}, Body: nil}})
 	}
 	a.forgetCustomers(someMissing)
 	if len(a.horizons.byNode) > 0 {

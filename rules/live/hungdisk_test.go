@@ -9,27 +9,27 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/files/hungdisk"
+	"github.com/ringlimit/ringlimit/internal/rules/replicated"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
 // slowFile delays its next Save.
 type slowFile struct {
-	growingFile
+	replicated.Storage
 	delay time.Duration
 }
 
 func (f *slowFile) Save(write func(io.Writer) error) error {
 	time.Sleep(f.delay)
 	f.delay = 0
-	return f.growingFile.Save(write)
+	return f.Storage.Save(write)
 }
 
 func TestRulesKeepArrivingWhileTheDiskHangs(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		s := NewStore("a")
-		file := &storeFile{store: s, file: &slowFile{FileIn(dir).Growing(arrayEnd), time.Hour}}
-		s.keep = file.save
+		s.file = replicated.NewFile(s.entries, &slowFile{storageIn(dir), time.Hour})
 		began := time.Now()
 		if _, _, err := s.Put(tier("refused"), limits(1), Precondition{}); !errors.Is(err, hungdisk.ErrHung) {
 			t.Errorf("Put: %v", err)
@@ -54,22 +54,22 @@ func TestRulesKeepArrivingWhileTheDiskHangs(t *testing.T) {
 
 // alwaysSlowFile lets every Save time out.
 type alwaysSlowFile struct {
-	growingFile
+	replicated.Storage
 	saves atomic.Int32
 }
 
 func (f *alwaysSlowFile) Save(write func(io.Writer) error) error {
 	f.saves.Add(1)
 	time.Sleep(2 * hungdisk.Timeout)
-	return f.growingFile.Save(write)
+	return f.Storage.Save(write)
 }
 
 func TestASlowDiskIsNotRewrittenForever(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		s, other := NewStore("a"), NewStore("b")
-		slow := &alwaysSlowFile{growingFile: FileIn(dir).Growing(arrayEnd)}
-		s.keep = (&storeFile{store: s, file: slow}).save
+		slow := &alwaysSlowFile{Storage: storageIn(dir)}
+		s.file = replicated.NewFile(s.entries, slow)
 		merge := func(name string) {
 			put(t, other, tier(name), limits(1))
 			entries, _ := other.Newer(nil)

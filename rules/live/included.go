@@ -18,10 +18,7 @@ type memberDigests struct{ announced, pulled uint64 }
 func (s *Store) Included() []uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var digests []uint64
-	for _, m := range s.journal.moments[max(0, len(s.journal.moments)-recentDigests):] {
-		digests = append(digests, m.digest)
-	}
+	digests := s.entries.EarlierDigests(recentDigests)
 	for _, d := range s.included {
 		digests = append(digests, d.announced, d.pulled)
 	}
@@ -33,17 +30,7 @@ func (s *Store) Included() []uint64 {
 func (s *Store) Latest(digests []uint64) (latest uint64, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	place := -1
-	for _, digest := range digests {
-		if digest == s.Summary().Digest {
-			return digest, true
-		}
-		i := s.journal.find(digest)
-		if i > place && digest != 0 { // every store began with 0; comparing entries sends less
-			latest, place = digest, i
-		}
-	}
-	return latest, place >= 0
+	return s.entries.Latest(digests)
 }
 
 // noteAnnounced notes the digest that a member has announced, if the store has had the same digest.
@@ -52,7 +39,7 @@ func (s *Store) Latest(digests []uint64) (latest uint64, ok bool) {
 func (s *Store) noteAnnounced(member membership.NodeID, digest uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if digest == s.Summary().Digest || s.journal.find(digest) >= 0 {
+	if s.entries.Had(digest) {
 		s.included[member] = memberDigests{digest, s.included[member].pulled}
 	}
 }
@@ -85,8 +72,7 @@ func (s *Store) includesAllOf(members []membership.Member) bool {
 	for _, m := range members {
 		digest := m.Rules.Digest
 		known := s.included[m.ID]
-		isOwn := digest == s.Summary().Digest || s.journal.find(digest) >= 0
-		if digest != 0 && !isOwn && digest != known.announced && digest != known.pulled {
+		if digest != 0 && !s.entries.Had(digest) && digest != known.announced && digest != known.pulled {
 			return false
 		}
 	}

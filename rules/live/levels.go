@@ -33,7 +33,7 @@ func (s *Store) lowestMember() (lowest membership.Member, found bool) {
 
 // unsupportedPart returns the first part of a changed entity that a member does not know. s.mu is held.
 func (s *Store) unsupportedPart(m membership.Member, name rules.EntityName, body []byte) (level.Need, bool) {
-	if bytes.Equal(body, s.entries.get(name).Body) {
+	if bytes.Equal(body, s.entries.Get(name).Body) {
 		return level.Need{}, false
 	}
 	_, missing := level.Downgrade(string(name.Kind), body, m.Level)

@@ -97,10 +97,10 @@ func TestStoreCountsThePackedSize(t *testing.T) {
 	put(t, store, tier("free"), []byte(withCounter))
 	put(t, store, tier("free"), []byte(strings.Replace(withCounter, "7", "8", 1)))
 	sent, _ := store.Newer(nil)
-	if want := len("free") + len(sent[0].Body); store.bytes != want {
-		t.Errorf("the store counts %d bytes, but sends %d", store.bytes, want)
+	if want := len("free") + len(sent[0].Body); store.entries.Bytes() != want {
+		t.Errorf("the store counts %d bytes, but sends %d", store.entries.Bytes(), want)
 	}
-	store.room.bytes = 2 * (2*store.bytes - 1) // writes may fill half of the room
+	store.room.bytes = 2 * (2*store.entries.Bytes() - 1) // writes may fill half of the room
 	if _, _, err := store.Put(tier("paid"), []byte(withCounter), Precondition{}); err != ErrFull {
 		t.Errorf("the error is %v", err)
 	}

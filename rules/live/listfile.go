@@ -64,17 +64,17 @@ func (s *Store) addRestoredLists(changes map[rules.EntityName][]byte, c *configu
 		if !name.Kind.IsList() {
 			continue
 		}
-		isApplied := bytes.Equal(s.entries.get(fileRecord(name)).Body, said)
+		isApplied := bytes.Equal(s.entries.Get(fileRecord(name)).Body, said)
 		if isApplied && !isTable(name) {
 			src := s.sourcesOf(name)
-			isApplied = src.lifted == 0 && bytes.Equal(src.body(), s.entries.get(name).Body)
+			isApplied = src.lifted == 0 && bytes.Equal(src.body(), s.entries.Get(name).Body)
 		}
 		if !isApplied {
 			s.addConfiguredEntry(changes, c, name)
 		}
 	}
 	s.keepOtherRows(changes, new(rules.Set), c.set)
-	for record, e := range s.entries.all {
+	for record, e := range s.entries.All {
 		name, isFileRecord := recorded(record)
 		if !isFileRecord || e.Body == nil || c.said(name) != nil {
 			continue
@@ -99,5 +99,5 @@ func (s *Store) isActive(c *configured, name rules.EntityName) bool {
 		return sameListEntry(name, c.set, s.Rules())
 	}
 	body, _ := c.set.Entity(name)
-	return bytes.Equal(body, s.entries.get(name).Body)
+	return bytes.Equal(body, s.entries.Get(name).Body)
 }

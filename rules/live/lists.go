@@ -70,7 +70,7 @@ func (s *Store) noteListChanges(changed []Entry) {
 		if !isListed || isTable(name) {
 			continue
 		}
-		if s.entries.get(commandRecord(name)).Body != nil || s.writeOf(name) != s.writeOf(fileRecord(name)) {
+		if s.entries.Get(commandRecord(name)).Body != nil || s.writeOf(name) != s.writeOf(fileRecord(name)) {
 			s.unchecked[name] = struct{}{}
 		}
 	}
@@ -90,8 +90,8 @@ func (s *Store) repairs(now time.Time) (writes []Entry) {
 // repairOf returns the writes that make an entry and its command record agree with the sources. s.mu is held.
 func (s *Store) repairOf(name rules.EntityName, now time.Time) (writes []Entry) {
 	src := s.sourcesOf(name)
-	entity := s.entries.get(name).Entry
-	record := s.entries.get(commandRecord(name)).Entry
+	entity := s.entries.Get(name).Entry
+	record := s.entries.Get(commandRecord(name)).Entry
 	hasEnded := listEntryOf(src.command).Expired(now)
 	if hasEnded {
 		src.command = nil
@@ -108,7 +108,7 @@ func (s *Store) repairOf(name rules.EntityName, now time.Time) (writes []Entry) 
 	needsUpdate := src.command == nil && !src.inFile || hasEnded || !listEntryOf(src.file).Until.IsZero()
 	switch {
 	case exists && s.isBareCommand(name) && src.record() != nil && s.wantsRecord(name, src):
-		writes = append(writes, Entry{commandRecord(name), s.writeOf(name), src.record()})
+		writes = append(writes, Entry{Name: commandRecord(name), Version: s.writeOf(name), Body: src.record()})
 	case record.Body != nil && (needsUpdate || !exists && len(writes) > 0) && !bytes.Equal(record.Body, src.record()):
 		writes = append(writes, successor(record, src.record(), now))
 	}
@@ -122,5 +122,5 @@ func successor(e Entry, body []byte, now time.Time) Entry {
 	if body == nil {
 		author = dated(expiryAuthor, now)
 	}
-	return Entry{e.Name, Version{e.Version.Count + 1, author}, body}
+	return Entry{Name: e.Name, Version: Version{Count: e.Version.Count + 1, Node: author}, Body: body}
 }

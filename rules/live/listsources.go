@@ -82,7 +82,7 @@ func endingLater(a, b []byte) []byte {
 
 // writeOf returns the version of the write that last changed an entry. s.mu is held.
 func (s *Store) writeOf(name rules.EntityName) Version {
-	return withoutDeletionDate(s.entries.get(name).Version)
+	return withoutDeletionDate(s.entries.Get(name).Version)
 }
 
 // isBareCommand reports whether the entity was last written by a command that left no record, as in version
@@ -102,13 +102,13 @@ func (s *Store) isBareCommand(name rules.EntityName) bool {
 
 // isFileBody reports whether the rule file had this body when it was last applied. s.mu is held.
 func (s *Store) isFileBody(name rules.EntityName, body []byte) bool {
-	sum := s.entries.get(fileRecord(name)).Body
+	sum := s.entries.Get(fileRecord(name)).Body
 	return sum != nil && bytes.Equal(sum, textSum(body))
 }
 
 // recordOf returns the command record of an entry, or the zero record. s.mu is held.
 func (s *Store) recordOf(name rules.EntityName) (record commandJSON) {
-	if body := s.entries.get(commandRecord(name)).Body; body != nil {
+	if body := s.entries.Get(commandRecord(name)).Body; body != nil {
 		_ = json.Unmarshal(body, &record) // a record that cannot be read says nothing
 	}
 	return record
@@ -120,8 +120,8 @@ func (s *Store) sourcesOf(name rules.EntityName) (src listSources) {
 	if record.Entry != "" {
 		src.command = []byte(record.Entry)
 	}
-	entity := s.entries.get(name)
-	file := s.entries.get(fileRecord(name))
+	entity := s.entries.Get(name)
+	file := s.entries.Get(fileRecord(name))
 	switch {
 	case !s.isBareCommand(name):
 	case name.Kind == rules.ExemptEntity && s.isFileBody(name, entity.Body):
@@ -171,7 +171,7 @@ func (s *Store) isCommandDeleted(name rules.EntityName) bool {
 	if s.rowBody(name) != nil && version.Count <= s.writeOf(fileRecord(tableOf(name.Kind))).Count {
 		return false
 	}
-	if s.entries.get(name).Body != nil && s.isBareCommand(name) {
+	if s.entries.Get(name).Body != nil && s.isBareCommand(name) {
 		return false
 	}
 	src := s.sourcesOf(name)
@@ -191,7 +191,7 @@ func (s *Store) fileBody(name rules.EntityName, candidates ...[]byte) []byte {
 			return body
 		}
 	}
-	endless := listEntryOf(s.entries.get(name).Body)
+	endless := listEntryOf(s.entries.Get(name).Body)
 	endless.Until = time.Time{}
 	endless.Reason = ""
 	if _, body := endless.Entity(name.Kind); s.isFileBody(name, body) {
@@ -212,12 +212,12 @@ const maxRecordedEntries = 20_000
 
 // wantsRecord reports whether a command for this entry should have a record. s.mu is held.
 func (s *Store) wantsRecord(name rules.EntityName, src listSources) bool {
-	return s.needsRecord(name, src) || src.command != nil && s.entries.count < maxRecordedEntries
+	return s.needsRecord(name, src) || src.command != nil && s.entries.Len() < maxRecordedEntries
 }
 
 // needsRecord reports whether a command for this entry must have a record, even in a large store. s.mu is held.
 func (s *Store) needsRecord(name rules.EntityName, src listSources) bool {
-	hasRecord := s.entries.get(commandRecord(name)).Body != nil
+	hasRecord := s.entries.Get(commandRecord(name)).Body != nil
 	return hasRecord || src.inFile || len(src.bans) > 0
 }
 

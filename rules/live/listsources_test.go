@@ -145,12 +145,12 @@ func TestBlockSurvivesTheRuleFileOfAnOlderVersion(t *testing.T) {
 	name := putBlock(t, s, rules.ListEntry{Client: "c"})
 	_, short := endingIn("c", 1).Entity(rules.BlockedEntity)
 	for _, write := range [][2][]byte{{short, textSum(short)}, {nil, nil}} {
-		version := Version{s.Summary().Version + 1, "old"}
-		mergeAll(t, s, []Entry{{name, version, write[0]}, {fileRecord(name), version, write[1]}})
+		version := Version{Count: s.Summary().Version + 1, Node: "old"}
+		mergeAll(t, s, []Entry{{Name: name, Version: version, Body: write[0]}, {Name: fileRecord(name), Version: version, Body: write[1]}})
 		mergeAll(t, s, s.repairs(time.Now()))
 		wantBlocks(t, s, `{"client":"c"}`)
 	}
-	mergeAll(t, s, []Entry{{name, Version{s.Summary().Version + 1, "old"}, nil}}) // an unblock
+	mergeAll(t, s, []Entry{{Name: name, Version: Version{Count: s.Summary().Version + 1, Node: "old"}, Body: nil}}) // an unblock
 	mergeAll(t, s, s.repairs(time.Now()))
 	wantBlocks(t, s, "")
 }
@@ -174,8 +174,8 @@ func TestReplacedListsLeaveNothingBehind(t *testing.T) {
 			s.forgetTombstones(time.Now())
 			mergeAll(t, s, first)
 			s.forgetTombstones(time.Now())
-			if err != nil || shown(s.Rules()) != shown(c.set) || asTable && s.entries.count != len(first) {
-				t.Fatalf("table %t, round %d: %d entries, %v", asTable, round, s.entries.count, err)
+			if err != nil || shown(s.Rules()) != shown(c.set) || asTable && s.entries.Len() != len(first) {
+				t.Fatalf("table %t, round %d: %d entries, %v", asTable, round, s.entries.Len(), err)
 			}
 		}
 	}
@@ -187,12 +187,12 @@ func TestManyTombstonesBecomeFingerprintsThatExpire(t *testing.T) {
 	var deleted []Entry
 	for i := range maxTombstones {
 		name := rules.EntityName{Kind: rules.BlockedEntity, Name: fmt.Sprint("client=", i)}
-		deleted = append(deleted, withDeletionDate(Entry{name, Version{2, "a"}, nil}, now))
+		deleted = append(deleted, withDeletionDate(Entry{Name: name, Version: Version{Count: 2, Node: "a"}, Body: nil}, now))
 	}
 	s.install(deleted, s.Rules())
 	s.forgetTombstones(now)
-	if s.entries.count != 1 || len(s.fingerprints.sorted) != maxTombstones {
-		t.Errorf("there are %d entries and %d fingerprints", s.entries.count, len(s.fingerprints.sorted))
+	if s.entries.Len() != 1 || len(s.fingerprints.sorted) != maxTombstones {
+		t.Errorf("there are %d entries and %d fingerprints", s.entries.Len(), len(s.fingerprints.sorted))
 	}
 	mergeAll(t, s, s.expired(now.Add(keepFingerprintsFor+longAfter)))
 	if len(s.fingerprints.sorted) > 0 {

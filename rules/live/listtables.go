@@ -86,7 +86,7 @@ func (s *Store) withStoredTables(set *rules.Set, changed []Entry) *rules.Set {
 func (s *Store) visibleRows(kind rules.EntityKind) *listtable.Table {
 	table := s.tables[kind]
 	isHidden := func(row listtable.Row) bool {
-		return s.entries.get(fileRecord(rules.EntityName{Kind: kind, Name: row.Name})).Body != nil
+		return s.entries.Get(fileRecord(rules.EntityName{Kind: kind, Name: row.Name})).Body != nil
 	}
 	for row := range table.All() {
 		if isHidden(row) {
@@ -154,13 +154,13 @@ func (s *Store) visibleRow(name rules.EntityName) (body []byte, ok bool) {
 
 // current returns an entity as the admin API shows it, which may be a row of a table. s.mu is held.
 func (s *Store) current(name rules.EntityName) Entry {
-	e, exists := s.entries.find(name)
+	e, exists := s.entries.Find(name)
 	row := s.rowBody(name)
 	switch {
 	case row == nil:
 		return e.Entry
 	case exists:
-		return Entry{name, e.Version, row}
+		return Entry{Name: name, Version: e.Version, Body: row}
 	}
 	return initialEntry(name, row)
 }

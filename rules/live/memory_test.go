@@ -1,7 +1,6 @@
 package live
 
 import (
-	"encoding/json"
 	"fmt"
 	"runtime"
 	"slices"
@@ -72,22 +71,6 @@ func TestCustomersOnAPlanAreSmall(t *testing.T) {
 		}
 	}
 	runtime.KeepAlive(saved)
-}
-
-// The file is read as package json would read it at once.
-func TestDecodeTakesOnlyAWholeArray(t *testing.T) {
-	const entry = `{"kind":"tier","name":"a","count":1,"node":"n","body":null}`
-	for _, content := range []string{
-		"", "null", "[]", "[\n]\n", "{}", "1", "[", "[}", "[]]", "[] []", "[1]", "null x",
-		"[" + entry + "]", "[" + entry, "[" + entry + ",", "[" + entry + ",]", "[" + entry + entry + "]", "[," + entry + "]",
-	} {
-		var want []entryJSON
-		wantErr := json.Unmarshal([]byte(content), &want)
-		got, err := decode([]byte(content))
-		if (err == nil) != (wantErr == nil) || err == nil && len(got) != len(want) {
-			t.Errorf("%q: got %d entries, %v; want %d, %v", content, len(got), err, len(want), wantErr)
-		}
-	}
 }
 
 // BenchmarkCustomers restarts a store with 99,000 accounts that have one key each, and reports the memory that it keeps.

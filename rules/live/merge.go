@@ -2,7 +2,6 @@ package live
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -32,7 +31,7 @@ func (s *Store) merge(entries []Entry) (changed int, warnings []string, err erro
 			return 0, nil, fmt.Errorf("invalid entry: %w", err)
 		}
 	}
-	later := s.later(entries)
+	later := s.entries.Later(entries)
 	if len(later) == 0 {
 		return 0, nil, nil
 	}
@@ -57,8 +56,8 @@ func (s *Store) merge(entries []Entry) (changed int, warnings []string, err erro
 
 // rulesAfter returns the rules, without tables, that a result of later leads to. s.mu is held.
 func (s *Store) rulesAfter(later []Entry) (set *rules.Set, warnings []string) {
-	if s.entries.count == 0 && s.ownFile != nil && len(later) > largeTransfer {
-		return derivedFrom(withoutTables(s.ownFile), later)
+	if s.entries.Len() == 0 && s.ownFile != nil && len(later) > largeTransfer {
+		return s.derivedFrom(withoutTables(s.ownFile), later)
 	}
 	bodies := map[rules.EntityName][]byte{}
 	for _, e := range later {
@@ -71,10 +70,12 @@ func (s *Store) rulesAfter(later []Entry) (set *rules.Set, warnings []string) {
 
 // derivedFrom returns the rules that have exactly the entities among the entries, which are sorted by name. They
 // share their memory with the configured rules, which usually have the same customers.
-func derivedFrom(configured *rules.Set, entries []Entry) (set *rules.Set, warnings []string) {
+func (s *Store) derivedFrom(configured *rules.Set, entries []Entry) (set *rules.Set, warnings []string) {
 	changes := map[rules.EntityName][]byte{}
 	for name := range namesIn(configured) {
-		_, found := slices.BinarySearchFunc(entries, name, func(e Entry, name rules.EntityName) int { return compareNames(e.Name, name) })
+		_, found := slices.BinarySearchFunc(entries, name, func(e Entry, name rules.EntityName) int {
+			return s.entries.CompareNames(e.Name, name)
+		})
 		if !found {
 			changes[name] = nil
 		}
@@ -96,7 +97,7 @@ func namesIn(set *rules.Set) iter.Seq[rules.EntityName] { return rules.Changed(n
 // follows says which entry has a count that no writes can have led to. A store
 // without entries cannot know: it takes what its cluster has. s.mu is held.
 func (s *Store) follows(entries []Entry) error {
-	if s.entries.count == 0 {
+	if s.entries.Len() == 0 {
 		return nil
 	}
 	highest := s.Summary().Version
@@ -108,50 +109,11 @@ func (s *Store) follows(entries []Entry) error {
 	return nil
 }
 
-// later returns the latest entry of each name, if it is later than the store's, unpacked and sorted by name. It
-// overwrites the list. s.mu is held.
-func (s *Store) later(entries []Entry) []Entry {
-	entries = slices.DeleteFunc(entries, s.has)
-	slices.SortFunc(entries, byNameLatestFirst)
-	entries = slices.CompactFunc(entries, func(a, b Entry) bool { return a.Name == b.Name })
-	var previous Entry
-	for i, e := range entries {
-		entries[i] = e.unpacked().sharingWith(previous)
-		previous = entries[i]
-	}
-	return entries
-}
-
-// compareNames sorts an entity next to its records.
-func compareNames(a, b rules.EntityName) int {
-	if order := cmp.Compare(a.Name, b.Name); order != 0 {
-		return order
-	}
-	return cmp.Compare(a.Kind, b.Kind)
-}
-
-func byNameLatestFirst(a, b Entry) int {
-	if order := compareNames(a.Name, b.Name); order != 0 {
-		return order
-	}
-	return b.Stamp().Compare(a.Stamp())
-}
-
-// has reports whether the store has the entry or a later one. s.mu is held.
-func (s *Store) has(e Entry) bool {
-	ours, exists := s.entries.find(e.Name)
-	return exists && e.Stamp().Compare(ours.stamp()) <= 0
-}
-
 // Digest is the stamps of all entries, for [Store.Newer] elsewhere.
 func (s *Store) Digest() []Stamp {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	stamps := make([]Stamp, 0, s.entries.count)
-	for _, e := range s.entries.all {
-		stamps = append(stamps, e.stamp())
-	}
-	return stamps
+	return s.entries.Stamps()
 }
 
 // Newer is what a store with these stamps lacks, and the digest that it then
@@ -159,21 +121,7 @@ func (s *Store) Digest() []Stamp {
 func (s *Store) Newer(than []Stamp) (entries []Entry, digest uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	upToDate := map[rules.EntityKind]map[string]struct{}{}
-	for kind := range s.entries.kinds {
-		upToDate[kind] = map[string]struct{}{}
-	}
-	for _, t := range than {
-		if ours, exists := s.entries.find(t.Name); exists && t.Compare(ours.stamp()) >= 0 {
-			upToDate[t.Name.Kind][t.Name.Name] = struct{}{}
-		}
-	}
-	for name, e := range s.entries.all {
-		if _, has := upToDate[name.Kind][name.Name]; !has {
-			entries = append(entries, e.packed())
-		}
-	}
-	return entries, s.Summary().Digest
+	return s.entries.Newer(than), s.Summary().Digest
 }
 
 // Since is what a store lacks that has the digest given, and the digest that it
@@ -181,23 +129,8 @@ func (s *Store) Newer(than []Stamp) (entries []Entry, digest uint64) {
 func (s *Store) Since(theirs uint64) (entries []Entry, digest uint64, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	digest = s.Summary().Digest
-	if theirs == digest {
-		return nil, digest, true
-	}
-	i := s.journal.find(theirs)
-	if i < 0 {
-		return nil, digest, false
-	}
-	if theirs == 0 { // the journal has no names for that; see noteChange
-		return slices.Collect(s.entries.snapshot(nil).all), digest, true
-	}
-	for name := range s.journal.since(i) {
-		if e, exists := s.entries.find(name); exists { // see forgetTombstones
-			entries = append(entries, e.packed())
-		}
-	}
-	return entries, digest, true
+	entries, ok = s.entries.Since(theirs)
+	return entries, s.Summary().Digest, ok
 }
 
 // Includes says whether a store with this digest has nothing that this one lacks,
@@ -205,5 +138,5 @@ func (s *Store) Since(theirs uint64) (entries []Entry, digest uint64, ok bool) {
 func (s *Store) Includes(digest uint64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return digest == s.Summary().Digest || s.journal.find(digest) >= 0
+	return s.entries.Had(digest)
 }

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/rules/replicated"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -109,16 +110,16 @@ func latest(writes []Entry) map[rules.EntityName]Entry {
 func checkSums(t *rapid.T, s *Store) {
 	var digest, version uint64
 	size := 0
-	for name, e := range s.entries.all {
-		if name != e.Name || e.stamp() != e.Entry.Stamp() {
+	for name, e := range s.entries.All {
+		if name != e.Name || e.Stamp() != e.Entry.Stamp() {
 			t.Fatalf("%s holds %+v", name, e)
 		}
-		digest += e.stamp().hash()
+		digest += replicated.Hash(e.Stamp())
 		version = max(version, e.Version.Count)
-		size += e.size()
+		size += len(name.Name) + len(rules.PackEntity(name, e.Body))
 	}
-	if s.Summary() != (Summary{version, digest}) || s.bytes != size {
-		t.Fatalf("%+v and %d bytes, want %x, %d and %d", s.Summary(), s.bytes, digest, version, size)
+	if s.Summary() != (Summary{Version: version, Digest: digest}) || s.entries.Bytes() != size {
+		t.Fatalf("%+v and %d bytes, want %x, %d and %d", s.Summary(), s.entries.Bytes(), digest, version, size)
 	}
 }
 
@@ -158,44 +159,25 @@ func TestSinceGivesWhatChanged(t *testing.T) {
 	if !a.Includes(was) || !a.Includes(a.Summary().Digest) || a.Includes(12345) || b.Includes(a.Summary().Digest) {
 		t.Error("Includes")
 	}
-	for i := range maxMoments {
-		a.install([]Entry{{regionRecord(), Version{uint64(i), "a"}, nil}}, a.Rules())
-	}
-	if _, _, ok := a.Since(was); ok || len(a.journal.moments) != maxMoments {
-		t.Errorf("known after %d changes: %v; the journal has %d moments", maxMoments, ok, len(a.journal.moments))
-	}
-}
 
-func TestJournalIsBounded(t *testing.T) {
-	var j journal
-	for i := range uint64(10) {
-		j.note(i, make([]rules.EntityName, maxChanged/3))
-	}
-	if j.names > maxChanged || len(j.moments) != 3 || j.find(9) != 2 || j.find(6) != -1 {
-		t.Errorf("%d names in %d moments", j.names, len(j.moments))
-	}
-	j.note(11, make([]rules.EntityName, maxChanged+1)) // the newest stays, however large
-	if j.names != maxChanged+1 || len(j.moments) != 1 {
-		t.Errorf("%d names in %d moments", j.names, len(j.moments))
-	}
 }
 
 func TestBadEntriesAreRefusedWhole(t *testing.T) {
-	good := Entry{tier("free"), Version{1, "b"}, limits(1)}
+	good := Entry{Name: tier("free"), Version: Version{Count: 1, Node: "b"}, Body: limits(1)}
 	for name, e := range map[string]Entry{
-		"no kind":       {rules.EntityName{Name: "x"}, Version{1, "b"}, limits(1)},
-		"kind":          {rules.EntityName{Kind: "Tier!", Name: "x"}, Version{1, "b"}, limits(1)},
-		"long kind":     {rules.EntityName{Kind: rules.EntityKind(strings.Repeat("k", 33)), Name: "x"}, Version{1, "b"}, limits(1)},
-		"no name":       {tier(""), Version{1, "b"}, limits(1)},
-		"long name":     {client(strings.Repeat("n", 513)), Version{1, "b"}, limits(1)},
-		"no UTF-8":      {client("\xff"), Version{1, "b"}, limits(1)},
-		"no node":       {tier("x"), Version{1, ""}, limits(1)},
-		"long node":     {tier("x"), Version{1, strings.Repeat("n", 129)}, limits(1)},
-		"node no UTF-8": {tier("x"), Version{1, "\xff"}, limits(1)},
-		"count":         {tier("x"), Version{math.MaxUint64, "b"}, limits(1)},
-		"empty body":    {tier("x"), Version{1, "b"}, []byte{}},
-		"body no UTF-8": {tier("x"), Version{1, "b"}, []byte("\xff")},
-		"long body":     {tier("x"), Version{1, "b"}, bytes.Repeat([]byte(" "), MaxBody+1)},
+		"no kind":       {Name: rules.EntityName{Name: "x"}, Version: Version{Count: 1, Node: "b"}, Body: limits(1)},
+		"kind":          {Name: rules.EntityName{Kind: "Tier!", Name: "x"}, Version: Version{Count: 1, Node: "b"}, Body: limits(1)},
+		"long kind":     {Name: rules.EntityName{Kind: rules.EntityKind(strings.Repeat("k", 33)), Name: "x"}, Version: Version{Count: 1, Node: "b"}, Body: limits(1)},
+		"no name":       {Name: tier(""), Version: Version{Count: 1, Node: "b"}, Body: limits(1)},
+		"long name":     {Name: client(strings.Repeat("n", 513)), Version: Version{Count: 1, Node: "b"}, Body: limits(1)},
+		"no UTF-8":      {Name: client("\xff"), Version: Version{Count: 1, Node: "b"}, Body: limits(1)},
+		"no node":       {Name: tier("x"), Version: Version{Count: 1, Node: ""}, Body: limits(1)},
+		"long node":     {Name: tier("x"), Version: Version{Count: 1, Node: strings.Repeat("n", 129)}, Body: limits(1)},
+		"node no UTF-8": {Name: tier("x"), Version: Version{Count: 1, Node: "\xff"}, Body: limits(1)},
+		"count":         {Name: tier("x"), Version: Version{Count: math.MaxUint64, Node: "b"}, Body: limits(1)},
+		"empty body":    {Name: tier("x"), Version: Version{Count: 1, Node: "b"}, Body: []byte{}},
+		"body no UTF-8": {Name: tier("x"), Version: Version{Count: 1, Node: "b"}, Body: []byte("\xff")},
+		"long body":     {Name: tier("x"), Version: Version{Count: 1, Node: "b"}, Body: bytes.Repeat([]byte(" "), MaxBody+1)},
 	} {
 		s := NewStore("a")
 		if n, _, err := s.Merge([]Entry{good, e}); err == nil || n != 0 || !s.Empty() {
@@ -208,7 +190,7 @@ func TestBadEntriesAreRefusedWhole(t *testing.T) {
 func TestRoomIsBounded(t *testing.T) {
 	tombstones := func(n int) (entries []Entry) {
 		for i := range n {
-			entries = append(entries, Entry{client(strconv.Itoa(i)), Version{1, "b"}, nil})
+			entries = append(entries, Entry{Name: client(strconv.Itoa(i)), Version: Version{Count: 1, Node: "b"}, Body: nil})
 		}
 		return entries
 	}
@@ -226,7 +208,7 @@ func TestRoomIsBounded(t *testing.T) {
 	if e := put(t, s, client("0"), limits(1)); e.Version.Count != 2 { // one that is there already
 		t.Errorf("%+v", e)
 	}
-	big := Entry{client("1"), Version{1, "c"}, bytes.Repeat([]byte(" "), 990)}
+	big := Entry{Name: client("1"), Version: Version{Count: 1, Node: "c"}, Body: bytes.Repeat([]byte(" "), 990)}
 	if _, _, err := s.Merge([]Entry{big}); err == nil {
 		t.Error("too many bytes were merged")
 	}
@@ -241,7 +223,9 @@ func TestRoomIsBounded(t *testing.T) {
 // One made-up count must not use up all of them; a node that has nothing yet takes
 // whatever its cluster has come to.
 func TestCountsDoNotJump(t *testing.T) {
-	at := func(count uint64) []Entry { return []Entry{{tier("x"), Version{count, "b"}, limits(1)}} }
+	at := func(count uint64) []Entry {
+		return []Entry{{Name: tier("x"), Version: Version{Count: count, Node: "b"}, Body: limits(1)}}
+	}
 	s := NewStore("a")
 	if n, _, err := s.Merge(at(maxCount - 2*maxLead)); n != 1 || err != nil {
 		t.Fatalf("into an empty store: %d, %v", n, err)
@@ -262,7 +246,7 @@ func TestCountsDoNotJump(t *testing.T) {
 // passed on.
 func TestUnknownKindsArePassedOn(t *testing.T) {
 	a, b := NewStore("a"), NewStore("b")
-	future := Entry{rules.EntityName{Kind: "region", Name: "eu"}, Version{3, "z"}, []byte(`{"new":1}`)}
+	future := Entry{Name: rules.EntityName{Kind: "region", Name: "eu"}, Version: Version{Count: 3, Node: "z"}, Body: []byte(`{"new":1}`)}
 	if n, _, err := a.Merge([]Entry{future}); n != 1 || err != nil {
 		t.Fatal(n, err)
 	}

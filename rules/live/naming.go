@@ -59,7 +59,7 @@ func (n *Naming) addFormer(former FormerKey, now time.Time) {
 
 // adopted reads the naming record of the cluster with this seed. s.mu is held.
 func (s *Store) adopted(seed uint64) (n Naming, ok bool) {
-	body := s.entries.get(namingRecord(seed)).Body
+	body := s.entries.Get(namingRecord(seed)).Body
 	ok = body != nil && json.Unmarshal(body, &n) == nil
 	return n, ok
 }

@@ -85,7 +85,7 @@ func (s *Store) Clusters() []string {
 // clusters is Clusters. s.mu is held.
 func (s *Store) clusters() (ids []string) {
 	for id := range s.clusterIDs {
-		if s.entries.get(clusterOf(id)).Body != nil {
+		if s.entries.Get(clusterOf(id)).Body != nil {
 			ids = append(ids, id)
 		}
 	}
@@ -106,7 +106,7 @@ func (r *Rules) PutRegionHistory(was, is []byte) error {
 	}
 	r.store.mu.Lock()
 	defer r.store.mu.Unlock()
-	if !bytes.Equal(r.store.entries.get(regionRecord()).Body, was) {
+	if !bytes.Equal(r.store.entries.Get(regionRecord()).Body, was) {
 		return nil
 	}
 	return r.store.write(map[rules.EntityName][]byte{regionRecord(): is})

@@ -3,6 +3,8 @@ package live
 import (
 	"context"
 	"fmt"
+
+	"github.com/ringlimit/ringlimit/internal/rules/replicated"
 )
 
 // damage is a data directory whose rules cannot be read.
@@ -39,16 +41,8 @@ func (r *Rules) Recover(ctx context.Context) error {
 // replaceDamaged writes the store's entries in the place of the damaged ones in dir, and keeps them there from
 // now on. If that fails, the damaged files stay, so that a restart does not take the directory for a new one.
 func (s *Store) replaceDamaged(dir string) error {
-	damaged := FileIn(dir)
-	fresh := &storeFile{store: s, file: damaged.Growing(arrayEnd), incomplete: true}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.keep = func(changed []Entry) error {
-		if err := s.disk.Write(s.bytes, damaged.CopyAside); err != nil {
-			return err
-		}
-		s.keep = fresh.save
-		return fresh.save(changed)
-	}
-	return s.save(nil)
+	s.file = replicated.NewFile(s.entries, storageIn(dir))
+	return s.file.ReplaceDamaged(FileIn(dir).CopyAside)
 }

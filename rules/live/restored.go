@@ -23,7 +23,7 @@ var (
 
 // restoredIDs returns the ids of the latest backups that were restored. s.mu is held.
 func (s *Store) restoredIDs() (ids []string) {
-	_ = json.Unmarshal(s.entries.get(restoredIDsRecord).Body, &ids) // a missing record lists nothing
+	_ = json.Unmarshal(s.entries.Get(restoredIDsRecord).Body, &ids) // a missing record lists nothing
 	return ids
 }
 
@@ -59,6 +59,6 @@ func (r *Rules) NoteRestoreEnded() error {
 func (r *Rules) LastRestore() (at time.Time) {
 	r.store.mu.Lock()
 	defer r.store.mu.Unlock()
-	_ = json.Unmarshal(r.store.entries.get(restoredTimeRecord).Body, &at) // there may be no record
+	_ = json.Unmarshal(r.store.entries.Get(restoredTimeRecord).Body, &at) // there may be no record
 	return at
 }

@@ -27,20 +27,9 @@ func isAboutBlocks(name rules.EntityName) bool {
 	return listed.Kind == rules.BlockedEntity || name.Kind == listRecord
 }
 
-// fits says whether there is room for changed too. What makes the store no larger
-// always fits: else nobody could shrink one that merges have filled. s.mu is held.
+// fits reports whether the store stays within r if it takes the changes, or at least gets no larger. s.mu is held.
 func (s *Store) fits(changed []Entry, r room) bool {
-	n, size := s.entries.count, s.bytes
-	for _, e := range changed {
-		old, exists := s.entries.find(e.Name)
-		size += e.size()
-		if exists {
-			size -= old.size()
-		} else {
-			n++
-		}
-	}
-	return n <= s.entries.count && size <= s.bytes || n <= r.entries && size <= r.bytes
+	return s.entries.Fits(changed, r.entries, r.bytes)
 }
 
 // makeRoom reports whether a write that is too large fits without its tombstones of blocks. If so, it backdates them,

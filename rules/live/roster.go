@@ -133,7 +133,7 @@ func (r *Rules) areAllNodes(members []membership.Member) bool {
 func (s *Store) recordedNodes() (names []membership.NodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for name := range s.entries.kinds[nodeRecord] {
+	for name := range s.entries.Keys(string(nodeRecord)) {
 		names = append(names, membership.NodeID(name))
 	}
 	return names

@@ -134,7 +134,7 @@ func TestOneVersionTwiceHasTwoTags(t *testing.T) {
 
 func TestTagsArePlain(t *testing.T) {
 	for node, want := range map[string]string{"a\"b,c%22": "7-a%22b%2Cc%2522-00000000000000ab", "é \x7f": "7-%C3%A9%20%7F-00000000000000ab"} {
-		s := Stamp{Version: Version{7, node}, Sum: 0xab}
+		s := Stamp{Version: Version{Count: 7, Node: node}, Sum: 0xab}
 		if tags, ok := readTags(s.ETag()); s.ETag() != `"`+want+`"` || !ok || len(tags) != 1 {
 			t.Errorf("%q: %s", node, s.ETag())
 		}
@@ -145,7 +145,7 @@ func TestTagsArePlain(t *testing.T) {
 // tier stays what it was, for the others.
 func TestOneRuleOntoWhatThisVersionCannotRead(t *testing.T) {
 	s := NewStore("a")
-	newer := Entry{tier("free"), Version{3, "b"}, []byte(`{"rules":[{"name":"all","colour":"red","algorithm":"fixed_window","limit":1,"window":"60s"}]}`)}
+	newer := Entry{Name: tier("free"), Version: Version{Count: 3, Node: "b"}, Body: []byte(`{"rules":[{"name":"all","colour":"red","algorithm":"fixed_window","limit":1,"window":"60s"}]}`)}
 	if _, warnings, err := s.Merge([]Entry{newer}); err != nil || len(warnings) == 0 {
 		t.Fatal(warnings, err)
 	}
@@ -163,7 +163,7 @@ func TestOneRuleOntoWhatThisVersionCannotRead(t *testing.T) {
 // The clients of a tier are in it, though this version cannot read its rules.
 func TestATierThatCannotBeReadIsInUseToo(t *testing.T) {
 	s := NewStore("a")
-	newer := []Entry{{tier("free"), Version{3, "b"}, []byte(`{"rules":[],"region":"eu"}`)}, {client("cust"), Version{4, "b"}, []byte(`{"tier":"free"}`)}}
+	newer := []Entry{{Name: tier("free"), Version: Version{Count: 3, Node: "b"}, Body: []byte(`{"rules":[],"region":"eu"}`)}, {Name: client("cust"), Version: Version{Count: 4, Node: "b"}, Body: []byte(`{"tier":"free"}`)}}
 	if _, _, err := s.Merge(newer); err != nil {
 		t.Fatal(err)
 	}
@@ -187,7 +187,7 @@ func TestDelete(t *testing.T) {
 	}
 	remove(t, s, client("cust"))
 	e := remove(t, s, tier("free"))
-	if e.Body != nil || e.Version != (Version{5, "a"}) {
+	if e.Body != nil || e.Version != (Version{Count: 5, Node: "a"}) {
 		t.Errorf("the tombstone is %+v", e)
 	}
 	for _, name := range []rules.EntityName{tier("free"), client("cust"), tier("never")} {
@@ -209,7 +209,7 @@ func TestWritesCountOnFromWhatWasSeen(t *testing.T) {
 		put(t, a, tier("free"), limits(1))
 	}
 	copyAll(t, b, a)
-	if e := put(t, b, tier("paid"), limits(2)); e.Version != (Version{6, "b"}) {
+	if e := put(t, b, tier("paid"), limits(2)); e.Version != (Version{Count: 6, Node: "b"}) {
 		t.Errorf("version %v", e.Version)
 	}
 }
@@ -281,7 +281,7 @@ func TestApplyWritesWhatDiffers(t *testing.T) {
 // A rule file replaces what this version could not read, and the changes tell it.
 func TestApplyOntoWhatThisVersionCannotRead(t *testing.T) {
 	s := NewStore("a")
-	newer := Entry{tier("free"), Version{3, "b"}, []byte(`{"rules":[],"region":"eu"}`)}
+	newer := Entry{Name: tier("free"), Version: Version{Count: 3, Node: "b"}, Body: []byte(`{"rules":[],"region":"eu"}`)}
 	if _, _, err := s.Merge([]Entry{newer}); err != nil {
 		t.Fatal(err)
 	}

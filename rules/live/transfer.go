@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/rules/replicated"
 )
 
 // A node that joins asks all members for all rules at once, so that it never waits for a member that hangs. This file
@@ -23,7 +25,7 @@ const maxTurn = 5 * time.Second
 func (s *Store) All() (entries iter.Seq[Entry], digest uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.entries.snapshot(nil).all, s.Summary().Digest
+	return s.entries.Snapshot(), s.Summary().Digest
 }
 
 // Collect gathers the batches of a transfer from another node, for [Store.Merge]. Large transfers take turns, and
@@ -45,7 +47,7 @@ func (s *Store) Collect(ctx context.Context, batches iter.Seq[[]Entry]) ([]Entry
 			batch = s.lacking(batch)
 		}
 		for i := 1; i < len(batch); i++ {
-			batch[i] = batch[i].sharingWith(batch[i-1])
+			batch[i] = replicated.Share(batch[i], batch[i-1])
 		}
 		kept = append(kept, batch)
 		count += len(batch)
@@ -72,7 +74,7 @@ func (s *Store) takeTurn(ctx context.Context) (end func(), err error) {
 func (s *Store) lacking(batch []Entry) []Entry {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if rest := slices.DeleteFunc(batch, s.has); len(rest) < len(batch) {
+	if rest := slices.DeleteFunc(batch, s.entries.Has); len(rest) < len(batch) {
 		return append([]Entry(nil), rest...) // a copy, even if it is empty, to free the batch
 	}
 	return batch

@@ -28,7 +28,7 @@ func inBatches(entries []Entry, end <-chan struct{}) func(yield func([]Entry) bo
 func entriesOfLargeTransfer() []Entry {
 	entries := make([]Entry, largeTransfer+3*batchSize)
 	for i := range entries {
-		entries[i] = Entry{Name: client(time.Duration(i).String()), Version: Version{1, "a"}}
+		entries[i] = Entry{Name: client(time.Duration(i).String()), Version: Version{Count: 1, Node: "a"}}
 	}
 	return entries
 }
@@ -103,7 +103,7 @@ func TestAStoreWithoutEntriesLacksAll(t *testing.T) {
 }
 
 func TestMergeLeavesItsArgumentAlone(t *testing.T) {
-	entries := []Entry{{tier("b"), Version{1, "z"}, limits(1)}, {tier("a"), Version{1, "z"}, limits(1)}}
+	entries := []Entry{{Name: tier("b"), Version: Version{Count: 1, Node: "z"}, Body: limits(1)}, {Name: tier("a"), Version: Version{Count: 1, Node: "z"}, Body: limits(1)}}
 	if _, _, err := NewStore("a").Merge(entries); err != nil || entries[0].Name != tier("b") {
 		t.Errorf("got %v, %v", entries, err)
 	}

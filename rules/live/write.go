@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/replicated"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -52,7 +53,7 @@ func (s *Store) writeEntity(name rules.EntityName, changes map[rules.EntityName]
 	if row, isRow := s.visibleRow(name); isRow && !hidesRow {
 		body = endingLater(body, row)
 	}
-	return Entry{name, Version{s.nextCount(), s.node}, body}, nil
+	return Entry{Name: name, Version: Version{Count: s.nextCount(), Node: s.node}, Body: body}, nil
 }
 
 // parse reads a body. A single rule goes into what the tier has now.
@@ -120,10 +121,10 @@ func (s *Store) Apply(set *rules.Set, c *configured) ([]rules.Change, error) {
 		if name.Kind.IsList() {
 			continue
 		}
-		if !bytes.Equal(s.entries.get(fileRecord(name)).Body, c.said(name)) {
+		if !bytes.Equal(s.entries.Get(fileRecord(name)).Body, c.said(name)) {
 			changes[fileRecord(name)] = c.said(name)
 			changes[name] = body
-		} else if !bytes.Equal(s.entries.get(name).Body, body) {
+		} else if !bytes.Equal(s.entries.Get(name).Body, body) {
 			changes[name] = body
 		}
 	}
@@ -181,7 +182,7 @@ func (s *Store) prepareEntries(changes map[rules.EntityName][]byte, set *rules.S
 	if err := s.checkListSizes(set, changes); err != nil {
 		return nil, nil, err
 	}
-	version := Version{s.nextCount(), s.node}
+	version := Version{Count: s.nextCount(), Node: s.node}
 	now := time.Now()
 	all := s.counterRecords(changes, set, now)
 	maps.Copy(all, changes)
@@ -190,7 +191,7 @@ func (s *Store) prepareEntries(changes map[rules.EntityName][]byte, set *rules.S
 	}
 	written := make([]Entry, 0, len(all)+1)
 	for name, body := range all {
-		e := Entry{name, version, body}
+		e := Entry{Name: name, Version: version, Body: body}
 		if body == nil && isForgettable(name, changes) {
 			e = withDeletionDate(e, now)
 		}
@@ -227,7 +228,7 @@ func (s *Store) Initialize(set *rules.Set, b Birth) (bool, error) {
 		}
 		set = s.supportedByAll(withoutTables(set))
 		inForce = set
-		if _, tracked := s.entries.find(trackedRecord); !tracked {
+		if _, tracked := s.entries.Find(trackedRecord); !tracked {
 			initial = append(initial, initialEntry(trackedRecord, asJSON(true)))
 		}
 		initial = appendInitial(initial, set)
@@ -251,7 +252,7 @@ func appendInitial(entries []Entry, set *rules.Set) []Entry {
 	for name, body := range set.Entities() {
 		e := initialEntry(name, body)
 		// Both have one version, so if nodes begin with different rules, both come from the same node.
-		record = Entry{fileRecord(name), e.Version, textSum(body)}.sharingWith(record)
+		record = replicated.Share(Entry{Name: fileRecord(name), Version: e.Version, Body: textSum(body)}, record)
 		entries = append(entries, e, record)
 	}
 	return entries

@@ -1,21 +1,19 @@
-package live
+package replicated
 
-import "github.com/ringlimit/ringlimit/rules"
-
-// journal remembers what a store's digest was before each of its last changes. A
+// journal remembers what a map's digest was before each of its last changes. A
 // node that has one of these digests lacks what changed since, and nothing else:
 // in a cluster that is at one, a change costs what changed and not the list of
 // all that there is.
-type journal struct {
-	moments []moment
+type journal[N comparable] struct {
+	moments []moment[N]
 	names   int            // in all moments
 	dropped int            // moments, ever
 	places  map[uint64]int // of the digests in moments, plus dropped
 }
 
-type moment struct {
+type moment[N comparable] struct {
 	digest uint64 // before the change
-	names  []rules.EntityName
+	names  []N
 }
 
 // Bounds on a journal. A node that is further behind compares all entries, which takes about as long
@@ -25,37 +23,25 @@ const (
 	maxChanged = 32_768 // names, unless the newest change alone has more
 )
 
-// noteChange notes the entries that have changed a store with this digest. A store with the digest 0 had no entries, and
-// a node with that digest lacks them all, so their names are not needed.
-func (j *journal) noteChange(digest uint64, changed []Entry) {
-	var names []rules.EntityName
-	if digest != 0 {
-		names = make([]rules.EntityName, len(changed))
-		for i, e := range changed {
-			names[i] = e.Name
-		}
-	}
-	j.note(digest, names)
-}
-
-func (j *journal) note(digest uint64, names []rules.EntityName) {
+// note records that the named entries have changed a map that had this digest.
+func (j *journal[N]) note(digest uint64, names []N) {
 	if j.places == nil {
 		j.places = map[uint64]int{}
 	}
 	j.places[digest] = j.dropped + len(j.moments)
-	j.moments = append(j.moments, moment{digest, names})
+	j.moments = append(j.moments, moment[N]{digest, names})
 	j.names += len(names)
 	for len(j.moments) > maxMoments || j.names > maxChanged && len(j.moments) > 1 {
 		delete(j.places, j.moments[0].digest)
 		j.names -= len(j.moments[0].names)
-		j.moments[0] = moment{}
+		j.moments[0] = moment[N]{}
 		j.moments = j.moments[1:]
 		j.dropped++
 	}
 }
 
 // find is the place of a digest; negative: it is not known (any more).
-func (j *journal) find(digest uint64) int {
+func (j *journal[N]) find(digest uint64) int {
 	place, known := j.places[digest]
 	if !known {
 		return -1
@@ -64,8 +50,8 @@ func (j *journal) find(digest uint64) int {
 }
 
 // since names what changed from moment i on.
-func (j *journal) since(i int) map[rules.EntityName]struct{} {
-	changed := map[rules.EntityName]struct{}{}
+func (j *journal[N]) since(i int) map[N]struct{} {
+	changed := map[N]struct{}{}
 	for _, m := range j.moments[i:] {
 		for _, name := range m.names {
 			changed[name] = struct{}{}

@@ -1,4 +1,4 @@
-package live
+package replicated
 
 import (
 	"bytes"
@@ -6,8 +6,6 @@ import (
 	"errors"
 	"io"
 	"iter"
-
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // The file's entries are encoded and decoded one at a time, because package json would need several times the size of
@@ -24,8 +22,8 @@ type entryJSON struct {
 }
 
 // packedEntries yields the entries in the form in which they are stored.
-func packedEntries(entries []Entry) iter.Seq[Entry] {
-	return func(yield func(Entry) bool) {
+func packedEntries[N comparable, F Format[N]](entries []Entry[N, F]) iter.Seq[Entry[N, F]] {
+	return func(yield func(Entry[N, F]) bool) {
 		for _, e := range entries {
 			if !yield(e.packed()) {
 				return
@@ -35,25 +33,27 @@ func packedEntries(entries []Entry) iter.Seq[Entry] {
 }
 
 // encodeMore returns entries as they are inserted at the end of the array.
-func encodeMore(entries []Entry) []byte {
+func encodeMore[N comparable, F Format[N]](entries []Entry[N, F]) []byte {
 	var array bytes.Buffer
-	_ = encodeTo(&array, packedEntries(entries)) // a Buffer does not fail
-	more := bytes.TrimSuffix(array.Bytes(), []byte(arrayEnd))
+	_ = Encode(&array, packedEntries(entries)) // a Buffer does not fail
+	more := bytes.TrimSuffix(array.Bytes(), []byte(ArrayEnd))
 	more[0] = ',' // in place of the opening bracket
 	return more
 }
 
-// encodeTo writes one JSON array with a line for each entry of the lists.
-func encodeTo(w io.Writer, lists ...iter.Seq[Entry]) error {
+// Encode writes one JSON array with a line for each entry of the lists. The entries must be packed.
+func Encode[N comparable, F Format[N]](w io.Writer, lists ...iter.Seq[Entry[N, F]]) error {
 	var line bytes.Buffer
 	enc := json.NewEncoder(&line)
 	enc.SetEscapeHTML(false)
+	var format F
 	var j entryJSON
 	var body string
 	before, end := "[\n", "[\n]\n"
 	for _, list := range lists {
 		for e := range list {
-			j = entryJSON{string(e.Name.Kind), e.Name.Name, e.Version.Count, e.Version.Node, nil}
+			kind, key := format.Split(e.Name)
+			j = entryJSON{kind, key, e.Version.Count, e.Version.Node, nil}
 			if e.Body != nil {
 				body = string(e.Body)
 				j.Body = &body
@@ -64,7 +64,7 @@ func encodeTo(w io.Writer, lists ...iter.Seq[Entry]) error {
 			if _, err := w.Write(line.Bytes()[:line.Len()-len("\n")]); err != nil {
 				return err
 			}
-			before, end = ",\n", arrayEnd
+			before, end = ",\n", ArrayEnd
 		}
 	}
 	_, err := io.WriteString(w, end)
@@ -73,19 +73,19 @@ func encodeTo(w io.Writer, lists ...iter.Seq[Entry]) error {
 
 var errNotAnArray = errors.New("it is not one JSON array")
 
-// decode returns the entries of a JSON array.
-func decode(content []byte) ([]Entry, error) {
+// Decode returns the entries of a JSON array.
+func Decode[N comparable, F Format[N]](content []byte) ([]Entry[N, F], error) {
 	dec := json.NewDecoder(bytes.NewReader(content))
 	first, err := dec.Token()
 	if err != nil {
 		return nil, err
 	}
-	var entries []Entry
+	var entries []Entry[N, F]
 	switch first {
 	case nil: // an empty list
 	case json.Delim('['):
 		lines := bytes.Count(content, []byte("}\n")) + bytes.Count(content, []byte("},\n"))
-		if entries, err = decodeItems(dec, lines); err != nil {
+		if entries, err = decodeItems[N, F](dec, lines); err != nil {
 			return nil, err
 		}
 	default:
@@ -98,23 +98,24 @@ func decode(content []byte) ([]Entry, error) {
 }
 
 // decodeItems reads the rest of an array, which probably has this many items.
-func decodeItems(dec *json.Decoder, expected int) ([]Entry, error) {
-	entries := make([]Entry, 0, min(expected, maxFileEntries))
+func decodeItems[N comparable, F Format[N]](dec *json.Decoder, expected int) ([]Entry[N, F], error) {
+	entries := make([]Entry[N, F], 0, min(expected, maxFileEntries))
+	var format F
 	var j entryJSON
-	var previous Entry
+	var previous Entry[N, F]
 	for dec.More() {
 		j = entryJSON{}
 		if err := dec.Decode(&j); err != nil {
 			return nil, err
 		}
-		e := Entry{Name: rules.EntityName{Kind: rules.EntityKind(j.Kind), Name: j.Name}, Version: Version{j.Count, j.Node}}
+		e := Entry[N, F]{Name: format.Join(j.Kind, j.Name), Version: Version{j.Count, j.Node}}
 		if j.Body != nil {
 			e.Body = []byte(*j.Body)
 		}
 		if err := e.Check(); err != nil {
 			return nil, err
 		}
-		previous = e.sharingWith(previous)
+		previous = Share(e, previous)
 		entries = append(entries, previous)
 	}
 	if _, err := dec.Token(); err != nil {
