@@ -15,31 +15,6 @@ func (n *Node) newNamer() *rules.Namer {
 	return rules.NewNamer(n.cfg.Names, n.newborn().NamingKey)
 }
 
-// learnNames has clients counted by the names that they have in this node's cluster. It comes before
-// namingKey says that these are known.
-func (n *Node) learnNames(key [16]byte) {
-	if n.namer == nil {
-		return
-	}
-	n.configuring.Lock()
-	defer n.configuring.Unlock()
-	if n.namer.SetKey(key) {
-		n.rules.Rename(n.forRequests(n.configured)) // which has entries of clients with secret keys
-	}
-}
-
-// forRequests is the Set for requests as this node's servers make them.
-func (n *Node) forRequests(set *rules.Set) *rules.Set {
-	if n.cfg.IgnorePathCase {
-		set = set.IgnoringPathCase()
-	}
-	set = set.HashingNames(n.namer)
-	if n.cfg.Identity == nil {
-		return set // the default is the same for both
-	}
-	return set.WithIPv6Prefix(n.cfg.Identity.IPv6Prefix())
-}
-
 // warningOfNames says that other members count clients by no name that this node counts them by; "":
 // there are none.
 func (n *Node) warningOfNames() string {

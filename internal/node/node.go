@@ -22,6 +22,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/internal/node/budget"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
+	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/reports"
@@ -45,6 +46,7 @@ import (
 type Node struct {
 	*engine.Engine // decides requests
 	*usage.View    // reads and resets usage
+	*rulebook.Book // reads and changes rules
 
 	cfg        Config
 	self       membership.Member // name, boot and addresses; its state is the driver's
@@ -96,8 +98,6 @@ type Node struct {
 	listOutdated  chan struct{}                   // signals that the list may have to change
 
 	learning    sync.Mutex // held to change the naming key
-	configuring sync.Mutex // held to change configured
-	configured  *rules.Set // what this node was configured with last
 	toldOfNames string     // see logNames
 
 	joiner        *joiner

@@ -43,7 +43,7 @@ func (n *Node) learnBirth() {
 	}
 	n.shareFormerNames(b.NamingKey)
 	if b != *n.birth.Load() {
-		n.learnNames(b.NamingKey)
+		n.LearnNames(b.NamingKey)
 		n.birth.Store(&b)
 		signal(n.listOutdated)
 	}

@@ -14,8 +14,6 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/borrow"
 	"github.com/ringlimit/ringlimit/region"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/live"
 )
 
 // Region is ringlimit.Region, which says what the fields are for.
@@ -133,36 +131,4 @@ func (n *Node) partOf(rule *limit.Rule) *limit.Rule {
 		return rule
 	}
 	return n.regions.Part(rule)
-}
-
-// Regions is the list of regions as it was written, and its entity tag; false when there is none.
-func (n *Node) Regions() (body []byte, etag string, ok bool) { return n.rules.Entity(regionList()) }
-
-// PutRegions replaces the list of regions.
-func (n *Node) PutRegions(body []byte, p live.Precondition) (Written, error) {
-	if set, err := new(rules.Set).With(map[rules.EntityName][]byte{regionList(): body}); err == nil {
-		if err := n.checkListed(set); err != nil {
-			return Written{}, err
-		}
-	}
-	return n.put(regionList(), body, p)
-}
-
-// checkListed refuses a list that lacks this region, as a misspelt one does. The region would have no part, and
-// wait for one that does not exist.
-func (n *Node) checkListed(set *rules.Set) error {
-	own, list := n.cfg.Region.Name, set.Regions()
-	if own == "" || len(list) == 0 || slices.ContainsFunc(list, func(r rules.Region) bool { return r.Name == own }) {
-		return nil
-	}
-	return &rules.Error{Problems: []rules.Problem{{
-		File: regionList().String(), Line: 1, Column: 1, Field: own, Text: "is missing, but it is this cluster's region; to retire the region, set weight: 0",
-	}}}
-}
-
-// DeleteRegions deletes the list of regions.
-func (n *Node) DeleteRegions(p live.Precondition) (Written, error) { return n.delete(regionList(), p) }
-
-func regionList() rules.EntityName {
-	return rules.EntityName{Kind: rules.RegionsEntity, Name: rules.RegionList}
 }

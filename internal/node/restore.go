@@ -81,7 +81,7 @@ func (r *restore) run(ctx context.Context) error {
 		return fmt.Errorf("the counters are only partly restored, and it is safe to try again: %w", err)
 	}
 	r.result.Expired = r.upload.Counters - merged
-	_, err = n.commit(nil, n.rules.NoteRestoreEnded)
+	_, err = n.CommitRules(nil, n.rules.NoteRestoreEnded)
 	return err
 }
 

@@ -69,30 +69,16 @@ func (n *Node) adoptNaming(change namingChange) ([]rules.Change, error) {
 		return nil, err
 	}
 	n.shareFormerNames(change.to.Key)
-	made, err := n.rehashConfigured(change.to.Key)
+	made, err := n.RehashConfigured(change.to.Key)
 	n.birth.Store(&live.Birth{Seed: seed, NamingKey: change.to.Key})
 	signal(n.listOutdated)
 	return made, err
 }
 
-// rehashConfigured is like learnNames, but writes the renamed entries of the rule file at once. Otherwise they would
-// not apply for a moment, and would then overwrite the restored entries.
-func (n *Node) rehashConfigured(key live.NamingKey) ([]rules.Change, error) {
-	n.configuring.Lock()
-	defer n.configuring.Unlock()
-	n.namer.SetKey(key)
-	if !n.configured.HasSecrets() {
-		return nil, nil
-	}
-	return n.rules.Configure(n.forRequests(n.configured))
-}
-
 // checkHashedEntries refuses to replace the naming key if an entry would stop applying. That is the case for a hashed
 // entry that comes neither from the rule file nor from the backup, because nobody knows its key.
 func (n *Node) checkHashedEntries(saved map[rules.EntityName][]byte) error {
-	n.configuring.Lock()
-	configured := n.forRequests(n.configured)
-	n.configuring.Unlock()
+	configured := n.ConfiguredRules()
 	for name, body := range n.Rules().Entities() {
 		isHashed := hashedName.MatchString(name.Name) || name.Kind.IsList() && hashedName.Match(body)
 		if !isHashed || saved[name] != nil {
@@ -118,7 +104,7 @@ func (n *Node) prolongReplacedKey(ctx context.Context, change namingChange) erro
 	}
 	change.to = &live.Naming{Key: change.to.Key, Former: []live.FormerKey{{Key: change.from, Until: until}}}
 	change.from = change.to.Key
-	_, err = n.commit(nil, func() error {
+	_, err = n.CommitRules(nil, func() error {
 		_, err := n.adoptNaming(change)
 		return err
 	})

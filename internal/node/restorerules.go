@@ -20,7 +20,7 @@ func (r *restore) restoreRules(ctx context.Context) error {
 		return err
 	}
 	write := n.rules.By(author.Of(ctx), func() error { return r.writeRules(naming) })
-	confirmation, err := n.commit(ctx.Done(), write)
+	confirmation, err := n.CommitRules(ctx.Done(), write)
 	if err != nil || len(r.result.Changes) > 0 {
 		n.metrics.RuleChange(err)
 	}
@@ -54,7 +54,7 @@ func (r *restore) planRules(naming namingChange) (writes bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if err := n.checkListed(after); err != nil {
+	if err := n.CheckRegion(after); err != nil {
 		return false, err
 	}
 	report := consequence.Of(before, after, now)

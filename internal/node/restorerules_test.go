@@ -64,10 +64,11 @@ func (s *site) changeCustomers() {
 	if _, err := n.PutClient("acme", []byte(`{"tier":"pro"}`), live.Precondition{}); err != nil {
 		s.t.Fatal(err)
 	}
-	for _, name := range []rules.EntityName{{Kind: rules.ClientEntity, Name: "gone"}, {Kind: rules.BlockedEntity, Name: "client=late"}} {
-		if _, err := n.delete(name, live.Precondition{}); err != nil {
-			s.t.Fatal(err)
-		}
+	if _, err := n.DeleteClient("gone", live.Precondition{}); err != nil {
+		s.t.Fatal(err)
+	}
+	if _, err := n.DeleteListEntry(rules.EntityName{Kind: rules.BlockedEntity, Name: "client=late"}, live.Precondition{}); err != nil {
+		s.t.Fatal(err)
 	}
 }
 

@@ -515,3 +515,11 @@ func TestChangesAreRefusedWithTheirReason(t *testing.T) {
 		}
 	})
 }
+
+func tierOf(name string) rules.EntityName {
+	return rules.EntityName{Kind: rules.TierEntity, Name: name}
+}
+
+func regionList() rules.EntityName {
+	return rules.EntityName{Kind: rules.RegionsEntity, Name: rules.RegionList}
+}

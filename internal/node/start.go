@@ -110,7 +110,6 @@ func newNode(cfg Config) (*Node, error) {
 	}
 	n.place = owner.NewPlace(owner.Seed(cmp.Or(n.birth.Load().Seed, n.secrets.birth.Seed)))
 	n.namer = n.newNamer()
-	n.configured = cfg.Rules
 	n.rules = n.newRules()
 	bytes := cfg.budget()
 	n.alarm = newMemoryAlarm(&n.cfg)
@@ -151,6 +150,7 @@ func newNode(cfg Config) (*Node, error) {
 		n.metrics.Unregister()
 		return nil
 	})
+	n.Book = n.newBook()
 	n.hashRuleLabels(n.Rules())
 	n.recorder = n.newRecorder()
 	if cfg.DataDir != "" {

@@ -1,54 +1,52 @@
-package node
+package rulebook
 
 import (
-	"time"
-
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"
 )
 
 // ListEntry returns an entry of blocked or exempt and its entity tag, or false if there is no such entry.
-func (n *Node) ListEntry(name rules.EntityName) (body []byte, etag string, ok bool) {
-	stored, err := n.Rules().FindListEntry(name)
+func (b *Book) ListEntry(name rules.EntityName) (body []byte, etag string, ok bool) {
+	stored, err := b.Rules().FindListEntry(name)
 	if err != nil {
 		return nil, "", false
 	}
-	return n.rules.Entity(stored)
+	return b.rules.Entity(stored)
 }
 
 // Bans returns the active bans of an entry of blocked.
-func (n *Node) Bans(name rules.EntityName) []rules.Ban {
-	stored, err := n.Rules().FindListEntry(name)
+func (b *Book) Bans(name rules.EntityName) []rules.Ban {
+	stored, err := b.Rules().FindListEntry(name)
 	if err != nil {
 		return nil
 	}
-	return n.rules.Bans(stored, time.Unix(0, n.clock.Now()))
+	return b.rules.Bans(stored, b.now())
 }
 
 // PutListEntry adds or replaces an entry of blocked or exempt.
-func (n *Node) PutListEntry(name rules.EntityName, body []byte, p live.Precondition) (Written, error) {
-	entry, err := n.Rules().PlaceListEntry(name, body)
-	if err == nil && entry.Expired(time.Unix(0, n.clock.Now())) { // it would silently end an active entry
+func (b *Book) PutListEntry(name rules.EntityName, body []byte, p live.Precondition) (Written, error) {
+	entry, err := b.Rules().PlaceListEntry(name, body)
+	if err == nil && entry.Expired(b.now()) { // it would silently end an active entry
 		text := "is in the past; give a later time, or delete the entry"
 		err = &rules.Error{Problems: []rules.Problem{{File: string(name.Kind), Line: 1, Column: 1, Field: "until", Text: text}}}
 	}
 	if err != nil {
 		if !p.DryRun {
-			n.metrics.RuleChange(err)
+			b.metrics.RuleChange(err)
 		}
 		return Written{}, err
 	}
 	stored, canonical := entry.Entity(name.Kind)
-	return n.put(stored, canonical, p)
+	return b.put(stored, canonical, p)
 }
 
 // DeleteListEntry deletes an entry of blocked or exempt.
-func (n *Node) DeleteListEntry(name rules.EntityName, p live.Precondition) (Written, error) {
-	stored, err := n.Rules().FindListEntry(name)
+func (b *Book) DeleteListEntry(name rules.EntityName, p live.Precondition) (Written, error) {
+	stored, err := b.Rules().FindListEntry(name)
 	if err != nil {
 		return Written{}, err
 	}
-	return n.write(p, func() (Written, error) { return n.deleteHere(entryToDelete(n.rules.Store(), name, stored, p), p) })
+	return b.write(p, func() (Written, error) { return b.deleteHere(entryToDelete(b.rules.Store(), name, stored, p), p) })
 }
 
 // entryToDelete returns the stored name of a list entry, or its name in plain text.
@@ -62,7 +60,7 @@ func entryToDelete(store *live.Store, name, stored rules.EntityName, p live.Prec
 	return stored
 }
 
-// ChangedBlocks is the result of [Node.ChangeBlocks].
+// ChangedBlocks is the result of [Book.ChangeBlocks].
 type ChangedBlocks struct {
 	Counts rules.BlockCounts
 	Reason string
@@ -75,24 +73,24 @@ type ChangedBlocks struct {
 }
 
 // ChangeBlocks makes the change in the JSON form of a [rules.BlockChange].
-func (n *Node) ChangeBlocks(author string, body []byte, abandoned <-chan struct{}) (changed ChangedBlocks, err error) {
-	now := time.Unix(0, n.clock.Now())
+func (b *Book) ChangeBlocks(author string, body []byte, abandoned <-chan struct{}) (changed ChangedBlocks, err error) {
+	now := b.now()
 	change, err := rules.ParseBlockChange(body, now)
 	if err != nil {
-		n.metrics.RuleChange(err)
+		b.metrics.RuleChange(err)
 		return changed, err
 	}
 	changed.Reason = change.Reason
 	changed.DryRun = change.DryRun
-	changed.Lockouts = rules.Lockouts(change.Add, rules.ListEntries(n.Rules(), rules.ExemptEntity), now)
+	changed.Lockouts = rules.Lockouts(change.Add, rules.ListEntries(b.Rules(), rules.ExemptEntity), now)
 	if change.DryRun {
-		changed.Counts, changed.Examples, err = n.rules.PreviewBlocks(change, now)
+		changed.Counts, changed.Examples, err = b.rules.PreviewBlocks(change, now)
 		return changed, err
 	}
-	changed.Confirmation, err = n.commit(abandoned, n.rules.By(author, func() (err error) {
-		changed.Counts, err = n.rules.ChangeBlocks(change, now)
+	changed.Confirmation, err = b.CommitRules(abandoned, b.rules.By(author, func() (err error) {
+		changed.Counts, err = b.rules.ChangeBlocks(change, now)
 		return err
 	}))
-	n.metrics.RuleChange(err)
+	b.metrics.RuleChange(err)
 	return changed, err
 }

@@ -1,0 +1,89 @@
+package rulebook
+
+import (
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/rules/live"
+)
+
+// TierJSON is the rules of one tier; false when there is no such tier.
+func (b *Book) TierJSON(tier string) ([]byte, bool) { return b.rules.Shared().TierJSON(tier) }
+
+// Limits is a tier's rules as they were written, and their entity tag; false when there
+// is no such tier.
+func (b *Book) Limits(tier string) (body []byte, etag string, ok bool) {
+	return b.rules.Entity(tierOf(tier))
+}
+
+// PutLimits replaces a tier, or sets one rule of it.
+func (b *Book) PutLimits(tier string, body []byte, p live.Precondition) (Written, error) {
+	return b.put(tierOf(tier), body, p)
+}
+
+// DeleteLimits deletes a tier that no client is in.
+func (b *Book) DeleteLimits(tier string, p live.Precondition) (Written, error) {
+	return b.delete(tierOf(tier), p)
+}
+
+func tierOf(name string) rules.EntityName {
+	return rules.EntityName{Kind: rules.TierEntity, Name: name}
+}
+
+// Client is a client's own rules and tier as they were written, and their entity tag;
+// false when it has none.
+func (b *Book) Client(id string) (body []byte, etag string, ok bool) {
+	return b.rules.Entity(b.Rules().EntryOf(id))
+}
+
+// PutClient replaces a client's tier and rules.
+func (b *Book) PutClient(id string, body []byte, p live.Precondition) (Written, error) {
+	return b.write(p, func() (Written, error) {
+		name, body, err := b.Rules().PlaceClient(id, body)
+		if err != nil {
+			return Written{}, err
+		}
+		return b.putHere(name, body, p)
+	})
+}
+
+// DeleteClient deletes a client's entry.
+func (b *Book) DeleteClient(id string, p live.Precondition) (Written, error) {
+	return b.write(p, func() (Written, error) { return b.deleteHere(b.Rules().EntryOf(id), p) })
+}
+
+// Account returns an account's entry and its entity tag. It returns false if there is none.
+func (b *Book) Account(name string) (body []byte, etag string, ok bool) {
+	return b.rules.Entity(accountOf(name))
+}
+
+// PutAccount replaces an account's entry.
+func (b *Book) PutAccount(name string, body []byte, p live.Precondition) (Written, error) {
+	return b.put(accountOf(name), body, p)
+}
+
+// DeleteAccount deletes an account's entry.
+func (b *Book) DeleteAccount(name string, p live.Precondition) (Written, error) {
+	return b.delete(accountOf(name), p)
+}
+
+func accountOf(name string) rules.EntityName {
+	return rules.EntityName{Kind: rules.AccountEntity, Name: name}
+}
+
+// Domain is a domain's entries as they were written, and their entity tag; false when there is none.
+func (b *Book) Domain(name string) (body []byte, etag string, ok bool) {
+	return b.rules.Entity(domainOf(name))
+}
+
+// PutDomain replaces a domain.
+func (b *Book) PutDomain(name string, body []byte, p live.Precondition) (Written, error) {
+	return b.put(domainOf(name), body, p)
+}
+
+// DeleteDomain deletes a domain.
+func (b *Book) DeleteDomain(name string, p live.Precondition) (Written, error) {
+	return b.delete(domainOf(name), p)
+}
+
+func domainOf(name string) rules.EntityName {
+	return rules.EntityName{Kind: rules.DomainEntity, Name: name}
+}
