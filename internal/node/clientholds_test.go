@@ -183,6 +183,7 @@ func TestClientsHoldsOutliveTheirNode(t *testing.T) {
 
 // The nodes live on, and must neither keep nor charge what has moved.
 func TestClientsHoldsOutliveTheirStreams(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	withClient(t, func(t *testing.T, s *served) {
 		holds := s.fill()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -41,6 +42,7 @@ tiers:
 
 // A copy of the last node's disk, taken as soon as the others have left, has all usage.
 func TestCountersAreOnDiskAfterAScaleDown(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	for _, durability := range []string{"disk", "auto"} {
 		t.Run(durability, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -25,6 +26,7 @@ tiers:
 
 // The reset names no tier, and the owner has seen no usage because the fallback report has yet to arrive.
 func TestAResetCoversUnreportedUsageInOtherTiers(t *testing.T) {
+	longtest.Skip(t)
 	for tier, reset := range map[string]struct{ key, rule string }{
 		"pro":     {key: "alice"},
 		"plus":    {key: "alice", rule: "joint"},
@@ -81,6 +83,7 @@ tiers:
 }
 
 func TestResetsWithManyTiersLeaveOtherClientsAlone(t *testing.T) {
+	longtest.Skip(t)
 	bubble.Test(t, func(t *testing.T) {
 		var text strings.Builder
 		text.WriteString("tiers:\n  default: []\n")
@@ -131,6 +134,7 @@ func TestAChangeOfSeedDoesNotUndoAReset(t *testing.T) {
 
 // The reporter is cut off during the resets, and the nodes that own the counters in the end have missed them too.
 func TestANewOwnerLearnsOfTheResetsThatItHasMissed(t *testing.T) {
+	longtest.Skip(t)
 	for name, resetAndMove := range map[string]func(t *testing.T, m *memory, owners []*Node, reset func()) []*Node{
 		"a rolling restart": func(t *testing.T, m *memory, owners []*Node, reset func()) (successors []*Node) {
 			// The member that has run the longest after the restarts has missed the resets.

@@ -6,11 +6,13 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // The owner is cut off until the others have taken over, but returns before it would decide on its own.
 func TestAFencedOwnerUndoesNoReset(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()

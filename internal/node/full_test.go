@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
@@ -58,7 +59,7 @@ func TestFullNodeKeepsServingNewClients(t *testing.T) {
 		tier("deny", limit.FixedWindow, limit.FailDeny),
 		rules.Tier("slots", rules.AtOnce("r", 6)),
 	)
-	for _, size := range []int{1, 2} {
+	for _, size := range longtest.Size([]int{1}, []int{1, 2}) {
 		bubble.Test(t, func(t *testing.T) {
 			m, log := newMemory(), new(logged)
 			var nodes []*Node
@@ -150,6 +151,7 @@ func onceOrDeny() *rules.Set {
 }
 
 func TestSmallNodesAcceptAllCountersOfLargerNodes(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		const keys, small = 500, 64 << 10

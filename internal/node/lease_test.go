@@ -113,6 +113,7 @@ func crashes(t *testing.T, m *memory, n *Node) {
 }
 
 func TestARefusedRequestLeavesLeasesAsTheyWere(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
@@ -131,6 +132,7 @@ func TestARefusedRequestLeavesLeasesAsTheyWere(t *testing.T) {
 
 // Alice's counter is lent to two nodes when a reset without a tier arrives.
 func TestAResetWithoutATierWorksWithLeases(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	const lendable = leasedLimit / 50
 	total := rules.Rule{Name: "total", Algorithm: limit.FixedWindow, Limit: leasedLimit, Window: 100_000 * time.Hour}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 	"github.com/ringlimit/ringlimit/rules/live"
@@ -64,6 +65,7 @@ func TestResetsWorkBesideAHigherLevel(t *testing.T) {
 // A replica merges to the higher count unless a mark says that units were refunded. So the refund survives the
 // hand-over only if both levels keep the mark.
 func TestRefundsLastBesideAHigherLevel(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	for leaver := range 2 {
 		bubble.Test(t, func(t *testing.T) {
@@ -89,6 +91,7 @@ func TestRefundsLastBesideAHigherLevel(t *testing.T) {
 }
 
 func TestBillingDaysWorkBesideAHigherLevel(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := mixedCluster(t)
@@ -162,6 +165,7 @@ func TestAnOutdatedNodeIsTurnedAway(t *testing.T) {
 
 // Two new nodes outnumber the outdated node, but a second cluster would give out every limit again.
 func TestNodesWaitWhileAnOutdatedClusterServes(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, monthlyRules)

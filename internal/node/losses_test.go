@@ -96,6 +96,7 @@ func (c *lossyCluster) wantRefusal(reason string) {
 }
 
 func TestListingFailsUntilALostDiskReturns(t *testing.T) {
+	longtest.Skip(t)
 	withLossyCluster(t, 4, nil, func(c *lossyCluster) {
 		c.crash(2, 3)
 		c.wantRefusal("")

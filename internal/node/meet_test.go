@@ -214,6 +214,7 @@ tiers:
 
 // The clusters hash keys differently. A client keeps what it has used in either of them.
 func TestHashedNamesOfClustersThatMeet(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, parseRules(t, hashedRules), 1, func(cfg *Config) { cfg.Names = rules.HashedNames })

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -155,6 +156,7 @@ func TestStartUnderTheNameOfALaterProcess(t *testing.T) {
 // While a node is cut off, a replacement starts under its name and leaves again. Gossip never shows the
 // replacement to the node, but the other members remember it, and ignore earlier processes of that name.
 func TestANodeReturnsAfterItsReplacementHasLeft(t *testing.T) {
+	longtest.Skip(t)
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		set := parseRules(t, eachAlgorithm)

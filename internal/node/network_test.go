@@ -293,6 +293,7 @@ func TestBrokenLinkIsShownAndHeals(t *testing.T) {
 }
 
 func TestBlockedGossipPortIsShownAndHarmless(t *testing.T) {
+	longtest.Skip(t)
 	withFaultyCluster(t, 3, nil, func(t *testing.T, c *faultyCluster) {
 		c.gossip.Cut(func(from, to string) bool { return hostOf(from) == host(2) || hostOf(to) == host(2) })
 		time.Sleep(90 * time.Second) // longer than addresses are usually kept
