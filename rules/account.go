@@ -4,21 +4,15 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // An account is a customer with several keys. An account rule counts by account and not by client, so all keys
 // share its counters. A request gets the account rules of its account's tier, and the other rules of its key's tier.
 
-var accountProperty = property{kind: byAccount, label: "account"}
-
-// isAccountRule reports whether a rule with this `by` is an account rule.
-func isAccountRule(by []property) bool {
-	return slices.Contains(by, accountProperty) && !slices.ContainsFunc(by, isClient)
-}
-
 func (p *plan) countsByAccount() bool {
-	return slices.ContainsFunc(p.rules, func(r *rule) bool { return slices.Contains(r.by, accountProperty) })
+	return slices.ContainsFunc(p.rules, func(r *rule) bool { return slices.Contains(r.by, schema.AccountProperty) })
 }
 
 // AccountOf returns the request's account: the one in its client's entry, or else the one in its attributes. It
@@ -152,5 +146,5 @@ func accountOfCounter(counter []byte) string {
 	if clientOfCounter(counter) != "" {
 		return ""
 	}
-	return valueInCounter(counter, byAccount)
+	return valueInCounter(counter, schema.ByAccount)
 }

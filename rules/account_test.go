@@ -216,10 +216,10 @@ func TestLawOverridesEnd(t *testing.T) {
 			case 0:
 				ends[key] = rapid.IntRange(1, 6).Draw(t, "end")
 				body := fmt.Appendf(nil, `{"overrides":{"r":{"limit":9,"until":%q}},"rules":[]}`, at(ends[key]).Format(time.RFC3339))
-				set, _ = set.WithLenient(map[EntityName][]byte{{ClientEntity, key}: body})
+				set, _ = set.WithLenient(map[EntityName][]byte{{Kind: ClientEntity, Name: key}: body})
 			case 1:
 				delete(ends, key)
-				set, _ = set.WithLenient(map[EntityName][]byte{{ClientEntity, key}: nil})
+				set, _ = set.WithLenient(map[EntityName][]byte{{Kind: ClientEntity, Name: key}: nil})
 			case 2:
 				if changes := Diff(set, set.At(at(hour))); len(changes) > 0 {
 					t.Fatalf("the time changes the rules: %v", changes)
@@ -287,7 +287,7 @@ func TestMistakesWithAccounts(t *testing.T) {
 		}
 	}
 	set := parseAccounts(t, accountsFile)
-	if _, err := set.With(map[EntityName][]byte{{TierEntity, "pro"}: nil}); !strings.Contains(fmt.Sprint(err), `is the tier of "acme"`) {
+	if _, err := set.With(map[EntityName][]byte{{Kind: TierEntity, Name: "pro"}: nil}); !strings.Contains(fmt.Sprint(err), `is the tier of "acme"`) {
 		t.Errorf("deleting an account's tier: %v", err)
 	}
 	if got := strings.Join(set.Warnings(), "\n"); !strings.Contains(got, "client/key3: the rules of the tier internal that count by account do not apply") {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -15,9 +16,9 @@ import (
 // requests pass while its owner cannot be reached.
 type addressLimit struct {
 	rule          limit.Rule
-	counterPrefix string     // start of its counters' names, up to the values
-	ruleBy        []property // of the rule beside it
-	valuesAt      int        // offset of the values in the names of that rule's counters
+	counterPrefix string            // start of its counters' names, up to the values
+	ruleBy        []schema.Property // of the rule beside it
+	valuesAt      int               // offset of the values in the names of that rule's counters
 }
 
 const (
@@ -29,21 +30,21 @@ const (
 
 // addressProperty takes the client's place in the counters' names. No rule can count by
 // its label, so no rule has counters with these names.
-var addressProperty = property{kind: byIP, label: "address"}
+var addressProperty = schema.Property{Kind: schema.ByIP, Label: "address"}
 
-// addressLimits returns the limit beside each rule of a tier, nil for a rule without one;
+// addressLimitsOf returns the limit beside each rule of a tier, nil for a rule without one;
 // and nil if no rule has one.
-func (ed *entityDraft) addressLimits() []*addressLimit {
-	if ed.name.Kind != TierEntity {
+func addressLimitsOf(ed *schema.Entity) []*addressLimit {
+	if ed.Name.Kind != TierEntity {
 		return nil
 	}
 	names := map[string]bool{}
-	for _, d := range ed.rules {
-		names[d.name] = true
+	for _, d := range ed.Rules {
+		names[d.Name] = true
 	}
 	var limits []*addressLimit
-	for i, d := range ed.rules {
-		l := d.addressLimit(ed.name)
+	for i, d := range ed.Rules {
+		l := addressLimitOf(d, ed.Name)
 		if l == nil {
 			continue
 		}
@@ -52,50 +53,50 @@ func (ed *entityDraft) addressLimits() []*addressLimit {
 		}
 		names[l.rule.Name] = true
 		if limits == nil {
-			limits = make([]*addressLimit, len(ed.rules))
+			limits = make([]*addressLimit, len(ed.Rules))
 		}
 		limits[i] = l
 	}
 	return limits
 }
 
-// addressLimit returns nil if made-up keys gain a client nothing, or if ten times the
+// addressLimitOf returns nil if made-up keys gain a client nothing, or if ten times the
 // rule's limit is too large for a rule.
-func (d *ruleDraft) addressLimit(of EntityName) *addressLimit {
-	if d.unlimited || d.shadow || d.spec.Limit == 0 || !slices.ContainsFunc(d.by, isClient) {
+func addressLimitOf(d *schema.Rule, of EntityName) *addressLimit {
+	if d.Unlimited || d.Shadow || d.Spec.Limit == 0 || !slices.ContainsFunc(d.By, isClient) {
 		return nil
 	}
 	spec := limit.Spec{
 		Algorithm:  limit.TokenBucket,
-		Limit:      addressFactor * d.spec.Limit,
-		Window:     lengthOf(d.spec),
-		Burst:      addressFactor * max(d.spec.Limit, d.rule.Capacity()),
+		Limit:      addressFactor * d.Spec.Limit,
+		Window:     lengthOf(d.Spec),
+		Burst:      addressFactor * max(d.Spec.Limit, d.Limit.Capacity()),
 		Durability: limit.DurabilityNone,
 	}
-	if d.spec.Algorithm == limit.Concurrency {
+	if d.Spec.Algorithm == limit.Concurrency {
 		spec = limit.Spec{Algorithm: limit.Concurrency, Limit: min(spec.Limit, limit.MaxConcurrency)}
 	}
 	rule, err := limit.NewRule(spec)
 	if err != nil {
 		return nil
 	}
-	rule.Name, rule.Tier, rule.OnFailure, rule.Jitter, rule.Quiet = d.name, of.Name, limit.FailAllow, d.jitter, true
-	rule.PerRequest, rule.Estimate = d.perRequest, d.estimate
-	by := slices.Clone(d.by)
+	rule.Name, rule.Tier, rule.OnFailure, rule.Jitter, rule.Quiet = d.Name, of.Name, limit.FailAllow, d.Jitter, true
+	rule.PerRequest, rule.Estimate = d.PerRequest, d.Estimate
+	by := slices.Clone(d.By)
 	by[slices.IndexFunc(by, isClient)] = addressProperty
-	valuesAt := len(appendNameParts(appendPart(nil, of.Name), d.name, d.spec.Algorithm, d.by))
-	if d.counter != "" {
-		valuesAt = len(d.sharedCounter().prefix)
+	valuesAt := len(appendNameParts(appendPart(nil, of.Name), d.Name, d.Spec.Algorithm, d.By))
+	if d.Counter != "" {
+		valuesAt = len(sharedCounterOf(d).prefix)
 	}
 	return &addressLimit{
 		rule:          *rule,
-		counterPrefix: string(appendNameParts(appendPart(nil, of.Name), d.name, spec.Algorithm, by)),
-		ruleBy:        d.by,
+		counterPrefix: string(appendNameParts(appendPart(nil, of.Name), d.Name, spec.Algorithm, by)),
+		ruleBy:        d.By,
 		valuesAt:      valuesAt,
 	}
 }
 
-func isClient(d property) bool { return d.kind == byClient }
+func isClient(d schema.Property) bool { return d.Kind == schema.ByClient }
 
 // appendCounter appends the name of the address's counter. It has the values of the rule's
 // counter beside it, with the address in the client's place.
@@ -107,7 +108,7 @@ func (l *addressLimit) appendCounter(dst, beside []byte, addr netip.Addr) []byte
 	rest := beside[l.valuesAt:]
 	for _, d := range l.ruleBy {
 		_, behind, _ := cutPart(rest)
-		if d.kind == byClient {
+		if d.Kind == schema.ByClient {
 			dst = appendAddr(dst, addr)
 		} else {
 			dst = append(dst, rest[:len(rest)-len(behind)]...)

@@ -1,6 +1,9 @@
 package rules
 
-import "github.com/ringlimit/ringlimit/limit"
+import (
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/limit"
+)
 
 // CountedAttributes maps each attribute that a rule counts by to the name of one such rule. A rule with
 // by: [account] counts by an attribute unless a client's entry names an account. The map is shared; do not change it.
@@ -23,14 +26,14 @@ func (s *Set) CountedAttributes() map[string]string {
 // addAttributes adds the attributes that the rule counts by. Of several rules, the first by name is kept.
 func (r *rule) addAttributes(to map[string]string, accountsInEntries bool) {
 	for _, d := range r.by {
-		if d.kind == byAccount && !accountsInEntries {
-			d.attribute = limit.AccountAttribute
+		if d.Kind == schema.ByAccount && !accountsInEntries {
+			d.Attribute = limit.AccountAttribute
 		}
-		if d.attribute == "" || r.unlimited {
+		if d.Attribute == "" || r.unlimited {
 			continue
 		}
-		if other, ok := to[d.attribute]; !ok || r.name < other {
-			to[d.attribute] = r.name
+		if other, ok := to[d.Attribute]; !ok || r.name < other {
+			to[d.Attribute] = r.name
 		}
 	}
 }

@@ -109,7 +109,7 @@ func TestManyTiers(t *testing.T) {
 	_, err := Parse("rules.json", []byte(`{"tiers":{`+numbered(MaxTiers+1, empty)+`}}`))
 	checkRefused(t, err, "tiers.t1000: is one too many; at most 1000 tiers are allowed")
 
-	more, again := EntityName{TierEntity, "one-more"}, EntityName{TierEntity, "t0"}
+	more, again := EntityName{Kind: TierEntity, Name: "one-more"}, EntityName{Kind: TierEntity, Name: "t0"}
 	_, err = s.With(map[EntityName][]byte{more: []byte(`{"rules":[]}`)})
 	checkRefused(t, err, "tiers:1:1: would be 1001; at most 1000 are allowed")
 	changed(t, s, map[EntityName][]byte{more: []byte(`{"rules":[]}`), again: nil})

@@ -4,10 +4,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
+	"reflect"
 	"time"
 	"unicode/utf8"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -15,32 +16,32 @@ import (
 // values select the defaults; see docs/rules.md. [PerMinute] and similar functions create common
 // rules.
 type Rule struct {
-	Name         string
-	RoutePattern string
-	By           []string // "client", "account", "ip", "route", "everyone", "attribute NAME"
-	Counter      string   // shares the counters with other rules that have this Counter
-	Algorithm    limit.Algorithm
-	Limit        int64
-	Window       time.Duration
-	Calendar     limit.Calendar // an alternative to Window
-	Timezone     string
-	Starts       limit.Starts
-	Burst        int64
-	NoDelay      bool // delay: false
-	PerRequest   bool // count: requests
-	Estimate     int64
-	BlockFor     time.Duration
-	Unlimited    bool
-	Priority     int
-	Always       bool
-	DenyMissing  bool // on_missing: deny
-	OnFailure    limit.OnFailure
-	Durability   limit.Durability
-	Scope        limit.Scope
-	NoJitter     bool // retry_jitter: none
-	Shadow       bool
+	Name         string           `field:"name"`
+	RoutePattern string           `field:"route_pattern"`
+	By           []string         `field:"by"`      // "client", "account", "ip", "route", "everyone", "attribute NAME"
+	Counter      string           `field:"counter"` // shares the counters with other rules that have this Counter
+	Algorithm    limit.Algorithm  `field:"algorithm"`
+	Limit        int64            `field:"limit"`
+	Window       time.Duration    `field:"window"`
+	Calendar     limit.Calendar   `field:"window"` // an alternative to Window
+	Timezone     string           `field:"timezone"`
+	Starts       limit.Starts     `field:"starts"`
+	Burst        int64            `field:"burst"`
+	NoDelay      bool             `field:"delay" value:"false"`
+	PerRequest   bool             `field:"count" value:"requests"`
+	Estimate     int64            `field:"estimate"`
+	BlockFor     time.Duration    `field:"block_for"`
+	Unlimited    bool             `field:"unlimited"`
+	Priority     int              `field:"priority"`
+	Always       bool             `field:"always"`
+	DenyMissing  bool             `field:"on_missing" value:"deny"`
+	OnFailure    limit.OnFailure  `field:"on_failure"`
+	Durability   limit.Durability `field:"durability"`
+	Scope        limit.Scope      `field:"scope"`
+	NoJitter     bool             `field:"retry_jitter" value:"none"`
+	Shadow       bool             `field:"shadow"`
 
-	Costs map[string]int64 // by route pattern
+	Costs map[string]int64 `field:"costs"` // by route pattern
 }
 
 // Per returns a token bucket rule. A client may use n units at once, and the bucket refills steadily
@@ -99,13 +100,13 @@ type Entry struct {
 // Tier returns the entry for a tier. The rules of [DefaultTier] apply to requests without a tier, and
 // wherever another tier has no matching rule.
 func Tier(name string, rules ...Rule) Entry {
-	return Entry{name: EntityName{TierEntity, name}, rules: rules}
+	return Entry{name: EntityName{Kind: TierEntity, Name: name}, rules: rules}
 }
 
 // Client returns the entry for a client, an IP address or a network. The entry assigns a tier, which
 // may be empty, and rules that apply only to that client.
 func Client(key, tier string, rules ...Rule) Entry {
-	return Entry{name: EntityName{ClientEntity, key}, tier: tier, rules: rules}
+	return Entry{name: EntityName{Kind: ClientEntity, Name: key}, tier: tier, rules: rules}
 }
 
 // New compiles tiers and clients into a Set. The result is the same as that of [Parse] for an
@@ -205,53 +206,46 @@ func (e *Entry) inFile() any {
 	return rules
 }
 
-// fields returns those that do not have their default.
+// fields returns those that do not have their default, by the names in their tags.
 func (r *Rule) fields() object {
 	o := object{"name": r.Name}
-	for _, f := range []struct {
-		name  string
-		given bool
-		value any
-	}{
-		{"route_pattern", r.RoutePattern != "", r.RoutePattern},
-		{"by", len(r.By) > 0, r.By},
-		{"counter", r.Counter != "", r.Counter},
-		{"algorithm", r.Algorithm != 0, r.Algorithm.String()},
-		{"limit", r.Limit != 0 || !r.Unlimited, r.Limit},
-		{"window", r.Window != 0 || r.Calendar != limit.NoCalendar, r.window()},
-		{"timezone", r.Timezone != "", r.Timezone},
-		{"starts", r.Starts != limit.StartsClock, r.Starts.String()},
-		{"burst", r.Burst != 0, r.Burst},
-		{"delay", r.NoDelay, false},
-		{"count", r.PerRequest, count[true]},
-		{"costs", len(r.Costs) > 0, r.Costs},
-		{"estimate", r.Estimate != 0, r.Estimate},
-		{"block_for", r.BlockFor != 0, blockText(r.BlockFor)},
-		{"unlimited", r.Unlimited, true},
-		{"priority", r.Priority != 0, r.Priority},
-		{"always", r.Always, true},
-		{"on_missing", r.DenyMissing, onMissing[true]},
-		{"on_failure", r.OnFailure != limit.FailLocal, r.OnFailure.String()},
-		{"durability", r.Durability != limit.DurabilityAuto, r.Durability.String()},
-		{"scope", r.Scope != limit.ScopeRegion, r.Scope.String()},
-		{"retry_jitter", r.NoJitter, retryJitter[false]},
-		{"shadow", r.Shadow, true},
-	} {
-		if f.given {
-			o[f.name] = f.value
+	if !r.Unlimited {
+		o["limit"] = r.Limit // 0 denies all requests
+	}
+	rule := reflect.ValueOf(r).Elem()
+	for i := range rule.NumField() {
+		if v := rule.Field(i); !isUnset(v) {
+			tag := rule.Type().Field(i).Tag
+			o[tag.Get("field")] = valueInFile(v.Interface(), tag.Get("value"))
 		}
+	}
+	if r.Window != 0 && r.Calendar != limit.NoCalendar { // name both, so that the rule is refused
+		o["window"] = r.Calendar.String() + " " + schema.DurationText(r.Window)
 	}
 	return o
 }
 
-// window names both Calendar and Window if both are given, so that the rule is refused.
-func (r *Rule) window() string {
-	if r.Window == 0 {
-		return r.Calendar.String()
+func isUnset(v reflect.Value) bool {
+	if v.Kind() == reflect.Slice || v.Kind() == reflect.Map {
+		return v.Len() == 0
 	}
-	text := r.Window.String()
-	if r.Window%time.Minute == 0 { // as people write it: 1h, not 1h0m0s
-		text = strings.Replace(strings.TrimSuffix(text, "0s"), "h0m", "h", 1)
+	return v.IsZero()
+}
+
+// valueInFile returns the value of a field of Rule as a rule file has it. If the field is a flag, ifSet may say what it
+// stands for.
+func valueInFile(v any, ifSet string) any {
+	if ifSet == "false" {
+		return false
 	}
-	return strings.TrimSpace(r.Calendar.String() + " " + text)
+	if ifSet != "" {
+		return ifSet
+	}
+	switch v := v.(type) {
+	case time.Duration:
+		return schema.DurationText(v)
+	case fmt.Stringer:
+		return v.String()
+	}
+	return v
 }

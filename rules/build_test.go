@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -73,7 +74,7 @@ func TestRuleHasEveryField(t *testing.T) {
 	}
 	r.By = []string{"ip"}
 	r.Costs = map[string]int64{"/x": 2}
-	if lacking := slices.DeleteFunc(fieldNames(), func(name string) bool { return r.fields()[name] != nil }); len(lacking) > 0 {
+	if lacking := slices.DeleteFunc(schema.FieldNames(), func(name string) bool { return r.fields()[name] != nil }); len(lacking) > 0 {
 		t.Errorf("Rule lacks %v", lacking)
 	}
 }

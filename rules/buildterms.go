@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -61,7 +62,7 @@ func (o *Override) fields() object {
 		fields["until"] = o.Until
 	}
 	if o.Temporary != nil {
-		fields[temporaryField] = o.Temporary.fields()
+		fields[schema.TemporaryField] = o.Temporary.fields()
 	}
 	return fields
 }

@@ -4,8 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/rules/document"
-	"github.com/ringlimit/ringlimit/internal/rules/route"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -28,15 +27,12 @@ func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 		Starts: l.Starts, Burst: l.Burst, Estimate: l.Estimate, OnFailure: l.OnFailure, Durability: l.Durability,
 	}
 	body, _ := json.Marshal(written.fields()) // cannot fail: it has only numbers and strings
-	r := &reader{json: true}
-	ed := &entityDraft{name: EntityName{TierEntity, callerCounters}, patterns: make([]route.Pattern, 1)}
-	if v := r.parseJSON(body, document.MaxEntityValues); v != nil {
-		ed.rules = append(ed.rules, r.readRule(v, "limit"))
+	checked, problems := schema.ReadRule(body, "limit")
+	if len(problems) > 0 {
+		return nil, &limit.InputError{Field: problems[0].Field, Problem: problems[0].Text}
 	}
-	if len(r.problems) > 0 {
-		return nil, &limit.InputError{Field: r.problems[0].Field, Problem: r.problems[0].Text}
-	}
-	return newCallerRule(r.compile(ed), &l), nil
+	tier := &schema.Entity{Name: EntityName{Kind: TierEntity, Name: callerCounters}, Rules: []*schema.Rule{checked}}
+	return newCallerRule(compileEntity(tier), &l), nil
 }
 
 // newCallerRule completes the tier that was compiled from l.

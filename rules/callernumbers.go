@@ -1,27 +1,30 @@
 package rules
 
-import "github.com/ringlimit/ringlimit/limit"
+import (
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/limit"
+)
 
 // WithNumbers returns the same as [CompileCallerLimit], but is several times faster. The limit l may differ from the
 // limit that c was compiled from only in Limit, Burst and Estimate.
 func (c *CallerRule) WithNumbers(l limit.CallerLimit) (*CallerRule, error) {
 	like := c.Rule()
-	d := ruleDraft{name: like.Name, by: byClientOnly, spec: like.Spec, onFailure: like.OnFailure, jitter: like.Jitter, estimate: l.Estimate}
-	d.spec.Algorithm = l.Algorithm // like may be an exact log
-	d.spec.Limit = l.Limit
-	d.spec.Burst = l.Burst
+	d := &schema.Rule{Name: like.Name, By: c.tier.rules[0].by, Spec: like.Spec, OnFailure: like.OnFailure, Jitter: like.Jitter, Estimate: l.Estimate}
+	d.Spec.Algorithm = l.Algorithm // like may be an exact log
+	d.Spec.Limit = l.Limit
+	d.Spec.Burst = l.Burst
 	var err error
-	d.rule, err = like.WithSpec(d.spec)
+	d.Limit, err = like.WithSpec(d.Spec)
 	needsChecks := l.Estimate != like.Estimate || l.Limit == 0
 	if err != nil || needsChecks {
 		return CompileCallerLimit(l)
 	}
 
-	name := EntityName{TierEntity, callerCounters}
+	name := EntityName{Kind: TierEntity, Name: callerCounters}
 	tier := c.tier
-	tier.limits = []limit.Rule{d.limit(name)}
+	tier.limits = []limit.Rule{limitOf(d, name)}
 	tier.origin = &origin{counterPrefixes: c.tier.counterPrefixes}
-	if backstop := d.addressLimit(name); backstop != nil {
+	if backstop := addressLimitOf(d, name); backstop != nil {
 		backstop.rule.Name += addressSuffix
 		tier.byAddress = []*addressLimit{backstop}
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // With returns a copy of the Set with some tiers and clients changed. Each value in changes is a new
@@ -33,7 +34,7 @@ func withChecked(s *Set, changes, newOverrides map[EntityName][]byte) (*Set, err
 			next.checkSize(s), next.checkListSizes(s))
 	}
 	if len(problems) > 0 {
-		return nil, newError(problems)
+		return nil, schema.NewError(problems)
 	}
 	return next, nil
 }
@@ -53,7 +54,7 @@ func (s *Set) WithLenient(changes map[EntityName][]byte) (next *Set, warnings []
 		e := next.get(name)
 		if e.exists() && e.origin != s.get(name).origin {
 			for _, m := range e.foreignPatterns {
-				warnings = append(warnings, m.warning())
+				warnings = append(warnings, m.Warning())
 			}
 		}
 	}
@@ -91,7 +92,7 @@ func (s *Set) apply(names []EntityName, changes map[EntityName][]byte) (next *Se
 
 // compile compiles a body, unless a customer has the same rules.
 func (s *Set) compile(name EntityName, body []byte) (entity, []Problem) {
-	if name.Kind.IsCustomer() && name.problem() == "" {
+	if name.Kind.IsCustomer() && schema.NameProblem(name) == "" {
 		if e, ok := s.customers(name.Kind).compiled(body); ok {
 			return e, nil
 		}
@@ -146,7 +147,7 @@ func (s *Set) checkTiers(before *Set, names []EntityName, changes map[EntityName
 		e := s.get(name)
 		switch {
 		case name.Kind.IsCustomer() && e.exists() && e.tierName() != "" && !s.tiers[e.tierName()].exists():
-			problems = append(problems, Problem{File: name.label(), Line: 1, Column: 1, Field: "tier",
+			problems = append(problems, Problem{File: schema.Label(name), Line: 1, Column: 1, Field: "tier",
 				Text: fmt.Sprintf("%q is unknown; %s", e.tierName(), s.tierList)})
 		case name.Kind == TierEntity:
 			problems = append(problems, leftInTier(name, ClientEntity, clients[name.Name], changes)...)
@@ -158,12 +159,12 @@ func (s *Set) checkTiers(before *Set, names []EntityName, changes map[EntityName
 
 // leftInTier returns a problem if a deleted tier has members that the changes leave alone. It overwrites members.
 func leftInTier(tier EntityName, kind EntityKind, members []string, changes map[EntityName][]byte) []Problem {
-	left := slices.DeleteFunc(members, func(name string) bool { return changes[EntityName{kind, name}] != nil })
+	left := slices.DeleteFunc(members, func(name string) bool { return changes[EntityName{Kind: kind, Name: name}] != nil })
 	if len(left) == 0 {
 		return nil
 	}
 	text := fmt.Sprintf("is the tier of %.64q and %d more %ss; move them to another tier first", slices.Min(left), len(left)-1, kind)
-	return []Problem{{File: tier.label(), Line: 1, Column: 1, Text: text}}
+	return []Problem{{File: schema.Label(tier), Line: 1, Column: 1, Text: text}}
 }
 
 // checkSize refuses changes that make the Set too large. A Set that is too large already, which

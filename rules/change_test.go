@@ -12,8 +12,8 @@ import (
 
 const countTen = `"algorithm":"token_bucket","limit":10,"window":"60s"`
 
-func tierName(name string) EntityName { return EntityName{TierEntity, name} }
-func clientName(id string) EntityName { return EntityName{ClientEntity, id} }
+func tierName(name string) EntityName { return EntityName{Kind: TierEntity, Name: name} }
+func clientName(id string) EntityName { return EntityName{Kind: ClientEntity, Name: id} }
 
 // changed returns the Set after changes that must be valid.
 func changed(t failer, s *Set, changes map[EntityName][]byte) *Set {
@@ -87,7 +87,7 @@ func TestWithRefuses(t *testing.T) {
 		{clientName(""), `{"rules":[]}`, "is empty"},
 		{clientName("d"), `{"tier":"gold"}`, `client/d:1:1: tier: "gold" is unknown; expected one of: free`},
 		{clientName("d"), `{}`, "is empty; give the client"},
-		{EntityName{"node", "x"}, `{}`, "is not a tier, client or domain"},
+		{EntityName{Kind: "node", Name: "x"}, `{}`, "is not a tier, client or domain"},
 	}
 	for _, tt := range tests {
 		next, err := s.With(map[EntityName][]byte{tt.name: []byte(tt.body)})

@@ -84,8 +84,8 @@ func drawChange(t *rapid.T, m *model, kinds [][]modelRule) func(*Set) *Set {
 	changes := map[EntityName][]byte{}
 	for range rapid.IntRange(1, 4).Draw(t, "at once") {
 		name := rapid.SampledFrom([]EntityName{
-			{TierEntity, DefaultTier}, {TierEntity, "free"}, {TierEntity, "other"},
-			{ClientEntity, "a"}, {ClientEntity, "b"}, {ClientEntity, "c"},
+			{Kind: TierEntity, Name: DefaultTier}, {Kind: TierEntity, Name: "free"}, {Kind: TierEntity, Name: "other"},
+			{Kind: ClientEntity, Name: "a"}, {Kind: ClientEntity, Name: "b"}, {Kind: ClientEntity, Name: "c"},
 		}).Draw(t, "entity")
 		if rapid.IntRange(0, 4).Draw(t, "delete") == 0 {
 			changes[name] = nil

@@ -9,7 +9,7 @@ import (
 func TestLoggedChangesAreBounded(t *testing.T) {
 	var log strings.Builder
 	LogChanges(slog.New(slog.NewTextHandler(&log, nil)), "me", []Change{
-		{Entity: EntityName{TierEntity, "free"}, Rule: "all", Field: "limit", From: "1", To: "2"},
+		{Entity: EntityName{Kind: TierEntity, Name: "free"}, Rule: "all", Field: "limit", From: "1", To: "2"},
 		{To: strings.Repeat("é", maxLogged)},
 	})
 	short, long, _ := strings.Cut(log.String(), "\n")

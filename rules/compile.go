@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/rules/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
@@ -34,7 +35,7 @@ type origin struct {
 	regions         []Region           // of their list
 	listed          *listEntry         // of an entry of blocked or exempt
 	warnings        []string
-	foreignPatterns []foreignPattern // route patterns in the syntax of another gateway
+	foreignPatterns []schema.ForeignPattern // route patterns in the syntax of another gateway
 }
 
 func (e entity) exists() bool { return e.plan != nil }
@@ -66,7 +67,7 @@ func (e entity) counting(yield func(r *limit.Rule, denyMissing bool) bool) {
 // immutable. Entities that differ only in their limits share a plan, so ten thousand
 // clients with a limit each need few plans, which stay in the processor's caches.
 type plan struct {
-	dims   []dimension
+	dims   []schema.Dimension
 	levels [2]level // the most specific first
 	inline inlineRule
 	rules  []*rule // in the file's order
@@ -82,7 +83,7 @@ type plan struct {
 // inlineRule holds a plan's first rule and dimension inside the plan. Most clients have only one,
 // and choosing it then reads one piece of memory instead of several in turn.
 type inlineRule struct {
-	dims  [1]dimension
+	dims  [1]schema.Dimension
 	plain [1]*rule
 	rule  rule
 }
@@ -114,9 +115,9 @@ type rule struct {
 	unlimited    bool
 	onlyByClient bool // it counts by the client and nothing else
 	always       bool
-	ofAccount    bool // see isAccountRule
+	ofAccount    bool // see schema.IsAccountRule
 
-	by        []property
+	by        []schema.Property
 	nameParts string // the part of its counter names that appendNameParts makes
 	pattern   string // as written; empty: none
 	name      string
@@ -155,60 +156,60 @@ func flags(list ...bool) (set byte) {
 	return set
 }
 
-// compile compiles a draft without problems.
-func (r *reader) compile(ed *entityDraft) entity {
-	switch ed.name.Kind {
+// compileBody reads and compiles the body of an entity. See Set.IgnoringPathCase for ignoreCase.
+func compileBody(name EntityName, body []byte, ignoreCase bool) (entity, []Problem) {
+	ed, problems := schema.ReadBody(name, body, ignoreCase)
+	if len(problems) > 0 {
+		return entity{}, problems
+	}
+	return compileEntity(ed), nil
+}
+
+// compileEntity compiles an entity that package schema has checked. The plan of a domain or of the regions has no rules.
+func compileEntity(ed *schema.Entity) entity {
+	switch ed.Name.Kind {
 	case DomainEntity:
-		return ed.compileDomain()
+		domain := descriptor.NewDomain(ed.Name.Name, ed.Entries)
+		return entity{plan: new(plan), origin: &origin{template: ed.Template, domain: domain, warnings: ed.Warnings}}
 	case RegionsEntity:
-		return ed.compileRegions()
+		return entity{plan: new(plan), origin: &origin{template: ed.Template, regions: ed.Regions}}
 	case BlockedEntity, ExemptEntity:
-		return ed.compileListEntry()
+		return compileListEntry(ed)
 	}
-	tier := ed.tier
-	if ed.name.Kind == TierEntity {
-		tier = ed.name.Name
+	tier := ed.Tier
+	if ed.Name.Kind == TierEntity {
+		tier = ed.Name.Name
 	}
-	e := entity{plan: ed.plan(), limits: make([]limit.Rule, len(ed.rules)), tier: unique.Make(tier), origin: &origin{template: ed.render(), secret: ed.secret}}
-	e.counterPrefixes, e.byAddress = counterPrefixes(ed.name, e.rules), ed.addressLimits()
-	e.terms = ed.terms()
-	e.account = ed.account
-	for i, d := range ed.rules {
-		if !d.unlimited {
-			if d.counter == "" || slices.ContainsFunc(d.by, isClient) { // otherwise clients share the counter
-				d.rule = onBillingDay(d.rule, ed.billingDay)
+	e := entity{plan: compilePlan(ed), limits: make([]limit.Rule, len(ed.Rules)), tier: unique.Make(tier), origin: &origin{template: ed.Template, secret: ed.Secret}}
+	e.counterPrefixes, e.byAddress = counterPrefixes(ed.Name, e.rules), addressLimitsOf(ed)
+	e.terms = compileTerms(ed)
+	e.account = ed.Account
+	for i, d := range ed.Rules {
+		if !d.Unlimited {
+			if d.Counter == "" || slices.ContainsFunc(d.By, isClient) { // otherwise clients share the counter
+				d.Limit = onBillingDay(d.Limit, ed.BillingDay)
 			}
-			e.limits[i] = d.limit(ed.name)
+			e.limits[i] = limitOf(d, ed.Name)
 		}
 	}
-	for _, m := range ed.foreignPatterns {
-		e.foreignPatterns = append(e.foreignPatterns, m)
-		e.warnings = append(e.warnings, m.warning())
-	}
-	before := len(r.warnings)
-	ed.warn(&e)
-	for _, w := range r.warnings[before:] {
-		e.warnings = append(e.warnings, w.String())
-	}
+	e.foreignPatterns = ed.ForeignPatterns
+	e.warnings = ed.Warnings
 	return e
 }
 
-// plan compiles everything but the limits.
-func (ed *entityDraft) plan() *plan {
-	p := &plan{client: ed.name.Kind == ClientEntity, hasTerms: ed.hasTerms(), hasAccount: ed.account != ""}
+// compilePlan compiles everything but the limits.
+func compilePlan(ed *schema.Entity) *plan {
+	p := &plan{client: ed.Name.Kind == ClientEntity, hasTerms: hasTerms(ed), hasAccount: ed.Account != ""}
 	p.dims = p.inline.dims[:0]
-	p.levels[levelOf(ed.name, "")].plain = p.inline.plain[:0]
+	p.levels[levelOf(ed.Name, "")].plain = p.inline.plain[:0]
 	texts := map[string]int32{}
-	for i, d := range ed.rules {
-		if ed.ignoreCase {
-			ed.patterns[i] = ed.patterns[i].ToLower()
-		}
+	for i, d := range ed.Rules {
 		c := p.newRule()
-		*c = d.compile()
-		c.costs = d.compileCosts(ed.ignoreCase)
-		c.index, c.patternID = int32(i), numberOf(texts, ed.patterns[i].Text)
-		c.dim, c.level = p.dimensionIndex(d.dimension()), levelOf(ed.name, d.pattern)
-		p.levels[c.level].add(c, ed.patterns[i])
+		*c = compileRule(d)
+		c.costs = compileCosts(d.Costs)
+		c.index, c.patternID = int32(i), numberOf(texts, d.Pattern.Text)
+		c.dim, c.level = p.dimensionIndex(d.Dimension), levelOf(ed.Name, d.RoutePattern)
+		p.levels[c.level].add(c, d.Pattern)
 		p.rules = append(p.rules, c)
 		if c.ofAccount {
 			p.accountDims |= 1 << c.dim
@@ -232,7 +233,7 @@ func (e *entity) levelNames() [2]string {
 }
 
 func levelOf(name EntityName, pattern string) uint8 {
-	if pattern == "" && name != (EntityName{TierEntity, DefaultTier}) {
+	if pattern == "" && name != (EntityName{Kind: TierEntity, Name: DefaultTier}) {
 		return 1
 	}
 	return 0
@@ -248,7 +249,7 @@ func numberOf(texts map[string]int32, text string) int32 {
 }
 
 // dimensionIndex returns the index of a dimension in the plan, and adds it if it is new.
-func (p *plan) dimensionIndex(dim dimension) uint8 {
+func (p *plan) dimensionIndex(dim schema.Dimension) uint8 {
 	i := slices.Index(p.dims, dim)
 	if i < 0 {
 		i = len(p.dims)
@@ -307,25 +308,27 @@ func (p *plan) markTopPriority() {
 	}
 }
 
-// compile returns the rule without its place in the plan.
-func (d *ruleDraft) compile() rule {
+// compileRule returns the rule without its place in the plan.
+func compileRule(d *schema.Rule) rule {
 	return rule{
-		name: d.name, pattern: d.pattern, by: d.by, priority: d.priority,
-		shadow: d.shadow, denyMissing: d.deny, unlimited: d.unlimited, always: d.always,
-		onlyByClient: len(d.by) == 1 && d.by[0].kind == byClient,
-		nameParts:    string(appendNameParts(nil, d.name, d.spec.Algorithm, d.by)),
-		shared:       d.sharedCounter(),
-		ofAccount:    isAccountRule(d.by),
+		name: d.Name, pattern: d.RoutePattern, by: d.By, priority: d.Priority,
+		shadow: d.Shadow, denyMissing: d.DenyMissing, unlimited: d.Unlimited, always: d.Always,
+		onlyByClient: len(d.By) == 1 && d.By[0].Kind == schema.ByClient,
+		nameParts:    string(appendNameParts(nil, d.Name, d.Spec.Algorithm, d.By)),
+		shared:       sharedCounterOf(d),
+		ofAccount:    schema.IsAccountRule(d.By),
 	}
 }
 
-// limit returns the rule's limit, complete with the fields that limit.NewRule does not set.
-func (d *ruleDraft) limit(of EntityName) limit.Rule {
-	l := *d.rule
-	l.Name, l.Tier, l.OnFailure, l.Jitter, l.Shadow = d.name, ruleTier(of), d.onFailure, d.jitter, d.shadow
-	l.PerRequest, l.Estimate = d.perRequest, d.estimate
-	l.PerAddress = isAddressRule(d.by)
-	d.addBlock(&l)
+// limitOf returns the rule's limit, complete with the fields that limit.NewRule does not set.
+func limitOf(d *schema.Rule, of EntityName) limit.Rule {
+	l := *d.Limit
+	l.Name, l.Tier, l.OnFailure, l.Jitter, l.Shadow = d.Name, ruleTier(of), d.OnFailure, d.Jitter, d.Shadow
+	l.PerRequest, l.Estimate = d.PerRequest, d.Estimate
+	l.PerAddress = schema.IsAddressRule(d.By)
+	if d.BlockFor > 0 {
+		_ = l.SetBlockFor(d.BlockFor) // package schema has reported any error
+	}
 	return l
 }
 
@@ -336,33 +339,4 @@ func ruleTier(of EntityName) string {
 		return ""
 	}
 	return of.Name
-}
-
-// warn warns of what is allowed but probably a mistake.
-func (ed *entityDraft) warn(e *entity) {
-	for i, d := range ed.rules {
-		d.warnOfSmallCounter()
-		d.warnOfHighCosts()
-		d.warnOfMethodLists(ed.patterns[i])
-		for k, other := range e.rules {
-			if k != i && e.rules[i].whyWithoutEffect(other) != "" {
-				d.warn(d.start, d.path, "%s", e.rules[i].whyWithoutEffect(other))
-				break
-			}
-		}
-	}
-}
-
-// whyWithoutEffect says why the rule has no effect beside the other one, or returns "".
-func (r *rule) whyWithoutEffect(other *rule) string {
-	if other.dim != r.dim || other.level != r.level || other.patternID != r.patternID {
-		return ""
-	}
-	switch {
-	case other.priority > r.priority && (r.shadow || !other.shadow):
-		return "never applies: " + quoteName(other) + " has the same route_pattern and by, and a higher priority"
-	case other.priority == r.priority && r.unlimited && !other.unlimited && !other.shadow:
-		return "lifts no limit: " + quoteName(other) + " has the same route_pattern, by and priority, and still applies"
-	}
-	return ""
 }

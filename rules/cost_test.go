@@ -77,7 +77,7 @@ func TestIndexesFollowChanges(t *testing.T) {
 			for range rapid.IntRange(1, 3).Draw(t, "changes") {
 				switch rapid.IntRange(0, 5).Draw(t, "kind") {
 				case 0:
-					changes[EntityName{RegionsEntity, RegionList}] = rapid.SampledFrom(regionBodies).Draw(t, "body")
+					changes[EntityName{Kind: RegionsEntity, Name: RegionList}] = rapid.SampledFrom(regionBodies).Draw(t, "body")
 				case 1:
 					name := rapid.SampledFrom([]string{"pro", "free", "default", "Default"}).Draw(t, "tier")
 					changes[tierName(name)] = rapid.SampledFrom(tierBodies).Draw(t, "body")

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 
 	"github.com/ringlimit/ringlimit/internal/rules/route"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -23,11 +24,11 @@ import (
 
 // appendNameParts appends the parts from the rule's name to the end of the labels. Tiers and
 // clients with equal rules share them.
-func appendNameParts(dst []byte, rule string, algorithm limit.Algorithm, by []property) []byte {
+func appendNameParts(dst []byte, rule string, algorithm limit.Algorithm, by []schema.Property) []byte {
 	dst = appendPart(dst, rule)
 	dst = appendPart(dst, algorithm.String())
 	for _, d := range by {
-		dst = appendPart(dst, d.label)
+		dst = appendPart(dst, d.Label)
 	}
 	return appendPart(dst, "")
 }
@@ -115,7 +116,7 @@ func (q *search) firstMissing(r *rule) string {
 	}
 	for i := range r.by {
 		if d := &r.by[i]; !q.has(r, d) {
-			return d.label
+			return d.Label
 		}
 	}
 	return ""
@@ -124,31 +125,31 @@ func (q *search) firstMissing(r *rule) string {
 // has reports whether the request has the property. An empty value counts as one.
 // Requests without it have no counter: in a shared one, strangers would use up each
 // other's budget.
-func (q *search) has(r *rule, d *property) bool {
-	switch d.kind {
-	case byClient:
+func (q *search) has(r *rule, d *schema.Property) bool {
+	switch d.Kind {
+	case schema.ByClient:
 		return q.req.Key != ""
-	case byIP:
+	case schema.ByIP:
 		return q.req.IP.IsValid()
-	case byRoute:
+	case schema.ByRoute:
 		return r.pattern != "" || q.req.Route != ""
-	case byEveryone:
+	case schema.ByEveryone:
 		return true
-	case byAccount:
+	case schema.ByAccount:
 		return q.account != ""
 	}
-	_, ok := q.req.Attributes[d.attribute]
+	_, ok := q.req.Attributes[d.Attribute]
 	return ok
 }
 
 // appendValue appends the request's value of a property.
-func (q *search) appendValue(dst []byte, r *rule, d *property) []byte {
-	switch d.kind {
-	case byClient:
+func (q *search) appendValue(dst []byte, r *rule, d *schema.Property) []byte {
+	switch d.Kind {
+	case schema.ByClient:
 		return q.appendClient(dst)
-	case byIP:
+	case schema.ByIP:
 		return appendAddr(dst, q.req.IP)
-	case byRoute:
+	case schema.ByRoute:
 		if r.pattern != "" {
 			return appendPart(dst, r.pattern)
 		}
@@ -156,12 +157,12 @@ func (q *search) appendValue(dst []byte, r *rule, d *property) []byte {
 			return appendPart(dst, sampledRoute)
 		}
 		return appendRoute(dst, q.parsedRoute())
-	case byEveryone:
-		return appendPart(dst, d.label)
-	case byAccount:
+	case schema.ByEveryone:
+		return appendPart(dst, d.Label)
+	case schema.ByAccount:
 		return appendPart(dst, q.account)
 	}
-	return appendPart(dst, q.req.Attributes[d.attribute])
+	return appendPart(dst, q.req.Attributes[d.Attribute])
 }
 
 // appendAddr appends the 4 or 16 bytes of an address. An IPv4 address mapped to IPv6 is
@@ -210,19 +211,19 @@ func DescribeCounter(name []byte) (CounterName, error) {
 		return CounterName{}, errCounterName
 	}
 	described := CounterName{Of: c, Rule: rule}
-	if c == (EntityName{TierEntity, sharedTier}) {
+	if c == (EntityName{Kind: TierEntity, Name: sharedTier}) {
 		described = CounterName{Rule: rule, Shared: true}
 	}
 	for _, d := range by {
 		described.ByAddress = described.ByAddress || d == addressProperty
 		value, behind, ok := cutPart(rest)
-		if ok && d.kind == byIP {
+		if ok && d.Kind == schema.ByIP {
 			value, ok = addrText(value)
 		}
 		if !ok {
 			return CounterName{}, errCounterName
 		}
-		if d == accountProperty && isAccountRule(by) {
+		if d == schema.AccountProperty && schema.IsAccountRule(by) {
 			described.Account = value
 		}
 		described.Values, rest = append(described.Values, value), behind
@@ -240,21 +241,21 @@ func cutEntity(name []byte) (of EntityName, rest []byte, ok bool) {
 		return EntityName{Kind: CallerEntity}, rest, ok
 	}
 	if !ok || tier != "" {
-		return EntityName{TierEntity, tier}, rest, ok
+		return EntityName{Kind: TierEntity, Name: tier}, rest, ok
 	}
 	id, rest, ok := cutPart(rest)
-	return EntityName{ClientEntity, id}, rest, ok && id != ""
+	return EntityName{Kind: ClientEntity, Name: id}, rest, ok && id != ""
 }
 
 // cutLabels parses the labels up to the empty part that ends them.
-func cutLabels(name []byte) (by []property, rest []byte, ok bool) {
+func cutLabels(name []byte) (by []schema.Property, rest []byte, ok bool) {
 	for len(by) <= MaxDimensions {
 		label, rest, ok := cutPart(name)
 		if !ok || label == "" {
 			return by, rest, ok && len(by) > 0
 		}
-		d, problem := parseProperty(label)
-		if label == addressProperty.label {
+		d, problem := schema.ParseProperty(label)
+		if label == addressProperty.Label {
 			d, problem = addressProperty, ""
 		}
 		if problem != "" {

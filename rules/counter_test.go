@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -80,7 +81,7 @@ func TestDescribeCounter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := drawTuple(t)
 		d, err := DescribeCounter([]byte(c.counter(t)))
-		if err != nil || d.Of != (EntityName{TierEntity, c.tier}) || d.Rule != c.rule || !slices.Equal(d.Values, c.values) {
+		if err != nil || d.Of != (EntityName{Kind: TierEntity, Name: c.tier}) || d.Rule != c.rule || !slices.Equal(d.Values, c.values) {
 			t.Fatalf("%+v is described as %+v, %v", c, d, err)
 		}
 	})
@@ -181,7 +182,7 @@ tiers:
 }
 
 func TestDescribeRefuses(t *testing.T) {
-	good := appendNameParts(appendPart([]byte(nil), "t"), "r", limit.TokenBucket, []property{{kind: byIP, label: "ip"}})
+	good := appendNameParts(appendPart([]byte(nil), "t"), "r", limit.TokenBucket, []schema.Property{{Kind: schema.ByIP, Label: "ip"}})
 	good = appendPart(good, "\xc0\x00\x02\x01")
 	if _, err := DescribeCounter(good); err != nil {
 		t.Fatal(err)

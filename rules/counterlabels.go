@@ -8,7 +8,7 @@ func CounterLabels(name []byte) (labels []string) {
 	_, rest, _ = cutPart(rest) // the algorithm
 	by, _, _ := cutLabels(rest)
 	for _, d := range by {
-		labels = append(labels, d.label)
+		labels = append(labels, d.Label)
 	}
 	return labels
 }

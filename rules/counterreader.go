@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -71,7 +72,7 @@ type counterParts struct {
 	rule      string
 	prefix    []byte // the name up to the values
 	nameParts []byte // the prefix without the tier or client
-	by        []property
+	by        []schema.Property
 }
 
 // Read describes a counter that was last charged under the rule stored. It returns false if no rule counts
@@ -118,33 +119,33 @@ func cutCounter(name []byte) (parts counterParts, ok bool) {
 }
 
 // readValues reads the values of the properties, and returns what follows them.
-func (c *Counted) readValues(by []property, values []byte) (rest []byte, ok bool) {
+func (c *Counted) readValues(by []schema.Property, values []byte) (rest []byte, ok bool) {
 	for _, p := range by {
 		var value string
 		value, values, ok = cutPart(values)
 		if !ok {
 			return nil, false
 		}
-		if p.kind == byIP {
+		if p.Kind == schema.ByIP {
 			value, _ = addrText(value)
 		}
 		switch {
-		case p.kind == byClient:
+		case p.Kind == schema.ByClient:
 			c.Client = value
-		case p.kind == byAccount:
+		case p.Kind == schema.ByAccount:
 			c.Account = value
-		case p.kind == byEveryone:
+		case p.Kind == schema.ByEveryone:
 		case c.Others == nil:
-			c.Others = map[string]string{p.label: value}
+			c.Others = map[string]string{p.Label: value}
 		default:
-			c.Others[p.label] = value
+			c.Others[p.Label] = value
 		}
 	}
 	return values, true
 }
 
 // IsBackstop reports whether the counter is that of a per-IP backstop.
-func (c *Counted) IsBackstop() bool { return c.Others[addressProperty.label] != "" }
+func (c *Counted) IsBackstop() bool { return c.Others[addressProperty.Label] != "" }
 
 // currentRule returns the rule that charges a counter now, with the overrides and the billing day of its
 // client, or nil.
@@ -164,7 +165,7 @@ func (r *CounterReader) currentRule(counter []byte, parts *counterParts, stored 
 
 // namedRule is currentRule for a counter that is named after an existing rule or `counter`.
 func (r *CounterReader) namedRule(counter []byte, parts *counterParts, stored *limit.Rule) *limit.Rule {
-	if parts.of == (EntityName{TierEntity, sharedTier}) {
+	if parts.of == (EntityName{Kind: TierEntity, Name: sharedTier}) {
 		return r.sharingRule(counter, parts.prefix, stored)
 	}
 	e := r.set.get(parts.of)
@@ -243,7 +244,7 @@ func (r *CounterReader) Request(c *Counted) limit.Request {
 	if key, known := r.keysByHash[c.Client]; known {
 		req.Key, req.Secret = key, true
 	}
-	if text := cmp.Or(c.Others["ip"], c.Others[addressProperty.label]); text != "" {
+	if text := cmp.Or(c.Others["ip"], c.Others[addressProperty.Label]); text != "" {
 		req.IP, _ = netip.ParseAddr(text) // readValues has formatted it
 	}
 	if c.Account != "" {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -194,7 +195,7 @@ func (s *Set) hasRuleWithID(later *limit.Rule, id limit.RuleID, entry entity) bo
 // have the same windows.
 func highestGlobal(candidates []*limit.Rule) (highest *limit.Rule) {
 	for _, r := range candidates {
-		if r.Scope != limit.ScopeGlobal || !sameWindows(r, candidates[0]) {
+		if r.Scope != limit.ScopeGlobal || !schema.SameWindows(r, candidates[0]) {
 			return nil
 		}
 		if highest == nil || r.Capacity() > highest.Capacity() {

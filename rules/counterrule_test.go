@@ -11,7 +11,7 @@ func TestGlobalRuleOfFindsTheRuleOfACounter(t *testing.T) {
 	body := []byte(`{"rules":[
 		{"name":"burst","by":["ip"],"algorithm":"token_bucket","limit":5,"window":"1s"},
 		{"name":"quota","scope":"global","algorithm":"fixed_window","limit":500,"window":"month"}]}`)
-	set, err := new(Set).With(map[EntityName][]byte{{TierEntity, "default"}: body, {ClientEntity, "alice"}: body})
+	set, err := new(Set).With(map[EntityName][]byte{{Kind: TierEntity, Name: "default"}: body, {Kind: ClientEntity, Name: "alice"}: body})
 	if err != nil {
 		t.Fatal(err)
 	}

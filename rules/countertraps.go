@@ -1,6 +1,10 @@
 package rules
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+)
 
 // counterUse is a tier's rule that has a `counter`.
 type counterUse struct {
@@ -27,7 +31,7 @@ func (s *Set) counterTraps(only string) (warnings []string) {
 			involved := only == "" || only == name.Name || only == first.tier.tierName()
 			if text := use.mismatch(first); involved && text != "" {
 				warnings = append(warnings, fmt.Sprintf("%s: the rule %q has the same counter as the rule %q of the tier %s, but %s",
-					name.label(), r.name, first.rule.name, first.tier.tierName(), text))
+					schema.Label(name), r.name, first.rule.name, first.tier.tierName(), text))
 			}
 		}
 	}

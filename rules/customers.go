@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
 	"github.com/ringlimit/ringlimit/internal/rules/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // customers holds the clients or the accounts of a Set, and returns them as entities.
@@ -70,7 +71,7 @@ func (c *customers) compiled(body []byte) (e entity, ok bool) {
 		return entity{}, false
 	}
 	template, account, ok := customer.CutAccount(body)
-	if !ok || account != "" && accountProblem(account) != "" {
+	if !ok || account != "" && schema.NameProblem(EntityName{Kind: AccountEntity, Name: account}) != "" {
 		return entity{}, false
 	}
 	profile := c.table.Shared(template)

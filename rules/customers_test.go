@@ -11,10 +11,11 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-func accountName(name string) EntityName { return EntityName{AccountEntity, name} }
+func accountName(name string) EntityName { return EntityName{Kind: AccountEntity, Name: name} }
 
 // tiersOfAccountsFile has the tiers of accountsFile.
 func tiersOfAccountsFile() string {
@@ -56,7 +57,7 @@ func TestLawSharedCustomersMatchAsIfAlone(t *testing.T) {
 			name, body := accountName(account), []byte(rapid.SampledFrom(accountBodies).Draw(t, "body"))
 			if rapid.Bool().Draw(t, "key") {
 				name = clientName(rapid.SampledFrom(keys).Draw(t, "id"))
-				body = fmt.Appendf(nil, rapid.SampledFrom(clientBodies).Draw(t, "body"), encode(account))
+				body = fmt.Appendf(nil, rapid.SampledFrom(clientBodies).Draw(t, "body"), schema.Encode(account))
 			}
 			if rapid.IntRange(0, 5).Draw(t, "delete") == 0 {
 				body = nil

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -75,7 +76,7 @@ func (c Customer) Overrides() []CustomerOverride {
 	}
 	var all []CustomerOverride
 	for o := range c.terms.activeOverrides {
-		described := CustomerOverride{Rule: o.name, Until: o.Until, Text: o.text()}
+		described := CustomerOverride{Rule: o.Name, Until: o.Until, Text: overrideText(o)}
 		if o.Limit != nil {
 			described.Limit = new(*o.Limit)
 		}
@@ -86,10 +87,10 @@ func (c Customer) Overrides() []CustomerOverride {
 
 var overrideWords = strings.NewReplacer(`{`, "", `}`, "", `"`, "", `:`, " ", `,`, ", ")
 
-// text lists the fields that the override changes.
-func (o *override) text() string {
-	fields := o.overrideJSON
+// overrideText lists the fields that the override changes.
+func overrideText(o *schema.Override) string {
+	fields := o.OverrideJSON
 	fields.Until = time.Time{}
 	fields.Temporary = nil
-	return overrideWords.Replace(string(encode(fields)))
+	return overrideWords.Replace(string(schema.Encode(fields)))
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/rules/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
@@ -24,7 +25,7 @@ type Change struct {
 
 // String returns one line, like "tier/free: charges.limit: 100 -> 200".
 func (c Change) String() string {
-	at := c.Entity.label()
+	at := schema.Label(c.Entity)
 	if path := strings.Join(slices.DeleteFunc([]string{c.Rule, c.Field}, func(s string) bool { return s == "" }), "."); path != "" {
 		at += ": " + path
 	}
@@ -35,15 +36,6 @@ func (c Change) String() string {
 		return fmt.Sprintf("%s: removed: %s", at, c.From)
 	}
 	return fmt.Sprintf("%s: %s -> %s", at, c.From, c.To)
-}
-
-// MarshalText returns the name in the form "tier/free".
-func (n EntityName) MarshalText() ([]byte, error) { return []byte(n.String()), nil }
-
-// UnmarshalText parses what MarshalText returns.
-func (n *EntityName) UnmarshalText(text []byte) (err error) {
-	*n, err = ParseEntityName(string(text))
-	return err
 }
 
 // Diff returns the changes from one Set to another. Tiers come before clients, and both are sorted by
@@ -66,26 +58,26 @@ func Changed(from, to *Set) iter.Seq[EntityName] {
 	return func(yield func(EntityName) bool) {
 		for _, kind := range []EntityKind{TierEntity, DomainEntity, RegionsEntity} {
 			for name, e := range from.of(kind) {
-				if to.of(kind)[name].origin != e.origin && !yield(EntityName{kind, name}) {
+				if to.of(kind)[name].origin != e.origin && !yield(EntityName{Kind: kind, Name: name}) {
 					return
 				}
 			}
 			for name := range to.of(kind) {
-				if !from.of(kind)[name].exists() && !yield(EntityName{kind, name}) {
+				if !from.of(kind)[name].exists() && !yield(EntityName{Kind: kind, Name: name}) {
 					return
 				}
 			}
 		}
 		for _, kind := range customerKinds {
 			for id := range customer.Changed(&from.customers(kind).table, &to.customers(kind).table) {
-				if !yield(EntityName{kind, id}) {
+				if !yield(EntityName{Kind: kind, Name: id}) {
 					return
 				}
 			}
 		}
 		for _, kind := range listKinds {
 			for name := range to.list(kind).changedSince(from.list(kind)) {
-				if !yield(EntityName{kind, name}) {
+				if !yield(EntityName{Kind: kind, Name: name}) {
 					return
 				}
 			}
@@ -146,7 +138,7 @@ func diffTerms(n EntityName, a, b decodedBody) (changes []Change) {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(a.Overrides)), maps.Keys(b.Overrides))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		for _, field := range slices.Concat(overridable, []string{"until", temporaryField}) {
+		for _, field := range slices.Concat(schema.OverridableFields(), []string{"until", schema.TemporaryField}) {
 			if was, is := string(a.Overrides[name][field]), string(b.Overrides[name][field]); was != is {
 				changes = append(changes, Change{n, "", "overrides." + name + "." + field, was, is})
 			}
@@ -159,7 +151,7 @@ func quoteTier(tier string) string {
 	if tier == "" {
 		return ""
 	}
-	return string(encode(tier))
+	return string(schema.Encode(tier))
 }
 
 // decodedBody is a canonical body, decoded to be compared.
@@ -193,7 +185,7 @@ func flatten(d *descriptor.Domain) decodedBody {
 	for e := range d.Entries() {
 		alone := *e
 		alone.Entries = nil
-		s.at[e.Path()], s.names, s.Rules = len(s.names), append(s.names, e.Path()), append(s.Rules, encode(alone))
+		s.at[e.Path()], s.names, s.Rules = len(s.names), append(s.names, e.Path()), append(s.Rules, schema.Encode(alone))
 	}
 	return s
 }
@@ -206,7 +198,7 @@ func (s *decodedBody) order(other decodedBody) string {
 			common = append(common, name)
 		}
 	}
-	return string(encode(common))
+	return string(schema.Encode(common))
 }
 
 func diffRule(n EntityName, name string, from, to json.RawMessage) (changes []Change) {
@@ -215,7 +207,7 @@ func diffRule(n EntityName, name string, from, to json.RawMessage) (changes []Ch
 	}
 	var a, b map[string]json.RawMessage
 	_, _ = json.Unmarshal(from, &a), json.Unmarshal(to, &b)
-	for _, field := range append(fieldNames(), entryFields...) {
+	for _, field := range append(schema.FieldNames(), schema.DomainEntryFields()...) {
 		if was, is := string(a[field]), string(b[field]); was != is {
 			changes = append(changes, Change{n, name, field, was, is})
 		}

@@ -7,6 +7,9 @@
 // rate limit service. A Set stores those domains alongside its tiers and clients, and package
 // descriptor matches requests against them.
 //
+// The rule language itself is read and checked by an internal package, schema. Some types here, such as
+// [EntityName] and [Problem], are aliases of its types.
+//
 // [Set.Match] finds the limits of a request without allocating, in five steps:
 //
 //  1. Normalize the method and path as net/http.ServeMux does. If other servers would

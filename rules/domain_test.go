@@ -43,7 +43,7 @@ func TestDomainFile(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if body, _ := set.Entity(EntityName{DomainEntity, "web"}); string(body) != want {
+		if body, _ := set.Entity(EntityName{Kind: DomainEntity, Name: "web"}); string(body) != want {
 			t.Errorf("%s", body)
 		}
 		if w := set.Warnings(); len(w) != 4 || !strings.Contains(w[0], "second YAML document") || !strings.Contains(w[1], "f:7:58: unit: appears twice") || !strings.Contains(w[3], "f:6:5: descriptors[0].unit: has no effect") {

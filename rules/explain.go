@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -101,7 +102,7 @@ type explainer struct {
 	Explanation
 	q       *search
 	terms   *terms // of the client; nil if it has none
-	decided [tracks]map[dimension]winner
+	decided [tracks]map[schema.Dimension]winner
 
 	accountTerms *terms        // nil if there are none
 	hidden       dimensionMask // of the current step
@@ -187,9 +188,9 @@ func (x *explainer) leaders(e *entity, rank map[*rule]int, level int) (leaders [
 	return leaders
 }
 
-func (x *explainer) decide(track int, dim dimension, v winner) {
+func (x *explainer) decide(track int, dim schema.Dimension, v winner) {
 	if x.decided[track] == nil {
-		x.decided[track] = map[dimension]winner{}
+		x.decided[track] = map[schema.Dimension]winner{}
 	}
 	x.decided[track][dim] = v
 }
@@ -233,12 +234,12 @@ func (t *terms) explain(e *entity, r *rule) (text string) {
 		who = AccountEntity
 	}
 	if o := t.overrideOf(r.name); o != nil && !e.client {
-		if m := o.misfitWith(*e, r); m != nil {
+		if m := misfitWith(o, *e, r); m != nil {
 			text = "; the " + string(who) + "'s override does not fit it, and is ignored"
 		} else {
-			active := o.overrideJSON
+			active := o.OverrideJSON
 			active.Temporary = nil // it has ended
-			text = "; the " + string(who) + " overrides " + string(encode(active))
+			text = "; the " + string(who) + " overrides " + string(schema.Encode(active))
 		}
 	}
 	if !e.client && r.takesTerms(t.ofAccount) {
@@ -253,16 +254,16 @@ func (t *terms) explain(e *entity, r *rule) (text string) {
 func quoteName(r *rule) string { return strconv.Quote(r.name) }
 
 func (x *explainer) consideration(e *entity, r *rule) Consideration {
-	of := EntityName{TierEntity, e.tierName()}
+	of := EntityName{Kind: TierEntity, Name: e.tierName()}
 	if e.client {
-		of = EntityName{ClientEntity, x.Client}
+		of = EntityName{Kind: ClientEntity, Name: x.Client}
 	}
 	c := Consideration{
 		Level: e.levelNames()[r.level], Of: of.String(), Name: r.name, RoutePattern: r.pattern,
 		Priority: r.priority, Unlimited: r.unlimited, Shadow: r.shadow,
 	}
 	for _, d := range r.by {
-		c.By = append(c.By, d.label)
+		c.By = append(c.By, d.Label)
 	}
 	return c
 }

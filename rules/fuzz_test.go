@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -64,7 +65,7 @@ func checkEqual(t failer, req limit.Request, a, b []Winner) {
 
 func checkExplained(t *testing.T, err error) {
 	var bad *Error
-	if !errors.As(err, &bad) || len(bad.Problems) == 0 || len(bad.Problems) > maxProblems {
+	if !errors.As(err, &bad) || len(bad.Problems) == 0 || len(bad.Problems) > 20 {
 		t.Fatalf("Parse fails with %#v", err)
 	}
 	for _, p := range bad.Problems {
@@ -111,8 +112,8 @@ func FuzzMatch(f *testing.F) {
 
 // FuzzDescribeCounter checks that only names that Match can write are accepted, byte for byte.
 func FuzzDescribeCounter(f *testing.F) {
-	f.Add(appendPart(appendNameParts(appendPart([]byte(nil), "free"), "charges", limit.TokenBucket, []property{{kind: byClient, label: "client"}}), "cust_42"))
-	f.Add(appendPart(appendNameParts(appendPart([]byte(nil), "free"), "x", limit.FixedWindow, []property{{kind: byIP, label: "ip"}}), "\xc0\x00\x02\x01"))
+	f.Add(appendPart(appendNameParts(appendPart([]byte(nil), "free"), "charges", limit.TokenBucket, []schema.Property{{Kind: schema.ByClient, Label: "client"}}), "cust_42"))
+	f.Add(appendPart(appendNameParts(appendPart([]byte(nil), "free"), "x", limit.FixedWindow, []schema.Property{{Kind: schema.ByIP, Label: "ip"}}), "\xc0\x00\x02\x01"))
 	f.Add([]byte{0xff, 0xff, 0xff, 0xff, 0x0f})
 	f.Fuzz(func(t *testing.T, name []byte) {
 		if _, err := DescribeCounter(name); err != nil {

@@ -46,12 +46,12 @@ func (s *Set) GlobalDigest() uint64 { return s.index.globalDigest + s.termsDiges
 func (s *Set) GlobalLimits() iter.Seq[GlobalLimit] {
 	return func(yield func(GlobalLimit) bool) {
 		for name, e := range s.tiers {
-			if !e.globalLimits(EntityName{TierEntity, name}, yield) {
+			if !e.globalLimits(EntityName{Kind: TierEntity, Name: name}, yield) {
 				return
 			}
 		}
 		for id, e := range s.clients.all {
-			if !e.globalLimits(EntityName{ClientEntity, id}, yield) {
+			if !e.globalLimits(EntityName{Kind: ClientEntity, Name: id}, yield) {
 				return
 			}
 		}

@@ -76,7 +76,7 @@ func TestDomainOfManyRoutes(t *testing.T) {
 		"    descriptors:\n    - key: remote_address\n      rate_limit:\n        unit: day\n        requests_per_unit: 10\n"
 	routes := longtest.Size(140, 14_000)
 	minBytes := longtest.Size(40<<10, 4<<20)
-	shop := EntityName{DomainEntity, "shop"}
+	shop := EntityName{Kind: DomainEntity, Name: "shop"}
 	body, _ := parse(t, string(repeated("domain: shop\ndescriptors:\n", routes, route, ""))).Entity(shop)
 	if len(body) <= minBytes {
 		t.Errorf("the body has only %d bytes", len(body))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 func drawScalar(t *rapid.T) string {
@@ -23,8 +24,11 @@ func readAsReleased(text string) *Set {
 	if root == nil {
 		return nil
 	}
-	set, _ := newFileReader(new(reader)).finishFile(root)
-	return set
+	b := newSetBuilder()
+	if schema.ReadTree(root, b) != nil {
+		return nil
+	}
+	return b.set
 }
 
 // checkSameRules checks that a file has the rules of want, and returns its own.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // linkWarnings returns the sorted warnings about entities that do not fit together.
@@ -31,9 +33,9 @@ func (s *Set) newLinkWarnings(before *Set, changes map[EntityName][]byte) (warni
 			}
 		}
 	}
-	_, regionsChanged := changes[EntityName{RegionsEntity, RegionList}]
+	_, regionsChanged := changes[EntityName{Kind: RegionsEntity, Name: RegionList}]
 	for name := range s.tiers {
-		_, changed := changes[EntityName{TierEntity, name}]
+		_, changed := changes[EntityName{Kind: TierEntity, Name: name}]
 		if changed || regionsChanged {
 			compare(before.tierWarnings(name), s.tierWarnings(name))
 		}
@@ -117,13 +119,13 @@ func (s *Set) stateOf(name string) tierState {
 // tierWarnings warns of global rules without fitting regions, and of a name that is easily
 // confused with "default".
 func (s *Set) tierWarnings(name string) []string {
-	at, e := EntityName{TierEntity, name}, s.tiers[name]
+	at, e := EntityName{Kind: TierEntity, Name: name}, s.tiers[name]
 	if !e.exists() {
 		return nil
 	}
 	warnings := s.scopeWarnings(at, e)
 	if name != DefaultTier && strings.EqualFold(name, DefaultTier) {
-		warnings = append(warnings, fmt.Sprintf("%s: is not the default tier; that name is %q, in lowercase", at.label(), DefaultTier))
+		warnings = append(warnings, fmt.Sprintf("%s: is not the default tier; that name is %q, in lowercase", schema.Label(at), DefaultTier))
 	}
 	return warnings
 }
@@ -131,7 +133,7 @@ func (s *Set) tierWarnings(name string) []string {
 // clientWarnings warns of global rules without fitting regions, of an entry that applies to no
 // request, and of a tier that does not exist or limits nothing.
 func (s *Set) clientWarnings(id string) []string {
-	at, e := EntityName{ClientEntity, id}, s.clients.get(id)
+	at, e := EntityName{Kind: ClientEntity, Name: id}, s.clients.get(id)
 	if !e.exists() {
 		return nil
 	}
@@ -145,14 +147,14 @@ func (s *Set) clientWarnings(id string) []string {
 		return warnings
 	}
 	if e.secret {
-		at.Name = hiddenKey
+		at.Name = schema.HiddenKey
 	}
 	state := s.stateOf(e.tierName())
 	switch {
 	case state == tierMissing:
-		warnings = append(warnings, fmt.Sprintf("%s: tier: %q does not exist; the tier %s applies", at.label(), e.tierName(), DefaultTier))
+		warnings = append(warnings, fmt.Sprintf("%s: tier: %q does not exist; the tier %s applies", schema.Label(at), e.tierName(), DefaultTier))
 	case state == tierEmpty && len(e.rules) == 0:
-		warnings = append(warnings, fmt.Sprintf("%s: tier: %q has no rules, and neither does the tier %s: nothing limits the client", at.label(), e.tierName(), DefaultTier))
+		warnings = append(warnings, fmt.Sprintf("%s: tier: %q has no rules, and neither does the tier %s: nothing limits the client", schema.Label(at), e.tierName(), DefaultTier))
 	}
 	return warnings
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
 	"github.com/ringlimit/ringlimit/internal/rules/listtable"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 var listKinds = []EntityKind{BlockedEntity, ExemptEntity}
@@ -145,8 +146,8 @@ func (s *Set) rewriteLists(rewrite func(ListEntry) ListEntry) (changed bool) {
 				continue
 			}
 			changed = true
-			s.removeListed(EntityName{kind, oldName})
-			name := e.entityName(kind)
+			s.removeListed(EntityName{Kind: kind, Name: oldName})
+			name := schema.ListEntryName(kind, e)
 			if other := entries.Get(name.Name); other == nil || e.Outlasts(other.ListEntry) {
 				s.putListed(name, &listEntry{e, old.route})
 			}
@@ -188,7 +189,7 @@ func (s *Set) reindexLists() {
 		*s.list(kind) = list{}
 		s.setTable(kind, old.table.rows)
 		for name, e := range old.entries.All() {
-			s.putListed(EntityName{kind, name}, e)
+			s.putListed(EntityName{Kind: kind, Name: name}, e)
 		}
 	}
 }
@@ -263,7 +264,7 @@ func (s *Set) HasBlocks() bool { return s.count(BlockedEntity) > 0 }
 
 // ListJSON returns the body of GET /v1/blocked or GET /v1/exempt, such as {"blocked":[…]}.
 func (s *Set) ListJSON(kind EntityKind) []byte {
-	return encode(map[EntityKind][]json.RawMessage{kind: s.listBodies(kind)})
+	return schema.Encode(map[EntityKind][]json.RawMessage{kind: s.listBodies(kind)})
 }
 
 func (s *Set) listBodies(kind EntityKind) []json.RawMessage {
@@ -281,7 +282,7 @@ func (s *Set) Expired(now time.Time) iter.Seq[EntityName] {
 			l := s.list(kind)
 			visit := func(name string) bool {
 				e, _ := l.find(name)
-				return !e.Expired(now) || yield(EntityName{kind, name})
+				return !e.Expired(now) || yield(EntityName{Kind: kind, Name: name})
 			}
 			for name := range l.ending.Keys() {
 				if !visit(name) {
@@ -333,7 +334,7 @@ func (s *Set) listWarnings() (warnings []string) {
 func (l *list) firstNetworkAsClient() (first string, found bool) {
 	for e := range l.all {
 		client := e.Client
-		if e.Secret || !resemblesAddress(client) || found && client >= first {
+		if e.Secret || !schema.ResemblesAddress(client) || found && client >= first {
 			continue
 		}
 		if _, ok := address.Parse(address.CutKeyPrefix(client)); !ok {
@@ -351,11 +352,11 @@ func banWarnings(name EntityName, e entity) []string {
 			continue
 		}
 		network, ok := address.ParsePrefix(address.CutKeyPrefix(name.Name))
-		if !ok || !maybeAddress(address.CutKeyPrefix(name.Name)) {
+		if !ok || !address.IsPossible(address.CutKeyPrefix(name.Name)) {
 			return nil
 		}
 		return []string{fmt.Sprintf("%s: %q has limit: 0, but a client at that address avoids it by sending any key; "+
-			"to ban the address, write blocked: [{ip: %[3]q}] instead, or run ringlimit block %[3]s", name.label(), r.Name, networkText(network))}
+			"to ban the address, write blocked: [{ip: %[3]q}] instead, or run ringlimit block %[3]s", schema.Label(name), r.Name, address.NetworkText(network))}
 	}
 	return nil
 }

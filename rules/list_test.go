@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	ipaddress "github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -120,7 +121,7 @@ func TestLawListsEqualAScan(t *testing.T) {
 			}
 		}
 		for len(changes) < size {
-			e := ListEntry{IP: networkText(netip.PrefixFrom(address(), 22+random.IntN(11)).Masked()), Client: []string{"", "a", "b"}[random.IntN(3)]}
+			e := ListEntry{IP: ipaddress.NetworkText(netip.PrefixFrom(address(), 22+random.IntN(11)).Masked()), Client: []string{"", "a", "b"}[random.IntN(3)]}
 			e.Until = listNow.Add(time.Duration(random.IntN(200)-150) * time.Second)
 			name, body := e.Entity(BlockedEntity)
 			changes[name] = body
@@ -210,7 +211,7 @@ func TestSecretListEntries(t *testing.T) {
 		if got := set.Listing(&limit.Request{Key: key, Secret: true}, listNow); got.Kind != BlockedEntity {
 			t.Errorf("%s: got %+v", key, got)
 		}
-		name, err := set.FindListEntry(EntityName{BlockedEntity, "client=" + key})
+		name, err := set.FindListEntry(EntityName{Kind: BlockedEntity, Name: "client=" + key})
 		if _, found := set.ListEntry(name); err != nil || !found {
 			t.Errorf("%s is not found as %v: %v", key, name, err)
 		}

@@ -5,12 +5,9 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
-
-// hostSuffix ends the IP of an entry for a single IPv6 address. Without a prefix length, an IPv6 address stands
-// for its client's whole network.
-const hostSuffix = "/128"
 
 // listedNetworks returns the networks under which a search finds an entry with this IP.
 //
@@ -50,7 +47,7 @@ func (n *networks) otherKeyAddress(req *limit.Request) (netip.Addr, bool) {
 func (s *Set) WithWideHosts() *Set {
 	next := s.clone()
 	changed := next.rewriteLists(func(e ListEntry) ListEntry {
-		e.IP = strings.TrimSuffix(e.IP, hostSuffix)
+		e.IP = strings.TrimSuffix(e.IP, schema.HostSuffix)
 		return e
 	})
 	if !changed {

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -306,7 +307,7 @@ func (l *Listing) consideration() Consideration {
 	if !l.Entry.Until.IsZero() {
 		outcome += " until " + l.Entry.Until.Format(time.RFC3339)
 	}
-	name := l.Entry.entityName(l.Kind)
+	name := schema.ListEntryName(l.Kind, l.Entry)
 	return Consideration{
 		Level: string(l.Kind), Of: name.String(), Name: name.Name, RoutePattern: l.Entry.Route, By: []string{},
 		Unlimited: l.Kind == ExemptEntity, Applies: true, Outcome: outcome,

@@ -3,6 +3,8 @@ package rules
 import (
 	"slices"
 	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // SecretListEntries returns the entries of a list that have secret: true. A node's active rules have no such
@@ -45,7 +47,7 @@ func (s *Set) storedEntry(kind EntityKind, e ListEntry) ListEntry {
 	if s.namer == nil || e.Client == "" {
 		return e
 	}
-	if hashed := s.hashedEntry(e); s.get(hashed.entityName(kind)).exists() {
+	if hashed := s.hashedEntry(e); s.get(schema.ListEntryName(kind, hashed)).exists() {
 		return hashed
 	}
 	return e
@@ -55,20 +57,20 @@ func (s *Set) storedEntry(kind EntityKind, e ListEntry) ListEntry {
 // The argument may have any spelling of an address, and a key that is stored as a hash. The error is an
 // *[Error] if the name is not valid; see [ListEntry.Name].
 func (s *Set) FindListEntry(name EntityName) (EntityName, error) {
-	if strings.HasPrefix(name.Name, digestPrefix) {
+	if strings.HasPrefix(name.Name, schema.DigestPrefix) {
 		return name, nil
 	}
-	e, err := parseListRequest(name, []byte("{}"))
+	e, err := schema.ReadListRequest(name, []byte("{}"))
 	if err != nil {
 		return EntityName{}, err
 	}
-	return s.storedEntry(name.Kind, e).entityName(name.Kind), nil
+	return schema.ListEntryName(name.Kind, s.storedEntry(name.Kind, e)), nil
 }
 
 // PlaceListEntry reads a request to write an entry of blocked or exempt. It returns the entry to store, which
 // has the hash of a secret key. The error is an *[Error].
 func (s *Set) PlaceListEntry(name EntityName, body []byte) (ListEntry, error) {
-	e, err := parseListRequest(name, body)
+	e, err := schema.ReadListRequest(name, body)
 	switch {
 	case err != nil:
 		return ListEntry{}, err
@@ -76,7 +78,7 @@ func (s *Set) PlaceListEntry(name EntityName, body []byte) (ListEntry, error) {
 		e = s.storedEntry(name.Kind, e)
 	case s.namer == nil:
 		return ListEntry{}, errListSecret(name.Kind, "requires nodes that hash names; start them with names: hashed")
-	case s.get(e.entityName(name.Kind)).exists():
+	case s.get(schema.ListEntryName(name.Kind, e)).exists():
 		return ListEntry{}, errListSecret(name.Kind, "cannot be set because the client already has an entry that is not secret; delete that entry first")
 	default:
 		e = s.hashedEntry(e)
@@ -85,8 +87,5 @@ func (s *Set) PlaceListEntry(name EntityName, body []byte) (ListEntry, error) {
 }
 
 func errListSecret(kind EntityKind, text string) error {
-	return newError([]Problem{{File: string(kind), Line: 1, Column: 1, Field: "secret", Text: text}})
+	return schema.NewError([]Problem{{File: string(kind), Line: 1, Column: 1, Field: "secret", Text: text}})
 }
-
-// Entity returns the name and the canonical body of the entry in the given list, for [Set.With].
-func (e ListEntry) Entity(kind EntityKind) (EntityName, []byte) { return e.entityName(kind), encode(e) }

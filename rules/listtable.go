@@ -8,6 +8,7 @@ import (
 	"github.com/gaissmai/bart"
 
 	"github.com/ringlimit/ringlimit/internal/rules/listtable"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // maxShortList is how many addresses and keys a list in a rule file can have before they go into a table.
@@ -27,7 +28,7 @@ type tableIndex struct {
 }
 
 func rowOf(e ListEntry) listtable.Row {
-	return listtable.Row{Name: e.entityName("").Name, Until: e.Until, Secret: e.Secret}
+	return listtable.Row{Name: schema.ListEntryName("", e).Name, Until: e.Until, Secret: e.Secret}
 }
 
 func entryOfRow(row listtable.Row) ListEntry {
@@ -74,7 +75,7 @@ func (s *Set) addRows(kind EntityKind, rows []listtable.Row) {
 		return
 	}
 	for row := range table.All() {
-		s.putListed(EntityName{kind, row.Name}, &listEntry{ListEntry: entryOfRow(row)})
+		s.putListed(EntityName{Kind: kind, Name: row.Name}, &listEntry{ListEntry: entryOfRow(row)})
 	}
 }
 
@@ -89,7 +90,7 @@ func (s *Set) removeRows(changes map[EntityName][]byte) {
 			continue
 		}
 		kept := slices.DeleteFunc(slices.Collect(table.All()), func(row listtable.Row) bool {
-			_, changed := changes[EntityName{name.Kind, row.Name}]
+			_, changed := changes[EntityName{Kind: name.Kind, Name: row.Name}]
 			return changed
 		})
 		s.setTable(name.Kind, listtable.New(kept))

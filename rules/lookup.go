@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -36,7 +37,7 @@ func (s *Set) BlocksOf(req *limit.Request, now time.Time) []ListEntry {
 func (c *Consideration) Lacks(req *limit.Request) string {
 	counted := &rule{pattern: c.RoutePattern}
 	for _, label := range c.By {
-		p, _ := parseProperty(label) // no problem: the rule was compiled
+		p, _ := schema.ParseProperty(label) // no problem: the rule was compiled
 		counted.by = append(counted.by, p)
 	}
 	q := search{req: req, account: accountOf(req, nil)}

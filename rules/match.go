@@ -62,10 +62,6 @@ const (
 	tracks
 )
 
-// MaxEntityDimensions is the maximum number of different dimensions in the rules of one tier or
-// client.
-const MaxEntityDimensions = 32
-
 // dimensionMask is a set of dimensions: bit i stands for plan.dims[i].
 type dimensionMask uint32
 

@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
-	"github.com/ringlimit/ringlimit/internal/rules/document"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -46,11 +45,11 @@ type unusedEntry struct {
 }
 
 func newUnusedEntry(id, winner string, network netip.Prefix) unusedEntry {
-	p := Problem{File: EntityName{ClientEntity, id}.label(), Line: 1, Column: 1}
+	p := Problem{File: schema.Label(EntityName{Kind: ClientEntity, Name: id}), Line: 1, Column: 1}
 	if inQuotes(id) {
 		p.Text = fmt.Sprintf("%.64q contains literal quotes; remove them", id)
 	} else if winner == "" {
-		p.Text = fmt.Sprintf("%.64q %s", address.CutKeyPrefix(id), notANetwork)
+		p.Text = fmt.Sprintf("%.64q %s", address.CutKeyPrefix(id), schema.NotANetwork)
 	} else {
 		p.Text = fmt.Sprintf("is for %s, and so is the client %.64q; remove one of them", network, winner)
 	}
@@ -170,7 +169,7 @@ func (n *networks) unused(id string) (entry unusedEntry, unused bool) {
 		unused = winner != id && !isKeyOf(id, p)
 	} else {
 		p = netip.Prefix{}
-		unused = address.CutKeyPrefix(id) != id || isForeignNetwork(id) || inQuotes(id)
+		unused = address.CutKeyPrefix(id) != id || address.IsForeignNetwork(id) || inQuotes(id)
 	}
 	if !unused {
 		return unusedEntry{}, false
@@ -200,7 +199,7 @@ func (n *networks) displaced(before *networks, id string) []string {
 // parse parses the id of an entry as a network.
 func (n *networks) parse(id string) (netip.Prefix, bool) {
 	text := address.CutKeyPrefix(id)
-	if !maybeAddress(text) {
+	if !address.IsPossible(text) {
 		return netip.Prefix{}, false
 	}
 	p, ok := address.ParsePrefix(text)
@@ -240,7 +239,7 @@ func (n *networks) find(req *limit.Request) (id string, ok bool) {
 // known one: otherwise a client could choose the rules of any network.
 func (n *networks) keyAddress(req *limit.Request) (netip.Addr, bool) {
 	text, byDoor := strings.CutPrefix(req.Key, address.KeyPrefix)
-	if !maybeAddress(text) {
+	if !address.IsPossible(text) {
 		return netip.Addr{}, false
 	}
 	addr, ok := address.Parse(text)
@@ -260,49 +259,6 @@ func (n *networks) keyPart(addr netip.Addr) netip.Addr {
 	return p.Addr()
 }
 
-// maybeAddress quickly rules out most ids. It reports false for an address with a port:
-// that id means this port only.
-func maybeAddress(text string) bool {
-	colons, dots := 0, 0
-	for i := range len(text) {
-		switch c := text[i]; {
-		case c == ':' && i > 0 && text[i-1] == ']':
-			return false
-		case c == ':':
-			colons++
-		case c == '.':
-			dots++
-		case c == '%': // a zone may be any text
-			return true
-		case strings.IndexByte("0123456789abcdefABCDEF/[] ", c) < 0:
-			return false
-		}
-	}
-	return colons > 1 || colons == 0 && dots > 0
-}
-
-// foreignNetwork matches 192.0.2.*, 2001:db8::*, 192.0.2. and 192.000.002.001, which some
-// programs read as octal.
-var foreignNetwork = regexp.MustCompile(`^(\d+\.\d+\.[\d.*]*[.*]|[\da-fA-F]+:[\da-fA-F:]*:\*|(\d{1,3}\.){3}\d{1,3})$`)
-
-// isForeignNetwork reports whether an id is a network in the notation of other programs,
-// also 192.0.2.0/255.255.255.0, 192.0.2.1-192.0.2.9, or a list of networks.
-func isForeignNetwork(id string) bool {
-	if strings.Count(id, ".")+strings.Count(id, ":") < 2 {
-		return false
-	}
-	unreadable := func(text string) bool {
-		_, ok := address.ParsePrefix(text)
-		return !ok
-	}
-	several := strings.FieldsFunc(id, func(c rune) bool { return strings.ContainsRune("-,; ", c) })
-	if len(several) > 1 && !slices.ContainsFunc(several, unreadable) {
-		return true
-	}
-	host, mask, masked := strings.Cut(id, "/")
-	return masked && !unreadable(host) && strings.Trim(mask, "0123456789.") == "" || foreignNetwork.MatchString(id)
-}
-
 // inQuotes reports whether the id has quotes that the parser did not remove: typographic
 // ones, or a second pair from a template.
 func inQuotes(id string) bool {
@@ -310,23 +266,6 @@ func inQuotes(id string) bool {
 	first, _ := utf8.DecodeRuneInString(id)
 	last, size := utf8.DecodeLastRuneInString(id)
 	return len(id) > size && strings.ContainsRune(quotes, first) && strings.ContainsRune(quotes, last)
-}
-
-// placeUnused adds the places in the file to the problems of unused entries.
-func (f *fileReader) placeUnused() {
-	placed := map[string]Problem{}
-	for id, at := range f.keys[ClientEntity] {
-		entry, unused := f.set.networks.unused(id)
-		if !unused {
-			continue
-		}
-		path := document.Join("clients", id)
-		if f.set.clients.get(id).secret {
-			path = secretPath
-		}
-		placed[id] = f.problem(at, path, "%s", entry.Text)
-	}
-	f.set.networks.placed = placed
 }
 
 // unusedProblems returns the problems of the unused entries among names, or of all if there are

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -262,7 +263,7 @@ func FuzzNetwork(f *testing.F) {
 		if again, ok := n.parse(p.String()); !ok || again != p || p != p.Masked() {
 			t.Fatalf("%q is %v, and that is %v", id, p, again)
 		}
-		if clientProblem(id) != "" {
+		if schema.NameProblem(clientName(id)) != "" {
 			return
 		}
 		s := changed(t, new(Set), map[EntityName][]byte{clientName(id): []byte(`{"rules":[]}`)})

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/rules/document"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -20,37 +20,26 @@ type misfit struct {
 	harmless bool
 }
 
-func (m *misfit) path(client string, o *override) string {
-	path := document.Join(document.Join(client, "overrides"), o.name)
-	if o.overPermanent {
-		path = document.Join(path, temporaryField)
-	}
-	if m.field == "" {
-		return path
-	}
-	return document.Join(path, m.field)
-}
-
 // misfitOf returns nil if the override fits a rule that applies to a client of the tier.
-func (s *Set) misfitOf(o *override, tier string) *misfit {
+func (s *Set) misfitOf(o *schema.Override, tier string) *misfit {
 	var first *misfit
 	firstIsOwn := false
 	for e, own := range s.tiersFor(tier) {
 		if firstIsOwn && !own { // the override is meant for that rule
 			break
 		}
-		r := e.ruleNamed(o.name)
+		r := e.ruleNamed(o.Name)
 		if r == nil {
 			continue
 		}
-		m := o.misfitWith(e, r)
+		m := misfitWith(o, e, r)
 		switch {
 		case m == nil && (own || tier == ""):
 			return nil
-		case m == nil && o.ofAccount: // its requests cannot name another tier
+		case m == nil && o.OfAccount: // its requests cannot name another tier
 		case m == nil:
 			return &misfit{harmless: true, text: fmt.Sprintf("the tier %s has no such rule, so the override applies only to requests that name a tier such as %s; %s",
-				tier, e.tierName(), s.overridableRules(tier, o.ofAccount))}
+				tier, e.tierName(), s.overridableRules(tier, o.OfAccount))}
 		case first == nil:
 			first = m
 			firstIsOwn = own
@@ -60,23 +49,23 @@ func (s *Set) misfitOf(o *override, tier string) *misfit {
 	case first != nil:
 		return first
 	case tier == "":
-		return &misfit{text: "no tier has a rule with this name; " + s.overridableRules(tier, o.ofAccount)}
+		return &misfit{text: "no tier has a rule with this name; " + s.overridableRules(tier, o.OfAccount)}
 	}
-	return &misfit{text: "the tier " + tier + " has no rule with this name; " + s.overridableRules(tier, o.ofAccount)}
+	return &misfit{text: "the tier " + tier + " has no rule with this name; " + s.overridableRules(tier, o.OfAccount)}
 }
 
-func (o *override) misfitWith(tier entity, r *rule) *misfit {
+func misfitWith(o *schema.Override, tier entity, r *rule) *misfit {
 	switch {
 	case r.unlimited:
 		return &misfit{text: fmt.Sprintf("the rule is unlimited in the tier %s; remove the override", tier.tierName())}
-	case o.ofAccount && !r.ofAccount:
+	case o.OfAccount && !r.ofAccount:
 		return &misfit{text: fmt.Sprintf("the rule of the tier %s is not one for whole accounts; give it by: [account], or override it under clients", tier.tierName())}
-	case !o.ofAccount && r.ofAccount:
+	case !o.OfAccount && r.ofAccount:
 		return &misfit{text: fmt.Sprintf("the rule of the tier %s counts by account; move the override to the account's entry under accounts", tier.tierName())}
-	case !r.takesTerms(o.ofAccount):
+	case !r.takesTerms(o.OfAccount):
 		return &misfit{text: fmt.Sprintf("the rule of the tier %s does not count by client, so clients share its counters; give the client its own rule or another tier", tier.tierName())}
 	}
-	_, err := o.applyIn(tier, r)
+	_, err := applyOverrideIn(o, tier, r)
 	if bad, ok := errors.AsType[*limit.SpecError](err); ok {
 		return &misfit{field: bad.Field, text: bad.Problem}
 	}
@@ -106,21 +95,6 @@ func (s *Set) overridableRules(tier string, ofAccount bool) string {
 	return "remove the override, or use one of: " + strings.Join(names, ", ")
 }
 
-// checkOverridesOfClients reports the overrides in a file that can have no effect.
-func (f *fileReader) checkOverridesOfClients() {
-	for _, c := range f.unchecked {
-		for i := range c.overrides {
-			o := &c.overrides[i]
-			if m := f.set.misfitOf(o, c.tier); m != nil && !m.harmless {
-				f.report(o.at, m.path(c.path, o), "%s", m.text)
-			}
-		}
-		if f.gaveUp() {
-			return
-		}
-	}
-}
-
 // checkOverrides refuses changed clients with overrides that can have no effect. It lets a tier drop a
 // rule that clients override; that is only worth a warning.
 func (s *Set) checkOverrides(before *Set, changes map[EntityName][]byte) (problems []Problem) {
@@ -135,7 +109,7 @@ func (s *Set) checkOverrides(before *Set, changes map[EntityName][]byte) (proble
 		}
 		for o := range e.terms.activeOverrides {
 			if m := s.misfitOf(o, e.tierName()); m != nil && !m.harmless && !wasIdle(before, name, o) {
-				problems = append(problems, Problem{File: name.label(), Line: 1, Column: 1, Field: m.path("", o), Text: m.text})
+				problems = append(problems, Problem{File: schema.Label(name), Line: 1, Column: 1, Field: o.Path("", m.field), Text: m.text})
 			}
 		}
 	}
@@ -144,13 +118,13 @@ func (s *Set) checkOverrides(before *Set, changes map[EntityName][]byte) (proble
 
 // wasIdle reports whether a customer already had this override, and it already had no effect. Such an override must not
 // prevent a change of the customer's other fields.
-func wasIdle(before *Set, name EntityName, o *override) bool {
+func wasIdle(before *Set, name EntityName, o *schema.Override) bool {
 	e := before.get(name)
 	if !e.exists() || !e.hasTerms {
 		return false
 	}
 	for old := range e.terms.activeOverrides {
-		if old.name == o.name && bytes.Equal(encode(old.overrideJSON), encode(o.overrideJSON)) {
+		if old.Name == o.Name && bytes.Equal(schema.Encode(old.OverrideJSON), schema.Encode(o.OverrideJSON)) {
 			return before.misfitOf(old, e.tierName()) != nil
 		}
 	}
@@ -164,7 +138,7 @@ func (s *Set) idleOverrides(client entity) (texts []string) {
 	}
 	for o := range client.terms.activeOverrides {
 		if m := s.misfitOf(o, client.tierName()); m != nil {
-			texts = append(texts, m.path("", o)+": is ignored: "+m.text)
+			texts = append(texts, o.Path("", m.field)+": is ignored: "+m.text)
 		}
 	}
 	return texts

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/internal/rules/packed"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // Pack converts a canonical body to the form that nodes send and store. Versions that do not support
@@ -39,7 +40,7 @@ func CheckPacked(name EntityName, body []byte) error {
 	if text == "" {
 		return nil
 	}
-	return newError([]Problem{{File: name.label(), Line: 1, Column: 1, Text: text}})
+	return schema.NewError([]Problem{{File: schema.Label(name), Line: 1, Column: 1, Text: text}})
 }
 
 // packedProblem says why version 0.2.0 could not read the packed form of a valid body, or returns "".
@@ -48,8 +49,8 @@ func packedProblem(name EntityName, body, stored []byte) string {
 	switch {
 	case !packed.HasRemainder(stored):
 		return ""
-	case len(stored) > name.maxBytes():
-		return fmt.Sprintf("%s, which would be %d bytes long; at most %d are allowed, so use fewer rules or overrides", intro, len(stored), name.maxBytes())
+	case len(stored) > schema.MaxBytes(name.Kind):
+		return fmt.Sprintf("%s, which would be %d bytes long; at most %d are allowed, so use fewer rules or overrides", intro, len(stored), schema.MaxBytes(name.Kind))
 	case !packed.MayRewriteRules(body):
 		return ""
 	}

@@ -1,19 +1,11 @@
 package rules
 
 import (
-	"bytes"
-	"errors"
-	"fmt"
 	"slices"
+	"time"
 
-	"github.com/ringlimit/ringlimit/internal/files/textfile"
-	"github.com/ringlimit/ringlimit/internal/rules/document"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
-
-// MaxSourceBytes is the maximum size of a rule file. It is twice the maximum size of a cluster's
-// rules, which leaves room for indentation.
-const MaxSourceBytes = 256 << 20
 
 // MaxFileBytes is the size of the largest rule file that versions up to 0.2.0 read.
 //
@@ -25,240 +17,115 @@ const MaxFileBytes = 4 << 20
 // another gateway's syntax is only a warning here, but [Set.Check] rejects it. A configuration file
 // for Envoy's rate limit service is parsed as by [ParseDomains].
 func Parse(file string, data []byte) (*Set, error) {
-	r := &reader{file: file}
-	if !r.load(data, MaxSourceBytes) {
-		return nil, r.err()
-	}
-	return r.chooseAndRead()
-}
-
-// chooseAndRead is the one place that decides which reader a file gets. The scanner reads rule files of every
-// size. The other readers take only Envoy's files, and files that would otherwise lose the meaning that an
-// earlier release gave them.
-func (r *reader) chooseAndRead() (*Set, error) {
-	asDomain := []File{{r.file, r.source.Text}}
-	doc, err := document.Survey(r.source.Text, sectionShapes())
-	if errors.Is(err, document.ErrDomainFile) {
-		return ParseDomains(asDomain, false)
-	}
-	r.json = doc.JSON
-	var set *Set
+	b, err := schema.ReadFile(file, data, newSetBuilder)
 	if err != nil {
-		r.reportDocument(err)
-	} else {
-		set = r.readFile(doc)
+		return nil, err
 	}
-	if !doc.JSON && !document.IsOverLimit(err) {
-		lenient := r.readLenient(doc)
-		switch {
-		case lenient != nil && (set == nil || !bytes.Equal(set.LimitsJSON(), lenient.LimitsJSON())):
-			set = lenient
-		case set == nil && !doc.HasSection(): // the key "domain" may be behind syntax that only Envoy's files can use
-			set, _ = ParseDomains(asDomain, false)
+	return b.set, nil
+}
+
+// File is the content of a file, with the name to use in error messages.
+type File struct {
+	Name string
+	Data []byte
+}
+
+// ParseDomains parses and compiles configuration files for Envoy's rate limit service. Each file
+// defines one domain. If merge is true, several files may add top-level entries to the same domain, in
+// the order given. The error is an *[Error].
+func ParseDomains(files []File, merge bool) (*Set, error) {
+	domainFiles := make([]schema.DomainFile, len(files))
+	for i, f := range files {
+		domainFiles[i] = schema.DomainFile(f)
+	}
+	b := newSetBuilder()
+	if err := schema.ReadDomainFiles(domainFiles, merge, b); err != nil {
+		return nil, err
+	}
+	return b.set, nil
+}
+
+// ParseTierBody parses the body of a PUT request for a tier, and returns the tier's new body in
+// canonical form. The request contains either all rules of the tier, {"rules":[…]}, or a single rule.
+// A single rule is merged into current, the tier's existing body, which is nil for a new tier:
+//
+//   - A rule with a name replaces the rule with that name, or is added at the end.
+//   - A rule without a name sets the limit for its route_pattern. It replaces the rule with
+//     that pattern, and keeps that rule's name and the omitted fields that docs/http-api.md lists. If no
+//     rule has the pattern, the rule is added and named after the pattern. If several rules
+//     have it, the rule named after the pattern is replaced; without such a rule, the error
+//     lists the candidates.
+//
+// A route_pattern in another gateway's syntax is rejected, and the error shows how to write it. A
+// single rule is also rejected if this version cannot read current, which a newer version may have
+// written, because the other rules would be lost. The error is an *[Error].
+func ParseTierBody(tier string, body, current []byte) (canonical []byte, err error) {
+	return schema.CanonicalTier(tier, body, current)
+}
+
+// ParseClientBody reads the body of a PUT request for a client, {"tier":…,"rules":[…]}, and
+// returns it in canonical form. It does not check whether the tier exists; [Set.With] does.
+// The error is an *[Error].
+func ParseClientBody(id string, body []byte) (canonical []byte, err error) {
+	return schema.CanonicalBody(EntityName{Kind: ClientEntity, Name: id}, body)
+}
+
+// ParseAccountBody reads the body of a PUT request for an account, and returns it in canonical form. It does not
+// check whether the tier exists; [Set.With] does. The error is an *[Error].
+func ParseAccountBody(name string, body []byte) (canonical []byte, err error) {
+	return schema.CanonicalBody(EntityName{Kind: AccountEntity, Name: name}, body)
+}
+
+// ParseDomainBody reads the body of a PUT request for a domain, {"descriptors":[…]}, and returns it in
+// canonical form. The error is an *[Error].
+func ParseDomainBody(name string, body []byte) (canonical []byte, err error) {
+	return schema.CanonicalBody(EntityName{Kind: DomainEntity, Name: name}, body)
+}
+
+// ParseRegionsBody reads the body of a PUT request for the regions, {"eu":{…},…}, and returns it in canonical
+// form. The error is an *[Error].
+func ParseRegionsBody(body []byte) (canonical []byte, err error) {
+	return schema.CanonicalBody(EntityName{Kind: RegionsEntity, Name: RegionList}, body)
+}
+
+// ParseListBody reads the body of a PUT request for an entry of blocked or exempt, and returns it in
+// canonical form. The error is an *[Error].
+func ParseListBody(name EntityName, body []byte) (canonical []byte, err error) {
+	return schema.CanonicalBody(name, body)
+}
+
+// ParseBlockChange reads the JSON form of a BlockChange that is made at the given time. In the result, the addresses
+// are canonical, sorted and distinct. The error is an *[Error].
+func ParseBlockChange(body []byte, now time.Time) (BlockChange, error) {
+	return schema.ReadBlockChange(body, now)
+}
+
+// ListEntryFor returns the entry for an IP address or network, or else for a client's key. The argument may be
+// a line of a published list, with a comment after the address. It is an error if the argument was probably not
+// meant as a key, such as a mistyped address or a line that has only a comment.
+func ListEntryFor(addressOrKey string) (ListEntry, error) {
+	return schema.ListEntryFor(addressOrKey)
+}
+
+// Check rejects what Parse accepts only for compatibility with older files: patterns in the syntax of
+// other gateways, and entries for IP addresses that never apply. It checks the named entities, or all
+// entities if names is empty. The error is an *[Error].
+func (s *Set) Check(names ...EntityName) error {
+	var problems []Problem
+	for name, e := range s.entities() {
+		if len(names) == 0 || slices.Contains(names, name) {
+			problems = append(problems, e.problems()...)
 		}
 	}
-	if set == nil {
-		set = r.readStandard(doc)
+	if problems = append(problems, s.unusedProblems(names)...); len(problems) > 0 {
+		return schema.NewError(problems)
 	}
-	if set != nil {
-		return set, nil
-	}
-	if mistake := doc.NearJSON(); mistake != nil && err == nil && !r.gaveUp() {
-		r.reportDocument(mistake)
-	}
-	return nil, r.err()
+	return nil
 }
 
-// load makes the content of a file the reader's source, or reports why it is not text.
-func (r *reader) load(data []byte, maxBytes int) (ok bool) {
-	r.source = document.Source{}
-	if len(data) > maxBytes {
-		r.report(document.Position{}, "", "is %d bytes long; at most %d are allowed", len(data), maxBytes)
-		return false
+func (o *origin) problems() (all []Problem) {
+	for _, m := range o.foreignPatterns {
+		all = append(all, m.Problem)
 	}
-	text, err := textfile.Decode(data)
-	if err != nil {
-		r.report(document.Position{}, "", "%v", err)
-		return false
-	}
-	if line, column := textfile.InvalidUTF8(text); line > 0 {
-		r.report(document.Position{Line: line, Column: column}, "", "is not valid UTF-8 at this position; save the file as UTF-8")
-		return false
-	}
-	r.source = document.Source{Text: text}
-	return true
-}
-
-const clientExample = "{tier: free, rules: [" + ruleExample + "]}"
-
-// readClient reads a client, which looks the same in a file and in a request body.
-func (r *reader) readClient(ed *entityDraft, v *document.Value) {
-	fields, ok := r.entries(v, ed.path, clientExample)
-	fields = slices.DeleteFunc(fields, isEmptyEntryField)
-	if ok && !slices.ContainsFunc(fields, func(f document.Member) bool { return f.Key != "secret" }) {
-		r.report(v.At, ed.path, "is empty; give the client a tier or rules, like %s", clientExample)
-	}
-	for _, f := range fields {
-		path := document.Join(ed.path, f.Key)
-		switch f.Key {
-		case "tier":
-			r.readTierName(ed, f.Value, path)
-		case "account":
-			ed.account = r.readAccountName(f.Value, path)
-		case "rules":
-			items, _ := r.items(f.Value, path, "["+ruleExample+"]")
-			r.readRules(ed, items, indexed(path))
-		case "billing_day":
-			r.readBillingDay(ed, f.Value, path)
-		case "overrides":
-			r.readOverrides(ed, f.Value, path)
-		case "secret":
-			ed.secret, _ = r.boolean(f.Value, path)
-			if _, ok := new(networks).parse(ed.name.Name); ok && ed.secret {
-				r.report(f.Value.At, path, "is true, but the client is an IP address or network, which cannot be secret; remove it")
-			}
-		case "limit":
-			r.report(f.At, path, "belongs to a rule; to change the limit of a tier's rule for this client, write %s", clientFieldExamples["overrides"])
-		default:
-			r.report(f.At, path, "unknown field; expected one of: tier, account, rules, secret, overrides, billing_day")
-		}
-	}
-}
-
-// isEmptyEntryField reports whether a field of a client or account counts as left out.
-func isEmptyEntryField(f document.Member) bool {
-	switch f.Key {
-	case "tier", "account", "billing_day":
-		return f.Value.Kind == document.Null || f.Value.IsBlank()
-	case "rules", "secret", "overrides":
-		return f.Value.Kind == document.Null
-	}
-	return false
-}
-
-func (r *reader) readTierName(ed *entityDraft, v *document.Value, path string) {
-	ed.tierAt = v.At
-	var ok bool
-	ed.tier, ok = r.name(v, path, "free")
-	if problem := nameProblem(ed.tier); ok && problem != "" {
-		r.report(v.At, path, "%s", problem)
-	}
-}
-
-// clientFieldExamples has an example for each field of a client entry that is easily put into a rule or a tier.
-var clientFieldExamples = map[string]string{
-	"billing_day": "billing_day: 17",
-	"overrides":   "overrides: {monthly: " + overrideExample + "}",
-}
-
-// reportUnknown reports an unknown field of the mapping at path. For a field of a client entry, it says where the
-// field belongs. For any other field, it says what is expected.
-func (r *reader) reportUnknown(f document.Member, path, expected string) {
-	if example, ok := clientFieldExamples[f.Key]; ok {
-		r.report(f.At, document.Join(path, f.Key), "belongs to an entry under clients; move it there, like clients: {cust_42: {%s}}", example)
-		return
-	}
-	r.report(f.At, document.Join(path, f.Key), "unknown field; %s", expected)
-}
-
-// indexed returns the path of each item of a list.
-func indexed(path string) func(int) string {
-	return func(i int) string { return fmt.Sprintf("%s[%d]", path, i) }
-}
-
-// readRules reads all rules of a tier or client, and checks them against each other.
-func (r *reader) readRules(ed *entityDraft, items []*document.Value, path func(int) string) {
-	if len(items) > MaxRules {
-		r.report(items[MaxRules].At, path(MaxRules), "is one rule too many; a tier or client can have at most %d", MaxRules)
-		items = items[:MaxRules]
-	}
-	names, before := map[string]string{}, r.found
-	for i, item := range items {
-		d := r.readRule(item, path(i))
-		d.checkName(names)
-		d.checkEveryone(ed.name.Kind)
-		d.checkAccountRule(ed.name.Kind)
-		ed.rules = append(ed.rules, d)
-	}
-	ed.readPatterns()
-	if r.found == before {
-		ed.checkDimensions()
-		ed.checkCounters()
-		ed.checkTies()
-		ed.checkTogether()
-	}
-}
-
-// checkName reports a name that another rule of the tier or client has. where is the place
-// of each name so far.
-func (d *ruleDraft) checkName(where map[string]string) {
-	if !d.given("name") || d.name == "" {
-		return
-	}
-	if first, twice := where[d.name]; twice {
-		d.refuse("name", "%q is already the name of the rule %s; names must be unique within a tier or client", clip(d.name, maxNameBytes), first)
-		return
-	}
-	where[d.name] = d.where(d.at["name"], d.path)
-}
-
-// checkDimensions limits the number of dimensions, because a request is charged in each.
-func (ed *entityDraft) checkDimensions() {
-	seen := map[dimension]bool{}
-	for _, d := range ed.rules {
-		if seen[d.dimension()] = true; len(seen) > MaxEntityDimensions {
-			d.refuse("by", "is one dimension too many; the rules of a tier or client can use at most %d different dimensions", MaxEntityDimensions)
-			return
-		}
-	}
-}
-
-// MaxTies is the maximum number of rules that may apply together in one dimension.
-const MaxTies = 16
-
-func (ed *entityDraft) checkTies() {
-	type tie struct {
-		pattern  string
-		dim      dimension
-		priority int32
-	}
-	count := map[tie]int{}
-	for _, d := range ed.rules {
-		t := tie{d.pattern, d.dimension(), d.priority}
-		if count[t]++; count[t] == MaxTies+1 {
-			d.report(d.start, d.path, "is one rule too many with the same route_pattern, by and priority; at most %d can apply together", MaxTies)
-		}
-	}
-}
-
-// MaxEntityLimits is the maximum number of rules of one tier or client that may apply to one request.
-// A request can match rules in three entities: its client, its tier and the default tier. Each entity
-// gets a third of limit.MaxLimits, because entities are changed independently and any three valid
-// entities must also be valid together.
-const MaxEntityLimits = limit.MaxLimits / 3
-
-// checkTogether limits how many rules could apply at once: in each dimension the largest
-// number of enforced rules that are tied, and the largest number of shadow rules.
-func (ed *entityDraft) checkTogether() {
-	type dim struct {
-		by     dimension
-		shadow bool
-	}
-	type tie struct {
-		dim
-		pattern  string
-		priority int32
-	}
-	tied, most, together := map[tie]int{}, map[dim]int{}, 0
-	for _, d := range ed.rules {
-		t := tie{dim{d.dimension(), d.shadow}, d.pattern, d.priority}
-		if tied[t]++; tied[t] <= most[t.dim] {
-			continue
-		}
-		if most[t.dim]++; together == MaxEntityLimits {
-			d.report(d.start, d.path, "is one rule too many; at most %d rules of a tier or client can apply to one request, counting all dimensions (by) and shadow rules", MaxEntityLimits)
-			return
-		}
-		together++
-	}
+	return all
 }

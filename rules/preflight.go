@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -65,7 +66,7 @@ func (m *Matches) addPreflightBackstop(addressKey string) {
 func (x *Explanation) skipForPreflight() {
 	for i := range x.Rules {
 		c := &x.Rules[i]
-		if c.Applies && !isAddressRule(propertiesOf(c.By)) {
+		if c.Applies && !schema.IsAddressRule(propertiesOf(c.By)) {
 			c.Applies = false
 			c.Cost = 0
 			c.Outcome = "skipped: the request is a CORS preflight"
@@ -73,10 +74,10 @@ func (x *Explanation) skipForPreflight() {
 	}
 }
 
-func propertiesOf(labels []string) []property {
-	by := make([]property, len(labels))
+func propertiesOf(labels []string) []schema.Property {
+	by := make([]schema.Property, len(labels))
 	for i, label := range labels {
-		by[i], _ = parseProperty(label) // the labels come from a compiled rule
+		by[i], _ = schema.ParseProperty(label) // the labels come from a compiled rule
 	}
 	return by
 }

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 func TestRender(t *testing.T) {
@@ -63,7 +65,7 @@ func checkRendered(t failer, s *Set) {
 	if doc.Clients != nil {
 		file["clients"] = doc.Clients
 	}
-	again, err := Parse("again.json", encode(file))
+	again, err := Parse("again.json", schema.Encode(file))
 	if err != nil {
 		t.Fatalf("what was rendered cannot be read: %v", err)
 	}

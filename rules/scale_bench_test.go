@@ -203,7 +203,7 @@ func scaleSet(b *testing.B, tiers, clients int, v variety) *Set {
 			pattern := []string{"POST /v1/r%d/charges", "GET /v1/r%d/users/{id}"}[i%2]
 			list = append(list, fmt.Sprintf(`{"name":"r%d%s","by":["ip"],"route_pattern":%q,"algorithm":"token_bucket","limit":10,"window":"60s"}`, i, v.suffix(t), fmt.Sprintf(pattern, i)))
 		}
-		changes[EntityName{TierEntity, fmt.Sprintf("tier%d", t)}] = []byte(`{"rules":[` + strings.Join(list, ",") + `]}`)
+		changes[EntityName{Kind: TierEntity, Name: fmt.Sprintf("tier%d", t)}] = []byte(`{"rules":[` + strings.Join(list, ",") + `]}`)
 	}
 	for c := range clients {
 		limit := 1
@@ -211,7 +211,7 @@ func scaleSet(b *testing.B, tiers, clients int, v variety) *Set {
 			limit += c
 		}
 		body := fmt.Sprintf(`{"tier":"tier%d","rules":[{"name":"own%s","algorithm":"token_bucket","limit":%d,"window":"60s"}]}`, c%tiers, v.suffix(c), limit)
-		changes[EntityName{ClientEntity, fmt.Sprintf("cust_%d", c)}] = []byte(body)
+		changes[EntityName{Kind: ClientEntity, Name: fmt.Sprintf("cust_%d", c)}] = []byte(body)
 	}
 	s, err := new(Set).With(changes)
 	if err != nil {
@@ -242,7 +242,7 @@ func BenchmarkWith(b *testing.B) {
 	for i := range b.N {
 		body := fmt.Appendf(nil, `{"rules":[{"name":"own","algorithm":"token_bucket","limit":%d,"window":"60s"}]}`, i)
 		start := time.Now()
-		next, err := s.With(map[EntityName][]byte{{ClientEntity, "cust_42"}: body})
+		next, err := s.With(map[EntityName][]byte{{Kind: ClientEntity, Name: "cust_42"}: body})
 		took += time.Since(start)
 		if err != nil {
 			b.Fatal(err)

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/rules/document"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // HashingNames returns a copy of the Set that counts clients with secret keys under hashes of their
@@ -19,10 +19,10 @@ func (s *Set) HashingNames(namer *Namer) *Set {
 	next.namer = namer
 	for id, e := range s.clients.all {
 		if e.secret && namer != nil {
-			hashed := EntityName{ClientEntity, namer.Hash(id)}
+			hashed := EntityName{Kind: ClientEntity, Name: namer.Hash(id)}
 			body, _ := cutSecret(e.body())
 			again, _ := next.compile(hashed, body) // no problems: it was compiled before
-			next.remove(EntityName{ClientEntity, id})
+			next.remove(EntityName{Kind: ClientEntity, Name: id})
 			next.put(hashed, again)
 		}
 	}
@@ -55,11 +55,11 @@ func (s *Set) Names() Names {
 func (s *Set) WithoutSecretClients() *Set {
 	gone := map[EntityName][]byte{}
 	for _, id := range s.SecretClients() {
-		gone[EntityName{ClientEntity, id}] = nil
+		gone[EntityName{Kind: ClientEntity, Name: id}] = nil
 	}
 	for _, kind := range listKinds {
 		for _, e := range s.SecretListEntries(kind) {
-			gone[e.entityName(kind)] = nil
+			gone[schema.ListEntryName(kind, e)] = nil
 		}
 	}
 	if len(gone) == 0 {
@@ -82,24 +82,8 @@ func (s *Set) SecretClients() []string {
 	return ids
 }
 
-// hiddenKey stands for the key of a client with secret: true in messages, which may be logged.
-const (
-	hiddenKey  = "(secret)"
-	secretPath = "clients." + hiddenKey
-)
-
-// saysSecret reports whether the value is a client with secret: true.
-func saysSecret(v *document.Value) bool {
-	is := v.Member("secret")
-	if is == nil {
-		return false
-	}
-	secret, ok := is.AsBool()
-	return secret && ok
-}
-
 func errSecret(text string) error {
-	return newError([]Problem{{File: "clients", Line: 1, Column: 1, Field: "secret", Text: text}})
+	return schema.NewError([]Problem{{File: "clients", Line: 1, Column: 1, Field: "secret", Text: text}})
 }
 
 // EntryOf returns the name of the entry for the client with this key. It uses the hash of the key, or
@@ -107,10 +91,10 @@ func errSecret(text string) error {
 func (s *Set) EntryOf(key string) EntityName {
 	if s.namer != nil {
 		if hashed := s.namer.Hash(key); s.clients.has(hashed) {
-			return EntityName{ClientEntity, hashed}
+			return EntityName{Kind: ClientEntity, Name: hashed}
 		}
 	}
-	return EntityName{ClientEntity, key}
+	return EntityName{Kind: ClientEntity, Name: key}
 }
 
 // PlaceClient returns the name under which to store a client's new body, and the body without secret:
@@ -130,7 +114,7 @@ func (s *Set) PlaceClient(key string, body []byte) (EntityName, []byte, error) {
 	case s.EntryOf(key).Name == key && s.clients.has(key):
 		return EntityName{}, nil, errSecret("cannot be set because the client already has an entry that is not secret; delete that entry first")
 	}
-	return EntityName{ClientEntity, s.namer.Hash(key)}, canonical, nil
+	return EntityName{Kind: ClientEntity, Name: s.namer.Hash(key)}, canonical, nil
 }
 
 // cutSecret returns the canonical body of a client without secret: true, and whether it had that.
@@ -147,5 +131,5 @@ func cutSecret(canonical []byte) (body []byte, secret bool) {
 		return canonical, false
 	}
 	client.Secret = false
-	return encode(client), true
+	return schema.Encode(client), true
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -50,7 +51,7 @@ func TestProblemsHideSecretKeys(t *testing.T) {
 		}
 	}
 	s := parse(t, "tiers: {free: []}\nclients: {sk_live_1: {secret: true, tier: free, rules: [{name: a, algorithm: sliding_window_counter, limit: 1, window: 1s}]}, sk_live_2: {secret: true, tier: free}}")
-	if w := strings.Join(s.Warnings(), "\n"); strings.Contains(w, "sk_live") || strings.Count(w, hiddenKey) != 2 {
+	if w := strings.Join(s.Warnings(), "\n"); strings.Contains(w, "sk_live") || strings.Count(w, schema.HiddenKey) != 2 {
 		t.Errorf("warnings are %s", w)
 	}
 	for _, id := range []string{"192.0.2.0/24", "ip:2001:db8::1"} {
@@ -63,7 +64,7 @@ func TestProblemsHideSecretKeys(t *testing.T) {
 // An entry that all can read does not take the place of one that is meant for a secret key.
 func TestHashedEntryComesFirst(t *testing.T) {
 	s := parse(t, secretClients).HashingNames(NewNamer(HashedNames, namingKey))
-	s, err := s.With(map[EntityName][]byte{{ClientEntity, "sk_live_1"}: []byte(`{"rules":[{"name":"old","algorithm":"token_bucket","limit":5,"window":"60s"}]}`)})
+	s, err := s.With(map[EntityName][]byte{{Kind: ClientEntity, Name: "sk_live_1"}: []byte(`{"rules":[{"name":"old","algorithm":"token_bucket","limit":5,"window":"60s"}]}`)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,12 +6,12 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"unique"
 
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -217,11 +217,11 @@ func (s *Set) link() {
 	s.endings.next = s.index.terms.around(s.endings.passed).next
 	s.hasOverrides = s.index.terms.anyRemaining(s.endings.passed)
 	s.termsDigest = s.globalTermsDigest()
-	s.tierList = knownTiers(slices.Collect(maps.Keys(s.tiers)))
+	s.tierList = schema.KnownTiers(slices.Collect(maps.Keys(s.tiers)))
 }
 
 func (s *Set) unknownTier(name string) error {
-	return &limit.InputError{Field: "tier", Problem: fmt.Sprintf("%q is unknown; %s", clip(name, maxNameBytes), cmp.Or(s.tierList, knownTiers(nil)))}
+	return &limit.InputError{Field: "tier", Problem: fmt.Sprintf("%q is unknown; %s", schema.ClipName(name), cmp.Or(s.tierList, schema.KnownTiers(nil)))}
 }
 
 // entityKinds has all kinds of entities that a Set stores.
@@ -240,7 +240,7 @@ func (s *Set) entities(kinds ...EntityKind) iter.Seq2[EntityName, entity] {
 			texts := slices.AppendSeq(make([]string, 0, s.count(kind)), s.entityNames(kind))
 			slices.Sort(texts)
 			for _, text := range texts {
-				name := EntityName{kind, text}
+				name := EntityName{Kind: kind, Name: text}
 				if !yield(name, s.get(name)) {
 					return
 				}
@@ -321,20 +321,3 @@ func (s *Set) SyntaxWarnings() []string { return slices.Clone(s.syntaxWarnings) 
 
 // Empty reports whether the Set has no tier, client or domain.
 func (s *Set) Empty() bool { return len(s.tiers)+s.clients.table.Len()+len(s.domains) == 0 }
-
-// maxKnownTiers is how many tiers an error names at most.
-const maxKnownTiers = 10
-
-// knownTiers says for an error which tiers there are.
-func knownTiers(names []string) string {
-	if len(names) == 0 {
-		return "there are no tiers"
-	}
-	slices.Sort(names)
-	listed := names[:min(len(names), maxKnownTiers)]
-	text := "expected one of: " + strings.Join(listed, ", ")
-	if more := len(names) - len(listed); more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
-}

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/rules/document"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -18,21 +18,13 @@ type sharedCounter struct {
 	prefix string // start of the counters' names, up to the values
 }
 
-func (d *ruleDraft) setCounter(field string, n *document.Value) {
-	name, ok := d.reader.name(n, document.Join(d.path, field), "monthly")
-	if problem := nameProblem(name); ok && problem != "" {
-		d.refuse(field, "%s", problem)
-	}
-	d.counter = name
-}
-
-// sharedCounter returns nil for a rule without `counter`.
-func (d *ruleDraft) sharedCounter() *sharedCounter {
-	if d.counter == "" {
+// sharedCounterOf returns nil for a rule without `counter`.
+func sharedCounterOf(d *schema.Rule) *sharedCounter {
+	if d.Counter == "" {
 		return nil
 	}
-	prefix := appendNameParts(appendPart(nil, sharedTier), d.counter, d.spec.Algorithm, d.by)
-	return &sharedCounter{name: d.counter, prefix: string(prefix)}
+	prefix := appendNameParts(appendPart(nil, sharedTier), d.Counter, d.Spec.Algorithm, d.By)
+	return &sharedCounter{name: d.Counter, prefix: string(prefix)}
 }
 
 // counterName returns the rule's `counter`, or "".
@@ -41,48 +33,6 @@ func (r *rule) counterName() string {
 		return ""
 	}
 	return r.shared.name
-}
-
-// checkCounters refuses rules of one tier or client that cannot share their counter.
-func (ed *entityDraft) checkCounters() {
-	earlier := map[string][]*ruleDraft{}
-	for _, d := range ed.rules {
-		if d.counter == "" {
-			continue
-		}
-		if d.shadow {
-			d.refuse("counter", "cannot be used with shadow: true, because a dry run would use up a real quota; remove one of them")
-			continue
-		}
-		for _, other := range earlier[d.counter] {
-			if problem := d.sharingProblem(other); problem != "" {
-				d.refuse("counter", "%q is also the counter of the rule %q, %s", d.counter, other.name, problem)
-				break
-			}
-		}
-		earlier[d.counter] = append(earlier[d.counter], d)
-	}
-}
-
-// sharingProblem says why two rules of one tier or client cannot have the same counter, or returns "".
-func (d *ruleDraft) sharingProblem(other *ruleDraft) string {
-	a, b := d.spec, other.spec
-	switch {
-	case a.Algorithm != b.Algorithm || !slices.Equal(d.by, other.by):
-		return "which has another algorithm or by; make them equal, or use another counter name"
-	case !sameWindows(d.rule, other.rule) || a.Scope != b.Scope:
-		return "which has another window, timezone, starts or scope; make them equal, or use another counter name"
-	case d.always || other.always:
-		return "and with always: true both could apply to one request; remove always, or use another counter name"
-	case d.pattern == other.pattern && d.priority == other.priority:
-		return "and both apply to the same requests; remove one of the rules, or use another counter name"
-	}
-	return ""
-}
-
-// sameWindows reports whether the windows of two rules have the same length and start in the same way.
-func sameWindows(a, b *limit.Rule) bool {
-	return a.Window == b.Window && a.Calendar == b.Calendar && a.Timezone == b.Timezone && a.Starts == b.Starts
 }
 
 // partnerOf returns another rule of the entity that has the same `counter` as r, or nil.
@@ -106,7 +56,7 @@ func (s *Set) shareCounters(q *search, hashed []byte) {
 }
 
 // chargeOnce keeps only the lowest of several limits that have the same counter. They come from
-// different entities, or from different readings of a path, so checkCounters cannot refuse them.
+// different entities, or from different readings of a path, so package schema cannot refuse them.
 func (m *Matches) chargeOnce() {
 	kept := m.Winners[:0]
 	for _, w := range m.Winners {

@@ -186,7 +186,7 @@ func TestGlobalRuleAfterAForgottenLimitIsTheHighest(t *testing.T) {
 	expect("a", 5)
 	s = changedInUse(t, s, tierName("pro"), monthlyBody(5, shared))
 	expect("a", 5)
-	s = changedInUse(t, s, EntityName{ClientEntity, "big"}, monthlyBody(90, shared))
+	s = changedInUse(t, s, EntityName{Kind: ClientEntity, Name: "big"}, monthlyBody(90, shared))
 	expect("a", 5)
 	expect("big", 90)
 	s = changedInUse(t, s, tierName("pro"), monthlyBody(50, shared))

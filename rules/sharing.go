@@ -3,6 +3,8 @@ package rules
 import (
 	"slices"
 	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // Sharing says which clients use a counter together.
@@ -26,10 +28,10 @@ func (w *Winner) Sharing() Sharing {
 	}
 	sharing := SharedByRoute
 	for _, p := range by {
-		switch p.kind {
-		case byEveryone:
+		switch p.Kind {
+		case schema.ByEveryone:
 			sharing = SharedByEveryone
-		case byRoute:
+		case schema.ByRoute:
 		default:
 			return NotShared
 		}
@@ -41,12 +43,12 @@ func (w *Winner) Sharing() Sharing {
 // group such as an organization.
 func (w *Winner) IsPersonal() bool {
 	of, by := w.countsBy()
-	return of.Kind == ClientEntity || slices.ContainsFunc(by, func(p property) bool { return p.kind == byClient || p.kind == byIP })
+	return of.Kind == ClientEntity || slices.ContainsFunc(by, func(p schema.Property) bool { return p.Kind == schema.ByClient || p.Kind == schema.ByIP })
 }
 
 // countsBy returns the tier or client of the Winner's counter, and its properties. There are none if the name
 // cannot be parsed.
-func (w *Winner) countsBy() (EntityName, []property) {
+func (w *Winner) countsBy() (EntityName, []schema.Property) {
 	of, rest, _ := cutEntity(w.Counter)
 	_, rest, _ = cutPart(rest) // the rule
 	_, rest, _ = cutPart(rest) // the algorithm

@@ -27,8 +27,8 @@ clients:
 `
 
 var (
-	temporaryAccount = EntityName{AccountEntity, "acme"}
-	temporaryClient  = EntityName{ClientEntity, "key"}
+	temporaryAccount = EntityName{Kind: AccountEntity, Name: "acme"}
+	temporaryClient  = EntityName{Kind: ClientEntity, Name: "key"}
 )
 
 func parseTemporaryFile(t *testing.T) *Set {

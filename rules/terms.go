@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -17,8 +18,8 @@ import (
 // no client, and the terms work with any tier that a request names.
 type terms struct {
 	ofAccount  bool
-	billingDay uint8      // 0: not set
-	overrides  []override // sorted by name, including those that have ended; see temporary.go
+	billingDay uint8             // 0: not set
+	overrides  []schema.Override // sorted by name, including those that have ended; a temporary one precedes its permanent one
 
 	passed time.Time // the terms ignore the overrides that have ended at this time
 	later  []*terms  // see afterEachEnd
@@ -33,22 +34,22 @@ type ruleVersion struct{ base, rule *limit.Rule }
 // maxVersions bounds the versions that one client's terms remember.
 const maxVersions = 128
 
-// terms returns nil if the entity has none.
-func (ed *entityDraft) terms() *terms {
-	if !ed.hasTerms() {
+// compileTerms returns nil if the entity has none.
+func compileTerms(ed *schema.Entity) *terms {
+	if !hasTerms(ed) {
 		return nil
 	}
-	t := &terms{ofAccount: ed.name.Kind == AccountEntity, billingDay: ed.billingDay, overrides: ed.overrides}
+	t := &terms{ofAccount: ed.Name.Kind == AccountEntity, billingDay: ed.BillingDay, overrides: ed.Overrides}
 	t.later = t.afterEachEnd()
 	return t
 }
 
-func (ed *entityDraft) hasTerms() bool { return ed.billingDay > 1 || len(ed.overrides) > 0 }
+func hasTerms(ed *schema.Entity) bool { return ed.BillingDay > 1 || len(ed.Overrides) > 0 }
 
 // overrideOf returns the override of the rule with this name. It returns nil if there is none, or if it has ended.
-func (t *terms) overrideOf(name string) *override {
-	i := sort.Search(len(t.overrides), func(i int) bool { return t.overrides[i].name >= name })
-	for ; i < len(t.overrides) && t.overrides[i].name == name; i++ {
+func (t *terms) overrideOf(name string) *schema.Override {
+	i := sort.Search(len(t.overrides), func(i int) bool { return t.overrides[i].Name >= name })
+	for ; i < len(t.overrides) && t.overrides[i].Name == name; i++ {
 		if !hasEnded(t.overrides[i].Until, t.passed) {
 			return &t.overrides[i]
 		}
@@ -88,7 +89,7 @@ func (s *Set) versionOf(t *terms, base *limit.Rule) *limit.Rule {
 func (t *terms) compile(tier entity, r *rule) *limit.Rule {
 	base := &tier.limits[r.index]
 	if o := t.overrideOf(r.name); o != nil {
-		changed, _ := o.applyIn(tier, r)
+		changed, _ := applyOverrideIn(o, tier, r)
 		base = cmp.Or(changed, base)
 	}
 	return onBillingDay(base, t.billingDay)

@@ -30,7 +30,7 @@ clients:
 
 func withEntity(t *testing.T, set *Set, kind EntityKind, name, body string) *Set {
 	t.Helper()
-	next, err := set.With(map[EntityName][]byte{{kind, name}: []byte(body)})
+	next, err := set.With(map[EntityName][]byte{{Kind: kind, Name: name}: []byte(body)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +112,7 @@ func TestTheBackstopDoesNotCapAnOverride(t *testing.T) {
 
 func TestOverridesFollowTheirTier(t *testing.T) {
 	set := MustNew(Tier("pro", PerHour("hourly", 5)), Client("acme", "pro").WithOverride("hourly", Override{Limit: 9}))
-	tier, req := EntityName{TierEntity, "pro"}, limit.Request{Key: "acme"}
+	tier, req := EntityName{Kind: TierEntity, Name: "pro"}, limit.Request{Key: "acme"}
 	body := func(name string, minutes int) map[EntityName][]byte {
 		return map[EntityName][]byte{tier: fmt.Appendf(nil, `{"rules":[{"name":%q,"algorithm":"token_bucket","limit":5,"window":"%dm"}]}`, name, minutes)}
 	}
@@ -161,7 +161,7 @@ func TestMistakesInTerms(t *testing.T) {
 		`"overrides":{"per-ip":{"limit":1}}`:             "clients share its counters",
 	} {
 		body := `{"tier":"pro",` + fields + `}`
-		_, inBody := set.With(map[EntityName][]byte{{ClientEntity, "new"}: []byte(body)})
+		_, inBody := set.With(map[EntityName][]byte{{Kind: ClientEntity, Name: "new"}: []byte(body)})
 		_, inFile := Parse("rules.yaml", []byte(plansFile+"  new: "+body))
 		for _, err := range []error{inBody, inFile} {
 			if err == nil || !strings.Contains(err.Error(), want) {
@@ -255,7 +255,7 @@ func BenchmarkOverrides(b *testing.B) {
 	})
 	b.Run("change the tier", func(b *testing.B) {
 		body, _ := set.TierJSON("pro")
-		change := map[EntityName][]byte{{TierEntity, "pro"}: bytes.Replace(body, []byte("5000"), []byte("5001"), 1)}
+		change := map[EntityName][]byte{{Kind: TierEntity, Name: "pro"}: bytes.Replace(body, []byte("5000"), []byte("5001"), 1)}
 		for b.Loop() {
 			set.WithLenient(change)
 		}

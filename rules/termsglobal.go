@@ -1,6 +1,9 @@
 package rules
 
-import "github.com/ringlimit/ringlimit/limit"
+import (
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/limit"
+)
 
 // Other regions name a counter and the ID of a rule. The counter's name has the client, and so leads to
 // the client's version of a tier's global rule.
@@ -56,10 +59,10 @@ func (s *Set) clientNamed(name string, idsByHash map[string]string) entity {
 }
 
 // clientOfCounter returns the value of `client` in a counter's name, or "".
-func clientOfCounter(counter []byte) string { return valueInCounter(counter, byClient) }
+func clientOfCounter(counter []byte) string { return valueInCounter(counter, schema.ByClient) }
 
 // valueInCounter returns the value of a property in a counter's name, or "".
-func valueInCounter(counter []byte, kind propertyKind) string {
+func valueInCounter(counter []byte, kind schema.PropertyKind) string {
 	_, rest, _ := cutEntity(counter)
 	_, rest, _ = cutPart(rest) // the rule
 	_, rest, _ = cutPart(rest) // the algorithm
@@ -67,7 +70,7 @@ func valueInCounter(counter []byte, kind propertyKind) string {
 	for _, d := range by {
 		var value string
 		value, rest, _ = cutPart(rest)
-		if d.kind == kind {
+		if d.Kind == kind {
 			return value
 		}
 	}

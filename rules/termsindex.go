@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/rules/timeline"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -48,8 +49,8 @@ func termsOf(client EntityName, e entity) iter.Seq[term] {
 		}
 		for i := range e.terms.overrides {
 			o := &e.terms.overrides[i]
-			t := newTerm(o.name, o.appendSpec(nil), o.Until)
-			if o.overPermanent {
+			t := newTerm(o.Name, appendOverrideSpec(o, nil), o.Until)
+			if o.OverPermanent {
 				t.Key ^= 1 // the permanent override has the rule's key
 			}
 			if !yield(t) {
@@ -59,10 +60,10 @@ func termsOf(client EntityName, e entity) iter.Seq[term] {
 	}
 }
 
-// appendSpec appends what the override changes in a Spec, however it is spelled.
-func (o *override) appendSpec(dst []byte) []byte {
-	dst = append(dst, flags(o.Limit != nil, o.Burst != nil, o.Durability != ""), byte(o.spec.Calendar), byte(o.spec.Durability))
-	for _, n := range []int64{o.spec.Limit, o.spec.Burst, int64(o.spec.Window)} {
+// appendOverrideSpec appends what the override changes in a Spec, however it is spelled.
+func appendOverrideSpec(o *schema.Override, dst []byte) []byte {
+	dst = append(dst, flags(o.Limit != nil, o.Burst != nil, o.Durability != ""), byte(o.Spec.Calendar), byte(o.Spec.Durability))
+	for _, n := range []int64{o.Spec.Limit, o.Spec.Burst, int64(o.Spec.Window)} {
 		dst = binary.AppendVarint(dst, n)
 	}
 	dst = append(dst, o.Timezone...)
@@ -208,7 +209,7 @@ func (s *Set) globalTerms(yield func(GlobalLimit) bool) {
 func (s *Set) allCustomers(yield func(EntityName, entity) bool) {
 	for _, kind := range customerKinds {
 		for name, e := range s.customers(kind).all {
-			if !yield(EntityName{kind, name}, e) {
+			if !yield(EntityName{Kind: kind, Name: name}, e) {
 				return
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/rules/route"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -260,7 +261,7 @@ func routeFor(pattern string) string {
 // checkAccepted checks that a pattern that is accepted without a warning matches some route.
 func checkAccepted(t failer, pattern string) {
 	t.Helper()
-	body, err := ParseTierBody("default", encode(map[string]any{
+	body, err := ParseTierBody("default", schema.Encode(map[string]any{
 		"name": "r0", "route_pattern": pattern, "algorithm": "fixed_window", "limit": 1, "window": "1s"}), nil)
 	if err != nil {
 		return

@@ -6,6 +6,8 @@ import (
 	"iter"
 	"slices"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 const (
@@ -66,7 +68,7 @@ func (s *Set) tierTraps(name EntityName, tier entity) (warnings []string) {
 				continue
 			}
 			if r := tier.routeRuleOutside(owner, quota); r != nil {
-				warnings = append(warnings, name.label()+": "+outsideQuota(r, owner, quota))
+				warnings = append(warnings, schema.Label(name)+": "+outsideQuota(r, owner, quota))
 			}
 		}
 	}
@@ -171,7 +173,7 @@ func (e entity) enforces(r *rule) bool { return !r.shadow && e.limits[r.index].L
 func (r *rule) coversAllRoutes() bool { return r.pattern == "" || r.pattern == "*" }
 
 // replacesEverywhere reports whether the entity decides the dimension on all routes.
-func (e entity) replacesEverywhere(dim dimension) bool {
+func (e entity) replacesEverywhere(dim schema.Dimension) bool {
 	return slices.ContainsFunc(e.rules, func(r *rule) bool { return !r.shadow && r.coversAllRoutes() && e.dims[r.dim] == dim })
 }
 
@@ -192,7 +194,7 @@ func groupWarnings(kind EntityKind, clients iter.Seq2[string, entity], describe 
 	groups := map[string]group{}
 	for id, e := range clients {
 		if e.secret {
-			id = hiddenKey
+			id = schema.HiddenKey
 		}
 		for _, text := range describe(e) {
 			g := groups[text]
@@ -201,7 +203,7 @@ func groupWarnings(kind EntityKind, clients iter.Seq2[string, entity], describe 
 	}
 	var warnings []string
 	for text, g := range groups {
-		who := EntityName{kind, g.first}.label()
+		who := schema.Label(EntityName{Kind: kind, Name: g.first})
 		if g.clients > 1 {
 			who += fmt.Sprintf(" and %d more", g.clients-1)
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // Nothing is removed or compiled when an override ends, because a check would have to wait for that. A Set only
@@ -80,7 +81,7 @@ func (t *terms) at(now time.Time) *terms {
 }
 
 // activeOverrides yields the overrides that have not ended.
-func (t *terms) activeOverrides(yield func(*override) bool) {
+func (t *terms) activeOverrides(yield func(*schema.Override) bool) {
 	for i := range t.overrides {
 		o := &t.overrides[i]
 		if !hasEnded(o.Until, t.passed) && !yield(o) {

@@ -10,7 +10,7 @@
 // Gossip has room for only sixteen levels, so a release adds at most one. The first new capability after a release
 // takes the next number: add a line to the table, add the coming release to releases, and point Current at the line.
 // Further capabilities of that release get their own names, but the same number. If a capability is a new part of the
-// rules, record that in rules.go too.
+// rules, record that in package schema too.
 //
 // A node runs beside the previous release only. So after each release, raise [Minimum] to that release's level,
 // and delete the code that asks for a capability which all nodes now have. Stored data is another matter: the
@@ -60,6 +60,10 @@ const (
 
 // Has reports whether a node that announces the given level has a capability.
 func Has(announced, capability uint8) bool { return announced >= capability }
+
+// HasAll reports whether a node that announces the given level has every capability of this version. Use it only to
+// skip a search for the capabilities that a node lacks.
+func HasAll(announced uint8) bool { return Has(announced, Current) }
 
 // Release returns the first release that has a capability, such as "0.3.0".
 func Release(capability uint8) string {

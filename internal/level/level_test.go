@@ -2,7 +2,6 @@ package level
 
 import (
 	"bytes"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -74,35 +73,5 @@ func TestNoCodeComparesWithTheCurrentLevel(t *testing.T) {
 	})
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-func TestDowngrade(t *testing.T) {
-	for _, c := range []struct{ kind, body, known, missing string }{
-		{"tier", `{"rules":[{"name":"<a>","limit":5}]}`, `{"rules":[{"name":"<a>","limit":5}]}`, "[]"},
-		{"domain", `{"descriptors":[{"key":"counter"}]}`, `{"descriptors":[{"key":"counter"}]}`, "[]"},
-		{"regions", `["eu"]`, `["eu"]`, "[]"},
-		{"blocked", `{"ip":"192.0.2.1"}`, "", "[{blocked 1}]"},
-		{"client", `{"tier":"pro","billing_day":3}`, `{"tier":"pro"}`, "[{billing_day 1}]"},
-		{"tier", `{"rules":[{"name":"a"},{"name":"<b>","counter":"c"}]}`, `{"rules":[{"name":"a"},{"name":"<b>"}]}`, "[{rules[1].counter 1}]"},
-		{"tier", `{"rules":[{"name":"a","by":["everyone"]}]}`, `{"rules":[]}`, `[{rules[0].by: ["everyone"] 1}]`},
-	} {
-		known, missing := Downgrade(c.kind, []byte(c.body), Original)
-		if string(known) != c.known || fmt.Sprint(missing) != c.missing {
-			t.Errorf("%s %s became %s without %v, want %s without %s", c.kind, c.body, known, missing, c.known, c.missing)
-		}
-		for _, announced := range []uint8{Refunds, Highest} {
-			if known, missing := Downgrade(c.kind, []byte(c.body), announced); string(known) != c.body || missing != nil {
-				t.Errorf("at level %d, %s became %s without %v", announced, c.body, known, missing)
-			}
-		}
-	}
-}
-
-func TestAnyEntityMayBeDeleted(t *testing.T) {
-	for _, kind := range Kinds() {
-		if known, missing := Downgrade(kind, nil, Original); known != nil || missing != nil {
-			t.Errorf("deleting a %s gives %s without %v", kind, known, missing)
-		}
 	}
 }

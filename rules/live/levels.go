@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -32,13 +33,13 @@ func (s *Store) lowestMember() (lowest membership.Member, found bool) {
 }
 
 // unsupportedPart returns the first part of a changed entity that a member does not know. s.mu is held.
-func (s *Store) unsupportedPart(m membership.Member, name rules.EntityName, body []byte) (level.Need, bool) {
+func (s *Store) unsupportedPart(m membership.Member, name rules.EntityName, body []byte) (schema.Need, bool) {
 	if bytes.Equal(body, s.entries.Get(name).Body) {
-		return level.Need{}, false
+		return schema.Need{}, false
 	}
-	_, missing := level.Downgrade(string(name.Kind), body, m.Level)
+	_, missing := schema.Downgrade(name.Kind, body, m.Level)
 	if len(missing) == 0 {
-		return level.Need{}, false
+		return schema.Need{}, false
 	}
 	return missing[0], true
 }
@@ -99,7 +100,7 @@ func (s *Store) supportedByAll(set *rules.Set) *rules.Set {
 	}
 	changes := map[rules.EntityName][]byte{}
 	for name, body := range set.Entities() {
-		if known, missing := level.Downgrade(string(name.Kind), body, lowest.Level); len(missing) > 0 {
+		if known, missing := schema.Downgrade(name.Kind, body, lowest.Level); len(missing) > 0 {
 			changes[name] = known
 		}
 	}

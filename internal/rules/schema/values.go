@@ -1,4 +1,4 @@
-package rules
+package schema
 
 import (
 	"errors"
@@ -13,8 +13,6 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-const maxNameBytes = 128
-
 // MaxPriority is the highest priority of a rule; the lowest is -MaxPriority.
 const MaxPriority = 1_000_000
 
@@ -25,109 +23,18 @@ var (
 	count       = map[bool]string{false: "cost", true: "requests"}
 )
 
-// ruleField describes a field of a rule.
-type ruleField struct {
-	name           string
-	set            func(*ruleDraft, string, *document.Value) // reads the value
-	blankIsDefault bool                                      // "" stands for the default, because templates write it for what is not set
-}
-
-// ruleFields is in the order in which errors list the fields.
-var ruleFields = []ruleField{
-	{"name", (*ruleDraft).setName, false},
-	{"route_pattern", (*ruleDraft).setPattern, false},
-	{"by", (*ruleDraft).setBy, true},
-	{"counter", (*ruleDraft).setCounter, true},
-	{"algorithm", (*ruleDraft).setAlgorithm, false},
-	{"limit", (*ruleDraft).setLimit, false},
-	{"window", (*ruleDraft).setWindow, false},
-	{"timezone", (*ruleDraft).setTimezone, true},
-	{"starts", (*ruleDraft).setStarts, true},
-	{"burst", (*ruleDraft).setBurst, true},
-	{"delay", (*ruleDraft).setDelay, true},
-	{"count", (*ruleDraft).setCount, true},
-	{"costs", (*ruleDraft).setCosts, true},
-	{"estimate", (*ruleDraft).setEstimate, true},
-	{"block_for", (*ruleDraft).setBlockFor, true},
-	{"on_failure", (*ruleDraft).setOnFailure, true},
-	{"durability", (*ruleDraft).setDurability, true},
-	{"scope", (*ruleDraft).setScope, true},
-	{"on_missing", (*ruleDraft).setOnMissing, true},
-	{"retry_jitter", (*ruleDraft).setRetryJitter, true},
-	{"priority", (*ruleDraft).setPriority, true},
-	{"always", (*ruleDraft).setAlways, true},
-	{"unlimited", (*ruleDraft).setUnlimited, true},
-	{"shadow", (*ruleDraft).setShadow, true},
-}
-
-// windowSeconds is a number that JSON may have instead of window.
-const windowSeconds = "window_s"
-
-// fieldOf returns the field with that key.
-func (r *reader) fieldOf(key string) (f ruleField, known bool) {
-	if key == windowSeconds && r.json {
-		return ruleField{key, (*ruleDraft).setWindowSeconds, false}, true
-	}
-	for _, f := range ruleFields {
-		if f.name == key {
-			return f, true
-		}
-	}
-	return ruleField{}, false
-}
-
-// isLeftOut reports whether the value counts as left out.
-func (f ruleField) isLeftOut(v *document.Value) bool {
-	return v.Kind == document.Null || f.blankIsDefault && v.IsBlank()
-}
-
-func (d *ruleDraft) setField(e document.Member) {
-	f, known := d.fieldOf(e.Key)
-	switch {
-	case !known:
-		d.reportUnknown(e, d.path, "expected one of: "+strings.Join(fieldNames(), ", "))
-	case f.isLeftOut(e.Value):
-		d.empty[e.Key] = e.Value.At
-	default:
-		d.at[e.Key] = e.Value.At
-		f.set(d, e.Key, e.Value)
-	}
-}
-
-func fieldNames() (names []string) {
-	for _, f := range ruleFields {
-		names = append(names, f.name)
-	}
-	return names
-}
-
 func (d *ruleDraft) setName(field string, n *document.Value) {
 	name, ok := d.reader.name(n, document.Join(d.path, field), "charges")
-	if problem := nameProblem(name); ok && problem != "" {
+	if problem := asciiNameProblem(name); ok && problem != "" {
 		d.refuse(field, "%s", problem)
 	}
-	d.name = name
-}
-
-// nameProblem checks the name of a rule or tier. HTTP headers contain names as quoted strings
-// (RFC 9651), which are ASCII.
-func nameProblem(name string) string {
-	unprintable := func(c rune) bool { return c < ' ' || c > '~' }
-	switch {
-	case name == "":
-		return "is empty; give a name, such as free"
-	case len(name) > maxNameBytes:
-		return fmt.Sprintf("is %d bytes long; at most %d are allowed", len(name), maxNameBytes)
-	case strings.ContainsFunc(name, unprintable):
-		return fmt.Sprintf("is %q; a name must be printable ASCII, because it is sent in HTTP headers", name)
-	}
-	return ""
+	d.Name = name
 }
 
 // setPattern only keeps the text. readPatterns parses the patterns of all rules together.
 func (d *ruleDraft) setPattern(field string, n *document.Value) {
 	text, ok := d.text(n, document.Join(d.path, field), `"GET /v1/users/{id}"`)
-	if d.pattern = text; ok && text == "" {
+	if d.RoutePattern = text; ok && text == "" {
 		d.refuse(field, "is empty; remove it, or %s", route.Syntax)
 	}
 }
@@ -141,12 +48,12 @@ func (d *ruleDraft) setBy(field string, n *document.Value) {
 		d.refuse(field, "has %d entries; give 1 to %d, or omit it to use [client]", len(items), MaxDimensions)
 		return
 	}
-	d.by = nil
+	d.By = nil
 	for i, item := range items {
 		d.addProperty(item, fmt.Sprintf("%s[%d]", document.Join(d.path, field), i))
 	}
-	if slices.Equal(d.by, byClientOnly) {
-		d.by = byClientOnly
+	if slices.Equal(d.By, byClientOnly) {
+		d.By = byClientOnly
 	}
 }
 
@@ -155,33 +62,33 @@ func (d *ruleDraft) addProperty(n *document.Value, path string) {
 	if !ok {
 		return
 	}
-	dim, problem := parseProperty(normalizeProperty(text))
-	if problem == "" && slices.Contains(d.by, dim) {
+	dim, problem := ParseProperty(normalizeProperty(text))
+	if problem == "" && slices.Contains(d.By, dim) {
 		problem = "appears twice; remove one of them"
 	}
 	if problem != "" {
 		d.report(n.At, path, "%.64q %s", text, problem)
 	}
-	d.by = append(d.by, dim)
+	d.By = append(d.By, dim)
 }
 
 func (d *ruleDraft) setAlgorithm(field string, n *document.Value) {
 	if text, ok := d.choice(n, document.Join(d.path, field), "token_bucket"); ok {
 		a, err := limit.ParseAlgorithm(text)
-		d.spec.Algorithm = a
+		d.Spec.Algorithm = a
 		d.refuseSpec(err)
 	}
 }
 
 func (d *ruleDraft) setLimit(field string, n *document.Value) {
-	d.spec.Limit, _ = d.integer(n, document.Join(d.path, field))
+	d.Spec.Limit, _ = d.integer(n, document.Join(d.path, field))
 }
 
 func (d *ruleDraft) setWindow(field string, n *document.Value) {
-	d.window = n.Text
+	d.Window = n.Text
 	if n.Kind != document.Int {
 		var ok bool
-		if d.window, ok = d.text(n, document.Join(d.path, field), "60s"); !ok {
+		if d.Window, ok = d.text(n, document.Join(d.path, field), "60s"); !ok {
 			return
 		}
 	}
@@ -196,16 +103,16 @@ func (d *ruleDraft) setWindowSeconds(field string, n *document.Value) {
 	case seconds < 1 || seconds > most:
 		d.refuse(field, "is %d; it must be a whole number from 1 to %d (100 years); for less than a second use window, like 500ms", seconds, most)
 	default:
-		d.window = fmt.Sprintf("%ds", seconds)
+		d.Window = fmt.Sprintf("%ds", seconds)
 		d.readWindow(field)
 	}
 }
 
 func (d *ruleDraft) readWindow(field string) {
 	var err error
-	d.window = normalizeWindow(d.window)
-	d.spec.Window, d.spec.Calendar, err = limit.ParseWindow(d.window)
-	d.window = duration.Standard(d.window)
+	d.Window = normalizeWindow(d.Window)
+	d.Spec.Window, d.Spec.Calendar, err = limit.ParseWindow(d.Window)
+	d.Window = duration.Standard(d.Window)
 	if bad, ok := errors.AsType[*limit.SpecError](err); ok {
 		d.refuse(field, "%s", bad.Problem)
 	}
@@ -213,43 +120,43 @@ func (d *ruleDraft) readWindow(field string) {
 
 func (d *ruleDraft) setTimezone(field string, n *document.Value) {
 	text, _ := d.text(n, document.Join(d.path, field), "Europe/Berlin")
-	if d.spec.Timezone = strings.TrimSpace(text); strings.EqualFold(d.spec.Timezone, "UTC") {
-		d.spec.Timezone = "UTC"
+	if d.Spec.Timezone = strings.TrimSpace(text); strings.EqualFold(d.Spec.Timezone, "UTC") {
+		d.Spec.Timezone = "UTC"
 	}
 }
 
 func (d *ruleDraft) setStarts(field string, n *document.Value) {
 	if text, ok := d.choice(n, document.Join(d.path, field), "first_request"); ok {
 		starts, err := limit.ParseStarts(text)
-		d.spec.Starts = starts
+		d.Spec.Starts = starts
 		d.refuseSpec(err)
 	}
 }
 
 func (d *ruleDraft) setBurst(field string, n *document.Value) {
-	d.spec.Burst, _ = d.integer(n, document.Join(d.path, field))
+	d.Spec.Burst, _ = d.integer(n, document.Join(d.path, field))
 }
 
 func (d *ruleDraft) setDelay(field string, n *document.Value) {
 	delay, _ := d.boolean(n, document.Join(d.path, field))
-	d.spec.Police = !delay
+	d.Spec.Police = !delay
 }
 
 func (d *ruleDraft) setCount(field string, n *document.Value) {
-	d.perRequest = d.choose(field, n, count)
+	d.PerRequest = d.choose(field, n, count)
 }
 
 func (d *ruleDraft) setEstimate(field string, n *document.Value) {
 	var ok bool
-	if d.estimate, ok = d.integer(n, document.Join(d.path, field)); ok && (d.estimate < 1 || d.estimate > limit.MaxCost) {
-		d.refuse(field, "is %d; it must be an integer from 1 to %d: the most that a typical request costs", d.estimate, int64(limit.MaxCost))
+	if d.Estimate, ok = d.integer(n, document.Join(d.path, field)); ok && (d.Estimate < 1 || d.Estimate > limit.MaxCost) {
+		d.refuse(field, "is %d; it must be an integer from 1 to %d: the most that a typical request costs", d.Estimate, int64(limit.MaxCost))
 	}
 }
 
 func (d *ruleDraft) setOnFailure(field string, n *document.Value) {
 	if text, ok := d.choice(n, document.Join(d.path, field), "local"); ok {
 		f, err := limit.ParseOnFailure(text)
-		d.onFailure = f
+		d.OnFailure = f
 		d.refuseSpec(err)
 	}
 }
@@ -257,7 +164,7 @@ func (d *ruleDraft) setOnFailure(field string, n *document.Value) {
 func (d *ruleDraft) setDurability(field string, n *document.Value) {
 	if text, ok := d.choice(n, document.Join(d.path, field), "auto"); ok {
 		durability, err := limit.ParseDurability(text)
-		d.spec.Durability = durability
+		d.Spec.Durability = durability
 		d.refuseSpec(err)
 	}
 }
@@ -265,7 +172,7 @@ func (d *ruleDraft) setDurability(field string, n *document.Value) {
 func (d *ruleDraft) setScope(field string, n *document.Value) {
 	if text, ok := d.choice(n, document.Join(d.path, field), "global"); ok {
 		scope, err := limit.ParseScope(text)
-		d.spec.Scope = scope
+		d.Spec.Scope = scope
 		d.refuseSpec(err)
 	}
 }
@@ -275,23 +182,23 @@ func (d *ruleDraft) setPriority(field string, n *document.Value) {
 	if priority < -MaxPriority || priority > MaxPriority {
 		d.refuse(field, "is %d; it must be an integer from -%d to %d", priority, MaxPriority, MaxPriority)
 	}
-	d.priority = int32(priority)
+	d.Priority = int32(priority)
 }
 
 func (d *ruleDraft) setUnlimited(field string, n *document.Value) {
-	d.unlimited, _ = d.boolean(n, document.Join(d.path, field))
+	d.Unlimited, _ = d.boolean(n, document.Join(d.path, field))
 }
 
 func (d *ruleDraft) setShadow(field string, n *document.Value) {
-	d.shadow, _ = d.boolean(n, document.Join(d.path, field))
+	d.Shadow, _ = d.boolean(n, document.Join(d.path, field))
 }
 
 func (d *ruleDraft) setOnMissing(field string, n *document.Value) {
-	d.deny = d.choose(field, n, onMissing)
+	d.DenyMissing = d.choose(field, n, onMissing)
 }
 
 func (d *ruleDraft) setRetryJitter(field string, n *document.Value) {
-	d.jitter = d.choose(field, n, retryJitter)
+	d.Jitter = d.choose(field, n, retryJitter)
 }
 
 func (d *ruleDraft) choose(field string, n *document.Value, spellings map[bool]string) bool {
@@ -309,4 +216,31 @@ func normalizeWindow(text string) string {
 		return spelt
 	}
 	return text
+}
+
+func (d *ruleDraft) setAlways(field string, n *document.Value) {
+	d.Always, _ = d.boolean(n, document.Join(d.path, field))
+}
+
+func (d *ruleDraft) setCounter(field string, n *document.Value) {
+	name, ok := d.reader.name(n, document.Join(d.path, field), "monthly")
+	if problem := asciiNameProblem(name); ok && problem != "" {
+		d.refuse(field, "%s", problem)
+	}
+	d.Counter = name
+}
+
+func (d *ruleDraft) setBlockFor(field string, n *document.Value) {
+	text := n.Text
+	if n.Kind != document.Int {
+		var ok bool
+		if text, ok = d.text(n, document.Join(d.path, field), "1h"); !ok {
+			return
+		}
+	}
+	length, err := duration.Parse(normalizeWindow(text))
+	if err != nil || length <= 0 {
+		d.refuse(field, "is %.64q; it must be a duration longer than 0, like 30s, 15m, 24h or 7d", text)
+	}
+	d.BlockFor = length
 }

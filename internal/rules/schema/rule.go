@@ -1,68 +1,37 @@
-package rules
+package schema
 
 import (
 	"errors"
-	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules/document"
-	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
-
-// entityDraft is a tier, client or domain while it is being read.
-type entityDraft struct {
-	name            EntityName
-	tier            string // the tier that a client names
-	tierAt          document.Position
-	secret          bool // the client's key is a secret
-	at              document.Position
-	path            string
-	rules           []*ruleDraft
-	patterns        []route.Pattern // by rule; the zero pattern for a rule without one
-	foreignPatterns []foreignPattern
-	ignoreCase      bool // see Set.IgnoringPathCase
-
-	account    string     // that a client names
-	billingDay uint8      // of a client or account; 0: not set
-	overrides  []override // of a client or account, sorted by name
-
-	entries  []*descriptor.Entry // of a domain
-	warnings []string            // of a domain, which may come from several files
-	regions  []Region            // of their list
-	listed   ListEntry           // of an entry of blocked or exempt
-}
 
 // ruleDraft is a rule while it is being read. It starts with the defaults; then the fields are set
 // one by one, and checked together.
 type ruleDraft struct {
+	Rule
 	*reader
 	path  string
 	start document.Position
 	at    map[string]document.Position // the place of each field's value, if it is given
 	empty map[string]document.Position // the place of each field without a value
 	bad   bool                         // a problem was reported
+}
 
-	name      string
-	pattern   string
-	by        []property
-	counter   string
-	priority  int32
-	always    bool
-	unlimited bool
-	spec      limit.Spec
-	window    string // as written
-	onFailure limit.OnFailure
-	deny      bool
-	jitter    bool
-	shadow    bool
-
-	perRequest bool
-	costs      []routeCost
-	estimate   int64
-	blockFor   time.Duration
-
-	rule *limit.Rule // compiled from spec; nil for an unlimited rule
+// ReadRule reads one rule in JSON that belongs to no entity and has no route_pattern. The fields in the problems start
+// with path.
+func ReadRule(body []byte, path string) (*Rule, []Problem) {
+	r := &reader{json: true}
+	v := r.parseJSON(body, document.MaxEntityValues)
+	if r.found > 0 {
+		return nil, r.problems
+	}
+	d := r.readRule(v, path)
+	if r.found > 0 {
+		return nil, r.problems
+	}
+	return &d.Rule, nil
 }
 
 const ruleExample = "{name: global, algorithm: token_bucket, limit: 100, window: 60s}"
@@ -71,7 +40,7 @@ const ruleExample = "{name: global, algorithm: token_bucket, limit: 100, window:
 // others.
 func (r *reader) readRule(n *document.Value, path string) *ruleDraft {
 	d := &ruleDraft{reader: r, path: path, start: n.At, at: map[string]document.Position{}, empty: map[string]document.Position{},
-		by: byClientOnly, jitter: true}
+		Rule: Rule{By: byClientOnly, Jitter: true}}
 	before := r.found
 	entries, ok := r.entries(n, path, ruleExample)
 	if len(entries) > 0 {
@@ -87,8 +56,9 @@ func (r *reader) readRule(n *document.Value, path string) *ruleDraft {
 		d.require("name")
 		d.checkUnlimited()
 	}
+	d.Dimension = d.findDimension()
 	d.bad = r.found > before
-	if !d.bad && !d.unlimited {
+	if !d.bad && !d.Unlimited {
 		d.checkFields()
 	}
 	return d
@@ -112,19 +82,15 @@ func (d *ruleDraft) require(fields ...string) {
 // checkUnlimited checks that a rule that counts has a limit, and that an unlimited one has no
 // fields of a limit.
 func (d *ruleDraft) checkUnlimited() {
-	if !d.unlimited {
-		if d.require("algorithm", "limit"); d.spec.Algorithm != limit.Concurrency {
+	if !d.Unlimited {
+		if d.require("algorithm", "limit"); d.Spec.Algorithm != limit.Concurrency {
 			d.require("window")
 		}
 		return
 	}
 	for _, f := range ruleFields {
-		switch f.name {
-		case "name", "route_pattern", "by", "priority", "unlimited":
-		default:
-			if d.given(f.name) {
-				d.refuse(f.name, "has no effect with unlimited: true; remove one of them")
-			}
+		if d.given(f.name) && !f.withUnlimited {
+			d.refuse(f.name, "has no effect with unlimited: true; remove one of them")
 		}
 	}
 	if d.given(windowSeconds) {
@@ -144,7 +110,7 @@ func (d *ruleDraft) refuse(field, format string, args ...any) {
 
 // checkFields checks the fields against each other, and compiles the limit.
 func (d *ruleDraft) checkFields() {
-	if d.given("delay") && d.spec.Algorithm != limit.LeakyBucket {
+	if d.given("delay") && d.Spec.Algorithm != limit.LeakyBucket {
 		d.refuse("delay", "applies only to leaky_bucket; remove it")
 	}
 	if d.given("burst") {
@@ -153,8 +119,8 @@ func (d *ruleDraft) checkFields() {
 	d.checkCosts()
 	d.checkAlways()
 	if !d.bad {
-		rule, err := limit.NewRule(d.spec)
-		d.rule = rule
+		rule, err := limit.NewRule(d.Spec)
+		d.Limit = rule
 		d.refuseSpec(err)
 		d.checkBlockFor()
 	}
@@ -163,11 +129,11 @@ func (d *ruleDraft) checkFields() {
 // checkCosts refuses what says two things of a request's cost.
 func (d *ruleDraft) checkCosts() {
 	for _, field := range []string{"count", "costs", "estimate"} {
-		if d.given(field) && d.spec.Algorithm == limit.Concurrency {
+		if d.given(field) && d.Spec.Algorithm == limit.Concurrency {
 			d.refuse(field, "does not apply to concurrency, where each request holds 1; remove it")
 		}
 	}
-	if d.perRequest && d.estimate > 0 {
+	if d.PerRequest && d.Estimate > 0 {
 		d.refuse("estimate", "has no effect with count: requests, where each request costs 1; remove one of them")
 	}
 }
@@ -176,10 +142,25 @@ func (d *ruleDraft) checkCosts() {
 // left out.
 func (d *ruleDraft) checkBurst() {
 	switch {
-	case d.spec.Algorithm != limit.TokenBucket && d.spec.Algorithm != limit.LeakyBucket:
+	case d.Spec.Algorithm != limit.TokenBucket && d.Spec.Algorithm != limit.LeakyBucket:
 		d.refuse("burst", "applies only to token_bucket and leaky_bucket; remove it")
-	case d.spec.Algorithm == limit.TokenBucket && d.spec.Burst == 0 && d.spec.Limit != 0:
+	case d.Spec.Algorithm == limit.TokenBucket && d.Spec.Burst == 0 && d.Spec.Limit != 0:
 		d.refuse("burst", "is 0, so the bucket could hold nothing; remove it to make the burst equal to the limit, or write limit: 0 to deny all requests")
+	}
+}
+
+// checkAlways refuses a priority that would have no effect.
+func (d *ruleDraft) checkAlways() {
+	if d.Always && d.Priority != 0 {
+		d.refuse("priority", "has no effect with always: true, because the rule competes with no other rule; remove one of them")
+	}
+}
+
+// checkBlockFor checks block_for against the compiled limit.
+func (d *ruleDraft) checkBlockFor() {
+	if d.BlockFor > 0 && d.Limit != nil {
+		trial := *d.Limit
+		d.refuseSpec(trial.SetBlockFor(d.BlockFor))
 	}
 }
 
@@ -198,7 +179,7 @@ func (d *ruleDraft) refuseSpec(err error) {
 const smallCounter = 20
 
 func (d *ruleDraft) warnOfSmallCounter() {
-	if l := d.spec.Limit; d.spec.Algorithm == limit.SlidingWindowCounter && 0 < l && l < smallCounter {
+	if l := d.Spec.Limit; d.Spec.Algorithm == limit.SlidingWindowCounter && 0 < l && l < smallCounter {
 		d.warn(d.at["limit"], document.Join(d.path, "limit"),
 			"%d is small for sliding_window_counter, whose estimate is typically off by 1/(2√limit); sliding_window_log is exact and costs little at such a limit", l)
 	}

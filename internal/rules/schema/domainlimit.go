@@ -1,4 +1,4 @@
-package rules
+package schema
 
 import (
 	"fmt"
@@ -22,7 +22,7 @@ type rateDraft struct {
 
 func (r *reader) readRateLimit(v *document.Value, path string) *descriptor.Limit {
 	d := &rateDraft{ruleDraft: ruleDraft{reader: r, path: path, start: v.At, at: map[string]document.Position{}, empty: map[string]document.Position{}}}
-	d.spec.Algorithm = limit.FixedWindow
+	d.Spec.Algorithm = limit.FixedWindow
 	before := r.found
 	fields, _ := r.fieldsOf(v, path, rateExample, slices.Concat(rateFields, ownRateFields))
 	for _, f := range fields {
@@ -123,7 +123,7 @@ func (d *rateDraft) checkConcurrency() {
 // finishHolding completes a limit that has its rule with what it says of holds.
 func (d *rateDraft) finishHolding() {
 	l := &d.limit
-	l.Estimate, l.Rule.Estimate = d.estimate, d.estimate
+	l.Estimate, l.Rule.Estimate = d.Estimate, d.Estimate
 	switch holds := l.Rule.Holds(); {
 	case !holds && d.given("longest"):
 		d.refuse("longest", "applies only to limits with an estimate or algorithm: concurrency; remove it")
@@ -150,27 +150,27 @@ func (d *rateDraft) finishUnlimited() {
 func (d *rateDraft) finishCounting() {
 	l := &d.limit
 	switch {
-	case d.spec.Algorithm == limit.Concurrency:
+	case d.Spec.Algorithm == limit.Concurrency:
 		d.checkConcurrency()
 	case d.given("window") && (d.given("unit") || d.given("unit_multiplier")):
 		d.refuse("window", "replaces unit and unit_multiplier; set one or the other")
 	case d.given("unit"):
 		var err error
-		d.spec.Window, err = l.Length()
+		d.Spec.Window, err = l.Length()
 		d.refuseSpec(err)
 	case !d.given("window"):
 		d.refuse("unit", "is missing; a limit looks like %s, or {unlimited: true}", rateExample)
 	}
-	d.spec.Limit = int64(l.Requests)
-	d.spec.Police = d.spec.Algorithm == limit.LeakyBucket // Envoy cannot be told to delay a request
+	d.Spec.Limit = int64(l.Requests)
+	d.Spec.Police = d.Spec.Algorithm == limit.LeakyBucket // Envoy cannot be told to delay a request
 	if d.checkFields(); d.bad {
 		return
 	}
-	d.rule.OnFailure = d.onFailure
-	l.Rule, l.Window, l.Timezone, l.Burst = d.rule, d.window, d.spec.Timezone, d.spec.Burst
-	l.Algorithm = unlessDefault(d.spec.Algorithm, limit.FixedWindow)
-	l.OnFailure = unlessDefault(d.onFailure, limit.FailLocal)
-	l.Durability = unlessDefault(d.spec.Durability, limit.DurabilityAuto)
+	d.Limit.OnFailure = d.OnFailure
+	l.Rule, l.Window, l.Timezone, l.Burst = d.Limit, d.Window, d.Spec.Timezone, d.Spec.Burst
+	l.Algorithm = unlessDefault(d.Spec.Algorithm, limit.FixedWindow)
+	l.OnFailure = unlessDefault(d.OnFailure, limit.FailLocal)
+	l.Durability = unlessDefault(d.Spec.Durability, limit.DurabilityAuto)
 	d.finishHolding()
 }
 

@@ -1,4 +1,4 @@
-package rules
+package schema
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 )
 
@@ -28,7 +29,7 @@ const maxKeptProblems = 1_000
 func (r *reader) gaveUp() bool { return r.found >= maxKeptProblems }
 
 // err returns the problems, of which there is at least one.
-func (r *reader) err() error { return newError(r.problems) }
+func (r *reader) err() error { return NewError(r.problems) }
 
 // report adds a problem.
 func (r *reader) report(at document.Position, field, format string, args ...any) {
@@ -49,7 +50,7 @@ func (r *reader) warn(at document.Position, field, format string, args ...any) {
 
 func (r *reader) problem(at document.Position, field, format string, args ...any) Problem {
 	p := Problem{File: r.file, Line: max(at.Line, 1), Column: max(at.Column, 1), Field: field, Text: fmt.Sprintf(format, args...)}
-	if strings.Contains(field, "."+hiddenKey) {
+	if strings.Contains(field, "."+HiddenKey) {
 		return p // the line may have the key
 	}
 	line, ok := r.source.Line(p.Line, utf8.UTFMax*maxSourceColumns)
@@ -198,4 +199,29 @@ func (r *reader) parseJSON(data []byte, maxValues int) *document.Value {
 		r.reportDocument(err)
 	}
 	return v
+}
+
+// load makes the content of a file the reader's source, or reports why it is not text.
+func (r *reader) load(data []byte, maxBytes int) (ok bool) {
+	r.source = document.Source{}
+	if len(data) > maxBytes {
+		r.report(document.Position{}, "", "is %d bytes long; at most %d are allowed", len(data), maxBytes)
+		return false
+	}
+	text, err := textfile.Decode(data)
+	if err != nil {
+		r.report(document.Position{}, "", "%v", err)
+		return false
+	}
+	if line, column := textfile.InvalidUTF8(text); line > 0 {
+		r.report(document.Position{Line: line, Column: column}, "", "is not valid UTF-8 at this position; save the file as UTF-8")
+		return false
+	}
+	r.source = document.Source{Text: text}
+	return true
+}
+
+// indexed returns the path of each item of a list.
+func indexed(path string) func(int) string {
+	return func(i int) string { return fmt.Sprintf("%s[%d]", path, i) }
 }

@@ -1,4 +1,4 @@
-package rules
+package schema
 
 import (
 	"cmp"
@@ -58,8 +58,8 @@ func (e *Error) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// newError sorts the problems by place, because some are found later than others.
-func newError(problems []Problem) *Error {
+// NewError sorts the problems by place, because some are found later than others.
+func NewError(problems []Problem) *Error {
 	sorting.Stable(problems, func(a, b Problem) int {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
 	})
@@ -67,10 +67,10 @@ func newError(problems []Problem) *Error {
 	return &Error{Problems: problems[:listed], More: len(problems) - listed}
 }
 
-// clip shortens user input for an error.
-func clip(s string, n int) string {
-	if len(s) <= n {
-		return s
+// ClipName shortens an overlong name of a tier or rule for an error.
+func ClipName(name string) string {
+	if len(name) <= maxNameBytes {
+		return name
 	}
-	return strings.ToValidUTF8(s[:n], "") + "…"
+	return strings.ToValidUTF8(name[:maxNameBytes], "") + "…"
 }
