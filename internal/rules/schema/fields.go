@@ -77,9 +77,9 @@ var ruleFields = []ruleField{
 	{name: "starts", read: (*ruleDraft).setStarts, level: level.Refunds},
 	{name: "burst", read: (*ruleDraft).setBurst, overridable: true},
 	{name: "delay", read: (*ruleDraft).setDelay},
-	{name: "count", read: (*ruleDraft).setCount},
-	{name: "costs", read: (*ruleDraft).setCosts, write: writeCosts, level: level.RouteCosts, inherited: byAnyRule},
-	{name: "estimate", read: (*ruleDraft).setEstimate, overridable: true},
+	{name: "count", read: (*ruleDraft).setCount, inherited: allowsCount},
+	{name: "costs", read: (*ruleDraft).setCosts, write: writeCosts, level: level.RouteCosts, inherited: allowsCosts},
+	{name: "estimate", read: (*ruleDraft).setEstimate, inherited: allowsEstimate, overridable: true},
 	{name: "block_for", read: (*ruleDraft).setBlockFor, level: level.Refunds, inherited: byAnyRule},
 	{name: "on_failure", read: (*ruleDraft).setOnFailure, inherited: byAnyRule, overridable: true},
 	{name: "durability", read: (*ruleDraft).setDurability, inherited: byAnyRule, overridable: true},
@@ -92,7 +92,10 @@ var ruleFields = []ruleField{
 	{name: "shadow", read: (*ruleDraft).setShadow},
 }
 
-func byAnyRule(*Rule) bool { return true }
+func byAnyRule(*Rule) bool        { return true }
+func allowsCosts(r *Rule) bool    { return r.Spec.Algorithm != limit.Concurrency }
+func allowsCount(r *Rule) bool    { return allowsCosts(r) && r.Estimate == 0 }
+func allowsEstimate(r *Rule) bool { return allowsCosts(r) && !r.PerRequest }
 
 // FieldNames returns the fields of a rule.
 func FieldNames() (names []string) {
