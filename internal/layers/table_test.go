@@ -366,6 +366,8 @@ var layers = map[string]layer{
 		"marks the long tests of any package"},
 	"internal/typecheck": {nil,
 		"a command that checks the types of the source for other platforms"},
+	"internal/typemembers": {nil,
+		"a command that lists the members of any types, for the comparison with the last release"},
 	"internal/doctest": {nil,
 		"only tests, which read the Markdown files"},
 	"internal/layers": {nil,
