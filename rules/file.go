@@ -15,14 +15,14 @@ func newSetBuilder() *setBuilder {
 	return &setBuilder{set: new(Set).clone(), listRows: map[EntityKind][]listtable.Row{}}
 }
 
-func (b *setBuilder) Add(ed *schema.Entity) (size int, problem string) {
+func (b *setBuilder) Add(ed schema.Entity) (size int, problem string) {
 	name := ed.Name
 	if name.Kind.IsList() && listtable.Accepts(name.Name) && ed.Listed.Reason == "" {
 		row := listtable.Row{Name: name.Name, Until: ed.Listed.Until, Secret: ed.Listed.Secret}
 		b.listRows[name.Kind] = append(b.listRows[name.Kind], row)
 		return len(ed.Template), ""
 	}
-	b.set.put(name, compileEntity(ed))
+	b.set.put(name, compileEntity(&ed))
 	body := ed.Body()
 	stored := PackEntity(name, body)
 	return len(stored), packedProblem(name, body, stored)

@@ -16,7 +16,7 @@ const MaxSourceBytes = 256 << 20
 type Builder interface {
 	// Add takes an entity, which replaces any earlier entity with that name. It returns the number of bytes that nodes
 	// would store, and a problem if they could not store the entity.
-	Add(e *Entity) (size int, problem string)
+	Add(e Entity) (size int, problem string)
 
 	// Listed returns an entry of blocked or exempt that has been added, so that the reader can merge a duplicate into
 	// it. A Builder that merges such entries by itself may return false.

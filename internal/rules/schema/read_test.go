@@ -16,8 +16,8 @@ type collector struct{ entities map[EntityName]*Entity }
 
 func newCollector() *collector { return &collector{map[EntityName]*Entity{}} }
 
-func (c *collector) Add(e *Entity) (int, string) {
-	c.entities[e.Name] = e
+func (c *collector) Add(e Entity) (int, string) {
+	c.entities[e.Name] = &e
 	return len(e.Body()), ""
 }
 

@@ -193,7 +193,7 @@ func (f *fileReader) add(ed *entityDraft) {
 	if !f.finish(ed) {
 		return
 	}
-	size, problem := f.builder.Add(&ed.Entity)
+	size, problem := f.builder.Add(ed.Entity)
 	if problem != "" {
 		f.report(ed.at, ed.path, "%s", problem)
 	}
