@@ -23,7 +23,7 @@
 // A deleted entity stays as a tombstone, for a node that was away may still have
 // the entity. Clocks order writes only while a node cannot be reached (order.go). Entries of blocked and exempt expire,
 // and the tombstones of expired entries and of deleted blocks are dropped a week later (forget.go).
-// Those of clients and accounts are dropped once there are many (horizon.go).
+// Those of clients and accounts are dropped once there are many (forgetcustomers.go).
 // Those lists have two sources (listsources.go), and a compact form (listtables.go).
 //
 // Each node also has configured rules, from a rule file or a program. A cluster without rules

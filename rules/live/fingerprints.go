@@ -16,10 +16,18 @@ import (
 // A dropped tombstone leaves a fingerprint of 16 bytes: a hash of its name, and its count. If a node returns with an
 // earlier write of that name, the fingerprint deletes the entry again. Fingerprints are replicated in batches. A
 // batch is a record whose name starts with a date, and whose body is a JSON string in base64.
+//
+// Lists and customers have separate batches, so that a ban list cannot use up the room for deleted keys. The limits
+// below apply to each of the two.
 const (
-	fingerprintRecord rules.EntityKind = "fingerprints"
+	fingerprintRecord         rules.EntityKind = "fingerprints" // of entries of blocked and exempt
+	customerFingerprintRecord rules.EntityKind = "customerfingerprints"
 
-	fingerprintAuthor = "(deleted)" // of a tombstone that was made from a fingerprint
+	// fingerprintAuthor is the Node of a tombstone that was made from a horizon, or from the fingerprint of a list entry.
+	fingerprintAuthor = "(deleted)"
+	// forgottenAuthor is the Node of a tombstone that was made from the fingerprint of a customer. With
+	// fingerprintAuthor, a horizon would discard the tombstone before a node of 0.5.0 could get it.
+	forgottenAuthor = "(forgotten)"
 
 	fingerprintBytes    = 16
 	maxBatch            = 50_000
@@ -37,16 +45,34 @@ func fingerprintOf(e Entry) fingerprint {
 // fingerprintsIn returns how many fingerprints a batch has.
 func fingerprintsIn(batch Entry) int { return len(batch.Body) * 3 / 4 / fingerprintBytes }
 
-// fingerprints has the content of all batches in a store.
+func isBatch(name rules.EntityName) bool {
+	return name.Kind == fingerprintRecord || name.Kind == customerFingerprintRecord
+}
+
+// fingerprints has the content of a store's batches of one kind.
 type fingerprints struct {
+	kind    rules.EntityKind // of the batches
 	batches map[rules.EntityName]Entry
 	sorted  []fingerprint // by name, and then the highest count first
+}
+
+func newFingerprints(kind rules.EntityKind) fingerprints {
+	return fingerprints{kind: kind, batches: map[rules.EntityName]Entry{}}
+}
+
+// appliesTo reports whether these fingerprints are responsible for an entry.
+func (f *fingerprints) appliesTo(name rules.EntityName) bool {
+	if f.kind == customerFingerprintRecord {
+		return isCustomerEntry(name)
+	}
+	_, isListed := listedName(name)
+	return isListed
 }
 
 // update takes the batches among the changed entries, and reports whether there were any.
 func (f *fingerprints) update(changed []Entry) (updated bool) {
 	for _, e := range changed {
-		if e.Name.Kind != fingerprintRecord {
+		if e.Name.Kind != f.kind {
 			continue
 		}
 		updated = true
@@ -78,7 +104,7 @@ func (f *fingerprints) update(changed []Entry) (updated bool) {
 
 // deletedAt returns the count of the latest dropped tombstone with the entry's name, or 0.
 func (f *fingerprints) deletedAt(e Entry) uint64 {
-	if _, isListed := listedName(e.Name); !isListed || len(f.sorted) == 0 {
+	if len(f.sorted) == 0 || !f.appliesTo(e.Name) {
 		return 0
 	}
 	i, found := slices.BinarySearchFunc(f.sorted, fingerprintOf(e).name, func(p fingerprint, name uint64) int {
@@ -90,9 +116,9 @@ func (f *fingerprints) deletedAt(e Entry) uint64 {
 	return f.sorted[i].count
 }
 
-// covers reports whether a fingerprint makes a tombstone unnecessary.
-func (f *fingerprints) covers(tombstone Entry) bool {
-	return f.deletedAt(tombstone) >= max(tombstone.Version.Count, 1)
+// covers reports whether an entry is a tombstone that a fingerprint makes unnecessary.
+func (f *fingerprints) covers(e Entry) bool {
+	return e.Body == nil && f.deletedAt(e) >= max(e.Version.Count, 1)
 }
 
 // tombstoneFor returns a new tombstone if the entry was deleted after it was written.
@@ -101,7 +127,10 @@ func (f *fingerprints) tombstoneFor(e Entry, now time.Time) (Entry, bool) {
 	if e.Body == nil || count <= e.Version.Count {
 		return Entry{}, false
 	}
-	author := dated(fingerprintAuthor, overdueTime(now))
+	author := forgottenAuthor
+	if f.kind == fingerprintRecord {
+		author = dated(fingerprintAuthor, overdueTime(now))
+	}
 	return Entry{Name: e.Name, Version: Version{Count: count, Node: author}}, true
 }
 
@@ -123,7 +152,7 @@ func (f *fingerprints) expired(now time.Time) (tombstones []Entry) {
 
 // newBatches returns the records for new fingerprints. Nodes that drop the same tombstones on the same day make the
 // same records.
-func newBatches(all []fingerprint, now time.Time) (batches []Entry) {
+func (f *fingerprints) newBatches(all []fingerprint, now time.Time) (batches []Entry) {
 	slices.SortFunc(all, func(a, b fingerprint) int {
 		return cmp.Or(cmp.Compare(a.count, b.count), cmp.Compare(a.name, b.name))
 	})
@@ -134,29 +163,47 @@ func newBatches(all []fingerprint, now time.Time) (batches []Entry) {
 			data = binary.LittleEndian.AppendUint64(data, p.count)
 		}
 		sum := sha256.Sum256(data)
-		name := rules.EntityName{Kind: fingerprintRecord, Name: fmt.Sprintf("%s %x", dateOf(now), sum[:8])}
+		name := rules.EntityName{Kind: f.kind, Name: fmt.Sprintf("%s %x", dateOf(now), sum[:8])}
 		batches = append(batches, Entry{Name: name, Version: Version{Count: part[len(part)-1].count, Node: mergeAuthor}, Body: asJSON(data)})
 	}
 	return batches
 }
 
+// replaceWithFingerprints drops tombstones, and adds to f the fingerprints that it lacks. The error is that of the
+// file. s.mu is held.
+func (s *Store) replaceWithFingerprints(f *fingerprints, tombstones []rules.EntityName, now time.Time) error {
+	var missing []fingerprint
+	for _, name := range tombstones {
+		if e := s.entries.Get(name).Entry; !isBatch(name) && !f.covers(e) {
+			missing = append(missing, fingerprintOf(e))
+		}
+	}
+	s.drop(tombstones)
+	batches := f.newBatches(missing, now)
+	err := s.save(batches)
+	if len(batches) > 0 {
+		s.install(batches, s.Rules())
+	}
+	return err
+}
+
 // applyFingerprints returns the entries that a merge is to install, with a tombstone for each of them, and for each
-// entry of the store, that a fingerprint has deleted. s.mu is held.
-func (s *Store) applyFingerprints(later []Entry, now time.Time) []Entry {
-	known := fingerprints{maps.Clone(s.fingerprints.batches), s.fingerprints.sorted}
-	hasNewBatch := known.update(later)
+// entry of the store, that a fingerprint has deleted. It also returns what f will be after the merge. s.mu is held.
+func (s *Store) applyFingerprints(f fingerprints, later []Entry, now time.Time) ([]Entry, fingerprints) {
+	f.batches = maps.Clone(f.batches)
+	hasNewBatch := f.update(later)
 	for i, e := range later {
-		if tombstone, deleted := known.tombstoneFor(e, now); deleted {
+		if tombstone, deleted := f.tombstoneFor(e, now); deleted {
 			later[i] = tombstone
 		}
 	}
 	if !hasNewBatch {
-		return later
+		return later, f
 	}
 	for _, e := range s.entries.All {
-		if tombstone, deleted := known.tombstoneFor(e.Entry, now); deleted {
+		if tombstone, deleted := f.tombstoneFor(e.Entry, now); deleted {
 			later = append(later, tombstone)
 		}
 	}
-	return s.entries.Later(later) // so that each name occurs once
+	return s.entries.Later(later), f // so that each name occurs once
 }

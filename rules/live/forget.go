@@ -111,19 +111,7 @@ func (s *Store) forgetTombstones(now time.Time) error {
 	if len(dropped) == 0 {
 		return nil
 	}
-	var missing []fingerprint
-	for _, name := range dropped {
-		if e := s.entries.Get(name).Entry; name.Kind != fingerprintRecord && !s.fingerprints.covers(e) {
-			missing = append(missing, fingerprintOf(e))
-		}
-	}
-	s.drop(dropped)
-	batches := newBatches(missing, now)
-	err := s.save(batches)
-	if len(batches) > 0 {
-		s.install(batches, s.Rules())
-	}
-	return err
+	return s.replaceWithFingerprints(&s.fingerprints, dropped, now)
 }
 
 // sweepTombstones returns the names of the tombstones to drop, and counts the others. s.mu is held.
@@ -145,7 +133,7 @@ func (s *Store) sweepTombstones(now time.Time) (dropped []rules.EntityName) {
 			continue
 		}
 		drop := isOverdue(date, now)
-		if name.Kind == fingerprintRecord {
+		if isBatch(name) {
 			// The highest count must stay, or a restart would lower the count of the next write. A batch keeps
 			// the count of any other tombstone.
 			drop = drop && name != latest

@@ -1,35 +1,38 @@
 package live
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
-	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// This file makes and applies the horizons that horizon.go describes.
+// Keys are rotated without end, so the tombstones of clients and accounts cannot stay forever. Once there are many,
+// fingerprints replace the older ones. These tombstones have no date, because version 0.5.0 would drop them by it.
+//
+// A member of version 0.5.0 stores and passes on the fingerprints of customers, but does not apply them. So while
+// there is such a member, a store keeps all tombstones, including those that it derives from fingerprints.
 
-// keptTombstones is how many of the latest tombstones of customers always stay. A new horizon is made once it would
-// replace as many.
+// keptTombstones is how many of the latest tombstones of customers always stay. The older ones are replaced once they
+// are as many.
 const keptTombstones = 20_000
 
-// keptForMissingNode is how many tombstones of customers stay while a node is missing. They decide exactly what
-// becomes of that node's writes, and a horizon does not. But the node may never return.
-const keptForMissingNode = 200_000
+// isCustomerEntry reports whether an entry is a client, an account, or the file record of either.
+func isCustomerEntry(name rules.EntityName) bool {
+	about, _ := recorded(name)
+	return about.Kind.IsCustomer()
+}
+
+func isDeletedCustomer(e Entry) bool { return e.Body == nil && isCustomerEntry(e.Name) }
 
 // deletedCustomers summarizes a store's tombstones of customers.
 type deletedCustomers struct {
-	keep           int         // see keptTombstones
-	keepForMissing int         // see keptForMissingNode
-	count          int         // of the tombstones
-	examined       examination // the last one that found too few old tombstones for a horizon
-	replaced       bool        // a horizon may replace some of them
-}
-
-// examination is what a search for old tombstones depends on.
-type examination struct {
-	tombstones   int
-	nodesMissing bool
+	keep     int  // see keptTombstones
+	count    int  // of the tombstones
+	covered  bool // some of them may have a fingerprint
+	replaced bool // a horizon may replace some of them
 }
 
 func (d *deletedCustomers) add(e Entry) {
@@ -44,151 +47,87 @@ func (d *deletedCustomers) remove(e Entry) {
 	}
 }
 
-// withWriterRecord adds this node's writer record to a write that changes a customer. s.mu is held.
-func (s *Store) withWriterRecord(written []Entry, version Version) []Entry {
-	if !slices.ContainsFunc(written, func(e Entry) bool { return isCustomerEntry(e.Name) }) {
-		return written
-	}
-	first := version.Count
-	if writes, exists := s.horizons.writers[s.node]; exists {
-		first = writes.first
-	}
-	return append(written, Entry{Name: rules.EntityName{Kind: writerRecord, Name: s.node}, Version: version, Body: asJSON(first)})
+// allApplyCustomerFingerprints reports whether every member applies the fingerprints of customers.
+func (s *Store) allApplyCustomerFingerprints() bool {
+	lowest, found := s.lowestMember()
+	return !found || level.Has(lowest.Level, level.CustomerFingerprints)
 }
 
-// noteHorizons keeps s.horizons and s.deleted.replaced up to date. s.mu is held.
-func (s *Store) noteHorizons(changed []Entry) {
-	next, hasNew := s.horizons.with(changed)
-	s.horizons = next
-	s.deleted.replaced = s.deleted.replaced || hasNew || slices.ContainsFunc(changed, next.replaces)
+// mayLackTombstones reports whether the store may have dropped tombstones that an older member keeps. The store has to
+// fetch them again, or the digests would never agree. So it must not rely on its earlier digests. s.mu is held.
+func (s *Store) mayLackTombstones() bool {
+	return len(s.customerFingerprints.batches) > 0 && !s.allApplyCustomerFingerprints()
 }
 
-// applyHorizons returns the entries that a merge is to install, with a tombstone for each of them, and for each entry
-// of the store, that a horizon has deleted. Both lists are sorted by name. s.mu is held.
-func (s *Store) applyHorizons(later []Entry) []Entry {
-	known, hasNew := s.horizons.with(later)
-	if len(known.byNode) == 0 {
+// noteCustomerFingerprints keeps s.customerFingerprints and s.deleted.covered up to date. s.mu is held.
+func (s *Store) noteCustomerFingerprints(changed []Entry) {
+	hasNewBatch := s.customerFingerprints.update(changed)
+	s.deleted.covered = s.deleted.covered || hasNewBatch || slices.ContainsFunc(changed, s.customerFingerprints.covers)
+}
+
+// applyCustomerFingerprints is like [Store.applyFingerprints], but also leaves out the tombstones that the store has
+// no use for. Nodes would otherwise hand the tombstones that they have just dropped back to each other. s.mu is held.
+func (s *Store) applyCustomerFingerprints(later []Entry, now time.Time) []Entry {
+	later, known := s.applyFingerprints(s.customerFingerprints, later, now)
+	if len(known.batches) == 0 || !s.allApplyCustomerFingerprints() {
 		return later
 	}
-	var tombstones []Entry
-	examine := func(e Entry) {
-		if e.Body != nil && isCustomerEntry(e.Name) && known.covers(e) {
-			// This is the lowest version that follows e, so a new customer with the same name wins.
-			tombstones = append(tombstones, Entry{Name: e.Name, Version: Version{Count: e.Version.Count + 1, Node: fingerprintAuthor}, Body: nil})
-		}
-	}
-	for _, e := range later {
-		examine(e)
-	}
-	if hasNew {
-		for _, e := range s.entries.All {
-			examine(e.Entry)
-		}
-	}
-	if len(tombstones) > 0 {
-		later = s.entries.Later(append(later, tombstones...))
-	}
-	// Nodes would otherwise hand the tombstones that they have just dropped back to each other.
 	return slices.DeleteFunc(later, func(e Entry) bool {
 		_, exists := s.entries.Find(e.Name)
-		return !exists && known.replaces(e)
+		return !exists && known.covers(e)
 	})
 }
 
-// forgetCustomers drops the tombstones that a horizon replaces, and makes a new horizon if it is time to. For
-// areAllNodes, see [Rules.areAllNodes]. The error is that of the file.
-func (s *Store) forgetCustomers(areAllNodes func([]membership.Member) bool) error {
-	members := s.otherMembers()
-	mayMakeHorizon := s.leads() && s.includesAllOf(members)
-	nodesMissing := !areAllNodes(members)
+// forgetCustomers drops the tombstones of customers that are no longer needed, and replaces the older ones with
+// fingerprints if there are many. The error is that of the file.
+func (s *Store) forgetCustomers(now time.Time) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var records []Entry
-	if mayMakeHorizon {
-		records = s.newHorizonRecords(members, nodesMissing)
+	if s.deleted.replaced {
+		s.dropAll(s.horizons.replaces)
+		s.deleted.replaced = false
 	}
-	if len(records) == 0 && !s.deleted.replaced {
+	if !s.allApplyCustomerFingerprints() {
 		return nil
 	}
-	known, _ := s.horizons.with(records)
-	var dropped []rules.EntityName
+	if s.deleted.covered {
+		s.dropAll(s.customerFingerprints.covers)
+		s.deleted.covered = false
+	}
+	if s.deleted.count < 2*s.deleted.keep || !s.leads() {
+		return nil
+	}
+	return s.replaceWithFingerprints(&s.customerFingerprints, s.olderCustomerTombstones(), now)
+}
+
+// dropAll drops the entries that are not needed. s.mu is held.
+func (s *Store) dropAll(isUnneeded func(Entry) bool) {
+	var names []rules.EntityName
 	for name, e := range s.entries.All {
-		if known.replaces(e.Entry) {
-			dropped = append(dropped, name)
+		if isUnneeded(e.Entry) {
+			names = append(names, name)
 		}
 	}
-	if len(dropped) > 0 {
-		s.drop(dropped)
+	if len(names) > 0 {
+		s.drop(names)
 	}
-	err := s.save(records)
-	if len(records) > 0 {
-		s.install(records, s.Rules())
-	}
-	s.deleted.replaced = false
-	s.deleted.examined = examination{}
-	return err
 }
 
-// newHorizonRecords returns a new horizon and the tombstones of those that it replaces, or nil if none is due.
-// s.mu is held.
-func (s *Store) newHorizonRecords(members []membership.Member, nodesMissing bool) []Entry {
-	count, isDue := s.horizonCount(nodesMissing)
-	needsRenewal := !nodesMissing && !s.horizons.allValid()
-	if !isDue && !needsRenewal {
-		return nil
-	}
-	h := s.horizons.successor()
-	h.Count = max(h.Count, count)
-	if slices.ContainsFunc(members, func(m membership.Member) bool { return m.Rules.Version < h.Count }) {
-		return nil // that member's next write could be below the horizon
-	}
-	if !nodesMissing {
-		h.AllSeen = h.Count
-	}
-	h.Survivors = survivorsOf(s.entries)
-	own := rules.EntityName{Kind: horizonRecord, Name: s.node}
-	records := []Entry{{Name: own, Version: Version{Count: s.Summary().Version + 1, Node: s.node}, Body: asJSON(h)}}
-	for node := range s.horizons.byNode {
-		if node != s.node {
-			earlier := s.entries.Get(rules.EntityName{Kind: horizonRecord, Name: node})
-			records = append(records, Entry{Name: earlier.Name, Version: Version{Count: earlier.Version.Count + 1, Node: mergeAuthor}, Body: nil})
-		}
-	}
-	return records
-}
-
-// horizonCount returns the count up to which tombstones can be replaced, and false if they are too few. s.mu is held.
-func (s *Store) horizonCount(nodesMissing bool) (count uint64, isDue bool) {
-	keep := s.deleted.keep
-	this := examination{s.deleted.count, nodesMissing}
-	if s.deleted.count < 2*keep || this == s.deleted.examined || nodesMissing && s.canWaitForNodes() {
-		return 0, false
-	}
-	next := s.horizons.successor()
-	counts := make([]uint64, 0, s.deleted.count)
+// olderCustomerTombstones returns the names of all tombstones of customers but the latest ones. Equal stores return the
+// same names. s.mu is held.
+func (s *Store) olderCustomerTombstones() []rules.EntityName {
+	tombstones := make([]Entry, 0, s.deleted.count)
 	for _, e := range s.entries.All {
-		if !isDeletedCustomer(e.Entry) {
-			continue
-		}
-		if !nodesMissing || !s.horizons.hasMissed(next, e.Version) {
-			counts = append(counts, e.Version.Count)
+		if isDeletedCustomer(e.Entry) {
+			tombstones = append(tombstones, e.Entry)
 		}
 	}
-	slices.Sort(counts)
-	older := 0
-	if len(counts) > keep {
-		older, _ = slices.BinarySearch(counts, counts[len(counts)-keep])
+	slices.SortFunc(tombstones, func(a, b Entry) int {
+		return cmp.Or(cmp.Compare(a.Version.Count, b.Version.Count), s.entries.CompareNames(a.Name, b.Name))
+	})
+	names := make([]rules.EntityName, len(tombstones)-s.deleted.keep)
+	for i := range names {
+		names[i] = tombstones[i].Name
 	}
-	if older < keep {
-		s.deleted.examined = this
-		return 0, false
-	}
-	return counts[older-1], true
-}
-
-// canWaitForNodes reports whether there is room to keep all tombstones for the nodes that are missing. s.mu is held.
-func (s *Store) canWaitForNodes() bool {
-	writable := s.room.half()
-	hasRoom := s.entries.Len() < writable.entries*3/4 && s.entries.Bytes() < writable.bytes*3/4
-	return hasRoom && s.deleted.count < s.deleted.keepForMissing
+	return names
 }

@@ -11,9 +11,11 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// Keys are rotated without end, so a store cannot remember each client or account that was deleted. It remembers
-// which ones were not. A horizon says: "Of the customers written up to count 70, only these still exist." It replaces
-// all their tombstones up to that count, and deletes what a node brings back, however long that node was away.
+// Version 0.5.0 replaces the tombstones of customers with horizons. This version makes none, but applies those that
+// it finds in its file or gets from a node of 0.5.0.
+//
+// A horizon says: "Of the customers written up to count 70, only these still exist." It replaces all their tombstones
+// up to that count, and deletes what a node brings back, however long that node was away.
 //
 // A node that was away may also bring a customer whom nobody else has seen. To tell the two apart, each node keeps a
 // writer record, and a horizon notes how far it has seen the writes of each node. In doubt the customer stays, because
@@ -27,14 +29,6 @@ const (
 )
 
 const hashBytes = 8
-
-// isCustomerEntry reports whether an entry is a client, an account, or the file record of either.
-func isCustomerEntry(name rules.EntityName) bool {
-	about, _ := recorded(name)
-	return about.Kind.IsCustomer()
-}
-
-func isDeletedCustomer(e Entry) bool { return e.Body == nil && isCustomerEntry(e.Name) }
 
 // horizon is the body of a horizon record.
 type horizon struct {
@@ -101,16 +95,6 @@ func (hs horizons) isValid(h *horizon) bool {
 	return !slices.ContainsFunc(hs.clusters, func(id string) bool { return !slices.Contains(h.Clusters, id) })
 }
 
-// allValid reports whether there is no horizon from before the cluster grew together with another.
-func (hs horizons) allValid() bool {
-	for _, h := range hs.byNode {
-		if !hs.isValid(h) {
-			return false
-		}
-	}
-	return true
-}
-
 // hasMissed reports whether h may have been made without knowing of the write with this version.
 func (hs horizons) hasMissed(h *horizon, v Version) bool {
 	if v.Node == fingerprintAuthor { // an earlier horizon has made this tombstone
@@ -137,39 +121,60 @@ func (hs horizons) covers(e Entry) bool {
 // replaces reports whether an entry is a tombstone that a horizon makes unnecessary.
 func (hs horizons) replaces(e Entry) bool { return isDeletedCustomer(e) && hs.covers(e) }
 
-// successor returns a horizon, still without survivors, that knows all that the present horizons know.
-func (hs horizons) successor() *horizon {
-	h := &horizon{Seen: map[string]uint64{}, Clusters: slices.Sorted(slices.Values(hs.clusters))}
-	for _, earlier := range hs.byNode {
-		h.Count = max(h.Count, earlier.Count)
-		if hs.isValid(earlier) {
-			h.AllSeen = max(h.AllSeen, earlier.AllSeen)
-		}
-	}
-	for node, writes := range hs.writers {
-		h.Seen[node] = writes.last
-	}
-	return h
-}
-
-// survivorsOf returns the Survivors of a horizon for the entries.
-func survivorsOf(entries *entryMap) []byte {
-	var hashes []uint64
-	for name, e := range entries.All {
-		if e.Body != nil && isCustomerEntry(name) {
-			hashes = append(hashes, hashOfName(name))
-		}
-	}
-	slices.Sort(hashes)
-	survivors := make([]byte, 0, len(hashes)*hashBytes)
-	for _, hash := range hashes {
-		survivors = binary.BigEndian.AppendUint64(survivors, hash)
-	}
-	return survivors
-}
-
 // vouchesForOthers reports whether an entry tells a store that it has seen other entries. Such an entry must not be
 // taken from a transfer that broke off.
 func vouchesForOthers(e Entry) bool {
 	return e.Name.Kind == writerRecord || e.Name.Kind == horizonRecord
+}
+
+// withWriterRecord adds this node's writer record to a write that changes a customer. Without the record, a horizon
+// could take a new customer for a deleted one. That includes a horizon which this node has not seen yet. s.mu is held.
+func (s *Store) withWriterRecord(written []Entry, version Version) []Entry {
+	if !slices.ContainsFunc(written, func(e Entry) bool { return isCustomerEntry(e.Name) }) {
+		return written
+	}
+	first := version.Count
+	if writes, exists := s.horizons.writers[s.node]; exists {
+		first = writes.first
+	}
+	return append(written, Entry{Name: rules.EntityName{Kind: writerRecord, Name: s.node}, Version: version, Body: asJSON(first)})
+}
+
+// noteHorizons keeps s.horizons and s.deleted.replaced up to date. s.mu is held.
+func (s *Store) noteHorizons(changed []Entry) {
+	next, hasNew := s.horizons.with(changed)
+	s.horizons = next
+	s.deleted.replaced = s.deleted.replaced || hasNew || slices.ContainsFunc(changed, next.replaces)
+}
+
+// applyHorizons returns the entries that a merge is to install, with a tombstone for each of them, and for each entry
+// of the store, that a horizon has deleted. Both lists are sorted by name. s.mu is held.
+func (s *Store) applyHorizons(later []Entry) []Entry {
+	known, hasNew := s.horizons.with(later)
+	if len(known.byNode) == 0 {
+		return later
+	}
+	var tombstones []Entry
+	examine := func(e Entry) {
+		if e.Body != nil && isCustomerEntry(e.Name) && known.covers(e) {
+			// This is the lowest version that follows e, so a new customer with the same name wins.
+			tombstones = append(tombstones, Entry{Name: e.Name, Version: Version{Count: e.Version.Count + 1, Node: fingerprintAuthor}, Body: nil})
+		}
+	}
+	for _, e := range later {
+		examine(e)
+	}
+	if hasNew {
+		for _, e := range s.entries.All {
+			examine(e.Entry)
+		}
+	}
+	if len(tombstones) > 0 {
+		later = s.entries.Later(append(later, tombstones...))
+	}
+	// Nodes would otherwise hand the tombstones that they have just dropped back to each other.
+	return slices.DeleteFunc(later, func(e Entry) bool {
+		_, exists := s.entries.Find(e.Name)
+		return !exists && known.replaces(e)
+	})
 }

@@ -18,6 +18,9 @@ type memberDigests struct{ announced, pulled uint64 }
 func (s *Store) Included() []uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.mayLackTombstones() {
+		return nil
+	}
 	digests := s.entries.EarlierDigests(recentDigests)
 	for _, d := range s.included {
 		digests = append(digests, d.announced, d.pulled)
@@ -63,10 +66,8 @@ func (s *Store) forgetAbsent(present map[membership.NodeID]bool) {
 }
 
 // includesAll reports whether the store has all that the other members have announced.
-func (s *Store) includesAll() bool { return s.includesAllOf(s.otherMembers()) }
-
-// includesAllOf reports whether the store has all that these members have announced.
-func (s *Store) includesAllOf(members []membership.Member) bool {
+func (s *Store) includesAll() bool {
+	members := s.otherMembers()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, m := range members {

@@ -3,6 +3,7 @@ package live
 import (
 	"bytes"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/rules"
@@ -60,7 +61,7 @@ func (s *Store) expired(now time.Time) (writes []Entry) {
 	for name := range withoutTables(s.Rules()).Expired(now) {
 		writes = append(writes, s.repairOf(name, now)...)
 	}
-	return append(writes, s.fingerprints.expired(now)...)
+	return slices.Concat(writes, s.fingerprints.expired(now), s.customerFingerprints.expired(now))
 }
 
 // noteListChanges remembers which of the changed entries may disagree with their sources. s.mu is held.

@@ -38,7 +38,10 @@ func (s *Store) merge(entries []Entry) (changed int, warnings []string, err erro
 	if err := s.follows(later); err != nil {
 		return 0, nil, err
 	}
-	later = s.applyHorizons(s.applyFingerprints(later, time.Now()))
+	now := time.Now()
+	later, _ = s.applyFingerprints(s.fingerprints, later, now)
+	later = s.applyCustomerFingerprints(later, now)
+	later = s.applyHorizons(later)
 	if len(later) == 0 {
 		return 0, nil, nil
 	}
@@ -138,5 +141,8 @@ func (s *Store) Since(theirs uint64) (entries []Entry, digest uint64, ok bool) {
 func (s *Store) Includes(digest uint64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.mayLackTombstones() {
+		return digest == s.Summary().Digest
+	}
 	return s.entries.Had(digest)
 }

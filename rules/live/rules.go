@@ -342,7 +342,7 @@ func (r *Rules) follow(ctx context.Context) {
 			if r.begun.Load() {
 				r.repairLists(time.Now())
 				r.follower.look(time.Now(), self)
-				if err := r.store.forgetCustomers(r.areAllNodes); err != nil {
+				if err := r.store.forgetCustomers(time.Now()); err != nil {
 					r.cfg.Logger.Warn("cannot save the rules after dropping the records of deleted clients and accounts", "error", err)
 				}
 			}

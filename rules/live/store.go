@@ -46,11 +46,13 @@ type Store struct {
 
 	tombstones   tombstones
 	fingerprints fingerprints
-	deleted      deletedCustomers
-	horizons     horizons
 	tables       map[rules.EntityKind]*listtable.Table // as stored, with their hidden rows
 	unchecked    map[rules.EntityName]struct{}         // list entries; see repairs
 	ownFile      *rules.Set                            // this node's configured rules; may be nil
+
+	deleted              deletedCustomers
+	customerFingerprints fingerprints
+	horizons             horizons
 
 	additions  additions
 	addedTiers map[rules.EntityName][]byte // the latest result of additions.bodies
@@ -60,10 +62,11 @@ type Store struct {
 func NewStore(node string) *Store {
 	s := &Store{node: node, changed: make(chan struct{}, 1), room: room{MaxEntries, MaxBytes}, entries: replicated.New(digestPart)}
 	s.clusterIDs, s.included = map[string]bool{}, map[membership.NodeID]memberDigests{}
-	s.deleted = deletedCustomers{keep: keptTombstones, keepForMissing: keptForMissingNode}
+	s.deleted = deletedCustomers{keep: keptTombstones}
 	s.transferTurn = make(chan struct{}, 1)
 	s.counterExpiry = map[rules.EntityName]time.Time{}
-	s.fingerprints.batches = map[rules.EntityName]Entry{}
+	s.fingerprints = newFingerprints(fingerprintRecord)
+	s.customerFingerprints = newFingerprints(customerFingerprintRecord)
 	s.tables = map[rules.EntityKind]*listtable.Table{}
 	s.unchecked = map[rules.EntityName]struct{}{}
 	s.setRules(new(rules.Set))
@@ -109,6 +112,7 @@ func (s *Store) Get(name rules.EntityName) (Entry, bool) {
 func (s *Store) install(changed []Entry, set *rules.Set) {
 	s.entries.Put(changed, s.noteEntry)
 	s.noteTombstones(changed)
+	s.noteCustomerFingerprints(changed)
 	s.noteHorizons(changed)
 	s.noteListChanges(changed)
 	set = s.withStoredTables(set, changed)
