@@ -11,7 +11,7 @@ func (n *Node) Listing(req Request) rules.Listing { return n.node.Listing(req) }
 func (n *Node) CheckLists(req Request) (v Verdict, listed bool) { return n.node.CheckLists(req) }
 
 // ListEntry returns an entry of blocked or exempt, and its entity tag. It returns false if there is no such
-// entry. The name's Kind is [rules.BlockedEntity] or [rules.ExemptEntity]; see [rules.ListEntry.Name].
+// entry. The name's Kind is [rules.BlockedEntity] or [rules.ExemptEntity]; [rules.ListEntry] describes its Name.
 func (n *Node) ListEntry(name rules.EntityName) (body []byte, etag string, ok bool) {
 	return n.node.ListEntry(name)
 }

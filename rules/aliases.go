@@ -73,8 +73,8 @@ const (
 // RegionList is the Name of the only entity of kind [RegionsEntity], "all".
 const RegionList = schema.RegionList
 
-// EntityName names a tier, a client or a domain. Each is written and replicated as a whole, with all
-// its rules. It has these fields:
+// EntityName names a tier, a client, an account, a domain, the list of regions, or one entry of blocked or exempt. Each
+// is written and replicated as a whole. An EntityName has these fields:
 //
 //	Kind EntityKind
 //	Name string

@@ -55,7 +55,7 @@ func (s *Set) storedEntry(kind EntityKind, e ListEntry) ListEntry {
 
 // FindListEntry returns the name under which an entry of blocked or exempt is stored, or would be stored.
 // The argument may have any spelling of an address, and a key that is stored as a hash. The error is an
-// *[Error] if the name is not valid; see [ListEntry.Name].
+// *[Error] if the name is not valid; [ListEntry] describes the names.
 func (s *Set) FindListEntry(name EntityName) (EntityName, error) {
 	if strings.HasPrefix(name.Name, schema.DigestPrefix) {
 		return name, nil

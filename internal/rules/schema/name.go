@@ -41,8 +41,8 @@ const (
 // billing day.
 func (k EntityKind) IsCustomer() bool { return k == ClientEntity || k == AccountEntity }
 
-// EntityName names a tier, a client or a domain. Each is written and replicated as a whole, with all
-// its rules.
+// EntityName names a tier, a client, an account, a domain, the list of regions, or one entry of blocked or exempt. Each
+// is written and replicated as a whole.
 type EntityName struct {
 	Kind EntityKind
 	Name string
