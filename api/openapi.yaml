@@ -518,8 +518,8 @@ paths:
         A single rule without a `name` replaces the rule with the same `route_pattern`. It inherits `name`, `by`,
         `priority`, `counter`, `always`, `count`, `costs`, `estimate`, `block_for`, `on_missing`, `on_failure`,
         `durability`, `scope` and `retry_jitter` from that rule, unless it sets them. An unlimited rule inherits only
-        `name`, `by` and `priority`. A `concurrency` rule inherits no `count`, `costs` or `estimate`. Setting
-        `estimate` drops `count: requests`, and the reverse is also true.
+        `name`, `by` and `priority`. A `concurrency` rule inherits no `count`, `costs`, `estimate`, `block_for` or
+        `durability`. Setting `estimate` drops `count: requests`, and the reverse is also true.
         If no rule has the pattern, the rule is added with the pattern as its name. If several rules have
         the pattern, it replaces the rule that is named after the pattern. If there is no such rule, the status is
         400.

@@ -78,11 +78,11 @@ var ruleFields = []ruleField{
 	{name: "burst", read: (*ruleDraft).setBurst, overridable: true},
 	{name: "delay", read: (*ruleDraft).setDelay},
 	{name: "count", read: (*ruleDraft).setCount, inherited: allowsCount},
-	{name: "costs", read: (*ruleDraft).setCosts, write: writeCosts, level: level.RouteCosts, inherited: allowsCosts},
+	{name: "costs", read: (*ruleDraft).setCosts, write: writeCosts, level: level.RouteCosts, inherited: notConcurrency},
 	{name: "estimate", read: (*ruleDraft).setEstimate, inherited: allowsEstimate, overridable: true},
-	{name: "block_for", read: (*ruleDraft).setBlockFor, level: level.Refunds, inherited: byAnyRule},
+	{name: "block_for", read: (*ruleDraft).setBlockFor, level: level.Refunds, inherited: notConcurrency},
 	{name: "on_failure", read: (*ruleDraft).setOnFailure, inherited: byAnyRule, overridable: true},
-	{name: "durability", read: (*ruleDraft).setDurability, inherited: byAnyRule, overridable: true},
+	{name: "durability", read: (*ruleDraft).setDurability, inherited: notConcurrency, overridable: true},
 	{name: "scope", read: (*ruleDraft).setScope, inherited: byAnyRule},
 	{name: "on_missing", read: (*ruleDraft).setOnMissing, inherited: byAnyRule},
 	{name: "retry_jitter", read: (*ruleDraft).setRetryJitter, inherited: byAnyRule},
@@ -93,9 +93,9 @@ var ruleFields = []ruleField{
 }
 
 func byAnyRule(*Rule) bool        { return true }
-func allowsCosts(r *Rule) bool    { return r.Spec.Algorithm != limit.Concurrency }
-func allowsCount(r *Rule) bool    { return allowsCosts(r) && r.Estimate == 0 }
-func allowsEstimate(r *Rule) bool { return allowsCosts(r) && !r.PerRequest }
+func notConcurrency(r *Rule) bool { return r.Spec.Algorithm != limit.Concurrency }
+func allowsCount(r *Rule) bool    { return notConcurrency(r) && r.Estimate == 0 }
+func allowsEstimate(r *Rule) bool { return notConcurrency(r) && !r.PerRequest }
 
 // FieldNames returns the fields of a rule.
 func FieldNames() (names []string) {
