@@ -17,8 +17,8 @@ import (
 // earlier write of that name, the fingerprint deletes the entry again. Fingerprints are replicated in batches. A
 // batch is a record whose name starts with a date, and whose body is a JSON string in base64.
 //
-// Lists and customers have separate batches, so that a ban list cannot use up the room for deleted keys. The limits
-// below apply to each of the two.
+// Lists and customers have separate batches, so that a ban list cannot use up the room for deleted keys. Each of
+// the two keeps up to maxFingerprints.
 const (
 	fingerprintRecord         rules.EntityKind = "fingerprints" // of entries of blocked and exempt
 	customerFingerprintRecord rules.EntityKind = "customerfingerprints"
@@ -32,7 +32,7 @@ const (
 	fingerprintBytes    = 16
 	maxBatch            = 50_000
 	maxFingerprints     = 400_000
-	keepFingerprintsFor = 365 * 24 * time.Hour
+	keepFingerprintsFor = 365 * 24 * time.Hour // those of lists; see isTooOld
 )
 
 type fingerprint struct{ name, count uint64 }
@@ -134,16 +134,21 @@ func (f *fingerprints) tombstoneFor(e Entry, now time.Time) (Entry, bool) {
 	return Entry{Name: e.Name, Version: Version{Count: count, Node: author}}, true
 }
 
+// isTooOld reports whether a batch has expired. Those of customers never do, because one node with a wrong clock would
+// make the whole cluster forget which keys were revoked.
+func isTooOld(batch Entry, now time.Time) bool {
+	return batch.Name.Kind == fingerprintRecord && batch.Name.Name < dateOf(now.Add(-keepFingerprintsFor))
+}
+
 // expired returns tombstones for the batches that are too old or too many.
 func (f *fingerprints) expired(now time.Time) (tombstones []Entry) {
 	newestFirst := slices.SortedFunc(maps.Values(f.batches), func(a, b Entry) int {
 		return cmp.Or(b.Version.Compare(a.Version), cmp.Compare(b.Name.Name, a.Name.Name))
 	})
-	oldestKept := dateOf(now.Add(-keepFingerprintsFor))
 	total := 0
 	for _, batch := range newestFirst {
 		total += fingerprintsIn(batch)
-		if total > maxFingerprints || batch.Name.Name < oldestKept {
+		if total > maxFingerprints || isTooOld(batch, now) {
 			tombstones = append(tombstones, successor(batch, nil, now))
 		}
 	}

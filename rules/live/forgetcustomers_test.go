@@ -175,14 +175,37 @@ func TestBlocksDoNotUseUpTheFingerprintsOfCustomers(t *testing.T) {
 	wantRules(t, a, keyFile(t, 2))
 }
 
-func TestTheFingerprintsOfCustomersExpire(t *testing.T) {
+func TestAWrongClockBringsNoCustomerBack(t *testing.T) {
+	for name, clocks := range map[string]struct{ forgetting, expiring time.Time }{
+		"behind": {time.Unix(0, 0), time.Now()},
+		"ahead":  {time.Now(), time.Now().AddDate(10, 0, 0)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, away := twoNodes(t)
+			if _, err := a.applyConfigured(keyFile(t, 1), nil); err != nil {
+				t.Fatal(err)
+			}
+			a.forgetCustomers(clocks.forgetting)
+			mergeAll(t, a, a.expired(clocks.expiring))
+			copyAll(t, a, away)
+			wantRules(t, a, keyFile(t, 1))
+		})
+	}
+}
+
+func TestTheOldestFingerprintsOfCustomersMakeRoom(t *testing.T) {
 	a, _ := twoNodes(t)
 	rotate(t, a, 1, 2)
 	put(t, a, client("lasting"), limits(1))
 	put(t, a, client("lasting"), []byte(proKey)) // so that no batch has the highest count
-	nextYear := time.Now().Add(keepFingerprintsFor + 48*time.Hour)
-	mergeAll(t, a, a.expired(nextYear))
-	a.forgetTombstones(nextYear.Add(longAfter))
+	full := a.customerFingerprints.newBatches([]fingerprint{{1, 100}}, time.Now())[0]
+	full.Body = make([]byte, (maxFingerprints*fingerprintBytes*4+2)/3) // only its length counts
+	a.customerFingerprints.batches[full.Name] = full
+	mergeAll(t, a, a.expired(time.Now()))
+	a.forgetTombstones(time.Now().Add(longAfter))
+	if _, kept := a.customerFingerprints.batches[full.Name]; !kept {
+		t.Error("the latest batch is gone")
+	}
 	if slices.ContainsFunc(allEntries(a), func(e Entry) bool { return isBatch(e.Name) }) {
 		t.Errorf("the entries are\n%s", encode(allEntries(a)))
 	}
