@@ -12,7 +12,7 @@ import (
 )
 
 // A member of the previous release drops an entity that has a part which it does not know. So the store accepts
-// such a part only when all members have the level that package level records for it.
+// such a part only when all members have the level that package schema records for it.
 
 // otherMembers returns the other members of the cluster, if there is one.
 func (s *Store) otherMembers() []membership.Member {
