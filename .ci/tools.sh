@@ -74,8 +74,12 @@ need_pyjwt() {
 
 # Playwright drives Debian's Chromium, so it downloads no browser of its own.
 need_browser() {
-  local version=1.66.1
   have chromium || apt_install --no-install-recommends chromium
+  need_playwright
+}
+
+need_playwright() {
+  local version=1.66.1
   need_python_venv
   cached_tool "playwright-$version" pip_install "playwright==$version"
 }

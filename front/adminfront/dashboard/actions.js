@@ -1,7 +1,7 @@
 // The changes that support staff can make. The node decides what each one would do, in a dry run.
 /** @import {Action, Ban, Customer, Field, Limit, Override, Preview, Subject} from "./types.js" */
 import {ask, ipv6Prefix, needsToken} from "./api.js";
-import {exact} from "./format.js";
+import {exact, zone} from "./format.js";
 
 /**
  * Returns a limit's name, with the values that tell its counters apart, as in "tokens (model large)".
@@ -87,7 +87,7 @@ export function raise(subject, limit) {
     title: `Raise ${limit.name} for the ${subject.kind} ${subject.name}`,
     confirm: "Raise limit",
     done: "The limit was changed.",
-    fields: [...amounts, {name: "until", label: "Until", type: "datetime-local", value: tomorrow(), required: true}],
+    fields: [...amounts, {name: "until", label: `Until (${zone})`, type: "datetime-local", value: tomorrow(), required: true}],
     async preview(values) {
       const wanted = override(values);
       const {effects, warnings} = await patchOverride(subject, limit.name, wanted, true);
@@ -151,7 +151,7 @@ export function ban(customer) {
     dangerous: true,
     fields: [
       {name: "reason", label: "Reason (the customer never sees it)", type: "text"},
-      {name: "until", label: "Until (optional)", type: "datetime-local"},
+      {name: "until", label: `Until (${zone}, optional)`, type: "datetime-local"},
     ],
     preview: values => previewBan({action: "block", entry, until: timeOf(values.until)}),
     apply: values => ask("PUT", banPath(entry), {reason: values.reason || undefined, until: timeOf(values.until)}),

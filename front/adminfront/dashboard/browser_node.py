@@ -1,4 +1,4 @@
-"""Runs a node for browser_test.py."""
+"""Runs a node for the browser tests."""
 
 import contextlib
 import json
@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "sdk/python/src"))
 
-from ringlimit._node_process import NodeProcess
+from ringlimit._node_process import NodeProcess as NodeProcess
 
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 

@@ -10,14 +10,15 @@ import json
 import os
 import pathlib
 import re
-import shutil
 import sys
 import tempfile
 import threading
 from collections.abc import Iterator
 
+import refresh_test
 from browser_node import Node, running_node, send
-from playwright.sync_api import Browser, Locator, Page, expect, sync_playwright
+from browser_page import chromium, confirm, find, row, start
+from playwright.sync_api import Browser, Page, expect
 
 READ, SUPPORT, FULL = "the-token-that-reads", "the-token-that-helps", "the-token-that-rules"
 TOKENS = f"{READ} read rita\n{SUPPORT} support sam\n{FULL}\n"
@@ -69,30 +70,6 @@ def dashboard(browser: Browser, node: Node, token: str = "") -> Iterator[Page]:
         assert not token or token not in page.evaluate("JSON.stringify(localStorage)")
     assert not errors, errors
     assert not [url for url in urls if re.search("onerror|member|sk_live", url)], urls
-
-
-def find(page: Page, text: str) -> Locator:
-    """Searches for a customer, and returns the summary."""
-    box = page.get_by_role("searchbox")
-    box.fill(text)
-    box.press("Enter")
-    expect(box).to_be_empty()
-    return page.locator("#summary")
-
-
-def row(page: Page, section: str, text: str) -> Locator:
-    return page.locator(section).locator("tr").filter(has_text=text)
-
-
-def start(place: Locator, label: str) -> Locator:
-    """Presses a button, and returns its dialog."""
-    place.get_by_role("button", name=label).click()
-    return place.page.get_by_role("dialog")
-
-
-def confirm(dialog: Locator, label: str) -> None:
-    dialog.get_by_role("button", name=label, exact=True).click()
-    expect(dialog).to_have_count(0)
 
 
 def status_with_session(page: Page, method: str, path: str, body: object = None) -> int:
@@ -248,6 +225,16 @@ def test_bad_input(page: Page, _: Node) -> None:
     dialog.get_by_role("button", name="Cancel").click()
 
 
+def test_times_name_their_zone(page: Page, _: Node) -> None:
+    find(page, "fay")
+    for place in ["#where", "#usage h2", "#usage td.number"]:
+        expect(page.locator(place).first).to_contain_text("GMT+9")
+    dialog = start(row(page, "#usage", "daily"), "Raise")
+    dialog.get_by_label("Until (Asia/Tokyo)").fill("2999-01-02T10:00")
+    expect(dialog.locator(".outcome")).to_contain_text(re.compile(r"Jan 2, 2999, 10:00\sAM GMT\+9"))
+    dialog.get_by_role("button", name="Cancel").click()
+
+
 def test_phone(page: Page, _: Node) -> None:
     page.set_viewport_size({"width": 360, "height": 740})
     overflow = "document.documentElement.scrollWidth - innerWidth"
@@ -340,6 +327,9 @@ def run_tests(browser: Browser, with_tokens: Node, without_tokens: Node) -> None
                 test_denials_that_a_lookup_cannot_explain,
                 test_previews_when_requests_name_their_tier,
                 test_bad_input,
+                refresh_test.test_a_refresh_loses_no_click,
+                refresh_test.test_a_refresh_keeps_focus_and_selection,
+                test_times_name_their_zone,
                 test_phone,
             ],
         ),
@@ -353,17 +343,10 @@ def run_tests(browser: Browser, with_tokens: Node, without_tokens: Node) -> None
 
 
 def main() -> None:
-    expect.set_options(timeout=30_000)
     program = os.path.abspath(sys.argv[1])
-    chromium = shutil.which("chromium") or sys.exit("chromium is not on the PATH")
-    flags = [
-        "--no-proxy-server",
-        "--disable-quic",
-        "--host-resolver-rules=MAP dashboard.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-    ]
     with (
         tempfile.TemporaryDirectory() as folder,
-        sync_playwright() as playwright,
+        chromium() as browser,
         running_node(
             program, pathlib.Path(folder, "a"), {"rules": RULES, "admin-token-file": TOKENS}, "--zone=Rack-7"
         ) as with_tokens,
@@ -371,7 +354,7 @@ def main() -> None:
             program, pathlib.Path(folder, "b"), {"rules": RULES, "secret-file": "s" * 32}, "--names=hashed"
         ) as without_tokens,
     ):
-        run_tests(playwright.chromium.launch(executable_path=chromium, args=flags), with_tokens, without_tokens)
+        run_tests(browser, with_tokens, without_tokens)
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 import * as actions from "./actions.js";
 import {bar} from "./charts.js";
 import {html, table} from "./elements.js";
-import {age, exact, plural, when, withLocalTimes} from "./format.js";
+import {age, exact, plural, timeOfDay, when, withLocalTimes} from "./format.js";
 import {changeText} from "./history.js";
 import {link} from "./links.js";
 
@@ -105,8 +105,8 @@ function usage(c, offer) {
     return html("div.buttons", canRaise && offer("Raise…", actions.raise(owner, limit)), offer("Reset…", actions.reset(owner, limit)));
   };
   const omitted = c.omitted.filter(rule => !c.limits.some(limit => limit.name === rule.name)).map(rule => `${rule.name} (counted per ${rule.needs})`);
-  const element = section("usage", ["Usage ", html("small", `as of ${new Date(c.time).toLocaleTimeString()}`)],
-    c.limits.length === 0 ? note("No limit to show.") : table(c.limits, [
+  const element = section("usage", ["Usage ", html("small", `as of ${timeOfDay(c.time)}`)],
+    c.limits.length === 0 ? note("No limit to show.") : table(c.limits, limit => [limit.rule, limit.by], [
       ["Limit", "text", ruleCell], ["Used", "number", usedCell], ["", "actions", buttons]]),
     omitted.length > 0 && note(`Not shown: ${omitted.join(", ")}.`),
     c.incomplete && note("Not all counters could be read in time, so some usage may be missing."));
@@ -138,7 +138,7 @@ const endCell = time => time ? when(time) : html("span.faint", "never");
  * @param {Customer} c
  * @param {Offer} offer
  */
-const overrides = (c, offer) => section("overrides", "Overrides", !c.overrides?.length ? note("No overrides.") : table(c.overrides, [
+const overrides = (c, offer) => section("overrides", "Overrides", !c.overrides?.length ? note("No overrides.") : table(c.overrides, o => [o.of, o.rule], [
   ["Override", "text", o => [html("span", html("b", o.rule), `: ${o.text}`), html("small", `of the ${o.of.kind} `, link(o.of))]],
   ["Ends", "number", o => endCell(o.until)],
   ["", "actions", o => Boolean(o.until) && offer("End now…", actions.endOverride(o))]]));
@@ -161,13 +161,13 @@ function banCell(ban) {
  * @param {Customer} c
  * @param {Offer} offer
  */
-const bans = (c, offer) => section("bans", "Bans", c.blocks.length === 0 ? note("No bans.") : table(c.blocks, [
+const bans = (c, offer) => section("bans", "Bans", c.blocks.length === 0 ? note("No bans.") : table(c.blocks, ban => [ban.entry, ban.source], [
   ["Ban", "text", banCell],
   ["Ends", "number", ban => endCell(ban.until)],
   ["", "actions", ban => ban.source !== "list" && offer("Unban…", actions.unban(ban))]]));
 
 /** @param {Customer} c */
-const denials = c => section("denials", ["Recent denials ", html("small", "last minute")], !c.denials?.length ? note("No denials.") : table(c.denials, [
+const denials = c => section("denials", ["Recent denials ", html("small", "last minute")], !c.denials?.length ? note("No denials.") : table(c.denials, d => [d.client, d.rule], [
   ["Rule", "text", d => [
     html("span", html("b", d.rule), d.shadow && " (shadow mode, not enforced)", d.reason && ` (${d.reason.replace("_", " ")})`),
     html("small", link(d.subject, d.client))]],
@@ -183,7 +183,7 @@ function changes(c, history) {
   const isCustomer = s => s.kind === "account" ? s.name === c.account : c.subject.kind !== "account" && [c.subject.name, c.hash].includes(s.name);
   const own = history.filter(change => change.subjects?.some(isCustomer));
   if (own.length === 0) return undefined;
-  const element = section("changes", "Recent changes", table(own, [["Change", "text", changeText], ["When", "number", change => when(change.time)]]));
+  const element = section("changes", "Recent changes", table(own, change => change.time, [["Change", "text", changeText], ["When", "number", change => when(change.time)]]));
   element.classList.add("wide");
   return element;
 }

@@ -4,8 +4,9 @@
 import {ask, messageOf} from "./api.js";
 import {customerView} from "./customer.js";
 import {openDialog} from "./dialog.js";
-import {alertOf, button, html, show} from "./elements.js";
+import {alertOf, button, html} from "./elements.js";
 import {fragmentOf, subjectOf} from "./links.js";
+import {show} from "./render.js";
 
 /** @param {object} request */
 const lookUp = request => /** @type {Promise<Customer>} */ (ask("POST", "v1/lookup", request));

@@ -2,10 +2,12 @@
 /** @import {Status, User} from "./types.js" */
 import {APIError, ask, currentUser, messageOf, needsToken, signIn, signOut} from "./api.js";
 import {CustomerPage} from "./customerpage.js";
-import {alertOf, byId, html, show} from "./elements.js";
+import {alertOf, byId, html} from "./elements.js";
+import {timeOfDay} from "./format.js";
 import {changesOf} from "./history.js";
 import {subjectOf} from "./links.js";
 import {showOverview, showVerdict} from "./overview.js";
+import {show} from "./render.js";
 
 const customerPage = new CustomerPage();
 const tokenInput = /** @type {HTMLInputElement} */ (byId("token"));
@@ -45,7 +47,7 @@ async function loadStatus() {
   status = /** @type {Status} */ (await ask("GET", "v1/status"));
   showOverview(status);
   customerPage.update(user, changesOf(status));
-  show("where", `${status.kind} cluster ${status.cluster}, reported by ${status.node} at ${new Date(status.time).toLocaleTimeString()}`);
+  show("where", `${status.kind} cluster ${status.cluster}, reported by ${status.node} at ${timeOfDay(status.time)}`);
   byId("overview").classList.remove("stale");
 }
 
@@ -61,8 +63,8 @@ function showFailure(error) {
 async function refresh() {
   if (signingIn) return;
   try {
-    if (paused || getSelection()?.toString() && document.activeElement?.tagName !== "INPUT") { // somebody may be copying a key
-      show("where", html("strong.warning.state", paused ? "paused" : "paused while text is selected"));
+    if (paused) {
+      show("where", html("strong.warning.state", "paused"));
     } else {
       await loadStatus();
     }

@@ -4,12 +4,12 @@
 /**
  * Flattens content, and drops the booleans and undefined values that conditions leave in it.
  * @param {Content} content
- * @returns {(Node | string)[]}
+ * @returns {Node[]}
  */
-function nodesOf(content) {
+export function nodesOf(content) {
   if (Array.isArray(content)) return content.flatMap(nodesOf);
   if (content === undefined || typeof content === "boolean") return [];
-  return [typeof content === "number" ? String(content) : content];
+  return [content instanceof Node ? content : new Text(String(content))];
 }
 
 /**
@@ -38,19 +38,30 @@ export function svg(tag, attributes, ...children) {
 }
 
 /**
+ * Says what an element stands for among its siblings, so that a refresh does not use it for something else.
+ * @param {string} key
+ * @param {HTMLElement} element
+ */
+export function keyed(key, element) {
+  element.dataset.key = key;
+  return element;
+}
+
+/**
  * @template Row
  * @param {Row[]} rows
+ * @param {(row: Row) => unknown} keyOf returns the values that identify a row.
  * @param {Column<Row>[]} columns
  */
-export const table = (rows, columns) => html("table",
+export const table = (rows, keyOf, columns) => html("table",
   html("tr", columns.map(([title, classes]) => html(`th.${classes}`, title))),
-  rows.map(row => html("tr", columns.map(([, classes, cell]) => html(`td.${classes}`, cell(row))))));
+  rows.map(row => keyed(JSON.stringify(keyOf(row)), html("tr", columns.map(([, classes, cell]) => html(`td.${classes}`, cell(row)))))));
 
 /**
  * @param {string} label
  * @param {() => void} onclick
  */
-export const button = (label, onclick) => Object.assign(html("button", label), {type: "button", onclick});
+export const button = (label, onclick) => Object.assign(keyed(label, html("button", label)), {type: "button", onclick});
 
 /** @param {string} text */
 export const alertOf = text => Object.assign(html("p.alert", text), {role: "alert"});
@@ -60,18 +71,4 @@ export function byId(id) {
   const element = document.getElementById(id);
   if (!element) throw new Error(`the page has no element ${id}`);
   return element;
-}
-
-/**
- * Replaces the content of an element. The keyboard focus stays at the same position.
- * @param {string} id
- * @param {Content[]} content
- */
-export function show(id, ...content) {
-  const parent = byId(id);
-  const controls = () => [...parent.querySelectorAll("a, button")];
-  const focused = controls().findIndex(control => control === document.activeElement);
-  parent.replaceChildren(...nodesOf(content));
-  const successor = controls()[focused];
-  if (successor instanceof HTMLElement) successor.focus({preventScroll: true});
 }

@@ -27,14 +27,20 @@ export function age(from, to) {
 }
 
 /**
- * Returns a time in the browser's time zone.
+ * Returns a time in the browser's time zone, and names the zone.
  * @param {string} time
  */
 export function when(time) {
   const date = new Date(time);
   const year = date.getFullYear() === new Date().getFullYear() ? undefined : "numeric";
-  return date.toLocaleString(undefined, {year, month: "short", day: "numeric", hour: "numeric", minute: "2-digit"});
+  return date.toLocaleString(undefined, {year, month: "short", day: "numeric", hour: "numeric", minute: "2-digit", timeZoneName: "short"});
 }
+
+/** @param {string} time */
+export const timeOfDay = time => new Date(time).toLocaleTimeString(undefined, {timeZoneName: "short"});
+
+/** The browser's time zone, such as "Asia/Tokyo". */
+export const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /**
  * Rewrites the times in one of the node's sentences, such as "until 2027-01-02T00:00:00Z".

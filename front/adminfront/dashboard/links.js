@@ -1,6 +1,6 @@
 // A customer's URL ends like #account/acme. The name is in the fragment, which browsers send to no server.
 /** @import {Content, Subject} from "./types.js" */
-import {html} from "./elements.js";
+import {html, keyed} from "./elements.js";
 
 /** @param {Subject} subject */
 export const fragmentOf = subject => `#${subject.kind}/${encodeURIComponent(subject.name ?? "")}`;
@@ -27,7 +27,8 @@ export function subjectOf(fragment) {
  */
 export function link(subject, text = subject?.name) {
   if (!subject?.name) return html("code", text);
-  return Object.assign(html("a", html("code", text)), {href: fragmentOf(subject)});
+  const href = fragmentOf(subject);
+  return Object.assign(keyed(href, html("a", html("code", text))), {href});
 }
 
 const isBoundary = (/** @type {string} */ character) => character === "" || ' "/=&:,'.includes(character);

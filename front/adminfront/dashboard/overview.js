@@ -1,11 +1,12 @@
 // Shows /v1/status. The node decides what is wrong, so that the command says the same.
 /** @import {ClusterNode, Column, Content, Counts, ListedClient, Problem, Status} from "./types.js" */
 import * as charts from "./charts.js";
-import {button, byId, html, show, table} from "./elements.js";
+import {button, byId, html, keyed, table} from "./elements.js";
 import {age, number, plural} from "./format.js";
 import {changesOf, changeText, newestFirst} from "./history.js";
 import {link, withLinks} from "./links.js";
 import {region} from "./region.js";
+import {show} from "./render.js";
 
 /** @type {Set<string>} */
 const expanded = new Set(); // the lists that show all their rows
@@ -15,16 +16,17 @@ const expanded = new Set(); // the lists that show all their rows
  * @template Row
  * @param {string} id
  * @param {Row[]} rows
+ * @param {(row: Row) => unknown} keyOf
  * @param {string} empty
  * @param {Column<Row>[]} columns
  */
-function list(id, rows, empty, columns) {
+function list(id, rows, keyOf, empty, columns) {
   const few = 6, all = expanded.has(id);
   const more = button(all ? "Show fewer" : `Show ${rows.length - few} more`, () => {
     if (!expanded.delete(id)) expanded.add(id);
-    list(id, rows, empty, columns);
+    list(id, rows, keyOf, empty, columns);
   });
-  show(id, rows.length === 0 ? html("p.faint", empty) : table(all ? rows : rows.slice(0, few), columns), rows.length > few && more);
+  show(id, rows.length === 0 ? html("p.faint", empty) : table(all ? rows : rows.slice(0, few), keyOf, columns), rows.length > few && keyed("more", more));
 }
 
 const signs = {good: "✓", notice: "i", warning: "!", critical: "✕"};
@@ -39,11 +41,11 @@ export function showVerdict([worst, ...others], refused = []) {
   /** @type {(p: Problem, heading: string) => Content} */
   const line = (p, heading) => html(`div.problem.${p.severity}`, html("span.sign", signs[p.severity]),
     html("div", html(heading, linked(p.text)), " ", html("span.faint", p.advice)));
-  byId("verdict").className = `banner ${worst.severity}`;
-  show("verdict", line(worst, "h1"), others.map(p => line(p, "strong")));
+  show("verdict", html(`div.banner.${worst.severity}`, line(worst, "h1"), others.map(p => line(p, "strong"))));
   document.title = `${worst.text} · ringlimit`;
+  const color = getComputedStyle(byId("verdict").firstElementChild ?? document.body).borderLeftColor;
   byId("icon").setAttribute("href", "data:image/svg+xml," + encodeURIComponent(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="-8 -8 16 16">
-    <circle r="6" fill="none" stroke-width="4" stroke="${getComputedStyle(byId("verdict")).borderLeftColor}"/></svg>`));
+    <circle r="6" fill="none" stroke-width="4" stroke="${color}"/></svg>`));
 }
 
 /** @param {Status} status */
@@ -76,11 +78,13 @@ function showClients(status) {
   const ago = time => `${age(time, status.time)}\u00a0ago`;
   /** @type {Column<ListedClient>} */
   const last = ["Last seen", "number.extra", c => ago(c.last)];
+  /** @param {ListedClient} c */
+  const keyOf = c => [c.client, c.rule];
   show("refused-note", "last minute", status.estimated && ", estimated", status.missing.length > 0 && `, excluding ${plural(status.missing.length, "node")}`);
-  list("refused", status.refused, "No clients were denied.", [who,
+  list("refused", status.refused, keyOf, "No clients were denied.", [who,
     ["Denials", "number", c => [number(c.count), charts.bar(c.count / status.refused[0].count, c.shadow ? "shadow_denied" : "denied")]],
     ["First denied", "number", c => ago(c.since)], last]);
-  list("near", status.near, "No clients are near a limit.", [who,
+  list("near", status.near, keyOf, "No clients are near a limit.", [who,
     ["Remaining", "number", c => [`${number(c.remaining)} of ${number(c.limit)}`, charts.bar(c.remaining / c.limit, "warning")]], last]);
 }
 
@@ -104,8 +108,8 @@ function showCluster(status) {
   /** @param {string} id */
   const healthOf = id => status.problems.find(p => p.severity !== "notice" && p.nodes?.includes(id))?.severity ?? "good";
   /** @type {(id: string, state: string, ...lines: string[]) => Content} */
-  const card = (id, state, ...lines) => html(`div.node.${healthOf(id)}`,
-    html("div", html("b", id), html("span.state", `${signs[healthOf(id)]} ${state}`)), lines.map(line => html("small", line)));
+  const card = (id, state, ...lines) => keyed(id, html(`div.node.${healthOf(id)}`,
+    html("div", html("b", id), html("span.state", `${signs[healthOf(id)]} ${state}`)), lines.map(line => html("small", line))));
   const gone = new Set(status.problems.flatMap(p => p.nodes ?? []).filter(id => !status.nodes.some(n => n.id === id)));
   const awaited = new Set(status.nodes.flatMap(n => n.network?.waits_for ?? []));
   /** @param {string} id */
@@ -138,7 +142,7 @@ const ownersOf = clients => /^\d+ clients$/.test(clients) ? clients : withLinks(
 function showRules(status) {
   /** @param {number} n */
   const orNone = n => n > 0 ? number(n) : html("span.faint", "–");
-  list("rules", status.rules, "There are no rules.", [
+  list("rules", status.rules, r => [r.rule, r.clients], "There are no rules.", [
     ["Rule", "text", r => [html("code", r.rule), r.clients && html("small", "own rule of ", ownersOf(r.clients)), html("small", r.limit)]],
     ["Allowed", "number.extra", r => [orNone(r.allowed), r.leased ? html("small", `${Math.floor(100 * r.leased / r.allowed)}% from leases`) : ""]],
     ["Denied", "number", r => [orNone(r.denied + r.shadow_denied), r.refused_clients > 0 && html("small", plural(r.refused_clients, "client"))]],
@@ -151,7 +155,7 @@ function showHistory(status) {
     ...changesOf(status).map(c => ({time: c.time, what: changeText(c)})),
     ...status.departures.map(d => ({time: d.time, what: `${d.node} ${d.lost ? "was lost" : "left gracefully"}`})),
   ].sort(newestFirst);
-  list("history", events, "Nothing has changed since the nodes started.",
+  list("history", events, e => e.time, "Nothing has changed since the nodes started.",
     [["Event", "text", e => e.what], ["When", "number", e => `${age(e.time, status.time)}\u00a0ago`]]);
 }
 
