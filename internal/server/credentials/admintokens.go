@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -99,6 +100,16 @@ func parseAdminToken(words []string) (access.AdminToken, error) {
 		return token, fmt.Errorf("the name of the token must be printable text of at most %d characters", maxTokenName)
 	}
 	return token, nil
+}
+
+// roleInToken matches a role that punctuation sets off from the rest of a word. It leaves out the punctuation of
+// base64, and of tokens with names like read-only-1234.
+var roleInToken = regexp.MustCompile(`(?i)(^|[,;:|="'])(read|support|full)($|[,;:|="'])`)
+
+// seemsToContainRole reports whether a line such as TOKEN,support,ann was meant to give its token a role. Such a line
+// cannot be refused, because earlier releases accept it as one token.
+func seemsToContainRole(token access.AdminToken) bool {
+	return token.Role == access.RoleFull && roleInToken.Match(token.Secret)
 }
 
 func isPrintable(text string) bool {

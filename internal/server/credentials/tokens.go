@@ -46,6 +46,12 @@ func (c *Store) useAdminTokens(name string, data []byte) error {
 	case c.tokens != nil && overlap(tokens, c.tokens):
 		return errSharedToken
 	}
+	for i, token := range tokens {
+		if seemsToContainRole(token) {
+			c.log.Warn("an admin token seems to contain a role, but the whole word is read as one token with the role full; "+
+				"separate the token, its role and its name with spaces", "file", name, "token_number", i+1)
+		}
+	}
 	c.adminTokens.Store(&tokens)
 	return nil
 }
