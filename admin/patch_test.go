@@ -89,7 +89,7 @@ func TestPatchesOfSecretKeys(t *testing.T) {
 	patch(t, h, "/v1/clients/sk_1", `{"tier":null,"overrides":null}`)
 
 	// A new entry under the hash would take the tier away from a key that is listed in plain text.
-	patch(t, h, "/v1/clients/sk_1", `{"tier":"pro"}`)
+	patch(t, h, "/v1/clients/sk_1", `{"tier":"pro","secret":false}`)
 	got := patch(t, h, "/v1/clients/"+strings.TrimPrefix(hashed, "client/"), raise)
 	if got.Entity != "client/sk_1" || got.Created {
 		t.Errorf("a patch for the hash gives %+v", got)

@@ -7,6 +7,9 @@ info:
     ringlimit is a distributed rate limiter. Every node serves the HTTP API (port 7700 by default) and the admin API
     (port 7704). You can call any node. See docs/http-api.md for examples.
 
+    On the admin port, a name at the end of a path can also go into the query, as in `/v1/clients/?name=a%2F%2Fb`.
+    Use that form behind a proxy, which may change the path.
+
     These rules apply to all operations:
 
     - A request body is JSON with `Content-Type: application/json`. Unknown and duplicate fields are errors.
@@ -607,7 +610,7 @@ paths:
       tags: [Rules]
       summary: Get a client's entry
       description: |
-        An entry with `secret: true` is stored under a hash. You can still request it by its key, and
+        With `names: hashed`, an entry may be stored under a hash. You can still request it by its key, and
         `Content-Location` then has the stored path.
       security: [{}, {adminToken: []}]
       parameters:
@@ -1076,6 +1079,7 @@ paths:
             ETag: {$ref: '#/components/headers/ETag'}
             Cache-Control: {$ref: '#/components/headers/Cache-Control'}
             Accept-Ranges: {$ref: '#/components/headers/Accept-Ranges'}
+            Content-Location: {$ref: '#/components/headers/Content-Location'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ListEntry'}
@@ -1151,6 +1155,31 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         '500': {$ref: '#/components/responses/NotSaved'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/bans:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    get:
+      operationId: getBans
+      tags: [Rules]
+      summary: List the active bans that were made by hand or are in the rule file
+      security: [{}, {adminToken: []}, {session: []}]
+      responses:
+        '200':
+          description: The first 100 bans. Keys and accounts come first.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [bans, total, published]
+                properties:
+                  bans: {description: The bans., type: array, items: {$ref: '#/components/schemas/ClientBlock'}}
+                  total: {description: 'The number of these bans, including those beyond the first 100.', type: integer}
+                  published: {description: 'The number of addresses and networks of published lists, which are left out.', type: integer}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/preview/blocked:
@@ -1263,6 +1292,7 @@ paths:
             ETag: {$ref: '#/components/headers/ETag'}
             Cache-Control: {$ref: '#/components/headers/Cache-Control'}
             Accept-Ranges: {$ref: '#/components/headers/Accept-Ranges'}
+            Content-Location: {$ref: '#/components/headers/Content-Location'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ListEntry'}
@@ -2092,6 +2122,7 @@ components:
       scheme: bearer
       description: >-
         A token from the node's `admin_token_file`. Its role must allow the operation; see docs/security.md.
+        If a proxy needs the header `Authorization`, send the token or session in `Ringlimit-Token` instead.
     session:
       type: http
       scheme: bearer
@@ -3342,7 +3373,7 @@ components:
           type: string
           format: date-time
         secret:
-          description: Store only the hash of `client`. Never in a response.
+          description: 'Whether to store only the hash of `client`, which is the default with `names: hashed`. Never in a response.'
           type: boolean
           writeOnly: true
         reason:
@@ -3379,7 +3410,7 @@ components:
           description: The client's account, whatever its requests name.
           type: string
         secret:
-          description: Stores the entry under a hash of the key. The nodes must hash names.
+          description: 'Whether to store the entry under a hash of the key. That needs `names: hashed`, and is then the default in the admin API.'
           type: boolean
         billing_day:
           description: The day on which the client's `month` windows start. In a shorter month, they start on the last day.
@@ -4129,6 +4160,9 @@ components:
       description: An entry of `blocked`.
       type: object
       properties:
+        etag:
+          description: The entry's entity tag with its quotes, for `If-Match`.
+          type: string
         ip:
           description: The blocked address or network.
           type: string

@@ -234,12 +234,16 @@ func (q *listSearch) matchesAccount(account string) bool {
 
 // findAccount returns the request's account, or "".
 func (q *listSearch) findAccount() string {
-	return accountOfEntry(q.req, q.set.findClient(q.req, q.hashedKey()))
+	var hashed []byte
+	if q.req.Secret {
+		hashed = q.hashedKey()
+	}
+	return accountOfEntry(q.req, q.set.findClient(q.req, hashed))
 }
 
-// hashedKey returns the hashed name of the request's client, or nil if it has none.
+// hashedKey returns the hash of the request's key, or nil if names are not hashed.
 func (q *listSearch) hashedKey() []byte {
-	if q.name == nil && q.set.namer != nil && q.req.Secret {
+	if q.name == nil && q.set.namer != nil && q.req.Key != "" {
 		q.m.hashed = q.set.namer.appendHash(q.m.hashed[:0], q.req.Key)
 		q.name = q.m.hashed
 	}

@@ -53,7 +53,7 @@ func (s *Set) storedEntry(kind EntityKind, e ListEntry) ListEntry {
 	return e
 }
 
-// FindListEntry returns the name under which an entry of blocked or exempt is stored, or would be stored.
+// FindListEntry returns the name under which an entry of blocked or exempt is stored, if there is such an entry.
 // The argument may have any spelling of an address, and a key that is stored as a hash. The error is an
 // *[Error] if the name is not valid; [ListEntry] describes the names.
 func (s *Set) FindListEntry(name EntityName) (EntityName, error) {
@@ -68,7 +68,8 @@ func (s *Set) FindListEntry(name EntityName) (EntityName, error) {
 }
 
 // PlaceListEntry reads a request to write an entry of blocked or exempt. It returns the entry to store, which
-// has the hash of a secret key. The error is an *[Error].
+// has the hash of a secret key. A new entry gets its key from [Set.StoredKey], unless the body has "secret": false.
+// The error is an *[Error].
 func (s *Set) PlaceListEntry(name EntityName, body []byte) (ListEntry, error) {
 	e, err := schema.ReadListRequest(name, body)
 	switch {
@@ -76,6 +77,9 @@ func (s *Set) PlaceListEntry(name EntityName, body []byte) (ListEntry, error) {
 		return ListEntry{}, err
 	case !e.Secret:
 		e = s.storedEntry(name.Kind, e)
+		if !s.get(schema.ListEntryName(name.Kind, e)).exists() {
+			e.Client = s.keyOfNewEntry(e.Client, body)
+		}
 	case s.namer == nil:
 		return ListEntry{}, errListSecret(name.Kind, "requires nodes that hash names; start them with names: hashed")
 	case s.get(schema.ListEntryName(name.Kind, e)).exists():

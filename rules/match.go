@@ -404,7 +404,7 @@ func (s *Set) lookup(req *limit.Request, hashed []byte, own *[2]entity) (client,
 		defaultTier = &s.defaultTier
 	}
 	var found *customerEntry
-	if hashed == nil && len(s.networks.lengths) == 0 { // saves a call in most checks
+	if s.namer == nil && len(s.networks.lengths) == 0 { // saves a call in most checks
 		found = s.clients.table.Find(req.Key)
 	} else {
 		found = s.findClient(req, hashed)
@@ -431,13 +431,18 @@ func (s *Set) lookup(req *limit.Request, hashed []byte, own *[2]entity) (client,
 	return client, tier, defaultTier, nil
 }
 
-// findClient returns the entry of the request's client, or nil.
+// findClient returns the entry of the request's client, or nil. hashed is the hash of a secret key, and nil for any
+// other key.
 func (s *Set) findClient(req *limit.Request, hashed []byte) (found *customerEntry) {
 	if hashed != nil { // it comes first: the entry is meant for those who say that the key is a secret
 		found = s.clients.table.Find(string(hashed))
 	}
 	if found == nil {
 		found = s.clients.table.Find(req.Key)
+	}
+	if found == nil && hashed == nil && s.mayHaveHashedEntry(req.Key) {
+		var buffer [hashedNameBytes]byte
+		found = s.clients.table.Find(string(s.namer.appendHash(buffer[:0], req.Key)))
 	}
 	if found == nil && len(s.networks.lengths) > 0 {
 		id, _ := s.networks.find(req)
@@ -446,13 +451,18 @@ func (s *Set) findClient(req *limit.Request, hashed []byte) (found *customerEntr
 	return found
 }
 
-// clientEntry returns the id of the client's entry that applies to the request, or "".
+// clientEntry returns the id of the entry that findClient finds, or "".
 func (s *Set) clientEntry(req *limit.Request, hashed []byte) string {
 	if hashed != nil && s.clients.has(string(hashed)) {
 		return string(hashed)
 	}
 	if s.clients.has(req.Key) {
 		return req.Key
+	}
+	if hashed == nil && s.mayHaveHashedEntry(req.Key) {
+		if id := s.namer.Hash(req.Key); s.clients.has(id) {
+			return id
+		}
 	}
 	id, _ := s.networks.find(req)
 	return id

@@ -98,23 +98,33 @@ func (s *Set) EntryOf(key string) EntityName {
 }
 
 // PlaceClient returns the name under which to store a client's new body, and the body without secret:
-// true. The error is an *[Error] if the client cannot be stored as the body requests. A body that is
-// not a valid client is returned unchanged.
+// true. An existing entry keeps its name. A new entry is named by [Set.StoredKey], unless the body has
+// "secret": false. The error is an *[Error] if the client cannot be stored as the body requests. A body
+// that is not a valid client is returned unchanged.
 func (s *Set) PlaceClient(key string, body []byte) (EntityName, []byte, error) {
 	canonical, err := ParseClientBody(key, body)
 	if err != nil {
-		return s.EntryOf(key), body, nil
+		return s.placeOf(key, body), body, nil
 	}
 	canonical, secret := cutSecret(canonical)
 	switch {
 	case !secret:
-		return s.EntryOf(key), canonical, nil
+		return s.placeOf(key, body), canonical, nil
 	case s.namer == nil:
 		return EntityName{}, nil, errSecret("requires nodes that hash names; start them with names: hashed")
 	case s.EntryOf(key).Name == key && s.clients.has(key):
 		return EntityName{}, nil, errSecret("cannot be set because the client already has an entry that is not secret; delete that entry first")
 	}
 	return EntityName{Kind: ClientEntity, Name: s.namer.Hash(key)}, canonical, nil
+}
+
+// placeOf returns the name of a client's entry, or the name of a new entry with the given body.
+func (s *Set) placeOf(key string, body []byte) EntityName {
+	name := s.EntryOf(key)
+	if !s.clients.has(name.Name) {
+		name.Name = s.keyOfNewEntry(key, body)
+	}
+	return name
 }
 
 // cutSecret returns the canonical body of a client without secret: true, and whether it had that.

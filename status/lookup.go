@@ -61,6 +61,8 @@ type Block struct {
 	Reason  string    `json:"reason,omitempty"`
 	// Source is manual if somebody has made the ban by hand. Otherwise it is list or rule_file.
 	Source string `json:"source,omitempty"`
+	// ETag is the entry's entity tag with its quotes, for If-Match.
+	ETag string `json:"etag,omitempty"`
 }
 
 // Values of [ClientLimit].State.

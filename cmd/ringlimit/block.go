@@ -77,7 +77,7 @@ descriptors, because only the limits in their domain apply to those requests.`,
 	describeValue(cmd.Flags().Lookup("for"), "a duration; write it like 30m, 12h, 7d or 2w")
 	settings.AcceptSpellings(cmd.Flags())
 	cmd.Flags().String("account", "", "block all keys of this account")
-	cmd.Flags().BoolVar(&secret, "secret", false, "store only the hash of the key; key hashing must be on")
+	cmd.Flags().BoolVar(&secret, "secret", false, "fail unless the node stores only the hash of the key; with names: hashed, --secret=false keeps the key readable")
 	cmd.Flags().BoolVar(&literal, "literal", false, literalBlockUsage)
 	cmd.Flags().StringVar(&reason, "reason", "", "a note for operators, which the client never sees")
 	cmd.Flags().StringVar(&from, "from", "", "block the addresses and networks in this `file`; - is stdin")
@@ -127,6 +127,9 @@ func blockName(e rules.ListEntry) rules.EntityName {
 
 func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry) error {
 	_, body := entry.Entity(rules.BlockedEntity)
+	if cmd.Flags().Changed("secret") && !entry.Secret { // the entry's own JSON leaves out false
+		body = append([]byte(`{"secret":false,`), body[1:]...)
+	}
 	a, err := node.Send(cmd.Context(), apiclient.Request{Method: http.MethodPut, Path: apiclient.EntityPath(blockName(entry)), Body: body})
 	if err != nil {
 		return err

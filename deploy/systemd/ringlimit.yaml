@@ -20,3 +20,4 @@ memory: 1GiB
 # Create the token file in the same way as the secret.
 #admin: 10.0.0.1:7704
 #admin_token_file: admin.token
+#admin_require_token: true # also if admin stays on loopback, behind a proxy on this host

@@ -130,8 +130,9 @@ type Config struct {
 	// good as a token with the role full. With Names, changes require one of the two.
 	Names []string
 	// Private requires the token for everything but /metrics and the dashboard's files. Use it if other machines can
-	// connect: profiles and keys are not for everybody. Otherwise requests without a token are
-	// served if their Host is localhost or an address of this server.
+	// connect, also through a proxy: profiles and keys are not for everybody. Otherwise requests without
+	// a token may read if their Host is localhost or an address of this server. If the server has tokens,
+	// that does not include requests that show signs of a proxy or a browser.
 	Private bool
 	// IgnorePathCase and IPv6Prefix say how the node applies its rules. They are sent as
 	// headers, so that programs can explain the rules without the node.
@@ -160,6 +161,9 @@ func New(cfg Config) http.Handler {
 	}
 	if previewer, ok := cfg.Rules.(BanPreviewer); ok {
 		s.mux.HandleFunc(BanPreviewPath, previewBan(previewer))
+	}
+	if lister, ok := cfg.Rules.(BanLister); ok {
+		s.mux.HandleFunc(bansPath, get(listBans(lister)))
 	}
 	if backuper, ok := cfg.Cluster.(Backuper); ok {
 		s.mux.HandleFunc(BackupPath, s.backup(backuper))
@@ -216,6 +220,11 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		get(dashboard.Serve)(w, r)
 		return
 	}
+	r, err := moveNameToPath(r)
+	if err != nil {
+		refuse(w, err)
+		return
+	}
 	r, dryRun := cutDryRunPrefix(r)
 	c := s.guard.identify(r)
 	if !s.admit(w, r, c) {
@@ -253,15 +262,7 @@ func (s *server) admit(w http.ResponseWriter, r *http.Request, c caller) bool {
 // logRejection logs a change that its caller may not make. It cuts the texts that the caller chose.
 func (s *server) logRejection(r *http.Request, err error) {
 	s.Logger.Warn("a rule change was rejected", "address", r.RemoteAddr, "method", fmt.Sprintf("%.16s", r.Method),
-		"entity", describeTarget(r.URL.Path), "why", front.ProblemOf(err).Detail, "by", s.guard.identify(r).String())
-}
-
-// describeTarget names what a path refers to, for the log.
-func describeTarget(path string) string {
-	if e, ok := entityOf(path); ok {
-		return fmt.Sprintf("%s/%.256s", e.Kind, e.Name)
-	}
-	return fmt.Sprintf("%.256s", path)
+		"entity", s.describeTarget(r.URL.Path), "why", front.ProblemOf(err).Detail, "by", s.guard.identify(r).String())
 }
 
 // checks passes a request on without its Origin. The guard has checked that already, and the check API would take

@@ -69,7 +69,7 @@ func (g *guard) identify(r *http.Request) caller {
 		c.role = access.RoleFull
 		return c
 	}
-	shown := bearer(r)
+	shown := tokenOf(r)
 	if shown == "" {
 		return c
 	}
@@ -86,17 +86,18 @@ func (g *guard) identify(r *http.Request) caller {
 // authorize returns why the caller must not make a request that needs the permission p, or nil.
 func (g *guard) authorize(r *http.Request, c caller, p permission) error {
 	isLocal := !g.private && isFromThisMachine(r)
+	mayRead := isLocal && (g.open || r.URL.Path == metricsPath || !isForwarded(r) && !isFromBrowser(r))
 	hasCredentials := c.role != "" && (!c.session || p.dashboard)
 	switch {
 	case g.isCrossSite(r, c, p):
 		return front.NewProblem(http.StatusForbidden, "Origin", "Origin: cross-site requests may not make changes or read data")
-	case g.private && r.URL.Path == metricsPath, isLocal && p.local:
+	case g.private && r.URL.Path == metricsPath, mayRead && p.local:
 		return nil
 	case hasCredentials && c.role.Includes(p.role):
 		return nil
 	case hasCredentials:
 		return forbidden(c, p.role)
-	case isLocal, g.private, !g.open && len(r.Header["Authorization"]) > 0:
+	case isLocal, g.private, !g.open && hasToken(r):
 		return unauthorized(r)
 	case localhost.FromSidecar(r):
 		return front.NewProblem(http.StatusForbidden, "", localhost.SidecarAdvice)
@@ -180,22 +181,48 @@ func findToken(tokens []access.AdminToken, shown string) (access.AdminToken, boo
 	return access.AdminToken{}, false
 }
 
-// bearer returns the request's only bearer token, or "".
-func bearer(r *http.Request) string {
-	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	if len(r.Header["Authorization"]) != 1 || !strings.EqualFold(scheme, "Bearer") {
+// tokenHeader is for callers whose Authorization header belongs to a proxy. It takes precedence over that header.
+const tokenHeader = "Ringlimit-Token" //nolint:gosec // a header's name
+
+// tokenOf returns the request's only token or session, or "".
+func tokenOf(r *http.Request) string {
+	switch len(r.Header[tokenHeader]) {
+	case 0:
+		return authorization(r, "Bearer")
+	case 1:
+		return r.Header.Get(tokenHeader)
+	}
+	return ""
+}
+
+// hasToken reports whether the caller has tried to authenticate.
+func hasToken(r *http.Request) bool {
+	return len(r.Header["Authorization"])+len(r.Header[tokenHeader]) > 0
+}
+
+// authorization returns the credentials in the request's only Authorization header, or "" if they have another scheme.
+func authorization(r *http.Request, scheme string) string {
+	has, credentials, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	if len(r.Header["Authorization"]) != 1 || !strings.EqualFold(has, scheme) {
 		return ""
 	}
-	return strings.TrimLeft(token, " ")
+	return strings.TrimLeft(credentials, " ")
 }
 
 func unauthorized(r *http.Request) error {
+	if authorization(r, "Basic") != "" && isFromBrowser(r) { // after a 401, the browser would forget the proxy's password
+		return front.NewProblem(http.StatusForbidden, tokenHeader, tokenHeader+": must be a token from this node's --admin-token-file")
+	}
+	header, want := "Authorization", "Bearer followed by a token"
+	if len(r.Header[tokenHeader]) > 0 {
+		header, want = tokenHeader, "a token"
+	}
 	challenge := `Bearer realm="ringlimit admin"`
-	if len(r.Header["Authorization"]) > 0 {
+	if hasToken(r) {
 		challenge += `, error="invalid_token"`
 	}
 	return &Refusal{
-		Problem:      front.NewProblem(http.StatusUnauthorized, "Authorization", "Authorization: must be Bearer followed by a token from this node's --admin-token-file"),
+		Problem:      front.NewProblem(http.StatusUnauthorized, header, header+": must be "+want+" from this node's --admin-token-file"),
 		authenticate: challenge,
 	}
 }

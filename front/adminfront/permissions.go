@@ -33,6 +33,7 @@ var permissions = map[route]permission{
 	{http.MethodGet, sessionPath}: viewing,
 	{http.MethodPost, lookupPath}: viewing,
 
+	{http.MethodGet, bansPath}:        viewing,
 	{http.MethodPost, BanPreviewPath}: viewing,
 
 	{http.MethodGet, metricsPath}:       inspecting,

@@ -59,6 +59,7 @@ var allRoutes = map[string]grants{
 	"/v1/lookup/reset": {support: "POST", dashboard: true},
 	"/v1/confirm":      {support: "POST"},
 
+	"/v1/bans":            {local: "GET HEAD", dashboard: true},
 	"/v1/preview/blocked": {local: "POST", dashboard: true},
 
 	"/metrics":                    {local: "GET HEAD"},
@@ -200,7 +201,8 @@ func TestProxiesMayPassOnTheHeadersOfBrowsers(t *testing.T) {
 		method, path, shown, headers string
 		may                          bool
 	}{
-		{"GET", "/v1/status", "", fetch, true},
+		{"GET", "/v1/status", "", fetch, false},
+		{"GET", "/v1/status", readToken, fetch, true},
 		{"GET", "/v1/usage/all", readToken, fetch, true},
 		{"POST", "/v1/session", readToken, fetch, true},
 		{"PUT", "/v1/blocked/client=a", fullToken, fetch, false},

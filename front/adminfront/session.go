@@ -79,7 +79,7 @@ func (s *server) session(w http.ResponseWriter, r *http.Request) {
 		refuse(w, unauthorized(r))
 		return
 	default:
-		response.addSessions([]byte(bearer(r)), time.Now())
+		response.addSessions([]byte(tokenOf(r)), time.Now())
 	}
 	body, err := json.Marshal(response)
 	if err != nil {

@@ -55,9 +55,10 @@ func previewBan(n *ringlimit.Node, asked adminfront.BanRequest, now time.Time) (
 	if err != nil {
 		return adminfront.BanPreview{}, err
 	}
-	p := &banPreview{node: n, entry: entry, now: now}
+	typed, _ := new(rules.Set).PlaceListEntry(name, body) // the same entry, but with the key in place of its hash
+	p := &banPreview{node: n, entry: entry, key: typed.Client, now: now}
 	p.Bans = bansOf(n, entry.Name())
-	for _, wider := range entriesAround(n.Rules(), entry, now) {
+	for _, wider := range entriesAround(n.Rules(), entry, p.key, now) {
 		p.Bans = append(p.Bans, bansOf(n, wider.Name())...)
 	}
 	dryRun := ringlimit.Precondition{DryRun: true}
@@ -76,10 +77,11 @@ func previewBan(n *ringlimit.Node, asked adminfront.BanRequest, now time.Time) (
 	return p.BanPreview, err
 }
 
-// entriesAround returns the other entries of blocked that deny all the requests that an entry matches.
-func entriesAround(set *rules.Set, entry rules.ListEntry, now time.Time) []rules.ListEntry {
+// entriesAround returns the other entries of blocked that deny all the requests that an entry matches. key is
+// the entry's client as the caller named it.
+func entriesAround(set *rules.Set, entry rules.ListEntry, key string, now time.Time) []rules.ListEntry {
 	network, _ := address.ParsePrefix(entry.IP)
-	req := limit.Request{Key: entry.Client, Secret: true, IP: network.Addr(), FullIP: network.Addr()}
+	req := limit.Request{Key: key, Secret: true, IP: network.Addr(), FullIP: network.Addr()}
 	if entry.Account != "" {
 		req.Attributes = map[string]string{"account": entry.Account}
 	}
@@ -94,7 +96,8 @@ func entriesAround(set *rules.Set, entry rules.ListEntry, now time.Time) []rules
 type banPreview struct {
 	adminfront.BanPreview
 	node  *ringlimit.Node
-	entry rules.ListEntry
+	entry rules.ListEntry // as it is stored
+	key   string          // the entry's client as the caller named it
 	now   time.Time
 }
 
@@ -107,7 +110,7 @@ func (p *banPreview) subject() string {
 	case rules.ListEntry{IP: p.entry.IP}.Name():
 		return p.entry.IP
 	case rules.ListEntry{Client: p.entry.Client}.Name():
-		return fmt.Sprintf("the client %q", p.entry.Client)
+		return fmt.Sprintf("the client %q", p.key)
 	case rules.ListEntry{Account: p.entry.Account}.Name():
 		return fmt.Sprintf("the account %q", p.entry.Account)
 	}

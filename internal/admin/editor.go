@@ -113,6 +113,7 @@ func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
 		return failed, e.problemOf(n, adminfront.Entity{Kind: c.Entity.Kind, Name: cmp.Or(written.Name, c.Entity.Name)}, err)
 	}
 	outcome := outcomeOf(n.Rules(), c, written)
+	outcome.Warnings = append(outcome.Warnings, warningsAboutHash(n.Members(), c, written)...)
 	if !c.DryRun {
 		consequence.LogWarnings(e.log, c.Author.String(), outcome.Warnings)
 	}
@@ -138,6 +139,15 @@ func (e *Editor) write(n *ringlimit.Node, c adminfront.Change) (written ringlimi
 		record(written)
 	}
 	return written, err
+}
+
+// StoredKey implements adminfront.KeyHasher. Until the node has started, it hides every key.
+func (e *Editor) StoredKey(key string) string {
+	n, err := e.get()
+	if err != nil {
+		return "(hidden)"
+	}
+	return n.Rules().StoredKey(key)
 }
 
 // Confirm implements adminfront.Confirmer.
@@ -274,7 +284,7 @@ func (e *Editor) problemOf(n *ringlimit.Node, of adminfront.Entity, err error) e
 	case errors.Is(err, ringlimit.ErrLeft):
 		return front.NewProblem(http.StatusServiceUnavailable, "", "the node is leaving its cluster; try another node")
 	}
-	e.log.Error("a rule change could not be saved, so it was not applied", "entity", string(of.Kind)+"/"+of.Name, "error", err)
+	e.log.Error("a rule change could not be saved, so it was not applied", "entity", of.ForLog(n.Rules().StoredKey), "error", err)
 	return front.NewProblem(http.StatusInternalServerError, "", "the change could not be saved to disk, so it was not applied; see the node's log")
 }
 

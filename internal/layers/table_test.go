@@ -238,7 +238,7 @@ var layers = map[string]layer{
 		"nodes and clients wait alike"},
 	"ringlimittest": {[]string{"internal/listing", "internal/usage", "front/httpfront", "hold", "internal/engine", "internal/base/wait", "limit", "owner", "rules"},
 		"the real rules and counters, without what needs a network or a clock"},
-	"internal/admin": {[]string{"internal/usage", "internal/rules/entrypatch", "internal/rules/consequence", "internal/backup", "internal/base/address", "internal/base/clientname", root, "front", "front/adminfront", "front/httpfront", "limit", "membership", "rules", "status"},
+	"internal/admin": {[]string{"internal/level", "internal/usage", "internal/rules/entrypatch", "internal/rules/consequence", "internal/backup", "internal/base/address", "internal/base/clientname", root, "front", "front/adminfront", "front/httpfront", "limit", "membership", "rules", "status"},
 		"the command and programs that embed a node have one admin API"},
 	"internal/admin/apiclient": {[]string{"internal/rules/consequence", "status", "front", "front/adminfront", "internal/admin", "internal/base/address", "internal/files/textfile", "limit", "rules"},
 		"sends requests; it knows no flags and prints nothing"},

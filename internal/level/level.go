@@ -37,6 +37,8 @@ const (
 	AnyNumbers   = 8 // keeps a rule for each counter within its memory, and accepts any number of rules from peers
 
 	CustomerFingerprints = 8 // applies the fingerprints of deleted clients and accounts
+
+	HashedEntries = 8 // applies an entry under the hash of a key to requests that do not mark the key as a secret
 )
 
 // releases has the first release that announces each level.

@@ -39,6 +39,7 @@ func newView(n *Node) *usage.View {
 	cfg := n.ViewConfig()
 	cfg.List = HeldCounters(n)
 	cfg.Bans = n.Bans
+	cfg.ListEntry = n.ListEntry
 	cfg.Denied = func(ctx context.Context) []status.Client { return n.Status(ctx).Refused }
 	cfg.Cluster = &usage.Cluster{
 		ReceiptOf:    func(counter []byte) []byte { return n.table.ReceiptName(n.place.ID(counter)) },

@@ -38,7 +38,7 @@ func (s *Server) adminHandler() http.Handler {
 		Metrics:        promhttp.HandlerFor(s.registry, promhttp.HandlerOpts{Registry: s.registry}),
 		Checks:         httpfront.New(checks),
 		Names:          s.settings.AdminNames,
-		Private:        !address.Loopback(s.settings.Admin),
+		Private:        s.settings.AdminRequireToken || !address.Loopback(s.settings.Admin),
 		IgnorePathCase: s.settings.IgnorePathCase,
 	}
 	if s.settings.AdminTokenFile != "" {

@@ -23,12 +23,30 @@ func (v *View) addBans(found *status.Lookup, set *rules.Set, names []limit.Reque
 		byHand := slices.IndexFunc(bans, func(b rules.Ban) bool { return b.Source == rules.ManualBan })
 		found.Blocks = append(found.Blocks, status.Block{
 			IP: e.IP, Client: e.Client, Account: e.Account, Route: e.Route, Until: e.Until,
-			Entry: e.Name(), Reason: e.Reason, Source: string(bans[max(0, byHand)].Source),
+			Entry: e.Name(), Reason: e.Reason, Source: string(bans[max(0, byHand)].Source), ETag: v.tagOf(set, e),
 		})
 		for _, ban := range bans {
 			found.Reasons = append(found.Reasons, banReason(&e, &ban))
 		}
 	}
+}
+
+// staleTag is an entity tag that no entry has.
+const staleTag = `"stale"`
+
+// tagOf returns the entity tag of an entry of blocked. If the entry has changed since set was read, its tag would let
+// the reader overwrite a change that they have not seen, so the result is staleTag.
+func (v *View) tagOf(set *rules.Set, e rules.ListEntry) string {
+	if v.cfg.ListEntry == nil {
+		return ""
+	}
+	name, _ := e.Entity(rules.BlockedEntity)
+	_, etag, _ := v.cfg.ListEntry(name)
+	was, _ := set.ListEntry(name)
+	if is, _ := v.cfg.Rules().ListEntry(name); is != was {
+		return staleTag
+	}
+	return etag
 }
 
 // bansOf returns at least one ban. If the sources of the entry are unknown, that ban has none.

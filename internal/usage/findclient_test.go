@@ -74,9 +74,9 @@ clients: {%q: {tier: pro, account: acme}, plain: {tier: pro}}
 		}
 	}
 
-	// The limits that only the hash leads to are not this key's own usage, so they do not outweigh it.
-	w.check(limit.Request{Key: "other", Tier: "pro", Cost: 5, Attributes: limit.ForAccount("acme").Attributes})
+	// The entry under the hash and its shared limits are not this key's own usage, so they do not outweigh it.
 	w.check(limit.Request{Key: "listed"})
+	w.check(limit.Request{Key: "other", Tier: "pro", Cost: 4, Attributes: limit.ForAccount("acme").Attributes})
 	if found := w.find(key("listed"), limit.Request{}); found.Hash != "" {
 		t.Errorf("the plain key has the usage, but the lookup has %+v", found)
 	}

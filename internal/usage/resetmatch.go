@@ -45,7 +45,7 @@ func (v *View) findTargets(ctx context.Context, set *rules.Set, req limit.Reques
 		targets.missed = front.NewProblem(http.StatusServiceUnavailable, "", fmt.Sprintf(
 			"some of the account's counters of %s may not have been reset; it is safe to retry: %v", strings.Join(open, ", "), missed))
 	}
-	return targets, err
+	return targets.withoutPlainKey(set, req.Key), err
 }
 
 // foundNoCounter reports whether err says that a request leads to no counter of the named rule, or only to the

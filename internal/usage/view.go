@@ -53,6 +53,8 @@ type Config struct {
 	Cluster *Cluster
 	// Bans returns the bans behind an entry of the list blocked. It may be nil.
 	Bans func(rules.EntityName) []rules.Ban
+	// ListEntry returns the body and the entity tag of an entry of the list blocked. It may be nil.
+	ListEntry func(rules.EntityName) (body []byte, etag string, ok bool)
 	// Denied returns the cluster's recent denials. It may be nil.
 	Denied func(context.Context) []status.Client
 }

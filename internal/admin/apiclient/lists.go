@@ -173,7 +173,7 @@ func (c *Client) withLists(ctx context.Context, set *rules.Set, key string) (*ru
 			name, body := e.Entity(kind)
 			bodies[name] = body
 			if key != "" && strings.HasPrefix(e.Client, rules.HashedPrefix) {
-				candidates[rules.ListEntry{IP: e.IP, Client: key, Account: e.Account, Route: e.Route}] = true
+				candidates[rules.ListEntry{IP: e.IP, Client: key, Account: e.Account, Route: e.Route, Secret: true}] = true
 			}
 		}
 		for e := range candidates {
@@ -186,11 +186,18 @@ func (c *Client) withLists(ctx context.Context, set *rules.Set, key string) (*ru
 	return set, nil
 }
 
-// UnhashLists is like UnhashClients, for the entries of blocked and exempt that have secret: true in file.
+// UnhashLists is like unhashClients, for the entries of blocked and exempt.
 func (c *Client) UnhashLists(ctx context.Context, set, file *rules.Set) (*rules.Set, error) {
 	bodies := map[rules.EntityName][]byte{}
 	for _, kind := range listKinds {
-		for _, e := range file.SecretListEntries(kind) {
+		if !hasHashedKeys(set, kind) {
+			continue
+		}
+		for e := range rules.ListEntries(file, kind) {
+			name, _ := e.Entity(kind)
+			if _, exists := set.Entity(name); e.Client == "" || exists && !e.Secret {
+				continue
+			}
 			if err := c.unhashEntry(ctx, bodies, kind, e); err != nil {
 				return nil, err
 			}
@@ -217,7 +224,7 @@ func (c *Client) unhashEntry(ctx context.Context, bodies map[rules.EntityName][]
 	hashed, _ := stored.Entity(kind)
 	bodies[hashed] = nil
 	stored.Client = e.Client
-	stored.Secret = true
+	stored.Secret = e.Secret
 	name, body := stored.Entity(kind)
 	bodies[name] = body
 	return nil

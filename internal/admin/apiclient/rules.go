@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/front"
@@ -54,26 +55,44 @@ func (c *Client) Rules(ctx context.Context) (*rules.Set, error) {
 	return c.compile(bodies)
 }
 
-// RulesForComparison is like Rules, but names the clients with secret keys as file does, so that the two can be compared.
+// RulesForComparison is like Rules, but names the clients that are stored under a hash as file does, so that the two can be
+// compared.
 func (c *Client) RulesForComparison(ctx context.Context, file *rules.Set) (*rules.Set, error) {
 	set, err := c.Rules(ctx)
 	if err != nil {
 		return nil, err
 	}
-	set, err = c.UnhashClients(ctx, set, file.SecretClients())
+	set, err = c.unhashClients(ctx, set, file)
 	if err != nil {
 		return nil, err
 	}
 	return c.UnhashLists(ctx, set, file)
 }
 
-// UnhashClients returns set with the hashed names of clients replaced by the given secret keys, as a rule file has
-// them. It asks the node for each key, because only nodes can hash one.
-func (c *Client) UnhashClients(ctx context.Context, set *rules.Set, keys []string) (*rules.Set, error) {
+// hasHashedKeys reports whether any entry of the kind is stored under the hash of a key.
+func hasHashedKeys(set *rules.Set, kind rules.EntityKind) bool {
+	for name := range set.Entities() {
+		if name.Kind == kind && strings.Contains(name.Name, rules.HashedPrefix) {
+			return true
+		}
+	}
+	return false
+}
+
+// unhashClients returns set with the hashed names of clients replaced by the keys that file has for them. It asks the
+// node for each key that set lacks, because only nodes can hash one.
+func (c *Client) unhashClients(ctx context.Context, set, file *rules.Set) (*rules.Set, error) {
+	if !hasHashedKeys(set, rules.ClientEntity) {
+		return set, nil
+	}
+	secret := file.SecretClients()
 	bodies := map[rules.EntityName][]byte{}
 	defer c.http.CloseIdleConnections()
-	for _, key := range keys {
-		name := rules.EntityName{Kind: rules.ClientEntity, Name: key}
+	for name := range file.Entities() {
+		_, isSecret := slices.BinarySearch(secret, name.Name)
+		if _, exists := set.Entity(name); name.Kind != rules.ClientEntity || exists && !isSecret {
+			continue
+		}
 		found, err := c.exchange(ctx, Request{Method: http.MethodGet, Path: EntityPath(name)})
 		if refused, ok := errors.AsType[*Error](err); ok && refused.Status == http.StatusNotFound || err == nil && found.Location == "" {
 			continue
@@ -86,7 +105,10 @@ func (c *Client) UnhashClients(ctx context.Context, set *rules.Set, keys []strin
 			return nil, fmt.Errorf("%s sent an invalid Content-Location: %w", c.Base, err)
 		}
 		bodies[rules.EntityName{Kind: rules.ClientEntity, Name: hashed}] = nil
-		bodies[name] = append([]byte(`{"secret":true,`), bytes.TrimPrefix(found.Body, []byte("{"))...)
+		bodies[name] = found.Body
+		if isSecret {
+			bodies[name] = append([]byte(`{"secret":true,`), bytes.TrimPrefix(found.Body, []byte("{"))...)
+		}
 	}
 	set, _ = set.WithLenient(bodies)
 	return set, nil

@@ -37,7 +37,20 @@ func (b *Book) PutListEntry(name rules.EntityName, body []byte, p live.Precondit
 		return Written{}, err
 	}
 	stored, canonical := entry.Entity(name.Kind)
-	return b.put(stored, canonical, p)
+	return b.write(p, func() (Written, error) { return b.putHere(stored, canonical, b.ignoringEnded(stored, p)) })
+}
+
+// ignoringEnded lets If-None-Match: * hold for an entry that has ended but is not deleted yet. Lookups do not show such
+// an entry, so the caller cannot know its tag.
+func (b *Book) ignoringEnded(name rules.EntityName, p live.Precondition) live.Precondition {
+	if p.IfNoneMatch != "*" || p.IfMatch != "" {
+		return p
+	}
+	_, etag, _ := b.rules.Entity(name) // first, so that a later change fails the condition
+	if entry, exists := b.rules.Shared().ListEntry(name); exists && entry.Expired(b.now()) && etag != "" {
+		p.IfMatch, p.IfNoneMatch = etag, ""
+	}
+	return p
 }
 
 // DeleteListEntry deletes an entry of blocked or exempt.

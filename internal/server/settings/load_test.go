@@ -76,6 +76,7 @@ func TestPrecedence(t *testing.T) {
 func TestEverySettingFromEverySource(t *testing.T) {
 	values := map[string]string{
 		"identity-attributes": "org=header:X-Org", "caller-limits": "false", "trusted-proxies": "::1", "log-quotas": "80%",
+		"admin-require-token": "true",
 
 		"name": "n", "data-dir": "/d", "http": "localhost:1", "grpc": "localhost:2", "spoe": "localhost:7", "peer": "localhost:3",
 		"gossip": "localhost:4", "admin": "localhost:5", "advertise": "localhost", "join": "localhost:6", "expect": "5", "zone": "rack-1", "cluster": "c",
@@ -90,7 +91,7 @@ func TestEverySettingFromEverySource(t *testing.T) {
 		},
 		HTTP: "localhost:1", GRPC: "localhost:2", SPOE: "localhost:7", TokenFile: "/u", TLSCert: "/v", TLSKey: "/w", ClientCA: "/x", ClientCerts: "require", AdminNames: []string{"o"},
 		MaxRetryWait: 9 * 24 * time.Hour, EnvoyDeadline: 6 * time.Millisecond, ShutdownDelay: 11 * time.Second, TrustedNetwork: true, Origins: map[string]string{},
-		IdentityAttributes: []string{"org=header:X-Org"}, TrustedProxies: []string{"::1"},
+		IdentityAttributes: []string{"org=header:X-Org"}, TrustedProxies: []string{"::1"}, AdminRequireToken: true,
 		Identity: httpfront.IdentityConfig{Attributes: map[string]string{"org": "header:X-Org"}, TrustedProxies: []string{"::1"}},
 	}
 	var args, lines []string

@@ -55,6 +55,7 @@ type Settings struct {
 	ClientCA, ClientCerts string
 	TokenFile             string
 	AdminNames            []string
+	AdminRequireToken     bool
 	TrustedNetwork        bool
 
 	EnvoyDeadline, ShutdownDelay time.Duration
@@ -136,6 +137,7 @@ func (s *Settings) Bind(fs *pflag.FlagSet) {
 	fs.StringVar(&s.Rules, "rules", s.Rules, "rule file, in ringlimit's or Envoy's format; without rules, every request is allowed")
 	fs.StringArrayVar(&s.SecretFiles, "secret-file", s.SecretFiles, "`file` with the cluster secret (at least 16 bytes), required for non-loopback addresses unless RINGLIMIT_SECRET is set; to rotate the secret, repeat the flag with the newest file first, or name a directory")
 	fs.StringVar(&s.AdminTokenFile, "admin-token-file", s.AdminTokenFile, "file with admin tokens, one per line, each at least 16 characters; a non-loopback --admin needs this flag or --admin-names")
+	fs.BoolVar(&s.AdminRequireToken, "admin-require-token", s.AdminRequireToken, "require an admin token from local callers too, except for /metrics; set this if a proxy on this host forwards requests to --admin")
 	fs.StringSliceVar(&s.AdminNames, "admin-names", s.AdminNames, "DNS name in a client certificate that grants admin access (repeatable)")
 	fs.StringVar(&s.PeerTLS, "peer-tls", s.PeerTLS, "TLS between nodes: auto uses TLS with a secret but also accepts plaintext, require rejects plaintext, and certificates requires a certificate from --peer-ca")
 	fs.StringVar(&s.PeerCA, "peer-ca", s.PeerCA, "PEM file with the CAs that sign the nodes' certificates")

@@ -115,6 +115,9 @@ func (v *validation) clients() {
 	case v.ClientCerts == "require" && v.ClientCA == "":
 		v.addf("client-certs", "needs the CA that signs client certificates (%s)", v.spell("client-ca"))
 	}
+	if v.AdminRequireToken && v.AdminTokenFile == "" && len(v.AdminNames) == 0 {
+		v.addf("admin-require-token", "needs tokens; also set %s", v.spell("admin-token-file"))
+	}
 	if len(v.AdminNames) > 0 && v.ClientCA == "" {
 		v.addf("admin-names", "needs the CA that signs client certificates (%s)", v.spell("client-ca"))
 	}

@@ -1,0 +1,77 @@
+package admin_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+func decoded[T any](t *testing.T, text string) (value T) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(text), &value); err != nil {
+		t.Fatal(err)
+	}
+	return value
+}
+
+func TestAStaleChangeOfABanFails(t *testing.T) {
+	n := startHashing(t)
+	for search, entry := range map[string]string{"mallory": "client=mallory", "192.0.2.1": "ip=192.0.2.1", "2001:db8::1": "ip=2001:db8::1"} {
+		path := "/v1/blocked/" + entry
+		n.expect(201, "PUT", path, `{"reason":"first"}`, "If-None-Match", "*")
+		n.expect(412, "PUT", path, `{"reason":"second"}`, "If-None-Match", "*")
+		tag := func() string {
+			return decoded[status.Lookup](t, n.expect(200, "POST", "/v1/lookup", `{"search":"`+search+`"}`)).Blocks[0].ETag
+		}
+		stale := tag()
+		if listed := decoded[adminfront.BanList](t, n.expect(200, "GET", "/v1/bans", "")); listed.Bans[0].ETag != stale {
+			t.Errorf("the lookup has the tag %s, but the list is %+v", stale, listed)
+		}
+		n.expect(200, "PUT", path, `{"reason":"second"}`, "If-Match", stale)
+		n.expect(412, "PUT", path, `{"reason":"third"}`, "If-Match", stale)
+		n.expect(412, "DELETE", path, "", "If-Match", stale)
+		n.expect(204, "DELETE", path, "", "If-Match", tag())
+	}
+}
+
+func TestABanThatHasEndedIsNotInTheWay(t *testing.T) {
+	n := startHashing(t)
+	set, err := rules.Parse("rules.yaml", []byte(hashingRules+"blocked: [{client: mallory, until: 2001-01-01T00:00:00Z}]"))
+	if err == nil {
+		_, err = n.ConfigureRules(set)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.expect(200, "GET", "/v1/blocked/client=mallory", "")
+	n.expect(200, "PUT", "/v1/blocked/client=mallory", `{}`, "If-None-Match", "*")
+	n.expect(412, "PUT", "/v1/blocked/client=mallory", `{}`, "If-None-Match", "*")
+}
+
+func TestTheListOfBansIsBoundedAndLeavesOutPublishedLists(t *testing.T) {
+	n := startHashing(t)
+	file := hashingRules + "blocked:\n"
+	for i := range 120 {
+		file += fmt.Sprintf("  - {ip: 192.0.2.%d}\n", i)
+	}
+	set, err := rules.Parse("rules.yaml", []byte(file))
+	if err == nil {
+		_, err = n.ConfigureRules(set)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.expect(200, "PATCH", "/v1/blocked", `{"add":["198.51.100.1","198.51.100.2"],"reason":"drop"}`)
+	n.expect(201, "PUT", "/v1/blocked/account=zeta", `{"reason":"fraud"}`)
+	list := decoded[adminfront.BanList](t, n.expect(200, "GET", "/v1/bans", ""))
+	if len(list.Bans) != 100 || list.Total != 121 || list.Published != 2 {
+		t.Fatalf("got %d bans of %d, and %d published", len(list.Bans), list.Total, list.Published)
+	}
+	if first, second := list.Bans[0], list.Bans[1]; first.Account != "zeta" || first.Source != "manual" || second.Source != "rule_file" {
+		t.Errorf("the list begins with %+v and %+v", first, second)
+	}
+}
