@@ -20,4 +20,5 @@ memory: 1GiB
 # Create the token file in the same way as the secret.
 #admin: 10.0.0.1:7704
 #admin_token_file: admin.token
-#admin_require_token: true # also if admin stays on loopback, behind a proxy on this host
+# If a proxy on this host forwards requests to the admin port, also require a token from local callers.
+#admin_require_token: true
