@@ -6,11 +6,10 @@ import (
 	"github.com/ringlimit/ringlimit/status"
 )
 
-// FindCustomer is [Node.Lookup] for a key, an account or an IP address. It also has the account's keys, the recent
-// denials, and the account's counters for each model or other attribute. To find those, it reads all counters of the
-// cluster. req may have a tier, a route, an IP address and attributes.
+// FindCustomer is [Node.Lookup] for a key, an account, an IP address, an attribute or a value in Envoy's descriptors.
+// It also has the account's keys and the recent denials. req may have a tier, a route, an IP address and attributes.
 //
-// If the subject has no Kind, the result is for the key or address with that name, or else for the account.
+// If the subject has no Kind, the result is for the first of those kinds that the cluster knows under the name.
 func (n *Node) FindCustomer(ctx context.Context, subject status.Subject, req Request) (status.Lookup, error) {
 	return n.node.FindCustomer(ctx, subject, req)
 }

@@ -16,7 +16,7 @@ import (
 // rule that does not count by client. The result's Cleared tells whether there was anything to reset.
 //
 // Resetting a key leaves its account's counters alone, unless rule names one of them. To reset an account, pass
-// [limit.ForAccount]. That includes its counters for each model or other attribute, which are found by reading all
+// [limit.ForAccount]. That includes its counters for each model or other attribute, which are found by searching all
 // counters of the cluster.
 //
 // When Reset returns, all nodes and regions allow the client again, except those that the result lists as

@@ -109,6 +109,13 @@ paths:
       description: |
         Lists the client's limits on all routes, and charges nothing. `cost`, `peek` and `explain` have no effect. The
         status is 503 if the owner of a counter does not answer. The token needs the `check` permission.
+      parameters:
+        - name: search
+          in: query
+          description: |
+            Search all counters of the cluster for the client's, as the command does. This also finds limits that callers
+            send, and counters by values that the request lacks. It costs too much to do for each of a client's requests.
+          schema: {type: boolean}
       requestBody:
         required: true
         content:
@@ -176,6 +183,13 @@ paths:
         Empties the client's counters and lifts the blocks of `block_for`. Without `route`, it covers every counter that
         the request can name, on all routes. Without `tier`, it covers all tiers. It is safe to retry.
         The token needs the `refund` permission.
+      parameters:
+        - name: search
+          in: query
+          description: |
+            Search all counters of the cluster for the client's, as the command does. This also finds limits that callers
+            send, and counters by values that the request lacks. It costs too much to do for each of a client's requests.
+          schema: {type: boolean}
       requestBody:
         required: true
         content:
@@ -2755,6 +2769,9 @@ components:
           description: The units that are used beyond `limit`, for example after a request cost more than was left.
           type: integer
           format: int64
+        by:
+          description: Tells apart the counters of one rule, such as `ip "192.0.2.1"`. Only with `search=true`.
+          type: string
 
     UsageLine:
       description: Has one of its fields.
@@ -4005,7 +4022,7 @@ components:
         attributes: {$ref: '#/components/schemas/Attributes'}
         literal: {$ref: '#/components/schemas/LiteralKey'}
         search:
-          description: A key, an account or an IP address, in place of `key`.
+          description: A key, an account, an IP address, or the value of an attribute or of Envoy's descriptors, in place of `key`.
           type: string
         subject: {$ref: '#/components/schemas/Subject'}
 
@@ -4056,7 +4073,7 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Command'}
         incomplete:
-          description: An owner did not answer, so usage in another tier or under another name may be missing.
+          description: Counters may be missing, for example because an owner did not answer.
           type: boolean
         listed_as:
           description: The names by which the lists of denied clients may refer to the client.
@@ -4077,6 +4094,15 @@ components:
           description: What the next request gets. With `partly_denied`, only some routes, models or tiers are denied.
           type: string
           enum: [allowed, denied, partly_denied, unknown]
+        state_text:
+          description: Says in whole sentences why the state is `unknown`.
+          type: string
+        can_ban:
+          description: A ban of `subject` would deny its requests.
+          type: boolean
+        can_reset:
+          description: A reset of `subject` without a rule would clear something.
+          type: boolean
         reasons:
           description: Every known cause of denials.
           type: array
@@ -4103,9 +4129,9 @@ components:
       additionalProperties: false
       required: [kind]
       properties:
-        kind: {type: string, enum: [key, account, address]}
+        kind: {type: string, enum: [key, account, address, attribute, descriptor]}
         name:
-          description: May be the hash of a key. In a list of clients, it is absent if the node's settings hide the key.
+          description: May be the hash of a key. An attribute is written like `org=acme`. A descriptor is written like `plan=free,user=ann`, or is one of its values. In a list of clients, it is absent if the node's settings hide the key.
           type: string
 
     DenialReason:
@@ -4140,6 +4166,14 @@ components:
         tier: {type: string}
         by: {type: object, additionalProperties: {type: string}}
         dry_run: {type: boolean, description: Only report what the reset would do.}
+
+    RaiseTarget:
+      description: The customer and the rule that a raise of a limit names.
+      type: object
+      required: [subject, rule]
+      properties:
+        subject: {$ref: '#/components/schemas/Subject'}
+        rule: {type: string}
 
     CustomerResetReport:
       description: What a reset has done, or would do.
@@ -4199,6 +4233,18 @@ components:
         name:
           description: The name of the rule.
           type: string
+        origin:
+          description: Where the limit is defined.
+          type: string
+          enum: [rules, code, envoy]
+        can_reset:
+          description: The limit has usage or a block. To clear it, send `reset` to `/v1/lookup/reset`.
+          type: boolean
+        reset: {$ref: '#/components/schemas/CustomerReset'}
+        can_raise:
+          description: A raise of the customer and the rule in `raise` would apply to the limit.
+          type: boolean
+        raise: {$ref: '#/components/schemas/RaiseTarget'}
         of_account:
           description: The account's keys share the counter.
           type: boolean
@@ -4276,6 +4322,7 @@ components:
       type: object
       required: [name, needs]
       properties:
+        shadow: {type: boolean, description: The rule is not enforced.}
         name:
           description: The name of the rule.
           type: string

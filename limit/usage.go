@@ -56,4 +56,7 @@ type LimitUsage struct {
 	// Over is the number of units that are used beyond Limit, for example because a request cost more than was left,
 	// or because the limit was lowered. It is 0 for a global limit.
 	Over int64
+	// By tells apart the counters of one rule, such as `ip "192.0.2.1"`. It is set only in a report for an operator,
+	// which searches for all counters of the client.
+	By string
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
+	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -38,66 +38,23 @@ func (l *Limiter) Admin() http.Handler {
 	if s.AdminTokenFile != "" {
 		cfg.NamedTokens = e.inputs.Credentials.AdminTokens
 	}
-	return admin.Embedded(cfg, e.editor, e.identity, commands{e.node, &l.declared})
+	return admin.Embedded(cfg, e.editor, e.identity, commands{e.node, &l.durations})
 }
 
-// commands extends a node's resets and usage reports, which cover the rules, to the program's own limits.
+// commands makes a node's resets and usage reports search the counters, so that they cover the program's own limits.
 type commands struct {
 	*ringlimit.Node
-	declared *declaredLimits
-}
-
-// limitsFor returns the program's limits that a command covers in addition to the rules.
-func (c commands) limitsFor(req *limit.Request) []limit.CallerLimit {
-	if req.Limit != nil || req.Key == "" {
-		return nil
-	}
-	return c.declared.all()
+	durations *durations
 }
 
 func (c commands) Usage(ctx context.Context, req limit.Request) (limit.Usage, error) {
-	usage, err := c.Node.Usage(ctx, req)
-	if err != nil {
-		return usage, err
-	}
-	for _, callerLimit := range c.limitsFor(&req) {
-		req.Limit = &callerLimit
-		more, err := c.Node.Usage(ctx, req)
-		if err != nil {
-			return limit.Usage{}, err
-		}
-		usage.Limits = append(usage.Limits, more.Limits...)
-		usage.Incomplete = usage.Incomplete || more.Incomplete
-	}
-	return usage, nil
+	return c.Node.Usage(searching.With(ctx), req)
 }
 
 func (c commands) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
-	limits := c.limitsFor(&req)
-	if rule != "" {
-		limits = slices.DeleteFunc(limits, func(l limit.CallerLimit) bool { return l.Name != rule })
+	result, err := c.Node.Reset(searching.With(ctx), req, rule)
+	if invalid, ok := errors.AsType[*limit.InputError](err); ok && invalid.Field == "rule" && c.durations.has(rule) {
+		return limit.ResetResult{Rules: []string{rule}}, nil // the client has not used the limit
 	}
-	result, err := c.Node.Reset(ctx, req, rule)
-	invalid, _ := errors.AsType[*limit.InputError](err)
-	isNoRule := invalid != nil && invalid.Field == "rule"
-	switch {
-	case isNoRule && len(limits) == 0:
-		return result, &limit.InputError{Field: "rule", Problem: invalid.Problem + "; the limits in this program's code are: " + c.declared.names()}
-	case err != nil && !isNoRule:
-		return result, err
-	}
-	for _, callerLimit := range limits {
-		req.Limit = &callerLimit
-		more, err := c.Node.Reset(ctx, req, "")
-		if err != nil {
-			return limit.ResetResult{}, err
-		}
-		result.Rules = append(result.Rules, more.Rules...)
-		result.Cleared = append(result.Cleared, more.Cleared...)
-		result.UnreachedNodes = append(result.UnreachedNodes, more.UnreachedNodes...)
-		result.Blocked = result.Blocked || more.Blocked
-	}
-	slices.Sort(result.UnreachedNodes)
-	result.UnreachedNodes = slices.Compact(result.UnreachedNodes)
-	return result, nil
+	return result, err
 }

@@ -40,7 +40,7 @@ func (l *Limiter) Allow(ctx context.Context, name string, n int64, per time.Dura
 	if err != nil {
 		return verdict, err
 	}
-	l.declared.add(*req.Limit)
+	l.durations.add(*req.Limit)
 	return verdict, nil
 }
 
@@ -79,7 +79,7 @@ func (l *Limiter) Wait(ctx context.Context, name string, n int64, per time.Durat
 	if err := l.awaitTurn(ctx, req); err != nil {
 		return err
 	}
-	l.declared.add(*req.Limit)
+	l.durations.add(*req.Limit)
 	return nil
 }
 
@@ -121,7 +121,7 @@ func (l *Limiter) awaitTurn(ctx context.Context, req limit.Request) error {
 func (l *Limiter) directRequest(ctx context.Context, o *options, callerLimit limit.CallerLimit, key string) (limit.Request, error) {
 	l.ignored.warn(o, callerLimit.Name, "outside a middleware",
 		"By", "ByPath", "ByHeader", "Skip", "Number", "Estimate", "RefundIf", "Denied", "Headers", "TrustedProxies")
-	if err := l.declared.checkDuration(callerLimit); err != nil {
+	if err := l.durations.check(callerLimit); err != nil {
 		return limit.Request{}, err
 	}
 	req := limit.Request{Key: key, Limit: &callerLimit}

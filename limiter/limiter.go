@@ -21,12 +21,12 @@ const AtOnce time.Duration = math.MinInt64
 // the same name and algorithm share their counters, so a client keeps its usage when a release
 // changes the limit's number. A Limiter is safe for concurrent use.
 type Limiter struct {
-	checker  front.Checker
-	defaults options
-	declared declaredLimits
-	ignored  ignoredOptions
-	waiting  wait.Lines    // for a checker that has no Wait method
-	embedded *embeddedNode // nil unless the Limiter comes from Open
+	checker   front.Checker
+	defaults  options
+	durations durations
+	ignored   ignoredOptions
+	waiting   wait.Lines    // for a checker that has no Wait method
+	embedded  *embeddedNode // nil unless the Limiter comes from Open
 }
 
 // New returns a Limiter that counts through a node, the Go client, or the limiter of package

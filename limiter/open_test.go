@@ -190,7 +190,9 @@ func TestCommandsCoverTheLimitsInTheCode(t *testing.T) {
 		{"POST", "/v1/reset", `{"key":"ann","rule":"sms"}`, `"cleared":[{"rule":"sms"}]`, "2 0 0"},
 		{"POST", "/v1/reset", `{"key":"ann"}`, `"cleared":[{"rule":"mail"},{"rule":"sms"}]`, "2 3 0"},
 		{"POST", "/v1/reset", `{"key":"192.0.2.1","ip":"192.0.2.1"}`, `"cleared":[{"rule":"ip"}]`, "0 0 4"},
-		{"POST", "/v1/reset", `{"key":"ann","rule":"fax"}`, "code are: ip, mail, sms", "0 0 0"},
+		{"POST", "/v1/reset", `{"key":"ann","rule":"fax"}`, "its rules are mail, sms", "0 0 0"},
+		{"POST", "/v1/reset", `{"key":"bob","rule":"sms"}`, `"cleared":[]`, "0 0 0"},
+		{"POST", "/v1/lookup", `{"search":"ann"}`, `"state":"denied"`, "0 0 0"},
 		{"GET", "/metrics", "", "ringlimit_checks_total", "0 0 0"},
 		{"GET", "/", "", "<html", "0 0 0"},
 	} {

@@ -3,7 +3,7 @@ package ringlimittest
 import (
 	"context"
 
-	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
@@ -49,10 +49,10 @@ func (c counters) DecideEach(ctx context.Context, calls []owner.Call, answer fun
 	}
 }
 
-// list is a usage.Lister.
-func (c counters) list(_ context.Context, visit func(*listing.Page) error) error {
+// search implements usage.Config.Search.
+func (c counters) search(ctx context.Context, q *search.Query) (search.Result, error) {
 	l := c.limiter
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.table.List(l.now.UnixNano(), visit)
+	return l.table.Search(ctx, l.now.UnixNano(), q)
 }

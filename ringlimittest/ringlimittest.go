@@ -47,7 +47,7 @@ func New(set *rules.Set) *Limiter {
 	l.holds = l.newRegistry()
 	l.engine = engine.New(engine.Config{Rules: fixedRules{set}, Counters: counters{l}, Holds: l.holds, Now: func() int64 { return l.Now().UnixNano() }})
 	view := l.engine.ViewConfig()
-	view.List = counters{l}.list
+	view.Search = counters{l}.search
 	l.view = usage.New(view)
 	return l
 }

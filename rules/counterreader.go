@@ -78,22 +78,12 @@ type counterParts struct {
 // Read describes a counter that was last charged under the rule stored. It returns false if no rule counts
 // under this name any more, or if the counter is not that of a rule or a caller's limit.
 func (r *CounterReader) Read(name []byte, stored *limit.Rule) (Counted, bool) {
-	parts, ok := cutCounter(name)
-	if !ok {
-		return Counted{}, false
-	}
-	c := Counted{Name: parts.rule}
-	if parts.of.Kind == ClientEntity {
-		c.Client = parts.of.Name
-	}
-	suffix, ok := c.readValues(parts.by, name[len(parts.prefix):])
-	c.Counter = name[:len(name)-len(suffix)]
-	c.IsBlock = len(suffix) > 0
+	c, parts, ok := parseCounter(name)
 	if !ok {
 		return Counted{}, false
 	}
 	if parts.of.Kind == CallerEntity {
-		c.Rule, c.Tier = stored, limit.CallerTier
+		c.Rule = stored
 		return c, !c.IsBlock
 	}
 	c.Rule = r.currentRule(c.Counter, &parts, stored)

@@ -2,7 +2,7 @@ package status
 
 import "time"
 
-// A Subject is a customer: a key, an account or an IP address.
+// A Subject is a customer: a key, an account, an IP address, or a value in its requests.
 type Subject struct {
 	Kind SubjectKind `json:"kind"`
 	// Name may be the hash of a key. In a list of clients, it is empty if the node's settings hide the key.
@@ -17,6 +17,10 @@ const (
 	KeySubject     SubjectKind = "key"
 	AccountSubject SubjectKind = "account"
 	AddressSubject SubjectKind = "address"
+	// AttributeSubject is a value that rules count by, written like org=acme.
+	AttributeSubject SubjectKind = "attribute"
+	// DescriptorSubject is a descriptor of Envoy, written like plan=free,user=ann, or one of its values.
+	DescriptorSubject SubjectKind = "descriptor"
 )
 
 // Values of [Lookup].State.
@@ -24,7 +28,7 @@ const (
 	CustomerAllowed      = "allowed"       // nothing in the customer's plan denies a request of cost 1
 	CustomerDenied       = "denied"        // the request that the lookup describes would be denied
 	CustomerPartlyDenied = "partly_denied" // other requests would be, such as those for one route, model or tier
-	CustomerUnknown      = "unknown"       // it depends on what a gateway sends, or an owner did not answer
+	CustomerUnknown      = "unknown"       // the counters do not tell; see Lookup.StateText
 )
 
 // A Reason is one cause for which requests of a customer are denied.
@@ -58,6 +62,12 @@ type ResetRequest struct {
 	Tier    string            `json:"tier,omitempty"`
 	By      map[string]string `json:"by,omitempty"`
 	DryRun  bool              `json:"dry_run,omitempty"` // only report what the reset would do
+}
+
+// A RaiseTarget is the customer and the rule that a raise of one [ClientLimit] names.
+type RaiseTarget struct {
+	Subject Subject `json:"subject"`
+	Rule    string  `json:"rule"`
 }
 
 // ResetReport says what a reset has done, or would do.

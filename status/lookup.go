@@ -22,8 +22,7 @@ type Lookup struct {
 
 	// ListedAs has the names by which the lists of denied clients may refer to the client.
 	ListedAs []string `json:"listed_as,omitempty"`
-	// Incomplete reports that an owner did not answer, so usage in another tier or under another name
-	// may be missing.
+	// Incomplete reports that counters may be missing, for example because an owner did not answer.
 	Incomplete bool `json:"incomplete,omitempty"`
 
 	// Subject is the customer that was found. Known reports whether it has usage, an entry or a ban. Also has other
@@ -38,6 +37,13 @@ type Lookup struct {
 	// State says what the next request gets; see [CustomerAllowed]. Reasons has every known cause of denials.
 	State   string   `json:"state,omitempty"`
 	Reasons []Reason `json:"reasons,omitempty"`
+	// StateText says in whole sentences why the State is [CustomerUnknown].
+	StateText string `json:"state_text,omitempty"`
+
+	// CanBan reports whether a ban of the Subject would deny its requests. CanReset reports whether a reset of the
+	// Subject without a rule would clear anything.
+	CanBan   bool `json:"can_ban,omitzero"`
+	CanReset bool `json:"can_reset,omitzero"`
 
 	BillingDay        int        `json:"billing_day,omitzero"`
 	AccountBillingDay int        `json:"account_billing_day,omitzero"`
@@ -104,12 +110,29 @@ type ClientLimit struct {
 	RegionShare *int64    `json:"region_share,omitempty"` // nil unless the limit is divided among regions
 	ResetAt     time.Time `json:"reset_at,omitzero"`
 	RetryAt     time.Time `json:"retry_at,omitzero"` // when a denial ends, if that is known
+
+	// Origin says where the limit is defined; see [OriginRules].
+	Origin string `json:"origin,omitempty"`
+	// CanReset reports whether the limit has usage or a block that a reset clears. Reset is that reset.
+	CanReset bool          `json:"can_reset,omitzero"`
+	Reset    *ResetRequest `json:"reset,omitempty"`
+	// CanRaise reports whether a raise would apply to the limit. Raise is what that raise must name.
+	CanRaise bool         `json:"can_raise,omitzero"`
+	Raise    *RaiseTarget `json:"raise,omitempty"`
 }
+
+// Values of [ClientLimit].Origin.
+const (
+	OriginRules = "rules" // a tier or a client's entry
+	OriginCode  = "code"  // the caller sends the limit with each request
+	OriginEnvoy = "envoy" // a domain of Envoy's descriptors
+)
 
 // OmittedRule is a rule whose counter a lookup cannot name.
 type OmittedRule struct {
-	Name  string `json:"name"`
-	Needs string `json:"needs"` // what the rule counts by and the lookup lacks, such as "ip"
+	Name   string `json:"name"`
+	Needs  string `json:"needs"` // what the rule counts by and the lookup lacks, such as "ip"
+	Shadow bool   `json:"shadow,omitempty"`
 }
 
 // Command is a line for a POSIX shell that helps a client.

@@ -63,11 +63,12 @@ func (c *command) reset() *cobra.Command {
 		Short: "Give a client its whole quota back",
 		Long: `Set the usage of the client KEY to zero. If a rule's block_for setting has blocked the
 client, the reset also lifts the block. Identify the client with the same flags as for
-"ringlimit check". Without --route and --tier, the reset covers all routes and all tiers. If
+"ringlimit check". Without --route and --tier, the reset covers all routes and all tiers, the
+limits that applications send, and the client's counters for each address or attribute. If
 the client has no key, pass its IP address as KEY. Resetting a key leaves its account's quotas
 alone. --account without KEY resets all of them, including those for each model or other attribute.
 
-To reset a rule that counts by IP address or by an attribute, pass --ip or --attribute. If
+To reset a rule that counts only by IP address or by an attribute, pass --ip or --attribute. If
 KEY is an IP address, --ip defaults to that address. To reset a counter that all clients
 share, name its rule with --rule, and leave out KEY. If the rule has one shared counter per
 route, --route resets that route's counter.
@@ -175,7 +176,7 @@ func (c *command) askReset(cmd *cobra.Command, node *apiclient.Client, req *rese
 
 func postReset(ctx context.Context, node *apiclient.Client, req *resetRequest) (resetResult, error) {
 	var result resetResult
-	body, err := node.Post(ctx, "/v1/reset", req)
+	body, err := node.Post(ctx, "/v1/reset?search=true", req)
 	if err == nil {
 		err = node.Decode(body, &result)
 	}

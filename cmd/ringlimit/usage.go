@@ -36,6 +36,7 @@ type limitUsage struct {
 	RegionShare  *int64    `json:"region_share"`
 	Tier         string    `json:"tier"`
 	Over         int64     `json:"over"`
+	By           string    `json:"by"`
 }
 
 func (c *command) usage() *cobra.Command {
@@ -49,9 +50,13 @@ func (c *command) usage() *cobra.Command {
 quota. Identify the client with the same flags as for "ringlimit check". If the client has no
 key, pass its IP address as KEY.
 
-To see a rule that counts by IP address or by an attribute, pass --ip or --attribute. If KEY
-is an IP address, --ip defaults to that address. To see a rule that counts each route
-separately, pass --route.`,
+The command searches all counters of the cluster. So it also shows the limits that
+applications send, the client's counters for each address, route or attribute, and the plan
+that its requests last named. If KEY has no counters, it is read as the value of an attribute
+or of Envoy's descriptors.
+
+To see a rule that counts only by IP address or by an attribute, pass --ip or --attribute. If
+KEY is an IP address, --ip defaults to that address.`,
 		Example: `  ringlimit usage alice
   ringlimit usage cust_42 --tier pro --attribute org=acme
   ringlimit usage --all --rule monthly --above 80% --output csv`,
@@ -83,7 +88,7 @@ func (c *command) askUsage(cmd *cobra.Command, server serverFlags, req *resetReq
 	if err != nil {
 		return err
 	}
-	body, err := node.Post(cmd.Context(), "/v1/usage", req)
+	body, err := node.Post(cmd.Context(), "/v1/usage?search=true", req)
 	if err != nil {
 		return err
 	}
@@ -131,9 +136,16 @@ func (r *usageReport) print(w io.Writer) {
 	}
 	rows := [][]string{{"RULE", "USED", "LIMIT", "REMAINING", "RESETS"}}
 	for _, l := range limits {
-		rows = append(rows, []string{limitName(l.Rule, l.Tier), fmt.Sprint(l.Used + l.Over), fmt.Sprint(l.Limit), fmt.Sprint(l.Remaining), l.resets() + l.notes()})
+		rows = append(rows, []string{l.name(), fmt.Sprint(l.Used + l.Over), fmt.Sprint(l.Limit), fmt.Sprint(l.Remaining), l.resets() + l.notes()})
 	}
 	table(w, rows)
+}
+
+func (l *limitUsage) name() string {
+	if l.By == "" {
+		return limitName(l.Rule, l.Tier)
+	}
+	return limitName(l.Rule+" for "+l.By, l.Tier)
 }
 
 func (l *limitUsage) resets() string {

@@ -66,6 +66,8 @@ type ServerConfig struct {
 	Restore func(ctx context.Context, block []byte, repeated bool) error
 	// Counters returns a page of a partition's counters, or a *transfer.NotMine.
 	Counters func(seed owner.Seed, partition int, from owner.Cursor) (owner.Page, error)
+	// Search returns a customer's counters. If it is nil, this node does not search its counters.
+	Search func(context.Context, *peerpb.SearchRequest) *peerpb.SearchResponse
 	// Holds answers what peers say of holds. Nil: this node knows none.
 	Holds Holds
 	// Keeper answers for the holds that this node keeps for callers in other processes. Nil: it adopts none.

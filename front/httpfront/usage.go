@@ -1,12 +1,14 @@
 package httpfront
 
 import (
+	"context"
 	"net/http"
 	"time"
 
 	"github.com/go-json-experiment/json"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -36,6 +38,7 @@ type limitUsage struct {
 	RegionShare  *int64 `json:"region_share,omitzero"`
 	Tier         string `json:"tier,omitzero"`
 	Over         int64  `json:"over,omitzero"`
+	By           string `json:"by,omitzero"`
 }
 
 func (s *server) usage(w http.ResponseWriter, r *http.Request) {
@@ -54,7 +57,7 @@ func (s *server) answerUsage(w http.ResponseWriter, r *http.Request) ([]byte, er
 	if err != nil {
 		return nil, err
 	}
-	usage, err := front.Usage(r.Context(), s.Checker, req.Request)
+	usage, err := front.Usage(searchContext(r), s.Checker, req.Request)
 	if err != nil {
 		return nil, err
 	}
@@ -71,10 +74,18 @@ func (s *server) answerUsage(w http.ResponseWriter, r *http.Request) ([]byte, er
 	return json.Marshal(response)
 }
 
+// searchContext returns the context of a report or a reset, which searches all counters if the query has search=true.
+func searchContext(r *http.Request) context.Context {
+	if r.URL.RawQuery != "" && r.URL.Query().Get("search") == "true" {
+		return searching.With(r.Context())
+	}
+	return r.Context()
+}
+
 func limitUsageOf(l limit.LimitUsage) limitUsage {
 	shown := limitUsage{
 		Rule: l.Rule, Limit: l.Limit, Used: l.Used, Remaining: l.Remaining, ResetAt: timeText(l.ResetAt),
-		InUse: l.InUse, BlockedUntil: timeText(l.BlockedUntil), Shared: l.Shared, Tier: l.Tier, Over: l.Over,
+		InUse: l.InUse, BlockedUntil: timeText(l.BlockedUntil), Shared: l.Shared, Tier: l.Tier, Over: l.Over, By: l.By,
 	}
 	if l.Regional {
 		shown.RegionShare = &l.RegionShare

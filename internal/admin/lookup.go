@@ -43,6 +43,9 @@ func (a cluster) FindCustomer(ctx context.Context, subject status.Subject, req l
 	if err != nil {
 		return status.Lookup{}, err
 	}
+	if kind := found.Subject.Kind; kind == status.AttributeSubject || kind == status.DescriptorSubject {
+		return found, nil
+	}
 	req, err = usage.RequestFor(found.Subject, req)
 	reader := a.nameReader(n)
 	reader.DefaultIP(&req)
@@ -97,14 +100,17 @@ func (a cluster) setIP(req *limit.Request, reader clientname.Reader) {
 	reader.DefaultIP(req)
 }
 
-// otherTiers returns the other tiers in which a client has usage, if neither req nor the rules give it a tier.
+// otherTiers returns the tiers to try for a client, if req has no tier.
 func otherTiers(ctx context.Context, n *ringlimit.Node, req limit.Request) []string {
 	if req.Tier != "" || req.Limit != nil {
 		return nil
 	}
 	found, err := n.Lookup(ctx, req)
-	if err != nil || found.Tier != rules.DefaultTier {
+	if err != nil {
 		return nil
+	}
+	if found.Tier != rules.DefaultTier { // the counters may have told the lookup this tier
+		return []string{found.Tier}
 	}
 	var tiers []string
 	for _, l := range found.Limits {

@@ -161,6 +161,9 @@ func (b *batch) decided(k int, v *limit.Verdict, err error) {
 		b.engine.cfg.Metrics.Decided(v, b.stripe)
 		b.hop.add(v)
 		b.engine.record(b.calls[k].Counter, b.calls[k].Mode, v)
+		if !v.Allowed {
+			b.engine.noteDenyingCounter(&b.reqs[b.indexes[k]], b.calls[k].Counter, v)
+		}
 	}
 	b.reply(b.indexes[k], v, err)
 }

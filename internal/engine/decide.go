@@ -81,6 +81,9 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 	}
 	e.cfg.Metrics.Decided(&s.verdict[0], s.stripe)
 	*v = s.verdict[0]
+	if !v.Allowed && s.terms.Mode == limit.Take {
+		e.noteDenial(req, s.matches.Winners, v)
+	}
 	return nil
 }
 

@@ -79,6 +79,9 @@ func (e *Engine) observeDescriptor(s *scratch, d *descriptor.Descriptor, status 
 	e.cfg.Metrics.Decided(&v, s.stripe)
 	s.hop.add(&v)
 	e.recordDescriptor(d, status, &v)
+	if status.Over() {
+		e.noteDeniedDescriptor(d, status)
+	}
 }
 
 // descriptorCounters implements descriptor.Counters for one request.

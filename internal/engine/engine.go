@@ -20,6 +20,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
+	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -88,6 +89,8 @@ type Config struct {
 	// Recorder lists the clients that are refused or near their limits, under the names that Privacy gives them.
 	Recorder *watch.Recorder
 	Privacy  usage.Privacy
+	// Denials remembers the denials that a lookup cannot find by the names of counters. It may be nil.
+	Denials *search.Denials
 }
 
 // An Engine decides requests. It is safe for concurrent use.

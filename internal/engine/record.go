@@ -31,7 +31,8 @@ func (e *Engine) recordMissing(w *rules.Winner, mode limit.Mode, v *limit.Verdic
 func (e *Engine) recordDescriptor(d *descriptor.Descriptor, s *descriptor.Status, v *limit.Verdict) {
 	if watch.Remarkable(v) && e.cfg.Recorder != nil {
 		e.cfg.Recorder.Note(s.Counter(), v, func() (string, status.Subject) {
-			return usage.Clip(s.Client(d.Pairs, e.cfg.Privacy.Show)), status.Subject{}
+			text := usage.Clip(s.Client(d.Pairs, e.cfg.Privacy.Show))
+			return text, status.Subject{Kind: status.DescriptorSubject, Name: text}
 		})
 	}
 }

@@ -1,9 +1,11 @@
 package engine
 
 import (
+	"context"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -46,6 +48,15 @@ func (t *Table) List(now int64, visit func(*listing.Page) error) error {
 		}
 	}
 	return nil
+}
+
+// Search returns the counters that a query selects, as of now.
+func (t *Table) Search(ctx context.Context, now int64, q *search.Query) (search.Result, error) {
+	answer := search.Scan(ctx, t.Table, t.partitions, func() int64 { return now }, q)
+	if answer.Truncated {
+		return answer.Result, search.ErrTooMany
+	}
+	return answer.Result, ctx.Err()
 }
 
 // DecideAll answers the calls of one request, and charges all of them or none.

@@ -35,6 +35,7 @@ const (
 
 	ExactWindows = 8 // keeps a counter's usage when its rule changes between sliding_window_counter and sliding_window_log
 	AnyNumbers   = 8 // keeps a rule for each counter within its memory, and accepts any number of rules from peers
+	Searches     = 8 // searches its counters for those of one customer
 
 	CustomerFingerprints = 8 // applies the fingerprints of deleted clients and accounts
 

@@ -69,11 +69,10 @@ func List(ctx context.Context, cluster Cluster, visit func(*Page) error) error {
 	return r.list(ctx, visit)
 }
 
-// ListHeld is like List, but does not ask whether the cluster has lost counters. It is for callers that need only the
-// counters by which the cluster decides now. It reads several partitions at a time, so the cluster must be safe for
-// concurrent use. It calls visit with one page at a time, in no fixed order and from several goroutines.
-func ListHeld(ctx context.Context, cluster Cluster, visit func(*Page) error) error {
-	partitions := cluster.Partitions()
+// ListHeld is like List for some partitions, but does not ask whether the cluster has lost counters. It is for callers
+// that need only the counters by which the cluster decides now. It reads several partitions at a time, so the cluster
+// must be safe for concurrent use. It calls visit with one page at a time, in no fixed order and from several goroutines.
+func ListHeld(ctx context.Context, cluster Cluster, partitions []int, visit func(*Page) error) error {
 	var mu sync.Mutex
 	var complete int
 	var visitErr error
@@ -84,21 +83,21 @@ func ListHeld(ctx context.Context, cluster Cluster, visit func(*Page) error) err
 			complete++
 		}
 		if visitErr == nil {
-			visitErr = visit(&Page{Page: page, Done: float64(complete) / float64(partitions)})
+			visitErr = visit(&Page{Page: page, Done: float64(complete) / float64(len(partitions))})
 		}
 		return visitErr
 	}
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	readers := min(parallelReads, partitions)
+	readers := min(parallelReads, len(partitions))
 	results := make(chan error)
 	for first := range readers {
 		go func() {
 			var err error
 			r := &reader{cluster: cluster}
-			for partition := first; partition < partitions && err == nil; partition += readers {
-				err = r.readPartition(ctx, partition, visitInTurn)
+			for i := first; i < len(partitions) && err == nil; i += readers {
+				err = r.readPartition(ctx, partitions[i], visitInTurn)
 			}
 			results <- err
 		}()

@@ -140,7 +140,7 @@ func (c distant) Read(ctx context.Context, _ membership.NodeID, partition int, f
 func TestListHeldReadsSeveralPartitionsAtATime(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		began, counters, done := time.Now(), 0, 0.0
-		err := ListHeld(t.Context(), distant{}, func(page *Page) error {
+		err := ListHeld(t.Context(), distant{}, allPartitions(distant{}), func(page *Page) error {
 			counters += len(page.Entries)
 			done = page.Done
 			return nil
@@ -150,15 +150,22 @@ func TestListHeldReadsSeveralPartitionsAtATime(t *testing.T) {
 		}
 
 		full, pages := errors.New("full"), 0
-		err = ListHeld(t.Context(), distant{}, func(*Page) error {
+		err = ListHeld(t.Context(), distant{}, allPartitions(distant{}), func(*Page) error {
 			pages++
 			return full
 		})
 		if !errors.Is(err, full) || pages != 1 {
 			t.Errorf("after %d pages, the error is %v", pages, err)
 		}
-		if err := ListHeld(t.Context(), staleRing{silent: true}, func(*Page) error { return nil }); !isIncomplete(err) {
+		if err := ListHeld(t.Context(), staleRing{silent: true}, allPartitions(staleRing{}), func(*Page) error { return nil }); !isIncomplete(err) {
 			t.Errorf("with a silent node, the error is %v", err)
 		}
 	})
+}
+
+func allPartitions(cluster Cluster) (all []int) {
+	for partition := range cluster.Partitions() {
+		all = append(all, partition)
+	}
+	return all
 }

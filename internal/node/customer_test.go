@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/limit"
@@ -40,6 +41,35 @@ clients: {k: {account: acme}}
 		}
 		if got := allowed(); got != models {
 			t.Errorf("after the reset, %d of %d models are allowed", got, models)
+		}
+	})
+}
+
+func TestEveryNodeFindsWhatTheRulesDoNotTell(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		nodes := cluster(t, newMemory(), 3, parseRules(t, `
+tiers: {team: [{name: monthly, by: [account], algorithm: fixed_window, limit: 1, window: month}]}
+`))
+		defer stop(t, nodes...)
+		sms := &limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowLog, Limit: 1, Window: time.Hour}
+		for _, req := range []limit.Request{
+			{Key: "carl", Limit: sms},
+			{Key: "dana", Tier: "team", Attributes: limit.ForAccount("globex").Attributes},
+		} {
+			for i, n := range nodes {
+				if !check(t, nodes[0], req).Allowed || check(t, nodes[0], req).Allowed {
+					t.Fatalf("%s is not allowed exactly once", req.Key)
+				}
+				found, err := n.FindCustomer(t.Context(), status.Subject{Name: req.Key}, limit.Request{})
+				if err != nil || found.State != status.CustomerDenied || found.Incomplete || len(found.Limits) != 1 || !found.Limits[0].CanReset {
+					t.Fatalf("node %d finds %+v, %v", i, found, err)
+				}
+				if _, err := n.ResetCustomer(t.Context(), *found.Limits[0].Reset); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(time.Second)
+			}
 		}
 	})
 }

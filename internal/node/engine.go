@@ -27,6 +27,7 @@ func (n *Node) newEngine() *engine.Engine {
 		Metrics:     n.metrics,
 		Tracer:      n.cfg.Tracer,
 		Recorder:    n.recorder,
+		Denials:     &n.denials,
 		Privacy:     usage.Privacy{Names: n.cfg.Names, Hide: n.showValue, LogClients: n.cfg.LogClients},
 
 		NoCallerLimits: n.cfg.NoCallerLimits,
@@ -37,7 +38,7 @@ func (n *Node) newEngine() *engine.Engine {
 // newView connects a view of the usage to a node that has its engine.
 func newView(n *Node) *usage.View {
 	cfg := n.ViewConfig()
-	cfg.List = HeldCounters(n)
+	cfg.Search = n.searchCluster
 	cfg.Bans = n.Bans
 	cfg.ListEntry = n.ListEntry
 	cfg.Denied = func(ctx context.Context) []status.Client { return n.Status(ctx).Refused }

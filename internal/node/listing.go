@@ -21,7 +21,11 @@ func (n *Node) ListCounters(ctx context.Context, visit func(*listing.Page) error
 // HeldCounters returns a function like [Node.ListCounters] that also succeeds after the cluster has lost counters.
 func HeldCounters(n *Node) func(context.Context, func(*listing.Page) error) error {
 	return func(ctx context.Context, visit func(*listing.Page) error) error {
-		return listing.ListHeld(ctx, newListedCluster(n), visit)
+		partitions := make([]int, n.params.Partitions)
+		for i := range partitions {
+			partitions[i] = i
+		}
+		return listing.ListHeld(ctx, newListedCluster(n), partitions, visit)
 	}
 }
 
@@ -39,7 +43,7 @@ func (n *Node) ownPage(seed owner.Seed, partition int, from owner.Cursor) (owner
 	return page, err
 }
 
-// listedCluster implements listing.Cluster for one listing.
+// listedCluster implements listing.Cluster and search.Cluster for one listing or search.
 type listedCluster struct {
 	node  *Node
 	known transferrpc.Counters // has the seed with which the listing began

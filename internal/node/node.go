@@ -26,6 +26,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/reports"
+	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/internal/shares"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
@@ -79,6 +80,7 @@ type Node struct {
 	namer      *rules.Namer // nil: clients are counted by their keys
 	metrics    *metrics.Metrics
 	recorder   *watch.Recorder
+	denials    search.Denials
 	garbage    listing.Collector
 	losses     losses
 	overdue    overdueOwners

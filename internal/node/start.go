@@ -305,6 +305,7 @@ func (n *Node) newServer() *peerrpc.Server {
 		Flush:      n.flushDisk,
 		Restore:    n.mergeRestored,
 		Counters:   n.ownPage,
+		Search:     n.answerSearch,
 		Part:       n.regions.PartFor,
 		Receive:    n.receive,
 		Rules:      n.rules.Store(),

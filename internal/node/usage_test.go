@@ -72,7 +72,14 @@ func expectUnknownUsage(t *testing.T, n *Node, req limit.Request) {
 	if usage, err := n.Usage(t.Context(), req); err == nil || front.ProblemOf(err).Status != http.StatusServiceUnavailable {
 		t.Errorf("without the owner: %+v, %v", usage, err)
 	}
-	if found, err := n.Lookup(t.Context(), req); err != nil || found.Limits[0].State != status.LimitUnavailable || found.Limits[0].Remaining != 0 {
+	// The search may outlast the failover. The lookup then has the replica's figures.
+	found, err := n.Lookup(t.Context(), req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := found.Limits[0]
+	isUnknown := found.Incomplete && l.State == status.LimitUnavailable && l.Remaining == 0
+	if !isUnknown && l.Used != 1 {
 		t.Errorf("a lookup without the owner: %+v, %v", found, err)
 	}
 }

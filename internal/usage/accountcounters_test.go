@@ -15,7 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/status"
 )
 
-// A listing reads every counter of the cluster, so only a rule of an account that needs more values may cause it.
+// A search scans every counter of the cluster. So a program's reset causes one only if a rule of an account needs more values.
 func TestWhichRulesNeedAListing(t *testing.T) {
 	const file = `
 tiers:
@@ -23,7 +23,6 @@ tiers:
   pro: [{name: r, %s}]
 accounts: {acme: {tier: pro}}
 clients: {k: {account: acme}}
-exempt: [{client: exempt}]
 `
 	const daily = ", algorithm: fixed_window, limit: 5, window: day"
 	for rule, want := range map[string]int{
@@ -34,17 +33,17 @@ exempt: [{client: exempt}]
 		"by: [account, attribute model], unlimited: true": 0,
 	} {
 		w := newWorld(t, rules.PlainNames, fmt.Sprintf(file, rule))
-		w.find(key("stranger"), limit.Request{})
-		w.find(key("exempt"), limit.ForAccount("acme"))
-		w.reset(status.ResetRequest{Subject: key("k")})
-		w.reset(status.ResetRequest{Subject: account("acme"), Rule: "base"})
+		_, err := w.Reset(t.Context(), limit.Request{Key: "k"}, "")
+		w.must(err)
+		_, err = w.Reset(t.Context(), limit.ForAccount("acme"), "base")
+		w.must(err)
 		if w.listings != 0 {
 			t.Errorf("%s: there was a listing that no account's rule needs", rule)
 		}
-		w.find(account("acme"), limit.Request{})
-		w.reset(status.ResetRequest{Subject: account("acme")})
-		if w.listings != 2*want {
-			t.Errorf("%s: a lookup and a reset took %d listings, want %d each", rule, w.listings, want)
+		_, err = w.Reset(t.Context(), limit.ForAccount("acme"), "")
+		w.must(err)
+		if w.listings != want {
+			t.Errorf("%s: a reset took %d searches, want %d", rule, w.listings, want)
 		}
 	}
 }

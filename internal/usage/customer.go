@@ -9,16 +9,14 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
 )
 
 const (
-	maxShownKeys     = 100
-	maxShownVariants = 200
-	// variantsTime is how long a lookup searches for an account's counters. A person is waiting for it.
-	variantsTime = 5 * time.Second
+	maxShownKeys = 100
 
 	// An owner has only the deadline of a check to answer, which a busy node can miss. A person can wait longer, so a
 	// lookup asks up to lookupTries times, but starts no try after lookupPatience.
@@ -27,45 +25,85 @@ const (
 	retryPause     = 100 * time.Millisecond
 )
 
-// FindCustomer is Lookup for a subject. It adds what takes longer to find: the keys of the account, the account's
-// counters for each model or other attribute, and the recent denials. req may have a tier, a route, an IP address and
-// attributes.
+// FindCustomer is Lookup for a subject. It adds the keys of the account and the recent denials. req may have a tier, a
+// route, an IP address and attributes.
 //
-// If the subject has no Kind, its name may be a key, an address or an account. The result is then for the first of
-// these that the cluster knows.
+// If the subject has no Kind, its name may be a key, an address, an account, an attribute or a value in Envoy's
+// descriptors. The result is then for the first of these that the cluster knows.
 func (v *View) FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error) {
 	set := v.cfg.Rules()
+	f := &findings{patience: lookupSearchTime}
+	readings, err := v.readingsOf(ctx, set, subject, req, f)
+	if err != nil {
+		return status.Lookup{}, err
+	}
 	var found status.Lookup
-	for i, candidate := range readingsOf(subject) {
-		reading, err := v.findCustomer(ctx, set, candidate, req, !found.Known)
-		switch {
-		case err != nil:
+	for i, candidate := range readings {
+		reading, err := v.findCustomer(ctx, set, candidate, req, f)
+		if err != nil {
 			return status.Lookup{}, err
-		case found.Known && reading.Known:
-			found.Also = appendNew(found.Also, reading.Subject)
-		case i == 0 || reading.Known:
-			found = reading
-		case !found.Known && reading.Incomplete: // the name may be that of an account after all
-			markIncomplete(&found)
 		}
+		if i == 0 {
+			found = reading
+			continue
+		}
+		found = likelier(&found, &reading)
 	}
 	if v.cfg.Denied != nil {
 		found.Denials = ownDenials(set, &found, v.cfg.Denied(ctx))
 	}
+	requireEvidence(&found, set)
 	return found, nil
 }
 
-// readingsOf returns the subjects that somebody may mean.
-func readingsOf(subject status.Subject) []status.Subject {
+// likelier returns the reading of a name that somebody more likely means, with the other reading in Also if that is known
+// too. A key with only a ban or an entry yields to a descriptor, because Envoy's requests are subject to neither.
+func likelier(first, second *status.Lookup) status.Lookup {
+	switch {
+	case !second.Known:
+		first.Incomplete = first.Incomplete || !first.Known && second.Incomplete
+		return *first
+	case !first.Known:
+		return *second
+	case second.Subject.Kind == status.DescriptorSubject && !hasUsage(first):
+		second.Also = append([]status.Subject{first.Subject}, first.Also...)
+		return *second
+	}
+	first.Also = appendNew(first.Also, second.Subject)
+	return *first
+}
+
+// readingsOf returns the subjects that somebody may mean. It searches for all of them at once.
+func (v *View) readingsOf(ctx context.Context, set *rules.Set, subject status.Subject, req limit.Request, f *findings) ([]status.Subject, error) {
 	if subject.Kind != "" {
-		return []status.Subject{subject}
+		return []status.Subject{subject}, nil
 	}
 	name := strings.TrimSpace(strings.TrimPrefix(subject.Name, "\uFEFF"))
 	first := status.Subject{Kind: status.KeySubject, Name: name}
 	if isAddress(name) {
 		first.Kind = status.AddressSubject
 	}
-	return []status.Subject{first, {Kind: status.AccountSubject, Name: name}}
+	req, err := v.requestOf(set, first, req)
+	if err != nil {
+		return nil, err
+	}
+	value := name
+	if _, afterName, isPair := strings.Cut(name, "="); isPair {
+		value = afterName
+	}
+	q := v.queryFor(set, v.namesOf(set, req))
+	q.Add(&search.Query{Accounts: []string{name}, Attributes: []string{name, value}})
+	q.Add(v.descriptorQuery(name))
+	v.search(ctx, f, q)
+
+	readings := append([]status.Subject{first, {Kind: status.AccountSubject, Name: name}}, f.attributesWith(name)...)
+	if pair := (status.Subject{Kind: status.AttributeSubject, Name: name}); slices.Contains(f.attributesWith(value), pair) {
+		readings = append(readings, pair)
+	}
+	if len(set.Domains()) > 0 {
+		readings = append(readings, status.Subject{Kind: status.DescriptorSubject, Name: name})
+	}
+	return readings, nil
 }
 
 func isAddress(text string) bool {
@@ -88,21 +126,18 @@ func (v *View) requestOf(set *rules.Set, subject status.Subject, req limit.Reque
 	return req, req.ValidateQuery()
 }
 
-// findCustomer looks up one reading of a name. It lists the cluster's counters only if mayList is true.
-func (v *View) findCustomer(ctx context.Context, set *rules.Set, subject status.Subject, req limit.Request, mayList bool) (status.Lookup, error) {
+// findCustomer looks up one reading of a name.
+func (v *View) findCustomer(ctx context.Context, set *rules.Set, subject status.Subject, req limit.Request, f *findings) (status.Lookup, error) {
+	if isValue(subject) {
+		return v.awaitLookup(ctx, f, func() (status.Lookup, error) { return v.lookUpValue(ctx, set, subject, f) })
+	}
 	req, err := v.requestOf(set, subject, req)
 	if err != nil {
 		return status.Lookup{}, err
 	}
-	found, err := v.awaitLookup(ctx, set, req, nil)
+	found, err := v.awaitLookup(ctx, f, func() (status.Lookup, error) { return v.lookUp(ctx, set, req, f) })
 	if err != nil {
 		return status.Lookup{}, err
-	}
-	if mayList && found.Account != "" && !found.Exempt {
-		found, err = v.withAccountCounters(ctx, set, req, &found)
-		if err != nil {
-			return status.Lookup{}, err
-		}
 	}
 	if subject.Kind != status.AddressSubject || found.Subject.Kind != status.AddressSubject {
 		found.Subject = subject
@@ -112,47 +147,17 @@ func (v *View) findCustomer(ctx context.Context, set *rules.Set, subject status.
 	return found, nil
 }
 
-// withAccountCounters repeats a lookup with the account's counters that req does not lead to, if there can be any.
-func (v *View) withAccountCounters(ctx context.Context, set *rules.Set, req limit.Request, first *status.Lookup) (status.Lookup, error) {
-	account, _ := accountRequest(set, withAttribute(req, limit.AccountAttribute, first.Account))
-	open := openRules(set, account)
-	if len(open) == 0 {
-		return *first, nil
-	}
-	searching, cancel := context.WithTimeout(ctx, variantsTime)
-	defer cancel()
-	variants, missed := v.findVariants(searching, set, account)
-	found, err := v.awaitLookup(ctx, set, req, variants[:min(len(variants), maxShownVariants)])
-	if err != nil {
-		return status.Lookup{}, err
-	}
-	if missed != nil || len(variants) > maxShownVariants {
-		markIncomplete(&found)
-		return found, nil
-	}
-	found.Omitted = slices.DeleteFunc(found.Omitted, func(o status.OmittedRule) bool { return slices.Contains(open, o.Name) })
-	return found, nil
-}
-
-// awaitLookup is lookUp, but asks again if an owner has not answered.
-func (v *View) awaitLookup(ctx context.Context, set *rules.Set, req limit.Request, variants []limit.Request) (status.Lookup, error) {
+// awaitLookup repeats a lookup if an owner has not answered a peek. A search has been patient already.
+func (v *View) awaitLookup(ctx context.Context, f *findings, lookUp func() (status.Lookup, error)) (status.Lookup, error) {
 	deadline := v.cfg.Now().Add(lookupPatience)
 	for try := 1; ; try++ {
-		found, err := v.lookUp(ctx, set, req, variants)
-		if err != nil || !found.Incomplete || try == lookupTries || v.cfg.Now().After(deadline) {
+		found, err := lookUp()
+		if err != nil || !found.Incomplete || f.isIncomplete() || try == lookupTries || v.cfg.Now().After(deadline) {
 			return found, err
 		}
 		if err := wait.Sleep(ctx, retryPause); err != nil {
 			return status.Lookup{}, err
 		}
-	}
-}
-
-// markIncomplete records that counters may be missing, any of which might deny the customer.
-func markIncomplete(found *status.Lookup) {
-	found.Incomplete = true
-	if found.State == status.CustomerAllowed {
-		found.State = status.CustomerUnknown
 	}
 }
 
@@ -184,6 +189,8 @@ func ownDenials(set *rules.Set, found *status.Lookup, denied []status.Client) []
 	return slices.DeleteFunc(denied, func(c status.Client) bool {
 		isOfLimit := func(l status.ClientLimit) bool { return l.Rule == c.Rule && l.ListedAs == c.Client }
 		switch {
+		case isValue(found.Subject) || isValue(c.Subject):
+			return !slices.ContainsFunc(found.Limits, isOfLimit)
 		case c.Subject.Kind == status.AccountSubject:
 			return c.Subject.Name != found.Account
 		case c.Subject.Kind == status.KeySubject && isAccount:

@@ -93,9 +93,9 @@ func TestSearch(t *testing.T) {
 		"k1":               "{key k1} true allowed []",
 		"k2":               "{key k2} true denied []",
 		w.namer.Hash("k2"): "{key " + w.namer.Hash("k2") + "} true denied []",
-		"acme2":            "{key acme2} true allowed [{account acme2}]",
+		"acme2":            "{key acme2} true unknown [{account acme2}]",
 		"2001:DB8::5":      "{address 2001:db8::} true allowed []",
-		"192.0.2.300":      "{key 192.0.2.300} false allowed []",
+		"192.0.2.300":      "{key 192.0.2.300} false unknown []",
 	} {
 		found := w.find(status.Subject{Name: text}, limit.Request{})
 		if got := fmt.Sprint(found.Subject, " ", found.Known, " ", found.State, " ", found.Also); got != want {
@@ -163,7 +163,7 @@ func TestAFailedListingIsNotHidden(t *testing.T) {
 	if found := w.find(status.Subject{Name: "stranger"}, limit.Request{}); !found.Incomplete {
 		t.Errorf("a search claims that there is no such account: %+v", found)
 	}
-	if _, err := w.Reset(t.Context(), limit.ForAccount("acme"), ""); err == nil || !strings.Contains(err.Error(), "tokens, pages may not have been reset") {
+	if _, err := w.Reset(t.Context(), limit.ForAccount("acme"), ""); err == nil || !strings.Contains(err.Error(), "may not have been reset") {
 		t.Errorf("got %v", err)
 	}
 	w.listErr = nil
@@ -184,12 +184,14 @@ func TestASearchListsTheCountersOnlyOnce(t *testing.T) {
 }
 
 func TestUnknownPlanIsNotGuessed(t *testing.T) {
-	w := newWorld(t, rules.PlainNames, `
+	const file = `
 tiers:
   default: [{name: monthly, counter: monthly, algorithm: fixed_window, limit: 3, window: month}]
   paid: [{name: monthly, counter: monthly, algorithm: fixed_window, limit: 100, window: month}]
-`)
+`
+	w := newWorld(t, rules.PlainNames, strings.Replace(file, "100", "90", 1))
 	w.check(limit.Request{Key: "alice", Tier: "paid", Cost: 5})
+	w.configure(file) // no tier has the limit that last applied any more
 	found := w.find(key("alice"), limit.Request{})
 	if !found.PlanUnknown || found.State != status.CustomerUnknown || len(found.Limits) != 2 || found.Limits[1].Remaining != 95 {
 		t.Errorf("got %+v", found)

@@ -58,7 +58,7 @@ func (v *View) nextRequest(set *rules.Set, client *clientState) (f forecast) {
 	m := v.cfg.NewMatches()
 	for _, req.Tier = range tiers {
 		_ = set.Match(&req, &m) // no error: the request was matched in this tier
-		denied := false
+		denied := slices.ContainsFunc(client.rows, func(r row) bool { return r.isInCode() && r.denies() })
 		for _, w := range m.Winners {
 			denied = denied || slices.ContainsFunc(client.rows, func(r row) bool { return r.isOf(&w) && r.denies() })
 			if w.Missing == byAccount && !w.Rule.Shadow {
@@ -118,14 +118,20 @@ func limitText(r *row, l *status.ClientLimit) string {
 		narrowed = append(narrowed, fmt.Sprintf("route %q", l.RoutePattern))
 	}
 	if l.By != nil {
-		for _, label := range slices.Sorted(maps.Keys(*l.By)) {
-			narrowed = append(narrowed, fmt.Sprintf("%s %q", strings.TrimPrefix(label, byAttribute), (*l.By)[label]))
-		}
+		narrowed = append(narrowed, describeValues(*l.By)...)
 	}
 	if narrowed == nil {
 		return text
 	}
 	return text + " for " + strings.Join(narrowed, " and ")
+}
+
+// describeValues returns texts like `model "large"` for the other values of a counter.
+func describeValues(others map[string]string) (texts []string) {
+	for _, label := range slices.Sorted(maps.Keys(others)) {
+		texts = append(texts, fmt.Sprintf("%s %q", strings.TrimPrefix(label, byAttribute), others[label]))
+	}
+	return texts
 }
 
 func untilText(end time.Time) string {

@@ -24,7 +24,6 @@ tiers:
 `
 		usedUp    = `The limit "r" is used up (1 of 1)` + midnight
 		onlyInPro = ` This affects only requests that name the tier "pro".`
-		inNoTier  = " This affects only requests that name no tier."
 	)
 	rule := func(fields string) string {
 		return "tiers: {default: [{name: r, algorithm: fixed_window, window: day, " + fields + "}]}\n"
@@ -41,9 +40,10 @@ tiers:
 		"a limit of 0":      {rule("limit: 0"), nil, status.CustomerDenied, []string{`The limit "r" is 0, so it denies every request.`}},
 		"an exempt client":  {rule("limit: 0") + "exempt: [{client: alice}]", nil, status.CustomerAllowed, nil},
 		"another plan":      {twoTiers + "clients: {alice: {tier: default}}", []limit.Request{{Tier: "pro"}}, status.CustomerAllowed, []string{usedUp + onlyInPro}},
-		"another tier":      {twoTiers, []limit.Request{{Tier: "pro"}}, status.CustomerPartlyDenied, []string{usedUp + onlyInPro}},
-		"without a tier":    {fmt.Sprintf(oneCounter, 1, 9), []limit.Request{{}}, status.CustomerUnknown, []string{usedUp + inNoTier}},
-		"only in some tier": {fmt.Sprintf(oneCounter, 9, 1), []limit.Request{{}}, status.CustomerUnknown, []string{usedUp + onlyInPro}},
+		"another tier":      {twoTiers, []limit.Request{{}, {Tier: "pro"}}, status.CustomerPartlyDenied, []string{usedUp + onlyInPro}},
+		"only another tier": {twoTiers, []limit.Request{{Tier: "pro"}}, status.CustomerDenied, []string{usedUp}},
+		"without a tier":    {fmt.Sprintf(oneCounter, 1, 9), []limit.Request{{}}, status.CustomerDenied, []string{usedUp}},
+		"only in some tier": {fmt.Sprintf(oneCounter, 9, 1), []limit.Request{{}}, status.CustomerAllowed, nil},
 		"a block": {
 			rule("limit: 1, block_for: 24h"), []limit.Request{{}, {}}, status.CustomerDenied,
 			[]string{`The limit "r" was exceeded, and blocks the client until 2027-01-11T07:00:00Z.`},
@@ -64,7 +64,7 @@ tiers:
 			rule("limit: 1, by: [account], on_missing: deny"), nil, status.CustomerUnknown,
 			[]string{`The key has no account, so the rule "r" denies its requests unless they name an account.`},
 		},
-		"no account in a dry run": {rule("limit: 1, by: [account], on_missing: deny, shadow: true"), nil, status.CustomerAllowed, nil},
+		"no account in a dry run": {rule("limit: 1, by: [account], on_missing: deny, shadow: true") + "clients: {alice: {tier: default}}", nil, status.CustomerAllowed, nil},
 	} {
 		w := newWorld(t, rules.PlainNames, c.file)
 		for _, req := range c.checks {

@@ -175,11 +175,8 @@ func (x *export) awaitRows(ctx context.Context, limits []tierLimit) ([]row, erro
 	}
 	v := x.view
 	for deadline := v.cfg.Now().Add(listing.Patience); ; {
-		rows, err := v.readRows(ctx, limits)
+		rows, err := v.readLimits(ctx, limits)
 		if err != nil {
-			return nil, err
-		}
-		if err := v.readOverdrafts(ctx, rows); err != nil {
 			return nil, err
 		}
 		missing := slices.IndexFunc(rows, func(r row) bool { return r.isIncomplete() })

@@ -94,7 +94,7 @@ func TestWhichMissingAnswersMatter(t *testing.T) {
 	}
 }
 
-func TestAMissingAnswerInAnotherTierLeavesTheStateKnown(t *testing.T) {
+func TestAMissingAnswerInAnotherTierLeavesTheOtherFigures(t *testing.T) {
 	w := newWorld(t, rules.PlainNames, `
 tiers:
   default: [{name: r, algorithm: fixed_window, limit: 5, window: day}]
@@ -109,7 +109,7 @@ clients: {alice: {tier: default}}
 	found, err := w.Lookup(t.Context(), alice)
 	w.must(err)
 	expect(t, "the limits", describeLimits(found.Limits), "late@pro 0/5 unavailable", "r 0/5 open", "used@pro 1/5 inactive")
-	if r := w.report(alice); found.State != status.CustomerAllowed || len(r.OtherTiers) != 1 {
+	if r := w.report(alice); found.State != status.CustomerUnknown || !found.Incomplete || len(r.OtherTiers) != 1 {
 		t.Errorf("the state is %s, and the report is %+v", found.State, r)
 	}
 }

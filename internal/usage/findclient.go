@@ -37,37 +37,60 @@ type clientState struct {
 	hasEntry bool // the hash of its key has an entry under clients
 	rows     []row
 
+	hasCounters bool     // a search has found counters, if only such that a reset has emptied
+	lastTiers   []string // see lastTiers; req has the first of them
+
 	incomplete bool // an owner did not answer, so usage under another name or in another tier may be missing
 }
 
 // A scope says which limits a report includes, beside those that the client's request leads to.
 type scope struct {
-	shadows  bool            // shadow rules
-	variants []limit.Request // the limits of these requests for the client's account; see findVariants
+	shadows bool      // shadow rules
+	found   *findings // the limits of these counters; it may be nil
 }
 
 // findClient returns the state under the name that limits the client most, or else under the first name.
 func (v *View) findClient(ctx context.Context, set *rules.Set, names []limit.Request, include scope) (*clientState, error) {
 	var best *clientState
+	var inCode []row
 	incomplete := false
+	hasCounters := false
 	for _, req := range names {
 		state, err := v.readClient(ctx, set, req, include)
 		if err != nil {
 			return nil, err
 		}
 		incomplete = incomplete || state.incomplete
+		hasCounters = hasCounters || state.hasCounters
+		inCode = append(inCode, slices.DeleteFunc(slices.Clone(state.rows), func(r row) bool { return !r.isInCode() })...)
 		if best == nil || state.evidence().outweighs(best.evidence()) {
 			best = state
 		}
 	}
 	best.incomplete = incomplete
+	best.hasCounters = hasCounters
+	if !best.exempt { // one application may mark the key as a secret while another does not
+		best.rows = onePerLimit(append(best.rows, inCode...))
+	}
 	return best, nil
+}
+
+// searchNames searches for the counters of a client, and returns its names with the values by which it was last denied.
+func (v *View) searchNames(ctx context.Context, set *rules.Set, req limit.Request, f *findings) ([]limit.Request, error) {
+	names := v.namesOf(set, req)
+	if f == nil || req.Limit != nil {
+		return names, nil
+	}
+	if _, err := v.matchAllRoutes(set, &req); err != nil { // an invalid request must not cause a search
+		return nil, err
+	}
+	v.search(ctx, f, v.queryFor(set, names))
+	return v.withDeniedValues(ctx, set, names, f), nil
 }
 
 // readClient reads the limits of req on all routes, and those of the other tiers that its client has used.
 func (v *View) readClient(ctx context.Context, set *rules.Set, req limit.Request, include scope) (*clientState, error) {
-	winners, err := v.matchAllRoutes(set, &req)
-	if err != nil {
+	if _, err := v.matchAllRoutes(set, &req); err != nil {
 		return nil, err
 	}
 	state := &clientState{req: req, plan: planOf(set, &req), listing: set.Listing(&req, v.cfg.Now())}
@@ -77,25 +100,25 @@ func (v *View) readClient(ctx context.Context, set *rules.Set, req limit.Request
 		return state, nil
 	}
 
+	counters := include.found.bounded(v.countersOf(set, &req, include.found))
 	var found limitSet
-	found.add(winners, "")
-	found.addVariants(set, include.variants, v.matchAllRoutes)
-	for _, each := range append([]limit.Request{req}, include.variants...) {
-		found.addOtherTiers(set, each, v.matchAllRoutes)
-	}
+	state.hasCounters = len(counters) > 0
+	state.lastTiers = found.addCounters(set, req, counters, v.matchAllRoutes)
+	state.req = inFirstTier(req, state.lastTiers)
+	found.add(codeLimits(set, counters), "")
 	limits := slices.DeleteFunc(found.limits, func(l tierLimit) bool { return l.Rule.Shadow && !include.shadows })
-	rows, err := v.readRows(ctx, limits)
+	rows, err := v.readLimits(ctx, limits)
 	if err != nil {
 		return nil, err
 	}
-	if err := v.readOverdrafts(ctx, rows); err != nil {
-		return nil, err
+	if len(state.lastTiers) == 0 {
+		state.plan.markPlan(rows)
 	}
-	state.plan.markPlan(rows)
 	rows = onePerLimit(rows)
 	used := usedTiers(rows)
 	for _, r := range rows {
 		state.incomplete = state.incomplete || r.isIncomplete()
+		r.namedTier = state.req.Tier
 		if used[r.Tier] || r.planUnknown {
 			state.rows = append(state.rows, r)
 		}
@@ -105,7 +128,8 @@ func (v *View) readClient(ctx context.Context, set *rules.Set, req limit.Request
 
 // planUnknown reports whether the client's usage fits several tiers.
 func (s *clientState) planUnknown() bool {
-	return slices.ContainsFunc(s.rows, func(r row) bool { return r.planUnknown })
+	fitsSeveral := len(s.lastTiers) > 1 && cmp.Or(s.lastTiers[0], rules.DefaultTier) != rules.DefaultTier
+	return fitsSeveral || slices.ContainsFunc(s.rows, func(r row) bool { return r.planUnknown })
 }
 
 // evidence is what suggests that a client uses a name.

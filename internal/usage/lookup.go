@@ -14,13 +14,22 @@ import (
 // Lookup is Usage for an operator. It also shows the plan, the bans, shadow rules and the reasons for a denial. It
 // accepts a hashed name as the key, and marks a limit whose owner does not answer instead of failing.
 func (v *View) Lookup(ctx context.Context, req limit.Request) (status.Lookup, error) {
-	return v.lookUp(ctx, v.cfg.Rules(), req, nil)
+	set := v.cfg.Rules()
+	found, err := v.lookUp(ctx, set, req, &findings{patience: lookupSearchTime})
+	if err != nil {
+		return status.Lookup{}, err
+	}
+	requireEvidence(&found, set)
+	return found, nil
 }
 
-// lookUp is Lookup with the results of findVariants.
-func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, variants []limit.Request) (status.Lookup, error) {
-	names := v.namesOf(set, req)
-	client, err := v.findClient(ctx, set, withBackstops(names), scope{shadows: true, variants: variants})
+// lookUp is Lookup before requireEvidence. It adds to f what it has to search for.
+func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f *findings) (status.Lookup, error) {
+	names, err := v.searchNames(ctx, set, req, f)
+	if err != nil {
+		return status.Lookup{}, err
+	}
+	client, err := v.findClient(ctx, set, withBackstops(names), scope{shadows: true, found: f})
 	if err != nil {
 		return status.Lookup{}, err
 	}
@@ -32,7 +41,7 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, va
 	found := status.Lookup{
 		Time: reportedTime(v.cfg.Now()), Subject: subjectOf(&req), Key: req.Key, Tier: x.Tier, Entry: x.Client,
 		Account: x.Account, AccountTier: x.AccountTier, PlanUnknown: client.planUnknown(), Exempt: client.exempt,
-		ListedAs: v.listedNames(names), Incomplete: client.incomplete,
+		ListedAs: v.listedNames(names), Incomplete: client.incomplete || f.isIncomplete(),
 	}
 	if req.Secret && v.cfg.Namer != nil {
 		found.Hash = v.cfg.Namer.Name(&req)
@@ -40,11 +49,12 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, va
 	v.addBans(&found, set, names)
 	addTerms(&found, &client.plan)
 	if !client.exempt {
-		found.Omitted = omittedRules(req, &x)
+		found.Omitted = omittedRules(set, client, !f.isIncomplete())
 	}
 	found.Limits = v.clientLimits(set, req, client.rows)
 	v.addDecision(&found, set, client)
-	found.Known = isKnown(&found, &client.plan)
+	v.addActions(&found, set, client.rows)
+	found.Known = client.hasCounters || isKnown(&found, &client.plan)
 	if _, isAccount := rules.CustomerOf(set, rules.EntityName{Kind: rules.AccountEntity, Name: req.Key}); isAccount {
 		found.Also = []status.Subject{{Kind: status.AccountSubject, Name: req.Key}}
 	}
@@ -53,26 +63,17 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, va
 
 // isKnown reports whether the cluster has usage, an entry or a ban for the subject.
 func isKnown(found *status.Lookup, p *plan) bool {
-	used := slices.ContainsFunc(found.Limits, func(l status.ClientLimit) bool {
-		return !l.Shared && (l.Used+l.Over > 0 || l.State == status.LimitBlocked)
-	})
 	banned := slices.ContainsFunc(found.Blocks, func(b status.Block) bool {
 		return b.Client != "" || b.Account != "" || b.IP != "" && isAddress(found.Key)
 	})
-	return used || banned || found.Exempt || p.hasEntry()
+	return hasUsage(found) || banned || found.Exempt || p.hasEntry()
 }
 
-// omittedRules returns the rules that count by something that req lacks.
-func omittedRules(req limit.Request, x *rules.Explanation) (all []status.OmittedRule) {
-	if x.Account != "" {
-		req = withAttribute(req, limit.AccountAttribute, x.Account)
-	}
-	for _, c := range x.Rules {
-		if needs := c.Lacks(&req); needs != "" && !c.Unlimited {
-			all = appendNew(all, status.OmittedRule{Name: c.Name, Needs: needs})
-		}
-	}
-	return all
+// hasUsage reports whether any limit of the subject has usage or a block.
+func hasUsage(found *status.Lookup) bool {
+	return slices.ContainsFunc(found.Limits, func(l status.ClientLimit) bool {
+		return !l.Shared && (l.Used+l.Over > 0 || l.State == status.LimitBlocked)
+	})
 }
 
 // addTerms adds the billing days and the overrides of the key and of its account.
@@ -130,21 +131,24 @@ func (v *View) clientLimits(set *rules.Set, req limit.Request, rows []row) (limi
 
 func (v *View) clientLimit(r *row, x *rules.Explanation) status.ClientLimit {
 	rule := r.winner.Rule
-	counted := valuesOf(r.winner.Counter)
 	l := status.ClientLimit{
-		Rule: rule.FullName(), Name: rule.Name, Own: rule.Tier == "", RoutePattern: patternOf(&r.winner, x),
+		Rule: rule.FullName(), Name: r.name(), Origin: r.origin(), Own: rule.Tier == "", RoutePattern: patternOf(&r.winner, x),
 		Shadow: rule.Shadow, Shared: r.Shared, State: r.state(), Limit: r.Limit, Tier: r.Tier, OfAccount: r.winner.OfAccount(),
-		Subject: counted.subject(), Terms: watch.Describe(rule),
+		Subject: valuesOf(r.winner.Counter).subject(), Terms: watch.Describe(rule),
 	}
 	if rule.Limit != rule.Capacity() {
 		l.Rate = rule.Limit
 	}
 	l.ListedAs, _ = v.cfg.Privacy.ListedAs(r.winner.Counter)
-	if l.RoutePattern != "" {
-		delete(counted.others, byRoute)
+	if r.envoy != nil {
+		l.ListedAs = r.envoy.text
 	}
-	if len(counted.others) > 0 {
-		l.By = &counted.others
+	others := r.others()
+	if l.RoutePattern != "" {
+		delete(others, byRoute)
+	}
+	if len(others) > 0 {
+		l.By = &others
 	}
 	if r.unanswered {
 		return l

@@ -112,7 +112,7 @@ tiers:
 clients: {member: {account: acme}}
 exempt: [{client: exempt}]
 `)
-	for name, want := range map[string]string{"stranger": "[{team account} {ip ip}]", "member": "[{ip ip}]", "exempt": "[]"} {
+	for name, want := range map[string]string{"stranger": "[{team account false} {ip ip false}]", "member": "[{ip ip false}]", "exempt": "[]"} {
 		if got := fmt.Sprint(w.find(key(name), limit.Request{}).Omitted); got != want {
 			t.Errorf("%s: got %s, want %s", name, got, want)
 		}

@@ -27,6 +27,7 @@ func (v *View) readRows(ctx context.Context, limits []tierLimit) ([]row, error) 
 	for _, l := range limits {
 		r := newRow(l.Winner, &verdicts[0], now)
 		r.Tier = l.tier
+		r.envoy = l.envoy
 		verdicts = verdicts[1:]
 		if _, ok := l.Block(); ok {
 			r.addBlock(&verdicts[0], now)
@@ -35,6 +36,15 @@ func (v *View) readRows(ctx context.Context, limits []tierLimit) ([]row, error) 
 		rows = append(rows, r)
 	}
 	return rows, nil
+}
+
+// readLimits is readRows with the usage above the limits.
+func (v *View) readLimits(ctx context.Context, limits []tierLimit) ([]row, error) {
+	rows, err := v.readRows(ctx, limits)
+	if err != nil {
+		return nil, err
+	}
+	return rows, v.readOverdrafts(ctx, rows)
 }
 
 // readOverdrafts sets Over in the rows whose counters are full.

@@ -3,25 +3,41 @@ package usage
 import (
 	"context"
 	"net/http"
+	"slices"
+	"strings"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 // Usage reports what the client of req has used of its limits on all routes. It charges nothing, and
 // neither metrics nor the lists of refused clients count it. It fails if an owner of the client's own tier
-// does not answer.
+// does not answer. Only for a context from [searching.With] does it search for the counters that req does not lead to.
 func (v *View) Usage(ctx context.Context, req limit.Request) (limit.Usage, error) {
 	if err := v.cfg.Namer.Check(&req); err != nil {
 		return limit.Usage{}, err
 	}
 	set := v.cfg.Rules()
-	client, err := v.findClient(ctx, set, v.namesOf(set, req), scope{})
+	var f *findings
+	if searching.Wanted(ctx) {
+		f = &findings{patience: lookupSearchTime}
+	}
+	names, err := v.searchNames(ctx, set, req, f)
 	if err != nil {
 		return limit.Usage{}, err
 	}
-	usage := limit.Usage{Exempt: client.exempt, Incomplete: client.incomplete, PlanUnknown: client.planUnknown()}
+	client, err := v.findClient(ctx, set, names, scope{found: f})
+	if err != nil {
+		return limit.Usage{}, err
+	}
+	ofValue, err := v.rowsOfName(ctx, set, client, f)
+	if err != nil {
+		return limit.Usage{}, err
+	}
+	usage := limit.Usage{Exempt: client.exempt, Incomplete: client.incomplete || f.isIncomplete(), PlanUnknown: client.planUnknown()}
 	if client.req.Key != req.Key {
 		usage.Key = client.req.Key
 	}
@@ -29,16 +45,50 @@ func (v *View) Usage(ctx context.Context, req limit.Request) (limit.Usage, error
 		usage.Blocked = true
 		usage.BlockedUntil = client.listing.Entry.Until
 	}
-	for _, r := range client.rows {
+	for _, r := range slices.Concat(client.rows, ofValue) {
+		shown := r.LimitUsage
+		if f != nil {
+			shown = r.forOperator(client)
+		}
 		switch {
 		case r.unanswered && r.Tier == "":
 			return limit.Usage{}, front.NewProblem(http.StatusServiceUnavailable, "",
 				"the usage of the rule "+r.Rule+" is unknown, because the owner of its counter did not answer; try again")
 		case r.Tier == "":
-			usage.Limits = append(usage.Limits, r.LimitUsage)
+			usage.Limits = append(usage.Limits, shown)
 		case !r.unanswered:
-			usage.OtherTiers = append(usage.OtherTiers, r.LimitUsage)
+			usage.OtherTiers = append(usage.OtherTiers, shown)
 		}
 	}
 	return usage, nil
+}
+
+// rowsOfName returns the rows of the attributes and descriptors whose value is the key, if the key itself has no counters.
+func (v *View) rowsOfName(ctx context.Context, set *rules.Set, client *clientState, f *findings) (rows []row, err error) {
+	name := client.req.Key
+	if f == nil || client.hasCounters || name == "" || client.req.Limit != nil {
+		return nil, nil
+	}
+	q := v.descriptorQuery(name)
+	q.Attributes = []string{name}
+	v.search(ctx, f, q)
+	for _, subject := range append(f.attributesWith(name), status.Subject{Kind: status.DescriptorSubject, Name: name}) {
+		more, err := v.valueRows(ctx, set, subject, f)
+		if err != nil {
+			return nil, err
+		}
+		rows = append(rows, more...)
+	}
+	return slices.DeleteFunc(rows, func(r row) bool { return r.winner.Rule.Shadow }), nil
+}
+
+// forOperator returns the figures of a row, with what the search has found out about its counter.
+func (r *row) forOperator(client *clientState) limit.LimitUsage {
+	shown := r.LimitUsage
+	shown.Rule = r.name()
+	shown.By = strings.Join(describeValues(r.others()), " and ")
+	if tier := r.winner.Rule.Tier; len(client.lastTiers) > 0 && tier == r.namedTier && tier != rules.DefaultTier {
+		shown.Tier = tier
+	}
+	return shown
 }

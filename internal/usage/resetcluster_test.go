@@ -84,13 +84,13 @@ tiers:
 	report, err := w.ResetCustomer(author.With(t.Context(), "ann"), status.ResetRequest{Subject: key("alice")})
 	w.must(err)
 	expect(t, "the steps", cluster.steps,
-		"empty default/r of 10", "empty global/r of 10", "empty used/r of 40", "empty global/r receipt of 10", "empty idle/r of 30",
+		"empty used/r of 40", "empty global/r of 10", "empty global/r receipt of 10", "empty default/r of 10", "empty idle/r of 30",
 		"forget 4", "count, failed: false", "tell the regions of 1")
 	expect(t, "the notes", report.Notes, global,
 		"These nodes did not answer, and may deny the customer for 5 more seconds: b.",
 		"These regions did not confirm the reset, so repeat it: us.")
 	expect(t, "the log", takeLines(&cluster.log),
-		`msg="a client was reset" by=ann rules="[default/r global/r used/r]" unreached_nodes=[b]`,
+		`msg="a client was reset" by=ann rules="[global/r used/r]" unreached_nodes=[b]`,
 		`msg="other regions did not confirm a reset" regions=[us]`)
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
@@ -15,6 +16,10 @@ import (
 // and can show what it would do.
 func (v *View) ResetCustomer(ctx context.Context, asked status.ResetRequest) (status.ResetReport, error) {
 	set := v.cfg.Rules()
+	if isValue(asked.Subject) {
+		return v.resetValue(ctx, set, &asked)
+	}
+	ctx = searching.With(ctx)
 	req, err := v.resetRequest(set, &asked)
 	if err != nil {
 		return status.ResetReport{}, err
@@ -23,13 +28,7 @@ func (v *View) ResetCustomer(ctx context.Context, asked status.ResetRequest) (st
 	if err != nil {
 		return status.ResetReport{}, err
 	}
-	var result limit.ResetResult
-	if asked.DryRun {
-		describeReset(&result, targets.active)
-		err = targets.missed
-	} else {
-		result, err = v.reset(ctx, targets, v.loggedSubject(&req))
-	}
+	result, err := v.resetOrPreview(ctx, targets, asked.DryRun, v.loggedSubject(&req))
 	if err != nil {
 		return status.ResetReport{}, err
 	}
@@ -42,6 +41,32 @@ func (v *View) ResetCustomer(ctx context.Context, asked status.ResetRequest) (st
 	return report, nil
 }
 
+// resetValue is ResetCustomer for an attribute or a descriptor.
+func (v *View) resetValue(ctx context.Context, set *rules.Set, asked *status.ResetRequest) (status.ResetReport, error) {
+	targets, err := v.valueTargets(ctx, set, asked)
+	if err != nil {
+		return status.ResetReport{}, err
+	}
+	result, err := v.resetOrPreview(ctx, targets, asked.DryRun, v.loggedClient(asked.Subject.Name, false))
+	if err != nil {
+		return status.ResetReport{}, err
+	}
+	cleared := clearedRows(targets.active)
+	report := status.ResetReport{DryRun: asked.DryRun, Notes: resetNotes(&result, cleared)}
+	for _, r := range cleared {
+		report.Cleared = append(report.Cleared, v.clientLimit(&r, new(rules.Explanation)))
+	}
+	return report, nil
+}
+
+func (v *View) resetOrPreview(ctx context.Context, targets resetTargets, dryRun bool, fields []any) (result limit.ResetResult, err error) {
+	if !dryRun {
+		return v.reset(ctx, targets, fields)
+	}
+	describeReset(&result, targets.active)
+	return result, targets.missed
+}
+
 // resetRequest returns the request that describes the counters to reset.
 func (v *View) resetRequest(set *rules.Set, asked *status.ResetRequest) (limit.Request, error) {
 	req := withValues(limit.Request{Tier: asked.Tier, Route: asked.By[byRoute]}, asked.By)
@@ -52,7 +77,7 @@ func (v *View) resetRequest(set *rules.Set, asked *status.ResetRequest) (limit.R
 		}
 	}
 	req, err := v.requestOf(set, asked.Subject, req)
-	if err == nil && v.isHash(req.Key) && set.Names() == rules.BothNames {
+	if err == nil && v.needsPlainKey(set, subjectOf(&req)) {
 		err = &limit.InputError{Field: "subject", Problem: "is a hash, but with names: both a reset needs the key itself"}
 	}
 	return req, err

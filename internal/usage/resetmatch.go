@@ -6,11 +6,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/searching"
+	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -20,32 +21,61 @@ func (v *View) findTargets(ctx context.Context, set *rules.Set, req limit.Reques
 	if err := v.checkResettable(req, rule); err != nil {
 		return resetTargets{}, err
 	}
-	var variants []limit.Request
-	var missed error
 	account, hasAccount := accountRequest(set, req)
 	var open []string
 	if hasAccount {
 		open = openRules(set, account)
 	}
 	isOpenRule := slices.Contains(open, rule)
-	if isOpenRule || len(open) > 0 && rule == "" && req.Key == "" {
-		variants, missed = v.findVariants(ctx, set, account)
+	var f *findings
+	switch {
+	case searching.Wanted(ctx) && req.Limit == nil:
+		f = &findings{patience: resetSearchTime}
+		v.search(ctx, f, v.queryFor(set, v.namesOf(set, req)))
+	case isOpenRule || len(open) > 0 && rule == "" && req.Key == "":
+		f = &findings{patience: listing.Patience}
+		v.search(ctx, f, &search.Query{Accounts: []string{set.AccountOf(&req)}})
 	}
 	var targets resetTargets
 	var err error
 	if req.Key == "" && rule != "" {
-		targets, err = v.findKeylessCounters(ctx, set, req, variants, rule)
+		targets, err = v.findKeylessCounters(ctx, set, req, f, rule)
 	} else {
-		targets, err = v.findClientCounters(ctx, set, req, variants, rule)
+		targets, err = v.findClientCounters(ctx, set, req, f, rule)
 	}
 	if isOpenRule && foundNoCounter(err) { // the account has the rule, but has not used it
 		err = nil
 	}
-	if missed != nil {
-		targets.missed = front.NewProblem(http.StatusServiceUnavailable, "", fmt.Sprintf(
-			"some of the account's counters of %s may not have been reset; it is safe to retry: %v", strings.Join(open, ", "), missed))
+	if f.isIncomplete() && foundNoCounter(err) { // it may be a limit in code
+		err = f.resetError()
 	}
+	targets.missed = f.resetError()
 	return targets.withoutPlainKey(set, req.Key), err
+}
+
+// accountRequest returns req for its account as a whole, or false if req has no account.
+func accountRequest(set *rules.Set, req limit.Request) (limit.Request, bool) {
+	account := set.AccountOf(&req)
+	whole := limit.Request{Route: req.Route, Tier: req.Tier, IP: req.IP, Attributes: req.Attributes}
+	return withAttribute(whole, limit.AccountAttribute, account), account != "" && req.Limit == nil
+}
+
+// openRules returns the names of the account's rules that count by something that the request lacks, such as a model.
+// Only a search finds their counters. The request must have an account and no key.
+func openRules(set *rules.Set, account limit.Request) (names []string) {
+	tiers := []string{account.Tier}
+	if account.Tier == "" {
+		tiers = append(tiers, set.Tiers()...)
+	}
+	for _, account.Tier = range tiers {
+		x, _ := set.Explain(&account) // the callers refuse an invalid request when they match it
+		for _, c := range x.Rules {
+			if !c.Unlimited && c.Lacks(&account) != "" {
+				names = appendNew(names, c.Name)
+			}
+		}
+	}
+	return names
 }
 
 // foundNoCounter reports whether err says that a request leads to no counter of the named rule, or only to the
@@ -55,7 +85,7 @@ func foundNoCounter(err error) bool {
 	return ok && (input.Field == "rule" || input.Field == "key")
 }
 
-// checkResettable refuses an invalid request before it can cause a listing.
+// checkResettable refuses an invalid request before it can cause a search.
 func (v *View) checkResettable(req limit.Request, rule string) error {
 	if req.Key == "" && rule != "" {
 		req.Key = absentKey
@@ -64,8 +94,8 @@ func (v *View) checkResettable(req limit.Request, rule string) error {
 }
 
 // findClientCounters is findTargets for a key, or for all rules of an account.
-func (v *View) findClientCounters(ctx context.Context, set *rules.Set, req limit.Request, variants []limit.Request, rule string) (resetTargets, error) {
-	all, err := v.readResettable(ctx, set, withBackstops(v.namesOf(set, req)), variants)
+func (v *View) findClientCounters(ctx context.Context, set *rules.Set, req limit.Request, f *findings, rule string) (resetTargets, error) {
+	all, err := v.readResettable(ctx, set, withBackstops(v.namesOf(set, req)), f)
 	if err != nil {
 		return resetTargets{}, err
 	}
@@ -91,11 +121,11 @@ func (v *View) findClientCounters(ctx context.Context, set *rules.Set, req limit
 const absentKey = "\x00 a reset without a key \x00"
 
 // findKeylessCounters returns the rows of a rule that does not count by client.
-func (v *View) findKeylessCounters(ctx context.Context, set *rules.Set, req limit.Request, variants []limit.Request, rule string) (resetTargets, error) {
+func (v *View) findKeylessCounters(ctx context.Context, set *rules.Set, req limit.Request, f *findings, rule string) (resetTargets, error) {
 	req.Key = absentKey
 	req.Secret = false
 	req.Claimed = false
-	all, err := v.readResettable(ctx, set, []limit.Request{req}, variants)
+	all, err := v.readResettable(ctx, set, []limit.Request{req}, f)
 	if err != nil {
 		return resetTargets{}, err
 	}
@@ -111,27 +141,34 @@ func (v *View) findKeylessCounters(ctx context.Context, set *rules.Set, req limi
 }
 
 // readResettable returns the rows of the requests' counters that can be reset, in all tiers.
-func (v *View) readResettable(ctx context.Context, set *rules.Set, names, variants []limit.Request) ([]row, error) {
+func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit.Request, f *findings) ([]row, error) {
 	var found limitSet
+	knowsTier := false
 	for _, req := range names {
-		winners, err := v.matchCounters(set, &req)
-		if err != nil {
+		if _, err := v.matchCounters(set, &req); err != nil {
 			return nil, err
 		}
 		if err := v.checkNamer(&req); err != nil {
 			return nil, err
 		}
-		found.add(winners, "")
+		counters := v.countersOf(set, &req, f)
+		var tiers []string
+		if searching.Wanted(ctx) {
+			tiers = lastTiers(set, req, counters, v.matchCounters)
+		}
+		knowsTier = knowsTier || len(tiers) > 0
+		found.addTier(set, inFirstTier(req, tiers), counters, "", v.matchCounters)
+		if req.Tier == "" && req.Route == "" {
+			found.add(slices.DeleteFunc(codeLimits(set, counters), func(w rules.Winner) bool { return !resettable(w.Rule) }), "")
+		}
 	}
-	found.addVariants(set, variants, v.matchCounters)
-	for _, req := range slices.Concat(names, variants) {
-		found.addOtherTiers(set, req, v.matchCounters)
+	for _, req := range names {
+		found.addOtherTiers(set, req, v.countersOf(set, &req, f), v.matchCounters)
 	}
-	rows, err := v.readRows(ctx, found.limits)
-	if err != nil {
-		return nil, err
+	if knowsTier {
+		found.dropSuperseded()
 	}
-	return rows, v.readOverdrafts(ctx, rows) // under a limit of 0, all usage is an overdraft
+	return v.readLimits(ctx, found.limits) // under a limit of 0, all usage is an overdraft
 }
 
 // matchCounters returns the limits of req.Route, or of all routes if it is empty, whose counters can be reset.

@@ -21,6 +21,9 @@ type row struct {
 
 	inactive    bool // the plan that the rules give the customer does not have this limit
 	planUnknown bool // the counter has different limits in several tiers, and the rules do not say which applies
+
+	namedTier string      // the tier that the customer's requests name, if that is known
+	envoy     *envoyLimit // nil unless the counter is that of a descriptor
 }
 
 func newRow(w rules.Winner, v *limit.Verdict, now time.Time) row {
@@ -65,6 +68,39 @@ func (r *row) isUsed() bool { return !r.unanswered && (r.total() > 0 || !r.Block
 
 // denies reports whether the limit is known to deny the requests that it applies to.
 func (r *row) denies() bool { return !r.unanswered && r.Remaining == 0 && !r.winner.Rule.Shadow }
+
+// isInCode reports whether callers send the limit with their requests.
+func (r *row) isInCode() bool { return r.winner.Rule.Tier == limit.CallerTier }
+
+// isOnlyCounted reports whether the application compares the count with a limit that the cluster does not know.
+func (r *row) isOnlyCounted() bool { return r.isInCode() && r.Limit == limit.MaxLimit }
+
+// name returns the name of the limit for an operator.
+func (r *row) name() string {
+	if r.envoy != nil {
+		return r.envoy.domain + "/" + r.winner.Rule.Name
+	}
+	return r.winner.Rule.Name
+}
+
+// others returns what the counter counts by, beside its client and its account.
+func (r *row) others() map[string]string {
+	if r.envoy != nil {
+		return map[string]string{byDescriptor: r.envoy.text}
+	}
+	return valuesOf(r.winner.Counter).others
+}
+
+// origin returns one of the origins in package status.
+func (r *row) origin() string {
+	switch {
+	case r.envoy != nil:
+		return status.OriginEnvoy
+	case r.isInCode():
+		return status.OriginCode
+	}
+	return status.OriginRules
+}
 
 // state returns one of the states in package status.
 func (r *row) state() string {
@@ -121,7 +157,10 @@ func onePerLimit(all []row) []row {
 	var rows []row
 	index := map[[3]string]int{}
 	for _, r := range all {
-		id := [3]string{r.Tier, r.winner.Rule.FullName(), fmt.Sprintf("%q", valuesOf(r.winner.Counter).others)}
+		id := [3]string{r.Tier, r.winner.Rule.FullName(), fmt.Sprintf("%q", r.others())}
+		if r.isInCode() { // two limits in code may have the same name
+			id[2] = r.winner.Rule.Algorithm.String()
+		}
 		if i, found := index[id]; found {
 			rows[i].merge(&r)
 			continue

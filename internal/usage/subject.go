@@ -102,7 +102,7 @@ func RequestFor(subject status.Subject, req limit.Request) (limit.Request, error
 			return req, &limit.InputError{Field: "subject", Problem: fmt.Sprintf("%.64q is not an IP address", subject.Name)}
 		}
 	default:
-		return req, &limit.InputError{Field: "subject", Problem: fmt.Sprintf("has the kind %.64q; use key, account or address", subject.Kind)}
+		return req, &limit.InputError{Field: "subject", Problem: fmt.Sprintf("has the kind %.64q; use key, account, address, attribute or descriptor", subject.Kind)}
 	}
 	return req, nil
 }

@@ -1,17 +1,21 @@
 package usage
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// A gateway can name a tier with each request, and each tier has its own counters. Nothing records which tiers
-// a client has used, so a reset or a report without a tier has to look at the counters of all of them.
+// A gateway can name a tier with each request, and each tier has its own counters. A client may have used
+// several tiers, so a reset or a report without a tier has to look at the counters of all of them.
 
 // A tierLimit is a limit that a client may have used.
 type tierLimit struct {
 	rules.Winner
-	tier string // the tier that a request must name to get the limit; empty if the request gets it as it is
+	tier  string      // the tier that a request must name to get the limit; empty if the request gets it as it is
+	envoy *envoyLimit // nil unless the counter is that of a descriptor
 }
 
 // limitSet collects limits without duplicates.
@@ -28,7 +32,7 @@ func (s *limitSet) add(winners []rules.Winner, tier string) {
 		id := [2]string{w.Rule.FullName(), string(w.Counter)}
 		if !s.seen[id] {
 			s.seen[id] = true
-			s.limits = append(s.limits, tierLimit{w, tier})
+			s.limits = append(s.limits, tierLimit{Winner: w, tier: tier})
 		}
 	}
 }
@@ -36,28 +40,60 @@ func (s *limitSet) add(winners []rules.Winner, tier string) {
 // matchFunc finds the limits of a request.
 type matchFunc func(*rules.Set, *limit.Request) ([]rules.Winner, error)
 
-// addVariants adds the limits of the results of findVariants.
-func (s *limitSet) addVariants(set *rules.Set, variants []limit.Request, match matchFunc) {
-	for _, req := range variants {
-		if winners, err := match(set, &req); err == nil { // a route's pattern need not be a valid route
-			s.add(winners, "")
+// addTier adds the limits of req, and those that charge the counters if req had their values.
+func (s *limitSet) addTier(set *rules.Set, req limit.Request, counters []foundCounter, tier string, match matchFunc) {
+	winners, err := match(set, &req)
+	if err != nil { // a check would be refused too, so there are no counters
+		return
+	}
+	s.add(winners, tier)
+	for _, c := range counters {
+		if c.needsValues() {
+			s.add(c.winners(set, req, match), tier)
 		}
 	}
 }
 
 // addOtherTiers adds the limits that req would get by naming a tier, unless it has a tier or its own limit.
-func (s *limitSet) addOtherTiers(set *rules.Set, req limit.Request, match matchFunc) {
+func (s *limitSet) addOtherTiers(set *rules.Set, req limit.Request, counters []foundCounter, match matchFunc) {
 	if req.Tier != "" || req.Limit != nil {
 		return
 	}
-	// The default tier comes first, because the other tiers inherit its rules.
-	for _, tier := range append([]string{rules.DefaultTier}, set.Tiers()...) {
-		req.Tier = tier
-		winners, err := match(set, &req)
-		if err == nil { // otherwise a check would be refused too, so there are no counters
-			s.add(winners, tier)
+	for _, req.Tier = range allTiers(set) {
+		s.addTier(set, req, counters, cmp.Or(req.Tier, rules.DefaultTier), match)
+	}
+}
+
+// addCounters adds the limits of req in all tiers. Its own tier is the first of the result, which is that of [lastTiers].
+func (s *limitSet) addCounters(set *rules.Set, req limit.Request, counters []foundCounter, match matchFunc) []string {
+	tiers := lastTiers(set, req, counters, match)
+	s.addTier(set, inFirstTier(req, tiers), counters, "", match)
+	s.addOtherTiers(set, req, counters, match)
+	if len(tiers) > 0 {
+		s.dropSuperseded()
+	}
+	return tiers
+}
+
+func inFirstTier(req limit.Request, tiers []string) limit.Request {
+	if len(tiers) > 0 {
+		req.Tier = tiers[0]
+	}
+	return req
+}
+
+// dropSuperseded drops the limits of other tiers that only put other numbers on a counter of the customer's own tier.
+func (s *limitSet) dropSuperseded() {
+	own := map[string]*limit.Rule{} // by counter
+	for _, l := range s.limits {
+		if l.tier == "" {
+			own[string(l.Counter)] = l.Rule
 		}
 	}
+	s.limits = slices.DeleteFunc(s.limits, func(l tierLimit) bool {
+		rule := own[string(l.Counter)]
+		return l.tier != "" && rule != nil && sameWindows(rule, l.Rule) && (l.Rule.Block() == nil || rule.Block() != nil)
+	})
 }
 
 // usedTiers returns the tiers in which the client has usage, and "" for the request's own tier.

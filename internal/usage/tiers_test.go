@@ -31,7 +31,7 @@ func TestWhichOtherTiersALookupShows(t *testing.T) {
 		want         []string
 	}{
 		"no usage":                 {personal, "", []limit.Request{alice}, nil},
-		"her usage":                {personal, "", []limit.Request{aliceInPro}, []string{"r@pro 1/5 open"}},
+		"her usage":                {personal, "", []limit.Request{alice, aliceInPro}, []string{"r@pro 1/5 open"}},
 		"outside her plan":         {personal, withPlan, []limit.Request{aliceInPro}, []string{"r@pro 1/5 inactive"}},
 		"an address has no plan":   {byIP, withPlan, []limit.Request{aliceInPro}, []string{"ip@pro map[ip:192.0.2.1] 1/5 open"}},
 		"her plan is not a team's": {team, withPlan, []limit.Request{aliceInPro}, []string{"team@pro 1/5 open"}},
@@ -58,9 +58,10 @@ func TestWhichOtherTiersALookupShows(t *testing.T) {
 func TestThePlanOfAnAccountAppliesToItAndItsKeys(t *testing.T) {
 	w := newWorld(t, rules.PlainNames, threeTiers(", by: [account, attribute model]"))
 	w.check(limit.Request{Key: "alice", Tier: "gold", Attributes: map[string]string{"account": "acme", "model": "large"}})
-	expect(t, "without a plan", w.limitsOf(account("acme")), "r map[attribute model:large] 0/10 open", "r@gold map[attribute model:large] 1/20 open")
+	expect(t, "without a plan", w.limitsOf(account("acme")), "r map[attribute model:large] 1/20 open")
 	w.configure(threeTiers(", by: [account, attribute model]") + "accounts: {acme: {tier: pro}}")
-	expect(t, "with a plan", w.limitsOf(account("acme")), "r map[attribute model:large] 0/30 open")
+	w.check(limit.Request{Key: "alice", Tier: "gold", Attributes: map[string]string{"account": "acme", "model": "large"}})
+	expect(t, "with a plan", w.limitsOf(account("acme")), "r map[attribute model:large] 1/30 open")
 
 	w = newWorld(t, rules.PlainNames, threeTiers("")+"accounts: {acme: {tier: pro}}\nclients: {alice: {account: acme}}")
 	w.check(limit.Request{Key: "alice", Tier: "gold"})

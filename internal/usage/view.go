@@ -5,7 +5,9 @@
 // figures that the owner of its counter reports. There are two ways to a row:
 //
 //   - From a customer to its counters. The rules are matched as for a check, but on all routes, in all tiers that the
-//     customer may have used, and under all its names. Reports, lookups and resets do this.
+//     customer may have used, and under all its names. For an operator, a search of the cluster adds what the rules cannot
+//     tell: limits in code, the values that the customer's requests had, and the tier that they named. Reports, lookups
+//     and resets do this.
 //   - From a counter to its customer. The counter's name becomes a request, which is matched to find the limit that
 //     applies today. The export and quota events do this.
 //
@@ -20,6 +22,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
@@ -47,8 +50,8 @@ type Config struct {
 	RegionShare func(*limit.Rule) *limit.Rule // nil if the whole of a global limit applies
 	Privacy     Privacy
 
-	// List is needed to find an account's counters of rules that also count by something else, such as a model.
-	List Lister
+	// Search finds the counters of a customer. After an error, its result has the counters that it did find.
+	Search func(context.Context, *search.Query) (search.Result, error)
 	// Cluster is nil if one table has all counters.
 	Cluster *Cluster
 	// Bans returns the bans behind an entry of the list blocked. It may be nil.

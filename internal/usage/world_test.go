@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -37,9 +38,10 @@ type world struct {
 	file    string
 	set     *rules.Set
 	former  map[rules.EntityName][]rules.FormerCounter
-	listErr error
+	listErr error // of listings and searches
+	denials search.Denials
 
-	listings int                     // how often the counters were listed
+	listings int                     // how often the counters were listed or searched
 	isLate   func(*owner.Call) bool  // reports whether the owner misses the deadline of a peek; it may be nil
 	fail     func(*owner.Call) error // returns the error of a single call; it may be nil
 }
@@ -57,11 +59,11 @@ func newWorld(t tester, names rules.Names, file string) *world {
 	w.table = engine.NewTable(owner.Config{Partitions: 4, Now: clock, QuotaShare: 80})
 	holds := hold.NewRegistry(hold.Config{Holder: 1, Partitions: 4, Locate: w.table.Locate, Now: clock, Send: func(owner.Call, bool) {}})
 	w.engine = engine.New(engine.Config{
-		Rules: w, Counters: w, Holds: holds, Now: clock, Namer: w.namer, NamerReady: namerReady, Privacy: privacy,
+		Rules: w, Counters: w, Holds: holds, Now: clock, Namer: w.namer, NamerReady: namerReady, Privacy: privacy, Denials: &w.denials,
 		RegionShare: func(r *limit.Rule) *limit.Rule { return r.WithPart(r.PartOf(0, 1, 2)) }, // one of two regions
 	})
 	w.cfg = w.engine.ViewConfig()
-	w.changeView(func(cfg *usage.Config) { cfg.List = w.list })
+	w.changeView(func(cfg *usage.Config) { cfg.Search = w.search })
 	w.configure(file)
 	return w
 }
@@ -140,6 +142,16 @@ func (w *world) list(_ context.Context, visit func(*listing.Page) error) error {
 		return w.listErr
 	}
 	return w.table.List(w.now.UnixNano(), visit)
+}
+
+func (w *world) search(ctx context.Context, q *search.Query) (search.Result, error) {
+	w.listings++
+	if w.listErr != nil {
+		return search.Result{}, w.listErr
+	}
+	result, err := w.table.Search(ctx, w.now.UnixNano(), q)
+	result.Denials = w.denials.Of(w.now.UnixNano(), q)
+	return result, err
 }
 
 func (w *world) check(req limit.Request) limit.Verdict {

@@ -83,6 +83,7 @@ const (
 	Peer_Receipts_FullMethodName     = "/ringlimit.peer.v1.Peer/Receipts"
 	Peer_Restore_FullMethodName      = "/ringlimit.peer.v1.Peer/Restore"
 	Peer_Counters_FullMethodName     = "/ringlimit.peer.v1.Peer/Counters"
+	Peer_Search_FullMethodName       = "/ringlimit.peer.v1.Peer/Search"
 )
 
 // PeerClient is the client API for Peer service.
@@ -149,6 +150,8 @@ type PeerClient interface {
 	Restore(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreResponse, error)
 	// Counters returns a page of the counters of a partition, if the member decides for it. It changes nothing.
 	Counters(ctx context.Context, in *CountersRequest, opts ...grpc.CallOption) (*CountersResponse, error)
+	// Search returns the counters of a customer in all partitions that the member decides for. It changes nothing.
+	Search(ctx context.Context, in *SearchRequest, opts ...grpc.CallOption) (*SearchResponse, error)
 }
 
 type peerClient struct {
@@ -371,6 +374,16 @@ func (c *peerClient) Counters(ctx context.Context, in *CountersRequest, opts ...
 	return out, nil
 }
 
+func (c *peerClient) Search(ctx context.Context, in *SearchRequest, opts ...grpc.CallOption) (*SearchResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SearchResponse)
+	err := c.cc.Invoke(ctx, Peer_Search_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // PeerServer is the server API for Peer service.
 // All implementations must embed UnimplementedPeerServer
 // for forward compatibility.
@@ -435,6 +448,8 @@ type PeerServer interface {
 	Restore(context.Context, *RestoreRequest) (*RestoreResponse, error)
 	// Counters returns a page of the counters of a partition, if the member decides for it. It changes nothing.
 	Counters(context.Context, *CountersRequest) (*CountersResponse, error)
+	// Search returns the counters of a customer in all partitions that the member decides for. It changes nothing.
+	Search(context.Context, *SearchRequest) (*SearchResponse, error)
 	mustEmbedUnimplementedPeerServer()
 }
 
@@ -504,6 +519,9 @@ func (UnimplementedPeerServer) Restore(context.Context, *RestoreRequest) (*Resto
 }
 func (UnimplementedPeerServer) Counters(context.Context, *CountersRequest) (*CountersResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Counters not implemented")
+}
+func (UnimplementedPeerServer) Search(context.Context, *SearchRequest) (*SearchResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Search not implemented")
 }
 func (UnimplementedPeerServer) mustEmbedUnimplementedPeerServer() {}
 func (UnimplementedPeerServer) testEmbeddedByValue()              {}
@@ -842,6 +860,24 @@ func _Peer_Counters_Handler(srv interface{}, ctx context.Context, dec func(inter
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Peer_Search_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SearchRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).Search(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_Search_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).Search(ctx, req.(*SearchRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Peer_ServiceDesc is the grpc.ServiceDesc for Peer service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -912,6 +948,10 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Counters",
 			Handler:    _Peer_Counters_Handler,
+		},
+		{
+			MethodName: "Search",
+			Handler:    _Peer_Search_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -1,0 +1,51 @@
+package engine
+
+import (
+	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/search"
+	"github.com/ringlimit/ringlimit/internal/usage"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
+)
+
+// noteDenial remembers which of the winners has denied a request, so that a lookup of its key finds the counter.
+func (e *Engine) noteDenial(req *limit.Request, winners []rules.Winner, v *limit.Verdict) {
+	for i := range winners {
+		if winners[i].Rule == v.Rule {
+			e.noteDenyingCounter(req, winners[i].Counter, v)
+			return
+		}
+	}
+}
+
+// noteDenyingCounter is noteDenial for a known counter. A lookup needs no help to find a counter that is named after
+// the key, or after the address in the key.
+func (e *Engine) noteDenyingCounter(req *limit.Request, counter []byte, v *limit.Verdict) {
+	isOwnAddress := v.Rule.PerAddress && strings.HasPrefix(req.Key, address.KeyPrefix)
+	if req.Peek || isOwnAddress || !rules.IsGroupCounter(counter) {
+		return
+	}
+	e.cfg.Denials.Note(e.cfg.Now(), req.Key, counter, v.RetryAfter, func() search.Denial {
+		return search.Denial{Clients: []string{strings.Clone(e.cfg.Namer.Name(req))}}
+	})
+}
+
+// noteDeniedDescriptor is noteDenial for a descriptor of Envoy. A lookup finds it by its text, or by one of its values.
+func (e *Engine) noteDeniedDescriptor(d *descriptor.Descriptor, s *descriptor.Status) {
+	e.cfg.Denials.Note(e.cfg.Now(), "", s.Counter(), s.ResetAfter, func() search.Denial {
+		text := strings.Clone(usage.Clip(s.Client(d.Pairs, e.cfg.Privacy.Show)))
+		rule := *s.Limit.Rule
+		rule.Tier = s.Rule.Tier // the rule of an override has no names
+		rule.Name = s.Rule.Name
+		denial := search.Denial{Clients: []string{text}, Rule: &rule, Descriptor: text}
+		for _, value := range s.OwnValues(d.Pairs) {
+			if shown := e.cfg.Privacy.Show(value); strings.Contains(text, shown) { // the text may be clipped
+				denial.Clients = append(denial.Clients, strings.Clone(shown))
+			}
+		}
+		return denial
+	})
+}

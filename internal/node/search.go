@@ -1,0 +1,146 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/internal/search"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// searchCluster finds the counters of a customer on all owners; see package search.
+func (n *Node) searchCluster(ctx context.Context, q *search.Query) (search.Result, error) {
+	return search.Run(ctx, newListedCluster(n), q)
+}
+
+// searchOwn searches this node's counters for a caller that places counters by the given seed.
+func (n *Node) searchOwn(ctx context.Context, seed owner.Seed, q *search.Query) search.Answer {
+	before := n.place.Seed()
+	answer := search.Scan(ctx, n.table, n.params.Partitions, n.clock.Now, q)
+	if before != seed || n.place.Seed() != seed {
+		return search.Answer{}
+	}
+	answer.Denials = n.denials.Of(n.clock.Now(), q)
+	return answer
+}
+
+// answerSearch is searchOwn for another member.
+func (n *Node) answerSearch(ctx context.Context, in *peerpb.SearchRequest) *peerpb.SearchResponse {
+	q := search.Query{
+		Clients:    textsOf(in.GetClients()),
+		Accounts:   textsOf(in.GetAccounts()),
+		Addresses:  textsOf(in.GetAddresses()),
+		Attributes: textsOf(in.GetAttributes()),
+	}
+	answer := n.searchOwn(ctx, owner.Seed(in.GetSeed()), &q)
+	return encodeAnswer(&answer)
+}
+
+func (c *listedCluster) Members() []membership.NodeID {
+	ids := []membership.NodeID{c.node.id()}
+	for _, m := range c.node.others() {
+		if level.Has(m.Level, level.Searches) {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
+}
+
+func (c *listedCluster) Search(ctx context.Context, id membership.NodeID, q *search.Query) (search.Answer, error) {
+	seed := c.known.Place.Seed()
+	if id == c.node.id() {
+		return c.node.searchOwn(ctx, seed, q), nil
+	}
+	member, found := c.node.pool.Member(id)
+	if !found {
+		return search.Answer{}, errors.New("is not a member")
+	}
+	out, err := c.node.pool.Search(ctx, member, &peerpb.SearchRequest{
+		Seed:       uint64(seed),
+		Clients:    bytesOf(q.Clients),
+		Accounts:   bytesOf(q.Accounts),
+		Addresses:  bytesOf(q.Addresses),
+		Attributes: bytesOf(q.Attributes),
+	})
+	if err != nil {
+		return search.Answer{}, err
+	}
+	return decodeAnswer(out, c.Partitions())
+}
+
+func encodeAnswer(answer *search.Answer) *peerpb.SearchResponse {
+	out := &peerpb.SearchResponse{Truncated: answer.Truncated}
+	for _, partition := range answer.Partitions {
+		out.Partitions = append(out.Partitions, uint32(partition)) //nolint:gosec // a ring has at most 65,536 partitions
+	}
+	for _, c := range answer.Counters {
+		out.Counters = append(out.Counters, &peerpb.FoundCounter{Name: c.Name, Rule: c.Rule.Encode(), Used: c.Used})
+	}
+	for _, d := range answer.Denials {
+		denial := &peerpb.FoundDenial{Counter: d.Counter, At: d.At, Until: d.Until, Pairs: []byte(d.Descriptor)}
+		if d.Rule != nil {
+			denial.Rule = d.Rule.Encode()
+			denial.RuleTier = []byte(d.Rule.Tier)
+			denial.RuleName = []byte(d.Rule.Name)
+		}
+		out.Denials = append(out.Denials, denial)
+	}
+	return out
+}
+
+func decodeAnswer(in *peerpb.SearchResponse, partitions int) (answer search.Answer, err error) {
+	answer.Truncated = in.GetTruncated()
+	for _, partition := range in.GetPartitions() {
+		if int64(partition) >= int64(partitions) {
+			return search.Answer{}, fmt.Errorf("there is no partition %d", partition)
+		}
+		answer.Partitions = append(answer.Partitions, int(partition))
+	}
+	for _, c := range in.GetCounters() {
+		rule, err := decodeRule(c.GetRule())
+		if err != nil {
+			return search.Answer{}, err
+		}
+		answer.Counters = append(answer.Counters, owner.Found{Name: c.GetName(), Rule: rule, Used: c.GetUsed()})
+	}
+	for _, d := range in.GetDenials() {
+		denial := search.Denial{Counter: d.GetCounter(), At: d.GetAt(), Until: d.GetUntil(), Descriptor: string(d.GetPairs())}
+		if len(d.GetRule()) > 0 {
+			denial.Rule, err = decodeRule(d.GetRule())
+			if err != nil {
+				return search.Answer{}, err
+			}
+			denial.Rule.Tier = string(d.GetRuleTier())
+			denial.Rule.Name = string(d.GetRuleName())
+		}
+		answer.Denials = append(answer.Denials, denial)
+	}
+	return answer, nil
+}
+
+func decodeRule(data []byte) (*limit.Rule, error) {
+	spec, err := limit.ParseSpec(data)
+	if err != nil {
+		return nil, err
+	}
+	return limit.NewRule(spec)
+}
+
+func textsOf(values [][]byte) (texts []string) {
+	for _, value := range values {
+		texts = append(texts, string(value))
+	}
+	return texts
+}
+
+func bytesOf(texts []string) (values [][]byte) {
+	for _, text := range texts {
+		values = append(values, []byte(text))
+	}
+	return values
+}

@@ -1,0 +1,64 @@
+package usage
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// addActions says which resets and raises would have an effect. The rows are those of the lookup's limits.
+func (v *View) addActions(found *status.Lookup, set *rules.Set, rows []row) {
+	for i := range rows {
+		r, l := &rows[i], &found.Limits[i]
+		l.Reset = v.resetOf(set, found, r, l)
+		l.CanReset = l.Reset != nil
+		found.CanReset = found.CanReset || l.CanReset && isResetWith(found.Subject, l)
+	}
+	found.CanReset = found.CanReset && !hasSeveralDescriptors(rows)
+}
+
+// resetOf returns the reset that clears a limit, or nil if there is nothing to clear.
+func (v *View) resetOf(set *rules.Set, found *status.Lookup, r *row, l *status.ClientLimit) *status.ResetRequest {
+	if r.unanswered || !r.needsReset() || !resettable(r.winner.Rule) {
+		return nil
+	}
+	reset := &status.ResetRequest{Subject: cmp.Or(l.Subject, found.Subject), Rule: l.Name, Tier: r.Tier}
+	if l.By != nil {
+		reset.By = *l.By
+	}
+	if r.Tier == "" && !isValue(found.Subject) && !r.isInCode() {
+		reset.Tier = r.namedTier
+	}
+	if v.needsPlainKey(set, reset.Subject) {
+		return nil
+	}
+	return reset
+}
+
+// needsPlainKey reports whether a subject is a hash, by which a reset cannot find all of a client's counters.
+func (v *View) needsPlainKey(set *rules.Set, subject status.Subject) bool {
+	return subject.Kind == status.KeySubject && v.isHash(subject.Name) && set.Names() == rules.BothNames
+}
+
+// isResetWith reports whether a reset of all limits of the subject covers a limit.
+func isResetWith(subject status.Subject, l *status.ClientLimit) bool {
+	return !l.Shared && l.Subject.Kind == subject.Kind
+}
+
+// mayBeBehindEnvoy reports whether nothing suggests that a customer's requests come any other way than as Envoy's
+// descriptors, to which bans do not apply.
+func mayBeBehindEnvoy(set *rules.Set, found *status.Lookup) bool {
+	isCounted := slices.ContainsFunc(found.Limits, func(l status.ClientLimit) bool { return l.Origin != status.OriginEnvoy })
+	for _, tier := range set.Tiers() {
+		isCounted = isCounted || hasRules(set, tier)
+	}
+	return len(set.Domains()) > 0 && !isCounted && len(found.Denials) == 0
+}
+
+func hasRules(set *rules.Set, tier string) bool {
+	x, err := set.Explain(&limit.Request{Key: absentKey, Tier: tier})
+	return err == nil && len(x.Rules) > 0
+}

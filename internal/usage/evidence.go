@@ -1,0 +1,91 @@
+package usage
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// requireEvidence completes a lookup's state. Finding no reason for a denial is not enough to call a customer allowed:
+// the lookup must also have seen the customer, and all counters that can deny it.
+func requireEvidence(found *status.Lookup, set *rules.Set) {
+	found.CanBan = !isValue(found.Subject) && !mayBeBehindEnvoy(set, found)
+	if !found.CanBan && len(found.Blocks) > 0 {
+		found.Reasons = slices.DeleteFunc(found.Reasons, func(r status.Reason) bool { return r.Kind == status.ReasonBan })
+		found.State = status.CustomerUnknown
+		found.StateText = "There is a ban, but it has denied no request in the last minute. Bans do not apply to Envoy's descriptors."
+		return
+	}
+	if found.State != status.CustomerAllowed && found.State != status.CustomerUnknown {
+		return
+	}
+	found.StateText = doubtAbout(found)
+	if found.StateText != "" {
+		found.State = status.CustomerUnknown
+	}
+}
+
+// doubtAbout says why a lookup cannot tell whether the next request is allowed. It returns "" if there is no doubt.
+func doubtAbout(found *status.Lookup) string {
+	isOnlyCounted := func(l status.ClientLimit) bool { return l.Origin == status.OriginCode && l.Limit == limit.MaxLimit }
+	switch {
+	case found.Exempt:
+		return ""
+	case found.Incomplete:
+		return "Some counters could not be read, because a node did not answer in time or because there are too many."
+	case found.State == status.CustomerUnknown:
+		return "The answer depends on the tier or the account that the requests name."
+	case !found.Known:
+		return "There is no usage, entry or ban under this name. Check the spelling, and include any prefix that the application adds, such as rl:."
+	case slices.ContainsFunc(found.Limits, isOnlyCounted):
+		return "The application compares the count with a limit of its own, which the cluster does not know."
+	}
+	for _, rule := range found.Omitted {
+		isOfGroup := rule.Needs == byAccount || strings.HasPrefix(rule.Needs, byAttribute)
+		if isOfGroup && !rule.Shadow && found.Subject.Kind != status.AddressSubject {
+			return fmt.Sprintf("The customer's own limits allow requests, but the rule %q counts by %s, which only the requests tell. Look that value up too.",
+				rule.Name, rule.Needs)
+		}
+	}
+	return ""
+}
+
+// omittedRules returns the rules whose counters neither the request nor a search can find. They include the rules of every
+// tier that the customer may have.
+func omittedRules(set *rules.Set, client *clientState, isSearched bool) (all []status.OmittedRule) {
+	req := client.req
+	if account := set.AccountOf(&req); account != "" {
+		req = withAttribute(req, limit.AccountAttribute, account)
+	}
+	tiers := []string{req.Tier}
+	if len(client.lastTiers) > 0 {
+		tiers = client.lastTiers
+	} else if req.Tier == "" && !client.plan.hasTier(req.Key == "") {
+		tiers = allTiers(set)
+	}
+	for _, req.Tier = range tiers {
+		x, _ := set.Explain(&req) // no error: the request was matched
+		for _, c := range x.Rules {
+			needs := c.Lacks(&req)
+			if needs != "" && !c.Unlimited && (!isSearched || !searchFinds(&req, c.By)) {
+				all = appendNew(all, status.OmittedRule{Name: c.Name, Needs: needs, Shadow: c.Shadow})
+			}
+		}
+	}
+	return all
+}
+
+// searchFinds reports whether a search for the customer of req finds the counters of a rule that counts by these values.
+func searchFinds(req *limit.Request, by []string) bool {
+	switch {
+	case slices.Contains(by, byClient):
+		return true
+	case slices.Contains(by, byAccount):
+		return req.Attributes[limit.AccountAttribute] != ""
+	}
+	return slices.Contains(by, byIP) && isForAddress(req)
+}

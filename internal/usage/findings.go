@@ -1,0 +1,260 @@
+package usage
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
+	"github.com/ringlimit/ringlimit/internal/search"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+const (
+	// lookupSearchTime is how long a lookup or a report searches. A person is waiting for it.
+	lookupSearchTime = 3 * time.Second
+	// resetSearchTime is longer, so that a reset outlasts a failover.
+	resetSearchTime = 8 * time.Second
+	// maxShownVariants is how many counters a lookup shows that the rules alone do not lead to.
+	maxShownVariants = 200
+	// denialGrace is how long after its end a denial still tells a client's IP address and attributes. They change more
+	// often than its account.
+	denialGrace = 5 * time.Minute
+)
+
+// findings are the results of the searches for one customer. A nil *findings means that nothing is searched.
+type findings struct {
+	patience time.Duration // for each search
+	asked    search.Query
+	counters []foundCounter  // sorted by name
+	denials  []search.Denial // the latest comes first
+	missed   error           // why counters may be missing
+}
+
+// A foundCounter is a counter that exists. Its Rule is nil.
+type foundCounter struct {
+	rules.Counted
+	last *limit.Rule // the rule that last applied; only its Spec is reliable
+	used bool
+}
+
+// search adds the results of a query to f, unless f has them already or a search has failed.
+func (v *View) search(ctx context.Context, f *findings, q *search.Query) {
+	if !f.asked.Add(q) || f.missed != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, f.patience)
+	defer cancel()
+	result, err := v.cfg.Search(ctx, &f.asked)
+	f.missed = err
+	for _, found := range result.Counters {
+		if c, ok := rules.ParseCounter(found.Name); ok {
+			f.counters = append(f.counters, foundCounter{Counted: c, last: found.Rule, used: found.Used})
+		}
+	}
+	sorting.Stable(f.counters, func(a, b foundCounter) int {
+		return cmp.Or(bytes.Compare(a.Counter, b.Counter), blocksLast(&a, &b))
+	})
+	f.counters = slices.CompactFunc(f.counters, func(a, b foundCounter) bool { return bytes.Equal(a.Counter, b.Counter) })
+	if f.denials == nil {
+		f.denials = result.Denials
+		sorting.Stable(f.denials, func(a, b search.Denial) int { return cmp.Compare(b.At, a.At) })
+	}
+}
+
+func blocksLast(a, b *foundCounter) int {
+	switch {
+	case a.IsBlock == b.IsBlock:
+		return 0
+	case a.IsBlock:
+		return 1
+	}
+	return -1
+}
+
+// queryFor returns the query for the counters of a client with these names, and for those of its account.
+func (v *View) queryFor(set *rules.Set, names []limit.Request) *search.Query {
+	var all search.Query
+	for _, req := range names {
+		q := search.Query{Clients: v.countedNames(set, &req), Accounts: []string{set.AccountOf(&req)}}
+		if isForAddress(&req) {
+			q.Addresses = []string{req.IP.String()}
+		}
+		all.Add(&q)
+	}
+	return &all
+}
+
+// countedNames returns what stands for the client of req in the names of counters.
+func (v *View) countedNames(set *rules.Set, req *limit.Request) []string {
+	switch {
+	case req.Key == "":
+		return nil
+	case !req.Secret || v.cfg.Namer == nil:
+		return []string{req.Key}
+	case set.Names() == rules.BothNames:
+		return []string{req.Key, v.cfg.Namer.Name(req)}
+	}
+	return []string{v.cfg.Namer.Name(req)}
+}
+
+// isForAddress reports whether the customer of req is an IP address, and not a key that has come from there.
+func isForAddress(req *limit.Request) bool {
+	return req.IP.IsValid() && !req.Literal && isAddress(req.Key)
+}
+
+// countersOf returns the found counters that belong to the customer of req or to its account, and that agree with the
+// other values of req.
+func (v *View) countersOf(set *rules.Set, req *limit.Request, f *findings) (own []foundCounter) {
+	if f == nil || req.Limit != nil {
+		return nil
+	}
+	names := v.countedNames(set, req)
+	account := set.AccountOf(req)
+	for _, c := range f.counters {
+		var belongs bool
+		switch {
+		case c.Client != "":
+			belongs = slices.Contains(names, c.Client) && (account == "" || c.Account == "" || c.Account == account)
+		case c.Account != "":
+			belongs = c.Account == account
+		default:
+			belongs = isForAddress(req) && c.Others[byIP] != "" || hasValues(req, c.Others)
+		}
+		if belongs && agrees(req, c.Others) {
+			own = append(own, c)
+		}
+	}
+	return own
+}
+
+// agrees reports whether the values of a counter leave the attributes and the address of req as they are.
+func agrees(req *limit.Request, others map[string]string) bool {
+	variant := withValues(*req, others)
+	for name, value := range req.Attributes {
+		if variant.Attributes[name] != value {
+			return false
+		}
+	}
+	return !req.IP.IsValid() || variant.IP == req.IP
+}
+
+// hasValues reports whether req has an address and attributes wherever a counter has them.
+func hasValues(req *limit.Request, others map[string]string) bool {
+	variant := withValues(*req, others)
+	return variant.IP.IsValid() == req.IP.IsValid() && len(variant.Attributes) == len(req.Attributes)
+}
+
+// withDeniedValues completes the requests of a client with the account, the address and the attributes by which it was
+// last denied, and searches for their counters. A reset must not use the result, because those counters belong to others too.
+func (v *View) withDeniedValues(ctx context.Context, set *rules.Set, names []limit.Request, f *findings) []limit.Request {
+	if names[0].Key == "" {
+		return names
+	}
+	names = slices.Clone(names)
+	var q search.Query
+	for _, d := range f.denials {
+		c, ok := rules.ParseCounter(d.Counter)
+		isOver := v.cfg.Now().Sub(time.Unix(0, d.Until)) > denialGrace
+		if !ok || c.Client != "" || c.Account == "" && isOver {
+			continue
+		}
+		for i := range names {
+			if completeFrom(set, &names[i], &c) {
+				q.Add(new(search.QueryFor(&c)))
+			}
+		}
+	}
+	v.search(ctx, f, &q)
+	return names
+}
+
+// completeFrom gives req the values of a counter that it lacks, and reports whether it has done so. Of an account's
+// counter, it takes only the account, so that the account's counters for other models remain visible.
+func completeFrom(set *rules.Set, req *limit.Request, c *rules.Counted) bool {
+	if c.Account != "" {
+		if set.AccountOf(req) != "" {
+			return false
+		}
+		*req = withAttribute(*req, limit.AccountAttribute, c.Account)
+		return true
+	}
+	if !agrees(req, c.Others) {
+		return false
+	}
+	*req = withValues(*req, c.Others)
+	return true
+}
+
+// requestsOf returns the requests of the customer of req that may lead to a counter.
+func (c *foundCounter) requestsOf(req limit.Request) []limit.Request {
+	if c.Account != "" {
+		req = withAttribute(req, limit.AccountAttribute, c.Account)
+	}
+	return routeVariants(req, c.Others)
+}
+
+// needsValues reports whether only a request with the counter's other values leads to the counter.
+func (c *foundCounter) needsValues() bool {
+	return len(c.Others) > 0 || c.Client != "" && c.Account != ""
+}
+
+// bounded leaves out the counters that are too many to show. Those without usage go first.
+func (f *findings) bounded(counters []foundCounter) (kept []foundCounter) {
+	variants := 0
+	for _, used := range []bool{true, false} {
+		for _, c := range counters {
+			if c.used != used {
+				continue
+			}
+			if c.needsValues() || c.isInCode() {
+				variants++
+			}
+			switch {
+			case variants <= maxShownVariants || !c.needsValues() && !c.isInCode():
+				kept = append(kept, c)
+			case used:
+				f.missed = search.ErrTooMany
+			}
+		}
+	}
+	return kept
+}
+
+// isIncomplete reports whether counters may be missing.
+func (f *findings) isIncomplete() bool { return f != nil && f.missed != nil }
+
+// resetError returns the error of a reset whose search was cut short, or nil.
+func (f *findings) resetError() error {
+	if !f.isIncomplete() {
+		return nil
+	}
+	return front.NewProblem(http.StatusServiceUnavailable, "",
+		"some of the customer's counters may not have been reset; it is safe to retry: "+f.missed.Error())
+}
+
+// isInCode reports whether the counter is that of a limit that callers send.
+func (c *foundCounter) isInCode() bool { return c.Tier == limit.CallerTier }
+
+// codeLimits returns the limits in code among the counters, with the numbers that last applied.
+func codeLimits(set *rules.Set, counters []foundCounter) (limits []rules.Winner) {
+	for _, c := range counters {
+		if !c.isInCode() || c.IsBackstop() {
+			continue
+		}
+		rule, err := limit.NewRule(c.last.Spec)
+		if err != nil {
+			continue
+		}
+		rule.Tier = limit.CallerTier
+		rule.Name = c.Name
+		limits = append(limits, rules.Winner{Rule: rule, Counter: c.Counter})
+	}
+	sorting.Stable(limits, func(a, b rules.Winner) int { return cmp.Compare(a.Rule.Name, b.Rule.Name) })
+	return limits
+}

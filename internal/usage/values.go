@@ -1,0 +1,136 @@
+package usage
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/search"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// Some customers are only a value in their requests: an attribute such as an organization, or a value in a descriptor
+// of Envoy. They have counters, but no key, plan or ban.
+
+// isValue reports whether a subject is such a customer.
+func isValue(subject status.Subject) bool {
+	return subject.Kind == status.AttributeSubject || subject.Kind == status.DescriptorSubject
+}
+
+// valueRows returns the rows of a value's counters.
+func (v *View) valueRows(ctx context.Context, set *rules.Set, subject status.Subject, f *findings) ([]row, error) {
+	if err := v.cfg.Failed(); err != nil {
+		return nil, err
+	}
+	if subject.Name == "" || len(subject.Name) > limit.MaxKeyBytes {
+		return nil, &limit.InputError{Field: "subject", Problem: fmt.Sprintf("must have a name of 1 to %d bytes", limit.MaxKeyBytes)}
+	}
+	if subject.Kind == status.DescriptorSubject {
+		return v.descriptorRows(ctx, set, subject.Name, f)
+	}
+	return v.attributeRows(ctx, set, subject.Name, f)
+}
+
+// attributeRows returns the rows of the counters that count by an attribute, written like org=acme, and by neither
+// client nor account.
+func (v *View) attributeRows(ctx context.Context, set *rules.Set, text string, f *findings) ([]row, error) {
+	name, value, ok := strings.Cut(text, "=")
+	if !ok {
+		return nil, &limit.InputError{Field: "subject", Problem: fmt.Sprintf("%.64q is not an attribute; write it like org=acme", text)}
+	}
+	v.search(ctx, f, &search.Query{Attributes: []string{value}})
+	counters := slices.DeleteFunc(slices.Clone(f.counters), func(c foundCounter) bool {
+		return c.Client != "" || c.Account != "" || value == "" || c.Others[byAttribute+name] != value
+	})
+	req := withAttribute(limit.Request{Key: absentKey}, name, value)
+	var found limitSet
+	counters = f.bounded(counters)
+	found.addCounters(set, req, counters, v.matchAllRoutes)
+	limits := slices.DeleteFunc(found.limits, func(l tierLimit) bool {
+		return !slices.ContainsFunc(counters, func(c foundCounter) bool { return bytes.Equal(c.Counter, l.Counter) })
+	})
+	rows, err := v.readLimits(ctx, limits)
+	return onePerLimit(rows), err
+}
+
+// attributesWith returns the attributes that have counters of their own for a value.
+func (f *findings) attributesWith(value string) (subjects []status.Subject) {
+	for _, c := range f.counters {
+		for label, counted := range c.Others {
+			name, isAttribute := strings.CutPrefix(label, byAttribute)
+			if isAttribute && counted == value && c.Client == "" && c.Account == "" {
+				subjects = appendNew(subjects, status.Subject{Kind: status.AttributeSubject, Name: name + "=" + value})
+			}
+		}
+	}
+	slices.SortFunc(subjects, func(a, b status.Subject) int { return strings.Compare(a.Name, b.Name) })
+	return subjects
+}
+
+// lookUpValue is lookUp for a value.
+func (v *View) lookUpValue(ctx context.Context, set *rules.Set, subject status.Subject, f *findings) (status.Lookup, error) {
+	rows, err := v.valueRows(ctx, set, subject, f)
+	if err != nil {
+		return status.Lookup{}, err
+	}
+	found := status.Lookup{Time: reportedTime(v.cfg.Now()), Subject: subject, Key: subject.Name, State: status.CustomerAllowed}
+	for i := range rows {
+		r := &rows[i]
+		l := v.clientLimit(r, new(rules.Explanation))
+		l.Subject = subject
+		found.Limits = append(found.Limits, l)
+		found.ListedAs = appendNew(found.ListedAs, l.ListedAs)
+		found.Known = found.Known || !r.unanswered
+		found.Incomplete = found.Incomplete || r.isIncomplete()
+		if !r.denies() {
+			continue
+		}
+		found.Reasons = append(found.Reasons, limitReason(r, &l))
+		if deniesAll(r, rows) {
+			found.State = status.CustomerDenied
+		} else if found.State == status.CustomerAllowed {
+			found.State = status.CustomerPartlyDenied
+		}
+	}
+	found.Incomplete = found.Incomplete || f.missed != nil
+	v.addActions(&found, set, rows)
+	return found, nil
+}
+
+// deniesAll reports whether a row that denies some requests of a value is known to deny all of them.
+func deniesAll(r *row, rows []row) bool {
+	if r.envoy == nil {
+		return r.Tier == "" && len(valuesOf(r.winner.Counter).others) == 1
+	}
+	isAlternative := func(other row) bool { return other.envoy.isAlternativeTo(r.envoy) && !other.denies() }
+	return !r.envoy.isQuota && !slices.ContainsFunc(rows, isAlternative)
+}
+
+// valueTargets is findTargets for a value.
+func (v *View) valueTargets(ctx context.Context, set *rules.Set, asked *status.ResetRequest) (resetTargets, error) {
+	f := &findings{patience: resetSearchTime}
+	rows, err := v.valueRows(ctx, set, asked.Subject, f)
+	if err != nil {
+		return resetTargets{}, err
+	}
+	rows = slices.DeleteFunc(rows, func(r row) bool { return !resettable(r.winner.Rule) || !r.isSelectedBy(asked) })
+	if hasSeveralDescriptors(rows) {
+		return resetTargets{}, &limit.InputError{Field: "by", Problem: "is missing; the value occurs in several descriptors, so name one of them"}
+	}
+	return resetTargets{active: rows, missed: f.resetError()}, nil
+}
+
+// isSelectedBy reports whether the row has the rule, the tier and the values that a reset names.
+func (r *row) isSelectedBy(asked *status.ResetRequest) bool {
+	others := r.others()
+	for label, value := range asked.By {
+		if others[label] != value {
+			return false
+		}
+	}
+	return (asked.Rule == "" || asked.Rule == r.name()) && (asked.Tier == "" || asked.Tier == r.Tier)
+}
