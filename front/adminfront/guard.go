@@ -210,11 +210,12 @@ func authorization(r *http.Request, scheme string) string {
 }
 
 func unauthorized(r *http.Request) error {
-	if authorization(r, "Basic") != "" && isFromBrowser(r) { // after a 401, the browser would forget the proxy's password
+	hasPassword := authorization(r, "Basic") != ""
+	if hasPassword && isFromBrowser(r) { // after a 401, the browser would forget the proxy's password
 		return front.NewProblem(http.StatusForbidden, tokenHeader, tokenHeader+": must be a token from this node's --admin-token-file")
 	}
 	header, want := "Authorization", "Bearer followed by a token"
-	if len(r.Header[tokenHeader]) > 0 {
+	if hasPassword || len(r.Header[tokenHeader]) > 0 {
 		header, want = tokenHeader, "a token"
 	}
 	challenge := `Bearer realm="ringlimit admin"`
