@@ -103,7 +103,7 @@ func TestCallerLimitsInMetricsAndStatus(t *testing.T) {
 			check(t, nodes[0], limit.Request{Key: "alice", Cost: 5, Limit: own})
 		}
 		families, err := registry.Gather()
-		if text := fmt.Sprint(families); err != nil || strings.Contains(text, "mine") || !strings.Contains(text, "(caller)/*") {
+		if text := fmt.Sprint(families); err != nil || strings.Contains(text, "(caller)/mine") || !strings.Contains(text, "mine") || !strings.Contains(text, "(caller)/*") {
 			t.Errorf("%v: %s", err, text)
 		}
 		refused := nodes[1].Status(t.Context()).Refused

@@ -17,6 +17,7 @@ type checks struct {
 	borrows bool
 	series  *counterVec
 	settled *counterVec
+	callers callerLimits
 	rules   atomic.Pointer[ruleCounts]          // in force
 	label   atomic.Pointer[func(string) string] // see SetRuleLabel
 }
@@ -73,6 +74,9 @@ func (c *checks) count(v *limit.Verdict, stripe int) {
 		at.Store(series)
 	}
 	series.inc(stripe)
+	if v.Rule.Tier == limit.CallerTier {
+		c.callers.of(v.Rule.Name)[outcome].inc(stripe)
+	}
 	if v.Near() {
 		series.by[stripe%stripes].near.Add(1)
 	}

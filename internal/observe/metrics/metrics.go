@@ -100,7 +100,7 @@ func counterBy(label string, values []string, name, help string) *prometheus.Cou
 // Collectors lists what a registerer gets.
 func (m *Metrics) Collectors() []prometheus.Collector {
 	return slices.Concat([]prometheus.Collector{
-		m.series, nearLimit{m.series}, m.duration, m.failures, m.fallback, m.mismatches, m.changes, m.handoffs, m.handoff, m.fences, m.unauthorized, m.unidentified, m.resets,
+		m.series, nearLimit{m.series}, &m.callers, m.duration, m.failures, m.fallback, m.mismatches, m.changes, m.handoffs, m.handoff, m.fences, m.unauthorized, m.unidentified, m.resets,
 		holds{m.ends, m.node.Holds, m.node.Counters}, m.settled, m.ends.lost,
 	}, m.disk.collectors(), m.node.collectors())
 }

@@ -1,0 +1,77 @@
+package metrics
+
+import (
+	"maps"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+const (
+	// maxLimitNames is how many limits in code have series of their own. Callers choose the names, so there must be a bound.
+	maxLimitNames = 100
+	// otherLimits is the label of all further limits.
+	otherLimits = "*"
+)
+
+var callerLimitsDesc = prometheus.NewDesc("ringlimit_caller_limit_checks_total",
+	"Number of checks of limits in code, by the limit's name. The verdict label is allowed or denied. The first 100 names that the node sees after its start have series of their own, and all further names share the label *.",
+	[]string{"limit", "verdict"}, nil)
+
+// limitCounts counts the checks of one limit by their verdicts.
+type limitCounts [verdicts]counter
+
+// callerLimits counts the checks of the limits that callers send, by name. The zero value is ready to use.
+type callerLimits struct {
+	adding sync.Mutex
+	byName atomic.Pointer[map[string]*limitCounts] // replaced as a whole, so that checks take no lock
+}
+
+func (c *callerLimits) current() map[string]*limitCounts {
+	if byName := c.byName.Load(); byName != nil {
+		return *byName
+	}
+	return nil
+}
+
+// find returns the counts for a name, or nil if they have yet to be added.
+func (c *callerLimits) find(name string) *limitCounts {
+	byName := c.current()
+	counts := byName[name]
+	if counts == nil && len(byName) > maxLimitNames {
+		return byName[otherLimits]
+	}
+	return counts
+}
+
+// of finds or adds the counts for a name.
+func (c *callerLimits) of(name string) *limitCounts {
+	if counts := c.find(name); counts != nil {
+		return counts
+	}
+	c.adding.Lock()
+	defer c.adding.Unlock()
+	if counts := c.find(name); counts != nil {
+		return counts
+	}
+	byName := map[string]*limitCounts{otherLimits: new(limitCounts)}
+	maps.Copy(byName, c.current())
+	if name != otherLimits {
+		byName[strings.Clone(name)] = new(limitCounts) // the name may be part of a large message
+	}
+	c.byName.Store(&byName)
+	return byName[name]
+}
+
+// Describe implements prometheus.Collector.
+func (c *callerLimits) Describe(to chan<- *prometheus.Desc) { to <- callerLimitsDesc }
+
+// Collect implements prometheus.Collector.
+func (c *callerLimits) Collect(to chan<- prometheus.Metric) {
+	for name, counts := range c.current() {
+		to <- prometheus.MustNewConstMetric(callerLimitsDesc, prometheus.CounterValue, float64(counts[allowed].sum()), name, "allowed")
+		to <- prometheus.MustNewConstMetric(callerLimitsDesc, prometheus.CounterValue, float64(counts[denied].sum()), name, "denied")
+	}
+}
