@@ -1654,7 +1654,7 @@ paths:
     get:
       operationId: getHistory
       tags: [Cluster]
-      summary: List the last 100 rule changes
+      summary: List the latest rule changes and resets
       security: [{}, {adminToken: []}]
       responses:
         '200':
@@ -4430,11 +4430,11 @@ components:
               type: array
               items: {$ref: '#/components/schemas/Departure'}
             history:
-              description: The last 100 rule changes, newest first.
+              description: The latest rule changes, newest first.
               type: array
               items: {$ref: '#/components/schemas/Change'}
             resets:
-              description: The last 100 resets through the admin API, newest first.
+              description: The latest resets through the admin API, newest first.
               type: array
               items: {$ref: '#/components/schemas/Change'}
 
@@ -4444,11 +4444,11 @@ components:
       required: [history]
       properties:
         history:
-          description: The last 100 rule changes, newest first.
+          description: The latest rule changes, newest first.
           type: array
           items: {$ref: '#/components/schemas/Change'}
         resets:
-          description: The last 100 resets through the admin API, newest first.
+          description: The latest resets through the admin API, newest first.
           type: array
           items: {$ref: '#/components/schemas/Change'}
 
@@ -4802,6 +4802,10 @@ components:
         node:
           description: The node on which the change was made.
           type: string
+        sentence:
+          description: Who did what, as text for people. Times in it are in RFC 3339 and UTC.
+          type: string
+          examples: ['ann banned the key mallory until 2027-01-02T10:00:00Z: scraping']
         by:
           description: The admin token or certificate that made the change, and the caller's address.
           type: string

@@ -218,8 +218,11 @@ type Change struct {
 	Version uint64    `json:"version"`
 	Node    string    `json:"node"`  // where the change was made
 	Lines   []string  `json:"lines"` // like "tier/free: charges.limit: 100 -> 200"
+	// Sentence says who did what, such as "ann banned the key mallory until 2027-01-02T10:00:00Z: scraping". Times in
+	// it are in UTC. It is empty if the collecting node runs version 0.5.0 or earlier.
+	Sentence string `json:"sentence,omitempty"`
 	// By names the admin token or certificate and its address, such as "ann at 10.0.0.7:5555". It is empty if the
-	// change was not made through the admin API, or if Node has stopped since.
+	// change was not made through the admin API, or if Node crashed right after it.
 	By       string    `json:"by,omitempty"`
 	Subjects []Subject `json:"subjects,omitempty"` // the customers that Lines name
 }

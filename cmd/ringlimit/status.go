@@ -154,8 +154,8 @@ func (c *command) rulesHistory() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history",
 		Short: "List recent rule changes",
-		Long: `List the last 100 rule changes and the last 100 resets through the admin API, with the token
-that made each. They are collected from all running nodes.`,
+		Long: `List recent rule changes, and the resets through the admin API, with the token that made each.
+The history has up to 300 items, and survives restarts.`,
 		Example: "  ringlimit rules history",
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -170,7 +170,7 @@ that made each. They are collected from all running nodes.`,
 // printHistory prints the changes in their order, with the resets between them. Both lists have the newest first.
 func printHistory(w io.Writer, changes, resets []status.Change) {
 	if len(changes)+len(resets) == 0 {
-		fmt.Fprintln(w, "no changes since the nodes started")
+		fmt.Fprintln(w, "no changes have been recorded")
 	}
 	for len(changes)+len(resets) > 0 {
 		next := &changes
@@ -183,11 +183,16 @@ func printHistory(w io.Writer, changes, resets []status.Change) {
 }
 
 func printChange(w io.Writer, c *status.Change) {
+	when := c.Time.Local().Format(time.RFC3339)
 	what := "reset"
 	if c.Version > 0 {
 		what = fmt.Sprintf("version %d, changed", c.Version)
 	}
-	fmt.Fprintf(w, "%s  %s on %s\n", c.Time.Local().Format(time.RFC3339), what, printable(c.Node))
+	if c.Sentence == "" { // the node runs version 0.5.0
+		fmt.Fprintf(w, "%s  %s on %s\n", when, what, printable(c.Node))
+	} else {
+		fmt.Fprintf(w, "%s  %s\n  %s on %s\n", when, printable(c.Sentence), what, printable(c.Node))
+	}
 	for _, line := range c.Lines {
 		fmt.Fprintln(w, " ", printable(line))
 	}

@@ -16,7 +16,7 @@ import (
 const maxReport = 32 << 20
 
 // Report implements the peer protocol.
-func (s *Server) Report(ctx context.Context, _ *peerpb.ReportRequest) (*peerpb.ReportResponse, error) {
+func (s *Server) Report(ctx context.Context, req *peerpb.ReportRequest) (*peerpb.ReportResponse, error) {
 	if _, err := s.admit(ctx); err != nil {
 		return nil, err
 	}
@@ -26,6 +26,11 @@ func (s *Server) Report(ctx context.Context, _ *peerpb.ReportRequest) (*peerpb.R
 	if s.cfg.Report == nil {
 		return nil, status.Error(codes.Unimplemented, "this node does not serve reports")
 	}
+	if len(req.History) > 0 && s.cfg.MergeHistory != nil {
+		if err := s.cfg.MergeHistory(req.History); err != nil {
+			return nil, status.Error(codes.InvalidArgument, "history: "+err.Error())
+		}
+	}
 	report, err := s.cfg.Report()
 	return &peerpb.ReportResponse{Json: report}, err
 }
@@ -33,9 +38,15 @@ func (s *Server) Report(ctx context.Context, _ *peerpb.ReportRequest) (*peerpb.R
 // Report asks a member for its report, on a connection of its own. The error is errors.ErrUnsupported if the
 // member serves no reports.
 func (p *Pool) Report(ctx context.Context, m membership.Member) ([]byte, error) {
+	return p.ExchangeHistory(ctx, m, nil)
+}
+
+// ExchangeHistory is like [Pool.Report], but first gives the member this node's history of changes. The report has
+// the member's history.
+func (p *Pool) ExchangeHistory(ctx context.Context, m membership.Member, history []byte) ([]byte, error) {
 	var r *peerpb.ReportResponse
 	err := p.once(ctx, m, func(ctx context.Context, cc *grpc.ClientConn) (err error) {
-		r, err = peerpb.NewPeerClient(cc).Report(ctx, &peerpb.ReportRequest{}, grpc.MaxCallRecvMsgSize(maxReport))
+		r, err = peerpb.NewPeerClient(cc).Report(ctx, &peerpb.ReportRequest{History: history}, grpc.MaxCallRecvMsgSize(maxReport))
 		return err
 	})
 	switch status.Code(err) {

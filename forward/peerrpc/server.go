@@ -43,7 +43,7 @@ type Decider interface {
 	NotMine() error
 }
 
-// ServerConfig is what a Server needs. All fields but Boot, Lender, Borrow, Part, Forget, RecentResets, Flush, Restore, Counters, Holds, Rules, StoreRules, List, Reach, Report and those of TLS are required.
+// ServerConfig is what a Server needs. All fields but Boot, Lender, Borrow, Part, Forget, RecentResets, Flush, Restore, Counters, Holds, Rules, StoreRules, List, Reach, Report, MergeHistory and those of TLS are required.
 type ServerConfig struct {
 	Self    membership.NodeID
 	Boot    membership.BootID       // 0: calls that are meant for any process with this name are accepted
@@ -88,6 +88,8 @@ type ServerConfig struct {
 	Reach func(ctx context.Context, from membership.NodeID, boot membership.BootID) error
 	// Report says how this node is. Nil: it does not.
 	Report func() ([]byte, error)
+	// MergeHistory takes the history that a member sends with [Pool.ExchangeHistory]. Nil: it is ignored.
+	MergeHistory func(history []byte) error
 	// TLS is taken beside plain text. Nil: plain text only.
 	TLS *tls.Config
 	// RequireTLS refuses plain text.

@@ -46,7 +46,7 @@ func newView(n *Node) *usage.View {
 		ReceiptOf:    func(counter []byte) []byte { return n.table.ReceiptName(n.place.ID(counter)) },
 		Forget:       n.forgetEverywhere,
 		ResetRegions: n.regions.Reset,
-		NoteReset:    n.recorder.NoteReset,
+		NoteReset:    n.noteReset,
 		Metrics:      n.metrics,
 		Logger:       n.cfg.Logger,
 	}

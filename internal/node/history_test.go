@@ -68,15 +68,15 @@ type counter struct {
 	givesBack bool
 }
 
-// history is what each counter was asked, and what it answered.
-type history struct {
+// A chargeLog is what each counter was asked, and what it answered.
+type chargeLog struct {
 	clock atomic.Int64 // orders calls and returns: a bubble's clock stands still meanwhile
 
 	mu   sync.Mutex
 	asks map[counter][]porcupine.Operation
 }
 
-func (h *history) record(client int, at counter, c charge, ask func() answer) answer {
+func (h *chargeLog) record(client int, at counter, c charge, ask func() answer) answer {
 	op := porcupine.Operation{ClientId: client, Input: c, Call: h.clock.Add(1)}
 	a := ask()
 	h.note(at, op, a)
@@ -84,7 +84,7 @@ func (h *history) record(client int, at counter, c charge, ask func() answer) an
 }
 
 // note ends an operation.
-func (h *history) note(at counter, op porcupine.Operation, a answer) {
+func (h *chargeLog) note(at counter, op porcupine.Operation, a answer) {
 	op.Output, op.Return = a, h.clock.Add(1)
 	if !a.decided {
 		op.Return = math.MaxInt64 // it may be counted whenever it arrives
@@ -95,7 +95,7 @@ func (h *history) note(at counter, op porcupine.Operation, a answer) {
 }
 
 // judge fails the test for counters whose history no order explains.
-func (h *history) judge(t *testing.T) {
+func (h *chargeLog) judge(t *testing.T) {
 	t.Helper()
 	failed := 0
 	for at, ops := range h.asks {
@@ -163,7 +163,7 @@ func TestOneCounter(t *testing.T) {
 			{charge{cost: 1}, took(8), 60}}, ok},
 		"undecided, counted twice": {[]ask{{charge{cost: 9}, answer{}, 0}, {charge{cost: 1}, took(1), 20}}, illegal},
 	} {
-		h := history{asks: map[counter][]porcupine.Operation{}}
+		h := chargeLog{asks: map[counter][]porcupine.Operation{}}
 		for _, ask := range test.asks {
 			h.clock.Store(ask.called)
 			h.record(0, counter{}, ask.c, func() answer { h.clock.Add(9); return ask.a })

@@ -92,6 +92,7 @@ func (n *Node) shutDown(ctx context.Context) error {
 	n.Fail(forward.ErrLeft) // nobody would report what on_failure allowed from here on
 	n.router.AwaitAnswers()
 	n.holds.Leave(context.WithoutCancel(ctx)) // the drain may have used up ctx
+	n.historyKeeper.HandOff(context.WithoutCancel(ctx))
 
 	writing, cancel := atLeast(ctx, leaveTime)
 	defer cancel()

@@ -89,7 +89,7 @@ func (e *entrances) leave(t *testing.T, i int) {
 // there is one more in each tier. One that gives back takes two at a time: of
 // those a node remembers no denial, which would lawfully outlive a refund
 // elsewhere.
-func (h *history) client(ctx context.Context, id int, gateways *entrances, givesBack bool) {
+func (h *chargeLog) client(ctx context.Context, id int, gateways *entrances, givesBack bool) {
 	held := map[counter]int{}
 	name, cost := "kept", int64(1)
 	if givesBack {
@@ -114,7 +114,7 @@ func (h *history) client(ctx context.Context, id int, gateways *entrances, gives
 
 // batches is client for one who charges several counters at once, some of them twice,
 // and gives nothing back.
-func (h *history) batches(ctx context.Context, id int, gateways *entrances) {
+func (h *chargeLog) batches(ctx context.Context, id int, gateways *entrances) {
 	for began := time.Now(); ctx.Err() == nil; {
 		asked := make([]counter, 1+rand.IntN(8))
 		reqs := make([]limit.Request, len(asked))
@@ -160,7 +160,7 @@ func TestLinearizable(t *testing.T) {
 				longtest.Skip(t)
 			}
 			t.Parallel()
-			h := history{asks: map[counter][]porcupine.Operation{}}
+			h := chargeLog{asks: map[counter][]porcupine.Operation{}}
 			bubble.Test(t, func(t *testing.T) { h.write(t, params, moves) })
 			h.judge(t) // outside, where its time limit is real
 			h.demand(t)
@@ -169,7 +169,7 @@ func TestLinearizable(t *testing.T) {
 }
 
 // write runs clients of a cluster of three, for a while or until it has moved.
-func (h *history) write(t *testing.T, params ring.Params, moves bool) {
+func (h *chargeLog) write(t *testing.T, params ring.Params, moves bool) {
 	m, set := newMemoryWithRing(params), parseRules(t, frozenRules)
 	gateways := &entrances{}
 	for _, n := range cluster(t, m, 3, set) {
@@ -222,7 +222,7 @@ func index(n *entrance) (i int) {
 
 // demand is what makes the law worth something: counters were used up, and an
 // owner decided, however the cluster changed.
-func (h *history) demand(t *testing.T) {
+func (h *chargeLog) demand(t *testing.T) {
 	t.Helper()
 	var admitted, denied, undecided int
 	for _, ops := range h.asks {

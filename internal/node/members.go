@@ -52,6 +52,7 @@ func (n *Node) adopt(v membership.View) {
 	n.showMembers()
 	n.pool.Prune()
 	n.rules.MembersChanged()
+	n.historyKeeper.MembersChanged()
 	n.logNames()
 	signal(n.listOutdated)
 	signal(n.joiner.changed)

@@ -18,6 +18,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/files/hungdisk"
+	"github.com/ringlimit/ringlimit/internal/history"
 	"github.com/ringlimit/ringlimit/internal/holds"
 	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/internal/node/budget"
@@ -98,6 +99,9 @@ type Node struct {
 	listUnsaved   bool                            // the last write of the list failed; guarded by listing
 	listFinal     bool                            // other nodes have taken over, so the list no longer changes; guarded by listing
 	listOutdated  chan struct{}                   // signals that the list may have to change
+
+	history       *history.Log
+	historyKeeper *history.Keeper
 
 	learning    sync.Mutex // held to change the naming key
 	toldOfNames string     // see logNames

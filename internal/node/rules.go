@@ -64,6 +64,7 @@ func (n *Node) newRules() *live.Rules {
 		Now:        time.Now,
 		Announce:   n.announceRules,
 		Prepare:    (&preparer{node: n, set: new(rules.Set)}).prepare,
+		History:    n.history,
 		Logger:     n.cfg.Logger,
 	})
 }

@@ -110,6 +110,7 @@ func newNode(cfg Config) (*Node, error) {
 	}
 	n.place = owner.NewPlace(owner.Seed(cmp.Or(n.birth.Load().Seed, n.secrets.birth.Seed)))
 	n.namer = n.newNamer()
+	n.openHistory()
 	n.rules = n.newRules()
 	bytes := cfg.budget()
 	n.alarm = newMemoryAlarm(&n.cfg)
@@ -318,6 +319,8 @@ func (n *Node) newServer() *peerrpc.Server {
 		Partition:  n.nobody.Partition, // the same in every ring
 		Now:        n.clock.Now,
 		Logger:     n.cfg.Logger,
+
+		MergeHistory: n.mergeHistory,
 	})
 }
 
@@ -379,6 +382,7 @@ func (n *Node) run() {
 	files := &rememberer{node: n, savedBirth: *n.birth.Load()}
 	n.background.Go(func() { files.run(ctx) })
 	n.background.Go(func() { n.runRecorder(ctx) })
+	n.background.Go(func() { n.historyKeeper.Run(ctx) })
 	n.background.Go(func() { n.losses.run(ctx, n) })
 	if n.cfg.LogQuotas != 0 {
 		n.background.Go(func() { n.LogQuotaEvents(ctx, n.table, n.cfg.Logger) })

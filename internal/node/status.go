@@ -53,6 +53,10 @@ func (n *Node) reportOf(ctx context.Context, m membership.Member) (*watch.Report
 	if err != nil {
 		return nil, err
 	}
+	return parseReport(data)
+}
+
+func parseReport(data []byte) (*watch.Report, error) {
 	r := new(watch.Report)
 	if err := json.Unmarshal(data, r); err != nil {
 		return nil, fmt.Errorf("cannot read its report: %w", err)
@@ -72,7 +76,7 @@ func (n *Node) statusWarnings() []string {
 func (n *Node) report() *watch.Report {
 	r := n.recorder.Report()
 	counters, partitions := n.table.Stats(), n.driver.Stats()
-	r.History = n.rules.Store().History()
+	r.History = watch.NewHistory(n.history.Items(), n.id())
 	r.Listing = n.losses.report(n)
 	r.Health = status.Health{
 		Started:     time.Unix(0, int64(n.cfg.Boot)),

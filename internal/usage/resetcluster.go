@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/base/author"
+	"github.com/ringlimit/ringlimit/internal/history"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // Cluster has the parts of a node that a reset needs beside the owners of its counters.
@@ -19,7 +19,7 @@ type Cluster struct {
 	// ResetRegions resets the counters in the other regions. It returns the regions that did not confirm it.
 	ResetRegions func(context.Context, []limit.Charge) (unreached []string)
 	// NoteReset adds a reset to the history.
-	NoteReset func(status.Change)
+	NoteReset func(history.Item)
 
 	Metrics interface {
 		Reset(error)

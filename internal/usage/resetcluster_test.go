@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/base/author"
+	"github.com/ringlimit/ringlimit/internal/history"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -58,7 +59,7 @@ func (w *world) joinCluster() *fakeCluster {
 				c.steps = append(c.steps, fmt.Sprint("tell the regions of ", len(counters)))
 				return c.silentRegions
 			},
-			NoteReset: func(change status.Change) { c.history = append(c.history, change) },
+			NoteReset: func(item history.Item) { c.history = append(c.history, item.Shown()) },
 			Metrics:   c,
 			Logger:    lineLogger(&c.log),
 		}
@@ -169,10 +170,26 @@ func TestHistoryOfResets(t *testing.T) {
 	reset(byAnn, "")
 	reset(byAnn, "all")
 	want := []status.Change{
-		{By: "ann", Lines: append(slices.Repeat([]string{`reset r of "alice"`}, 20), "… and more"), Subjects: []status.Subject{key("alice")}},
-		{By: "ann", Lines: []string{`reset all of "everyone"`}},
+		{Sentence: "ann reset the limit r of the key alice", By: "ann", Lines: append(slices.Repeat([]string{`reset r of "alice"`}, 20), "… and more"), Subjects: []status.Subject{key("alice")}},
+		{Sentence: "ann reset the limit all of everyone", By: "ann", Lines: []string{`reset all of "everyone"`}},
 	}
 	if !reflect.DeepEqual(cluster.history, want) {
 		t.Errorf("got  %+v\nwant %+v", cluster.history, want)
+	}
+}
+
+// The history is written to disk, so it hashes even a key that its caller has not marked as a secret.
+func TestHistoryOfResetsHasNoPlainKey(t *testing.T) {
+	const file = "tiers: {default: [{name: r, by: [client, route], algorithm: fixed_window, limit: 5, window: day}]}"
+	for _, secret := range []bool{false, true} {
+		w := newWorld(t, rules.HashedNames, file)
+		cluster := w.joinCluster()
+		request := limit.Request{Key: "sk_live_1", Route: "/a", Secret: secret}
+		w.check(request)
+		_, err := w.Reset(author.With(t.Context(), "ann"), request, "")
+		w.must(err)
+		if got := fmt.Sprint(cluster.history); strings.Contains(got, "sk_live_1") || !strings.Contains(got, "of the key "+rules.HashedPrefix) {
+			t.Errorf("secret %v: the history is %s", secret, got)
+		}
 	}
 }

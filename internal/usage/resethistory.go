@@ -3,9 +3,11 @@ package usage
 import (
 	"context"
 	"fmt"
-	"slices"
+	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/author"
+	"github.com/ringlimit/ringlimit/internal/history"
+	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
 )
 
@@ -15,22 +17,64 @@ const maxResetLines = 20
 // noteReset puts a reset into the history, if it came through the admin API. Programs may reset a client after each
 // login, and would push the operators' resets out.
 func (v *View) noteReset(ctx context.Context, rows []row) {
-	reset := status.Change{By: author.Of(ctx)}
+	reset := history.Item{Change: status.Change{By: author.Of(ctx)}, Kind: history.Reset}
 	if reset.By == "" || v.cfg.Cluster == nil {
 		return
 	}
+	var limits, customers []string
 	for _, r := range clearedRows(rows) {
 		if len(reset.Lines) == maxResetLines {
 			reset.Lines = append(reset.Lines, "… and more")
 			break
 		}
-		client, subject := v.cfg.Privacy.ListedAs(r.winner.Counter)
-		reset.Lines = append(reset.Lines, fmt.Sprintf("reset %s of %q", r.winner.WrittenName(), client))
-		if subject.Name != "" && !slices.Contains(reset.Subjects, subject) {
-			reset.Subjects = append(reset.Subjects, subject)
+		client, subject := v.cfg.Privacy.inHistory(r.winner.Counter)
+		name := r.winner.WrittenName()
+		reset.Lines = append(reset.Lines, fmt.Sprintf("reset %s of %q", name, client))
+		limits = appendNew(limits, history.Name(name))
+		switch {
+		case subject.Name != "":
+			reset.Subjects = appendNew(reset.Subjects, subject)
+			customers = appendNew(customers, history.Customer(subject))
+		case client != "":
+			customers = appendNew(customers, history.Name(client))
 		}
 	}
 	if len(reset.Lines) > 0 {
+		reset.Action = resetAction(limits, customers)
 		v.cfg.Cluster.NoteReset(reset)
 	}
+}
+
+// resetAction returns a text such as "reset the limit monthly of the key alice".
+func resetAction(limits, customers []string) string {
+	action := "reset the limit " + limits[0]
+	if len(limits) > 1 {
+		action = "reset the limits " + strings.Join(limits, ", ")
+	}
+	if len(customers) == 0 {
+		return action
+	}
+	return action + " of " + strings.Join(customers, " and ")
+}
+
+// inHistory is like [Privacy.ListedAs], for the history, which is written to disk. With hashed names, a counter still
+// has the plain key if the caller did not mark it as a secret, so only the customer is named, and a key is hashed.
+func (p *Privacy) inHistory(counter []byte) (text string, subject status.Subject) {
+	text, subject = p.ListedAs(counter)
+	if p.Names != rules.HashedNames || text == "" {
+		return text, subject
+	}
+	hide := func(value string) string {
+		if strings.HasPrefix(value, rules.HashedPrefix) && !strings.Contains(value, ", ") {
+			return value
+		}
+		return p.Show(value)
+	}
+	switch {
+	case subject.Name == "":
+		return hide(text), subject
+	case subject.Kind == status.KeySubject:
+		subject.Name = hide(subject.Name)
+	}
+	return subject.Name, subject
 }

@@ -1,7 +1,7 @@
 package live
 
 // By returns write, changed so that the history names its author. Pass the result to [Rules.Commit], which runs one
-// write at a time. Only this node learns the author.
+// write at a time. The other nodes learn the author when they exchange their histories with this node.
 func (r *Rules) By(author string, write func() error) func() error {
 	return func() error {
 		r.store.setAuthor(author)
@@ -14,13 +14,32 @@ func (s *Store) setAuthor(author string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.history.author = author
-	s.history.authorNode = s.node
 }
 
 // authorOf returns the author of a change that is being made now. Changes of other nodes may arrive at the same time.
-func (h *history) authorOf(v Version) string {
-	if v.Node != h.authorNode {
+func (h *historian) authorOf(v Version) string {
+	if v.Node != h.node {
 		return ""
 	}
 	return h.author
+}
+
+// setReapplying tells the history whether the current write applies all of the configured rules again, as SIGHUP does.
+func (s *Store) setReapplying(reapplying bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.history.reapplying = reapplying
+}
+
+// sourceOf returns what has made a change that has no author, or "" if this node cannot tell.
+func (h *historian) sourceOf(v Version, hasFileRecords bool) string {
+	switch {
+	case v.Node != h.node:
+		return ""
+	case h.reapplying:
+		return "reapplying the rule file"
+	case hasFileRecords:
+		return "the rule file"
+	}
+	return "a program"
 }

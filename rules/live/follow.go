@@ -184,6 +184,8 @@ func (f *follower) apply(set *rules.Set) ([]rules.Change, error) {
 	defer f.warnOfChangesSince(f.store.Rules())
 	if newConfigured(set).equal(f.rules) {
 		f.done, f.settled = 0, attempt{} // brought anew
+		f.store.setReapplying(true)
+		defer f.store.setReapplying(false)
 		made, err := f.store.Apply(set, f.rules)
 		if f.isWaiting() {
 			f.refusals.setPending(err)

@@ -9,93 +9,123 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
+	"github.com/ringlimit/ringlimit/internal/history"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
 )
 
-// Bounds of a history. The log of the node at which a change was made has all of it.
+// Bounds of one item of the history. The log of the node at which a change was made has all of it.
 const (
-	mostChanges = 100
-	mostLines   = 20 // of one change
+	mostLines   = 20
 	longestLine = 300
 )
 
-// history is the latest changes that a store has seen, for people. It is in memory only.
-type history struct {
-	now     func() time.Time // nil: the node still catches up, and what comes is no news
-	changes []status.Change
+// historian describes the changes that a store sees, and adds them to the history.
+type historian struct {
+	log  *history.Log
+	node string
+	now  func() time.Time // nil: the node still catches up, and what comes is no news
 
-	author, authorNode string // of the write that is being made; see [Rules.By]
+	// These fields describe the write that this node is making.
+	author     string // see [Rules.By]
+	reapplying bool
 }
 
 // keepHistory has changes noted from now on.
 func (s *Store) keepHistory(now func() time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.history.node = s.node
 	s.history.now = now
 }
 
-// History lists the latest changes since this node has had the cluster's rules.
+// History lists the latest changes of the rules that this node knows of, oldest first.
 func (s *Store) History() []status.Change {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Clone(s.history.changes)
+	changes, _ := history.Show(s.history.log.Items())
+	slices.Reverse(changes)
+	return changes
 }
 
-func (h *history) note(changed []Entry, from, to *rules.Set) {
+func (h *historian) note(changed []Entry, from, to *rules.Set) {
 	if h.now == nil {
 		return
 	}
 	written := map[Version][]rules.EntityName{}
+	hasFileRecords := map[Version]bool{}
 	for _, e := range changed {
-		about, _ := recorded(e.Name)
-		if (isRules(e.Name) || isTable(about)) && e.Version.Count > 0 {
-			v := withoutDeletionDate(e.Version)
+		v := withoutDeletionDate(e.Version)
+		about, isFileRecord := recorded(e.Name)
+		if isFileRecord {
+			hasFileRecords[v] = true
+		}
+		if (isRules(e.Name) || isTable(about)) && v.Count > 0 {
 			written[v] = append(written[v], about)
 		}
 	}
+	now := h.now()
 	versions := sorting.Sorted(maps.Keys(written), Version.Compare)
-	for _, v := range versions[max(0, len(versions)-mostChanges):] {
-		change := status.Change{Time: h.now(), Version: v.Count, Node: v.Node, By: h.authorOf(v)}
-		describe(&change, written[v], from, to)
-		if len(change.Lines) > 0 {
-			h.changes = append(h.changes, change)
+	for _, v := range versions[max(0, len(versions)-history.MaxItems):] {
+		changes := firstChanges(written[v], from, to)
+		if len(changes) == 0 {
+			continue
 		}
+		item := comparison{from, to, now}.describe(changes)
+		item.Version, item.Node = v.Count, v.Node
+		item.By, item.Source = h.authorOf(v), h.sourceOf(v, hasFileRecords[v])
+		h.log.Add(item)
 	}
-	h.changes = slices.Delete(h.changes, 0, max(0, len(h.changes)-mostChanges))
 }
 
-// describe sets the lines and the subjects of a change. It begins with tiers, which concern most clients.
-func describe(change *status.Change, names []rules.EntityName, from, to *rules.Set) {
-	sorting.Sort(names, func(a, b rules.EntityName) int {
-		return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Name, b.Name))
-	})
+// firstChanges returns the changes of the named entities, but at most one more than an item has lines. It begins with
+// tiers, which concern most clients.
+func firstChanges(names []rules.EntityName, from, to *rules.Set) (changes []rules.Change) {
+	sorting.Sort(names, tiersFirst)
 	reported := map[rules.EntityKind]bool{} // a table sorts before the other entries of its list
 	for _, name := range names {
-		var changes []rules.Change
 		switch {
 		case isTable(name):
-			changes = longListChanges(name.Kind, from, to)
+			changes = append(changes, longListChanges(name.Kind, from, to)...)
 			reported[name.Kind] = true
 		case !reported[name.Kind]:
-			changes = rules.DiffOf(name, from, to)
+			changes = append(changes, rules.DiffOf(name, from, to)...)
 		}
-		for _, c := range changes {
-			if len(change.Lines) == mostLines {
-				change.Lines = append(change.Lines, "… and more")
-				return
-			}
-			line := c.String()
-			if start := fmt.Sprintf("%.*s", longestLine, line); start != line {
-				line = start + "…"
-			}
-			change.Lines = append(change.Lines, line)
-			subject := subjectOf(c.Entity, from, to)
-			if subject.Name != "" && !slices.Contains(change.Subjects, subject) {
-				change.Subjects = append(change.Subjects, subject)
-			}
+		if len(changes) > mostLines {
+			return to.ForLog(changes[:mostLines+1])
 		}
 	}
+	return to.ForLog(changes)
+}
+
+// A comparison has the rules before and after a change.
+type comparison struct {
+	from, to *rules.Set
+	now      time.Time
+}
+
+// describe returns the item for a result of firstChanges, without its version and author.
+func (c comparison) describe(changes []rules.Change) history.Item {
+	item := history.Item{Change: status.Change{Time: c.now}}
+	item.Kind, item.Action = c.summarize(changes)
+	for i, change := range changes {
+		if i == mostLines {
+			item.Lines = append(item.Lines, "… and more")
+			break
+		}
+		item.Lines = append(item.Lines, clip(change.String(), longestLine))
+		subject := subjectOf(change.Entity, c.from, c.to)
+		if subject.Name != "" && !slices.Contains(item.Subjects, subject) {
+			item.Subjects = append(item.Subjects, subject)
+		}
+	}
+	return item
+}
+
+// clip shortens a text to the given number of characters.
+func clip(text string, most int) string {
+	if start := fmt.Sprintf("%.*s", most, text); start != text {
+		return start + "…"
+	}
+	return text
 }
 
 // subjectOf returns the customer that an entity is about, or a Subject without a name.
@@ -111,6 +141,10 @@ func subjectOf(name rules.EntityName, from, to *rules.Set) status.Subject {
 		removed, _ := from.ListEntry(name)
 		about = cmp.Or(added, removed)
 	}
+	return subjectOfEntry(about)
+}
+
+func subjectOfEntry(about rules.ListEntry) status.Subject {
 	ip, err := netip.ParseAddr(cmp.Or(about.Client, about.IP))
 	switch {
 	case about.Client == "" && about.Account != "":

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/history"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -25,7 +26,56 @@ func TestHistoryHasTheLatestChanges(t *testing.T) {
 	for limit := 2; limit <= 150; limit++ {
 		write(limit)
 	}
-	if h := s.History(); len(h) != mostChanges || fmt.Sprint(h[mostChanges-1].Lines) != "[tier/free: all.limit: 149 -> 150]" {
+	if h := s.History(); len(h) != history.MaxPerQuota || fmt.Sprint(h[history.MaxPerQuota-1].Lines) != "[tier/free: all.limit: 149 -> 150]" {
 		t.Errorf("%v", h)
+	}
+}
+
+func TestSentencesOfTheHistory(t *testing.T) {
+	s := NewStore("a")
+	s.keepHistory(time.Now)
+	s.setAuthor("ann at 10.0.0.7:5555")
+	tier := func(limit int) string {
+		return fmt.Sprintf(`{"name":"all","algorithm":"fixed_window","limit":%d,"window_s":60}`, limit)
+	}
+	for _, step := range []struct {
+		kind             rules.EntityKind
+		name, body, want string
+	}{
+		{rules.TierEntity, "free", tier(5), "ann added the tier free"},
+		{rules.TierEntity, "paid", tier(50), "ann added the tier paid"},
+		{rules.TierEntity, "free", tier(7), "ann changed all.limit of the tier free from 5 to 7"},
+		{rules.ClientEntity, "bob", `{"tier":"free"}`, "ann added an entry for the key bob: tier free"},
+		{rules.ClientEntity, "bob", `{"tier":"paid"}`, "ann moved the key bob from the tier free to the tier paid"},
+		{rules.ClientEntity, "bob", `{"tier":"paid","overrides":{"all":{"limit":90,"until":"2099-01-02T10:00:00Z"}}}`,
+			"ann set overrides.all.limit of the key bob to 90 (and 1 more change)"},
+		{rules.ClientEntity, "bob", "", "ann deleted the entry of the key bob"},
+		{rules.BlockedEntity, "client=mallory", `{"until":"2099-01-02T12:00:00+02:00","reason":"scraping"}`,
+			"ann banned the key mallory until 2099-01-02T10:00:00Z: scraping"},
+		{rules.BlockedEntity, "client=mallory", `{}`, "ann changed the ban of the key mallory to last indefinitely"},
+		{rules.BlockedEntity, "client=mallory", "", "ann unbanned the key mallory"},
+		{rules.BlockedEntity, "client=bob and eve", `{}`, `ann banned the key "bob and eve"`},
+		{rules.BlockedEntity, "ip=192.0.2.0/24", `{}`, "ann banned the network 192.0.2.0/24"},
+		{rules.ExemptEntity, "ip=198.51.100.1", `{}`, "ann exempted the IP address 198.51.100.1"},
+		{rules.TierEntity, "paid", "", "ann deleted the tier paid"},
+	} {
+		name := rules.EntityName{Kind: step.kind, Name: step.name}
+		switch {
+		case step.body == "":
+			remove(t, s, name)
+		case step.kind.IsList():
+			entry, err := s.Rules().PlaceListEntry(name, []byte(step.body))
+			if err != nil {
+				t.Fatal(err)
+			}
+			name, body := entry.Entity(step.kind)
+			put(t, s, name, body)
+		default:
+			put(t, s, name, []byte(step.body))
+		}
+		changes := s.History()
+		if got := changes[len(changes)-1].Sentence; got != step.want {
+			t.Errorf("got  %s\nwant %s", got, step.want)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/files/keptfile"
+	"github.com/ringlimit/ringlimit/internal/history"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -50,6 +52,8 @@ type Config struct {
 	// Prepare is called after other rules have come in force, once at a time and with the
 	// latest ones last.
 	Prepare func(*rules.Set)
+	// History gets the changes of the rules. If it is nil, the store keeps a history of its own.
+	History *history.Log
 	Logger  *slog.Logger
 }
 
@@ -74,6 +78,7 @@ type Rules struct {
 func New(cfg Config) *Rules {
 	store := NewStore(cfg.Node)
 	store.peers = cfg.Peers
+	store.history.log = cmp.Or(cfg.History, store.history.log)
 	store.setRules(cfg.Empty) // what comes later has its options
 	r := &Rules{
 		cfg: cfg, store: store,

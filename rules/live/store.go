@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/history"
 	"github.com/ringlimit/ringlimit/internal/rules/listtable"
 	"github.com/ringlimit/ringlimit/internal/rules/replicated"
 	"github.com/ringlimit/ringlimit/membership"
@@ -33,7 +34,7 @@ type Store struct {
 	entries *entryMap
 	file    *entryFile // nil if there is no data directory
 	held    int        // tiers and clients among the entries, deleted ones included
-	history history
+	history historian
 
 	leastCount uint64 // of the next write; see orderByClock
 
@@ -62,6 +63,7 @@ type Store struct {
 func NewStore(node string) *Store {
 	s := &Store{node: node, changed: make(chan struct{}, 1), room: room{MaxEntries, MaxBytes}, entries: replicated.New(digestPart)}
 	s.clusterIDs, s.included = map[string]bool{}, map[membership.NodeID]memberDigests{}
+	s.history.log = history.NewLog(false)
 	s.deleted = deletedCustomers{keep: keptTombstones}
 	s.transferTurn = make(chan struct{}, 1)
 	s.counterExpiry = map[rules.EntityName]time.Time{}

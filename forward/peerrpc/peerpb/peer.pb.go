@@ -4467,7 +4467,10 @@ func (x *ReachResponse) GetError() string {
 }
 
 type ReportRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The caller's history of changes, which the member merges into its own: a JSON array of the items of package
+	// internal/history. It may be empty. Version 0.5.0 ignores it.
+	History       []byte `protobuf:"bytes,1,opt,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4500,6 +4503,13 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
 	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *ReportRequest) GetHistory() []byte {
+	if x != nil {
+		return x.History
+	}
+	return nil
 }
 
 type ReportResponse struct {
@@ -5699,8 +5709,9 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\x06gossip\x18\x03 \x03(\fR\x06gossip\"\x0e\n" +
 	"\fReachRequest\"%\n" +
 	"\rReachResponse\x12\x14\n" +
-	"\x05error\x18\x01 \x01(\tR\x05error\"\x0f\n" +
-	"\rReportRequest\"$\n" +
+	"\x05error\x18\x01 \x01(\tR\x05error\")\n" +
+	"\rReportRequest\x12\x18\n" +
+	"\ahistory\x18\x01 \x01(\fR\ahistory\"$\n" +
 	"\x0eReportResponse\x12\x12\n" +
 	"\x04json\x18\x01 \x01(\fR\x04json2\xb1\r\n" +
 	"\x04Peer\x12@\n" +

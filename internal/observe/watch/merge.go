@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
+	"github.com/ringlimit/ringlimit/internal/history"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/status"
@@ -47,11 +48,12 @@ func (s *Survey) Status() status.Cluster {
 		c.Traffic = addTraffic(c.Traffic, r.Traffic)
 		c.Estimated = c.Estimated || r.Refused.Estimated || r.Near.Estimated
 		refused, near = append(refused, r.Refused.Clients...), append(near, r.Near.Clients...)
-		c.Departures, c.History = append(c.Departures, r.Departures...), append(c.History, r.History...)
+		c.Departures = append(c.Departures, r.Departures...)
 	}
 	c.Refused, c.Near = rank(refused, near)
-	c.Rules, c.Departures, c.History = s.rules(), mergeDepartures(c.Departures), mergeHistory(c.History)
-	c.Resets = s.mergeResets()
+	c.Rules, c.Departures = s.rules(), mergeDepartures(c.Departures)
+	items := s.history()
+	c.History, c.Resets = history.Show(items)
 	c.Region = mergeRegion(c.Nodes)
 	c.Problems = s.problems(&c)
 	return c
@@ -141,20 +143,6 @@ func mergeDepartures(all []status.Departure) []status.Departure {
 		a.Time, a.Lost = earlier(a.Time, b.Time), a.Lost && b.Lost // not all hear in time that a node drains
 		return a
 	}), mostListed, func(a, b status.Departure) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Node, b.Node)) })
-}
-
-// mergeHistory takes each change from the node that knows its author, or else from the node that had it first.
-// Others may have got several changes as one.
-func mergeHistory(all []status.Change) []status.Change {
-	key := func(c status.Change) string { return fmt.Sprint(c.Version, " ", c.Node) }
-	return first(fold(all, key, func(a, b status.Change) status.Change {
-		if a.By == "" && (b.By != "" || b.Time.Before(a.Time)) {
-			return b
-		}
-		return a
-	}), mostListed, func(a, b status.Change) int {
-		return cmp.Or(cmp.Compare(b.Version, a.Version), cmp.Compare(b.Node, a.Node))
-	})
 }
 
 // rules lists those in force, and those that have decided something.

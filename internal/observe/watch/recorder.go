@@ -15,7 +15,7 @@ import (
 
 const (
 	trafficSteps = int(10 * time.Minute / status.Step)
-	mostListed   = 100 // clients, departures and changes, in a report and in a status
+	mostListed   = 100 // clients and departures, in a report and in a status
 	mostLogged   = 3   // refusals in a step
 )
 
@@ -44,7 +44,6 @@ type Recorder struct {
 	traffic    []status.Counts
 	view       membership.View
 	departures []status.Departure
-	resets     []status.Change
 	settleLost time.Time
 
 	unauthorized windowCount
@@ -169,9 +168,8 @@ type Report struct {
 	Refused    Hitters                  `json:"refused"`
 	Near       Hitters                  `json:"near"`
 	Departures []status.Departure       `json:"departures"`
-	History    []status.Change          `json:"history"`
-	Resets     []status.Change          `json:"resets,omitempty"`
 	Listing    listing.Report           `json:"listing"`
+	History
 }
 
 // Report is what was recorded. The caller adds Health, History and Listing.
@@ -182,7 +180,6 @@ func (r *Recorder) Report() *Report {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	report.Traffic, report.Departures = slices.Clone(r.traffic), slices.Clone(r.departures)
-	report.Resets = slices.Clone(r.resets)
 	report.Rules = increase(r.totals, r.cfg.Totals())
 	for _, byRule := range r.rules {
 		addTo(report.Rules, byRule)
