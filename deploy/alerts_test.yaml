@@ -65,6 +65,48 @@ tests:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: []
+  - name: nor a flood from one client, or from a banned client
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x90}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="owner"}', values: 0+600x40 24000+6600x49}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="denied",source="owner"}', values: 0x40 0+90000x49}
+      - {series: 'ringlimit_near_limit_total{job="ringlimit",instance="a",rule="r"}', values: 0x40 0+6000x49}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="/blocked",verdict="denied",source="owner"}', values: 0+90000x90}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[90m]))
+        eval_time: 85m
+        exp_samples: []
+  - name: nor a script that bans all the time
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
+      - {series: 'ringlimit_rules_version{job="ringlimit",instance="a"}', values: 0+60x30}
+      - {series: 'ringlimit_rules_version{job="ringlimit",instance="b"}', values: 7+60x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: []
+  - name: nor a canary with a new rule file
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_rules_file{job="ringlimit",instance="a",state="waiting"}', values: 1x60}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[60m]))
+        eval_time: 55m
+        exp_samples: []
+  - name: nor a rollout in which a node is always scraped before it has seen the newest one
+    interval: 15s
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x120}
+      - {series: 'ringlimit_members{job="ringlimit",instance="a"}', values: 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3}
+      - {series: 'ringlimit_members{job="ringlimit",instance="b"}', values: 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3 3 2 3 3}
+      - {series: 'ringlimit_members{job="ringlimit",instance="c"}', values: 3x120}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: []
   - name: Down
     interval: 1m
     input_series:
@@ -190,6 +232,16 @@ tests:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{labels: '{alertname="RinglimitRulesDiffer"}', value: 1}]
+  - name: RulesDiffer while a script bans
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
+      - {series: 'ringlimit_rules_version{job="ringlimit",instance="a"}', values: 0+60x30}
+      - {series: 'ringlimit_rules_version{job="ringlimit",instance="b"}', values: 7x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitRulesDiffer"}', value: 1}]
   - name: RuleFileNotApplied
     interval: 1m
     input_series:
@@ -199,6 +251,15 @@ tests:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{labels: '{alertname="RinglimitRuleFileNotApplied"}', value: 1}]
+  - name: RuleFileWaiting
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x130}
+      - {series: 'ringlimit_rules_file{job="ringlimit",instance="a",state="waiting"}', values: 1x130}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 125m
+        exp_samples: [{labels: '{alertname="RinglimitRuleFileWaiting"}', value: 1}]
   - name: RegionLinkDown
     interval: 1m
     input_series:
@@ -245,6 +306,16 @@ tests:
     promql_expr_test:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitRuleRefusesMuch"}', value: 1}]
+  - name: RuleRefusesMuch after a limit was lowered
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x70}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="owner"}', values: 0+1000x40 40700+700x29}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="denied",source="owner"}', values: 0x40 300+300x29}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 65m
         exp_samples: [{labels: '{alertname="RinglimitRuleRefusesMuch"}', value: 1}]
   - name: RuleNearItsLimit
     interval: 1m

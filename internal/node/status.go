@@ -28,6 +28,9 @@ func (n *Node) Status(ctx context.Context) status.Cluster {
 	answers := make([]watch.Answer, len(members))
 	var asking sync.WaitGroup
 	for i, m := range members {
+		if m.State == membership.Serving && owned[m.ID] == 0 && n.driver.Draining(m) { // the ring knows it before gossip does
+			m.State = membership.Draining
+		}
 		asking.Go(func() {
 			report, err := n.reportOf(ctx, m)
 			answers[i] = watch.Answer{Member: m, Partitions: owned[m.ID], Report: report, Err: err}
@@ -77,6 +80,7 @@ func (n *Node) report() *watch.Report {
 	r := n.recorder.Report()
 	counters, partitions := n.table.Stats(), n.driver.Stats()
 	r.History = watch.NewHistory(n.history.Items(), n.id())
+	r.RulesVersion = n.RulesSummary().Version
 	r.Listing = n.losses.report(n)
 	r.Health = status.Health{
 		Started:     time.Unix(0, int64(n.cfg.Boot)),

@@ -31,6 +31,7 @@ func (s *Survey) problems(c *status.Cluster) []status.Problem {
 	f.ofNetwork()
 	f.ofMembers(owners, s.Expect)
 	f.ofNodes(owners)
+	f.ofAgreement(s.Answers)
 	f.ofZones()
 	f.ofCallers()
 	f.ofMistakes()
@@ -104,11 +105,15 @@ func (f *findings) ofMembers(owners, expect int) {
 		f.add(status.Warning, fmt.Sprintf("Lost %s: %s", f.ago(last), listed(lost)),
 			"These nodes crashed or are unreachable. The other nodes continue from replicas. If a network partition outlasts split_wait, each side may allow the full limit.", lost...)
 	}
+	missing := expect - owners - len(f.nodes(f.withdrawn))
+	fewer := fmt.Sprintf("Only %d of %d nodes are serving", owners, expect)
 	switch {
 	case owners == 0:
 		f.add(status.Critical, "No node owns counters", "Start the missing nodes. If they will not return, run ringlimit begin.")
-	case owners+len(f.nodes(f.withdrawn)) < expect:
-		f.add(status.Warning, fmt.Sprintf("Only %d of %d nodes are serving", owners, expect), "Start the missing nodes, or lower the expect setting.")
+	case missing > f.restarting():
+		f.add(status.Warning, fewer, "Start the missing nodes, or lower the expect setting.")
+	case missing > 0:
+		f.add(status.Notice, fewer, "This is normal during a restart. It becomes a warning if a node is not back within two minutes.")
 	}
 	f.at(status.Notice, "Handing off counters before shutdown:", "This takes a few seconds.", func(n *status.Node) bool { return n.State == "draining" })
 }
@@ -129,13 +134,13 @@ func (f *findings) ofNodes(owners int) {
 		func(n *status.Node) bool {
 			return owners > 1 && n.Acquiring+n.Unguarded > 0 && n.Network.WaitSeconds == 0
 		})
-	f.differing("The ring differs on", func(n *status.Node) string { return n.Ring })
-	f.differing("The rules differ on", func(n *status.Node) string { return n.Rules })
 	told := map[string]bool{"": true}
 	for _, n := range f.Nodes {
 		if !told[n.Waiting] {
 			told[n.Waiting] = true
-			f.at(status.Warning, "Not serving yet:", n.Waiting, func(o *status.Node) bool { return o.Waiting == n.Waiting })
+			waits := func(o *status.Node) bool { return o.Waiting == n.Waiting }
+			stuck := f.nodes(func(o *status.Node) bool { return waits(o) && !f.isJoining(o, owners) })
+			f.at(noticeIf(len(stuck) == 0), "Not serving yet:", n.Waiting, waits)
 		}
 		for _, w := range n.Warnings {
 			if !told[w] {
@@ -178,8 +183,17 @@ func headingOf(warning string) string {
 	return "A setting is wrong on"
 }
 
+// ofAgreement reports the nodes whose ring or rules differ from those of the others.
+func (f *findings) ofAgreement(answers []Answer) {
+	severity := noticeIf(f.membersAreChanging())
+	f.differing(severity, "The ring differs on", func(n *status.Node) string { return n.Ring })
+	if !f.rulesAreSpreading(answers) {
+		f.differing(severity, "The rules differ on", func(n *status.Node) string { return n.Rules })
+	}
+}
+
 // differing names the nodes that serve with another value than most.
-func (f *findings) differing(text string, value func(*status.Node) string) {
+func (f *findings) differing(severity status.Severity, text string, value func(*status.Node) string) {
 	serves := func(n *status.Node) bool { return n.Silent == "" && n.State == "serving" }
 	votes, usual := map[string]int{}, ""
 	for i := range f.Nodes {
@@ -189,7 +203,7 @@ func (f *findings) differing(text string, value func(*status.Node) string) {
 			}
 		}
 	}
-	f.at(status.Warning, text, "This is normal for a moment after a change. If it persists, check that the nodes can reach each other's gossip and peer ports.",
+	f.at(severity, text, "This is normal for a moment after a change. If it persists, check that the nodes can reach each other's gossip and peer ports.",
 		func(n *status.Node) bool { return serves(n) && value(n) != usual })
 }
 
@@ -204,23 +218,27 @@ func (f *findings) ofTraffic() {
 	}
 }
 
+// blockedRule is the name under which the denials of banned clients are counted.
+const blockedRule = "/blocked"
+
 func (f *findings) ofRules() {
-	advice := "When many clients are denied at once, the limit may be too low."
-	if len(f.History) > 0 && f.Time.Sub(f.History[0].Time) < recently {
-		advice = fmt.Sprintf("The rules were changed %s: %.200s", f.ago(f.History[0].Time), strings.Join(f.History[0].Lines, "; "))
-	}
-	refusing, near := 0, 0
+	shown := map[status.Severity]int{} // rules that deny many clients
+	near := 0
 	for _, r := range f.Rules {
 		switch all := r.Allowed + r.Denied; {
-		case r.RefusedClients >= many && r.Denied*5 > all && refusing < mostNamed:
-			refusing++
-			f.add(status.Warning, fmt.Sprintf("%s is denying %d clients (%d%% of its checks)", r.Rule, r.RefusedClients, r.Denied*100/all), advice)
+		case r.Rule == blockedRule:
+		case r.RefusedClients >= many && r.Denied*5 > all:
+			severity, advice := f.judgeDenials(r.Rule)
+			if shown[severity]++; shown[severity] <= mostNamed {
+				f.add(severity, fmt.Sprintf("%s is denying %d clients (%d%% of its checks)", r.Rule, r.RefusedClients, r.Denied*100/all), advice)
+			}
 		case r.NearClients >= many && near < mostNamed:
 			near++
 			f.add(status.Notice, fmt.Sprintf("%d clients are near the limit of %s", r.NearClients, r.Rule), "Each client has less than 20% left.")
 		}
 	}
-	if i := slices.IndexFunc(f.Refused, func(c status.Client) bool { return !c.Shadow }); i >= 0 && f.Refused[i].Count >= flood {
+	isLimited := func(c status.Client) bool { return !c.Shadow && c.Rule != blockedRule }
+	if i := slices.IndexFunc(f.Refused, isLimited); i >= 0 && f.Refused[i].Count >= flood {
 		c := &f.Refused[i]
 		f.add(status.Notice, fmt.Sprintf("%.80q was denied %d times in the last minute", c.Client, c.Count),
 			fmt.Sprintf("The rule %s is limiting this client. The denials began %s.", c.Rule, f.ago(c.Since)))

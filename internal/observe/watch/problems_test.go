@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/history"
 	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/status"
 )
@@ -23,6 +24,38 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 			n.decide(fmt.Sprint("c", i%clients), allowed)
 		}
 		return *n.Report()
+	}
+	change := func(version uint64, ago time.Duration, line string) history.Item {
+		return history.Item{Change: status.Change{Version: version, Time: began.Add(-ago), Lines: []string{line}}}
+	}
+	const denying = "free/all is denying 20 clients (100% of its checks)"
+	crowdAfter := func(ago time.Duration, line string) func(*Survey, *Report) {
+		return func(_ *Survey, r *Report) {
+			*r = crowd(20, 2, false)
+			r.Changes = []history.Item{change(1, ago, line)}
+		}
+	}
+	stopped := func(expect int, ago time.Duration) func(*Survey, *Report) {
+		return func(s *Survey, r *Report) {
+			s.Expect = expect
+			r.Departures = []status.Departure{{Node: "x", Time: began.Add(-ago)}}
+		}
+	}
+	joining := func(collector string, ago time.Duration) func(*Survey, *Report) {
+		return func(s *Survey, r *Report) {
+			s.Node = collector
+			r.Health.Waiting, r.Health.Started = "joining", began.Add(-ago)
+		}
+	}
+	// behind gives one node older rules than the others, which have version 9. Version 8 is an hour old.
+	behind := func(version uint64, ago time.Duration) func(*Survey, *Report) {
+		return func(s *Survey, r *Report) {
+			for _, a := range s.Answers {
+				a.Report.RulesVersion = 9
+			}
+			r.RulesVersion, r.Health.Rules = version, "older"
+			r.Changes = []history.Item{change(9, ago, ""), change(8, time.Hour, "")}
+		}
 	}
 	for _, c := range []struct {
 		want  string
@@ -66,7 +99,29 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 		{"warning: The updated region list has not reached: us", func(_ *Survey, r *Report) { r.Health.Region = linked(true, "us") }},
 		{"critical: on_failure is deciding 25% of checks: limits are not exact", func(_ *Survey, r *Report) { r.Traffic = []status.Counts{{Allowed: 8, Fallback: 2}} }},
 		{"notice: on_failure decided 2 of the last minute's checks", func(_ *Survey, r *Report) { r.Traffic = []status.Counts{{Allowed: 8, Fallback: 2}, {}} }},
-		{"warning: free/all is denying 20 clients (100% of its checks)", func(_ *Survey, r *Report) { *r = crowd(20, 2, false) }},
+		{"notice: " + denying, func(_ *Survey, r *Report) { *r = crowd(20, 2, false) }},
+		{"warning: " + denying, crowdAfter(time.Minute, "tier/free: all.limit: 100 -> 10")},
+		{"warning: " + denying, crowdAfter(time.Minute, `tier/free: all.window: "1m" -> "1h"`)},
+		{"warning: " + denying, crowdAfter(time.Minute, "tier/free: all: added: {}")},
+		{"notice: " + denying, crowdAfter(time.Hour, "tier/free: all.limit: 100 -> 10")},
+		{"notice: " + denying, crowdAfter(time.Minute, "tier/free: all.limit: 10 -> 100")},
+		{"notice: " + denying, crowdAfter(time.Minute, "tier/free: other.limit: 100 -> 10")},
+		{"notice: " + denying, crowdAfter(time.Minute, "blocked/client=mallory: added: {}")},
+		{"", func(_ *Survey, r *Report) {
+			*r = crowd(20, 2, false)
+			r.Rules = map[string]status.Counts{blockedRule: r.Rules["free/all"]}
+			r.Refused.Distinct = map[string][]byte{blockedRule: r.Refused.Distinct["free/all"]}
+		}},
+		{"notice: Only 3 of 4 nodes are serving", stopped(4, time.Minute)},
+		{"warning: Only 3 of 4 nodes are serving", stopped(4, 3*time.Minute)},
+		{"warning: Only 3 of 5 nodes are serving", stopped(5, time.Minute)},
+		{"notice: Not serving yet: n0", joining("n1", time.Minute)},
+		{"warning: Not serving yet: n0", joining("n1", 3*time.Minute)},
+		{"warning: Not serving yet: n0", joining("n0", time.Minute)},
+		{"notice: The ring differs on n0", func(_ *Survey, r *Report) { r.Health.Ring, r.Health.Started = "another", began }},
+		{"", behind(8, time.Second)},
+		{"warning: The rules differ on n0", behind(8, time.Minute)},
+		{"warning: The rules differ on n0", behind(7, time.Second)},
 		{"notice: 20 clients are near the limit of free/all", func(_ *Survey, r *Report) { *r = crowd(20, 2, true) }},
 		{`notice: "c0" was denied 1000 times in the last minute`, func(_ *Survey, r *Report) { *r = crowd(1, 1000, false) }},
 	} {

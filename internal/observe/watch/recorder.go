@@ -170,9 +170,12 @@ type Report struct {
 	Departures []status.Departure       `json:"departures"`
 	Listing    listing.Report           `json:"listing"`
 	History
+
+	// RulesVersion is the version of the rules that Health.Rules identifies. Version 0.5.0 does not send it.
+	RulesVersion uint64 `json:"rules_version,omitempty"`
 }
 
-// Report is what was recorded. The caller adds Health, History and Listing.
+// Report is what was recorded. The caller adds Health, History, Listing and RulesVersion.
 func (r *Recorder) Report() *Report {
 	report := &Report{Refused: r.refused.report(), Near: r.near.report()}
 	report.Refused.Estimated = report.Refused.Estimated || len(report.Refused.Clients) > mostListed

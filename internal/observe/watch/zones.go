@@ -93,8 +93,12 @@ func replicaLoads(sizes map[string]int) map[string]float64 {
 	return loads
 }
 
-// rolloutInProgress reports whether an owner has recently restarted, or was recently added to the running cluster.
+// rolloutInProgress reports whether an owner is restarting, has recently restarted, or was recently added to the
+// running cluster.
 func (f *findings) rolloutInProgress(owners []status.Node) bool {
+	if f.restarting() > 0 {
+		return true
+	}
 	for _, n := range owners {
 		if f.Time.Sub(n.Started) >= recently {
 			continue

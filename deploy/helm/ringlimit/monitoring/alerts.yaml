@@ -24,8 +24,9 @@ groups:
           summary: "Fewer nodes than expected are serving in {{ $labels.job }}"
           runbook: "Run ringlimit status to see which nodes are lost or waiting, and why. After scaling down, lower the expect setting and restart the nodes."
       - alert: RinglimitSplit
-        expr: min by (job) (ringlimit_members) < count by (job) (ringlimit_members)
-        for: 2m
+        # During a rollout, each node is scraped at another stage of it, so compare over a minute.
+        expr: min by (job) (max_over_time(ringlimit_members[1m]) and ringlimit_members) < min_over_time(count by (job) (ringlimit_members)[1m:15s])
+        for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has a network partition, and each side may allow the full limit"
@@ -86,19 +87,27 @@ groups:
           summary: "{{ $labels.instance }} cannot write its counters to disk"
           runbook: "See the node's log for the error. Fix it before you stop all nodes at once."
       - alert: RinglimitRulesDiffer
-        expr: max by (job) (ringlimit_rules_version) > min by (job) (ringlimit_rules_version)
+        # Nodes are scraped at different times, so their versions always differ while a script adds bans.
+        expr: max by (job) (ringlimit_rules_version offset 2m) > min by (job) (ringlimit_rules_version)
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Nodes of {{ $labels.job }} have different rules"
           runbook: "Run ringlimit members to find the node with the older rules, then read that node's log."
       - alert: RinglimitRuleFileNotApplied
-        expr: ringlimit_rules_file{state!="applied"} == 1
+        expr: ringlimit_rules_file{state="broken"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "The rule file of {{ $labels.instance }} is {{ $labels.state }}"
-          runbook: "If the file is broken, run ringlimit status or read the node's log to find the error. If it is waiting, run ringlimit members to find the nodes with a different file."
+          runbook: "Run ringlimit status or read the node's log to find the error."
+      - alert: RinglimitRuleFileWaiting
+        expr: ringlimit_rules_file{state="waiting"} == 1
+        for: 2h # more than your longest canary or rollout
+        labels: {severity: warning}
+        annotations:
+          summary: "The changed rule file of {{ $labels.instance }} has not reached all nodes"
+          runbook: "Run ringlimit members to find the nodes with a different file."
       - alert: RinglimitRegionLinkDown
         expr: min by (job, region) (ringlimit_region_link_up) == 0
         for: 5m
@@ -127,14 +136,24 @@ groups:
           summary: "{{ $labels.file }} of {{ $labels.instance }} expires within a week"
           runbook: "Replace the file; no restart is needed. If you already replaced it, see the node's log for why it was rejected."
       - alert: RinglimitRuleRefusesMuch
-        expr: sum by (job, rule) (rate(ringlimit_checks_total{verdict="denied"}[5m])) > 1 > 0.2 * sum by (job, rule) (rate(ringlimit_checks_total[5m]))
+        # A flood or a used-up quota adds denials. A limit that has become too low also allows less than before.
+        expr: >-
+          sum by (job, rule) (rate(ringlimit_checks_total{verdict="denied",rule!="/blocked"}[5m])) > 1
+          > 0.2 * sum by (job, rule) (rate(ringlimit_checks_total[5m]))
+          unless sum by (job, rule) (rate(ringlimit_checks_total{verdict="allowed"}[5m]))
+          >= 0.8 * sum by (job, rule) (rate(ringlimit_checks_total{verdict="allowed"}[5m] offset 30m))
         for: 10m
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.rule }} denies more than 20% of its checks"
+          summary: "{{ $labels.rule }} denies more than 20% of its checks, and is new or allows less than half an hour ago"
           runbook: "Run ringlimit top to see whether one client or many are denied. Run ringlimit rules history to see whether the limit changed."
       - alert: RinglimitRuleNearItsLimit
-        expr: sum by (job, rule) (rate(ringlimit_near_limit_total[5m])) > 1 > 0.5 * sum by (job, rule) (rate(ringlimit_checks_total{verdict="allowed"}[5m]))
+        # A flooding client is always near its limit, but is denied more often than it is allowed.
+        expr: >-
+          sum by (job, rule) (rate(ringlimit_near_limit_total[5m])) > 1
+          > 0.5 * sum by (job, rule) (rate(ringlimit_checks_total{verdict="allowed"}[5m]))
+          unless sum by (job, rule) (rate(ringlimit_checks_total{verdict=~"denied|shadow_denied"}[5m]))
+          > sum by (job, rule) (rate(ringlimit_near_limit_total[5m]))
         for: 15m
         labels: {severity: info}
         annotations:
