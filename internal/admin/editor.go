@@ -182,12 +182,13 @@ func (e *Editor) Apply(set *rules.Set, by string, everything bool) error {
 	e.lock(nil)
 	defer e.unlock()
 	changes, err := n.ConfigureRules(set)
+	var undone []rules.Change
 	if err == nil && everything {
-		var more []rules.Change
-		more, err = n.ApplyRules(set)
-		changes = append(changes, more...)
+		undone, err = n.ApplyRules(set)
+		changes = append(changes, undone...)
 	}
 	rules.LogChanges(e.audit, by, n.Rules().ForLog(changes))
+	warnOfUndone(e.log, by, undone)
 	if len(changes) > 0 && n.Rules().Empty() {
 		message := "no rules are left: every request is allowed"
 		if n.Rules().HasBlocks() {

@@ -269,7 +269,7 @@ func (f *follower) setApplied() {
 		f.log.Info("the configured rules have been applied")
 	case was != FileApplied && f.store.Differs(f.rules.set):
 		f.log.Info("the active rules differ from the configured rules because they were changed later; keeping the active rules; " +
-			"to apply the rule file again, send this node a SIGHUP or use ringlimit rules put")
+			"to undo those changes and apply the rule file again, send this node a SIGHUP or use ringlimit rules put")
 	}
 }
 
