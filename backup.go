@@ -44,6 +44,7 @@ type Restored struct {
 	Added    []rules.EntityName // the items of the rules that the cluster did not have
 	Replaced []rules.EntityName // the items that the cluster had in another form
 	Skipped  []rules.EntityName // the items that differ from the backup, but were left alone
+	Banned   []rules.EntityName // the entries of blocked among Added and Replaced that ban anew or for longer
 	Effects  []string           // what the change of the rules means for clients, in sentences
 	Warnings []string           // the effects that are probably not intended
 }

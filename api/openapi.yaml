@@ -3992,6 +3992,8 @@ components:
         added: {type: integer, description: The number of items of the rules that the cluster did not have.}
         replaced: {type: array, items: {type: string}, description: 'The items that the cluster had in another form, such as `tier/free`.'}
         skipped: {type: array, items: {type: string}, description: 'The items that differ from the backup, but were left alone.'}
+        banned: {type: array, items: {type: string}, maxItems: 100, description: 'The first entries that the restore bans anew or for longer, such as `client=mallory`. Accounts and keys come before IP addresses.'}
+        more_banned: {type: integer, description: The number of further entries that the restore bans.}
         effects: {type: array, items: {type: string}, description: What the change of the rules means for clients.}
         warnings: {type: array, items: {type: string}, description: The effects that are probably not intended.}
 

@@ -100,6 +100,7 @@ func printRestoreReport(w io.Writer, r *adminfront.RestoreReport, options adminf
 	if r.DryRun {
 		printItems(w, "would replace", r.Replaced, mostListedItems)
 		printItems(w, "would leave alone", r.Skipped, mostListedItems)
+		printBanned(w, "would ban", r)
 		for _, effect := range r.Effects {
 			fmt.Fprintln(w, printableLine(effect))
 		}
@@ -108,10 +109,22 @@ func printRestoreReport(w io.Writer, r *adminfront.RestoreReport, options adminf
 	} else {
 		printItems(w, "replaced", r.Replaced, len(r.Replaced))
 		printItems(w, "left alone", r.Skipped, mostListedItems)
+		printBanned(w, "banned", r)
 		fmt.Fprintf(w, "restored the backup of %s: %s, %s, %d expired\n", created, plural(r.RuleChanges, "rule change"), counters, r.Expired)
 	}
 	if len(r.Skipped) > 0 && options.Rules == "" {
 		fmt.Fprintln(w, "this backup was restored before, so later changes are kept; to undo them, add --replace-rules")
+	}
+}
+
+// printBanned prints one line for each of the first bans, and counts the rest.
+func printBanned(w io.Writer, verb string, r *adminfront.RestoreReport) {
+	listed := r.Banned[:min(len(r.Banned), mostListedItems)]
+	for _, entry := range listed {
+		fmt.Fprintln(w, verb, printable(entry))
+	}
+	if more := len(r.Banned) - len(listed) + r.MoreBanned; more > 0 {
+		fmt.Fprintf(w, "%s %d more\n", verb, more)
 	}
 }
 

@@ -44,6 +44,10 @@ type RestoreReport struct {
 	Skipped  []string `json:"skipped,omitempty"`  // the items that differ from the backup, but were left alone
 	Effects  []string `json:"effects,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
+
+	// Banned names up to 100 entries that the restore bans anew or for longer, such as "client=mallory".
+	Banned     []string `json:"banned,omitempty"`
+	MoreBanned int      `json:"more_banned,omitzero"` // how many further entries it bans
 }
 
 // readRestoreOptions reads the path and the query of a restore.

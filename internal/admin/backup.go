@@ -72,6 +72,10 @@ func (a cluster) RestoreWith(ctx context.Context, by adminfront.Author, from io.
 	if err != nil {
 		return adminfront.RestoreReport{}, backupProblem(err)
 	}
+	var banned []string
+	for _, entry := range r.Banned[:min(len(r.Banned), maxNamed)] {
+		banned = append(banned, entry.Name)
+	}
 	return adminfront.RestoreReport{
 		Restored: adminfront.Restored{Created: r.Created, RuleChanges: len(r.Changes), Counters: r.Counters, Expired: r.Expired},
 		DryRun:   options.DryRun,
@@ -82,6 +86,9 @@ func (a cluster) RestoreWith(ctx context.Context, by adminfront.Author, from io.
 		Skipped:  itemNames(r.Skipped),
 		Effects:  r.Effects,
 		Warnings: r.Warnings,
+
+		Banned:     banned,
+		MoreBanned: len(r.Banned) - len(banned),
 	}, nil
 }
 

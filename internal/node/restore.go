@@ -30,6 +30,7 @@ type Restored struct {
 	Added    []rules.EntityName
 	Replaced []rules.EntityName
 	Skipped  []rules.EntityName
+	Banned   []rules.EntityName
 	Effects  []string
 	Warnings []string
 }

@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/author"
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // restoreRules writes the backup's rules and naming key, and returns when all members use them.
@@ -60,7 +62,23 @@ func (r *restore) planRules(naming namingChange) (writes bool, err error) {
 	report := consequence.Of(before, after, now)
 	r.result.Effects, r.result.Warnings = report.Effects, report.Warnings
 	r.result.Added, r.result.Replaced = added, replaced
+	r.result.Banned = newBans(slices.Concat(added, replaced), before, after)
 	return true, nil
+}
+
+// newBans returns the restored entries that ban somebody anew or for longer. Their order puts accounts and keys before
+// IP addresses, of which a published list may have thousands.
+func newBans(restored []rules.EntityName, before, after *rules.Set) []rules.EntityName {
+	banned := slices.DeleteFunc(restored, func(name rules.EntityName) bool {
+		if name.Kind != rules.BlockedEntity {
+			return true
+		}
+		was, existed := before.ListEntry(name)
+		is, _ := after.ListEntry(name)
+		return existed && !is.Outlasts(was)
+	})
+	sorting.Sort(banned, func(a, b rules.EntityName) int { return strings.Compare(a.Name, b.Name) })
+	return banned
 }
 
 // writeRules runs within a commit, so that two restores of one backup cannot both count as the first.

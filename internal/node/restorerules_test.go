@@ -160,6 +160,25 @@ func TestDryRunOfARestoreChangesNothing(t *testing.T) {
 	})
 }
 
+func TestDryRunNamesTheCustomersThatARestoreBansAgain(t *testing.T) {
+	withPlansBackup(t, func(target *site, file []byte) {
+		wantBanned := func(options RestoreOptions, want string) {
+			target.t.Helper()
+			options.DryRun = true
+			preview, err := BackupsOf(target.nodes[0]).Restore(target.t.Context(), bytes.NewReader(file), options)
+			if got := fmt.Sprint(preview.Banned); err != nil || got != want {
+				target.t.Errorf("with %+v, the restore would ban %s (%v), want %s", options, got, err, want)
+			}
+		}
+		wantBanned(RestoreOptions{KeepRules: true}, "[]")
+		target.restore(file)
+		wantBanned(RestoreOptions{ReplaceRules: true}, "[]") // the ban is still active
+		target.changeCustomers()
+		wantBanned(RestoreOptions{}, "[]") // a repeated restore leaves the bans alone
+		wantBanned(RestoreOptions{ReplaceRules: true}, "[blocked/client=late]")
+	})
+}
+
 func TestRestoredBansKeepTheirSources(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
