@@ -24,7 +24,7 @@ func (n *Node) Usage(ctx context.Context, req Request) (limit.Usage, error) {
 // blocks and shadow rules, so do not show it to the client. It leaves Commands empty.
 //
 // Lookup searches all counters of the cluster, so it also finds limits that callers send, and the tier that the client's
-// requests last named. That takes some milliseconds of CPU per million counters, so do not call it for each request.
+// requests last named. That takes tens of milliseconds of CPU per million counters, so do not call it for each request.
 func (n *Node) Lookup(ctx context.Context, req Request) (status.Lookup, error) {
 	return n.node.Lookup(ctx, req)
 }

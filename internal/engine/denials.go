@@ -29,6 +29,10 @@ func (e *Engine) noteDenyingCounter(req *limit.Request, counter []byte, v *limit
 		return
 	}
 	e.cfg.Denials.Note(e.cfg.Now(), req.Key, counter, v.RetryAfter, func() search.Denial {
+		// An account from the key's entry must not be remembered, because the entry may change.
+		if c, _ := rules.ParseCounter(counter); c.Account != "" && c.Account != req.Attributes[limit.AccountAttribute] {
+			return search.Denial{}
+		}
 		return search.Denial{Clients: []string{strings.Clone(e.cfg.Namer.Name(req))}}
 	})
 }

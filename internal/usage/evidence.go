@@ -43,15 +43,24 @@ func doubtAbout(found *status.Lookup) string {
 		return "There is no usage, entry or ban under this name. Check the spelling, and include any prefix that the application adds, such as rl:."
 	case slices.ContainsFunc(found.Limits, isOnlyCounted):
 		return "The application compares the count with a limit of its own, which the cluster does not know."
+	case found.Subject.Kind == status.AddressSubject, usesOnlyCode(found):
+		return ""
 	}
 	for _, rule := range found.Omitted {
 		isOfGroup := rule.Needs == byAccount || strings.HasPrefix(rule.Needs, byAttribute)
-		if isOfGroup && !rule.Shadow && found.Subject.Kind != status.AddressSubject {
+		if isOfGroup && !rule.Shadow {
 			return fmt.Sprintf("The customer's own limits allow requests, but the rule %q counts by %s, which only the requests tell. Look that value up too.",
 				rule.Name, rule.Needs)
 		}
 	}
 	return ""
+}
+
+// usesOnlyCode reports whether all of a customer's usage is under limits in code, which take the place of the rules.
+func usesOnlyCode(found *status.Lookup) bool {
+	isInCode := func(l status.ClientLimit) bool { return l.Origin == status.OriginCode }
+	isUsedRule := func(l status.ClientLimit) bool { return !isInCode(l) && !l.Shared && l.Used > 0 }
+	return slices.ContainsFunc(found.Limits, isInCode) && !slices.ContainsFunc(found.Limits, isUsedRule)
 }
 
 // omittedRules returns the rules whose counters neither the request nor a search can find. They include the rules of every

@@ -135,6 +135,10 @@ func TestAllowedNeedsEvidence(t *testing.T) {
 			t.Errorf("%s is %s: %s", name, found.State, found.StateText)
 		}
 	}
+	w.check(limit.Request{Key: "carl", Limit: sms(2)})
+	if found := w.searchFor("carl"); found.State != status.CustomerAllowed {
+		t.Errorf("with only a limit in code, carl is %s: %s", found.State, found.StateText)
+	}
 	if l := w.searchFor("rl:ann").Limits[1]; !l.CanReset || l.CanRaise || l.Origin != status.OriginCode {
 		t.Errorf("the store's counter is %+v", l)
 	}

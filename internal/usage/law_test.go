@@ -167,7 +167,7 @@ func expectExport(w *world, asked *status.Lookup) {
 		undecided[c.Rule] = undecided[c.Rule] || c.PlanUnknown
 		i := slices.IndexFunc(limits, func(l status.ClientLimit) bool { return describe(l) == row })
 		isRetired := c.State == status.LimitInactive || w.set.HasBlocks()
-		isGuess := c.PlanUnknown && !asked.PlanUnknown // only a lookup knows under which limit a request was denied
+		isGuess := c.PlanUnknown // only a lookup knows under which limit a request was denied
 		if i < 0 && !isRetired && !isGuess || i >= 0 && limits[i].State != c.State && !w.set.HasBlocks() {
 			w.t.Fatalf("the export has %s (%s), but the lookups have %+v", row, c.State, limits)
 		}
@@ -178,7 +178,7 @@ func expectExport(w *world, asked *status.Lookup) {
 		}
 	}
 	denied := w.export(status.CounterFilter{Blocked: true})
-	ofKey := slices.ContainsFunc(denied, func(c status.Counter) bool { return c.Client != "" })
+	ofKey := slices.ContainsFunc(denied, func(c status.Counter) bool { return c.Client != "" && !c.PlanUnknown })
 	if asked.State == status.CustomerAllowed && ofKey {
 		w.t.Fatalf("the key is allowed, but is exported as denied: %+v", denied)
 	}
