@@ -126,6 +126,14 @@ var actionsWithAKey = []action{
 	{"POST /v1/reset", `{"key":"KEY","rule":"search","route":"GET /search"}`, 200},
 	{"POST /v1/reset", `{"key":"KEY","limit":{"name":"code","algorithm":"fixed_window","limit":5,"window":"1h"}}`, 200},
 
+	{"DELETE /v1/raises/client=KEY&rule=monthly", "", 404},
+	{"PUT /v1/dry-run/raises/client=KEY&rule=monthly", `{"limit":5,` + later + `}`, 200},
+	{"PUT /v1/raises/client=KEY&rule=monthly", `{"limit":5,` + later + `}`, 201}, // its warning is logged
+	{"PUT /v1/raises/?name=client%3DKEY%26rule%3Dmonthly", `{"limit":500,` + later + `}`, 200},
+	{"GET /v1/raises/client=KEY&rule=monthly", "", 200},
+	{"DELETE /v1/raises/client=KEY&rule=monthly", "", 204},
+	{"PUT /v1/raises/client=KEY&rule=code", `{"limit":500,` + later + `}`, 201},
+
 	{"POST /v1/preview/blocked", `{"action":"block","entry":"client=KEY"}`, 200},
 	{"DELETE /v1/blocked/client=KEY", "", 404},
 	{"PUT /v1/dry-run/blocked/client=KEY", `{}`, 200},
@@ -154,7 +162,7 @@ var actionsWithAKey = []action{
 
 // reports take no key, and must show none.
 var reports = []string{
-	"GET /v1/limits", "GET /v1/blocked", "GET /v1/bans", "GET /v1/exempt", "GET /v1/history", "GET /v1/status", "GET /v1/top",
+	"GET /v1/limits", "GET /v1/blocked", "GET /v1/bans", "GET /v1/raises", "GET /v1/exempt", "GET /v1/history", "GET /v1/status", "GET /v1/top",
 	"GET /v1/usage/all", "GET /v1/backup", "GET /metrics",
 }
 

@@ -1384,6 +1384,141 @@ paths:
         '500': {$ref: '#/components/responses/NotSaved'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/raises:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    get:
+      operationId: getRaises
+      tags: [Rules]
+      summary: List the raises that have not ended
+      security: [{}, {adminToken: []}, {session: []}]
+      parameters:
+        - name: max
+          in: query
+          description: How many raises to list at most. The default is all.
+          schema: {type: integer, minimum: 0}
+      responses:
+        '200':
+          description: The raises, sorted by their entries.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [raises, total]
+                properties:
+                  raises: {description: The raises., type: array, items: {$ref: '#/components/schemas/Raise'}}
+                  total: {description: 'The number of raises, including those beyond `max`.', type: integer}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/raises/{entry}:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    parameters:
+      - name: entry
+        in: path
+        required: true
+        description: The customer and the rule, such as `client=alice&rule=monthly`, `account=acme&rule=monthly` or `ip=192.0.2.1&rule=login`.
+        schema: {type: string}
+    get:
+      operationId: getRaise
+      tags: [Rules]
+      summary: Get a raise
+      security: [{}, {adminToken: []}, {session: []}]
+      parameters:
+        - $ref: '#/components/parameters/If-None-Match'
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/Range'
+      responses:
+        '200':
+          description: The active version.
+          headers:
+            ETag: {$ref: '#/components/headers/ETag'}
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+            Content-Location: {$ref: '#/components/headers/Content-Location'}
+            Accept-Ranges: {$ref: '#/components/headers/Accept-Ranges'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Raise'}
+        '206': {$ref: '#/components/responses/PartialContent'}
+        '304': {$ref: '#/components/responses/NotModified'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/ReadPreconditionFailed'}
+        '416': {$ref: '#/components/responses/RangeNotSatisfiable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    put:
+      operationId: putRaise
+      tags: [Rules]
+      summary: Give a customer a higher limit for a while
+      description: |
+        Each request gets the higher of the raise and the limit that would otherwise apply. The role `support` is enough.
+        The status is 400 while the cluster has a node of version 0.5.0, or if it has 10,000 raises.
+      security: [{}, {adminToken: []}, {session: []}]
+      parameters:
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/If-None-Match'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RaiseRequest'}
+            example: {limit: 2000, until: '2099-01-01T00:00:00Z'}
+      responses:
+        '200':
+          description: Replaced. The body is the stored version.
+          headers:
+            Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
+            ETag: {$ref: '#/components/headers/ETag'}
+            Content-Location: {$ref: '#/components/headers/Content-Location'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Raise'}
+        '201':
+          description: Created. The body is the stored version.
+          headers:
+            Ringlimit-ETag: {$ref: '#/components/headers/Ringlimit-ETag'}
+            Ringlimit-Warning: {$ref: '#/components/headers/Ringlimit-Warning'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
+            ETag: {$ref: '#/components/headers/ETag'}
+            Content-Location: {$ref: '#/components/headers/Content-Location'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Raise'}
+        '400': {$ref: '#/components/responses/InvalidRules'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '500': {$ref: '#/components/responses/NotSaved'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/TooManyRules'}
+    delete:
+      operationId: deleteRaise
+      tags: [Rules]
+      summary: End a raise
+      security: [{}, {adminToken: []}, {session: []}]
+      parameters:
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/If-None-Match'
+      responses:
+        '204': {$ref: '#/components/responses/Deleted'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '500': {$ref: '#/components/responses/NotSaved'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/regions:
     servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
     get:
@@ -3397,6 +3532,57 @@ components:
           description: A note for operators, of at most 256 bytes. Clients never see it.
           type: string
 
+    RaiseRequest:
+      type: object
+      required: [limit, until]
+      properties:
+        limit:
+          description: The raised limit, per window of the rule.
+          type: integer
+          format: int64
+          minimum: 1
+        burst:
+          description: The raised burst of a bucket. Without it, the burst grows in proportion to the limit.
+          type: integer
+          format: int64
+          minimum: 1
+        until:
+          description: When the raise ends.
+          type: string
+          format: date-time
+        reason:
+          description: A note for operators, of at most 256 bytes. Clients never see it.
+          type: string
+
+    Raise:
+      description: A higher limit for one customer. It has exactly one of `client`, `account` and `ip`.
+      type: object
+      required: [rule, limit, until]
+      properties:
+        client:
+          description: A client's key, or its hash.
+          type: string
+        account: {type: string}
+        ip:
+          description: An IP address. An IPv6 address stands for its whole /64.
+          type: string
+        rule:
+          description: The name of a rule, of a rule's `counter`, or of a limit in code.
+          type: string
+        limit: {type: integer, format: int64}
+        burst: {type: integer, format: int64}
+        until: {type: string, format: date-time}
+        reason: {type: string}
+        author:
+          description: Who has made the raise, and from which address.
+          type: string
+        entry:
+          description: The raise's name in `/v1/raises/{entry}`. Only in the list of raises and in a lookup.
+          type: string
+        etag:
+          description: The raise's entity tag for `If-Match`, with its quotes. Only in the list of raises and in a lookup.
+          type: string
+
     Tier:
       description: A named set of rules, such as a pricing plan.
       type: object
@@ -4115,6 +4301,10 @@ components:
           description: The overrides of the key and of its account that have not ended.
           type: array
           items: {$ref: '#/components/schemas/CustomerOverride'}
+        raises:
+          description: The raises of the key, its account and its address that have not ended.
+          type: array
+          items: {$ref: '#/components/schemas/Raise'}
         keys:
           description: The first 100 keys whose entries name the account. Only with `search` or `subject`.
           type: array

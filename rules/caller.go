@@ -75,7 +75,7 @@ func withoutLimit(req *limit.Request) limit.Request {
 }
 
 // matchCaller is Match for a request that has its own limit. It searches a Set that has only this limit, so
-// hashed names and claimed keys work as they do for rules.
+// hashed names, claimed keys and raises work as they do for rules.
 func (s *Set) matchCaller(req *limit.Request, m *Matches) error {
 	compile := m.CompileLimit
 	if compile == nil {
@@ -85,7 +85,7 @@ func (s *Set) matchCaller(req *limit.Request, m *Matches) error {
 	if err != nil {
 		return err
 	}
-	only := Set{defaultTier: c.tier, namer: s.namer}
+	only := Set{defaultTier: c.tier, namer: s.namer, raises: s.raises, endings: s.endings}
 	plain := withoutLimit(req)
 	if err := only.matchRules(&plain, m); err != nil {
 		return err

@@ -42,6 +42,9 @@ func (s *Set) CounterReader() *CounterReader {
 	for entry := range s.blocked.all {
 		r.learnKey(entry.Client)
 	}
+	for _, raise := range s.raises.all() {
+		r.learnKey(raise.Client)
+	}
 	return r
 }
 
@@ -83,7 +86,7 @@ func (r *CounterReader) Read(name []byte, stored *limit.Rule) (Counted, bool) {
 		return Counted{}, false
 	}
 	if parts.of.Kind == CallerEntity {
-		c.Rule = stored
+		c.Rule = r.set.RaisedRule(c.Counter, stored)
 		return c, !c.IsBlock
 	}
 	c.Rule = r.currentRule(c.Counter, &parts, stored)
@@ -137,7 +140,7 @@ func (c *Counted) readValues(by []schema.Property, values []byte) (rest []byte, 
 // IsBackstop reports whether the counter is that of a per-IP backstop.
 func (c *Counted) IsBackstop() bool { return c.Others[addressProperty.Label] != "" }
 
-// currentRule returns the rule that charges a counter now, with the overrides and the billing day of its
+// currentRule returns the rule that charges a counter now, with the overrides, the raises and the billing day of its
 // client, or nil.
 func (r *CounterReader) currentRule(counter []byte, parts *counterParts, stored *limit.Rule) *limit.Rule {
 	if rule := r.namedRule(counter, parts, stored); rule != nil {
@@ -167,7 +170,7 @@ func (r *CounterReader) namedRule(counter []byte, parts *counterParts, stored *l
 	}
 	for i, rule := range e.rules {
 		if rule.nameParts == string(parts.nameParts) && !rule.unlimited {
-			return r.set.versionFor(counter, &e.limits[i], r.keysByHash)
+			return r.set.raisedVersion(counter, r.set.versionFor(counter, &e.limits[i], r.keysByHash), r.keysByHash)
 		}
 	}
 	for _, backstop := range e.byAddress {
@@ -197,6 +200,9 @@ func (r *CounterReader) sharingRule(counter, prefix []byte, stored *limit.Rule) 
 	}
 	if candidates == nil {
 		return nil
+	}
+	for i, rule := range candidates {
+		candidates[i] = r.set.raisedVersion(counter, rule, r.keysByHash)
 	}
 	distance := func(rule *limit.Rule) int64 { return max(rule.Limit-stored.Limit, stored.Limit-rule.Limit) }
 	return slices.MinFunc(candidates, func(a, b *limit.Rule) int { return cmp.Compare(distance(a), distance(b)) })

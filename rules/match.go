@@ -42,6 +42,7 @@ type Matches struct {
 
 	counterNames []byte      // buffer for the winners' counter names
 	hashed       []byte      // the hashed name of a client whose key is a secret
+	raisedKey    []byte      // the hash of another key, by which its raises are found
 	renamed      *Matches    // the same limits under that name, if the client is counted by both; else nil
 	former       *Matches    // room for the same limits under a former name
 	entities     [2]entity   // copies of the client and the tier
@@ -110,7 +111,7 @@ func (s *Set) Match(req *limit.Request, m *Matches) error {
 // by its key. Such requests need no search.
 func (s *Set) hasOneLimitPerKey() bool {
 	p := s.defaultTier.plan
-	if p == nil || !p.single || s.sharing || s.clients.table.Len() > 0 {
+	if p == nil || !p.single || s.sharing || s.clients.table.Len() > 0 || s.raises != nil {
 		return false
 	}
 	return p.rules[0].onlyByClient && !p.rules[0].unlimited && p.rules[0].costs == nil
@@ -189,6 +190,9 @@ func (s *Set) match(req *limit.Request, m *Matches, hashed, name []byte) error {
 	}
 	if client != nil && client.hasTerms {
 		s.applyTerms(client.terms, m.Winners)
+	}
+	if s.raises != nil {
+		s.applyRaises(&q, hashed)
 	}
 	if s.sharing {
 		s.shareCounters(&q, hashed)

@@ -42,6 +42,7 @@ type Set struct {
 	hasOverrides  bool                             // see HasOverrides
 	accounts      customers
 	endings       endings
+	raises        *raiseTable // nil if there are none
 	plans         planTable
 	index         index
 	former        formerCounters
@@ -71,6 +72,7 @@ func (s *Set) clone() *Set {
 	}
 	next.networks.placed = nil
 	next.former = s.former
+	next.raises = s.raises
 	next.syntaxWarnings = s.syntaxWarnings
 	return next
 }
@@ -91,6 +93,7 @@ func (s *Set) IgnoringPathCase() *Set {
 	next := new(Set).clone() // shared entities are compiled for one case only
 	next.ignoreCase, next.namer, next.networks.ipv6Bits = true, s.namer, s.networks.ipv6Bits
 	next.syntaxWarnings = s.syntaxWarnings
+	next.raises = s.raises
 	for name, e := range s.WithListTablesOf(new(Set)).entities() {
 		again, _ := compileBody(name, e.body(), true) // no problems: it was compiled before
 		again.warnings, again.foreignPatterns = e.warnings, e.foreignPatterns
@@ -214,7 +217,7 @@ func (s *Set) link() {
 	s.sharing = s.index.sharedRules+len(s.former.ofTiers)+s.former.clients.Len() > 0
 	s.tierNames = slices.Sorted(maps.Keys(s.tiers))
 	s.clients.passed, s.accounts.passed = s.endings.passed, s.endings.passed
-	s.endings.next = s.index.terms.around(s.endings.passed).next
+	s.endings.next = s.periodAround(s.endings.passed).next
 	s.hasOverrides = s.index.terms.anyRemaining(s.endings.passed)
 	s.termsDigest = s.globalTermsDigest()
 	s.tierList = schema.KnownTiers(slices.Collect(maps.Keys(s.tiers)))

@@ -24,6 +24,11 @@ type terms struct {
 	passed time.Time // the terms ignore the overrides that have ended at this time
 	later  []*terms  // see afterEachEnd
 
+	versionCache
+}
+
+// versionCache remembers a customer's versions of rules, so that checks need not compile them again.
+type versionCache struct {
 	mu       sync.Mutex                    // serializes changes of versions
 	versions atomic.Pointer[[]ruleVersion] // the newest first
 }
@@ -95,8 +100,8 @@ func (t *terms) compile(tier entity, r *rule) *limit.Rule {
 	return onBillingDay(base, t.billingDay)
 }
 
-func (t *terms) find(base *limit.Rule) *limit.Rule {
-	versions := t.versions.Load()
+func (c *versionCache) find(base *limit.Rule) *limit.Rule {
+	versions := c.versions.Load()
 	if versions == nil {
 		return nil
 	}
@@ -111,14 +116,14 @@ func (t *terms) find(base *limit.Rule) *limit.Rule {
 // remember adds a version unless another goroutine was faster, and returns the version to use. Of the
 // versions for earlier states of the same rule it keeps one, because checks under the previous Set may
 // still be running.
-func (t *terms) remember(added ruleVersion) *limit.Rule {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if known := t.find(added.base); known != nil {
+func (c *versionCache) remember(added ruleVersion) *limit.Rule {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if known := c.find(added.base); known != nil {
 		return known
 	}
 	kept, earlier := []ruleVersion{added}, 0
-	if versions := t.versions.Load(); versions != nil {
+	if versions := c.versions.Load(); versions != nil {
 		for _, v := range *versions {
 			sameRule := v.base.Tier == added.base.Tier && v.base.Name == added.base.Name
 			if sameRule {
@@ -129,7 +134,7 @@ func (t *terms) remember(added ruleVersion) *limit.Rule {
 			}
 		}
 	}
-	t.versions.Store(&kept)
+	c.versions.Store(&kept)
 	return added.rule
 }
 

@@ -117,12 +117,7 @@ func (x *termIndex) anyRemaining(now time.Time) bool {
 func (x *termIndex) around(now time.Time) (period endings) {
 	for _, line := range x.byKind.All() {
 		passed, next := line.Around(now)
-		if passed.After(period.passed) {
-			period.passed = passed
-		}
-		if !next.IsZero() && (period.next.IsZero() || next.Before(period.next)) {
-			period.next = next
-		}
+		period = period.within(endings{passed: passed, next: next})
 	}
 	return period
 }
@@ -183,11 +178,19 @@ func (s *Set) globalTermsDigest() (digest uint64) {
 	for kind := range s.globalTargets() {
 		digest += s.index.terms.byKind.Get(kind).Remaining(s.endings.passed).Digest
 	}
+	for r := range s.globalRaises {
+		digest += r.digest
+	}
 	return digest
 }
 
-// globalTerms yields the overrides and billing days that change global rules.
+// globalTerms yields the raises, overrides and billing days that change global rules.
 func (s *Set) globalTerms(yield func(GlobalLimit) bool) {
+	for r, base := range s.globalRaises {
+		if !yield(r.globalLimit(base)) {
+			return
+		}
+	}
 	targets := s.globalTargets()
 	if len(targets) == 0 {
 		return

@@ -23,10 +23,26 @@ func (e *endings) isDue(now time.Time) bool { return hasEnded(e.next, now) }
 // covers reports whether the Set ignores exactly the overrides that have ended at the given time.
 func (e *endings) covers(now time.Time) bool { return !now.Before(e.passed) && !e.isDue(now) }
 
+// periodAround returns the period between two ends of overrides or raises that has the given time.
+func (s *Set) periodAround(now time.Time) endings {
+	return s.index.terms.around(now).within(s.raises.around(now))
+}
+
+// within returns the part of a period that is also in another period.
+func (e endings) within(other endings) endings {
+	if other.passed.After(e.passed) {
+		e.passed = other.passed
+	}
+	if !other.next.IsZero() && (e.next.IsZero() || other.next.Before(e.next)) {
+		e.next = other.next
+	}
+	return e
+}
+
 // HasTemporaryOverrides reports whether the result of [Set.At] can depend on the time.
 func (s *Set) HasTemporaryOverrides() bool { return !s.endings.next.IsZero() }
 
-// At returns the Set that applies at the given time, which ignores the overrides whose `until` has passed. A Set
+// At returns the Set that applies at the given time, which ignores the overrides and raises whose `until` has passed. A Set
 // never looks at the time by itself. The entities keep their bodies, and counters keep their names.
 //
 // At never blocks, and its cost does not depend on how many overrides end. It allocates only if another override
@@ -41,7 +57,7 @@ func (s *Set) At(now time.Time) *Set {
 			return cached
 		}
 		next := s.clone()
-		next.endings = s.index.terms.around(now)
+		next.endings = s.periodAround(now)
 		next.link()
 		isEarlier := cached != nil && now.Before(cached.endings.passed)
 		if isEarlier || s.later.CompareAndSwap(cached, next) {

@@ -177,6 +177,8 @@ const (
 	regionsBody = `{"eu":{"weight":2,"connect":["eu.invalid:7705"]},"us":{"gone":true}}`
 )
 
+const raiseBody = `{"limit":50,"burst":60,"until":"2099-01-01T00:00:00Z","reason":"ticket 81"}`
+
 func (c *checker) ruleChanges(n *node) {
 	resources := map[string]string{
 		"/v1/limits/pro":    tierBody,
@@ -187,6 +189,7 @@ func (c *checker) ruleChanges(n *node) {
 
 		"/v1/blocked/ip=203.0.113.0%2F24":          `{"until":"2099-01-01T00:00:00Z"}`,
 		"/v1/exempt/client=probe&route=%2Fhealthz": `{}`,
+		"/v1/raises/client=alice&rule=sms":         raiseBody,
 	}
 	for path, body := range resources {
 		put := admin("PUT", path, body)
@@ -206,6 +209,10 @@ func (c *checker) ruleChanges(n *node) {
 	c.expectText(n, 200, admin("GET", "/v1/bans", ""), `"entry":"ip=198.51.100.1"`, `"etag"`, `"published":1`)
 	c.conditionalReads(n, "/v1/blocked")
 	c.conditionalReads(n, "/v1/exempt")
+	c.expectText(n, 200, admin("GET", "/v1/raises", ""), `"etag"`, `"total":1`)
+	c.expectText(n, 200, admin("GET", "/v1/raises?max=0", ""), `"raises":[]`, `"total":1`)
+	c.expect(n, 400, admin("GET", "/v1/raises?max=many", ""))
+	c.expectText(n, 200, admin("POST", "/v1/lookup", `{"key":"alice"}`), `"raises"`, `"reason":"ticket 81"`)
 	c.expectText(n, 200, admin("GET", "/v1/keys/alice?ip=203.0.113.9", ""), `"reason":"blocked"`)
 	c.expectText(n, 200, api("POST", "/v1/check", `{"ip":"203.0.113.9","response":true}`), `"reason":"blocked"`, `"status":429`)
 	c.expectText(n, 200, admin("GET", "/v1/keys/probe?route=/healthz", ""), `"exempt":true`)
@@ -418,6 +425,7 @@ func (c *checker) afterLeaving(n *node) {
 	c.expect(n, 201, admin("PUT", "/v1/domains/edge", domainBody))
 	c.expect(n, 201, admin("PUT", "/v1/blocked/ip=203.0.113.0%2F24", `{}`))
 	c.expect(n, 201, admin("PUT", "/v1/exempt/client=probe&route=%2Fhealthz", `{}`))
+	c.expect(n, 201, admin("PUT", "/v1/raises/client=alice&rule=sms", raiseBody))
 	c.expect(n, 201, admin("PUT", "/v1/regions", regionsBody))
 	_ = n.server.Node().Leave(c.t.Context()) // it reports that no other node took the counters
 	for _, on := range []port{httpPort, adminPort} {

@@ -165,6 +165,9 @@ func New(cfg Config) http.Handler {
 	if lister, ok := cfg.Rules.(BanLister); ok {
 		s.mux.HandleFunc(bansPath, get(listBans(lister)))
 	}
+	if lister, ok := cfg.Rules.(RaiseLister); ok {
+		s.mux.HandleFunc(RaisesPath, get(listRaises(lister)))
+	}
 	if backuper, ok := cfg.Cluster.(Backuper); ok {
 		s.mux.HandleFunc(BackupPath, s.backup(backuper))
 		s.mux.HandleFunc(RestorePath, s.restore(backuper))

@@ -70,10 +70,13 @@ func (s *server) reportRemaining(w http.ResponseWriter, e Entity) {
 	}
 }
 
-// storedPath returns the path of a client or a list entry that is stored under the given name.
+// storedPath returns the path of a client, a raise or a list entry that is stored under the given name.
 func storedPath(kind Kind, name string) string {
 	if kind.IsList() {
 		return entryPrefix(kind) + url.PathEscape(name)
+	}
+	if kind == Raise {
+		return RaisesPath + "/" + url.PathEscape(name)
 	}
 	return clientsPath + url.PathEscape(name)
 }

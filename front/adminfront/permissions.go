@@ -59,6 +59,11 @@ var permissions = map[route]permission{
 	{http.MethodPost, usagePath}:   reading,
 	{http.MethodPost, sessionPath}: reading,
 
+	{http.MethodGet, RaisesPath}:          viewing,
+	{http.MethodGet, RaisesPath + "/"}:    viewing,
+	{http.MethodPut, RaisesPath + "/"}:    helping,
+	{http.MethodDelete, RaisesPath + "/"}: helping,
+
 	// Most patches need the role full; see authorizePatch.
 	{http.MethodPatch, clientsPath}:  helping,
 	{http.MethodPatch, accountsPath}: helping,

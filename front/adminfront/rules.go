@@ -111,6 +111,9 @@ func entityOf(path string) (Entity, bool) {
 	if e, ok := listEntryOf(path); ok {
 		return e, true
 	}
+	if name, ok := strings.CutPrefix(path, RaisesPath+"/"); ok && name != "" {
+		return Entity{Raise, name}, true
+	}
 	if path == regionsPath {
 		return Entity{Regions, "all"}, true
 	}

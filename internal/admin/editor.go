@@ -78,6 +78,8 @@ func notFound(of adminfront.Entity) error {
 		problem = "the client has no override; its tier's rules apply"
 	case adminfront.Account:
 		problem = "the account has no entry; /v1/limits lists all entries"
+	case adminfront.Raise:
+		problem = "there is no such raise; /v1/raises lists all raises"
 	case adminfront.Regions:
 		problem = "the rules list no regions"
 	case adminfront.Blocked, adminfront.Exempt:
@@ -206,6 +208,8 @@ func document(n *ringlimit.Node, of adminfront.Entity) (adminfront.Document, boo
 	switch of.Kind {
 	case adminfront.Blocked, adminfront.Exempt:
 		return listDocument(n, of)
+	case adminfront.Raise:
+		return raiseDocument(n, of.Name)
 	case adminfront.Regions:
 		body, etag, ok := n.Regions()
 		return adminfront.Document{Body: body, ETag: etag}, ok
@@ -231,6 +235,8 @@ func put(n *ringlimit.Node, of adminfront.Entity, body []byte, p ringlimit.Preco
 	switch of.Kind {
 	case adminfront.Blocked, adminfront.Exempt:
 		return n.PutListEntry(nameOf(of), body, p)
+	case adminfront.Raise:
+		return n.PutRaise(of.Name, body, p)
 	case adminfront.Regions:
 		return n.PutRegions(body, p)
 	case adminfront.Domain:
@@ -247,6 +253,8 @@ func remove(n *ringlimit.Node, of adminfront.Entity, p ringlimit.Precondition) (
 	switch of.Kind {
 	case adminfront.Blocked, adminfront.Exempt:
 		return n.DeleteListEntry(nameOf(of), p)
+	case adminfront.Raise:
+		return n.DeleteRaise(of.Name, p)
 	case adminfront.Regions:
 		return n.DeleteRegions(p)
 	case adminfront.Domain:
@@ -348,6 +356,9 @@ func (e *Editor) logWrite(set *rules.Set, w adminfront.Write, written ringlimit.
 // changesOf compares only the changed entity, because there may be a hundred thousand. If this
 // version cannot read the old body, the result has both bodies.
 func changesOf(name rules.EntityName, written ringlimit.Written) []rules.Change {
+	if name.Kind == rules.RaiseEntity {
+		return []rules.Change{{Entity: name, From: string(written.Was), To: string(written.Is)}}
+	}
 	was, is := setOf(name, written.Was), setOf(name, written.Is)
 	if _, readable := was.Entity(name); !readable && written.Was != nil {
 		return []rules.Change{{Entity: name, From: string(written.Was), To: string(written.Is)}}

@@ -30,7 +30,10 @@ func outcomeOf(set *rules.Set, c adminfront.Change, written ringlimit.Written) a
 			o.Changes = append(o.Changes, change.String())
 		}
 	}
-	if concernsCustomers(name, written) {
+	switch {
+	case name.Kind == rules.RaiseEntity:
+		o.Effects, o.Warnings = consequencesOfRaise(set, written)
+	case concernsCustomers(name, written):
 		o.Effects, o.Warnings = consequencesOf(set, name, written)
 	}
 	return o

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"
 )
 
@@ -46,6 +47,8 @@ type Header struct {
 
 	// BanSources is in the header because version 0.4.0 ignores unknown fields, but refuses unknown kinds of rules.
 	BanSources live.BanSources `json:"ban_sources,omitzero"`
+	// Raises is in the header for the same reason. Version 0.5.0 restores such a backup without its raises.
+	Raises []rules.Raise `json:"raises,omitempty"`
 }
 
 // FileError means that a file is not a complete backup which this version can read.

@@ -15,9 +15,9 @@ const maxID = 64
 // Contents is a backup without its counters.
 type Contents struct {
 	Header
-	Rules    map[rules.EntityName][]byte
-	Counters int    // how many there are
-	Partial  string // why counters may be missing; empty if the backup is complete
+	Rules    map[rules.EntityName][]byte // including the raises
+	Counters int                         // how many there are
+	Partial  string                      // why counters may be missing; empty if the backup is complete
 }
 
 // Read reads and checks a whole backup. It keeps no counters, so its memory does not grow with their number. Unless
@@ -30,6 +30,10 @@ func Read(from io.Reader) (*Contents, error) {
 	c := &Contents{Rules: map[rules.EntityName][]byte{}}
 	if c.Header, err = readHeader(r); err != nil {
 		return nil, err
+	}
+	for _, raise := range c.Raises {
+		name, body := raise.Entity()
+		c.Rules[name] = body
 	}
 	ruleBytes := 0
 	for {

@@ -31,7 +31,13 @@ func (e *Engine) CheckDescriptors(ctx context.Context, req *descriptor.Request) 
 		s.hop.label = e.cfg.Metrics.RuleLabel
 	}
 	counters := &descriptorCounters{engine: e, scratch: s}
-	resp, err := e.cfg.Rules.Set().Domain(req.Domain).Decide(ctx, counters, req)
+	set := e.rules()
+	if set.HasRaises() {
+		withRaises := *req
+		withRaises.Raise = set.RaisedDescriptorRule
+		req = &withRaises
+	}
+	resp, err := set.Domain(req.Domain).Decide(ctx, counters, req)
 	if settlements := req.Settlements(); len(settlements) > 0 && !isInputError(err) {
 		e.cfg.Keeper.SettleAll(ctx, settlements)
 	}

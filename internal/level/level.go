@@ -40,6 +40,7 @@ const (
 	CustomerFingerprints = 8 // applies the fingerprints of deleted clients and accounts
 
 	HashedEntries = 8 // applies an entry under the hash of a key to requests that do not mark the key as a secret
+	Raises        = 8 // applies the records of raises
 )
 
 // releases has the first release that announces each level.

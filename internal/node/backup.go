@@ -82,6 +82,7 @@ func (n *Node) backupHeader(key [16]byte) backup.Header {
 		IgnorePathCase: n.cfg.IgnorePathCase,
 		IPv6Prefix:     n.ipv6Prefix(),
 		BanSources:     n.rules.BanSources(),
+		Raises:         n.rules.RaisesForBackup(time.Now()),
 	}
 	if n.namer != nil {
 		h.Naming = new(n.rules.Store().Naming(key, time.Now()))

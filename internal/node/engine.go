@@ -41,6 +41,7 @@ func newView(n *Node) *usage.View {
 	cfg.Search = n.searchCluster
 	cfg.Bans = n.Bans
 	cfg.ListEntry = n.ListEntry
+	cfg.Raise = n.Raise
 	cfg.Denied = func(ctx context.Context) []status.Client { return n.Status(ctx).Refused }
 	cfg.Cluster = &usage.Cluster{
 		ReceiptOf:    func(counter []byte) []byte { return n.table.ReceiptName(n.place.ID(counter)) },

@@ -58,11 +58,11 @@ func (p *preparer) learn(set *rules.Set, added []*limit.Rule) {
 	p.node.table.Learn(learnt...)
 }
 
-// forget lets the metrics release replaced rules. Domains, regions and overrides derive rules that the
+// forget lets the metrics release replaced rules. Domains, regions, overrides and raises derive rules that the
 // Set does not list, so with those the metrics drop all.
 func (p *preparer) forget(old []*limit.Rule) {
 	p.forgotten += len(old)
-	if p.forgotten < maxForgotten && !p.set.HasGlobalRules() && !p.set.HasOverrides() && len(p.set.Domains()) == 0 {
+	if p.forgotten < maxForgotten && !p.set.HasGlobalRules() && !p.set.HasOverrides() && !p.set.HasRaises() && len(p.set.Domains()) == 0 {
 		p.node.metrics.ForgetRules(old)
 		return
 	}

@@ -89,6 +89,12 @@ func (n *Node) checkHashedEntries(saved map[rules.EntityName][]byte) error {
 				"delete the entries that were added with secret: true, and add them again after the restore", name)
 		}
 	}
+	for name, raise := range n.Rules().Raises() {
+		if hashedName.MatchString(raise.Client) && saved[name] == nil && !raise.Expired(time.Now()) {
+			return conflict("%s would stop applying, because the backup hashes keys differently; "+
+				"end that raise, and make it again after the restore", name)
+		}
+	}
 	return nil
 }
 

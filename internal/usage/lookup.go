@@ -47,6 +47,7 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f 
 		found.Hash = v.cfg.Namer.Name(&req)
 	}
 	v.addBans(&found, set, names)
+	v.addRaises(&found, set, names)
 	addTerms(&found, &client.plan)
 	if !client.exempt {
 		found.Omitted = omittedRules(set, client, !f.isIncomplete())

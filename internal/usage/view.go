@@ -58,6 +58,8 @@ type Config struct {
 	Bans func(rules.EntityName) []rules.Ban
 	// ListEntry returns the body and the entity tag of an entry of the list blocked. It may be nil.
 	ListEntry func(rules.EntityName) (body []byte, etag string, ok bool)
+	// Raise returns the raise with a name, unless it has ended. It may be nil.
+	Raise func(name string) (status.Raise, bool)
 	// Denied returns the cluster's recent denials. It may be nil.
 	Denied func(context.Context) []status.Client
 }

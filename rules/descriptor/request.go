@@ -22,6 +22,9 @@ type Request struct {
 
 	// QuotaGroups makes the quotas of one model apply together. Otherwise each quota is a group by itself.
 	QuotaGroups bool
+
+	// Raise, if not nil, returns a rule with the raises of the customer that a descriptor's value names.
+	Raise func(rule *limit.Rule, value string) *limit.Rule
 }
 
 // Descriptor names a limit and a counter.
@@ -125,6 +128,7 @@ func (d *Domain) Match(req *Request) ([]Status, error) {
 		if req.CalendarMonth && s.Limit != nil && s.Limit.byCalendar != nil {
 			s.Limit = s.Limit.byCalendar
 		}
+		s.raise(req, req.Descriptors[i].Pairs)
 		if of := &req.Descriptors[i]; of.Negative {
 			if problem := negativeProblem(of, s); problem != "" {
 				return nil, &limit.InputError{Field: fmt.Sprintf("descriptors[%d].is_negative_hits", i), Problem: problem}

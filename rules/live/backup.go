@@ -58,7 +58,7 @@ func (r *Rules) CheckRestore(saved map[rules.EntityName][]byte, now time.Time) (
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name := range saved {
-		if !isRules(name) && !isCounterRecord(name) {
+		if !isRules(name) && !isCounterRecord(name) && !isRaise(name) {
 			text := fmt.Sprintf("has an item of the kind %.32q, which this version does not know", name.Kind)
 			return nil, &rules.Error{Problems: []rules.Problem{{File: "backup", Line: 1, Column: 1, Text: text}}}
 		}
@@ -111,7 +111,7 @@ func (s *Store) restore(changes map[rules.EntityName][]byte) ([]rules.Change, er
 	if err := s.commitWrite(written, set); err != nil {
 		return nil, err
 	}
-	return changesBetween(before, s.Rules()), nil
+	return append(changesBetween(before, s.Rules()), addedRaises(changes)...), nil
 }
 
 // Differences returns the sorted names of the entities that [Rules.Restore] would add, and of those that it would replace.
@@ -140,6 +140,9 @@ func tiersFirst(a, b rules.EntityName) int {
 
 // wouldRestore reports whether a restore writes a saved item as an entity. s.mu is held.
 func (s *Store) wouldRestore(name rules.EntityName, body []byte, now time.Time) bool {
+	if isRaise(name) {
+		return s.wouldRestoreRaise(name, body, now)
+	}
 	current := s.current(name).Body
 	return isRules(name) && !bytes.Equal(current, body) && !isOutdated(name, body, current, now)
 }

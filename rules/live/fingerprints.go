@@ -20,7 +20,7 @@ import (
 // Lists and customers have separate batches, so that a ban list cannot use up the room for deleted keys. Each of
 // the two keeps up to maxFingerprints.
 const (
-	fingerprintRecord         rules.EntityKind = "fingerprints" // of entries of blocked and exempt
+	fingerprintRecord         rules.EntityKind = "fingerprints" // of entries of blocked and exempt, and of raises
 	customerFingerprintRecord rules.EntityKind = "customerfingerprints"
 
 	// fingerprintAuthor is the Node of a tombstone that was made from a horizon, or from the fingerprint of a list entry.
@@ -66,7 +66,7 @@ func (f *fingerprints) appliesTo(name rules.EntityName) bool {
 		return isCustomerEntry(name)
 	}
 	_, isListed := listedName(name)
-	return isListed
+	return isListed || isRaise(name)
 }
 
 // update takes the batches among the changed entries, and reports whether there were any.

@@ -57,7 +57,7 @@ func isForgettable(name rules.EntityName, changes map[rules.EntityName][]byte) b
 	if listed.Kind == rules.ExemptEntity {
 		return name == commandRecord(listed) || changes[fileRecord(tableOf(listed.Kind))] != nil
 	}
-	return isAboutBlocks(name)
+	return isAboutBlocks(name) || isRaise(name)
 }
 
 // withDeletionDate adds the date to a new tombstone.

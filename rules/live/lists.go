@@ -53,7 +53,7 @@ func (r *Rules) mergeOwn(entries []Entry) {
 	}
 }
 
-// expired returns the writes that delete the entries of blocked and exempt that have ended, and old
+// expired returns the writes that delete the raises and the entries of blocked and exempt that have ended, and old
 // fingerprints. The entries of the rule file stay, because a reload would only bring them back.
 func (s *Store) expired(now time.Time) (writes []Entry) {
 	s.mu.Lock()
@@ -61,7 +61,7 @@ func (s *Store) expired(now time.Time) (writes []Entry) {
 	for name := range withoutTables(s.Rules()).Expired(now) {
 		writes = append(writes, s.repairOf(name, now)...)
 	}
-	return slices.Concat(writes, s.fingerprints.expired(now), s.customerFingerprints.expired(now))
+	return slices.Concat(writes, s.endedRaises(now), s.fingerprints.expired(now), s.customerFingerprints.expired(now))
 }
 
 // noteListChanges remembers which of the changed entries may disagree with their sources. s.mu is held.

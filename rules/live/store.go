@@ -118,6 +118,7 @@ func (s *Store) install(changed []Entry, set *rules.Set) {
 	s.noteHorizons(changed)
 	s.noteListChanges(changed)
 	set = s.withStoredTables(set, changed)
+	set = s.withRaises(set, changed)
 	s.history.note(changed, s.Rules(), set)
 	s.rules.Store(s.withCounterRecords(set, changed, time.Now()))
 	if slices.ContainsFunc(changed, affectsAdditions) {

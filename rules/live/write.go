@@ -189,6 +189,9 @@ func (s *Store) prepareEntries(changes map[rules.EntityName][]byte, set *rules.S
 	if err := s.checkSupported(changes); err != nil {
 		return nil, nil, err
 	}
+	if err := s.checkRaises(changes, now); err != nil {
+		return nil, nil, err
+	}
 	written := make([]Entry, 0, len(all)+1)
 	for name, body := range all {
 		e := Entry{Name: name, Version: version, Body: body}

@@ -198,6 +198,8 @@ func EntityPath(n rules.EntityName) string {
 	switch n.Kind {
 	case rules.BlockedEntity, rules.ExemptEntity:
 		return "/v1/" + string(n.Kind) + "/" + url.PathEscape(n.Name)
+	case rules.RaiseEntity:
+		return "/v1/raises/" + url.PathEscape(n.Name)
 	case rules.RegionsEntity:
 		return "/v1/regions"
 	case rules.DomainEntity:

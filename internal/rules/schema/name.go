@@ -66,7 +66,7 @@ func NameProblem(n EntityName) string {
 	switch n.Kind {
 	case TierEntity:
 		return asciiNameProblem(n.Name)
-	case ClientEntity, BlockedEntity, ExemptEntity:
+	case ClientEntity, BlockedEntity, ExemptEntity, RaiseEntity:
 		return clientProblem(n.Name)
 	case AccountEntity:
 		return accountProblem(n.Name)

@@ -1,0 +1,187 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// raiseFlags are the flags of the command raise.
+type raiseFlags struct {
+	admin                adminFlags
+	rule, until, reason  string
+	limit, burst         int64
+	end, literal, dryRun bool
+}
+
+func (c *command) raise() *cobra.Command {
+	var f raiseFlags
+	cmd := &cobra.Command{
+		Use:   "raise {IP-OR-KEY | --account NAME}",
+		Short: "Give a customer a higher limit for a while",
+		Long: `Raise one limit of a key, an account or an IP address until a given time, or end such a raise.
+Each request gets the higher of the raise and the limit that would otherwise apply, so a raise
+never lowers a limit. The customer's usage stays when the raise begins and when it ends.
+
+--rule names a rule or a limit in code. Raising the same limit again replaces the earlier
+raise. A raise survives restarts and changes to the rule file.`,
+		Example: `  ringlimit raise cust_13 --rule monthly --limit 2000 --until 7d --reason "ticket 81"
+  ringlimit raise --account acme --rule monthly --end`,
+		Args: orAccount(exactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			raise, err := f.raiseOf(cmd, args)
+			if err != nil {
+				return err
+			}
+			return c.sendRaise(cmd, &f, raise)
+		},
+	}
+	f.admin.bind(cmd.Flags(), c.env)
+	cmd.Flags().String("account", "", "raise a limit of this account")
+	cmd.Flags().StringVar(&f.rule, "rule", "", "name of the rule, or of the limit in code")
+	cmd.Flags().Int64Var(&f.limit, "limit", 0, "the raised limit, per window of the rule")
+	cmd.Flags().Int64Var(&f.burst, "burst", 0, "the raised burst of a bucket (default: it grows in proportion to the limit)")
+	cmd.Flags().StringVar(&f.until, "until", "", "when the raise ends: a time such as 2027-01-17, or a duration such as 24h or 7d")
+	cmd.Flags().StringVar(&f.reason, "reason", "", "a note for operators, which the client never sees")
+	cmd.Flags().BoolVar(&f.end, "end", false, "end the raise now")
+	cmd.Flags().BoolVar(&f.literal, "literal", false, literalBlockUsage)
+	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "check the change and print its consequences, but change nothing")
+	for _, flag := range []string{"limit", "burst", "until", "reason"} {
+		cmd.MarkFlagsMutuallyExclusive("end", flag)
+	}
+	return cmd
+}
+
+// raiseOf returns the raise that the command line describes.
+func (f *raiseFlags) raiseOf(cmd *cobra.Command, args []string) (rules.Raise, error) {
+	customer, badCustomer := selectedBlock(cmd, args, f.literal)
+	until, badEnd := overrideEnd(cmd, f.until)
+	badText := validText(map[string]string{"--rule": f.rule, "--reason": f.reason})
+	switch err := cmp.Or(badCustomer, badEnd, badText); {
+	case err != nil:
+		return rules.Raise{}, err
+	case f.rule == "":
+		return rules.Raise{}, errors.New(`--rule: is missing; give the name of the limit, as "ringlimit usage" shows it`)
+	case !f.end && (!cmd.Flags().Changed("limit") || until.IsZero()):
+		return rules.Raise{}, errors.New("give both --limit and --until, or --end to end a raise")
+	}
+	return rules.Raise{
+		Client: customer.Client, Account: customer.Account, IP: customer.IP, Rule: f.rule,
+		Limit: f.limit, Burst: f.burst, Until: until, Reason: f.reason,
+	}, nil
+}
+
+func (c *command) sendRaise(cmd *cobra.Command, f *raiseFlags, raise rules.Raise) error {
+	node, err := f.admin.client()
+	if err != nil {
+		return err
+	}
+	name := rules.EntityName{Kind: rules.RaiseEntity, Name: raise.Name()}
+	ask := apiclient.Request{Method: http.MethodDelete, Path: apiclient.EntityPath(name), DryRun: f.dryRun}
+	if !f.end {
+		ask.Method = http.MethodPut
+		ask.Body = raiseBody(raise)
+	}
+	a, err := node.Send(cmd.Context(), ask)
+	if f.end && apiclient.IsNotFound(err) && !apiclient.IsUnsupported(err) {
+		return fmt.Errorf(`%s has no raise of %q; "ringlimit raises" lists the raises`, customerOfRaise(raise), raise.Rule)
+	}
+	if err != nil {
+		return err
+	}
+	if f.dryRun {
+		return c.showOutcome(node, a.Body)
+	}
+	c.printWarnings(a.Warnings)
+	c.warnUnlessStored(node.Confirmation())
+	if f.end {
+		return c.out.print(deletion{Entity: name.String(), Deleted: true, Confirmation: node.Confirmation()}, func(w io.Writer) {
+			fmt.Fprintf(w, "ended the raise of %q for %s\n", raise.Rule, customerOfRaise(raise))
+		})
+	}
+	return c.showRaise(node, &a)
+}
+
+func raiseBody(r rules.Raise) []byte {
+	fields := map[string]any{"limit": r.Limit, "until": r.Until, "reason": r.Reason}
+	if r.Burst != 0 {
+		fields["burst"] = r.Burst
+	}
+	body, _ := json.Marshal(fields) // cannot fail: it has only numbers, strings and a valid time
+	return body
+}
+
+// showRaise prints the response to the PUT of a raise.
+func (c *command) showRaise(node *apiclient.Client, a *apiclient.Response) error {
+	var stored rules.Raise
+	if err := node.Decode(a.Body, &stored); err != nil {
+		return err
+	}
+	name := rules.EntityName{Kind: rules.RaiseEntity, Name: stored.Name()}
+	created := a.Status == http.StatusCreated
+	result := state{Entity: name.String(), ETag: a.ETag, Created: &created, Body: a.Body, Warnings: a.Warnings, Confirmation: node.Confirmation()}
+	return c.out.print(result, func(w io.Writer) {
+		fmt.Fprintf(w, "raised %q to %d for %s until %s\n", stored.Rule, stored.Limit, customerOfRaise(stored), stored.Until.Format(time.RFC3339))
+	})
+}
+
+func customerOfRaise(r rules.Raise) string {
+	return subjectOf(rules.ListEntry{Client: r.Client, Account: r.Account, IP: r.IP})
+}
+
+func (c *command) raises() *cobra.Command {
+	var admin adminFlags
+	cmd := &cobra.Command{
+		Use:     "raises",
+		Short:   "List the raised limits",
+		Long:    `Show the raises that have not ended, with their authors and reasons.`,
+		Example: "  ringlimit raises",
+		Args:    exactArgs(0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			node, err := admin.client()
+			if err != nil {
+				return err
+			}
+			body, err := node.Get(cmd.Context(), adminfront.RaisesPath)
+			if err != nil {
+				return err
+			}
+			var list adminfront.RaiseList
+			return c.out.show(node, body, &list, func(w io.Writer) { raisesText(w, list.Raises) })
+		},
+	}
+	admin.bind(cmd.Flags(), c.env)
+	return cmd
+}
+
+func raisesText(w io.Writer, raises []status.Raise) {
+	if len(raises) == 0 {
+		fmt.Fprintln(w, "there are no raises")
+		return
+	}
+	rows := [][]string{{"CUSTOMER", "RULE", "LIMIT", "UNTIL", "AUTHOR", "REASON"}}
+	for _, r := range raises {
+		customer := rules.ListEntry{Client: r.Client, Account: r.Account, IP: r.IP}.Name()
+		numbers := strconv.FormatInt(r.Limit, 10)
+		if r.Burst != 0 {
+			numbers += fmt.Sprintf(" (burst %d)", r.Burst)
+		}
+		rows = append(rows, []string{
+			printable(customer), printable(r.Rule), numbers, r.Until.Format(time.RFC3339),
+			printable(cmp.Or(r.Author, "-")), printable(cmp.Or(r.Reason, "-")),
+		})
+	}
+	table(w, rows)
+}

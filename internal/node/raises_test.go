@@ -1,0 +1,172 @@
+package node
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
+	"github.com/ringlimit/ringlimit/rules/live"
+)
+
+func raiseUntil(t *testing.T, n *Node, entry string, to int, until time.Time) {
+	t.Helper()
+	body := fmt.Appendf(nil, `{"limit":%d,"until":%q}`, to, until.Format(time.RFC3339))
+	if _, err := n.PutRaise(entry, body, live.Precondition{Author: "ann"}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+const raisableRules = `
+tiers:
+  default: [{name: quota, algorithm: fixed_window, limit: 3, window: month}]
+  bucket: [{name: quota, algorithm: token_bucket, limit: 3, window: 720h, burst: 3}]
+  slots: [{name: quota, algorithm: concurrency, limit: 3}]
+`
+
+// Every node has denied the customer, so that those which do not own the counter remember the denial.
+func TestARaiseServesADeniedCustomerAndKeepsTheUsage(t *testing.T) {
+	t.Parallel()
+	inCode := limit.CallerLimit{Name: "quota", Algorithm: limit.SlidingWindowCounter, Exact: true, Limit: 3, Window: 720 * time.Hour}
+	holds := new(limit.Holds)
+	requests := []limit.Request{secretKey("a"), {Key: "a", Tier: "bucket"}, {Key: "a", Limit: &inCode}, {Key: "a", Tier: "slots", Holds: holds}}
+	bubble.Test(t, func(t *testing.T) {
+		s := newSite(t, "secret", 2, rules.HashedNames, raisableRules)
+		defer s.stop()
+		wantAllowed := func(when string, sent, want int) {
+			t.Helper()
+			for _, req := range requests {
+				allowed := 0
+				for i := range sent {
+					if check(t, s.nodes[i%2], req).Allowed {
+						allowed++
+					}
+				}
+				if allowed != want {
+					t.Errorf("%s, %+v: %d requests were allowed, want %d", when, req, allowed, want)
+				}
+			}
+		}
+		wantAllowed("at first", 6, 3)
+		raiseUntil(t, s.nodes[0], "client=a&rule=quota", 30, time.Now().Add(3*time.Second))
+		wantAllowed("after the raise", 30, 27)
+		raiseUntil(t, s.nodes[1], "client=a&rule=quota", 90, time.Now().Add(3*time.Second))
+		time.Sleep(3 * time.Second)
+		wantAllowed("after its end", 2, 0)
+		holds.Hold().Settle(0)
+		time.Sleep(11 * time.Second)
+		if s.nodes[0].Rules().HasRaises() || s.nodes[1].Rules().HasRaises() {
+			t.Error("the raise was not deleted")
+		}
+	})
+}
+
+func TestARaiseBehindEnvoy(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := newSite(t, "secret", 1, rules.HashedNames, domainRules)
+		defer s.stop()
+		isRefused := func(hits uint64) bool {
+			d := descriptor.Descriptor{Pairs: []descriptor.Pair{{Key: "never", Value: "sk_live"}}, Hits: hits}
+			resp, err := s.nodes[0].CheckDescriptors(t.Context(), &descriptor.Request{Domain: "web", Descriptors: []descriptor.Descriptor{d}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return resp.Refused
+		}
+		before := []bool{isRefused(20), isRefused(1)}
+		raiseUntil(t, s.nodes[0], "client=sk_live&rule=never", 25, time.Now().Add(time.Hour))
+		if got := fmt.Sprint(before, isRefused(5), isRefused(1)); got != "[false true] false true" {
+			t.Errorf("refused: %s", got)
+		}
+	})
+}
+
+func TestARaiseOfALeasedLimit(t *testing.T) {
+	longtest.Skip(t)
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		const quota = "tiers: {default: [{name: quota, algorithm: fixed_window, limit: 20000, window: month}]}"
+		s := newSite(t, "secret", 3, rules.PlainNames, quota, func(_ int, cfg *Config) { cfg.Leases = true })
+		defer s.stop()
+		allowed, leased := 0, 0
+		send := func(times int) {
+			for i := range times {
+				v := check(t, s.nodes[i%3], limit.Request{Key: "a"})
+				if v.Allowed {
+					allowed++
+				}
+				if v.Source == limit.SourceLease {
+					leased++
+				}
+				time.Sleep(50 * time.Microsecond)
+			}
+		}
+		send(10_000)
+		raiseUntil(t, s.nodes[0], "client=a&rule=quota", 30_000, time.Now().Add(time.Hour))
+		send(25_000)
+		time.Sleep(10 * time.Second)
+		send(1000)
+		if leased == 0 || allowed > 30_000 || allowed < 29_700 {
+			t.Errorf("%d requests were allowed, %d of them from leases", allowed, leased)
+		}
+	})
+}
+
+func TestRaisesInABackup(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		source := newSite(t, "source", 1, rules.HashedNames, raisableRules)
+		raiseUntil(t, source.nodes[0], "client=alice&rule=quota", 9, time.Now().Add(time.Hour))
+		raiseUntil(t, source.nodes[0], "client=bob&rule=quota", 9, time.Now().Add(time.Second))
+		check(t, source.nodes[0], secretKey("alice"))
+		file := source.backup()
+		source.stop()
+		time.Sleep(time.Second)
+
+		target := newSite(t, "target", 1, rules.HashedNames, raisableRules)
+		defer target.stop()
+		target.restore(file)
+		target.wantLeft(8, secretKey("alice"))
+		if raises := target.nodes[0].Raises(); len(raises) != 1 || raises[0].Author != "ann" || strings.Contains(string(file), "alice") {
+			t.Errorf("the raises are %+v, or the backup has a key", raises)
+		}
+	})
+}
+
+func TestARaiseOfAGlobalLimit(t *testing.T) {
+	longtest.Skip(t)
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		p := newPlanet(t)
+		a, b := p.start(0, p.rules(2)), p.start(1, p.rules(2))
+		defer stop(t, append(a, b...)...)
+		wantAdmitted(t, a, "acme", 600)
+		end := time.Now().Add(30 * time.Minute)
+		raiseUntil(t, a[0], "client=acme&rule=quota", 900, end)
+		time.Sleep(reportedAfter)
+		if got := disagreementsAt(t, b[0]); !strings.Contains(got, `"quota" of client "acme"`) {
+			t.Errorf("a raise in one region is reported as %q", got)
+		}
+		raiseUntil(t, b[0], "client=acme&rule=quota", 900, end)
+		time.Sleep(reportedAfter)
+		admitted := 0
+		for i := range 1600 { // half of it must be borrowed from the other region
+			if check(t, a[i%2], limit.Request{Key: "acme"}).Allowed {
+				admitted++
+			}
+			time.Sleep(5 * time.Millisecond)
+		}
+		if admitted != 300 || check(t, b[0], limit.Request{Key: "acme"}).Allowed {
+			t.Errorf("%d more requests were admitted, or the other region has quota left", admitted)
+		}
+		if got := disagreementsAt(t, b[0]); got != "" {
+			t.Error(got)
+		}
+	})
+}

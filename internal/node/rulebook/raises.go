@@ -1,0 +1,77 @@
+package rulebook
+
+import (
+	"cmp"
+
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/rules/live"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// Raise returns a raise that has not ended, or false if there is none with this name.
+func (b *Book) Raise(name string) (status.Raise, bool) {
+	named, err := b.Rules().FindRaise(name)
+	if err != nil {
+		return status.Raise{}, false
+	}
+	stored, _ := named.Entity()
+	return b.storedRaise(stored)
+}
+
+// Raises returns the raises that have not ended, sorted by name.
+func (b *Book) Raises() []status.Raise {
+	all := []status.Raise{}
+	for name := range b.Rules().Raises() {
+		if raise, isActive := b.storedRaise(name); isActive {
+			all = append(all, raise)
+		}
+	}
+	sorting.Sort(all, func(a, b status.Raise) int { return cmp.Compare(a.Entry, b.Entry) })
+	return all
+}
+
+func (b *Book) storedRaise(name rules.EntityName) (status.Raise, bool) {
+	r, etag, isActive := b.rules.Raise(name, b.now())
+	if !isActive {
+		return status.Raise{}, false
+	}
+	return status.Raise{
+		Client: r.Client, Account: r.Account, IP: r.IP, Rule: r.Rule,
+		Limit: r.Limit, Burst: r.Burst, Until: r.Until, Reason: r.Reason, Author: r.Author,
+		Entry: r.Name(), ETag: etag,
+	}, true
+}
+
+// PutRaise adds or replaces a raise.
+func (b *Book) PutRaise(name string, body []byte, p live.Precondition) (Written, error) {
+	return b.write(p, func() (Written, error) {
+		raise, err := b.Rules().PlaceRaise(name, body)
+		if err != nil {
+			return Written{}, err
+		}
+		if raise.Expired(b.now()) { // it would silently end an active raise
+			text := "is in the past; give a later time, or delete the raise"
+			return Written{}, &rules.Error{Problems: []rules.Problem{{File: string(rules.RaiseEntity), Line: 1, Column: 1, Field: "until", Text: text}}}
+		}
+		raise.Author = p.Author
+		was, is, err := b.rules.PutRaise(raise, p, b.now())
+		if err != nil {
+			return Written{Name: raise.Name()}, err
+		}
+		return Written{Was: was.Body, Is: is.Body, ETag: is.ETag(), Name: raise.Name()}, nil
+	})
+}
+
+// DeleteRaise ends a raise.
+func (b *Book) DeleteRaise(name string, p live.Precondition) (Written, error) {
+	return b.write(p, func() (Written, error) {
+		named, err := b.Rules().FindRaise(name)
+		if err != nil {
+			return Written{}, err
+		}
+		stored, _ := named.Entity()
+		was, err := b.rules.DeleteRaise(stored, p, b.now())
+		return Written{Was: was.Body, Name: named.Name()}, err
+	})
+}

@@ -1,0 +1,128 @@
+package consequence
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
+)
+
+// OfRaise describes how a raise begins, changes or ends, in whole sentences. was is nil for a new raise, and is is nil
+// for one that ends.
+func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time) Report {
+	set = set.At(now)
+	if is == nil {
+		return ofEndedRaise(set, was)
+	}
+	var r Report
+	limits, isNamed := set.LimitsRaisedBy(*is)
+	r.say("The limit %q of %s will be at least %s until %s. Usage so far still counts.",
+		clip(is.Rule), customerOf(is), numbersOf(is), is.Until.UTC().Format(time.RFC3339))
+	for _, l := range limits[:min(len(limits), maxLines)] {
+		if l.Raised == l.Base {
+			r.say("%s, the limit stays at %s, because the raise is not higher.", placeOf(l.Base), describeNumbers(l.Base))
+		} else {
+			r.say("%s, the limit rises from %s to %s.", placeOf(l.Base), describeNumbers(l.Base), describeNumbers(l.Raised))
+		}
+	}
+	switch {
+	case len(limits) > 0:
+		r.checkRaisedLimits(limits)
+	case is.Account != "" && !isNamed:
+		r.warn("The raise has no effect, because no rule is named %q.", clip(is.Rule))
+	case isNamed:
+		r.warn("The raise does not apply to the rule %q, which has no counter of its own for %s.", clip(is.Rule), customerOf(is))
+	default:
+		r.say("No rule is named %q, so the raise applies only to a limit in code with that name. If the code asks for more, its limit applies.", clip(is.Rule))
+	}
+	if was != nil {
+		r.describeReplaced(was, is)
+	}
+	return r
+}
+
+func ofEndedRaise(set *rules.Set, was *rules.Raise) (r Report) {
+	r.say("This ends the raise of the limit %q of %s to %s. Usage so far still counts.", clip(was.Rule), customerOf(was), numbersOf(was))
+	limits, _ := set.LimitsRaisedBy(*was)
+	for _, l := range limits[:min(len(limits), maxLines)] {
+		if l.Raised != l.Base {
+			r.say("%s, the limit returns from %s to %s.", placeOf(l.Base), describeNumbers(l.Raised), describeNumbers(l.Base))
+		}
+	}
+	if slices.ContainsFunc(limits, isGlobal) {
+		r.warn("The rule has scope: global. End the raise in every region.")
+	}
+	return r
+}
+
+func isGlobal(l rules.RaisedLimit) bool { return l.Base.Scope == limit.ScopeGlobal }
+
+func (r *Report) checkRaisedLimits(limits []rules.RaisedLimit) {
+	if !slices.ContainsFunc(limits, func(l rules.RaisedLimit) bool { return l.Raised != l.Base }) {
+		r.warn("The raise has no effect now, because the limit is already at least as high.")
+	}
+	if slices.ContainsFunc(limits, func(l rules.RaisedLimit) bool { return l.Base.Block() != nil }) {
+		r.say("A block that the rule's block_for has started goes on. A reset ends it.")
+	}
+	if slices.ContainsFunc(limits, isGlobal) {
+		r.warn("The rule has scope: global. Make the same raise in every region; until then, each region allows only its own share.")
+	}
+}
+
+func (r *Report) describeReplaced(was, is *rules.Raise) {
+	text := fmt.Sprintf("raise to %s until %s", numbersOf(was), was.Until.UTC().Format(time.RFC3339))
+	switch {
+	case was.Limit > is.Limit:
+		r.warn("This replaces a higher %s.", text)
+	case was.Until.After(is.Until):
+		r.warn("This replaces a longer %s.", text)
+	default:
+		r.say("This replaces the %s.", text)
+	}
+}
+
+func (r *Report) say(format string, args ...any) {
+	r.Effects = append(r.Effects, fmt.Sprintf(format, args...))
+}
+
+func (r *Report) warn(format string, args ...any) {
+	r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...))
+}
+
+func customerOf(r *rules.Raise) string {
+	switch {
+	case r.Account != "":
+		return fmt.Sprintf("the account %q", clip(r.Account))
+	case r.IP != "":
+		return "the address " + r.IP
+	}
+	return fmt.Sprintf("the key %q", clip(r.Client))
+}
+
+// placeOf says where a rule is written, as the start of a sentence.
+func placeOf(rule *limit.Rule) string {
+	if domain, isDomain := strings.CutPrefix(rule.Tier, descriptor.TierPrefix); isDomain {
+		return fmt.Sprintf("In the domain %q", clip(domain))
+	}
+	if rule.Tier == "" {
+		return "In the client's own rules"
+	}
+	return fmt.Sprintf("In the tier %q", rule.Tier)
+}
+
+func numbersOf(r *rules.Raise) string { return withBurst(r.Limit, r.Burst) }
+
+func describeNumbers(rule *limit.Rule) string { return withBurst(rule.Limit, rule.Burst) }
+
+func withBurst(n, burst int64) string {
+	if burst == 0 {
+		return humanize.Comma(n)
+	}
+	return fmt.Sprintf("%s (burst %s)", humanize.Comma(n), humanize.Comma(burst))
+}

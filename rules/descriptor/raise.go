@@ -1,0 +1,32 @@
+package descriptor
+
+import "slices"
+
+// CountsByValue reports whether the entry has a counter for each value that requests send, such as each API key.
+func (e *Entry) CountsByValue() bool {
+	return slices.ContainsFunc(e.trail, func(level *Entry) bool {
+		return (level.Value == "" || level.IsPattern()) && !level.ShareThreshold
+	})
+}
+
+// raise gives a descriptor the raises of its values. It skips the values that the domain spells out, such as the name of
+// a plan, because they do not stand for one customer.
+func (s *Status) raise(req *Request, pairs []Pair) {
+	if req.Raise == nil || s.Entry == nil || !s.Counts() {
+		return
+	}
+	rule := s.Limit.Rule
+	for i, p := range pairs {
+		if level := s.Entry.trail[i]; level.Pair != p && !level.ShareThreshold {
+			rule = req.Raise(rule, p.Value)
+		}
+	}
+	if rule == s.Limit.Rule {
+		return
+	}
+	raised := *s.Limit
+	raised.Rule = rule
+	raised.Requests = uint32(rule.Limit)
+	raised.derive()
+	s.Limit = &raised
+}

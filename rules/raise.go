@@ -1,0 +1,207 @@
+package rules
+
+import (
+	"encoding/json"
+	"iter"
+	"maps"
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+)
+
+// A Raise gives one customer a higher limit for a while. Each request gets the higher of the raise and the limit that
+// would otherwise apply, and is charged to the same counter. Its fields are:
+//
+//	Client, Account, IP string // the customer; exactly one is set
+//	Rule   string              // the name of a rule, of a rule's `counter`, or of a limit in code
+//	Limit  int64
+//	Burst  int64 // 0 lets the burst of a bucket grow in proportion to its limit
+//	Until  time.Time
+//	Reason string
+//	Author string
+//
+// Its methods are:
+//
+//	Name() string                 // in the admin API, such as "client=alice&rule=monthly"
+//	Expired(now time.Time) bool   // whether it has ended
+//	Entity() (EntityName, []byte) // the name under which it is stored, and its canonical body
+//
+// A Set applies its raises, but they are not among its entities. So they are in no rule file and in no [Diff].
+type Raise = schema.Raise
+
+const (
+	// RaiseEntity is the kind under which a cluster stores a [Raise].
+	RaiseEntity = schema.RaiseEntity
+	// MaxRaises is how many raises a cluster may have at one time, 10,000.
+	MaxRaises = schema.MaxRaises
+)
+
+// raise is a Raise in a Set.
+type raise struct {
+	Raise
+	subject      subjects // the one that the Raise names
+	key, digest  uint64   // see GlobalLimit
+	versionCache          // of the rules that it has been applied to
+}
+
+// raiseTable holds the raises of a Set, including those that have ended. It is immutable.
+type raiseTable struct {
+	byName map[string]*raise // by the Name of their entities
+
+	// byClient also has the raises of addresses, under the keys that stand for those addresses.
+	byClient, byAccount, byIP map[string][]*raise
+	hasHashes                 bool        // some client is a hashed name
+	ends                      []time.Time // sorted
+}
+
+func newRaise(r Raise) *raise {
+	text := appendPart([]byte(RaiseEntity), r.Name())
+	numbers := schema.Encode([]int64{r.Limit, r.Burst, r.Until.Unix()})
+	added := &raise{Raise: r, subject: ofClient, key: shortHash(text)>>1 | 1<<63, digest: shortHash(append(text, numbers...))}
+	switch {
+	case r.Account != "":
+		added.subject = ofAccount
+	case r.IP != "":
+		added.subject = ofIP
+	}
+	return added
+}
+
+// newRaiseTable returns nil if there are no raises.
+func newRaiseTable(byName map[string]*raise) *raiseTable {
+	if len(byName) == 0 {
+		return nil
+	}
+	t := &raiseTable{byName: byName, byClient: map[string][]*raise{}, byAccount: map[string][]*raise{}, byIP: map[string][]*raise{}}
+	for _, name := range slices.Sorted(maps.Keys(byName)) { // so that all nodes apply several raises in the same order
+		t.index(byName[name])
+	}
+	sorting.Sort(t.ends, time.Time.Compare)
+	return t
+}
+
+func (t *raiseTable) index(r *raise) {
+	add := func(index map[string][]*raise, name string) { index[name] = append(index[name], r) }
+	t.ends = append(t.ends, r.Until)
+	switch r.subject {
+	case ofAccount:
+		add(t.byAccount, r.Account)
+	case ofIP:
+		addr, _ := address.Parse(r.IP)
+		add(t.byIP, string(addr.AsSlice()))
+		add(t.byClient, r.IP)
+		add(t.byClient, address.KeyPrefix+r.IP)
+	default:
+		add(t.byClient, r.Client)
+		t.hasHashes = t.hasHashes || strings.HasPrefix(r.Client, HashedPrefix)
+	}
+}
+
+// all returns the raises by the names of their entities. The table may be nil.
+func (t *raiseTable) all() map[string]*raise {
+	if t == nil {
+		return nil
+	}
+	return t.byName
+}
+
+// around returns the period between two ends of raises that has the given time. The table may be nil.
+func (t *raiseTable) around(now time.Time) (period endings) {
+	if t == nil {
+		return period
+	}
+	i := sort.Search(len(t.ends), func(i int) bool { return now.Before(t.ends[i]) })
+	if i > 0 {
+		period.passed = t.ends[i-1]
+	}
+	if i < len(t.ends) {
+		period.next = t.ends[i]
+	}
+	return period
+}
+
+// WithRaises returns a copy of the Set with some raises changed. The map has the results of Raise.Entity. A body
+// that is nil or cannot be read removes the raise. Sets that are derived from the result have the same raises.
+func (s *Set) WithRaises(changes map[EntityName][]byte) *Set {
+	byName := cloneMap(s.raises.all())
+	for name, body := range changes {
+		delete(byName, name.Name)
+		var r Raise
+		if json.Unmarshal(body, &r) == nil && !r.Until.IsZero() {
+			byName[name.Name] = newRaise(r)
+		}
+	}
+	return s.withRaiseTable(newRaiseTable(byName))
+}
+
+// WithRaisesOf returns the Set with the raises of another Set in place of its own.
+func (s *Set) WithRaisesOf(other *Set) *Set { return s.withRaiseTable(other.raises) }
+
+func (s *Set) withRaiseTable(t *raiseTable) *Set {
+	if s.raises == t {
+		return s
+	}
+	next := s.clone()
+	next.raises = t
+	next.link()
+	return next
+}
+
+// HasRaises reports whether the Set has raises. [Set.Match] may then return rules that [Set.Rules] does not list.
+func (s *Set) HasRaises() bool { return s.raises != nil }
+
+// Raise returns the raise whose entity has this name. The raise may have ended.
+func (s *Set) Raise(name string) (Raise, bool) {
+	r := s.raises.all()[name]
+	if r == nil {
+		return Raise{}, false
+	}
+	return r.Raise, true
+}
+
+// Raises yields the raises and the names of their entities, in no particular order. Some may have ended.
+func (s *Set) Raises() iter.Seq2[EntityName, Raise] {
+	return func(yield func(EntityName, Raise) bool) {
+		for name, r := range s.raises.all() {
+			if !yield(EntityName{Kind: RaiseEntity, Name: name}, r.Raise) {
+				return
+			}
+		}
+	}
+}
+
+// FindRaise reads a name such as "client=alice&rule=monthly". The result has only the customer and the rule, in the
+// form in which they are stored. The error is an *[Error].
+func (s *Set) FindRaise(name string) (Raise, error) {
+	r, err := schema.ReadRaiseName(name, s.networks.ipv6Prefix())
+	if err != nil {
+		return Raise{}, err
+	}
+	if stored, _ := r.Entity(); s.raises.all()[stored.Name] != nil { // it may date from before names were hashed
+		return r, nil
+	}
+	r.Client = s.StoredKey(r.Client)
+	if s.namer != nil && r.Client != "" {
+		hashed := r
+		hashed.Client = s.namer.Hash(r.Client)
+		if stored, _ := hashed.Entity(); s.raises.all()[stored.Name] != nil {
+			return hashed, nil
+		}
+	}
+	return r, nil
+}
+
+// PlaceRaise reads a request to write a raise, and returns the raise to store. The body has the fields limit and
+// until, and may have burst and reason. The error is an *[Error].
+func (s *Set) PlaceRaise(name string, body []byte) (Raise, error) {
+	r, err := s.FindRaise(name)
+	if err != nil {
+		return Raise{}, err
+	}
+	return schema.ReadRaiseBody(r, body)
+}
