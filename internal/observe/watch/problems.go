@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/status"
 )
 
@@ -25,6 +26,9 @@ type findings struct {
 	found []status.Problem
 }
 
+// isCallersLimit reports whether a rule stands for limits that callers have sent with their requests.
+func isCallersLimit(r status.Rule) bool { return strings.HasPrefix(r.Rule, limit.CallerTier+"/") }
+
 func (s *Survey) problems(c *status.Cluster) []status.Problem {
 	f := &findings{Cluster: c}
 	owners := len(f.nodes(func(n *status.Node) bool { return n.Partitions > 0 }))
@@ -37,7 +41,7 @@ func (s *Survey) problems(c *status.Cluster) []status.Problem {
 	f.ofMistakes()
 	f.ofRegion()
 	f.ofTraffic()
-	if len(s.Rules) == 0 && !s.LimitsInCode {
+	if len(s.Rules) == 0 && !s.LimitsInCode && !slices.ContainsFunc(c.Rules, isCallersLimit) {
 		text := "There are no limits: every request is allowed"
 		if s.HasBlocks {
 			text += " unless it is blocked"

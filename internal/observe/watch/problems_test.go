@@ -76,6 +76,10 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 			s.Rules = nil
 			s.LimitsInCode = true
 		}},
+		{"", func(s *Survey, r *Report) {
+			s.Rules = nil
+			r.Rules = map[string]status.Counts{"(caller)/sms": {Allowed: 1}}
+		}},
 		{"critical: No checks are being decided on n0", func(_ *Survey, r *Report) { r.Health.Fenced = true }},
 		{"critical: Counter memory is full on n0", func(_ *Survey, r *Report) { r.Health.Bytes, r.Health.MaxBytes, r.Health.Full = 99, 100, true }},
 		{"warning: Counter memory is over 80% full on n0", func(_ *Survey, r *Report) { r.Health.Bytes, r.Health.MaxBytes = 81, 100 }},
