@@ -31,7 +31,7 @@ func (e *Engine) levelBuckets(ctx context.Context, winners []rules.Winner, limit
 		switch {
 		case winners[i].Former:
 			for k := range limits {
-				if !winners[k].Former && limits[k].Rule == rule {
+				if !winners[k].Former && limits[k].Rule == rule && isEmptiestFormer(winners, limits, i) {
 					e.levelBucket(ctx, &winners[k], &limits[k], &limits[i])
 				}
 			}
@@ -40,6 +40,21 @@ func (e *Engine) levelBuckets(ctx context.Context, winners []rules.Winner, limit
 			e.levelBucket(ctx, &winners[i], &limits[i], &limits[plain])
 		}
 	}
+}
+
+// isEmptiestFormer reports whether winners[i] is the first of its rule's former names with the least left. Leveling a
+// bucket with each of them would take too much for a moment.
+func isEmptiestFormer(winners []rules.Winner, limits []limit.Verdict, i int) bool {
+	for k := range limits {
+		if !winners[k].Former || limits[k].Rule != limits[i].Rule || !isFromOwner(&limits[k]) || limits[k].Reason == limit.Blocked {
+			continue
+		}
+		left, own := uncharged(&limits[k]), uncharged(&limits[i])
+		if left < own || left == own && k < i {
+			return false
+		}
+	}
+	return true
 }
 
 // levelBucket takes from the counter of w, whose verdict is current, what it has left beyond old. Other
