@@ -15,6 +15,8 @@ func (v *View) addActions(found *status.Lookup, set *rules.Set, rows []row) {
 		r, l := &rows[i], &found.Limits[i]
 		l.Reset = v.resetOf(set, found, r, l)
 		l.CanReset = l.Reset != nil
+		l.Raise = raiseOf(r)
+		l.CanRaise = l.Raise != nil
 		found.CanReset = found.CanReset || l.CanReset && isResetWith(found.Subject, l)
 	}
 	found.CanReset = found.CanReset && !hasSeveralDescriptors(rows)
@@ -46,6 +48,22 @@ func (v *View) needsPlainKey(set *rules.Set, subject status.Subject) bool {
 // isResetWith reports whether a reset of all limits of the subject covers a limit.
 func isResetWith(subject status.Subject, l *status.ClientLimit) bool {
 	return !l.Shared && l.Subject.Kind == subject.Kind
+}
+
+// raiseOf returns the customer and the rule that a raise of the row's limit names, or nil if no raise has an effect.
+func raiseOf(r *row) *status.RaiseTarget {
+	if r.envoy != nil {
+		return r.envoy.raise
+	}
+	if r.inactive || r.isOnlyCounted() || r.winner.Rule.Quiet {
+		return nil
+	}
+	raise, ok := rules.RaiseOfCounter(r.winner.Counter)
+	if !ok {
+		return nil
+	}
+	counted := values{key: raise.Client, account: raise.Account, others: map[string]string{byIP: raise.IP}}
+	return &status.RaiseTarget{Subject: counted.subject(), Rule: raise.Rule}
 }
 
 // mayBeBehindEnvoy reports whether nothing suggests that a customer's requests come any other way than as Envoy's

@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 // The name of a descriptor's counter is a hash, so no search finds it. A lookup computes the names of the descriptors
@@ -27,6 +28,7 @@ type envoyLimit struct {
 	isQuota bool   // it denies only together with other quotas
 	// isCertain means that the counter is worth showing without usage: it was named, or it has denied a request.
 	isCertain bool
+	raise     *status.RaiseTarget // nil if no raise would apply
 }
 
 // isAlternativeTo reports whether two descriptors differ only in their values, as they do after a change of plan.
@@ -60,6 +62,9 @@ func (v *View) descriptorRows(ctx context.Context, set *rules.Set, name string, 
 	if len(limits) > maxDescriptors {
 		limits = limits[:maxDescriptors]
 		f.missed = search.ErrTooMany
+	}
+	for i := range limits {
+		v.applyRaises(set, &limits[i], name)
 	}
 	rows, err := v.readRows(ctx, limits) // without overdrafts, which include denied requests
 	if err != nil {

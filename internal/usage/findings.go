@@ -253,7 +253,7 @@ func codeLimits(set *rules.Set, counters []foundCounter) (limits []rules.Winner)
 		}
 		rule.Tier = limit.CallerTier
 		rule.Name = c.Name
-		limits = append(limits, rules.Winner{Rule: rule, Counter: c.Counter})
+		limits = append(limits, rules.Winner{Rule: set.RaisedRule(c.Counter, rule), Counter: c.Counter})
 	}
 	sorting.Stable(limits, func(a, b rules.Winner) int { return cmp.Compare(a.Rule.Name, b.Rule.Name) })
 	return limits

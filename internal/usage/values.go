@@ -98,6 +98,11 @@ func (v *View) lookUpValue(ctx context.Context, set *rules.Set, subject status.S
 	}
 	found.Incomplete = found.Incomplete || f.missed != nil
 	v.addActions(&found, set, rows)
+	for _, l := range found.Limits {
+		if l.CanRaise && subject.Kind == status.DescriptorSubject {
+			v.addRaises(&found, set, []limit.Request{{Key: l.Raise.Subject.Name}})
+		}
+	}
 	return found, nil
 }
 

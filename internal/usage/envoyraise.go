@@ -1,0 +1,48 @@
+package usage
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// applyRaises gives the limit of a descriptor the raises of its values, and says what a further raise must name. The
+// lookup was for name.
+func (v *View) applyRaises(set *rules.Set, l *tierLimit, name string) {
+	own := v.ownValues(set, l, name)
+	for _, value := range own {
+		l.Rule = set.RaisedDescriptorRule(l.Rule, value)
+	}
+	customer := name
+	if len(own) == 1 {
+		customer = own[0]
+	}
+	isForeignHash := v.cfg.Namer == nil && strings.HasPrefix(customer, rules.HashedPrefix)
+	if slices.Contains(own, customer) && customer != "" && !isForeignHash {
+		l.envoy.raise = &status.RaiseTarget{Subject: status.Subject{Kind: status.KeySubject, Name: customer}, Rule: l.Rule.Name}
+	}
+}
+
+// ownValues returns the values of a descriptor that its domain does not spell out. A value is a hash if the descriptor's
+// text hides it, and name does not reveal it.
+func (v *View) ownValues(set *rules.Set, l *tierLimit, name string) []string {
+	plain := map[string]string{v.cfg.Privacy.Show(name): name}
+	named, _ := descriptor.Parse(name) // a text that cannot be parsed has no pairs
+	for _, p := range named.Pairs {
+		plain[v.cfg.Privacy.Show(p.Value)] = p.Value
+	}
+	d, _ := descriptor.Parse(l.envoy.text)
+	for i, p := range d.Pairs {
+		if value, known := plain[p.Value]; known {
+			d.Pairs[i].Value = value
+		}
+	}
+	statuses, err := set.Domain(l.envoy.domain).Match(&descriptor.Request{Domain: l.envoy.domain, Descriptors: []descriptor.Descriptor{d}})
+	if err != nil || !statuses[0].Counts() || statuses[0].Limit.Rule.Name != l.Rule.Name {
+		return nil
+	}
+	return statuses[0].OwnValues(d.Pairs)
+}
