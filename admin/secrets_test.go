@@ -177,6 +177,7 @@ var restores = []string{"POST /v1/dry-run/restore", "POST /v1/restore"}
 
 func TestNoAdminActionStoresAnAPIKey(t *testing.T) {
 	const secret, busy, idle, public = "sk_live", "sk_live_busy", "sk_live_idle", "public_user"
+	const inCode = `{"name":"code","algorithm":"fixed_window","limit":500,"window":"1h"}`
 	n := startHashing(t)
 	n.check(ringlimit.Request{Key: public})
 	n.expect(201, "PUT", "/v1/blocked/client="+public, `{"secret":false}`)
@@ -184,6 +185,7 @@ func TestNoAdminActionStoresAnAPIKey(t *testing.T) {
 		for _, a := range actionsWithAKey {
 			if key == busy {
 				n.check(ringlimit.Request{Key: busy, Secret: true, Route: "GET /search"})
+				n.expect(200, "POST", "/v1/check", `{"key":"`+busy+`","secret":true,"limit":`+inCode+`}`)
 			}
 			method, target, _ := strings.Cut(strings.ReplaceAll(a.request, "KEY", key), " ")
 			body := strings.ReplaceAll(a.body, "KEY", key)
@@ -212,7 +214,7 @@ func TestNoAdminActionStoresAnAPIKey(t *testing.T) {
 	}
 	// The search must be able to find a key, in whatever form the node writes one.
 	places := strings.Join(n.placesWith(public), " ")
-	for _, want := range []string{"log", "rules", "counters"} {
+	for _, want := range []string{"log", "rules", "counters", "history"} {
 		if !strings.Contains(places, want) {
 			t.Errorf("a readable key is only in %s, and not in the %s", places, want)
 		}
