@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"iter"
 	"slices"
 	"sort"
 	"time"
@@ -102,6 +103,22 @@ func (t *terms) activeOverrides(yield func(*schema.Override) bool) {
 		o := &t.overrides[i]
 		if !hasEnded(o.Until, t.passed) && !yield(o) {
 			return
+		}
+	}
+}
+
+// CustomersWithEndedOverrides yields the clients and accounts that have an override which has ended at the given time, in no
+// particular order. If there are any, it visits every customer.
+func (s *Set) CustomersWithEndedOverrides(now time.Time) iter.Seq[EntityName] {
+	isEnded := func(o schema.Override) bool { return hasEnded(o.Until, now) }
+	return func(yield func(EntityName) bool) {
+		if s.index.terms.around(now).passed.IsZero() {
+			return
+		}
+		for name, e := range s.allCustomers {
+			if e.hasTerms && slices.ContainsFunc(e.terms.overrides, isEnded) && !yield(name) {
+				return
+			}
 		}
 	}
 }

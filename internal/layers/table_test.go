@@ -92,7 +92,7 @@ var layers = map[string]layer{
 		"connects by name, whatever is spoken afterwards"},
 	"internal/server/envoy/replicas": {[]string{"internal/transport/grpcguard"},
 		"finds addresses; it knows no gossip"},
-	"rules/live": {[]string{"internal/history", "internal/rules/schema", "internal/rules/consequence", "internal/files/hungdisk", "internal/base/wait", "internal/files/keptfile", "internal/level", "internal/rules/listtable", "internal/rules/replicated", "membership", "rules", "status"},
+	"rules/live": {[]string{"internal/history", "internal/rules/entrypatch", "internal/rules/schema", "internal/rules/consequence", "internal/files/hungdisk", "internal/base/wait", "internal/files/keptfile", "internal/level", "internal/rules/listtable", "internal/rules/replicated", "membership", "rules", "status"},
 		"how rules change and converge; who carries them between nodes does not matter to it"},
 	"ring": {[]string{"limit", "membership"},
 		"a pure function of members: no sockets, no counters"},

@@ -27,6 +27,7 @@ func (r *Rules) expire(ctx context.Context) {
 		select {
 		case <-again.C:
 			r.mergeOwn(r.store.expired(time.Now()))
+			r.deleteEndedOverrides(time.Now())
 			if err := r.store.forgetTombstones(time.Now()); err != nil {
 				r.cfg.Logger.Warn("cannot save the rules after dropping the records of deleted blocks", "error", err)
 			}
@@ -49,7 +50,7 @@ func (r *Rules) mergeOwn(entries []Entry) {
 	_, warnings, err := r.store.Merge(entries)
 	warn(r.cfg.Logger, warnings)
 	if err != nil {
-		r.cfg.Logger.Warn("cannot update the entries of blocked and exempt", "error", err)
+		r.cfg.Logger.Warn("cannot remove ended entries, or update the entries of blocked and exempt", "error", err)
 	}
 }
 

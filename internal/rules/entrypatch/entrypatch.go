@@ -215,10 +215,15 @@ func (p Patch) Apply(entry []byte, now time.Time) ([]byte, error) {
 
 // hasEnded reports whether an override in its long form has a temporary override that has ended.
 func hasEnded(override object, now time.Time) bool {
+	end, ends := endOf(override)
+	return ends && !now.Before(end)
+}
+
+// endOf returns the end of the temporary override inside an override in its long form, or false if there is none.
+func endOf(override object) (time.Time, bool) {
 	nested, _ := override[temporary].(object)
 	text, _ := nested[until].(string)
-	end, ok := timestamp.Parse(text)
-	return ok && !now.Before(end)
+	return timestamp.Parse(text)
 }
 
 // merge applies a merge patch to target, which may be nil. The result shares no object with the patch.
@@ -254,4 +259,18 @@ func prune(entry object) {
 	if rules, ok := entry["rules"].([]any); ok && len(rules) == 0 {
 		delete(entry, "rules")
 	}
+}
+
+// WithoutEnded returns a canonical body without the overrides that have ended at the time now, or nil if nothing else
+// is left. lastEnd is the latest end among those overrides, and zero if there are none.
+func WithoutEnded(entry []byte, now time.Time) (rest []byte, lastEnd time.Time) {
+	fields, _ := decode(entry) // no error: the body is canonical
+	for _, override := range overridesOf(fields) {
+		nestTemporary(override)
+		if end, _ := endOf(override); hasEnded(override, now) && end.After(lastEnd) {
+			lastEnd = end
+		}
+	}
+	rest, _ = Patch{}.Apply(entry, now) // no error: only the fields of a patch can be wrong
+	return rest, lastEnd
 }
