@@ -44,6 +44,9 @@ func (it *Item) IsReset() bool { return it.Version == 0 }
 func (it *Item) Shown() status.Change {
 	change := it.Change
 	change.Sentence = it.sentence()
+	if it.Kind == Expiry {
+		change.Node, _, _ = strings.Cut(it.Node, " ") // the version of a cleanup may have a time after "(expired)"
+	}
 	return change
 }
 

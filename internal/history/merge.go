@@ -81,18 +81,31 @@ func trim(items []Item) []Item {
 	return kept
 }
 
-// Show returns the result of [Merge] as the admin API shows it. The changes are ordered by version, because clocks may
-// differ. Both lists have the newest first.
+// Show returns the result of [Merge] as the admin API shows it. Both lists have the newest first. Changes are ordered
+// by version, because clocks may differ. But an expiry has the version that follows the entry's own, however old that
+// is, so it is placed by its time.
 func Show(items []Item) (changes, resets []status.Change) {
+	var expiries []status.Change
 	for i := range items {
-		if items[i].IsReset() {
-			resets = append(resets, items[i].Shown())
-		} else {
-			changes = append(changes, items[i].Shown())
+		switch item := &items[i]; {
+		case item.IsReset():
+			resets = append(resets, item.Shown())
+		case item.Kind == Expiry:
+			expiries = append(expiries, item.Shown())
+		default:
+			changes = append(changes, item.Shown())
 		}
 	}
 	sorting.Sort(changes, func(a, b status.Change) int {
 		return cmp.Or(cmp.Compare(b.Version, a.Version), cmp.Compare(b.Node, a.Node))
 	})
+	position := 0
+	for _, expiry := range expiries {
+		for position < len(changes) && changes[position].Time.After(expiry.Time) {
+			position++
+		}
+		changes = slices.Insert(changes, position, expiry)
+		position++
+	}
 	return changes, resets
 }

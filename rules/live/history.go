@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
@@ -58,7 +59,7 @@ func (h *historian) note(changed []Entry, from, to *rules.Set) {
 		if isFileRecord {
 			hasFileRecords[v] = true
 		}
-		if (isRules(e.Name) || isTable(about)) && v.Count > 0 {
+		if (isRules(e.Name) || isRaise(e.Name) || isTable(about)) && v.Count > 0 {
 			written[v] = append(written[v], about)
 		}
 	}
@@ -69,7 +70,7 @@ func (h *historian) note(changed []Entry, from, to *rules.Set) {
 		if len(changes) == 0 {
 			continue
 		}
-		item := comparison{from, to, now}.describe(changes)
+		item := comparison{from: from, to: to, now: now, isCleanUp: strings.HasPrefix(v.Node, expiryAuthor)}.describe(changes)
 		item.Version, item.Node = v.Count, v.Node
 		item.By, item.Source = h.authorOf(v), h.sourceOf(v, hasFileRecords[v])
 		h.log.Add(item)
@@ -86,6 +87,8 @@ func firstChanges(names []rules.EntityName, from, to *rules.Set) (changes []rule
 		case isTable(name):
 			changes = append(changes, longListChanges(name.Kind, from, to)...)
 			reported[name.Kind] = true
+		case isRaise(name):
+			changes = append(changes, raiseChanges(name, from, to)...)
 		case !reported[name.Kind]:
 			changes = append(changes, rules.DiffOf(name, from, to)...)
 		}
@@ -96,10 +99,28 @@ func firstChanges(names []rules.EntityName, from, to *rules.Set) (changes []rule
 	return to.ForLog(changes)
 }
 
+// raiseChanges is like [rules.DiffOf], for a raise.
+func raiseChanges(name rules.EntityName, from, to *rules.Set) []rules.Change {
+	bodyIn := func(set *rules.Set) string {
+		raise, exists := set.Raise(name.Name)
+		if !exists {
+			return ""
+		}
+		_, body := raise.Entity()
+		return string(body)
+	}
+	change := rules.Change{Entity: name, From: bodyIn(from), To: bodyIn(to)}
+	if change.From == change.To {
+		return nil
+	}
+	return []rules.Change{change}
+}
+
 // A comparison has the rules before and after a change.
 type comparison struct {
-	from, to *rules.Set
-	now      time.Time
+	from, to  *rules.Set
+	now       time.Time
+	isCleanUp bool // a node has deleted what had ended
 }
 
 // describe returns the item for a result of firstChanges, without its version and author.
@@ -136,6 +157,10 @@ func subjectOf(name rules.EntityName, from, to *rules.Set) status.Subject {
 		about.Client = name.Name
 	case name.Kind == rules.AccountEntity:
 		about.Account = name.Name
+	case isRaise(name):
+		added, _ := to.Raise(name.Name)
+		removed, _ := from.Raise(name.Name)
+		about = customerOf(cmp.Or(added, removed))
 	case name.Kind.IsList():
 		added, _ := to.ListEntry(name)
 		removed, _ := from.ListEntry(name)
@@ -153,4 +178,9 @@ func subjectOfEntry(about rules.ListEntry) status.Subject {
 		return status.Subject{Kind: status.AddressSubject, Name: ip.String()}
 	}
 	return status.Subject{Kind: status.KeySubject, Name: about.Client}
+}
+
+// customerOf returns the list entry that names the same customer as a raise.
+func customerOf(raise rules.Raise) rules.ListEntry {
+	return rules.ListEntry{Client: raise.Client, Account: raise.Account, IP: raise.IP}
 }

@@ -79,3 +79,45 @@ func TestSentencesOfTheHistory(t *testing.T) {
 		}
 	}
 }
+
+func TestRaisesAndTheirEndsInTheHistory(t *testing.T) {
+	s, _ := storeWithOverrides(t, "a")
+	now := startOfYear(2080)
+	s.keepHistory(func() time.Time { return now })
+	want := func(sentence string) {
+		t.Helper()
+		changes := s.History()
+		if last := changes[len(changes)-1]; last.Sentence != sentence || len(last.Subjects) != 1 {
+			t.Errorf("got  %s about %v\nwant %s", last.Sentence, last.Subjects, sentence)
+		}
+		now = now.Add(time.Second)
+	}
+	raise := func(r rules.Raise) {
+		t.Helper()
+		if err := putRaise(s, r, Precondition{}, now); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.setAuthor("ann at 10.0.0.7:5555")
+	raise(rules.Raise{Client: "bob", Rule: "month", Limit: 20, Until: startOfYear(2081), Reason: "ticket 7"})
+	want("ann raised the limit month of the key bob to 20 until 2081-01-01T00:00:00Z: ticket 7")
+	ofAcme := rules.Raise{Account: "acme", Rule: "team", Limit: 20, Burst: 30, Until: startOfYear(2081)}
+	raise(ofAcme)
+	want("ann raised the limit team of the account acme to 20 with a burst of 30 until 2081-01-01T00:00:00Z")
+	name, _ := ofAcme.Entity()
+	if _, err := (&Rules{store: s}).DeleteRaise(name, Precondition{}, now); err != nil {
+		t.Fatal(err)
+	}
+	want("ann ended the raise of the limit team of the account acme")
+	put(t, s, client("eve"), []byte(`{"billing_day":3,"overrides":{"day":{"limit":9,"until":"2082-01-01"}}}`))
+	put(t, s, client("later"), []byte(`{"tier":"default"}`))
+	put(t, s, client("latest"), []byte(`{"tier":"default"}`))
+
+	now = startOfYear(2081)
+	mergeAll(t, s, s.expired(now))
+	want("the raise of the limit month of the key bob ended at 2081-01-01T00:00:00Z")
+	now = startOfYear(2082)
+	s.endOverrides(now)
+	cleanUpAt(t, s, 2082)
+	want("a temporary override of the key eve ended")
+}

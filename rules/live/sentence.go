@@ -18,6 +18,9 @@ const longestValue = 120
 
 // summarize returns the kind and the action of an item. The action describes the first change, and counts the others.
 func (c comparison) summarize(changes []rules.Change) (history.Kind, string) {
+	if c.isCleanUp { // the fields of an override end together
+		changes = slices.CompactFunc(slices.Clone(changes), func(a, b rules.Change) bool { return a.Entity == b.Entity })
+	}
 	kind, action := c.actionOf(changes[0])
 	isOfOtherKind := func(change rules.Change) bool {
 		other, _ := c.actionOf(change)
@@ -42,10 +45,34 @@ func (c comparison) summarize(changes []rules.Change) (history.Kind, string) {
 }
 
 func (c comparison) actionOf(change rules.Change) (history.Kind, string) {
-	if change.Entity.Kind.IsList() {
+	switch {
+	case change.Entity.Kind.IsList():
 		return c.listAction(change.Entity)
+	case isRaise(change.Entity):
+		return c.raiseAction(change.Entity)
+	case c.isCleanUp:
+		return history.Expiry, "a temporary override of " + entityInWords(change.Entity) + " ended"
 	}
-	return history.Edit, c.editAction(change)
+	return history.Edit, editAction(change)
+}
+
+func (c comparison) raiseAction(name rules.EntityName) (history.Kind, string) {
+	before, _ := c.from.Raise(name.Name)
+	after, exists := c.to.Raise(name.Name)
+	limitOf := func(raise rules.Raise) string {
+		return fmt.Sprintf("the limit %s of %s", history.Name(raise.Rule), entryInWords(customerOf(raise)))
+	}
+	switch {
+	case !exists && c.isCleanUp:
+		return history.Expiry, fmt.Sprintf("the raise of %s ended at %s", limitOf(before), timeInWords(before.Until))
+	case !exists:
+		return history.Edit, "ended the raise of " + limitOf(before)
+	}
+	action := fmt.Sprintf("raised %s to %d", limitOf(after), after.Limit)
+	if after.Burst > 0 {
+		action += fmt.Sprintf(" with a burst of %d", after.Burst)
+	}
+	return history.Edit, action + terms(after.Until, after.Reason, "")
 }
 
 // listAction describes the change of an entry of blocked or exempt.
@@ -59,7 +86,7 @@ func (c comparison) listAction(name rules.EntityName) (history.Kind, string) {
 	switch {
 	case !existed && !exists: // a summary of longListChanges
 		return kind, fmt.Sprintf("changed the list %s from %d to %d entries", name.Kind, c.from.ListLen(name.Kind), c.to.ListLen(name.Kind))
-	case !exists && before.Expired(c.now):
+	case !exists && before.Expired(c.now), c.isCleanUp && !before.Until.IsZero():
 		return history.Expiry, fmt.Sprintf("the %s of %s ended at %s", noun, entryInWords(before), timeInWords(before.Until))
 	case !exists:
 		return kind, lifted + " " + entryInWords(before)
@@ -114,7 +141,7 @@ func terms(until time.Time, reason, endless string) string {
 func timeInWords(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // editAction describes the change of a tier, a customer, a domain or the regions.
-func (c comparison) editAction(change rules.Change) string {
+func editAction(change rules.Change) string {
 	what := entityInWords(change.Entity)
 	from, to := valueInWords(change.From), valueInWords(change.To)
 	switch {

@@ -3,6 +3,7 @@ package watch
 // This file tells faults from the effects of what an operator has asked for.
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -69,9 +70,11 @@ func (f *findings) rulesAreSpreading(answers []Answer) bool {
 		return false
 	}
 	// With very many changes, the history has only new ones. Each member must then have reached the oldest of those.
-	due := f.History[len(f.History)-1].Version - 1
-	if i := slices.IndexFunc(f.History, func(c status.Change) bool { return !isNew(c) }); i >= 0 {
-		due = f.History[i].Version
+	due := slices.MinFunc(f.History, func(a, b status.Change) int { return cmp.Compare(a.Version, b.Version) }).Version - 1
+	for _, c := range f.History {
+		if !isNew(c) {
+			due = max(due, c.Version)
+		}
 	}
 	return !slices.ContainsFunc(answers, func(a Answer) bool {
 		return a.Report != nil && a.Report.Health.Waiting == "" && max(a.Report.RulesVersion, a.Member.Rules.Version) < due
