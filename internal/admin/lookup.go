@@ -74,8 +74,16 @@ func addCommands(found *status.Lookup, req limit.Request, reader clientname.Read
 	found.Commands = append(found.Commands, unblockCommands(found.Blocks)...)
 }
 
-// isUnknown reports whether the cluster is sure that it has nothing about a client.
-func isUnknown(found *status.Lookup) bool { return !found.Known && !found.Incomplete }
+// isUnknown reports whether the cluster is sure that it has nothing about a client. Counters that a reset has emptied
+// do not count, because a reset of a misspelled key leaves them too.
+func isUnknown(found *status.Lookup) bool {
+	isUsed := func(l status.ClientLimit) bool {
+		return !l.Shared && (l.Used+l.Over > 0 || l.State == status.LimitBlocked)
+	}
+	isInRules := found.Entry != "" || found.Exempt || len(found.Blocks) > 0
+	isKnown := found.Known && (isInRules || slices.ContainsFunc(found.Limits, isUsed))
+	return !isKnown && !found.Incomplete
+}
 
 // checkKey returns an error if the key looks like a broken address, and the cluster knows no such client.
 func checkKey(ctx context.Context, n *ringlimit.Node, req limit.Request) error {

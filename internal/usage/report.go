@@ -2,6 +2,7 @@ package usage
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -48,7 +49,7 @@ func (v *View) Usage(ctx context.Context, req limit.Request) (limit.Usage, error
 	for _, r := range slices.Concat(client.rows, ofValue) {
 		shown := r.LimitUsage
 		if f != nil {
-			shown = r.forOperator(client)
+			shown = r.forOperator(&req, client)
 		}
 		switch {
 		case r.unanswered && r.Tier == "":
@@ -83,12 +84,26 @@ func (v *View) rowsOfName(ctx context.Context, set *rules.Set, client *clientSta
 }
 
 // forOperator returns the figures of a row, with what the search has found out about its counter.
-func (r *row) forOperator(client *clientState) limit.LimitUsage {
+func (r *row) forOperator(asked *limit.Request, client *clientState) limit.LimitUsage {
 	shown := r.LimitUsage
 	shown.Rule = r.name()
-	shown.By = strings.Join(describeValues(r.others()), " and ")
+	others := r.others()
+	maps.DeleteFunc(others, func(label, value string) bool { return isGiven(asked, label, value) })
+	shown.By = strings.Join(describeValues(others), " and ")
 	if tier := r.winner.Rule.Tier; len(client.lastTiers) > 0 && tier == r.namedTier && tier != rules.DefaultTier {
 		shown.Tier = tier
 	}
 	return shown
+}
+
+// isGiven reports whether the request itself leads to a value of a counter.
+func isGiven(req *limit.Request, label, value string) bool {
+	switch label {
+	case byIP, byBackstop:
+		return req.IP.IsValid()
+	case byRoute:
+		return req.Route != ""
+	}
+	name, isAttribute := strings.CutPrefix(label, byAttribute)
+	return isAttribute && req.Attributes[name] == value
 }

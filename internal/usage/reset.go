@@ -88,7 +88,7 @@ func describeReset(result *limit.ResetResult, rows []row) {
 		result.Global = result.Global || r.Regional
 		if r.needsReset() && !cleared[string(r.winner.Counter)] {
 			cleared[string(r.winner.Counter)] = true
-			result.Cleared = appendNew(result.Cleared, limit.ClearedLimit{Rule: name, Tier: r.Tier})
+			result.Cleared = appendNew(result.Cleared, limit.ClearedLimit{Rule: name, Tier: cmp.Or(r.Tier, r.namedTier)})
 		}
 	}
 }

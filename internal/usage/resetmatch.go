@@ -143,7 +143,7 @@ func (v *View) findKeylessCounters(ctx context.Context, set *rules.Set, req limi
 // readResettable returns the rows of the requests' counters that can be reset, in all tiers.
 func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit.Request, f *findings) ([]row, error) {
 	var found limitSet
-	knowsTier := false
+	var namedTiers []string
 	for _, req := range names {
 		if _, err := v.matchCounters(set, &req); err != nil {
 			return nil, err
@@ -156,7 +156,9 @@ func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit
 		if searching.Wanted(ctx) {
 			tiers = lastTiers(set, req, counters, v.matchCounters)
 		}
-		knowsTier = knowsTier || len(tiers) > 0
+		if len(tiers) > 0 {
+			namedTiers = append(namedTiers, tiers[0])
+		}
 		found.addTier(set, inFirstTier(req, tiers), counters, "", v.matchCounters)
 		if req.Tier == "" && req.Route == "" {
 			found.add(slices.DeleteFunc(codeLimits(set, counters), func(w rules.Winner) bool { return !resettable(w.Rule) }), "")
@@ -165,10 +167,16 @@ func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit
 	for _, req := range names {
 		found.addOtherTiers(set, req, v.countersOf(set, &req, f), v.matchCounters)
 	}
-	if knowsTier {
+	if len(namedTiers) > 0 {
 		found.dropSuperseded()
 	}
-	return v.readLimits(ctx, found.limits) // under a limit of 0, all usage is an overdraft
+	rows, err := v.readLimits(ctx, found.limits) // under a limit of 0, all usage is an overdraft
+	for i := range rows {
+		if tier := rows[i].winner.Rule.Tier; tier != rules.DefaultTier && slices.Contains(namedTiers, tier) {
+			rows[i].namedTier = tier
+		}
+	}
+	return rows, err
 }
 
 // matchCounters returns the limits of req.Route, or of all routes if it is empty, whose counters can be reset.
